@@ -51,9 +51,10 @@ WIDER = {
     "data": ("str | PathLike[str]", "string"),
     "capture": ("str | PathLike[str]", "string"),
 }
-# When a fault happens, with the type; the last two only for a fault that can end.
+# When a fault happens, with the type; the last three only for a fault that can end.
 TIMES = {"at": "duration", "after": "duration", "every": "delay", "start": "duration", "until": "duration"}
-ENDS = {"during": "pair", "for_": "delay"}
+ENDS = {"during": "pair", "for_": "delay", "on": "moments"}
+TYPES["moments"] = ("str | Sequence[str]", "string|string[]")
 TYPES["pair"] = ("Sequence[Seconds]", "quorate.Seconds[]")
 # The calls that take options, by the name of their type. A call's own parameters are no options.
 TAKERS = {

@@ -971,7 +971,9 @@ typedef struct qrt_campaign qrt_campaign; /* many seeds; each runs a cluster und
  *   nodes 0: drawn from 3 to 7; jobs 0: all cores; changes: members join and leave during a run; workload: its fields
  *   replace those of the clients' drawn workload; code: for programs that run their own code, copied into the file of
  *   every run.
- *   grade: see qrt_campaign_new_script.
+ *   grade: see qrt_campaign_new_script. "aim": true: every seed aims its faults; false: none; by default some do.
+ *   "reach": {"handlers": ["on_timer"], "messages": ["vote"]} of a script; the report's "unreached" has those that no
+ *   seed reached.
  *   save: a folder for failing runs, which are written when they are found. In the end it has the first ten. "file" of
  *   an entry in the report names its file; "unsaved" says why there is no file. */
 QRT_API qrt_status qrt_campaign_new(qrt_campaign **out, const char *spec_json);

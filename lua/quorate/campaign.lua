@@ -7,6 +7,7 @@ local node = require "quorate.node"
 local owncode = require "quorate.owncode"
 local ownruns = require "quorate.ownruns"
 local plan = require "quorate.plan"
+local reachable = require "quorate.reachable"
 local results = require "quorate.results"
 local workers = require "quorate.workers"
 
@@ -121,6 +122,7 @@ local function prepare(given)
    if class or spec.properties or byzantine or own_machine then
       own = ownruns.new(specified, spec.properties, spec.grade and spec, own_machine)
       spec.protocol, spec.properties = class and own.driver.name or spec.protocol, nil
+      spec.reach = class and reachable(class)
       spec.code = not spec.grade and owncode.code(class, own.names, own.functions, byzantine, own_machine, specified)
          or nil
    end

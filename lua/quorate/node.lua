@@ -396,6 +396,8 @@ local function judged_by(class)
    return table.concat(words, " ")
 end
 
+node.Base, node.judged_by = Base, judged_by
+
 --- What the C side calls, see callback.c; it holds the nodes by number. copied: makes a protocol of its own for each
 --- node.
 function node.driver(class, copied)

@@ -150,6 +150,7 @@ local Cluster = {}
 ---@class quorate.WhenAndHowLong: quorate.When
 ---@field during? quorate.Seconds[]
 ---@field for_? quorate.Delay
+---@field on? string|string[]
 
 --- Kills a node. If the node is already down, only the contents of its disk may change.
 ---@param node quorate.Node|quorate.Node[]

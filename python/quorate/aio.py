@@ -97,6 +97,7 @@ async def campaign(
     outside: bool | None = None,
     damage: bool | None = None,
     changes: bool | None = None,
+    aim: bool | None = None,
     events: int | None = None,
     save: str | Path | None = None,
     workload: Workload | Mapping[str, Any] | None = None,
@@ -112,7 +113,7 @@ async def campaign(
     """Like :func:`quorate.campaign`. Cancelling it stops its threads."""
     fields: dict[str, Any] = {"nodes": nodes, "bug": bug, "plan": plan, "jobs": jobs, "outside": outside}
     fields |= {"damage": damage, "changes": changes, "events": events, "save": str(save) if save else None}
-    fields |= {"workload": workload, "options": options}
+    fields |= {"aim": aim, "workload": workload, "options": options}
     protocol, machine = with_byzantine(protocol, byzantine), take_own_machine(options)
     protocol = with_specification(
         protocol, invariants=invariants, eventually=eventually, sometimes=sometimes, settle=settle

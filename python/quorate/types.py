@@ -127,6 +127,7 @@ class WhenAndHowLong(When, total=False):
 
     during: Sequence[Seconds]
     for_: Delay
+    on: str | Sequence[str]
 
 
 class WorkloadFields(TypedDict, total=False):

@@ -152,4 +152,28 @@ function TestOwnRuns.test_jobs_give_the_result_of_one_process()
    })
 end
 
+function TestOwnRuns.test_faults_aim_and_the_result_lists_what_no_seed_reached()
+   local Partly = { name = "Partly" }
+   function Partly:on_propose(value, ticket)
+      self:send_all { "ask", value }
+      if value == "never proposed" then
+         self:send(1, { "resign" })
+         self:send_all({ type = "panic" })
+      end
+      self:reply(ticket)
+   end
+   function Partly:on_message(_, message)
+      self.state = message[1]
+   end
+   function Partly.on_timer() end
+   local found = assert(q.campaign { protocol = Partly, seeds = 2, events = 100, aim = true })
+   lu.assertEquals(found.unreached, { handlers = { "on_timer" }, messages = { "panic", "resign" } })
+   lu.assertStrContains(tostring(found), "handlers that no seed reached: on_timer")
+   local c <close> = q.cluster { protocol = Partly, nodes = 2 }
+   c:apply(q.plan():at(0, "crash", { on = "receive:ask" }))
+   assert(c:propose("a", { node = 1 }))
+   c:run(1)
+   lu.assertEquals({ c:node(1).up, c:node(2).up }, { true, false })
+end
+
 os.exit(lu.LuaUnit.run())

@@ -20,6 +20,7 @@ static _Thread_local struct buffer text;
 
 static void campaign_end(struct handle *h) {
     qrt_campaign *c = (qrt_campaign *)h;
+    own_script_reach(c->script, NULL);
     campaign_free(c->campaign);
     own_script_unref(c->script);
     own_machine_unref(c->machine);
@@ -29,6 +30,7 @@ static qrt_campaign *wrap(struct campaign *c, struct own_script *script) {
     qrt_campaign *out = handle_new(sizeof *out, HANDLE_CAMPAIGN, campaign_end);
     out->campaign = c;
     out->script = script;
+    own_script_reach(script, campaign_reach(c));
     return out;
 }
 

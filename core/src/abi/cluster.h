@@ -55,6 +55,8 @@ void own_script_unref(struct own_script *s);
 /* Before a run: sets the time that the script's code may take in it, in ns; 0: no limit. After the run: why the limit
  * was exceeded; NULL if it was not. */
 void own_script_time(struct own_script *s, int64_t time_ns);
+struct reached;
+void own_script_reach(struct own_script *s, struct reached *r); /* where it records its calls; NULL: nowhere */
 const char *own_script_late(const struct own_script *s);
 /* Whether saving or loading a state has failed since the last call; then e says why. False if s is NULL. */
 bool own_script_failed(struct own_script *s, struct error *e);

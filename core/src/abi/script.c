@@ -5,11 +5,13 @@
 #include <string.h>
 
 #include "abi/cluster.h"
+#include "base/cbor.h"
 #include "base/hash.h"
 #include "base/stopwatch.h"
 #include "base/text.h"
 #include "base/unicode.h"
 #include "campaign/campaign.h"
+#include "campaign/reached.h"
 #include "client/rpc/requests.h"
 #include "cluster/json/values.h"
 #include "protocol/script/script.h"
@@ -39,6 +41,7 @@ struct own_script {
     json_t *defaults;                        /* owns their texts */
     char *requests;
     struct own_launch launch;
+    struct reached *reach;     /* of its campaign; NULL: it has none */
     struct error failed;       /* the first state that could not be saved or loaded */
     int64_t time_ns;           /* processor time that its calls may take in a run; 0: any */
     int64_t spent_ns, lost_ns; /* time used in this run; time of calls that raised an error, in all runs */
@@ -121,6 +124,40 @@ static void own_leave(struct own_script *s) {
         own_end(s, "waited", s->lost_away_ns, true);
     else if (s->away_ns >= wait_max && real > work && own_waited(s, s->away_ns) >= wait_max)
         own_end(s, "waited", own_waited(s, s->away_ns), false);
+}
+
+/* ---- what a campaign has reached ---- */
+
+void own_script_reach(struct own_script *s, struct reached *r) {
+    if (s) s->reach = r;
+}
+
+static bool lacks_reach(const struct own_script *s) {
+    return s->reach && s->reach->left;
+}
+
+static void reach_message(struct own_script *s, struct bytes data) {
+    struct bytes type;
+    reached_handler(s->reach, "on_message");
+    if (cbor_type(data, &type)) reached_named(s->reach, type, true);
+}
+
+/* A request of a named workload, or a service's answer, which has more after its JSON. */
+static void reach_request(struct own_script *s, struct bytes value) {
+    json_t *body = text_to_json(value.data, value.size, 0, NULL);
+    const char *type = json_string_value(json_object_get(body, "type"));
+    char name[REACHED_NAME_MAX];
+    text_format(name, sizeof name, "on_%s", type ? type : "answer");
+    for (char *dash; (dash = strchr(name, '-'));) *dash = '_';
+    reached_handler(s->reach, name);
+    if (type) reached_handler(s->reach, "on_request");
+    json_decref(body);
+}
+
+static const char *request_handler(const struct script *x) {
+    struct bytes command = script_command(x);
+    if (!command.size) return "on_propose";
+    return *command.data == COMMAND_READ ? "on_read" : *command.data == COMMAND_WRITE ? "on_write" : "on_cas";
 }
 
 /* ---- the class, as protocol/script/script.c calls it ---- */
@@ -211,6 +248,7 @@ static void own_start(void *context, uint64_t own, struct script *x, uint8_t how
 static void own_message(void *context, uint64_t own, struct script *x, uint16_t from, struct bytes data) {
     struct own_script *s = context;
     if (!own_enter(s, x)) return;
+    if (lacks_reach(s)) reach_message(s, data);
     s->user.message(s->user.context, own, (qrt_ctx *)x, from, data.data, data.size);
     own_leave(s);
 }
@@ -218,6 +256,10 @@ static void own_message(void *context, uint64_t own, struct script *x, uint16_t 
 static void own_timer(void *context, uint64_t own, struct script *x, const char *name) {
     struct own_script *s = context;
     if (!own_enter(s, x)) return;
+    if (lacks_reach(s)) {
+        reached_handler(s->reach, "on_timer");
+        reached_named(s->reach, bytes_text(name), false);
+    }
     s->user.timer(s->user.context, own, (qrt_ctx *)x, name);
     own_leave(s);
 }
@@ -225,6 +267,8 @@ static void own_timer(void *context, uint64_t own, struct script *x, const char 
 static void own_propose(void *context, uint64_t own, struct script *x, uint64_t ticket, struct bytes value) {
     struct own_script *s = context;
     if (!own_enter(s, x)) return;
+    if (lacks_reach(s) && ticket) reached_handler(s->reach, request_handler(x));
+    if (lacks_reach(s) && !ticket) reach_request(s, value);
     s->user.propose(s->user.context, own, (qrt_ctx *)x, ticket, value.data, value.size);
     own_leave(s);
 }
@@ -233,6 +277,7 @@ static void own_opinion(void *context, uint64_t own, struct script *x, uint16_t 
                         double suspicion) {
     struct own_script *s = context;
     if (!own_enter(s, x)) return;
+    if (lacks_reach(s)) reached_handler(s->reach, "on_opinion");
     s->user.opinion(s->user.context, own, (qrt_ctx *)x, peer, suspected, suspicion);
     own_leave(s);
 }

@@ -11,6 +11,7 @@
 #include "base/text.h"
 #include "campaign/fields.h"
 #include "campaign/grade.h"
+#include "campaign/reached.h"
 #include "campaign/rpc_run.h"
 #include "campaign/save.h"
 #include "campaign/totals.h"
@@ -59,6 +60,7 @@ struct campaign {
     size_t failure_count, failure_capacity, saved_count;
     struct save save;
     uint64_t sometimes[COVERAGE_COUNT + CLAIMS_MAX]; /* seeds, by condition of coverage and then by claim */
+    struct reached reach;
     const char *properties[RUN_PROPERTIES_MAX];
     uint64_t property_hits[RUN_PROPERTIES_MAX];
     struct total totals[RUN_PROPERTIES_MAX];
@@ -143,6 +145,10 @@ static qrt_status parse_fields(struct campaign *c, const struct fields *f) {
     c->request.outside = json_is_true(json_object_get(f->root, "outside"));
     c->request.damage = json_is_true(json_object_get(f->root, "damage"));
     c->request.changes = json_is_true(json_object_get(f->root, "changes"));
+    const json_t *aim = json_object_get(f->root, "aim");
+    if (aim && !json_is_null(aim) && !json_is_boolean(aim))
+        return error_set(f->e, QRT_ETYPE, "a campaign's aim is true (every seed aims its faults) or false (none does)");
+    c->request.aim = json_is_true(aim) ? AIM_ALWAYS : json_is_false(aim) ? AIM_NEVER : AIM_SOME;
     c->request.bug = c->bug;
     s = parse_options(c, f);
     if (!s) s = spec_parse_code(c->code, json_object_get(f->root, "code"), f->e);
@@ -208,7 +214,9 @@ static void warn_of_fields(const struct draw_request *r) {
     struct rpc_options served;
     if (r->protocol->user && r->protocol->user->expects)
         rpc_warning(r->protocol, request_workload(r, &served) ? &served : NULL);
-    const char *faults = r->outside ? "outside" : r->damage ? "damage" : NULL;
+    const char *faults = r->outside ? "outside" : r->damage ? "damage" : r->aim == AIM_ALWAYS ? "aim" : NULL;
+    if ((r->outside || r->damage) && r->aim == AIM_ALWAYS)
+        warning_set("'aim' has no effect with '%s': aimed faults stay in the model, and damage no disk", faults);
     if (r->plan && faults) warning_set("'%s' has no effect beside a plan: it changes which faults are drawn", faults);
     const char *disk = json_string_value(json_object_get(r->options, "disk"));
     const struct fault_model *m = r->protocol->model;
@@ -224,7 +232,7 @@ static struct campaign *campaign_parse(struct bytes text, const struct protocol 
                                        const struct machine_class *machine, struct error *e) {
     static const char *const known[] = {"protocol", "seeds",   "first",    "nodes",   "bug",    "plan",
                                         "jobs",     "outside", "damage",   "changes", "events", "save",
-                                        "options",  "code",    "workload", "grade"};
+                                        "options",  "code",    "workload", "aim",     "reach",  "grade"};
     struct fields f = {.of = "campaign", .e = e};
     struct campaign *c = mem_zero(1, sizeof *c);
     thread_pool_init(&c->pool, 0, work, c);
@@ -241,8 +249,9 @@ static struct campaign *campaign_parse(struct bytes text, const struct protocol 
     bool serves = !s && grade && graded && request_workload(&c->request, &served);
     if (!s && grade) c->grade = grade_new(grade, graded, serves ? &served : NULL, c->request.events_min, e);
     if (!s && grade && !c->grade) s = e->status;
-    json_decref(f.root);
     if (!s) s = try_first(c, own, e);
+    if (!s) s = reached_begin(&c->reach, c->request.protocol, json_object_get(f.root, "reach"), e);
+    json_decref(f.root);
     if (!s) warn_of_fields(&c->request);
     if (!s) s = judge_options(c, e);
     if (!s) return c;
@@ -339,6 +348,7 @@ static void enter_seed(struct campaign *c, uint64_t i, const struct run_result *
     }
     for (size_t k = 0; k < COVERAGE_COUNT; k++) c->sometimes[k] += r->sometimes >> k & 1;
     for (uint64_t left = r->reached; left; left &= left - 1) c->sometimes[COVERAGE_COUNT + __builtin_ctzll(left)]++;
+    reached_wire(&c->reach, r->received);
     if (differed) row->verdict = RUN_VIOLATED;
     if (!c->grade && (row->verdict == RUN_VIOLATED || row->verdict == RUN_STUCK))
         note_failure(c, row->seed, r, differed);
@@ -419,6 +429,10 @@ static bool repeats(const struct campaign *c, const struct run_result *r) {
 
 static bool is_over(const struct campaign *c) {
     return c->pool.done >= c->seeds || (c->grade && grade_ended(c->grade));
+}
+
+struct reached *campaign_reach(struct campaign *c) {
+    return &c->reach;
 }
 
 int64_t campaign_time(const struct campaign *c) {
@@ -538,6 +552,7 @@ const char *campaign_part(struct campaign *c) {
     json_t *root = json_pack("{s:s, s:o, s:o, s:o, s:o, s:o, s:s}", "version", version_text(), "rows", rows, "failures",
                              failures, "properties", names, "hits", hits, "sometimes", sometimes, "error", c->error);
     json_object_set_new(root, "totals", totals);
+    json_object_set_new(root, "unreached", reached_value(&c->reach));
     if (c->grade) json_object_set_new(root, "grade", grade_part(c->grade));
     return dump_value(root, &c->report, 17);
 }
@@ -618,6 +633,7 @@ static bool add_part(struct campaign *c, json_t *root) {
     json_array_foreach(rows, i, one) if (!add_row(c, one, slots, json_array_size(names))) return false;
     json_array_foreach(failures, i, one) if (!add_failure(c, one)) return false;
     if (c->grade && !grade_add(c->grade, json_object_get(root, "grade"))) return false;
+    reached_add(&c->reach, json_object_get(root, "unreached"));
     if (*error) text_format(c->error, sizeof c->error, "%s", error);
     c->pool.done += json_array_size(rows);
     return true;
@@ -736,6 +752,7 @@ const char *campaign_report(struct campaign *c) {
     json_t *left_out = left_out_of(c);
     json_object_set_new(root, "ok", json_boolean(known && !c->failure_count));
     json_object_set_new(root, "not_judged", left_out);
+    json_object_set_new(root, "unreached", reached_value(&c->reach));
     add_build(root);
     if (c->grade)
         json_object_set_new(

@@ -88,6 +88,7 @@ static void coverage_event(void *context, const qrt_event *e, uint64_t number) {
     c->kinds |= 1ull << e->kind;
     if (c->next.kinds >> e->kind & 1) c->next.event(c->next.context, e, number);
     switch (e->kind) {
+    case QRT_KIND_RECEIVE: c->received[e->detail / 64] |= UINT64_C(1) << e->detail % 64; break;
     case QRT_KIND_ROLE: on_role(c, e); break;
     case QRT_KIND_CRASH: on_crash(c, e); break;
     case QRT_KIND_DROP: on_drop(c, e); break;
@@ -121,7 +122,7 @@ struct trace_sink coverage_wrap(void *context, struct trace_sink next) {
     struct coverage *c = context;
     uint64_t own = KIND(ROLE) | KIND(CRASH) | KIND(DROP) | KIND(REJECT) | KIND(TRUNCATE) | KIND(CHECKPOINT) |
                    KIND(RESTORE) | KIND(CAUGHT_UP) | KIND(PAUSE) | KIND(RETURN) | KIND(VOTE) | KIND(DECIDE) |
-                   KIND(STATE) | KIND(BALLOT) | KIND(START) | KIND(VERSION);
+                   KIND(STATE) | KIND(BALLOT) | KIND(START) | KIND(VERSION) | KIND(RECEIVE);
     *c = (struct coverage){.next = next};
     return (struct trace_sink){own | next.kinds, coverage_event, c};
 }

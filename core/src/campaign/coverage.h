@@ -56,6 +56,7 @@ enum coverage_condition {
 struct coverage {
     uint64_t seen;         /* bit per condition */
     uint64_t kinds;        /* bit k: an event of kind k reached this sink */
+    uint64_t received[4];  /* bit k: a node received a message of kind k */
     uint8_t roles[129];    /* by node */
     uint64_t begun[129];   /* by node: the last transaction that it took, until it has decided; 0 none */
     uint64_t blocked[129]; /* by node: the last transaction in which it was blocked */

@@ -11,7 +11,9 @@
 #include <string.h>
 
 #include "base/hash.h"
+#include "campaign/aim.h"
 #include "campaign/catch_up.h"
+#include "campaign/focus.h"
 #include "campaign/rpc_run.h"
 #include "client/roles/txn_workload.h"
 #include "protocol/draw.h"
@@ -110,11 +112,12 @@ static enum temper draw_temper(struct random *r) {
     return at < sizeof tempers / sizeof *tempers ? tempers[at] : TEMPER_PLAIN;
 }
 
-/* The scripted scenarios (stories) work best with a small odd number of nodes, where two majorities share one voter. */
-static uint16_t draw_nodes(struct random *r, enum temper temper) {
+/* The scripted scenarios (stories) and aimed faults work best with a small odd number of nodes, where two majorities
+ * share one voter. */
+static uint16_t draw_nodes(struct random *r, enum temper temper, bool aimed) {
     bool story = temper == TEMPER_TORN_VOTE || temper == TEMPER_FIGURE_EIGHT;
     uint16_t few = random_chance(r, 0.8) ? 3 : 5, drawn = (uint16_t)random_between(r, 3, 7);
-    return story ? few : drawn;
+    return story || aimed ? few : drawn;
 }
 
 static void draw_workload(struct run_spec *spec, const struct protocol *protocol, struct random *r, int64_t duration,
@@ -407,9 +410,10 @@ static void draw_laggard(struct run_spec *spec) {
 
 /* Moves the slots of the workload's keys between shards, the same slots repeatedly. Some seeds move them constantly and
  * lose answers, so that retries meet moves. In some, sessions expire. */
-static void draw_moves(struct run_spec *spec, int64_t duration) {
+static void draw_moves(struct run_spec *spec, int64_t duration, bool aimed) {
     struct random r = random_stream(spec->seed, 8, RANDOM_CONFIG);
     int64_t count = random_between(&r, 0, 40), shards = strtoll(spec_get(spec, "shards"), NULL, 10);
+    if (aimed && count > 10) count = 40;
     if (count > 32) {
         count *= 5;
         add_lasting_fault(spec, FAULT_LOSS, 0.05, 0, duration);
@@ -783,7 +787,10 @@ static void draw_served(struct run_spec *spec, const struct draw_request *reques
     } else if (*o->nemesis) {
         nemesis_plan(&spec->plan, o, spec->nodes, seed, &(struct error){0}); /* the cluster names a wrong fault */
     } else {
-        draw_plan(spec, request, r, o->time_limit > least ? o->time_limit : least, temper);
+        if (aim_chosen(request, seed) && o->time_limit > 2 * least)
+            aim_draw(spec, request, o->time_limit);
+        else
+            draw_plan(spec, request, r, o->time_limit > least ? o->time_limit : least, temper);
         if (!request->outside) fit_crashes(spec, request->protocol);
     }
     spec->seed = seed;
@@ -802,7 +809,8 @@ static void draw_once(struct run_spec *spec, const struct draw_request *request,
     json_t *given;
     snprintf(spec->protocol, sizeof spec->protocol, "%s", request->protocol->name);
     enum temper temper = draw_temper(&r);
-    uint16_t drawn = draw_nodes(&r, temper);
+    bool aimed = aim_chosen(request, seed);
+    uint16_t drawn = draw_nodes(&r, temper, aimed);
     struct node_list byzantine = protocol_byzantine(request->protocol);
     if (drawn < node_list_last(byzantine)) drawn = node_list_last(byzantine);
     if (drawn == byzantine.count) drawn++;
@@ -833,21 +841,26 @@ static void draw_once(struct run_spec *spec, const struct draw_request *request,
     if (number_of(spec, "shards", 0) > 0 && !strcmp(spec->workload.machine, "kv")) draw_transactions(spec, request);
     struct error ignored; /* the campaign has validated the workload */
     if (request->workload) workload_parse(&spec->workload, bytes_text(request->workload), &ignored);
+    bool changes = request->changes || bug_wanted(request).changes;
     if (request->plan) {
         plan_clone(&spec->plan, request->plan);
         plan_end_random(&spec->plan);
+    } else if (aimed && changes && !caches && !spec_get(spec, "shards") && focus_draw(spec, request, duration)) {
+        changes = false; /* it has drawn its own */
     } else {
         struct draw_request faults = *request;
         faults.outside &= !caches; /* then only clocks leave the model, so they cause any violation */
-        draw_plan(spec, &faults, &r, duration, temper);
+        if (aimed)
+            aim_draw(spec, request, duration);
+        else
+            draw_plan(spec, &faults, &r, duration, temper);
         if (caches) draw_cache_faults(spec, request, duration);
     }
     bool reads_given = spec->workload.read_count;
     finish_protocol(spec, request->protocol, &r, temper, duration, !request->plan);
     if (!request->plan && watches_health(spec)) draw_degradation(spec, duration);
-    if (!request->plan && number_of(spec, "shards", 0) > 0) draw_moves(spec, duration);
+    if (!request->plan && number_of(spec, "shards", 0) > 0) draw_moves(spec, duration, aimed);
     if (!request->plan && number_of(spec, "shards", 0)) draw_replica_replacement(spec, request->protocol, duration);
-    bool changes = request->changes || bug_wanted(request).changes;
     int64_t spares = number_of(spec, "spares", 1);
     if (changes && !request->plan && protocol_changes(request->protocol) && !spec_get(spec, "quorum") && spares > 0 &&
         spares <= FAULT_NODES_MAX - spec->nodes && !number_of(spec, "shards", 0)) {

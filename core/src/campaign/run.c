@@ -43,6 +43,8 @@ static int64_t plan_end(const struct plan *p, int64_t least) {
         if (d->at > end) end = d->at;
         if (fault_strains(d->verb) && d->at + d->delay.a > end) end = d->at + d->delay.a;
         if ((d->timing == FAULT_DURING || d->gap.kind) && d->until != INT64_MAX && d->until > end) end = d->until;
+        int64_t last = time_add(directive_has_until(d) ? d->until : d->at, d->hold);
+        if (d->moment_count && last > end) end = last;
     }
     return end;
 }
@@ -134,10 +136,11 @@ static bool strains(const struct plan *p) {
     return false;
 }
 
-/* Whether a periodic directive still repeats. Those of a drawn plan have ended before the healing. */
+/* Whether a directive may still repeat, or wait for its moment. Those of a drawn plan have ended before the healing. */
 static bool goes_on(const struct plan *p, int64_t now) {
     for (size_t i = 0; i < p->count; i++)
-        if (p->directives[i].timing == FAULT_EVERY && p->directives[i].until > now) return true;
+        if ((p->directives[i].timing == FAULT_EVERY || p->directives[i].moment_count) && p->directives[i].until > now)
+            return true;
     return false;
 }
 
@@ -234,7 +237,7 @@ static void probe(struct runner *r) {
         s = cluster_propose(c, 0, bytes_of(command.data, command.size), &r->probe, &e);
         buffer_free(&command);
     } else if (!protocol_operations(c->config.protocol)) {
-        s = cluster_propose(c, 0, bytes_text("progress"), &r->probe, &e);
+        s = cluster_propose(c, r->asked, bytes_text("progress"), &r->probe, &e);
     } else {
         if (!r->reader) s = cluster_client(c, &r->reader, &e);
         if (!s) s = cluster_submit(c, r->reader, CLIENT_READ, bytes_of(read, sizeof read), &r->probe, &e);
@@ -431,6 +434,24 @@ static void say_stuck(struct runner *r) {
                 (double)(r->spec.patience * r->spec.election_timeout) / 1e9, running, r->result.nodes);
 }
 
+/* The cluster cannot find the leader of a user's protocol that notes no roles, and would ask the same node for ever. */
+static bool asks_in_vain(struct runner *r) {
+    qrt_result result;
+    struct error e;
+    if (!r->own || r->reader || !r->probe || r->coverage.kinds & KIND(ROLE)) return false;
+    if (cluster_result(r->cluster, r->probe, &result, &e) == QRT_OK) return result.status == QRT_ENOTLEADER;
+    const struct proposal *p = cluster_proposal(r->cluster, r->probe, &e);
+    return p && !p->inner; /* it was refused, and waits to be made again */
+}
+
+static void ask_next_node(struct runner *r) {
+    for (uint16_t i = 0; i < r->result.nodes; i++) {
+        r->asked = (uint16_t)(r->asked % r->result.nodes + 1);
+        struct node_view v = cluster_view(r->cluster, r->asked);
+        if (v.up && !v.paused && !node_list_has(protocol_byzantine(r->own), r->asked)) return probe(r);
+    }
+}
+
 static void in_progress(struct runner *r) {
     qrt_result result;
     struct error e;
@@ -451,6 +472,8 @@ static void in_progress(struct runner *r) {
             say_stuck(r);
         }
         begin_drain(r);
+    } else if (asks_in_vain(r)) {
+        ask_next_node(r);
     } else if (s == QRT_OK && result.status != QRT_ENOLEADER && !probe_is_pending(r, &result)) { /* propose again */
         probe(r);
     }
@@ -747,6 +770,7 @@ static void in_check(struct runner *r) {
     r->result.events = trace_of(r)->count;
     r->result.hash = trace_hash(trace_of(r));
     r->result.sometimes = r->coverage.seen;
+    memcpy(r->result.received, r->coverage.received, sizeof r->result.received);
     r->phase = r->explains && r->result.violated && spec_get(&r->spec, "bug") && !r->own ? RUN_CULPRIT : RUN_DONE;
     if (r->own || r->spec.machine)
         judge_own(r, &counts);

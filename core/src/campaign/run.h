@@ -55,15 +55,18 @@ struct run_spec {
     const struct machine_class *machine; /* the user's own, which outlives the run and is not in its file; else NULL */
 };
 
+enum aim_share { AIM_SOME = 0, AIM_NEVER = 1, AIM_ALWAYS = 2 }; /* which seeds aim their faults: campaign/aim.h */
+
 struct draw_request { /* what a campaign fixes; the rest is drawn */
     const struct protocol *protocol;
     uint16_t nodes;          /* 0: drawn */
     const char *bug;         /* "" none */
     const struct plan *plan; /* NULL: drawn */
     uint64_t events_min;
-    json_t *options;      /* by name: a text, or an array of them to draw from; NULL: all are drawn */
-    const char *code;     /* NULL: none */
-    bool outside;         /* draw beyond the fault model */
+    json_t *options;  /* by name: a text, or an array of them to draw from; NULL: all are drawn */
+    const char *code; /* NULL: none */
+    bool outside;     /* draw beyond the fault model */
+    enum aim_share aim;
     bool damage;          /* draw damaged disks too, if the model tolerates a lost disk */
     bool changes;         /* draw membership changes and leadership transfers, if the protocol has them */
     const char *workload; /* JSON of the clients' fields that are fixed; NULL: all are drawn */
@@ -129,6 +132,7 @@ struct run_result {
     bool worked;                     /* a request was answered; if the protocol takes no requests, a message was sent */
     bool real_time;                  /* its programs ran by the wall clock, so it cannot be repeated */
     bool late;                       /* the caller's code took more time than it had */
+    uint64_t received[4];            /* bit per kind of the messages that arrived */
     uint64_t kinds;                  /* bit per kind of the events that were judged */
 };
 
@@ -149,6 +153,7 @@ struct runner {
     int64_t settle_end; /* it waits for `eventually` no longer than this; 0: it has not begun to */
     uint64_t probes;    /* so far */
     uint16_t reader;    /* the client that probes with a read; 0: not created yet */
+    uint16_t asked;     /* the node that gets the next probe; 0: the cluster chooses */
     struct run_result result;
     bool answered;                 /* progress was made */
     bool spent;                    /* it ended at its budget of memory */

@@ -109,7 +109,7 @@ static bool sooner(struct run_spec *spec, size_t i) {
     if (by < spec->election_timeout / 4) return false;
     for (size_t k = 0; k < p->count; k++) {
         struct directive *d = &p->directives[k];
-        if (d->timing == FAULT_DURING || d->timing == FAULT_EVERY) pull(&d->until, from, by);
+        if (directive_has_until(d)) pull(&d->until, from, by);
         pull(&d->at, from, by);
     }
     return true;
@@ -123,7 +123,7 @@ static bool hasten(struct run_spec *spec) {
     if (first == INT64_MAX || first < 4 * spec->election_timeout) return false;
     for (size_t i = 0; i < spec->plan.count; i++) {
         struct directive *d = &spec->plan.directives[i];
-        if ((d->timing == FAULT_DURING || d->timing == FAULT_EVERY) && d->until != INT64_MAX) d->until -= d->at / 2;
+        if (directive_has_until(d)) d->until -= d->at / 2;
         d->at -= d->at / 2;
     }
     return true;

@@ -104,6 +104,7 @@ qrt_status cluster_takes(const struct cluster *c, const struct plan *plan, struc
         if (plan->directives[i].verb == FAULT_MOVE && check_move(c, &plan->directives[i], e)) return e->status;
     for (size_t i = 0; i < plan->count; i++) {
         uint8_t verb = plan->directives[i].verb;
+        if (plan->directives[i].moment_count && cluster_refuses(c, FEATURE_AIMED_FAULTS, e)) return e->status;
         if (fault_moves(verb) && cluster_refuses_this(c, FEATURE_MESSAGE_FAULTS, fault_verb_name(verb), e))
             return e->status;
     }

@@ -153,6 +153,7 @@ static const struct refusal REFUSALS[] = {
 
     WITH(MESSAGE_FAULTS, LIVE,
          "'{this}' needs a simulated cluster: a live message has arrived before anybody can name it; use 'loss' or 'delay'"),
+    WITH(AIMED_FAULTS, LIVE, "'on' needs a simulated cluster: a live node has gone on before a fault can reach it; use 'at'"),
     WITH(ORDERED_STEPS, LIVE, "'{this}' needs a simulated cluster: live nodes take their steps by themselves"),
     WITH(ORDERED_STEPS, COSTS_OR_SHARDS,
          "'{this}' needs a simulated cluster without shards, message_time, processor and card: it orders the steps of "

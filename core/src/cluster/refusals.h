@@ -72,6 +72,7 @@
     X(NODE_DATA, "the log and the values of one node")                        \
     X(NODE_STATE, "the state of one node")                                    \
     X(MESSAGE_FAULTS, "faults of single messages")                            \
+    X(AIMED_FAULTS, "faults that wait for a moment (`on`)")                   \
     X(ORDERED_STEPS, "plans that order single steps")                         \
     X(OWN_CODE, "a protocol or state machine of your own")                    \
     X(INTERPRETED, "your code in Python or Lua")                              \

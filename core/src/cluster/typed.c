@@ -82,7 +82,7 @@ static qrt_status check_second(const json_t *call, const struct verb *verb, stru
 /* ---- roles ---- */
 
 static bool is_now(const json_t *call) {
-    static const char *const times[] = {"at", "after", "every", "during"};
+    static const char *const times[] = {"at", "after", "every", "during", "on"};
     for (size_t i = 0; i < sizeof times / sizeof *times; i++)
         if (json_object_get(call, times[i]) && !json_is_null(json_object_get(call, times[i]))) return false;
     return true;

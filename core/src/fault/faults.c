@@ -19,6 +19,7 @@
 
 #define APPLIED_ID 0x80000000u /* ids of a script's own verbs; a plan's stay below */
 #define NO_ITEM UINT32_MAX
+#define HITS_MAX 64                   /* aimed directives that one step sets off; further ones keep waiting */
 #define STEP_NS 100000                /* that a node's step takes where a hog leaves it half of the processor */
 #define SEED_SALT 0x6661756c74732121u /* keeps our keyed draws apart from others of the same seed */
 
@@ -38,12 +39,13 @@ struct item {
     int64_t end;        /* of the latest firing; INT64_MAX: none */
     uint32_t references;
     uint32_t next_free;
+    bool follows; /* it is aimed, and names no node: it hits the node that had the moment */
 };
 
 struct moment {
     int64_t time;
     uint32_t id, number, item;
-    uint16_t node; /* an end that concerns this node alone; 0: what the directive says */
+    uint16_t node; /* that an end concerns alone, or that had an aimed directive's moment; 0: what the directive says */
     bool ends;
     bool worst; /* the peak of a strain: the node is stopped, or that stop is undone */
 };
@@ -95,6 +97,7 @@ struct faults {
     uint32_t (*held)[2];        /* [0..nodes]: how many timed crashes and pauses hold that node */
     struct condition *standing; /* in the order in which they began */
     size_t standing_count, standing_capacity;
+    struct aims *aims; /* each directive that waits there has a reference */
     struct fault_log log;
     int64_t now; /* of the latest moment; only for the log */
 };
@@ -117,8 +120,9 @@ static uint32_t item_new(struct faults *f, const struct directive *d, int64_t or
     memset(it, 0, sizeof *it);
     it->d = *d;
     it->d.at = time_add(origin, d->at);
-    bool has_until = d->timing == FAULT_EVERY || d->timing == FAULT_DURING;
-    if (has_until && d->until != INT64_MAX) it->d.until = time_add(origin, d->until);
+    if (directive_has_until(d)) it->d.until = time_add(origin, d->until);
+    bool centred = d->shape == FAULT_ONE || d->shape == FAULT_BRIDGE;
+    it->follows = d->moment_count && (d->verb == FAULT_PARTITION ? centred && !d->node : !d->target);
     it->end = INT64_MAX;
     return i;
 }
@@ -465,6 +469,7 @@ static void heal(struct faults *f) {
 /* Cancels all future beginnings. Directives that have begun keep their ends. */
 static void cancel(struct faults *f) {
     size_t count = f->moment_count;
+    for (uint32_t item; aims_drop(f->aims, &item);) item_release(f, item);
     f->moment_count = 0;
     memset(f->held, 0, (f->nodes + 1u) * sizeof *f->held);
     for (size_t i = 0; i < count; i++) {
@@ -544,7 +549,14 @@ static bool kill(struct faults *f, const struct moment *m, struct fault_action *
     return true;
 }
 
+/* The directive's earlier firing has ended by now, so nothing needs the node that it hit. */
+static void follow(struct directive *d, uint16_t node) {
+    d->node = node;
+    if (d->verb != FAULT_PARTITION) d->target = FAULT_NODE;
+}
+
 static bool begin(struct faults *f, const struct moment *m, struct fault_action *action) {
+    if (f->items[m->item].follows) follow(&f->items[m->item].d, m->node);
     struct directive d = f->items[m->item].d;
     uint64_t random = random_keyed(f->seed, d.id, m->number);
     int64_t length = firing_length(&d, random);
@@ -609,6 +621,42 @@ int64_t faults_next(const struct faults *f) {
     return f->moment_count ? f->moments[0].time : INT64_MAX;
 }
 
+bool faults_aim(const struct faults *f) {
+    return aims_wait(f->aims);
+}
+
+/* Brings the ends of an item's firings forward. */
+static void end_firings(struct faults *f, uint32_t item, int64_t now) {
+    size_t count = f->moment_count;
+    f->moment_count = 0;
+    memset(f->held, 0, (f->nodes + 1u) * sizeof *f->held);
+    for (size_t i = 0; i < count; i++) {
+        struct moment m = f->moments[i];
+        if (m.item == item) m.time = now;
+        moment_push(f, m);
+        item_release(f, m.item);
+    }
+}
+
+bool faults_see(struct faults *f, const struct step_done *step, int64_t now) {
+    struct aim_hit hits[HITS_MAX];
+    size_t count = aims_wait(f->aims) ? aims_hit(f->aims, step, now, hits, HITS_MAX) : 0;
+    bool due = false;
+    for (const struct aim_hit *h = hits; h < hits + count; h++) {
+        if (h->number != AIM_OVER) {
+            end_firings(f, h->item, now);
+            moment_push(f, (struct moment){now, f->items[h->item].d.id, h->number, h->item, step->node, false});
+            due = true;
+        }
+        if (h->last) item_release(f, h->item);
+    }
+    return due;
+}
+
+struct aims_missed faults_missed(const struct faults *f, int64_t now) {
+    return aims_missed(f->aims, now);
+}
+
 void faults_hit(struct faults *f, const struct fault_action *action, uint16_t node) {
     const struct directive *d = &action->directive;
     uint32_t item = item_of(f, action);
@@ -635,6 +683,10 @@ static void directive_schedule(struct faults *f, const struct directive *d, int6
     if (own->gap.kind) own->at = time_add(own->at, gap_before(f, own, 0));
     bool never = own->timing == FAULT_EVERY && own->at > own->until;
     f->items[item].references++; /* while it may be that no moment holds it */
+    if (own->moment_count) {
+        aims_add(&f->aims, own, item, f->seed);
+        return;
+    }
     if (!never) moment_push(f, (struct moment){own->at, own->id, 0, item, 0, false});
     item_release(f, item);
 }
@@ -696,6 +748,7 @@ void faults_free(struct faults *f) {
     free(f->moments);
     free(f->standing);
     free(f->log.records);
+    aims_free(f->aims);
     free(f);
 }
 
@@ -707,6 +760,7 @@ struct faults *faults_clone(const struct faults *f) {
     copy->items = mem_copy_array(f->items, f->item_count, &copy->item_capacity, sizeof *f->items);
     copy->moments = mem_copy_array(f->moments, f->moment_count, &copy->moment_capacity, sizeof *f->moments);
     copy->standing = mem_copy_array(f->standing, f->standing_count, &copy->standing_capacity, sizeof *f->standing);
+    copy->aims = aims_clone(f->aims);
     copy->log = fault_log_copy(&f->log);
     return copy;
 }
@@ -875,7 +929,7 @@ int64_t faults_release(struct faults *f, uint8_t verb, uint16_t node) {
 }
 
 bool faults_coming(const struct faults *f) {
-    bool coming = false;
+    bool coming = aims_wait(f->aims);
     for (size_t i = 0; i < f->moment_count; i++) coming |= !f->moments[i].ends && !f->moments[i].worst;
     return coming;
 }
@@ -940,7 +994,9 @@ uint64_t faults_fingerprint(const struct faults *f) {
         if (it->d.timing == FAULT_EVERY && it->d.until != INT64_MAX) h = hash_fold(h, (uint64_t)(it->d.until - base));
         sum += h;
     }
-    hash = hash_fold(hash_fold(hash, sum), f->applied_count);
+    for (size_t i = 0; aims_wait(f->aims) && i < f->item_count; i++)
+        if (f->items[i].references && f->items[i].d.moment_count) sum += directive_hash(&f->items[i].d, f->nodes);
+    hash = aims_fingerprint(f->aims, hash_fold(hash_fold(hash, sum), f->applied_count));
     for (size_t i = 0; i < f->standing_count; i++) {
         const struct condition *c = &f->standing[i];
         hash = hash_fold(hash, directive_hash(&f->items[c->item].d, f->nodes));

@@ -11,6 +11,7 @@
  * later holds. A node stays down (paused) until the last crash (pause) with an end that hit it has ended. */
 #pragma once
 
+#include "fault/aim.h"
 #include "fault/log.h"
 
 struct faults;
@@ -52,6 +53,10 @@ void faults_add(struct faults *f, const struct plan *plan, int64_t now);
 int64_t faults_next(const struct faults *f);
 /* Takes the next action due at or before now, in (time, id) order; false if nothing is due. */
 bool faults_take(struct faults *f, int64_t now, struct fault_action *action);
+bool faults_aim(const struct faults *f); /* aimed directives wait: the runtime must report each step */
+/* Reports a step of a node. True: it has made an action due. */
+bool faults_see(struct faults *f, const struct step_done *step, int64_t now);
+struct aims_missed faults_missed(const struct faults *f, int64_t now);
 /* Writes the nodes that a directive hits to `out`, in order, and returns how many. leader 0: there is no leader.
  * suits[id] says which nodes are eligible (NULL: all). A named node or the leader is hit even if it is not eligible.
  * out has room for `nodes`. */

@@ -11,6 +11,8 @@
  *   "during": [s, s]              from the first time to the second. Conditions end then, and what was done to nodes is
  *                                 undone (a crash by a restart, a pause by a resume)
  *   "for": s                      with at, after or every: each firing ends in the same way after that long
+ *   "on": moment, or a list       with at or after: from then on it waits for each moment in turn, until "until", and
+ *                                 hits the node that had it (fault/aim.h). Each firing ends the one before
  *   "do": verb                    with its own fields: see fault/verbs.c, and the examples in docs/guides/plans.md
  *   "id": n                       unique in the plan (default: the next): the key of the directive's random choices
  *
@@ -29,6 +31,8 @@
 #define SIM_NODES_MAX 1000                      /* of a user's own protocol in the simulator */
 #define SIM_NODE_WORDS (SIM_NODES_MAX / 64 + 1) /* of a set with a bit for each */
 #define FAULT_GROUPS_MAX 8
+#define FAULT_MOMENTS_MAX 8 /* of an aimed directive */
+#define FAULT_MOMENT_MAX 48 /* bytes of each, with the NUL */
 #define FAULT_DIRECTIVES_MAX 65536
 /* Ten years: sums of two stay far from overflow. */
 #define FAULT_TIME_MAX_NS ((int64_t)1000000000 * 86400 * 3650)
@@ -143,7 +147,7 @@ struct directive {
     int32_t effect;    /* FAULT_CRASH: -1 at once */
     uint8_t group_count;
     uint8_t group_of[SIM_NODES_MAX + 1]; /* by node id: 1..group_count; 0: in no group, cut from all */
-    int64_t at, until, period;           /* ns; until: end of EVERY (INT64_MAX: never) or of DURING */
+    int64_t at, until, period;           /* ns; until: see directive_has_until; INT64_MAX: never */
     int64_t hold;                        /* ns; "for": a firing of AT, AFTER or EVERY is undone after it; 0: never */
     double probability;
     struct distribution delay;
@@ -158,7 +162,13 @@ struct directive {
     /* For a FAULT_EVERY with random times. gap: from the end of one firing to the next (kind 0: not random). length:
      * how long a firing lasts (kind 0: `hold` applies). The first gap starts at `at`, and `period` is 0. */
     struct distribution gap, length;
+    uint8_t moment_count; /* above 0: it is aimed */
+    char on[FAULT_MOMENTS_MAX][FAULT_MOMENT_MAX];
 };
+/* Whether `until` is a time: the end of its repetitions, of itself, or of its wait. */
+static inline bool directive_has_until(const struct directive *d) {
+    return (d->timing == FAULT_EVERY || d->timing == FAULT_DURING || d->moment_count) && d->until != INT64_MAX;
+}
 
 struct plan {
     struct directive *directives;

@@ -7,6 +7,7 @@
 #include "base/option.h"
 #include "base/order.h"
 #include "base/text.h"
+#include "fault/aim.h"
 #include "fault/fields.h"
 #include "fault/plan.h"
 #include "fault/verbs.h"
@@ -69,17 +70,44 @@ static qrt_status read_for(const struct reading *r, const json_t *value, struct 
     return read_time(r, "for", value, 1, FAULT_TIME_MAX_NS, &d->hold);
 }
 
+static qrt_status read_on(const struct reading *r, const json_t *value, struct directive *d) {
+    size_t count = json_is_array(value) ? json_array_size(value) : 1;
+    if (!count || count > FAULT_MOMENTS_MAX)
+        return refuse(r, QRT_ERANGE, "'on' names 1 to %d moments, not %zu", FAULT_MOMENTS_MAX, count);
+    for (size_t i = 0; i < count; i++) {
+        const json_t *word = json_is_array(value) ? json_array_get(value, i) : value;
+        if (!json_is_string(word) || json_string_length(word) >= FAULT_MOMENT_MAX)
+            return refuse_value(r, QRT_ETYPE, "on", "a short text, such as \"leader\", or a list of them", value);
+        qrt_status status = aim_check(r, json_string_value(word));
+        if (status) return status;
+        text_format(d->on[i], sizeof d->on[i], "%s", json_string_value(word));
+    }
+    d->moment_count = (uint8_t)count;
+    d->until = INT64_MAX;
+    return QRT_OK;
+}
+
 /* In the order in which they are read: a field comes before those that depend on it. */
 static const struct {
     const char *name;
     bool ends; /* only of what can be undone */
     qrt_status (*read)(const struct reading *r, const json_t *value, struct directive *d);
 } times[] = {
-    {"id", false, read_number},    {"at", false, read_at},       {"after", false, read_after},
-    {"every", false, read_every},  {"start", false, read_start}, {"until", false, read_until},
-    {"during", true, read_during}, {"for", true, read_for},
+    {"id", false, read_number},   {"at", false, read_at},        {"after", false, read_after},
+    {"every", false, read_every}, {"on", true, read_on},         {"start", false, read_start},
+    {"until", false, read_until}, {"during", true, read_during}, {"for", true, read_for},
 };
 #define TIMES (sizeof times / sizeof *times)
+
+static qrt_status check_aim(const struct reading *r, const struct directive *d) {
+    if (d->verb != FAULT_CRASH && d->verb != FAULT_PAUSE && d->verb != FAULT_PARTITION)
+        return refuse(r, QRT_EINVAL, "'on' works only with crash, pause, isolate and partition");
+    if (d->timing == FAULT_EVERY || d->timing == FAULT_DURING)
+        return refuse(r, QRT_EINVAL, "'on' works only with 'at' or 'after'; to repeat a moment, give a list");
+    if (d->moment_count > 1 && !d->hold) return refuse(r, QRT_EINVAL, "a list in 'on' needs 'for'");
+    if (d->timing == FAULT_AT && d->until < d->at) return refuse(r, QRT_ERANGE, "'until' is before 'at'");
+    return QRT_OK;
+}
 
 static qrt_status check_timing(const struct reading *r, const json_t *object, struct directive *d, bool now) {
     static const char *const words[] = {"at", "after", "every", "during"};
@@ -93,6 +121,7 @@ static qrt_status check_timing(const struct reading *r, const json_t *object, st
     if (!found) d->timing = FAULT_AT;
     bool every = d->timing == FAULT_EVERY;
     if (!every && json_object_get(object, "start")) return refuse(r, QRT_EINVAL, "'start' works only with 'every'");
+    if (d->moment_count) return check_aim(r, d);
     if (!every && json_object_get(object, "until"))
         return refuse(r, QRT_EINVAL, "'until' works only with 'every'; use 'during' or 'for'");
     if (every && d->until < d->at) return refuse(r, QRT_ERANGE, "'until' is before the first time");
@@ -131,7 +160,8 @@ static qrt_status name_given(const struct reading *r, json_t *object, const stru
     }
     const struct takes *first = verb->takes;
     bool dropped = given && !json_array_size(given); /* Lua cannot keep a nil in a list */
-    if (dropped && first->required && !strcmp(first->field->name, "node") && !json_object_get(object, "node"))
+    if (dropped && !json_object_get(object, "on") && first->required && !strcmp(first->field->name, "node") &&
+        !json_object_get(object, "node"))
         json_object_set_new(object, "node", json_null());
     json_object_del(object, "given");
     return QRT_OK;
@@ -204,7 +234,8 @@ static qrt_status check_given(const struct reading *r, const json_t *object, con
             if (found == t->field->name) return refuse(r, QRT_EINVAL, "it has both '%s' and '%s'", found, other);
             found = other;
         }
-        if (found || !t->required) continue;
+        bool aimed = json_object_get(object, "on") && !strcmp(t->field->name, "node"); /* it hits who had the moment */
+        if (found || !t->required || aimed) continue;
         if (other) return refuse(r, QRT_EINVAL, "'%s' needs '%s' or '%s'", verb->word, t->field->name, other);
         return refuse_missing(r, verb, t->field->name);
     }
@@ -387,6 +418,16 @@ static void print_field_drawn(struct buffer *out, const char *name, const struct
     print_distribution(out, d);
 }
 
+static void print_aim(struct buffer *out, const struct directive *d) {
+    json_t *list = json_array();
+    for (size_t i = 0; i < d->moment_count; i++) json_array_append_new(list, json_string(d->on[i]));
+    char *text = text_of_json(d->moment_count > 1 ? list : json_array_get(list, 0), JSON_ENCODE_ANY);
+    buffer_printf(out, ", \"on\": %s", text);
+    if (d->until != INT64_MAX) print_field_time(out, "until", d->until);
+    free(text);
+    json_decref(list);
+}
+
 static void print_timing(struct buffer *out, const struct directive *d) {
     buffer_printf(out, "{\"id\": %u", (unsigned)d->id);
     if (d->timing == FAULT_EVERY) {
@@ -405,6 +446,7 @@ static void print_timing(struct buffer *out, const struct directive *d) {
     } else {
         print_field_time(out, d->timing == FAULT_AFTER ? "after" : "at", d->at);
     }
+    if (d->moment_count) print_aim(out, d);
     if (d->length.kind)
         print_field_drawn(out, "for", &d->length);
     else if (d->hold)

@@ -14,6 +14,7 @@
 #include "fault/shrink.h"
 
 #include <stdlib.h>
+#include <string.h>
 
 #include "base/check.h"
 
@@ -47,6 +48,28 @@ static bool rule_fewer(struct directive *d) {
     if (d->timing != FAULT_EVERY || d->until == INT64_MAX || d->until < d->at + 2 * period) return false;
     d->until = d->at + (d->until - d->at) / 2;
     return true;
+}
+
+static bool rule_no_last_moment(struct directive *d) {
+    if (d->moment_count < 2) return false;
+    d->moment_count--;
+    return true;
+}
+
+static bool without_first_moments(struct directive *d, uint8_t count) {
+    if (d->moment_count <= count) return false;
+    d->moment_count -= count;
+    memmove(d->on[0], d->on[count], d->moment_count * sizeof *d->on);
+    return true;
+}
+
+static bool rule_no_first_moment(struct directive *d) {
+    return without_first_moments(d, 1);
+}
+
+/* Campaigns draw chains in rounds of three. */
+static bool rule_no_first_round(struct directive *d) {
+    return without_first_moments(d, 3);
 }
 
 static bool rule_no_effect(struct directive *d) {
@@ -116,14 +139,14 @@ static bool rule_round_time(struct directive *d) {
     int64_t at = (d->at + ROUND_NS / 2) / ROUND_NS * ROUND_NS, moved = at - d->at;
     if (!moved) return false;
     d->at = at;
-    bool has_until = d->timing == FAULT_DURING || (d->timing == FAULT_EVERY && d->until != INT64_MAX);
-    if (has_until) d->until += moved;
+    if (directive_has_until(d)) d->until += moved;
     return true;
 }
 
 static bool (*const rules[])(struct directive *d) = {
-    rule_once,    rule_fewer,   rule_no_effect,         rule_disk_kept,      rule_disk_unsynced, rule_both_ways,
-    rule_shorter, rule_certain, rule_round_probability, rule_constant_delay, rule_no_drift,      rule_round_time,
+    rule_once,      rule_fewer,      rule_no_effect,      rule_disk_kept,         rule_disk_unsynced,
+    rule_both_ways, rule_shorter,    rule_certain,        rule_round_probability, rule_constant_delay,
+    rule_no_drift,  rule_round_time, rule_no_last_moment, rule_no_first_round,    rule_no_first_moment,
 };
 #define RULE_COUNT (sizeof rules / sizeof rules[0])
 

@@ -62,6 +62,16 @@ static void write_properties(struct sheet *s, const json_t *r) {
     free(names);
 }
 
+static void write_unreached(struct sheet *s, const json_t *unreached, const char *list, const char *what) {
+    struct buffer names = {0};
+    size_t i;
+    json_t *name;
+    json_array_foreach(json_object_get(unreached, list), i, name)
+        buffer_printf(&names, "%s%s", i ? ", " : "", text_of(name));
+    if (names.size) sheet_line(s, "%s that no seed reached: %s", what, buffer_text(&names));
+    buffer_free(&names);
+}
+
 void write_campaign(struct sheet *s, const json_t *r) {
     const json_t *violations = json_object_get(r, "violations"), *stuck = json_object_get(r, "stuck");
     double seconds = real_at(r, "seconds"), events = real_at(r, "events");
@@ -73,6 +83,8 @@ void write_campaign(struct sheet *s, const json_t *r) {
     write_properties(s, r);
     write_sometimes(s, json_object_get(r, "sometimes"));
     json_array_foreach(json_object_get(r, "warnings"), i, one) sheet_line(s, "%s", text_of(one));
+    write_unreached(s, json_object_get(r, "unreached"), "handlers", "handlers");
+    write_unreached(s, json_object_get(r, "unreached"), "messages", "kinds of messages");
     json_array_foreach(violations, i, one) if (i < LISTED) write_violation(s, one);
     json_array_foreach(stuck, i, one) if (i < LISTED) write_failure(s, one, "makes no progress");
     /* The timing comes last, because the lines before it are the same in every run. */

@@ -94,7 +94,8 @@ class CampaignResult(Report, kind="campaign"):
     `not_judged` has the properties that are left out, each with the reason. `sometimes` counts the seeds that
     met each condition; a condition with 0 was never exercised. `unknown` counts the seeds in which a
     property is unknown, and `why_unknown` has the reason for each such property. `hash` covers all trace
-    hashes, in the order of the seeds, and does not depend on `jobs`. `version` and `commit` are Quorate's."""
+    hashes, in the order of the seeds, and does not depend on `jobs`. `version` and `commit` are Quorate's.
+    `unreached` lists the "handlers" and the kinds of "messages" that no seed reached."""
 
     seeds: int
     violations: tuple[Violation, ...]
@@ -114,6 +115,7 @@ class CampaignResult(Report, kind="campaign"):
     why_unknown: Mapping[str, str] = field(default_factory=dict)
     not_judged: Mapping[str, str] = field(default_factory=dict)
     warnings: Sequence[str] = ()  # a line for each `sometimes` of yours that no seed has reached
+    unreached: Mapping[str, Sequence[str]] = field(default_factory=dict)
 
     @classmethod
     def from_report(cls, report: Mapping[str, Any]) -> CampaignResult:
@@ -199,7 +201,7 @@ class Campaign:
 
             if not isinstance(own, OwnRuns):
                 raise WrongTypeError("pass your own class or properties to campaign(), not to Campaign()")
-        self.spec, self._user_runs = {**spec, **(own.fields() if own else {})}, own
+        self.spec, self._user_runs = {**spec, **(own.fields() | own.reach() if own else {})}, own
         if own is not None and "grade" in spec:
             own.repeats(spec)
         text = encode(written(self.spec))
@@ -333,6 +335,7 @@ def campaign(
     outside: bool | None = None,
     damage: bool | None = None,
     changes: bool | None = None,
+    aim: bool | None = None,
     events: int | None = None,
     save: str | Path | None = None,
     workload: Workload | Mapping[str, Any] | str | None = None,
@@ -346,7 +349,8 @@ def campaign(
     **options: Unpack[CampaignOptions],
 ) -> CampaignResult:
     """Runs that many seeds (or a range of them) and judges every run. Each has at least `events` events, and
-    faults drawn inside the protocol's fault model (with `outside`, beyond it).
+    faults drawn inside the protocol's fault model (with `outside`, beyond it). Some seeds aim their faults at
+    what nodes do (docs/guides/plans.md); with `aim` True all do, with False none.
 
     `nodes`: None draws 3 to 7. `bug` switches on a published mistake; see :func:`bugs`. `damage` also draws
     damaged disks, if the fault model tolerates a lost disk. `changes` also draws changes of members, leases,
@@ -371,7 +375,7 @@ def campaign(
     fields: dict[str, Any] = {"nodes": nodes, "bug": bug, "plan": plan, "jobs": jobs, "outside": outside}
     fields |= {"damage": damage, "changes": changes, "events": events, "save": str(save) if save else None}
     machine = take_own_machine(options)
-    fields |= {"workload": workload, "options": options}
+    fields |= {"aim": aim, "workload": workload, "options": options}
     protocol = with_byzantine(protocol, byzantine)
     protocol = with_specification(
         protocol, invariants=invariants, eventually=eventually, sometimes=sometimes, settle=settle

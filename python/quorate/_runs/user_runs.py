@@ -13,12 +13,13 @@ from quorate._runs.twice import importable, twice
 from quorate._user.locate import code_of
 from quorate._user.machine import MachineFactory, Machines
 from quorate._user.node import Node
+from quorate._user.reachable import reachable
 from quorate._user.scripts import Scripts
 from quorate._user.shared_state import Sharing
 from quorate.errors import ArgumentError
 
 # The fields of a campaign on which a seed's run depends.
-_RUN_FIELDS = ("events", "outside", "nodes", "plan", "workload", "options")
+_RUN_FIELDS = ("events", "outside", "nodes", "plan", "workload", "options", "aim")
 
 
 class OwnRuns:
@@ -48,6 +49,10 @@ class OwnRuns:
         """The fields that describe the user's code in a campaign's specification."""
         code = {"code": code_of(self.kind, self.properties, self.machine)}
         return {"protocol": self.kind.__name__, **code} if self.kind else code
+
+    def reach(self) -> dict[str, Any]:
+        """The field of a campaign that says what its seeds should reach in the user's class."""
+        return {"reach": reachable(self.kind, self.scripts.operations)} if self.kind and self.scripts else {}
 
     def repeats(self, spec: Mapping[str, Any]) -> None:
         """Prepares for a grade, which repeats seeds of this specification to check determinism

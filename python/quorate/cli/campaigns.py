@@ -58,6 +58,11 @@ def campaign_arguments(sub: Parser) -> None:
     sub.add_argument(
         "--damage", action="store_true", help="also draw damaged disks, if the protocol tolerates a lost disk"
     )
+    sub.add_argument(
+        "--aim",
+        action=argparse.BooleanOptionalAction,
+        help="all seeds aim their faults at what nodes do, or none (default: some)",
+    )
     sub.add_argument("--transactions", metavar="KIND", help="with shards: bank, list-append or none")
     sub.add_argument("--save", metavar="DIR", default=".", help="folder for failing runs (default: here)")
     add_option(
@@ -71,7 +76,7 @@ def campaign(arguments: argparse.Namespace) -> int:
     plan = Plan.load(arguments.plan) if arguments.plan else None
     fields = {name: getattr(arguments, name) for name in ("first", "nodes", "bug", "jobs", "events", "save")}
     fields.update(plan=plan, outside=arguments.outside or None, damage=arguments.damage or None)
-    fields.update(changes=arguments.changes or None)
+    fields.update(changes=arguments.changes or None, aim=arguments.aim)
     fields["options"] = option_values(arguments.option) or None
     fields["workload"] = arguments.transactions and {"transactions": arguments.transactions}
     own = None

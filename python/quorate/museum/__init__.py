@@ -18,7 +18,7 @@ from quorate.museum.commit import SecondThoughts, SteadyCommit
 from quorate.museum.heartbeat import OwnClock, SendersClock, completeness
 from quorate.museum.paxos import FirstValue, Synod
 from quorate.museum.placement import last_come
-from quorate.museum.raft import ElectedBlind, ElectedByLog
+from quorate.museum.raft import CountsOldEntries, ElectedBlind, ElectedByLog
 from quorate.museum.vote import SmallerValue
 
 
@@ -91,6 +91,15 @@ EXHIBITS = (
         "a vote is granted without comparing logs",
         "agreement",
         "a textbook's Raft",
+        (),
+        ElectedByLog,
+    ),
+    Exhibit(
+        "raft-figure-8",
+        CountsOldEntries,
+        "an entry of an earlier term is committed by counting its copies",
+        "agreement",
+        "Raft paper, figure 8",
         (),
         ElectedByLog,
     ),

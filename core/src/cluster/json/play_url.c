@@ -99,7 +99,7 @@ static const char *disk_name(uint8_t fate) {
 
 /* Encodes a fault that the page's menus offer: for one node or link, at once. False: it is another kind of fault. */
 static bool put_fault(struct touches *t, const struct call *call, const struct directive *d) {
-    bool now = d->id == 1 && d->timing == FAULT_AT && !d->at && !d->hold;
+    bool now = d->id == 1 && d->timing == FAULT_AT && !d->at && !d->hold && !d->moment_count;
     bool link = d->from && !d->one_way, node = d->target == FAULT_NODE && d->node;
     const char *name = fault_verb_name(d->verb);
     if (!now) return false;

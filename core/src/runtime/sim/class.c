@@ -170,7 +170,14 @@ static const struct history *history_of(void *runtime) {
 }
 
 static void counts(void *runtime, struct runtime_counts *out) {
-    *out = ((struct sim *)runtime)->counts;
+    const struct sim *s = runtime;
+    struct aims_missed missed = faults_missed(s->faults, s->now);
+    *out = s->counts;
+    if (missed.count && (!out->idle || missed.at < out->idle_ns)) {
+        out->idle_ns = missed.at;
+        out->idle_verb = missed.verb;
+    }
+    out->idle += missed.count;
 }
 
 static uint64_t fingerprint(void *runtime) {

@@ -130,6 +130,7 @@ static void refresh_nodes(struct sim *s) {
 
 void sim_faults_changed(struct sim *s) {
     refresh_nodes(s);
+    s->aiming = faults_aim(s->faults);
     int64_t next = faults_next(s->faults);
     if (next == INT64_MAX) {
         s->fault_queued = ALARM_NEVER;

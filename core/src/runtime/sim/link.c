@@ -151,6 +151,7 @@ void sim_send(struct sim *s, uint16_t from, uint16_t to, const uint8_t *frame, u
 void sim_port_send(void *runtime, struct host *h, uint16_t to, const uint8_t *frame, uint32_t size) {
     struct sim *s = runtime;
     uint16_t from = h->config.node;
+    if (__builtin_expect(s->watch != NULL, 0)) sim_watch_frame(s, QRT_KIND_SEND, to, bytes_of(frame, size));
     if (__builtin_expect(to > QRT_CLIENT && (size_t)(to - QRT_CLIENT) > s->client_count, 0)) {
         if (s->rpc) sim_rpc_send(s, from, to, frame, size);
         return;

@@ -55,6 +55,7 @@ static inline void prefetch_next(const struct sim *s) {
 
 bool sim_step(struct sim *s) {
     if (s->heap.count == 0) return false;
+    if (__builtin_expect(s->aiming, 0) && !s->watch) return sim_step_watched(s);
     if (__builtin_expect(s->costly, 0) && sim_serves(s)) return true;
     struct heap_key key = heap_pop(&s->heap);
     uint32_t event_id = heap_slot(key);

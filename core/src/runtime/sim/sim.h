@@ -73,6 +73,7 @@ struct sim_node {
     struct life life;
     bool flush_busy, watched; /* watched: see runtime_config.watch_step */
     uint64_t flush_order;     /* identifies the current flush's heap entry */
+    bool wrote_for_peer;      /* a node's message caused its latest write; kept only while faults aim */
     /* Queued events that arrived while it was paused or busy, in order: [waiting_first, waiting_count). */
     uint32_t *waiting;
     size_t waiting_first, waiting_count, waiting_capacity;
@@ -101,10 +102,12 @@ struct sim {
     struct runtime_config config;
     uint16_t *members, room; /* room: the most nodes that there may ever be */
     int64_t now;
-    bool costly;        /* messages cost the nodes time (work.c) */
-    bool held;          /* messages and timers wait for the steps of an order (order.c) */
-    struct draws draws; /* the random draws, if the order's latest step fixes their outcome */
-    int64_t until;      /* end of the current sim_run; a message that is served later is queued again */
+    bool costly;         /* messages cost the nodes time (work.c) */
+    bool aiming;         /* aimed faults wait, so steps are watched (aim.c) */
+    struct watch *watch; /* of the step under way; NULL: it is not watched */
+    bool held;           /* messages and timers wait for the steps of an order (order.c) */
+    struct draws draws;  /* the random draws, if the order's latest step fixes their outcome */
+    int64_t until;       /* end of the current sim_run; a message that is served later is queued again */
     struct heap heap;
     struct queued_event **chunks; /* QUEUED_CHUNK queued events each; they never move, so frames are read in place */
     size_t chunk_count, chunk_capacity;
@@ -200,11 +203,15 @@ HOT void sim_port_send(void *runtime, struct host *h, uint16_t to, const uint8_t
                        uint32_t size); /* host_port.send */
 HOT void sim_deliver(struct sim *s, struct queued_event *at, uint32_t event_id, bool held);
 void sim_wait(struct sim_node *n, uint32_t event_id, bool first);
+bool sim_step_watched(struct sim *s);
+/* A frame that the node of a watched step sends or receives. kind: QRT_KIND_SEND or QRT_KIND_RECEIVE. */
+void sim_watch_frame(struct sim *s, uint8_t kind, uint16_t peer, struct bytes frame);
 /* The host takes a frame. */
 static inline __attribute__((always_inline)) void sim_take(struct sim *s, struct sim_node *n,
                                                            const struct queued_event *at) {
     struct bytes frame = {queued_event_frame(at), at->size};
     s->counts.delivered++;
+    if (__builtin_expect(s->watch != NULL, 0)) sim_watch_frame(s, QRT_KIND_RECEIVE, at->from, frame);
     sim_clock(s, n);
     if (__builtin_expect(at->intact, 1))
         host_receive_intact(&n->host, frame);

@@ -1,0 +1,182 @@
+/* See aim.h. */
+#include "fault/aim.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+#include "base/hash.h"
+#include "fault/fields.h"
+
+#define COUNTERS 1024 /* kinds and orders of steps share them; two that collide only seem less rare */
+
+enum { RARE_KIND = 64, RARE_ORDER = 65 };
+
+static const struct moment_word {
+    const char *word;
+    uint8_t bit; /* of step_done.did, or one of the two above */
+    bool named;  /* a colon and a name may follow */
+} words[] = {
+    {"leader", STEP_LEADER},       {"candidate", STEP_CANDIDATE},
+    {"follower", STEP_FOLLOWER},   {"role", QRT_KIND_ROLE},
+    {"send", QRT_KIND_SEND, true}, {"receive", QRT_KIND_RECEIVE, true},
+    {"broadcast", STEP_BROADCAST}, {"reply", STEP_REPLY},
+    {"persist", QRT_KIND_PERSIST}, {"stored", QRT_KIND_STORED},
+    {"unsynced", STEP_UNSYNCED},   {"start", QRT_KIND_START},
+    {"timer", QRT_KIND_TIMER},     {"note", QRT_KIND_NOTE, true},
+    {"term", QRT_KIND_TERM},       {"vote", QRT_KIND_VOTE},
+    {"append", QRT_KIND_APPEND},   {"truncate", QRT_KIND_TRUNCATE},
+    {"ack", QRT_KIND_ACK},         {"commit", QRT_KIND_COMMIT},
+    {"apply", QRT_KIND_APPLY},     {"checkpoint", QRT_KIND_CHECKPOINT},
+    {"restore", QRT_KIND_RESTORE}, {"ballot", QRT_KIND_BALLOT},
+    {"decide", QRT_KIND_DECIDE},   {"first-decision", STEP_FIRST_DECISION},
+    {"state", QRT_KIND_STATE},     {"rare", RARE_KIND},
+    {"rare-order", RARE_ORDER},
+};
+#define WORDS (sizeof words / sizeof *words)
+
+struct waiting {
+    uint64_t labels[FAULT_MOMENTS_MAX]; /* of each moment; 0: it has no name */
+    uint8_t bits[FAULT_MOMENTS_MAX];
+    uint32_t count, next, verb, item; /* without padding, because it is hashed */
+    int64_t at, until;
+    uint64_t key; /* of its random choices */
+};
+
+struct aims {
+    struct waiting *waiting;
+    size_t count, capacity;
+    struct aims_missed missed; /* of those that wait no more */
+    uint64_t steps, decided;   /* decided: the highest step_done.decided */
+    uint16_t counters[COUNTERS];
+    uint16_t latest[SIM_NODES_MAX + 1]; /* by node: the counter of its latest kind of step */
+};
+
+uint64_t aim_label(uint8_t kind, struct bytes name) {
+    return hash_bytes(name.data, name.size, kind) | 1;
+}
+
+static const struct moment_word *word_of(const char *text) {
+    size_t length = strcspn(text, ":");
+    for (const struct moment_word *w = words; w < words + WORDS; w++)
+        if (strlen(w->word) == length && !strncmp(w->word, text, length)) return w;
+    return NULL;
+}
+
+qrt_status aim_check(const struct reading *r, const char *word) {
+    const struct moment_word *w = word_of(word);
+    const char *known[WORDS], *name = strchr(word, ':');
+    for (size_t i = 0; i < WORDS; i++) known[i] = words[i].word;
+    if (!w) return refuse_word(r, "moment", word, known, WORDS);
+    if (name && (!w->named || !name[1]))
+        return refuse(r, QRT_EINVAL, "in 'on', a name follows only send, receive and note, as in \"send:vote\"");
+    return QRT_OK;
+}
+
+void aims_add(struct aims **place, const struct directive *d, uint32_t item, uint64_t seed) {
+    struct aims *a = *place ? *place : (*place = mem_zero(1, sizeof *a));
+    a->waiting = mem_grow(a->waiting, &a->capacity, a->count + 1, sizeof *a->waiting);
+    struct waiting *w = memset(&a->waiting[a->count++], 0, sizeof *w);
+    w->verb = d->verb;
+    w->item = item;
+    w->at = d->at;
+    w->until = d->until;
+    w->key = random_keyed(seed, d->id, 0);
+    for (; w->count < d->moment_count; w->count++) {
+        const char *word = d->on[w->count], *name = strchr(word, ':');
+        uint8_t bit = word_of(word)->bit;
+        w->bits[w->count] = bit;
+        w->labels[w->count] = name ? aim_label(bit, bytes_text(name + 1)) : 0;
+    }
+}
+
+bool aims_wait(const struct aims *a) {
+    return a && a->count;
+}
+
+/* Counts one more, and returns how many there were. */
+static uint64_t count_one(struct aims *a, uint64_t hash) {
+    uint16_t *counter = &a->counters[hash % COUNTERS];
+    return *counter < UINT16_MAX ? (*counter)++ : *counter;
+}
+
+/* A step of a new kind is taken once in three times; one that has happened 30 times before, once in thirty. */
+static bool is_taken(const struct aims *a, const struct waiting *w, uint64_t before) {
+    return random_scale(random_keyed(w->key, a->steps, 0), 3 + before * before / 32) == 0;
+}
+
+static bool has_label(const struct step_done *step, uint64_t label) {
+    for (size_t i = 0; i < step->label_count; i++)
+        if (step->labels[i] == label) return true;
+    return false;
+}
+
+static void note_missed(struct aims_missed *missed, const struct waiting *w) {
+    if (w->next || missed->count++) return;
+    missed->at = w->at;
+    missed->verb = (uint8_t)w->verb;
+}
+
+/* before: how often the step's kind, and its order, have happened. */
+static bool has_come(const struct aims *a, const struct waiting *w, const struct step_done *step,
+                     const uint64_t before[2]) {
+    uint8_t bit = w->bits[w->next];
+    if (bit >= RARE_KIND) return is_taken(a, w, before[bit - RARE_KIND]);
+    if (bit == STEP_FIRST_DECISION) return step->decided > a->decided || (!a->decided && step->did >> STEP_REPLY & 1);
+    return w->labels[w->next] ? has_label(step, w->labels[w->next]) : step->did >> bit & 1;
+}
+
+size_t aims_hit(struct aims *a, const struct step_done *step, int64_t now, struct aim_hit *hits, size_t room) {
+    uint64_t kind = hash_fold(step->did, step->details), before[2];
+    size_t found = 0, kept = 0;
+    for (size_t i = 0; i < step->label_count; i++) kind += random_mix(step->labels[i]);
+    before[0] = count_one(a, kind);
+    before[1] = count_one(a, hash_fold(kind, a->latest[step->node]));
+    a->latest[step->node] = (uint16_t)(kind % COUNTERS);
+    a->steps++;
+    for (size_t i = 0; i < a->count; i++) {
+        struct waiting *w = &a->waiting[i];
+        bool due = now >= w->at && found < room, over = due && now > w->until;
+        if (over) {
+            note_missed(&a->missed, w);
+            hits[found++] = (struct aim_hit){w->item, AIM_OVER, true};
+        } else if (due && has_come(a, w, step, before)) {
+            hits[found++] = (struct aim_hit){w->item, w->next, w->next + 1 == w->count};
+            w->next++;
+        }
+        if (!over && w->next < w->count) a->waiting[kept++] = *w;
+    }
+    a->count = kept;
+    if (step->decided > a->decided) a->decided = step->decided;
+    return found;
+}
+
+bool aims_drop(struct aims *a, uint32_t *item) {
+    if (!aims_wait(a)) return false;
+    *item = a->waiting[--a->count].item;
+    return true;
+}
+
+struct aims_missed aims_missed(const struct aims *a, int64_t now) {
+    struct aims_missed missed = a ? a->missed : (struct aims_missed){0};
+    for (size_t i = 0; a && i < a->count; i++)
+        if (a->waiting[i].at < now) note_missed(&missed, &a->waiting[i]);
+    return missed;
+}
+
+struct aims *aims_clone(const struct aims *a) {
+    if (!a) return NULL;
+    struct aims *copy = mem_copy(a, sizeof *a);
+    copy->waiting = mem_copy_array(a->waiting, a->count, &copy->capacity, sizeof *a->waiting);
+    return copy;
+}
+
+uint64_t aims_fingerprint(const struct aims *a, uint64_t hash) {
+    if (!aims_wait(a)) return hash;
+    hash = hash_bytes(a->counters, sizeof a->counters, hash_fold(hash_fold(hash, a->steps), a->decided));
+    return hash_bytes(a->waiting, a->count * sizeof *a->waiting, hash_bytes(a->latest, sizeof a->latest, hash));
+}
+
+void aims_free(struct aims *a) {
+    if (a) free(a->waiting);
+    free(a);
+}

@@ -1,0 +1,65 @@
+/* Aimed faults: directives with the field "on", which wait until a node does something.
+ *
+ *   a step of a node --> struct step_done --> aims_hit --> the engine begins the directive, at that node
+ *
+ * A directive names one moment or several. It waits for them in turn, and occurs once at each. What is rare is counted
+ * within the run, so a run still depends on nothing but its seed and its plan. */
+#pragma once
+
+#include "fault/plan.h"
+
+#define STEP_LABELS_MAX 8
+#define AIM_OVER UINT32_MAX
+
+/* What a step may do beside its kinds of events; bits of step_done.did above those of qrt_kind. */
+enum step_mark {
+    STEP_UNSYNCED = 56,       /* it answers a node's message in the step in which it begins a write */
+    STEP_FIRST_DECISION = 57, /* aims_hit finds that out */
+    STEP_LEADER = 58,
+    STEP_CANDIDATE = 59,
+    STEP_FOLLOWER = 60,
+    STEP_REPLY = 61,     /* it tells a client that its request is done */
+    STEP_BROADCAST = 62, /* it sends to several nodes because of a node's message, as after a quorum has answered */
+};
+
+struct step_done { /* what one node did in one step */
+    uint16_t node;
+    uint8_t label_count;
+    uint64_t did;                     /* a bit for each qrt_kind and each step_mark */
+    uint64_t labels[STEP_LABELS_MAX]; /* aim_label of the different messages and notes that have a name */
+    uint64_t decided;                 /* the highest instance that it decided, or index that it committed */
+    uint64_t details;                 /* a hash of what else tells steps apart: the timer, the details of notes */
+};
+
+/* Stands for a moment such as "send:vote". kind: a qrt_kind. */
+uint64_t aim_label(uint8_t kind, struct bytes name);
+/* Refuses a word that names no moment. */
+struct reading;
+qrt_status aim_check(const struct reading *r, const char *word);
+
+struct aims; /* the directives that wait, and how often each kind of step has happened; NULL: there never was one */
+
+struct aim_hit {
+    uint32_t item, number; /* number: which of the directive's moments it is */
+    bool last;             /* the directive waits no more */
+};
+
+/* d has the times of the run. item: the engine's number for it. seed: keys its random choices. */
+void aims_add(struct aims **a, const struct directive *d, uint32_t item, uint64_t seed);
+bool aims_wait(const struct aims *a);
+/* Counts the step, and writes the directives that it sets off into `hits`. Returns their number. A directive whose time
+ * is over stops waiting: its hit has the number AIM_OVER. */
+size_t aims_hit(struct aims *a, const struct step_done *step, int64_t now, struct aim_hit *hits, size_t room);
+/* Ends the wait of one directive, and returns its item. False: none waits. */
+bool aims_drop(struct aims *a, uint32_t *item);
+
+struct aims_missed { /* directives whose first moment has not come, although they have waited */
+    uint64_t count;
+    int64_t at; /* of the first one */
+    uint8_t verb;
+};
+struct aims_missed aims_missed(const struct aims *a, int64_t now);
+
+struct aims *aims_clone(const struct aims *a);
+uint64_t aims_fingerprint(const struct aims *a, uint64_t hash); /* `hash` itself if none waits */
+void aims_free(struct aims *a);
