@@ -1,5 +1,6 @@
 """A script that needs too much memory gets an error that helps, and keeps its interpreter and its cluster."""
 
+import os
 import subprocess
 import sys
 
@@ -199,5 +200,7 @@ q.Cluster().run(600)
 )
 def test_a_process_with_little_memory_survives_and_goes_on(script, says):
     command = [sys.executable, "-c", LIMITED % script]
-    done = subprocess.run(command, capture_output=True, text=True, check=False)
+    # If a random address happens to be aligned, glibc gives 64 of the 100 MiB to the watchdog's thread.
+    env = {**os.environ, "MALLOC_ARENA_MAX": "1"}
+    done = subprocess.run(command, capture_output=True, text=True, check=False, env=env)
     assert done.returncode == 0 and says in done.stdout, done.stdout + done.stderr

@@ -193,7 +193,7 @@ def test_two_damaged_disks_of_three(protocol: str, tmp_path: Path) -> None:
             for node in (1, 2, 3):
                 hand.start(node)
             assert eventually(lambda: "2 of them lost their data" in r.status().reason)
-            assert "`quorate rebuild` makes a new cluster" in r.status().reason
+            assert eventually(lambda: "`quorate rebuild` makes a new cluster" in r.status().reason)
         assert "These are the folders of all nodes" in rebuild(hand, 1, 2, 3)
         for node in (1, 2, 3):
             hand.start(node)
