@@ -1,0 +1,31 @@
+"""The commands of the guide on programs give the verdicts that it says."""
+
+import runpy
+import shutil
+from pathlib import Path
+
+import pytest
+from program_support import LONG, virtual
+
+BENCH = runpy.run_path(str(Path(__file__).parents[2] / "bench/challenges.py"))
+COMMANDS = {BENCH["value_of"](flags, "--bin") + " fails" * fails: (flags, fails) for flags, fails in BENCH["commands"]()}
+
+
+def test_the_guide_has_a_command_for_each_program():
+    examples = BENCH["ROOT"] / "examples/programs"
+    scripts = {str(path.relative_to(examples)) for path in examples.glob("*/*.*") if path.read_text()[:2] == "#!"}
+    built = {f"bin/{path.parent.name}" for path in examples.glob("go/*/main.go")}
+    assert {name.removesuffix(" fails") for name in COMMANDS} == scripts | built
+
+
+@virtual
+@pytest.mark.slow
+@pytest.mark.parametrize(("flags", "fails"), COMMANDS.values(), ids=list(COMMANDS))
+def test_a_command_of_the_guide(flags, fails, tmp_path):
+    if not shutil.which(tool := BENCH["tool_for"](flags)):
+        pytest.skip(f"this machine has no {tool}")
+    if not LONG and "echo" not in flags and "js/wrong_kafka.js" not in flags:
+        pytest.skip("runs with QUORATE_LONG=1")
+    code, report = BENCH["run"](flags, tmp_path, *([] if fails else ["--rate", "20", "--time-limit", "10"]))
+    assert (code, report["verdict"]) == ((1, "violated") if fails else (0, "ok")), report
+    assert report["verdicts"]["no-exception"] == "ok"
