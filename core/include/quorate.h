@@ -775,6 +775,11 @@ QRT_API void qrt_ctx_error(qrt_ctx *x, const char *client, uint64_t msg_id, cons
  * 0: one line of JSON, a line feed, and then `data` again. */
 QRT_API void qrt_ctx_call(qrt_ctx *x, const char *service, const char *body, const uint8_t *data, size_t size);
 QRT_API bool qrt_ctx_is_neighbor(qrt_ctx *x, uint16_t node); /* by the option topology */
+/* Signatures that a node cannot forge with these functions; they are a model, and no cryptography. Within propose,
+ * qrt_ctx_sign_request gives a workload's request the signature of the clients, who are the signer 0. */
+QRT_API int64_t qrt_ctx_sign(qrt_ctx *x, const uint8_t *data, size_t size);
+QRT_API int64_t qrt_ctx_sign_request(qrt_ctx *x, const uint8_t *data, size_t size);
+QRT_API bool qrt_is_signed(int64_t signer, const uint8_t *data, size_t size, int64_t signature);
 /* Within message: no correct node sends these bytes. The message counts as dropped. */
 QRT_API void qrt_ctx_reject(qrt_ctx *x);
 QRT_API uint64_t qrt_ctx_random(qrt_ctx *x);              /* 64 bits of the node's own random stream */

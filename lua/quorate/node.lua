@@ -163,6 +163,16 @@ function Base:decide(instance, value, named)
    self:_decide(instance, named.ballot or 0, outcome or 0, named_bytes(value))
 end
 
+function Base:sign(value)
+   return self:_sign(encode(value, "the signed value"))
+end
+
+function Base.verify(_, signer, value, signature)
+   local number = signer == "client" and 0 or signer ~= 0 and signer
+   return math.type(number) == "integer" and math.type(signature) == "integer"
+      and core.is_signed(number, encode(value, "the signed value"), signature)
+end
+
 function Base:hash(value)
    return core.hash(named_bytes(value))
 end

@@ -36,7 +36,11 @@ function requests.deliver(own, value)
    if body then
       own:on_answer(core.json_decode(body), core.plain_decode(context))
    else
-      own:on_request((core.json_decode(value)))
+      local request = core.json_decode(value)
+      if own.signed_requests then
+         request.signature = own:_sign_request(core.plain_encode(request, "the request"))
+      end
+      own:on_request(request)
    end
 end
 

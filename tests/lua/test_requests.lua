@@ -154,4 +154,18 @@ function TestRequests:test_an_unknown_workload_is_named_with_its_file()
    end)
 end
 
+function TestRequests.test_signatures()
+   local Echo = { workload = "echo", signed_requests = true }
+   function Echo:on_echo(request)
+      local signature = request.signature
+      request.signature = nil
+      assert(self:verify("client", request, signature) and self:verify(self.id, request, self:sign(request)))
+      assert(not self:verify("client", request, self:sign(request)) and not self:verify(0, request, signature))
+      assert(not self:verify(3 - self.id, request, self:sign(request)) and not self:verify("c1", request, "x"))
+      self:reply(request, request.echo)
+   end
+
+   lu.assertEquals(judged(Echo, { nodes = 2 }).verdict, "ok")
+end
+
 os.exit(lu.LuaUnit.run(), true)

@@ -8,12 +8,17 @@ import pytest
 from program_support import LONG, virtual
 
 BENCH = runpy.run_path(str(Path(__file__).parents[2] / "bench/challenges.py"))
-COMMANDS = {BENCH["value_of"](flags, "--bin") + " fails" * fails: (flags, fails) for flags, fails in BENCH["commands"]()}
+COMMANDS = {
+    BENCH["value_of"](flags, "--bin") + " fails" * fails: (flags, fails)
+    for flags, fails in BENCH["commands"]()
+}
 
 
 def test_the_guide_has_a_command_for_each_program():
     examples = BENCH["ROOT"] / "examples/programs"
-    scripts = {str(path.relative_to(examples)) for path in examples.glob("*/*.*") if path.read_text()[:2] == "#!"}
+    scripts = {
+        str(path.relative_to(examples)) for path in examples.glob("*/*.*") if path.read_text()[:2] == "#!"
+    }
     built = {f"bin/{path.parent.name}" for path in examples.glob("go/*/main.go")}
     assert {name.removesuffix(" fails") for name in COMMANDS} == scripts | built
 

@@ -761,6 +761,19 @@ QRT_API bool qrt_ctx_is_neighbor(qrt_ctx *x, uint16_t node) {
     return x && script_is_neighbor(node_of(x), node);
 }
 
+QRT_API int64_t qrt_ctx_sign(qrt_ctx *x, const uint8_t *data, size_t size) {
+    return sound(x, data, size) ? script_sign(node_of(x), slice(data, size)) : 0;
+}
+
+QRT_API int64_t qrt_ctx_sign_request(qrt_ctx *x, const uint8_t *data, size_t size) {
+    return sound(x, data, size) ? script_sign_request(node_of(x), slice(data, size)) : 0;
+}
+
+QRT_API bool qrt_is_signed(int64_t signer, const uint8_t *data, size_t size, int64_t signature) {
+    return signer >= 0 && signer <= UINT16_MAX && (data || !size) &&
+           script_signature((uint16_t)signer, slice(data, size)) == signature;
+}
+
 QRT_API uint64_t qrt_hash(const uint8_t *data, size_t size) {
     return hash_bytes(data, data ? size : 0, 0);
 }

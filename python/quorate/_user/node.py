@@ -104,6 +104,10 @@ class Node:
     eventually: ClassVar[Any] = None  # such functions that become true after the last fault, and stay true
     sometimes: ClassVar[Any] = None  # such functions that must be true in some state
 
+    signed_requests: ClassVar[bool] = (
+        False  # whether a request has the client's "signature" of its other fields
+    )
+
     neighbors = Neighbors()
 
     state: Any
@@ -295,6 +299,21 @@ class Node:
         """Tells the checker "convergence" the value of this replica: in `on_start`, and after each change.
         `seen` says which updates the replica has, as a version vector or a sorted list."""
         self._note_value("note_replica", lib.QRT_KIND_REPLICA, value, seen)
+
+    def sign(self, value: Any) -> int:
+        """This node's signature of plain data. No other node can make it, not even a Byzantine one."""
+        data = plain.encode(value, "the signed value")
+        return int(lib.qrt_ctx_sign(self._ctx("sign"), data, len(data)))
+
+    @staticmethod
+    def verify(signer: Any, value: Any, signature: Any) -> bool:
+        """Whether the node with that id, or a "client", has signed the value. False also for a signer or a
+        signature of another type, as a Byzantine node may send."""
+        number = 0 if signer == "client" else signer or None
+        if any(type(each) is not int or not 0 <= each < 1 << 63 for each in (number, signature)):
+            return False
+        data = plain.encode(value, "the signed value")
+        return bool(lib.qrt_is_signed(number, data, len(data), signature))
 
     @staticmethod
     def hash(value: Any) -> int:

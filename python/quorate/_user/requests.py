@@ -56,6 +56,12 @@ def delivery(value: bytes) -> tuple[str, list[Any]]:
     return "on_request", [json.loads(body)]
 
 
+def sign(context: Any, request: dict[str, Any]) -> None:
+    """Adds the client's signature to the request that a node is about to get."""
+    data = plain.encode(request)
+    request["signature"] = int(lib.qrt_ctx_sign_request(context, data, len(data)))
+
+
 def model_of(kind: type, proposes: bool) -> type | None:
     """The sequential model that a class declares. In a class that takes proposals, the name is its own."""
     model = getattr(kind, "model", None)

@@ -318,6 +318,8 @@ def script_propose(context: Any, node: int, x: Any, ticket: int, value: Any, siz
     own = _nodes[node]
     if not ticket:
         name, values = requests.delivery(bytes_at(value, size))
+        if own.signed_requests and name == "on_request":
+            requests.sign(x, *values)
         _run(own, x, name, *values)
         return
     name, values = _operation(x) if own._scripts.operations else ("", [])

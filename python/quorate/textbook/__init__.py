@@ -19,8 +19,10 @@ from quorate.textbook.alternating_bit import AlternatingBit, AlternatingBitWitho
 from quorate.textbook.causal_broadcast import CausalBroadcast, CausalBroadcastWithoutDependencies
 from quorate.textbook.chandy_lamport import ChandyLamport, ChandyLamportWithoutChannels
 from quorate.textbook.or_set import ORSet, ORSetWithoutTombstones
+from quorate.textbook.pbft import Pbft, PbftWithoutCommit
 from quorate.textbook.ricart_agrawala import RicartAgrawala, RicartAgrawalaWithoutTieBreak
 from quorate.textbook.safra import Safra, SafraWithoutColours
+from quorate.textbook.swim import Swim, SwimWithoutIncarnations
 
 # Each classic, and its subclass with the mistake.
 MISTAKES: dict[type[Node], type[Node]] = {
@@ -30,6 +32,8 @@ MISTAKES: dict[type[Node], type[Node]] = {
     AlternatingBit: AlternatingBitWithoutAckBit,
     Safra: SafraWithoutColours,
     ORSet: ORSetWithoutTombstones,
+    Swim: SwimWithoutIncarnations,
+    Pbft: PbftWithoutCommit,
 }
 
 __all__ = [
@@ -42,8 +46,12 @@ __all__ = [
     "ChandyLamportWithoutChannels",
     "ORSet",
     "ORSetWithoutTombstones",
+    "Pbft",
+    "PbftWithoutCommit",
     "RicartAgrawala",
     "RicartAgrawalaWithoutTieBreak",
     "Safra",
     "SafraWithoutColours",
+    "Swim",
+    "SwimWithoutIncarnations",
 ]

@@ -11,6 +11,8 @@
 #include "base/check.h"
 #include "base/hash.h"
 
+#define SIGNATURE_SEED UINT64_C(0x7369676e61747572)
+
 struct script {
     const struct script_class *class;
     uint64_t own;                /* the user's node; 0: its constructor failed */
@@ -301,6 +303,20 @@ void script_call(struct script *x, const char *service, struct bytes body, struc
 
 bool script_is_neighbor(const struct script *x, uint16_t node) {
     return rpc_are_neighbors(x->topology, x->member_count, x->node, node);
+}
+
+int64_t script_signature(uint16_t signer, struct bytes data) {
+    return (int64_t)(hash_bytes(data.data, data.size, hash_fold(SIGNATURE_SEED, signer)) >> 1);
+}
+
+int64_t script_sign(const struct script *x, struct bytes data) {
+    return script_signature(x->node, data);
+}
+
+int64_t script_sign_request(struct script *x, struct bytes data) {
+    if (x->heard && x->heard->kind == WIRE_RPC_REQUEST) return script_signature(0, data);
+    script_raise(x, "only a client's request has a client's signature");
+    return 0;
 }
 
 void script_reject(struct script *x) {

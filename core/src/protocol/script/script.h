@@ -100,6 +100,11 @@ void script_error(struct script *x, const char *client, uint64_t number, const c
                   uint16_t leader);
 void script_call(struct script *x, const char *service, struct bytes body, struct bytes context);
 bool script_is_neighbor(const struct script *x, uint16_t node);
+/* A model of signatures, and no cryptography: a hash of the data and its signer. A node gets only its own, and the
+ * client's for the request under way. Signer 0 stands for all clients. */
+int64_t script_signature(uint16_t signer, struct bytes data);
+int64_t script_sign(const struct script *x, struct bytes data);
+int64_t script_sign_request(struct script *x, struct bytes data);
 void script_reject(struct script *x); /* the current message is malformed */
 uint64_t script_random(struct script *x);
 uint64_t script_below(struct script *x, uint64_t count); /* of one draw; count 0: 2^64 */
