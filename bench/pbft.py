@@ -40,7 +40,8 @@ def main(seeds: str = "100") -> None:
             result = with_liars(liar, nodes, liars, runs)
             broken = sorted({name for violation in result.violations for name in violation.properties})
             print(
-                f"{liars} of {nodes} {liar.__name__:13} {runs} seeds: {len(result.violations)} violated {broken}, "
+                f"{liars} of {nodes} {liar.__name__:13} {runs} seeds: "
+                f"{len(result.violations)} violated {broken}, "
                 f"{result.unknown} unknown, a new view in {result.sometimes['new-view']}",
                 flush=True,
             )

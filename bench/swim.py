@@ -1,7 +1,7 @@
-"""SWIM's two promises: the time to the first suspicion and the traffic of a member do not grow with the group.
+"""SWIM's promises: the time to the first suspicion and a member's traffic do not grow with the group.
 
-python bench/swim.py [CRASHES [MEMBERS]]: by default 1,000 crashes among 500 members, whose periods are in step.
-Each crash comes just before a period. The paper expects 1 / (1 - 1/e) = 1.58 periods.
+python bench/swim.py [CRASHES [MEMBERS]]: by default 1,000 crashes among 500 members, whose periods are in
+step. Each crash comes just before a period. The paper expects 1 / (1 - 1/e) = 1.58 periods.
 """
 
 from __future__ import annotations

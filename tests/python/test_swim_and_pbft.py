@@ -1,4 +1,4 @@
-"""The two classics that are too large to search, and signatures. bench/swim.py and bench/pbft.py have the claims."""
+"""The two classics that are too large to search, and signatures. Their benchmarks have the claims."""
 
 import os
 import runpy

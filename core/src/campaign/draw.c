@@ -248,9 +248,9 @@ static void obey_crashes(struct plan *plan, const struct protocol *p, uint16_t n
     plan->count = kept;
 }
 
-/* On first-in first-out links, a copy directly follows its original. */
+/* On the first-in first-out links of a user's protocol, a copy directly follows its original. */
 static void obey_links(struct plan *plan, const struct protocol *p) {
-    for (size_t i = 0; i < plan->count && !p->model->tolerates_reorder; i++)
+    for (size_t i = 0; i < plan->count && p->user && !p->model->tolerates_reorder; i++)
         if (plan->directives[i].verb == FAULT_DUPLICATE)
             plan->directives[i].delay = (struct distribution){.kind = DIST_UNIFORM};
 }

@@ -52,7 +52,8 @@ def forked(
         for worker, number in busy.items():
             worker.send(number)
         while busy:
-            for worker in wait(list(busy)):
+            ready = wait(list(busy))
+            for worker in [each for each in busy if each in ready]:
                 done = busy.pop(worker), _result(worker)
                 if (following := next(numbers, None)) is not None:
                     busy[worker] = following
@@ -87,8 +88,8 @@ def _result(worker: Connection) -> Any:
             "a worker process died while it ran your code: it was killed, ran out of memory, or called "
             "os._exit(); run with jobs=1 to see why"
         ) from None
-    for warning in warned:
-        warnings.warn_explicit(*warning, registry=_shown)
+    for message, category, file, line in warned:
+        warnings.warn_explicit(message, category, file, line, registry=_shown)
     if error is not None:
         raise error
     return result

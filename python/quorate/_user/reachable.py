@@ -52,7 +52,7 @@ def _functions(source: str) -> dict[int, list[ast.AST]]:
     """By the first line of each."""
     with suppress(SyntaxError, ValueError):
         found = [node for node in ast.walk(ast.parse(source)) if isinstance(node, ast.FunctionDef)]
-        return {[*node.decorator_list, node][0].lineno: list(ast.walk(node)) for node in found}
+        return {min([f.lineno, *(d.lineno for d in f.decorator_list)]): list(ast.walk(f)) for f in found}
     return {}
 
 
