@@ -35,9 +35,9 @@ local LEFT_OUT = set [[
    qrt_event_line
    qrt_cluster_replay qrt_serve qrt_maglev_fill qrt_sweep_put qrt_ring_lookup_texts qrt_explore]]
 -- Why these are left out. A Lua state belongs to one thread, so no other thread has the pointer. script_of extends
--- every script. Lua runs in slices, so that signals are handled. Reports have the verdict as text. qrt_history_judge does all checks. A trace has
--- its own lines. The last six are
--- replaced by: qrt_cluster_replay_script without a script, qrt_serve_upgrade, qrt_maglev_names, a sweep's own rows,
+-- every script. Lua runs in slices, so that signals are handled. Reports have the verdict as text.
+-- qrt_history_judge does all checks. A trace has its own lines. The last six are replaced by:
+-- qrt_cluster_replay_script without a script, qrt_serve_upgrade, qrt_maglev_names, a sweep's own rows,
 -- lookups of single keys (joining them costs more), and qrt_explore_script.
 
 local JSON = set [[
