@@ -6,6 +6,7 @@
 # make play       the page of `quorate play` too: needs a compiler for WebAssembly
 # make browser-tools  Playwright, for the tests of pages
 # make site       README.md and docs/ as a website: build/site/index.html
+# make lessons    runs the notebooks of examples/course, and stores their outputs
 # make bench      the simulator's speed, in a build that is optimised like a wheel
 # make lint | format | sanitize | tsan | fuzz | hostile | wheel | rock | clean
 #
@@ -37,13 +38,16 @@ CTEST ?= $(BIN)/ctest
 INSTALL := $(BIN)/python -m pip install -q --disable-pip-version-check --no-compile
 unexport PYTHONDONTWRITEBYTECODE
 
-.PHONY: demo build quick test test-long test-c test-python test-lua play site bench hostile lint format sanitize tsan \
-  fuzz wheel rock clean system python libraries c browser-tools
+.PHONY: demo build quick test test-long test-c test-python test-lua play site lessons bench hostile lint format sanitize \
+  tsan fuzz wheel rock clean system python libraries c browser-tools
 
 build: c $(STAMPS)/test-tools
 
 demo: python
 	$(BIN)/quorate demo
+
+lessons: python $(STAMPS)/test-tools
+	$(BIN)/python examples/course/store_outputs.py
 
 # --- System packages and the virtual environment ----------------------------------------------------------------
 

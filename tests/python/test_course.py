@@ -2,27 +2,25 @@
 
 from __future__ import annotations
 
-import ast
 import json
 import re
+import runpy
 import time
 from pathlib import Path
 from typing import Any
 
 import pytest
-import quorate as q
 
-matplotlib = pytest.importorskip("matplotlib")
-matplotlib.use("Agg")
-from matplotlib import pyplot as plt  # noqa: E402
+pytest.importorskip("matplotlib").use("Agg")
 
 ROOT = Path(__file__).resolve().parents[2]
 COURSE = ROOT / "examples" / "course"
+Lesson = runpy.run_path(str(COURSE / "store_outputs.py"))["Lesson"]
 
 # The failure that a lesson shows first, and what a later cell makes of it: printed, shown, or a picture's
 # title.
 SHOWN = {
-    "01-clocks-and-order": ["n2 keeps .*the author's.*800", "n1 keeps .*the editor's.*2"],
+    "01-clocks-and-order": ["n2 keeps .*800.*the author's", "n1 keeps .*2.*the editor's"],
     "02-heartbeats-and-timers": [r"declared dead \d\d times", "<td.*>phi</td>"],
     "03-which-node-or-link": ["is dead:", "n4 hears no node"],
     "04-checkpoints": ["minutes of work done", "minutes until done"],
@@ -35,45 +33,31 @@ SHOWN = {
     "11-elections": ["n2 leads epoch 9 while n4 still leads", "no majority", "n3 still leads", "s: n5 leads"],
     "12-voting": ["agreement is violated", "rounds: 1, agreement: violated", "rounds: 2, agreement: ok"],
     "13-paxos": ["n1 was told: nothing", "n3 was told: blue", r"\d+ ballots"],
-    "14-raft": ["agreement is violated: n2 and n3", "nothing is violated", "leaderless"],
+    "14-raft": ["agreement is violated: n2 and n3", "n2 has .'buy a boat'", "n2 has .'pay the rent', 'buy",
+                "nothing is violated", "leaderless"],
     "15-thresholds": ["alarms: 8", "alarms: 1"],
     "16-mixtures": ["about to fail", "failed", "probability that it fails: 1e-"],
     "17-shards-and-transactions": ["together 150", "shard 1: 1", "stays locked", "coordinator: .* 200"],
-    "18-versions": ["has: eggs,tea\n", "1 discarded by merge=last", "siblings: 2", "eggs,milk,tea"],
+    "18-versions": ["has: eggs,tea\nno-lost-write: ok", "1 discarded by merge=last", "siblings: 2",
+                    "eggs,milk,tea"],
     "19-caches": ["for 10\nlinearizability: violated", "sells for 12\nlinearizability: ok", "lease +4s"],
     "20-every-order": ["1000 of 1000 seeds pass", "<td.*>n1 times out", "timeouts=0: ok", "None.*: ok",
                        "6, states: 64", "while n1 stays down", "each time 1 round higher"],
+    "21-causal-order": [r"Cem reads: +Yes! .1, 1, 0.*\ncausal-order: violated", "Cem reads: +Lunch.*\n.*: ok",
+                        "Ben reads: +Yes! .0, 1, 0", "Dependencies: violated\nCausalBroadcast: ok"],
+    "22-retries": ["charges .('5 euros', ){2}'5 euros'.\n", r"hears nothing.*\[\]", "nothing.*'5 euros'",
+                   r"(hears done, and the bank charges .'5 euros'.\n.*){2}", "once-and-in-order is violated"],
+    "23-byzantine-agreement": ["n1 lies, n2 retreats, n3 attacks, n4 retreats", "n1 lies(, n. retreats){3}",
+                               "(n. attacks, ){3}n4 lies", "n1 attacks, n2 retreats, n3 lies",
+                               "1 of 4, agreement: ok", "2 of 4, agreement: violated"],
 }  # fmt: skip
 
 
-def texts_of(figure: Any) -> str:
-    """Titles and labels of a picture."""
-    axes = [text for a in figure.axes for text in (a.get_title(), a.get_xlabel(), a.get_ylabel())]
-    return "\n".join(axes)
-
-
-def run(cells: list[dict[str, Any]]) -> str:
-    """Runs code cells as a kernel does, but in this process, which is quicker. Gives what they show last, as
-    HTML where it has any, and the words of their pictures. It also works in a build without the page of
-    `quorate play`.
-    """
-    names: dict[str, Any] = {"__name__": "__main__"}
-    shown = []
-    for cell in cells:
-        tree = ast.parse("".join(cell["source"]))
-        last = tree.body.pop() if isinstance(tree.body[-1], ast.Expr) else None
-        exec(compile(tree, cell["id"], "exec"), names)
-        if isinstance(last, ast.Expr):
-            try:
-                value = eval(compile(ast.Expression(last.value), cell["id"], "eval"), names)
-            except q.UnsupportedError as error:
-                assert "raises-exception" in cell["metadata"]["tags"]
-                value = error
-            html = getattr(value, "_repr_html_", lambda: None)()
-            shown.append(html or getattr(value, "_repr_svg_", lambda: None)() or repr(value))
-        shown += [texts_of(plt.figure(number)) for number in plt.get_fignums()]
-        plt.close("all")
-    return "\n".join(shown)
+def shown_by(lesson: Any) -> str:
+    """The text, the tables and the words of the pictures in a lesson's outputs."""
+    outputs = [output for cell in lesson.cells for output in cell["outputs"]]
+    forms = [output.get("data", {"text/plain": output.get("text")}) for output in outputs]
+    return "\n".join("".join(form.get("text/html") or form["text/plain"]) for form in forms)
 
 
 def test_the_page_lists_every_lesson() -> None:
@@ -83,20 +67,51 @@ def test_the_page_lists_every_lesson() -> None:
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize("lesson", SHOWN)
-def test_lesson(lesson: str, capsys: pytest.CaptureFixture[str]) -> None:
-    """A lesson shows what it describes, within some seconds of work, and is stored without outputs."""
-    cells = json.loads((COURSE / f"{lesson}.ipynb").read_text(encoding="utf-8"))["cells"]
-    code = [cell for cell in cells if cell["cell_type"] == "code"]
-    assert all(not cell["outputs"] and cell["execution_count"] is None for cell in code)
-    first, last = "".join(cells[0]["source"]), "".join(cells[-1]["source"])
-    assert first.startswith(f"# {int(lesson[:2])}. ") and "## Question" in last and last.endswith("?")
-    began = time.process_time()
-    everything = run(code)
+@pytest.mark.parametrize("name", SHOWN)
+def test_lesson(name: str) -> None:
+    """A lesson shows what it describes, within some seconds of work, and its stored outputs are current."""
+    lesson = Lesson(COURSE / f"{name}.ipynb")
+    first, last = ("".join(lesson.notebook["cells"][i]["source"]) for i in (0, -1))
+    assert first.startswith(f"# {int(name[:2])}. ") and "## Question" in last and last.endswith("?")
+    stored, began = shown_by(lesson), time.process_time()
+    stale = lesson.run(draw=False)
     assert time.process_time() - began < 10
-    everything += capsys.readouterr().out
-    for text in SHOWN[lesson]:
-        assert re.search(text, everything), text
+    assert shown_by(lesson) == stored and not stale, f"the outputs of {stale} are stale: run `make lessons`"
+    for text in SHOWN[name]:
+        assert re.search(text, stored), text
+    assert not re.search(r"<(script|iframe|svg)", stored), "a forge does not show this"
+    assert not re.search(r"\b(?=\d*[a-f])[0-9a-f]{8,}\b|0x[0-9a-f]+", stored), "show values, not hashes"
+    for cell in lesson.cells:
+        assert "q.play(" not in "".join(cell["source"]) or "raises-exception" in cell["metadata"]["tags"]
+
+
+@pytest.mark.slow
+def test_stale_outputs_are_found(tmp_path: Path) -> None:
+    """In text and in each kind of picture, also if the code is the same and only its result has changed."""
+    sources = [
+        "print(n)",
+        "import matplotlib.pyplot as plt\n_ = plt.plot([1, n])",
+        "_ = plt.imshow([[1, n]])",
+        "_ = plt.bar([1], [n])",
+        "import quorate as q\nq.Ring(['a', 'b'], vnodes=n)",
+        "print('the same')",
+    ]
+    empty = {"cell_type": "code", "outputs": [], "execution_count": None}
+    cells = [{**empty, "id": str(i), "source": [source]} for i, source in enumerate(sources)]
+    (path := tmp_path / "lesson.ipynb").write_text(json.dumps({"cells": cells}))
+
+    def stale(n: int, *, store: bool = False) -> str:
+        lesson = Lesson(path)
+        lesson.names["n"] = n
+        found = lesson.run(draw=False)
+        if store:
+            for output in (output for cell in lesson.cells for output in cell["outputs"]):
+                if "image/png" in output.get("data", ()):
+                    output["data"]["image/png"] = "pixels of another machine"
+            lesson.save()
+        return "".join(found)
+
+    assert [stale(2, store=True), stale(2), stale(3)] == ["012345", "", "01234"]
 
 
 def test_challenges() -> None:
