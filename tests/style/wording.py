@@ -54,8 +54,8 @@ def page_text(page: str) -> str:
 
 
 def notebook_text(notebook: str) -> str:
-    """A notebook's cells, each line where it is in the file."""
-    return re.sub(r'(?:\\n)?",\n\s*"', "\n", notebook)
+    """A notebook's cells, each line where it is in the file. The letters of pictures are no words."""
+    return re.sub(r'(?:\\n)?",\n\s*"', "\n", re.sub(r'"image/png": ".*"', '""', notebook))
 
 
 def strings(path: str, code: str) -> Iterator[tuple[int, str]]:
