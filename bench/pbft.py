@@ -1,6 +1,6 @@
-"""What PBFT promises: the cost of a request, safety and progress with f liars, and no more than that.
+"""What PBFT promises: the cost of a request, safety and progress with f Byzantine nodes, and no more.
 
-python bench/pbft.py [SEEDS]: SEEDS seeds (default: 100) for each kind of liar on 4 nodes, a fifth on 7.
+python bench/pbft.py [SEEDS]: SEEDS seeds (default: 100) for each kind of them among 4 nodes, a fifth among 7.
 """
 
 from __future__ import annotations
@@ -9,9 +9,9 @@ import sys
 
 import quorate as q
 from quorate.textbook import Pbft
-from quorate.textbook.pbft_liars import Colluding, Equivocating, Silent, ViewLiar
+from quorate.textbook.pbft_byzantine import Colluding, Equivocating, Forging, Silent
 
-LIARS = (Silent, Equivocating, ViewLiar, Colluding)
+KINDS = (Silent, Equivocating, Forging, Colluding)
 
 
 class WithoutCheckpoints(Pbft):
@@ -24,9 +24,9 @@ def messages_per_request(nodes: int) -> float:
         return float(c.check().workload["messages_per_operation"]["all"])
 
 
-def with_liars(liar: type[Pbft], nodes: int, liars: int, seeds: int) -> q.CampaignResult:
-    """The liars are the first primaries."""
-    return q.campaign(Pbft, nodes=nodes, seeds=seeds, byzantine=dict.fromkeys(range(1, liars + 1), liar))
+def with_byzantine(kind: type[Pbft], nodes: int, count: int, seeds: int) -> q.CampaignResult:
+    """The Byzantine nodes are the first primaries."""
+    return q.campaign(Pbft, nodes=nodes, seeds=seeds, byzantine=dict.fromkeys(range(1, count + 1), kind))
 
 
 def main(seeds: str = "100") -> None:
@@ -34,13 +34,13 @@ def main(seeds: str = "100") -> None:
         print(
             f"{nodes} nodes: {messages_per_request(nodes):g} messages a request ({2 * nodes**2 - nodes + 1})"
         )
-    for nodes, count in ((4, int(seeds)), (7, max(1, int(seeds) // 5))):
+    for nodes, most in ((4, int(seeds)), (7, max(1, int(seeds) // 5))):
         f = (nodes - 1) // 3
-        for liar, liars, runs in [*((liar, f, count) for liar in LIARS), (Colluding, f + 1, 5)]:
-            result = with_liars(liar, nodes, liars, runs)
+        for kind, count, runs in [*((kind, f, most) for kind in KINDS), (Colluding, f + 1, 5)]:
+            result = with_byzantine(kind, nodes, count, runs)
             broken = sorted({name for violation in result.violations for name in violation.properties})
             print(
-                f"{liars} of {nodes} {liar.__name__:13} {runs} seeds: "
+                f"{count} of {nodes} {kind.__name__:13} {runs} seeds: "
                 f"{len(result.violations)} violated {broken}, "
                 f"{result.unknown} unknown, a new view in {result.sometimes['new-view']}",
                 flush=True,

@@ -20,7 +20,7 @@ Lesson = runpy.run_path(str(COURSE / "store_outputs.py"))["Lesson"]
 # The failure that a lesson shows first, and what a later cell makes of it: printed, shown, or a picture's
 # title.
 SHOWN = {
-    "01-clocks-and-order": ["n2 keeps .*800.*the author's", "n1 keeps .*2.*the editor's"],
+    "01-clocks-and-order": ["n2 keeps .*the author's.*800", "n1 keeps .*the editor's.*2"],
     "02-heartbeats-and-timers": [r"declared dead \d\d times", "<td.*>phi</td>"],
     "03-which-node-or-link": ["is dead:", "n4 hears no node"],
     "04-checkpoints": ["minutes of work done", "minutes until done"],

@@ -179,3 +179,13 @@ def test_a_file_may_hold_a_base_class(tmp_path):
     file.write_text(text + "class Other(Base): pass\n")
     with pytest.raises(q.ArgumentError, match=r"\['Last', 'Other'\].*say which"):
         class_of(str(file))
+
+
+def test_a_plain_state_is_returned_as_plain_data():
+    class Pair(q.Node):
+        def on_start(self):
+            self.state = {"long": (1, 2), "b": 0}
+
+    with q.Cluster(Pair, nodes=1) as c:
+        c.run(0.1)
+        assert list(c.state(1).items()) == [("b", 0), ("long", [1, 2])]

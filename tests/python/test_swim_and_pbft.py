@@ -8,7 +8,7 @@ from typing import ClassVar
 import pytest
 import quorate as q
 from quorate import textbook
-from quorate.textbook.pbft_liars import Colluding, ViewLiar
+from quorate.textbook.pbft_byzantine import Colluding, Forging
 
 BENCH = Path(__file__).parents[2] / "bench"
 SWIM, PBFT, SHELF = (runpy.run_path(str(BENCH / f"{name}.py")) for name in ("swim", "pbft", "textbook"))
@@ -43,9 +43,9 @@ def test_the_cost_of_a_request(nodes, messages):
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize("liar", PBFT["LIARS"])
-def test_f_liars_break_nothing(liar):
-    assert PBFT["with_liars"](liar, 4, 1, 3 if LONG else 1).ok
+@pytest.mark.parametrize("kind", PBFT["KINDS"])
+def test_f_byzantine_nodes_break_nothing(kind):
+    assert PBFT["with_byzantine"](kind, 4, 1, 3 if LONG else 1).ok
 
 
 def test_one_more_breaks_agreement():
@@ -60,7 +60,7 @@ def test_the_lies_in_view_changes_would_work_without_the_checks():
         def is_new_view(self, m):
             return True
 
-    class Liar(Trusting, ViewLiar):
+    class Liar(Trusting, Forging):
         pass
 
     found = q.campaign(Trusting, nodes=4, seeds=8, byzantine={2: Liar})

@@ -776,7 +776,10 @@ class Cluster(Faults, Led, Hinted):
         if not self._has_user_protocol:
             return dict(self._handle.json(lib.qrt_cluster_inspect, self._id(node)))
         if own := self._own_values(node, "state"):
-            return own["state"]
+            try:  # plain data as a live node gives it: tuples as lists, keys in order
+                return plain.decode(plain.encode(own["state"]))
+            except (TypeError, ValueError):
+                return own["state"]
         data, size = ffi.new("uint8_t **"), ffi.new("size_t *")
         with self._handle.held():
             self._call(lib.qrt_cluster_state, self._id(node), data, size)

@@ -1,5 +1,5 @@
 """PBFT: Castro and Liskov, "Practical Byzantine fault tolerance" (OSDI 1999), section 4, for a key-value
-store. Every message is signed. `pbft_liars` has Byzantine replicas to try it with.
+store. Every message is signed. `pbft_byzantine` has Byzantine replicas to try it with.
 
 The paper leaves out how lost messages are sent again. Here a replica that waits too long sends a status, and
 the others answer with what it may have missed, as in Castro's thesis.

@@ -1,6 +1,6 @@
 """Byzantine replicas for `Pbft`: ``q.campaign(Pbft, nodes=4, byzantine={1: Equivocating})``.
 
-Node 1 is the first primary. Up to f liars of any of these kinds can only slow the others down.
+Node 1 is the first primary. Up to f replicas of any of these kinds can only slow the others down.
 """
 
 from __future__ import annotations
@@ -56,7 +56,7 @@ class Colluding(Equivocating):
         return peer > self.size - self.f
 
 
-class ViewLiar(Pbft):
+class Forging(Pbft):
     """Stalls as a primary, to force view changes, and lies in them. It hides what it has prepared, or forges
     certificates for the null request. As a new primary it drops the requests that it must carry over."""
 
