@@ -118,12 +118,19 @@ local function search(given, progress, affirms, spent)
       end
       return not (done and admitted) and "no" or nil
    end
+   local kept = driver and not progress and watch { { given.invariants, given.eventually, given.sometimes } }
    local ended, report, message, name = pcall(core.explore_script, driver, spec, watcher)
    if not told or not ended then
       error(told and report or answer, 0)
    elseif report and driver then
       local same, why = pcall(driver.look)
       arguments.need(same, "%s cannot be explored: %s", driver.name, why)
+      if kept and kept() then
+         local warning = "warning: a function of the specification changes a variable outside of it. A search jumps "
+            .. "between runs, so a verdict that depends on it is wrong; keep history in the nodes"
+         report.warnings, report.text = report.warnings or {}, report.text .. "\n" .. warning
+         table.insert(report.warnings, warning)
+      end
       for _, traceback in ipairs(driver.tracebacks) do
          if not report.traceback and report.text:find(traceback:match "[^\n]*":sub(1, 200), 1, true) then
             report.traceback, report.text = traceback, report.text .. "\n" .. traceback

@@ -324,6 +324,36 @@ local function warn_of_unheard(class)
    end
 end
 
+local DECLARED <const> = {
+   "invariants", "eventually", "sometimes", "settle", "deadlock", "judged_by", "fault_model", "symmetric",
+}
+
+--- Whether the two differ by at most one letter, or by the order of two neighbours.
+local function is_near(a, b)
+   local at = 1
+   while at <= #a and a:byte(at) == b:byte(at) do
+      at = at + 1
+   end
+   a, b = a:sub(at), b:sub(at)
+   return a:sub(2) == b:sub(2) or a:sub(2) == b or a == b:sub(2) or a:sub(1, 2):reverse() .. a:sub(3) == b
+end
+
+--- Warns of a field that is nearly one of DECLARED. Nothing would be judged by it.
+local function warn_of_misspelt(class, title)
+   for name in pairs(class) do
+      local own = type(name) ~= "string" or name:find "^_" or name:find "ed$" -- such as "settled"
+      for _, meant in ipairs(own and {} or DECLARED) do
+         if rawget(class, meant) == nil and is_near(name:lower(), meant) then
+            warn_once("%s has %s, which Quorate never reads; did you mean '%s'?", title, name, meant)
+         end
+      end
+   end
+   local meta = getmetatable(class)
+   if type(meta) == "table" and type(meta.__index) == "table" and meta.__index ~= Base and meta.__index ~= class then
+      warn_of_misspelt(meta.__index, title)
+   end
+end
+
 --- Its fault model with the ids of its Byzantine nodes, and whether any node wants the opinions of its detector.
 local function model_of(class)
    local model, opinion = class.fault_model or {}, class.on_opinion ~= Base.on_opinion
@@ -413,6 +443,7 @@ node.Base, node.judged_by = Base, judged_by
 function node.driver(class, copied)
    validate(class)
    warn_of_unheard(class)
+   warn_of_misspelt(class, class.name or "the protocol")
    local made, instance = 0, { __index = class }
    local model, opinion = model_of(class)
    local classes = { class }

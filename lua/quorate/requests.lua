@@ -100,18 +100,33 @@ function requests.declared(class, proposes, fault_model)
    return fields
 end
 
---- Executes one operation on a model in that state ("": its field `state`). Returns the result as JSON, a line feed,
+--- The fields of a model that are plain data. Each copy of the model has its own.
+local function data_of(model)
+   local meta = getmetatable(model)
+   local data = type(meta) == "table" and type(meta.__index) == "table" and meta.__index ~= model
+      and data_of(meta.__index) or {}
+   for name, value in pairs(model) do
+      if name == "state" or pcall(core.plain_encode, value, "a field") then
+         data[name] = value
+      end
+   end
+   return data
+end
+
+--- Executes one operation on a model in that state ("": as it is written). Returns the result as JSON, a line feed,
 --- and the next state.
 function requests.model_step(model, state, call)
    local request, values = core.json_decode(call), {}
-   state = state ~= "" and state or core.plain_encode(model.state, "the model's state")
-   local own = setmetatable({ state = core.plain_decode(state) }, { __index = model })
+   state = state ~= "" and state or core.plain_encode(data_of(model), "the model's state")
+   local own = setmetatable(core.plain_decode(state), { __index = function(_, name)
+      return not pcall(core.plain_encode, model[name], "a field") and model[name] or nil -- data stays removed
+   end })
    local names = parameters_of(model[request.type])
    for i, name in ipairs(names) do
       values[i] = request[name]
    end
    local result = model[request.type](own, table.unpack(values, 1, #names))
-   return core.json_encode(result) .. "\n" .. core.plain_encode(own.state, "the model's state")
+   return core.json_encode(result) .. "\n" .. core.plain_encode(setmetatable(own, nil), "the model's state")
 end
 
 return requests

@@ -145,4 +145,46 @@ function TestSpecification:test_fields_are_state()
    end
 end
 
+function TestSpecification.test_what_is_false_at_a_bound_is_unknown()
+   local Rings = { name = "Rings", judged_by = "" }
+   function Rings:on_start() self:set_timer("t", 1) end
+   function Rings:on_timer() self.holds = true end
+   Rings.eventually = { free = function(nodes) return holders(nodes) == 0 end }
+   local result = q.explore { protocol = Rings, nodes = 2, timeouts = 1 }
+   lu.assertEquals({ result.verdict, result.complete, result.cut[1] }, { "unknown", false, "timeouts 1" })
+end
+
+function TestSpecification.test_a_misspelt_field_warns()
+   local Typo, stderr, said = grab "Typo", io.stderr, {}
+   Typo.invariant, Typo.Eventually, Typo.fault_modle, Typo.settled = LOCK, LOCK, {}, false
+   rawset(io, "stderr", { write = function(_, text) said[#said + 1] = text end })
+   q.cluster { Typo }:close()
+   rawset(io, "stderr", stderr)
+   lu.assertEquals(#said, 3)
+   lu.assertStrContains(table.concat(said), "has invariant, which Quorate never reads; did you mean 'invariants'?")
+end
+
+function TestSpecification.test_unjudged_notes_and_history_warn()
+   local Enters, calls = grab "Enters", 0
+   function Enters:on_start() self:note_enter() end
+   local counts = { counts = function() calls = calls + 1 end }
+   local result = q.explore { protocol = Enters, proposals = { "a" }, invariants = counts }
+   lu.assertStrContains(result.warnings[1], "no checker judges note_enter()")
+   lu.assertStrContains(result.warnings[2], "keep history in the nodes")
+end
+
+function TestSpecification.test_each_model_has_its_own_fields()
+   local Queue = { items = {} }
+   function Queue:put(value) table.insert(self.items, value) end
+   function Queue:take() return table.remove(self.items, 1) end
+   local Central = { name = "Central", model = Queue, state = {}, clients = { time_limit = 1 } }
+   function Central:on_request(request) self:send(1, request) end
+   function Central:on_message(_, request)
+      self:reply(request, (Queue[request.type]({ items = self.state }, request.value)))
+   end
+   local c <close> = q.cluster { Central, seed = 2 }
+   c:load()
+   lu.assertEquals({ c:check().verdict, #Queue.items }, { "ok", 0 })
+end
+
 os.exit(lu.LuaUnit.run())

@@ -301,7 +301,8 @@ def test_a_bound_earns_no_ok_for_what_is_never_true():
         q.explore(Count, nodes=1, timeouts=2, eventually=lambda nodes: nodes[1].on > 5).verdict == "unknown"
     )
     result = q.explore(Count, nodes=1, timeouts=6, eventually=lambda nodes: nodes[1].on > 5)
-    assert result.ok and any("end at a bound" in line for line in result.never)
+    assert result.ok and not result.complete and result.cut == ["timeouts 6"]
+    assert any("end at a bound" in line for line in result.never)
 
 
 def test_equal_messages_are_counted_where_none_is_lost():

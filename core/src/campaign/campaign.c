@@ -16,6 +16,7 @@
 #include "campaign/save.h"
 #include "campaign/totals.h"
 #include "campaign/unused_options.h"
+#include "check/unjudged.h"
 #include "cluster/json/evidence.h"
 #include "cluster/json/values.h"
 #include "cluster/program.h"
@@ -60,6 +61,7 @@ struct campaign {
     size_t failure_count, failure_capacity, saved_count;
     struct save save;
     uint64_t sometimes[COVERAGE_COUNT + CLAIMS_MAX]; /* seeds, by condition of coverage and then by claim */
+    uint64_t unjudged;                               /* see run_result */
     struct reached reach;
     const char *properties[RUN_PROPERTIES_MAX];
     uint64_t property_hits[RUN_PROPERTIES_MAX];
@@ -348,6 +350,7 @@ static void enter_seed(struct campaign *c, uint64_t i, const struct run_result *
     }
     for (size_t k = 0; k < COVERAGE_COUNT; k++) c->sometimes[k] += r->sometimes >> k & 1;
     for (uint64_t left = r->reached; left; left &= left - 1) c->sometimes[COVERAGE_COUNT + __builtin_ctzll(left)]++;
+    c->unjudged |= r->unjudged;
     reached_wire(&c->reach, r->received);
     if (differed) row->verdict = RUN_VIOLATED;
     if (!c->grade && (row->verdict == RUN_VIOLATED || row->verdict == RUN_STUCK))
@@ -552,6 +555,7 @@ const char *campaign_part(struct campaign *c) {
     json_t *root = json_pack("{s:s, s:o, s:o, s:o, s:o, s:o, s:s}", "version", version_text(), "rows", rows, "failures",
                              failures, "properties", names, "hits", hits, "sometimes", sometimes, "error", c->error);
     json_object_set_new(root, "totals", totals);
+    json_object_set_new(root, "unjudged", json_integer((json_int_t)c->unjudged));
     json_object_set_new(root, "unreached", reached_value(&c->reach));
     if (c->grade) json_object_set_new(root, "grade", grade_part(c->grade));
     return dump_value(root, &c->report, 17);
@@ -633,6 +637,7 @@ static bool add_part(struct campaign *c, json_t *root) {
     json_array_foreach(rows, i, one) if (!add_row(c, one, slots, json_array_size(names))) return false;
     json_array_foreach(failures, i, one) if (!add_failure(c, one)) return false;
     if (c->grade && !grade_add(c->grade, json_object_get(root, "grade"))) return false;
+    c->unjudged |= (uint64_t)json_integer_value(json_object_get(root, "unjudged"));
     reached_add(&c->reach, json_object_get(root, "unreached"));
     if (*error) text_format(c->error, sizeof c->error, "%s", error);
     c->pool.done += json_array_size(rows);
@@ -695,6 +700,7 @@ static uint64_t add_counts(const struct campaign *c, json_t *root) {
     json_object_set_new(root, "properties", properties);
     json_object_set_new(root, "sometimes", sometimes);
     specified_add_sometimes(protocol_specification(c->own), c->sometimes + COVERAGE_COUNT, "in any seed", root);
+    unjudged_warn(c->unjudged, root);
     json_object_set_new(root, "events", json_integer((json_int_t)events));
     json_object_set_new(root, "events_least", json_integer((json_int_t)events_least));
     json_object_set_new(root, "faults_least", json_integer((json_int_t)faults_least));

@@ -6,6 +6,7 @@
 #include "campaign/culprit.h"
 #include "check/atomic.h"
 #include "check/linear/committed.h"
+#include "check/unjudged.h"
 #include "check/versioned.h"
 #include "client/own_commands.h"
 #include "cluster/json/evidence.h"
@@ -770,6 +771,7 @@ static void in_check(struct runner *r) {
     r->result.events = trace_of(r)->count;
     r->result.hash = trace_hash(trace_of(r));
     r->result.sometimes = r->coverage.seen;
+    r->result.unjudged = checkers_unjudged(r->cluster->checkers, 0);
     memcpy(r->result.received, r->coverage.received, sizeof r->result.received);
     r->phase = r->explains && r->result.violated && spec_get(&r->spec, "bug") && !r->own ? RUN_CULPRIT : RUN_DONE;
     if (r->own || r->spec.machine)

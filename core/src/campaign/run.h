@@ -126,6 +126,7 @@ struct run_result {
     uint64_t raisers[SIM_NODE_WORDS]; /* as in struct runtime_counts */
     char why_raised[PROPERTY_TEXT_MAX];
     uint64_t sometimes;              /* bit per coverage condition */
+    uint64_t unjudged;               /* the kinds of notes that no checker has judged */
     uint64_t reached;                /* the user's `sometimes`, as a set of claims */
     struct broken_assumption broken; /* what its plan does beyond the protocol's fault model */
     bool probed;                     /* progress was demanded */

@@ -10,6 +10,7 @@
 
 #include "base/text.h"
 #include "check/checker.h"
+#include "check/unjudged.h"
 #include "check/uptime.h"
 
 static const struct checker *const registry[] = {
@@ -27,6 +28,7 @@ struct shared {
 };
 
 struct checkers {
+    uint64_t seen; /* the kinds of the events so far */
     struct shared *shared;
     struct property *properties; /* of the active checkers; one without a name is not judged in this run */
     struct property *reported;   /* those with a name, as of the last checkers_properties */
@@ -185,6 +187,7 @@ static void properties_unknown(struct judge *j, size_t count) {
 
 static void on_event(void *context, const qrt_event *e, uint64_t number) {
     struct checkers *c = context;
+    c->seen |= UINT64_C(1) << e->kind % 64;
     if (c->uptime.kinds >> e->kind & 1) uptime_event(&c->uptime, e);
     for (unsigned readers = c->readers[e->kind % 64]; readers; readers &= readers - 1) {
         int i = __builtin_ctz(readers);
@@ -199,10 +202,17 @@ static void on_event(void *context, const qrt_event *e, uint64_t number) {
 }
 
 struct trace_sink checkers_sink(struct checkers *c) {
-    struct trace_sink sink = {.kinds = c->uptime.kinds, .event = on_event, .context = c};
+    struct trace_sink sink = {.kinds = c->uptime.kinds | KINDS_OF_APPLICATIONS, .event = on_event, .context = c};
     for (size_t i = 0; i < CHECKERS; i++)
         if (c->states[i]) sink.kinds |= registry[i]->kinds;
     return sink;
+}
+
+uint64_t checkers_unjudged(const struct checkers *c, uint64_t kinds) {
+    kinds = c ? (kinds | c->seen) & KINDS_OF_APPLICATIONS : 0;
+    for (size_t i = 0; kinds && i < CHECKERS; i++)
+        if (c->states[i]) kinds &= ~registry[i]->kinds;
+    return kinds;
 }
 
 /* A property that is unknown has missed events, so its debts prove nothing. */

@@ -239,6 +239,17 @@ static void judge_progress(struct cluster *c, const struct rpc_summary *s, struc
 
 /* ---- figures ---- */
 
+/* The messages of the failure detector. They can be counted only if the trace has kept all events. */
+static json_int_t heartbeats_in(const struct trace *t) {
+    json_int_t count = 0;
+    for (uint64_t i = 0; i < t->count; i++) {
+        const qrt_event *e = trace_at(t, i);
+        count += e->kind == QRT_KIND_SEND && e->node < QRT_CLIENT && e->peer < QRT_CLIENT &&
+                 (e->detail == WIRE_HEARTBEAT || e->detail == WIRE_SAMPLE);
+    }
+    return count;
+}
+
 static void add_messages(struct cluster *c, const struct rpc_summary *s, json_t *figures) {
     struct runtime_counts counts;
     c->class->counts(c->runtime, &counts);
@@ -246,6 +257,9 @@ static void add_messages(struct cluster *c, const struct rpc_summary *s, json_t 
     json_int_t servers = (json_int_t)s->served - (json_int_t)counts.to_clients;
     double operations = (double)cluster_history(c)->count;
     for (uint16_t i = 1; i <= c->config.options.nodes; i++) servers += (json_int_t)cluster_view(c, i).counts.sent;
+    bool watched = cluster_options_watch(&c->config.options), kept = !trace_first(cluster_trace(c));
+    if (watched && kept) servers -= heartbeats_in(cluster_trace(c));
+    if (watched && !kept) json_object_set_new(figures, "with_heartbeats", json_true());
     json_object_set_new(figures, "messages",
                         json_pack("{s:I, s:I, s:I}", "servers", servers, "clients", clients, "all", servers + clients));
     if (operations > 0)

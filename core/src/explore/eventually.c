@@ -121,7 +121,9 @@ void eventually_verdicts(const struct wanted *w, const struct search *s, const s
     }
     f.name = "eventually-decided";
     f.violated = why.size && stall->kind == STALL_UNDECIDED ? buffer_text(&why) : NULL;
+    if (v->complete && stall->cut_waits) f.unknown = "a node still waits where a bound cuts a run off; raise the bound";
     if (w->goals.decided) verdicts_add(v, f);
+    f.unknown = NULL;
     f.name = DEADLOCK;
     f.violated = why.size && stall->kind == STALL_DEADLOCK ? buffer_text(&why) : NULL;
     if (w->goals.deadlock) verdicts_add(v, f);

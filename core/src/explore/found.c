@@ -6,6 +6,7 @@
 
 #include "base/hash.h"
 #include "base/text.h"
+#include "check/unjudged.h"
 #include "cluster/json/values.h"
 #include "explain/explain.h"
 #include "explore/eventually.h"
@@ -102,20 +103,22 @@ static void say_reductions(const struct search *s, struct buffer *text) {
 }
 
 /* The bounds that cut runs off: ["depth 5", "the constraint"]. */
-static json_t *cuts_of(const struct search *s) {
+static json_t *cuts_of(const struct wanted *w, const struct search *s) {
     json_t *cuts = json_array();
-    char depth[32], capacity[32];
+    char depth[32], capacity[32], timeouts[32];
+    text_format(timeouts, sizeof timeouts, "timeouts %u", w->goals.timeouts ? w->goals.timeouts : w->bounds.timeouts);
     text_format(depth, sizeof depth, "depth %u", s->system.bounds.depth);
     text_format(capacity, sizeof capacity, "capacity %u", s->system.bounds.capacity);
     if (s->cut & CUT_DEPTH) json_array_append_new(cuts, json_string(depth));
     if (s->cut & CUT_CONSTRAINT) json_array_append_new(cuts, json_string("the constraint"));
     if (s->cut & CUT_CAPACITY) json_array_append_new(cuts, json_string(capacity));
+    if (s->cut & CUT_TIMEOUTS) json_array_append_new(cuts, json_string(timeouts));
     return cuts;
 }
 
-static void say_cut(const struct wanted *w, const struct search *s, struct buffer *text) {
-    json_t *cuts = cuts_of(s);
-    buffer_printf(text, "ok only within");
+static void say_cut(const struct wanted *w, const struct search *s, bool unknown, struct buffer *text) {
+    json_t *cuts = cuts_of(w, s);
+    buffer_printf(text, "%s within", unknown ? "unknown" : "ok only");
     for (size_t i = 0; i < json_array_size(cuts); i++)
         buffer_printf(text, "%s %s", i ? " and" : "", json_string_value(json_array_get(cuts, i)));
     buffer_printf(text, ": the search cut runs off there, so it is not complete; a run that goes on may %s",
@@ -153,10 +156,10 @@ static void say_end(const struct wanted *w, const struct search *s, struct verdi
                       s->system.bounds.early_timeouts ? "at any time" : "only when no message is under way");
     if (*w->bug) buffer_printf(text, "; bug=%s", w->bug);
     buffer_printf(text, "\n");
-    if (s->end == SEARCH_COMPLETE && v->unknown)
+    if (s->end == SEARCH_COMPLETE && v->unknown && !s->cut)
         buffer_printf(text, "unknown: every order was tried, but a property could not be judged in all of them");
     else if (s->end == SEARCH_COMPLETE && s->cut)
-        say_cut(w, s, text);
+        say_cut(w, s, v->unknown, text);
     else if (s->end == SEARCH_COMPLETE)
         buffer_printf(text, "complete: %s",
                       w->eventually ? eventually_goal(w, true) : "no order of events violates a property");
@@ -177,13 +180,26 @@ static void add_linearizability(struct register_clients *c, struct verdicts *v) 
                                      .violated = c->why.size ? buffer_text(&c->why) : NULL});
 }
 
+static void warn_of_unjudged(const struct search *s, json_t *root, struct buffer *text) {
+    struct checkers *c = judges_checkers(&s->system.judges, s->last_account);
+    uint64_t kinds = 0;
+    for (size_t i = 0; i < s->system.nodes.event_count; i++)
+        kinds |= UINT64_C(1) << s->system.nodes.events[i].kind % 64;
+    unjudged_warn(checkers_unjudged(c, kinds), root);
+    checkers_free(c);
+    if (protocol_specification(s->system.nodes.protocol)) return; /* passes_join prints all warnings */
+    const json_t *warnings = json_object_get(root, "warnings");
+    for (size_t i = 0; i < json_array_size(warnings); i++)
+        buffer_printf(text, "\n%s", json_string_value(json_array_get(warnings, i)));
+}
+
 void found_print(const struct wanted *w, struct search *s, const struct stall *stall, double seconds,
                  struct buffer *report) {
     struct buffer text = {0};
     struct verdicts v;
     verdicts_init(&v, s->end == SEARCH_COMPLETE);
     if (!w->eventually) verdicts_add_checkers(&v, &s->system.judges, s->last_account);
-    if (w->own && w->eventually == w->second) own_verdicts(w->own, stall->cut || s->cut, &v);
+    if (w->own && w->eventually == w->second) own_verdicts(w->own, stall->cut_unmet, &v);
     eventually_verdicts(w, s, stall, &v);
     if (!w->eventually && w->clients) add_linearizability(w->clients, &v);
     const char *verdict = s->end == SEARCH_VIOLATED ? "violated" : v.unknown || !v.complete ? "unknown" : "ok";
@@ -214,7 +230,8 @@ void found_print(const struct wanted *w, struct search *s, const struct stall *s
     json_object_set_new(root, "judged", v.judged);
     json_object_set_new(root, "bug", *w->bug ? json_string(w->bug) : json_null());
     json_object_set_new(root, "never", never);
-    json_object_set_new(root, "cut", cuts_of(s));
+    json_object_set_new(root, "cut", cuts_of(w, s));
+    if (w->own) warn_of_unjudged(s, root, &text);
     if (w->own) own_say(w->own, &text);
     if (s->end == SEARCH_VIOLATED)
         simulated_report(w, &s->system.nodes, path, stall->path ? stall->unrolled : count, stall->kind, root, &text);

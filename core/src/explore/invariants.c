@@ -57,6 +57,19 @@ uint64_t invariants_judge(struct invariants *v, const struct combination *states
     return unmet;
 }
 
+uint64_t invariants_peek(struct invariants *v, const struct combination *states) {
+    uint64_t nodes[EXPLORE_NODES_MAX] = {0}, unmet = 0;
+    struct buffer why = {0};
+    if (!v->of || !memcmp(states, &(struct combination){0}, sizeof *states)) return 0;
+    find_nodes(v->logs, states, 0, nodes);
+    for (uint64_t asked = v->of->of[CLAIM_EVENTUALLY]; asked && !v->logs->refused.status; asked &= asked - 1) {
+        uint32_t i = (uint32_t)__builtin_ctzll(asked);
+        if (v->of->judge(v->of->context, i, nodes, v->logs->member_count, &why) != CLAIM_TRUE) unmet |= claim_bit(i);
+    }
+    buffer_free(&why);
+    return unmet;
+}
+
 void invariants_recur(struct invariants *v, const struct combination *states) {
     judge(v, states, 0, v->wanted);
 }

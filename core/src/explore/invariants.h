@@ -30,6 +30,8 @@ struct invariants {
 
 /* Returns the wanted claims that are false, and sets v->violated. Nothing is judged while no honest node runs. */
 uint64_t invariants_judge(struct invariants *v, const struct combination *states);
+/* Returns the `eventually` that are false. No verdict and no `sometimes` changes. */
+uint64_t invariants_peek(struct invariants *v, const struct combination *states);
 /* Makes every claim violated that is false in these states, because they recur for ever. */
 void invariants_recur(struct invariants *v, const struct combination *states);
 /* Whether another order of dicts changes a verdict so far. If `goes_on` returns false, the result means nothing. */

@@ -381,6 +381,16 @@ uint64_t own_unmet(const struct own *o) {
     return o->unmet;
 }
 
+uint64_t own_peek(struct own *o, const struct nodes *n, const uint32_t *places) {
+    struct combination states = {0};
+    for (uint16_t i = 0; i < o->logs.member_count; i++) {
+        uint32_t state = ((const struct proxy *)n->places[places[i]].live)->state;
+        if (o->logs.states[state].phase == OWN_RAISED) return UINT64_MAX;
+        if (own_node(o, &n->places[places[i]])) states.of[i] = state + 1;
+    }
+    return invariants_peek(&o->invariants, &states);
+}
+
 void own_recurs(struct own *o) {
     invariants_recur(&o->invariants, &o->last);
 }
@@ -396,7 +406,7 @@ static bool is_listed(const struct own *o, size_t claim, const struct verdicts *
     return kind == CLAIM_EVENTUALLY ? o->second || !v->complete : kind == CLAIM_INVARIANT && !o->second;
 }
 
-void own_verdicts(const struct own *o, bool cut, struct verdicts *v) {
+void own_verdicts(const struct own *o, uint64_t cut, struct verdicts *v) {
     const struct invariants *all = &o->invariants;
     struct buffer why = {0};
     unicode_show_lines(&why, bytes_of(o->why.data, o->why.size));
@@ -409,8 +419,7 @@ void own_verdicts(const struct own *o, bool cut, struct verdicts *v) {
         buffer_clear(&why);
         buffer_append(&why, all->why[i].data, all->why[i].size);
         if (all->violated & claim_bit(i)) f.violated = buffer_text(&why);
-        if (cut && !(all->reached & claim_bit(i)))
-            f.unknown = "it is never true before the bounds end a run; raise them";
+        if (v->complete && cut & claim_bit(i)) f.unknown = "it is false where a bound cuts a run off; raise the bound";
         verdicts_add(v, f);
     }
     buffer_free(&why);

@@ -31,6 +31,14 @@ static void take(json_t *first, json_t *second, const char *names) {
     json_object_foreach(second, name, value) if (text_lists(names, name)) json_object_set(first, name, value);
 }
 
+static void add_cuts(json_t *cuts, const json_t *more) {
+    for (size_t i = 0; i < json_array_size(more); i++) {
+        size_t at = 0;
+        while (at < json_array_size(cuts) && !json_equal(json_array_get(cuts, at), json_array_get(more, i))) at++;
+        if (at == json_array_size(cuts)) json_array_append(cuts, json_array_get(more, i));
+    }
+}
+
 /* The first pass has violated nothing. The figures are sums, except that a violation has the text of its own pass. */
 static void join(json_t *first, json_t *second) {
     static const char *const tables[] = {"properties", "evidence", "judged"}, *const sums[] = {"states", "distinct"};
@@ -41,7 +49,8 @@ static void join(json_t *first, json_t *second) {
         json_integer_set(sum, json_integer_value(sum) + json_integer_value(json_object_get(second, sums[i])));
     }
     json_array_extend(json_object_get(first, "never"), json_object_get(second, "never"));
-    if (json_array_size(json_object_get(second, "cut"))) take(first, second, "cut");
+    add_cuts(json_object_get(first, "cut"), json_object_get(second, "cut"));
+    if (json_object_get(second, "warnings")) take(first, second, "warnings");
     if (json_is_false(json_object_get(second, "complete"))) take(first, second, "complete");
     take(first, second, "seconds steps repeats_after violations confirmed");
     if (strcmp(text_in(second, "verdict"), "ok")) take(first, second, "verdict ok");

@@ -30,7 +30,7 @@ struct met {
     struct fingerprint print; /* of the state's normal form */
     uint32_t upsets;          /* the fewest on a known way to it. With goals.timeouts: the fewest timeouts */
     uint32_t depth;           /* of the first way to it */
-    bool expanded;
+    bool expanded, late;      /* late: it is in progress.late */
 };
 
 struct progress {
@@ -44,6 +44,7 @@ struct progress {
     struct lookup met_by;
     struct words queues[BACKLOGS]; /* the states whose steps are not tried yet, by their backlog */
     size_t heads[BACKLOGS];
+    struct words late; /* a queue of the states that were met after too many timeouts */
     struct words now, to, normal;
     struct actions actions;
     uint32_t depth; /* of the states that are met now */
@@ -114,16 +115,24 @@ static uint32_t number_of(struct progress *p, struct fingerprint print) {
     return (uint32_t)g->vertex_count++;
 }
 
+static void enqueue(struct words *queue, const struct words *state, uint32_t number) {
+    words_put(queue, (uint32_t)state->count);
+    words_put(queue, number);
+    for (size_t i = 0; i < state->count; i++) words_put(queue, state->at[i]);
+}
+
 /* Its number in the graph. A state is queued when it is new, and again when fewer upsets lead to it. */
 static uint32_t meet(struct progress *p, const struct words *state, uint64_t base, uint32_t upsets) {
     uint32_t number = number_of(p, print_of(p, state, base));
     struct met *m = &p->met[number];
-    if (m->expanded || m->upsets <= upsets || (p->goals->timeouts && upsets > p->goals->timeouts)) return number;
+    if (m->expanded || m->upsets <= upsets) return number;
+    if (p->goals->timeouts && upsets > p->goals->timeouts) {
+        if (!m->late) enqueue(&p->late, state, number);
+        m->late = true;
+        return number;
+    }
     m->upsets = upsets;
-    struct words *queue = &p->queues[backlog_of(p, state, base, upsets)];
-    words_put(queue, (uint32_t)state->count);
-    words_put(queue, number);
-    for (size_t i = 0; i < state->count; i++) words_put(queue, state->at[i]);
+    enqueue(&p->queues[backlog_of(p, state, base, upsets)], state, number);
     return number;
 }
 
@@ -155,6 +164,16 @@ static uint32_t waiting_in(const struct progress *p, const struct words *state) 
         if (!place->down && p->system->nodes.protocol->untimed->waits(place->live)) waiting |= 1u << (node - 1);
     }
     return waiting;
+}
+
+static bool is_waiting(const struct progress *p) {
+    return waiting_in(p, &p->now) || system_refused(p->system, p->now.at);
+}
+
+static bool has_timers(const struct progress *p) {
+    for (uint16_t node = 1; node <= p->system->node_count; node++)
+        if (place_in(p, &p->now, node)->timers) return true;
+    return false;
 }
 
 /* Whether all nodes of p->now have the only decision on their disks. Then no node waits again. */
@@ -215,13 +234,12 @@ static void take(struct progress *p, const struct action *a) {
     if (!system_take(p->system, p->now.at, p->now.count, a, &p->to)) copy(&p->to, p->now.at, p->now.count);
 }
 
-/* One step for each action, in their order. */
+/* One step for each of p->actions, in their order. */
 static void expand(struct progress *p, uint32_t number) {
     struct graph *g = &p->graph;
     uint64_t base = lowest_round(p, &p->now);
     uint32_t first = (uint32_t)g->edge_count;
-    bool waits = waiting_in(p, &p->now) || system_refused(p->system, p->now.at);
-    system_actions(p->system, p->now.at, p->now.count, &p->actions);
+    bool waits = is_waiting(p);
     bool owes = waits || p->goals->settles;
     if (owes) add_owed(p, base);
     for (size_t i = 0; i < p->actions.count; i++) {
@@ -242,20 +260,52 @@ static void expand(struct progress *p, uint32_t number) {
         (struct vertex){first, (uint32_t)g->edge_count - first, waits, owes, p->goals->own && own_unmet(p->goals->own)};
 }
 
-/* Whether a request is open at an honest node, and nothing but a crash can happen. Call it after expand. A timer that
- * is set could fire with a higher bound. */
-static bool is_deadlock(const struct progress *p) {
-    uint32_t waiting = waiting_in(p, &p->now);
-    for (uint16_t node = 1; node <= p->system->node_count; node++) {
-        if (place_in(p, &p->now, node)->timers) return false;
-        if (node_list_has(protocol_byzantine(p->system->nodes.protocol), node)) waiting &= ~(1u << (node - 1));
-    }
-    for (size_t i = 0; i < p->actions.count; i++)
-        if (p->actions.at[i].input.kind != INPUT_CRASH) return false;
-    return waiting;
+static bool lists(const struct actions *a, unsigned kind) {
+    for (size_t i = 0; i < a->count; i++)
+        if (a->at[i].input.kind == kind) return true;
+    return false;
 }
 
-/* A state beyond the bounds has no steps, and does not wait. So no lasso ends there. */
+/* Whether nothing but a crash can happen. A timer that is set could fire with a higher bound. */
+static bool rests(const struct progress *p) {
+    for (size_t i = 0; i < p->actions.count; i++)
+        if (p->actions.at[i].input.kind != INPUT_CRASH) return false;
+    return !has_timers(p);
+}
+
+/* Whether the state rests while a request is open at an honest node. */
+static bool is_deadlock(const struct progress *p) {
+    uint32_t waiting = waiting_in(p, &p->now);
+    for (uint16_t node = 1; node <= p->system->node_count; node++)
+        if (node_list_has(protocol_byzantine(p->system->nodes.protocol), node)) waiting &= ~(1u << (node - 1));
+    return waiting && rests(p);
+}
+
+/* The run goes on after p->now, but the search does not. The state has no steps in the graph, and does not wait. So no
+ * lasso ends there. */
+static void cut_off(struct progress *p, uint64_t unmet, struct stall *found) {
+    found->cut++;
+    found->cut_unmet |= unmet;
+    found->cut_waits = found->cut_waits || is_waiting(p);
+}
+
+/* Cuts off the states that no way reaches within the bound on timeouts. */
+static void cut_late(struct progress *p, struct stall *found) {
+    for (size_t i = 0; i < p->late.count; i += p->late.at[i] + 2u) {
+        if (p->met[p->late.at[i + 1]].expanded) continue;
+        copy(&p->now, p->late.at + i + 2, p->late.at[i]);
+        p->search->cut |= CUT_TIMEOUTS;
+        cut_off(p, own_peek(p->goals->own, &p->system->nodes, p->now.at), found);
+    }
+}
+
+/* A search for deadlocks alone counts the timeouts in its states. Whether they are used up while a timer is set. */
+static bool lacks_timeouts(const struct progress *p) {
+    const struct system *s = p->system;
+    bool held = nodes_synchronous(&s->nodes) && !s->bounds.early_timeouts && p->now.count > system_header(s);
+    return s->bounds.timeouts != BOUND_NONE && !held && has_timers(p) && !lists(&p->actions, INPUT_TIMER);
+}
+
 static bool is_within_bounds(struct progress *p, uint32_t number) {
     bool deep = p->system->bounds.depth && p->met[number].depth >= p->system->bounds.depth;
     if (deep) p->search->cut |= CUT_DEPTH;
@@ -310,6 +360,7 @@ static uint64_t memory_of(const struct progress *p) {
                       g->edge_capacity * sizeof *g->edges + g->vertex_count * LASSO_STATE_BYTES +
                       p->met_by.size * sizeof *p->met_by.slots;
     for (size_t i = 0; i < BACKLOGS; i++) memory += p->queues[i].capacity * sizeof *p->queues[i].at;
+    memory += p->late.capacity * sizeof *p->late.at;
     return memory + forms_memory(&p->forms) + nodes_memory(&p->system->nodes);
 }
 
@@ -353,7 +404,13 @@ static void end_at(struct progress *p, uint32_t number, enum stall_kind kind, st
 static void visit(struct progress *p, uint32_t number, struct stall *found) {
     if (p->goals->own && own_violates(p->goals->own, &p->system->nodes, p->now.at))
         return end_at(p, number, STALL_UNSAFE, found);
-    if (is_settled(p) || !is_within_bounds(p, number)) return;
+    if (is_settled(p)) return;
+    system_actions(p->system, p->now.at, p->now.count, &p->actions);
+    if (!is_within_bounds(p, number)) {
+        if (!rests(p)) return cut_off(p, p->goals->own ? own_unmet(p->goals->own) : 0, found);
+        p->actions.count = 0; /* a run may end here, so the state is judged like any other end */
+    }
+    if (lacks_timeouts(p)) p->search->cut |= CUT_TIMEOUTS;
     expand(p, number);
     if (p->goals->deadlock && is_deadlock(p)) end_at(p, number, STALL_DEADLOCK, found);
 }
@@ -365,6 +422,7 @@ static void progress_free(struct progress *p) {
     free(p->graph.vertices);
     free(p->graph.edges);
     free(p->met);
+    free(p->late.at);
     free(p->now.at);
     free(p->to.at);
     free(p->normal.at);
@@ -392,7 +450,7 @@ void progress_pursue(struct search *s, const struct goals *goals, struct stall *
     }
     if (s->end == SEARCH_COMPLETE || s->end == SEARCH_MEMORY) find_lasso(&p, found);
     s->count = p.graph.vertex_count;
-    for (size_t i = 0; s->end == SEARCH_COMPLETE && i < s->count; i++) found->cut += !p.met[i].expanded;
+    if (s->end == SEARCH_COMPLETE) cut_late(&p, found);
     s->memory = memory_of(&p);
     progress_free(&p);
 }

@@ -9,7 +9,7 @@
  *
  * In a user's protocol, a proposal that was refused or has failed waits too, and is made again (system.h).
  *
- * No crash and no restart is owed. Timeouts and rounds have no bound, so no run ends because it has used one up.
+ * No crash and no restart is owed. No run ends because it has used up a bound: a state beyond one stays open.
  *
  * The same graph serves a user's specification: no fair run passes a state again and again in which an `eventually` is
  * false, and no state is a deadlock. */
@@ -32,6 +32,8 @@ enum stall_kind { STALL_UNDECIDED = 0, STALL_DEADLOCK, STALL_UNSETTLED, STALL_UN
 struct stall { /* a fair run that never decides, or the run to another violation */
     enum stall_kind kind;
     uint64_t cut;           /* states that were not expanded because of a bound; also without a violation */
+    uint64_t cut_unmet;     /* the user's `eventually` that are false in one of those states, as a set of claims */
+    bool cut_waits;         /* a node or a proposal waits in one of them */
     struct step *path;      /* free() it */
     size_t count, unrolled; /* steps up to the end of the first lap, and of all */
     size_t stem;            /* the steps before the cycle. If it equals `count`, the run ends, and nothing is owed */

@@ -17,20 +17,27 @@ qrt_status symmetric_read(struct wanted *w) {
     const json_t *given = json_object_get(w->root, "symmetric");
     uint32_t alike = json_is_true(given) ? UINT32_MAX : 0;
     bool sound = !given || json_is_null(given) || json_is_boolean(given) || json_is_array(given);
+    json_int_t highest = 0;
     for (size_t i = 0; i < json_array_size(given); i++) {
         json_int_t node = json_integer_value(json_array_get(given, i));
         sound = sound && node >= 1;
+        if (node > highest) highest = node;
         if (sound && node <= EXPLORE_NODES_MAX) alike |= 1u << (node - 1);
     }
     for (uint16_t node = 1; node <= w->nodes; node++)
         if (node_list_has(protocol_byzantine(w->protocol), node)) alike &= ~(1u << (node - 1));
     w->bounds.unlike = ~alike;
-    if (sound) return QRT_OK;
+    if (sound && highest <= (json_int_t)w->nodes) return QRT_OK;
     struct buffer line = {0};
     say_line(w, "symmetric", &line);
-    error_set(w->e, QRT_ETYPE,
-              "symmetric of %s%s is true if all nodes are alike, or a list of those that are, such as [2, 3]",
-              w->protocol->name, buffer_text(&line));
+    if (sound)
+        error_set(w->e, QRT_ERANGE,
+                  "symmetric of %s%s names n%lld, but the search has only %u nodes; list those that it has",
+                  w->protocol->name, buffer_text(&line), (long long)highest, (unsigned)w->nodes);
+    else
+        error_set(w->e, QRT_ETYPE,
+                  "symmetric of %s%s is true if all nodes are alike, or a list of those that are, such as [2, 3]",
+                  w->protocol->name, buffer_text(&line));
     buffer_free(&line);
     return w->e->status;
 }

@@ -30,6 +30,7 @@ void write_violation(struct sheet *s, const json_t *r) {
 }
 
 static void write_sometimes(struct sheet *s, const json_t *counts) {
+    if (!json_object_size(counts)) return;
     const char **names = names_of(counts);
     sheet_table(s, 2);
     sheet_cell(s, "sometimes");

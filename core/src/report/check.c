@@ -68,8 +68,9 @@ static void write_properties(struct sheet *s, const json_t *properties) {
 static void write_workload(struct sheet *s, const json_t *w) {
     const json_t *each = json_object_get(w, "messages_per_operation"), *stable = json_object_get(w, "stable_latencies");
     if (each)
-        sheet_line(s, "messages per operation: %.4g between servers, %.4g with those of clients",
-                   real_at(each, "servers"), real_at(each, "all"));
+        sheet_line(s, "messages per operation: %.4g between servers, %.4g with those of clients%s",
+                   real_at(each, "servers"), real_at(each, "all"),
+                   has(w, "with_heartbeats") ? "; both include heartbeats, which record=all leaves out" : "");
     if (json_object_size(stable))
         sheet_line(s, "stable latency: median %lld ms, 95 %% %lld ms, 99 %% %lld ms, maximum %lld ms",
                    whole_at(stable, "0.5"), whole_at(stable, "0.95"), whole_at(stable, "0.99"), whole_at(stable, "1"));

@@ -12,6 +12,7 @@ import traceback
 from collections.abc import Callable, Iterable, Mapping
 from dataclasses import dataclass, field
 from pathlib import Path
+from types import FunctionType
 from typing import TYPE_CHECKING, Any, TypeVar
 
 from quorate._bridge.convert import several, with_byzantine, with_specification
@@ -27,6 +28,7 @@ from quorate._user.canonical import Form, attributes
 from quorate._user.lines import lines_of
 from quorate._user.locate import code_of
 from quorate._user.node import Node
+from quorate._user.returns import unwrapped
 from quorate._user.scripts import Scripts, node_of
 from quorate._user.shared_watch import SharedWatch
 from quorate.errors import ArgumentError, UnsupportedError, WrongTypeError
@@ -51,7 +53,7 @@ class Exploration(Report, kind="exploration"):
     `evidence` and `judged`: what each property had to judge, in words and as a count. `bug`: the one that
     was on. `never`: what never happened in a complete search, and which bound would allow it.
     `cut`: the bounds that have cut runs off, such as "depth 5" or "the constraint". Then "ok" holds only
-    within them, and `complete` is false.
+    within them, and `complete` is false. An `eventually` that is false where they cut is "unknown".
     `traceback`: of the exception that violates ``no-exception``. `sometimes` has 1 for each such function
     that was reached, else 0, and `warnings` a line for each 0.
     """
@@ -192,6 +194,7 @@ def explore(
     }
     functions = None if isinstance(eventually, str) else eventually
     claims = {"invariants": invariants, "eventually": functions, "sometimes": sometimes, "deadlock": deadlock}
+    claims["settle"] = None if isinstance(protocol, str) else settle
     return _search(with_byzantine(protocol, byzantine), claims, spec)
 
 
@@ -287,6 +290,7 @@ class Searched(Scripts):
         super().__init__(kind)
         self.quiet = True  # each step runs many times
         self._shared = SharedWatch([kind, *self.byzantine.values()])
+        self.specification.lenient = True
         self._steps = 0
         self.errors: dict[str, BaseException] = {}  # by the beginning of the core's text for each
 
@@ -327,6 +331,8 @@ class OwnWatcher(Watcher):
         self._constraint = constraint
         self.callbacks = self._nodes = Searched(kind)
         self.script = self._nodes.struct
+        functions = [unwrapped(claim.function) for claim in self._nodes.specification.claims if claim.given]
+        self._kept = SharedWatch([one for one in functions if isinstance(one, FunctionType)])
 
     def search(self, spec: Mapping[str, Any], result_of: Callable[[dict[str, Any]], R]) -> R:
         spec = {**spec, "protocol": None}
@@ -367,4 +373,12 @@ class OwnWatcher(Watcher):
             own = error.__traceback__.tb_next  # the first frame is the library's
             report["traceback"] = "".join(traceback.format_exception(type(error), error, own))
             report["text"] += "\n" + report["traceback"].rstrip()
+        warnings = list(self._nodes.specification.warnings.values())
+        if name := self._kept.changed():
+            warnings.append(
+                f"warning: a function of the specification changes {name}. A search jumps between runs, so a "
+                "verdict that depends on it is wrong; keep history in the nodes"
+            )
+        report["warnings"] = [*report.get("warnings", ()), *warnings]
+        report["text"] = "\n".join([report["text"], *warnings])
         return report

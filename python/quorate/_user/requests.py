@@ -2,10 +2,11 @@
 
 from __future__ import annotations
 
+import copy
 import inspect
 import json
 import pickle
-from collections.abc import Mapping
+from collections.abc import Mapping, MutableMapping, MutableSequence, MutableSet
 from functools import lru_cache
 from typing import Any
 
@@ -13,6 +14,7 @@ from quorate import plain
 from quorate._bridge.convert import option_text
 from quorate._bridge.ffi import c_text, encode, lib
 from quorate._user.callbacks import explain
+from quorate._user.canonical import attributes
 from quorate.errors import WrongTypeError
 
 _TYPES = ("request", "echo", "generate", "broadcast", "add", "write", "txn", "poll")
@@ -68,6 +70,11 @@ def model_of(kind: type, proposes: bool) -> type | None:
     return model if inspect.isclass(model) and not proposes else None
 
 
+def _is_model(kind: type) -> bool:
+    """Whether it has public methods that are written in Python."""
+    return any(not name.startswith("_") for name, _ in inspect.getmembers(kind, inspect.isfunction))
+
+
 def _operations(kind: type, model: type) -> Any:
     """The operations that a class declares, or else the public methods of its model."""
     declared = getattr(kind, "operations", None)
@@ -105,6 +112,12 @@ def declared(kind: type, proposes: bool) -> dict[str, Any]:
     given, handlers = getattr(kind, "clients", None), set() if proposes else _parameters(kind)
     if isinstance(given, Mapping) and (clients or handlers):
         clients |= {name: option_text(name, value) for name, value in given.items()}
+    made = type(getattr(kind, "model", None))
+    if "workload" not in clients and "request" in handlers and _is_model(made):
+        raise WrongTypeError(
+            f"the model of {kind.__name__} is an object, but each check makes its own; give the class: "
+            f"model = {made.__name__} ({source_of(kind)})"
+        )
     if not clients and "request" not in handlers:
         return {}
     fields = {"clients": clients, "source": source_of(kind)}
@@ -125,16 +138,40 @@ def source_of(kind: type) -> str:
     return f"{inspect.getfile(base)}:{first + next(declares, 0)}"
 
 
+@lru_cache(maxsize=64)
+def _class_data(model: type) -> dict[str, Any]:
+    """A copy of the collections that stand in the model's class, as they were at first."""
+    members = {name: value for base in reversed(model.__mro__) for name, value in vars(base).items()}
+    mutable = MutableSequence | MutableSet | MutableMapping
+    return copy.deepcopy({k: v for k, v in members.items() if isinstance(v, mutable) and k[:2] != "__"})
+
+
+def _model_in(model: type, state: bytes) -> Any:
+    """A model in that state. A new one has its own copy of the data in its class."""
+    made = model.__new__(model)  # type: ignore[call-overload]
+    if state:
+        for name, value in pickle.loads(state).items():
+            object.__setattr__(made, name, value)
+        return made
+    getattr(made, "__dict__", {}).update(copy.deepcopy(_class_data(model)))
+    made.__init__()
+    return made
+
+
 def model_step(model: type, state: bytes, call: bytes) -> bytes:
     """Executes one operation on a model in that state (empty: a new model). Returns the result as JSON, a
     line feed, and the next state.
     """
-    made = model.__new__(model) if state else model()  # type: ignore[call-overload]
-    if state:
-        vars(made).update(pickle.loads(state))
+    shared, made = _class_data(model), _model_in(model, state)
     arguments = json.loads(call)
     try:
         result = getattr(made, arguments.pop("type"))(**arguments)
     except Exception as error:
         raise RuntimeError(explain(f"{model.__name__}", error)) from error
-    return encode(written(result)) + b"\n" + pickle.dumps(vars(made))
+    for name, value in shared.items():
+        if len(getattr(model, name)) != len(value):
+            raise RuntimeError(
+                f"the model changes {model.__name__}.{name}, which all its copies share; "
+                f"set self.{name} in __init__"
+            )
+    return encode(written(result)) + b"\n" + pickle.dumps(attributes(made))

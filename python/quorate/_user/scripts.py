@@ -16,7 +16,7 @@ from quorate._user.callbacks import Callbacks, explain
 from quorate._user.live_node import Launch
 from quorate._user.node import OPERATIONS, Node, how_text
 from quorate._user.randomness import NodeRandom
-from quorate._user.specification import Specification
+from quorate._user.specification import Specification, warn_of_misspelt
 from quorate.errors import WrongTypeError
 
 _HANDLERS = ("on_start", "on_message", "on_timer", "on_propose")
@@ -51,6 +51,7 @@ class Scripts(Callbacks):
         clients = requests.declared(kind, _overrides(kind, "on_propose"))
         self.operations = [name[3:] for name in OPERATIONS if _serves(kind, name, bool(clients))]
         _warn_of_unheard(kind, bool(self.operations or clients))
+        warn_of_misspelt(kind)
         self._ids: list[int] = []
         model = (
             {**kind.fault_model, "byzantine": list(self.byzantine)} if self.byzantine else kind.fault_model

@@ -156,11 +156,11 @@ class _Namespace:
 
 
 class SharedWatch:
-    """The shared variables of these classes, as they are now. `size`: about how costly a comparison is."""
+    """The shared variables of these classes or functions, as they are now. `size`: a comparison's cost."""
 
-    def __init__(self, kinds: Iterable[type]) -> None:
+    def __init__(self, kinds: Iterable[type | FunctionType]) -> None:
         met: list[Any] = list(kinds)
-        self._packages = {kind.__module__.partition(".")[0] for kind in met} - {"quorate"}
+        self._packages = {(kind.__module__ or "").partition(".")[0] for kind in met} - {"quorate"}
         self._names: set[str] = set()  # all names and texts in the user's code
         self._globals: dict[int, set[str]] = {}  # by the id of a module's dict: the globals that code uses
         self._spaces: dict[int, _Namespace] = {}

@@ -6,13 +6,13 @@ what its answers mean (docs/guides/specification.md).
 
 from __future__ import annotations
 
-import dis
+import difflib
 import inspect
 import itertools
 import os
 import pickle
 import traceback
-from collections.abc import Callable, Iterable, Mapping
+from collections.abc import Callable, Iterable, Iterator, Mapping
 from functools import partial
 from types import MemberDescriptorType
 from typing import Any, NamedTuple
@@ -23,10 +23,12 @@ from quorate._user.callbacks import explain, is_library
 from quorate._user.derived import as_written, derive, given_to
 from quorate._user.lines import line_of_attribute
 from quorate._user.node import Node
+from quorate._user.returns import Nothing, meaning_of_none
 from quorate._user.watchdog import EndlessLoop
 from quorate.errors import ArgumentError, OptionError, UsageError, WrongTypeError
 
 KINDS = ("invariants", "eventually", "sometimes")
+_DECLARED = (*KINDS, "settle", "deadlock", "judged_by", "fault_model", "symmetric")
 # Bytes of nodes that may be compared to see that claims change nothing: in a run, and more with each call.
 _COMPARED_FIRST, _COMPARED_EACH = 1 << 20, 1024
 
@@ -68,6 +70,8 @@ def _listed(kind: str, given: Any, place: Callable[[], str]) -> list[tuple[str, 
     else:
         several = isinstance(given, Iterable) and not isinstance(given, str | bytes)
         pairs = [(None, one) for one in (given if several else [given])]
+    if isinstance(given, Iterator) and not pairs:
+        raise ArgumentError(f"{kind} is an iterator that is empty or used up; pass a list ({place()})")
     found = []
     for name, one in pairs:
         function = one.__func__ if isinstance(one, staticmethod) else one
@@ -106,6 +110,9 @@ def _place_in(kind: type, name: str) -> str:
 def _declared(kind: type, name: str) -> Any:
     """A class's attribute. A method or property of that name is the class's own, and no specification."""
     value = getattr(kind, name, None)
+    if name in KINDS and isinstance(value, Iterator):  # it can be read only once
+        value = list(value)
+        setattr(next(base for base in kind.__mro__ if name in vars(base)), name, value)
     code = getattr(value, "__code__", None)
     method = code is not None and code.co_varnames[:1] == ("self",) and not inspect.ismethod(value)
     if method and name in KINDS:
@@ -144,21 +151,18 @@ def _free_name(kind: str, name: str, claims: list[Claim]) -> str:
     )
 
 
-def _only_objects(function: Any) -> bool:
-    """Whether None means true: the function says only what is wrong, and otherwise returns nothing. The
-    None of ``a and b``, or that of a function which also returns True, is false.
-    """
-    code = getattr(inspect.unwrap(getattr(function, "func", function)), "__code__", None)
-    if code is None:
-        return True
-    steps = list(dis.get_instructions(code))
-    returned = [step.argval for step in steps if step.opname == "RETURN_CONST"]
-    returned += [
-        a.argval
-        for a, b in itertools.pairwise(steps)
-        if (a.opname, b.opname) == ("LOAD_CONST", "RETURN_VALUE")
-    ]
-    return any(one is None for one in returned) and not any(one is True for one in returned)
+def warn_of_misspelt(kind: type[Node]) -> None:
+    """Warns of an attribute that is nearly one of `_DECLARED`. Nothing would be judged by it."""
+    for base in as_written(kind).__mro__:
+        missing = [name for name in _DECLARED if name not in vars(base)]
+        for name in vars(base) if base not in Node.__mro__ else ():
+            if name in _DECLARED or name.startswith("_") or name.endswith("ed"):  # "settled" is a node's own
+                continue
+            if meant := difflib.get_close_matches(name.lower(), missing, 1, 0.85):
+                warn(
+                    f"{base.__name__} has {name}, which Quorate never reads ({_place_in(base, name)}); "
+                    f"did you mean '{meant[0]}'?"
+                )
 
 
 class Specification:
@@ -171,15 +175,16 @@ class Specification:
             value = given_to(kind).get(name, _declared(kind, name))
             if value is not None:
                 self.fields[name] = f"{to_ns(value)}ns" if name == "settle" else value
-        self._none_holds = [
-            claim.kind == "invariants" or _only_objects(claim.function) for claim in self.claims
-        ]
+        self._none_means = [meaning_of_none(claim.function, kind) for claim in self.claims]
+        self.lenient = False  # whether None is true for all invariants that are arguments, as in `explore`
+        self.warnings: dict[str, str] = {}  # of the invariants that only this has saved, by name
         self._pickles = True
         self.begin()
 
     def begin(self) -> None:
         """Prepares for a run. What is compared in it must not depend on earlier runs."""
         self._credit = _COMPARED_FIRST
+        self._answers: list[set[bool | None]] = [set() for _ in self.claims]  # True and None, once returned
 
     def judge(self, number: int, nodes: dict[int, Node], count: int) -> tuple[str, bool]:
         """Why a claim is false, or ""; and whether the function itself is wrong."""
@@ -207,12 +212,36 @@ class Specification:
                 self._pickles = False
         return [_form_or_text(node) for node in nodes.values()]
 
+    def _true_or_none(self, number: int, answer: bool | None) -> tuple[str, bool]:
+        """As `judge`. An invariant may return a reason or None, or else True or False. If it returns both
+        None and True, its None is that of ``a and b``.
+        """
+        claim, means, answers = self.claims[number], self._none_means[number], self._answers[number]
+        if means is Nothing.HOLDS:
+            return "", False
+        answers.add(answer)
+        if means is Nothing.FORGOTTEN and answer is None:
+            why = "returns nothing and asserts nothing, so it judges nothing; add `return`"
+        elif claim.kind != "invariants":
+            return "" if answer else "it returns None, not True", False
+        elif means is Nothing.VALUE and len(answers) == 2:
+            why = "returns None, and True for other states; let it return True or False"
+        else:
+            return "", False
+        if not (self.lenient and claim.given and claim.kind == "invariants"):
+            return f"{claim.name}() {why} ({_place(claim.function)})", True
+        if claim.name not in self.warnings:
+            self.warnings[claim.name] = (
+                f"warning: {claim.name}() {why} ({_place(claim.function)}). This search took None for true"
+            )
+        return "", False
+
     def _call(self, number: int, nodes: dict[int, Node], count: int) -> tuple[str, bool]:
         claim = self.claims[number]
         try:
             answer = claim.function(nodes)
-            if answer is True or (answer is None and self._none_holds[number]):
-                return "", False
+            if answer is True or answer is None:
+                return self._true_or_none(number, answer)
             if isinstance(answer, str):
                 return answer, False
             if claim.kind == "invariants" and answer is not False:

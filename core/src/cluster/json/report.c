@@ -2,6 +2,7 @@
 #include "base/names.h"
 #include "base/text.h"
 #include "check/linear/committed.h"
+#include "check/unjudged.h"
 #include "cluster/json/availability.h"
 #include "cluster/json/evidence.h"
 #include "cluster/json/values.h"
@@ -276,6 +277,7 @@ void report_check(struct cluster *c, const struct linear_result *linear) {
     versioned_report(c, root);
     if (served.figures) json_object_set_new(root, "workload", served.figures);
     specified_report(c, root);
+    unjudged_warn(checkers_unjudged(c->checkers, 0), root);
     json_t *notes = json_array();
     json_object_set_new(root, "availability", availability_value(c, note, sizeof note));
     if (!judged) json_array_append_new(notes, json_string(NOTHING_JUDGED));
