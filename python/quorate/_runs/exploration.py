@@ -194,8 +194,8 @@ def explore(
     }
     functions = None if isinstance(eventually, str) else eventually
     claims = {"invariants": invariants, "eventually": functions, "sometimes": sometimes, "deadlock": deadlock}
-    claims["settle"] = None if isinstance(protocol, str) else settle
-    return _search(with_byzantine(protocol, byzantine), claims, spec)
+    own = {} if isinstance(protocol, str) else {"settle": settle}
+    return _search(with_byzantine(protocol, byzantine), {**claims, **own}, spec)
 
 
 def _search(protocol: str | type[Node], claims: dict[str, Any], spec: dict[str, Any]) -> Exploration:

@@ -70,9 +70,11 @@ def model_of(kind: type, proposes: bool) -> type | None:
     return model if inspect.isclass(model) and not proposes else None
 
 
-def _is_model(kind: type) -> bool:
-    """Whether it has public methods that are written in Python."""
-    return any(not name.startswith("_") for name, _ in inspect.getmembers(kind, inspect.isfunction))
+def _serves_model(kind: Any, model: type) -> bool:
+    """Whether the class has a handler of its own for a public method of that model."""
+    methods = [name for name, _ in inspect.getmembers(model, inspect.isfunction) if not name.startswith("_")]
+    handlers = [getattr(kind, f"on_{name}", None) for name in methods and ["request", *methods]]
+    return any(inspect.isfunction(f) and f.__module__ != "quorate._user.node" for f in handlers)
 
 
 def _operations(kind: type, model: type) -> Any:
@@ -113,7 +115,7 @@ def declared(kind: type, proposes: bool) -> dict[str, Any]:
     if isinstance(given, Mapping) and (clients or handlers):
         clients |= {name: option_text(name, value) for name, value in given.items()}
     made = type(getattr(kind, "model", None))
-    if "workload" not in clients and "request" in handlers and _is_model(made):
+    if "workload" not in clients and not proposes and _serves_model(kind, made):
         raise WrongTypeError(
             f"the model of {kind.__name__} is an object, but each check makes its own; give the class: "
             f"model = {made.__name__} ({source_of(kind)})"
@@ -140,9 +142,9 @@ def source_of(kind: type) -> str:
 
 @lru_cache(maxsize=64)
 def _class_data(model: type) -> dict[str, Any]:
-    """A copy of the collections that stand in the model's class, as they were at first."""
+    """A copy of the collections of the model's class, as they were at first."""
     members = {name: value for base in reversed(model.__mro__) for name, value in vars(base).items()}
-    mutable = MutableSequence | MutableSet | MutableMapping
+    mutable = (MutableSequence, MutableSet, MutableMapping)
     return copy.deepcopy({k: v for k, v in members.items() if isinstance(v, mutable) and k[:2] != "__"})
 
 
