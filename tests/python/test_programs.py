@@ -98,6 +98,32 @@ def test_a_reply_of_the_wrong_form_is_a_violation() -> None:
     assert "n0" in text and "generate_ok" in text
 
 
+def test_a_mistaken_program_gets_advice_that_fits() -> None:
+    Path("main.go").write_text("package main")
+    with pytest.raises(q.ArgumentError, match="source code: build it"):
+        q.Program("main.go")
+    with pytest.raises(q.NotFoundError, match="after --"):
+        q.Program("python3 node.py")
+    with (
+        q.Cluster(program("odd.py", "counts"), nodes=1) as c,
+        pytest.raises(q.QuorateError, match="workload="),
+    ):
+        c.load()
+
+
+@virtual
+@pytest.mark.slow
+@pytest.mark.filterwarnings("default")
+def test_the_commands_check_and_replay_what_a_test_saved(capsys: pytest.CaptureFixture[str]) -> None:
+    odd = Path(shutil.copy(PROGRAMS / "odd.py", "odd.py"))
+    assert main([*FLAGS, "--bin", PYTHON[0], "--", *PYTHON[1:], "odd.py", "counts"]) == 1
+    assert "quorate check --model unique-ids store/unique-ids/history.edn" in capsys.readouterr().out
+    assert main(["check", "store/unique-ids"]) == 1
+    odd.write_text(odd.read_text() + "\n")
+    main(["replay", "store/unique-ids/run.json"])
+    assert "quorate: warning: the program has changed" in capsys.readouterr().err
+
+
 def test_a_program_that_cannot_run_is_refused() -> None:
     with pytest.raises(q.NotFoundError, match=r"node cannot be found"):
         q.Program("./node")

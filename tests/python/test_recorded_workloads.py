@@ -156,6 +156,21 @@ def test_a_client_may_go_on_anywhere_after_an_assign():
     assert not check("kafka", *again[:-2], '2 assign ["k"] -> fail', again[-1]).ok
 
 
+def test_further_elements_have_their_keys():
+    assert '1 more: ["k" 7]' in check("kafka", *LOG, poll(2, "[5 9]")).explanation
+    lost = check(
+        "g-set", "0 add [1 5]", "0 add [2 5]", "1 read! [1 nil] -> [1 []]", "1 read! [2 nil] -> [2 []]"
+    )
+    assert lost.anomalies[0]["elements"] == ["[1 5]", "[2 5]"]
+
+
+def test_the_hint_for_a_counter_with_final_reads():
+    steps = ["0 add 1", "1 read! -> 1"]
+    assert "g-counter" in check("cas-register", *steps).explanation
+    with pytest.raises(q.ParseError, match="try g-counter"):
+        check("echo", *steps)
+
+
 def test_the_three_kinds_of_consistency_differ():
     def verdicts(*steps):
         return [check(model, *steps).ok for model in ("lin-kv", "sequential", "causal")]

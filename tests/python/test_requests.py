@@ -99,6 +99,90 @@ def test_a_kind_of_operation_that_never_succeeds_is_not_judged():
     assert result.verdict == "unknown" and "no cas succeeded" in result["availability"].text
 
 
+def refusing(kinds, error):
+    def on_request(self, request):
+        self.fail(request, error) if request["type"] in kinds else Proxy.on_request(self, request)
+
+    return derived(Proxy, on_request=on_request)
+
+
+@pytest.mark.parametrize(
+    ("kind", "options", "verdict"),
+    [
+        (refusing(["cas"], 22), {}, "violated"),
+        (refusing(["read", "cas"], 20), {}, "violated"),
+        (served.Counter, {"workload": "g-counter"}, "ok"),
+        (Alone, {"workload": "txn-rw-register", "consistency_models": "read-committed"}, "ok"),
+        (
+            Alone,
+            {"workload": "txn-rw-register", "consistency_models": "read-committed,strict-serializable"},
+            "violated",
+        ),
+    ],
+)
+def test_a_history_is_judged_by_its_own_workload(kind, options, verdict):
+    with q.Cluster(kind, **SHORT, **options) as c:
+        c.load()
+        own = c.history()
+        for history in (own, q.History.parse(own.edn()), q.History.parse(own.json())):
+            assert history.check().verdict == history.check("cas-register").verdict == verdict
+        assert json.loads(own.json())["history"]
+
+
+@pytest.mark.parametrize(("kinds", "error"), [(["write"], 20), (["write"], 22), (["read"], 22)])
+def test_an_error_is_an_answer_only_to_a_request_that_can_have_it(kinds, error):
+    assert judged(refusing(kinds, error), availability="total").verdicts["availability"] == "violated"
+
+
+def test_errors_alone_show_nothing():
+    result = judged(refusing(["read", "write", "cas"], 20), nemesis="partition")
+    assert [p.name for p in result if p.verdict == "ok"] == ["valid-replies"]
+    assert "no operation succeeded" in result["linearizability"].text
+
+
+@pytest.mark.parametrize("workload", ["txn-rw-register", "txn-list-append"])
+def test_transactions_that_see_no_write_of_another_are_not_ok(workload):
+    def forgets(self, request):
+        self.state = {}
+        Alone.on_txn(self, request) if workload == "txn-rw-register" else self.reply(request, request["txn"])
+
+    options = {"workload": workload, "consistency_models": "read-committed"}
+    with q.Cluster(derived(Alone, on_txn=forgets), **SHORT, **options) as c:
+        c.load()
+        assert c.check().verdict == c.history().check().verdict == "unknown"
+        assert "no read saw a write" in c.check()[workload].text
+
+
+@pytest.mark.parametrize(("node", "kept"), [(1, slice(-1)), (2, slice(1)), (3, slice(0))])
+def test_the_final_polls_of_each_node_must_reach_the_end_of_each_log(node, kept):
+    def on_poll(self, request):
+        part = kept if request["client"] == f"c{node}" else slice(None)
+        self.reply(request, {k: self.state.get(k, [])[part][at:] for k, at in request["offsets"].items()})
+
+    result = judged(derived(Central, on_poll=on_poll), workload="kafka", nodes=3)
+    assert (
+        result.verdict == "unknown" and f"at n{node} " in result["kafka"].text.partition("never delivered")[0]
+    )
+
+
+@pytest.mark.parametrize(("more", "verdict"), [(0, "ok"), (1, "ok"), (2, "violated"), (None, "ok")])
+def test_committed_offsets(more, verdict):
+    class Commits(Alone):
+        def on_commit_offsets(self, request):
+            if more is not None:
+                self.state.update({f"at {key}": at + more for key, at in request["offsets"].items()})
+            self.reply(request)
+
+        def on_list_committed_offsets(self, request):
+            self.reply(request, {key: self.state.get(f"at {key}", 0) for key in request["keys"]})
+
+    with q.Cluster(Commits, workload="kafka", nodes=1, rate=200, **SHORT) as c:
+        c.load()
+        assert c.check().verdict == q.History.parse(c.history().edn()).check().verdict == verdict
+        assert ("committed-beyond-log" in str(c.check())) == (verdict == "violated")
+        assert ("nothing shows that commits are kept" in str(c.check())) == (more is None)
+
+
 def test_every_node_owes_a_final_read_even_without_a_client():
     lazy = derived(Gossip, on_read=lambda self, r: None if self.id == 3 else Gossip.on_read(self, r))
     result = judged(lazy, concurrency=1)

@@ -8,6 +8,7 @@
 #include "check/transactions/store.h"
 #include "cluster/json/values.h"
 #include "cluster/json/workloads.h"
+#include "cluster/rpc.h"
 #include "cluster/versioned.h"
 #include "plot/plot.h"
 #include "view/anomaly.h"
@@ -24,7 +25,42 @@ struct qrt_history {
     const char *versioned;   /* the protocol's name, if the history is of a versioned store */
     char *initial;
     struct buffer text, report;
+    /* The named workload that made the history, and its isolation levels; "": no workload made it. */
+    char own[RPC_LIST_MAX], levels[2 * RPC_LIST_MAX];
 };
+
+/* A text begins with one of these if it names its workload. The name follows, and after a space the levels. */
+static const char OWN_EDN[] = "; workload: ", OWN_JSON[] = "{\"workload\": \"";
+
+static void own_take(qrt_history *h, const struct rpc_options *o) {
+    if (!o || o->workload == RPC_MODEL) return;
+    text_format(h->own, sizeof h->own, "%s", rpc_workload_name(o->workload));
+    if (o->workload == RPC_LIST_APPEND || o->workload == RPC_RW_REGISTER)
+        text_format(h->levels, sizeof h->levels, "%s", o->consistency_models);
+}
+
+static void own_read(qrt_history *h, const char *text, size_t size) {
+    char line[sizeof OWN_JSON + sizeof h->own + sizeof h->levels] = "";
+    if (size) memcpy(line, text, size < sizeof line ? size : sizeof line - 1);
+    const char *mark = *line == ';' ? OWN_EDN : OWN_JSON;
+    if (strncmp(line, mark, strlen(mark))) return;
+    char *name = line + strlen(mark);
+    name[strcspn(name, "\"\r\n")] = 0;
+    char *levels = name + strcspn(name, " ");
+    if (*levels) *levels++ = 0;
+    if (!workloads_has(name)) return;
+    text_format(h->own, sizeof h->own, "%s", name);
+    text_format(h->levels, sizeof h->levels, "%s", levels);
+}
+
+static void own_print(qrt_history *h, bool json) {
+    if (*h->own)
+        buffer_printf(&h->text, "%s%s%s%s%s", json ? OWN_JSON : OWN_EDN, h->own, *h->levels ? " " : "", h->levels,
+                      json ? "\"," : "\n");
+    size_t start = h->text.size;
+    (json ? history_print_json : history_print_edn)(&h->history, &h->text);
+    if (json && start) h->text.data[start] = ' '; /* the object has begun already */
+}
 
 static void history_end(struct handle *handle) {
     qrt_history *h = (qrt_history *)handle;
@@ -44,6 +80,7 @@ QRT_API qrt_status qrt_cluster_history(qrt_cluster *c, qrt_history **out) {
         return handle_leave(&c->handle, QRT_ENOMEM);
     *out = handle_new(sizeof **out, HANDLE_HISTORY, history_end);
     history_clone(&(*out)->history, cluster_history(c->cluster));
+    own_take(*out, cluster_workload(c->cluster));
     if (c->cluster->config.protocol->versioned) (*out)->versioned = c->cluster->config.protocol->name;
     return handle_leave(&c->handle, QRT_OK);
 }
@@ -61,6 +98,7 @@ QRT_API qrt_status qrt_history_parse(qrt_history **out, const char *text, size_t
         free(h);
         return last_error_set(&e);
     }
+    own_read(h, text, size);
     *out = h;
     return QRT_OK;
 }
@@ -83,10 +121,8 @@ QRT_API const char *qrt_history_print(qrt_history *h, const char *format) {
     const char *text = NULL;
     if (heed_memory(h, PRINT_COPIES, "the text of this history", NULL)) return handle_text(&h->handle, NULL);
     buffer_clear(&h->text);
-    if (format && !strcmp(format, "edn"))
-        history_print_edn(&h->history, &h->text), text = buffer_text(&h->text);
-    else if (format && !strcmp(format, "json"))
-        history_print_json(&h->history, &h->text), text = buffer_text(&h->text);
+    if (format && (!strcmp(format, "edn") || !strcmp(format, "json")))
+        own_print(h, *format == 'j'), text = buffer_text(&h->text);
     else
         error_set(&h->handle.error, QRT_EINVAL, "histories are printed as 'edn' or 'json', not '%s'",
                   format ? format : "");
@@ -137,10 +173,13 @@ static void report_end(qrt_history *h, json_t *root, size_t judged) {
         workloads_availability(&h->history, &r);
         measures_add(root, h->workload, &r);
     }
-    if (h->workload && !judged && h->verdict == QRT_VERDICT_OK) {
+    const char *why = h->workload ? workloads_unproven(&h->history, h->initial) : NULL;
+    if (h->workload && !judged && !why && h->verdict == QRT_VERDICT_OK)
+        why = "no answer tells anything, so there is nothing to judge";
+    if (why && h->verdict != QRT_VERDICT_VIOLATED) {
         h->verdict = QRT_VERDICT_UNKNOWN;
         json_object_set_new(root, "verdict", json_string(verdict_name(h->verdict)));
-        json_object_set_new(root, "explanation", json_string("no answer tells anything, so there is nothing to judge"));
+        json_object_set_new(root, "explanation", json_string(why));
     }
     dump_value(root, &h->report, 15);
 }
@@ -306,6 +345,8 @@ static qrt_status check_transactions(qrt_history *h, const char *model, const ch
     qrt_status status = isolation ? isolation_find(isolation, &options.isolation, &remark, &h->handle.error) : QRT_OK;
     if (status == QRT_OK) status = heed_memory(h, TRANSACTIONS_COPIES, "this check", NULL);
     if (status != QRT_OK) return status;
+    free(h->initial);
+    h->initial = initial ? mem_string(initial) : NULL;
     if (!initial && h->workload) options.initial = "nil";
     if (initial && !strcmp(initial, "'any'")) options.initial = "\"any\"";
     buffer_clear(&h->report);
@@ -318,6 +359,19 @@ static qrt_status check_transactions(qrt_history *h, const char *model, const ch
                     &result);
     transactions_free(&result);
     return QRT_OK;
+}
+
+/* Judges each level of the history's own workload, and keeps the report of the worst verdict. */
+static qrt_status check_levels(qrt_history *h, const char *model, const char *initial) {
+    char level[RPC_LIST_MAX], unknown[RPC_LIST_MAX] = "";
+    const char *levels = h->levels;
+    if (!rpc_word(&levels, level)) return check_transactions(h, model, NULL, initial);
+    do {
+        qrt_status status = check_transactions(h, model, level, initial);
+        if (status != QRT_OK || h->verdict == QRT_VERDICT_VIOLATED) return status;
+        if (h->verdict == QRT_VERDICT_UNKNOWN) strcpy(unknown, level);
+    } while (rpc_word(&levels, level));
+    return *unknown && h->verdict == QRT_VERDICT_OK ? check_transactions(h, model, unknown, initial) : QRT_OK;
 }
 
 /* The models of single operations do not judge transactions. */
@@ -418,13 +472,17 @@ QRT_API qrt_status qrt_history_judge(qrt_history *h, const char *model, const ch
     qrt_status status = QRT_OK;
     if (!model) model = "";
     if (!h->linear) {
+        /* These two are the defaults. They would overlook what the errors of lin-kv say. */
+        if (*h->own && (!strcmp(model, "kv") || !strcmp(model, "cas-register"))) model = h->own;
         model = workload_take(h, model);
         struct workloads_options options = {model, isolation, initial, seconds, memory};
         if (workloads_has(model)) return handle_leave(&h->handle, check_workload(h, &options));
         bool store = !strcmp(model, "kv") && !isolation && !initial && transaction_find(&h->history) &&
                      store_recognises(&h->history);
-        if (store || !strcmp(model, "rw-register") || !strcmp(model, "list-append"))
-            return handle_leave(&h->handle, check_transactions(h, model, isolation, initial));
+        bool transacts = !strcmp(model, "rw-register") || !strcmp(model, "list-append");
+        if (transacts && !isolation && h->workload && !strcmp(h->workload, h->own))
+            return handle_leave(&h->handle, check_levels(h, model, initial));
+        if (store || transacts) return handle_leave(&h->handle, check_transactions(h, model, isolation, initial));
         status = isolation
                      ? error_set(&h->handle.error, QRT_EINVAL,
                                  "the model %s has no isolation levels: they are for transactions, which list-append "

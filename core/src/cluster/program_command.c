@@ -52,14 +52,25 @@ static char *find_program(const char *folder, const char *name) {
     return path;
 }
 
-static qrt_status check_program(const char *path, struct error *e) {
+static qrt_status check_program(const char *given, const char *path, struct error *e) {
+    static const char *const sources[] = {".go", ".rs", ".c", ".cc", ".cpp", ".java", ".kt", ".cs", ".zig"};
+    const char *ending = strrchr(path, '.');
     struct stat s;
+    if (strchr(given, ' ') && stat(path, &s))
+        return error_set(e, QRT_ENOTFOUND,
+                         "the nodes' program '%.200s' cannot be found. If that is a command with arguments, give them "
+                         "apart: after --, as in --bin python3 -- node.py, or as a list",
+                         given);
     if (stat(path, &s))
         return error_set(e, QRT_ENOTFOUND, "the nodes' program %.300s cannot be found (%s): build it, or give its path",
                          path, strerror(errno));
     if (!S_ISREG(s.st_mode))
         return error_set(e, QRT_EINVAL, "the nodes' program %.300s is not a file: give the path of an executable",
                          path);
+    for (size_t i = 0; ending && i < sizeof sources / sizeof *sources; i++)
+        if (!strcmp(ending, sources[i]) && access(path, X_OK))
+            return error_set(e, QRT_EINVAL,
+                             "the nodes' program %.300s is source code: build it, and give the executable", path);
     if (access(path, X_OK))
         return error_set(e, QRT_EINVAL, "the nodes' program %.300s is not executable: use chmod +x", path);
     return QRT_OK;
@@ -146,7 +157,7 @@ json_t *command_complete(const json_t *given, bool saved, const char **file, str
     if (check_fields(given, e) || !(command = command_of(json_object_get(given, "command"), e))) goto out;
     if (!(folder = folder_of(json_object_get(given, "folder"), here, e))) goto out;
     path = find_program(here, json_string_value(json_array_get(command, 0)));
-    if (check_program(path, e)) goto out;
+    if (check_program(json_string_value(json_array_get(command, 0)), path, e)) goto out;
     if (json_array_set_new(command, 0, json_string(path)) || !unicode_is_utf8(bytes_text(folder))) {
         error_set(e, QRT_EINVAL, "a saved run cannot hold the program's path, which is not UTF-8: rename it");
         goto out;

@@ -442,6 +442,11 @@ qrt_status cluster_load(struct cluster *c, const struct workload *w, struct erro
     if (typed && strcmp(w->machine, "register"))
         return error_set(e, QRT_EUNSUPPORTED, "%s is a register: leave out the workload's machine",
                          c->config.protocol->name);
+    if (!typed && !values && protocol_is_program(c->config.protocol))
+        return error_set(e, QRT_EUNSUPPORTED,
+                         "%s is a program, which gets its requests from a named workload: give the cluster one, such "
+                         "as workload=\"broadcast\", and call load() without arguments",
+                         c->config.protocol->name);
     if (!typed && values != c->config.protocol->values)
         return error_set(e, QRT_EUNSUPPORTED,
                          values ? "%s runs a state machine: a workload of proposals is for protocols that decide values"

@@ -132,6 +132,9 @@ static void judge_workload(struct cluster *c, const struct rpc_summary *s, doubl
     else
         judge_history(c, seconds, p, v->figures);
     if (!requests_converge(o->workload)) return;
+    if (s->done && s->committed && !s->listed)
+        v->note = "commit_offsets was acknowledged, but list_committed_offsets never returned an offset above 0: "
+                  "nothing shows that commits are kept";
     if (!s->done)
         set(p, VERDICT_UNKNOWN, "the final reads have not been made yet: load() runs the workload to its end");
     else if (s->disturbed && p->verdict == VERDICT_VIOLATED)
@@ -164,7 +167,7 @@ static bool is_answered(const struct history_operation *op) {
 
 struct kind {
     struct bytes name;
-    size_t ended, answered;
+    size_t ended, answered, ok;
     bool reads;
 };
 
@@ -176,11 +179,13 @@ static size_t count_kinds(const struct history *h, struct kind kinds[KINDS_MAX],
         if (op->outcome == HISTORY_PENDING) continue;
         all->ended++;
         all->answered += is_answered(op);
+        all->ok += op->outcome == HISTORY_OK;
         while (i < count && !bytes_equal(kinds[i].name, name)) i++;
         if (i == KINDS_MAX) continue;
         bool reads = op->function == HISTORY_READ || op->function == HISTORY_POLL || op->function == HISTORY_ASSIGN;
         if (i == count) kinds[count++] = (struct kind){name, .reads = reads};
         kinds[i].ended++;
+        kinds[i].ok += op->outcome == HISTORY_OK;
         kinds[i].answered += is_answered(op);
     }
     return count;
@@ -199,7 +204,7 @@ static void judge_availability(struct cluster *c, const struct rpc_summary *s, s
                              numbers.availability < 0 ? "each kind of operation succeeds at least once"
                                                       : "the required share of operations succeeds",
                              evidence_of_operations(all.ended));
-    for (size_t i = 0; i < count; i++) changes += kinds[i].reads ? 0 : kinds[i].answered;
+    for (size_t i = 0; i < count; i++) changes += kinds[i].reads ? 0 : kinds[i].ok;
     for (const struct kind *k = kinds; k < kinds + count; k++) {
         if (k->answered || (changes && (s->faults || k->ended < KIND_TRIES))) continue;
         p->verdict = VERDICT_UNKNOWN;
@@ -212,8 +217,9 @@ static void judge_availability(struct cluster *c, const struct rpc_summary *s, s
     p->operation = 0;
     while (is_answered(&h->operations[p->operation]) || !h->operations[p->operation].outcome) p->operation++;
     p->verdict = VERDICT_VIOLATED;
-    text_format(p->text, sizeof p->text, "%zu of %zu operations succeeded (%.4g %%), but %.4g %% must", all.answered,
-                all.ended, 100 * share, 100 * numbers.availability);
+    text_format(p->text, sizeof p->text, "%zu of %zu operations succeeded%s (%.4g %%), but %.4g %% must", all.answered,
+                all.ended, all.ok < all.answered ? " or were a read or cas that found no key or another value" : "",
+                100 * share, 100 * numbers.availability);
 }
 
 static void judge_progress(struct cluster *c, const struct rpc_summary *s, struct rpc_verdicts *v) {
@@ -223,6 +229,8 @@ static void judge_progress(struct cluster *c, const struct rpc_summary *s, struc
     struct isolated *p =
         add(v, "progress", each ? "after the healing, every node answers a read" : "after the healing, a node answers",
             (struct evidence){s->owed, "final request(s)"});
+    if (s->given && !json_integer_value(json_object_get(v->figures, "ok")))
+        return set(p, VERDICT_UNKNOWN, "no operation succeeded, so an error shows no progress");
     if (s->given && (!each || s->given == s->owed)) return;
     if (s->disturbed) return set(p, VERDICT_UNKNOWN, "a fault came after the healing: raise time_limit");
     if (!s->owed) return set(p, VERDICT_UNKNOWN, "no node runs any more");

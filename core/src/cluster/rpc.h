@@ -20,6 +20,7 @@ struct rpc_verdicts {
     int64_t times[RPC_PROPERTIES];       /* of the violations */
     size_t count;                        /* progress is the last, if the workload has ended */
     json_t *figures;                     /* the field "workload" of a report; the caller frees it */
+    const char *note;                    /* what the verdicts leave open; NULL: nothing */
 };
 /* seconds: the budget of a search for an order. */
 void rpc_judge(struct cluster *c, double seconds, struct rpc_verdicts *out);

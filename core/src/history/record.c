@@ -88,7 +88,7 @@ void history_return_json(struct history *h, size_t number, enum history_outcome 
     if (outcome == HISTORY_OK && (op->function == HISTORY_SEND || op->function == HISTORY_POLL)) {
         result = op->function == HISTORY_SEND ? sent_print(op->value, answer, &room) : poll_print(answer, &room);
         op->flags |= HISTORY_RESULT;
-    } else if (outcome == HISTORY_OK && returns_value(op)) {
+    } else if (outcome == HISTORY_OK && (returns_value(op) || op->function == HISTORY_ASSIGN)) {
         result = value_of(answer, &room, &op->flags, HISTORY_RESULT);
     }
     history_return(h, number, outcome, status, result, time_ns);

@@ -197,7 +197,8 @@ class History(Plotted, Hinted, metaclass=HintedClass):
         The workloads of Maelstrom and Jepsen are models too: "echo", "unique-ids", "broadcast", "g-set",
         "g-counter", "pn-counter", "lin-kv", "txn-list-append", "txn-rw-register", "kafka", "set",
         "set-full", "bank" and "counter-bounds". "sequential" and "causal" judge registers by these two
-        weaker kinds of consistency.
+        weaker kinds of consistency. If such a workload of Quorate made the history, "kv" and "cas-register"
+        stand for that workload, with the isolation levels of its run.
         """
         more = self._checking(model, initial, seconds, memory, isolation)
         with self._handle.held(), Progress("check") as progress:

@@ -21,6 +21,7 @@ import errno
 import io
 import os
 import sys
+import warnings
 from collections.abc import Sequence
 
 from quorate.cli.command import hint
@@ -54,7 +55,9 @@ def main(arguments: Sequence[str] | None = None) -> int:
             near = hint(words[0], COMMANDS) or ";"
             parser(()).error(f"there is no command {words[0]!r}{near} `quorate help` lists them all")
         given = parser(_needed(words[0])).parse_args(words)
-        code: int = given.function(given)
+        with warnings.catch_warnings():
+            warnings.showwarning = lambda message, *_, **__: tell(f"quorate: warning: {message}")
+            code: int = given.function(given)
         if sys.stdout is not None:  # None: the process started with it closed
             sys.stdout.flush()
         return code

@@ -33,6 +33,7 @@ JEPSEN = ("history.edn", "history.txt", "jepsen.log")
 def check_arguments(sub: Parser) -> None:
     sub.add_argument("histories", metavar="HISTORY", nargs="+", help="etcd's Jepsen log, EDN or JSON")
     models = "cas-register, append-kv, kv, ...; or a workload: broadcast, g-counter, kafka, set-full, ..."
+    models += " (default: the workload that the file names, or else cas-register)"
     sub.add_argument("--model", metavar="M", default="cas-register", help=models)
     level = (
         "of transactions, for --model list-append or rw-register: read-committed, snapshot-isolation,"

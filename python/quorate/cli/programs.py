@@ -196,6 +196,7 @@ def _one_seed(
     nodes = f"{arguments.node_count} node{'s' * (arguments.node_count > 1)}"
     lines = [f"{run['protocol']}: {arguments.workload} on {nodes}, seed {seed}, in {kind} time", str(result)]
     lines.append(f"logs, history, plot and view are in {typed(folder)}")
+    lines.append(f"check the history: quorate check --model {arguments.workload} {typed(files['history'])}")
     if broken and not real_time:
         lines += [f"{word} it: quorate {word} {typed(files['run'])}" for word in ("replay", "shrink")]
     found = {"seed": seed, "properties": broken, "file": files["run"]}

@@ -227,7 +227,12 @@ static void take_unsupported(struct linear *l) {
     linear_name(p->history, p->unknown, &text);
     buffer_printf(&text, ": the model %s does not know that", linear_model_name(l->options.model));
     enum linear_model other = model_for(&l->history, function);
-    if (other && !model_knows(l->options.model, function))
+    bool converges = false; /* only such a workload has final reads */
+    for (size_t i = 0; i < l->history.count; i++)
+        converges = converges || l->history.operations[i].flags & HISTORY_FINAL;
+    if (converges && function == HISTORY_ADD)
+        buffer_printf(&text, "; g-counter, pn-counter and g-set know add");
+    else if (other && !model_knows(l->options.model, function))
         buffer_printf(&text, "; %s knows %s", linear_model_name(other), history_function_name(function));
     take_unknown(l, buffer_text(&text));
     buffer_free(&text);

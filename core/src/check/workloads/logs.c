@@ -10,9 +10,10 @@
  *   nonmonotonic-poll      a client's poll does not go on after its previous one, or begins before the offset asked
  *   poll-skip              it goes on too late, and leaves out an offset that exists
  *   int-nonmonotonic-poll, int-poll-skip   the same within one poll
+ *   committed-beyond-log   an assign lists a committed offset beyond the end of the log
  *
  * A client may go on anywhere after an assign, and after a poll that did not end ok. A message may stay unseen for any
- * time, so those at the end of a log are only counted.
+ * time, so that is no anomaly. But if the final polls of a node stop before a log's end, the verdict is unknown.
  *
  * The first pass collects all offsets. They are sorted, and the second pass follows each client through them. */
 #include <inttypes.h>
@@ -56,7 +57,8 @@ struct logs {
     struct slot *slots;
     struct sight *sights; /* in order of their operations */
     size_t message_capacity, slot_capacity, sight_count, sight_capacity;
-    bool asked; /* a poll has named an offset */
+    bool asked;     /* a poll has named an offset */
+    uint32_t *ends; /* by key: its highest slot, or NO_TEXT */
 };
 
 static struct phrase key_phrase(const struct logs *l, uint32_t key) {
@@ -73,6 +75,17 @@ static struct phrase slot_phrase(const struct logs *l, const struct slot *s) {
     text_format(p.text, sizeof p.text, "the message %s at offset %" PRId64 " of key %s",
                 text_phrase(message_text(l, s->message)).text, s->offset, key_phrase(l, s->key).text);
     return p;
+}
+
+/* Counts a finding about a message. Each key has its own messages, so the element is [key message]. */
+static bool finds(struct logs *l, const char *anomaly, uint32_t key, struct bytes message) {
+    struct phrase element;
+    text_format(element.text, sizeof element.text, "[%s %s]", key_phrase(l, key).text, text_phrase(message).text);
+    return trial_finds(l->trial, anomaly, bytes_text(element.text));
+}
+
+static bool finds_at(struct logs *l, const char *anomaly, const struct slot *s) {
+    return finds(l, anomaly, s->key, message_text(l, s->message));
 }
 
 /* ---- Collecting ---- */
@@ -96,7 +109,7 @@ static void slot_begin(struct logs *l, uint32_t id, struct slot s) {
     l->slots = mem_grow(l->slots, &l->slot_capacity, id + 1u, sizeof *l->slots);
     l->slots[id] = s;
     if (!m->slots++) m->slot = id;
-    if (m->slots != (m->sends ? m->sends : 1) + 1 || !trial_finds(t, "duplicate", message_text(l, s.message))) return;
+    if (m->slots != (m->sends ? m->sends : 1) + 1 || !finds_at(l, "duplicate", &s)) return;
     const struct slot *first = &l->slots[m->slot];
     trial_tell(t, s.shown, first->shown, "%s has %s, but %s has it at offset %" PRId64,
                operation_phrase(t, s.shown).text, slot_phrase(l, &s).text, operation_phrase(t, first->shown).text,
@@ -110,7 +123,7 @@ static void origin_judge(struct logs *l, size_t poll, const struct slot *seen) {
         return;
     m->reported = true;
     bool failed = !m->sends && m->send != NO_OPERATION;
-    if (!trial_finds(t, failed ? "aborted-read" : "unexpected", message_text(l, seen->message))) return;
+    if (!finds_at(l, failed ? "aborted-read" : "unexpected", seen)) return;
     if (m->send == NO_OPERATION)
         trial_tell(t, poll, NO_OPERATION, "%s has %s, which no client sent", operation_phrase(t, poll).text,
                    slot_phrase(l, seen).text);
@@ -131,7 +144,7 @@ static void sight_take(struct logs *l, struct sight sight, uint32_t key, int64_t
     if (!s->reported && (s->message != message || (send && s->sent != NO_OPERATION))) {
         size_t other = s->message != message ? s->shown : s->sent;
         s->reported = true;
-        if (trial_finds(t, "inconsistent-offsets", message_text(l, message)))
+        if (finds_at(l, "inconsistent-offsets", &seen))
             trial_tell(t, number, other, "%s has %s, but %s has the message %s there", operation_phrase(t, number).text,
                        slot_phrase(l, &seen).text, operation_phrase(t, other).text,
                        text_phrase(message_text(l, s->message)).text);
@@ -240,8 +253,11 @@ static void losses_judge(struct logs *l) {
     uint64_t lost = 0, unseen = 0, acknowledged = 0;
     for (size_t i = 0; i < count; i++) sorted[i] = &l->slots[i];
     qsort(sorted, count, sizeof *sorted, slot_order);
+    l->ends = mem_alloc(l->keys.count * sizeof *l->ends);
+    for (size_t key = 0; key < l->keys.count; key++) l->ends[key] = NO_TEXT;
     for (size_t i = count; i-- > 0;) {
         struct slot *s = sorted[i];
+        if (l->ends[s->key] == NO_TEXT) l->ends[s->key] = (uint32_t)(s - l->slots);
         if (i && sorted[i - 1]->key == s->key) s->previous = (uint32_t)(sorted[i - 1] - l->slots);
         if (later && later->key != s->key) later = NULL;
         acknowledged += s->sent != NO_OPERATION;
@@ -251,7 +267,7 @@ static void losses_judge(struct logs *l) {
             continue;
         }
         ++*(later ? &lost : &unseen);
-        if (later && trial_finds(t, "lost-write", message_text(l, s->message)))
+        if (later && finds_at(l, "lost-write", s))
             trial_tell(t, later->polled, s->sent,
                        "no poll has %s, although its %s was acknowledged and %s has offset %" PRId64,
                        slot_phrase(l, s).text, operation_phrase(t, s->sent).text,
@@ -268,12 +284,72 @@ static void losses_judge(struct logs *l) {
     free(sorted);
 }
 
+/* A client commits only what it has polled. A node may list that offset, or the one after it. */
+static void listed_judge(struct logs *l, size_t number) {
+    struct trial *t = l->trial;
+    const struct history_operation *op = trial_operation(t, number);
+    struct edn_form listed = form_of(op->result, op->flags & HISTORY_RESULT), name, value;
+    int64_t offset;
+    if (op->function != HISTORY_ASSIGN || op->outcome != HISTORY_OK || listed.kind != EDN_MAP) return;
+    for (struct edn_reader r = parts_of(&listed); parts_next(&r, &name) && parts_next(&r, &value);) {
+        uint32_t key = catalog_find(&l->keys, trial_part(t, &name));
+        if (key == NO_TEXT || l->ends[key] == NO_TEXT || !edn_number(&value, 0, &offset)) continue;
+        const struct slot *end = &l->slots[l->ends[key]];
+        if (offset <= end->offset || offset - 1 == end->offset || !finds(l, "committed-beyond-log", key, value.text))
+            continue;
+        trial_tell(
+            t, number, end->shown,
+            "%s lists %" PRId64
+            " as the committed offset of key %s, but no client committed that, and the log ends at offset %" PRId64,
+            operation_phrase(t, number).text, offset, key_phrase(l, key).text, end->offset);
+    }
+}
+
+/* ---- Each node ---- */
+
+/* The final polls of one node must reach the end of each log. last: its last final operation. */
+static void reach_judge(struct logs *l, size_t last) {
+    struct trial *t = l->trial;
+    bool *polled = mem_zero(l->slot_numbers.count, sizeof *polled);
+    const struct slot *shown = NULL;
+    size_t missed = 0;
+    for (const struct sight *s = l->sights; s < l->sights + l->sight_count; s++) {
+        const struct history_operation *op = trial_operation(t, s->operation);
+        if (op->function == HISTORY_POLL && op->flags & HISTORY_FINAL && op->node == trial_operation(t, last)->node)
+            polled[s->slot] = true;
+    }
+    for (size_t key = l->keys.count; key-- > 0;)
+        for (uint32_t i = l->ends[key]; i != NO_TEXT && !polled[i]; i = l->slots[i].previous) {
+            if (trial_operation(t, l->slots[i].shown)->flags & HISTORY_FINAL) continue; /* it may have come late */
+            shown = &l->slots[i];
+            missed++;
+        }
+    free(polled);
+    if (!shown) return;
+    buffer_printf(&t->unknown, "unseen: up to %s, that node's final polls never delivered %s, which %s has",
+                  operation_phrase(t, last).text, slot_phrase(l, shown).text, operation_phrase(t, shown->shown).text);
+    if (missed > 1) buffer_printf(&t->unknown, "; %zu more", missed - 1);
+    buffer_printf(&t->unknown, ". A message may come late, but nothing shows that it comes at all");
+}
+
+static void finals_judge(struct logs *l) {
+    struct trial *t = l->trial;
+    struct catalog nodes = {0};
+    for (size_t i = t->count; i-- > 0 && !t->unknown.size;) {
+        const struct history_operation *op = trial_operation(t, i);
+        size_t known = nodes.count;
+        if (op->flags & HISTORY_FINAL && op->function != HISTORY_SEND && catalog_pair(&nodes, op->node, 0) == known)
+            reach_judge(l, i);
+    }
+    catalog_free(&nodes);
+}
+
 /* ---- Each client ---- */
 
 static void send_follow(struct logs *l, const struct sight *before, const struct sight *now) {
     struct trial *t = l->trial;
     const struct slot *a = &l->slots[before->slot], *b = &l->slots[now->slot];
-    if (b->offset <= a->offset && trial_finds(t, "nonmonotonic-send", message_text(l, b->message)))
+    if (b->offset <= a->offset && finds_at(l, "nonmonotonic-send", b))
         trial_tell(t, now->operation, before->operation, "%s got offset %" PRId64 " of key %s, after %s got %" PRId64,
                    operation_phrase(t, now->operation).text, b->offset, key_phrase(l, b->key).text,
                    operation_phrase(t, before->operation).text, a->offset);
@@ -288,9 +364,7 @@ static void poll_follow(struct logs *l, const struct sight *before, const struct
     bool skips = !back && previous && (before ? previous->offset > mark : previous->offset >= mark);
     const char *outer = back ? "nonmonotonic-poll" : "poll-skip",
                *inner = back ? "int-nonmonotonic-poll" : "int-poll-skip";
-    if (!(back || skips) ||
-        !trial_finds(t, now->first ? outer : inner, message_text(l, (back ? s : previous)->message)))
-        return;
+    if (!(back || skips) || !finds_at(l, now->first ? outer : inner, back ? s : previous)) return;
     struct buffer text = {0};
     size_t other = before && now->first ? before->operation : NO_OPERATION;
     buffer_printf(&text, "%s has offset %" PRId64 " of key %s", operation_phrase(t, now->operation).text, s->offset,
@@ -345,6 +419,8 @@ qrt_status logs_judge(struct trial *t) {
     if (status == QRT_OK) {
         losses_judge(&l);
         clients_judge(&l);
+        for (size_t i = 0; i < t->count; i++) listed_judge(&l, i);
+        finals_judge(&l);
     }
     catalog_free(&l.keys);
     catalog_free(&l.texts);
@@ -353,5 +429,6 @@ qrt_status logs_judge(struct trial *t) {
     free(l.messages);
     free(l.slots);
     free(l.sights);
+    free(l.ends);
     return status;
 }

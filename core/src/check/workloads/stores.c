@@ -21,6 +21,50 @@ void workloads_observed(const struct history *h, struct history *to) {
     }
 }
 
+static bool is_read_action(const struct edn_form *function) {
+    return form_names(function, "r") || form_names(function, "read");
+}
+
+/* Whether a read of the transaction has more than the initial value and the transaction's own writes. */
+static bool sees_another(struct bytes transaction, const char *initial) {
+    struct edn_reader actions = history_actions(transaction);
+    struct catalog keys = {0}, own = {0}, values = {0};
+    struct edn_form three[3], part;
+    bool sees = false;
+    while (!sees && history_action_next(&actions, three)) {
+        uint32_t key = catalog_number(&keys, three[1].text);
+        if (!is_read_action(&three[0])) {
+            catalog_pair(&own, key, catalog_number(&values, three[2].text));
+            continue;
+        }
+        if (three[2].kind == EDN_NIL || (initial && bytes_equal(three[2].text, bytes_text(initial)))) continue;
+        size_t known = own.count; /* a pair that gets a new number is no write of its own */
+        if (three[2].kind != EDN_SEQUENCE) catalog_pair(&own, key, catalog_number(&values, three[2].text));
+        for (struct edn_reader r = parts_of(&three[2]); own.count == known && parts_next(&r, &part);)
+            catalog_pair(&own, key, catalog_number(&values, part.text));
+        sees = own.count > known;
+    }
+    catalog_free(&keys);
+    catalog_free(&own);
+    catalog_free(&values);
+    return sees;
+}
+
+const char *workloads_unproven(const struct history *h, const char *initial) {
+    bool writes = false, succeeded = false, refused = false;
+    for (const struct history_operation *op = h->operations; op < h->operations + h->count; op++) {
+        succeeded = succeeded || op->outcome == HISTORY_OK;
+        refused = refused || op->status == QRT_ENOTFOUND || op->status == QRT_ECAS;
+        if (op->function != HISTORY_TRANSACTION) continue;
+        if (op->outcome == HISTORY_OK && sees_another(history_told(op), initial)) return NULL;
+        struct edn_reader actions = history_actions(op->value);
+        for (struct edn_form three[3]; !writes && history_action_next(&actions, three);)
+            writes = !is_read_action(&three[0]);
+    }
+    if (!succeeded) return refused ? "no operation succeeded, and errors alone show nothing" : NULL;
+    return writes ? "no read saw a write of another transaction, so nothing shows that the writes are kept" : NULL;
+}
+
 qrt_status lin_kv_judge(struct trial *t) {
     const struct workloads_options *o = t->options;
     struct linear_options options = {
@@ -37,7 +81,8 @@ qrt_status lin_kv_judge(struct trial *t) {
         t->decided = r->judged > 0;
         t->result->judged = r->judged;
         text_format(t->result->evidence, sizeof t->result->evidence, "%s", r->evidence);
-        if (r->verdict == VERDICT_UNKNOWN) buffer_printf(&t->unknown, "%s", r->explanation);
+        const char *why = workloads_unproven(t->history, o->initial);
+        if (why || r->verdict == VERDICT_UNKNOWN) buffer_printf(&t->unknown, "%s", why ? why : r->explanation);
         if (r->verdict == VERDICT_VIOLATED && trial_finds(t, "not-linearizable", r->key))
             trial_tell(t, r->bad, NO_OPERATION, "%s", r->explanation);
     }
@@ -61,6 +106,8 @@ static qrt_status transactions_judge(struct trial *t, bool registers) {
     text_format(t->result->evidence, sizeof t->result->evidence, "%s", buffer_text(&text));
     buffer_clear(&text);
     transactions_print(t->history, &r, &text);
+    const char *why = r.verdict == VERDICT_OK ? workloads_unproven(t->history, o->initial) : NULL;
+    if (why) buffer_printf(&t->unknown, "%s", why);
     if (r.count && trial_finds(t, anomaly_name(r.cases->anomaly), (struct bytes){0}))
         trial_tell(t, r.cases->operations[0], r.cases->count > 1 ? r.cases->operations[1] : NO_OPERATION, "%s",
                    buffer_text(&text));

@@ -173,6 +173,17 @@ struct phrase operation_phrase(struct trial *t, size_t number) {
     return phrase_of(&out);
 }
 
+/* An element of a key is [key element]. */
+static struct phrase element_phrase(const struct trial *t, struct bytes element) {
+    const struct history_operation *op = t->by_key && t->count ? trial_operation(t, *t->numbers) : NULL;
+    if (!op || !op->key.size) return text_phrase(element);
+    struct buffer out = {0};
+    buffer_printf(&out, "[");
+    value_show(&out, op->key, op->flags & HISTORY_KEY);
+    buffer_printf(&out, " %s]", text_phrase(element).text);
+    return phrase_of(&out);
+}
+
 bool trial_finds(struct trial *t, const char *anomaly, struct bytes element) {
     struct workloads_result *r = t->result;
     struct workloads_anomaly *a = r->anomalies;
@@ -183,7 +194,7 @@ bool trial_finds(struct trial *t, const char *anomaly, struct bytes element) {
         *a = (struct workloads_anomaly){.name = anomaly};
     }
     if (element.size && a->element_count < WORKLOADS_ELEMENTS_MAX)
-        a->elements[a->element_count++] = mem_string(text_phrase(element).text);
+        a->elements[a->element_count++] = mem_string(element_phrase(t, element).text);
     return a->count++ == 0;
 }
 

@@ -15,6 +15,7 @@ struct trial {
     struct error *error;
     const size_t *numbers; /* the operations to judge now, in order of invocation: those of one key, or all */
     size_t count;
+    bool by_key;                       /* each key is judged by itself */
     bool decided;                      /* an answer was judged that could have been wrong */
     struct buffer unknown;             /* why something was left unjudged, so that the verdict cannot be ok */
     struct buffer remark;              /* what an ok rests on */

@@ -55,7 +55,8 @@ static const struct model {
     {"bank", bank_judge, F(TRANSFER) | READS, BY_KEY | INITIAL, "read(s)", "account(s)",
      "every read has the same accounts and the same total, and no negative balance", "no read returned an account"},
     {"kafka", logs_judge, F(SEND) | F(POLL) | F(ASSIGN) | F(CRASH), 0, "send(s) and poll(s)", "offset(s)",
-     "an offset has one message, no acknowledged message is lost, and polls neither skip nor go back",
+     "an offset has one message, no acknowledged message is lost, polls neither skip nor go back, and committed "
+     "offsets lie in the log",
      "no poll returned a message"},
     {"lin-kv", lin_kv_judge, REGISTERS | F(CAS), INITIAL, NULL, NULL, LINEARIZABILITY_SAYS, "no operation ended ok"},
     {"txn-list-append", list_append_judge, F(TRANSACTION), INITIAL | LEVELS, NULL, NULL, TXN_SAYS, TXN_IDLE},
@@ -85,9 +86,15 @@ bool workloads_has(const char *model) {
 
 const char *workloads_fitting(const struct history *h) {
     uint32_t functions = 0;
-    for (size_t i = 0; i < h->count; i++) functions |= 1u << h->operations[i].function;
+    bool sums = false; /* a read has returned a number, and so no set */
+    for (const struct history_operation *op = h->operations; op < h->operations + h->count; op++) {
+        functions |= 1u << op->function;
+        sums = sums || (is_reading(op) && form_of(op->result, op->flags & HISTORY_RESULT).kind == EDN_ATOM);
+    }
     for (size_t i = 0; i < MODELS; i++)
-        if (!(functions & ~models[i].functions)) return models[i].name;
+        if (!(functions & ~models[i].functions) &&
+            !(sums && functions >> HISTORY_ADD & 1 && models[i].judge != counter_final_judge))
+            return models[i].name;
     return NULL;
 }
 
@@ -194,7 +201,7 @@ qrt_status workloads_check(const struct history *h, const struct workloads_optio
     if (!m) return error_set(e, QRT_ENOTFOUND, "there is no model '%.40s'", options->model ? options->model : "");
     int64_t start = stopwatch_ns();
     size_t keys = 0;
-    struct trial t = {.history = h, .options = options, .result = out, .error = e};
+    struct trial t = {.history = h, .options = options, .result = out, .error = e, .by_key = m->traits & BY_KEY};
     *out = (struct workloads_result){.says = m->says, .bad = NO_OPERATION};
     qrt_status status = fit_judge(&t, m);
     if (status == QRT_OK) status = keys_judge(&t, m, &keys);

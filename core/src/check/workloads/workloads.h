@@ -80,6 +80,10 @@ void workloads_availability(const struct history *h, struct workloads_result *ou
 /* Counts, stable latencies and availability, each on a line. */
 void workloads_print_measures(const struct workloads_result *r, struct buffer *out);
 
+/* Why a history of lin-kv or of transactions cannot be ok, although it may have no anomaly: nothing shows that the
+ * store keeps a write. NULL: there is no such reason. initial: as in the options. */
+const char *workloads_unproven(const struct history *h, const char *initial);
+
 /* The history as lin-kv judges it: an operation that failed because its key was absent, or had another value, has
  * observed that. Numbers of operations stay. The caller frees `to`. */
 void workloads_observed(const struct history *h, struct history *to);

@@ -218,6 +218,13 @@ static json_t *consume(struct rpc_client *c, const json_t *messages) {
     return NULL;
 }
 
+static bool has_advanced(json_t *offsets) {
+    const char *key;
+    json_t *offset;
+    json_object_foreach(offsets, key, offset) if (json_integer_value(offset) > 0) return true;
+    return false;
+}
+
 /* ---- ends of requests ---- */
 
 struct ending {
@@ -255,6 +262,9 @@ static void finish(struct rpc_clients *w, const struct rpc_io *io, struct rpc_cl
     struct buffer answer = {0};
     c->busy = false;
     w->busy--;
+    if (end.outcome == HISTORY_OK && w->phase < FINAL && !strcmp(t->name, "commit_offsets"))
+        w->summary.committed |= has_advanced(json_object_get(request, "offsets"));
+    if (t->function == HISTORY_ASSIGN) w->summary.listed |= has_advanced(end.answer);
     if (c->operation == NO_OPERATION) return;
     if (end.outcome == HISTORY_UNKNOWN && t->harmless) end = (struct ending){HISTORY_FAILED, QRT_EFAILED, NULL};
     if (end.answer && t->answer && !json_is_null(end.answer)) rpc_print(end.answer, &answer);
@@ -317,14 +327,16 @@ static json_t *answer_of_class(json_t *given, const struct request_type *t) {
     return named ? named : given;
 }
 
-static struct ending ending_of_error(const struct rpc_clients *w, const struct rpc_client *c, const json_t *body) {
+/* In lin-kv, a read or a cas can find no key, and a cas another value. Any other error is a refusal. */
+static struct ending ending_of_error(const struct rpc_clients *w, const struct rpc_client *c, uint8_t function,
+                                     const json_t *body) {
     int64_t code = json_integer_value(json_object_get(body, "code"));
-    bool observes = w->options->workload == RPC_LIN_KV;
+    bool observes = w->options->workload == RPC_LIN_KV && function != HISTORY_WRITE;
     /* Another node may have executed a copy of the request. */
     if (!rpc_error_is_definite(code) || (c->resent && w->numbers.replies == 1)) return UNANSWERED;
-    return (struct ending){HISTORY_FAILED, observes && code == RPC_NO_KEY         ? QRT_ENOTFOUND
-                                           : observes && code == RPC_PRECONDITION ? QRT_ECAS
-                                                                                  : QRT_EFAILED};
+    return (struct ending){HISTORY_FAILED, observes && code == RPC_NO_KEY                        ? QRT_ENOTFOUND
+                                           : function == HISTORY_CAS && code == RPC_PRECONDITION ? QRT_ECAS
+                                                                                                 : QRT_EFAILED};
 }
 
 /* False: the reply is malformed, and a complaint was made. */
@@ -336,7 +348,7 @@ static bool read_reply(struct rpc_clients *w, const struct rpc_io *io, struct rp
     char why[200];
     w->summary.checked++;
     if (!bare && !sets_up && !strcmp(rpc_text(body, "type"), "error")) {
-        *end = ending_of_error(w, c, body);
+        *end = ending_of_error(w, c, t->function, body);
         return true;
     }
     if (bare || !has_wrong_fields(body, t, asked, why, sizeof why)) {

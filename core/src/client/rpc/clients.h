@@ -48,6 +48,8 @@ struct rpc_summary {
     uint64_t checked;     /* replies whose form was checked */
     uint16_t owed, given; /* final reads */
     uint16_t silent;      /* the first node that gave no final read; 0: none */
+    /* kafka: an offset above 0 was committed before the final reads; one was listed. */
+    bool committed, listed;
     /* The first message that was malformed; "": none. */
     char complaint[RPC_COMPLAINT_MAX];
     int64_t complaint_ns;

@@ -289,6 +289,7 @@ void report_check(struct cluster *c, const struct linear_result *linear) {
     if (say_idle(&counts, note, sizeof note)) json_array_append_new(notes, json_string(note));
     if (say_forgotten(c, t, note, sizeof note)) json_array_append_new(notes, json_string(note));
     if (own_query_raised(c, note, sizeof note)) json_array_append_new(notes, text_value(bytes_text(note)));
+    if (served.note) json_array_append_new(notes, json_string(served.note));
     json_object_set_new(root, "notes", notes);
     if (program_in_real_time(c))
         json_array_append_new(notes, json_string("the programs ran in real time, so this run cannot be repeated"));
