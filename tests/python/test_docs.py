@@ -31,7 +31,8 @@ def text(page: Path) -> str:
 
 def command_lines(page: Path) -> Iterator[str]:
     """Every `quorate ...` of the page, in blocks and within sentences, without comments after a #."""
-    shown = [line for block in re.findall(SHELL, text(page), re.M | re.S) for line in block.splitlines()]
+    blocks = re.findall(SHELL, text(page), re.M | re.S)
+    shown = [line for block in blocks for line in block.replace("\\\n", " ").splitlines()]
     shown += re.findall(r"`(quorate [^`]+)`", text(page).replace("\n", " "))
     for line in (line.removeprefix(".venv/bin/") for line in shown):
         if re.match(r"quorate [a-z]", line) and not re.search(r"\.\.\.|\w\|\w", line):
