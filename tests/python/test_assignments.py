@@ -70,3 +70,31 @@ def test_a_scenario_finds_figure_8(tmp_path):
 @pytest.mark.slow
 def test_the_benchmark():
     assert runpy.run_path(str(ROOT / "bench/marking.py"))["main"]("counter", "2") == 0
+
+
+LAZY = "import quorate as q\nclass Lazy(q.Node):\n    def on_start(self): self.state = {'total': %d}\n"
+LAZY += "    def on_propose(self, value, ticket): self.reply(ticket)\n"
+CHANGED = "import sys\nsys.path.append(%r)\nfrom model import Commit\nclass Changed(Commit):\n    %s\n"
+
+
+@pytest.mark.slow
+def test_a_total_that_counts_nothing_earns_no_points_for_counting(tmp_path):
+    for total in (1, 100, 10**6):
+        (tmp_path / f"total_{total}.py").write_text(LAZY % total)
+    marks = q.mark(tmp_path, ASSIGNMENTS / "counter/checks.py", seeds=1)
+    assert [grade.points for grade in marks] == [2, 2, 2], str(marks)
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize(
+    ("change", "lost"),
+    [
+        ("def reply(self, ticket, outcome): super().reply(ticket, 'commit')", "answers-are-true"),
+        ("def willing(self, transaction): return True", "votes-are-willing"),
+    ],
+)
+def test_two_phase_commit_is_marked_on_its_answers_and_votes(tmp_path, change, lost):
+    folder = ASSIGNMENTS / "two-phase-commit"
+    (tmp_path / "a.py").write_text(CHANGED % (str(folder / "solutions"), change))
+    (grade,) = q.mark(tmp_path / "a.py", folder / "checks.py", seeds=2)
+    assert [row.name for row in grade.properties if row.verdict == "violated"] == [lost]
