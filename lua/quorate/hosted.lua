@@ -74,6 +74,46 @@ local compiled = setmetatable({}, {
    end,
 })
 
+--- The file and the line of the hand-in that runs.
+local function where()
+   local level, place = 2, debug.getinfo(2, "Sl")
+   while place and not rawget(compiled, place.source:sub(2)) do
+      level = level + 1
+      place = debug.getinfo(level, "Sl")
+   end
+   return place and ("%s, line %d"):format(place.source:sub(2), place.currentline) or ""
+end
+
+local function refuse_forbidden(name)
+   for module in pairs(hand_in.forbidden) do
+      if (name .. "."):sub(1, #module + 1) == module .. "." then
+         send { forbidden = module, where = where() }
+         os.exit(0)
+      end
+   end
+end
+
+local in_handler = false
+
+--- A file would survive every crash, and all nodes would see it. A log that a hand-in opens as it loads is dropped.
+local function guard_files()
+   local open, tmpfile, redirect = io.open, io.tmpfile, io.output
+   local function refuse()
+      error(("a node has no files: keep what must survive a crash with self:persist() (%s)"):format(where()), 0)
+   end
+   rawset(io, "open", function(name, mode)
+      if not (mode or "r"):find "[wa+]" then
+         return open(name, mode)
+      end
+      return in_handler and refuse() or tmpfile()
+   end)
+   rawset(io, "output", function(file) return redirect(type(file) == "string" and io.open(file, "w") or file) end)
+   rawset(io, "popen", refuse)
+   for _, name in ipairs { "execute", "remove", "rename" } do
+      rawset(os, name, refuse)
+   end
+end
+
 local function load_class()
    local globals, modules = {}, {}
    for name, value in pairs(_G) do
@@ -83,6 +123,7 @@ local function load_class()
       return assert(load(compiled[name], "@" .. name, "b", globals))()
    end
    function globals.require(name)
+      refuse_forbidden(name)
       local file = name:gsub("%.", "/") .. ".lua"
       if modules[name] == nil then
          modules[name] = (compiled[file] and { run(file) } or { require(name) })[1] or true
@@ -140,12 +181,7 @@ local function answer(request)
 end
 
 local function stop_loop()
-   local level, place = 2, debug.getinfo(2, "Sl")
-   while place and not rawget(compiled, place.source:sub(2)) do
-      level = level + 1
-      place = debug.getinfo(level, "Sl")
-   end
-   send { loop = place and ("%s, line %d"):format(place.source:sub(2), place.currentline) or "" }
+   send { loop = where() }
    os.exit(0)
 end
 
@@ -159,12 +195,14 @@ function hosted.serve()
    rawset(io, "stdin", nothing)
    rawset(io, "stdout", io.stderr)
    rawset(_G, "print", function() end)
+   guard_files()
    math.randomseed(tonumber(os.getenv "PYTHONHASHSEED") or 0)
    while true do
       local request = receive()
       for _, number in ipairs(request.gone) do
          nodes[number] = nil
       end
+      in_handler = request.handler ~= nil
       debug.sethook(stop_loop, "", request.handler and STEP or LOADING)
       local done, result = pcall(answer, request)
       debug.sethook()

@@ -173,13 +173,19 @@ end
 
 --- Whether nodes share data without the network: then a run changes if each node has its own variables.
 function Runs:shares(seed)
-   local function hash(class, copied)
-      local run <close> = ownruns.seed(class, self.graded, seed, false, copied)
-      return run.hash
+   local function outcome(class, copied)
+      local made <close> = ownruns.seed(class, self.graded, seed, false, copied)
+      local run = run_of(made)
+      local plain, states = pcall(function() return core.plain_encode(run:states(), "states") end)
+      return { made.hash, plain and states, table.concat(run.report.violated, " ") }
    end
-   local first = hash(carry.apart(self.pristine))
-   return hash(self.pristine, carry.apart) ~= first
-      and hash(carry.apart(self.pristine)) == first -- else it differs even without sharing
+   local first, apart = outcome(carry.apart(self.pristine)), outcome(self.pristine, carry.apart)
+   for i, part in ipairs(first) do
+      if apart[i] ~= part and outcome(carry.apart(self.pristine))[i] == part then -- else it always differs
+         return true
+      end
+   end
+   return false
 end
 
 return ownruns

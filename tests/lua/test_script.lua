@@ -89,6 +89,14 @@ function TestScript:test_a_grade_sees_what_is_shared()
       lu.assertStrMatches(tostring(grade), ".*no%-sharing +violated.*")
    end
    lu.assertNotStrContains(tostring(q.grade(echo(), { seeds = 3, events = 1000 })), "no-sharing")
+
+   local common, Silent = { total = 0 }, { judged_by = "" } -- only its states show it
+   function Silent:on_propose(_, ticket)
+      common.total = common.total + 1
+      self.state = common
+      self:reply(ticket)
+   end
+   lu.assertStrMatches(tostring(q.grade(Silent, { seeds = 1, events = 200 })), ".*no%-sharing +violated.*")
 end
 
 -- An error, an endless loop and an effect beyond the limits each crash their node, with a message.

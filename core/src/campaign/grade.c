@@ -8,6 +8,7 @@
 #include "base/hash.h"
 #include "base/option.h"
 #include "campaign/marks.h"
+#include "campaign/together.h"
 #include "campaign/totals.h"
 #include "cluster/json/evidence.h"
 #include "cluster/json/values.h"
@@ -45,6 +46,7 @@ struct grade {
     bool exam;        /* the rows are fixed, whatever the protocol does */
     bool several;     /* other hand-ins get the same points, and may have other checkers */
     bool worked;      /* in some seed */
+    bool alone;       /* some seed is no evidence, because its nodes did not work together */
     json_t *excluded; /* what its fault model leaves out */
     bool passive;     /* the protocol takes no proposals */
     json_t *raised;   /* the fields of add_raised, in the first seed that violates no-exception; or NULL */
@@ -339,8 +341,24 @@ static bool could_violate(struct grade *g, const struct run_result *s, size_t i)
     return has_worked(g, s) && s->evidence[i].judged;
 }
 
+/* In an exam, checkers judge how nodes work together. Removes the evidence that nodes have produced alone. */
+static void discount(struct grade *g, const struct runner *r, struct run_result *s) {
+    if (!g->exam || s->nodes < 2) return;
+    struct together t = together_in(cluster_trace(r->cluster));
+    for (size_t i = 0; i < s->property_count; i++) {
+        const struct row *row = row_named(g, s->properties[i]);
+        if (!row || !checkers_acts(row->name)) continue;
+        bool compares = text_lists("agreement atomicity", row->name);
+        uint64_t most = !t.talked ? 0 : compares ? t.decisions : UINT64_MAX;
+        g->alone = g->alone || (!most && s->evidence[i].judged);
+        if (s->evidence[i].judged > most) s->evidence[i].judged = most;
+        if (compares && !most && row->of > 0) s->worked = false;
+    }
+}
+
 void grade_enter(struct grade *g, uint64_t place, const struct runner *r) {
-    const struct run_result *s = &r->result;
+    struct run_result *s = mem_copy(&r->result, sizeof r->result);
+    discount(g, r, s);
     g->passive = g->passive || r->passive;
     g->worked = g->worked || has_worked(g, s);
     for (size_t i = 0; i < s->property_count; i++) {
@@ -367,6 +385,7 @@ void grade_enter(struct grade *g, uint64_t place, const struct runner *r) {
             row->seeds++;
         }
     }
+    free(s);
 }
 
 void grade_compare(struct grade *g, uint64_t place, const struct run_result *first, const struct run_result *second) {
@@ -397,8 +416,8 @@ json_t *grade_part(const struct grade *g) {
                                         r->first >= IN_SCENARIO ? (json_int_t)-1 : (json_int_t)r->first,
                                         words_value(r->text), total_part(&r->total), r->acted, r->absent));
     }
-    return json_pack("{s:o, s:b, s:b, s:o, s:O*}", "late", words_value(g->late), "passive", g->passive, "worked",
-                     g->worked, "rows", rows, "raised", g->raised);
+    return json_pack("{s:o, s:b, s:b, s:b, s:o, s:O*}", "late", words_value(g->late), "passive", g->passive, "worked",
+                     g->worked, "alone", g->alone, "rows", rows, "raised", g->raised);
 }
 
 bool grade_add(struct grade *g, json_t *part) {
@@ -408,6 +427,7 @@ bool grade_add(struct grade *g, json_t *part) {
     if (late && *late) text_format(g->late, sizeof g->late, "%s", late);
     g->passive = g->passive || json_is_true(json_object_get(part, "passive"));
     g->worked = g->worked || json_is_true(json_object_get(part, "worked"));
+    g->alone = g->alone || json_is_true(json_object_get(part, "alone"));
     json_array_foreach(rows, i, one) {
         const char *name, *text;
         json_int_t held, seeds, first;
@@ -457,6 +477,9 @@ static bool earns_nothing(const struct grade *g, const struct row *r, const char
         text = *g->unloaded ? "nothing has run" : "not every seed has run";
     else if (shares(g))
         text = "nodes share variables, so these runs prove nothing";
+    else if (g->alone && (checkers_acts(r->name) ? !r->seeds : !g->worked))
+        text =
+            "no seed had anything to judge: the nodes exchange no messages, or no two of them decide the same instance";
     else if (is_progress(r) && !r->seeds)
         text = g->passive ? "it takes no requests: it has no on_propose"
                           : "no seed reached the point at which progress is required";

@@ -11,6 +11,8 @@
  *
  * An exam fixes the rows, and so the total. In it, progress earns a share by seeds, a seed in which a node died of an
  * exception is no evidence for a property of the whole run, and only answers count as work if progress has points.
+ * Checkers have evidence only if the nodes exchange messages; agreement and atomicity only in instances that two nodes
+ * decide. If one of these two has points, a seed without such an instance has done no work.
  *
  * The first seed that exceeds its time limit ends the grade with no points, because other submissions are waiting. So
  * does the seed at which all failed calls together, such as endless loops, have taken that time. */

@@ -4,6 +4,7 @@
 #include "base/stopwatch.h"
 #include "campaign/catch_up.h"
 #include "campaign/culprit.h"
+#include "campaign/together.h"
 #include "check/atomic.h"
 #include "check/linear/committed.h"
 #include "check/unjudged.h"
@@ -639,12 +640,7 @@ static void look_at_work(struct runner *r) {
         answered = h->operations[i].outcome == HISTORY_OK;
         if (h->operations[i].status == QRT_EUNSUPPORTED) r->passive = true;
     }
-    for (uint64_t i = trace_first(t); r->passive && !sent && i < t->count; i++) {
-        const qrt_event *e = trace_at(t, i);
-        bool detector = e->detail == WIRE_HEARTBEAT || e->detail == WIRE_SAMPLE ||
-                        e->detail == WIRE_SHARD_MEMBERS; /* these are sent by the library */
-        sent = e->kind == QRT_KIND_SEND && e->node < QRT_CLIENT && e->peer < QRT_CLIENT && !detector;
-    }
+    for (uint64_t i = trace_first(t); r->passive && !sent && i < t->count; i++) sent = together_sends(trace_at(t, i));
     r->result.worked = answered || (r->passive && sent);
     r->result.kinds = r->coverage.kinds;
 }

@@ -105,13 +105,14 @@ void print_marks_csv(struct sheet *s, const json_t *r) {
     const json_t *grades = json_object_get(r, "grades");
     struct buffer *out = s->out, message = {0};
     size_t i, k;
-    json_t *grade, *p;
+    json_t *grade, *p, *pages = json_object_get(r, "pages"), *name;
+    bool paged = json_object_size(pages) > 0;
     buffer_printf(out, "name,points,of");
     json_array_foreach(json_object_get(json_array_get(grades, 0), "properties"), k, p) {
         buffer_printf(out, ",");
         put_cell(out, text_at(p, "name"));
     }
-    buffer_printf(out, ",message\n");
+    buffer_printf(out, ",message%s\n", paged ? ",page" : "");
     json_array_foreach(grades, i, grade) {
         put_cell(out, text_at(grade, "name"));
         buffer_printf(out, ",%.12g,%.12g,", real_at(grade, "points"), real_at(grade, "of"));
@@ -120,7 +121,17 @@ void print_marks_csv(struct sheet *s, const json_t *r) {
         buffer_clear(&message);
         print_message(grade, &message);
         put_cell(out, buffer_text(&message));
+        if (paged) buffer_printf(out, ","), put_cell(out, text_at(pages, text_at(grade, "name")));
         buffer_printf(out, "\n");
+    }
+    grade = json_array_get(grades, 0);
+    json_array_foreach(json_object_get(r, "skipped"), i, name) {
+        put_cell(out, text_of(name));
+        buffer_printf(out, ",0,%.12g,", real_at(grade, "of"));
+        for (k = 0; k < json_array_size(json_object_get(grade, "properties")); k++) buffer_printf(out, "0,");
+        put_cell(out, "not marked: a hand-in is a folder, a program, or a file with a protocol whose name ends in .py "
+                      "or .lua; unpack or rename this file");
+        buffer_printf(out, "%s\n", paged ? "," : "");
     }
     buffer_free(&message);
 }

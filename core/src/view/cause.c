@@ -346,11 +346,18 @@ static void put_restarts(const struct cause *c, struct buffer *out) {
     }
 }
 
+/* Whether the node's own exception has caused this crash. */
+static bool follows_raise(const struct cause *c, uint64_t crash) {
+    for (uint64_t i = crash; i-- > 0 && at(c, i)->time == at(c, crash)->time;)
+        if (at(c, i)->kind == QRT_KIND_RAISE && at(c, i)->node == at(c, crash)->node) return true;
+    return false;
+}
+
 /* False: the event is not a fault, or another event shows it. */
 static bool fault_words(const struct cause *c, uint64_t i, uint64_t healed, char *out, size_t size) {
     const qrt_event *e = at(c, i);
     const char *verb = fault_verb_name(e->detail);
-    if (e->kind == QRT_KIND_CRASH) return text_format(out, size, "n%u crashes", e->node);
+    if (e->kind == QRT_KIND_CRASH) return !follows_raise(c, i) && text_format(out, size, "n%u crashes", e->node);
     if (crash_before(c, i) != NONE) return text_format(out, size, "n%u restarts", e->node);
     if (e->kind == QRT_KIND_PAUSE)
         return text_format(out, size, "n%u is paused%s", e->node, i > healed ? ", to test progress without it" : "");

@@ -14,6 +14,7 @@ from types import ModuleType
 from typing import Any, TypeVar, overload
 
 from quorate._bridge.ffi import checked_path, hint
+from quorate._marking.mistakes import refuse_twins
 from quorate._runs.campaigns import campaign_spec
 from quorate._runs.grading import grade_spec
 from quorate._runs.seed_run import PropertyFunction, name_of
@@ -227,6 +228,8 @@ def _settings(path: str, pointed: Mapping[str, float]) -> dict[str, Any]:
     found.setdefault(
         "properties", [f for f in own if _is_property(f) and f.__name__ not in helpers and f not in claims]
     )
+    judges = [*_functions(found["properties"]), *_functions(found["scenarios"]), *claims]
+    refuse_twins(Path(path), [f.__name__ for f in own if f in judges])
     return found
 
 

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import ast
+import codecs
 import os
 import re
 import sys
@@ -13,9 +14,11 @@ from typing import Any
 
 from quorate._bridge.ffi import checked_path
 from quorate._marking.exam import CLAIMED, SERVED, Exam
+from quorate._marking.guards import FileGuard, Stopped, forbid
 from quorate._runs.seed_run import PropertyFunction
 from quorate._runs.user_runs import OwnRuns
 from quorate._user import requests
+from quorate._user.derived import as_written
 from quorate._user.locate import class_in, load_file
 from quorate._user.node import Node
 from quorate._user.specification import _declared
@@ -29,11 +32,9 @@ _PROTOCOL = re.compile(
 _REQUIRE = re.compile(r"""\brequire\s*\(?\s*["']([\w.]+)""")
 
 
-class Stopped(BaseException):
-    """Ends the marking of a hand-in. `reason` is the core's "stopped"."""
-
-    def __init__(self, why: str, **more: Any) -> None:
-        self.reason = {"why": why, **more}
+def readable(text: str) -> str:
+    """Shows the bytes of a file's name that are not UTF-8 as escapes."""
+    return re.sub("[\ud800-\udfff]", lambda found: f"\\x{ord(found[0]) & 0xFF:02x}", text)
 
 
 @dataclass(frozen=True)
@@ -82,9 +83,22 @@ def _files(folder: Path) -> Iterator[Path]:
             yield one
 
 
+def _encoding(file: Path) -> str:
+    with file.open("rb") as opened:
+        start = opened.read(4)
+    if start in (codecs.BOM_UTF32_LE, codecs.BOM_UTF32_BE):
+        return "UTF-32"
+    if start[:2] in (codecs.BOM_UTF16_LE, codecs.BOM_UTF16_BE):
+        return "UTF-16"
+    zeros = [byte == 0 for byte in start]
+    return (
+        "UTF-16-LE" if zeros == [False, True] * 2 else "UTF-16-BE" if zeros == [True, False] * 2 else "UTF-8"
+    )
+
+
 def _text(file: Path) -> str:
     try:
-        with file.open(encoding="utf-8", errors="replace") as opened:
+        with file.open(encoding=_encoding(file), errors="replace") as opened:
             return opened.read(1 << 20)
     except OSError:
         return ""  # loading it will say why
@@ -115,6 +129,9 @@ def imports_of(file: Path) -> Iterator[tuple[str, int]]:
         tree = ast.parse(text.removeprefix("\ufeff"))
     except (SyntaxError, ValueError, RecursionError, MemoryError):
         return
+    for node in ast.walk(tree):
+        if isinstance(node, ast.If) and ast.unparse(node.test).endswith("TYPE_CHECKING"):
+            node.body = []
     for node in ast.walk(tree):
         if isinstance(node, ast.Import):
             yield from ((one.name, node.lineno) for one in node.names)
@@ -160,8 +177,8 @@ def find(
         raise NotFoundError(f"{given[0]} has no hand-ins: no Python file, Lua file, program or folder")
     stems = [one.stem if one.is_file() else one.name for one in found]
     names = [stem if stems.count(stem) == 1 else one.name for stem, one in zip(stems, found, strict=True)]
-    hand_ins = [HandIn(name, one.absolute()) for name, one in zip(names, found, strict=True)]
-    return hand_ins, [one.name for one in entries if one not in found]
+    hand_ins = [HandIn(readable(name), one.absolute()) for name, one in zip(names, found, strict=True)]
+    return hand_ins, [readable(one.name) for one in entries if one not in found]
 
 
 def _named(given: str) -> HandIn:
@@ -170,7 +187,7 @@ def _named(given: str) -> HandIn:
         path, chosen = given, ""
     if not os.path.isdir(path):
         checked_path(path)
-    return HandIn(given, Path(path).absolute(), chosen)
+    return HandIn(readable(given), Path(path).absolute(), chosen)
 
 
 def _with_protocols(code: Sequence[Path]) -> list[Path]:
@@ -220,7 +237,7 @@ def sources_of(main: Path) -> Iterator[tuple[Path, str, int]]:
 
 
 def refuse_forbidden(main: Path, forbidden: Collection[str]) -> None:
-    """Raises Stopped if the code imports one of these modules, or a part of one."""
+    """Raises Stopped if a program's text imports one of these modules, or a part of one."""
     for file, name, line in sources_of(main):
         for module in forbidden:
             if f"{name}.".startswith(f"{module}."):
@@ -229,12 +246,18 @@ def refuse_forbidden(main: Path, forbidden: Collection[str]) -> None:
 
 def load(main: Path, chosen: str, declared: Mapping[str, Any], forbidden: Collection[str] = ()) -> type[Node]:
     """The class of a hand-in, with the attributes that an exam has `declared`."""
+    for file, _, _ in sources_of(main):
+        if file.suffix in SOURCES and os.access(file, os.R_OK) and (found := _encoding(file)) != "UTF-8":
+            raise ArgumentError(f"{file} cannot be loaded: its encoding is {found}; save it as UTF-8")
     if main.suffix == ".lua":
         from quorate._marking.lua_nodes import lua_class
 
         kind = lua_class(main, forbidden)
     else:
-        kind = _python_class(main, chosen)
+        forbid(main, forbidden)
+        files = FileGuard(main)
+        with files.loading():
+            files.kind = kind = _python_class(main, chosen)
     serves = any(declared.get(name) for name in SERVED) or _declares_clients(kind)
     for name, value in declared.items():
         own = getattr(kind, name, None)
@@ -245,6 +268,17 @@ def load(main: Path, chosen: str, declared: Mapping[str, Any], forbidden: Collec
         if replaced:
             setattr(kind, name, value)
     return kind
+
+
+def choice(kind: Any) -> list[str]:
+    """Says which class is marked, if its file has several."""
+    if not isinstance(kind, type):
+        return []
+    kind = as_written(kind)
+    classes = [one for one in vars(sys.modules[kind.__module__]).values() if isinstance(one, type)]
+    own = [one for one in classes if issubclass(one, Node) and one.__module__ == kind.__module__]
+    others = ", ".join(dict.fromkeys(one.__name__ for one in own if one is not kind))
+    return [f"the class {kind.__name__} is marked, not {others}"] if others else []
 
 
 def program(main: Path, exam: Exam) -> Any:
@@ -264,6 +298,7 @@ def _python_class(main: Path, chosen: str) -> type[Node]:
     if main.suffix != ".py":
         raise ArgumentError(f"{main} is not a Python file, a Lua file or a program")
     taken = main.stem in sys.modules or main.stem in sys.stdlib_module_names or "." in main.stem
+    taken = taken or readable(main.stem) != main.stem
     standard = [path for path in sys.path if path.startswith(_STANDARD) and "-packages" not in path]
     sys.path[:] = dict.fromkeys(
         [*standard, str(main.parent), *sys.path]

@@ -7,6 +7,7 @@ the calls of the core that the handler makes come back. Frames are plain data af
 from __future__ import annotations
 
 import itertools
+import os
 import subprocess
 from collections.abc import Collection
 from pathlib import Path
@@ -14,7 +15,7 @@ from typing import Any, ClassVar
 
 from quorate import plain
 from quorate._bridge.ffi import encode, ffi, lib
-from quorate._marking.hand_ins import Stopped
+from quorate._marking.guards import Stopped
 from quorate._user.node import Node
 from quorate._user.requests import written
 from quorate.errors import ArgumentError
@@ -52,6 +53,7 @@ class Host:
         self._process = subprocess.Popen(command, env=paths, stdin=subprocess.PIPE, stdout=subprocess.PIPE)
         self.numbers = itertools.count(1)
         self.gone: list[int] = []  # nodes that the interpreter may forget
+        self._stopped: Stopped | None = None  # why it has ended
 
     def _exchange(self, message: Any) -> Any:
         to, back, data = self._process.stdin, self._process.stdout, plain.encode(message)
@@ -61,7 +63,8 @@ class Host:
             to.flush()
             return plain.decode(back.read(int.from_bytes(back.read(4), "little")))
         except (OSError, ValueError):
-            raise Stopped("died", what=f"Lua has ended with code {self._process.wait()}") from None
+            ended = f"Lua has ended with code {self._process.wait()}"
+            raise self._stopped or Stopped("died", what=ended) from None
 
     def ask(self, node: Node | None, /, **request: Any) -> Any:
         """Sends a request, makes the calls that it causes, and returns its result."""
@@ -78,7 +81,11 @@ class Host:
                 break
             answer = self._exchange([0 if result is None else result])
         if "loop" in answer:
-            raise Stopped("loop", what="is there an endless loop?", where=answer["loop"])
+            self._stopped = Stopped("loop", what="is there an endless loop?", where=answer["loop"])
+        if "forbidden" in answer:
+            self._stopped = Stopped("import", what=answer["forbidden"], where=answer["where"])
+        if self._stopped:
+            raise self._stopped
         if answer.get("error") == "not enough memory":
             raise MemoryError
         if failed or "error" in answer:
@@ -132,7 +139,7 @@ def lua_class(file: Path, forbidden: Collection[str]) -> type[Node]:
     host = Host()
     silent = [name for name, call in _CALLS.items() if ffi.typeof(call).result.cname == "void"]
     try:
-        found = host.ask(None, load=str(file), silent=silent, forbidden=list(forbidden))
+        found = host.ask(None, load=os.fsencode(file), silent=silent, forbidden=list(forbidden))
     except LuaError as error:
         raise ArgumentError(f"{file} cannot be loaded: {error}") from None
     fields = {name: _passed(name) for name in found["handlers"] if name not in vars(LuaNode)}

@@ -215,8 +215,8 @@ class Marking:
         return {**request, "folder": os.getcwd(), "explains": "feedback" in self._files}
 
     def _grade(self, hand_in: HandIn, told: Mapping[str, Any]) -> dict[str, Any]:
-        if "misspelt" in told:
-            raise ArgumentError(told["misspelt"])
+        if "mistake" in told:
+            raise ArgumentError(told["mistake"])
         if "refused" in told:
             raise UnsupportedError(f"another process cannot load the exam: {told['refused']}")
         if "grade" in told and "stopped" in told:
@@ -268,10 +268,27 @@ class Marking:
             if "feedback" in self._files:
                 pages[grade["name"]] = _write_page(self._files["feedback"], stem, grade, failure)
             grade["failure"] = failure and {"cause": failure.get("cause")}
-        for name, kind in (("marks", "marks-csv"), ("gradescope", "gradescope")):
-            if name in self._files:
-                _write(self._files[name], report_text(kind, {"grades": grades}))
+        if "marks" in self._files:
+            self._remove_pages(pages.values())
+            home = self._files["marks"].parent
+            named = {name: hand_ins.readable(os.path.relpath(page, home)) for name, page in pages.items()}
+            table = {"grades": grades, "skipped": skipped, "pages": named}
+            _write(self._files["marks"], report_text("marks-csv", table))
+        if "gradescope" in self._files:
+            _write(self._files["gradescope"], report_text("gradescope", {"grades": grades}))
         return Marks(tuple(map(_grade_of, grades)), unchanged, tuple(skipped), pages)
+
+    def _remove_pages(self, pages: Iterable[str]) -> None:
+        """Removes the pages that the last call wrote into the same folder, for hand-ins that are gone."""
+        if not self._kept or "feedback" not in self._files:
+            return
+        listed, now = self._kept / "pages", [os.path.abspath(page) for page in pages]
+        with suppress(OSError, ValueError):
+            for page in map(Path, set(json.loads(listed.read_text(encoding="utf-8"))) - set(now)):
+                if str(page.parent) == os.path.abspath(self._files["feedback"]):
+                    page.unlink(missing_ok=True)
+                    page.with_suffix(".run.json").unlink(missing_ok=True)
+        _write(listed, json.dumps(now))
 
 
 def _grade_of(grade: Mapping[str, Any]) -> Grade:

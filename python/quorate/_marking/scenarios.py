@@ -11,6 +11,7 @@ from quorate._bridge.ffi import encode
 from quorate._cluster.cluster import Cluster
 from quorate._cluster.plan import typed_directive
 from quorate._marking.exam import CLASS_CLIENTS, Exam
+from quorate._marking.mistakes import blame
 from quorate._runs.seed_run import name_of
 
 
@@ -81,6 +82,7 @@ def _violated(script: Any, cluster: Cluster) -> dict[str, str]:
     except MemoryError:
         raise
     except Exception as error:  # the text has no line of the exam, which may be secret
+        blame(script, error)
         own = f"{type(error).__name__}: {error}"
     if cluster._user_code and isinstance(cluster._user_code.last_error, MemoryError):
         raise cluster._user_code.last_error

@@ -23,7 +23,9 @@ from quorate._bridge.convert import with_specification
 from quorate._bridge.ffi import Handle
 from quorate._marking import exam as exams, hand_ins
 from quorate._marking.exam import Exam, apart, read_exam
-from quorate._marking.hand_ins import HandIn, HandInRuns, Stopped
+from quorate._marking.guards import Stopped
+from quorate._marking.hand_ins import HandIn, HandInRuns
+from quorate._marking.mistakes import ExamMistake, checked
 from quorate._marking.processes import worker_command
 from quorate._marking.scenarios import play_all
 from quorate._runs.campaigns import Campaign
@@ -37,6 +39,7 @@ from quorate._user.unheard import unheard
 from quorate.errors import ArgumentError, OutOfMemory, QuorateError, ScriptError
 
 FILE_BYTES_MAX = 256 << 20  # of each file that a hand-in writes
+SHARING_SEEDS = 8  # that are tested for sharing if the nodes change a common variable
 
 
 class Reporter:
@@ -47,7 +50,16 @@ class Reporter:
         self._lines = (folder / "lines").open("ab", buffering=0)
 
     def __call__(self, **told: Any) -> None:
-        self._lines.write(json.dumps(told).encode() + b"\n")
+        self._lines.write(json.dumps(_readable(told)).encode() + b"\n")
+
+
+def _readable(told: Any) -> Any:
+    """Texts may name a file whose name is not UTF-8. The paths in "files" and "run" must stay as they are."""
+    if isinstance(told, dict):
+        return {key: one if key in ("files", "run") else _readable(one) for key, one in told.items()}
+    if isinstance(told, list):
+        return [_readable(one) for one in told]
+    return hand_ins.readable(told) if isinstance(told, str) else told
 
 
 class MarkedRuns(HandInRuns):
@@ -56,9 +68,10 @@ class MarkedRuns(HandInRuns):
     """
 
     def __init__(self, kind: Any, exam: Exam, tell: Reporter) -> None:
-        super().__init__(kind, exam.properties)
+        super().__init__(kind, map(checked, exam.properties))
         self.seeds: dict[str, int] = {}
         self._secret, self._tell, self._count = bool(exam.secret), tell, 0
+        self._shared = ""
 
     def steps(self, handle: Handle) -> Generator[None, None, SeedRun]:
         self._count += 1
@@ -83,10 +96,17 @@ class MarkedRuns(HandInRuns):
             if text:
                 self.seeds.setdefault(name, run.seed)
             yield name, text.replace(str(run.seed), "(secret)") if self._secret else text
+        suspect = self.kind is not None and self._sharing.changes and self._count <= SHARING_SEEDS
+        if suspect and "no-sharing" not in run.report["asks"]:
+            yield "no-sharing", self.shared(run)
 
-    def hash_again(self, seed: int) -> str:
+    def outcome(self, seed: int, judged: bool) -> list[object]:
         self._tell()
-        return super().hash_again(seed)
+        return super().outcome(seed, judged)
+
+    def shared(self, run: SeedRun) -> str:
+        self._shared = self._shared or super().shared(run)  # once is enough
+        return self._shared
 
     def differs(self, run: SeedRun) -> str | None:
         """Runs the seed in another process, in which sets have another order. The core repeats a program."""
@@ -153,8 +173,8 @@ def _exam(given: Mapping[str, Any]) -> Exam:
 def _load(hand_in: HandIn, exam: Exam, tell: Reporter) -> tuple[Path, Any]:
     main = hand_ins.main_file(hand_in, exam.file)
     tell(files=sorted({str(file) for file, _, _ in hand_ins.sources_of(main)} | exams.FILES))
-    hand_ins.refuse_forbidden(main, exam.forbidden)
     if hand_ins.is_program(main):
+        hand_ins.refuse_forbidden(main, exam.forbidden)
         return main, hand_ins.program(main, exam)
     kind = hand_ins.load(main, hand_in.chosen, exam.declared(), exam.forbidden)
     own = kind.time_limit
@@ -183,11 +203,12 @@ def _mark(request: Mapping[str, Any], exam: Exam, tell: Reporter) -> None:
     except ArgumentError as error:
         if not str(error).startswith("there are points for"):
             raise
-        tell(misspelt=str(error))
+        tell(mistake=str(error))
         return
     except ScriptError as error:
         tell(unloaded=f"a node cannot start: {error}")
         return
+    grade["hints"] += hand_ins.choice(kind) if main.suffix == ".py" and not hand_in.chosen else []
     tell(grade=grade)
     if request["explains"]:
         from quorate._marking.failures import Explainer
@@ -227,6 +248,8 @@ def main() -> None:
         else:
             tell(seeds=0)
             _mark(request, exam, tell)
+    except ExamMistake as mistake:
+        tell(mistake=str(mistake))
     except Stopped as stopped:
         tell(stopped=stopped.reason)
     except watchdog.EndlessLoop as error:

@@ -3,19 +3,20 @@
 from __future__ import annotations
 
 from collections.abc import Generator, Iterable, Iterator, Mapping
-from contextlib import AbstractContextManager, nullcontext
+from contextlib import AbstractContextManager, closing, nullcontext, redirect_stdout
 from functools import partial
+from io import StringIO
 from typing import Any
 
 from quorate._bridge.ffi import Handle, c_text, encode, ffi, lib
-from quorate._runs.seed_run import PropertyFunction, SeedRun, hash_of, judge_one, names_of
+from quorate._runs.seed_run import PropertyFunction, SeedRun, judge_one, names_of
 from quorate._runs.twice import importable, twice
 from quorate._user.locate import code_of
 from quorate._user.machine import MachineFactory, Machines
 from quorate._user.node import Node
 from quorate._user.reachable import reachable
 from quorate._user.scripts import Scripts
-from quorate._user.shared_state import Sharing
+from quorate._user.shared_state import Sharing, state_form
 from quorate.errors import ArgumentError
 
 # The fields of a campaign on which a seed's run depends.
@@ -105,7 +106,7 @@ class OwnRuns:
         if "determinism" in asks and (text := self.differs(run)) is not None:
             yield "determinism", text
         if "no-sharing" in asks and self.kind is not None:
-            yield "no-sharing", self._sharing.explain(partial(self.hash_again, run.seed))
+            yield "no-sharing", self.shared(run)
 
     def differs(self, run: SeedRun) -> str | None:
         """How the run's seed differs in fresh processes, or "". None: they cannot load the class."""
@@ -113,7 +114,14 @@ class OwnRuns:
             return None
         return twice(self.kind, run.seed, spec=self._spec).text
 
-    def hash_again(self, seed: int) -> str:
-        """The trace hash of another run of a seed."""
+    def shared(self, run: SeedRun) -> str:
+        """What the nodes share in the run's seed, or ""."""
+        return self._sharing.explain(partial(self.outcome, run.seed))
+
+    def outcome(self, seed: int, judged: bool) -> list[object]:
+        """What another run of a seed shows: its trace hash, answers, verdicts and last states."""
         assert self.kind is not None
-        return hash_of(self.kind, self._spec, seed)
+        with redirect_stdout(StringIO()), closing(SeedRun(self.kind, self._spec, seed, record=judged)) as run:
+            answers, states = run.cluster.history().json(), state_form(run.states)
+            own = [bool(judge_one(function, run)) for function in self.properties if judged]
+            return [run.hash, answers, states, run.report["violated"], own]

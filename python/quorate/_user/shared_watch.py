@@ -92,7 +92,8 @@ class _Contents(Form):
         return _hidden_parts(value)
 
 
-def _contents(value: Any, met: list[Any] | None = None) -> str:
+def contents(value: Any, met: list[Any] | None = None) -> str:
+    """A text that changes when shared data does. `met` gets the classes, modules and functions in it."""
     form = _Contents()
     try:
         return form.of(value)
@@ -103,12 +104,12 @@ def _contents(value: Any, met: list[Any] | None = None) -> str:
             met += form.met
 
 
-def _codes(code: CodeType) -> Iterator[CodeType]:
+def codes(code: CodeType) -> Iterator[CodeType]:
     """A function's code, and that of the functions which it defines."""
     yield code
     for constant in code.co_consts:
         if isinstance(constant, CodeType):
-            yield from _codes(constant)
+            yield from codes(constant)
 
 
 def _variables_of(function: FunctionType) -> dict[str, Any]:
@@ -138,7 +139,7 @@ class _Namespace:
             if isinstance(value, _CONSTANT):
                 met.append(value)
             elif type(value) not in SCALARS and name not in self.forms:
-                form = _contents(value, met)
+                form = contents(value, met)
                 if not _is_frozen(value):
                     self.forms[name] = form
 
@@ -148,9 +149,9 @@ class _Namespace:
             return min(now.keys() ^ self.values.keys())
         for name, value in now.items():
             if name in self.forms:
-                if _contents(value) != self.forms[name]:
+                if contents(value) != self.forms[name]:
                     return name
-            elif value is not self.values[name] and _contents(value) != _contents(self.values[name]):
+            elif value is not self.values[name] and contents(value) != contents(self.values[name]):
                 return name
         return ""
 
@@ -209,7 +210,7 @@ class SharedWatch:
         used = self._globals.setdefault(id(variables), set())
         self._spaces.setdefault(id(variables), _Namespace("", lambda: _read_globals(variables, used)))
         self._add(sys.modules["builtins"])
-        for code in _codes(function.__code__):
+        for code in codes(function.__code__):
             self._names.update(code.co_names, (text for text in code.co_consts if isinstance(text, str)))
             if "modules" in code.co_names:  # sys.modules[__name__]
                 self._names.add(variables.get("__name__", ""))

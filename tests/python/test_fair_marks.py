@@ -1,0 +1,185 @@
+"""Marks that nobody has earned, and marks that a student loses through no fault of their own."""
+
+from __future__ import annotations
+
+import csv
+import os
+import shutil
+import sys
+from pathlib import Path
+
+import pytest
+import quorate as q
+from quorate._marking.exam import read_exam
+from quorate._user.locate import load_file
+from test_marking import ANSWERS, NODE, PROPOSE, SMALL, examined, write
+from test_readme import lua_environment
+
+ONE = SMALL + "seeds = 1\n"
+SPREAD = "seeds, workload = 2, {'clients': 4, 'think': '300ms'}\n"
+SHARES = """import functools, itertools, quorate as q
+%s
+class P(q.Node):
+    judged_by = ""
+    def on_propose(self, value, ticket):
+        self.%s = {"total": %s}
+        self.reply(ticket)
+"""
+ADDS = "\n    s.append(1)\n    return len(s)"
+COUNTERS = {
+    "global": ("n = 0\ndef add():\n    global n\n    n += 1\n    return n", "the variable n"),
+    "default": ("def add(s=[]):" + ADDS, "a default of add(), which"),
+    "keyword": ("def add(*, s=[]):" + ADDS, "a default of add(), which"),
+    "cache": (
+        "@functools.cache\ndef get(): return []\ndef add():\n    s = get()" + ADDS,
+        "the cache of get()",
+    ),
+    "attribute": ("def add():\n    s = add.s" + ADDS + "\nadd.s = []", "the variable add.s"),
+    "method": ("add = itertools.count().__next__", "the variable add"),
+    "object": (
+        "class A:\n  s = []\n  def __call__(self):\n    s = self.s" + ADDS + "\nadd = A()",
+        "the variable A.s",
+    ),
+    "import": ("def add():\n    from common_list import s" + ADDS, "the variable common_list.s"),
+}
+
+
+@pytest.fixture
+def loaded(tmp_path, monkeypatch):
+    monkeypatch.syspath_prepend(tmp_path)
+    yield (
+        lambda text: (
+            load_file(str(write(tmp_path, {"shares.py": text, "common_list.py": "s = []"})[0]), "shares").P
+        )
+    )
+    for name in ("shares", "common_list"):
+        sys.modules.pop(name, None)
+
+
+@pytest.mark.parametrize("way", COUNTERS)
+def test_sharing_that_only_the_states_show(tmp_path, loaded, way):
+    code, words = COUNTERS[way]
+    grade = examined(tmp_path, SPREAD, loaded(SHARES % (code, "state", "add()")))
+    assert grade.points == 0 and grade["no-sharing"].text.startswith(f"nodes share {words}")
+
+
+def test_sharing_that_only_a_verdict_shows(tmp_path, loaded):
+    kind = loaded(SHARES % (COUNTERS["global"][0], "own", "add()"))
+    exam = (
+        SPREAD
+        + """
+def counted(run):
+    totals = [getattr(run.cluster.node(n), "own", {"total": 0})["total"] for n in run.states]
+    return max(totals) == len(run.events("propose"))
+"""
+    )
+    assert examined(tmp_path, exam, kind)["no-sharing"].verdict == "violated"
+    assert examined(tmp_path, SPREAD, kind).ok
+
+
+def test_the_cache_of_a_pure_function_costs_nothing(tmp_path, loaded):
+    code = "@functools.cache\ndef square(n): return n * n"
+    assert examined(tmp_path, SPREAD, loaded(SHARES % (code, "state", "square(self.id)"))).ok
+
+
+@pytest.mark.parametrize("chatty", [False, True])
+def test_decisions_of_one_node_are_no_evidence_in_an_exam(tmp_path, chatty):
+    class Dictator(q.Node):
+        def on_propose(self, value, ticket):
+            self.decide(self.random.randrange(1, 2**40), value)
+            if chatty:
+                self.send_all("hello")
+            self.reply(ticket)
+
+        def on_message(self, sender, message): ...
+
+    grade = examined(tmp_path, "judged_by = 'consensus'\ndef holds(run): pass", Dictator)
+    assert [grade[name].points for name in ("agreement", "progress", "holds", "validity")] == [
+        0,
+        0,
+        0,
+        chatty,
+    ]
+    assert "no two of them decide the same instance" in grade["agreement"].text
+
+
+@pytest.mark.slow
+def test_files_and_imports(tmp_path):
+    reply = "; self.reply(ticket)\n"
+    files = {
+        "writes.py": NODE + PROPOSE + "open('disk', 'a').write('1')" + reply,
+        "early.py": "DISK = open('disk', 'w+')\n" + ANSWERS,
+        "logs.py": "LOG = open('log', 'w')\n" + NODE + PROPOSE + "LOG.write(open(__file__).read(1))" + reply,
+        "unrun.py": ANSWERS + "def demo():\n    import time\nif __name__ == '__main__':\n    import time\n",
+        "late.py": NODE + PROPOSE + "__import__('ti' + 'me')" + reply,
+    }
+    write(tmp_path / "in", files)
+    marks = q.mark(tmp_path / "in", write(tmp_path, {"exam.py": ONE + "forbidden = ['time']"})[0])
+    assert {grade.name for grade in marks if grade.points} == {"logs", "unrun"}, str(marks)
+    assert "self.persist()" in marks["writes"]["no-exception"].text and "persist" in marks["early"].hints[0]
+    assert marks["late"].hints == ("the exam does not allow the import of time (late.py, line 4)",)
+
+
+@pytest.mark.slow
+@pytest.mark.skipif(not shutil.which("lua5.4"), reason="there is no Lua")
+def test_files_and_imports_in_lua(tmp_path, monkeypatch):
+    for name, value in lua_environment().items():
+        monkeypatch.setenv(name, value)
+    node = "return { on_propose = function(self, _, ticket) %s self:reply(ticket) end }"
+    ways = {
+        "writes": "io.open('disk', 'w')",
+        "unrun": "if false then require 'os' end",
+        "runs": "require 'os'",
+    }
+    write(tmp_path / "in", {f"{name}.lua": node % way for name, way in ways.items()})
+    marks = q.mark(tmp_path / "in", write(tmp_path, {"exam.py": ONE + "forbidden = ['os']"})[0])
+    assert marks["unrun"].ok and "self:persist()" in marks["writes"]["no-exception"].text
+    assert "import of os (runs.lua, line 1)" in marks["runs"].hints[0]
+
+
+@pytest.mark.slow
+@pytest.mark.skipif(sys.platform != "linux", reason="other systems refuse such names")
+def test_every_file_has_a_row_and_a_page_that_is_current(tmp_path):
+    raises = NODE + PROPOSE + "1 / 0\nclass Debug(P): pass\n"
+    odd, _ = write(tmp_path / "in", {os.fsdecode(b"M\xfcller.py"): raises, "x.zip": ""})
+    (tmp_path / "in/wide.py").write_text(ANSWERS, encoding="utf-16")
+    (exam,) = write(tmp_path, {"exam.py": ONE + "fault_model = {'crashes': '0'}"})
+
+    def rows() -> list[dict[str, str]]:
+        q.mark(tmp_path / "in", exam, marks=tmp_path / "marks.csv", feedback=tmp_path / "pages")
+        return list(csv.DictReader((tmp_path / "marks.csv").read_text().splitlines()))
+
+    first, wide, skipped = rows()
+    assert (first["name"], skipped["name"], skipped["page"]) == ("M\\xfcller", "x.zip", "")
+    assert "UTF-16" in wide["message"] and skipped["message"].startswith("not marked")
+    page = (tmp_path / first["page"]).read_text()
+    assert (
+        "the class Debug is marked, not P" in page and "ZeroDivisionError" in page and " crashes<" not in page
+    )
+    odd.unlink()
+    write(tmp_path, {"pages/notes.html": ""})
+    assert len(rows()) == 2 and sorted(os.listdir(tmp_path / "pages")) == ["notes.html", "wide.html"]
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize(
+    "code",
+    [
+        "def right(run): assert run.statez",
+        "def right(run): run.events('decid')",
+        "import quorate as q\n@q.scenario\ndef story(cluster): clutser.run(1)",
+    ],
+)
+def test_no_student_pays_for_an_error_of_the_exam(tmp_path, code):
+    hand_in, exam = write(tmp_path, {"a.py": ANSWERS, "exam.py": ONE + code})
+    with pytest.raises(q.ArgumentError, match=r"the exam has a mistake.*exam\.py, line"):
+        q.mark(hand_in, exam)
+
+
+@pytest.mark.parametrize("first", ["def right(run): assert False\n", "from public import *\n"])
+def test_two_properties_of_one_name(tmp_path: Path, first):
+    exam, _ = write(
+        tmp_path, {"exam.py": first + "def right(run): pass", "public.py": "def right(run): pass"}
+    )
+    with pytest.raises(q.ArgumentError, match="two functions are called right"):
+        read_exam({"checks": str(exam)})
