@@ -43,7 +43,8 @@ static const struct protocol_face *face_of(const struct protocol *p) {
     return p->pictures ? p->pictures->face : NULL;
 }
 
-/* [{"name","takes" ("propose"|"elect"|"transact"),"table","story","row"}] of the protocols that have a face */
+/* [{"name","takes" ("propose"|"elect"|"transact"),"table","story","row","instances","leader","candidate","term",
+ *   "names": {own: paper}}] of the protocols that have a face */
 const char *play_protocols(void) {
     begin("[");
     for (size_t i = 0; protocol_at(i); i++) {
@@ -51,12 +52,17 @@ const char *play_protocols(void) {
         const struct protocol_face *f = face_of(p);
         if (!f) continue;
         put_comma();
-        buffer_printf(&out, "{\"row\":%d", f->in_a_row);
+        buffer_printf(&out, "{\"row\":%d,\"instances\":%d", f->in_a_row, f->instances);
         put_text("name", p->name);
         put_text("takes", p->elects ? "elect" : f->transacts ? "transact" : "propose");
         put_text("table", f->table);
         put_text("story", f->story);
-        buffer_printf(&out, "}");
+        put_text("leader", f->leader);
+        put_text("candidate", f->candidate);
+        put_text("term", f->term);
+        buffer_printf(&out, ",\"names\":{");
+        for (const struct face_name *n = f->names; n && n->own; n++) put_text(n->own, n->paper);
+        buffer_printf(&out, "}}");
     }
     return end("]");
 }
@@ -163,7 +169,13 @@ const char *play_face(qrt_cluster *c, uint16_t node) {
 static void put_field(void *instance, const char *name, const char *value) {
     const struct protocol_pictures *p = ((const struct instance *)instance)->protocol->pictures;
     bool ballot = p && p->ballots && text_lists("promised accepted ballot adopted", name);
-    put_text(name, ballot ? face_ballot(strtoull(value, NULL, 10)).text : value);
+    bool node = text_lists("leader vote primary head tail previous next", name);
+    char id[24];
+    text_format(id, sizeof id, "n%s", value);
+    if ((ballot || node) && !strcmp(value, "0"))
+        put_text(name, "none");
+    else
+        put_text(name, ballot ? face_ballot(strtoull(value, NULL, 10)).text : node ? id : value);
 }
 
 /* All fields of each replica: [{"name": "value"}] */

@@ -124,6 +124,36 @@ def test_near_misses(browser: Browser, tmp_path: Path) -> None:
     assert is_solved(browser, "no-majority", "crash~1@1,restart~1@2,crash~1@3,wipe~2@3,crash~5@4&at=9")
 
 
+def test_reasons(browser: Browser, tmp_path: Path) -> None:
+    """The page says why an attempt fails. A link needs no hash, nor the challenge's cluster."""
+    q.play().save(page := tmp_path / "play.html")
+    browser.open(page)
+    reasons = {
+        "two crashes": "3 of five nodes are up",
+        "four crashes": "more nodes than necessary",
+        "the third has no vote": "change the members",
+        "the old leader is still paused": "paused leader",
+        "a wiped disk": "wiped disk",
+        "the crash comes too late": "too late",
+        "the coordinator, afterwards": "too late",
+        "its decision is on its way": "too late",
+        "a participant, in time": "n3 is not the coordinator",
+        "the same value": "the same",
+        "one after the other": "different instances",
+        "one node does not know": "does not know",
+    }
+    for name, misses in NEAR_MISSES.items():
+        for what, touches in misses.items():
+            show(browser, f"#challenge={name}&touch={touches}")
+            reason = "Only one crash" if (name, what) == ("blocked", "two crashes") else reasons.get(what, ".")
+            assert reason in browser.run("document.querySelector('.miss').textContent"), (name, what)
+    show(browser, "#challenge=blocked&seed=9&touch=transact~1@10,crash~1@15&at=2000")
+    assert browser.run("[state.run.setup.options.seed, timeShown(), state.run.solved]") == ["9", 2e9, True]
+    show(browser, "#challenge=blocked&at=50")
+    assert browser.run("[timeShown(), document.querySelector('.miss')]") == [50e6, None]
+    assert browser.errors == []
+
+
 def test_only_on_its_own_cluster(browser: Browser, tmp_path: Path) -> None:
     """Three crashes among seven nodes leave a majority."""
     q.play().save(page := tmp_path / "play.html")
@@ -131,6 +161,7 @@ def test_only_on_its_own_cluster(browser: Browser, tmp_path: Path) -> None:
         page, address="#nodes=7&challenge=no-majority&touch=crash~1@1,crash~2@1,crash~3@1&at=9&hash=0"
     )
     assert "Solved" not in browser.page.inner_text("#says")
+    assert "needs its own cluster" in browser.page.inner_text("#says")
 
 
 def test_hints(browser: Browser, tmp_path: Path) -> None:

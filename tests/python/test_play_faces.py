@@ -116,10 +116,94 @@ def test_table_and_fields(browser: Browser, tmp_path: Path) -> None:
         ["n5", "1no-op", "", "", "1"],
     ]
     browser.page.click("#n3")
-    assert "match 2, next 4" in browser.page.inner_text(".fields")
+    assert "matchIndex 2, nextIndex 4" in browser.page.inner_text(".peers")
+    assert "currentTerm\n1\nleader\nn3\nvotedFor\nn3\ncommitIndex\n2" in browser.page.inner_text(".fields")
     browser.page.click(".shut")
     browser.page.keyboard.press("m")
-    assert "previous index\n2" in browser.page.inner_text(".fields")
+    assert "prevLogIndex\n2" in browser.page.inner_text(".fields")
+    show(browser, "protocol=raft&at=1")
+    assert "leader\nnone\nvotedFor\nnone" in menu_of(browser, 1)
+
+
+def menu_of(browser: Browser, node: int) -> str:
+    """Opens a node's menu, and returns its fields."""
+    browser.run(f"openNode({node})")
+    browser.wait("document.querySelector('.fields')")
+    return browser.page.inner_text(".fields")
+
+
+def test_wiped_nodes(browser: Browser, tmp_path: Path) -> None:
+    """They ask the spares too, which stay unseen until they join. They get their faces back, and show no vote
+    that they never cast.
+    """
+    q.play().save(page := tmp_path / "play.html")
+    browser.open(page)
+    for protocol in reversed(PROTOCOLS):
+        show(browser, f"protocol={protocol}&touch=wipe~1@300,restart~1@300&at=500")
+        assert browser.run("[state.run.members, present()]") == [[1, 2, 3, 4, 5], 5], protocol
+        assert "no shard" not in browser.page.inner_text("#nodes"), protocol
+    wiped = "protocol=raft&touch=wipe~1@300,restart~1@300"
+    show(browser, f"{wiped}&at=500")
+    assert browser.page.inner_text("#about1").splitlines() == ["follower", "term 1", "no vote left"]
+    assert "votedFor\nno vote left" in menu_of(browser, 1)
+    show(browser, f"{wiped},add~6@500&at=600")
+    assert browser.run("state.run.members") == [1, 2, 3, 4, 5, 6]
+    assert browser.run("state.run.messages.some(message => message.to === 6)")
+    assert browser.errors == []
+
+
+def test_instances(browser: Browser, tmp_path: Path) -> None:
+    """Two decisions of one node do not look like broken agreement."""
+    q.play().save(page := tmp_path / "play.html")
+    browser.open(page)
+    decisions = "state.run.events.filter(e => e.kind === 'decide' && e.node === 2).map(e => e.caption)"
+    for protocol in ("paxos", "floodset", "benor"):
+        show(browser, f"protocol={protocol}&nodes=3&touch=propose~1~~~~a@1,propose~2~~~~b@100&at=200")
+        assert browser.run(decisions) == ['decides instance 1: "a"', 'decides instance 2: "b"']
+        assert "instance 2" in browser.page.inner_text("#about2")
+        assert browser.run("state.run.messages.some(message => message.says.endsWith(', instance 2'))")
+    show(browser, "protocol=2pc&touch=transact~1@1,crash~3@100,transact~1@100&at=2000")
+    assert browser.run(decisions) == ["decides n1:1, commit", "decides n1:2, abort"]
+
+
+def test_own_words(browser: Browser, tmp_path: Path) -> None:
+    """The legend has the words of the protocol. A server has no place in a chain until the master tells it."""
+    q.play().save(page := tmp_path / "play.html")
+    browser.open(page)
+    legends = {
+        "raft": {"leader", "candidate", "terms"},
+        "multi-paxos": {"leader", "candidate", "ballots"},
+        "primary-backup": {"primary", "epochs"},
+        "bully": {"coordinator"},
+        "paxos": set(),
+        "chain-replication": {"head", "epochs"},
+    }
+    for protocol, words in legends.items():
+        show(browser, f"protocol={protocol}&nodes=3&at=0")
+        assert set(browser.page.inner_text("#legend").split()) & set().union(*legends.values()) == words
+    assert browser.page.inner_text("#nodes").count("waits for the master") == 2
+
+
+@pytest.mark.parametrize("size", [(1280, 720), (390, 664)], ids=["desktop", "phone"])
+def test_menus_fit(browser: Browser, tmp_path: Path, size: tuple[int, int]) -> None:
+    """A node's menu is in the window and leaves the node free. No line of a peer wraps, and no choice is cut."""
+    q.play().save(page := tmp_path / "play.html")
+    browser.open(page, *size, address="#protocol=raft&at=300")
+    faults = """(() => {
+      const [menu, node] = [state.menu.box, $(`n${state.menu.node}`)].map(one => one.getBoundingClientRect());
+      return Object.entries({
+        covers: !isFree(menu, [node]),
+        outside: menu.left < 0 || menu.top < 0 || menu.right > innerWidth || menu.bottom > innerHeight + 1,
+        wraps: [...document.querySelectorAll('.peers dd')].some(line => line.offsetHeight > 20),
+      }).filter(([, is]) => is);
+    })()"""
+    for node in range(1, 6):
+        menu_of(browser, node)
+        assert browser.run(faults) == [], node
+    show(browser, "challenge=stale-read")
+    browser.run("$('fold').click()")
+    fits = "one => widthOf(one.selectedOptions[0].text) + 30 < one.offsetWidth"
+    assert browser.run(f"[$('challenge'), $('bug')].every({fits})")
 
 
 def test_first_visit(browser: Browser, tmp_path: Path) -> None:

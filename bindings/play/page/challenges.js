@@ -1,5 +1,6 @@
 /* Tasks that the page checks. `solved` receives the run up to the moment shown: the nodes' states, the events, the
- * touches, the links that are cut, and the properties that are violated. */
+ * touches, the links that are cut, and the properties that are violated. `miss` receives the same for a run that was
+ * touched and is not solved, and says why. */
 'use strict';
 
 const leadersOf = ({nodes}) => nodes.filter((node, i) => i && node.up && !node.paused && node.life === 'leads');
@@ -28,17 +29,93 @@ function wasTold(events, {node, index}) {
   return events.some(e => e.kind === 'receive' && e.node === node && sent.some(one => one.message === e.message));
 }
 
-/* Whether two nodes were given different values for one instance, and all nodes know its decision. */
-function choseOne({run, events, touches}) {
-  const decisions = events.filter(e => e.kind === 'decide');
-  const proposals = touches
+const decisionsIn = events => events.filter(e => e.kind === 'decide');
+const proposalsIn = ({events, touches}) =>
+  touches
     .filter(x => x.is === 'propose')
-    .map(x => ({...x, instance: 1 + decisions.filter(e => e.node === x.node && e.t <= x.t).length}));
+    .map(x => ({...x, instance: 1 + decisionsIn(events).filter(e => e.node === x.node && e.t <= x.t).length}));
+/* The proposals for whose instance another node was given another value. */
+function rivalsIn(now) {
+  const proposals = proposalsIn(now);
   const compete = (a, b) => a.instance === b.instance && a.node !== b.node && a.value !== b.value;
-  const isKnown = ({instance}) => allNodes(run.nodes).every(id => decisions.some(e => e.node === id && e.index === instance));
   /* A node proposes only the first value that it is given for an instance. */
   const first = proposals.filter(a => a === proposals.find(b => b.node === a.node && b.instance === a.instance));
-  return first.some(a => isKnown(a) && first.some(b => compete(a, b)));
+  return first.filter(a => first.some(b => compete(a, b)));
+}
+function choseOne(now) {
+  const decisions = decisionsIn(now.events);
+  const isKnown = ({instance}) => allNodes(now.run.nodes).every(id => decisions.some(e => e.node === id && e.index === instance));
+  return rivalsIn(now).some(isKnown);
+}
+
+/* ---- why an attempt fails ---- */
+
+const changesMembersIn = touches => touches.some(x => ['add', 'promote', 'remove', 'plan'].includes(x.is));
+const hasDone = (touches, ...kinds) => touches.some(x => kinds.includes(x.is));
+const electedIn = events => events.filter(e => e.life === 'leads');
+
+function missesMajority({standing, events, touches}) {
+  const down = downIn(standing).length;
+  if (changesMembersIn(touches))
+    return 'You asked to change the members. Even if that had no effect, only crashes count here: start anew.';
+  if (new Set(crashesIn(events).map(e => e.node)).size > 3) return 'You crashed more nodes than necessary: start anew.';
+  if (hasDone(touches, 'pause', 'cut')) return `Only crashes count, and ${5 - down} of five nodes are up.`;
+  return `${5 - down} of five nodes are up, and they are a majority.`;
+}
+
+function missesLeaders({standing, events}) {
+  const leaders = standing.nodes.filter(node => node.up && node.life === 'leads');
+  if (leaders.length > 1) return 'A paused leader does not count.';
+  if (new Set(electedIn(events).map(e => e.node)).size < 2) return 'No second node has been elected so far.';
+  return 'The old leader leads no more: it crashed, or it learned of a higher term.';
+}
+
+function missesEntry({touches, violated}) {
+  if (violated.length) return 'A rule is broken.';
+  if (hasDone(touches, 'wipe')) return 'A wiped disk does not count: a leader must replace the entry.';
+  return 'No leader has replaced an entry of another log so far.';
+}
+
+/* `otherwise` is the reason if the right node crashed, alone and in time. */
+const missesCoordinator =
+  otherwise =>
+  ({standing, events, touches, cuts, violated}) => {
+    const [crash, ...more] = crashesIn(events);
+    const begun = touches.filter(x => x.is === 'transact');
+    if (violated.length) return 'A rule is broken.';
+    if (more.length) return 'Only one crash is allowed: go back, or start anew.';
+    if (cuts.size || standing.nodes.some(node => node.paused)) return 'Cut links and paused nodes do not count.';
+    if (!begun.length) return 'No transaction has begun.';
+    if (!crash) return 'The coordinator has not crashed.';
+    if (!begun.some(x => x.node === crash.node)) return `n${crash.node} is not the coordinator: go back.`;
+    if (standing.nodes[crash.node].up) return 'The coordinator is back. It must stay down.';
+    const sent = events.filter(e => e.kind === 'send' && e.node === crash.node && coordinatorOf(e.index) === crash.node);
+    const last = sent.filter(e => e.index === Math.max(...sent.map(one => one.index)));
+    if (!last.length) return 'The crash came too early: the coordinator had asked nobody. Go back.';
+    if (last.some(e => e.all.startsWith('commit_decision')))
+      return 'The crash came too late: the coordinator had sent its decision. Go back.';
+    return otherwise;
+  };
+
+function missesValue(now) {
+  const proposals = proposalsIn(now);
+  if (new Set(proposals.map(x => x.node)).size < 2) return 'Fewer than two nodes have proposed.';
+  if (new Set(proposals.map(x => x.value)).size < 2) return 'The values are the same.';
+  if (rivalsIn(now).length) return 'Some node does not know yet what was chosen.';
+  return 'The values went to different instances, and each instance chooses its own. Propose both before one is chosen.';
+}
+
+function missesTerm({events}) {
+  if (new Set(electedIn(events).map(e => e.node)).size < 2) return 'No second node has been elected so far.';
+  return 'The leaders had different terms. One node must vote twice in the same term.';
+}
+
+function missesRead({touches}) {
+  const reads = touches.filter(x => x.is === 'read');
+  if (!hasDone(touches, 'write')) return 'No client has written.';
+  if (!reads.length) return 'No client has read.';
+  if (reads.every(x => x.value === 'stale')) return 'A read that is allowed to be stale breaks no rule.';
+  return 'No read has returned a value that was replaced before the read began.';
 }
 
 const CHALLENGES = [
@@ -48,6 +125,7 @@ const CHALLENGES = [
     protocol: 'raft',
     nodes: 3,
     solved: ({events}) => new Set(events.filter(e => e.life === 'leads').map(e => e.node)).size > 1,
+    miss: ({events}) => (electedIn(events).length ? `Only n${electedIn(events)[0].node} has led so far.` : 'No node has led so far.'),
     hint: 'Wait for a leader. Then crash it, or cut it off, and watch the rings of the others.',
     lesson: 'Followers that hear no leader for a while elect another one, in a higher term.',
   },
@@ -57,6 +135,7 @@ const CHALLENGES = [
     protocol: 'raft',
     nodes: 5,
     solved: ({standing}) => leadersOf(standing).length > 1,
+    miss: missesLeaders,
     hint: 'A leader that hears nothing does not know that it was replaced. Pause it, wait for the next leader, and resume it.',
     lesson: 'That is legal: the old leader reaches no majority, so it can commit nothing.',
   },
@@ -68,7 +147,8 @@ const CHALLENGES = [
     solved: ({standing, events, touches}) =>
       downIn(standing).length === 3 &&
       new Set(crashesIn(events).map(e => e.node)).size === 3 &&
-      !touches.some(x => ['add', 'promote', 'remove', 'plan'].includes(x.is)),
+      !changesMembersIn(touches),
+    miss: missesMajority,
     hint: 'An entry is committed when a majority of all five nodes has it. How many nodes are one too few?',
     lesson: 'Three of five nodes must be up. Five nodes tolerate two crashes, and so do six.',
   },
@@ -78,6 +158,7 @@ const CHALLENGES = [
     protocol: 'raft',
     nodes: 3,
     solved: ({events, violated}) => !violated.length && events.some(e => e.kind === 'truncate'),
+    miss: missesEntry,
     hint: 'Cut the leader off, and propose a value at it. When the others have a new leader, connect it again.',
     lesson: 'The entry was never committed: no majority had it. Only committed entries are safe.',
   },
@@ -87,6 +168,7 @@ const CHALLENGES = [
     protocol: '2pc',
     nodes: 3,
     solved: now => afterCoordinator(now, e => e.kind === 'state' && e.says === 'blocked'),
+    miss: missesCoordinator('Not all others have been blocked since the crash. Wait, or crash it when all have voted yes.'),
     hint: 'Begin a transaction. Crash the coordinator when the others are prepared, before it sends its decision.',
     lesson: 'They have voted yes, so they may neither commit nor abort until the coordinator is back.',
   },
@@ -96,6 +178,7 @@ const CHALLENGES = [
     protocol: '3pc',
     nodes: 3,
     solved: now => !now.violated.length && afterCoordinator(now, e => e.kind === 'decide' && !wasTold(now.events, e)),
+    miss: missesCoordinator('Not all others have decided since the crash. Wait, or crash it when all have voted yes.'),
     hint: 'Begin a transaction. Crash the coordinator when the others are prepared, before it sends commit. Then wait.',
     lesson: 'The third phase tells them enough to decide alone, as long as messages arrive in time.',
   },
@@ -105,6 +188,7 @@ const CHALLENGES = [
     protocol: 'paxos',
     nodes: 3,
     solved: choseOne,
+    miss: missesValue,
     hint: 'Pause, so that the proposals compete. Click n1 and propose, click n2 and propose, and then play.',
     lesson: 'All have the same value: whoever proposes later must adopt what a majority may have accepted.',
   },
@@ -116,6 +200,7 @@ const CHALLENGES = [
     seed: 2,
     bug: 'vote-before-sync',
     solved: breaks('election-safety'),
+    miss: missesTerm,
     hint: 'Cut the link n2–n3. Crash n1 while it still writes its vote for n3, and restart it at once. Then cut n3 off.',
     lesson: 'A node answered before its vote was on disk, crashed, forgot it, and voted again.',
   },
@@ -126,6 +211,7 @@ const CHALLENGES = [
     nodes: 4,
     bug: 'even-quorum',
     solved: breaks('leader-completeness'),
+    miss: () => 'Every leader so far had all committed entries.',
     hint: 'With this mistake, two of four nodes count as a majority. Let one pair commit what the other never sees.',
     lesson: 'Two groups of nodes that decide must share a node. Half of an even cluster is too small.',
   },
@@ -136,6 +222,7 @@ const CHALLENGES = [
     nodes: 3,
     bug: 'read-before-confirm',
     solved: breaks('linearizability'),
+    miss: missesRead,
     hint: 'Let c1 write, and cut the leader off. Let c2 write at the next leader. Then let c1 read at once.',
     lesson: 'A leader that is cut off does not know that there is a newer one. It must ask a majority before it answers.',
   },
@@ -146,6 +233,8 @@ const CHALLENGES = [
     nodes: 3,
     bug: 'amnesia-votes',
     solved: breaks('durability'),
+    miss: ({touches}) =>
+      hasDone(touches, 'wipe') ? 'No wiped node has acted against an earlier promise so far.' : 'Every node still has its disk.',
     hint: 'Wait for a leader. Wipe the disk of a node that voted for it, restart that node, and crash the leader.',
     lesson: 'A node with an empty disk does not know how it voted, so it must not vote until it has caught up.',
   },
@@ -155,13 +244,19 @@ const CHALLENGES = [
 function isSetFor({protocol, nodes, bug = ''}, {protocol: given, options}) {
   return protocol === given && nodes === +options.nodes && bug === options.bug && !+options.shards && !options.quorum;
 }
+/* Its cluster, with the options of an address if they suit it. */
+function setupFor(challenge, address = '') {
+  const {protocol, nodes, seed = 7, bug = ''} = challenge;
+  const own = `protocol=${protocol}&nodes=${nodes}&seed=${seed}&bug=${bug}`;
+  const {setup} = readAddress(`${own}&${address.replace(/^#/, '')}`);
+  return isSetFor(challenge, setup) ? setup : readAddress(own).setup;
+}
 function chooseChallenge(name) {
   const challenge = CHALLENGES.find(one => one.name === name) || null;
   return inTurn(() => {
     Object.assign(state, {challenge, hint: false});
     if (!challenge) return drawVerdict();
-    const {protocol, nodes, seed = 7, bug = ''} = challenge;
-    return startNow(setupOf(protocol, {nodes: String(nodes), seed: String(seed), bug}), [], null);
+    return startNow(setupFor(challenge), [], null);
   });
 }
 function judgeChallenge() {
@@ -169,13 +264,16 @@ function judgeChallenge() {
   if (run.solved || !isSetFor(challenge, run.setup)) return;
   const [standing, t] = [standingShown(), timeShown()];
   const events = run.events.slice(0, standing.count);
-  run.solved = challenge.solved({
+  const now = {
     run,
     standing,
     events,
     touches: run.doneAt(t),
     cuts: run.cutsAt(t),
     violated: run.violatedAt(t),
-  });
-  if (run.solved) drawVerdict();
+  };
+  const before = run.miss;
+  run.solved = challenge.solved(now);
+  run.miss = !run.solved && now.touches.length ? challenge.miss(now) : '';
+  if (run.solved || run.miss !== before) drawVerdict();
 }

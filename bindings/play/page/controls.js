@@ -69,9 +69,7 @@ function listenToControls() {
   on('stage', 'pointerleave', () => {
     stage.near = null;
   });
-  on('stage', 'pointerdown', event => {
-    if (state.menu && !state.menu.box.contains(event.target)) shutMenu(true);
-  });
+  on('stage', 'pointerdown', () => shutMenu(true));
   on('time', 'click', event => go(Math.min($('time').timeOf(event.offsetY), state.run.seen)));
   on('runs', 'pointerdown', event => {
     $('runs').setPointerCapture(event.pointerId);

@@ -1,12 +1,16 @@
 /* For a first visit: the legend, and a tour of four steps. */
 'use strict';
 
-/* Shows the legend's items that this protocol needs. */
+/* Shows the legend's items that this protocol needs, in its own words. */
 function drawLegend() {
   const {setup} = state.run;
   const logs = hasClients(setup) && setup.protocol !== 'versions';
   for (const item of $('legend').querySelectorAll('.of-logs')) item.hidden = !logs;
-  $('legend').querySelector('.of-leaders').hidden = !logs && faceOf(setup).takes !== 'elect';
+  for (const item of $('legend').querySelectorAll('[data-word]')) {
+    const word = faceOf(setup)[item.dataset.word];
+    item.hidden = !word;
+    item.querySelector('span').textContent = word;
+  }
 }
 
 /* Each step: the id of what it points at, and its words. */

@@ -15,34 +15,54 @@ function openMenu(title, actions, beside, more) {
   const list = html('div', {role: 'menu', 'aria-label': title}, items, more.hint && html('small', {}, more.hint));
   const shut = html('button', {class: 'shut', 'aria-label': 'close', onclick: () => shutMenu(true)}, '×');
   const box = html('div', {class: 'menu'}, html('b', {}, title), list, shut);
-  $('stage').append(box);
+  document.body.append(box);
   state.menu = {box, played, from, beside, ...more};
   placeMenu();
   items[0].focus({preventScroll: true});
 }
+/* Beside its point if the window has room there. Otherwise below or above it, wherever there is more. */
 function placeMenu() {
   const {box, beside} = state.menu;
-  const {offsetWidth: wide, offsetHeight: high} = box;
+  const {clientWidth: width, clientHeight: height} = document.documentElement;
+  const corner = $('stage').getBoundingClientRect();
+  const [x, y] = [corner.left + beside.x, corner.top + beside.y];
   const far = stage.radius + 8;
-  const left = beside.x + far + wide < stage.width ? beside.x + far : beside.x - far - wide;
-  box.style.left = `${Math.max(0, Math.min(stage.width - wide, left))}px`;
-  box.style.top = `${Math.max(0, Math.min(stage.height - high, beside.y - 20))}px`;
+  const within = (at, most) => Math.max(0, Math.min(most, at));
+  const wide = box.offsetWidth;
+  const side = [x + far, x - far - wide].find(left => left >= 0 && left + wide <= width);
+  const fits = side !== undefined;
+  box.style.maxHeight = `${fits ? height : Math.max(y, height - y) - far}px`;
+  const high = box.offsetHeight;
+  const top = fits ? within(y - 20, height - high) : y < height / 2 ? y + far : y - far - high;
+  box.style.left = `${scrollX + (side ?? within(x - wide / 2, width - wide))}px`;
+  box.style.top = `${scrollY + top}px`;
 }
-/* fields: [name, value] */
-function showFields(fields) {
-  const pairs = fields.map(([name, value]) => [html('dt', {}, name.replaceAll('_', ' ')), html('dd', {}, value)]);
-  state.menu.box.append(html('dl', {class: 'fields'}, pairs));
+/* fields: [name, value]. peers: the same, in lines as wide as the menu. */
+function showFields(fields, peers = []) {
+  const list = (pairs, look) => html('dl', {class: look}, pairs.map(([name, value]) => [html('dt', {}, name), html('dd', {}, value)]));
+  state.menu.box.append(list(fields, 'fields'), peers.length ? list(peers, 'peers') : '');
   placeMenu();
 }
-/* The fields that a node keeps about another, such as n2.match, share a line. */
-function fieldsOf(replica) {
+/* The paper's name for a field of a node, a peer or a kind of message. */
+const fieldName = (owner, name) => faceOf(state.run.setup).names[`${owner}.${name}`] || name.replaceAll('_', ' ');
+const PEER_FIELD = /^(n\d+)\.(.*)/; /* what a node keeps about another, such as n2.match */
+function fieldsOf(replica, node) {
+  const isSpent = name => name === 'vote' && replica.vote === `n${node}` && replica.role === 'follower';
+  return Object.entries(replica)
+    .filter(([name, value]) => value !== '' && !PEER_FIELD.test(name))
+    .map(([name, value]) => [fieldName('node', name), isSpent(name) ? 'no vote left' : value]);
+}
+/* A line for each peer. If the paper names some of its fields, the line has only those. */
+function peersOf(replica) {
+  const all = Object.entries(replica).flatMap(([name, value]) => {
+    const [, peer, what] = PEER_FIELD.exec(name) || [];
+    return peer ? {peer, what, value} : [];
+  });
+  const named = all.filter(({what}) => faceOf(state.run.setup).names[`peer.${what}`]);
   const lines = new Map();
-  for (const [name, value] of Object.entries(replica)) {
-    const [, peer, what] = /^(n\d+)\.(.*)/.exec(name) || [];
-    if (peer) lines.set(peer, [lines.get(peer), `${what.replaceAll('_', ' ')} ${value}`].filter(Boolean).join(', '));
-    else if (value !== '') lines.set(name, value);
-  }
-  return [...lines];
+  for (const {peer, what, value} of named.length ? named : all)
+    lines.set(peer, [...(lines.get(peer) || []), `${fieldName('peer', what)} ${value}`]);
+  return [...lines].map(([peer, parts]) => [replica.shard ? `${peer}, shard ${replica.shard}` : peer, parts.join(', ')]);
 }
 async function showNode(node) {
   const {menu, run} = state;
@@ -50,7 +70,8 @@ async function showNode(node) {
   const waiting = waitingOf(standingShown().nodes[node], t);
   const replicas = await simulator('fields', {run: run.number, t, node});
   const timeout = waiting ? [[waiting.timeout, `${((waiting.due - t) / 1e6).toFixed(1)} ms`]] : [];
-  if (state.menu === menu && replicas.length) showFields([...timeout, ...replicas.flatMap(fieldsOf)]);
+  if (state.menu !== menu || !replicas.length) return;
+  showFields([...timeout, ...replicas.flatMap(replica => fieldsOf(replica, node))], replicas.flatMap(peersOf));
 }
 function choose(given) {
   if (['propose', 'write', 'ask'].includes(given.is)) valueGiven();
@@ -132,8 +153,9 @@ function openMessage(message) {
     {x, y},
     {message},
   );
-  const [, ...fields] = message.all.split(/, (?=[a-z_]+ )/);
-  showFields(fields.map(field => field.split(/ (?:of )?(.*)/s)));
+  const [kind, ...fields] = message.all.split(/, (?=[a-z_]+ )/);
+  const pairs = fields.map(field => field.split(/ (?:of )?(.*)/s));
+  showFields(pairs.map(([name, value]) => [fieldName(kind, name), value]));
   stage.near = message;
   drawMessages();
 }

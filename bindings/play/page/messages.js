@@ -131,7 +131,7 @@ function reachFor(event) {
   const y = event.clientY - box.top;
   let nearest = 30;
   stage.near = null;
-  if (state.menu || event.target.closest('.node, .menu')) return;
+  if (state.menu || event.target.closest('.node')) return;
   stage.moved = performance.now();
   for (const message of stage.dots.keys()) {
     const [mx, my] = pointOf(message, state.s);

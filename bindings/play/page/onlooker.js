@@ -16,6 +16,7 @@ class Onlooker {
     const last = new Map(); /* of each node in this instant */
     events.forEach((e, i) => {
       if (e.node && e.node < CLIENTS[0] && e.kind !== 'fault') last.set(e.node, e);
+      if (e.kind === 'crash') this.seen.delete(e.node); /* the page forgets the face of a wiped node */
       if (events[i + 1]?.t === e.t) return;
       this.twin.runTo(e.t);
       e.hash = core.hash(this.twin.cluster).hash;

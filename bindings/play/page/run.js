@@ -17,6 +17,18 @@ const LONG = 1.5;
 const secondsOf = (ms, pace) => (ms * pace < LONG ? ms * pace : LONG + (ms * pace - LONG) / 10);
 const msOf = (seconds, pace) => (seconds < LONG ? seconds : LONG + (seconds - LONG) * 10) / pace;
 
+/* Different instances may decide different values, so a decision names its instance. Other steps do so from the second
+ * instance on. The same holds for the outcomes of transactions, which have the names of the table's columns. */
+function withInstance(e, {instances, takes}) {
+  const words = e.caption || e.says;
+  if (takes === 'transact' && e.kind === 'decide')
+    e.caption = words.replace('decides', `decides n${coordinatorOf(e.index)}:${e.index % 2 ** 48}`).replace(': ', ', ');
+  if (!instances) return e;
+  if (e.kind === 'decide') e.caption = [`decides instance ${e.index}`, ...(words.match(/".*/s) || [])].join(': ');
+  else if (e.index > 1 && ['send', 'ballot'].includes(e.kind)) e.caption = `${words}, instance ${e.index}`;
+  return e;
+}
+
 class Run {
   constructor(setup, touches) {
     Object.assign(this, {setup, touches, number: 0, t: 0, seen: 0, bad: null});
@@ -90,7 +102,7 @@ class Run {
   /* ---- input from the simulator ---- */
 
   take({t, bad, violated, refused, events}) {
-    for (const e of events) this.event(e);
+    for (const e of events) this.event(withInstance(e, faceOf(this.setup)));
     Object.assign(this, {t: Math.max(this.t, t), bad, violated});
     this.touches = this.touches.map((touch, i) => (refused[i] ? {...touch, refused: refused[i]} : touch));
   }
@@ -113,9 +125,11 @@ class Run {
       if (moment.least !== undefined) moment.s = Math.max(moment.s, moment.least + 0.24);
     }
     if (e.life === 'leads') this.leaders.push(moment);
-    if (e.node && e.kind !== 'fault' && isDrawn(e.node) && !this.present.includes(e.node))
-      this.present = [...this.present, e.node].sort((a, b) => a - b);
-    if (e.kind === 'send' && isDrawn(e.node) && isDrawn(e.peer)) this.send(e, number, moment);
+    /* Nodes and clients also send to spares. A spare is not shown until it starts, nor are those messages. */
+    const isShown = id => (id < CLIENTS[0] ? this.present.includes(id) : isDrawn(id));
+    const appears = e.node < CLIENTS[0] ? e.kind === 'start' : e.kind !== 'fault' && isDrawn(e.node);
+    if (appears && !this.present.includes(e.node)) this.present = [...this.present, e.node].sort((a, b) => a - b);
+    if (e.kind === 'send' && isShown(e.node) && isShown(e.peer)) this.send(e, number, moment);
     if (arrives) this.arrive(e, number, moment);
     moment.end = number + 1;
     moment.hash = e.hash;

@@ -46,11 +46,11 @@ async function startFrom(text) {
   const {setup, touches, at, wrong, hash, challenge} = readAddress(text);
   state.hint = false;
   const known = (state.challenge = CHALLENGES.find(one => one.name === challenge) || null);
-  if (known && !hash) await chooseChallenge(challenge); /* not begun: use its own setup */
-  else await start(setup, touches, at);
+  await start(known && !hash ? setupFor(known, touches.length ? text : '') : setup, touches, at);
   if (challenge && !known) wrong.push(`challenge=${challenge}; there are ${CHALLENGES.map(one => one.name).join(', ')}`);
   if (wrong.length)
     say(`The address has parts that this page does not understand, and goes on without them: ${wrong.join(', ')}`);
+  else if (known && !state.challenge) say(`The challenge ${challenge} needs its own cluster. Choose it at the top.`);
   else if (hash && !hashNow().hash.startsWith(hash))
     say('This run is not the one that the address was made of: another version of Quorate made it.');
   return at;

@@ -14,9 +14,16 @@ function drawSettings() {
     state.protocols.map(({name}) => [name, name]),
     protocol,
   );
+  /* The open list describes each choice. The closed one has room only for the name of the chosen. */
+  const chooseBriefly = (id, choices, value) => {
+    const shown = choices.map(([name, text]) => [name, name && name === value ? name : text]);
+    choose(id, shown, value);
+    $(id).style.width = `${Math.ceil(widthOf($(id).selectedOptions[0]?.text ?? '')) + 44}px`;
+  };
   const none = ['', mistakes.length ? 'without a mistake' : 'no mistakes'];
-  choose('bug', [none, ...mistakes.map(({name}) => [name, `with the mistake ${name}`])], options.bug);
-  choose('challenge', [['', 'challenges'], ...CHALLENGES.map(({name, title}) => [name, title])], state.challenge?.name ?? '');
+  chooseBriefly('bug', [none, ...mistakes.map(({name}) => [name, `with the mistake ${name}`])], options.bug);
+  const challenges = CHALLENGES.map(({name, title}) => [name, title]);
+  chooseBriefly('challenge', [['', 'challenges'], ...challenges], state.challenge?.name ?? '');
   $('bug').disabled = !mistakes.length;
   $('count').value = options.nodes;
   $('seed').value = options.seed;

@@ -18,7 +18,7 @@ const isSharded = ({options}) => +options.shards > 0;
 const changesMembers = setup => +setup.options.spares > 0 && !isSharded(setup);
 const hasClients = ({protocol}) => STORES.includes(protocol);
 /* What play_protocols says of the protocol (faces.c), and its bugs. */
-const faceOf = ({protocol}) => state.protocols.find(one => one.name === protocol) || {takes: 'propose', bugs: []};
+const faceOf = ({protocol}) => state.protocols.find(one => one.name === protocol) || {takes: 'propose', bugs: [], names: {}};
 /* What the main button does. Shards and the versioned store need a key, so a client writes. */
 const takenBy = setup => (isSharded(setup) || setup.protocol === 'versions' ? 'write' : faceOf(setup).takes);
 const LABELS = {transact: 'begin a transaction', elect: 'start an election', propose: 'propose', write: 'write'};

@@ -31,7 +31,9 @@ class Standing {
     this.count++;
     if (!e.node || e.kind === 'fault') return;
     if (e.node >= CLIENTS[0]) return this.takeAnswer(e);
-    const node = (this.nodes[e.node] ||= newNode()); /* a node that joins */
+    if (e.kind === 'start') this.nodes[e.node] ||= newNode(); /* a node that joins */
+    const node = this.nodes[e.node];
+    if (!node) return; /* a spare */
     if (e.life) node.life = e.life;
     if (e.kind === 'start') Object.assign(node, {fields: {}, up: true, paused: false}); /* a crash loses its state */
     if (e.kind === 'crash') Object.assign(node, {up: false, writes: 0}, e.detail === WIPED && {replicas: []});

@@ -62,7 +62,8 @@ function fillTable(table, rows) {
 function cellOf(cell, isCommit) {
   if (!cell) return html('td', {class: 'empty'});
   const {term, look, text, details} = cell;
-  const title = [details || text, term && `term ${term}`, term && (look === 'final' ? 'committed' : 'not committed')];
+  const period = term && `${faceOf(state.run.setup).term || 'term'} ${term}`;
+  const title = [details || text, period, term && (look === 'final' ? 'committed' : 'not committed')];
   return html(
     'td',
     {class: `${look} ${shadeOf(term)}${isCommit ? ' mark' : ''}`, title: title.filter(Boolean).join(', ')},

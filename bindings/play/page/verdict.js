@@ -12,11 +12,11 @@ function drawVerdict() {
   const {run, challenge} = state;
   const mistake = faceOf(run.setup).bugs.find(one => one.name === run.setup.options.bug);
   const violated = run.violatedAt(timeShown());
-  const now = [stopped(), violated, challenge?.name, run.solved, state.hint, state.word, run.setup, run.touches.length > 0];
+  const now = [stopped(), violated, challenge?.name, run.solved, run.miss, state.hint, state.word, run.setup];
   state.violations = violated.length;
-  if (!changed($('says'), [now, stopped() && run.number])) return;
+  if (!changed($('says'), [now, run.touches.length > 0, stopped() && run.number])) return;
   $('verdict').className = stopped() || violated.length ? 'bad' : mistake ? 'hunt' : '';
-  const lines = challenge ? saysChallenge(challenge, run.solved) : [];
+  const lines = challenge ? saysChallenge(challenge, run) : [];
   if (stopped()) lines.push(...saysViolation(violationOf(run), mistake));
   else if (violated.length) lines.push(saysViolated(violated));
   else if (!challenge) lines.push(...(mistake ? [saysHunt(mistake)] : saysOk(run)));
@@ -56,7 +56,7 @@ function saysViolation(property, mistake) {
     ),
   ];
 }
-function saysChallenge({title, lesson, hint}, solved) {
+function saysChallenge({title, lesson, hint}, {solved, miss}) {
   if (solved) return [html('p', {class: 'verdict solved'}, html('b', {}, '✓ Solved. '), lesson)];
   const ask = () => {
     state.hint = true;
@@ -64,7 +64,8 @@ function saysChallenge({title, lesson, hint}, solved) {
   };
   const button = !state.hint && html('button', {id: 'hint', onclick: ask}, 'hint');
   const task = html('p', {class: 'verdict'}, html('b', {}, 'Challenge: '), `${title}. `, button);
-  return state.hint ? [task, html('p', {class: 'hint'}, `Hint: ${hint}`)] : [task];
+  const why = miss && html('p', {class: 'miss'}, html('b', {}, 'Not solved: '), miss);
+  return [task, why, state.hint && html('p', {class: 'hint'}, `Hint: ${hint}`)].filter(Boolean);
 }
 function saysHunt({mistake, property}) {
   const rule = state.properties.find(one => one.name === property);

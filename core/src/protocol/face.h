@@ -31,6 +31,11 @@ struct face { /* of one node; zeroed before the protocol fills it */
     size_t fact_count, cell_count;
 };
 
+/* The paper's name for a field: `own` is "node.FIELD", "peer.FIELD" or "MESSAGE.FIELD". A list ends with {0}. */
+struct face_name {
+    const char *own, *paper;
+};
+
 struct protocol_face {
     void (*node)(const void *state, struct face *f);
     /* Writes a message's caption of at most FACE_TEXT_MAX bytes. If it writes nothing, or is NULL, the message has the
@@ -39,8 +44,12 @@ struct protocol_face {
     const struct word *deeds; /* captions of events, in place of those of the pictures; # stands for the term */
     const char *table;        /* the title of its table; NULL: it has no table */
     const char *story;        /* how the protocol works, in one or two sentences */
-    bool in_a_row;            /* the nodes form a row, not a circle */
-    bool transacts;           /* a proposal is a transaction */
+    /* For the legend: a node that leads, a node that wants to, and a leader's period. NULL: it has none. */
+    const char *leader, *candidate, *term;
+    const struct face_name *names;
+    bool instances; /* it decides one value in each of many instances */
+    bool in_a_row;  /* the nodes form a row, not a circle */
+    bool transacts; /* a proposal is a transaction */
 };
 
 void face_fact(struct face *f, const char *format, ...) __attribute__((format(printf, 2, 3)));

@@ -493,6 +493,7 @@ static void face_node(const void *state, struct face *f) {
     f->role = b->base.recovering ? "learner" : "process";
     if (!b->step) return decisions_face(&b->base, f);
     uint16_t said = b->said[b->step - 2];
+    if (b->instance > 1) face_fact(f, "instance %" PRIu64, b->instance);
     face_fact(f, "%s %s", b->step & 1 ? "suggests" : "reports",
               said == NOTHING ? "?" : face_value(value_at(b, said)).text);
     face_fact(f, "round %" PRIu32 ", phase %u", round_of(b->step), 1 + (b->step & 1));
@@ -509,7 +510,8 @@ static const struct protocol_face face = {
     .node = face_node,
     .message = face_message,
     .deeds = (const struct word[]){{QRT_KIND_NOTE, NOTE_COIN, "tosses a coin"}, {0}},
-    .table = "decided values",
+    .table = "decided value of each instance",
+    .instances = true,
     .story = "In each round all nodes report their values, and then suggest a value that a majority has. "
              "Without a suggestion, a node tosses a coin.",
 };

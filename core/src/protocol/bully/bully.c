@@ -195,6 +195,8 @@ static const struct protocol_face face = {
     .deeds = (const struct word[]){{QRT_KIND_ROLE, QRT_ROLE_CANDIDATE, "holds an election"},
                                    {QRT_KIND_ROLE, QRT_ROLE_LEADER, "is coordinator"},
                                    {0}},
+    .leader = "coordinator",
+    .candidate = "holds an election",
     .story =
         "A node sends election to all higher ids. If none of them answers, it announces itself as the coordinator.",
 };

@@ -18,6 +18,7 @@ static void node(const void *state, struct face *f) {
         face_waits(f, "next heartbeat", CHAIN_TIMER_BEAT, CHAIN_TIMER_BEAT);
         return;
     }
+    if (!c->place.version) f->role = "waits for the master";
     f->next = c->place.next;
     face_fact(f, "%" PRIu64 " pending", c->log.last > c->commit ? c->log.last - c->commit : 0);
 }
@@ -37,6 +38,8 @@ const struct protocol_face chain_face = {
     .message = message,
     .deeds = deeds,
     .table = "updates",
+    .leader = "head",
+    .term = "epoch",
     .story = "Updates enter at the head and flow to the tail, which answers them and all queries. "
              "The master removes servers that fail.",
     .in_a_row = true,

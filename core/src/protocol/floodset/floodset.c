@@ -330,6 +330,7 @@ static void face_node(const void *state, struct face *f) {
     const struct run *run = &s->runs[running % RUNS];
     f->role = s->listening ? "listener" : "process";
     if (!running) return decisions_face(&s->base, f);
+    if (running > 1) face_fact(f, "instance %" PRIu64, running);
     face_fact(f, "minimum: %s", run->has_value ? face_value(bytes_in(&run->value)).text : "none yet");
     face_fact(f, "round %" PRIu32 " of %" PRIu32, run->rounds.round, rounds_wanted(s));
     face_waits(f, "end of the round", TIMER_RUN, TIMER_RUN + RUNS - 1);
@@ -346,7 +347,8 @@ static const struct protocol_face face = {
     .node = face_node,
     .message = face_message,
     .deeds = (const struct word[]){{QRT_KIND_NOTE, NOTE_LATE, "gets a late message from", true, true}, {0}},
-    .table = "decided values",
+    .table = "decided value of each instance",
+    .instances = true,
     .story = "In each of f + 1 rounds, every node sends the least value that it knows to all others. "
              "Then it decides that value.",
 };

@@ -40,5 +40,8 @@ const struct protocol_face multi_face = {
     .message = message,
     .deeds = deeds,
     .table = "slots",
+    .leader = "leader",
+    .candidate = "candidate",
+    .term = "ballot",
     .story = "A leader collects promises once, for all slots. After that, each value needs only accept and accepted.",
 };

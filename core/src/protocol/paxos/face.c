@@ -5,10 +5,16 @@
 
 #include "protocol/paxos/paxos.h"
 
-/* Shows the open instance. Until that has begun here, it shows the last decided one. */
+/* The open instance. Until that has begun here, the last decided one. */
+static uint64_t instance_shown(const struct paxos *p) {
+    const struct instances *all = &p->base.instances;
+    if (p->proposer.phase != PAXOS_IDLE) return p->proposer.instance;
+    return all->highest > all->known || !all->known ? all->known + 1 : all->known;
+}
+
 static void acceptor(const struct paxos *p, struct face *f) {
     const struct instances *all = &p->base.instances;
-    uint64_t number = all->highest > all->known || !all->known ? all->known + 1 : all->known;
+    uint64_t number = instance_shown(p);
     const struct decree *d = instances_at(all, number);
     face_fact(f, "promised %s", d->promised ? face_ballot(d->promised).text : "nothing");
     if (!d->accepted)
@@ -29,6 +35,7 @@ static void node(const void *state, struct face *f) {
         f->role = "acceptor";
     else
         f->role = p->roles & PAXOS_PROPOSER && !p->base.recovering ? "proposer" : "learner";
+    if (instance_shown(p) > 1) face_fact(f, "instance %" PRIu64, instance_shown(p));
     if (paxos_accepts(p)) acceptor(p, f);
     if (!proposes) return;
     face_fact(f, "ballot %s", face_ballot(a->ballot).text);
@@ -61,7 +68,8 @@ const struct protocol_face paxos_face = {
     .node = node,
     .message = message,
     .deeds = deeds,
-    .table = "chosen values",
+    .table = "chosen value of each instance",
+    .instances = true,
     .story = "A proposer collects promises for its ballot from a majority of acceptors, and then asks them to accept a "
-             "value. Ballot 2.n3 is round 2 of node 3.",
+             "value. Each instance chooses one value. Ballot 2.n3 is round 2 of node 3.",
 };

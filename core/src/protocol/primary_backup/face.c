@@ -46,5 +46,8 @@ const struct protocol_face primary_face = {
     .message = message,
     .deeds = deeds,
     .table = "updates",
+    .leader = "primary",
+    .candidate = "wants to take over",
+    .term = "epoch",
     .story = "The primary sends each update to its backups. If it falls silent, a backup takes over in a new epoch.",
 };

@@ -11,6 +11,8 @@ static void node(const void *state, struct face *f) {
     face_fact(f, "term %" PRIu64, r->term);
     if (r->role == QRT_ROLE_CANDIDATE)
         face_fact(f, "votes: %u", (unsigned)set_count(&r->granted));
+    else if (r->vote == r->node && r->role != QRT_ROLE_LEADER) /* it lost an election, or its disk (recover.c) */
+        face_fact(f, "no vote left");
     else if (r->vote && r->role != QRT_ROLE_LEADER)
         face_fact(f, "voted for n%u", r->vote);
     if (r->role == QRT_ROLE_LEADER || r->role == QRT_ROLE_RECOVERING) return;
@@ -32,10 +34,30 @@ static void message(const struct message *m, char *out) {
     if (m->kind == WIRE_HAND_OVER) text_format(out, FACE_TEXT_MAX, "TimeoutNow");
 }
 
+static const struct face_name names[] = {
+    {"node.term", "currentTerm"},
+    {"node.vote", "votedFor"},
+    {"node.commit", "commitIndex"},
+    {"node.applied", "lastApplied"},
+    {"peer.match", "matchIndex"},
+    {"peer.next", "nextIndex"},
+    {"vote_request.last_index", "lastLogIndex"},
+    {"vote_request.last_term", "lastLogTerm"},
+    {"vote_reply.granted", "voteGranted"},
+    {"append_request.previous_index", "prevLogIndex"},
+    {"append_request.previous_term", "prevLogTerm"},
+    {"append_request.commit", "leaderCommit"},
+    {0},
+};
+
 const struct protocol_face raft_face = {
     .node = node,
     .message = message,
     .table = "log",
+    .leader = "leader",
+    .candidate = "candidate",
+    .term = "term",
+    .names = names,
     .story = "A follower whose timeout ends becomes a candidate, and leads with a majority of votes. "
              "An entry is committed when a majority has it.",
 };

@@ -292,6 +292,8 @@ static const struct protocol_face face = {
     .deeds = (const struct word[]){{QRT_KIND_ROLE, QRT_ROLE_CANDIDATE, "sends its id"},
                                    {QRT_KIND_ROLE, QRT_ROLE_LEADER, "is leader"},
                                    {0}},
+    .leader = "leader",
+    .candidate = "participant",
     .story = "Each node passes on the higher of its own id and the one that it receives. "
              "The id that returns to its node has won.",
 };

@@ -259,6 +259,8 @@ static const struct protocol_face face = {
                                    {QRT_KIND_ROLE, QRT_ROLE_LEADER, "leads epoch #"},
                                    {QRT_KIND_VOTE, 0, "promises epoch #"},
                                    {0}},
+    .leader = "leader",
+    .candidate = "initiator",
     .story = "The initiator asks all nodes when they started. Of the first majority that replies, "
              "the highest timestamp leads; the id breaks a tie.",
 };
