@@ -130,6 +130,7 @@ def test_reasons(browser: Browser, tmp_path: Path) -> None:
     browser.open(page)
     reasons = {
         "two crashes": "3 of five nodes are up",
+        "blocked: two crashes": "Only one crash",
         "four crashes": "more nodes than necessary",
         "the third has no vote": "change the members",
         "the old leader is still paused": "paused leader",
@@ -145,7 +146,7 @@ def test_reasons(browser: Browser, tmp_path: Path) -> None:
     for name, misses in NEAR_MISSES.items():
         for what, touches in misses.items():
             show(browser, f"#challenge={name}&touch={touches}")
-            reason = "Only one crash" if (name, what) == ("blocked", "two crashes") else reasons.get(what, ".")
+            reason = reasons.get(f"{name}: {what}") or reasons.get(what, ".")
             assert reason in browser.run("document.querySelector('.miss').textContent"), (name, what)
     show(browser, "#challenge=blocked&seed=9&touch=transact~1@10,crash~1@15&at=2000")
     assert browser.run("[state.run.setup.options.seed, timeShown(), state.run.solved]") == ["9", 2e9, True]

@@ -167,7 +167,7 @@ def test_instances(browser: Browser, tmp_path: Path) -> None:
 
 
 def test_own_words(browser: Browser, tmp_path: Path) -> None:
-    """The legend has the words of the protocol. A server has no place in a chain until the master tells it."""
+    """The legend has the words of the protocol. A new server has no place in its chain yet."""
     q.play().save(page := tmp_path / "play.html")
     browser.open(page)
     legends = {
@@ -186,7 +186,7 @@ def test_own_words(browser: Browser, tmp_path: Path) -> None:
 
 @pytest.mark.parametrize("size", [(1280, 720), (390, 664)], ids=["desktop", "phone"])
 def test_menus_fit(browser: Browser, tmp_path: Path, size: tuple[int, int]) -> None:
-    """A node's menu is in the window and leaves the node free. No line of a peer wraps, and no choice is cut."""
+    """A node's menu is in the window and leaves the node free. No peer wraps, and no choice is cut."""
     q.play().save(page := tmp_path / "play.html")
     browser.open(page, *size, address="#protocol=raft&at=300")
     faults = """(() => {

@@ -44,7 +44,8 @@ function rivalsIn(now) {
 }
 function choseOne(now) {
   const decisions = decisionsIn(now.events);
-  const isKnown = ({instance}) => allNodes(now.run.nodes).every(id => decisions.some(e => e.node === id && e.index === instance));
+  const isKnown = ({instance}) =>
+    allNodes(now.run.nodes).every(id => decisions.some(e => e.node === id && e.index === instance));
   return rivalsIn(now).some(isKnown);
 }
 
@@ -125,7 +126,7 @@ const CHALLENGES = [
     protocol: 'raft',
     nodes: 3,
     solved: ({events}) => new Set(events.filter(e => e.life === 'leads').map(e => e.node)).size > 1,
-    miss: ({events}) => (electedIn(events).length ? `Only n${electedIn(events)[0].node} has led so far.` : 'No node has led so far.'),
+    miss: () => 'No second node has been elected so far.',
     hint: 'Wait for a leader. Then crash it, or cut it off, and watch the rings of the others.',
     lesson: 'Followers that hear no leader for a while elect another one, in a higher term.',
   },
@@ -234,7 +235,7 @@ const CHALLENGES = [
     bug: 'amnesia-votes',
     solved: breaks('durability'),
     miss: ({touches}) =>
-      hasDone(touches, 'wipe') ? 'No wiped node has acted against an earlier promise so far.' : 'Every node still has its disk.',
+      hasDone(touches, 'wipe') ? 'No wiped node has broken a promise so far.' : 'Every node still has its disk.',
     hint: 'Wait for a leader. Wipe the disk of a node that voted for it, restart that node, and crash the leader.',
     lesson: 'A node with an empty disk does not know how it voted, so it must not vote until it has caught up.',
   },

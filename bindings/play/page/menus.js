@@ -39,7 +39,8 @@ function placeMenu() {
 }
 /* fields: [name, value]. peers: the same, in lines as wide as the menu. */
 function showFields(fields, peers = []) {
-  const list = (pairs, look) => html('dl', {class: look}, pairs.map(([name, value]) => [html('dt', {}, name), html('dd', {}, value)]));
+  const line = ([name, value]) => [html('dt', {}, name), html('dd', {}, value)];
+  const list = (pairs, look) => html('dl', {class: look}, pairs.map(line));
   state.menu.box.append(list(fields, 'fields'), peers.length ? list(peers, 'peers') : '');
   placeMenu();
 }
