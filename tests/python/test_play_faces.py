@@ -162,7 +162,7 @@ def test_instances(browser: Browser, tmp_path: Path) -> None:
         assert browser.run(decisions) == ['decides instance 1: "a"', 'decides instance 2: "b"']
         assert "instance 2" in browser.page.inner_text("#about2")
         assert browser.run("state.run.messages.some(message => message.says.endsWith(', instance 2'))")
-    show(browser, "protocol=2pc&touch=transact~1@1,crash~3@100,transact~1@100&at=2000")
+    show(browser, "protocol=2pc&touch=transact~1@1,transact~1@100,crash~3@100&at=2000")
     assert browser.run(decisions) == ["decides n1:1, commit", "decides n1:2, abort"]
 
 

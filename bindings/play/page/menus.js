@@ -28,13 +28,14 @@ function placeMenu() {
   const [x, y] = [corner.left + beside.x, corner.top + beside.y];
   const far = stage.radius + 8;
   const within = (at, most) => Math.max(0, Math.min(most, at));
-  const wide = box.offsetWidth;
+  const size = () => box.getBoundingClientRect();
+  const wide = size().width;
   const side = [x + far, x - far - wide].find(left => left >= 0 && left + wide <= width);
   const fits = side !== undefined;
   box.style.maxHeight = `${fits ? height : Math.max(y, height - y) - far}px`;
-  const high = box.offsetHeight;
+  const {width: grown, height: high} = size(); /* a scroll bar widens it */
   const top = fits ? within(y - 20, height - high) : y < height / 2 ? y + far : y - far - high;
-  box.style.left = `${scrollX + (side ?? within(x - wide / 2, width - wide))}px`;
+  box.style.left = `${scrollX + (side ?? within(x - grown / 2, Math.floor(width - grown)))}px`;
   box.style.top = `${scrollY + top}px`;
 }
 /* fields: [name, value]. peers: the same, in lines as wide as the menu. */
