@@ -51,7 +51,7 @@ def mean_periods(crashes: int, members: int) -> float:
 
 def traffic(members: int, periods: int = 10) -> tuple[float, float]:
     """The messages and bytes that a member sends in a period, while the news of one crash spreads."""
-    with q.Cluster(Watched, nodes=members, record="none") as c:
+    with q.Cluster(Watched, nodes=members) as c:
         c.crash(members)
         c.run(Swim.period * (periods + 0.9))
         sent = c.measures()

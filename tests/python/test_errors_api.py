@@ -161,7 +161,7 @@ def faults(shown: str, function: Callable[..., Any]) -> list[str]:
                 wrong = fault_of(partial(function, *needed.values(), bad))
             else:
                 given = {**needed, p.name: bad}
-                first = [given.pop(o.name) for o in parameters if o.kind is o.POSITIONAL_ONLY]
+                first = [given.pop(o.name, o.default) for o in parameters if o.kind is o.POSITIONAL_ONLY]
                 wrong = fault_of(partial(function, *first, **given))
             if wrong:
                 found.append(f"{shown}({p.name}={bad!r:.40}): {wrong}")

@@ -30,4 +30,5 @@ def test_example(script: Path, tmp_path: Path):
         assert "nothing to judge" in done.stdout
     else:
         assert "ok" in done.stdout.split()
-    assert "violated" not in done.stdout.split()
+    right, _, wrong = done.stdout.partition("if reads do not write back:")  # only the register has that part
+    assert "violated" not in right.split() and (not wrong or "violated" in wrong.split())
