@@ -93,6 +93,7 @@ class Lesson:
         """Renews the outputs in memory, and returns the ids of the cells that were stale. Without `draw`, a
         picture that has changed stays empty."""
         stale = []
+        plt.close("all")  # or the first cell would show what other code has left open
         for count, cell in enumerate(self.cells, 1):
             outputs = list(self.outputs_of(cell, draw))
             if (outputs, count) != (cell["outputs"], cell["execution_count"]):

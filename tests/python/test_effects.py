@@ -245,7 +245,8 @@ def test_fields_of_plans(verb):
     values |= {name: f["choices"].split("|") for name, f in fields.items() if f["type"] == "choice"}
     least = {name: values[name][0] for name, field in fields.items() if field["required"]}
     silent = [] if directed(verb, least) != directed(verb, None) else [verb]
-    elsewhere = {"offset", "draw"}  # below, and with Ben-Or's coins in test_explore_runs.py
+    # Below; with Ben-Or's coins in test_explore_runs.py; with a register in test_explore_assumptions.py.
+    elsewhere = {"offset", "draw", "client"}
     for name in fields.keys() - elsewhere:
         beside = BESIDE_FIELDS.get((verb, name), {**least, **({"link": (1, 2)} if name == "both" else {})})
         runs = [directed(verb, {**beside, name: value}) for value in values[name]]
@@ -407,8 +408,16 @@ class Waits(q.Node):
     judged_by = ""
 
 
+SPECIFICATION = {
+    "invariants": [lambda nodes: False],
+    "eventually": lambda nodes: False,
+    "sometimes": lambda nodes: False,
+    "settle": 1,
+}
 LARGER = {
     q.campaign: {
+        **SPECIFICATION,
+        "aim": True,
         "protocol": "paxos",
         "seeds": 4,
         "nodes": 7,
@@ -446,6 +455,8 @@ LARGER = {
         "options": {"delay": "2ms"},
     },
     q.grade: {
+        **SPECIFICATION,
+        "workload": "echo",
         "implementation": Waits,
         "seeds": 3,
         "properties": [lambda run: "never"],
@@ -533,7 +544,11 @@ def test_parameters_of_larger_calls(call):
     assert shown() == usual
     silent = []
     for name in inspect.signature(call).parameters.keys() - SAME:
-        value = LARGER[call][name]
-        if shown(**(value if name == "options" else {name: value})) == usual:
+        value, beside = LARGER[call][name], {}
+        if name in SPECIFICATION:  # only classes have one, and `settle` is about `eventually`
+            beside = {"protocol": Answers} if call is q.campaign else {}
+            beside |= {"eventually": SPECIFICATION["eventually"]} if name == "settle" else {}
+        before = shown(**beside) if beside else usual
+        if shown(**beside, **(value if name == "options" else {name: value})) == before:
             silent.append(name)
     assert not silent

@@ -248,3 +248,21 @@ def test_heartbeats_are_not_messages_of_an_operation():
 
 def test_a_campaign_without_sometimes_has_no_such_table():
     assert "sometimes" not in str(q.campaign(Once, seeds=1, events=50))
+
+
+def test_a_function_may_return_its_reason_from_a_loop():
+    def all_started(nodes):
+        for node in nodes.values():
+            if not node.state:
+                return f"n{node.id} has not started"
+        return None
+
+    class Starts(q.Node):
+        judged_by = ""
+
+        def on_start(self):
+            self.state = True
+
+    with q.Cluster(Starts, eventually=all_started) as c:
+        c.run(10)
+        assert c.check()["all-started"].verdict == "ok"

@@ -16,6 +16,7 @@ from typing import Any
 from quorate._user.unheard import names_in
 
 _TEXTS = ("BUILD_STRING", "FORMAT_VALUE", "FORMAT_SIMPLE", "FORMAT_WITH_SPEC")
+_LEAVES_LOOP = ("SWAP", "ROT_TWO", "POP_TOP")  # between a value and its return
 _STORES = ("STORE_SUBSCR", "STORE_GLOBAL", "STORE_DEREF", "STORE_ATTR")
 _ACTS = re.compile(r"_?(assert|check|verify|validate).*|append|add|extend|update|setdefault|print|write")
 _COMPUTED = object()
@@ -56,7 +57,7 @@ def meaning_of_none(function: Any, kind: type) -> Nothing:
 @lru_cache(maxsize=256)
 def _returned(code: CodeType) -> frozenset[object]:
     """The constants that it returns, "" for a formatted text, and _COMPUTED for anything else."""
-    steps = list(dis.get_instructions(code))
+    steps = [step for step in dis.get_instructions(code) if step.opname not in _LEAVES_LOOP]
     ends = {step.offset for step in steps if step.opname == "RETURN_VALUE"}
     jumps = [step for step in steps if step.opcode in dis.hasjrel + dis.hasjabs and step.argval in ends]
     ends |= {step.offset for step in jumps if step.opname == "JUMP_FORWARD"}
