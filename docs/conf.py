@@ -12,6 +12,7 @@ project = html_title = "Quorate"
 extensions = ["myst_parser"]
 root_doc = "README"
 include_patterns = ["README.md", "CHANGELOG.md", "CONTRIBUTING.md", "docs/*/*.md", "examples/*/README.md"]
+include_patterns += ["examples/assignments/*/handout.md"]
 myst_heading_anchors = 4  # as many levels of headings can be linked to
 myst_enable_extensions = ["html_image"]
 html_theme = "furo"
@@ -32,6 +33,10 @@ def prepare(app: Sphinx, page: str, source: list[str]) -> None:
         text += menu([*folders, "CHANGELOG", "CONTRIBUTING"])
     elif re.fullmatch(r"docs/\w+/README", page):
         text += menu(re.findall(r"^(?:\d+\.|-) \[[^]]+\]\(([\w./-]+)\.md\)", text, re.M))
+    elif page == "docs/guides/marking":
+        text += menu(["/examples/assignments/README"])
+    elif page == "examples/assignments/README":
+        text += menu(re.findall(r"\]\(([\w-]+/handout)\.md\)", text))
     source[0] = text
 
 

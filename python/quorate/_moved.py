@@ -121,6 +121,10 @@ MOVED = {
     "scripts": "_user.scripts",
     "sharing": "_user.shared_state",
     "watchdog": "_user.watchdog",
+    # Modules that are newer than the packages. They have a public name for the same reasons.
+    "exam": "_marking.exam",
+    "marks": "_marking.marks",
+    "program": "_user.program",
     "cli.arguments": "cli.families",
     "cli.backups": "cli.nodes",
     "cli.by_hand": "cli.data cli.families",

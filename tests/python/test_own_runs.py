@@ -132,11 +132,9 @@ def test_the_commands_take_a_file_and_say_when_it_has_changed_or_is_gone(tmp_pat
     assert json.loads(command(1, "replay", file, "--json"))["same"]
     assert json.loads(command(0, "shrink", file, "--json"))["code"]["protocol"]["name"] == "FirstWins"
     own.write_text(own.read_text().replace("self.decide(1, value)", "pass"))
-    with pytest.warns(UserWarning, match="has changed since this run was saved"):
-        command(0, "replay", file)
+    assert main(["replay", file]) == 0 and "has changed since this run was saved" in capsys.readouterr().err
     own.rename(runs / own.name)  # beside the run
-    with pytest.warns(UserWarning):
-        command(0, "replay", file)
+    assert main(["replay", file]) == 0 and "quorate: warning: " in capsys.readouterr().err
     (runs / own.name).unlink()
     assert "that file is gone: put it back" in command(2, "replay", file)
 

@@ -31,6 +31,9 @@ def test_a_command_of_the_guide(flags, fails, tmp_path):
         pytest.skip(f"this machine has no {tool}")
     if not LONG and "echo" not in flags and "js/wrong_kafka.js" not in flags:
         pytest.skip("runs with QUORATE_LONG=1")
-    code, report = BENCH["run"](flags, tmp_path, *([] if fails else ["--rate", "20", "--time-limit", "10"]))
+    fewer = (
+        ["--seeds", "2" if "--seeds" in flags else "1"] if fails else ["--rate", "20", "--time-limit", "10"]
+    )
+    code, report = BENCH["run"](flags, tmp_path, *fewer)
     assert (code, report["verdict"]) == ((1, "violated") if fails else (0, "ok")), report
     assert report["verdicts"]["no-exception"] == "ok"

@@ -3,8 +3,10 @@
 from __future__ import annotations
 
 from collections.abc import Callable, Iterable, Mapping
+from contextlib import redirect_stdout
 from dataclasses import dataclass
 from functools import cached_property
+from io import StringIO
 from typing import Any
 
 from quorate._bridge.ffi import Handle, encode, lib
@@ -205,3 +207,11 @@ def judge_one(function: Callable[[Any], object], run: object) -> str:
     if answer is None or answer is True:
         return ""
     return answer if isinstance(answer, str) else "it does not hold" if answer is False else str(answer)
+
+
+def hash_of(kind: type[Node], spec: Mapping[str, Any], seed: int) -> str:
+    """The trace hash of a seed's run. Released as ``quorate.seedrun.hash_of``."""
+    with redirect_stdout(StringIO()):
+        run = SeedRun(kind, spec, seed, record=False)
+    run.close()
+    return run.hash
