@@ -453,7 +453,7 @@ def test_own_protocol(capsys: pytest.CaptureFixture[str], browser: Browser, tmp_
         assert "says" in c.trace.svg() and "onerror=alert(1)>" not in c.trace.svg()
         assert said.count("heard") == 2 and capsys.readouterr().out == ""
     texts = model_of(page.read_text())["texts"]
-    assert any("heard" in text and "1" in text for text in texts)
+    assert {"state.heard", "1"} <= set(texts)
     browser.open(page)
     assert browser.errors == [] and browser.run("document.images.length") == 0
     assert "onerror" in browser.run("document.body.innerText")
