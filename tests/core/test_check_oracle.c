@@ -140,7 +140,8 @@ static void draw_consensus(struct run *r) {
         for (uint16_t node = 1; node <= NODES; node++)
             for (uint64_t lives = below(r, 3); lives; lives--) {
                 add(r, QRT_KIND_DECIDE, node, 0, instances[i], ballot, value);
-                if (lives > 1) add(r, QRT_KIND_START, node, QRT_START_RECOVERED, instances[i], 0, 0);
+                /* Not "recovered": moved to the front, that would say that the trace continues an earlier one. */
+                if (lives > 1) add(r, QRT_KIND_START, node, QRT_START_DAMAGED, instances[i], 0, 0);
             }
     }
     mutate(r, 0, change_consensus);

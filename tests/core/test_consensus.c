@@ -90,6 +90,22 @@ static void test_consensus_an_invented_value_breaks_validity(void **unused) {
     expect(&r, "validity");
 }
 
+/* The trace of a reopened folder lacks earlier proposals and ballots. A restart within a trace excuses nothing. */
+static void test_consensus_a_reopened_folder_has_earlier_values(void **unused) {
+    (void)unused;
+    struct run r = run_new();
+    emit(&r, (qrt_event){.kind = QRT_KIND_START, .node = 1, .detail = QRT_START_RECOVERED});
+    decide(&r, 1, 1, 7);
+    ballot(&r, 2, QRT_BALLOT_ACCEPTED, 2, 7);
+    decide(&r, 2, 1, 8);
+    expect(&r, "agreement");
+    r = run_new();
+    emit(&r, (qrt_event){.kind = QRT_KIND_START, .node = 1, .detail = QRT_START_FORMAT});
+    restart(&r, 1);
+    decide(&r, 1, 1, 7);
+    expect(&r, "validity");
+}
+
 /* A node decides once between restarts. After a crash it may learn the same value again, and no other. */
 static void test_consensus_deciding_twice_breaks_integrity(void **unused) {
     (void)unused;
@@ -179,6 +195,7 @@ int main(void) {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_consensus_two_values_break_agreement),
         cmocka_unit_test(test_consensus_an_invented_value_breaks_validity),
+        cmocka_unit_test(test_consensus_a_reopened_folder_has_earlier_values),
         cmocka_unit_test(test_consensus_deciding_twice_breaks_integrity),
         cmocka_unit_test(test_consensus_a_decision_needs_its_quorum),
         cmocka_unit_test(test_consensus_a_ballot_with_two_values),

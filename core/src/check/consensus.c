@@ -9,7 +9,8 @@
  * Why there is no false alarm. A decision is noted when it leaves the node, a proposal before the step that handles
  * it, an acceptance when it is durable and before it is sent. So the events that a decision rests on precede it in
  * the trace. A node that lost the record of a decision in a crash learns it again, in its next incarnation. Ballots
- * are judged only in protocols that note them.
+ * are judged only in protocols that note them. If the nodes' first start recovers a folder, the trace lacks the earlier
+ * proposals and ballots. A decision that may rest on these is then judged only for agreement and integrity.
  *
  * The set of a node's decisions is its replicated value: the members agree while all have the same set. Termination
  * depends on time, so a campaign judges it, as progress. */
@@ -72,6 +73,7 @@ struct consensus {
     struct ballots ballots;
     struct agreement agreement;
     struct agreement_clock clock;
+    bool continued; /* the trace continues an earlier run, on its disks */
 };
 
 static struct group *group_of(struct consensus *c, uint16_t number) {
@@ -113,7 +115,7 @@ static void on_ballot(struct consensus *c, struct judge *j, const qrt_event *e) 
     const struct ballot *b = c->config->fixed_members ? ballots_event(&c->ballots, e) : NULL;
     if (!b) return;
     struct group *g = group_of(c, e->group);
-    if (!g->ballots && g->instance_count) /* only now is it known that decisions need ballots */
+    if (!g->ballots && g->instance_count && !c->continued) /* only now is it known that decisions need ballots */
         judge_violate(j, BALLOT_QUORUM, against(KIND(DECIDE), g->instances->node, 0, g->instances->number),
                       "n%u decided instance %" PRIu64 " before any acceptor had accepted a value", g->instances->node,
                       g->instances->number);
@@ -129,6 +131,7 @@ static void on_ballot(struct consensus *c, struct judge *j, const qrt_event *e) 
 
 static void judge_quorum(const struct consensus *c, struct judge *j, const qrt_event *e) {
     const struct ballot *b = ballots_find(&c->ballots, e->group, e->index, e->term);
+    if (!b && c->continued) return;
     judge_count(j, BALLOT_QUORUM);
     if (!ballots_is_quorum(&c->ballots, e->group, b))
         judge_violate(j, BALLOT_QUORUM,
@@ -198,8 +201,9 @@ static void on_decide(struct consensus *c, struct judge *j, const qrt_event *e) 
         judge_violate(j, AGREEMENT, (struct counterpart){.kinds = KIND(DECIDE), .node = i->node, .other = true},
                       "n%u and n%u decide differently in instance %" PRIu64, i->node, e->node, e->index);
     }
-    judge_count(j, VALIDITY);
-    if (!was_proposed(g, e->value))
+    bool proposed = was_proposed(g, e->value);
+    if (proposed || !c->continued) judge_count(j, VALIDITY);
+    if (!proposed && !c->continued)
         judge_violate(j, VALIDITY, (struct counterpart){0},
                       "n%u decides in instance %" PRIu64 " a value that was not proposed", e->node, e->index);
     judge_integrity(c, j, i, e);
@@ -213,7 +217,11 @@ static void consensus_event(void *state, struct judge *j, const qrt_event *e) {
         c->members = mem_reach(c->members, &c->member_count, &c->member_capacity, e->node + 1u, sizeof *c->members);
     switch (e->kind) {
     case QRT_KIND_PROPOSE: propose(group_of(c, e->group), e->value); break;
-    case QRT_KIND_START: c->members[e->node].incarnation++; break;
+    case QRT_KIND_START:
+        if (!c->members[e->node].incarnation++ && e->detail == QRT_START_RECOVERED && !c->decision_count &&
+            !group_of(c, e->group)->proposed_count)
+            c->continued = true;
+        break;
     case QRT_KIND_STATE:
     case QRT_KIND_BALLOT: on_ballot(c, j, e); break;
     case QRT_KIND_DECIDE: on_decide(c, j, e); break;
