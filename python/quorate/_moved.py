@@ -121,10 +121,6 @@ MOVED = {
     "scripts": "_user.scripts",
     "sharing": "_user.shared_state",
     "watchdog": "_user.watchdog",
-    # Modules that are newer than the packages. They have a public name for the same reasons.
-    "exam": "_marking.exam",
-    "marks": "_marking.marks",
-    "program": "_user.program",
     "cli.arguments": "cli.families",
     "cli.backups": "cli.nodes",
     "cli.by_hand": "cli.data cli.families",
@@ -140,13 +136,17 @@ MOVED = {
     "cli.scripts": "cli.checks cli.lists cli.user_code",
 }
 
-_SHOWN = {new: old for old, new in reversed(MOVED.items()) if not old.startswith(("_", "cli."))}
-_RENAMED_IN = {old.partition(":")[0] for old in MOVED if ":" in old}
+# Modules that are newer than the packages. Reprs and pickles of their public names need a public module too.
+NEWER = {"exam": "_marking.exam", "marks": "_marking.marks", "program": "_user.program"}
+
+_PLACES = MOVED | NEWER
+_SHOWN = {new: old for old, new in reversed(_PLACES.items()) if not old.startswith(("_", "cli."))}
+_RENAMED_IN = {old.partition(":")[0] for old in _PLACES if ":" in old}
 
 
 def _is_alias(old: str) -> bool:
     """Whether one new module has all the names of the old one."""
-    return " " not in MOVED[old] and old not in _RENAMED_IN
+    return " " not in _PLACES[old] and old not in _RENAMED_IN
 
 
 def keep_released_name(path: str, module: ModuleType) -> None:
@@ -170,16 +170,16 @@ def keep_released_name(path: str, module: ModuleType) -> None:
 
 def _find(old: str, name: str) -> Any:
     """An attribute of an old module that is no plain alias."""
-    if renamed := MOVED.get(f"{old}:{name}"):
+    if renamed := _PLACES.get(f"{old}:{name}"):
         place, _, new_name = renamed.partition(":")
         return getattr(import_module(f"quorate.{place}"), new_name)
-    for place in MOVED[old].split():
+    for place in _PLACES[old].split():
         members = vars(import_module(f"quorate.{place}"))
         if name in members:
             return members[name]
     if name == "__all__":  # for `import *`
-        names = [key.partition(":")[2] for key in MOVED if key.startswith(f"{old}:")]
-        names += [one for place in MOVED[old].split() for one in vars(import_module(f"quorate.{place}"))]
+        names = [key.partition(":")[2] for key in _PLACES if key.startswith(f"{old}:")]
+        names += [one for place in _PLACES[old].split() for one in vars(import_module(f"quorate.{place}"))]
         return [one for one in names if not one.startswith("_")]
     raise AttributeError(f"module 'quorate.{old}' has no attribute {name!r}")
 
@@ -188,7 +188,7 @@ class Importer:
     """Finds and loads the old modules; an entry of ``sys.meta_path``."""
 
     def find_spec(self, name: str, path: object = None, target: object = None) -> ModuleSpec | None:
-        if not name.startswith("quorate.") or name.removeprefix("quorate.") not in MOVED:
+        if not name.startswith("quorate.") or name.removeprefix("quorate.") not in _PLACES:
             return None
         from importlib.machinery import ModuleSpec
 
@@ -202,11 +202,11 @@ class Importer:
         old = module.__name__.removeprefix("quorate.")
         vars(module)["__getattr__"] = lambda name: _find(old, name)
         if _is_alias(old):
-            sys.modules[module.__name__] = import_module(f"quorate.{MOVED[old]}")
+            sys.modules[module.__name__] = import_module(f"quorate.{_PLACES[old]}")
 
     def get_code(self, name: str) -> CodeType:
         """The code that ``python -m`` runs."""
-        new = "quorate." + MOVED[name.removeprefix("quorate.")].split()[0]
+        new = "quorate." + _PLACES[name.removeprefix("quorate.")].split()[0]
         return compile(
             f"import runpy; runpy.run_module({new!r}, run_name='__main__', alter_sys=True)", name, "exec"
         )
