@@ -18,7 +18,7 @@ suspected: set[int] = set()
 
 
 class Watched(Swim):
-    """Says whom it suspects. Without the specification, which looks at all members after every event."""
+    """Records its suspects. Without the specification, which looks at all members after every event."""
 
     invariants = eventually = sometimes = ()
 
