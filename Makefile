@@ -3,12 +3,14 @@
 # make quick      the tests that find most mistakes: style, recorded hashes, transcripts, short simulated tests
 # make test       the C, Python and Lua tests; also one by one: test-c, test-python, test-lua
 # make test-long  the same tests, with more seeds and larger searches
-# make play       the page of `quorate play` too: needs a compiler for WebAssembly
+# make play       the page of `quorate play`, which that command otherwise builds when it is first used
 # make browser-tools  Playwright, for the tests of pages
 # make site       README.md and docs/ as a website: build/site/index.html
 # make lessons    runs the notebooks of examples/course, and stores their outputs
 # make bench      the simulator's speed, in a build that is optimised like a wheel
-# make lint | format | sanitize | tsan | fuzz | hostile | wheel | rock | clean
+# make wheels     wheels for Linux, Windows and macOS, and an sdist, in dist/; `make wheel` builds only the first
+# make test-wine | test-source   the Windows wheel under Wine; an installation from the sources in a bare Debian
+# make lint | format | sanitize | tsan | fuzz | hostile | rock | clean
 #
 # All of it is repeatable, and quick when nothing changed: what is done is remembered below build/stamps.
 # One CMake tree, build/dev, compiles the core once for the library, both bindings and the C tests. It optimises little.
@@ -36,10 +38,12 @@ CMAKE ?= $(BIN)/cmake
 CTEST ?= $(BIN)/ctest
 # Python compiles the few modules that are imported; pip would compile all, which takes most of its time.
 INSTALL := $(BIN)/python -m pip install -q --disable-pip-version-check --no-compile
+# The archives of the libraries that the page and the wheels compile themselves.
+export QUORATE_SOURCES ?= $(abspath $(BUILD)/sources)
 unexport PYTHONDONTWRITEBYTECODE
 
 .PHONY: demo build quick test test-long test-c test-python test-lua play site lessons bench hostile lint format sanitize \
-  tsan fuzz wheel rock clean system python libraries c browser-tools
+  tsan fuzz wheel wheels test-wine test-source rock clean system python libraries c browser-tools
 
 build: c $(STAMPS)/test-tools
 
@@ -65,7 +69,7 @@ $(STAMPS)/venv: $(STAMPS)/system pyproject.toml
 	@$(PYTHON) -c 'import sys; sys.exit(sys.version_info < (3, 10) and "Quorate needs Python 3.10 or newer, \
 	this is " + sys.version.split()[0] + "; name another one: make PYTHON=...")'
 	test -x $(BIN)/python || $(PYTHON) -m venv $(VENV)
-	$(INSTALL) 'scikit-build-core>=0.10' 'cffi>=1.17' 'cmake>=3.26'
+	$(INSTALL) 'scikit-build-core>=0.11' 'cffi>=1.17' 'cmake>=3.26'
 	$(editable) .
 	@touch $@
 
@@ -90,22 +94,27 @@ configured := $(STAMPS)/configured-$(WERROR)
 $(configured): $(STAMPS)/venv Makefile
 	$(CMAKE) -S . -B $(DEV) -G Ninja -DCMAKE_BUILD_TYPE=Dev -DQUORATE_WERROR=$(WERROR) -DQUORATE_TESTS=ON \
 	  -DQUORATE_STATIC=ON -DQUORATE_LUA=ON -DQUORATE_PYTHON=ON -DPython_EXECUTABLE=$(abspath $(BIN)/python) \
-	  >$(STAMPS)/configure.log || { cat $(STAMPS)/configure.log; exit 1; }
+	  -DQUORATE_PLAY=OFF -DQUORATE_PLAY_LATER=ON -DQUORATE_SOURCES=$(QUORATE_SOURCES) >$(STAMPS)/configure.log || { cat $(STAMPS)/configure.log; exit 1; }
 	@rm -f $(STAMPS)/configured-*; touch $@
 
 compile = $(CMAKE) --build $(DEV) -j $(JOBS) --target
 
-# The package alone, so that the first look does not wait for tests.
+page := $(abspath $(DEV)/play.html)
+page_sources := $(shell find bindings/play core/src core/include -type f -not -name '*.pyc' 2>/dev/null)
+
+# What the commands need, so that the first look does not wait for tests. A page that is older than its sources would
+# give other hashes than the library: it goes, and is built again when it is needed.
 python: $(configured)
-	@echo "== the core and the Python extension"
-	$(compile) _quorate quorate-node
+	@echo "== the core, the Python extension and the Lua module"
+	$(compile) _quorate quorate-node quorate_lua
 	@$(CMAKE) --install $(DEV) --component python --prefix python >/dev/null
+	@$(CMAKE) --install $(DEV) --component lua --prefix $(VENV) >/dev/null
 	@$(BIN)/python -m compileall -q python/quorate
+	@[[ ! -e $(page) || -z $$(find $(page_sources) -newer $(page)) ]] || rm $(page)
 
 libraries: python
-	@echo "== the C library and the Lua module"
-	$(compile) quorate quorate_static quorate_lua
-	@$(CMAKE) --install $(DEV) --component lua --prefix $(VENV) >/dev/null
+	@echo "== the C library"
+	$(compile) quorate quorate_static
 
 c: libraries
 	@echo "== the C tests"
@@ -113,16 +122,17 @@ c: libraries
 
 # --- The page of `quorate play` ---------------------------------------------------------------------------------
 
-page := $(abspath $(BUILD)/play.html)
-$(page): $(STAMPS)/system $(shell find bindings/play core/src -type f 2>/dev/null)
-	.ci/install-packages bindings/play/packages.txt
-	@echo "== the core as WebAssembly: some minutes the first time"
-	JOBS=$(JOBS) bindings/play/make-page $(BUILD)/play $@ >$(BUILD)/play.log || { tail -50 $(BUILD)/play.log; exit 1; }
+$(STAMPS)/page-tools: $(STAMPS)/venv
+	@echo "== a compiler for WebAssembly, from PyPI"
+	$(INSTALL) $$(grep -Eo '\<(ziglang|zopfli)>=[^"]*' pyproject.toml)
+	@touch $@
 
-# Once the page is built in, `make build` keeps it.
-play: $(configured) $(page)
-	$(CMAKE) -DQUORATE_PLAY=$(page) $(DEV) >/dev/null
-	$(MAKE) --no-print-directory libraries
+$(page): $(page_sources) | $(configured) $(STAMPS)/page-tools
+	@echo "== the core as WebAssembly"
+	CMAKE_BUILD_PARALLEL_LEVEL=$(JOBS) $(compile) play
+	@touch $@
+
+play: $(page)
 
 # --- The docs as a website --------------------------------------------------------------------------------------
 
@@ -196,7 +206,8 @@ hostile: c
 bench: $(STAMPS)/venv
 	@echo "== an optimised build in $(BUILD)/bench: silent, and some minutes the first time"
 	CMAKE_BUILD_PARALLEL_LEVEL=$(JOBS) $(INSTALL) --no-build-isolation --upgrade --target $(BUILD)/bench/site \
-	  --config-settings=build-dir=$(BUILD)/bench/cmake --config-settings=cmake.define.QUORATE_LTO=ON .
+	  --config-settings=build-dir=$(BUILD)/bench/cmake --config-settings=cmake.define.QUORATE_LTO=ON \
+	  --config-settings=cmake.define.QUORATE_PLAY=OFF --config-settings=cmake.define.QUORATE_LUA=OFF .
 	PYTHONPATH=$(BUILD)/bench/site $(BIN)/python -S -m quorate bench sim
 
 # --- Style ----------------------------------------------------------------------------------------------------
@@ -238,14 +249,25 @@ fuzz: system
 	$(call other_build,clang,fuzz,-DQUORATE_FUZZ=ON -DQUORATE_FUZZ_SECONDS=$(FUZZ_SECONDS))
 	ctest --test-dir $(BUILD)/fuzz --output-on-failure --no-tests=ignore -L fuzz
 
-# A wheel for other Linux systems, in dist/: it carries its libraries, is checked, installed elsewhere and run there.
-wheel: $(STAMPS)/dev-tools $(page)
+# Each wheel is checked. That for Linux is also installed elsewhere, and run there.
+SYSTEMS ?= linux windows macos sdist
+wheel: SYSTEMS = linux
+wheel wheels: $(STAMPS)/dev-tools $(page)
 	.ci/install-packages packaging/packages.txt
-	JOBS=$(JOBS) packaging/lean-libzmq $(BUILD)/lean
 	rm -rf dist
-	CMAKE_BUILD_PARALLEL_LEVEL=$(JOBS) $(BIN)/python packaging/make_wheel.py $(BUILD)/lean $(page) dist
+	CMAKE_BUILD_PARALLEL_LEVEL=$(JOBS) $(BIN)/python packaging/make_wheels.py $(BUILD) $(page) $(SYSTEMS)
 	$(BIN)/python bindings/python/check_wheel.py dist/*.whl
-	$(PYTHON) packaging/prove_wheel.py dist/*.whl
+	$(if $(filter linux,$(SYSTEMS)),$(PYTHON) packaging/prove_wheel.py dist/*manylinux*.whl)
+
+# After `make wheels`.
+test-wine:
+	packaging/wine-test dist/*win_amd64.whl --all
+
+# From the last commit; with SDIST=dist/quorate-*.tar.gz from that file.
+test-source:
+	echo debootstrap | .ci/install-packages -
+	@mkdir -p $(QUORATE_SOURCES)
+	packaging/prove-source $(BUILD)/debian $(SDIST)
 
 # The Lua module as a rock, built by LuaRocks into a tree of its own and run there.
 rock: system

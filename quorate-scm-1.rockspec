@@ -21,7 +21,6 @@ dependencies = {
 external_dependencies = {
    JANSSON = { header = "jansson.h" },
    SODIUM = { header = "sodium.h" },
-   NETTLE = { header = "nettle/md5.h" },
    ZLIB = { header = "zlib.h" },
    XXHASH = { header = "xxhash.h" },
    ZMQ = { header = "zmq.h" },

@@ -3,7 +3,7 @@
 include(CheckLanguage)
 check_language(C)
 if(NOT CMAKE_C_COMPILER)
-  message(FATAL_ERROR "There is no C compiler here. On Debian: apt install gcc libc6-dev")
+  message(FATAL_ERROR "There is no C compiler here. On Debian: apt install gcc libc6-dev. On macOS: xcode-select --install")
 endif()
 
 # Release keeps the assertions, so it must not define NDEBUG.
@@ -25,8 +25,21 @@ set(CMAKE_EXPORT_COMPILE_COMMANDS ON)
 # instruction (it needs no errno). Our functions cannot be interposed at load time either.
 add_library(quorate_flags INTERFACE)
 target_compile_definitions(quorate_flags INTERFACE _GNU_SOURCE)
-target_compile_options(quorate_flags INTERFACE -ffp-contract=off -fno-math-errno -fno-semantic-interposition)
-target_link_options(quorate_flags INTERFACE -Wl,--as-needed)
+target_compile_options(quorate_flags INTERFACE -ffp-contract=off -fno-math-errno)
+if(CMAKE_SYSTEM_NAME STREQUAL Linux)
+  target_compile_options(quorate_flags INTERFACE -fno-semantic-interposition)
+  target_link_options(quorate_flags INTERFACE -Wl,--as-needed)
+elseif(APPLE)
+  target_compile_options(quorate_flags INTERFACE -Werror=unguarded-availability-new)
+endif()
+
+# quorate_export_only(TARGET MAP): a module exports what the map names. Only on Linux could two copies of the core meet.
+function(quorate_export_only target map)
+  if(CMAKE_SYSTEM_NAME STREQUAL Linux)
+    target_link_options(${target} PRIVATE -Wl,--version-script=${map})
+    set_property(TARGET ${target} APPEND PROPERTY LINK_DEPENDS ${map})
+  endif()
+endfunction()
 
 add_library(quorate_warnings INTERFACE)
 target_compile_options(quorate_warnings INTERFACE -Wall -Wextra -Wconversion -Wshadow -Wswitch-enum -Wno-missing-field-initializers)
@@ -49,8 +62,9 @@ if(QUORATE_SANITIZE)
   target_link_options(quorate_flags INTERFACE ${sanitize})
 endif()
 
-# The hot path crosses many files, so Release optimises across them; other builds link faster without.
-if(QUORATE_LTO AND CMAKE_BUILD_TYPE STREQUAL Release AND NOT QUORATE_SANITIZE)
+# The hot path crosses many files, so Release optimises across them; other builds link faster without. zig cannot
+# do it for every system.
+if(QUORATE_LTO AND CMAKE_BUILD_TYPE STREQUAL Release AND NOT QUORATE_SANITIZE AND NOT QUORATE_TARGET)
   include(CheckIPOSupported)
   check_ipo_supported(RESULT lto_works LANGUAGES C)
   set(CMAKE_INTERPROCEDURAL_OPTIMIZATION ${lto_works})

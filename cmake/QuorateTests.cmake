@@ -14,7 +14,7 @@ add_library(quorate_test_objects STATIC $<TARGET_OBJECTS:quorate_objects> ${test
 target_link_libraries(quorate_test_objects PUBLIC quorate_flags quorate_dependencies PRIVATE quorate_warnings)
 target_include_directories(
   quorate_test_objects PUBLIC core/src core/include tests/core)
-target_link_libraries(quorate_test_objects PUBLIC PkgConfig::CMOCKA)
+target_link_libraries(quorate_test_objects PUBLIC library_cmocka)
 target_compile_definitions(quorate_test_objects PUBLIC QUORATE_SOURCE_DIR="${CMAKE_CURRENT_SOURCE_DIR}")
 if(QUORATE_LIVE)
   target_compile_definitions(quorate_test_objects PUBLIC QRT_HAVE_LIVE=1)

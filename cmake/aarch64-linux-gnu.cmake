@@ -8,7 +8,7 @@ set(root $ENV{QUORATE_SYSROOT})
 set(libraries ${root}/usr/lib/aarch64-linux-gnu)
 set(ENV{PKG_CONFIG_LIBDIR} ${libraries}/pkgconfig)
 set(ENV{PKG_CONFIG_SYSROOT_DIR} ${root})
-# nettle's and cmocka's headers and libraries lie in the usual places, which pkg-config therefore leaves out.
+# cmocka's header and library lie in the usual places, which pkg-config therefore leaves out.
 set(CMAKE_C_FLAGS_INIT "-isystem ${root}/usr/include -isystem ${root}/usr/include/aarch64-linux-gnu")
 foreach(kind EXE SHARED MODULE)
   set(CMAKE_${kind}_LINKER_FLAGS_INIT "-L${libraries} -Wl,-rpath-link,${libraries}")

@@ -8,6 +8,7 @@ from __future__ import annotations
 
 import functools
 import multiprocessing.process
+import os
 import signal
 import subprocess
 from collections.abc import Generator
@@ -15,6 +16,8 @@ from typing import Any
 
 import pytest
 import quorate as q
+
+os.environ["QUORATE_NO_BUILD"] = "1"  # tests of the page are skipped until `make play` has built it
 
 
 def pytest_addoption(parser: pytest.Parser) -> None:

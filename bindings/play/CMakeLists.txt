@@ -1,14 +1,19 @@
-# The core as WebAssembly, for the page of `quorate play`. The target `play` of the main build configures this project
-# with the toolchain file beside it, and packs the page.
+# The page of `quorate play`, as the file PAGE. The target `play` of the main build configures this project with
+# cmake/zig.cmake.
 cmake_minimum_required(VERSION 3.25...4.0)
 project(quorate_play LANGUAGES NONE)
 
 set(root ${CMAKE_CURRENT_SOURCE_DIR}/../..)
-set(QUORATE_JANSSON "" CACHE PATH "The sources of jansson")
 list(APPEND CMAKE_MODULE_PATH ${root}/cmake)
+set(CMAKE_BUILD_TYPE MinSizeRel)
+set(CMAKE_C_FLAGS "-fno-sanitize=undefined -g0") # not the CFLAGS of the environment, which are meant for this machine
+set(CMAKE_EXE_LINKER_FLAGS "")
+set(CMAKE_C_FLAGS_MINSIZEREL "-Oz -flto -UNDEBUG")
 include(QuorateCompiler)
-# lld for WebAssembly supports none of the usual link options.
-set_property(TARGET quorate_flags PROPERTY INTERFACE_LINK_OPTIONS "")
+include(QuorateFetch)
+quorate_fetch(jansson)
+quorate_fetch(xxhash)
+quorate_fetch(zlib)
 include(QuorateSources) # core_sources
 
 # Only the simulator, its protocols and checkers: no code for campaigns or live clusters.
@@ -17,20 +22,19 @@ list(FILTER core_sources EXCLUDE REGEX "/(interrupt|mapping|apart|base/pool)\\.c
 list(FILTER core_sources EXCLUDE REGEX "/client/rpc/|/(sim|cluster)/rpc\\.c$|/runtime/nemesis\\.c$") # named workloads
 list(FILTER core_sources EXCLUDE REGEX "/(runtime/program/.*|(abi|cluster)/program(_command)?\\.c)$") # child processes
 list(FILTER core_sources EXCLUDE REGEX "/memory_(left|budget)\\.c$") # the page limits the events of a run itself
+list(FILTER core_sources EXCLUDE REGEX "/view/page\\.c$") # it writes pages
 
 # Everything is compiled to be as small as possible, except the code that most events pass through.
 set(hot ${core_sources})
 list(FILTER hot INCLUDE REGEX "/core/src/(base|trace|node|store|runtime/sim|protocol/shared|protocol/raft)/|/core/src/(protocol|runtime|check)/[^/]*$")
 set_source_files_properties(${hot} PROPERTIES COMPILE_OPTIONS -Os)
 
-file(GLOB jansson_sources ${QUORATE_JANSSON}/src/*.c)
-
-add_library(core STATIC ${core_sources} ${jansson_sources})
-target_include_directories(core SYSTEM BEFORE PUBLIC wasi)
+add_library(core STATIC ${core_sources})
+target_include_directories(core BEFORE PUBLIC wasi)
 target_include_directories(core PUBLIC ${root}/core/src ${root}/core/include)
 target_compile_definitions(core PUBLIC _WASI_EMULATED_MMAN _WASI_EMULATED_SIGNAL _WASI_EMULATED_PROCESS_CLOCKS)
 target_compile_options(core PUBLIC -include ${CMAKE_CURRENT_SOURCE_DIR}/wasi/system.h -ffunction-sections -fdata-sections -w)
-target_link_libraries(core PUBLIC quorate_flags)
+target_link_libraries(core PUBLIC quorate_flags library_jansson library_xxhash library_zlib)
 
 # What the page calls.
 set(calls abi_version last_error protocols cluster_new cluster_free cluster_fork cluster_run cluster_step cluster_fault
@@ -47,3 +51,12 @@ target_link_libraries(play PRIVATE core wasi-emulated-mman wasi-emulated-signal 
 target_link_options(
   play PRIVATE -mexec-model=reactor -Wl,--strip-all -Wl,-z,stack-size=1048576 ${calls} -Wl,--export=malloc -Wl,--export=free
                -Wl,--allow-undefined-file=${CMAKE_CURRENT_SOURCE_DIR}/wasi/left-out.txt)
+
+file(GLOB parts CONFIGURE_DEPENDS page/* ${root}/core/src/view/*.js ${root}/core/src/view/*.css)
+add_custom_command(
+  OUTPUT ${PAGE}
+  COMMAND ${Python_EXECUTABLE} -X utf8 ${CMAKE_CURRENT_SOURCE_DIR}/pack.py $<TARGET_FILE:play> ${PAGE}
+  DEPENDS play pack.py ${parts}
+  COMMENT "Packing the page"
+  VERBATIM)
+add_custom_target(page ALL DEPENDS ${PAGE})

@@ -5,10 +5,10 @@ from __future__ import annotations
 import base64
 import hashlib
 import re
-import subprocess
 import sys
-import tempfile
 from pathlib import Path
+
+import zopfli.gzip
 
 VIEW = Path(__file__).parents[2] / "core/src/view"  # files shared with the page of a recorded run
 SIMULATOR = ["touches", "core", "simulator", "onlooker", "requests"]  # the scripts of the worker thread
@@ -34,9 +34,7 @@ def source(text: str) -> str:
 
 def packed(data: bytes) -> str:
     """Compress data for unpack.js. Zopfli writes the format of gzip, 5 % smaller."""
-    with tempfile.NamedTemporaryFile() as file:
-        Path(file.name).write_bytes(data)
-        return base64.b64encode(subprocess.check_output(["zopfli", "--i5", "-c", file.name])).decode()
+    return base64.b64encode(zopfli.gzip.compress(data, numiterations=5)).decode()
 
 
 def main(wasm: str, out: str) -> None:
@@ -60,7 +58,9 @@ def main(wasm: str, out: str) -> None:
         "UNPACK": unpack,
     }
     frame = folder.joinpath("page.html").read_text()
-    Path(out).write_text(re.sub("@([A-Z]+)@", lambda part: parts[part[1]], frame))
+    whole = Path(f"{out}.part")  # the library must never read half a page
+    whole.write_text(re.sub("@([A-Z]+)@", lambda part: parts[part[1]], frame), newline="\n")
+    whole.replace(out)
 
 
 if __name__ == "__main__":

@@ -12,19 +12,30 @@ add_custom_command(
   COMMENT "Generating the Python extension from quorate.h"
   VERBATIM)
 
-Python_add_library(_quorate MODULE USE_SABI 3.10 WITH_SOABI ${generated} plain.c)
+add_library(_quorate MODULE ${generated} plain.c)
+target_compile_definitions(_quorate PRIVATE Py_LIMITED_API=0x030a0000)
 target_link_libraries(_quorate PRIVATE quorate_objects)
 set_source_files_properties(${generated} PROPERTIES COMPILE_OPTIONS -w)
 set_source_files_properties(plain.c PROPERTIES COMPILE_OPTIONS -O2) # also in builds that optimise little
-target_link_options(_quorate PRIVATE -Wl,--version-script=${CMAKE_CURRENT_SOURCE_DIR}/exports.map)
-# The run path lets a tool that mends wheels put bundled libraries beside the package.
-set_target_properties(
-  _quorate PROPERTIES C_VISIBILITY_PRESET hidden INSTALL_RPATH "$ORIGIN/../quorate.libs"
-                      LINK_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/exports.map)
+quorate_export_only(_quorate ${CMAKE_CURRENT_SOURCE_DIR}/exports.map)
+set_target_properties(_quorate PROPERTIES C_VISIBILITY_PRESET hidden PREFIX "" SUFFIX .abi3.so)
+if(WIN32)
+  set_target_properties(_quorate PROPERTIES SUFFIX .pyd)
+endif()
+if(NOT QUORATE_TARGET_PYTHON)
+  target_link_libraries(_quorate PRIVATE Python::SABIModule)
+elseif(WIN32)
+  target_include_directories(_quorate SYSTEM PRIVATE ${QUORATE_TARGET_PYTHON}/include)
+  target_link_libraries(_quorate PRIVATE ${QUORATE_TARGET_PYTHON}/libs/python3.lib)
+else()
+  file(GLOB headers ${QUORATE_TARGET_PYTHON}/include/python3.*)
+  target_include_directories(_quorate SYSTEM PRIVATE ${headers})
+  target_link_options(_quorate PRIVATE "SHELL:-undefined dynamic_lookup")
+endif()
+
 # Installed only where the component is named: its destination is a folder of Python packages, not a prefix.
 install(TARGETS _quorate LIBRARY DESTINATION quorate COMPONENT python EXCLUDE_FROM_ALL)
 # The node program lies beside the extension, which looks for it there.
 if(QUORATE_LIVE)
-  set_target_properties(quorate-node PROPERTIES INSTALL_RPATH "$ORIGIN/../quorate.libs")
   install(TARGETS quorate-node RUNTIME DESTINATION quorate COMPONENT python EXCLUDE_FROM_ALL)
 endif()

@@ -1,25 +1,39 @@
-"""Check that a wheel is what its tag says: built against the stable ABI, exporting its init function alone.
+"""Check that a wheel is what its tag says: complete, built against the stable ABI, needing only the system.
 
-``check_wheel.py quorate-*.whl`` prints everything that is wrong and ends non-zero if anything is. A wheel
-for other systems (manylinux) must also carry its libraries, their licences, and run paths that lead to them.
-Where abi3audit is installed it judges the symbols of Python too; without it only the names that CPython keeps
-private (``_Py...``, beyond those that are part of the stable ABI) are refused.
+``check_wheel.py quorate-*.whl`` prints everything that is wrong and ends non-zero if anything is. It runs on
+Linux, for the wheels of all three systems. Where abi3audit is installed it judges the symbols of Python too;
+without it only the names that CPython keeps private (``_Py...``, beyond the stable ABI) are refused.
 """
 
 from __future__ import annotations
 
 import importlib.util
+import re
+import struct
 import subprocess
 import sys
 import tempfile
 import zipfile
+from collections.abc import Iterator
 from pathlib import Path
 
 # The private-looking functions that the stable ABI does contain and compilers emit references to.
 STABLE_PRIVATE = {"_Py_Dealloc", "_Py_NoneStruct", "_Py_TrueStruct", "_Py_FalseStruct", "_Py_EllipsisObject"}
 
-# What a wheel for other systems carries, as its files begin.
-CARRIED = ("libzmq", "libsodium", "libjansson", "libnettle")
+# The programs of each system's wheel, and the shared libraries that they may need.
+PROGRAMS = {
+    "manylinux": ["_quorate.abi3.so", "quorate-lua", "quorate-node"],
+    "macosx": ["_quorate.abi3.so", "quorate-lua"],
+    "win": ["_quorate.pyd", "quorate-lua.exe"],
+}
+OF_THE_SYSTEM = re.compile(
+    r"(ld-linux.*|lib(c|m|gcc_s|stdc\+\+))\.so\.\d|/usr/lib/libSystem\.B\.dylib"
+    r"|(python3|kernel32|ntdll|advapi32|shell32|api-ms-win-c(rt|ore)-.*)\.dll",
+    re.IGNORECASE,
+)
+CARRIED = ["jansson", "libsodium", "lua", "wasi-libc", "xxhash", "zig", "zlib"]  # each with its licence
+ALSO_CARRIED = {"manylinux": ["libzmq"], "macosx": [], "win": ["mingw-w64"]}
+LOAD_DYLIB, CODE_SIGNATURE, BUILD_VERSION = 0xC, 0x1D, 0x32  # load commands of Mach-O
 
 
 def symbols(library: Path, *options: str) -> list[str]:
@@ -44,59 +58,66 @@ def faults_of_library(library: Path) -> list[str]:
     return faults
 
 
-def faults_of_carried(names: list[str]) -> list[str]:
-    """What is wrong with the libraries that a wheel for other systems carries."""
+def load_commands(program: Path) -> Iterator[tuple[int, bytes]]:
+    """The kind and the bytes of each load command of a 64-bit Mach-O file."""
+    data, at = program.read_bytes(), 32
+    for _ in range(struct.unpack_from("<I", data, 16)[0]):
+        kind, size = struct.unpack_from("<II", data, at)
+        yield kind, data[at : at + size]
+        at += size
+
+
+def faults_of_program(program: Path, system: str) -> list[str]:
+    """What would keep a program or an extension from running on a bare system."""
     faults = []
-    for library in CARRIED:
-        if not any(name.startswith(f"quorate.libs/{library}") for name in names):
-            faults.append(f"carries no {library}")
-        if not any(name.endswith(f"licenses/carried/{library}.txt") for name in names):
-            faults.append(f"carries no licence of {library}")
-    if not any(name.endswith("licenses/carried/libzmq-changes.txt") for name in names):
-        faults.append("carries a changed libzmq without its changes")
-    return faults
-
-
-def faults_of_program(program: Path) -> list[str]:
-    """The node program must find the carried libraries, from where it lies."""
-    command = ["readelf", "-d", str(program)]
-    output = subprocess.run(command, check=True, capture_output=True, text=True).stdout
-    paths = [line for line in output.splitlines() if "(RPATH)" in line or "(RUNPATH)" in line]
-    if not any("$ORIGIN/../quorate.libs" in line for line in paths):
-        return [f"{program.name}: its run path does not lead to the carried libraries: {paths}"]
-    return []
+    if system == "macosx":
+        commands = list(load_commands(program))
+        needed = [body[24:].rstrip(b"\0").decode() for kind, body in commands if kind == LOAD_DYLIB]
+        oldest = [struct.unpack_from("<I", body, 12)[0] for kind, body in commands if kind == BUILD_VERSION]
+        if oldest != [11 << 16]:
+            faults.append("is not built for macOS 11")
+        if CODE_SIGNATURE not in dict(commands):
+            faults.append("has no code signature")
+    else:
+        headers = subprocess.check_output(["objdump", "-p", program], text=True)
+        needed = re.findall(r"(?:NEEDED|DLL Name:) +(\S+)", headers)
+    if not needed:
+        faults.append("names no library at all")
+    faults += [f"needs {name}" for name in needed if not OF_THE_SYSTEM.fullmatch(name)]
+    return [f"{program.name}: {fault}" for fault in faults]
 
 
 def faults_of_wheel(wheel: Path) -> list[str]:
     """What is wrong with a wheel; nothing, if all is well."""
     faults = []
     _name, _version, python, abi, platform = wheel.stem.split("-")
-    elsewhere = platform.startswith("manylinux")
-    if (python, abi) != ("cp310", "abi3"):
-        faults.append(f"{wheel.name}: tagged {python}-{abi}, not cp310-abi3")
+    system = platform.split("_")[0]
+    if (python, abi) != ("cp310", "abi3") or system not in PROGRAMS:
+        return [f"{wheel.name}: not tagged cp310-abi3 for one of {', '.join(PROGRAMS)}"]
     with tempfile.TemporaryDirectory() as folder, zipfile.ZipFile(wheel) as archive:
-        names = archive.namelist()
-        libraries = [name for name in names if name.endswith(".so") and not name.startswith("quorate.libs/")]
-        if libraries != ["quorate/_quorate.abi3.so"]:
-            faults.append(f"{wheel.name}: holds the libraries {libraries}")
-        if "quorate/py.typed" not in names:
-            faults.append(f"{wheel.name}: holds no py.typed")
-        ours = {"quorate", "quorate.libs"} if elsewhere else {"quorate"}
-        top = {name.split("/")[0] for name in names} - ours
-        if any(not name.endswith(".dist-info") for name in top):
-            faults.append(f"{wheel.name}: installs {sorted(top)} beside quorate")
-        for name in libraries:
-            faults += faults_of_library(Path(archive.extract(name, folder)))
-        if elsewhere:
-            faults += [f"{wheel.name}: {fault}" for fault in faults_of_carried(names)]
-            faults += faults_of_program(Path(archive.extract("quorate/quorate-node", folder)))
+        archive.extractall(folder)
+        package, (information,) = Path(folder, "quorate"), Path(folder).glob("*.dist-info")
+        if others := set(Path(folder).iterdir()) - {package, information}:
+            faults.append(f"installs {sorted(path.name for path in others)} beside quorate")
+        wanted = [package / name for name in ("py.typed", "lua/quorate/init.lua")]
+        wanted += [information / "licenses/carried" / name for name in CARRIED + ALSO_CARRIED[system]]
+        faults += [f"holds no {path.relative_to(folder)}" for path in wanted if not path.exists()]
+        programs = sorted([*package.glob("quorate-*"), *package.glob("*.so"), *package.glob("*.pyd")])
+        if [path.name for path in programs] != PROGRAMS[system]:
+            faults.append(f"holds the programs {[path.name for path in programs]}")
+        for program in programs:
+            faults += faults_of_program(program, system)
+            if system != "win" and not archive.getinfo(f"quorate/{program.name}").external_attr >> 16 & 0o100:
+                faults.append(f"{program.name}: is not executable")
+        if system == "manylinux":
+            faults += faults_of_library(package / "_quorate.abi3.so")
     if importlib.util.find_spec("abi3audit"):
         audit = subprocess.run(
             [sys.executable, "-m", "abi3audit", "--strict", str(wheel)], capture_output=True, text=True
         )
         if audit.returncode:
             faults.append(audit.stdout + audit.stderr)
-    return faults
+    return [f"{wheel.name}: {fault}" for fault in faults]
 
 
 if __name__ == "__main__":

@@ -12,6 +12,7 @@ import base64
 import contextlib
 import io
 import json
+import os
 import re
 import sys
 import zlib
@@ -148,6 +149,7 @@ class Lesson:
 
 
 if __name__ == "__main__":
+    os.environ["QUORATE_NO_BUILD"] = "1"  # lessons store no page
     plt.switch_backend("Agg")
     for path in map(Path, sys.argv[1:] or sorted(Path(__file__).parent.glob("*.ipynb"))):
         lesson = Lesson(path)

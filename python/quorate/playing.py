@@ -9,6 +9,7 @@ from typing import TYPE_CHECKING
 
 from quorate._bridge.convert import option_array
 from quorate._bridge.ffi import c_text, lib, library_text
+from quorate._bridge.page import with_page
 
 if TYPE_CHECKING:
     from typing_extensions import Unpack
@@ -24,7 +25,7 @@ class Play:
 
     def save(self, path: str | Path) -> None:
         """Writes the page to a file. The file is self-contained, and opens without a network."""
-        Path(path).write_text(self.html, encoding="utf-8")
+        Path(path).write_text(self.html, encoding="utf-8", newline="\n")
 
     def open(self) -> Path:
         """Shows the page in the browser, from a temporary file, whose path it returns."""
@@ -58,8 +59,9 @@ def play(
     >>> q.play(challenge="two-leaders").open()  # a task that the page judges; it has a cluster of its own
 
     `options` are those of :class:`quorate.Cluster`, for up to 25 simulated nodes. `touches` lists actions to
-    replay on the cluster, in the form of "touch=" in the page's address. Raises UnsupportedError if this
-    build has no such page; wheels have it.
+    replay on the cluster, in the form of "touch=" in the page's address. In a checkout, the first call builds the
+    page. Raises UnsupportedError if this build cannot have one.
     """
     given = option_array({"nodes": nodes, "seed": seed, **options})
-    return Play(library_text(lib.qrt_play_page(c_text(protocol), given, len(given), c_text(touches))))
+    arguments = c_text(protocol), given, len(given), c_text(touches)
+    return Play(with_page(lambda: library_text(lib.qrt_play_page(*arguments))))

@@ -1,7 +1,6 @@
 /* Placement: the vectors of others, the statistics of theory, and what consistent hashing promises. */
 /* Not in `make quick`: it takes some seconds. */
 #include <math.h>
-#include <nettle/md5.h>
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -14,6 +13,7 @@
 #include "base/random.h"
 #include "placement/jump.h"
 #include "placement/maglev.h"
+#include "placement/md5.h"
 #include "placement/rendezvous.h"
 #include "placement/ring.h"
 #include "support/data.h"
@@ -91,6 +91,28 @@ static void test_ring_libmemcached_vectors(void **state) {
     ring_free(&r);
 }
 
+static void assert_md5(const void *data, size_t size, const char *expected) {
+    uint8_t digest[MD5_DIGEST_SIZE];
+    md5_of(data, size, digest);
+    char text[33];
+    for (int i = 0; i < 16; i++) snprintf(text + 2 * i, 3, "%02x", digest[i]);
+    assert_string_equal(text, expected);
+}
+
+/* Examples of RFC 1321, and md5sum's results for the sizes at which the padding changes. */
+static void test_md5(void **state) {
+    (void)state;
+    assert_md5(NULL, 0, "d41d8cd98f00b204e9800998ecf8427e");
+    assert_md5("message digest", 14, "f96b697d7cb7938d525a2f31aaf161d0");
+    char letters[120];
+    memset(letters, 'a', sizeof letters);
+    assert_md5(letters, 55, "ef1772b6dff9a122358552954ad0df65");
+    assert_md5(letters, 56, "3b0c8ac703f828b04c6c197006d17218");
+    assert_md5(letters, 63, "b06521f39153d618550606be297466d5");
+    assert_md5(letters, 64, "014842d480b571495a4a0363793f7367");
+    assert_md5(letters, 120, "5f61c0ccad4cac44c75ff505e1f1e537");
+}
+
 /* libketama's own test output over its ketama.servers and a million keys, by MD5. */
 static void test_ring_libketama_output(void **state) {
     (void)state;
@@ -100,9 +122,8 @@ static void test_ring_libketama_output(void **state) {
         snprintf(name, sizeof name, "10.0.1.%d:11211", i);
         ring_join(&r, name, "", ketama_weights[i - 1]);
     }
-    struct md5_ctx md5;
-    md5_init(&md5);
-    md5_update(&md5, 1, (const uint8_t *)"\n");
+    struct buffer output = {0};
+    buffer_append(&output, "\n", 1);
     for (uint64_t k = 0; k < 1000000; k++) {
         uint64_t position = ring_hash_number(&r, k);
         uint32_t cell = ring_cell(&r, position);
@@ -110,13 +131,10 @@ static void test_ring_libketama_output(void **state) {
         char line[96];
         int size = snprintf(line, sizeof line, "%u %u %s\n", (unsigned)(position >> 32),
                             (unsigned)(r.bounds[shown] >> 32), r.nodes[r.owners[cell]].name);
-        md5_update(&md5, (size_t)size, (const uint8_t *)line);
+        buffer_append(&output, line, (size_t)size);
     }
-    uint8_t digest[16];
-    md5_digest(&md5, 16, digest);
-    char text[33];
-    for (int i = 0; i < 16; i++) snprintf(text + 2 * i, 3, "%02x", digest[i]);
-    assert_string_equal(text, "5672b131391f5aa2b280936aec1eea74");
+    assert_md5(output.data, output.size, "5672b131391f5aa2b280936aec1eea74");
+    buffer_free(&output);
     ring_free(&r);
 }
 
@@ -442,6 +460,7 @@ static void test_rendezvous_moves_minimally(void **state) {
 
 int main(void) {
     const struct CMUnitTest tests[] = {
+        cmocka_unit_test(test_md5),
         cmocka_unit_test(test_ring_md5_index_example),
         cmocka_unit_test(test_ring_libmemcached_vectors),
         cmocka_unit_test(test_ring_libketama_output),

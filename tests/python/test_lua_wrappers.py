@@ -78,7 +78,7 @@ def test_a_new_function_can_be_called(tmp_path):
     (tmp_path / "new.c").write_text(CODE)
     (tmp_path / "script.lua").write_text(SCRIPT)
     (tmp_path / "quorate").mkdir()
-    names = ["lua5.4", "jansson", "libsodium", "nettle", "zlib", "libzmq"]
+    names = ["lua5.4", "jansson", "libsodium", "zlib", "libzmq"]
     flags = subprocess.check_output(["pkg-config", "--cflags", "--libs", *names], text=True).split()
     own = [str(path) for path in (ROOT / "bindings/lua").glob("*.c")]
     command = ["gcc", "-std=gnu11", "-w", "-shared", "-fPIC", "-o", tmp_path / "quorate/core.so"]

@@ -137,24 +137,8 @@ def test_missing_packages_are_named_at_once(tmp_path: Path) -> None:
     )
     assert done.returncode != 0
     line = next(line for line in done.stderr.splitlines() if "apt install" in line)
-    wanted = "libjansson-dev libsodium-dev nettle-dev zlib1g-dev libxxhash-dev libzmq3-dev liblua5.4-dev"
+    wanted = "libjansson-dev libsodium-dev zlib1g-dev libxxhash-dev libzmq3-dev liblua5.4-dev"
     assert {*wanted.split(), "libcmocka-dev"} <= set(line.split()), done.stderr
-
-
-def test_nettle_4_has_another_signature(tmp_path: Path) -> None:
-    """nettle 4's md5_digest has no length argument. The test declares what the file needs as nettle 4.0
-    does.
-    """
-    (tmp_path / "nettle").mkdir()
-    (tmp_path / "nettle/version.h").write_text("#define NETTLE_VERSION_MAJOR 4\n")
-    (tmp_path / "nettle/md5.h").write_text(
-        "#include <stddef.h>\n#include <stdint.h>\n"
-        "#define MD5_DIGEST_SIZE 16\nstruct md5_ctx { int state; };\n"
-        "void md5_init(struct md5_ctx *);\nvoid md5_update(struct md5_ctx *, size_t, const uint8_t *);\n"
-        "void md5_digest(struct md5_ctx *, uint8_t *);\n"
-    )
-    folders = [f"-I{folder}" for folder in (tmp_path, ROOT / "core/include", ROOT / "core/src")]
-    run("cc", "-std=c11", "-D_GNU_SOURCE", "-fsyntax-only", *folders, ROOT / "core/src/placement/points.c")
 
 
 def test_a_free_threaded_python_is_refused(tmp_path: Path) -> None:

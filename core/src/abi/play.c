@@ -1,28 +1,36 @@
-/* The interactive page (bindings/play). It is part of the library if the build was given the page. */
+/* The interactive page (bindings/play). It is part of the library, or in a checkout a file that is built later. */
 #include <string.h>
 
 #include "abi/cluster.h"
 #include "abi/last_error.h"
+#include "base/file.h"
 
 #define NODES_MAX 25 /* more do not fit */
 #define BEGINS "data-start=\""
 
-#ifdef QRT_HAVE_PLAY
-extern const unsigned char view_play[];
-extern const size_t view_play_size;
+/* The page; empty if this build has none. */
+static struct bytes built_page(void) {
+#if defined(QRT_HAVE_PLAY)
+    extern const unsigned char view_play[];
+    extern const size_t view_play_size;
+    return bytes_of(view_play, view_play_size);
+#elif defined(QRT_PLAY_FILE)
+    static _Thread_local struct buffer file;
+    struct error e = {0};
+    buffer_clear(&file);
+    if (file_read(QRT_PLAY_FILE, FILE_SIZE_MAX, &file, &e)) buffer_clear(&file);
+    return bytes_of(file.data, file.size);
+#else
+    return (struct bytes){0};
 #endif
+}
 
 qrt_status play_page(uint16_t nodes, struct bytes *page, struct error *e) {
-#ifdef QRT_HAVE_PLAY
-    *page = bytes_of(view_play, view_play_size);
-    if (nodes <= NODES_MAX) return QRT_OK;
-    return error_set(e, QRT_ERANGE, "the page shows up to %d nodes, not %u", NODES_MAX, nodes);
-#else
-    (void)nodes;
-    *page = (struct bytes){0};
+    if (nodes > NODES_MAX) return error_set(e, QRT_ERANGE, "the page shows up to %d nodes, not %u", NODES_MAX, nodes);
+    *page = built_page();
+    if (page->size) return QRT_OK;
     return error_set(e, QRT_EUNSUPPORTED,
-                     "this build has no page to play with: `make play` in the sources adds it, and wheels have it");
-#endif
+                     "this build has no page to play with: `make play` in the sources adds it, and pip installs it");
 }
 
 /* Validates the options by creating a cluster. A challenge's cluster is defined by the page. */

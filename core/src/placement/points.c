@@ -9,25 +9,13 @@
  *
  * The option `hash` applies to keys. If nodes have no weights, these clients place the nodes by it too. A 32-bit
  * position is stored in the upper half of the 64 bits. */
-#include <nettle/md5.h>
-#include <nettle/version.h>
 #include <stdio.h>
 #include <zlib.h>
 
 #include "base/check.h"
 #include "base/hash.h"
+#include "placement/md5.h"
 #include "placement/ring.h"
-
-static void md5_of(const void *data, size_t size, uint8_t digest[MD5_DIGEST_SIZE]) {
-    struct md5_ctx context;
-    md5_init(&context);
-    md5_update(&context, size, data);
-#if NETTLE_VERSION_MAJOR >= 4
-    md5_digest(&context, digest);
-#else
-    md5_digest(&context, MD5_DIGEST_SIZE, digest);
-#endif
-}
 
 /* Word w (0..3) of a digest, read as ketama reads it. */
 static uint64_t digest_word(const uint8_t *digest, int w) {

@@ -15,6 +15,7 @@ from typing import Any, ClassVar
 
 from quorate import plain
 from quorate._bridge.ffi import encode, ffi, lib
+from quorate._bridge.lua import interpreter
 from quorate._marking.guards import Stopped
 from quorate._user.node import Node
 from quorate._user.requests import written
@@ -46,10 +47,8 @@ class Host:
     """The interpreter. It ends when its input does."""
 
     def __init__(self) -> None:
-        from quorate.cli.lua_runs import _find_lua, _lua_paths
-
-        paths = _lua_paths()
-        command = [_find_lua(paths), "-e", "require 'quorate.hosted'.serve()"]
+        lua, paths = interpreter()
+        command = [lua, "-e", "require 'quorate.hosted'.serve()"]
         self._process = subprocess.Popen(command, env=paths, stdin=subprocess.PIPE, stdout=subprocess.PIPE)
         self.numbers = itertools.count(1)
         self.gone: list[int] = []  # nodes that the interpreter may forget

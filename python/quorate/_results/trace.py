@@ -10,6 +10,7 @@ from typing import TYPE_CHECKING, Any
 
 from quorate._bridge.extras import need
 from quorate._bridge.ffi import Handle, Seconds, ffi, lib, shown, text_at, to_ns, view
+from quorate._bridge.page import with_page
 from quorate._results.ballots import Ballot
 from quorate._results.catalogue import Table
 from quorate._results.display import Result, html_table
@@ -221,7 +222,7 @@ class Trace(Result):
             }.values():
                 stack.enter_context(own.silent_rerun())
             other = stack.enter_context(beside._handle.held()) if beside is not None else ffi.NULL
-            return self._handle.text(draw, other, number, events)
+            return with_page(lambda: self._handle.text(draw, other, number, events))
 
     def save(
         self,

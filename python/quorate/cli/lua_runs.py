@@ -4,8 +4,6 @@ from __future__ import annotations
 
 import argparse
 import json
-import os
-import shutil
 import subprocess
 import sys
 import tempfile
@@ -13,18 +11,18 @@ from pathlib import Path
 from typing import Any
 
 from quorate._bridge.ffi import file_text
+from quorate._bridge.lua import interpreter
 from quorate._runs.captures import is_capture
 from quorate.cli.output import NOT_DONE
-from quorate.errors import ArgumentError, FailedError, NotFoundError
+from quorate.errors import ArgumentError, FailedError
 
-LUA = ("5.4", "5.5")  # the versions of Lua that the module supports
 _PROGRAM = """
 local q = require "quorate"
-local answer <close> = assert(io.open(arg[1], "w"))
+local answer <close> = assert(io.open(arg[1], "wb"))
 local done, text = pcall(function(run, more)
    %s
 end, arg[2], arg[3])
-answer:write(done and text or tostring(text):match "^.-/again%%.lua:%%d+: (.*)" or tostring(text))
+answer:write(done and text or tostring(text):match "^.-again%%.lua:%%d+: (.*)" or tostring(text))
 if not done then
    answer:close()
    os.exit(2)
@@ -34,7 +32,7 @@ _WORK = {
     "replay": """local c = assert(q.replay(run))
    local result = assert(c:check())
    if more then
-      local picture <close> = assert(io.open(more, "w"))
+      local picture <close> = assert(io.open(more, "wb"))
       picture:write(assert(c.trace:svg()))
    end
    return tostring(result)""",
@@ -63,7 +61,7 @@ def repeated(arguments: argparse.Namespace, what: str, more: str | None = None) 
     """
     with tempfile.TemporaryDirectory() as folder:
         program, answer = Path(folder, "again.lua"), Path(folder, "answer")
-        program.write_text(_PROGRAM % _WORK[what], encoding="utf-8")
+        program.write_text(_PROGRAM % _WORK[what], encoding="utf-8", newline="\n")
         given = [str(word) for word in (answer, arguments.file, more) if word is not None]
         code, report = run_lua(program, given, arguments.json)
         text = answer.read_text(encoding="utf-8") if answer.exists() else ""
@@ -74,12 +72,12 @@ def repeated(arguments: argparse.Namespace, what: str, more: str | None = None) 
 
 def run_lua(script: Path, arguments: list[str], to_stderr: bool) -> tuple[int, dict[str, Any]]:
     """Runs a Lua script. Returns its exit code, and the report of its last check."""
-    paths = _lua_paths()
+    lua, environment = interpreter()
     with tempfile.TemporaryDirectory() as folder:
         path = Path(folder) / "report.json"
         done = subprocess.run(
-            [_find_lua(paths), str(script), *arguments],
-            env={**paths, "QUORATE_REPORT": str(path)},
+            [lua, str(script), *arguments],
+            env={**environment, "QUORATE_REPORT": str(path)},
             stdout=sys.stderr if to_stderr else None,
             check=False,
         )
@@ -88,28 +86,3 @@ def run_lua(script: Path, arguments: list[str], to_stderr: bool) -> tuple[int, d
     if code < 0:
         return 128 - code, report
     return (NOT_DONE if code == 1 else code), report
-
-
-def _find_lua(paths: dict[str, str]) -> str:
-    """Finds an interpreter that can load the module. Only the version that it was built for can."""
-    names = [name for version in LUA for name in (f"lua{version}", f"lua{version.replace('.', '')}")]
-    found = [path for name in [*names, "lua"] if (path := shutil.which(name))]
-    for path in found:
-        loads = [path, "-e", "require 'quorate.core'"]
-        if not subprocess.run(loads, env=paths, capture_output=True, check=False).returncode:
-            return path
-    if found:
-        why = "it is not built, or for another version of Lua; `make build` builds it"
-        raise NotFoundError(f"{' and '.join(found)} cannot load the Lua module: {why}")
-    raise NotFoundError(f"there is no interpreter of Lua {' or '.join(LUA)}; on Debian: apt install lua5.4")
-
-
-def _lua_paths() -> dict[str, str]:
-    """The environment, with the places where `make build` and `cmake --install` put Lua files and modules."""
-    paths = dict(os.environ)
-    for version in LUA:
-        share, lib = (Path(sys.prefix, place, "lua", version) for place in ("share", "lib"))
-        for name, own in (("LUA_PATH", f"{share}/?.lua;{share}/?/init.lua"), ("LUA_CPATH", f"{lib}/?.so")):
-            only = f"{name}_{version.replace('.', '_')}"  # Lua reads the variable with its version first
-            paths[only] = f"{own};{os.environ.get(only, os.environ.get(name, ';'))};"
-    return paths

@@ -1,0 +1,30 @@
+# With packaging/patches/libzmq, and with only inproc, ipc and tcp, and CURVE by libsodium.
+set(CMAKE_POLICY_VERSION_MINIMUM 3.5) # its own files are older than CMake 4 accepts
+set(CMAKE_POLICY_DEFAULT_CMP0077 NEW) # its options obey these variables
+set(CMAKE_WARN_DEPRECATED OFF)
+foreach(option WITH_OPENPGM WITH_NORM WITH_VMCI WITH_LIBBSD WITH_TLS WITH_PERF_TOOL WITH_DOCS ENABLE_WS ENABLE_DRAFTS
+               ENABLE_PRECOMPILED ENABLE_CPACK BUILD_SHARED BUILD_TESTS ZMQ_BUILD_TESTS)
+  set(${option} OFF)
+endforeach()
+set(ENABLE_CURVE ON)
+set(CMAKE_DISABLE_FIND_PACKAGE_Sodium ON) # we have found it, or built it
+set(SODIUM_FOUND ON)
+set(SODIUM_LIBRARIES library_libsodium)
+get_target_property(SODIUM_INCLUDE_DIRS library_libsodium INTERFACE_INCLUDE_DIRECTORIES)
+if(NOT SODIUM_INCLUDE_DIRS)
+  set(SODIUM_INCLUDE_DIRS "")
+endif()
+# C++'s condition variables would need a newer libstdc++ than anything else here does.
+set(ZMQ_CV_IMPL pthreads CACHE STRING "")
+set(CMAKE_CXX_FLAGS "${CMAKE_CXX_FLAGS} -w")
+set(CMAKE_CXX_FLAGS_RELEASE -O2)
+add_subdirectory(${source} ${source}-build EXCLUDE_FROM_ALL SYSTEM)
+add_library(library_libzmq ALIAS libzmq-static)
+
+# The same objects as a shared library, which packaging/prove_libzmq.py can load.
+file(CONFIGURE OUTPUT ${source}-build/empty.cpp CONTENT "")
+add_library(libzmq_to_prove MODULE EXCLUDE_FROM_ALL ${source}-build/empty.cpp)
+target_link_libraries(libzmq_to_prove PRIVATE $<LINK_LIBRARY:WHOLE_ARCHIVE,libzmq-static>)
+set_target_properties(libzmq_to_prove PROPERTIES PREFIX "")
+
+quorate_carry(libzmq ${source}/COPYING.LESSER ${source}/COPYING ${here}/../packaging/patches/libzmq/README ${patches})

@@ -1,0 +1,38 @@
+"""In a checkout, builds the page of ``quorate play`` when it is first needed. An installed package has it."""
+
+from __future__ import annotations
+
+import os
+import subprocess
+import sys
+from collections.abc import Callable
+from pathlib import Path
+
+from quorate.errors import UnsupportedError
+
+CHECKOUT = Path(__file__).parents[3]
+
+
+def with_page(call: Callable[[], str]) -> str:
+    """The result of a call of the library that needs the page."""
+    try:
+        return call()
+    except UnsupportedError as error:
+        in_checkout = (CHECKOUT / "bindings/play").is_dir() and (CHECKOUT / "Makefile").is_file()
+        if "make play" not in str(error) or not in_checkout or os.environ.get("QUORATE_NO_BUILD"):
+            raise
+    _build()
+    return call()
+
+
+def _build() -> None:
+    """Runs `make play`. Its output goes through sys.stderr, so that a notebook shows it too."""
+    print("quorate: building the page with `make play`, once; it takes a minute or two", file=sys.stderr)
+    command = ["make", "-s", "-C", str(CHECKOUT), "play"]
+    with subprocess.Popen(command, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True) as make:
+        for line in make.stdout or ():
+            step = line.startswith("[") and "]" in line  # "[12/340] Building ...": the count is enough
+            print(f"\r{line[: line.index(']') + 1]} " if step else line, end="", file=sys.stderr, flush=True)
+    print(file=sys.stderr)
+    if make.returncode:
+        raise UnsupportedError(f"there is no page to play with: `make play` has failed in {CHECKOUT}")
