@@ -7,9 +7,7 @@ A failing seed is run again with fewer and fewer of the test's faults, as long a
 from __future__ import annotations
 
 import json
-import os
 import re
-import shlex
 import sys
 import tempfile
 import warnings
@@ -24,6 +22,7 @@ import pytest
 from quorate._cluster.cluster import Cluster
 from quorate._cluster.plan import Plan, directive
 from quorate._results.catalogue import verbs, version
+from quorate._system import relative_path, system
 
 TRIES = 200  # the most runs of a test while its failure is shrunk
 SETTLINGS = 3  # how often a cluster runs on for `eventually`; a fault or a request begins the wait again
@@ -284,13 +283,13 @@ class Seeds:
         file = folder / f"{name}-{number}.json"
         data = {"quorate": version(), "test": item.nodeid, "seed": number, "without": without}
         data["failure"] = failure.harm or repr(failure.error)
-        file.write_text(json.dumps(data, indent=1) + "\n", encoding="utf-8")
+        file.write_text(json.dumps(data, indent=1) + "\n", encoding="utf-8", newline="\n")
         here = item.config.invocation_params.dir
-        test = "::".join([os.path.relpath(item.path, here), *item.nodeid.split("::")[1:]])
+        test = "::".join([relative_path(item.path, here), *item.nodeid.split("::")[1:]])
         lines = []
         if failure.page:
             page = file.with_suffix(".html")
-            page.write_text(failure.page, encoding="utf-8")
-            lines = [f"what happened: {os.path.relpath(page, here)}"]
-        replay = shlex.join(["pytest", test, f"--quorate-replay={os.path.relpath(file, here)}"])
-        return [*lines, f"again: {replay}"]
+            page.write_text(failure.page, encoding="utf-8", newline="\n")
+            lines = [f"what happened: {relative_path(page, here)}"]
+        replay = ["pytest", test, f"--quorate-replay={relative_path(file, here)}"]
+        return [*lines, f"again: {' '.join(map(system.quoted, replay))}"]

@@ -20,6 +20,7 @@ from typing import Any
 import pytest
 import quorate as q
 from quorate._deploy.remote import node_command
+from quorate._system import system
 
 PATIENCE = 120.0  # seconds; only a hang reaches this, however busy the machine is
 STEADY = {"election_timeout": "600ms"}  # for tests that need one leader throughout
@@ -109,7 +110,7 @@ class ByHand:
     def said(self, node: int) -> str:
         return (self.folder / f"n{node}.err").read_text(encoding="utf-8")
 
-    def kill(self, node: int, number: int = signal.SIGKILL) -> int:
+    def kill(self, node: int, number: int = system.KILL) -> int:
         process = self.running.pop(node)
         process.send_signal(number)
         return process.wait(PATIENCE)

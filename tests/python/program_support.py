@@ -23,18 +23,22 @@ BUILDERS = {".c": ["cc", "-pthread"], ".go": ["go", "build"], ".rs": ["rustc", "
 
 
 def lacks_virtual_time() -> bool:
+    if sys.platform != "linux":
+        return True
     with warnings.catch_warnings(record=True) as caught:
         warnings.simplefilter("always")
         q.Program("/bin/sh")
     return bool(caught)
 
 
-virtual = pytest.mark.skipif(lacks_virtual_time(), reason="this host has no virtual time")
+virtual = pytest.mark.skipif(lacks_virtual_time(), reason="this host has no virtual time, which needs Linux")
 
 
 @functools.cache
 def command(name: str) -> list[str]:
     """The command of a program. Skips the test if its language is missing; CI has Python and C."""
+    if sys.platform != "linux":
+        pytest.skip("needs Linux: programs as nodes")
     source = PROGRAMS / name
     if source.suffix == ".py":
         return [*PYTHON, str(source)]

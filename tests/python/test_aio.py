@@ -4,8 +4,8 @@ import asyncio
 import contextlib
 import gc
 import inspect
-import resource
 import statistics
+import sys
 import time
 from pathlib import Path
 
@@ -31,6 +31,15 @@ def awaited(coroutine):
     return asyncio.run(asyncio.wait_for(coroutine, 5 * PATIENCE))
 
 
+def sleeps() -> int:
+    """How often this thread has slept. Only Linux counts that."""
+    if sys.platform != "linux":
+        return 0
+    import resource
+
+    return resource.getrusage(resource.RUSAGE_THREAD).ru_nvcsw
+
+
 @contextlib.asynccontextmanager
 async def watched():
     """The loop's other tasks wait for at most 50 ms of this thread's work, and the thread seldom sleeps
@@ -39,10 +48,10 @@ async def watched():
     work, waits, over = [], [], False
 
     async def watch():
-        then = time.thread_time(), resource.getrusage(resource.RUSAGE_THREAD).ru_nvcsw
+        then = time.thread_time(), sleeps()
         while not over:
             await asyncio.sleep(0)
-            now = time.thread_time(), resource.getrusage(resource.RUSAGE_THREAD).ru_nvcsw
+            now = time.thread_time(), sleeps()
             work.append(now[0] - then[0])
             waits.append(now[1] - then[1])
             then = now

@@ -7,7 +7,6 @@ import contextlib
 import json
 import os
 import re
-import resource
 import shutil
 import signal
 import subprocess
@@ -578,6 +577,8 @@ def test_a_disk_without_room_for_the_beginning(hand: ByHand) -> None:
     """A full disk is no configuration error, so systemd should retry: the exit code differs from that of a
     wrong file.
     """
+
+    import resource
 
     def no_room() -> None:
         signal.signal(signal.SIGXFSZ, signal.SIG_IGN)

@@ -118,6 +118,14 @@ class HangsError(BaseException):
     """Ends a call that hangs, which must not be able to catch it."""
 
 
+ALARM = getattr(signal, "SIGALRM", signal.SIGABRT)
+
+
+def _set_alarm(seconds: float) -> None:
+    if hasattr(signal, "setitimer"):  # on Windows a call that hangs stops the test run
+        signal.setitimer(signal.ITIMER_REAL, seconds)
+
+
 def _alarm(*_: object) -> None:
     raise HangsError
 
@@ -126,14 +134,14 @@ def _alarm(*_: object) -> None:
 def elsewhere(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Iterator[None]:
     """Relative paths go to a temporary folder, and a call that hangs is ended."""
     monkeypatch.chdir(tmp_path)
-    before = signal.signal(signal.SIGALRM, _alarm)
+    before = signal.signal(ALARM, _alarm)
     yield
-    signal.signal(signal.SIGALRM, before)
+    signal.signal(ALARM, before)
 
 
 def fault_of(call: Callable[[], Any]) -> str:
     """What is wrong with how it ended, or ""."""
-    signal.setitimer(signal.ITIMER_REAL, PATIENCE)
+    _set_alarm(PATIENCE)
     try:
         made = call()
         if inspect.iscoroutine(made):
@@ -145,7 +153,7 @@ def fault_of(call: Callable[[], Any]) -> str:
     except Exception as error:
         return f"{type(error).__name__}: {error}"
     finally:
-        signal.setitimer(signal.ITIMER_REAL, 0)
+        _set_alarm(0)
     return ""
 
 

@@ -3,6 +3,7 @@ reads for ever.
 """
 
 import os
+import re
 import shutil
 import subprocess
 import sys
@@ -53,7 +54,10 @@ def _make(folder: Path, kind: str) -> Path:
     return path
 
 
-@pytest.mark.parametrize("kind", SAYS)
+ONLY_LINUX = {"device": pytest.mark.linux("/dev/zero"), "huge": pytest.mark.linux("a sparse file")}
+
+
+@pytest.mark.parametrize("kind", [pytest.param(kind, marks=ONLY_LINUX.get(kind, ())) for kind in SAYS])
 @pytest.mark.parametrize("reader", READERS)
 def test_what_is_no_file_is_refused(tmp_path, reader, kind):
     """A pipe would block, a device might never end, and a terabyte is too large for a plan."""
@@ -62,7 +66,7 @@ def test_what_is_no_file_is_refused(tmp_path, reader, kind):
         with pytest.raises(q.NotFoundError, match="is not a capture"):
             q.replay(path)
         return
-    with pytest.raises(q.StorageError, match=str(path)) as caught:
+    with pytest.raises(q.StorageError, match=re.escape(str(path))) as caught:
         READERS[reader](path)
     assert SAYS[kind] in str(caught.value) and isinstance(caught.value, OSError)
 

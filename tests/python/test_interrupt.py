@@ -5,7 +5,6 @@ process.
 from __future__ import annotations
 
 import os
-import resource
 import shutil
 import signal
 import subprocess
@@ -17,6 +16,7 @@ import pytest
 import quorate as q
 from live_support import PATIENCE, eventually
 
+pytestmark = pytest.mark.linux("groups of processes, and /proc")
 BUSY = 10.0  # seconds of processor time in all; a command takes one, and goes on if it misses the signal
 
 # Runs the command line, and closes a pipe to signal that its interpreter has started.
@@ -79,6 +79,8 @@ def session_of(pid: int) -> list[int]:
 
 def work_of_children() -> float:
     """Seconds of processor time of the processes that have ended."""
+    import resource
+
     used = resource.getrusage(resource.RUSAGE_CHILDREN)
     return used.ru_utime + used.ru_stime
 

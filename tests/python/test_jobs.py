@@ -6,8 +6,9 @@ import sys
 
 import pytest
 import quorate as q
+from quorate._system import system
 
-pytestmark = [pytest.mark.slow, pytest.mark.skipif(sys.platform != "linux", reason="workers are forked")]
+pytestmark = pytest.mark.slow
 SMALL = {"seeds": 6, "events": 300, "workload": {"clients": 1}}
 
 
@@ -27,6 +28,8 @@ def first_wins():
 
 
 def children():
+    if sys.platform == "win32":
+        return {pid for pid, parent, *_ in system.processes() if parent == os.getpid()}
     with open(f"/proc/self/task/{os.getpid()}/children", encoding="ascii") as file:
         return set(file.read().split())
 
@@ -35,8 +38,7 @@ def test_the_result_and_the_saved_runs_are_those_of_one_job(tmp_path):
     kind, here, seen = first_wins(), os.getpid(), tmp_path / "processes"
 
     def odd_seed(run):
-        with seen.open("a") as file:
-            print(os.getpid(), file=file)
+        (seen / str(os.getpid())).touch()
         return run.seed % 2 == 1
 
     def found(jobs):
@@ -45,8 +47,9 @@ def test_the_result_and_the_saved_runs_are_those_of_one_job(tmp_path):
         report = {**result.report, "seconds": 0, "jobs": 0}
         return repr(report), files, result.rows[["seed", "hash", "violated"]].tolist()
 
+    seen.mkdir()
     several = found(3)
-    processes = set(map(int, seen.read_text().split()))
+    processes = set(map(int, os.listdir(seen)))
     assert len(processes) == 3 and here not in processes
     assert several == found(1) and len(several[1]) >= 3
 

@@ -258,7 +258,8 @@ def test_the_time_limit_holds_whatever_the_code_does(tmp_path):
     marks = q.mark(tmp_path, timeout=0.5, jobs=3, **SHORT)
     assert [grade.points for grade in marks] == [0, 0, 0]
     assert all(grade.hints[0].startswith("time limit: its code") for grade in marks)
-    assert "0.5 s of processor time (loops.py, line 6: try: 10**10**10)" in marks["loops"].hints[0]
+    place = "" if sys.platform == "win32" else " (loops.py, line 6: try: 10**10**10)"  # inside one call of C
+    assert f"0.5 s of processor time{place}" in marks["loops"].hints[0]
     assert "slept or waited for more than 0.5 s (sleeps.py, line 2" in marks["sleeps"].hints[0]
 
 

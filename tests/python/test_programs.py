@@ -19,6 +19,7 @@ import quorate as q
 from live_support import eventually
 from lua_support import run_lua
 from program_support import PROGRAMS, PYTHON, command, program, run, virtual
+from quorate._system import system
 from quorate.cli import main
 
 pytestmark = pytest.mark.skipif(sys.platform != "linux", reason="programs run only on Linux")
@@ -337,8 +338,8 @@ def processes_in(folder: Path) -> list[str]:
 @pytest.mark.parametrize(
     ("flags", "number"),
     [
-        ([], signal.SIGKILL),
-        (["--real-time"], signal.SIGKILL),
+        ([], system.KILL),
+        (["--real-time"], system.KILL),
         (["--real-time", "--seeds", "4"], signal.SIGINT),
     ],
 )

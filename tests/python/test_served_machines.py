@@ -10,6 +10,7 @@ from pathlib import Path
 import pytest
 import quorate as q
 from live_support import PATIENCE, eventually
+from quorate._system import system
 from test_live_machines import Served
 
 
@@ -25,7 +26,7 @@ class Clock(Served):
     machine = "Clock"
 
 
-def restart(hand: Served, node: int, number: int = signal.SIGKILL) -> None:
+def restart(hand: Served, node: int, number: int = system.KILL) -> None:
     hand.kill(node, number)
     hand.start(node)
 

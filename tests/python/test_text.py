@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import os
-import pty
 import shlex
 import subprocess
 import sys
@@ -91,7 +90,7 @@ def test_what_goes_to_a_terminal(tmp_path: Path) -> None:
     assert piped.returncode == 2 and "\x1b" not in piped.stderr and "red" in piped.stderr
     unknown = subprocess.run([*words, "\x1b[31m"], capture_output=True, text=True)
     assert unknown.returncode == 2 and "\x1b" not in unknown.stderr
-    owner, terminal = pty.openpty()
+    owner, terminal = os.openpty()
     assert subprocess.run(words, stdout=terminal, stderr=terminal).returncode == 2
     said = os.read(owner, 10000)
     os.close(terminal)

@@ -5,7 +5,6 @@ and loses no finding.
 from __future__ import annotations
 
 import json
-import os
 import shutil
 import signal
 import subprocess
@@ -72,7 +71,7 @@ class Slow(q.StateMachine):
 
 def _interrupt(after: float) -> None:
     time.sleep(after)
-    os.kill(os.getpid(), signal.SIGINT)
+    signal.raise_signal(signal.SIGINT)
 
 
 @pytest.mark.parametrize("after", [0.05, 0.13, 0.31])
@@ -117,6 +116,7 @@ print(done, why:match "interrupted!", up, #c.tracebacks)
 """
 
 
+@pytest.mark.linux("SIGINT for another process")
 def test_ctrl_c_is_no_crash_of_a_node_in_lua() -> None:
     """The same in Lua."""
     if not shutil.which("lua5.4"):
@@ -129,6 +129,7 @@ def test_ctrl_c_is_no_crash_of_a_node_in_lua() -> None:
         assert process.stdout.read() == "false\tinterrupted!\t3\t0\n"
 
 
+@pytest.mark.linux("SIGINT for another process")
 def test_an_interrupted_campaign_keeps_what_it_found(tmp_path: Path) -> None:
     """Failing runs are saved as soon as they are found. The output says what was found, and how to replay
     it.

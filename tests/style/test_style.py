@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import ast
 import os
 import re
 import subprocess
@@ -88,6 +89,27 @@ def test_one_python_module_touches_cffi() -> None:
     modules = [p for p in FILES if p.startswith("python/quorate/") and p.endswith(".py")]
     touching = [path for path in modules if pattern.search(read(path))]
     assert len(touching) <= 1, touching
+
+
+def test_python_is_the_same_on_every_system() -> None:
+    """Only _system/ asks for the system. Text files name their encoding, and written ones their line ends."""
+    faults = []
+    for path in FILES:
+        if not re.fullmatch(r"python/quorate/(?!_system/|_soak/).*\.py", path):
+            continue
+        for node in ast.walk(ast.parse(read(path))):
+            text = ast.unparse(node) if isinstance(node, ast.Call | ast.Attribute) else ""
+            if text in ("sys.platform", "os.name"):
+                faults.append(f"{path}:{node.lineno}: move this into _system/")
+            if not isinstance(node, ast.Call) or "devnull" in text or "installed." in text:
+                continue
+            name = getattr(node.func, "attr", getattr(node.func, "id", ""))
+            writes = name == "write_text" or (name == "open" and re.search(r"'[wa]'", text))
+            if (writes and "newline=" not in text) or (
+                (writes or name == "read_text") and "utf-8" not in text
+            ):
+                faults.append(f"{path}:{node.lineno}: name the encoding, and newline= for writing")
+    report(faults)
 
 
 def test_no_path_of_one_machine() -> None:

@@ -34,6 +34,7 @@ def _buffer(values: Any, code: str) -> Any:
             view.c_contiguous
             and view.format.lstrip("@=<") in _BUFFER_FORMATS[code]
             and view.format[:1] != ">"
+            and view.itemsize == array.array(code).itemsize  # on Windows, "l" has 32 bits
         ):
             return view
     except (TypeError, ValueError):

@@ -12,6 +12,7 @@ from collections.abc import Generator
 from typing import Any
 
 from quorate._bridge.ffi import Handle
+from quorate._system import system
 
 PATIENCE = 0.5  # seconds of real time before a bar appears
 WITH_END = "{desc}: {percentage:3.0f}%|{bar}| {n:.1f} of {total:.1f} s"  # no rate: s/s is confusing
@@ -27,8 +28,8 @@ def _notebook() -> bool:
 
 def _watched() -> bool:
     """Whether the output is a terminal that can redraw a line, or a notebook's kernel."""
-    terminal = getattr(sys.stderr, "isatty", lambda: False)() and os.environ.get("TERM", "dumb") != "dumb"
-    return _notebook() or bool(terminal)
+    terminal = getattr(sys.stderr, "isatty", lambda: False)()
+    return _notebook() or bool(terminal and os.environ.get("TERM", system.TERMINAL) != "dumb")
 
 
 class Line:

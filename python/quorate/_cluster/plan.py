@@ -251,7 +251,7 @@ class Plan(Hinted):
 
     def save(self, path: str | Path) -> None:
         """Writes the plan to a file as JSON."""
-        with open(path, "w", encoding="utf-8") as file:
+        with open(path, "w", encoding="utf-8", newline="\n") as file:
             file.write(self.to_json() + "\n")
 
     # --- as data ---

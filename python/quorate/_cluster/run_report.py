@@ -33,5 +33,5 @@ def note(trace_hash: str, verdicts: dict[str, str]) -> None:
     last.update(hash=trace_hash, verdicts=verdicts)
     path = os.environ.get("QUORATE_REPORT")
     if path:
-        with open(path, "w", encoding="utf-8") as file:
+        with open(path, "w", encoding="utf-8", newline="\n") as file:
             file.write(json.dumps({"hash": trace_hash, "verdicts": verdicts}) + "\n")

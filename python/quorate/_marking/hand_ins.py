@@ -25,7 +25,7 @@ from quorate._user.specification import _declared
 from quorate.errors import ArgumentError, NotFoundError
 
 SOURCES = (".py", ".lua")
-_STANDARD = os.path.dirname(os.__file__)
+_STANDARD = (os.path.dirname(os.__file__), os.path.join(sys.base_prefix, "DLLs"))
 _PROTOCOL = re.compile(
     r"^\s*class \w+\(.*\bNode\b|^\s+def on_\w+\(|\bfunction \w+[.:]on_|\bon_\w+ *= *function", re.M
 )
@@ -72,7 +72,7 @@ class HandInRuns(OwnRuns):
 
 def _entries(folder: Path) -> list[Path]:
     skipped = ("__pycache__", "__MACOSX")
-    return sorted(one for one in folder.iterdir() if one.name[0] != "." and one.name not in skipped)
+    return [folder / name for name in sorted(os.listdir(folder)) if name[0] != "." and name not in skipped]
 
 
 def _files(folder: Path) -> Iterator[Path]:
@@ -214,7 +214,7 @@ def main_file(hand_in: HandIn, wanted: str | None) -> Path:
         found = [one for one in found if one.stem not in imported] or found
     if len(found) == 1:
         return found[0]
-    names = ", ".join(str(one.relative_to(hand_in.path)) for one in found)
+    names = ", ".join(one.relative_to(hand_in.path).as_posix() for one in found)
     if found:
         raise NotFoundError(f"the folder has several files with a protocol, {names}: hand in one of them")
     raise NotFoundError("the folder has no Python file, Lua file or program with a protocol")

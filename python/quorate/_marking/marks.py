@@ -27,6 +27,7 @@ from quorate._results.display import Report, report_text
 from quorate._runs.campaigns import Campaign, list_plan
 from quorate._runs.grading import Grade, grade_of
 from quorate._runs.seed_run import PropertyFunction
+from quorate._system import relative_path
 from quorate._user.locate import place_of
 from quorate._user.node import Node
 from quorate.errors import ArgumentError, FailedError, RangeError, UnsupportedError
@@ -145,10 +146,10 @@ def _write(path: Path, text: str) -> None:
     """Replaces a file in one step, so that an interrupted call leaves no half of it."""
     path.parent.mkdir(parents=True, exist_ok=True)
     if path.exists() and not path.is_file():  # such as /dev/stdout
-        path.write_text(text, encoding="utf-8")
+        path.write_text(text, encoding="utf-8", newline="\n")
         return
     partial = path.with_name(f".{path.name}.partial")
-    partial.write_text(text, encoding="utf-8", errors="replace")
+    partial.write_text(text, encoding="utf-8", errors="replace", newline="\n")
     partial.replace(path)
 
 
@@ -271,7 +272,7 @@ class Marking:
         if "marks" in self._files:
             self._remove_pages(pages.values())
             home = self._files["marks"].parent
-            named = {name: hand_ins.readable(os.path.relpath(page, home)) for name, page in pages.items()}
+            named = {name: hand_ins.readable(relative_path(page, home)) for name, page in pages.items()}
             table = {"grades": grades, "skipped": skipped, "pages": named}
             _write(self._files["marks"], report_text("marks-csv", table))
         if "gradescope" in self._files:

@@ -19,18 +19,18 @@ import sys
 import tempfile
 import time
 from collections.abc import Iterator, Mapping, Sequence
-from contextlib import suppress
 from pathlib import Path
 from typing import Any
 
-from quorate._marking.usage import COUNTED, Families, Usage
+from quorate._marking.usage import COUNTED, Families, ListedFamilies, Usage
+from quorate._system import system
 
 PERIOD = 0.05  # seconds between two looks
 PAUSE_MAX = 0.25  # of a longer pause no more counts: this process was stopped, or the machine slept
-UNCOUNTED_FACTOR = 10  # where the system does not count processor time, real time counts divided by this
 OWN_LIMITS = {"time": 120.0, "run": 120.0, "sleep": 60.0}  # while a worker starts, or explains a failure
 STACK_LOOKS = 100  # for which a worker may print its stack before it is killed
 _FRAME = re.compile(r'^  File "(.*)", line (\d+) in ', re.M)
+_ESCAPE = re.compile(r"\\(?:x[0-9a-f]{2}|u[0-9a-f]{4}|U000[0-9a-f]{5})")
 _NO_MEMORY = re.compile(r"MemoryError|out of memory|not enough memory|Cannot allocate memory", re.I)
 
 
@@ -62,7 +62,7 @@ class Worker:
             stdout=subprocess.DEVNULL,
             stderr=self._errors,
             env=environment,
-            start_new_session=True,
+            **system.OWN_GROUP,
         )
         self._rest, self._usage, self._looked = b"", Usage(), time.monotonic()
         self._used = {"time": 0.0, "run": 0.0, "sleep": 0.0}
@@ -79,10 +79,10 @@ class Worker:
     def _count(self, now: Usage) -> None:
         looked = time.monotonic()
         passed, self._looked = min(looked - self._looked, PAUSE_MAX), looked
-        work = max(now.work - self._usage.work, 0) if COUNTED else passed / UNCOUNTED_FACTOR
+        work = max(now.work - self._usage.work, 0)
         self._used["time"] += work
         self._used["run"] += work
-        if COUNTED and not now.ready and now.busy >= self._usage.busy:
+        if not now.ready and now.busy >= self._usage.busy:
             self._used["sleep"] += max(passed - max(work, now.busy - self._usage.busy), 0)
         self._usage = now._replace(work=max(now.work, self._usage.work))
         self._peak = max(self._peak, now.memory)
@@ -106,7 +106,7 @@ class Worker:
             self.told.setdefault("stopped", self._death())
         elif not ended and (reason := self._exceeded()):
             self.told["stopped"], self._stack_looks = reason, 1
-            self.process.terminate()  # it prints its stack, and ends
+            system.stop(self.process)
         return ended
 
     def _said(self) -> str:
@@ -117,9 +117,11 @@ class Worker:
 
     def _where(self) -> str:
         """The hand-in's innermost line in the stack that the worker has printed."""
-        for file, line in _FRAME.findall(self._said()):
-            file = file.encode("ascii", "replace").decode("unicode_escape") if os.sep == "/" else file
-            if file.startswith(self._own + os.sep):
+        own = (self._own + os.sep).encode("ascii", "backslashreplace").decode()  # as faulthandler writes it
+        for shown, line in _FRAME.findall(self._said()):
+            if shown.startswith(own):
+                rest = _ESCAPE.sub(lambda found: chr(int(found[0][2:], 16)), shown[len(own) :])
+                file = os.path.join(self._own, rest)
                 linecache.checkcache(file)
                 return f"{Path(file).name}, line {line}: {linecache.getline(file, int(line)).strip()[:80]}"
         return ""
@@ -133,10 +135,8 @@ class Worker:
 
     def close(self, families: Families) -> None:
         """Kills the process and all that it has started, and removes its files."""
-        if hasattr(os, "killpg"):
-            for pid in (-self.process.pid, *set(families.members(self.process.pid)) - {self.process.pid}):
-                with suppress(OSError):
-                    os.kill(pid, signal.SIGKILL)
+        system.kill_family(self.process.pid, families.members(self.process.pid))
+        families.forget(self.process.pid)
         self.process.kill()
         self.process.communicate()
         self._lines.close()
@@ -146,7 +146,7 @@ class Worker:
 
 def run_all(requests: Sequence[Mapping[str, Any]], jobs: int) -> Iterator[tuple[int, dict[str, Any]]]:
     """Runs a worker for each request, `jobs` at a time. Yields the number and the report of each."""
-    waiting, families = list(enumerate(requests))[::-1], Families()
+    waiting, families = list(enumerate(requests))[::-1], Families() if COUNTED else ListedFamilies()
     running: dict[int, Worker] = {}
     try:
         while waiting or running:

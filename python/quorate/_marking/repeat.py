@@ -10,7 +10,7 @@ from typing import Any
 from quorate._bridge.ffi import lib
 from quorate._marking import hand_ins
 from quorate._marking.exam import CLAIMED, DECLARED, SERVED, apart
-from quorate._user.locate import Place, find
+from quorate._user.locate import Place, file_name, find
 from quorate._user.node import Node
 from quorate.errors import NotFoundError, ParseError
 
@@ -31,7 +31,7 @@ def recall_hand_in(
 
     def found(places: Sequence[Place]) -> Iterator[tuple[Place, Any]]:
         for one in places:
-            if file := _first(Path(one.get("file", "")), near / Path(one.get("file", "")).name):
+            if file := _first(Path(one.get("file", "")), near / file_name(one.get("file", ""))):
                 with apart(str(file.resolve().parent)):
                     function = find({**one, "file": str(file)})[0]
                 yield one, function
@@ -40,7 +40,7 @@ def recall_hand_in(
 
     judges = [function for _, function in found(properties)] if given is None else given
     claims = list(found(place.get("claims", [])))
-    name = Path(place["file"]).name
+    name = file_name(place["file"])
     main = _first(Path(place["file"]), near / name, near / str(place.get("called") or name))
     if main is None:
         raise NotFoundError(f"the run needs {name}: put that file beside the run's file")

@@ -1,12 +1,17 @@
-"""What a process and its descendants have used, as Linux counts it."""
+"""What a process and its descendants have used."""
 
 from __future__ import annotations
 
 import os
+import time
 from collections.abc import Collection
 from typing import NamedTuple
 
-COUNTED = os.path.exists("/proc/self/stat")  # elsewhere only the wall clock is known
+from quorate._system import system
+
+COUNTED = os.path.exists("/proc/self/stat")  # elsewhere there is only a list of all processes
+LIST_PERIOD = 0.2  # seconds between two such lists, which are costly
+UNCOUNTED_FACTOR = 10  # where even that list is missing, real time counts divided by this
 
 
 class Usage(NamedTuple):
@@ -35,7 +40,7 @@ class Families:
 
     def look(self, roots: Collection[int]) -> None:
         """Finds the processes that have begun or ended since the last look."""
-        alive = {int(name) for name in os.listdir("/proc") if name.isdigit()} if COUNTED else set()
+        alive = {int(name) for name in os.listdir("/proc") if name.isdigit()}
         self._roots = {pid: root for pid, root in self._roots.items() if pid in alive}
         self._roots.update({pid: pid for pid in roots})
         for pid in sorted(alive - self._roots.keys()):
@@ -59,3 +64,46 @@ class Families:
                     max(found.memory, int(stat[21]) * os.sysconf("SC_PAGE_SIZE")),
                 )
         return found
+
+    def forget(self, root: int) -> None:
+        """The family has ended, and a new process may get its id."""
+
+
+class ListedFamilies(Families):
+    """The same without /proc. The time in the queue for a processor is unknown there, so a family counts as
+    ready if it has worked since the last list.
+    """
+
+    def __init__(self) -> None:
+        super().__init__()
+        self._listed = time.monotonic()
+        self._usage: dict[int, Usage] = {}
+        self._work: dict[int, float] = {}  # of each member
+
+    def look(self, roots: Collection[int]) -> None:
+        passed = time.monotonic() - self._listed
+        if passed < LIST_PERIOD:
+            return
+        self._listed += passed
+        listed = {one[0]: one[1:] for one in system.processes()}
+        parents = {pid: one[0] for pid, one in listed.items() if pid not in roots}
+        self._roots, new = {}, {pid: pid for pid in roots if pid in listed}
+        while new:
+            self._roots |= new
+            new = {pid: new[parent] for pid, parent in parents.items() if parent in new}
+        before, self._work = self._work, {pid: listed[pid][1] for pid in self._roots}
+        usage = {}
+        for root in roots:
+            members = self.members(root)
+            more = sum(max(self._work[pid] - before.get(pid, 0), 0) for pid in members)
+            more = more if members else min(passed, 2 * LIST_PERIOD) / UNCOUNTED_FACTOR
+            work, ready = self.usage(root).work + more, more > 0 or any(listed[pid][2] for pid in members)
+            usage[root] = Usage(work, work, ready, max((listed[pid][3] for pid in members), default=0))
+        self._usage = usage
+
+    def usage(self, root: int) -> Usage:
+        return self._usage.get(root, Usage(ready=True))
+
+    def forget(self, root: int) -> None:
+        self._usage.pop(root, None)
+        self._work.pop(root, None)

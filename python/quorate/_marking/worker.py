@@ -8,14 +8,12 @@ import json
 import os
 import pickle
 import random
-import signal
 import subprocess
 import sys
 import threading
 import traceback
 import warnings
 from collections.abc import Generator, Iterator, Mapping
-from contextlib import suppress
 from pathlib import Path
 from typing import Any
 
@@ -31,6 +29,7 @@ from quorate._marking.scenarios import play_all
 from quorate._runs.campaigns import Campaign
 from quorate._runs.seed_run import SeedRun
 from quorate._runs.twice import Twice
+from quorate._system import system
 from quorate._user import watchdog
 from quorate._user.callbacks import place_in_code
 from quorate._user.locate import find
@@ -126,32 +125,21 @@ class MarkedRuns(HandInRuns):
         return Twice(False, (run.hash, ""), event, (both[0].strip(), both[1].strip())).text
 
 
-def _limit(limits: Mapping[str, float]) -> None:
-    """Sets the limits that the system enforces. Processes that this one starts inherit them."""
-    with suppress(ImportError):
-        import resource
-
-        wanted = {resource.RLIMIT_DATA: int(limits["memory"]), resource.RLIMIT_FSIZE: FILE_BYTES_MAX}
-        for which, most in {**wanted, resource.RLIMIT_CORE: 0}.items():
-            with suppress(OSError, ValueError):  # a lower limit is set already
-                resource.setrlimit(which, (most, most))
-
-
 def _end_with_parent(pipe: int) -> None:
-    os.read(pipe, 1)
-    if hasattr(os, "killpg"):
-        os.killpg(0, signal.SIGKILL)
+    if os.read(pipe, 1):  # see system.stop
+        faulthandler.dump_traceback(2)
+    system.kill_family(os.getpid(), ())
     os._exit(1)
 
 
 def _detach(watched: bool) -> None:
     """Gives the hand-in no input, and drops what it prints. Errors of the interpreter are still written."""
-    if watched:
-        threading.Thread(target=_end_with_parent, args=(os.dup(0),), daemon=True).start()
+    pipe = os.dup(0)
     os.dup2(os.open(os.devnull, os.O_RDONLY), 0)
+    if watched:
+        threading.Thread(target=_end_with_parent, args=(pipe,), daemon=True).start()
     faulthandler.enable(2)
-    if hasattr(faulthandler, "register"):
-        faulthandler.register(signal.SIGTERM, 2, chain=True)
+    system.show_stack_when_stopped()
     sys.stdout = sys.stderr = open(os.devnull, "w", encoding="utf-8", errors="replace")  # noqa: SIM115
     sys.dont_write_bytecode = True
     sys.argv[1:] = []
@@ -223,7 +211,7 @@ def _run_again(request: Mapping[str, Any], exam: Exam, folder: Path, seed: str, 
     kind.time_limit = float("inf")
     run = SeedRun(with_specification(kind, **exam.claims), exam.drawn(), int(seed))
     if run.hash != first_hash:
-        (folder / "events").write_text("".join(line + "\n" for line in run.trace.lines()), "utf-8")
+        (folder / "events").write_bytes("".join(line + "\n" for line in run.trace.lines()).encode())
 
 
 def main() -> None:
@@ -240,7 +228,7 @@ def main() -> None:
         tell(refused=f"{type(error).__name__}: {error}")
         os._exit(1)
     os.chdir(folder / "work")
-    _limit(request["limits"])
+    system.confine(int(request["limits"]["memory"]), FILE_BYTES_MAX)
     random.seed(len(again))
     try:
         if again:

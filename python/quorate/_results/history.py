@@ -155,7 +155,7 @@ class History(Plotted, Hinted, metaclass=HintedClass):
         if (ending := Path(path).suffix.lower()) in _OTHER_FORMATS.split():
             warn(f"save() writes JSON, not {ending}: end the name in .json or .edn, or use to_pandas()")
         text = self.edn() if str(path).endswith(".edn") else self.json()
-        Path(path).write_text(text, encoding="utf-8", errors="surrogateescape")
+        Path(path).write_text(text, encoding="utf-8", errors="surrogateescape", newline="\n")
 
     @property
     def operations(self) -> list[Mapping[str, Any]]:

@@ -245,7 +245,7 @@ class Trace(Result):
         elif between is not None or wide:
             raise ArgumentError(f"`between` and `wide` are for pictures: name the file {Path(path).stem}.svg")
         else:
-            Path(path).write_text(self.html(beside=beside, play=play), encoding="utf-8")
+            Path(path).write_text(self.html(beside=beside, play=play), encoding="utf-8", newline="\n")
 
     def ballots(self) -> list[Ballot]:
         """The ballots whose value was proposed or accepted, in the order of their first events.

@@ -20,7 +20,7 @@ from quorate._cluster.plan import Plan
 from quorate._cluster.workload import Workload
 from quorate._results.display import Report
 from quorate._runs.executors import in_order, ranges, spread
-from quorate._runs.workers import forked, workers_for
+from quorate._runs.workers import in_workers, workers_for
 from quorate.errors import ArgumentError, WrongTypeError
 
 if TYPE_CHECKING:
@@ -83,7 +83,7 @@ class Violation(Report, kind="violation"):
     def save(self, path: str | Path) -> Path:
         """Writes the run to a file for ``quorate replay``."""
         path = Path(path)
-        path.write_text(json.dumps(self.run, indent=1) + "\n", encoding="utf-8")
+        path.write_text(json.dumps(self.run, indent=1) + "\n", encoding="utf-8", newline="\n")
         return path
 
 
@@ -217,7 +217,7 @@ class Campaign:
         if executor is not None:
             return self._run_in_parts(partial(spread, executor))
         if self._user_runs and (jobs := workers_for(self.spec.get("jobs"))):
-            return self._run_in_parts(partial(forked, jobs))
+            return self._run_in_parts(partial(in_workers, jobs))
         with self._handle.held(), Progress("campaign", self.spec.get("seeds", 0), "seeds") as progress:
             for done in self.steps():
                 progress.update(done)

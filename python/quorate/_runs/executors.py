@@ -3,7 +3,8 @@
 from __future__ import annotations
 
 from collections.abc import Callable, Generator, Iterable, Iterator, Sequence
-from concurrent.futures import Executor, as_completed
+from concurrent.futures import Executor, Future
+from queue import Empty, SimpleQueue
 from typing import Any, TypeVar
 
 from quorate.errors import WrongTypeError
@@ -24,9 +25,16 @@ def spread(
             "client.get_executor()"
         )
     waiting = {executor.submit(function, *task): i for i, task in enumerate(tasks)}
+    ended: SimpleQueue[Future[T]] = SimpleQueue()
     try:
-        for future in as_completed(waiting):
-            yield waiting[future], future.result()
+        for future in waiting:
+            future.add_done_callback(ended.put)
+        while waiting:
+            try:
+                future = ended.get(timeout=0.2)  # on Windows, Ctrl-C does not end a wait
+            except Empty:
+                continue
+            yield waiting.pop(future), future.result()
     finally:
         for future in waiting:
             future.cancel()

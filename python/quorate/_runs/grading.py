@@ -21,6 +21,7 @@ from quorate._runs.campaigns import Campaign, list_plan
 from quorate._runs.seed_run import PropertyFunction, names_of
 from quorate._runs.twice import enough
 from quorate._runs.user_runs import OwnRuns
+from quorate._system import split_place
 from quorate._user import watchdog
 from quorate._user.locate import class_of, is_beside
 from quorate._user.node import Node
@@ -226,11 +227,11 @@ def _load_submission(file: str | os.PathLike[str]) -> tuple[type[Node], str]:
     and the reason.
     """
     where, loading = os.fspath(file), _Loading()
-    checked_path(where.partition(":")[0])
+    checked_path(split_place(where)[0])
     watchdog.watch(loading)
     for name in _BROUGHT:
         sys.modules.pop(name, None)
-    before, folder = set(sys.modules), str(Path(where.partition(":")[0]).resolve().parent)
+    before, folder = set(sys.modules), str(Path(split_place(where)[0]).resolve().parent)
     try:
         return loading(where), ""
     except (ArgumentError, NotFoundError) as error:

@@ -29,7 +29,7 @@ from quorate._results.plot_axes import axes_for, literal
 from quorate._runs.campaigns import list_plan
 from quorate._runs.executors import ranges, spread
 from quorate._runs.user_runs import OwnRuns
-from quorate._runs.workers import forked, workers_for
+from quorate._runs.workers import in_workers, workers_for
 from quorate._user.byzantine import classes_of
 from quorate._user.node import Node
 from quorate._user.program import Program
@@ -272,7 +272,7 @@ class SweepResult(Result, Hinted, metaclass=HintedClass):
         """The rows of :meth:`to_pandas` as CSV text. With a path, also writes them to that file."""
         text = self._csv or self._handle.text(lib.qrt_sweep_csv)
         if path is not None:
-            Path(path).write_text(text, encoding="utf-8")
+            Path(path).write_text(text, encoding="utf-8", newline="\n")
         return text
 
     def plot(self, name: str | None = None, ax: Any = None, *, against: str | None = None) -> Any:
@@ -402,7 +402,7 @@ def sweep(
     if executor is not None:
         _run_in_parts(handle, partial(spread, executor), rows)
     elif protocols.classes and workers_for(jobs):
-        _run_in_parts(handle, partial(forked, workers_for(jobs)), rows)
+        _run_in_parts(handle, partial(in_workers, workers_for(jobs)), rows)
     elif "own" in spec:
         with ThreadPoolExecutor(jobs or os.cpu_count()) as threads:
             _run_in_parts(handle, partial(spread, threads), rows, 1)

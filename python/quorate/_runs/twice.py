@@ -93,10 +93,13 @@ def _run_child(kind: type[Node], seed: int, spec: dict[str, Any], out: Path, num
         **os.environ,
         _IN_CHILD: "1",
         "PYTHONHASHSEED": str(number),
+        "PYTHONIOENCODING": "utf-8",
         "PYTHONPATH": os.pathsep.join(p for p in sys.path if p),
     }
-    command = [sys.executable, "-m", "quorate._runs.twice", request]
-    done = subprocess.run(command, env=environment, capture_output=True, text=True, check=False)
+    command = [sys.executable, "-m", "quorate._runs.twice"]  # a plan may be too long for a command line
+    done = subprocess.run(
+        command, env=environment, input=request, capture_output=True, encoding="utf-8", errors="replace"
+    )
     if done.returncode:
         raise ScriptError(f"a fresh process could not run {kind.__qualname__}: {done.stderr.strip()[-2000:]}")
     return done.stdout.split()[-1]
@@ -145,10 +148,10 @@ def _main(text: str) -> None:
     """The child process: makes one run, writes its events to a file, and prints its hash."""
     request = json.loads(text)
     run = SeedRun(_load(request), request["spec"], request["seed"])
-    with Path(request["out"]).open("w", encoding="utf-8") as out:
+    with Path(request["out"]).open("w", encoding="utf-8", newline="\n") as out:
         out.writelines(line + "\n" for line in run.trace.lines())
     print(run.hash)
 
 
 if __name__ == "__main__":
-    _main(sys.argv[1])
+    _main(sys.argv[1] if sys.argv[1:] else sys.stdin.read())

@@ -2,7 +2,7 @@
 
 A copy has every class and function that this process has, also those of a script, a notebook or a function's
 body, and it hashes text in the same way. So nothing of the user's is pickled, and a run there is the same as
-here. Only results, warnings and errors travel back.
+here. Only results, warnings and errors travel back. Systems that cannot fork use fresh_workers.py.
 """
 
 from __future__ import annotations
@@ -17,6 +17,7 @@ from collections.abc import Callable, Generator, Sequence
 from contextlib import suppress
 from typing import TYPE_CHECKING, Any, NoReturn, TypeVar
 
+from quorate._system import FORKS
 from quorate.errors import ScriptError
 
 if TYPE_CHECKING:
@@ -27,8 +28,19 @@ _shown: dict[Any, Any] = {}  # the registry of the warnings that workers have se
 
 
 def workers_for(jobs: int | None) -> int:
-    """How many workers run the user's code. 0: this process does. Only Linux can fork safely."""
-    return jobs if jobs and jobs > 1 and sys.platform == "linux" else 0
+    """How many workers run the user's code. 0: this process does."""
+    return jobs if jobs and jobs > 1 else 0
+
+
+def in_workers(
+    jobs: int, function: Callable[..., T], tasks: Sequence[tuple[Any, ...]]
+) -> Generator[tuple[int, T], None, None]:
+    """Runs the tasks in the kind of worker that this system has; see `forked`."""
+    if FORKS:
+        return forked(jobs, function, tasks)
+    from quorate._runs.fresh_workers import fresh
+
+    return fresh(jobs, function, tasks)
 
 
 def forked(
@@ -82,12 +94,22 @@ def _fork() -> int:
 
 def _result(worker: Connection) -> Any:
     try:
-        result, error, warned = worker.recv()
+        answer = worker.recv()
     except (EOFError, ConnectionError):
+        answer = None
+    return outcome(answer)
+
+
+def outcome(answer: Any) -> Any:
+    """The result in an answer of `attempt`. Repeats its warnings, and raises its error. None: the worker has
+    died.
+    """
+    if answer is None:
         raise ScriptError(
             "a worker process died while it ran your code: it was killed, ran out of memory, or called "
             "os._exit(); run with jobs=1 to see why"
-        ) from None
+        )
+    result, error, warned = answer
     for message, category, file, line in warned:
         warnings.warn_explicit(message, category, file, line, registry=_shown)
     if error is not None:
@@ -106,23 +128,29 @@ def _serve(
         if watchdog := sys.modules.get("quorate._user.watchdog"):
             watchdog.forget()
         while True:
-            task, result, error = tasks[parent.recv()], None, None
-            with warnings.catch_warnings(record=True) as caught:
-                try:
-                    result = function(*task)
-                except BaseException as raised:
-                    error = _portable(raised)
+            answer = attempt(function, tasks[parent.recv()])
             _flush()
-            warned = {(str(w.message), w.filename, w.lineno): _portable_kind(w.category) for w in caught}
-            parent.send((result, error, [(text, kind, *place) for (text, *place), kind in warned.items()]))
+            parent.send(answer)
     finally:
         os._exit(0)
 
 
-def _portable(error: BaseException) -> BaseException:
+def attempt(function: Callable[..., Any], task: tuple[Any, ...], pickler: Any = pickle) -> Any:
+    """Runs a task in a worker. Returns its result, its error and its warnings, which `pickler` can send."""
+    result, error = None, None
+    with warnings.catch_warnings(record=True) as caught:
+        try:
+            result = function(*task)
+        except BaseException as raised:
+            error = _portable(raised, pickler)
+    warned = {(str(w.message), w.filename, w.lineno): _portable_kind(w.category) for w in caught}
+    return result, error, [(text, kind, *place) for (text, *place), kind in warned.items()]
+
+
+def _portable(error: BaseException, pickler: Any) -> BaseException:
     """The error itself if it survives pickling, else a ScriptError with its traceback."""
     try:
-        pickle.loads(pickle.dumps(error))
+        pickle.loads(pickler.dumps(error))
     except Exception:
         return ScriptError("".join(traceback.format_exception(error)))
     return error

@@ -20,6 +20,7 @@ from pathlib import Path
 
 from quorate._deploy.remote import Remote, connect, keygen, node_command
 from quorate._results.status import NodeStatus, Status
+from quorate._system import system
 from quorate.errors import OperatingError
 
 PATIENCE = 60.0  # seconds that anything may take, on a busy machine
@@ -95,7 +96,7 @@ class Host:
         if self.process:
             self.process.send_signal(number)
 
-    def end(self, number: int = signal.SIGKILL) -> None:
+    def end(self, number: int = system.KILL) -> None:
         """Ends the node if it was started, by default with SIGKILL, as a power cut would. Raises
         UnmendedError if it had already exited.
         """

@@ -20,6 +20,7 @@ from contextlib import contextmanager, suppress
 from dataclasses import dataclass
 from pathlib import Path
 
+from quorate._bridge.extras import need_live
 from quorate._bridge.progress import Progress
 from quorate._deploy.remote import Remote
 from quorate._soak.hosts import Operator, UnmendedError, until
@@ -220,6 +221,7 @@ def accidents(rounds: int = 100, *, nodes: int = 5, clients: int = 8, seed: int 
     rounds = at_least(1, "a soak", "rounds", rounds)
     nodes = at_least(3, "a soak of mistakes", "nodes", nodes)
     clients = at_least(1, "a soak", "clients", clients)
+    need_live()
     folder, began, failure = Path(tempfile.mkdtemp(prefix="quorate-mistakes-")), time.monotonic(), ""
     try:
         with Progress("soak", rounds, "rounds") as progress, Trial(folder, nodes, clients) as trial:

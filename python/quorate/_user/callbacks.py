@@ -96,7 +96,7 @@ def place_in_code(error: BaseException) -> str:
     """The file and the line of the user's code that raised an error, or ""."""
     frames = traceback.extract_tb(error.__traceback__)
     last = [frame for frame in frames if not is_library(frame.filename)][-1:]
-    return f"{last[0].filename.rsplit('/', 1)[-1]}, line {last[0].lineno}: {last[0].line}" if last else ""
+    return f"{os.path.basename(last[0].filename)}, line {last[0].lineno}: {last[0].line}" if last else ""
 
 
 def explain(method: str, error: BaseException) -> str:

@@ -22,8 +22,10 @@ from collections.abc import Callable
 from types import CodeType, ModuleType
 from typing import Any
 
+from quorate._bridge.extras import need_live
 from quorate._bridge.ffi import encode, ffi, lib
 from quorate._user.callbacks import explain
+from quorate._user.derived import Derived
 from quorate.errors import UnsupportedError, UsageError
 
 _CARGO = "/proc/self/fd/7"
@@ -33,6 +35,7 @@ class Launch:
     """What a cluster needs to start a node's interpreter: a command line, and the packed class."""
 
     def __init__(self, kind: Callable[..., Any]) -> None:
+        need_live()
         if not sys.executable:
             raise UnsupportedError(
                 "a live cluster of your own code starts Python for each node, but sys.executable is empty"
@@ -65,7 +68,7 @@ def pack(kind: Callable[..., Any]) -> bytes:
     if by_value:
         cloudpickle.register_pickle_by_value(module)
     try:
-        return _pack_by_value(cloudpickle.CloudPickler, kind)
+        return pack_by_value(cloudpickle.CloudPickler, kind)
     except Exception as error:
         raise UsageError(
             f"the class {short_name} cannot be handed to the interpreters of a live cluster: {error}"
@@ -75,7 +78,7 @@ def pack(kind: Callable[..., Any]) -> bytes:
             cloudpickle.unregister_pickle_by_value(module)
 
 
-def _pack_by_value(pickler: Any, kind: Callable[..., Any]) -> bytes:
+def pack_by_value(pickler: Any, kind: object) -> bytes:
     """Pickles by value, and keeps the file names for tracebacks, which some versions of cloudpickle drop."""
     reduce = pickler.dispatch_table[CodeType]
 
@@ -83,9 +86,13 @@ def _pack_by_value(pickler: Any, kind: Callable[..., Any]) -> bytes:
         make, args = reduce(code)
         return make, tuple(code.co_filename if arg == "<dynamic-code>" else arg for arg in args)
 
+    def override(self: Any, one: object) -> Any:
+        """cloudpickle would lose the arguments that a derived class carries, such as its invariants."""
+        return NotImplemented if isinstance(one, Derived) else pickler.reducer_override(self, one)
+
     file = io.BytesIO()
     table = ChainMap({CodeType: with_file}, pickler.dispatch_table)
-    type("Packer", (pickler,), {"dispatch_table": table})(file).dump(kind)
+    type("Packer", (pickler,), {"dispatch_table": table, "reducer_override": override})(file).dump(kind)
     return file.getvalue()
 
 

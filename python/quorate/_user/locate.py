@@ -11,11 +11,12 @@ import sys
 import traceback
 import warnings
 from collections.abc import Callable, Iterable, Mapping
-from pathlib import Path
+from pathlib import Path, PureWindowsPath
 from types import ModuleType
 from typing import Any
 
 from quorate._bridge.ffi import checked_path, lib
+from quorate._system import split_place
 from quorate._user.byzantine import mixed
 from quorate._user.derived import as_written, given_to
 from quorate._user.node import Node
@@ -102,6 +103,11 @@ def _hash(path: str) -> str:
     return f"{lib.qrt_hash(data, len(data)):016x}"
 
 
+def file_name(path: str) -> str:
+    """The last part of a path in a run file, which any system may have written."""
+    return Path(path).name if path.startswith("/") else PureWindowsPath(path).name
+
+
 def find(place: Place, beside: Path | None = None) -> tuple[Any, bool]:
     """Returns the object at a place, and whether its file is unchanged.
 
@@ -119,7 +125,7 @@ def find(place: Place, beside: Path | None = None) -> tuple[Any, bool]:
         return found, True
     path = file
     if not os.path.exists(path) and beside is not None:
-        path = str(beside / Path(file).name)
+        path = str(beside / file_name(file))
     if not os.path.exists(path):
         raise NotFoundError(
             f"the run needs {name} in {file}, and that file is gone: put it back, or beside the run's file"
@@ -137,19 +143,23 @@ def _resolve(module: ModuleType | None, name: str) -> Any:
     return found
 
 
+def _normal(path: str) -> str:
+    return os.path.normcase(os.path.abspath(path))
+
+
 def loaded(path: str, name: str = "") -> ModuleType:
     """The module of a file. It is loaded unless this process already has it. `name` is its earlier module
     name.
     """
-    same = os.path.abspath(path)
+    same = _normal(path)
     for module in list(sys.modules.values()):
         file = getattr(module, "__file__", None)
-        if isinstance(file, str) and os.path.abspath(file) == same:
+        if isinstance(file, str) and _normal(file) == same:
             stale = vars(module).get(_AS_LOADED, "") not in ("", _hash(path))
             return load_file(path) if stale else module  # a module that the user imported is never reloaded
     if "." in name and importlib.util.find_spec(name.partition(".")[0]):
         module = importlib.import_module(name)  # by name, because modules of a package may import each other
-        if os.path.abspath(module.__file__ or "") == same:
+        if _normal(module.__file__ or "") == same:
             return module
     return load_file(path)
 
@@ -188,7 +198,7 @@ def is_beside(module: object, folder: str) -> bool:
 
 def class_of(where: str) -> type[Node]:
     """Loads the class derived from Node in a file, or FILE:CLASS."""
-    path, _, name = where.partition(":")
+    path, name = split_place(where)
     if path.endswith(".lua"):
         raise ArgumentError(
             f"{path}: a protocol in Lua is judged by a script in Lua, with q.campaign, q.grade, q.twice"

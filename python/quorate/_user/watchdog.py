@@ -10,7 +10,10 @@ does. There are two limits, and the load of the machine counts in neither:
 
 A loop without end is cut at the same event on every run; a handler that merely takes about as long as the
 limit may or may not be. A handler inside a C function is cut when that returns. On the main thread a signal
-makes calls such as `time.sleep` and `input` return.
+makes calls such as `time.sleep` and `input` return; on Windows only `time.sleep`.
+
+Only Linux has the times of a thread. Elsewhere the processor time of the whole process counts, and a wait for
+a processor counts as sleep.
 """
 
 from __future__ import annotations
@@ -26,10 +29,12 @@ from pathlib import Path
 from types import CodeType, FrameType
 from typing import Any, NamedTuple
 
+from quorate._system import THREAD_CLOCKS, system
+
 _PERIOD = 0.5  # seconds between two looks
 _COUNTED = 0.75  # of what has passed between two, at most
 _WAIT_FACTOR = 10  # a handler may sleep or block so many times as long as it may work
-_WAKE = signal.SIGURG  # which programs ignore by default
+_WAKE = signal.Signals[system.WAKE]
 
 HANDLERS: frozenset[CodeType] = frozenset()  # of the callbacks under which handlers run
 _watched: weakref.WeakSet[Any] = weakref.WeakSet()
@@ -129,13 +134,15 @@ def _stop(thread: int, call: FrameType) -> None:
         return  # it has returned while its times were read
     ctypes.pythonapi.PyThreadState_SetAsyncExc(ctypes.c_ulong(thread), ctypes.py_object(EndlessLoop))
     if thread == threading.main_thread().ident and signal.getsignal(_WAKE) is _wake:
-        signal.pthread_kill(thread, _WAKE)
+        system.wake(thread)
 
 
 def _clocks() -> dict[int, int]:
     """The clock of each thread's processor time. To ask for that of a thread that has ended may crash. These
     iterators are lazy, so `dict` lists the threads and asks for their clocks without giving up the GIL.
     """
+    if not THREAD_CLOCKS:
+        return dict.fromkeys(sys._current_frames(), 0)
     threads, same = itertools.tee(itertools.chain.from_iterable(itertools.starmap(sys._current_frames, [()])))
     try:
         return dict(zip(threads, map(time.pthread_getcpuclockid, same), strict=True))
@@ -145,6 +152,8 @@ def _clocks() -> dict[int, int]:
 
 def _times(clock: int, real: float) -> _Times | None:
     """None if the thread has ended."""
+    if not THREAD_CLOCKS:
+        return _Times(real, time.process_time(), 0.0)
     task = ~(clock >> 3)  # Linux numbers the clock after its thread
     try:
         queued = int(Path(f"/proc/self/task/{task}/schedstat").read_bytes().split()[1]) / 1e9

@@ -24,8 +24,10 @@ import sys
 import warnings
 from collections.abc import Sequence
 
+from quorate._bridge.extras import need_live
+from quorate._system import system
 from quorate.cli.command import hint
-from quorate.cli.families import COMMANDS, parser
+from quorate.cli.families import COMMANDS, LIVE_FAMILIES, parser
 from quorate.cli.output import tell
 from quorate.errors import DataError, QuorateError, UsageError
 
@@ -46,7 +48,7 @@ def main(arguments: Sequence[str] | None = None) -> int:
     try:
         for stream in (sys.stdout, sys.stderr):  # bytes that are not UTF-8 are written back unchanged
             if isinstance(stream, io.TextIOWrapper):
-                stream.reconfigure(errors="surrogateescape")
+                stream.reconfigure(errors="surrogateescape", **{} if stream.isatty() else system.PIPED_TEXT)
         words = list(sys.argv[1:] if arguments is None else arguments)
         if not words:
             parser(()).print_help(sys.stderr)
@@ -54,6 +56,9 @@ def main(arguments: Sequence[str] | None = None) -> int:
         if words[0] not in COMMANDS and not words[0].startswith("-"):
             near = hint(words[0], COMMANDS) or ";"
             parser(()).error(f"there is no command {words[0]!r}{near} `quorate help` lists them all")
+        live = words[0] in COMMANDS and COMMANDS[words[0]].family in LIVE_FAMILIES
+        if live and not {"-h", "--help", "--version"} & {*words}:
+            need_live()
         given = parser(_needed(words[0])).parse_args(words)
         with warnings.catch_warnings():
             warnings.showwarning = lambda message, *_, **__: tell(f"quorate: warning: {message}")
@@ -64,10 +69,6 @@ def main(arguments: Sequence[str] | None = None) -> int:
     except KeyboardInterrupt:
         tell("quorate: interrupted")
         return INTERRUPTED
-    except BrokenPipeError:
-        # The reader has closed the pipe. Redirect the output, or the interpreter's last flush fails again.
-        os.dup2(os.open(os.devnull, os.O_WRONLY), sys.stdout.fileno())
-        return FAILED
     except (UsageError, DataError, UnicodeDecodeError) as error:
         tell(f"quorate: {error}")
         return USAGE
@@ -75,6 +76,9 @@ def main(arguments: Sequence[str] | None = None) -> int:
         tell(f"quorate: {error}")
         return FAILED
     except OSError as error:
+        if system.is_broken_pipe(error):  # redirect the output, or the interpreter's last flush fails again
+            os.dup2(os.open(os.devnull, os.O_WRONLY), sys.stdout.fileno())
+            return FAILED
         name = f"{error.filename}: " if error.filename else ""
         tell(f"quorate: {name}{error.strerror or error}")
         return FAILED if error.errno in (errno.ENOSPC, errno.EDQUOT, errno.EIO) else USAGE

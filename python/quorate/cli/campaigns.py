@@ -14,6 +14,7 @@ from quorate._cluster.plan import Plan
 from quorate._runs import campaigns
 from quorate._runs.captures import is_capture, replay_capture
 from quorate._runs.shrinking import shrink_steps
+from quorate._system import split_place
 from quorate.cli import flags
 from quorate.cli.command import Parser
 from quorate.cli.flags import (
@@ -201,14 +202,14 @@ def explore(arguments: argparse.Namespace) -> int:
     )
     options = {name: getattr(arguments, name) for name in names}
     protocol = arguments.protocol
-    if arguments.invariant or protocol.partition(":")[0].endswith((".py", ".lua")):
+    if arguments.invariant or split_place(protocol)[0].endswith((".py", ".lua")):
         from quorate.cli.user_code import load_invariants
 
         protocol, options["invariants"] = load_invariants(protocol, arguments.invariant)
     if arguments.constraint:
         from quorate.cli.user_code import load_function
 
-        file = "" if isinstance(protocol, str) else arguments.protocol.partition(":")[0]
+        file = "" if isinstance(protocol, str) else split_place(arguments.protocol)[0]
         options["constraint"] = load_function(arguments.constraint, file, "--constraint")
     if arguments.client:
         options["clients"] = [operations.split(",") for operations in arguments.client]
@@ -244,7 +245,7 @@ def replay(arguments: argparse.Namespace) -> int:
             raise RangeError(f"--last takes a number of events from 1 on, not {arguments.last}")
         replayed = replay_capture(arguments.file, arguments.bug, LOOKED_AT if arguments.last else None)
         if arguments.picture:
-            Path(arguments.picture).write_text(replayed.trace.svg(), encoding="utf-8")
+            Path(arguments.picture).write_text(replayed.trace.svg(), encoding="utf-8", newline="\n")
         if arguments.id is not None and arguments.id not in (n["node"] for n in replayed.nodes):
             raise NotFoundError(f"there is no node {arguments.id}; nodes are 1 to {len(replayed.nodes)}")
         lines = _last_events(replayed.trace, arguments.id, arguments.last or 0)
@@ -260,7 +261,7 @@ def replay(arguments: argparse.Namespace) -> int:
         run = json.loads(file_text(arguments.file))
         expected = run.get("hash")
         if arguments.picture:
-            Path(arguments.picture).write_text(cluster.trace.svg(), encoding="utf-8")
+            Path(arguments.picture).write_text(cluster.trace.svg(), encoding="utf-8", newline="\n")
     same = expected is None or int(str(expected), 16) == int(result.hash, 16)
     why = result.explain()
     data = {**check_data(result), "same": same, "explained": [p.explained for p in result.violations]}
@@ -290,7 +291,7 @@ def view(arguments: argparse.Namespace) -> int:
     """Writes the run's page, and opens it unless --html names a file."""
     page = _page_of(arguments)
     path = Path(arguments.html or _new_page())
-    path.write_text(page, encoding="utf-8")
+    path.write_text(page, encoding="utf-8", newline="\n")
     show(arguments, {"file": str(path)}, f"the view of this run: {typed(path)}")
     if not arguments.html:
         import webbrowser
@@ -365,7 +366,7 @@ def shrink(arguments: argparse.Namespace) -> int:
         run = _shrink_aloud(path, arguments)
     else:
         run = q.shrink(path, arguments.keep, seconds=arguments.seconds)
-    out.write_text(json.dumps(run, indent=1) + "\n", encoding="utf-8")
+    out.write_text(json.dumps(run, indent=1) + "\n", encoding="utf-8", newline="\n")
     counts = run["shrunk"]
     lines = [f"{counts['from']} directives, now {counts['to']}, after {counts['tries']} runs"]
     lines += [f"  {json.dumps(directive)}" for directive in run["plan"]["directives"]]

@@ -12,6 +12,7 @@ from pathlib import Path
 from typing import Any
 
 import quorate as q
+from quorate._system import split_place, system
 from quorate.cli import flags
 from quorate.cli.command import Parser
 from quorate.cli.flags import (
@@ -54,7 +55,7 @@ def check(arguments: argparse.Namespace) -> int:
     unknown verdict.
     """
     model, initial = _model(arguments.model, arguments.initial)
-    entries = [_check_file(arguments, path, model, initial) for path in arguments.histories]
+    entries = [_check_file(arguments, path, model, initial) for path in system.expanded(arguments.histories)]
     verdicts = [str(entry["verdict"]) for entry in entries if entry["verdict"]]
     verdict = worst(verdicts) if verdicts else None
     if arguments.json and verdict:
@@ -119,7 +120,7 @@ def _check_file(arguments: argparse.Namespace, path: str, model: str, initial: s
         tell(f"quorate: {reason}")
         return {"file": path, "verdict": None, "error": reason}
     if arguments.picture and verdict.picture:
-        Path(arguments.picture).write_text(verdict.picture, encoding="utf-8")
+        Path(arguments.picture).write_text(verdict.picture, encoding="utf-8", newline="\n")
     if not arguments.json:
         more = str(verdict.explain()).splitlines()[1:] if verdict.explained and not verdict.anomalies else []
         print(f"{path}: {verdict}", *more, sep="\n")
@@ -158,10 +159,11 @@ def grade(arguments: argparse.Namespace) -> int:
     """Grades each hand-in. Exits with 1 if a property does not hold."""
     from quorate.cli.user_code import load_function
 
+    arguments.file = system.expanded(arguments.file)
     only = arguments.file[0] if len(arguments.file) == 1 else ""
     whole = bool(arguments.marks or os.path.isdir(only))  # a class: one line for each hand-in
     beside = arguments.marks and Path(arguments.marks).parent / "feedback"
-    home = arguments.checks or only.partition(":")[0]
+    home = arguments.checks or split_place(only)[0]
     given = ("marks", "gradescope", "timeout", "memory", "jobs", "seeds", "secret", "nodes", "events")
     marks = q.mark(
         arguments.file,

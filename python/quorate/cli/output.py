@@ -5,11 +5,11 @@ from __future__ import annotations
 import argparse
 import json
 import os
-import shlex
 import sys
 from typing import TYPE_CHECKING, Any
 
 from quorate._bridge.ffi import shown
+from quorate._system import system
 
 if TYPE_CHECKING:
     from quorate._results.results import CheckResult
@@ -40,7 +40,7 @@ def typed(path: object) -> str:
     text = str(path)
     text = f"./{text}" if text.startswith("-") else text
     if text.isprintable() and shown(text) == text:
-        return shlex.quote(text)
+        return system.quoted(text)
     plain = (chr(b) if 32 <= b < 127 and chr(b) not in "'\\" else f"\\x{b:02x}" for b in os.fsencode(text))
     return f"$'{''.join(plain)}'"
 

@@ -31,7 +31,7 @@ def plot(arguments: argparse.Namespace) -> int:
     name = "history" if arguments.file == "-" else Path(os.path.abspath(arguments.file)).stem
     path = Path(arguments.output or f"{name.removesuffix('.run')}.svg")
     text = _plot_json(arguments)
-    path.write_text(library_text(lib.qrt_plot_svg(c_text(text))), encoding="utf-8")
+    path.write_text(library_text(lib.qrt_plot_svg(c_text(text))), encoding="utf-8", newline="\n")
     data = json.loads(text)
     faults = Intervals(data["faults"], "faults", data["missing"])
     show(arguments, {"file": str(path), **data}, f"{data['title']}\n{faults}\nthe plot is in {typed(path)}")

@@ -238,7 +238,7 @@ def _save(cluster: q.Cluster, run: q.Run, folder: Path) -> dict[str, str]:
     with cluster.history() as history:
         texts = [json.dumps(run, indent=1) + "\n", history.edn(), cluster.plot_svg(), cluster.trace.html()]
     for name, text in zip(names.values(), texts, strict=True):
-        (folder / name).write_text(text, encoding="utf-8", errors="surrogateescape")
+        (folder / name).write_text(text, encoding="utf-8", errors="surrogateescape", newline="\n")
     return {"logs": str(folder), **{kind: str(folder / name) for kind, name in names.items()}}
 
 

@@ -49,7 +49,7 @@ def demo(arguments: argparse.Namespace) -> int:
             text, arguments.nodes, arguments.clients, arguments.seed, print, arguments.transport
         )
     if arguments.picture:
-        Path(arguments.picture).write_text(story.picture, encoding="utf-8")
+        Path(arguments.picture).write_text(story.picture, encoding="utf-8", newline="\n")
         tell(f"the picture is in {arguments.picture}")
     data = {**check_data(story.result), "whole": story.whole, "sha256": story.sha256}
     show(arguments, data, story.result)

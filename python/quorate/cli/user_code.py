@@ -7,13 +7,14 @@ from typing import Any
 from quorate._runs.campaigns import own_runs
 from quorate._runs.seed_run import PropertyFunction
 from quorate._runs.user_runs import OwnRuns
+from quorate._system import split_place
 from quorate._user.locate import class_of, loaded
 from quorate.errors import ArgumentError, NotFoundError
 
 
 def load_own(protocol: str, properties: list[str]) -> OwnRuns | None:
     """Loads the user code that a campaign's flags name. Returns None if they name no such code."""
-    file = protocol.partition(":")[0]
+    file = split_place(protocol)[0]
     own = file.endswith((".py", ".lua"))
     judges = [load_function(one, file if own else "") for one in properties]
     return own_runs(class_of(protocol) if own else None, judges)
@@ -21,7 +22,7 @@ def load_own(protocol: str, properties: list[str]) -> OwnRuns | None:
 
 def load_invariants(protocol: str, invariants: list[str]) -> tuple[Any, list[Any]]:
     """The protocol and the invariants that a search's arguments name."""
-    file = protocol.partition(":")[0]
+    file = split_place(protocol)[0]
     own = file.endswith(".py")
     if file.endswith(".lua"):
         raise ArgumentError(f"{file}: a protocol in Lua is searched by a script in Lua, with q.explore")

@@ -1,0 +1,156 @@
+"""Runs a user's code on several cores, in new interpreters: for systems that cannot fork.
+
+The user's classes and functions travel by value, with the variables that they use. An import would run a
+script again, and would miss what the program has changed since, such as an attribute of a class. Installed
+packages travel by name.
+"""
+
+from __future__ import annotations
+
+import io
+import linecache
+import os
+import pickle
+import queue
+import site
+import subprocess
+import sys
+import sysconfig
+import warnings
+from collections.abc import Callable, Generator, Sequence
+from concurrent.futures import ThreadPoolExecutor
+from contextlib import ExitStack, closing, redirect_stderr, redirect_stdout, suppress
+from types import ModuleType
+from typing import IO, Any, TypeVar
+
+from quorate._runs.executors import spread
+from quorate._runs.workers import attempt, outcome
+from quorate._user.live_node import pack_by_value
+
+T = TypeVar("T")
+_START = (
+    "import pickle, signal, sys; signal.signal(signal.SIGINT, signal.SIG_IGN); "  # the parent decides
+    "sys.path[:] = pickle.load(sys.stdin.buffer); from quorate._runs.fresh_workers import main; main()"
+)
+
+
+def _is_users(name: str, module: object, installed: tuple[str, ...]) -> bool:
+    file = vars(module).get("__file__") if type(module) is ModuleType else None
+    if not isinstance(file, str) or not file.endswith(".py") or getattr(module, "__name__", "") != name:
+        return False
+    if name.partition(".")[0] == "quorate":
+        return name.startswith(("quorate.textbook.", "quorate.museum."))
+    return not os.path.normcase(file).startswith(installed) and "site-packages" not in file
+
+
+def _packed(work: object) -> bytes:
+    import cloudpickle
+
+    folders = [sysconfig.get_path("stdlib"), os.path.dirname(os.__file__), site.getusersitepackages()]
+    installed = tuple(os.path.normcase(folder) + os.sep for folder in folders)
+    names = sys.modules.keys() - cloudpickle.list_registry_pickle_by_value()
+    with ExitStack() as registered:
+        for module in [sys.modules[name] for name in names if _is_users(name, sys.modules[name], installed)]:
+            cloudpickle.register_pickle_by_value(module)
+            registered.callback(cloudpickle.unregister_pickle_by_value, module)
+        return pack_by_value(cloudpickle.CloudPickler, work)
+
+
+def _send(pipe: IO[bytes] | None, message: object) -> None:
+    assert pipe is not None
+    pickle.dump(message, pipe)
+    pipe.flush()
+
+
+def _receive(worker: subprocess.Popen[bytes]) -> Any:
+    assert worker.stdout is not None
+    return pickle.load(worker.stdout)
+
+
+def _end(worker: subprocess.Popen[bytes]) -> None:
+    worker.kill()
+    worker.wait()
+    for pipe in filter(None, (worker.stdin, worker.stdout)):
+        with suppress(OSError):
+            pipe.close()
+
+
+def _start(count: int, work: object, started: ExitStack) -> list[subprocess.Popen[bytes]]:
+    """Returns workers that have loaded the work."""
+    cells = {name: one for name, one in dict(linecache.cache).items() if one[1:2] == (None,)}  # in no file
+    cargo, workers = (sys.argv, cells, _packed(work)), []
+    command = [sys.executable, *["-O"] * sys.flags.optimize, "-c", _START]
+    for _ in range(count):
+        workers.append(subprocess.Popen(command, stdin=subprocess.PIPE, stdout=subprocess.PIPE))
+        started.callback(_end, workers[-1])
+        _send(workers[-1].stdin, [os.path.abspath(place) for place in sys.path])
+    for worker in workers:
+        _send(worker.stdin, cargo)
+    for worker in workers:
+        if refusal := _receive(worker):
+            raise pickle.UnpicklingError(refusal)
+    return workers
+
+
+def fresh(
+    jobs: int, function: Callable[..., T], tasks: Sequence[tuple[Any, ...]]
+) -> Generator[tuple[int, T], None, None]:
+    """Like `workers.forked`. If the code cannot be sent, this process runs it, and warns."""
+    idle: queue.SimpleQueue[subprocess.Popen[bytes]] = queue.SimpleQueue()
+
+    def run(number: int) -> tuple[str, str, Any]:
+        worker = idle.get()
+        try:
+            _send(worker.stdin, number)
+            answer: tuple[str, str, Any] = _receive(worker)
+            return answer
+        except (EOFError, OSError, ValueError, pickle.UnpicklingError):
+            return "", "", None
+        finally:
+            idle.put(worker)
+
+    with ThreadPoolExecutor(jobs) as threads, ExitStack() as started:
+        try:
+            for worker in _start(min(jobs, len(tasks)), (function, tasks), started):
+                idle.put(worker)
+        except Exception as error:
+            started.close()
+            warnings.warn(
+                f"your code runs on one core, because it cannot be sent to other processes ({error}): "
+                "keep open files, locks and clusters out of the variables that it uses",
+                stacklevel=2,
+            )
+        if idle.empty():
+            yield from ((number, function(*task)) for number, task in enumerate(tasks))
+            return
+        with closing(spread(threads, run, [(number,) for number in range(len(tasks))])) as answers:
+            for number, (printed, complained, answer) in answers:
+                print(printed, end="")
+                print(complained, end="", file=sys.stderr)
+                yield number, outcome(answer)
+
+
+def main() -> None:
+    """A worker: runs the tasks whose numbers arrive, until the parent ends this process or is gone."""
+    import cloudpickle
+
+    try:
+        orders, answers = sys.stdin.buffer, os.fdopen(os.dup(1), "wb")
+        os.dup2(os.open(os.devnull, os.O_WRONLY), 1)
+        sys.stdin = io.StringIO()
+        sys.argv, cells, packed = pickle.load(orders)
+        linecache.cache.update(cells)
+        try:
+            function, tasks = pickle.loads(packed)
+        except Exception as error:
+            _send(answers, f"{type(error).__name__}: {error}")
+            return
+        _send(answers, None)
+        while True:
+            task = tasks[pickle.load(orders)]
+            with redirect_stdout(io.StringIO()) as printed, redirect_stderr(io.StringIO()) as complained:
+                answer = attempt(function, task, cloudpickle)
+            cloudpickle.dump((printed.getvalue(), complained.getvalue(), answer), answers)
+            answers.flush()
+    finally:
+        os._exit(0)

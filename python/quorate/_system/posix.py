@@ -1,0 +1,97 @@
+"""Linux and macOS. windows.py has the same names. Every command loads this module, so it imports late."""
+
+from __future__ import annotations
+
+import os
+from collections.abc import Iterable
+from contextlib import suppress
+from typing import TYPE_CHECKING, Any
+
+if TYPE_CHECKING:
+    from subprocess import Popen
+
+KILL = 9
+WAKE = "SIGURG"  # which programs ignore by default
+TERMINAL = "dumb"  # if TERM is not set
+OWN_GROUP: dict[str, Any] = {"start_new_session": True}  # for Popen: Ctrl-C does not reach the process
+PIPED_TEXT: dict[str, Any] = {}  # for a standard stream that is not a terminal: the locale decides
+
+
+# --- the shell ---
+
+
+def quoted(word: str) -> str:
+    """A word as one types it."""
+    import shlex
+
+    return shlex.quote(word)
+
+
+def expanded(names: list[str]) -> list[str]:
+    """The files that the names of a command line mean. The shell has replaced wildcards already."""
+    return names
+
+
+def is_broken_pipe(error: OSError) -> bool:
+    """Whether a write has failed because the reader has closed its pipe."""
+    return isinstance(error, BrokenPipeError)
+
+
+# --- threads and processes ---
+
+
+def wake(main_thread: int) -> None:
+    """Ends a sleep of the main thread, which then runs its handler of WAKE."""
+    import signal
+
+    signal.pthread_kill(main_thread, signal.Signals[WAKE])
+
+
+def confine(memory: int, file_bytes: int) -> None:
+    """Limits this process and those that it starts. macOS does not enforce the limit of memory."""
+    import resource
+
+    wanted = {resource.RLIMIT_DATA: memory, resource.RLIMIT_FSIZE: file_bytes, resource.RLIMIT_CORE: 0}
+    for which, most in wanted.items():
+        with suppress(OSError, ValueError):  # a lower limit is set already
+            resource.setrlimit(which, (most, most))
+
+
+def show_stack_when_stopped() -> None:
+    """Makes this process answer `stop`."""
+    import faulthandler
+    import signal
+
+    faulthandler.register(signal.SIGTERM, 2, chain=True)
+
+
+def stop(process: Popen[bytes]) -> None:
+    """Asks a process to print its stack, and to end."""
+    process.terminate()
+
+
+def kill_family(root: int, members: Iterable[int]) -> None:
+    """Kills a process that has its own group, and its descendants."""
+    for pid in (-root, *set(members) - {root}):
+        with suppress(OSError):
+            os.kill(pid, KILL)
+
+
+def processes() -> list[tuple[int, int, float, bool, int]]:
+    """Of each process: its id, its parent's, its processor time, whether it is ready to work, and its
+    resident bytes. Empty if the system does not tell.
+    """
+    import subprocess
+
+    columns = [word for name in ("pid", "ppid", "time", "state", "rss") for word in ("-o", f"{name}=")]
+    try:
+        done = subprocess.run(["/bin/ps", "-A", *columns], capture_output=True, env={}, check=False)
+    except OSError:
+        return []
+    found = []
+    for line in done.stdout.decode("ascii", "replace").splitlines():
+        with suppress(ValueError):
+            pid, parent, clock, state, kib = line.split()
+            seconds = sum(float(part) * 60**i for i, part in enumerate(reversed(clock.split(":"))))
+            found.append((int(pid), int(parent), seconds, state[0] in "RDU", int(kib) * 1024))
+    return found

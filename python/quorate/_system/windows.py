@@ -1,0 +1,107 @@
+"""64-bit Windows. posix.py says what each name means."""
+
+from __future__ import annotations
+
+import _thread
+import errno
+import os
+import sys
+from collections.abc import Iterable
+from contextlib import suppress
+from typing import TYPE_CHECKING, Any
+
+if TYPE_CHECKING:
+    from subprocess import Popen
+
+assert sys.platform == "win32"
+
+KILL = 15
+WAKE = "SIGTERM"  # which Windows never sends
+TERMINAL = "console"
+OWN_GROUP: dict[str, Any] = {"creationflags": 0x200}  # CREATE_NEW_PROCESS_GROUP
+PIPED_TEXT: dict[str, Any] = {"encoding": "utf-8", "newline": "\n"}  # the bytes that Linux writes
+
+
+# --- the shell ---
+
+
+def quoted(word: str) -> str:
+    """Both cmd and PowerShell take double quotes, and no file has one in its name."""
+    return word if word and all(c.isalnum() or c in "_-+=:./\\" for c in word) else f'"{word}"'
+
+
+def expanded(names: list[str]) -> list[str]:
+    """Neither shell replaces wildcards. A pattern that matches nothing stays."""
+    from glob import glob
+
+    patterns = [name.replace("[", "[[]") if "*" in name or "?" in name else "" for name in names]
+    return [one for name, wild in zip(names, patterns, strict=True) for one in sorted(glob(wild)) or [name]]
+
+
+def is_broken_pipe(error: OSError) -> bool:
+    return isinstance(error, BrokenPipeError) or (error.errno == errno.EINVAL and not error.filename)
+
+
+# --- threads and processes ---
+
+
+def wake(main_thread: int) -> None:
+    """`time.sleep` waits for the event of Ctrl-C, and then runs the handlers of all pending signals."""
+    import ctypes
+    import signal
+
+    _thread.interrupt_main(signal.Signals[WAKE])
+    with suppress(AttributeError):
+        event = ctypes.PYFUNCTYPE(ctypes.c_void_p)(("_PyOS_SigintEvent", ctypes.pythonapi))()
+        ctypes.WinDLL("kernel32").SetEvent(ctypes.c_void_p(event))
+
+
+def confine(memory: int, file_bytes: int) -> None:
+    """Joins a new job, whose processes end with this one. Windows cannot limit the size of files."""
+    import ctypes
+    import struct
+
+    flags = 0x100 | 0x400 | 0x2000  # PROCESS_MEMORY, DIE_ON_UNHANDLED_EXCEPTION, KILL_ON_JOB_CLOSE
+    limits = struct.pack("16xI92xQ24x", flags, memory)  # JOBOBJECT_EXTENDED_LIMIT_INFORMATION, class 9
+    kernel = ctypes.WinDLL("kernel32")
+    kernel.CreateJobObjectW.restype = ctypes.c_void_p
+    job, this_process = ctypes.c_void_p(kernel.CreateJobObjectW(None, None)), ctypes.c_void_p(-1)
+    if job and kernel.SetInformationJobObject(job, 9, limits, len(limits)):
+        kernel.AssignProcessToJobObject(job, this_process)
+
+
+def show_stack_when_stopped() -> None:
+    """There is no signal for that: the process reads the request from its input."""
+
+
+def stop(process: Popen[bytes]) -> None:
+    if process.stdin:
+        with suppress(OSError):
+            os.write(process.stdin.fileno(), b"?")
+
+
+def kill_family(root: int, members: Iterable[int]) -> None:
+    """The job of `confine` does that when the root is killed."""
+
+
+def processes() -> list[tuple[int, int, float, bool, int]]:
+    import ctypes
+    import struct
+
+    query, needed = ctypes.WinDLL("ntdll").NtQuerySystemInformation, ctypes.c_ulong(1 << 19)
+    for _ in range(4):  # the list may grow between two calls
+        table = ctypes.create_string_buffer(2 * needed.value)
+        if query(5, table, len(table), ctypes.byref(needed)) >= 0:  # SystemProcessInformation
+            break
+    else:
+        return []
+    found, born, place, step = [], {}, 0, -1
+    while step:  # each SYSTEM_PROCESS_INFORMATION has 256 bytes, and then 80 for each thread
+        step, threads, began, user, kernel, pid, parent, memory = struct.unpack_from(
+            "II24x3q24xQQ48xQ", table, place
+        )
+        states = {struct.unpack_from("68xI", table, place + 256 + 80 * i)[0] for i in range(threads)}
+        found.append((pid, parent, (user + kernel) / 1e7, bool(states & {1, 2, 3, 7}), memory))
+        born[pid], place = began, place + step
+    # The id of a parent that has ended stays in the table, and a younger process may have that id now.
+    return [(one[0], 0, *one[2:]) if born.get(one[1], 0) > born[one[0]] else one for one in found]
