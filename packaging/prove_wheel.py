@@ -1,112 +1,186 @@
-"""Prove that a wheel needs none of the system's libraries: ``prove_wheel.py WHEEL``, with Python 3.10 up.
+"""Checks a wheel on its own system: ``prove_wheel.py WHEEL [FOLDER]``, with Python 3.10 up.
 
-Installs the wheel into a clean environment and hides the system's libzmq, libsodium, libjansson and
-libnettle, where that is permitted (a mount namespace, which root has): each file is covered by /dev/null, so
-that a loader that takes one fails. Then, from a folder away from the sources, it runs the demo simulated and
-with processes over tcp; and looks, in /proc, at what this process and a node's have in fact mapped. That last
-check works without the permission too. prove_libzmq.py then checks the patches of the bundled libzmq.
+Installs the wheel into a clean environment, in a folder whose name has a space and a letter beyond ASCII, and
+uses it there as a student would. Every system must print the hashes of Linux. With FOLDER, the environment
+stays, in FOLDER/Müller Dokumente/venv.
 """
 
 from __future__ import annotations
 
+import json
 import os
+import re
 import shutil
 import subprocess
 import sys
 import tempfile
 from pathlib import Path
+from typing import Any
 
-HIDDEN = ("libzmq", "libsodium", "libjansson", "libnettle")
-FOLDERS = ("/lib", "/usr/lib", "/lib64", "/usr/lib64", "/usr/local/lib")
-# Where a node and this process got their libraries from, each name once.
-LOOK = f"""
-import json, sys
-from pathlib import Path
-import quorate as q
-
-def mapped(process):
-    text = Path(f"/proc/{{process}}/maps").read_text()
-    files = {{line.split(None, 5)[5] for line in text.splitlines() if len(line.split(None, 5)) == 6}}
-    return sorted(f for f in files if any(name in Path(f).name for name in {HIDDEN!r}))
-
-with q.Cluster(runtime="live", transport="tcp") as c:
-    c.wait_leader()
-    found = mapped("self"), mapped(c.status().nodes[0].pid)
-inside = str(Path(q.__file__).resolve().parents[1] / "quorate.libs")
-for files in found:
-    assert len(files) >= 2, files  # libzmq and libsodium at least
-    assert all(f.startswith(inside + "/") for f in files), files
-print("the library and the node program use", *(Path(f).name for f in found[0]))
+ROOT = Path(__file__).resolve().parents[1]
+HASHES = {  # as Linux prints them
+    "readme": "88c699a5fd0efca0",
+    "demo": "3248284093394494",
+    "campaign": "b96b87e901d6f7b3",
+    "own": "9270091c43caccf1",
+}
+STATIC = ("libzmq", "libsodium", "libjansson", "liblua")
+LIVE = (
+    ["demo", "--transport", "tcp"],
+    ["soak"],
+    ["bench", "live"],
+    ["node", "--id", "1"],
+    ["status"],
+    ["test", "--bin", sys.executable],
+)
+ECHO = """import quorate as q
+class Echo(q.Node):
+    judged_by = ""
+    def on_propose(self, value, ticket):
+        self.reply(ticket, value)
+"""
+LOOPS = ECHO.replace("self.reply(ticket, value)", "while True: pass")
+OWN = f"""{ECHO}
+one, two = (q.campaign(Echo, seeds=4, events=300, jobs=jobs).hash for jobs in (1, 2))
+assert one == two
+{LOOPS}    time_limit = 0.1
+with q.Cluster(Echo) as c:
+    c.propose_later("x", node=1)
+    c.run(0.01)
+    assert "EndlessLoop" in c.status().nodes[0].why_down
+print(two)
 """
 
 
-def run(*command: object, **environment: str) -> None:
-    """Runs a command that must succeed, away from the sources."""
-    words = [str(word) for word in command]
-    kept = {name: os.environ[name] for name in ("PATH", "HOME", "LANG", "TMPDIR") if name in os.environ}
-    print("$", " ".join(words if len(words[-1]) < 100 else [*words[:-1], "..."]), flush=True)
-    done = subprocess.run(words, cwd="/", env=kept | environment)
-    if done.returncode:
-        sys.exit(f"failed with {done.returncode}")
+def require(holds: object, otherwise: object) -> None:
+    """Ends the check with a message unless something holds."""
+    if not holds:
+        sys.exit(f"FAILED: {otherwise!a}")
 
 
-def system_files() -> list[Path]:
-    """The system's own copies of what the wheel carries, each real file once."""
-    found = {
-        path.resolve()
-        for folder in FOLDERS
-        for name in HIDDEN
-        for pattern in (f"{name}.so*", f"*-linux-gnu/{name}.so*")
-        for path in Path(folder).glob(pattern)
-    }
-    return sorted(found)
+def same_hash(name: str, printed: str) -> None:
+    """Compares a hash with that of Linux."""
+    require(printed == HASHES[name], f"the hash of {name} is {printed}; Linux has {HASHES[name]}")
 
 
-def hide() -> None:
-    """Covers the system's copies for this process and what it starts; says so if that is not permitted."""
-    probe = ["unshare", "-m", "true"]
-    if not shutil.which("unshare") or subprocess.run(probe, capture_output=True).returncode:
-        print("the system's libraries stay in sight: mount namespaces are not permitted here")
-        return
-    if os.environ.get("QUORATE_HIDDEN"):
-        for path in system_files():
-            subprocess.run(["mount", "--bind", "/dev/null", path], check=True)
-        print("hidden:", *(path.name for path in system_files()))
-        return
-    os.environ["QUORATE_HIDDEN"] = "1"
-    os.execvp("unshare", ["unshare", "-m", sys.executable, *sys.argv])
+class Installation:
+    """The wheel in a new environment. Commands run in the folder that has it."""
+
+    def __init__(self, wheel: Path, folder: Path) -> None:
+        self.folder = folder
+        self.run(sys.executable, "-m", "venv", "venv")
+        self.programs = folder / "venv" / ("Scripts" if sys.platform == "win32" else "bin")
+        self.python("-m", "pip", "install", "-q", "--disable-pip-version-check", wheel)
+
+    def run(self, program: object, *words: object, code: int = 0) -> tuple[str, str]:
+        """Runs a command that must end with that code. Returns its output and its errors, as written."""
+        print("$", Path(str(program)).stem, *(ascii(str(word))[1:-1] for word in words), flush=True)
+        own = ("PYTHON", "QUORATE", "LUA", "LD_", "DYLD_")
+        done = subprocess.run(
+            [str(word) for word in (program, *words)],
+            cwd=self.folder,
+            env={name: value for name, value in os.environ.items() if not name.startswith(own)},
+            input=b"",
+            capture_output=True,
+            timeout=600,
+        )
+        out, errors = (said.decode("utf-8", "replace") for said in (done.stdout, done.stderr))
+        require(done.returncode == code, f"it ends with {done.returncode}, not {code}: {out}{errors}")
+        return out, errors
+
+    def python(self, *words: object) -> str:
+        """What Python prints."""
+        return self.run(self.programs / "python", *words)[0].replace("\r\n", "\n")
+
+    def quorate(self, *words: object, code: int = 0) -> tuple[str, str]:
+        """Runs the installed command."""
+        return self.run(self.programs / "quorate", *words, code=code)
+
+    def data(self, command: str, *words: object, code: int = 0) -> Any:
+        """What a command prints with --json."""
+        return json.loads(self.quorate(command, "--json", *words, code=code)[0])
+
+    def write(self, name: str, text: str) -> str:
+        """Writes a file, and returns its name."""
+        (self.folder / name).parent.mkdir(exist_ok=True)
+        (self.folder / name).write_bytes(text.encode())
+        return name
+
+    def has(self, name: str, part: bytes) -> None:
+        """A command must have written this file, with the line ends of Linux."""
+        data = (self.folder / name).read_bytes()
+        require(part in data and b"\r\n" not in data, f"{name} lacks {part!r}, or has other line ends")
 
 
-def check_loader(root: Path) -> None:
-    """The loader finds all that extension, node program and carried libraries need, none of it outside."""
-    package = root / "quorate"
-    for file in [*package.glob("_quorate*.so"), package / "quorate-node", *root.glob("quorate.libs/*.so*")]:
-        done = subprocess.run(["ldd", file], capture_output=True, text=True)
-        for line in done.stdout.splitlines():
-            name, _, place = line.strip().partition(" => ")
-            inside = Path(place.split(" (")[0]).resolve().is_relative_to(root.resolve() / "quorate.libs")
-            if "not found" in place or (name.startswith(HIDDEN) and not inside):
-                sys.exit(f"{file.name}: {line.strip()}")
+def first_steps(here: Installation) -> None:
+    """The README's example in both languages, the demo, and the page."""
+    readme = (ROOT / "README.md").read_text(encoding="utf-8")
+    program, shown = (re.findall(rf"(?ms)^```{kind}\n(.*?)^```$", readme)[0] for kind in ("python", "text"))
+    printed = here.python(here.write("readme.py", program + "print(c.check().hash)\n"))
+    require(printed.startswith(shown), f"the README's example prints {printed}")
+    same_hash("readme", printed.split()[-1])
+    shutil.copyfile(ROOT / "examples/readme.lua", here.folder / "x.lua")
+    same_hash("readme", here.data("run", here.folder / "x.lua")["hash"])
+    printed = here.quorate("demo")[0]
+    require("\r" not in printed, "the demo prints other line ends")
+    same_hash("demo", re.findall(r"trace hash (\w+)", printed)[-1])
+    here.quorate("play", "--html", "play.html")
+    here.has("play.html", b"WebAssembly")
 
 
-def main(wheel: str) -> None:
-    """Installs and runs it."""
-    wheel = str(Path(wheel).resolve())
-    hide()
-    with tempfile.TemporaryDirectory() as folder:
-        run(sys.executable, "-m", "venv", folder)
-        python, program = Path(folder, "bin/python"), Path(folder, "bin/quorate")
-        # Where pip finds packages is its user's business: the variables that say so are passed on.
-        pip = {name: value for name, value in os.environ.items() if name.startswith("PIP_")}
-        run(python, "-m", "pip", "install", "-q", "--disable-pip-version-check", wheel, **pip)
-        root = next(Path(folder, "lib").glob("python3*/site-packages"))
-        check_loader(root)
-        (carried,) = root.glob("quorate.libs/libzmq*")
-        run(python, Path(__file__).with_name("prove_libzmq.py").resolve(), carried, "survives")
-        run(program, "demo")
-        run(program, "demo", "--transport", "tcp")
-        run(python, "-c", LOOK)
-    print(f"{Path(wheel).name}: runs with nothing but what it carries")
+def failing_run(here: Installation) -> None:
+    """A campaign saves a run, and the other commands read it."""
+    saved = here.folder / "Läufe"
+    found = here.data("campaign", "--bug", "vote-before-sync", "--seeds", 20, "--save", saved, code=1)
+    same_hash("campaign", found["hash"])
+    run = found["violations"][0]["file"]
+    small = here.data("shrink", run)["file"]
+    require(here.data("replay", small, code=1)["same"], "the smaller run has another hash")
+    here.quorate("view", run, "--html", "view.html")
+    for name, part in ((run, b"vote-before-sync"), (small, b"shrunk"), ("view.html", b"<script")):
+        here.has(name, part)
+
+
+def own_code(here: Installation) -> None:
+    """A protocol of a script runs in workers, a loop is cut, and a class is marked."""
+    same_hash("own", here.python("-W", "error", here.write("own.py", OWN)).strip())
+    for name, text in (("jürgen", ECHO), ("loops", LOOPS)):
+        here.write(f"class/{name}.py", text)
+    limits = ("--seeds", 2, "--events", 200, "--timeout", 4)
+    right, loops = here.data("grade", "class", "--marks", "marks.csv", *limits, code=1)["grades"]
+    require(right["points"] == right["of"] > 0, right)
+    require(not loops["points"] and "processor time (loops.py, line 5" in loops["hints"][0], loops)
+    here.has("marks.csv", "jürgen".encode())
+
+
+def live_runs(here: Installation) -> None:
+    """Live clusters need no library that a user would have to install."""
+    here.quorate("demo", "--transport", "tcp")
+    (package,) = here.folder.glob("venv/lib/python3*/site-packages/quorate")
+    files = [file for file in package.rglob("*") if file.is_file() and file.read_bytes()[:4] == b"\x7fELF"]
+    require(len(files) >= 3, f"the extension and two programs are not among {files}")
+    for file in files:
+        needed = subprocess.run(["ldd", file], capture_output=True, text=True).stdout
+        require(not any(name in needed for name in (*STATIC, "not found")), f"{file.name} needs {needed}")
+
+
+def live_refuses(here: Installation) -> None:
+    """Each way to a live cluster or to a program ends in one sentence."""
+    for words in LIVE:
+        errors = here.quorate(*words, code=2)[1]
+        require("Linux" in errors and "WSL" in errors and errors.count("\n") == 1, errors)
+
+
+def main(wheel: str, keep: str | None = None) -> None:
+    """Installs the wheel, and uses it."""
+    with tempfile.TemporaryDirectory(ignore_cleanup_errors=True) as temporary:
+        folder = Path(keep or temporary).resolve() / "Müller Dokumente"
+        folder.mkdir(parents=True)
+        here = Installation(Path(wheel).resolve(), folder)
+        for check in (first_steps, failing_run, own_code):
+            check(here)
+        (live_runs if sys.platform == "linux" else live_refuses)(here)
+    print(f"{Path(wheel).name} installs, and prints the hashes of Linux")
 
 
 if __name__ == "__main__":
