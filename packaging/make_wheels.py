@@ -1,7 +1,7 @@
-"""Builds packages into dist/, on Linux x86-64: ``make_wheels.py BUILD PAGE SYSTEM...``, from the sources' root.
+"""Builds packages into dist/: ``make_wheels.py BUILD PAGE SYSTEM...``, in the sources' root, on Linux x86-64.
 
-SYSTEM is linux, windows, macos or sdist. BUILD is a folder for everything else, so that a second run is quick.
-PAGE is the page of ``quorate play``, which is the same on all systems. The tools are the oldest versions that
+SYSTEM is linux, windows, macos or sdist. BUILD keeps everything else, so that a second run is quick. PAGE is
+the page of ``quorate play``, which is the same on all systems. The tools are the oldest versions that
 pyproject.toml names, so each build shows that those are enough.
 """
 
@@ -50,7 +50,7 @@ def python_of(system: str, build: Path) -> Path:
     prefix = build / f"{system}-python"
     if not (prefix / "complete").exists():
         if not shutil.which("micromamba"):
-            sys.exit(f"The wheel for {system} needs that system's Python from conda-forge: install micromamba.")
+            sys.exit(f"The wheel for {system} needs a Python of that system: install micromamba.")
         _tag, platform, granted = OTHERS[system]
         shutil.rmtree(prefix, ignore_errors=True)
         create = ["micromamba", "create", "-y", "-p", prefix, "--platform", platform, "-c", "conda-forge"]
@@ -82,7 +82,7 @@ def linux_tag(wheel: Path) -> str:
     shown = subprocess.check_output([sys.executable, "-m", "auditwheel", "show", wheel], text=True)
     tag = re.search(r'platform\s+tag:\s+"(manylinux_(\d+)_(\d+)_\w+|.*?)"', shown)
     if not tag or not tag[2] or (int(tag[2]), int(tag[3])) > NEWEST_GLIBC:
-        sys.exit(f"the wheel needs more than a system with glibc {NEWEST_GLIBC[0]}.{NEWEST_GLIBC[1]}:\n{shown}")
+        sys.exit(f"the wheel needs more than glibc {NEWEST_GLIBC[0]}.{NEWEST_GLIBC[1]}:\n{shown}")
     return tag[1]
 
 

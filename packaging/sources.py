@@ -93,7 +93,8 @@ def download_with_apt(url: str, path: Path) -> None:
     """apt knows the machine's proxy and its login."""
     done = subprocess.run([APT_HELPER, "download-file", url, path], capture_output=True, text=True)
     if done.returncode:
-        raise OSError(next((line for line in done.stderr.splitlines() if line.startswith("E:")), "apt failed"))
+        errors = (line for line in done.stderr.splitlines() if line.startswith("E:"))
+        raise OSError(next(errors, "apt has failed"))
 
 
 def download(url: str, path: Path) -> None:
@@ -149,7 +150,7 @@ def apply_patch(patch: Path, place: Path) -> None:
             old = b"".join(line[1:] for line in lines if line[:1] in b" -")
             new = b"".join(line[1:] for line in lines if line[:1] in b" +")
             if content.count(old) != 1:
-                sys.exit(f"{patch.name} does not fit {name}: its lines occur {content.count(old)} times there")
+                sys.exit(f"{patch.name} does not fit {name}: a hunk matches {content.count(old)} places")
             content = content.replace(old, new)
         (place / name).write_bytes(content)
 

@@ -59,8 +59,8 @@ def play(
     >>> q.play(challenge="two-leaders").open()  # a task that the page judges; it has a cluster of its own
 
     `options` are those of :class:`quorate.Cluster`, for up to 25 simulated nodes. `touches` lists actions to
-    replay on the cluster, in the form of "touch=" in the page's address. In a checkout, the first call builds the
-    page. Raises UnsupportedError if this build cannot have one.
+    replay on the cluster, in the form of "touch=" in the page's address. In a checkout, the first call
+    builds the page. Raises UnsupportedError if this build cannot have one.
     """
     given = option_array({"nodes": nodes, "seed": seed, **options})
     arguments = c_text(protocol), given, len(given), c_text(touches)

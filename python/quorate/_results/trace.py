@@ -235,7 +235,7 @@ class Trace(Result):
     ) -> None:
         """Writes to a file: the diagram if its name ends in .svg, .png or .pdf, the page if it ends in .html
         or has no ending; `beside` and `play` as for `html`, `between` and `wide` as for `svg`. PNG and PDF
-        need ``pip install "quorate[pictures]"``. Raises ArgumentError for other endings."""
+        need ``pip install cairosvg``. Raises ArgumentError for other endings."""
         form = Path(path).suffix.lower()
         if form not in (*PICTURES, ".html", ".htm", ""):
             forms = f"a picture ({', '.join(PICTURES)}) or as a page (.html)"

@@ -5,7 +5,7 @@ crash, unpacks the class and becomes the node (`main`).
 
 A class of an importable module is sent by name, and the module is imported again. A class of ``__main__`` or
 of a notebook is sent by value, with the functions and globals that it uses. That needs cloudpickle:
-``pip install quorate[live]``. Reading the source with `inspect` would lose the globals, and running
+``pip install cloudpickle``. Reading the source with `inspect` would lose the globals, and running
 ``__main__`` again would run the whole experiment again.
 """
 
