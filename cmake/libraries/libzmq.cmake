@@ -1,6 +1,7 @@
 # With packaging/patches/libzmq, and with only inproc, ipc and tcp, and CURVE by libsodium.
 set(CMAKE_POLICY_VERSION_MINIMUM 3.5) # its own files are older than CMake 4 accepts
 set(CMAKE_POLICY_DEFAULT_CMP0077 NEW) # its options obey these variables
+set(CMAKE_POLICY_DEFAULT_CMP0063 NEW)
 set(CMAKE_WARN_DEPRECATED OFF)
 foreach(option WITH_OPENPGM WITH_NORM WITH_VMCI WITH_LIBBSD WITH_TLS WITH_PERF_TOOL WITH_DOCS ENABLE_WS ENABLE_DRAFTS
                ENABLE_PRECOMPILED ENABLE_CPACK BUILD_SHARED BUILD_TESTS ZMQ_BUILD_TESTS)
@@ -9,7 +10,9 @@ endforeach()
 set(ENABLE_CURVE ON)
 set(CMAKE_DISABLE_FIND_PACKAGE_Sodium ON) # we have found it, or built it
 set(SODIUM_FOUND ON)
-set(SODIUM_LIBRARIES library_libsodium)
+add_library(sodium_for_libzmq INTERFACE IMPORTED GLOBAL) # it exports its targets, and those may name only imported ones
+target_link_libraries(sodium_for_libzmq INTERFACE library_libsodium)
+set(SODIUM_LIBRARIES sodium_for_libzmq)
 get_target_property(SODIUM_INCLUDE_DIRS library_libsodium INTERFACE_INCLUDE_DIRECTORIES)
 if(NOT SODIUM_INCLUDE_DIRS)
   set(SODIUM_INCLUDE_DIRS "")
