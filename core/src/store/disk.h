@@ -1,5 +1,5 @@
 /* The small disk interface under the store: files by name in one folder, append or overwrite at an offset, sync. Two
- * implementations under the same store code: POSIX (disk_posix.c, wrapped by disk_held.c) and simulated (disk_sim.c).
+ * implementations under the same store code: POSIX (posix/disk.c, wrapped by disk_held.c) and simulated (disk_sim.c).
  *
  * All calls are synchronous in effect; what a simulated disk takes in time is returned as a latency in ns,
  * which the runtime turns into a delayed completion. What is written is durable only after sync of that file

@@ -25,7 +25,7 @@
 #include "base/hash.h"
 #include "store/checkpoint.h"
 #include "store/repair.h"
-#include "store/restore_deleted.h"
+#include "store/posix/restore_deleted.h"
 #include "store/root.h"
 #include "store/wal.h"
 

@@ -1,5 +1,5 @@
 /* See restore_deleted.h. */
-#include "store/restore_deleted.h"
+#include "store/posix/restore_deleted.h"
 
 #include <errno.h>
 #include <fcntl.h>

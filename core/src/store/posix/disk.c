@@ -23,9 +23,9 @@
 #include "base/check.h"
 #include "base/file.h"
 #include "store/disk.h"
-#include "store/new_file.h"
-#include "store/restore_deleted.h"
-#include "store/zeros.h"
+#include "store/posix/new_file.h"
+#include "store/posix/restore_deleted.h"
+#include "store/posix/zeros.h"
 
 enum {
     POSIX_BLOCK = 4096,

@@ -1,5 +1,5 @@
 /* A whole new file on a thread; see new_file.h. */
-#include "store/new_file.h"
+#include "store/posix/new_file.h"
 
 #include <errno.h>
 #include <fcntl.h>

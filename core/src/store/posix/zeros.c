@@ -1,5 +1,5 @@
 /* Files of zeros; see zeros.h. */
-#include "store/zeros.h"
+#include "store/posix/zeros.h"
 
 #include <errno.h>
 #include <string.h>
