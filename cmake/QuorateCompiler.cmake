@@ -43,6 +43,9 @@ endfunction()
 
 add_library(quorate_warnings INTERFACE)
 target_compile_options(quorate_warnings INTERFACE -Wall -Wextra -Wconversion -Wshadow -Wswitch-enum -Wno-missing-field-initializers)
+if(CMAKE_C_COMPILER_ID MATCHES Clang) # in C, the constants of an enum are plain numbers
+  target_compile_options(quorate_warnings INTERFACE -Wno-enum-float-conversion -Wno-enum-enum-conversion)
+endif()
 if(QUORATE_WERROR)
   target_compile_options(quorate_warnings INTERFACE -Werror)
 endif()

@@ -3,6 +3,20 @@
 cmake_path(GET CMAKE_CURRENT_LIST_DIR PARENT_PATH sources)
 file(GLOB_RECURSE core_sources CONFIGURE_DEPENDS ${sources}/core/src/*.c)
 
+# Each system has its own files in base/os. Some folders run only on Linux; tests/style/layers.py names them too.
+if(CMAKE_SYSTEM_NAME STREQUAL Linux)
+  set(others "base/os/(macos|windows)")
+else()
+  set(others "(.*/)?live/|deploy/|store/posix/|runtime/program/tracer/|base/os/linux")
+  if(NOT CMAKE_SYSTEM_NAME STREQUAL Darwin)
+    string(APPEND others "|base/os/(macos|posix)")
+  endif()
+  if(NOT CMAKE_SYSTEM_NAME STREQUAL Windows)
+    string(APPEND others "|base/os/windows")
+  endif()
+endif()
+list(FILTER core_sources EXCLUDE REGEX "/core/src/(${others})")
+
 # The view of a run is part of the library: its style and its script, as bytes.
 set(viewer ${sources}/core/src/view/viewer)
 set(drawing ${sources}/core/src/view/drawing)

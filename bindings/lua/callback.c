@@ -18,8 +18,8 @@
 #include <stdarg.h>
 #include <stdio.h>
 #include <string.h>
-#include <unistd.h>
 
+#include "abi/apart.h"
 #include "face.h"
 
 #define TRACEBACKS_MAX 100
@@ -300,7 +300,7 @@ qrt_launch callback_launch(lua_State *L, int driver) {
 static void snapshot(void *context, uint64_t machine, qrt_reply *reply) {
     const struct own *own = context;
     if (own->plain && qrt_reply_forks(reply)) {
-        pid_t child = fork();
+        int64_t child = apart_fork();
         qrt_reply_forked(reply, child);
         if (child > 0) return;
     }

@@ -2,6 +2,7 @@
  * `require "quorate"`, which is written in Lua on top of it. */
 #include <stdio.h>
 
+#include "base/os/os.h"
 #include "base/text.h"
 #include "face.h"
 
@@ -52,13 +53,18 @@ static int core_format(lua_State *L) {
     lua_getfield(L, -1, "format");
     lua_insert(L, 1);
     lua_pop(L, 2);
-    void *before = text_enter();
+    void *before = os_locale_enter();
     int status = lua_pcall(L, lua_gettop(L) - 1, 1, 0);
-    text_leave(before);
+    os_locale_leave(before);
     return status ? lua_error(L) : 1;
 }
 
-__attribute__((visibility("default"))) int luaopen_quorate_core(lua_State *L) {
+#ifdef _WIN32
+__declspec(dllexport)
+#else
+__attribute__((visibility("default")))
+#endif
+    int luaopen_quorate_core(lua_State *L) {
     static const luaL_Reg functions[] = {
         {"home", face_home},
         {"format", core_format},

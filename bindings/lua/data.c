@@ -9,6 +9,7 @@
 #include <math.h>
 #include <string.h>
 
+#include "base/order.h"
 #include "base/text.h"
 #include "base/unicode.h"
 #include "face.h"
@@ -140,7 +141,7 @@ static int compare_pairs(const void *a, const void *b) {
 
 /* Sorts the pairs, which were written in iteration order, by the bytes of their keys. */
 static void sort_pairs(lua_State *L, struct pair *pairs, size_t count, size_t start) {
-    qsort(pairs, count, sizeof *pairs, compare_pairs);
+    sort_stable(pairs, count, sizeof *pairs, compare_pairs);
     size_t size = out.size - start, at = 0;
     uint8_t *copy = lua_newuserdatauv(L, size + 1, 0);
     memcpy(copy, out.data + start, size);

@@ -4,6 +4,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "base/os/os.h"
 #include "base/text.h"
 #include "face.h"
 
@@ -142,9 +143,9 @@ void face_push_real(lua_State *L, double value) {
 /* --- arguments --- */
 
 const char *face_printed(lua_State *L, int index) {
-    void *before = text_enter();
+    void *before = os_locale_enter();
     const char *text = luaL_tolstring(L, index, NULL);
-    text_leave(before);
+    os_locale_leave(before);
     return text;
 }
 

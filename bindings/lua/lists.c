@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "base/memory.h"
+#include "base/order.h"
 #include "face.h"
 
 static const uint8_t sizes[] = {8, 8, 8, 4, 2, 1, sizeof(char *)}; /* of enum face_element */
@@ -80,7 +81,7 @@ struct face_options face_options(lua_State *L, int index) {
         o.all[o.count++] = (qrt_option){name, face_text(L, -1, "an option")};
         lua_rawseti(L, keeper, (lua_Integer)o.count);
     }
-    qsort(o.all, o.count, sizeof *o.all, order_names);
+    sort_stable(o.all, o.count, sizeof *o.all, order_names);
     return o;
 }
 

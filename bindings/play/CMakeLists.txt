@@ -18,10 +18,10 @@ include(QuorateSources) # core_sources
 
 # Only the simulator, its protocols and checkers: no code for campaigns or live clusters.
 list(FILTER core_sources EXCLUDE REGEX "/core/src/((.*/)?live|campaign|explore|replay|deploy|bench)/")
-list(FILTER core_sources EXCLUDE REGEX "/(interrupt|mapping|apart|base/pool)\\.c$") # signals, processes, threads
+list(FILTER core_sources EXCLUDE REGEX "/base/pool\\.c$") # threads
 list(FILTER core_sources EXCLUDE REGEX "/client/rpc/|/(sim|cluster)/rpc\\.c$|/runtime/nemesis\\.c$") # named workloads
 list(FILTER core_sources EXCLUDE REGEX "/(runtime/program/.*|(abi|cluster)/program(_command)?\\.c)$") # child processes
-list(FILTER core_sources EXCLUDE REGEX "/memory_(left|budget)\\.c$") # the page limits the events of a run itself
+list(FILTER core_sources EXCLUDE REGEX "/memory_budget\\.c$") # the page limits the events of a run itself
 list(FILTER core_sources EXCLUDE REGEX "/view/page\\.c$") # it writes pages
 
 # Everything is compiled to be as small as possible, except the code that most events pass through.
@@ -30,10 +30,8 @@ list(FILTER hot INCLUDE REGEX "/core/src/(base|trace|node|store|runtime/sim|prot
 set_source_files_properties(${hot} PROPERTIES COMPILE_OPTIONS -Os)
 
 add_library(core STATIC ${core_sources})
-target_include_directories(core BEFORE PUBLIC wasi)
 target_include_directories(core PUBLIC ${root}/core/src ${root}/core/include)
-target_compile_definitions(core PUBLIC _WASI_EMULATED_MMAN _WASI_EMULATED_SIGNAL _WASI_EMULATED_PROCESS_CLOCKS)
-target_compile_options(core PUBLIC -include ${CMAKE_CURRENT_SOURCE_DIR}/wasi/system.h -ffunction-sections -fdata-sections -w)
+target_compile_options(core PUBLIC -ffunction-sections -fdata-sections -w)
 target_link_libraries(core PUBLIC quorate_flags library_jansson library_xxhash library_zlib)
 
 # What the page calls.
@@ -45,9 +43,9 @@ list(TRANSFORM calls PREPEND "-Wl,--export=qrt_")
 
 list(APPEND calls -Wl,--export=play_protocols -Wl,--export=play_face -Wl,--export=play_fields -Wl,--export=play_captions)
 
-add_executable(play faces.c wasi/libc.c)
+add_executable(play faces.c wasi/os.c)
 set_target_properties(play PROPERTIES SUFFIX .wasm)
-target_link_libraries(play PRIVATE core wasi-emulated-mman wasi-emulated-signal wasi-emulated-process-clocks)
+target_link_libraries(play PRIVATE core)
 target_link_options(
   play PRIVATE -mexec-model=reactor -Wl,--strip-all -Wl,-z,stack-size=1048576 ${calls} -Wl,--export=malloc -Wl,--export=free
                -Wl,--allow-undefined-file=${CMAKE_CURRENT_SOURCE_DIR}/wasi/left-out.txt)

@@ -12,6 +12,8 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/order.h"
+
 #define DECODE_DEPTH_MAX 64
 #define ENCODE_DEPTH_MAX 500 /* ends a value that holds itself */
 #define HEAD_MAX 9           /* bytes */
@@ -134,7 +136,7 @@ static bool sort_pairs(struct writer *w, size_t begin, struct pair *pairs, size_
     uint8_t *to = w->data + begin;
     const uint8_t *copy = memcpy(w->data + w->size, to, size);
     for (size_t i = 0; i < count; copy += pairs[i++].size) pairs[i].data = copy;
-    qsort(pairs, count, sizeof *pairs, pair_order);
+    sort_stable(pairs, count, sizeof *pairs, pair_order);
     for (size_t i = 0; i < count; to += pairs[i++].size) memcpy(to, pairs[i].data, pairs[i].size);
     return true;
 }

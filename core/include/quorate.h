@@ -48,6 +48,10 @@
 
 #if defined(QRT_STATIC) /* the program links libquorate.a */
 #define QRT_API
+#elif defined(_WIN32) && defined(QRT_BUILDING_SHARED)
+#define QRT_API __declspec(dllexport)
+#elif defined(_WIN32) /* a call needs no dllimport */
+#define QRT_API
 #else
 #define QRT_API __attribute__((visibility("default")))
 #endif

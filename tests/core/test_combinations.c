@@ -15,6 +15,7 @@
 #include <cmocka.h>
 
 #include "base/hash.h"
+#include "base/os/linux.h"
 #include "cluster/refusals.h"
 #include "protocol/protocol.h"
 #include "quorate.h"

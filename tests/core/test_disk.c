@@ -17,6 +17,7 @@
 #include <cmocka.h>
 
 #include "base/file.h"
+#include "base/os/linux.h"
 #include "store/store.h"
 #include "support/folder.h"
 

@@ -11,7 +11,7 @@
 
 #include <cmocka.h>
 
-#include "base/thread.h"
+#include "base/os/linux.h"
 #include "deploy/deploy.h"
 #include "deploy/live/members.h"
 #include "support/folder.h"

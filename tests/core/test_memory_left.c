@@ -9,7 +9,7 @@
 
 #include <cmocka.h>
 
-#include "base/memory_left.h"
+#include "base/os/linux.h"
 #include "support/folder.h"
 
 static void put(const char *name, const char *text) {

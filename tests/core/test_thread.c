@@ -14,7 +14,7 @@
 
 #include <cmocka.h>
 
-#include "base/thread.h"
+#include "base/os/linux.h"
 #include "support/patience.h"
 
 enum { KILLS = 300, THREADS = 2 };

@@ -88,6 +88,23 @@ IMPURE = re.compile(
 )
 PURE_FOLDERS = frozenset({"trace", "protocol", "detect", "machine", "check", "explain", "history", "shard"})
 
+# What the simulator needs runs on Linux, macOS and Windows. It may include the headers of standard C that
+# reach no system, and those of our libraries. cmake/QuorateSources.cmake names the other folders too.
+LINUX_ONLY = re.compile(r"(.*/)?live/|deploy/|store/posix/|runtime/program/(?!child\.h)")
+SYSTEM = "base/os/"
+LIBRARIES = ("jansson", "sodium", "xxhash", "zlib")
+PORTABLE_HEADERS = PURE_HEADERS | {
+    f"{name}.h" for name in ("ctype", "errno", "float", "stdatomic", "stdio", *LIBRARIES)
+}
+# What those headers offer, and differs from system to system; with what to use instead.
+UNPORTABLE = {
+    r"qsort(_r)?\s*\(": "sort_stable of base/order.h",
+    r"memmem\s*\(": "mem_find",
+    r"(fopen|freopen|remove|rename|tmpfile|realpath|aligned_alloc)\s*\(": "base/os/os.h",
+    r"(strtou?l|atol)\s*\(|(?<!long )long(?! long)\b|U?LONG_M(AX|IN)\b": "long long, which has 64 bits",
+}
+PROSE = re.compile(r"""/\*.*?\*/|"(?:[^"\\\n]|\\.)*"|'(?:[^'\\\n]|\\.)*'""", re.DOTALL)
+
 INCLUDE = re.compile(r'^[ \t]*#[ \t]*include[ \t]*(?:"([^"]+)"|<([^>]+)>)', re.MULTILINE)
 
 
@@ -109,12 +126,19 @@ def folder_of(path: str) -> str | None:
     return None
 
 
+def is_portable(path: str) -> bool:
+    """Whether a file must compile on every system as it is."""
+    return not (LINUX_ONLY.match(path) or path.startswith(SYSTEM))
+
+
 def judge_quoted(path: str, target: str) -> str | None:
     """What is wrong with an include of one of our own headers."""
     if target == PUBLIC:
         return None
     if target.startswith(".") or "/" not in target:
         return "is not written relative to core/src"
+    if target.startswith(SYSTEM) and target != f"{SYSTEM}os.h" and is_portable(path):
+        return "only folders that run on Linux alone may include that"
     here, there = folder_of(path), folder_of(target)
     assert here
     if here == there or path == LIST:
@@ -141,6 +165,8 @@ def judge_system(path: str, target: str) -> str | None:
         return "a protocol has no clock, file, socket, thread or stdio"
     if folder in PURE_FOLDERS and IMPURE.search(target):
         return f"{folder} has no clock, socket, file or thread"
+    if is_portable(path) and target not in PORTABLE_HEADERS:
+        return "the simulator runs on every system; base/os/os.h has what it needs of one"
     return None
 
 
@@ -159,4 +185,11 @@ def judge(path: str, text: str, exists: Callable[[str], bool]) -> list[str]:
         for match in IMPURE_CALL.finditer(text):
             line = text.count("\n", 0, match.start()) + 1
             faults.append(f"core/src/{path}:{line}: calls {match[1]}, which no replay repeats")
+    code = PROSE.sub(lambda match: "\n" * match[0].count("\n"), text) if is_portable(path) else ""
+    for pattern, instead in UNPORTABLE.items():
+        for match in re.finditer(rf"(?<![\w.>])(?:{pattern})", code):
+            line = code.count("\n", 0, match.start()) + 1
+            faults.append(
+                f"core/src/{path}:{line}: {match[0].rstrip('( ')} differs between systems; use {instead}"
+            )
     return faults

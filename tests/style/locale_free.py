@@ -9,7 +9,7 @@ from __future__ import annotations
 import re
 from collections.abc import Iterator
 
-OWN = "core/src/base/text.c"
+OWN = ("core/src/base/text.c", "core/src/base/os/")
 
 _LITERAL = re.compile(r'"((?:[^"\\\n]|\\.)*)"', re.DOTALL)
 _REAL = re.compile(r"(?<!%)(?:%%)*%[-+ #0']*(?:\*|\d+)?(?:\.(?:\*|\d+)?)?(?:l|L)?[aAeEfFgG]")
@@ -58,6 +58,6 @@ def _faults(path: str, text: str) -> Iterator[tuple[int, str]]:
 
 def judge(path: str, text: str) -> list[str]:
     """Every such place of one file, as 'path:line: message'."""
-    if path == OWN:
+    if path.startswith(OWN):
         return []
     return [f"{path}:{text.count(chr(10), 0, at) + 1}: {what}" for at, what in _faults(path, text)]

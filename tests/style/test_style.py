@@ -180,6 +180,12 @@ SAMPLE = frozenset(
         ("bench/x.c", '"abi/cluster.h"', "bench must not include abi"),
         ("detect/phi.c", "<math.h>", "libm"),
         ("detect/phi.c", "<sys/socket.h>", "no clock"),
+        ("campaign/save.c", "<unistd.h>", "every system"),
+        ("runtime/sim/sim.c", "<pthread.h>", "every system"),
+        ("base/file.c", "<sys/stat.h>", "every system"),
+        ("abi/handle.c", "<windows.h>", "every system"),
+        ("runtime/program/child.h", "<sys/types.h>", "every system"),
+        ("capture/write.c", '"base/os/linux.h"', "Linux alone"),
         ("base/heap.c", '"heap.h"', "relative to core/src"),
         ("base/heap.c", '"../base/heap.h"', "relative to core/src"),
         ("base/heap.c", '"base/gone.h"', "no such file"),
@@ -191,6 +197,17 @@ def test_layers_refuse(path: str, include: str, message: str) -> None:
     """Each broken rule is named, with its line."""
     faults = layers.judge(path, f"/* prose */\n#include {include}\n", SAMPLE.__contains__)
     assert len(faults) == 1 and message in faults[0]
+
+
+@pytest.mark.parametrize(
+    "code", ["qsort(a, n, 4, f);", 'fopen(p, "we");', "long n;", "n = strtoul(t, &end, 10);"]
+)
+def test_layers_refuse_what_differs_between_systems(code: str) -> None:
+    """Standard C that behaves differently elsewhere is refused too, but not in comments or on Linux alone."""
+    text = f"/* {code} */\nunsigned long long m = strtoull(t, &end, 10);\n{code}\n"
+    faults = layers.judge("campaign/save.c", text, SAMPLE.__contains__)
+    assert len(faults) == 1 and "save.c:3:" in faults[0] and "differs between systems" in faults[0]
+    assert not layers.judge("runtime/live/log.c", text, SAMPLE.__contains__)
 
 
 def test_layers_refuse_impure_calls() -> None:
@@ -210,6 +227,8 @@ def test_layers_refuse_impure_calls() -> None:
         ("protocol/list.h", '"protocol/paxos/messages.h"'),
         ("runtime/live/net/socket.c", "<zmq.h>"),
         ("deploy/live/node.c", "<zmq.h>"),
+        ("base/os/windows.c", "<windows.h>"),
+        ("store/posix/disk.c", "<unistd.h>"),
         ("runtime/live/x.c", '"runtime/live/net/socket.h"'),
         ("runtime/sim/sim.c", '"protocol/protocol.h"'),
         ("cluster/cluster.c", '"check/linear/linear.h"'),

@@ -2,9 +2,12 @@
 #include <lauxlib.h>
 #include <lualib.h>
 
+#include "base/os/os.h"
+
 int luaopen_quorate_core(lua_State *L);
 
 void quorate_open_libraries(lua_State *L) {
+    os_streams_binary();
     luaL_openlibs(L);
     luaL_getsubtable(L, LUA_REGISTRYINDEX, LUA_PRELOAD_TABLE);
     lua_pushcfunction(L, luaopen_quorate_core);

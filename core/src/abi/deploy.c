@@ -2,14 +2,17 @@
 #include <stdlib.h>
 
 #include "abi/cluster.h"
+#ifdef __linux__
 #include "deploy/backup.h"
 #include "deploy/deploy.h"
+#endif
 #ifdef QRT_HAVE_LIVE
 #include "runtime/live/process/share.h"
 #endif
 
 static _Thread_local struct buffer text;
 
+#ifdef __linux__
 QRT_API qrt_status qrt_connect(qrt_cluster **out, const char *file, const char *key) {
     struct error e = {0};
     if (!out || !file)
@@ -23,6 +26,53 @@ QRT_API qrt_status qrt_connect(qrt_cluster **out, const char *file, const char *
     *out = abi_cluster_wrap(c, NULL);
     return QRT_OK;
 }
+
+QRT_API const char *qrt_backup_read(const char *file) {
+    struct error e = {0};
+    if (!file) return last_error_format(QRT_EINVAL, "qrt_backup_read wants a backup's name"), NULL;
+    if (backup_tell(file, &text, &e)) return last_error_set(&e), NULL;
+    return buffer_text(&text);
+}
+
+QRT_API const char *qrt_restore(const char *file, const char *backup) {
+    struct error e = {0};
+    if (!file || !backup) return last_error_format(QRT_EINVAL, "qrt_restore needs a cluster file and a backup"), NULL;
+    struct deploy_file *f = mem_zero(1, sizeof *f);
+    if (!deploy_file_read(f, file, true, &e)) (void)!backup_restore(f, backup, &text, &e);
+    free(f);
+    return e.status ? last_error_set(&e), NULL : buffer_text(&text);
+}
+
+QRT_API const char *qrt_keygen(const char *file, const char *name) {
+    struct error e = {0};
+    if (!file) return last_error_format(QRT_EINVAL, "qrt_keygen needs a cluster file"), NULL;
+    if (deploy_keygen(file, name, &text, &e)) return last_error_set(&e), NULL;
+    return buffer_text(&text);
+}
+#else
+static qrt_status refuse(void) {
+    struct error e;
+    error_no_live(&e);
+    return last_error_set(&e);
+}
+
+QRT_API qrt_status qrt_connect(qrt_cluster **out, const char *file, const char *key) {
+    if (out) *out = NULL;
+    return (void)file, (void)key, refuse();
+}
+
+QRT_API const char *qrt_backup_read(const char *file) {
+    return (void)file, refuse(), NULL;
+}
+
+QRT_API const char *qrt_restore(const char *file, const char *backup) {
+    return (void)file, (void)backup, refuse(), NULL;
+}
+
+QRT_API const char *qrt_keygen(const char *file, const char *name) {
+    return (void)file, (void)name, refuse(), NULL;
+}
+#endif
 
 QRT_API const char *qrt_node_ask(qrt_cluster *c, uint16_t node, const char *json) {
     ENTER_OR_NULL(c);
@@ -55,22 +105,6 @@ QRT_API qrt_status qrt_backup(qrt_cluster *c, const char *file, uint64_t *progre
     return handle_leave(&c->handle, status);
 }
 
-QRT_API const char *qrt_backup_read(const char *file) {
-    struct error e = {0};
-    if (!file) return last_error_format(QRT_EINVAL, "qrt_backup_read wants a backup's name"), NULL;
-    if (backup_tell(file, &text, &e)) return last_error_set(&e), NULL;
-    return buffer_text(&text);
-}
-
-QRT_API const char *qrt_restore(const char *file, const char *backup) {
-    struct error e = {0};
-    if (!file || !backup) return last_error_format(QRT_EINVAL, "qrt_restore needs a cluster file and a backup"), NULL;
-    struct deploy_file *f = mem_zero(1, sizeof *f);
-    if (!deploy_file_read(f, file, true, &e)) (void)!backup_restore(f, backup, &text, &e);
-    free(f);
-    return e.status ? last_error_set(&e), NULL : buffer_text(&text);
-}
-
 QRT_API qrt_status qrt_serve(const char *file, uint16_t node, const char *key, bool lost_data,
                              const qrt_machine *machine) {
     return qrt_serve_upgrade(file, node, key, lost_data, machine, NULL);
@@ -86,17 +120,10 @@ QRT_API qrt_status qrt_serve_upgrade(const char *file, uint16_t node, const char
     if (!e.status) deploy_run(file, node, key, lost_data ? DEPLOY_LOST : DEPLOY_RECOVER, own_machine_class(m), &e);
 #else
     (void)key, (void)lost_data;
-    error_set(&e, QRT_EUNSUPPORTED, "this build has no live runtime: build it with -DQUORATE_LIVE=ON and libzmq");
+    error_no_live(&e);
 #endif
     own_machine_unref(m);
     return e.status ? last_error_set(&e) : QRT_OK;
-}
-
-QRT_API const char *qrt_keygen(const char *file, const char *name) {
-    struct error e = {0};
-    if (!file) return last_error_format(QRT_EINVAL, "qrt_keygen needs a cluster file"), NULL;
-    if (deploy_keygen(file, name, &text, &e)) return last_error_set(&e), NULL;
-    return buffer_text(&text);
 }
 
 QRT_API const char *qrt_node_program(void) {
@@ -107,7 +134,7 @@ QRT_API const char *qrt_node_program(void) {
     if (!place_program(path, OPTION_TEXT_MAX, &e)) return path;
 #else
     (void)path;
-    error_set(&e, QRT_EUNSUPPORTED, "this build has no live runtime: build it with -DQUORATE_LIVE=ON and libzmq");
+    error_no_live(&e);
 #endif
     return last_error_set(&e), NULL;
 }

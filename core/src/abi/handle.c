@@ -1,6 +1,5 @@
 #include "abi/handle.h"
 
-#include <pthread.h>
 #include <stdarg.h>
 #include <stdlib.h>
 
@@ -21,14 +20,10 @@ static _Thread_local struct error thread_error;
 static _Thread_local const void *told; /* the handle that thread_error is about, or NULL */
 static _Thread_local const void *running;
 static uint64_t generation = 1; /* of this process: counts forks */
-static pthread_once_t watched = PTHREAD_ONCE_INIT;
+static bool watches_forks;
 
 static void forked(void) {
     generation++;
-}
-
-static void watch_forks(void) {
-    pthread_atfork(NULL, NULL, forked);
 }
 
 qrt_status last_error_set(const struct error *e) {
@@ -54,7 +49,7 @@ qrt_status last_error_null(const char *what) {
 
 void *handle_new(size_t size, enum handle_kind kind, void (*end)(struct handle *h)) {
     struct handle *h = mem_zero(1, size);
-    pthread_once(&watched, watch_forks);
+    if (!__atomic_exchange_n(&watches_forks, true, __ATOMIC_RELAXED)) os_on_fork(forked);
     if (told == h) told = NULL; /* the error was about an earlier handle at this address */
     *h = (struct handle){.kind = kind, .process = generation, .slice_ns = SLICE_NS, .end = end};
     return h;
@@ -129,8 +124,8 @@ static bool step_in(struct handle *h, int *state, bool back) {
 
 void handle_share(struct handle *h, void (*hurry)(struct handle *h)) {
     h->turns.hurry = hurry;
-    pthread_mutex_init(&h->turns.mutex, NULL);
-    pthread_cond_init(&h->turns.changed, NULL);
+    os_mutex_init(&h->turns.mutex);
+    os_condition_init(&h->turns.changed);
 }
 
 /* Whether waiting would never end: the caller is a callback of the call that is inside, or the handle is closing. */
@@ -144,14 +139,14 @@ static bool waits_in_vain(const struct handle *h, int state, bool back) {
 static bool take_turn(struct handle *h, int *state, bool back, bool alone) {
     struct turns *t = &h->turns;
     bool in = false;
-    pthread_mutex_lock(&t->mutex);
+    os_lock(&t->mutex);
     __atomic_fetch_add(&t->waiting, 1, __ATOMIC_SEQ_CST);
     while ((alone && __atomic_load_n(&t->recesses, __ATOMIC_RELAXED)) || !(in = step_in(h, state, back))) {
         if (!alone && waits_in_vain(h, *state, back)) break;
-        pthread_cond_wait(&t->changed, &t->mutex);
+        os_wait(&t->changed, &t->mutex);
     }
     __atomic_fetch_sub(&t->waiting, 1, __ATOMIC_SEQ_CST);
-    pthread_mutex_unlock(&t->mutex);
+    os_unlock(&t->mutex);
     return in;
 }
 
@@ -165,12 +160,12 @@ static void leave_as(struct handle *h, int state) {
     __atomic_store_n(&t->inside, NULL, __ATOMIC_RELAXED);
     __atomic_store_n(&h->state, state, __ATOMIC_SEQ_CST);
     if (state == STATE_HELD || !__atomic_load_n(&t->waiting, __ATOMIC_SEQ_CST)) return;
-    pthread_mutex_lock(&t->mutex);
+    os_lock(&t->mutex);
     if (state == STATE_FREE)
-        pthread_cond_signal(&t->changed);
+        os_wake_one(&t->changed);
     else
-        pthread_cond_broadcast(&t->changed);
-    pthread_mutex_unlock(&t->mutex);
+        os_wake_all(&t->changed);
+    os_unlock(&t->mutex);
 }
 
 static void step_out(struct handle *h) {

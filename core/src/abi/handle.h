@@ -14,11 +14,11 @@
  * enter it. */
 #pragma once
 
-#include <pthread.h>
 #include <stdbool.h>
 #include <stdint.h>
 
 #include "abi/last_error.h"
+#include "base/os/os.h"
 
 enum handle_kind {
     HANDLE_CLUSTER = 0x71636c31,
@@ -37,8 +37,8 @@ enum handle_kind {
 struct handle;
 struct turns {                       /* of threads that share a handle */
     void (*hurry)(struct handle *h); /* ends the recesses; NULL: the handle is not shared */
-    pthread_mutex_t mutex;
-    pthread_cond_t changed;
+    os_mutex mutex;
+    os_condition changed;
     const void *inside; /* the thread that has the turn; atomic */
     unsigned waiting;   /* threads that wait for a turn; atomic */
     unsigned recesses;  /* calls in recess; changed by the thread inside */

@@ -241,7 +241,8 @@ QRT_API int qrt_node_machine(const qrt_machine *machine) {
     int code = process_main(NULL, &m->class);
 #else
     int code = 2;
-    last_error_format(QRT_EUNSUPPORTED, "this build has no live runtime: build it with -DQUORATE_LIVE=ON and libzmq");
+    error_no_live(&e);
+    last_error_set(&e);
 #endif
     own_machine_unref(m);
     return code;

@@ -242,7 +242,7 @@ QRT_API qrt_status qrt_maglev_fill(const uint32_t *offsets, const uint32_t *skip
 /* Returns a hash that occurs twice, or 0. */
 static uint64_t hash_twin(const uint64_t *hashes, size_t count) {
     uint64_t *sorted = mem_copy(hashes, count * sizeof *hashes), twin = 0;
-    qsort(sorted, count, sizeof *sorted, order_u64);
+    sort_stable(sorted, count, sizeof *sorted, order_u64);
     for (size_t i = 1; i < count && !twin; i++)
         if (sorted[i] == sorted[i - 1]) twin = sorted[i];
     free(sorted);

@@ -58,7 +58,7 @@ QRT_API const char *qrt_play_page(const char *protocol, const qrt_option *option
     static _Thread_local struct buffer page;
     struct bytes whole;
     if (judge(protocol, options, count, &whole)) return NULL;
-    const uint8_t *begins = memmem(whole.data, whole.size, BEGINS, strlen(BEGINS));
+    const uint8_t *begins = mem_find(whole.data, whole.size, BEGINS, strlen(BEGINS));
     size_t head = (size_t)(begins - whole.data) + strlen(BEGINS);
     buffer_clear(&page);
     buffer_append(&page, whole.data, head);

@@ -111,7 +111,7 @@ static void own_leave(struct own_script *s) {
     if (!s->time_ns) return;
     int64_t real = stopwatch_ns() - s->entered_ns, wait_max = WAIT_FACTOR * s->time_ns;
     int64_t work = real < EXACT_NS ? real : stopwatch_work_ns() - reading.work_ns;
-    if (work > real) work = real;
+    if (work > real + OS_WORK_TICK_NS) work = real + OS_WORK_TICK_NS; /* whole ticks even out over many calls */
     s->spent_ns += work;
     s->away_ns += real - work;
     if (*raised) s->lost_ns += work;
@@ -661,8 +661,10 @@ QRT_API void qrt_node_traceback(const char *text) {
 }
 #else
 QRT_API int qrt_node_main(const qrt_script *script) {
+    struct error e;
     (void)script;
-    last_error_format(QRT_EUNSUPPORTED, "this build has no live runtime: build it with -DQUORATE_LIVE=ON and libzmq");
+    error_no_live(&e);
+    last_error_set(&e);
     return 2;
 }
 

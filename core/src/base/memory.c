@@ -4,9 +4,9 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/mman.h>
 
 #include "base/check.h"
+#include "base/os/os.h"
 #include "base/text.h"
 
 _Noreturn void check_failed(const char *fact, const char *file, int line) {
@@ -36,7 +36,7 @@ void *mem_resize(void *p, size_t size) {
 }
 
 void *mem_aligned(size_t alignment, size_t size) {
-    return require(aligned_alloc(alignment, size), size);
+    return require(os_aligned(alignment, size), size);
 }
 
 void *mem_copy(const void *p, size_t size) {
@@ -45,13 +45,14 @@ void *mem_copy(const void *p, size_t size) {
     return copy;
 }
 
-void *mem_reserve(size_t size) {
-    void *p = mmap(NULL, size, PROT_READ | PROT_WRITE, MAP_PRIVATE | MAP_ANONYMOUS | MAP_NORESERVE, -1, 0);
-    return p == MAP_FAILED ? NULL : p;
-}
-
-void mem_return(void *p, size_t size) {
-    if (p) munmap(p, size);
+const void *mem_find(const void *data, size_t size, const void *word, size_t length) {
+    if (!length) return data;
+    for (size_t at = 0; size - at >= length; at++) {
+        const uint8_t *first = memchr((const uint8_t *)data + at, *(const uint8_t *)word, size - at - length + 1);
+        if (!first || !memcmp(first, word, length)) return first;
+        at = (size_t)(first - (const uint8_t *)data);
+    }
+    return NULL;
 }
 
 char *mem_string(const char *s) {

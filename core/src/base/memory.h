@@ -13,13 +13,11 @@ extern _Thread_local uint64_t mem_taken;
 void *mem_alloc(size_t size);                     /* uninitialised; size 0 gives a unique pointer */
 void *mem_zero(size_t count, size_t size);        /* zeroed */
 void *mem_resize(void *p, size_t size);           /* NULL p allocates */
-void *mem_aligned(size_t alignment, size_t size); /* uninitialised; size is a multiple of alignment */
+void *mem_aligned(size_t alignment, size_t size); /* size is a multiple of it; free with os_aligned_free */
 void *mem_copy(const void *p, size_t size);       /* a fresh copy; NULL p with size 0 is allowed */
 char *mem_string(const char *s);                  /* a fresh copy of s */
-/* For arrays that may become large but rarely do: zeroed memory whose pages are allocated on first write. Returns NULL
- * if that much cannot be reserved. */
-void *mem_reserve(size_t size);
-void mem_return(void *p, size_t size); /* NULL is allowed */
+/* The first occurrence of the word in the data, or NULL. */
+const void *mem_find(const void *data, size_t size, const void *word, size_t length);
 /* snprintf for layers that have no stdio; always terminated, cut at size. Returns the length that it wrote. */
 size_t text_format(char *out, size_t size, const char *format, ...) __attribute__((format(printf, 3, 4)));
 char *mem_format(const char *format, ...) __attribute__((format(printf, 1, 2)));

@@ -1,19 +1,19 @@
 /* See names.h. */
 #include "base/names.h"
 
-#include <pthread.h>
 #include <string.h>
 
 #include "base/hash.h"
 #include "base/lookup.h"
 #include "base/memory.h"
+#include "base/os/os.h"
 #include "base/unicode.h"
 
 #define LONG_MARK 0xffu /* the highest byte of a long name's number; UTF-8 has no such byte */
 #define LONG_BEGIN 3    /* bytes of a long name that its number has */
 #define KEPT_MAX 65536  /* long names */
 
-static pthread_mutex_t lock = PTHREAD_MUTEX_INITIALIZER;
+static os_mutex lock = OS_MUTEX_INIT;
 static struct {
     struct long_name {
         uint64_t number;
@@ -30,14 +30,14 @@ static const struct long_name *find(uint64_t number) {
 }
 
 static void keep(uint64_t number, const char *name) {
-    pthread_mutex_lock(&lock);
+    os_lock(&lock);
     if (!find(number) && kept.count < KEPT_MAX) {
         kept.all = mem_grow(kept.all, &kept.capacity, kept.count + 1, sizeof *kept.all);
         kept.all[kept.count].number = number;
         text_format(kept.all[kept.count].text, NAME_TEXT_MAX, "%s", name);
         lookup_add(&kept.by_number, hash_fold(0, number), kept.count++);
     }
-    pthread_mutex_unlock(&lock);
+    os_unlock(&lock);
 }
 
 uint64_t name_number(const char *name) {
@@ -56,11 +56,11 @@ void name_text(uint64_t number, char out[NAME_TEXT_MAX]) {
     for (size_t i = 0; i < (is_long ? LONG_BEGIN : 8); i++) out[i] = (char)(number >> 8 * i);
     unicode_trim(out);
     if (!is_long) return;
-    pthread_mutex_lock(&lock);
+    os_lock(&lock);
     const struct long_name *known = find(number);
     if (known)
         memcpy(out, known->text, NAME_TEXT_MAX);
     else
         memcpy(out + strlen(out), "...", 4);
-    pthread_mutex_unlock(&lock);
+    os_unlock(&lock);
 }

@@ -8,7 +8,8 @@
  * Threads start when there is work for them. If the system gives no thread, the caller runs all tasks. */
 #pragma once
 
-#include "base/thread.h"
+#include "base/os/os.h"
+#include "base/status.h"
 
 #define THREAD_POOL_MAX 256
 
@@ -18,15 +19,15 @@ struct thread_pool {
     uint32_t jobs;    /* tasks that run at a time; may be changed before the first task */
     uint32_t started; /* threads that are not joined yet */
 
-    pthread_mutex_t lock; /* guards the fields below. Tasks may take it for their shared results */
-    pthread_cond_t begun, ended;
+    os_mutex lock; /* guards the fields below. Tasks may take it for their shared results */
+    os_condition begun, ended;
     uint64_t tasks, next, done;
     bool stop; /* no further task starts */
-    pthread_t threads[THREAD_POOL_MAX];
+    os_thread threads[THREAD_POOL_MAX];
 };
 
 /* The default of `jobs` for that many processors. */
-uint32_t thread_pool_jobs(long processors);
+uint32_t thread_pool_jobs(int64_t processors);
 /* The pool has no tasks yet. jobs 0: one for each processor. */
 void thread_pool_init(struct thread_pool *p, uint32_t jobs, void (*task)(void *context, uint64_t number),
                       void *context);

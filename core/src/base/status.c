@@ -94,3 +94,12 @@ qrt_status error_set(struct error *e, qrt_status status, const char *format, ...
     unicode_clean(e->text, sizeof e->text); /* users' names and texts are in it */
     return status;
 }
+
+qrt_status error_no_live(struct error *e) {
+#ifdef __linux__
+    return error_set(e, QRT_EUNSUPPORTED, "this build has no live runtime: build it with -DQUORATE_LIVE=ON and libzmq");
+#else
+    return error_set(e, QRT_EUNSUPPORTED,
+                     "live clusters, nodes by hand and programs as nodes, in virtual or real time, need Linux or WSL");
+#endif
+}

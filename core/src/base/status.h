@@ -22,6 +22,9 @@ static inline void error_clear(struct error *e) {
 qrt_status error_set(struct error *e, qrt_status status, const char *format, ...)
     __attribute__((cold, format(printf, 3, 4)));
 
+/* The error for what needs the live runtime or Linux, in a build that lacks it. */
+qrt_status error_no_live(struct error *e) __attribute__((cold));
+
 /* The library's version, such as "0.1.0". */
 const char *version_text(void);
 /* Sets a warning about input that was accepted but may be a mistake. It replaces this thread's previous warning. */

@@ -2,16 +2,20 @@
  * above all a protocol, must not call these. */
 #pragma once
 
-#include <stdint.h>
+#include "base/os/os.h"
 
 /* Nanoseconds since some fixed moment; never runs backwards. */
-int64_t stopwatch_ns(void);
-/* The same, but it keeps running while the host is suspended. Timed waits cannot use this clock. */
-int64_t stopwatch_sleepless_ns(void);
+static inline int64_t stopwatch_ns(void) {
+    return os_clock_ns(OS_CLOCK_STEADY);
+}
 
 /* The calling thread's processor time in nanoseconds. It excludes time when the thread was descheduled or the program
  * was stopped. Costs a system call. */
-int64_t stopwatch_work_ns(void);
+static inline int64_t stopwatch_work_ns(void) {
+    return os_clock_ns(OS_CLOCK_WORK);
+}
 /* Nanoseconds that the calling thread was ready to work and had no processor; 0 if the system does not say. Reads a
  * file. */
-int64_t stopwatch_queued_ns(void);
+static inline int64_t stopwatch_queued_ns(void) {
+    return os_clock_ns(OS_CLOCK_QUEUED);
+}

@@ -3,33 +3,24 @@
 #include "base/text.h"
 
 #include <jansson.h>
-#include <locale.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/os/os.h"
 #include "base/unicode.h"
 
-/* glibc and musl have it as a constant, which needs no memory and no freeing. */
-void *text_enter(void) {
-    return uselocale(newlocale(LC_ALL_MASK, "C", (locale_t)0));
-}
-
-void text_leave(void *before) {
-    uselocale(before);
-}
-
 int text_print(char *out, size_t size, const char *format, va_list args) {
-    void *before = text_enter();
+    void *before = os_locale_enter();
     int length = vsnprintf(out, size, format, args);
-    text_leave(before);
+    os_locale_leave(before);
     return length;
 }
 
 double text_real(const char *text, char **end) {
-    void *before = text_enter();
+    void *before = os_locale_enter();
     double value = strtod(text, end);
-    text_leave(before);
+    os_locale_leave(before);
     return value;
 }
 
@@ -37,17 +28,17 @@ struct json_t *text_to_json(const void *text, size_t size, size_t flags, struct 
     struct buffer room = {0};
     struct bytes utf8 = bytes_of((const uint8_t *)(text ? text : ""), size);
     unicode_decode(utf8, &room, &utf8, NULL); /* undecodable text is not JSON either, and the parser says where */
-    void *before = text_enter();
+    void *before = os_locale_enter();
     json_t *value = json_loadb((const char *)utf8.data, utf8.size, flags, e);
-    text_leave(before);
+    os_locale_leave(before);
     buffer_free(&room);
     return value;
 }
 
 char *text_of_json(const struct json_t *value, size_t flags) {
-    void *before = text_enter();
+    void *before = os_locale_enter();
     char *text = json_dumps(value, flags);
-    text_leave(before);
+    os_locale_leave(before);
     return text;
 }
 

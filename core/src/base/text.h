@@ -1,7 +1,7 @@
 /* Numbers and letters as text, apart from any locale. A program around this library may have called setlocale(), as
  * every GUI toolkit and many scripts do; then the C library prints a half as "0,5" and reads "0.5" as 0. So all code
  * that prints or reads a real number or JSON, or classifies a character, must use these functions. A style test
- * enforces this. */
+ * enforces this. Other calls that ask the locale stand between os_locale_enter and os_locale_leave. */
 #pragma once
 
 #include <stdarg.h>
@@ -21,10 +21,6 @@ struct json_t;
 struct json_error_t;
 struct json_t *text_to_json(const void *text, size_t size, size_t flags, struct json_error_t *e);
 char *text_of_json(const struct json_t *value, size_t flags); /* the caller frees it */
-
-/* For other locale-dependent calls: between these two, this thread uses the "C" locale. */
-void *text_enter(void);
-void text_leave(void *before);
 
 /* ASCII alone. */
 static inline bool text_is_digit(char c) {

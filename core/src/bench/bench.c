@@ -1,14 +1,12 @@
 #include <jansson.h>
-#ifdef __GLIBC__
-#include <malloc.h>
-#endif
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <unistd.h>
 
 #include "base/check.h"
 #include "base/interrupt.h"
+#include "base/order.h"
+#include "base/os/os.h"
 #include "bench/case.h"
 #include "bench/store.h"
 #include "cluster/json/values.h"
@@ -152,7 +150,7 @@ static qrt_status run_paxos(const struct bench_case *k, struct sample *s, struct
 
 static qrt_status run_store(const struct bench_case *k, struct sample *s, struct error *e) {
     char folder[64];
-    snprintf(folder, sizeof folder, "quorate-bench-%d", (int)getpid());
+    snprintf(folder, sizeof folder, "quorate-bench-%d", os_process_id());
     struct store_bench *b = store_bench_new(folder, e);
     if (!b) return e->status;
     uint32_t groups = STORE_RECORDS / 4 / (k->size < 16 ? 4 : 16), half = groups / 2;
@@ -203,10 +201,7 @@ static const char *const groups[] = {"sim",   "costs", "paxos",  "store", "check
 /* Lets each round reuse the memory that the last one freed, so that the median measures the simulator and not the
  * kernel clearing fresh pages. */
 static void keep_memory(void) {
-#ifdef __GLIBC__
-    mallopt(M_MMAP_THRESHOLD, 1 << 30);
-    mallopt(M_TRIM_THRESHOLD, 1 << 30);
-#endif
+    os_memory_keep(1 << 30);
 }
 
 struct bench *bench_new(const char *name, struct error *e) {
@@ -246,7 +241,7 @@ static int compare_reals(const void *a, const void *b) {
 }
 
 static double median(double *values) {
-    qsort(values, BENCH_ROUNDS, sizeof *values, compare_reals);
+    sort_stable(values, BENCH_ROUNDS, sizeof *values, compare_reals);
     return values[BENCH_ROUNDS / 2];
 }
 

@@ -7,13 +7,10 @@
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
-#include <unistd.h>
-#ifdef __GLIBC__
-#include <malloc.h>
-#endif
 
 #include "base/check.h"
 #include "base/interrupt.h"
+#include "base/os/os.h"
 #include "bench/case.h"
 #include "bench/store.h"
 #include "machine/command.h"
@@ -153,7 +150,7 @@ static qrt_status measure(uint32_t mib, bool apart, double *held_up, struct erro
     struct node *n = mem_zero(1, sizeof *n);
     char folder[64];
     n->keys = (uint64_t)mib * (1 << 20) / VALUE;
-    snprintf(folder, sizeof folder, "quorate-bench-%d", (int)getpid());
+    snprintf(folder, sizeof folder, "quorate-bench-%d", os_process_id());
     trace_init(&n->trace, 0);
     void *options = options_new(protocol_find("raft"), n->keys, &n->error);
     struct store *store = store_new(n, folder, apart);
@@ -176,11 +173,7 @@ static qrt_status measure(uint32_t mib, bool apart, double *held_up, struct erro
 
 /* Makes malloc behave as in a node: large blocks come from the kernel and are returned to it. */
 static void fresh_memory(bool fresh) {
-#ifdef __GLIBC__
-    mallopt(M_MMAP_THRESHOLD, fresh ? 32 << 20 : 1 << 30);
-#else
-    (void)fresh;
-#endif
+    os_memory_keep(fresh ? 32 << 20 : 1 << 30);
 }
 
 static qrt_status run_checkpoint(const struct bench_case *k, struct sample *s, struct error *e) {

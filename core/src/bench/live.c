@@ -5,10 +5,9 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/stat.h>
-#include <unistd.h>
 
 #include "base/interrupt.h"
+#include "base/os/os.h"
 #include "bench/case.h"
 #ifdef QRT_HAVE_LIVE
 #include "bench/live/bare.h"
@@ -56,7 +55,7 @@ static uint32_t value_size(const struct bench_case *k) {
 
 /* cpus[0] is for the proposer. */
 static void choose_cpus(int cpus[NODES]) {
-    int n = (int)sysconf(_SC_NPROCESSORS_ONLN);
+    int n = os_processors();
     for (int i = 0; i < NODES; i++) cpus[i] = i % (n > 0 ? n : 1);
 }
 
@@ -111,8 +110,8 @@ static uint16_t start(struct cluster *c, const int *cpus, const struct bench_cas
 
 /* Not in /tmp, which may be a tmpfs. */
 static qrt_status open_folder(struct pair *p, struct error *e) {
-    snprintf(p->folder, sizeof p->folder, "quorate-bench-live-%d", (int)getpid());
-    if (!mkdir(p->folder, 0700)) return QRT_OK;
+    snprintf(p->folder, sizeof p->folder, "quorate-bench-live-%d", os_process_id());
+    if (os_folder_make(p->folder, OS_PRIVATE)) return QRT_OK;
     return error_set(e, QRT_EIO, "%s cannot be made: %s", p->folder, strerror(errno));
 }
 
@@ -261,7 +260,7 @@ static qrt_status run_frames(const struct bench_case *k, struct sample *s, struc
 static qrt_status no_live(const struct bench_case *k, struct sample *s, struct error *e) {
     (void)k;
     (void)s;
-    return error_set(e, QRT_EUNSUPPORTED, "this build has no live runtime: build it with -DQUORATE_LIVE=ON and libzmq");
+    return error_no_live(e);
 }
 #define run_frames no_live
 #define run_latency no_live

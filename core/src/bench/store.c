@@ -2,10 +2,9 @@
 #include "bench/store.h"
 
 #include <errno.h>
-#include <fcntl.h>
 #include <stdlib.h>
-#include <unistd.h>
 
+#include "base/file.h"
 #include "base/interrupt.h"
 #include "base/stopwatch.h"
 
@@ -26,11 +25,11 @@ static qrt_status bench_fail(const struct store_bench *b, const char *what, stru
 
 static qrt_status bare_open(struct store_bench *b, struct error *e) {
     static const uint8_t zeros[1 << 16];
-    b->bare = open(b->bare_name, O_RDWR | O_CREAT | O_TRUNC | O_CLOEXEC, 0600);
+    b->bare = os_open(b->bare_name, OS_REPLACE, OS_PRIVATE);
     if (b->bare < 0) return bench_fail(b, "opening", e);
-    for (off_t at = 0; at < BARE_SIZE; at += (off_t)sizeof zeros)
-        if (pwrite(b->bare, zeros, sizeof zeros, at) != (ssize_t)sizeof zeros) return bench_fail(b, "writing", e);
-    return fsync(b->bare) ? bench_fail(b, "syncing", e) : QRT_OK;
+    for (uint64_t at = 0; at < BARE_SIZE; at += sizeof zeros)
+        if (!file_write_at(b->bare, zeros, sizeof zeros, at)) return bench_fail(b, "writing", e);
+    return os_sync(b->bare) ? QRT_OK : bench_fail(b, "syncing", e);
 }
 
 static qrt_status bench_commit(struct store_bench *b, uint32_t group_size, struct error *e) {
@@ -85,11 +84,11 @@ int64_t store_bench_bare(struct store_bench *b, uint32_t groups, uint32_t group_
     for (uint32_t i = 0; i < groups; i++) {
         if (interrupt_seen()) return -1;
         if (b->bare_at + size > BARE_SIZE) b->bare_at = 0;
-        if (pwrite(b->bare, b->block, size, (off_t)b->bare_at) != (ssize_t)size) {
+        if (!file_write_at(b->bare, b->block, size, b->bare_at)) {
             bench_fail(b, "writing", e);
             return -1;
         }
-        if (fdatasync(b->bare)) {
+        if (!os_sync(b->bare)) {
             bench_fail(b, "syncing", e);
             return -1;
         }
@@ -101,7 +100,7 @@ int64_t store_bench_bare(struct store_bench *b, uint32_t groups, uint32_t group_
 static void unlink_one(void *folder, const char *name, uint64_t size) {
     char *path = mem_format("%s/%s", (const char *)folder, name);
     (void)size;
-    unlink(path);
+    os_remove(path);
     free(path);
 }
 
@@ -110,14 +109,14 @@ void store_bench_remove(struct store **store, char *folder) {
     disk->class->list(disk, unlink_one, folder, NULL);
     disk->class->free(disk);
     unlink_one(folder, "lock", 0);
-    rmdir(folder);
+    os_folder_remove(folder);
 }
 
 void store_bench_free(struct store_bench **bench) {
     struct store_bench *b = *bench;
     if (!b) return;
     *bench = NULL;
-    if (b->bare >= 0) close(b->bare);
+    if (b->bare >= 0) os_close(b->bare);
     if (b->store) store_bench_remove(&b->store, b->folder);
     free(b->folder);
     free(b->bare_name);

@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "base/hash.h"
+#include "base/order.h"
 #include "base/pool.h"
 #include "base/stopwatch.h"
 #include "base/text.h"
@@ -267,7 +268,7 @@ static struct campaign *make(struct bytes text, const struct protocol *own, cons
     if (!c) return NULL;
     c->own = own;
     c->row_count = c->seeds;
-    c->rows = mem_reserve(c->seeds * sizeof *c->rows);
+    c->rows = os_reserve(c->seeds * sizeof *c->rows);
     c->started = stopwatch_ns();
     if (c->rows) return c;
     error_set(e, QRT_ETOOLARGE,
@@ -366,11 +367,11 @@ static void work(void *context, uint64_t i) {
     bool differed = runs_twice(c, seed, &result) && run_once(c, seed, &second, &e) != hash;
     double seconds = (double)(stopwatch_ns() - begin) / 1e9;
     if (c->closing) return;
-    pthread_mutex_lock(&c->pool.lock);
+    os_lock(&c->pool.lock);
     if (e.status == QRT_ENOMEM || (e.status && c->options)) { /* not the protocol's fault */
         error_set(&c->refused, e.status, "seed %llu: %.400s", (unsigned long long)seed, e.text);
         c->pool.stop = true;
-        pthread_mutex_unlock(&c->pool.lock);
+        os_unlock(&c->pool.lock);
         return;
     }
     if (e.status) { /* a seed that cannot be set up is our bug, and must not pass */
@@ -379,7 +380,7 @@ static void work(void *context, uint64_t i) {
         result.verdict = RUN_VIOLATED;
     }
     enter_seed(c, i, &result, differed, seconds);
-    pthread_mutex_unlock(&c->pool.lock);
+    os_unlock(&c->pool.lock);
 }
 
 static int compare_failures(const void *a, const void *b) {
@@ -393,7 +394,7 @@ static void finish(struct campaign *c) {
     thread_pool_stop(&c->pool);
     c->ended = stopwatch_ns();
     if (!c->failure_count) return;
-    qsort(c->failures, c->failure_count, sizeof *c->failures, compare_failures);
+    sort_stable(c->failures, c->failure_count, sizeof *c->failures, compare_failures);
     if (!*c->save.folder) return;
     size_t chosen = 0;
     for (int stuck = 0; stuck < 2; stuck++)
@@ -493,9 +494,9 @@ qrt_status campaign_run(struct campaign *c, int64_t wait_ns, uint64_t *done, uin
     qrt_status s = thread_pool_poll(&c->pool, wait_ns, &now_done);
     if (done) *done = now_done;
     if (total) *total = c->seeds;
-    pthread_mutex_lock(&c->pool.lock);
+    os_lock(&c->pool.lock);
     qrt_status refused = c->refused.status;
-    pthread_mutex_unlock(&c->pool.lock);
+    os_unlock(&c->pool.lock);
     if (refused) return refused;
     if (s == QRT_OK && !c->ended) finish(c);
     return s;
@@ -511,7 +512,7 @@ void campaign_free(struct campaign *c) {
     thread_pool_free(&c->pool);
     for (size_t i = 0; i < c->failure_count; i++) free(c->failures[i].run_file);
     free(c->failures);
-    mem_return(c->rows, c->row_count * sizeof *c->rows);
+    os_release(c->rows, c->row_count * sizeof *c->rows);
     grade_free(c->grade);
     plan_free(&c->plan);
     free(c->workload);

@@ -643,7 +643,7 @@ static int64_t fit_network(struct run_spec *spec, const struct draw_request *req
     const char *spares = option_wanted(request, "spares", seed);
     struct network *n = text && *text ? network_new(text, &(struct error){0}) : NULL;
     if (!n) return 0;
-    long nodes = n->nodes - (spares ? atol(spares) : 0);
+    long long nodes = n->nodes - (spares ? atoll(spares) : 0);
     int64_t longest = network_longest(n) < NETWORK_DELAY_MAX_NS ? network_longest(n) : NETWORK_DELAY_MAX_NS;
     if (!request->nodes && nodes > 0 && nodes <= FAULT_NODES_MAX) spec->nodes = (uint16_t)nodes;
     network_unref(n);
@@ -815,7 +815,7 @@ static void draw_once(struct run_spec *spec, const struct draw_request *request,
     if (drawn < node_list_last(byzantine)) drawn = node_list_last(byzantine);
     if (drawn == byzantine.count) drawn++;
     const char *witnesses = option_wanted(request, "witnesses", seed);
-    spec->witnesses = (uint8_t)(witnesses ? atol(witnesses) : 0);
+    spec->witnesses = (uint8_t)(witnesses ? atoll(witnesses) : 0);
     spec->nodes = request->nodes ? (uint16_t)(request->nodes + spec->witnesses) : drawn;
     int64_t least_unit = fit_network(spec, request, seed);
     spec_set(spec, "nodes", "%d", spec->nodes - spec->witnesses);

@@ -63,10 +63,10 @@ qrt_status field_plan(const struct fields *f, uint16_t nodes, struct plan *plan,
 static uint16_t most_of(const json_t *root, const char *option) {
     const json_t *given = json_object_get(json_object_get(root, "options"), option);
     size_t count = json_is_array(given) ? json_array_size(given) : 1;
-    long most = 0;
+    long long most = 0;
     for (size_t i = 0; i < count; i++) {
         const char *text = json_string_value(json_is_array(given) ? json_array_get(given, i) : given);
-        long nodes = text ? atol(text) : 0;
+        long long nodes = text ? atoll(text) : 0;
         if (nodes > most && nodes <= FAULT_NODES_MAX) most = nodes;
     }
     return (uint16_t)most;

@@ -18,7 +18,6 @@
 #include "protocol/shared/models.h"
 #include "protocol/untimed.h"
 
-#include <pthread.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -692,12 +691,12 @@ static void judge_claims(struct runner *r) {
 
 /* Interns a property's name for the life of the process: results point to names, and outlive their runs. */
 static const char *kept_name(const char *name, bool add) {
-    static pthread_mutex_t lock = PTHREAD_MUTEX_INITIALIZER;
+    static os_mutex lock = OS_MUTEX_INIT;
     static struct kept_name {
         struct kept_name *next;
         char name[PROPERTY_NAME_MAX];
     } * names;
-    pthread_mutex_lock(&lock);
+    os_lock(&lock);
     struct kept_name *k = names;
     while (k && strcmp(k->name, name)) k = k->next;
     if (!k && add) {
@@ -706,7 +705,7 @@ static const char *kept_name(const char *name, bool add) {
         k->next = names;
         names = k;
     }
-    pthread_mutex_unlock(&lock);
+    os_unlock(&lock);
     return k ? k->name : NULL;
 }
 

@@ -5,11 +5,11 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/stat.h>
-#include <unistd.h>
+
+#include "base/file.h"
 
 qrt_status save_begin(struct save *s, const char *folder, const char *protocol, const char *bug, struct error *e) {
-    struct stat about;
+    struct os_about about;
     *s = (struct save){0};
     if (strlen(folder) >= sizeof s->folder)
         return error_set(e, QRT_ETOOLARGE, "a folder for failing runs has a path of %zu bytes at most",
@@ -17,11 +17,11 @@ qrt_status save_begin(struct save *s, const char *folder, const char *protocol, 
     snprintf(s->folder, sizeof s->folder, "%s", folder);
     snprintf(s->name, sizeof s->name, "%s%s%s", protocol, *bug ? "-" : "", bug);
     for (char *at = s->name; *at; at++) /* a user chooses the name of a script */
-        if (*at == '/' || (unsigned char)*at < ' ') *at = '-';
-    if (!*folder || stat(folder, &about)) return QRT_OK;
-    if (!S_ISDIR(about.st_mode))
+        if (strchr(OS_NOT_IN_NAMES, *at) || (unsigned char)*at < ' ') *at = '-';
+    if (!*folder || !os_about(folder, &about)) return QRT_OK;
+    if (about.kind != OS_FOLDER)
         return error_set(e, QRT_EIO, "%.300s is not a folder: failing runs are saved in a folder", folder);
-    if (!access(folder, W_OK | X_OK)) return QRT_OK;
+    if (os_may(folder, OS_MAY_WRITE | OS_MAY_RUN)) return QRT_OK;
     return error_set(e, QRT_EIO, "failing runs cannot be saved in %.300s: %s", folder, strerror(errno));
 }
 
@@ -34,21 +34,21 @@ char *save_path(const struct save *s, uint64_t seed) {
 
 /* Also creates its parents. */
 static bool make_folder(const char *folder) {
-    char path[sizeof((struct save *)0)->folder];
-    snprintf(path, sizeof path, "%s", folder);
-    for (char *slash = strchr(path + 1, '/'); slash; slash = strchr(slash + 1, '/')) {
-        *slash = 0;
-        if (mkdir(path, 0777) && errno != EEXIST) return false;
-        *slash = '/';
-    }
-    return !mkdir(path, 0777) || errno == EEXIST;
+    char parent[sizeof((struct save *)0)->folder];
+    if (os_folder_make(folder, OS_PUBLIC) || errno == EEXIST) return true;
+    size_t size = strlen(folder);
+    while (size && strchr(OS_SEPARATORS, folder[size - 1])) size--;
+    while (size && !strchr(OS_SEPARATORS, folder[size - 1])) size--;
+    if (errno != ENOENT || !size) return false;
+    snprintf(parent, sizeof parent, "%.*s", (int)size, folder);
+    return make_folder(parent) && (os_folder_make(folder, OS_PUBLIC) || errno == EEXIST);
 }
 
 bool save_write(struct save *s, uint64_t seed, const char *run) {
     char *path = save_path(s, seed);
-    FILE *file = make_folder(s->folder) ? fopen(path, "we") : NULL;
-    bool written = file && fprintf(file, "%s\n", run) >= 0;
-    if (file && fclose(file)) written = false;
+    int fd = make_folder(s->folder) ? os_open(path, OS_REPLACE, OS_PUBLIC) : -1;
+    bool written = fd >= 0 && file_write(fd, run, strlen(run)) && file_write(fd, "\n", 1);
+    if (fd >= 0 && !os_close(fd)) written = false;
     if (!written && !*s->why) snprintf(s->why, sizeof s->why, "%.300s cannot be written: %s", path, strerror(errno));
     free(path);
     return written;
@@ -56,6 +56,6 @@ bool save_write(struct save *s, uint64_t seed, const char *run) {
 
 void save_remove(const struct save *s, uint64_t seed) {
     char *path = save_path(s, seed);
-    unlink(path);
+    os_remove(path);
     free(path);
 }

@@ -134,10 +134,10 @@ static qrt_status parse_options(struct run_spec *spec, const char *protocol, jso
     const char *spares = spec_get(spec, "spares"), *nodes = spec_get(spec, "nodes"), *seed = spec_get(spec, "seed"),
                *timeout = spec_get(spec, "election_timeout");
     const char *witnesses = spec_get(spec, "witnesses");
-    spec->witnesses = (uint8_t)(witnesses ? atol(witnesses) : 0);
-    long count = (nodes ? atol(nodes) : 3) + spec->witnesses;
+    spec->witnesses = (uint8_t)(witnesses ? atoll(witnesses) : 0);
+    long long count = (nodes ? atoll(nodes) : 3) + spec->witnesses;
     spec->nodes = (uint16_t)count;
-    spec->spares = (uint16_t)(spares ? atol(spares) : 0);
+    spec->spares = (uint16_t)(spares ? atoll(spares) : 0);
     spec->seed = seed ? strtoull(seed, NULL, 10) : 1;
     spec->election_timeout = RUN_TIME_SCALE_NS;
     int most = protocol_find(protocol) ? FAULT_NODES_MAX : SIM_NODES_MAX;

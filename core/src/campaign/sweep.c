@@ -7,6 +7,7 @@
 
 #include "base/csv.h"
 #include "base/hash.h"
+#include "base/order.h"
 #include "base/pool.h"
 #include "base/real.h"
 #include "base/stopwatch.h"
@@ -271,7 +272,7 @@ static void work(void *context, uint64_t number) {
     struct cluster *c = begin(s, row, &census, &e);
     bool ran = c && !run_row(c, s->length_ns, 0, &e);
     if (ran) measure_columns(c, &census, s->warmup_ns, s->measures, s->columns, values);
-    pthread_mutex_lock(&s->pool.lock);
+    os_lock(&s->pool.lock);
     if (ran) {
         set_row(s, row, trace_hash(cluster_trace(c)), values);
         keep(s, row);
@@ -281,7 +282,7 @@ static void work(void *context, uint64_t number) {
         s->error = e;
         s->pool.stop = e.status == QRT_ENOMEM; /* each further row could take as long to fail */
     }
-    pthread_mutex_unlock(&s->pool.lock);
+    os_unlock(&s->pool.lock);
     cluster_free(c);
 }
 
@@ -525,8 +526,8 @@ static void found(void *context, uint64_t point, uint64_t seed, uint64_t hash, c
 static qrt_status make_rows(struct sweep *s, struct error *e) {
     char path[4096];
     struct fields f = {"sweep", s->root, e};
-    s->values = mem_reserve(s->rows * s->columns * sizeof *s->values);
-    s->hashes = mem_reserve(s->rows * sizeof *s->hashes);
+    s->values = os_reserve(s->rows * s->columns * sizeof *s->values);
+    s->hashes = os_reserve(s->rows * sizeof *s->hashes);
     if (!s->values || !s->hashes)
         return error_set(e, QRT_ETOOLARGE, "there is no room for the results of %" PRIu64 " runs", s->rows);
     qrt_status status = field_text(&f, "save", path, sizeof path);
@@ -683,8 +684,8 @@ void sweep_free(struct sweep *s) {
     if (!s) return;
     thread_pool_free(&s->pool);
     sweep_file_close(&s->file);
-    mem_return(s->values, s->rows * s->columns * sizeof *s->values);
-    mem_return(s->hashes, s->rows * sizeof *s->hashes);
+    os_release(s->values, s->rows * s->columns * sizeof *s->values);
+    os_release(s->hashes, s->rows * sizeof *s->hashes);
     for (size_t i = 0; i < s->axis_count; i++) json_decref(s->axes[i].labels);
     free(s->todo);
     free(s->plan);
@@ -712,9 +713,9 @@ qrt_status sweep_run(struct sweep *s, int64_t wait_ns, uint64_t *done, uint64_t 
     qrt_status status = thread_pool_poll(&s->pool, wait_ns, &now_done);
     if (total) *total = s->to - s->from;
     if (done) *done = s->to - s->from - s->pool.tasks + now_done;
-    pthread_mutex_lock(&s->pool.lock);
+    os_lock(&s->pool.lock);
     bool stopped = s->pool.stop;
-    pthread_mutex_unlock(&s->pool.lock);
+    os_unlock(&s->pool.lock);
     if (status == QRT_MORE && !stopped) return status;
     thread_pool_stop(&s->pool);
     if (!s->ended) s->ended = stopwatch_ns();
@@ -735,10 +736,10 @@ bool sweep_runs(const struct sweep *s) {
 
 qrt_status sweep_put(struct sweep *s, uint64_t row, uint64_t hash, const double *values, struct error *e) {
     if (row >= s->rows) return error_set(e, QRT_ERANGE, "the sweep has %" PRIu64 " rows, from 0 on", s->rows);
-    pthread_mutex_lock(&s->pool.lock);
+    os_lock(&s->pool.lock);
     set_row(s, row, hash, values);
     keep(s, row);
-    pthread_mutex_unlock(&s->pool.lock);
+    os_unlock(&s->pool.lock);
     return QRT_OK;
 }
 
@@ -843,7 +844,7 @@ static json_t *median_value(const struct sweep *s, uint64_t point, size_t column
     size_t n = 0;
     for (uint64_t i = point * s->seeds; i < (point + 1) * s->seeds; i++)
         if (s->hashes[i]) room[n++] = s->values[i * s->columns + column];
-    qsort(room, n, sizeof *room, compare_values);
+    sort_stable(room, n, sizeof *room, compare_values);
     size_t outside = values_outside(n);
     json_t *list = json_array();
     json_array_append_new(list, n ? number_value((room[(n - 1) / 2] + room[n / 2]) / 2) : json_null());

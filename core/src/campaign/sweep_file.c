@@ -2,9 +2,9 @@
 
 #include <errno.h>
 #include <inttypes.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <unistd.h>
 
 #include "base/file.h"
 #include "base/text.h"
@@ -95,8 +95,11 @@ static qrt_status resume(struct sweep_saved *saved, const json_t *head, size_t c
                          saved->path, version_text());
     if (sweep_saved_rows(saved, columns, row, context, e)) return e->status;
     const char *text = buffer_text(&saved->text);
-    if (!truncate(saved->path, strrchr(text, '\n') + 1 - text)) return QRT_OK;
-    return error_set(e, QRT_EIO, "%.300s: %s", saved->path, strerror(errno));
+    int fd = os_open(saved->path, OS_UPDATE, OS_PUBLIC);
+    bool cut = fd >= 0 && os_resize(fd, (uint64_t)(strrchr(text, '\n') + 1 - text));
+    qrt_status status = cut ? QRT_OK : error_set(e, QRT_EIO, "%.300s: %s", saved->path, strerror(errno));
+    if (fd >= 0) os_close(fd);
+    return status;
 }
 
 qrt_status sweep_file_open(struct sweep_file *f, const char *path, json_t *spec, size_t columns, sweep_row_fn *row,
@@ -104,11 +107,12 @@ qrt_status sweep_file_open(struct sweep_file *f, const char *path, json_t *spec,
     struct sweep_saved saved = {.path = path};
     json_t *head = heading(spec);
     char *line = text_of_json(head, JSON_COMPACT | JSON_SORT_KEYS);
-    qrt_status s = access(path, F_OK) ? QRT_OK : file_read(path, READ_MOST, &saved.text, e);
+    qrt_status s = !os_may(path, 0) ? QRT_OK : file_read(path, READ_MOST, &saved.text, e);
     if (!s && saved.text.size) s = resume(&saved, head, columns, row, context, e);
-    if (!s) f->file = fopen(path, "ae");
-    if (!s && !f->file) s = error_set(e, QRT_EIO, "%.300s cannot be written: %s", path, strerror(errno));
-    if (!s && !saved.text.size && (fprintf(f->file, "%s\n", line) < 0 || fflush(f->file)))
+    f->fd = s ? -1 : os_open(path, OS_APPEND, OS_PUBLIC);
+    f->open = f->fd >= 0;
+    if (!s && !f->open) s = error_set(e, QRT_EIO, "%.300s cannot be written: %s", path, strerror(errno));
+    if (!s && !saved.text.size && !(file_write(f->fd, line, strlen(line)) && file_write(f->fd, "\n", 1)))
         s = error_set(e, QRT_EIO, "%.300s cannot be written: %s", path, strerror(errno));
     sweep_saved_free(&saved);
     free(line);
@@ -119,19 +123,19 @@ qrt_status sweep_file_open(struct sweep_file *f, const char *path, json_t *spec,
 void sweep_file_add(struct sweep_file *f, uint64_t point, uint64_t seed, uint64_t hash, const double *values,
                     size_t columns) {
     struct buffer line = {0};
-    if (!f->file || *f->why) return;
+    if (!f->open || *f->why) return;
     buffer_printf(&line, "%" PRIu64 " %" PRIu64 " %016" PRIx64, point, seed, hash);
     for (size_t i = 0; i < columns; i++) {
         buffer_append(&line, " -", values[i] == values[i] ? 1 : 2);
         if (values[i] == values[i]) buffer_real(&line, values[i]);
     }
     buffer_append(&line, "\n", 1);
-    if (fwrite(line.data, 1, line.size, f->file) != line.size || fflush(f->file))
+    if (!file_write(f->fd, line.data, line.size))
         snprintf(f->why, sizeof f->why, "rows were not saved: %s", strerror(errno));
     buffer_free(&line);
 }
 
 void sweep_file_close(struct sweep_file *f) {
-    if (f->file) fclose(f->file);
-    f->file = NULL;
+    if (f->open) os_close(f->fd);
+    f->open = false;
 }

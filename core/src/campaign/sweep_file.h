@@ -5,13 +5,13 @@
 #pragma once
 
 #include <jansson.h>
-#include <stdio.h>
 
 #include "base/memory.h"
 #include "base/status.h"
 
 struct sweep_file { /* zeroed: there is no file, and added rows are dropped */
-    FILE *file;
+    bool open;
+    int fd;
     char why[ERROR_TEXT_MAX]; /* what could not be written, and why */
 };
 

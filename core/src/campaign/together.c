@@ -3,6 +3,7 @@
 
 #include <stdlib.h>
 
+#include "base/order.h"
 #include "campaign/run.h"
 
 struct decided {
@@ -26,7 +27,7 @@ struct together together_in(const struct trace *t) {
         if (e->kind == QRT_KIND_DECIDE) all[count++] = (struct decided){e->index, e->node};
         found.talked = found.talked || (together_sends(e) && e->peer != e->node);
     }
-    qsort(all, count, sizeof *all, by_instance);
+    sort_stable(all, count, sizeof *all, by_instance);
     for (size_t first = 0, end = 0; first < count; first = end) {
         bool several = false;
         for (; end < count && all[end].instance == all[first].instance; end++)

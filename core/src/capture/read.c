@@ -4,7 +4,6 @@
 #include <errno.h>
 #include <stdio.h>
 #include <stdlib.h>
-#include <sys/stat.h>
 
 #include "base/file.h"
 #include "base/hash.h"
@@ -21,8 +20,8 @@ struct capture_segment {
 /* ---- files ---- */
 
 static qrt_status read_file(const char *path, struct buffer *out, struct error *e) {
-    struct stat about;
-    if (stat(path, &about) && errno == ENOENT) return error_set(e, QRT_ENOTFOUND, "%s: %s", path, strerror(errno));
+    struct os_about about;
+    if (!os_about(path, &about) && errno == ENOENT) return error_set(e, QRT_ENOTFOUND, "%s: %s", path, strerror(errno));
     return file_read(path, FILE_MAX, out, e);
 }
 

@@ -1,18 +1,13 @@
 /* Captures, the writing side. See write.h. */
 #include "capture/write.h"
 
-#include <dirent.h>
 #include <errno.h>
-#include <fcntl.h>
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
-#include <sys/stat.h>
-#include <unistd.h>
 
 #include "base/file.h"
 #include "base/hash.h"
-#include "base/mapping.h"
 #include "base/order.h"
 
 #define ROOM_STEP (64u << 10) /* for the events that a step records before its outcome */
@@ -76,22 +71,29 @@ void capture_path(char path[CAPTURE_PATH_MAX], const char *folder, uint16_t node
     snprintf(path, CAPTURE_PATH_MAX, "%s/%s", folder, name);
 }
 
-uint32_t *capture_segments(const char *folder, uint16_t node, size_t *count) {
-    uint32_t *numbers = NULL, number;
-    size_t capacity = 0;
+struct segments {
+    uint16_t node;
+    uint32_t *numbers;
+    size_t count, capacity;
+};
+
+static void add_segment(void *segments, const char *found) {
+    struct segments *s = segments;
     char name[CAPTURE_NAME_MAX];
-    *count = 0;
-    DIR *d = opendir(folder);
-    for (struct dirent *entry; d && (entry = readdir(d));) {
-        if (sscanf(entry->d_name, "%*[^-]-%9u.capture", &number) != 1) continue;
-        capture_name(name, node, number);
-        if (strcmp(name, entry->d_name)) continue;
-        numbers = mem_grow(numbers, &capacity, *count + 1, sizeof *numbers);
-        numbers[(*count)++] = number;
-    }
-    if (d) closedir(d);
-    if (*count) qsort(numbers, *count, sizeof *numbers, order_u32);
-    return numbers;
+    uint32_t number;
+    if (sscanf(found, "%*[^-]-%9u.capture", &number) != 1) return;
+    capture_name(name, s->node, number);
+    if (strcmp(name, found)) return;
+    s->numbers = mem_grow(s->numbers, &s->capacity, s->count + 1, sizeof *s->numbers);
+    s->numbers[s->count++] = number;
+}
+
+uint32_t *capture_segments(const char *folder, uint16_t node, size_t *count) {
+    struct segments s = {.node = node};
+    os_folder_list(folder, add_segment, &s);
+    sort_stable(s.numbers, s.count, sizeof *s.numbers, order_u32);
+    *count = s.count;
+    return s.numbers;
 }
 
 /* ---- beginning ---- */
@@ -106,10 +108,10 @@ static bool file_holds(const char *path, struct bytes expected) {
 
 qrt_status capture_begin(const char *folder, struct bytes about, bool shared, struct error *e) {
     char path[CAPTURE_PATH_MAX];
-    if (mkdir(folder, 0700) && errno != EEXIST)
+    if (!os_folder_make(folder, OS_PRIVATE) && errno != EEXIST)
         return error_set(e, QRT_EIO, "the folder %s for the capture cannot be created: %s", folder, strerror(errno));
     snprintf(path, sizeof path, "%s/" CAPTURE_FILE, folder);
-    int fd = file_open(path, O_WRONLY | O_CREAT | O_EXCL, 0600);
+    int fd = os_open(path, OS_CREATE, OS_PRIVATE);
     if (fd < 0 && errno == EEXIST && shared && file_holds(path, about)) return QRT_OK;
     if (fd < 0 && errno == EEXIST)
         return error_set(e, QRT_EINVAL, "%s already contains %s: choose another folder, or remove this one", folder,
@@ -117,7 +119,7 @@ qrt_status capture_begin(const char *folder, struct bytes about, bool shared, st
     if (fd < 0) return error_set(e, QRT_EIO, "the capture %s cannot be created: %s", path, strerror(errno));
     bool whole = file_write_at(fd, about.data, about.size, 0);
     int number = errno;
-    if (close(fd) == 0 && whole) return QRT_OK;
+    if (os_close(fd) && whole) return QRT_OK;
     return error_set(e, QRT_EIO, "the capture %s cannot be written: %s", path, strerror(number));
 }
 
@@ -130,11 +132,11 @@ static struct capture_head *head_of(const struct capture *c) {
 /* Closes the segment and frees its unused space. A file that another program has truncated is left as it is. */
 static void segment_close(struct capture *c) {
     if (!c->map) return;
-    struct stat about;
-    bool whole = !fstat(c->fd, &about) && about.st_size >= (off_t)c->used;
+    struct os_about about;
+    bool whole = os_about_open(c->fd, &about) && about.size >= c->used;
     mapping_close(&c->file);
-    if (whole && ftruncate(c->fd, (off_t)c->used) == 0) c->taken += (int64_t)c->used;
-    close(c->fd);
+    if (whole && os_resize(c->fd, c->used)) c->taken += (int64_t)c->used;
+    os_close(c->fd);
     c->map = NULL;
     c->fd = -1;
 }
@@ -171,7 +173,7 @@ static void pages_ready(struct capture *c, size_t end) {
     static uint8_t zeros[READY_STEP];
     while (c->ready < end) {
         size_t size = c->size - c->ready < sizeof zeros ? c->size - c->ready : sizeof zeros;
-        if (pwrite(c->fd, zeros, size, (off_t)c->ready) < 0 && errno == EINTR) continue;
+        os_write_at(c->fd, zeros, size, c->ready);
         c->ready += size;
     }
 }
@@ -196,7 +198,7 @@ static void head_write(struct capture *c) {
     c->used = head->used = CAPTURE_HEAD;
 }
 
-/* Allocates the whole segment at once, if the file system can (see base/mapping.h). */
+/* Allocates the whole segment at once, if the file system can (see base/os/posix.c). */
 static bool segment_open(struct capture *c, size_t need) {
     char path[CAPTURE_PATH_MAX];
     size_t size = (CAPTURE_HEAD + need + ROOM_END + CAPTURE_SEGMENT - 1) / CAPTURE_SEGMENT * CAPTURE_SEGMENT;
@@ -206,14 +208,13 @@ static bool segment_open(struct capture *c, size_t need) {
         return false;
     }
     capture_path(path, c->folder, c->node, ++c->number);
-    int fd = file_open(path, O_RDWR | O_CREAT | O_EXCL, 0600);
-    int number = fd < 0 ? errno : file_allocate(fd, size);
-    struct mapping *file = number ? NULL : mapping_open(fd, size);
+    int fd = os_open(path, OS_CREATE, OS_PRIVATE);
+    struct mapping *file = fd >= 0 && os_allocate(fd, size) ? mapping_open(fd, size) : NULL;
     if (!file) {
-        if (!number) number = errno;
+        int number = errno;
         if (fd >= 0) {
-            unlink(path);
-            close(fd);
+            os_close(fd);
+            os_remove(path);
         }
         errno = number;
         stop_by(c, "a segment cannot be made");
@@ -235,11 +236,11 @@ static int64_t taken_before(struct capture *c) {
     size_t count;
     uint32_t *numbers = capture_segments(c->folder, c->node, &count);
     char path[CAPTURE_PATH_MAX];
-    struct stat about;
+    struct os_about about;
     int64_t taken = 0;
     for (size_t i = 0; i < count; i++) {
         capture_path(path, c->folder, c->node, numbers[i]);
-        if (!stat(path, &about)) taken += about.st_size;
+        if (os_about(path, &about)) taken += (int64_t)about.size;
     }
     if (count) c->number = numbers[count - 1];
     free(numbers);
@@ -515,19 +516,19 @@ static void bury_in(struct capture *c, const qrt_event *crash) {
 void capture_bury(const char *folder, uint16_t node, const qrt_event *crash) {
     struct capture c = {.node = node, .fd = -1};
     char path[CAPTURE_PATH_MAX];
-    struct stat about;
+    struct os_about about;
     snprintf(c.folder, sizeof c.folder, "%s", folder);
     taken_before(&c);
     if (!c.number) return;
     capture_path(path, folder, node, c.number);
-    c.fd = file_open(path, O_RDWR, 0);
+    c.fd = os_open(path, OS_UPDATE, OS_PRIVATE);
     if (c.fd < 0) return;
-    if (!fstat(c.fd, &about) && about.st_size > CAPTURE_HEAD) {
-        c.size = c.ready = (size_t)about.st_size;
+    if (os_about_open(c.fd, &about) && about.size > CAPTURE_HEAD) {
+        c.size = c.ready = (size_t)about.size;
         c.file = mapping_open(c.fd, c.size);
         c.map = c.file ? mapping_bytes(c.file) : NULL;
     }
     if (c.map) bury_in(&c, crash);
     mapping_close(&c.file);
-    if (c.fd >= 0) close(c.fd);
+    if (c.fd >= 0) os_close(c.fd);
 }

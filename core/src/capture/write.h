@@ -9,7 +9,7 @@
  *           | size   | kind | flags | 0 | check  | body ... |      size: of head and body; 0: nothing follows
  *
  * A segment is fully allocated before anything is written into it, and written through a mapping: so a full disk is an
- * error of one call and no signal (base/mapping.h handles file systems that raise one anyway), and what a killed
+ * error of one call and no signal (base/os/os.h handles file systems that raise one anyway), and what a killed
  * process wrote is there. A record's size is written last, so a record is there whole or not at all; its check covers
  * body, kind, size, place, node and cluster.
  *

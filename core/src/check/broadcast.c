@@ -326,7 +326,7 @@ static void broadcasts_save(const void *state, struct buffer *out) {
     const struct broadcasts *b = state;
     uint64_t *values = mem_alloc(b->count * sizeof *values);
     for (size_t i = 0; i < b->count; i++) values[i] = b->messages[i].value;
-    qsort(values, b->count, sizeof *values, order_u64);
+    sort_stable(values, b->count, sizeof *values, order_u64);
     put(out, (uint64_t)b->count << 1 | b->confused);
     for (size_t i = 0; i < b->count; i++) {
         uint32_t id = message_find(b, values[i]);

@@ -222,7 +222,7 @@ struct cluster *cluster_new_with(const char *protocol, const qrt_option *setting
     if (!c) return NULL;
     c->class = runtime_find((enum runtime_kind)c->config.options.runtime);
     if (!c->class) {
-        error_set(e, QRT_EUNSUPPORTED, "this build has no live runtime: build it with -DQUORATE_LIVE=ON and libzmq");
+        error_no_live(e);
         goto fail;
     }
     if ((extras->protocol || machine) && c->config.options.runtime == RUNTIME_LIVE && check_live_code(c, extras, e))

@@ -29,7 +29,7 @@ struct part {
 
 static bool lists(const char *nodes, uint16_t node) {
     for (char *end; *nodes; nodes = end) {
-        if (strtoul(nodes, &end, 10) == node) return true;
+        if (strtoull(nodes, &end, 10) == node) return true;
         if (end == nodes) return false;
     }
     return false;

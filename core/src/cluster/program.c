@@ -3,7 +3,6 @@
 
 #include <errno.h>
 #include <inttypes.h>
-#include <pthread.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -69,7 +68,7 @@ static qrt_status fits(const void *options, uint16_t members, struct error *e) {
         if (!strcmp(fault, "skew"))
             return error_set(e, QRT_EUNSUPPORTED,
                              "a program in real time reads the host's clock: leave out the fault skew");
-    if (*o->logs && !folder_create(o->logs))
+    if (*o->logs && !os_folder_make(o->logs, OS_PRIVATE) && errno != EEXIST)
         return error_set(e, QRT_EIO, "the folder %.300s for the logs cannot be made: %s", o->logs, strerror(errno));
     return QRT_OK;
 }
@@ -125,10 +124,10 @@ static struct defined *define(json_t *value, const char *text, const char *file)
 
 /* Takes the value. Definitions are never freed, because runs, traces and reports point to them. */
 static const struct protocol *find_or_define(json_t *value, const char *file) {
-    static pthread_mutex_t lock = PTHREAD_MUTEX_INITIALIZER;
+    static os_mutex lock = OS_MUTEX_INIT;
     static struct defined *all;
     char *text = text_of_json(value, JSON_COMPACT);
-    pthread_mutex_lock(&lock);
+    os_lock(&lock);
     struct defined *d = all;
     while (d && strcmp(d->text, text)) d = d->next;
     if (!d) {
@@ -136,7 +135,7 @@ static const struct protocol *find_or_define(json_t *value, const char *file) {
         d->next = all;
         all = d;
     }
-    pthread_mutex_unlock(&lock);
+    os_unlock(&lock);
     free(text);
     json_decref(value);
     return &d->protocol;

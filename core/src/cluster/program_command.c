@@ -4,14 +4,13 @@
 #include <errno.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/stat.h>
-#include <unistd.h>
 
 #include "base/file.h"
 #include "base/hash.h"
 #include "base/option.h"
 #include "base/unicode.h"
 #include "cluster/json/values.h"
+#include "runtime/program/child.h"
 
 #define FOLDER_MAX 4096
 #define USUAL_PATH "/usr/local/bin:/usr/bin:/bin"
@@ -26,8 +25,8 @@ static const qrt_option FIXED[] = {
     {"LANG", "C.UTF-8"}, {"PYTHONDONTWRITEBYTECODE", "1"}, {"JAVA_TOOL_OPTIONS", "-XX:-UsePerfData"}};
 
 static bool is_file(const char *path) {
-    struct stat s;
-    return !stat(path, &s) && S_ISREG(s.st_mode);
+    struct os_about s;
+    return os_about(path, &s) && s.kind == OS_FILE;
 }
 
 static char *path_in(const char *folder, const char *path) {
@@ -43,7 +42,7 @@ static char *find_program(const char *folder, const char *name) {
     if (strchr(name, '/') || is_file(path)) return path;
     for (const char *at = getenv("PATH"); at && *at; at += strcspn(at, ":"), at += *at == ':') {
         char *listed = mem_format("%.*s/%s", (int)strcspn(at, ":"), at, name);
-        if (*listed == '/' && is_file(listed) && !access(listed, X_OK)) {
+        if (*listed == '/' && is_file(listed) && os_may(listed, OS_MAY_RUN)) {
             free(path);
             return listed;
         }
@@ -55,23 +54,23 @@ static char *find_program(const char *folder, const char *name) {
 static qrt_status check_program(const char *given, const char *path, struct error *e) {
     static const char *const sources[] = {".go", ".rs", ".c", ".cc", ".cpp", ".java", ".kt", ".cs", ".zig"};
     const char *ending = strrchr(path, '.');
-    struct stat s;
-    if (strchr(given, ' ') && stat(path, &s))
+    struct os_about s;
+    if (strchr(given, ' ') && !os_about(path, &s))
         return error_set(e, QRT_ENOTFOUND,
                          "the nodes' program '%.200s' cannot be found. If that is a command with arguments, give them "
                          "apart: after --, as in --bin python3 -- node.py, or as a list",
                          given);
-    if (stat(path, &s))
+    if (!os_about(path, &s))
         return error_set(e, QRT_ENOTFOUND, "the nodes' program %.300s cannot be found (%s): build it, or give its path",
                          path, strerror(errno));
-    if (!S_ISREG(s.st_mode))
+    if (s.kind != OS_FILE)
         return error_set(e, QRT_EINVAL, "the nodes' program %.300s is not a file: give the path of an executable",
                          path);
     for (size_t i = 0; ending && i < sizeof sources / sizeof *sources; i++)
-        if (!strcmp(ending, sources[i]) && access(path, X_OK))
+        if (!strcmp(ending, sources[i]) && !os_may(path, OS_MAY_RUN))
             return error_set(e, QRT_EINVAL,
                              "the nodes' program %.300s is source code: build it, and give the executable", path);
-    if (access(path, X_OK))
+    if (!os_may(path, OS_MAY_RUN))
         return error_set(e, QRT_EINVAL, "the nodes' program %.300s is not executable: use chmod +x", path);
     return QRT_OK;
 }
@@ -129,9 +128,9 @@ static qrt_status check_fields(const json_t *given, struct error *e) {
 }
 
 static char *folder_of(const json_t *given, const char *here, struct error *e) {
-    struct stat s;
+    struct os_about s;
     char *folder = given ? path_in(here, json_string_value(given)) : mem_string(here);
-    if (!stat(folder, &s) && S_ISDIR(s.st_mode)) return folder;
+    if (os_about(folder, &s) && s.kind == OS_FOLDER) return folder;
     error_set(e, QRT_ENOTFOUND, "the program is to run in the folder %.300s, which does not exist: create it", folder);
     free(folder);
     return NULL;
@@ -153,7 +152,8 @@ json_t *command_complete(const json_t *given, bool saved, const char **file, str
     char here[FOLDER_MAX], *folder = NULL, *path = NULL;
     json_t *command = NULL, *result = NULL;
     bool script = false;
-    if (!getcwd(here, sizeof here)) strcpy(here, "/");
+    if (child_refused(e)) return NULL;
+    if (!os_folder_current(here, sizeof here)) strcpy(here, "/");
     if (check_fields(given, e) || !(command = command_of(json_object_get(given, "command"), e))) goto out;
     if (!(folder = folder_of(json_object_get(given, "folder"), here, e))) goto out;
     path = find_program(here, json_string_value(json_array_get(command, 0)));

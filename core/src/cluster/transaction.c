@@ -4,6 +4,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 
+#include "base/order.h"
 #include "base/stopwatch.h"
 #include "check/atomic.h"
 #include "cluster/json/values.h"
@@ -67,7 +68,7 @@ qrt_status cluster_transact(struct cluster *c, uint16_t coordinator, const qrt_p
                              COMMAND_VALUE_MAX, p->size);
         parts[i] = (struct transaction_part){p->node, p->vote, bytes_of(p->work, p->size)};
     }
-    qsort(parts, count, sizeof *parts, compare_parts);
+    sort_stable(parts, count, sizeof *parts, compare_parts);
     qrt_status s = check_parts(c, parts, count, e);
     if (!s && coordinator) s = check_node(c, coordinator, "coordinate", e);
     return s ? s : propose_parts(c, coordinator ? coordinator : parts[0].node, parts, count, ticket, e);

@@ -11,6 +11,7 @@
 #include <unistd.h>
 
 #include "base/file.h"
+#include "base/os/linux.h"
 #include "machine/machine.h"
 
 #define FLUSH_BYTES (1u << 20)

@@ -20,6 +20,7 @@
 #include <unistd.h>
 
 #include "base/file.h"
+#include "base/os/linux.h"
 #include "cluster/json/values.h"
 #include "deploy/deploy.h"
 

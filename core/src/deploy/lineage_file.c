@@ -11,6 +11,7 @@
 #include "base/file.h"
 #include "base/hash.h"
 #include "base/hex.h"
+#include "base/os/linux.h"
 
 /* The number is the version of the hashes, as with digests. */
 #define NAME "lineage-1"

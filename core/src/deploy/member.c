@@ -11,7 +11,8 @@
 
 #include "base/file.h"
 #include "base/hash.h"
-#include "base/mapping.h"
+#include "base/os/linux.h"
+#include "base/os/os.h"
 
 #define FILE_NAME "member"
 
@@ -61,7 +62,7 @@ static void write_text(const struct member *m, struct buffer *out) {
         buffer_printf(out, "%s = \"%s\"\n", m->terms.at[i].name, m->terms.at[i].value);
 }
 
-static uint64_t number_in(const char *text) {
+static uint64_t hex_in(const char *text) {
     return strtoull(text, NULL, 16);
 }
 
@@ -89,19 +90,19 @@ static qrt_status on_item(void *context, const struct toml_item *item, struct er
     else if (!strcmp(item->key, "key"))
         text_format(m->public_key, sizeof m->public_key, "%s", item->text);
     else if (!strcmp(item->key, "store"))
-        m->store = number_in(item->text);
+        m->store = hex_in(item->text);
     else if (!strcmp(item->key, "number"))
-        s->number = number_in(item->text);
+        s->number = hex_in(item->text);
     else if (!strcmp(item->key, "begun"))
         s->begun = !strcmp(item->text, "true");
     else if (!strcmp(item->key, "incarnation"))
-        s->incarnation = number_in(item->text);
+        s->incarnation = hex_in(item->text);
     else if (!strcmp(item->key, "caught_up"))
-        m->caught_up = number_in(item->text);
+        m->caught_up = hex_in(item->text);
     else if (!strcmp(item->key, "contradicted"))
         text_format(m->contradicted, sizeof m->contradicted, "%s", item->text);
     else if (!strcmp(item->key, "life"))
-        s->life = number_in(item->text);
+        s->life = hex_in(item->text);
     else if (!strcmp(item->key, "founders"))
         read_founders(item->text, s);
     return QRT_OK;

@@ -249,7 +249,7 @@ static void walk_free(struct walk *w) {
         free(w->shares[i].to.at);
         free(w->shares[i].actions.at);
     }
-    free(w->shares);
+    os_aligned_free(w->shares);
 }
 
 static void walk(struct search *s, int64_t since) {

@@ -197,7 +197,7 @@ static void compare_name(void *timer, const char *field, const char *value) {
     struct named_timer *t = timer;
     size_t length = strlen(SCRIPT_TIMER_FIELD);
     if (!strncmp(field, SCRIPT_TIMER_FIELD, length) && !strcmp(value, t->name))
-        t->id = (uint32_t)strtoul(field + length, NULL, 10);
+        t->id = (uint32_t)strtoull(field + length, NULL, 10);
 }
 
 /* A user's node numbers its timers as it first uses them, and a search numbers those of all nodes. */

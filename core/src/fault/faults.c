@@ -697,7 +697,7 @@ static uint32_t *ids_taken(const struct faults *f, size_t *count) {
     *count = 0;
     for (size_t i = 0; i < f->item_count; i++)
         if (f->items[i].references) ids[(*count)++] = f->items[i].d.id;
-    qsort(ids, *count, sizeof *ids, order_u32);
+    sort_stable(ids, *count, sizeof *ids, order_u32);
     return ids;
 }
 

@@ -133,7 +133,7 @@ static qrt_status read_bool(const struct reading *r, const char *name, const jso
 
 int64_t node_name_number(const char *text) {
     size_t digits = text && text_lower(*text) == 'n' ? strspn(text + 1, "0123456789") : 0;
-    return digits && digits < 10 && !text[1 + digits] ? atol(text + 1) : -1;
+    return digits && digits < 10 && !text[1 + digits] ? atoll(text + 1) : -1;
 }
 
 static bool is_one_node(const json_t *value) {
@@ -270,7 +270,7 @@ static qrt_status read_end(const struct reading *r, const char *name, const json
     const char *text = json_is_string(value) ? json_string_value(value) : "";
     if (!strcmp(text, "any")) return *out = 0, QRT_OK;
     char *end = NULL;
-    long client = text[0] == 'c' && text[1] >= '1' && text[1] <= '9' ? strtol(text + 1, &end, 10) : 0;
+    long long client = text[0] == 'c' && text[1] >= '1' && text[1] <= '9' ? strtoll(text + 1, &end, 10) : 0;
     if (client < 1 || *end) return refuse_value(r, QRT_ETYPE, name, wanted, value);
     if (client >= QRT_CLIENT) return refuse_value(r, QRT_ERANGE, name, "a client up to \"c32767\"", value);
     *out = (uint16_t)(QRT_CLIENT + client);

@@ -9,6 +9,7 @@
 #include <stdlib.h>
 
 #include "base/check.h"
+#include "base/order.h"
 #include "fault/plan.h"
 
 #define QUANTUM_NS 1000000       /* times of a plan are whole milliseconds, so that people can read them */
@@ -560,7 +561,7 @@ void plan_draw(struct plan *p, const struct plan_profile *profile, struct random
             draw_motif(&w);
     }
     for (size_t i = 0; i < w.count; i++) w.drawn[i].id = (uint32_t)i; /* equal times keep the order of drawing */
-    if (w.count) qsort(w.drawn, w.count, sizeof *w.drawn, time_order);
+    sort_stable(w.drawn, w.count, sizeof *w.drawn, time_order);
     for (size_t i = 0; i < w.count; i++) {
         w.drawn[i].id = 0;
         plan_add(p, &w.drawn[i]);

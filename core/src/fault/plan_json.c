@@ -336,7 +336,7 @@ static json_t *json_read(struct bytes json, struct error *e) {
 static qrt_status check_ids(const struct plan *p, struct error *e) {
     uint32_t *ids = mem_alloc(p->count * sizeof *ids);
     for (size_t i = 0; i < p->count; i++) ids[i] = p->directives[i].id;
-    qsort(ids, p->count, sizeof *ids, order_u32);
+    sort_stable(ids, p->count, sizeof *ids, order_u32);
     qrt_status status = QRT_OK;
     for (size_t i = 1; i < p->count && !status; i++)
         if (ids[i] == ids[i - 1]) status = error_set(e, QRT_EINVAL, "two directives have the id %u", (unsigned)ids[i]);

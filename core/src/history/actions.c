@@ -1,6 +1,7 @@
 /* Prints and reads the actions of transactions. Also converts single operations to transactions, so that one check
  * judges a history that has both. */
 #include "base/hex.h"
+#include "base/memory.h"
 #include "base/unicode.h"
 #include "history/edn.h"
 #include "history/text.h"
@@ -105,7 +106,7 @@ void history_print_transaction(const struct history_operation *op, struct buffer
 
 /* Quotes within a string are escaped, so this pattern cannot match inside a string. */
 static bool deletes(struct bytes transaction) {
-    return transaction.size && memmem(transaction.data, transaction.size, "[:d \"", 5);
+    return transaction.size && mem_find(transaction.data, transaction.size, "[:d \"", 5);
 }
 
 /* A machine tells a failed cas nothing both for an absent key and for "". It is the former if no client writes "". */
@@ -116,7 +117,7 @@ static bool is_ambiguous(const struct history_operation *op, bool empty_written)
 
 static bool writes_empty(const struct history_operation *op) {
     if (op->function == HISTORY_TRANSACTION)
-        return op->value.size && memmem(op->value.data, op->value.size, " \"\"]", 4);
+        return op->value.size && mem_find(op->value.data, op->value.size, " \"\"]", 4);
     return !is_read(op) && op->value.data && !op->value.size;
 }
 

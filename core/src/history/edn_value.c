@@ -5,6 +5,7 @@
 #include <stdlib.h>
 
 #include "base/hex.h"
+#include "base/order.h"
 #include "base/unicode.h"
 #include "history/edn.h"
 #include "history/text.h"
@@ -224,7 +225,7 @@ static qrt_status unordered_print(const struct edn_reader *r, const struct edn_f
         items = mem_grow(items, &capacity, count + 1, sizeof *items);
         items[count++] = (struct item){start, text.size - start};
     }
-    if (count) qsort_r(items, count, sizeof *items, item_order, text.data);
+    sort_stable_with(items, count, sizeof *items, item_order, text.data);
     buffer_append(out, map ? "{" : "#{", map ? 1 : 2);
     for (size_t i = 0; i < count; i++) {
         if (i) buffer_append(out, map ? ", " : " ", map ? 2 : 1);

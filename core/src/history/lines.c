@@ -4,6 +4,7 @@
 
 #include <string.h>
 
+#include "base/memory.h"
 #include "history/edn.h"
 
 enum { KEYS_MAX = 16 };
@@ -25,7 +26,7 @@ static bool is_event(struct bytes line) {
 static size_t keys_find(struct bytes line, struct bytes keys[KEYS_MAX]) {
     size_t count = 0;
     struct edn_reader r = edn_reader_of(line,
-                                        memchr(line.data, '"', line.size) && !memmem(line.data, line.size, " :", 2)),
+                                        memchr(line.data, '"', line.size) && !mem_find(line.data, line.size, " :", 2)),
                       inside;
     enum edn_kind kind;
     struct edn_form key = {0}, value;
@@ -39,7 +40,7 @@ static size_t keys_find(struct bytes line, struct bytes keys[KEYS_MAX]) {
 
 static bool names_key(struct bytes line, const struct bytes *keys, size_t count) {
     for (size_t i = 0; i < count; i++)
-        if (memmem(line.data, line.size, keys[i].data, keys[i].size)) return true;
+        if (mem_find(line.data, line.size, keys[i].data, keys[i].size)) return true;
     return false;
 }
 

@@ -11,6 +11,7 @@
 #include <inttypes.h>
 #include <stdlib.h>
 
+#include "base/order.h"
 #include "history/events.h"
 #include "history/text.h"
 
@@ -82,7 +83,7 @@ static bool have_indices(struct events *s) {
     bool all = s->place_count > 0;
     for (size_t i = 0; i < s->place_count; i++) all = all && s->places[i].indexed;
     if (!all) return false;
-    qsort(s->places, s->place_count, sizeof *s->places, index_order);
+    sort_stable(s->places, s->place_count, sizeof *s->places, index_order);
     for (size_t i = 1; i < s->place_count; i++) all = all && s->places[i].index > s->places[i - 1].index;
     return all;
 }
@@ -105,7 +106,7 @@ static qrt_status by_time(struct events *s, const struct event_syntax *syntax, s
         if (!s->places[i].timed)
             return history_error(e, s->start.whole, s->places[i].at,
                                  "this event has no :time, and those of others are out of order");
-    qsort(s->places, s->place_count, sizeof *s->places, time_order);
+    sort_stable(s->places, s->place_count, sizeof *s->places, time_order);
     positions_by_time(s);
     return places_read(s, syntax, e);
 }
@@ -145,7 +146,7 @@ static qrt_status whole_order(struct events *s, const struct event_syntax *synta
     free(s->opened);
     s->opened = mem_alloc(s->rows * sizeof *s->opened);
     for (size_t i = 0; i < s->rows; i++) s->opened[i] = SIZE_MAX;
-    qsort(s->places, s->place_count, sizeof *s->places, time_order);
+    sort_stable(s->places, s->place_count, sizeof *s->places, time_order);
     positions_by_time(s);
     return places_read(s, syntax, e);
 }

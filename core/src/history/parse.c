@@ -1,4 +1,5 @@
 /* Which of the formats a text has. See history_parse. */
+#include "base/memory.h"
 #include "base/unicode.h"
 #include "history/events.h"
 #include "history/lines.h"
@@ -168,7 +169,7 @@ static qrt_status packed_refuse(struct bytes file, struct error *e) {
     bool zip = file.size > 4 && !memcmp(file.data, "PK\3\4", 4);
     bool sheet = file.size > 8 && !memcmp(file.data, "\xd0\xcf\x11\xe0\xa1\xb1\x1a\xe1", 8); /* Excel until 2003 */
     for (size_t i = 0; zip && i < sizeof sheets / sizeof *sheets; i++)
-        sheet = sheet || memmem(file.data, file.size, sheets[i], strlen(sheets[i]));
+        sheet = sheet || mem_find(file.data, file.size, sheets[i], strlen(sheets[i]));
     if (sheet)
         return error_set(e, QRT_EPARSE,
                          "this is a workbook of Excel or another spreadsheet: save the sheet as CSV there");

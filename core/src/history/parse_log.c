@@ -8,6 +8,7 @@
  *   2026-07-14 09:00:02,000{GMT}<tab>INFO<tab>[jepsen worker 3] jepsen.print: 3<tab>:ok ...   since Jepsen 0.3.12
  *
  * Tabs may have become spaces. A fifth field is the error, in words. */
+#include "base/memory.h"
 #include "base/unicode.h"
 #include "history/events.h"
 #include "history/text.h"
@@ -54,8 +55,8 @@ static const uint8_t *fields_find(struct bytes line, const uint8_t *type, bool *
     static const char *const loggers[] = {"jepsen.util", "jepsen.print"};
     static const char level[] = "INFO ";
     const char *logger = loggers[0];
-    const uint8_t *at = memmem(line.data, (size_t)(type - line.data), logger, strlen(logger)), *first = line.data;
-    if (!at) at = memmem(line.data, (size_t)(type - line.data), logger = loggers[1], strlen(loggers[1]));
+    const uint8_t *at = mem_find(line.data, (size_t)(type - line.data), logger, strlen(logger)), *first = line.data;
+    if (!at) at = mem_find(line.data, (size_t)(type - line.data), logger = loggers[1], strlen(loggers[1]));
     *logged = at != NULL;
     *etcd = false;
     if (!at) return line.data;

@@ -16,6 +16,7 @@
  * fields whose text is not a string but another EDN form, "blind", "after", "stale", "uninvoked" and "final" (enum
  * history_flag). After "order", the list "nemesis" has that file's entries of the nemesis: f, value, invoke_ns and, for
  * a whole operation, return_ns. "late_ns" and "waited_ns" of an operation are left out where they are 0, and so is "node", the name of the node that was asked. */
+#include "base/memory.h"
 #include "history/callers.h"
 #include "history/edn.h"
 #include "history/text.h"
@@ -161,7 +162,7 @@ static qrt_status node_read(struct parse *p, struct history_operation *to, struc
 static void says_read(const struct parse *p, struct history_operation *to) {
     struct bytes text = word_of(&p->fields[SAYS]);
     for (int i = 0; i < FLAGS; i++)
-        if (memmem(text.data, text.size, flag_words[i], strlen(flag_words[i]))) to->flags |= (uint16_t)(1 << i);
+        if (mem_find(text.data, text.size, flag_words[i], strlen(flag_words[i]))) to->flags |= (uint16_t)(1 << i);
 }
 
 static qrt_status operation_take(struct parse *p, struct error *e) {

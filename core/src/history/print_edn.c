@@ -5,6 +5,7 @@
 
 #include "base/check.h"
 #include "base/hex.h"
+#include "base/order.h"
 #include "base/unicode.h"
 #include "history/callers.h"
 #include "history/text.h"
@@ -120,7 +121,7 @@ void history_print_edn(const struct history *h, struct buffer *out) {
     struct print p = {.history = h, .out = out, .returns = mem_alloc(h->count * sizeof(size_t))};
     for (size_t i = 0; i < h->count; i++)
         if (h->operations[i].return_order != UINT64_MAX) p.returns[p.return_count++] = i;
-    qsort_r(p.returns, p.return_count, sizeof *p.returns, return_order, h->operations);
+    sort_stable_with(p.returns, p.return_count, sizeof *p.returns, return_order, h->operations);
     if (h->count == 0) buffer_append(out, "[]\n", 3);
     for (size_t i = 0, j = 0; i < h->count || j < p.return_count;) {
         const struct history_operation *returned = j < p.return_count ? &h->operations[p.returns[j]] : NULL;
@@ -131,7 +132,7 @@ void history_print_edn(const struct history *h, struct buffer *out) {
             j++;
         }
     }
-    qsort(p.callers.items, p.callers.count, sizeof *p.callers.items, process_order);
+    sort_stable(p.callers.items, p.callers.count, sizeof *p.callers.items, process_order);
     for (size_t i = 0; i < p.callers.count; i++)
         if (p.callers.items[i].open != SIZE_MAX) return_print(&p, &h->operations[p.callers.items[i].open]);
     callers_free(&p.callers);

@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "base/csv.h"
+#include "base/memory.h"
 #include "base/text.h"
 #include "history/events.h"
 #include "history/text.h"
@@ -122,7 +123,7 @@ static enum digits digits_of(struct bytes text) {
 
 /* A spreadsheet rounds a long number to 1.23457E+17, so different numbers can look the same. */
 static bool is_rounded(struct bytes text) {
-    const uint8_t *power = memmem(text.data, text.size, "E+", 2);
+    const uint8_t *power = mem_find(text.data, text.size, "E+", 2);
     return power && power - text.data >= 6;
 }
 
@@ -233,7 +234,7 @@ static const uint8_t *mark_unclear(const struct row *r) {
 static void time_print(struct row *r, size_t column, struct buffer *out) {
     const char *cell = buffer_text(&r->csv.cell), *unit = r->units[column];
     int size = (int)strcspn(cell, "eE");
-    long power = cell[size] ? strtol(cell + size + 1, NULL, 10) : 0;
+    long long power = cell[size] ? strtoll(cell + size + 1, NULL, 10) : 0;
     if (power > 0 && cell[size + 1] == '+' && size < (cell[size] == 'E' ? 16 : 9) && size - 2 < power)
         r->refuse = "a spreadsheet or a program has rounded the time in this row, so the order of operations is lost: "
                     "check the original file, or save the column with all its digits";
@@ -243,7 +244,7 @@ static void time_print(struct row *r, size_t column, struct buffer *out) {
     else if (!unit || (nanos && !r->scaled && !cell[size]) || power < -99 || power > 99)
         buffer_printf(out, "%s", cell);
     else
-        buffer_printf(out, "%.*se%ld", size, cell, power - (nanos ? 9 : *unit == 'u' ? 6 : *unit == 'm' ? 3 : 0));
+        buffer_printf(out, "%.*se%lld", size, cell, power - (nanos ? 9 : *unit == 'u' ? 6 : *unit == 'm' ? 3 : 0));
 }
 
 /* 100.50 and 1.000 are no values that a program prints, but they are times. */

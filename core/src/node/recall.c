@@ -45,7 +45,7 @@ static void on_record(void *context, const struct store_record *record) {
 static void on_field(void *recall, const char *name, const char *value) {
     struct recall *r = recall;
     for (char *end; !strcmp(name, "voters") && r->voters < QUORUM_NODES_MAX; value = end) {
-        unsigned long node = strtoul(value, &end, 10);
+        unsigned long long node = strtoull(value, &end, 10);
         if (end == value) return;
         r->voter[r->voters++] = (uint16_t)node;
     }

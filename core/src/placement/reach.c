@@ -2,6 +2,7 @@
 #include <stdlib.h>
 
 #include "base/memory.h"
+#include "base/order.h"
 #include "placement/ring.h"
 
 static uint64_t distance_of(const struct ring *r, uint64_t key, uint64_t point, bool *behind) {
@@ -29,6 +30,6 @@ size_t ring_reaches(const struct ring *r, uint64_t position, struct ring_reach *
     for (uint32_t slot = 0; slot < r->slot_count; slot++)
         if (best[slot].order) out[count++] = best[slot];
     free(best);
-    qsort(out, count, sizeof *out, by_distance);
+    sort_stable(out, count, sizeof *out, by_distance);
     return count;
 }

@@ -5,6 +5,7 @@
 #include <stdlib.h>
 
 #include "base/hash.h"
+#include "base/order.h"
 
 /* clang-format off */
 static const struct option_spec ring_specs[] = {
@@ -106,7 +107,7 @@ static bool point_before(const struct ring *r, struct ring_point a, struct ring_
 
 /* Orders points [first, last) by (position, name): by position at first, then the few that share one. */
 static void points_sort(struct ring *r, size_t first, size_t last) {
-    if (last - first > 1) qsort(r->points + first, last - first, sizeof *r->points, point_order);
+    if (last - first > 1) sort_stable(r->points + first, last - first, sizeof *r->points, point_order);
     for (size_t i = first + 1; i < last; i++) {
         struct ring_point moving = r->points[i];
         size_t j = i;

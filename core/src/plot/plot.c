@@ -4,6 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/order.h"
 #include "base/unicode.h"
 
 struct interval *intervals_add(struct intervals *list, int64_t start, const char *kind, uint16_t node) {
@@ -87,7 +88,7 @@ static json_t *row_value(const struct interval *v, const struct axis *a, bool le
 static json_t *rows_value(struct intervals *list, const struct axis *a, bool leaders) {
     json_t *rows = json_array();
     size_t kept = 0;
-    if (list->count) qsort(list->items, list->count, sizeof *list->items, by_start);
+    sort_stable(list->items, list->count, sizeof *list->items, by_start);
     for (size_t i = 0; i < list->count; i++) {
         struct interval v = list->items[i];
         if (v.end < v.start) v.end = v.start; /* the entries of a file may be out of order */

@@ -6,6 +6,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/order.h"
 #include "plot/plot.h"
 
 enum { LANES_OF_KIND = 3, KINDS_MAX = 16, NODE_LANES_MAX = 9 };
@@ -163,7 +164,7 @@ static int by_number(const void *a, const void *b) {
 static size_t lanes_of(const struct intervals *leaders, bool sharded, uint16_t *ids) {
     size_t count = 0;
     for (size_t i = 0; i < leaders->count; i++) ids[i] = sharded ? leaders->items[i].group : leaders->items[i].nodes[0];
-    qsort(ids, leaders->count, sizeof *ids, by_number);
+    sort_stable(ids, leaders->count, sizeof *ids, by_number);
     for (size_t i = 0; i < leaders->count; i++)
         if (!count || ids[i] != ids[count - 1]) ids[count++] = ids[i];
     return count;

@@ -30,7 +30,7 @@ static void weights_sort(const struct quorum_rule *rule, uint32_t sorted[QUORUM_
 static bool number_read(const char **text, uint32_t low, uint32_t high, uint32_t *out) {
     if (**text < '0' || **text > '9') return false;
     char *end;
-    unsigned long value = strtoul(*text, &end, 10);
+    unsigned long long value = strtoull(*text, &end, 10);
     if (value < low || value > high) return false;
     *text = end;
     *out = (uint32_t)value;

@@ -41,7 +41,7 @@ const char *rpc_workload_name(int32_t workload) {
 /* Reads the digits at the beginning, and returns the rest. *number is -1 without digits, or with too many. */
 static const char *read_whole(const char *text, int64_t *number) {
     size_t digits = strspn(text, "0123456789");
-    *number = digits && digits < 10 ? atol(text) : -1;
+    *number = digits && digits < 10 ? atoll(text) : -1;
     return text + digits;
 }
 

@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "base/memory.h"
+#include "base/order.h"
 #include "base/text.h"
 #include "check/evidence.h"
 #include "quorate.h"
@@ -51,7 +52,7 @@ const char **names_of(const json_t *object) {
     json_t *value;
     size_t count = 0;
     json_object_foreach((json_t *)(uintptr_t)object, name, value) names[count++] = name;
-    qsort(names, count, sizeof *names, by_name);
+    sort_stable(names, count, sizeof *names, by_name);
     return names;
 }
 

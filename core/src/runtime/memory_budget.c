@@ -4,7 +4,7 @@
 #include <stdatomic.h>
 #include <string.h>
 
-#include "base/memory_left.h"
+#include "base/os/os.h"
 #include "base/stopwatch.h"
 
 #define MIB (UINT64_C(1) << 20)
@@ -124,7 +124,7 @@ static struct memory_room measure(struct memory_budget *b, struct memory_use *us
     b->held = 0;
     for (size_t i = 0; i < MEMORY_PARTS; i++) b->held += use->of[i];
     mem_taken = 0;
-    return memory_room();
+    return os_memory_room();
 }
 
 static uint64_t reserve_of(struct memory_room room) {
@@ -133,7 +133,7 @@ static uint64_t reserve_of(struct memory_room room) {
 
 /* The bytes that are left beyond `need`; 0: the process is short of memory. */
 static uint64_t slack_of(struct memory_room room, uint64_t need) {
-    uint64_t left = room.left > need ? room.left : room.left + memory_reusable();
+    uint64_t left = room.left > need ? room.left : room.left + os_memory_reusable();
     return left > need ? left - need : 0;
 }
 
@@ -194,7 +194,7 @@ qrt_status memory_budget_allows(struct memory_budget *b, const uint8_t copies[ME
 qrt_status memory_process_allows(double bytes, const char *what, uint64_t *room, struct error *e) {
     if (room) *room = 0;
     if (bytes < (double)STEP_MIN) return QRT_OK;
-    struct memory_room r = memory_room();
+    struct memory_room r = os_memory_room();
     uint64_t slack = slack_of(r, (uint64_t)bytes + reserve_of(r) / 2);
     if (room) *room = slack;
     if (slack) return QRT_OK;

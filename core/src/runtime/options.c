@@ -3,8 +3,8 @@
 #include <errno.h>
 #include <stdio.h>
 #include <string.h>
-#include <unistd.h>
 
+#include "base/os/os.h"
 #include "shard/owners.h"
 
 #define LIMITS "processor=0.9 memory=0.9 disk=100ms"
@@ -79,8 +79,8 @@ struct distribution cluster_link_delay(const struct cluster_options *o) {
 
 qrt_status options_absolute(char *path, size_t size, struct error *e) {
     char here[OPTION_TEXT_MAX], whole[2 * OPTION_TEXT_MAX];
-    if (!*path || *path == '/') return QRT_OK;
-    if (!getcwd(here, sizeof here))
+    if (!*path || os_is_absolute(path)) return QRT_OK;
+    if (!os_folder_current(here, sizeof here))
         return error_set(e, QRT_EIO, "the current folder is not known: %s", strerror(errno));
     snprintf(whole, sizeof whole, "%s/%s", here, path);
     if (strlen(whole) >= size) return error_set(e, QRT_ERANGE, "the path %s is too long", whole);

@@ -3,6 +3,7 @@
 
 #include <stdlib.h>
 
+#include "base/order.h"
 #include "shard/locks.h"
 #include "shard/slots.h"
 
@@ -50,7 +51,7 @@ static void expire(struct shard_state *shard) {
         uses[count].sequence = last_read(record, &unused).sequence;
         memcpy(&uses[count].client, client.data, sizeof uses->client);
     }
-    qsort(uses, count, sizeof *uses, by_sequence);
+    sort_stable(uses, count, sizeof *uses, by_sequence);
     for (size_t i = 0; i < count - (x->limit - x->limit / 8); i++) {
         tree_delete(&shard->sessions, bytes_of(&uses[i].client, sizeof uses->client));
         if (uses[i].sequence > x->floor) x->floor = uses[i].sequence;

@@ -90,7 +90,13 @@ struct disk_class {
 };
 
 /* Creates the folder with mode 0700 where it is missing; takes an exclusive lock on it. */
+#ifdef __linux__
 struct disk *disk_posix_new(const char *folder, struct error *e);
+#else
+static inline struct disk *disk_posix_new(const char *folder, struct error *e) {
+    return (void)folder, error_no_live(e), NULL;
+}
+#endif
 
 /* Wraps and takes ownership of `below`. Holds writes back until a sync, so that a killed node loses its unsynced
  * writes. seed: for injected damage. */

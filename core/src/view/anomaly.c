@@ -56,7 +56,7 @@ static void bars_place(struct picture *p) {
         p->moments[p->moment_count++] = op->invoke_order;
         if (op->return_order != UINT64_MAX) p->moments[p->moment_count++] = op->return_order;
     }
-    qsort(p->moments, p->moment_count, sizeof *p->moments, order_u64);
+    sort_stable(p->moments, p->moment_count, sizeof *p->moments, order_u64);
     for (size_t i = 0; i < p->of->count; i++) {
         const struct history_operation *op = operation_of(p, i);
         int row = 0;

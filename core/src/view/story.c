@@ -56,7 +56,7 @@ static size_t find_losses(const struct trace *t, uint64_t from, uint64_t to, uin
 /* Sorts, and removes duplicates. */
 static size_t sort_numbers(uint64_t *numbers, size_t found) {
     size_t count = 0;
-    qsort(numbers, found, sizeof *numbers, order_u64);
+    sort_stable(numbers, found, sizeof *numbers, order_u64);
     for (size_t i = 0; i < found; i++)
         if (!count || numbers[count - 1] != numbers[i]) numbers[count++] = numbers[i];
     return count;

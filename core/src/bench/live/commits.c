@@ -10,6 +10,7 @@
 
 #include "base/interrupt.h"
 #include "base/memory.h"
+#include "base/order.h"
 #include "base/stopwatch.h"
 #include "bench/live/bare.h"
 
@@ -76,7 +77,7 @@ qrt_status commits_run(struct commits *c, const struct load_spec *spec, struct l
         if (c->writers[i].number)
             return error_set(e, QRT_EIO, "a bare group commit in %s failed: %s", c->writers[i].folder,
                              strerror(c->writers[i].number));
-    qsort(c->writers, (size_t)c->count, sizeof *c->writers, by_time);
+    sort_stable(c->writers, (size_t)c->count, sizeof *c->writers, by_time);
     r->ns = c->writers[c->count / 2].ns;
     r->committed = spec->count;
     return QRT_OK;

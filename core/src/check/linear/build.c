@@ -20,6 +20,7 @@
 #include <stdlib.h>
 
 #include "base/check.h"
+#include "base/order.h"
 #include "check/linear/beginning.h"
 
 static bool call_is_open(const struct call *c) {
@@ -169,7 +170,7 @@ static void twins_find(struct partition *p) {
     size_t count = p->call_count - p->closed_count;
     uint32_t *order = mem_alloc(count * sizeof *order);
     for (size_t i = 0; i < count; i++) order[i] = (uint32_t)(p->closed_count + i);
-    qsort_r(order, count, sizeof *order, twin_order, p->calls);
+    sort_stable_with(order, count, sizeof *order, twin_order, p->calls);
     for (size_t i = 1; i < count; i++)
         if (p->calls[order[i - 1]].before == CALL_NONE &&
             step_equal(&p->calls[order[i - 1]].step, &p->calls[order[i]].step))
@@ -193,7 +194,7 @@ static void successions_find(struct partition *p) {
     if (flagged == 0) return;
     uint32_t *order = mem_alloc(p->call_count * sizeof *order), last = CALL_NONE; /* the client's last closed call */
     for (size_t i = 0; i < p->call_count; i++) order[i] = (uint32_t)i;
-    qsort_r(order, p->call_count, sizeof *order, client_order, p);
+    sort_stable_with(order, p->call_count, sizeof *order, client_order, p);
     for (size_t i = 0; i < p->call_count; i++) {
         const struct history_operation *op = &operations[p->calls[order[i]].number];
         const struct history_operation *before = last == CALL_NONE ? NULL : &operations[p->calls[last].number];
@@ -223,7 +224,7 @@ static void list_make(struct partition *p) {
         order[i] = (uint32_t)i;
         p->nodes[i].position = i % 2 ? p->calls[i / 2].returned : p->calls[i / 2].invoked;
     }
-    qsort_r(order, count, sizeof *order, node_order, p->nodes);
+    sort_stable_with(order, count, sizeof *order, node_order, p->nodes);
     for (size_t i = 0; i < count; i++) {
         struct call *c = &p->calls[order[i] / 2];
         if (order[i] % 2)
@@ -269,7 +270,7 @@ bool partition_read(struct partition *p, const struct history *h, const struct p
 void partition_prepare(struct partition *p, const struct partition_task *task) {
     bool values = p->model.kind != LINEAR_COUNTER && p->model.kind != LINEAR_LOCK;
     if (p->call_count && values) values_reduce(p, task);
-    qsort(p->calls, p->call_count, sizeof *p->calls, call_order);
+    sort_stable(p->calls, p->call_count, sizeof *p->calls, call_order);
     while (p->closed_count < p->call_count && !call_is_open(&p->calls[p->closed_count])) p->closed_count++;
     successions_find(p);
     twins_find(p);

@@ -3,6 +3,8 @@
 
 #include <stdlib.h>
 
+#include "base/order.h"
+
 struct span { /* of a write; positions count from 1, so that 0 is before everything */
     uint64_t invoked, returned;
 };
@@ -50,7 +52,7 @@ static void done_list(struct makers *m, const struct partition *p) {
         if (value_made(c) != STATE_ILLEGAL && c->returned != UINT64_MAX)
             m->done[m->done_count++] = (struct span){c->invoked + 1, c->returned + 1};
     }
-    qsort(m->done, m->done_count, sizeof *m->done, return_order);
+    sort_stable(m->done, m->done_count, sizeof *m->done, return_order);
     for (size_t i = 1; i < m->done_count; i++)
         if (m->done[i].invoked < m->done[i - 1].invoked) m->done[i].invoked = m->done[i - 1].invoked;
 }

@@ -17,6 +17,7 @@
 #include <stdlib.h>
 
 #include "base/check.h"
+#include "base/order.h"
 #include "base/stopwatch.h"
 #include "base/unicode.h"
 #include "check/linear/beginning.h"
@@ -98,7 +99,7 @@ static void parts_make(struct linear *l) {
     l->numbers = mem_alloc(count * sizeof *l->numbers);
     l->parts = mem_alloc(count * sizeof *l->parts);
     for (size_t i = 0; i < count; i++) l->numbers[i] = i;
-    qsort_r(l->numbers, count, sizeof *l->numbers, number_order, l->history.operations);
+    sort_stable_with(l->numbers, count, sizeof *l->numbers, number_order, l->history.operations);
     for (size_t i = 0; i < count; i++) {
         size_t n = l->numbers[i];
         if (i == 0 || key_order(&operations[n], &operations[l->numbers[i - 1]]) != 0)

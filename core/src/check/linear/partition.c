@@ -189,7 +189,7 @@ uint64_t *partition_returns(const struct partition *p, size_t *count) {
     for (size_t i = 0; i < p->call_count; i++)
         if (p->calls[i].returned != UINT64_MAX) returns[(*count)++] = p->calls[i].returned;
     CHECK(*count > 0);
-    qsort(returns, *count, sizeof *returns, order_u64);
+    sort_stable(returns, *count, sizeof *returns, order_u64);
     return returns;
 }
 

@@ -3,6 +3,8 @@
 
 #include <stdlib.h>
 
+#include "base/order.h"
+
 struct era {
     uint32_t readers;                   /* the first call that read its value, or ERA_NONE */
     uint32_t swap;                      /* call that ended it by a cas, for the present question; ERA_NONE */
@@ -164,7 +166,7 @@ static bool order_exists(struct zones *z, uint64_t until) {
     for (size_t i = 0; i < z->chain_count; i++)
         if (!chain_measure(z, &z->chains[i], until, &chained)) return false;
     if (chained < swaps) return false; /* they swapped in a circle */
-    qsort(z->chains, z->chain_count, sizeof *z->chains, zone_order);
+    sort_stable(z->chains, z->chain_count, sizeof *z->chains, zone_order);
     const struct zone *last = NULL;
     for (size_t i = 0; i < z->chain_count; i++) {
         const struct zone *c = &z->chains[i];

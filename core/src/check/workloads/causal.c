@@ -192,7 +192,7 @@ bool causal_find(const struct programs *p, struct trial *t) {
     }
     bool fits = !rows || p->program_count <= trial_memory(t) / sizeof *c.clocks / rows;
     if (fits) {
-        qsort(c.writes, c.write_count, sizeof *c.writes, write_order);
+        sort_stable(c.writes, c.write_count, sizeof *c.writes, write_order);
         c.clocks = mem_zero(rows * p->program_count, sizeof *c.clocks);
         steps_run(&c);
     }

@@ -48,7 +48,7 @@ struct counter {
 
 static void adds_sum(struct adds *a) {
     int64_t up = 0, down = 0;
-    qsort(a->items, a->count, sizeof *a->items, order_u64);
+    sort_stable(a->items, a->count, sizeof *a->items, order_u64);
     for (size_t i = 0; i <= a->count; i++) {
         struct add *add = &a->items[i];
         add->up = up;
@@ -165,7 +165,7 @@ static bool sums_make(struct counter *c, const struct history_operation *read, s
     size_t count = 0, done = 0;
     for (size_t i = 0; i < begun; i++)
         if (c->begun.items[i].ended > read->invoke_order) deltas[count++] = c->begun.items[i].delta;
-    qsort(deltas, count, sizeof *deltas, size_order);
+    sort_stable(deltas, count, sizeof *deltas, size_order);
     c->sums = mem_resize(c->sums, sizeof *c->sums);
     c->sums[0] = (struct range){0, 0};
     c->sum_count = 1;

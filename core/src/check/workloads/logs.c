@@ -252,7 +252,7 @@ static void losses_judge(struct logs *l) {
     struct slot **sorted = mem_alloc(count * sizeof *sorted), *later = NULL;
     uint64_t lost = 0, unseen = 0, acknowledged = 0;
     for (size_t i = 0; i < count; i++) sorted[i] = &l->slots[i];
-    qsort(sorted, count, sizeof *sorted, slot_order);
+    sort_stable(sorted, count, sizeof *sorted, slot_order);
     l->ends = mem_alloc(l->keys.count * sizeof *l->ends);
     for (size_t key = 0; key < l->keys.count; key++) l->ends[key] = NO_TEXT;
     for (size_t i = count; i-- > 0;) {

@@ -216,7 +216,7 @@ static void finals_judge(struct set *s) {
     uint64_t missing = 0;
     for (uint32_t id = 0; id < s->element_count; id++)
         if (!s->elements[id].missed) due[count++] = (struct due){known_at(s, &s->elements[id]), id};
-    qsort(due, count, sizeof *due, due_order);
+    sort_stable(due, count, sizeof *due, due_order);
     for (size_t i = 0; i < s->read_count; i++) {
         const struct history_operation *read = operation(s, s->reads[i]);
         struct edn_form part;

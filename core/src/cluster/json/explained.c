@@ -2,6 +2,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/order.h"
 #include "cluster/cluster.h"
 #include "cluster/json/values.h"
 #include "cluster/own_machine.h"
@@ -57,7 +58,7 @@ size_t cluster_explain(struct cluster *c, struct explanation *list, size_t max) 
     if (c->unordered.property && found < max) list[found++] = c->unordered;
     for (size_t i = 0; i < c->judged_count && found < max; i++)
         if (c->judged[i].verdict == VERDICT_VIOLATED) cluster_explain_one(c, &c->judged[i], &list[found++]);
-    qsort(list, found, sizeof *list, by_event);
+    sort_stable(list, found, sizeof *list, by_event);
     return found;
 }
 

@@ -11,6 +11,7 @@
 #include <unistd.h>
 
 #include "base/file.h"
+#include "base/os/linux.h"
 #include "base/stopwatch.h"
 #include "deploy/backup.h"
 #include "deploy/live/copy.h"

@@ -15,6 +15,7 @@
 #include <zmq.h>
 
 #include "base/hex.h"
+#include "base/os/os.h"
 #include "base/text.h"
 #include "cluster/json/values.h"
 #include "deploy/live/backup.h"
@@ -520,7 +521,7 @@ static qrt_status start(struct live *l, struct error *e) {
     r->polled = -POLL_NS;
     r->pause = FIRST_PAUSE_NS;
     pthread_mutex_init(&r->mutex, NULL);
-    thread_condition(&r->changed);
+    os_condition_init(&r->changed);
     l->net.cluster_id = r->config->cluster_id;
     l->clients.first = draw(l);
     l->net.spread = l->net.hears = true;

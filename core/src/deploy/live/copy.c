@@ -9,6 +9,7 @@
 #include <unistd.h>
 
 #include "base/file.h"
+#include "base/os/linux.h"
 #include "deploy/backup.h"
 #include "deploy/live/node.h"
 #include "deploy/member.h"

@@ -18,6 +18,7 @@
 #include <sys/stat.h>
 
 #include "base/file.h"
+#include "base/os/linux.h"
 #include "base/text.h"
 #include "deploy/live/node.h"
 #include "machine/machine.h"

@@ -47,7 +47,7 @@ static uint16_t id_of(const struct program *p, struct bytes given) {
     if (given.size >= sizeof name) return 0;
     memcpy(name, given.data, given.size);
     if (*name != 'n') return rpc_address(name);
-    unsigned long number = strtoul(name + 1, NULL, 10);
+    unsigned long long number = strtoull(name + 1, NULL, 10);
     return number < p->nodes && !strcmp(name, name_of((uint16_t)(number + 1), proper)) ? (uint16_t)(number + 1) : 0;
 }
 

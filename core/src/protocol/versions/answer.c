@@ -1,6 +1,7 @@
 /* What a client is told of a key: its context, and its values under the rule of the option `merge`. */
 #include <stdlib.h>
 
+#include "base/order.h"
 #include "machine/command.h"
 #include "protocol/versions/versions.h"
 
@@ -50,7 +51,7 @@ static void tell_union(const struct sibling *s, size_t count, struct buffer *out
             while (end < s[i].value.size && s[i].value.data[end] != ',') end++;
             if (end > begin) texts_add(&items, bytes_of(s[i].value.data + begin, end - begin));
         }
-    if (items.count) qsort(items.of, items.count, sizeof *items.of, by_bytes);
+    sort_stable(items.of, items.count, sizeof *items.of, by_bytes);
     for (size_t i = 0; i < items.count; i++) {
         if (i && bytes_equal(items.of[i], items.of[i - 1])) continue;
         if (i) buffer_append(&all, ",", 1);
@@ -72,7 +73,7 @@ struct bytes answer_of(struct versions *v, const struct place *p, struct bytes s
     buffer_clear(&v->value);
     struct sibling *s = (void *)buffer_extend(&v->value, count * sizeof *s);
     for (size_t i = 0; i < count; i++) version_next_sibling(&r, &s[i]);
-    qsort(s, count, sizeof *s, by_time);
+    sort_stable(s, count, sizeof *s, by_time);
     switch ((enum merge_rule)v->options.merge) {
     case MERGE_SIBLINGS: tell_siblings(s, count, &v->text); break;
     case MERGE_LAST: tell_last(v, p, s, count); break;

@@ -13,6 +13,7 @@
  * So A fetches from B. B fetches from A when it begins an exchange itself. */
 #include <stdlib.h>
 
+#include "base/order.h"
 #include "protocol/versions/versions.h"
 
 #define SENT_MAX 64      /* copies for one timer, or one leaf */
@@ -113,7 +114,7 @@ static void send_missing(struct versions *v, uint32_t slot, uint32_t node, struc
     buffer_clear(&v->text);
     void *theirs = buffer_extend(&v->text, hashes.size);
     if (count) memcpy(theirs, hashes.data, hashes.size);
-    qsort(theirs, count, sizeof l.hash, by_number);
+    sort_stable(theirs, count, sizeof l.hash, by_number);
     leaf_open(v, &l, slot, node);
     for (int sent = 0; sent < SENT_MAX && leaf_next(v, &l);) {
         if (bsearch(&l.hash, theirs, count, sizeof l.hash, by_number)) continue;

@@ -16,6 +16,7 @@
 #include <unistd.h>
 
 #include "base/file.h"
+#include "base/os/linux.h"
 #include "base/toml.h"
 #include "runtime/live/hosting.h"
 #include "shard/owners.h"

@@ -8,6 +8,7 @@
 #include <sys/stat.h>
 
 #include "base/file.h"
+#include "base/os/linux.h"
 #include "node/opening.h"
 #include "node/replicas.h"
 #include "runtime/live/hosting.h"

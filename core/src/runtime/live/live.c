@@ -3,7 +3,7 @@
 #include <sys/resource.h>
 #include <zmq.h>
 
-#include "base/thread.h"
+#include "base/os/linux.h"
 #include "runtime/live/hosting.h"
 #include "runtime/live/log.h"
 #include "runtime/live/net/auth.h"
@@ -92,7 +92,7 @@ static struct live *live_empty(const struct runtime_config *config, struct trace
     pthread_mutex_init(&l->wipe_mutex, NULL);
     pthread_mutex_init(&l->ticket_mutex, NULL);
     pthread_mutex_init(&l->notice_mutex, NULL);
-    thread_condition(&l->director.changed);
+    os_condition_init(&l->director.changed);
     l->director.repairer = repair_new(config);
     clients_init(&l->clients);
     l->client_bytes = LIVE_OWNER_BYTES;

@@ -23,6 +23,7 @@
 #include <unistd.h>
 
 #include "base/file.h"
+#include "base/os/linux.h"
 #include "base/text.h"
 
 #define LINE_MAX_BYTES 1024

@@ -3,6 +3,7 @@
  * checkers get their events. */
 #include <time.h>
 
+#include "base/os/os.h"
 #include "runtime/live/hosting.h"
 
 #define LOOK_NS 1000000   /* how often a condition without notifications is polled */
@@ -76,7 +77,7 @@ static void wait_for_notice(struct live *l, struct waiter *w, int64_t until) {
 }
 
 static void waiter_enlist(struct live *l, struct waiter *w) {
-    thread_condition(&w->woken);
+    os_condition_init(&w->woken);
     pthread_mutex_lock(&l->notice_mutex);
     w->next = l->waiters;
     l->waiters = w;

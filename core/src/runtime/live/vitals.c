@@ -6,7 +6,7 @@
 #include <time.h>
 #include <unistd.h>
 
-#include "base/memory_left.h"
+#include "base/os/linux.h"
 #include "runtime/live/hosting.h"
 #include "runtime/vitals.h"
 

@@ -56,6 +56,11 @@ static int64_t watch(void *child) {
     return c->driver->watch(c->driven);
 }
 
+qrt_status child_refused(struct error *e) {
+    (void)e;
+    return QRT_OK;
+}
+
 const char *child_lacks_tracing(void) {
 #ifdef PROGRAM_TRACING
     return virtual_time_lacks();
@@ -114,13 +119,17 @@ void child_stop(struct child *c) {
     free(c);
 }
 #else
+qrt_status child_refused(struct error *e) {
+    return error_no_live(e);
+}
+
 const char *child_lacks_tracing(void) {
     return "virtual time needs Linux on x86-64";
 }
 
 struct child *child_start(const struct child_config *config, struct error *e) {
     (void)config;
-    error_set(e, QRT_EUNSUPPORTED, "cannot be started: programs run as nodes only on Linux");
+    error_no_live(e);
     return NULL;
 }
 

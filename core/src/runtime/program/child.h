@@ -36,6 +36,8 @@ struct child_config {
 
 struct child;
 
+/* An error on systems that cannot run programs as nodes. */
+qrt_status child_refused(struct error *e);
 /* NULL if this host can run programs in virtual time; otherwise why it cannot. */
 const char *child_lacks_tracing(void);
 /* NULL with an error if the program cannot be started. The configuration is not used afterwards. */

@@ -6,7 +6,7 @@
 #include <semaphore.h>
 #include <stdbool.h>
 
-#include "base/thread.h"
+#include "base/os/linux.h"
 
 struct keeper_job {
     void (*work)(void *context);

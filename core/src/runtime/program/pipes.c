@@ -7,6 +7,7 @@
 #include <unistd.h>
 
 #include "base/file.h"
+#include "base/os/linux.h"
 #include "base/unicode.h"
 
 #define MIB (UINT64_C(1) << 20)

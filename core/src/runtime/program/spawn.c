@@ -10,6 +10,7 @@
 #include <unistd.h>
 
 #include "base/file.h"
+#include "base/os/linux.h"
 
 #define CLOSE_ON_EXEC 4 /* CLOSE_RANGE_CLOEXEC, which old headers lack */
 

@@ -216,7 +216,7 @@ struct sim *sim_new(const struct runtime_config *config, struct trace_sink sink,
 static void queued_events_free(struct sim *s) {
     for (uint32_t i = 0; i < s->queued_event_count; i++)
         if (queued_event_at(s, i)->type == QUEUED_FRAME) queued_event_release(s, queued_event_at(s, i), i);
-    for (size_t i = 0; i < s->chunk_count; i++) free(s->chunks[i]);
+    for (size_t i = 0; i < s->chunk_count; i++) os_aligned_free(s->chunks[i]);
     free(s->chunks);
 }
 

@@ -22,6 +22,8 @@
 
 #include "base/check.h"
 #include "base/file.h"
+#include "base/order.h"
+#include "base/os/linux.h"
 #include "store/disk.h"
 #include "store/posix/new_file.h"
 #include "store/posix/restore_deleted.h"
@@ -207,7 +209,7 @@ static qrt_status posix_list(struct disk *d, disk_list_fn *each, void *context, 
         found[count++].size = (uint64_t)about.st_size;
     }
     closedir(stream);
-    if (count) qsort(found, count, sizeof *found, listing_compare);
+    sort_stable(found, count, sizeof *found, listing_compare);
     for (size_t i = 0; i < count; i++) each(context, found[i].name, found[i].size);
     free(found);
     return QRT_OK;

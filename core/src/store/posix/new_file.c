@@ -9,7 +9,7 @@
 
 #include "base/check.h"
 #include "base/file.h"
-#include "base/thread.h"
+#include "base/os/linux.h"
 
 enum { PIECE = 64 * 1024, PIECES_SYNCED = 8 };
 

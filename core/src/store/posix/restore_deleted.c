@@ -10,6 +10,7 @@
 #include <unistd.h>
 
 #include "base/file.h"
+#include "base/os/linux.h"
 #include "store/disk.h"
 
 enum { NAME_SIZE = 64, FILES_MAX = 64, PIECE = 1 << 20 };

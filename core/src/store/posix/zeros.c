@@ -7,16 +7,14 @@
 
 #include "base/check.h"
 #include "base/file.h"
-#include "base/thread.h"
+#include "base/os/linux.h"
 
 enum { PIECE = 64 * 1024, PIECES_SYNCED = 8 };
 
 static uint8_t zeros[PIECE]; /* not const: so it takes no place in the library's file */
 
 static bool allocate(int fd, uint64_t size) {
-    int number = file_allocate(fd, size);
-    errno = number;
-    return number == 0 || number == EOPNOTSUPP || number == EINVAL;
+    return os_allocate(fd, size) || errno == EOPNOTSUPP || errno == EINVAL;
 }
 
 static bool write_piece(int fd, uint64_t at, uint64_t size) {

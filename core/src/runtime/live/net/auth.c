@@ -17,7 +17,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "base/thread.h"
+#include "base/os/linux.h"
 #include "runtime/live/net/guard.h"
 
 #define ZAP_ENDPOINT "inproc://zeromq.zap.01"

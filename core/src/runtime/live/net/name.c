@@ -13,7 +13,7 @@
 #include <string.h>
 #include <sys/socket.h>
 
-#include "base/thread.h"
+#include "base/os/linux.h"
 
 #define AGAIN_NS INT64_C(1000000000) /* between two lookups of one name */
 

@@ -10,6 +10,7 @@
 #include <zmq.h>
 
 #include "base/file.h"
+#include "base/os/linux.h"
 
 #define BUFFER (256 << 10) /* a connection's kernel buffer; the kernel doubles it */
 

@@ -4,6 +4,7 @@
 #include <stdatomic.h>
 #include <time.h>
 
+#include "base/os/linux.h"
 #include "base/stopwatch.h"
 #include "runtime/options.h"
 

@@ -14,6 +14,7 @@
 #include <unistd.h>
 
 #include "base/file.h"
+#include "base/os/linux.h"
 #include "base/stopwatch.h"
 #include "runtime/live/log.h"
 

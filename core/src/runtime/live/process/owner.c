@@ -10,6 +10,7 @@
 
 #include "base/check.h"
 #include "base/file.h"
+#include "base/os/linux.h"
 #include "runtime/live/hosting.h"
 #include "runtime/live/log.h"
 #include "runtime/live/net/auth.h"

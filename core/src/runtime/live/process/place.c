@@ -23,6 +23,7 @@
 #include <unistd.h>
 
 #include "base/file.h"
+#include "base/os/linux.h"
 #include "runtime/live/process/share.h"
 
 #define LEVELS_UP 4 /* how many folders above the library the program may be */

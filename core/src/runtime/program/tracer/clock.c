@@ -1,5 +1,6 @@
 /* The program's clock is a page that it shares with us. Its vDSO is patched to read that page, so a look at the clock
  * needs no stop. Each look adds READING_NS, so that a loop that waits for the clock ends. */
+#include "base/os/linux.h"
 #include "runtime/program/tracer/tracer.h"
 
 #ifdef PROGRAM_TRACING

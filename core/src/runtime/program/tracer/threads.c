@@ -1,5 +1,6 @@
 /* The program's threads and processes: one runs to its next stop, and meanwhile others may begin and end. Only the
  * keeper's own children are reported to it, so it can wait for any of them. */
+#include "base/os/linux.h"
 #include "runtime/program/tracer/tracer.h"
 
 #ifdef PROGRAM_TRACING

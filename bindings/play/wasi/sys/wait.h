@@ -1,1 +1,0 @@
-/* A stub: only functions that the page never calls need this header. */
