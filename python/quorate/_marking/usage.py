@@ -7,9 +7,9 @@ import time
 from collections.abc import Collection
 from typing import NamedTuple
 
-from quorate._system import system
+from quorate._system import PROC_FILES, system
 
-COUNTED = os.path.exists("/proc/self/stat")  # elsewhere there is only a list of all processes
+COUNTED = PROC_FILES  # elsewhere there is only a list of all processes
 LIST_PERIOD = 0.2  # seconds between two such lists, which are costly
 UNCOUNTED_FACTOR = 10  # where even that list is missing, real time counts divided by this
 

@@ -10,9 +10,10 @@ if sys.platform == "win32":
 else:
     from quorate._system import posix as system
 
-__all__ = ["FORKS", "THREAD_CLOCKS", "relative_path", "split_place", "system"]
+__all__ = ["FORKS", "PROC_FILES", "THREAD_CLOCKS", "relative_path", "split_place", "system"]
 
 FORKS = sys.platform == "linux"  # on macOS, libraries of the system may crash in a forked process
+PROC_FILES = sys.platform == "linux" and os.path.exists("/proc/self/stat")
 THREAD_CLOCKS = sys.platform == "linux"  # a thread can read the processor time of another
 
 
