@@ -13,7 +13,6 @@ include(QuorateCompiler)
 include(QuorateFetch)
 quorate_fetch(jansson)
 quorate_fetch(xxhash)
-quorate_fetch(zlib)
 include(QuorateSources) # core_sources
 
 # Only the simulator, its protocols and checkers: no code for campaigns or live clusters.
@@ -23,6 +22,7 @@ list(FILTER core_sources EXCLUDE REGEX "/client/rpc/|/(sim|cluster)/rpc\\.c$|/ru
 list(FILTER core_sources EXCLUDE REGEX "/(runtime/program/.*|(abi|cluster)/program(_command)?\\.c)$") # child processes
 list(FILTER core_sources EXCLUDE REGEX "/memory_budget\\.c$") # the page limits the events of a run itself
 list(FILTER core_sources EXCLUDE REGEX "/view/page\\.c$") # it writes pages
+list(FILTER core_sources EXCLUDE REGEX "/md5\\.c$") # the page's rings have Quorate's own hash
 
 # Everything is compiled to be as small as possible, except the code that most events pass through.
 set(hot ${core_sources})
@@ -30,9 +30,9 @@ list(FILTER hot INCLUDE REGEX "/core/src/(base|trace|node|store|runtime/sim|prot
 set_source_files_properties(${hot} PROPERTIES COMPILE_OPTIONS -Os)
 
 add_library(core STATIC ${core_sources})
-target_include_directories(core PUBLIC ${root}/core/src ${root}/core/include)
+target_include_directories(core PUBLIC wasi ${root}/core/src ${root}/core/include)
 target_compile_options(core PUBLIC -ffunction-sections -fdata-sections -w)
-target_link_libraries(core PUBLIC quorate_flags library_jansson library_xxhash library_zlib)
+target_link_libraries(core PUBLIC quorate_flags library_jansson library_xxhash)
 
 # What the page calls.
 set(calls abi_version last_error protocols cluster_new cluster_free cluster_fork cluster_run cluster_step cluster_fault
@@ -48,13 +48,13 @@ set_target_properties(play PROPERTIES SUFFIX .wasm)
 target_link_libraries(play PRIVATE core)
 target_link_options(
   play PRIVATE -mexec-model=reactor -Wl,--strip-all -Wl,-z,stack-size=1048576 ${calls} -Wl,--export=malloc -Wl,--export=free
-               -Wl,--allow-undefined-file=${CMAKE_CURRENT_SOURCE_DIR}/wasi/left-out.txt)
+               -Wl,--import-symbols) # pack.py allows only those of wasi/left-out.txt
 
 file(GLOB parts CONFIGURE_DEPENDS page/* ${root}/core/src/view/*.js ${root}/core/src/view/*.css)
 add_custom_command(
   OUTPUT ${PAGE}
   COMMAND ${Python_EXECUTABLE} -X utf8 ${CMAKE_CURRENT_SOURCE_DIR}/pack.py $<TARGET_FILE:play> ${PAGE}
-  DEPENDS play pack.py ${parts}
+  DEPENDS play pack.py wasi/left-out.txt ${parts}
   COMMENT "Packing the page"
   VERBATIM)
 add_custom_target(page ALL DEPENDS ${PAGE})

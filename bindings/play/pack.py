@@ -37,8 +37,17 @@ def packed(data: bytes) -> str:
     return base64.b64encode(zopfli.gzip.compress(data, numiterations=5)).decode()
 
 
+def check_imports(wasm: bytes) -> None:
+    """The linker imports each undefined function from "env". Only those that the page never calls may be."""
+    imports = {wasm[at.end() :][: at[1][0]].decode() for at in re.finditer(rb"(?s)\x03env(.)", wasm)}
+    allowed = Path(__file__).with_name("wasi").joinpath("left-out.txt").read_text().split()
+    if undefined := imports - set(allowed):
+        sys.exit(f"the page needs functions that are not defined: {', '.join(sorted(undefined))}")
+
+
 def main(wasm: str, out: str) -> None:
     """Assemble the page."""
+    check_imports(Path(wasm).read_bytes())
     folder = Path(__file__).with_name("page")
     style = VIEW.joinpath("drawing.css").read_text() + folder.joinpath("style.css").read_text()
     page = script(PAGE, VIEW.joinpath("drawing.js").read_text())
