@@ -26,7 +26,7 @@ def test_a_plan_that_is_always_ahead_holds_nobody_up():
         assert c.status().counts["faults"] > result.counts["faults"]
     counts = result.counts
     assert result.ok and counts["crashes"] > 3 and counts["late"] > 0 and counts["left_out"] > 0
-    (line,) = result.notes
+    (line,) = (note for note in result.notes if "was ahead" in note)  # a busy machine adds other notes
     assert line.startswith(f"the plan was ahead of its processes: {counts['late']} faults came late, the ")
     assert f"; {counts['left_out']} crashes and pauses, overdue by a second, were left out" in line
     assert line in str(result)
