@@ -58,8 +58,8 @@ struct sweep {
     struct thread_pool pool; /* its lock guards the file and the error */
     uint64_t *todo;
     double *values;
-    uint64_t *hashes;
-    uint64_t idle, idle_row; /* runs in which a directive of the given plan found no node; the first of them */
+    uint64_t *hashes, present; /* present: rows that have a hash */
+    uint64_t idle, idle_row;   /* runs in which a directive of the given plan found no node; the first of them */
     int64_t started, ended;
     struct sweep_file file;
     char version[32]; /* of the release that saved it, if it was loaded; else "" */
@@ -229,12 +229,15 @@ static struct cluster *begin(const struct sweep *s, uint64_t row, struct census 
 /* Called with the lock held, or before any thread has started. */
 static void set_row(struct sweep *s, uint64_t row, uint64_t hash, const double *values) {
     memcpy(&s->values[row * s->columns], values, s->columns * sizeof *values);
+    s->present += !s->hashes[row];
     s->hashes[row] = hash ? hash : 1;
 }
 
+/* A complete file is closed at once: on Windows, other programs cannot always remove or read an open one. */
 static void keep(struct sweep *s, uint64_t row) {
     sweep_file_add(&s->file, row / s->seeds, s->first + row % s->seeds, s->hashes[row], &s->values[row * s->columns],
                    s->columns);
+    if (s->present == s->rows) sweep_file_close(&s->file);
 }
 
 /* Puts the point's options before the text of an error. */
@@ -531,7 +534,9 @@ static qrt_status make_rows(struct sweep *s, struct error *e) {
     if (!s->values || !s->hashes)
         return error_set(e, QRT_ETOOLARGE, "there is no room for the results of %" PRIu64 " runs", s->rows);
     qrt_status status = field_text(&f, "save", path, sizeof path);
-    return status || !*path ? status : sweep_file_open(&s->file, path, s->root, s->columns, found, s, e);
+    if (!status && *path) status = sweep_file_open(&s->file, path, s->root, s->columns, found, s, e);
+    if (s->present == s->rows) sweep_file_close(&s->file);
+    return status;
 }
 
 static qrt_status read_all(struct sweep *s, const struct fields *f) {

@@ -33,7 +33,14 @@ _Static_assert(sizeof(CONDITION_VARIABLE) == sizeof(os_condition), "so is a cond
 static bool failed(void) {
     switch (GetLastError()) {
     case ERROR_FILE_NOT_FOUND:
-    case ERROR_PATH_NOT_FOUND: errno = ENOENT; break;
+    case ERROR_PATH_NOT_FOUND:
+    case ERROR_INVALID_DRIVE:
+    case ERROR_INVALID_NAME:
+    case ERROR_BAD_NETPATH:
+    case ERROR_BAD_NET_NAME: errno = ENOENT; break;
+    case ERROR_FILE_EXISTS:
+    case ERROR_ALREADY_EXISTS: errno = EEXIST; break;
+    case ERROR_WRITE_PROTECT:
     case ERROR_ACCESS_DENIED:
     case ERROR_SHARING_VIOLATION:
     case ERROR_LOCK_VIOLATION:
@@ -42,6 +49,7 @@ static bool failed(void) {
     case ERROR_HANDLE_DISK_FULL: errno = ENOSPC; break;
     case ERROR_NOT_ENOUGH_MEMORY:
     case ERROR_COMMITMENT_LIMIT: errno = ENOMEM; break;
+    case ERROR_FILENAME_EXCED_RANGE:
     case ERROR_INSUFFICIENT_BUFFER: errno = ENAMETOOLONG; break;
     case ERROR_NO_UNICODE_TRANSLATION: errno = EILSEQ; break;
     default: errno = EIO;
@@ -89,15 +97,24 @@ bool os_may(const char *path, unsigned rights) {
     return widen(path, wide) && !_waccess(wide, (int)(rights & (OS_MAY_READ | OS_MAY_WRITE)));
 }
 
+/* As elsewhere, the file can be removed or renamed while it is open. _wopen would forbid that. */
 int os_open(const char *path, enum os_use use, enum os_access access) {
-    static const int flags[] = {[OS_READ] = _O_RDONLY,
-                                [OS_UPDATE] = _O_RDWR,
-                                [OS_CREATE] = _O_RDWR | _O_CREAT | _O_EXCL,
-                                [OS_REPLACE] = _O_WRONLY | _O_CREAT | _O_TRUNC,
-                                [OS_APPEND] = _O_WRONLY | _O_CREAT | _O_APPEND};
+    static const struct {
+        DWORD rights, creation;
+    } ways[] = {[OS_READ] = {GENERIC_READ, OPEN_EXISTING},
+                [OS_UPDATE] = {GENERIC_READ | GENERIC_WRITE, OPEN_EXISTING},
+                [OS_CREATE] = {GENERIC_READ | GENERIC_WRITE, CREATE_NEW},
+                [OS_REPLACE] = {GENERIC_WRITE, CREATE_ALWAYS},
+                [OS_APPEND] = {GENERIC_WRITE, OPEN_ALWAYS}};
     wchar_t wide[WIDE_MAX];
     (void)access;
-    return widen(path, wide) ? _wopen(wide, flags[use] | _O_BINARY | _O_NOINHERIT, _S_IREAD | _S_IWRITE) : -1;
+    if (!widen(path, wide)) return -1;
+    HANDLE file = CreateFileW(wide, ways[use].rights, FILE_SHARE_READ | FILE_SHARE_WRITE | FILE_SHARE_DELETE, NULL,
+                              ways[use].creation, FILE_ATTRIBUTE_NORMAL, NULL);
+    if (file == INVALID_HANDLE_VALUE) return failed(), -1;
+    int fd = _open_osfhandle((intptr_t)file, _O_BINARY | _O_NOINHERIT | (use == OS_APPEND ? _O_APPEND : 0));
+    if (fd < 0) CloseHandle(file);
+    return fd;
 }
 
 bool os_close(int fd) {
