@@ -46,6 +46,13 @@ static int core_to_ns(lua_State *L) {
     return 1;
 }
 
+/* The current folder, or nil. */
+static int core_current_folder(lua_State *L) {
+    char path[4096];
+    lua_pushstring(L, os_folder_current(path, sizeof path) ? path : NULL);
+    return 1;
+}
+
 /* string.format, independent of the script's locale: files of numbers and option strings must not depend on it. */
 static int core_format(lua_State *L) {
     luaL_getsubtable(L, LUA_REGISTRYINDEX, LUA_LOADED_TABLE);
@@ -68,6 +75,7 @@ __attribute__((visibility("default")))
     static const luaL_Reg functions[] = {
         {"home", face_home},
         {"format", core_format},
+        {"current_folder", core_current_folder},
         {"raise", core_raise},
         {"warn", core_warn},
         {"at_most", core_at_most},

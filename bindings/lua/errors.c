@@ -17,6 +17,14 @@ int face_home(lua_State *L) {
     return 0;
 }
 
+/* On Windows, `require` writes either separator. */
+static bool is_home(const char *source, const char *home) {
+    for (; *home; source++, home++)
+        if (*source != *home && !(*source && strchr(OS_SEPARATORS, *source) && strchr(OS_SEPARATORS, *home)))
+            return false;
+    return true;
+}
+
 /* Pushes "file:line: " of the user's call, or "". */
 static void push_where(lua_State *L) {
     lua_Debug at;
@@ -24,7 +32,7 @@ static void push_where(lua_State *L) {
     const char *home = luaL_optstring(L, -1, "\n");
     for (int level = 1; lua_getstack(L, level, &at); level++) {
         lua_getinfo(L, "Sl", &at);
-        if (at.currentline < 0 || !strncmp(at.source, home, strlen(home))) continue; /* C, Lua's or our own code */
+        if (at.currentline < 0 || is_home(at.source, home)) continue; /* C, Lua's or our own code */
         lua_pushfstring(L, "%s:%d: ", at.short_src, at.currentline);
         return;
     }
@@ -39,7 +47,7 @@ static const char *example_of_call(lua_State *L) {
     const char *home = luaL_optstring(L, -1, "\n");
     for (int level = 1; lua_getstack(L, level, &at); level++) {
         lua_getinfo(L, "Slf", &at);
-        if (at.currentline >= 0 && strncmp(at.source, home, strlen(home))) break;
+        if (at.currentline >= 0 && !is_home(at.source, home)) break;
         for (int i = 1; (name = lua_getupvalue(L, -1, i)); i++, lua_pop(L, 1))
             if (!strcmp(name, "example")) example = lua_tostring(L, -1);
         lua_pop(L, 1);

@@ -14,8 +14,7 @@
 --- The form, as plain data: { objects, cells, root, globals }. A value is { 1, it }, { 2, an object's number }, { 3 }
 --- for nil, or { 4, a float's bytes }; an object says its kind; a cell is a local variable that functions share.
 local core = require "quorate.core"
-
-local HOME <const> = debug.getinfo(1, "S").source:match "^(.*)carry%.lua$" -- where the library's functions are
+local system = require "quorate.system"
 
 local carry = {}
 
@@ -86,7 +85,7 @@ end
 
 function Packer:func(entry, value, place)
    local info = debug.getinfo(value, "S")
-   if info.what == "C" or self.here and info.source:sub(1, #HOME) == HOME then
+   if info.what == "C" or self.here and system.is_library(info.source) then
       return self:refuse(entry, value, place .. ", of C without a name,")
    end
    entry.kind, entry.code, entry.cells = "function", string.dump(value), {}

@@ -82,31 +82,44 @@ function grading.grade(class, named)
    return results.as("grade", (found or arguments.misuse("%s", message)).grade)
 end
 
---- For the fresh processes of twice(): writes the events of one seed to a file.
+--- For the fresh processes of twice(): writes to a file the order that tables have here, and the events of one seed.
 function grading.child(path, seed, out)
    local class = assert(dofile(path), path .. " must return the protocol")
    local run = ownruns.seed(class, {}, assert(math.tointeger(tonumber(seed))), true)
-   local file <close> = assert(io.open(out, "w"))
+   local file <close> = assert(io.open(out, "wb"))
+   for name in pairs(math) do
+      file:write(name)
+   end
+   file:write "\n"
    for _, line in run.trace:lines() do
       file:write(line, "\n")
    end
 end
 
+--- The events of the seed in a fresh process, and the order of tables there.
+local function fresh_run(path, seed)
+   local out, events = os.tmpname(), {}
+   local pipe, wait = workers.start(
+      string.format("require 'quorate'; require 'quorate.grading'.child(%q, %q, %q)", path, seed, out), "r")
+   local said = pipe:read "a"
+   local text = wait() and arguments.read_file(out) or ""
+   os.remove(out)
+   arguments.need(text ~= "", "a fresh process could not run %s: %s", path, said)
+   for line in text:gmatch "(.-)\n" do
+      table.insert(events, line)
+   end
+   return events, table.remove(events, 1)
+end
+
 --- Runs one seed of the protocol that a Lua file returns twice, in fresh processes, whose tables have different orders.
 function grading.twice(path, named)
-   local seed, events = arguments.named(named, "twice", "seed").seed or 1, {}
-   for i = 1, 2 do
-      local out = os.tmpname()
-      local program = string.format("require 'quorate'; require 'quorate.grading'.child(%q, %q, %q)", path, seed, out)
-      local pipe = assert(io.popen(workers.command(program) .. " 2>&1 </dev/null"))
-      local said = pipe:read "a"
-      arguments.need(pipe:close(), "a fresh process could not run %s: %s", path, said)
-      events[i] = {}
-      for line in io.lines(out) do
-         table.insert(events[i], line)
-      end
-      os.remove(out)
-   end
+   local seed, events, orders = arguments.named(named, "twice", "seed").seed or 1, {}, {}
+   events[1], orders[1] = fresh_run(path, seed)
+   local first = os.time()
+   repeat -- Lua draws the order from addresses, which some systems do not vary, and from the second in which it starts
+      local begun = os.time()
+      events[2], orders[2] = fresh_run(path, seed)
+   until orders[2] ~= orders[1] or begun ~= first
    for i = 1, math.max(#events[1], #events[2]) do
       if events[1][i] ~= events[2][i] then
          return false, i - 1, events[1][i], events[2][i]

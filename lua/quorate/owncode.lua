@@ -3,6 +3,7 @@ local arguments = require "quorate.arguments"
 local core = require "quorate.core"
 local node = require "quorate.node"
 local specification = require "quorate.specification"
+local system = require "quorate.system"
 
 local owncode = {}
 
@@ -28,8 +29,8 @@ local function file_of(thing)
       return found and file_of(found) or type(base) == "table" and base ~= core.Node and file_of(base) or nil
    end
    local path = debug.getinfo(thing, "S").source:match "^@(.*)"
-   local folder = os.getenv "PWD"
-   if path and path:sub(1, 1) ~= "/" and folder and read(folder .. "/" .. path) then
+   local folder = core.current_folder()
+   if path and not system.is_absolute(path) and folder and read(folder .. "/" .. path) then
       path = folder .. "/" .. path:gsub("^%./", "")
    end
    return path
@@ -87,7 +88,7 @@ local function find(place, beside)
          place.name), true
    end
    if not read(path) and beside then
-      path = beside .. "/" .. path:match "[^/]*$"
+      path = beside .. "/" .. path:match "[^/\\]*$" -- another system may have saved the run
    end
    local text = read(path)
    local same = text and hash_of(text) == place.hash

@@ -1,6 +1,7 @@
 --- A page in which people click a cluster's nodes, messages and links.
 local arguments = require "quorate.arguments"
 local core = require "quorate.core"
+local system = require "quorate.system"
 
 --- Writes it to the file `html`, or shows it in the browser. The other fields are options of a cluster, and `touches`.
 return function(given)
@@ -16,7 +17,7 @@ return function(given)
    local file = path or os.tmpname() .. ".html"
    local written, problem, kind = arguments.write_file(file, page)
    if written and not path then
-      os.execute("xdg-open '" .. file .. "' >/dev/null 2>&1 &")
+      system.show(file)
    end
    return written and file, problem, kind
 end

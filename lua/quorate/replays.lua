@@ -5,6 +5,7 @@ local owncode = require "quorate.owncode"
 local ownruns = require "quorate.ownruns"
 local plot = require "quorate.plot"
 local results = require "quorate.results"
+local system = require "quorate.system"
 
 local captured = { -- the metatable of a replay of a capture
    __tostring = function(replay) return replay.text end,
@@ -48,7 +49,7 @@ local function repeated(given, what, own)
       if not found then
          return nil, message, name
       end
-      text, beside = found, given:match "^(.*)/[^/]*$" or "."
+      text, beside = found, system.split(given) or "."
    end
    local called = own.protocol or own.properties or own.machine or own.invariants or own.eventually
       or text:find('"code"', 1, true)

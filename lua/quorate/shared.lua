@@ -2,8 +2,7 @@
 --- The watch covers all that can be reached from the protocols, the globals and the loaded modules: tables,
 --- metatables, upvalues, and the locals of coroutines. It leaves out Quorate's own modules.
 local core = require "quorate.core"
-
-local LIBRARY <const> = debug.getinfo(1, "S").source:match "^(.*[/\\])"
+local system = require "quorate.system"
 
 local function same(a, b)
    return rawequal(a, b) or (math.type(a) == "float" and math.type(b) == "float" and a ~= a and b ~= b)
@@ -26,7 +25,7 @@ end
 --- Of Quorate's functions only the coroutines count: it replaces coroutine.wrap.
 local function upvalue_numbers(f)
    local info, numbers = debug.getinfo(f, "Su"), {}
-   local ours = LIBRARY and info.source:sub(1, #LIBRARY) == LIBRARY
+   local ours = system.is_library(info.source)
    for i = 1, info.nups do
       numbers[#numbers + 1] = (not ours or type(select(2, debug.getupvalue(f, i))) == "thread") and i or nil
    end

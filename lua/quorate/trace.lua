@@ -4,6 +4,7 @@ local arguments = require "quorate.arguments"
 local core = require "quorate.core"
 local node = require "quorate.node"
 local results = require "quorate.results"
+local system = require "quorate.system"
 
 local COLUMNS = { "time", "node", "group", "kind", "detail", "peer", "term", "index", "link", "value" }
 
@@ -89,7 +90,7 @@ function Trace:save(path, named)
    arguments.text(path, "the path")
    named = getmetatable(named) == getmetatable(self) and { beside = named }
       or arguments.named(named, "save", "beside", "between", "wide", "play")
-   local name, form = path:match "([^/]*)(%.[^./]*)$"
+   local name, form = select(2, system.split(path)):match "(.*)(%.[^.]*)$"
    form = form and form:lower()
    arguments.need(form ~= ".png" and form ~= ".pdf", "Lua saves pictures as SVG: name the file %s.svg", name)
    arguments.need(not form or form == ".svg" or form == ".html" or form == ".htm",

@@ -4,6 +4,7 @@ local arguments = require "quorate.arguments"
 local carry = require "quorate.carry"
 local core = require "quorate.core"
 local livenode = require "quorate.livenode"
+local system = require "quorate.system"
 
 local workers = {}
 
@@ -15,14 +16,18 @@ local function write_file(path, bytes)
    assert(file:write(bytes))
 end
 
-local function quoted(text)
-   return "'" .. text:gsub("'", "'\\''") .. "'"
-end
-
---- The shell's command for a fresh interpreter that finds this library, and runs the program.
-function workers.command(program)
-   return string.format("LUA_PATH=%s LUA_CPATH=%s %s -e %s", quoted(package.path), quoted(package.cpath),
-      quoted(livenode.interpreter()), quoted(program))
+--- Starts a fresh interpreter that finds this library, and runs the program. mode: as for system.start. Returns the
+--- pipe, and a function that waits and says whether the program succeeded. The program is in a file, because the shell
+--- of Windows cannot quote all text.
+function workers.start(program, mode)
+   local path = os.tmpname()
+   write_file(path, string.format("package.path, package.cpath = %q, %q\n%s", package.path, package.cpath, program))
+   local pipe = assert(system.start(system.quoted(livenode.interpreter()) .. " " .. system.quoted(path), mode))
+   return pipe, function()
+      local succeeded = pipe:close()
+      os.remove(path)
+      return succeeded
+   end
 end
 
 --- A worker: writes its part of the campaign to the file `out`, or why it has none.
@@ -39,7 +44,7 @@ end
 
 --- Waits for a worker, and returns what it wrote.
 local function collect(worker)
-   worker.pipe:close()
+   worker.wait()
    local bytes = arguments.read_file(worker.out)
    os.remove(worker.out)
    return bytes and #bytes > 0 and core.plain_decode(bytes)
@@ -73,8 +78,8 @@ function workers.run(made, cargo, spec, progress)
    while done < spec.seeds do
       while #running < spec.jobs and begun < spec.seeds do
          local worker = { out = os.tmpname(), seeds = math.min(size, spec.seeds - begun) }
-         worker.pipe = assert(io.popen(workers.command(string.format("require('quorate.workers').main(%q, %q, %d, %d)",
-            path, worker.out, (spec.first or 1) + begun, worker.seeds)), "w"))
+         worker.pipe, worker.wait = workers.start(string.format("require('quorate.workers').main(%q, %q, %d, %d)",
+            path, worker.out, (spec.first or 1) + begun, worker.seeds), "w")
          table.insert(running, worker)
          begun = begun + worker.seeds
       end

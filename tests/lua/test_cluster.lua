@@ -444,7 +444,7 @@ end
 
 function TestCluster:test_view()
    local c = assert(q.cluster { protocol = "raft", nodes = 3 })
-   local path = os.tmpname()
+   local path = os.tmpname():gsub("%.(%w+)$", "_%1") -- on Windows the name has an ending
    c:run(0.5)
    local agreed = c:trace():agreement()
    lu.assertEquals(agreed[1], { time = 0.0, same = true })
@@ -633,7 +633,8 @@ function TestCluster:test_report_file()
       print(c:check().hash)
    ]]
    file:close()
-   local pipe = assert(io.popen(string.format("QUORATE_REPORT=%s %s %s", path, arg[-1] or "lua5.4", script)))
+   local pipe = assert(io.popen(string.format(package.config:find "^\\" and 'set "QUORATE_REPORT=%s" && "%s" "%s"'
+      or "QUORATE_REPORT='%s' '%s' '%s'", path, arg[-1] or "lua5.4", script)))
    local hash = pipe:read "l"
    lu.assertTrue(pipe:close())
    local report = assert(io.open(path)):read "a"

@@ -179,7 +179,7 @@ end
 function TestErrors:test_live_refuses_what_it_cannot()
    local made, c = pcall(q.cluster, { runtime = "live", nodes = 3, timeout = 120 })
    if not made then
-      lu.assertStrContains(c, "no live runtime")
+      lu.assertTrue(c:find "no live runtime" ~= nil or c:find "need Linux or WSL" ~= nil, c)
       return
    end
    lu.assertIsNumber(c:wait_leader())
