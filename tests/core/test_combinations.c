@@ -15,7 +15,6 @@
 #include <cmocka.h>
 
 #include "base/hash.h"
-#include "base/os/linux.h"
 #include "cluster/refusals.h"
 #include "protocol/protocol.h"
 #include "quorate.h"
