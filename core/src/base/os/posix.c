@@ -92,7 +92,9 @@ bool os_remove(const char *path) {
 void os_streams_binary(void) {}
 
 bool os_folder_make(const char *path, enum os_access access) {
-    return !mkdir(path, (mode_t)access);
+    if (!mkdir(path, (mode_t)access)) return true;
+    if (errno == EISDIR) errno = EEXIST; /* macOS says this for / */
+    return false;
 }
 
 bool os_folder_remove(const char *path) {
@@ -226,7 +228,8 @@ bool mapping_failed(const struct mapping *m) {
 /* ---- memory ---- */
 
 void *os_aligned(size_t alignment, size_t size) {
-    return aligned_alloc(alignment, size);
+    void *p;
+    return (errno = posix_memalign(&p, alignment, size)) ? NULL : p;
 }
 
 void os_aligned_free(void *p) {
