@@ -23,6 +23,12 @@ def test_seeds_violate_nothing(classic):
     BENCH["seeds_hold"](classic, 10 if LONG else 1)
 
 
+def test_a_node_that_clients_keep_busy_makes_progress():
+    """In this seed the sender refuses every probe, while it delivers the proposals of the clients."""
+    result = q.campaign(textbook.AlternatingBit, seeds=range(70, 71))
+    assert result.ok and not result.stuck
+
+
 @long_only
 @pytest.mark.parametrize("classic", SEARCHED)
 def test_seeds_find_the_mistake_and_it_shrinks_and_replays(classic):

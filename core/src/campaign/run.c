@@ -453,6 +453,17 @@ static void ask_next_node(struct runner *r) {
     }
 }
 
+/* A user's node that takes one proposal at a time may refuse every probe, because the clients keep it busy. It makes
+ * progress all the same if it has accepted a proposal that a client made after the faults were healed. */
+static bool clients_were_served(const struct runner *r) {
+    if (!r->own || r->reader || workload_is_own(&r->spec.workload)) return false;
+    const struct history *h = cluster_history(r->cluster);
+    int64_t healed = r->probe_deadline - r->spec.patience * r->spec.election_timeout;
+    for (size_t i = h ? h->count : 0; i && h->operations[i - 1].invoke_ns > healed; i--)
+        if (h->operations[i - 1].outcome == HISTORY_OK && h->operations[i - 1].status == QRT_OK) return true;
+    return false;
+}
+
 static void in_progress(struct runner *r) {
     qrt_result result;
     struct error e;
@@ -468,7 +479,8 @@ static void in_progress(struct runner *r) {
     }
     if (now_of(r) == begun) r->cluster->class->run(r->cluster->runtime, step, NULL, 0); /* it failed on the spot */
     if (now_of(r) >= r->probe_deadline) {
-        if (!only_learners_lag(r)) {
+        r->answered = clients_were_served(r);
+        if (!r->answered && !only_learners_lag(r)) {
             r->result.verdict = RUN_STUCK;
             say_stuck(r);
         }
