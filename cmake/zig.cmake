@@ -27,6 +27,6 @@ set(CMAKE_TRY_COMPILE_TARGET_TYPE STATIC_LIBRARY)
 set(CMAKE_C_COMPILER_ID_FLAGS_ALWAYS -c)
 set(CMAKE_LINK_DEPENDS_USE_LINKER OFF)
 set(CMAKE_AR ${QUORATE_ZIG} CACHE FILEPATH "")
-set(CMAKE_INSTALL_NAME_TOOL false CACHE FILEPATH "") # a change after the link would break the signature
+set(CMAKE_INSTALL_NAME_TOOL /bin/false CACHE FILEPATH "") # a change after the link would break the signature
 set(CMAKE_RC_COMPILER ${QUORATE_ZIG})
 set(CMAKE_USER_MAKE_RULES_OVERRIDE ${CMAKE_CURRENT_LIST_DIR}/zig-rules.cmake)
