@@ -107,7 +107,8 @@ def faults_of_wheel(wheel: Path) -> list[str]:
             faults.append(f"holds the programs {[path.name for path in programs]}")
         for program in programs:
             faults += faults_of_program(program, system)
-            if system != "win" and not archive.getinfo(f"quorate/{program.name}").external_attr >> 16 & 0o100:
+            mode = archive.getinfo(f"quorate/{program.name}").external_attr >> 16
+            if not program.suffix and not mode & 0o100:
                 faults.append(f"{program.name}: is not executable")
         if system == "manylinux":
             faults += faults_of_library(package / "_quorate.abi3.so")

@@ -5,6 +5,9 @@
 #include <stddef.h>
 #include <stdint.h>
 
+/* By default, xxHash 0.8.2 and 0.8.3 read their input through uint64_t pointers. Once inlined, the optimiser may then
+ * hash a struct before its fields are written. */
+#define XXH_FORCE_MEMORY_ACCESS 0
 #ifndef QRT_HASH_ONCE
 #define XXH_INLINE_ALL
 #endif
