@@ -249,6 +249,7 @@ struct memory_room os_memory_room(void) {
     PROCESS_MEMORY_COUNTERS own;
     if (!GlobalMemoryStatusEx(&all) || !K32GetProcessMemoryInfo(GetCurrentProcess(), &own, sizeof own))
         return OS_ROOM_UNKNOWN;
+    if (!all.ullTotalPhys) return OS_ROOM_UNKNOWN; /* Wine gives zeros while another thread makes the first call */
     uint64_t left = all.ullAvailPhys < all.ullAvailPageFile ? all.ullAvailPhys : all.ullAvailPageFile;
     return (struct memory_room){left + own.WorkingSetSize, left};
 }
