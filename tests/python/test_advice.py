@@ -61,7 +61,10 @@ CASES = {
 }
 
 
-@pytest.mark.parametrize("name", CASES)
+LIVE = dict.fromkeys(("fork", "log"), pytest.mark.linux("a live cluster"))
+
+
+@pytest.mark.parametrize("name", [pytest.param(name, marks=LIVE.get(name, ())) for name in CASES])
 def test_recommended_options_are_accepted(name):
     call, options = CASES[name]
     for _ in range(3):  # one piece of advice may lead to another
@@ -107,7 +110,7 @@ def printed(command: str) -> str:
 def named_commands() -> set[str]:
     """`quorate COMMAND` in the messages and pages of the whole project."""
     files = [*ROOT.glob("core/**/*.[ch]"), *ROOT.glob("python/**/*.py"), *ROOT.glob("docs/*/*.md")]
-    return {found for file in files for found in re.findall(r"`quorate ([a-z]+)", file.read_text())}
+    return {found for file in files for found in re.findall(r"`quorate ([a-z]+)", file.read_text("utf-8"))}
 
 
 def test_named_commands_exist():

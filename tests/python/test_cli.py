@@ -124,6 +124,7 @@ def test_run_lua_gives_the_hash_of_python(tmp_path):
     assert quorate("run", lua).returncode == 4
 
 
+@pytest.mark.linux("a checkout, which uses the system's Lua")
 def test_run_finds_the_lua_that_loads_the_module(tmp_path, monkeypatch, capfd):
     """The first interpreter simulates a Lua of another version."""
     for name, value in lua_environment().items():
@@ -308,6 +309,7 @@ COMPLETED = {
 }
 
 
+@pytest.mark.linux("bash")
 def test_completion_in_bash(tmp_path):
     """Tab completion of the beginning of a word."""
     (tmp_path / "complete").write_text(quorate("completion", "bash").stdout)
@@ -324,9 +326,9 @@ def test_completion_in_bash(tmp_path):
 
 
 def test_a_bar_is_drawn_where_a_line_can_be_drawn_anew(monkeypatch):
-    """No bar is drawn in a dumb terminal, or if TERM is not set."""
+    """No bar is drawn in a dumb terminal, or if TERM is not set, which is usual only on Windows."""
     monkeypatch.setattr(sys.stderr, "isatty", lambda: True, raising=False)
     monkeypatch.delitem(sys.modules, "ipykernel", raising=False)  # in a notebook there is always one
-    for name, drawn in (("xterm", True), ("dumb", False), (None, False)):
+    for name, drawn in (("xterm", True), ("dumb", False), (None, sys.platform == "win32")):
         monkeypatch.setenv("TERM", name) if name else monkeypatch.delenv("TERM")
         assert progress._watched() is drawn

@@ -2,6 +2,7 @@
 
 import subprocess
 import sys
+from pathlib import Path
 
 import quorate as q
 
@@ -32,7 +33,7 @@ def test_same_seed_same_hash_and_another_seed_another():
         "import test_determinism as t, quorate as q\n"
         "with q.Cluster('raft', nodes=5, seed=9) as c: print(t.story(c))"
     )
-    folder = __file__.rsplit("/", 1)[0]
+    folder = Path(__file__).parent
     done = subprocess.run(
         [sys.executable, "-c", script], cwd=folder, capture_output=True, text=True, check=True
     )

@@ -34,7 +34,7 @@ def test_little_is_loaded(name: str, tmp_path: Path) -> None:
     history = tmp_path / "history.edn"
     operation = "{{:process 0, :type :{}, :f :write, :value 1}}\n"
     history.write_text(operation.format("invoke") + operation.format("ok"), encoding="utf-8")
-    code = code.replace("HISTORY", str(history)).replace("FILE", str(tmp_path / "none.toml"))
+    code = code.replace("HISTORY", history.as_posix()).replace("FILE", f"{tmp_path.as_posix()}/none.toml")
     done = subprocess.run([sys.executable, "-c", COUNT.format(code)], capture_output=True, text=True)
     assert done.returncode == 0, done.stderr
     loaded = done.stderr.splitlines()[-1].split()

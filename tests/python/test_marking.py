@@ -243,7 +243,7 @@ def test_hand_ins_do_not_disturb_each_other(tmp_path):
     assert "EOFError" in marks["asks"].hints[0] and "exit code 7" in marks["exits"].hints[0]
     assert re.match(r"a node cannot start: .*ZeroDivisionError.*starts.py, line 3", marks["starts"].hints[0])
     second = marks["second"]["progress"].text
-    assert "reach each other" not in second and "answer" in second
+    assert "reach each other" not in second and "answer" in second, marks["second"]
 
 
 @pytest.mark.slow

@@ -198,6 +198,7 @@ q.Cluster().run(600)
     ],
     ids=["idle", "one key", "forks", "clusters", "traces", "own code"],
 )
+@pytest.mark.linux("ulimit -v")
 def test_a_process_with_little_memory_survives_and_goes_on(script, says):
     command = [sys.executable, "-c", LIMITED % script]
     # If a random address happens to be aligned, glibc gives 64 of the 100 MiB to the watchdog's thread.

@@ -230,6 +230,7 @@ def test_a_lost_shard_holds_up_no_other_move_or_transaction(tmp_path):
 
 @pytest.mark.slow
 @both
+@pytest.mark.linux("a live cluster")
 def test_kills_at_random_moments(protocol, tmp_path):
     """bench/kills.py has the long version."""
     kills = runpy.run_path(str(ROOT / "bench/kills.py"))["kills"]

@@ -53,7 +53,7 @@ def test_a_matrix_has_several_forms():
 
 def test_jitter_is_drawn_from_a_sample(tmp_path):
     (tmp_path / "ping.csv").write_text(
-        '\ufeffhost,"late, ms"\r\n"a,b",0.5\r\nc,0.5\r\nlost,\r\nd, 0.5 \r\ne,4000us\r\n'
+        '\ufeffhost,"late, ms"\r\n"a,b",0.5\r\nc,0.5\r\nlost,\r\nd, 0.5 \r\ne,4000us\r\n', "utf-8", newline=""
     )
     read = q.Topology(jitter={"csv": tmp_path / "ping.csv", "column": "late, ms"}, unit="ms")
     (tmp_path / "ping.csv").unlink()

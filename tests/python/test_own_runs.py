@@ -62,7 +62,7 @@ def test_a_class_runs_in_campaigns_and_its_failing_run_is_found_again(tmp_path):
     # extra properties do not change the runs
     assert result.hash == q.campaign(FirstWins, seeds=12, events=1000).hash
     late = next(v for v in result.violations if v.properties == ("everybody-knows",))
-    assert late.file == str(tmp_path / f"FirstWins-{late.seed}.run.json")
+    assert late.file == f"{tmp_path}/FirstWins-{late.seed}.run.json"
     with q.replay(late.file) as c:
         judged = c.check()
         assert judged.hash == late.run["hash"] and judged["everybody-knows"].text == "somebody does not know"

@@ -213,7 +213,7 @@ def test_command(tmp_path: Path) -> None:
     """The command writes the page as a file that is small enough to send. Invalid options get a message."""
     page = tmp_path / "play.html"
     assert main(["play", "raft", "--nodes", "3", "--bug", "vote-before-sync", "--html", str(page)]) == 0
-    text = page.read_text()
+    text = page.read_text("utf-8")
     assert 'data-start="protocol=raft&amp;nodes=3&amp;seed=7&amp;bug=vote-before-sync"' in text
     assert len(text) <= 700_000
     assert "&amp;touch=crash~1@5" in q.play(touches="crash~1@5").html

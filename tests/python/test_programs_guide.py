@@ -17,7 +17,9 @@ COMMANDS = {
 def test_the_guide_has_a_command_for_each_program():
     examples = BENCH["ROOT"] / "examples/programs"
     scripts = {
-        str(path.relative_to(examples)) for path in examples.glob("*/*.*") if path.read_text()[:2] == "#!"
+        path.relative_to(examples).as_posix()
+        for path in examples.glob("*/*.*")
+        if path.read_bytes()[:2] == b"#!"
     }
     built = {f"bin/{path.parent.name}" for path in examples.glob("go/*/main.go")}
     assert {name.removesuffix(" fails") for name in COMMANDS} == scripts | built

@@ -18,7 +18,8 @@ def once_and_in_order(nodes: Mapping[int, AlternatingBit]) -> None:
     """The receiver has all that was acknowledged, and at most the message that is not acknowledged yet."""
     sender, delivered = nodes[SENDER], nodes[RECEIVER].delivered
     lags = sender.ticket is not None and delivered == sender.sent[:-1]
-    assert lags or delivered == sender.sent, f"n1 sent ..{sender.sent[-2:]}, and n2 has ..{delivered[-2:]}"
+    if not lags and delivered != sender.sent:  # pytest would add to the text of an `assert` in a wheel
+        raise AssertionError(f"n1 sent ..{sender.sent[-2:]}, and n2 has ..{delivered[-2:]}")
 
 
 def all_acknowledged(nodes: Mapping[int, AlternatingBit]) -> bool:
