@@ -3,7 +3,7 @@
 local core = require "quorate.core"
 local q = require "quorate"
 
-local folder = arg[0]:match "^(.*)/" or "."
+local folder = arg[0]:match "^(.*)[/\\]" or "."
 local file <close> = assert(io.open(folder .. "/same_hash.json"))
 local data = assert(core.json_decode(file:read "a"))
 
