@@ -125,7 +125,7 @@ def first_steps(here: Installation) -> None:
     require("\r" not in printed, "the demo prints other line ends")
     same_hash("demo", re.findall(r"trace hash (\w+)", printed)[-1])
     here.quorate("play", "--html", "play.html")
-    here.has("play.html", b"WebAssembly")
+    here.has("play.html", b'data-start="protocol=raft')
 
 
 def failing_run(here: Installation) -> None:

@@ -15,6 +15,8 @@ from quorate import _system
 from quorate._bridge.arrays import InputArray
 from quorate._marking import processes, usage
 from quorate._runs import workers
+from quorate._soak.growth import growth
+from quorate._soak.operator import accidents
 from quorate._system import system
 from quorate._user import locate, watchdog
 from quorate.cli import main
@@ -51,7 +53,7 @@ def test_new_workers_run_the_code_as_it_is_now(echo, capsys):
 
     def elsewhere(run):
         print("seed", run.seed)
-        return os.getpid() != here
+        return isinstance(run, q.SeedRun) and os.getpid() != here
 
     given = {**SMALL, "invariants": {"sound": lambda nodes: not any(n.state for n in nodes.values())}}
     assert q.campaign(echo, **given, jobs=2).properties["sound"] == 4
@@ -156,8 +158,8 @@ def test_every_live_call_is_refused(echo, tmp_path):
         lambda: q.bench("failover"),
         lambda: q.soak(1),
         lambda: q.fit("raft"),
-        q.accidents,
-        q.growth,
+        accidents,
+        growth,
     ):
         with pytest.raises(q.UnsupportedError) as refused:
             call()

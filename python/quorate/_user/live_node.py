@@ -11,6 +11,7 @@ of a notebook is sent by value, with the functions and globals that it uses. Tha
 
 from __future__ import annotations
 
+import importlib
 import io
 import linecache
 import os
@@ -87,7 +88,9 @@ def pack_by_value(pickler: Any, kind: object) -> bytes:
         return make, tuple(code.co_filename if arg == "<dynamic-code>" else arg for arg in args)
 
     def override(self: Any, one: object) -> Any:
-        """cloudpickle would lose the arguments that a derived class carries, such as its invariants."""
+        """cloudpickle refuses the module quorate, and would lose what a derived class carries."""
+        if isinstance(one, ModuleType) and type(one) is not ModuleType:
+            return importlib.import_module, (one.__name__,)
         return NotImplemented if isinstance(one, Derived) else pickler.reducer_override(self, one)
 
     file = io.BytesIO()
