@@ -26,7 +26,9 @@ import quorate as q
 os.environ["QUORATE_NO_BUILD"] = "1"  # tests of the page are skipped until `make play` has built it
 
 LINUX = sys.platform == "linux"
-REFUSED = re.compile(r"(?:UnsupportedError|quorate|\.lua:\d+): ([^\n\\:]*need Linux or WSL)")
+REFUSED = re.compile(
+    r"(?:(?:UnsupportedError|quorate|\.lua:\d+): |Actual message: ')(?:\S+: )?([^\n\\:]*need Linux or WSL)"
+)
 POSIX = re.compile(r"module '(os|signal|time)' has no attribute '(\w+)'|No module named '(resource|termios)'")
 
 

@@ -203,8 +203,9 @@ def test_the_commands_repeat_a_run_of_lua(tmp_path, capfd):
     own.write_text(source.partition("[[\n")[2].partition("]]")[0], encoding="utf-8")
     program.write_text(
         f"""local q = require "quorate"
-local own = dofile "{own}"
-local found = assert(q.campaign {{ protocol = own.FirstWins, seeds = 2, events = 300, save = "{tmp_path}" }})
+local own = dofile [[{own}]]
+local found = assert(q.campaign {{ protocol = own.FirstWins, seeds = 2, events = 300,
+   save = [[{tmp_path}]] }})
 assert(#found.violations > 0)""",
         encoding="utf-8",
     )

@@ -71,7 +71,7 @@ def test_what_was_interrupted_goes_on(swept, tmp_path):
     lines = file.read_text().splitlines(keepends=True)
     assert len(lines) == 1 + 6 * 3
     kept = [lines[0], *lines[2:9], lines[9][:20]]  # a row is missing, and the last was cut short
-    file.write_text("".join(kept))
+    file.write_text("".join(kept), newline="\n")
     assert q.sweep("raft", measure=measure, save=file, **FIELDS).to_csv() == swept.to_csv()
     assert len(file.read_text().splitlines()) == 1 + 6 * 8
     with pytest.raises(q.ForeignError, match="does not belong to this sweep"):
@@ -94,12 +94,12 @@ def test_an_interrupted_sweep_is_loaded_without_its_missing_rows(tmp_path):
     file = tmp_path / "rows"
     whole = q.sweep(save=file, jobs=1, **UNSORTED).to_pandas()
     lines = file.read_text().splitlines(keepends=True)
-    file.write_text(text := "".join([lines[0], lines[6], lines[1], lines[4], lines[7][:9]]))
+    file.write_text(text := "".join([lines[0], lines[6], lines[1], lines[4], lines[7][:9]]), newline="\n")
     loaded = q.SweepResult.load(file)
     assert loaded.to_pandas().equals(whole.iloc[[0, 3, 5]].reset_index(drop=True))
     assert len(loaded) == len(loaded["leaderless"]) == 3 and file.read_text() == text
     assert pickle.loads(pickle.dumps(loaded)).to_pandas().equals(loaded.to_pandas())
-    file.write_text(lines[0])
+    file.write_text(lines[0], newline="\n")
     assert len(q.SweepResult.load(file).to_pandas()) == 0
 
 
@@ -108,7 +108,7 @@ def test_a_sweep_of_an_earlier_release_is_loaded_but_not_continued(tmp_path):
     swept = q.sweep(save=file, **UNSORTED)
     head, rows = file.read_text().split("\n", 1)
     earlier = {"format": 1, "quorate": "0.2.0", "sweep": json.loads(head)["sweep"]}
-    file.write_text(f"{json.dumps(earlier)}\n{rows}")
+    file.write_text(f"{json.dumps(earlier)}\n{rows}", newline="\n")
     loaded = q.SweepResult.load(file, axes=["nodes", "delay"])
     assert loaded.to_csv() == swept.to_csv() and loaded.version == "0.2.0"
     with pytest.warns(UserWarning, match="read as delay, nodes; .*axes="):
@@ -141,7 +141,7 @@ HEAD = '{"format":1,"quorate":"0.3.0","sweep":{"measure":["leaderless"],"over":{
     ],
 )
 def test_what_is_no_saved_sweep_is_refused(tmp_path, text, error):
-    (tmp_path / "rows").write_text(text)
+    (tmp_path / "rows").write_text(text, newline="\n")
     with pytest.raises(error):
         q.SweepResult.load(tmp_path / "rows")
 
@@ -154,7 +154,7 @@ def test_a_saved_sweep_opens_however_its_numbers_are_written(tmp_path):
     short, long = json.dumps(json.loads(head)), re.sub(r"0\.10*1?(?=[,}])", "0.10000000000000001", head)
     assert short != long
     for form in (short, long):
-        file.write_text(f"{form}\n{rows}")
+        file.write_text(f"{form}\n{rows}", newline="\n")
         assert q.sweep("raft", measure=["elections"], save=file, **fields).to_csv() == written
 
 
@@ -319,7 +319,7 @@ def test_campaigns_are_joined_from_what_workers_ran(tmp_path):
         there = q.campaign("raft", save=tmp_path / "there", executor=pool, **fields)
     assert there.hash == here.hash and there.violations
     assert [v.run for v in there.violations] == [v.run for v in here.violations]
-    same = json.dumps(plain(there.report)).replace(str(tmp_path / "there"), str(tmp_path / "here"))
+    same = json.dumps(plain(there.report)).replace("there/raft-", "here/raft-")
     assert json.loads(same) == plain(here.report)
     rows = [result.to_pandas().drop(columns="seconds") for result in (here, there)]
     assert rows[0].equals(rows[1])

@@ -71,6 +71,7 @@ def test_names_in_pages_and_pictures() -> None:
 NAMES = ["a b", "it's", "-x", "\x1b[31m", "new\nline", "äö €", "$HOME `x`", "\udcff"]
 
 
+@pytest.mark.linux("bash")
 @pytest.mark.parametrize("name", NAMES, ids=range(len(NAMES)))
 def test_a_line_that_is_printed_can_be_typed(name: str, tmp_path: Path) -> None:
     """Bash parses the printed line back to the same name."""
