@@ -5,7 +5,7 @@ import pickle
 import re
 import subprocess
 import sys
-from concurrent.futures import ProcessPoolExecutor
+from concurrent.futures import Executor, Future, ProcessPoolExecutor
 from pathlib import Path
 
 import pytest
@@ -171,7 +171,7 @@ def test_a_saved_sweep_opens_however_its_numbers_are_written(tmp_path):
         ({"over": {"seed": [1, 2]}}, q.ArgumentError, "same seeds"),
         ({"seed": 5}, q.ArgumentError, "same seeds"),
         ({"runtime": "live"}, q.UnsupportedError, "simulated"),
-        ({"executor": 4}, q.WrongTypeError, "concurrent.futures.Executor"),
+        ({"executor": 4}, q.WrongTypeError, "Executor"),
     ],
 )
 def test_what_makes_no_sense_is_refused_before_anything_runs(fields, error, text):
@@ -309,6 +309,31 @@ def test_dask_gives_the_same(swept):
 
 def plain(report):
     return {name: value for name, value in report.items() if name not in ("seconds", "jobs")}
+
+
+def test_invariants_reach_workers_that_use_cloudpickle():
+    """As those of Dask and joblib do. It copies a class by its attributes, and asks no registered reducer."""
+    cloudpickle = pytest.importorskip("cloudpickle")
+
+    class Echo(q.Node):
+        judged_by = ""
+
+        def on_propose(self, value, ticket):
+            self.reply(ticket, value)
+
+    def never(nodes):
+        return False
+
+    class Elsewhere(Executor):
+        def submit(self, *call):
+            code = "import pickle, sys; f, *a = pickle.load(sys.stdin.buffer); print(f(*a))"
+            printed = subprocess.check_output([sys.executable, "-c", code], input=cloudpickle.dumps(call))
+            future = Future()
+            future.set_result(printed.decode())
+            return future
+
+    result = q.campaign(Echo, seeds=1, events=100, invariants=[never], executor=Elsewhere())
+    assert [one.properties for one in result.violations] == [("never",)]
 
 
 @pytest.mark.slow

@@ -454,7 +454,7 @@ static void ask_next_node(struct runner *r) {
 }
 
 /* A user's node that takes one proposal at a time may refuse every probe, because the clients keep it busy. It makes
- * progress all the same if it has accepted a proposal that a client made after the faults were healed. */
+ * progress anyway if it has accepted a proposal that a client made after the faults were healed. */
 static bool clients_were_served(const struct runner *r) {
     if (!r->own || r->reader || workload_is_own(&r->spec.workload)) return false;
     const struct history *h = cluster_history(r->cluster);

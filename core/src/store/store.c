@@ -24,8 +24,8 @@
 #include "base/check.h"
 #include "base/hash.h"
 #include "store/checkpoint.h"
-#include "store/repair.h"
 #include "store/posix/restore_deleted.h"
+#include "store/repair.h"
 #include "store/root.h"
 #include "store/wal.h"
 

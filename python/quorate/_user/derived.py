@@ -9,7 +9,19 @@ from typing import Any
 from weakref import WeakKeyDictionary
 
 # Not in the class: a search takes a change in anything that the class refers to for shared state.
-_given: WeakKeyDictionary[type, Mapping[str, Any]] = WeakKeyDictionary()
+_given: WeakKeyDictionary[_Key, Mapping[str, Any]] = WeakKeyDictionary()
+
+
+class _Key:
+    """A class's key in `_given`. It takes the arguments along when cloudpickle copies the class."""
+
+    __slots__ = ("__weakref__",)
+
+    def __init__(self, given: Mapping[str, Any]) -> None:
+        _given[self] = given
+
+    def __reduce__(self) -> tuple[Any, ...]:
+        return _Key, (_given[self],)
 
 
 class Derived(ABCMeta):
@@ -19,17 +31,16 @@ class Derived(ABCMeta):
 def derive(kind: Any, given: Mapping[str, Any]) -> Any:
     """A class that is `kind` with these arguments, and with those that `kind` carries already."""
     given, base = {**given_to(kind), **given}, as_written(kind)
-    fields = {"__module__": base.__module__, "__qualname__": base.__qualname__}
+    fields = {"__module__": base.__module__, "__qualname__": base.__qualname__, "__given__": _Key(given)}
     if "byzantine" in given:
         fields["byzantine"] = given["byzantine"]
-    made = Derived(base.__name__, (base,), fields)
-    _given[made] = given
-    return made
+    return Derived(base.__name__, (base,), fields)
 
 
 def given_to(kind: Any) -> Mapping[str, Any]:
     """The arguments that a class carries."""
-    return _given.get(kind, {}) if isinstance(kind, Derived) else {}
+    key = vars(kind).get("__given__") if isinstance(kind, Derived) else None
+    return _given[key] if key else {}
 
 
 def as_written(kind: Any) -> Any:

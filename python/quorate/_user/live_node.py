@@ -26,7 +26,6 @@ from typing import Any
 from quorate._bridge.extras import need_live
 from quorate._bridge.ffi import encode, ffi, lib
 from quorate._user.callbacks import explain
-from quorate._user.derived import Derived
 from quorate.errors import UnsupportedError, UsageError
 
 _CARGO = "/proc/self/fd/7"
@@ -88,10 +87,10 @@ def pack_by_value(pickler: Any, kind: object) -> bytes:
         return make, tuple(code.co_filename if arg == "<dynamic-code>" else arg for arg in args)
 
     def override(self: Any, one: object) -> Any:
-        """cloudpickle refuses the module quorate, and would lose what a derived class carries."""
+        """cloudpickle refuses the module quorate."""
         if isinstance(one, ModuleType) and type(one) is not ModuleType:
             return importlib.import_module, (one.__name__,)
-        return NotImplemented if isinstance(one, Derived) else pickler.reducer_override(self, one)
+        return pickler.reducer_override(self, one)
 
     file = io.BytesIO()
     table = ChainMap({CodeType: with_file}, pickler.dispatch_table)
