@@ -23,6 +23,11 @@ def test_seeds_violate_nothing(classic):
     BENCH["seeds_hold"](classic, 10 if LONG else 1)
 
 
+def test_a_message_does_not_overtake_those_that_waited_for_a_paused_node():
+    """In this seed a marker reaches a node in the instant in which it resumes, and a coin has waited."""
+    assert q.campaign(textbook.ChandyLamport, seeds=range(48, 49)).ok
+
+
 def test_a_node_that_clients_keep_busy_makes_progress():
     """In this seed the sender refuses every probe, while it delivers the proposals of the clients."""
     result = q.campaign(textbook.AlternatingBit, seeds=range(70, 71))

@@ -169,8 +169,25 @@ void sim_node_restart(struct sim *s, uint16_t node) {
     if (s->rpc) sim_rpc_restarted(s, node);
 }
 
-/* Delivers the waiting messages now, in order. Then overdue timers fire. */
+/* Makes the next message that reaches the node in this very instant wait too. False: there is none. */
+static bool wait_next_arrival(struct sim *s, struct sim_node *n) {
+    const struct heap_key *keys = s->heap.keys, *next = NULL;
+    for (const struct heap_key *key = keys; key < keys + s->heap.count; key++) {
+        if (key->time != s->now || (next && heap_before(*next, *key))) continue;
+        const struct queued_event *at = queued_event_at(s, heap_slot(*key));
+        if (at->type == QUEUED_FRAME && at->to == n->host.config.node && at->stage != STAGE_SERVED) next = key;
+    }
+    if (!next) return false;
+    sim_wait(n, heap_slot(*next), false);
+    heap_remove(&s->heap, (size_t)(next - keys));
+    return true;
+}
+
+/* Delivers the waiting messages now, in order. Then overdue timers fire. A message that arrives in this instant is in
+ * the queue already and would overtake them, which a protocol that assumes FIFO links must not see. */
 void sim_node_wake(struct sim *s, struct sim_node *n) {
+    if (n->waiting_first < n->waiting_count && !s->config.protocol->model->tolerates_reorder)
+        while (wait_next_arrival(s, n)) {}
     for (size_t i = n->waiting_first; i < n->waiting_count; i++) sim_schedule(s, s->now, n->waiting[i]);
     n->waiting_first = n->waiting_count = 0;
     for (size_t i = 0; i < n->alarms.count; i++) {
