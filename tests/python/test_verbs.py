@@ -145,7 +145,7 @@ def python_binding(folder: Path) -> str:
     source, build = folder / "_quorate.c", ROOT / "bindings/python"
     header = ROOT / "core/include/quorate.h"
     module(build / "build_ffi.py").main(str(header), str(build / "callbacks.cdef"), str(source))
-    include = [f"-I{header.parent}", f"-I{sysconfig.get_path('include')}"]
+    include = [f"-I{header.parent}", f"-I{ROOT}/core/src", f"-I{sysconfig.get_path('include')}"]
     subprocess.run(["cc", "-w", "-fPIC", *include, "-c", source, build / "plain.c"], cwd=folder, check=True)
     return f"{folder}/_quorate.o {folder}/plain.o"
 

@@ -435,14 +435,19 @@ static void say_stuck(struct runner *r) {
                 (double)(r->spec.patience * r->spec.election_timeout) / 1e9, running, r->result.nodes);
 }
 
-/* The cluster cannot find the leader of a user's protocol that notes no roles, and would ask the same node for ever. */
-static bool asks_in_vain(struct runner *r) {
+/* Whether a node of a user's protocol has refused the last proposal that probes. */
+static bool probe_was_refused(struct runner *r) {
     qrt_result result;
     struct error e;
-    if (!r->own || r->reader || !r->probe || r->coverage.kinds & KIND(ROLE)) return false;
+    if (!r->own || r->reader || !r->probe) return false;
     if (cluster_result(r->cluster, r->probe, &result, &e) == QRT_OK) return result.status == QRT_ENOTLEADER;
     const struct proposal *p = cluster_proposal(r->cluster, r->probe, &e);
     return p && !p->inner; /* it was refused, and waits to be made again */
+}
+
+/* The cluster cannot find the leader of a user's protocol that notes no roles, and would ask the same node for ever. */
+static bool asks_in_vain(struct runner *r) {
+    return !(r->coverage.kinds & KIND(ROLE)) && probe_was_refused(r);
 }
 
 static void ask_next_node(struct runner *r) {
@@ -455,8 +460,8 @@ static void ask_next_node(struct runner *r) {
 
 /* A user's node that takes one proposal at a time may refuse every probe, because the clients keep it busy. It makes
  * progress anyway if it has accepted a proposal that a client made after the faults were healed. */
-static bool clients_were_served(const struct runner *r) {
-    if (!r->own || r->reader || workload_is_own(&r->spec.workload)) return false;
+static bool clients_were_served(struct runner *r) {
+    if (!probe_was_refused(r) || workload_is_own(&r->spec.workload)) return false;
     const struct history *h = cluster_history(r->cluster);
     int64_t healed = r->probe_deadline - r->spec.patience * r->spec.election_timeout;
     for (size_t i = h ? h->count : 0; i && h->operations[i - 1].invoke_ns > healed; i--)
