@@ -268,7 +268,8 @@ qrt_status abi_run_step(qrt_cluster *c, int64_t slice_ns) {
             (unsigned long long)hash, (unsigned long long)recorded);
     return error_set(&c->handle.error, QRT_EFAILED,
                      "the replay's trace hash is %016llx, the run's was %016llx: the run comes from another version of "
-                     "Quorate or of the state machine",
+                     "Quorate or of the state machine. Or it comes from another system, and code of your own uses "
+                     "log, exp or pow, whose last digits differ there",
                      (unsigned long long)hash, (unsigned long long)recorded);
 }
 

@@ -169,7 +169,7 @@ void sim_node_restart(struct sim *s, uint16_t node) {
     if (s->rpc) sim_rpc_restarted(s, node);
 }
 
-/* Makes the next message that reaches the node in this very instant wait too. False: there is none. */
+/* Makes the next message that reaches the node in this very instant wait too. False if no message does. */
 static bool wait_next_arrival(struct sim *s, struct sim_node *n) {
     const struct heap_key *keys = s->heap.keys, *next = NULL;
     for (const struct heap_key *key = keys; key < keys + s->heap.count; key++) {
