@@ -104,15 +104,23 @@ def make_wheel(system: str, build: Path, page: Path, tools: Path) -> None:
 
 
 def make_sdist(tools: Path) -> None:
-    """Builds it, and checks that no rule of .gitignore has kept a tracked file out."""
-    run(tools / "python", "-c", f"import scikit_build_core.build as b; b.build_sdist('{DIST}')")
+    """Builds it from a copy of the tracked files, and checks that no rule of .gitignore has kept one out.
+
+    The builder follows every link in the folder, and one of Wine's in build/ leads to the root of the disk.
+    """
+    tracked = subprocess.check_output(["git", "ls-files", "-z"], text=True).split("\0")[:-1]
+    with tempfile.TemporaryDirectory() as folder:
+        for name in tracked:
+            Path(folder, name).parent.mkdir(parents=True, exist_ok=True)
+            shutil.copy(name, Path(folder, name))
+        build = f"import scikit_build_core.build as b; b.build_sdist({str(DIST.resolve())!r})"
+        subprocess.run([tools / "python", "-c", build], cwd=folder, check=True)
     (sdist,) = DIST.glob("*.tar.gz")
     with tarfile.open(sdist) as archive:
         held = {name.split("/", 1)[1] for name in archive.getnames()}
-    needed = ["bindings", "cmake", "core", "lua", "packaging", "python", "CMakeLists.txt"]
-    tracked = subprocess.run(["git", "ls-files", *needed], capture_output=True, text=True).stdout.splitlines()
-    if missing := set(tracked) - held:
-        sys.exit(f"{sdist} lacks {', '.join(sorted(missing))}")
+    needed = ("bindings/", "cmake/", "core/", "lua/", "packaging/", "python/")
+    if missing := [name for name in tracked if name.startswith(needed) and name not in held]:
+        sys.exit(f"{sdist} lacks {', '.join(missing)}")
     print(sdist)
 
 

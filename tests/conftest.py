@@ -27,7 +27,8 @@ os.environ["QUORATE_NO_BUILD"] = "1"  # tests of the page are skipped until `mak
 
 LINUX = sys.platform == "linux"
 REFUSED = re.compile(
-    r"(?:(?:UnsupportedError|quorate|\.lua:\d+): |Actual message: ')(?:\S+: )?([^\n\\:]*need Linux or WSL)"
+    r"(?:(?:UnsupportedError|quorate|(?:\.lua|\(command line\)):\d+): |Actual message: ')"
+    r"(?:\S+: )?([^\n\\:]*need Linux or WSL)"
 )
 POSIX = re.compile(r"module '(os|signal|time)' has no attribute '(\w+)'|No module named '(resource|termios)'")
 
