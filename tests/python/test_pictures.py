@@ -14,7 +14,7 @@ from browser import Browser
 
 ROOT = Path(__file__).resolve().parents[2]
 PROTOCOLS = [row["name"] for row in q.protocols() if row["name"] != "null"]
-LESSONS = [path for path in (ROOT / "examples/course").glob("*.ipynb") if '.trace"' in path.read_text()]
+LESSONS = [path for path in (ROOT / "examples/course").glob("*.ipynb") if b'.trace"' in path.read_bytes()]
 
 TEXTS = """(() => {
   const found = [];
@@ -73,7 +73,8 @@ def proposal(protocol: str) -> q.Trace:
 
 def test_texts_of_the_documentation_stay_apart(browser: Browser, tmp_path: Path) -> None:
     """No text of a diagram covers another one, or leaves the picture."""
-    pictures = [path.read_text() for path in (ROOT / "docs/demo.svg", *ROOT.glob("docs/diagrams/*.svg"))]
+    files = (ROOT / "docs/demo.svg", *ROOT.glob("docs/diagrams/*.svg"))
+    pictures = [path.read_text("utf-8") for path in files]
     show(browser, tmp_path, *pictures)
     assert browser.run("document.querySelectorAll('text').length") > 300
     assert browser.run(TEXTS) == []
@@ -95,7 +96,7 @@ def test_texts_of_lessons_stay_apart(lesson: Path, browser: Browser, tmp_path: P
     """In every run that a lesson shows, as its page and as its picture."""
     names: dict[str, Any] = {"__name__": "__main__"}
     shown = 0
-    for cell in json.loads(lesson.read_text())["cells"]:
+    for cell in json.loads(lesson.read_text("utf-8"))["cells"]:
         if cell["cell_type"] != "code" or cell["source"][0].startswith("q.play("):
             continue
         *before, last = cell["source"]
@@ -116,7 +117,7 @@ def test_slide(browser: Browser, tmp_path: Path) -> None:
     trace = duel()
     slide = tmp_path / "duel.svg"
     trace.save(slide, between=("0ms", "40ms"), wide=True)
-    show(browser, tmp_path, slide.read_text())
+    show(browser, tmp_path, slide.read_text("utf-8"))
     size = browser.run("(r => [r.width, r.height])(document.querySelector('svg').getBoundingClientRect())")
     assert size == [1280, 720]
     scale = "document.querySelector('svg').getScreenCTM().a"
