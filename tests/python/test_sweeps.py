@@ -103,6 +103,30 @@ def test_an_interrupted_sweep_is_loaded_without_its_missing_rows(tmp_path):
     assert len(q.SweepResult.load(file).to_pandas()) == 0
 
 
+@pytest.mark.parametrize(
+    ("encoding", "newline"), [("utf-8", "\r\n"), ("utf-8-sig", "\r\n"), ("utf-8", "\n\n"), ("utf-8", "\r\n\r\n")]
+)
+def test_a_sweep_that_an_editor_has_saved_is_loaded_and_continued(tmp_path, encoding, newline):
+    file = tmp_path / "rows"
+    whole = q.sweep(save=file, jobs=1, **UNSORTED).to_csv()
+    lines = file.read_text().splitlines()
+    file.write_bytes("".join(line + newline for line in lines[:6]).encode(encoding))
+    assert len(q.SweepResult.load(file)) == 5
+    assert q.sweep(save=file, jobs=1, **UNSORTED).to_csv() == whole == q.SweepResult.load(file).to_csv()
+    assert file.read_text(encoding).split() == " ".join(lines).split(), "no row was measured twice"
+
+
+@pytest.mark.parametrize("encoding", ["utf-16", "utf-16-le", "utf-16-be"])
+def test_a_sweep_in_utf_16_is_refused_with_that_reason(tmp_path, encoding):
+    file = tmp_path / "rows"
+    q.sweep(save=file, **UNSORTED)
+    file.write_bytes(saved := file.read_text().encode(encoding))
+    for use in (q.SweepResult.load, lambda file: q.sweep(save=file, **UNSORTED)):
+        with pytest.raises(q.ParseError, match="looks like UTF-16.*save it as UTF-8"):
+            use(file)
+    assert file.read_bytes() == saved
+
+
 def test_a_sweep_of_an_earlier_release_is_loaded_but_not_continued(tmp_path):
     file = tmp_path / "rows"
     swept = q.sweep(save=file, **UNSORTED)

@@ -44,18 +44,22 @@ static bool read_row(char *line, size_t columns, sweep_row_fn *row, void *contex
     return true;
 }
 
-/* Parses the first line of the text; it stays NULL if that is no JSON. */
-static void read_head(struct sweep_saved *saved) {
+/* Parses the first line of the text; it stays NULL if that is no JSON. Refuses UTF-16: a sweep appends UTF-8. */
+static qrt_status read_head(struct sweep_saved *saved, struct error *e) {
     char *text = buffer_text(&saved->text), *end = strchr(text, '\n');
-    if (!end) return;
-    saved->head = text_to_json(text, (size_t)(end - text), 0, NULL);
+    if (memchr(text, 0, saved->text.size < 4 ? saved->text.size : 4) && memchr(text, '{', saved->text.size))
+        return error_set(e, QRT_EPARSE, "%.300s looks like UTF-16, and a saved sweep is UTF-8: save it as UTF-8",
+                         saved->path);
+    if (!end) return QRT_OK;
+    const char *start = strncmp(text, "\xef\xbb\xbf", 3) ? text : text + 3; /* a byte-order mark */
+    saved->head = text_to_json(start, (size_t)(end - start), 0, NULL);
     saved->rows_at = (size_t)(end + 1 - text);
+    return QRT_OK;
 }
 
 qrt_status sweep_saved_read(struct sweep_saved *saved, const char *path, struct error *e) {
     *saved = (struct sweep_saved){.path = path};
-    if (file_read(path, READ_MOST, &saved->text, e)) return e->status;
-    read_head(saved);
+    if (file_read(path, READ_MOST, &saved->text, e) || read_head(saved, e)) return e->status;
     json_int_t format = json_integer_value(json_object_get(saved->head, "format"));
     const char *version = json_string_value(json_object_get(saved->head, "quorate"));
     if (!version || format < 1 || !json_is_object(json_object_get(saved->head, "sweep")))
@@ -68,12 +72,13 @@ qrt_status sweep_saved_read(struct sweep_saved *saved, const char *path, struct 
 qrt_status sweep_saved_rows(struct sweep_saved *saved, size_t columns, sweep_row_fn *row, void *context,
                             struct error *e) {
     for (char *line = buffer_text(&saved->text) + saved->rows_at, *end; (end = strchr(line, '\n')); line = end + 1) {
-        *end = 0;
-        if (!read_row(line, columns, row, context))
+        char *stop = end > line && end[-1] == '\r' ? end - 1 : end, ending = *stop;
+        *stop = 0;
+        if (stop > line && !read_row(line, columns, row, context))
             return error_set(e, QRT_ECORRUPT,
                              "%.200s: '%.40s' is not a row of this sweep: remove that line, or the file", saved->path,
                              line);
-        *end = '\n';
+        *stop = ending;
     }
     return QRT_OK;
 }
@@ -87,7 +92,7 @@ void sweep_saved_free(struct sweep_saved *saved) {
  * count, not their text: versions of jansson write one number in several forms, 0.1 and 0.10000000000000001. */
 static qrt_status resume(struct sweep_saved *saved, const json_t *head, size_t columns, sweep_row_fn *row,
                          void *context, struct error *e) {
-    read_head(saved);
+    if (read_head(saved, e)) return e->status;
     if (!json_equal(saved->head, head))
         return error_set(e, QRT_EFOREIGN,
                          "%.200s does not belong to this sweep, or another version than this one (%s) wrote it: save "
