@@ -329,6 +329,16 @@ def test_hand_ins_in_lua(tmp_path, monkeypatch):
 
 
 @pytest.mark.slow
+def test_endings_in_capitals_are_marked(tmp_path, monkeypatch):
+    monkeypatch.chdir(tmp_path)
+    write(tmp_path / "in", {"A.PY": ANSWERS, "b/P.Py": ANSWERS, "C.PY": "import time\n" + ANSWERS})
+    write(tmp_path, {"exam.py": SMALL + "forbidden = ['time']"})
+    assert main(["grade", "in/", "--checks", "exam.py", "--marks", "marks.csv"]) == 1
+    rows = list(csv.DictReader(Path("marks.csv").read_text().splitlines()))
+    assert [(row["name"], row["points"] == row["of"]) for row in rows] == [("A", True), ("C", False), ("b", True)]
+    assert "does not allow the import of time" in rows[1]["message"]
+
+
 def test_a_class_in_one_command(tmp_path, capsys, monkeypatch):
     monkeypatch.chdir(tmp_path)
     files = {"=1+1, x.py": ANSWERS, "b/p.py": "import own\n" + ANSWERS, "b/own.py": "", "c.py": "import time"}

@@ -37,6 +37,11 @@ def readable(text: str) -> str:
     return re.sub("[\ud800-\udfff]", lambda found: f"\\x{ord(found[0]) & 0xFF:02x}", text)
 
 
+def ending(file: Path) -> str:
+    """The suffix in lower case: some systems and editors save RAFT.PY."""
+    return file.suffix.lower()
+
+
 @dataclass(frozen=True)
 class HandIn:
     """A student's file or folder. `chosen` is the CLASS of FILE:CLASS."""
@@ -105,14 +110,14 @@ def _text(file: Path) -> str:
 
 
 def _is_code(file: Path) -> bool:
-    return file.is_file() and (file.suffix in SOURCES or is_program(file))
+    return file.is_file() and (ending(file) in SOURCES or is_program(file))
 
 
 def is_program(file: Path) -> bool:
     """Whether a file is a program that reads its input. Some disks mark all files as executable."""
-    if file.suffix == ".py":
+    if ending(file) == ".py":
         return "stdin" in (text := _text(file)) and "quorate" not in text
-    return file.suffix != ".lua" and os.access(file, os.X_OK) and _text(file).startswith(("#!", "\x7fELF"))
+    return ending(file) != ".lua" and os.access(file, os.X_OK) and _text(file).startswith(("#!", "\x7fELF"))
 
 
 def _has_protocol(file: Path) -> bool:
@@ -121,8 +126,8 @@ def _has_protocol(file: Path) -> bool:
 
 def imports_of(file: Path) -> Iterator[tuple[str, int]]:
     """The modules that a file imports, each with its line. ``from a import b`` gives a, and a.b."""
-    text = _text(file) if file.suffix in SOURCES else ""
-    if file.suffix == ".lua":
+    text = _text(file) if ending(file) in SOURCES else ""
+    if ending(file) == ".lua":
         yield from ((found[1], text.count("\n", 0, found.start()) + 1) for found in _REQUIRE.finditer(text))
         return
     try:
@@ -228,9 +233,9 @@ def sources_of(main: Path) -> Iterator[tuple[Path, str, int]]:
             yield file, name, line
             parts = name.split(".")
             for folder in (main.parent, file.parent):
-                start = "init.lua" if file.suffix == ".lua" else "__init__.py"
+                start = "init.lua" if ending(file) == ".lua" else "__init__.py"
                 places = [folder.joinpath(*parts[: i + 1], start) for i in range(len(parts))]
-                for one in (*places, folder.joinpath(*parts[:-1], parts[-1] + file.suffix)):
+                for one in (*places, folder.joinpath(*parts[:-1], parts[-1] + ending(file))):
                     if one not in files and one.is_file():
                         files.append(one)
     yield from ((file, "", 0) for file in files)
@@ -247,9 +252,9 @@ def refuse_forbidden(main: Path, forbidden: Collection[str]) -> None:
 def load(main: Path, chosen: str, declared: Mapping[str, Any], forbidden: Collection[str] = ()) -> type[Node]:
     """The class of a hand-in, with the attributes that an exam has `declared`."""
     for file, _, _ in sources_of(main):
-        if file.suffix in SOURCES and os.access(file, os.R_OK) and (found := _encoding(file)) != "UTF-8":
+        if ending(file) in SOURCES and os.access(file, os.R_OK) and (found := _encoding(file)) != "UTF-8":
             raise ArgumentError(f"{file} cannot be loaded: its encoding is {found}; save it as UTF-8")
-    if main.suffix == ".lua":
+    if ending(main) == ".lua":
         from quorate._marking.lua_nodes import lua_class
 
         kind = lua_class(main, forbidden)
@@ -287,7 +292,7 @@ def program(main: Path, exam: Exam) -> Any:
 
     if not isinstance(exam.workload, str) or exam.judged_by or exam.invariants or exam.eventually:
         raise ArgumentError(f"{main} is a program: that needs an exam with a named workload, and no checkers")
-    return Program([sys.executable, "-B", main] if main.suffix == ".py" else main)
+    return Program([sys.executable, "-B", main] if ending(main) == ".py" else main)
 
 
 def _declares_clients(kind: type[Node]) -> bool:
@@ -295,7 +300,7 @@ def _declares_clients(kind: type[Node]) -> bool:
 
 
 def _python_class(main: Path, chosen: str) -> type[Node]:
-    if main.suffix != ".py":
+    if ending(main) != ".py":
         raise ArgumentError(f"{main} is not a Python file, a Lua file or a program")
     taken = main.stem in sys.modules or main.stem in sys.stdlib_module_names or "." in main.stem
     taken = taken or readable(main.stem) != main.stem

@@ -196,7 +196,8 @@ def _mark(request: Mapping[str, Any], exam: Exam, tell: Reporter) -> None:
     except ScriptError as error:
         tell(unloaded=f"a node cannot start: {error}")
         return
-    grade["hints"] += hand_ins.choice(kind) if main.suffix == ".py" and not hand_in.chosen else []
+    if hand_ins.ending(main) == ".py" and not hand_in.chosen:
+        grade["hints"] += hand_ins.choice(kind)
     tell(grade=grade)
     if request["explains"]:
         from quorate._marking.failures import Explainer

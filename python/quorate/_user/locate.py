@@ -11,6 +11,7 @@ import sys
 import traceback
 import warnings
 from collections.abc import Callable, Iterable, Mapping
+from importlib.machinery import SourceFileLoader
 from pathlib import Path, PureWindowsPath
 from types import ModuleType
 from typing import Any
@@ -169,7 +170,9 @@ def load_file(path: str, name: str = "") -> ModuleType:
     caller has put its folder into `sys.path`.
     """
     checked_path(path)
-    spec = importlib.util.spec_from_file_location(name or Path(path).stem, path)
+    called = name or Path(path).stem
+    loader = SourceFileLoader(called, str(path)) if Path(path).suffix.lower() == ".py" else None
+    spec = importlib.util.spec_from_file_location(called, path, loader=loader)
     if spec is None or spec.loader is None:
         raise ArgumentError(f"{path} is not a Python file")
     module = importlib.util.module_from_spec(spec)
