@@ -35,4 +35,7 @@ foreach(source IN LISTS test_sources)
   endif()
   # ends a test that hangs; no busy machine takes this long
   set_tests_properties(${name} PROPERTIES LABELS "${label}" TIMEOUT 3600)
+  if(name MATCHES "^test_(live_hostile|live|shrinker|live_deploy|live_load|explore)$")
+    set_tests_properties(${name} PROPERTIES COST 1) # the longest tests start first, so that none runs alone at the end
+  endif()
 endforeach()

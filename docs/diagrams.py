@@ -2,7 +2,7 @@
 
     python docs/diagrams.py [FOLDER]
 
-Runs repeat bit for bit, and so do the pictures: a test draws them anew and compares.
+Runs repeat bit for bit, and so do the pictures: a test draws them again and compares.
 """
 
 from __future__ import annotations

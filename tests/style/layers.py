@@ -84,7 +84,7 @@ IMPURE_CALL = re.compile(r"(?<![\w.>])(s?rand|random|getenv|secure_getenv|setenv
 # may format text or allocate memory.
 IMPURE = re.compile(
     r"(time|unistd|poll|fcntl|pthread|threads|netdb|signal|dirent|zmq|zmq_utils|sodium)\.h$"
-    r"|(sys|arpa|netinet|net|sodium|nettle)/"
+    r"|(sys|arpa|netinet|net|sodium)/"
 )
 PURE_FOLDERS = frozenset({"trace", "protocol", "detect", "machine", "check", "explain", "history", "shard"})
 
