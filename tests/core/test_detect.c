@@ -141,6 +141,16 @@ static void test_timeouts(void **state) {
     detector_free(&d);
 }
 
+static void test_threshold_stays_raised_at_its_limit(void **state) {
+    (void)state;
+    struct detector *d = DETECTOR("threshold", "beta", "10");
+    for (int64_t i = 0; i < 4; i++) {
+        assert_int_equal(detector_observe(d, i, 10, NULL), QRT_OK);
+        assert_true(detector_suspected(d, i));
+    }
+    detector_free(&d);
+}
+
 /* threshold = alpha x parameter + beta, lowered only `hysteresis` on the other side; steps and drifts. */
 static void test_threshold_has_hysteresis(void **state) {
     (void)state;
@@ -526,6 +536,7 @@ int main(void) {
         cmocka_unit_test(test_phi_learns_as_akka),
         cmocka_unit_test(test_phi_exponential_as_cassandra),
         cmocka_unit_test(test_timeouts),
+        cmocka_unit_test(test_threshold_stays_raised_at_its_limit),
         cmocka_unit_test(test_threshold_has_hysteresis),
         cmocka_unit_test(test_nfd_e_estimates),
         cmocka_unit_test(test_detectors_recover_from_a_pause),

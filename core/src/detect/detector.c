@@ -183,7 +183,7 @@ static qrt_status observe_threshold(struct detector *d, double value, struct err
         return error_set(e, QRT_EINVAL, "a threshold's sample must be a finite number, not %g", value);
     double limit = d->options.alpha * d->options.parameter + d->options.offset;
     double over = d->options.below ? limit - value : value - limit;
-    d->raised = d->raised ? over > -d->options.hysteresis : over >= 0;
+    d->raised = over >= 0 || (d->raised && over > -d->options.hysteresis);
     d->level = limit > 0 && !d->options.below ? value / limit : 1 + over;
     if (d->options.below && value > 0 && limit > 0) d->level = limit / value;
     return QRT_OK;
