@@ -236,3 +236,24 @@ def test_all_checkers_together_have_room_in_a_campaign():
     assert {"monotonic-reads", "progress", "no-exception"} <= set(
         q.campaign(Everything, 1, events=200).properties
     )
+
+
+@pytest.mark.parametrize("mode", ["sync", "semi-sync", "async"])
+def test_a_mode_that_may_lose_writes_says_that_linearizability_is_not_judged(mode):
+    with q.Cluster("primary-backup", mode=mode) as c:
+        c.client().put("k", "v")
+        found = c.check()
+    assert ("linearizability" in found.not_judged) == ("by design" in str(found)) == (mode != "sync")
+
+
+def test_a_property_that_cannot_fail_gets_a_warning(recwarn):
+    def forgotten(run):
+        len(run.decisions) > 10**9  # noqa: B015
+
+    def asserts(run):
+        assert run.seed
+
+    assert q.campaign("raft", 1, events=100, properties=[forgotten, asserts, lambda run: run.seed > 0]).ok
+    assert [str(told.message) for told in recwarn] == [
+        "the property forgotten returns nothing and asserts nothing, so it holds: add `return`"
+    ]

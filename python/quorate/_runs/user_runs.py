@@ -8,13 +8,14 @@ from functools import partial
 from io import StringIO
 from typing import Any
 
-from quorate._bridge.ffi import Handle, c_text, encode, ffi, lib
+from quorate._bridge.ffi import Handle, c_text, encode, ffi, lib, warn
 from quorate._runs.seed_run import PropertyFunction, SeedRun, judge_one, names_of
 from quorate._runs.twice import importable, twice
 from quorate._user.locate import code_of
 from quorate._user.machine import MachineFactory, Machines
 from quorate._user.node import Node
 from quorate._user.reachable import reachable
+from quorate._user.returns import Nothing, meaning_of_none
 from quorate._user.scripts import Scripts
 from quorate._user.shared_state import Sharing, state_form
 from quorate.errors import ArgumentError
@@ -37,7 +38,9 @@ class OwnRuns:
         if kind is not None and machine is not None:
             raise ArgumentError("a protocol of your own has no state machine: leave out machine")
         self.kind, self.properties, self.machine = kind, tuple(properties), machine
-        names_of(self.properties)
+        for name, function in zip(names_of(self.properties), self.properties, strict=True):
+            if meaning_of_none(function, kind or Node) is Nothing.FORGOTTEN:
+                warn(f"the property {name} returns nothing and asserts nothing, so it holds: add `return`")
         self.scripts = Scripts(kind) if kind is not None else None
         self.callbacks = self.scripts if machine is None else Machines(machine)
 

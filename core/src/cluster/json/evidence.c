@@ -19,6 +19,9 @@ json_t *left_out_value(const struct cluster *c) {
         json_object_set_new(all, name, json_string(why));
     if (c && c->config.machine == &c->machine && cluster_promises_linearizability(c))
         json_object_set_new(all, "linearizability", json_string("there is no model of your own state machine"));
+    if (c && c->checkers && c->config.protocol->log && c->config.protocol->log->judged_as &&
+        !cluster_promises_linearizability(c))
+        json_object_set_new(all, "linearizability", json_string("this mode may lose answered writes, by design"));
     const struct specification *s = c && c->checkers && c->config.options.runtime == RUNTIME_LIVE
                                         ? protocol_specification(c->config.protocol)
                                         : NULL;
