@@ -335,7 +335,7 @@ def test_endings_in_capitals_are_marked(tmp_path, monkeypatch):
     write(tmp_path, {"exam.py": SMALL + "forbidden = ['time']"})
     assert main(["grade", "in/", "--checks", "exam.py", "--marks", "marks.csv"]) == 1
     rows = list(csv.DictReader(Path("marks.csv").read_text().splitlines()))
-    assert [(row["name"], row["points"] == row["of"]) for row in rows] == [("A", True), ("C", False), ("b", True)]
+    assert {row["name"]: row["points"] == row["of"] for row in rows} == {"A": True, "C": False, "b": True}
     assert "does not allow the import of time" in rows[1]["message"]
 
 

@@ -104,7 +104,7 @@ def test_an_interrupted_sweep_is_loaded_without_its_missing_rows(tmp_path):
 
 
 @pytest.mark.parametrize(
-    ("encoding", "newline"), [("utf-8", "\r\n"), ("utf-8-sig", "\r\n"), ("utf-8", "\n\n"), ("utf-8", "\r\n\r\n")]
+    ("encoding", "newline"), [("utf-8", "\r\n"), ("utf-8-sig", "\r\n\r\n"), ("utf-8", "\n\n")]
 )
 def test_a_sweep_that_an_editor_has_saved_is_loaded_and_continued(tmp_path, encoding, newline):
     file = tmp_path / "rows"
@@ -122,7 +122,7 @@ def test_a_sweep_in_utf_16_is_refused_with_that_reason(tmp_path, encoding):
     q.sweep(save=file, **UNSORTED)
     file.write_bytes(saved := file.read_text().encode(encoding))
     for use in (q.SweepResult.load, lambda file: q.sweep(save=file, **UNSORTED)):
-        with pytest.raises(q.ParseError, match="looks like UTF-16.*save it as UTF-8"):
+        with pytest.raises(q.ParseError, match=r"looks like UTF-16.*save it as UTF-8"):
             use(file)
     assert file.read_bytes() == saved
 

@@ -17,9 +17,9 @@ class Standard(int):
 
 @dataclass(frozen=True)
 class Workload:
-    """A load for a cluster: `clients` clients run `operations` operations in all (0: until ``stop_load``;
-    default: 2,000, in a sweep until the run's end), overlapping in time. With a `duration`, they begin
-    operations until that time has passed; `operations` then limits them only if you give it.
+    """A load for a cluster: `clients` clients (default: 8) run `operations` operations in all (0: until
+    ``stop_load``; default: 2,000, in a sweep until the run's end), overlapping in time. With a `duration`,
+    they begin operations until that time has passed; `operations` then limits them only if you give it.
 
     `mix` gives each operation's weight, such as ``{"get": .5, "put": .3, "cas": .2}``; None: the machine's
     own mix. Keys are drawn from `keys` names, uniformly or with the Zipf-like exponent `key_skew`; values

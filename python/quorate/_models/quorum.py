@@ -59,7 +59,8 @@ def quorum(rule: str, nodes: int, *, reads_meet: bool = False, writes_meet: bool
     """Computes the quorums of a number of nodes under a rule, and the faults that they tolerate.
 
     `rule` is "majority", "two-thirds" (or "byzantine"), "all", "weighted:3,1,1", "flexible:2,4" or
-    "grid:2x3".
+    "grid:2x3". The Byzantine nodes that it counts are those that the quorums could bear; no built-in
+    protocol tolerates one.
 
     A read quorum and a write quorum must always intersect. With `reads_meet` or `writes_meet`, two quorums of
     that kind must intersect too; an election needs this to choose a single leader in each term. Raises

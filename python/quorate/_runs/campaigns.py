@@ -189,7 +189,8 @@ class CampaignResult(Report, kind="campaign"):
 
 class Campaign:
     """A campaign that you can run in steps or stop early; :func:`campaign` is the short form. Closing it ends
-    its threads.
+    its threads. `spec` is a dict with the arguments of :func:`campaign`, as in
+    ``{"protocol": "raft", "seeds": 100}``.
 
     If its runs call your own code, `own` holds that code. They then run in this thread, one after another;
     with the field "jobs", :meth:`run` spreads them over that many processes.
