@@ -1236,7 +1236,8 @@ QRT_API qrt_status qrt_ring_new(qrt_ring **out, const qrt_option *options, size_
 QRT_API void qrt_ring_free(qrt_ring **r);
 QRT_API qrt_status qrt_ring_clone(qrt_ring *r, qrt_ring **out);
 QRT_API const char *qrt_ring_options(void); /* as qrt_options; thread-local */
-/* Adds all `count` nodes, or none if one is refused. weights: NULL: all are 1. zones: NULL: none; "": no zone. */
+/* Adds all `count` nodes, or none if one is refused. weights: NULL: all are 1. zones: NULL: none; "": no zone.
+ * Warns (qrt_last_warning) if similar names share points in the default dialect. */
 QRT_API qrt_status qrt_ring_add(qrt_ring *r, const char *const *nodes, const double *weights, const char *const *zones,
                                 size_t count);
 QRT_API qrt_status qrt_ring_remove(qrt_ring *r, const char *node);

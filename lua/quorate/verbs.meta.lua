@@ -101,6 +101,7 @@ local Cluster = {}
 ---@field read_quorum? integer
 ---@field write_quorum? integer
 ---@field merge? string|function
+---@field dialect? "xxh3"|"xxh3-twice"
 ---@field sloppy? boolean
 ---@field read_repair? boolean
 ---@field anti_entropy? quorate.Seconds

@@ -155,7 +155,7 @@ class WorkloadFields(TypedDict, total=False):
 class RingOptions(TypedDict, total=False):
     """The options of a ring."""
 
-    dialect: Literal["xxh3", "md5-index", "libmemcached", "libmemcached-unweighted", "libketama", "spymemcached", "libmemcached-ketama", "nginx"]
+    dialect: Literal["xxh3", "md5-index", "libmemcached", "libmemcached-unweighted", "libketama", "spymemcached", "libmemcached-ketama", "nginx", "xxh3-twice"]
     hash: Literal["dialect", "md5", "one-at-a-time", "crc", "fnv1-32", "fnv1a-32", "fnv1-64", "fnv1a-64", "java"]
     rule: Literal["clockwise", "nearest"]
     vnodes: int
@@ -246,6 +246,7 @@ class _Common(TypedDict, total=False):
     read_quorum: int
     write_quorum: int
     merge: str | quorate.Merge
+    dialect: Literal["xxh3", "xxh3-twice"]
     sloppy: bool
     read_repair: bool
     anti_entropy: Seconds
@@ -381,6 +382,7 @@ class ExploreOptions(TypedDict, total=False):
     read_quorum: int
     write_quorum: int
     merge: str | quorate.Merge
+    dialect: Literal["xxh3", "xxh3-twice"]
     sloppy: bool
     read_repair: bool
     anti_entropy: Seconds
@@ -510,6 +512,7 @@ class CampaignOptions(TypedDict, total=False):
     read_quorum: int | Iterable[int]
     write_quorum: int | Iterable[int]
     merge: str | quorate.Merge | Iterable[str | quorate.Merge]
+    dialect: Literal["xxh3", "xxh3-twice"] | Iterable[Literal["xxh3", "xxh3-twice"]]
     sloppy: bool | Iterable[bool]
     read_repair: bool | Iterable[bool]
     anti_entropy: Seconds | Iterable[Seconds]

@@ -33,6 +33,15 @@ function TestPlacement:test_libmemcached_vectors()
    lu.assertEquals(ring:lookup_many(keys), want)
 end
 
+function TestPlacement:test_similar_names_are_spread_if_they_are_hashed_twice()
+   local ring, keys = q.ring { "db1", "db2", "db3", dialect = "xxh3-twice" }, { db1 = 0, db2 = 0, db3 = 0 }
+   for i = 1, 3000 do
+      local node = ring:lookup("key" .. i)
+      keys[node] = keys[node] + 1
+   end
+   for _, count in pairs(keys) do lu.assertAlmostEquals(count, 1000, 200) end
+end
+
 function TestPlacement:test_md5_index_example()
    local ring = q.ring { "node1", "node2", "node3", dialect = "md5-index" }
    lu.assertEquals(ring:lookup "example", "node2")

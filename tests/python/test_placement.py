@@ -232,3 +232,48 @@ def test_maglev_obeys_weights():
     assert list(q.maglev({"a": 3, "b": 3}, 101)) == list(q.maglev(["a", "b"], 101))
     with pytest.raises(q.RangeError, match="its weight must be above 0"):
         q.maglev({"a": 1, "b": 0})
+
+
+SIMILAR = {
+    "3 bytes": (["db1", "db2", "db3"], 160),
+    "nodes": ([f"n{i}" for i in range(1, 31)], 160),
+    "7 bytes": ([f"web{i}:80" for i in range(1, 10)], 160),
+    "8 bytes": ([f"srv{i}.eu" for i in range(10, 50)], 160),
+    "many points": (["n1", "n10"], 1000),
+}
+
+
+@pytest.mark.parametrize(("names", "vnodes"), SIMILAR.values(), ids=SIMILAR)
+def test_similar_names_get_a_warning_and_a_dialect_that_spreads_them(names, vnodes, recwarn):
+    ring = q.Ring(names, vnodes=vnodes, dialect="xxh3-twice")
+    assert len({point["position"] for point in ring.points()}) == len(names) * vnodes and not recwarn
+    assert ring.balance().sigma_over_mu < 2 / vnodes**0.5
+    fewer = q.Ring(names[:-1], vnodes=vnodes, dialect="xxh3-twice")
+    moves = q.moves(fewer, ring)
+    assert {move.target for move in moves} == {names[-1]}
+    assert sum(move.share for move in moves) == pytest.approx(1 / len(names), rel=0.3)
+    old = q.Ring(vnodes=vnodes)
+    for name in names:
+        old.add(name)
+    assert len(recwarn) == 1 and 'Use dialect="xxh3-twice"' in str(recwarn[0].message)
+    keys = [f"key{i}" for i in range(200)]
+    moved = {(old.lookup(key), ring.lookup(key)) for key in keys if old.lookup(key) != ring.lookup(key)}
+    assert moved and moved <= {(move.source, move.target) for move in q.moves(old, ring)}
+
+
+def test_no_two_names_share_points_when_they_are_hashed_twice():
+    for size in range(2, 18):
+        for at in range(size - 1):
+            names = [f"{'x' * at}{i:02}".ljust(size, "y") for i in range(25)]
+            points = q.Ring(names, vnodes=16, dialect="xxh3-twice").points()
+            assert len({point["position"] for point in points}) == 25 * 16, names
+
+
+def test_the_default_ring_places_keys_as_released(recwarn):
+    assert q.Ring([f"n{i}" for i in range(1, 11)]).fingerprint == 0xc9b41b2e202f35d9 and not recwarn
+    assert q.Ring(["db1", "db2", "db3"]).fingerprint == 0xf9dffbcd2b5e611c  # both by 0.3.0
+
+
+def test_jump_says_that_its_keys_are_integers():
+    with pytest.raises(q.WrongTypeError, match="keys are integers: hash a text first"):
+        q.jump("k", 10)

@@ -314,6 +314,34 @@ def test_a_start_from_an_older_copy_of_the_folder_loses_no_write(tmp_path):
         assert set(c.client().put(KEY, "third", context=second.context).values) == {"unseen", "third"}
 
 
+def test_many_nodes_get_a_warning_and_a_dialect_that_gives_each_keys(recwarn):
+    q.Cluster("versions", nodes=10).close()
+    ring = q.Ring([f"n{i}" for i in range(1, 31)], vnodes=16, dialect="xxh3-twice")
+    holders = set()
+    with q.Cluster("versions", nodes=30, dialect="xxh3-twice", anti_entropy=0) as c:
+        client = c.client()
+        for i in range(100):
+            client.put(f"k{i}", "v")
+            holders |= set(ring.replicas(f"k{i}", 3))
+        assert len(holders) == 30 and c.check().ok and not recwarn
+        replicas = [int(name[1:]) for name in ring.replicas("k0", 3)]
+        c.crash([node for node in range(1, 31) if node not in replicas])
+        assert client.get("k0", timeout=60).value == "v"
+    with pytest.warns(UserWarning, match='ring is uneven.*dialect="xxh3-twice"'):
+        q.Cluster("versions", nodes=11).close()
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize(("first", "other"), [("xxh3", "xxh3-twice"), ("xxh3-twice", "xxh3")])
+def test_a_folder_is_refused_with_another_dialect(tmp_path, first, other):
+    with on_folder(tmp_path, nodes=5, dialect=first) as c:
+        c.client().put(KEY, "v")
+    with pytest.raises(q.ArgumentError, match=f"created with dialect={first}, and this cluster has {other}:"):
+        on_folder(tmp_path, nodes=5, dialect=other)
+    with on_folder(tmp_path, nodes=5, dialect=first) as c:
+        assert c.client().get(KEY).value == "v"
+
+
 @pytest.mark.slow
 def test_a_folder_is_refused_with_other_nodes_or_copies(tmp_path):
     with on_folder(tmp_path, copies=2) as c:

@@ -19,6 +19,8 @@ struct qrt_ring {
     struct ring_move *moves;
     qrt_ring_point *points;
     struct buffer picture;
+    size_t checked; /* the number of points at the last look for shared ones */
+    bool warned;
 };
 
 static void ring_end(struct handle *h) {
@@ -60,6 +62,7 @@ QRT_API qrt_status qrt_ring_clone(qrt_ring *r, qrt_ring **out) {
     ENTER_SETTLED(r);
     *out = handle_new(sizeof **out, HANDLE_RING, ring_end);
     ring_clone(&(*out)->ring, &r->ring);
+    (*out)->checked = r->checked, (*out)->warned = r->warned;
     return handle_leave(&r->handle, QRT_OK);
 }
 
@@ -68,6 +71,16 @@ QRT_API const char *qrt_ring_options(void) {
     buffer_clear(&text);
     option_json(&ring_option_table, 1, &text);
     return buffer_text(&text);
+}
+
+/* Warns once. The look sorts the points, so a large ring gets it only when it has doubled. */
+static void look_for_shared_points(qrt_ring *r) {
+    const struct ring_options *o = &r->ring.options;
+    if (r->warned || o->dialect != RING_XXH3 || o->bits < 64 || o->bug) return;
+    if (r->ring.point_count > 16384 && r->ring.point_count < 2 * r->checked) return;
+    ring_settle(&r->ring);
+    r->checked = r->ring.point_count;
+    r->warned = ring_warn_of_shared_points(&r->ring);
 }
 
 QRT_API qrt_status qrt_ring_add(qrt_ring *r, const char *const *nodes, const double *weights, const char *const *zones,
@@ -85,6 +98,7 @@ QRT_API qrt_status qrt_ring_add(qrt_ring *r, const char *const *nodes, const dou
     }
     qrt_status status = ring_put(&r->ring, members, count, &r->handle.error);
     free(members);
+    if (!status) look_for_shared_points(r);
     return handle_leave(&r->handle, status);
 }
 

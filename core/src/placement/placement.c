@@ -144,7 +144,8 @@ static void moves_sweep(const struct ring *before, const struct ring *after, con
 
 static bool keys_stand_alike(const struct ring *a, const struct ring *b) {
     bool ketama = ring_is_ketama(a->options.dialect) && ring_is_ketama(b->options.dialect);
-    return (ketama || a->options.dialect == b->options.dialect) && a->options.bits == b->options.bits &&
+    bool xxh3 = ring_is_xxh3(a->options.dialect) && ring_is_xxh3(b->options.dialect);
+    return (ketama || xxh3 || a->options.dialect == b->options.dialect) && a->options.bits == b->options.bits &&
            ring_hash_used(&a->options) == ring_hash_used(&b->options);
 }
 
@@ -167,4 +168,26 @@ qrt_status ring_moves(const struct ring *before, const struct ring *after, struc
     *moves = list.moves;
     *count = list.count;
     return QRT_OK;
+}
+
+bool ring_warn_of_shared_points(const struct ring *r) {
+    if (r->cell_count == r->point_count) return false;
+    struct {
+        size_t all, lost;
+        uint32_t to;
+    } *of = mem_zero(r->slot_count, sizeof *of);
+    for (size_t i = 0, first = 0; i < r->point_count; i++) {
+        struct ring_point p = r->points[i];
+        if (p.position != r->points[first].position) first = i;
+        of[p.node].all++;
+        if (i != first) of[p.node].lost++, of[p.node].to = r->points[first].node;
+    }
+    uint32_t slot = 0;
+    while (slot < r->slot_count && 20 * of[slot].lost <= of[slot].all) slot++;
+    if (slot < r->slot_count)
+        warning_set("the ring is uneven: '%.40s' loses %zu of its %zu points to similar names, such as '%.40s'. Use "
+                    "dialect=\"xxh3-twice\", which places keys on other nodes than the default",
+                    r->nodes[slot].name, of[slot].lost, of[slot].all, r->nodes[of[slot].to].name);
+    free(of);
+    return slot < r->slot_count;
 }

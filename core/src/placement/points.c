@@ -87,6 +87,12 @@ static void append_xxh3(struct ring *r, uint32_t slot, size_t count) {
     for (size_t i = 0; i < count; i++) point_append(r, slot, hash_bytes(name, length, i));
 }
 
+static void append_xxh3_twice(struct ring *r, uint32_t slot, size_t count) {
+    const char *name = r->nodes[slot].name;
+    uint64_t seed = hash_bytes(name, strlen(name), 0);
+    for (uint64_t i = 0; i < count; i++) point_append(r, slot, hash_bytes(&i, sizeof i, seed));
+}
+
 static void append_md5(struct ring *r, uint32_t slot, size_t count) {
     uint8_t digest[MD5_DIGEST_SIZE];
     char text[RING_NAME_MAX + 32];
@@ -154,6 +160,7 @@ void ring_append_points(struct ring *r, uint32_t slot, double total_weight) {
     size_t points = ring_points_of(r, r->nodes[slot].weight, total_weight, r->node_count);
     switch ((enum ring_dialect)r->options.dialect) {
     case RING_XXH3: append_xxh3(r, slot, points); return;
+    case RING_XXH3_TWICE: append_xxh3_twice(r, slot, points); return;
     case RING_MD5_INDEX: append_md5(r, slot, points); return;
     case RING_NGINX: append_nginx(r, slot, points); return;
     case RING_LIBMEMCACHED_EVEN:
@@ -172,7 +179,7 @@ void ring_append_points(struct ring *r, uint32_t slot, double total_weight) {
 
 uint64_t ring_hash_text(const struct ring *r, struct bytes key) {
     uint64_t hash;
-    if (r->options.dialect == RING_XXH3) {
+    if (ring_is_xxh3(r->options.dialect)) {
         hash = hash_bytes(key.data, key.size, 0);
     } else if (ring_is_ketama(r->options.dialect)) {
         hash = ketama_hash(r, key);
@@ -187,7 +194,7 @@ uint64_t ring_hash_text(const struct ring *r, struct bytes key) {
 }
 
 uint64_t ring_hash_number(const struct ring *r, uint64_t key) {
-    if (r->options.dialect == RING_XXH3) return hash_bytes(&key, sizeof key, 0) & precision_mask(r);
+    if (ring_is_xxh3(r->options.dialect)) return hash_bytes(&key, sizeof key, 0) & precision_mask(r);
     char text[24];
     int length = snprintf(text, sizeof text, "%llu", (unsigned long long)key);
     return ring_hash_text(r, bytes_of(text, (size_t)length));

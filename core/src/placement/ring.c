@@ -433,7 +433,7 @@ static qrt_status refuse_empty(struct error *e) {
 qrt_status ring_lookup_numbers(const struct ring *r, const uint64_t *keys, size_t count, uint32_t *slots,
                                struct error *e) {
     if (!r->cell_count) return refuse_empty(e);
-    if (r->options.dialect != RING_XXH3 || r->options.bits < 64) {
+    if (!ring_is_xxh3(r->options.dialect) || r->options.bits < 64) {
         for (size_t i = 0; i < count; i++) slots[i] = ring_owner(r, ring_hash_number(r, keys[i]));
         return QRT_OK;
     }

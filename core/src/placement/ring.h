@@ -42,9 +42,15 @@ enum ring_dialect {
     RING_SPYMEMCACHED = 5,        /* the Java client's; 160 points, four a digest */
     RING_LIBMEMCACHED_KETAMA = 6, /* unweighted, with libmemcached's own default hash; 100 points */
     RING_NGINX = 7,               /* `hash ... consistent`, and Cache::Memcached::Fast; 160 points */
+    RING_XXH3_TWICE = 8,          /* XXH3 of the point's number, seeded with XXH3 of the name; 160 points */
 };
 #define RING_DIALECTS \
-    "xxh3|md5-index|libmemcached|libmemcached-unweighted|libketama|spymemcached|libmemcached-ketama|nginx"
+    "xxh3|md5-index|libmemcached|libmemcached-unweighted|libketama|spymemcached|libmemcached-ketama|nginx|xxh3-twice"
+/* XXH3 only XORs its seed into a short input, so similar names of up to 8 bytes can get the same points in RING_XXH3.
+ * It stays the default, because users have stored keys by it. Both dialects hash keys alike. */
+static inline bool ring_is_xxh3(int32_t dialect) {
+    return dialect == RING_XXH3 || dialect == RING_XXH3_TWICE;
+}
 static inline bool ring_is_ketama(int32_t dialect) {
     return dialect >= RING_LIBMEMCACHED && dialect <= RING_LIBMEMCACHED_KETAMA;
 }
@@ -156,6 +162,9 @@ struct ring_balance {
 };
 /* Exact: from the cells' lengths, not from sampled keys. shares (by slot; 0 for a free one) may be NULL. */
 qrt_status ring_measure(const struct ring *r, double *shares, struct ring_balance *balance, struct error *e);
+
+/* Sets a warning and returns true if a node has lost more than a twentieth of its points to other nodes. */
+bool ring_warn_of_shared_points(const struct ring *r);
 
 struct ring_reach { /* a node's point that is nearest to a key, by the ring's rule */
     uint64_t distance, position;

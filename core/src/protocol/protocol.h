@@ -482,9 +482,10 @@ struct protocol_user {
 #define KEY_REPLICAS_MAX 16
 struct key_quorums { /* which nodes a request to a versioned store needs */
     uint16_t replicas[KEY_REPLICAS_MAX], copies;
-    uint16_t needed; /* its read or write quorum */
-    bool sloppy;     /* other nodes may take the place of replicas */
-    bool hints;      /* other nodes may hold writes of the key */
+    uint16_t needed;     /* its read or write quorum */
+    bool sloppy;         /* other nodes may take the place of replicas */
+    bool hints;          /* other nodes may hold writes of the key */
+    const char *dialect; /* of the ring; NULL: the default */
 };
 
 struct stored_write { /* a sibling that a node stores, named as in base/version_events.h */

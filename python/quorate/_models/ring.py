@@ -14,9 +14,10 @@ from typing import TYPE_CHECKING, Any
 
 from quorate._bridge.arrays import InputArray, OutputArray, StringArray
 from quorate._bridge.convert import option_array, several
-from quorate._bridge.ffi import Handle, c_text, check, encode, error_of, ffi, lib, text_at
+from quorate._bridge.ffi import Handle, c_text, check, encode, error_of, ffi, lib, text_at, warn
 from quorate._results.catalogue import Table
 from quorate._results.display import Result, html_table
+from quorate.errors import WrongTypeError
 
 if TYPE_CHECKING:
     from typing_extensions import Unpack
@@ -67,10 +68,13 @@ class Move(Result):
 class Ring(Result):
     """Consistent hashing with virtual nodes (Karger and others, 1997).
 
-    `nodes` are names, or names with weights. Options: dialect ("xxh3", "md5-index", "libmemcached",
-    "libmemcached-unweighted", "libmemcached-ketama", "libketama", "spymemcached", "nginx"), hash (of keys, as
-    memcached's clients are set to), rule ("clockwise", "nearest"), vnodes (points of a node of weight 1),
-    bits (precision of a position), bug ("ring-order-dependent").
+    `nodes` are names, or names with weights. Options: dialect ("xxh3", "xxh3-twice", "md5-index",
+    "libmemcached", "libmemcached-unweighted", "libmemcached-ketama", "libketama", "spymemcached", "nginx"),
+    hash (of keys, as memcached's clients are set to), rule ("clockwise", "nearest"), vnodes (points of a node
+    of weight 1), bits (precision of a position), bug ("ring-order-dependent").
+
+    Choose "xxh3-twice" for a new ring. In the default dialect, short and similar names such as db1 and db2
+    share points; the ring then warns.
 
     Raises ArgumentError for a name that is empty or already in the ring, RangeError for a weight that is not
     positive.
@@ -118,6 +122,7 @@ class Ring(Result):
         )
         texts, zone_texts = StringArray(names), StringArray((zones or {}).get(n, "") for n in names)
         self._handle.call(lib.qrt_ring_add, texts.pointer, weights.pointer, zone_texts.pointer, len(names))
+        warn()
         self._zones.update({name: zones[name] for name in names if zones and zones.get(name)})
         self._names = ()
 
@@ -298,6 +303,8 @@ def _numbers(keys: Any) -> InputArray:
     """Converts integer keys for C. A negative key becomes its two's complement, as with NumPy's int64."""
     if getattr(getattr(keys, "dtype", None), "kind", None) == "i":
         keys = keys.astype("int64").view("uint64")
+    if isinstance(keys, list | tuple) and any(isinstance(key, str | bytes) for key in keys):
+        raise WrongTypeError("these keys are integers: hash a text first, as with zlib.crc32(text.encode())")
     return InputArray(
         [k & _NUMBER_MASK for k in keys] if isinstance(keys, list | tuple | range) else keys, "Q"
     )
@@ -321,8 +328,8 @@ def moves(before: Ring, after: Ring) -> tuple[Move, ...]:
 
 
 def jump(key: int, buckets: int) -> int:
-    """Jump hash (Lamping and Veach, 2014): the bucket of a key, from 0. A new bucket only takes keys from
-    others."""
+    """Jump hash (Lamping and Veach, 2014): the bucket of an integer key, from 0. A new bucket only takes keys
+    from others."""
     return int(jump_many([key], buckets)[0])
 
 

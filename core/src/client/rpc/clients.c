@@ -372,7 +372,7 @@ static bool is_confirmed(struct rpc_clients *w, struct rpc_client *c, uint16_t n
     struct buffer text = {0};
     unsigned equal = 0;
     rpc_print(end.answer, &text);
-    c->votes[node] = hash_bytes(text.data, text.size, (uint64_t)end.status) | 1;
+    c->votes[node] = hash_fold(hash_bytes(text.data, text.size, 0), (uint64_t)end.status) | 1;
     buffer_free(&text);
     for (uint16_t i = 1; i <= w->nodes; i++) equal += c->votes[i] == c->votes[node];
     return equal >= w->numbers.replies;

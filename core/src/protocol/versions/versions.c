@@ -156,6 +156,7 @@ static void make_ring(struct versions *v) {
     char name[8];
     option_defaults(&ring_option_table, &options);
     options.vnodes = RING_POINTS;
+    if (v->options.dialect) options.dialect = RING_XXH3_TWICE;
     CHECK(ring_init(&v->ring, &options, NULL) == QRT_OK);
     for (uint16_t i = 0; i < v->members.count; i++) {
         struct ring_member m = {.name = bytes_of(name, text_format(name, sizeof name, "n%u", v->members.ids[i])),
@@ -287,6 +288,10 @@ static qrt_status versions_fits(const void *options, uint16_t members, struct er
             "%s=%lld is more than copies=%lld, so no %s could succeed: use a smaller quorum, or more copies",
             reads ? "read_quorum" : "write_quorum", (long long)(reads ? o->read_quorum : o->write_quorum),
             (long long)o->copies, reads ? "read" : "write");
+    if (members > 10 && !o->dialect)
+        warning_set(
+            "the ring is uneven: from n10 on, the nodes share their points, so some get few keys or no keys. Use "
+            "dialect=\"xxh3-twice\", unless the data folder was created without it");
     return QRT_OK;
 }
 
@@ -305,7 +310,8 @@ static void versions_quorums(const void *options, uint16_t nodes, struct bytes r
     *out = (struct key_quorums){.copies = (uint16_t)o->copies,
                                 .needed = (uint16_t)(q.operation == VERSION_GET ? o->read_quorum : o->write_quorum),
                                 .sloppy = o->sloppy,
-                                .hints = o->sloppy || !o->forward};
+                                .hints = o->sloppy || !o->forward,
+                                .dialect = o->dialect ? "xxh3-twice" : NULL};
     for (uint16_t i = 0; i < out->copies; i++) out->replicas[i] = v->members.ids[p.replicas[i]];
     ring_free(&v->ring);
     free(v);
@@ -333,6 +339,8 @@ static const struct option_spec option_specs[] = {
     OPTION(write_quorum, OPTION_INTEGER, 1, COPIES_MAX, "2", NULL, "durable copies that a write waits for (W)"),
     OPTION(merge, OPTION_CHOICE, 0, 0, "siblings", "siblings|last|union",
            "what a read returns of concurrent writes: all, the latest by the clock, or the union of their comma-separated items"),
+    OPTION(dialect, OPTION_CHOICE, 0, 0, "xxh3", "xxh3|xxh3-twice",
+           "how the ring places the nodes; with more than 10 nodes only xxh3-twice spreads the keys evenly"),
     OPTION(sloppy, OPTION_BOOL, 0, 1, "false", NULL,
            "other nodes take the writes of silent replicas, and hand them off later"),
     OPTION(read_repair, OPTION_BOOL, 0, 1, "true", NULL, "a read updates the stale replicas that it finds"),

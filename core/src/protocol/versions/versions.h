@@ -52,7 +52,7 @@ enum ask_rule { ASK_ALL, ASK_QUORUM };
 struct versions_options {
     int64_t copies, read_quorum, write_quorum;
     int64_t peer_timeout, upkeep, anti_entropy;
-    int32_t merge, ask;
+    int32_t merge, ask, dialect;
     bool sloppy, read_repair, forward, collect;
 };
 

@@ -3,10 +3,10 @@
  *
  *   made-with  the options that may not change. Another protocol would treat all records as damaged, and
  *              store that. Another machine would save snapshots that the first cannot read. Fewer nodes would
- *              acknowledge writes that the others lack when they return. With other nodes or copies, a versioned store
- *              would ask nodes that do not have the key. New quorums need not overlap the old ones. With another limit
- *              on sessions, the log would execute other commands when it is applied again. What an earlier version did
- *              not write is added.
+ *              acknowledge writes that the others lack when they return. With other nodes, copies or dialect, a
+ *              versioned store would ask nodes that do not have the key. New quorums need not overlap the old ones.
+ *              With another limit on sessions, the log would execute other commands when it is applied again. What an
+ *              earlier version did not write is added.
  *   founders   the number of initial members, if members may change. The logs hold only the changes, and a node that
  *              assumed other initial members could be elected without the latest entries. Nodes that were added start
  *              with the cluster. */
@@ -79,10 +79,10 @@ static void read_settings(const char *folder, struct folder_settings *m) {
     buffer_free(&text);
 }
 
-static unsigned copies_of(const struct live *l) {
+static struct key_quorums quorums_of(const struct live *l) {
     struct key_quorums any;
     l->config.protocol->store->quorums(l->config.protocol_options, live_there(l), bytes_text(""), &any);
-    return any.copies;
+    return any;
 }
 
 static struct folder_settings settings_of(const struct live *l) {
@@ -95,7 +95,11 @@ static struct folder_settings settings_of(const struct live *l) {
     text_format(m.placement, sizeof m.placement, "%s",
                 owners_name(s->count ? (uint8_t)l->config.options.placement : 0));
     text_format(m.protocol, sizeof m.protocol, "%s", l->config.protocol->name);
-    if (l->config.protocol->versioned) text_format(m.copies, sizeof m.copies, "%u", copies_of(l));
+    if (l->config.protocol->versioned) {
+        struct key_quorums any = quorums_of(l);
+        text_format(m.copies, sizeof m.copies, "%u", any.copies);
+        if (any.dialect) text_format(m.placement, sizeof m.placement, "%s", any.dialect);
+    }
     if (protocol_votes(l->config.protocol)) text_format(m.quorum, sizeof m.quorum, "%s", l->config.options.quorum);
     if (!s->count && !l->config.protocol->versioned) /* a shard's limit is in its log */
         text_format(m.sessions, sizeof m.sessions, "%u", (unsigned)l->config.options.sessions);
@@ -112,6 +116,11 @@ static qrt_status check(const struct live *l, const char *name, const char *was,
                      l->config.options.data, name, was, is);
 }
 
+/* A versioned store records its ring's dialect as "placement": 0.3.0 checks that key too, and so refuses the folder. */
+static const char *dialect_of(const struct folder_settings *m) {
+    return strcmp(m->placement, "modulo") ? m->placement : "xxh3";
+}
+
 qrt_status folder_settings_check(const struct live *l, struct error *e) {
     struct folder_settings was, is = settings_of(l);
     read_settings(l->config.options.data, &was);
@@ -120,6 +129,7 @@ qrt_status folder_settings_check(const struct live *l, struct error *e) {
     if (!status && was.nodes) status = check(l, "witnesses", was.witnesses, is.witnesses, e);
     if (!status) status = check(l, "copies", was.copies, is.copies, e);
     if (!status && was.nodes) status = check(l, "shards", was.shards, is.shards, e);
+    if (!status && was.nodes && *is.copies) status = check(l, "dialect", dialect_of(&was), dialect_of(&is), e);
     if (!status && was.nodes) status = check(l, "placement", was.placement, is.placement, e);
     if (!status) status = check(l, "quorum", was.quorum, is.quorum, e);
     if (!status) status = check(l, "sessions", was.sessions, is.sessions, e);
@@ -158,6 +168,7 @@ void folder_settings_save(const struct live *l) {
                       is.replicas, is.placement);
     if (runtime_witnesses(&l->config)) buffer_printf(&text, "witnesses = %s\n", is.witnesses);
     if (*is.copies) buffer_printf(&text, "copies = %s\n", is.copies);
+    if (*is.copies && strcmp(dialect_of(&is), "xxh3")) buffer_printf(&text, "placement = \"%s\"\n", is.placement);
     if (*is.quorum) buffer_printf(&text, "quorum = \"%s\"\n", is.quorum);
     if (*is.sessions) buffer_printf(&text, "sessions = %s\n", is.sessions);
     buffer_printf(&text, "seed = \"%s\"\n", is.seed);
