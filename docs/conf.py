@@ -13,6 +13,7 @@ extensions = ["myst_parser"]
 root_doc = "README"
 include_patterns = ["README.md", "CHANGELOG.md", "CONTRIBUTING.md", "docs/*/*.md", "examples/*/README.md"]
 include_patterns += ["examples/assignments/*/handout.md"]
+exclude_patterns = ["build", ".*"]  # else Sphinx walks through them, and follows Wine's link to /
 myst_heading_anchors = 4  # as many levels of headings can be linked to
 myst_enable_extensions = ["html_image"]
 html_theme = "furo"
