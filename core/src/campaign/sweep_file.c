@@ -51,8 +51,7 @@ static qrt_status read_head(struct sweep_saved *saved, struct error *e) {
         return error_set(e, QRT_EPARSE, "%.300s looks like UTF-16, and a saved sweep is UTF-8: save it as UTF-8",
                          saved->path);
     if (!end) return QRT_OK;
-    const char *start = strncmp(text, "\xef\xbb\xbf", 3) ? text : text + 3; /* a byte-order mark */
-    saved->head = text_to_json(start, (size_t)(end - start), 0, NULL);
+    saved->head = text_to_json(text, (size_t)(end - text), 0, NULL);
     saved->rows_at = (size_t)(end + 1 - text);
     return QRT_OK;
 }
