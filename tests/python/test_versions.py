@@ -331,6 +331,12 @@ def test_many_nodes_get_a_warning_and_a_dialect_that_gives_each_keys(recwarn):
         q.Cluster("versions", nodes=11).close()
 
 
+def test_a_campaign_on_an_uneven_ring_leaves_no_warning_for_the_next_call(recwarn):
+    assert q.campaign("versions", 1, nodes=12, events=100).ok
+    q.Cluster("versions", nodes=12, dialect="xxh3-twice").close()
+    assert not recwarn
+
+
 @pytest.mark.slow
 @pytest.mark.parametrize(("first", "other"), [("xxh3", "xxh3-twice"), ("xxh3-twice", "xxh3")])
 def test_a_folder_is_refused_with_another_dialect(tmp_path, first, other):

@@ -2,6 +2,7 @@
 #include <string.h>
 
 #include "cluster/rpc.h"
+#include "cluster/versioned.h"
 
 #define SPARES_NODES 64 /* a trace event has so many bits for who votes */
 
@@ -88,6 +89,7 @@ void cluster_warning(const struct cluster *c) {
     const struct cluster_options *o = &c->config.options;
     struct error why;
     if (c->config.protocol->user) rpc_warning(c->config.protocol, cluster_workload(c));
+    if (c->config.protocol->store) versioned_warning(c);
     if (o->cache_lease >= o->timeout)
         warning_set("cache_lease is %g s and timeout is %g s, so writes will time out after a change of leader: use a "
                     "shorter lease or a longer timeout",

@@ -17,5 +17,7 @@ qrt_status versioned_submit(struct cluster *c, uint16_t client, const struct com
 qrt_status versioned_load(const struct cluster *c, struct workload *w, struct error *e);
 /* Says what is known to keep that request from its quorum; false: nothing. */
 bool versioned_hindered(struct cluster *c, struct bytes request, char *out, size_t size);
+/* Sets a warning if the ring spreads the keys unevenly. */
+void versioned_warning(const struct cluster *c);
 /* Adds convergence and the counts of writes to the report of a check. */
 void versioned_report(const struct cluster *c, json_t *report);

@@ -288,10 +288,6 @@ static qrt_status versions_fits(const void *options, uint16_t members, struct er
             "%s=%lld is more than copies=%lld, so no %s could succeed: use a smaller quorum, or more copies",
             reads ? "read_quorum" : "write_quorum", (long long)(reads ? o->read_quorum : o->write_quorum),
             (long long)o->copies, reads ? "read" : "write");
-    if (members > 10 && !o->dialect)
-        warning_set(
-            "the ring is uneven: from n10 on, the nodes share their points, so some get few keys or no keys. Use "
-            "dialect=\"xxh3-twice\", unless the data folder was created without it");
     return QRT_OK;
 }
 
