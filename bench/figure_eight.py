@@ -14,7 +14,7 @@ from pathlib import Path
 import quorate as q
 from quorate.museum.raft import CountsOldEntries, ElectedByLog
 
-sys.path.insert(0, str(Path(__file__).resolve().parents[1] / "tests/python"))
+sys.path.insert(0, str(Path(__file__).resolve().parents[1] / "tests/python/support"))
 from other_raft import HABITS, raft
 
 

@@ -18,7 +18,7 @@ from typing import Any
 
 import quorate as q
 
-sys.path.insert(0, str(Path(__file__).parents[1] / "tests" / "python"))
+sys.path.insert(0, str(Path(__file__).parents[1] / "tests/python/support"))
 from browser import Browser
 
 TOUCHES = 40

@@ -1,5 +1,5 @@
 /* Python values as deterministic CBOR (RFC 8949, section 4.2), and back: the work of quorate.plain, which describes the
- * format and words the errors of encoding. tests/python/plain_oracle.py does the same in Python.
+ * format and words the errors of encoding. tests/python/support/plain_oracle.py does the same in Python.
  *
  * Only exact types are plain data, so no code of the user runs while a value is walked, and borrowed references stay
  * valid. */

@@ -1,4 +1,4 @@
-/* Caches under leases, where sanitizers watch. tests/python/test_caches.py has the rules one by one. */
+/* Caches under leases, where sanitizers watch. tests/python/cluster/test_caches.py has the rules one by one. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>

@@ -1,5 +1,5 @@
 /* Named workloads as a program meets them: whole bodies, topologies, services. And the check with a user's model,
- * against the checker of registers. tests/python/test_requests.py has the classes. */
+ * against the checker of registers. tests/python/user/test_requests.py has the classes. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>

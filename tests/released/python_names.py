@@ -1,7 +1,7 @@
 """Records what programs and pickles of a release name: its modules, their public names, and some pickles.
 
 Run it with the Python of that release: ``python python_names.py > python-VERSION.json``.
-tests/python/test_moved.py checks today's package against each such file.
+tests/python/bridge/test_moved.py checks today's package against each such file.
 """
 
 from __future__ import annotations

@@ -1,6 +1,6 @@
 """What a release stores, for tests of later ones. With its build: python tests/released/store.py ARCHIVE
 
-It uses only what every release has; tests/python/test_released.py opens what it made.
+It uses only what every release has; tests/python/deploy/test_released.py opens what it made.
 """
 
 from __future__ import annotations

@@ -12,7 +12,7 @@ from pathlib import Path
 import pytest
 
 sys.path.insert(0, str(Path(__file__).parent))
-from test_style import FILES, read, report
+from project import FILES, read, report
 
 REAL_TIME = re.compile(
     r"\b(?:monotonic|perf_counter|time\.time)(?:_ns)?\(|\bos\.time\(|\bdatetime\.now\("
@@ -20,9 +20,9 @@ REAL_TIME = re.compile(
 )
 ALLOWED = {
     "tests/programs/waits.c": "a program whose clocks are virtual",
-    "tests/python/live_support.py": "the limit that ends a hang",
-    "tests/python/live_machines.py": "a state machine that is not deterministic",
-    "tests/python/test_live.py": "a live run takes at least its time, which no load can change",
+    "tests/python/support/live_support.py": "the limit that ends a hang",
+    "tests/python/support/live_machines.py": "a state machine that is not deterministic",
+    "tests/python/live/test_live.py": "a live run takes at least its time, which no load can change",
     "tests/style/test_clocks.py": "these examples",
 }
 

@@ -3,9 +3,7 @@
 from __future__ import annotations
 
 import ast
-import os
 import re
-import subprocess
 import sys
 from pathlib import Path
 
@@ -15,33 +13,12 @@ sys.path.insert(0, str(Path(__file__).parent))
 import layers
 import locale_free
 import naming
+from project import FILES, read, report
 
-ROOT = Path(__file__).resolve().parents[2]
 SOURCES = (".c", ".h", ".py", ".pyi", ".lua")
 
 # Paths of one machine or one person do not belong into the project; written so that this line is not one.
 MACHINE_PATHS = re.compile(r"(?<![\w.-])/(?:work|home|root)/[\w.]")
-
-
-def project_files() -> list[str]:
-    """Every file of the project, new ones too, without what is built."""
-    command = ["git", "-C", str(ROOT), "ls-files", "--cached", "--others", "--exclude-standard"]
-    try:
-        listed = subprocess.run(command, check=True, capture_output=True, text=True).stdout.splitlines()
-    except (OSError, subprocess.CalledProcessError):
-        skip = {"build", "dist", "__pycache__"}
-        listed = []
-        for folder, folders, names in os.walk(ROOT):
-            folders[:] = [name for name in folders if name not in skip and not name.startswith(".")]
-            listed += [str((Path(folder) / name).relative_to(ROOT)) for name in names]
-    return sorted({name for name in listed if (ROOT / name).is_file()})
-
-
-FILES = project_files()
-
-
-def read(path: str) -> str:
-    return (ROOT / path).read_text(encoding="utf-8", errors="replace")
 
 
 def core() -> dict[str, str]:
@@ -52,10 +29,6 @@ def core() -> dict[str, str]:
         for path in FILES
         if path.startswith(prefix) and path.endswith((".c", ".h"))
     }
-
-
-def report(faults: list[str]) -> None:
-    assert not faults, "\n" + "\n".join(faults)
 
 
 def test_includes_follow_the_layers() -> None:

@@ -10,11 +10,9 @@ import pytest
 
 sys.path.insert(0, str(Path(__file__).parent))
 import wording
-from test_style import FILES, read, report
+from project import FILES, read, report
 
-PAGES = [
-    p for p in FILES if p.endswith(".md") and ("/" not in p or p.startswith(("docs/", "examples/")))
-]
+PAGES = [p for p in FILES if p.endswith(".md") and ("/" not in p or p.startswith(("docs/", "examples/")))]
 
 
 def test_pages_use_plain_words() -> None:

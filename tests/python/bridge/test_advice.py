@@ -3,12 +3,11 @@
 import re
 import subprocess
 import sys
-from pathlib import Path
 
 import pytest
 import quorate as q
+from checkout import ROOT
 
-ROOT = Path(__file__).parents[2]
 OPTION = re.compile(r'(?:use|with|set|pass|needs?|at least) ([a-z_]+)=("?)([\w.-]+)\2')
 
 

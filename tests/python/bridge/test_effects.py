@@ -16,7 +16,8 @@ import warnings
 
 import pytest
 import quorate as q
-from test_readme import ROOT, lua_environment
+from checkout import ROOT
+from lua_support import lua_environment
 
 PROTOCOLS = [protocol["name"] for protocol in q.protocols()]
 STORES = {

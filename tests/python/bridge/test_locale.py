@@ -10,9 +10,8 @@ import sys
 from pathlib import Path
 
 import pytest
+from checkout import BUILD, ROOT
 
-ROOT = Path(__file__).resolve().parents[2]
-BUILD = Path(os.environ.get("QUORATE_BUILD", ROOT / "build" / "dev"))
 POINTS = {"comma": ",", "momayyez": "\u066b"}  # as in German, and of two bytes, as in Persian
 
 PYTHON = """

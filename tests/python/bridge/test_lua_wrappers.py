@@ -4,12 +4,10 @@ import os
 import re
 import shutil
 import subprocess
-from pathlib import Path
 
 import pytest
+from checkout import BUILD, ROOT
 
-ROOT = Path(__file__).resolve().parents[2]
-BUILD = Path(os.environ.get("QUORATE_BUILD", ROOT / "build/dev")).resolve()
 HEADER = (ROOT / "core/include/quorate.h").read_text(encoding="utf-8")
 END = "/* qrt:declarations end */"
 

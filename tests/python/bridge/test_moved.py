@@ -14,11 +14,12 @@ from pathlib import Path
 
 import pytest
 import quorate as q
+from checkout import ROOT
 from quorate._moved import MOVED
 from quorate.cli import main, parser
 from quorate.cli.families import COMMANDS, FAMILIES
 
-RELEASED = json.loads((Path(__file__).parents[1] / "released/python-0.3.0.json").read_text(encoding="utf-8"))
+RELEASED = json.loads((ROOT / "tests/released/python-0.3.0.json").read_text(encoding="utf-8"))
 PACKAGE = Path(q.__file__).parent
 
 

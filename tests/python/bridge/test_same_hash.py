@@ -8,13 +8,11 @@ import re
 import shutil
 import subprocess
 import sys
-from pathlib import Path
 
 import pytest
+from checkout import BUILD, ROOT
 
-ROOT = Path(__file__).resolve().parents[2]
 SCENARIO = ROOT / "tests" / "scenarios" / "same_hash"
-BUILD = Path(os.environ.get("QUORATE_BUILD", ROOT / "build" / "dev"))
 pytestmark = pytest.mark.quick
 
 

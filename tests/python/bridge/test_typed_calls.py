@@ -10,7 +10,8 @@ from datetime import timedelta
 
 import pytest
 import quorate as q
-from lua_support import ROOT, run_lua
+from checkout import ROOT
+from lua_support import run_lua
 from quorate._bridge.completion import completions
 from quorate._bridge.ffi import hint, lib, text_at
 from quorate.cli import main, parser

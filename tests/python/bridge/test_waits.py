@@ -16,7 +16,7 @@ from pathlib import Path
 import pytest
 import quorate as q
 from live_support import PatientCluster, eventually
-from test_readme import lua_environment
+from lua_support import lua_environment
 
 
 @pytest.mark.parametrize("runtime", ["sim", "live"])

@@ -9,10 +9,10 @@ from pathlib import Path
 
 import pytest
 import quorate as q
+from lua_support import lua_environment
 from quorate._bridge import progress
 from quorate.cli import main
 from quorate.remote import node_command
-from test_readme import lua_environment
 
 LUA = Path(sys.prefix) / "lib" / "lua" / "5.4" / "quorate" / "core.so"
 

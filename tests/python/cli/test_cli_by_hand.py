@@ -3,27 +3,18 @@
 from __future__ import annotations
 
 import json
-import os
 import subprocess
 import sys
 from collections.abc import Iterator
 
 import pytest
+from commands import said
 from live_support import ByHand, by_hand, eventually
 
 
 @pytest.fixture(scope="module")
 def hand(tmp_path_factory: pytest.TempPathFactory) -> Iterator[ByHand]:
     yield from by_hand(tmp_path_factory.mktemp("hand"))
-
-
-def said(hand: ByHand, *words: str, given: bytes = b"", **environment: str) -> tuple[int, bytes, str]:
-    """Exit code, standard output and standard error of a command in the folder of the cluster file."""
-    named = {"QUORATE_KEY": "keys/alice.key", "LC_ALL": "en_US.UTF-8", "PYTHONUTF8": "0", **environment}
-    named["PYTHONPATH"] = os.environ.get("PYTHONPATH", "")
-    command = [sys.executable, "-m", "quorate", *words]
-    done = subprocess.run(command, cwd=hand.folder, env=named, input=given, capture_output=True, timeout=600)
-    return done.returncode, done.stdout, done.stderr.decode()
 
 
 def test_a_missing_key(hand: ByHand) -> None:

@@ -4,12 +4,12 @@ from __future__ import annotations
 
 import runpy
 from itertools import product
-from pathlib import Path
 
 import pytest
 import quorate as q
+from checkout import ROOT
 
-BENCH = runpy.run_path(str(Path(__file__).parents[2] / "bench/availability.py"))
+BENCH = runpy.run_path(str(ROOT / "bench/availability.py"))
 
 
 @pytest.mark.slow

@@ -4,10 +4,10 @@ import runpy
 
 import pytest
 import quorate as q
+from checkout import ROOT
 from live_support import PatientCluster
 from quorate.cli import main
 from sizes import sized
-from test_readme import ROOT
 
 BOTH = pytest.mark.parametrize("protocol", ["raft", "multi-paxos"])
 LEASE = 1.0

@@ -3,12 +3,12 @@
 from __future__ import annotations
 
 import runpy
-from pathlib import Path
 
 import pytest
 import quorate as q
+from checkout import ROOT
 
-BENCH = runpy.run_path(str(Path(__file__).parents[2] / "bench/catch_up.py"))
+BENCH = runpy.run_path(str(ROOT / "bench/catch_up.py"))
 begin, catch_up, cost, slow_down = (BENCH[name] for name in ("begin", "catch_up", "cost", "slow_down"))
 SAVING = pytest.mark.parametrize("protocol", BENCH["WITH_SNAPSHOTS"])
 OFTEN = {"snapshot_threshold": 100, "snapshot_keep": 10}

@@ -9,10 +9,11 @@ from typing import ClassVar
 
 import pytest
 import quorate as q
+from captures import live, whole
+from commands import quorate
 from live_support import PATIENCE, ByHand, eventually
 from quorate._bridge.ffi import lib
 from quorate.remote import node_command
-from test_capture import live, quorate, whole
 
 SECTOR = 512
 START, DAMAGED = lib.QRT_KIND_START, lib.QRT_START_DAMAGED

@@ -3,13 +3,13 @@
 from __future__ import annotations
 
 import runpy
-from pathlib import Path
 
 import pytest
 import quorate as q
+from checkout import ROOT
 from live_support import PatientCluster
 
-BENCH = runpy.run_path(str(Path(__file__).parents[2] / "bench/decline.py"))
+BENCH = runpy.run_path(str(ROOT / "bench/decline.py"))
 
 
 @pytest.mark.slow

@@ -2,7 +2,6 @@
 
 import subprocess
 import sys
-from pathlib import Path
 
 import quorate as q
 
@@ -30,13 +29,10 @@ def test_same_seed_same_hash_and_another_seed_another():
     with q.Cluster("raft", nodes=5, seed=10) as other:
         assert story(other) != first
     script = (
-        "import test_determinism as t, quorate as q\n"
-        "with q.Cluster('raft', nodes=5, seed=9) as c: print(t.story(c))"
+        f"import runpy, quorate as q; story = runpy.run_path({__file__!r})['story']\n"
+        "with q.Cluster('raft', nodes=5, seed=9) as c: print(story(c))"
     )
-    folder = Path(__file__).parent
-    done = subprocess.run(
-        [sys.executable, "-c", script], cwd=folder, capture_output=True, text=True, check=True
-    )
+    done = subprocess.run([sys.executable, "-c", script], capture_output=True, text=True, check=True)
     assert done.stdout.strip() == first
 
 

@@ -6,7 +6,7 @@ import pickle
 import numpy as np
 import pytest
 import quorate as q
-from test_figures import NORMAL, flights
+from timings import NORMAL, flights
 
 REGIONS = {"virginia": [1], "oregon": [2], "ireland": [3], "tokyo": [4], "sao-paulo": [5]}
 MATRIX = [

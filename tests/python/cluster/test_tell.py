@@ -8,7 +8,7 @@ from itertools import groupby
 import pytest
 import quorate as q
 from live_support import PatientCluster
-from test_view import model_of
+from viewing import model_of
 
 
 def test_a_run_is_followed():

@@ -14,9 +14,7 @@ from pathlib import Path
 
 import pytest
 import quorate as q
-
-ROOT = Path(__file__).resolve().parents[2]
-BUILD = Path(os.environ.get("QUORATE_BUILD", ROOT / "build/dev"))
+from checkout import BUILD, ROOT
 
 
 def module(path: Path):

@@ -17,6 +17,7 @@ from pathlib import Path
 
 import pytest
 import quorate as q
+from checkout import ROOT
 from live_support import PATIENCE, ByHand, by_hand, eventually, ports, transfer
 from quorate.remote import node_command
 
@@ -668,7 +669,7 @@ def test_missing_file(tmp_path: Path) -> None:
 def test_what_is_read_and_written_is_toml(tmp_path: Path) -> None:
     """Any TOML reader accepts the files that our reader accepts, and those that keygen writes."""
     tomllib = pytest.importorskip("tomllib")
-    corpus = Path(__file__).parents[1] / "fuzz" / "corpus" / "fuzz_deploy_file"
+    corpus = ROOT / "tests/fuzz" / "corpus" / "fuzz_deploy_file"
     text = (corpus / "whole.toml").read_text(encoding="utf-8")
     read = tomllib.loads(text)
     assert read["cluster"]["sessions"] == 1000
@@ -688,7 +689,7 @@ def test_what_is_read_and_written_is_toml(tmp_path: Path) -> None:
 
 def test_over_namespaces() -> None:
     """Three nodes with an address each; the leader's cable is cut. Where namespaces may be made."""
-    script = Path(__file__).parents[2] / "examples" / "namespaces.sh"
+    script = ROOT / "examples" / "namespaces.sh"
     program = Path(sys.executable).with_name("quorate")
     given = {**os.environ, "QUORATE": str(program)}
     if not program.exists() or not shutil.which("ip"):

@@ -13,7 +13,7 @@ from pathlib import Path
 import pytest
 import quorate as q
 from live_support import PATIENCE, ByHand, by_hand, eventually, ports, transfer
-from test_live_observe import page
+from observing import page
 
 
 class Growing(ByHand):

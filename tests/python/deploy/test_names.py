@@ -11,6 +11,7 @@ from pathlib import Path
 
 import pytest
 import quorate as q
+from checkout import SUPPORT
 from live_support import PATIENCE, ByHand, eventually, ports
 from quorate.remote import node_command
 
@@ -77,10 +78,10 @@ def on_a_host(tmp_path: Path, begin: str, flags: str, *names: str) -> None:
     shell = ["unshare", flags, "sh", "-ec"]
     if subprocess.run([*shell, BEGIN + begin, "sh", hosts], capture_output=True).returncode:
         pytest.skip("this user makes no namespaces here")
-    line = [sys.executable, "-c", f"import test_names; test_names.serve(*{names})"]
+    line = [sys.executable, "-c", f"import runpy; runpy.run_path({__file__!r})['serve'](*{names})"]
     done = subprocess.run(
         [*shell, f'{BEGIN}{begin}exec "$@"', "sh", hosts, *line],
-        cwd=Path(__file__).parent,
+        cwd=SUPPORT,
         capture_output=True,
         text=True,
     )
@@ -112,7 +113,10 @@ def test_a_name_that_nobody_knows(tmp_path: Path) -> None:
 
 def test_names_have_no_case(tmp_path: Path) -> None:
     """A cluster on localhost needs no keys, and two nodes cannot share an endpoint."""
-    file, text = tmp_path / "cluster.toml", '[cluster]\nname = "a"\n[node.1]\nendpoint = "tcp://LocalHost:%d"\n'
+    file, text = (
+        tmp_path / "cluster.toml",
+        '[cluster]\nname = "a"\n[node.1]\nendpoint = "tcp://LocalHost:%d"\n',
+    )
     [port] = ports(1)
     file.write_text(text % port, encoding="utf-8")
     subprocess.run(node_command("format", file, 1), check=True, capture_output=True)

@@ -12,8 +12,8 @@ from pathlib import Path
 import pytest
 import quorate as q
 from live_support import PATIENCE, ByHand, by_hand, eventually, ports
+from observing import lines, samples
 from quorate.remote import node_command
-from test_live_observe import lines, samples
 
 
 @pytest.fixture

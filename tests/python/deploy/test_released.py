@@ -15,10 +15,11 @@ from pathlib import Path
 
 import pytest
 import quorate as q
+from checkout import ROOT
 from live_support import PATIENCE, ByHand, by_hand, eventually, ports
 from quorate.remote import node_command
 
-ARCHIVES = sorted((Path(__file__).parents[1] / "released").glob("*.tar.xz"))
+ARCHIVES = sorted((ROOT / "tests/released").glob("*.tar.xz"))
 
 
 @pytest.fixture(scope="module", params=ARCHIVES, ids=lambda path: path.name.removesuffix(".tar.xz"))

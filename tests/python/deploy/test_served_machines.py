@@ -10,8 +10,8 @@ from pathlib import Path
 import pytest
 import quorate as q
 from live_support import PATIENCE, eventually
+from machines_by_hand import Served
 from quorate._system import system
-from test_live_machines import Served
 
 
 class Fragile(Served):

@@ -11,9 +11,9 @@ from pathlib import Path
 
 import pytest
 import quorate as q
+from commands import said
 from live_support import PATIENCE, ByHand, by_hand, eventually, ports
 from quorate.remote import node_command
-from test_cli_by_hand import said
 
 
 @pytest.fixture

@@ -10,10 +10,10 @@ from pathlib import Path
 from typing import Any
 
 import pytest
+from checkout import ROOT
 
 pytest.importorskip("matplotlib").use("Agg")
 
-ROOT = Path(__file__).resolve().parents[2]
 COURSE = ROOT / "examples" / "course"
 Lesson = runpy.run_path(str(COURSE / "store_outputs.py"))["Lesson"]
 

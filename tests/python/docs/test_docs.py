@@ -15,10 +15,12 @@ from pathlib import Path
 
 import pytest
 import quorate as q
+from checkout import ROOT
 from live_support import ByHand, by_hand, eventually
+from lua_support import lua_environment
+from manual import DOCS, MANUAL, blocks, name_of
 from quorate.cli import main, parser
 from quorate.remote import node_command
-from test_readme import DOCS, MANUAL, ROOT, blocks, lua_environment, name_of
 
 DEPLOY = ROOT / "docs/guides/deploy.md"
 LUA = ROOT / "docs/reference/lua.md"

@@ -1,13 +1,12 @@
 """The notebook runs from top to bottom, and shows what it promises."""
 
-from pathlib import Path
-
 import pytest
+from checkout import ROOT
 
 nbformat = pytest.importorskip("nbformat")
 nbclient = pytest.importorskip("nbclient")
 pytest.importorskip("ipykernel")
-NOTEBOOK = Path(__file__).resolve().parents[2] / "examples" / "first-hour.ipynb"
+NOTEBOOK = ROOT / "examples" / "first-hour.ipynb"
 
 
 def test_progress_is_one_quiet_line():

@@ -3,11 +3,10 @@
 import csv
 import json
 import re
-from pathlib import Path
 
 import pytest
 import quorate as q
-from test_history import data
+from checkout import ROOT, data
 
 pytest.importorskip("pandas")
 pytest.importorskip("matplotlib").use("Agg")
@@ -15,7 +14,6 @@ from matplotlib import pyplot as plt  # noqa: E402
 
 pytestmark = pytest.mark.slow
 
-ROOT = Path(__file__).resolve().parents[2]
 PAPERS = ROOT / "examples" / "papers"
 
 

@@ -13,23 +13,11 @@ from pathlib import Path
 
 import pytest
 import quorate as q
+from checkout import ROOT
+from lua_support import lua_environment
+from manual import DOCS, FIRST_CLUSTER, MANUAL, README, blocks, name_of
 
-ROOT = Path(__file__).resolve().parents[2]
-README = ROOT / "README.md"
-FIRST_CLUSTER = ROOT / "docs/start/first-cluster.md"
-MANUAL = sorted((ROOT / "docs").glob("*/*.md"))
-DOCS = [README, *MANUAL]
 SHOWN = {"readme": README, "failover": FIRST_CLUSTER}  # examples that a page shows with their output
-
-
-def name_of(page: Path) -> str:
-    """The id of a page in the names of tests: guides/plans.md."""
-    return page.relative_to(ROOT).as_posix().removeprefix("docs/")
-
-
-def blocks(path: Path, language: str) -> list[str]:
-    """The fenced blocks of a page in one language."""
-    return re.findall(rf"^```{language}\n(.*?)^```$", path.read_text(encoding="utf-8"), re.M | re.S)
 
 
 def run(command: list[str], **environment: str) -> str:
@@ -39,16 +27,6 @@ def run(command: list[str], **environment: str) -> str:
     )
     assert done.returncode == 0, done.stderr
     return done.stdout
-
-
-def lua_environment() -> dict[str, str]:
-    """The environment in which Lua finds the sources and the built module. Skips if the module is not
-    built.
-    """
-    module = Path(os.environ.get("QUORATE_BUILD", ROOT / "build/dev")) / "lua"
-    if not shutil.which("lua5.4") or not (module / "quorate/core.so").exists():
-        pytest.skip("no lua5.4, or the Lua module is not built")
-    return {"LUA_PATH": f"{ROOT}/lua/?.lua;{ROOT}/lua/?/init.lua;;", "LUA_CPATH": f"{module}/?.so;;"}
 
 
 @pytest.mark.parametrize(("example", "page"), SHOWN.items(), ids=list(SHOWN))

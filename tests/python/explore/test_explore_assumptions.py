@@ -7,10 +7,11 @@ from pathlib import Path
 
 import pytest
 import quorate as q
+from checkout import ROOT
 from quorate._user.locate import loaded
 from quorate.cli import main
 
-abd = loaded(str(Path(__file__).parents[2] / "examples" / "register.py"))
+abd = loaded(str(ROOT / "examples" / "register.py"))
 
 
 class Counting(q.Node):

@@ -11,13 +11,14 @@ from typing import Any, ClassVar
 
 import pytest
 import quorate as q
+from checkout import ROOT
 from quorate._bridge import progress
 from quorate._user.canonical import Form
 from quorate._user.locate import class_of, loaded
 from quorate.cli import main
 from quorate.museum.paxos import FirstValue, Synod
 
-EXAMPLES = Path(__file__).parents[2] / "examples"
+EXAMPLES = ROOT / "examples"
 RIVALS = ["a", "b"]
 
 

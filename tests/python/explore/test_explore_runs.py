@@ -8,6 +8,7 @@ from pathlib import Path
 
 import pytest
 import quorate as q
+from checkout import ROOT
 from quorate.cli import main
 
 RIVALS = {"protocol": "paxos", "proposals": ["a", "b"]}
@@ -203,6 +204,6 @@ def test_a_run_that_the_simulator_does_not_repeat_is_not_hidden():
 
 def test_no_longer_than_a_shrunk_run():
     """bench/shortest.py has all six bugs."""
-    bench = runpy.run_path(str(Path(__file__).parents[2] / "bench/shortest.py"))
+    bench = runpy.run_path(str(ROOT / "bench/shortest.py"))
     _, search, campaign, _ = bench["measure"]("refuse-after-yes", seeds=1, shrunk=1)
     assert search == 6 <= campaign

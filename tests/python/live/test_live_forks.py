@@ -9,10 +9,10 @@ import sys
 from pathlib import Path
 
 import pytest
-from test_live_processes import APART, cluster
+from checkout import SUPPORT
+from live_processes import APART, cluster
 
 ALL = ("inproc", *APART)
-HERE = Path(__file__).parent
 BEGIN = """
 import os, signal, sys, time
 import quorate as q
@@ -38,7 +38,7 @@ def run(program: str, *arguments: str) -> str:
         capture_output=True,
         text=True,
         timeout=600,
-        cwd=HERE,
+        cwd=SUPPORT,
     )
     assert done.returncode == 0, done.stderr
     return done.stdout

@@ -3,15 +3,14 @@
 from __future__ import annotations
 
 import signal
-import sys
-from collections.abc import Sequence
 from pathlib import Path
 
 import pytest
 import quorate as q
 from live_machines import Sum
-from live_support import PATIENCE, ByHand, PatientCluster, eventually
-from test_live_processes import pids, state
+from live_processes import pids, state
+from live_support import PATIENCE, PatientCluster, eventually
+from machines_by_hand import Served
 
 try:
     q.Cluster("raft", runtime="live").close()
@@ -76,18 +75,6 @@ def test_threads_are_not_for_python():
     """The refusal says what to do."""
     with pytest.raises(q.UnsupportedError, match='use transport="tcp" or "ipc"'):
         PatientCluster("raft", machine=Sum, runtime="live")
-
-
-class Served(ByHand):
-    """Each node is a Python with a machine of its own."""
-
-    machine = "Sum"
-
-    def command(self, verb: str, node: int, *options: str) -> Sequence[str]:
-        if verb != "run":
-            return super().command(verb, node, *options)
-        program = Path(__file__).with_name("live_machines.py")
-        return [sys.executable, str(program), str(self.file), str(node), self.machine]
 
 
 class Stuck(Served):

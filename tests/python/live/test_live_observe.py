@@ -13,8 +13,10 @@ from pathlib import Path
 
 import pytest
 import quorate as q
+from checkout import ROOT
 from live_protocols import Notebook
 from live_support import PATIENCE, STEADY, ByHand, PatientCluster, ports
+from observing import lines, page, samples
 from prometheus_client.parser import text_string_to_metric_families
 
 try:
@@ -22,20 +24,11 @@ try:
 except q.UnsupportedError as error:  # a build without the live runtime
     pytest.skip(str(error), allow_module_level=True)
 
-ROOT = Path(__file__).resolve().parents[2]
 TRANSPORTS = ("inproc", "tcp")
-LINE = re.compile(r"\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d\.\d{6}Z (error|warn|info|debug) (n\d+|cluster) \S.*")
 
 
 def live(transport: str = "tcp", kind: str | type[q.Node] = "raft", **options: object) -> q.Cluster:
     return PatientCluster(kind, nodes=3, runtime="live", transport=transport, **options)
-
-
-def lines(text: str) -> list[str]:
-    """What the log says, without its times; every line has the form that the page promises."""
-    found = text.splitlines()
-    assert all(LINE.fullmatch(line) for line in found), text
-    return [line.split(" ", 1)[1] for line in found]
 
 
 def calm(text: str) -> list[str]:
@@ -122,22 +115,6 @@ def test_what_cannot_be_is_said(options: dict[str, object], reason: str):
     for transport in ("inproc",) if "runtime" in options else TRANSPORTS:
         with pytest.raises(q.QuorateError, match=reason):
             PatientCluster("raft", **{"runtime": "live", "transport": transport, **options})
-
-
-def page(port: int) -> str:
-    with urllib.request.urlopen(f"http://127.0.0.1:{port}/metrics", timeout=PATIENCE) as answer:
-        assert answer.headers["Content-Type"].startswith("text/plain; version=0.0.4")
-        return answer.read().decode()
-
-
-def samples(port: int) -> dict[tuple[str, str], float]:
-    """By name and node (or reason), as Prometheus's own parser reads them."""
-    found = {}
-    for family in text_string_to_metric_families(page(port)):
-        assert family.documentation.endswith(".") and family.type in ("gauge", "counter")
-        for sample in family.samples:
-            found[sample.name, sample.labels.get("reason", sample.labels.get("node", ""))] = sample.value
-    return found
 
 
 @pytest.mark.parametrize("transport", TRANSPORTS)

@@ -14,46 +14,12 @@ from pathlib import Path
 
 import pytest
 import quorate as q
+from checkout import ROOT
+from live_processes import APART, children, cluster, own_things, pids, state
 from live_support import PATIENCE, PatientCluster, eventually
+from lua_support import lua_environment
+from manual import FIRST_CLUSTER, blocks
 from sizes import LONG_FORM
-from test_readme import FIRST_CLUSTER, ROOT, blocks, lua_environment
-
-APART = ("ipc", "tcp")
-
-
-def cluster(transport: str, **options: object) -> q.Cluster:
-    """A cluster of processes, or a skip where the build has no live runtime."""
-    try:
-        return PatientCluster("raft", runtime="live", transport=transport, **options)
-    except q.UnsupportedError as error:
-        pytest.skip(str(error))
-
-
-def state(pid: int) -> str:
-    """The process's state as Linux has it: "S", "R", "T"; "" if it is gone or a zombie."""
-    try:
-        found = Path(f"/proc/{pid}/stat").read_text(encoding="utf-8").rpartition(")")[2].split()[0]
-    except (FileNotFoundError, ProcessLookupError):
-        return ""
-    return "" if found in "ZX" else found
-
-
-def pids(c: q.Cluster) -> list[int]:
-    """Of all nodes."""
-    return [n.pid for n in c.status().nodes]
-
-
-def children() -> set[int]:
-    """Our own processes of the node program, the janitor among them."""
-    found = set()
-    for task in Path("/proc/self/task").iterdir():
-        found |= {int(pid) for pid in (task / "children").read_text(encoding="utf-8").split()}
-    return found
-
-
-def own_things() -> tuple[int, int, set[int]]:
-    """Descriptors, threads and children of this process."""
-    return len(os.listdir("/proc/self/fd")), len(os.listdir("/proc/self/task")), children()
 
 
 def assert_all_held(printed: str) -> None:

@@ -12,11 +12,11 @@ from pathlib import Path
 
 import pytest
 import quorate as q
+from live_processes import own_things, pids, state
 from live_protocols import Notebook
 from live_support import PatientCluster, eventually
 from quorate._user import live_node as livenode
 from quorate._user.locate import class_of
-from test_live_processes import own_things, pids, state
 
 try:
     q.Cluster("raft", runtime="live").close()

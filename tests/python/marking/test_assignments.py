@@ -4,12 +4,11 @@ from __future__ import annotations
 
 import os
 import runpy
-from pathlib import Path
 
 import pytest
 import quorate as q
+from checkout import ROOT
 
-ROOT = Path(__file__).parents[2]
 ASSIGNMENTS = ROOT / "examples/assignments"
 long = pytest.mark.skipif(not os.environ.get("QUORATE_LONG"), reason="only with QUORATE_LONG=1")
 

@@ -10,10 +10,10 @@ from pathlib import Path
 
 import pytest
 import quorate as q
+from hand_ins import ANSWERS, NODE, PROPOSE, SMALL, examined, write
+from lua_support import lua_environment
 from quorate._marking.exam import read_exam
 from quorate._user.locate import load_file
-from test_marking import ANSWERS, NODE, PROPOSE, SMALL, examined, write
-from test_readme import lua_environment
 
 ONE = SMALL + "seeds = 1\n"
 SPREAD = "seeds, workload = 2, {'clients': 4, 'think': '300ms'}\n"

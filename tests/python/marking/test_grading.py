@@ -4,13 +4,13 @@ from __future__ import annotations
 
 import json
 import re
-from pathlib import Path
 
 import pytest
 import quorate as q
+from checkout import ROOT
 from quorate.cli import main
 
-CASES = json.loads((Path(__file__).parents[1] / "scenarios/grades.json").read_text(encoding="utf-8"))["cases"]
+CASES = json.loads((ROOT / "tests/scenarios/grades.json").read_text(encoding="utf-8"))["cases"]
 
 
 def protocol(what: str, checkers: str):

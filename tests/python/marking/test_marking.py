@@ -14,22 +14,17 @@ from pathlib import Path
 
 import pytest
 import quorate as q
+from hand_ins import ANSWERS, NODE, PROPOSE, SMALL, examined, write
+from lua_support import lua_environment
 from program_support import virtual
 from quorate._marking import hand_ins, processes
 from quorate._marking.exam import read_exam
 from quorate._marking.usage import Usage
-from quorate._runs.campaigns import Campaign
-from quorate._runs.user_runs import OwnRuns
 from quorate._user.unheard import unheard
 from quorate.cli import main
-from test_readme import lua_environment
 
 SHORT = {"seeds": 2, "events": 200}
-NODE = "import quorate as q\nclass P(q.Node):\n"
-PROPOSE = "    def on_propose(self, value, ticket):\n        "
-ANSWERS = NODE + '    judged_by = ""\n' + PROPOSE + "self.reply(ticket)\n"
 DECIDES = NODE + PROPOSE + "self.decide(self.random.randrange(1, 2**40), value); self.reply(ticket)\n"
-SMALL = 'nodes, seeds, events = 3, 3, 1\nworkload = {"clients": 1, "think": "500ms"}\n'
 SAME_TOTAL = '''
 def same_total(run):
     """All nodes know the same total."""
@@ -48,21 +43,6 @@ class Counter(q.Node):
     def on_message(self, sender, message):
         self.state["total"] += 1
 """
-
-
-def write(folder: Path, files: dict[str, str]) -> list[Path]:
-    for name, text in files.items():
-        (folder / name).parent.mkdir(parents=True, exist_ok=True)
-        (folder / name).write_text(text, encoding="utf-8")
-    return [folder / name for name in files]
-
-
-def examined(folder: Path, exam: str, kind: type[q.Node]) -> q.Grade:
-    """The rules of an exam, without the processes."""
-    found = read_exam({"checks": str(write(folder, {"exam.py": SMALL + exam})[0])})
-    kind = type("Examined", (kind,), {**found.declared(), "__qualname__": "<locals>.Examined"})
-    report = Campaign(found.spec("hand-in"), OwnRuns(kind, found.properties)).run().report
-    return q._runs.grading.grade_of(report)
 
 
 # --- points ---

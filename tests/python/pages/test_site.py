@@ -9,8 +9,9 @@ from urllib.parse import unquote, urlsplit
 
 import pytest
 from browser import Browser
+from checkout import ROOT
 
-SITE = Path(__file__).parents[2] / "build/site"
+SITE = ROOT / "build/site"
 PLAY = SITE / "play.html"
 if not (SITE / "index.html").exists():
     pytest.skip("there is no website in build/site: make site", allow_module_level=True)

@@ -2,9 +2,6 @@
 
 from __future__ import annotations
 
-import base64
-import gzip
-import json
 import pickle
 import re
 from collections.abc import Iterator
@@ -19,6 +16,7 @@ from browser import Browser
 from live_support import PatientCluster
 from quorate._results.trace import COLUMNS
 from quorate.cli import main
+from viewing import model_of
 
 PROTOCOLS = [row["name"] for row in q.protocols() if row["name"] != "null"]
 
@@ -28,13 +26,6 @@ def browser() -> Iterator[Browser]:
     one = Browser()
     yield one
     one.close()
-
-
-def model_of(page: str) -> dict[str, Any]:
-    """The data that a page carries."""
-    packed = re.search(r'id="model">([^<]*)<', page)
-    assert packed
-    return json.loads(gzip.decompress(base64.b64decode(packed[1])))
 
 
 def short_run(protocol: str) -> q.Trace:

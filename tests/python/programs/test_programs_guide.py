@@ -2,12 +2,12 @@
 
 import runpy
 import shutil
-from pathlib import Path
 
 import pytest
+from checkout import ROOT
 from program_support import LONG, virtual
 
-BENCH = runpy.run_path(str(Path(__file__).parents[2] / "bench/challenges.py"))
+BENCH = runpy.run_path(str(ROOT / "bench/challenges.py"))
 COMMANDS = {
     BENCH["value_of"](flags, "--bin") + " fails" * fails: (flags, fails)
     for flags, fails in BENCH["commands"]()

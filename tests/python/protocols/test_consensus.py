@@ -10,9 +10,9 @@ from pathlib import Path
 
 import pytest
 import quorate as q
+from checkout import ROOT
 from quorate._runs.campaigns import run_file
 
-ROOT = Path(__file__).resolve().parents[2]
 PROTOCOLS = ["paxos", "floodset", "benor"]
 
 

@@ -2,12 +2,12 @@
 
 import asyncio
 import re
-from pathlib import Path
 
 import pytest
 import quorate as q
+from checkout import ROOT
 
-PAGE = (Path(__file__).resolve().parents[2] / "docs/protocols/elections.md").read_text(encoding="utf-8")
+PAGE = (ROOT / "docs/protocols/elections.md").read_text(encoding="utf-8")
 PROTOCOLS = ("timestamp", "bully", "ring")
 
 

@@ -1,12 +1,12 @@
 """Primary-backup from Python: the client of every protocol, its modes, its campaign and its mistakes."""
 
 import re
-from pathlib import Path
 
 import pytest
 import quorate as q
+from checkout import ROOT
 
-PAGE = (Path(__file__).resolve().parents[2] / "docs/protocols/primary-backup.md").read_text(encoding="utf-8")
+PAGE = (ROOT / "docs/protocols/primary-backup.md").read_text(encoding="utf-8")
 
 
 def test_the_client_runs_on_it_unchanged():

@@ -2,15 +2,15 @@
 
 import os
 import runpy
-from pathlib import Path
 from typing import ClassVar
 
 import pytest
 import quorate as q
+from checkout import ROOT
 from quorate import textbook
 from quorate.textbook.pbft_byzantine import Colluding, Forging
 
-BENCH = Path(__file__).parents[2] / "bench"
+BENCH = ROOT / "bench"
 SWIM, PBFT, SHELF = (runpy.run_path(str(BENCH / f"{name}.py")) for name in ("swim", "pbft", "textbook"))
 LONG = bool(os.environ.get("QUORATE_LONG"))
 long_only = pytest.mark.skipif(not LONG, reason="needs QUORATE_LONG=1")

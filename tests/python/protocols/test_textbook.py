@@ -8,9 +8,9 @@ from pathlib import Path
 
 import pytest
 import quorate as q
+from checkout import ROOT
 from quorate import textbook
 
-ROOT = Path(__file__).parents[2]
 BENCH = runpy.run_path(str(ROOT / "bench/textbook.py"))
 LONG = bool(os.environ.get("QUORATE_LONG"))
 SEARCHED = [classic for classic in textbook.MISTAKES if hasattr(classic, "bounds")]

@@ -4,12 +4,12 @@ from __future__ import annotations
 
 import runpy
 import shutil
-from pathlib import Path
 
 import pytest
 import quorate as q
+from checkout import ROOT
 
-STALENESS = runpy.run_path(str(Path(__file__).resolve().parents[2] / "bench/staleness.py"))
+STALENESS = runpy.run_path(str(ROOT / "bench/staleness.py"))
 KEY = "k"
 FIRST, SECOND, THIRD, FALLBACK, LAST = (
     int(name[1:]) for name in q.Ring([f"n{n}" for n in range(1, 6)], vnodes=16).replicas(KEY, 5)

@@ -2,40 +2,12 @@
 
 import math
 import random
-from statistics import NormalDist
 
 import numpy as np
 import pytest
 import quorate as q
-from test_history import data
-
-
-def silences(protocol: str, seeds: range, **options: object) -> list[float]:
-    """How long the first candidate had not heard its crashed leader, in ms."""
-    found = []
-    for seed in seeds:
-        with q.Cluster(
-            protocol,
-            nodes=5,
-            seed=seed,
-            election_timeout="150ms",
-            heartbeat_interval="10ms",
-            delay="1ms",
-            jitter="0ms",
-            **options,
-        ) as c:
-            c.apply(q.Plan().every(3.01, "crash", node="leader", for_=0.5))
-            c.run(120)
-            t = c.trace
-            code = {name: number for number, name in t.kinds.items()}
-            kind, time, node, peer = t["kind"], t["time"] / 1e6, t["node"], t["peer"]
-            for crash in np.flatnonzero(kind == code["crash"]):
-                stands = crash + np.flatnonzero(kind[crash : crash + 5000] == code["role"])
-                if len(stands):
-                    first = stands[0]
-                    sent = (kind[:first] == code["receive"]) & (peer[:first] == node[crash])
-                    found.append(time[first] - time[np.flatnonzero(sent & (node[:first] == node[first]))[-1]])
-    return found
+from checkout import data
+from timings import NORMAL, flights, silences
 
 
 @pytest.mark.parametrize(
@@ -105,7 +77,6 @@ def test_keys_follow_zipf(skew):
     assert ((found - expected) ** 2 / expected).sum() < 50  # chi-square of 19 degrees: one in 10,000
 
 
-NORMAL = NormalDist()
 SPREADS = {  # of a link, in ms: its options or a plan's delay, and the time for a share of messages
     "uniform": ({"delay": "1ms", "jitter": "0.5ms"}, lambda share: 1 + 0.5 * share),
     "normal": ({"delay": "1ms", "jitter": "0.2ms"}, lambda share: 1 + 0.2 * NORMAL.inv_cdf(share)),
@@ -118,19 +89,6 @@ SPREADS = {  # of a link, in ms: its options or a plan's delay, and the time for
     "a plan's weibull": (["2ms", 0.7], lambda share: 2 * (-math.log(1 - share)) ** (1 / 0.7)),
     "a plan's lognormal": (["2ms", 1], lambda share: 2 * math.exp(NORMAL.inv_cdf(share))),
 }
-
-
-def flights(plan: q.Plan | None = None, **options: object) -> tuple[np.ndarray, int]:
-    """The ms for which each message was under way, and how many were sent."""
-    with q.Cluster("raft", nodes=3, seed=1, check=False, election_timeout="1s", **options) as c:
-        if plan:
-            c.apply(plan)
-        c.run(200)
-        t = c.trace
-        kinds = {name: t["kind"] == number for number, name in t.kinds.items()}
-        sent = dict(zip(t["link"][kinds["send"]], t["time"][kinds["send"]], strict=True))
-        came = zip(t["link"][kinds["receive"]], t["time"][kinds["receive"]], strict=True)
-        return np.array([(time - sent[link]) / 1e6 for link, time in came]), len(sent)
 
 
 @pytest.mark.slow

@@ -5,22 +5,12 @@ import os
 import random
 import re
 import subprocess
-import sys
 import time
-from pathlib import Path
 
 import pytest
 import quorate as q
-
-
-def data(relative: str) -> Path:
-    """A file or folder of the shared test data, or a skip that says so."""
-    roots = [os.environ.get("QUORATE_DATA"), *(p / "shared/data" for p in Path(__file__).resolve().parents)]
-    for root in filter(None, roots):
-        path = Path(root) / relative
-        if path.exists():
-            return path
-    pytest.skip(f"{relative} is not here; set QUORATE_DATA")
+from checkout import data
+from commands import check
 
 
 def test_published_verdicts():
@@ -120,13 +110,6 @@ def test_budget_is_honoured():
 
 WRITE = "{:process 0, :type :invoke, :f :write, :value %s}\n{:process 0, :type :ok, :f :write, :value %s}\n"
 READ = "{:process :r, :type :invoke, :f :read, :value nil}\n{:process :r, :type :ok, :f :read, :value %s}\n"
-
-
-def check(*arguments: object, given: bytes = b"") -> tuple[int, str, str]:
-    """Exit code, standard output and standard error of `quorate check`."""
-    command = [sys.executable, "-m", "quorate", "check", *map(str, arguments)]
-    done = subprocess.run(command, input=given, capture_output=True, check=False)
-    return done.returncode, done.stdout.decode(), done.stderr.decode()
 
 
 def test_every_file_is_judged(tmp_path):

@@ -8,7 +8,8 @@ import random
 
 import pytest
 import quorate as q
-from test_history import check, data
+from checkout import data
+from commands import check
 
 LEVELS = ["read-uncommitted", "read-committed", "snapshot-isolation", "serializable", "strict-serializable"]
 

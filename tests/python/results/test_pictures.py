@@ -11,8 +11,8 @@ from typing import Any
 import pytest
 import quorate as q
 from browser import Browser
+from checkout import ROOT
 
-ROOT = Path(__file__).resolve().parents[2]
 PROTOCOLS = [row["name"] for row in q.protocols() if row["name"] != "null"]
 LESSONS = [path for path in (ROOT / "examples/course").glob("*.ipynb") if b'.trace"' in path.read_bytes()]
 

@@ -10,6 +10,7 @@ from xml.etree import ElementTree
 
 import pytest
 import quorate as q
+from checkout import ROOT
 from quorate.cli import main
 
 
@@ -323,6 +324,6 @@ def test_a_cluster_that_only_counts_events_says_what_is_missing():
 @pytest.mark.slow
 def test_the_benchmark_runs():
     pytest.importorskip("matplotlib")
-    script = Path(__file__).resolve().parents[2] / "bench/plot.py"
+    script = ROOT / "bench/plot.py"
     done = subprocess.run([sys.executable, script, "10000"], capture_output=True, text=True, check=True)
     assert done.stdout.startswith("10000 operations") and "PNG" in done.stdout

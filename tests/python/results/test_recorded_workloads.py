@@ -8,8 +8,8 @@ import random
 
 import pytest
 import quorate as q
+from checkout import data
 from quorate.cli import main
-from test_history import data
 
 
 def text(*steps):

@@ -9,11 +9,10 @@ from pathlib import Path
 
 import pytest
 import quorate as q
+from checkout import BUILD, ROOT
 from quorate._results.display import report_html, report_text
 
-ROOT = Path(__file__).resolve().parents[2]
 SCRIPTS = sorted((ROOT / "tests/scenarios/reports").glob("*.py"))
-BUILD = Path(os.environ.get("QUORATE_BUILD", ROOT / "build" / "dev"))
 
 
 def printed(*command: str, **environment: str) -> str:

@@ -5,7 +5,7 @@ from concurrent.futures import ThreadPoolExecutor
 
 import pytest
 import quorate as q
-from test_figures import silences
+from timings import silences
 
 
 class Shout(q.Node):

@@ -13,6 +13,7 @@ from pathlib import Path
 
 import pytest
 import quorate as q
+from checkout import ROOT
 from quorate.cli import main
 
 
@@ -198,7 +199,7 @@ def test_the_commands_repeat_a_run_of_lua(tmp_path, capfd):
     """Lua has written the run file, and the class and the properties are in a Lua file."""
     if not shutil.which("lua5.4"):
         pytest.skip("no lua5.4")
-    source = (Path(__file__).parents[1] / "lua/test_own_runs.lua").read_text(encoding="utf-8")
+    source = (ROOT / "tests/lua/test_own_runs.lua").read_text(encoding="utf-8")
     own, program = tmp_path / "first_wins.lua", tmp_path / "campaign.lua"
     own.write_text(source.partition("[[\n")[2].partition("]]")[0], encoding="utf-8")
     program.write_text(

@@ -10,7 +10,8 @@ import sys
 import pytest
 import quorate as q
 import quorate.testing
-from test_readme import ROOT, blocks
+from checkout import ROOT
+from manual import blocks
 
 pytest_plugins = ["pytester"]
 

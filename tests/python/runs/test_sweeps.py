@@ -6,10 +6,10 @@ import re
 import subprocess
 import sys
 from concurrent.futures import Executor, Future, ProcessPoolExecutor
-from pathlib import Path
 
 import pytest
 import quorate as q
+from checkout import ROOT
 
 PLAN = q.Plan().every(1.0, "crash", node="leader", for_="300ms")
 OVER = {"delay": ["1ms", "5ms"], "election_timeout": ["50ms", "100ms", "200ms"]}
@@ -444,7 +444,7 @@ def test_times_are_numbers_or_texts():
 
 
 def test_the_sweep_of_the_page_fits_in_eight_lines():
-    page = Path(__file__).parents[2] / "docs/guides/sweeps.md"
+    page = ROOT / "docs/guides/sweeps.md"
     example = page.read_text(encoding="utf-8").split("```python\n")[1].split("```")[0]
     assert len([line for line in example.splitlines() if line.strip()]) <= 8
 

@@ -2,15 +2,14 @@
 
 import runpy
 import shutil
-from pathlib import Path
 
 import pytest
 import quorate as q
+from checkout import ROOT
 from live_support import PatientCluster
 from sharded import keys_of, place, unfinished
 from sizes import sized
 
-ROOT = Path(__file__).parents[2]
 KEYS = keys_of(0, 64)  # shard 1 has slot 0 at first
 KEY, TARGET = KEYS[0], (4, 5, 6)
 both = pytest.mark.parametrize("protocol", ["raft", "multi-paxos"])

@@ -3,14 +3,14 @@
 import re
 import runpy
 from collections import Counter
-from pathlib import Path
 
 import pytest
 import quorate as q
+from checkout import ROOT
 from sharded import place
 from sizes import sized
 
-BENCH = runpy.run_path(str(Path(__file__).parents[2] / "bench/takeover.py"))
+BENCH = runpy.run_path(str(ROOT / "bench/takeover.py"))
 KEYS = {f"mine{i}": str(i) for i in range(24)}
 BOTH = pytest.mark.parametrize("protocol", ["raft", "multi-paxos"])
 

@@ -10,13 +10,13 @@ import subprocess
 import sys
 import tempfile
 import warnings
-from pathlib import Path
 from typing import Any
 
 import pytest
 import quorate as q
+from checkout import ROOT
 
-PROGRAMS = Path(__file__).parents[1] / "programs"
+PROGRAMS = ROOT / "tests/programs"
 LONG = bool(os.environ.get("QUORATE_LONG"))
 PYTHON = [sys.executable, "-S", "-I"]
 BUILDERS = {".c": ["cc", "-pthread"], ".go": ["go", "build"], ".rs": ["rustc", "--edition=2021"]}

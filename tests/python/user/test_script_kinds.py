@@ -4,15 +4,15 @@ import json
 import math
 import pickle
 import statistics
-from pathlib import Path
 
 import pytest
 import quorate as q
+from checkout import ROOT
 from live_support import PatientCluster
 from quorate._user.byzantine import mixed
 from quorate._user.locate import loaded
 
-EXAMPLES = Path(__file__).parents[2] / "examples"
+EXAMPLES = ROOT / "examples"
 abd, bracha, gossip = (loaded(str(EXAMPLES / f"{name}.py")) for name in ("register", "bracha", "push_gossip"))
 
 # ---- operations ----

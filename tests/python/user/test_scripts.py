@@ -13,10 +13,9 @@ from pathlib import Path
 
 import pytest
 import quorate as q
+from checkout import ROOT
 from quorate import plain
 from quorate._user import watchdog
-
-ROOT = Path(__file__).resolve().parents[2]
 
 
 class Echo(q.Node):
