@@ -10,24 +10,17 @@
 #include "base/pool.h"
 #include "base/stopwatch.h"
 #include "base/text.h"
-#include "campaign/fields.h"
-#include "campaign/grade.h"
-#include "campaign/reached.h"
-#include "campaign/rpc_run.h"
-#include "campaign/save.h"
+#include "campaign/arguments.h"
 #include "campaign/totals.h"
-#include "campaign/unused_options.h"
 #include "check/unjudged.h"
 #include "cluster/json/evidence.h"
 #include "cluster/json/values.h"
 #include "cluster/program.h"
-#include "cluster/rpc.h"
 
 #define TWICE_EVERY 100   /* every such seed runs twice and must give the same hash */
 #define TWICE_PROGRAMS 10 /* the same for programs, where the first seed does so too */
 #define SLICE_NS 20000000
-#define UNUSED_OPTIONS_RUNS 1000 /* seeds in which a fixed option must have an effect, or there is a warning */
-#define FAILURES_LISTED 1000     /* failures that the report lists with their run files */
+#define FAILURES_LISTED 1000 /* failures that the report lists with their run files */
 
 struct failure {
     uint64_t seed, hash;
@@ -38,19 +31,13 @@ struct failure {
 };
 
 struct campaign {
-    struct draw_request request;
-    char protocol[64], bug[64];
-    struct plan plan;
-    char *workload;  /* as given; NULL: drawn */
-    json_t *options; /* read by all threads, changed by none */
-    json_t *parts;   /* results of seeds that ran elsewhere */
-    char code[RUN_CODE_MAX];
-    bool apart;                  /* the caller runs the seeds */
-    const struct protocol *own;  /* a script's */
-    struct grade *grade;         /* of that protocol; NULL: it is not graded */
-    const struct runner *given;  /* the run that the caller has; only compared */
-    bool again;                  /* the next run is the second one of its seed */
-    struct run_result first_run; /* of that seed */
+    struct campaign_arguments asked; /* the lock guards its save and reach */
+    json_t *parts;                   /* results of seeds that ran elsewhere */
+    bool apart;                      /* the caller runs the seeds */
+    const struct protocol *own;      /* a script's */
+    const struct runner *given;      /* the run that the caller has; only compared */
+    bool again;                      /* the next run is the second one of its seed */
+    struct run_result first_run;     /* of that seed */
     uint64_t seeds, first;
     qrt_campaign_row *rows; /* for all seeds; pages are committed as seeds finish */
     uint64_t row_count;
@@ -60,10 +47,8 @@ struct campaign {
     struct thread_pool pool; /* its lock guards everything below */
     struct failure *failures;
     size_t failure_count, failure_capacity, saved_count;
-    struct save save;
     uint64_t sometimes[COVERAGE_COUNT + CLAIMS_MAX]; /* seeds, by condition of coverage and then by claim */
     uint64_t unjudged;                               /* see run_result */
-    struct reached reach;
     const char *properties[RUN_PROPERTIES_MAX];
     uint64_t property_hits[RUN_PROPERTIES_MAX];
     struct total totals[RUN_PROPERTIES_MAX];
@@ -75,199 +60,18 @@ struct campaign {
 
 static void work(void *context, uint64_t i);
 
-/* ---- the spec ---- */
-
-static qrt_status parse_save(struct campaign *c, json_t *folder, struct error *e) {
-    if (!folder || json_is_null(folder)) return QRT_OK;
-    if (!json_is_string(folder)) return error_set(e, QRT_ETYPE, "a campaign's save is the path of a folder");
-    return save_begin(&c->save, json_string_value(folder), *c->protocol ? c->protocol : protocol_at(0)->name, c->bug,
-                      e);
-}
-
-/* Whether the value is a text that fits into a run's spec. */
-static bool has_room(const char *name, const json_t *v) {
-    return json_is_string(v) &&
-           (json_string_length(v) < sizeof((struct run_spec *)0)->values[0] || spec_may_be_long(name));
-}
-
-static qrt_status parse_options(struct campaign *c, const struct fields *f) {
-    const char *name;
-    json_t *value, *one;
-    size_t i;
-    c->options = json_incref(json_object_get(f->root, "options"));
-    c->request.options = c->options;
-    if (json_object_size(c->options) > RUN_OPTIONS_MAX)
-        return error_set(f->e, QRT_ERANGE, "a campaign fixes at most %d options", RUN_OPTIONS_MAX);
-    json_object_foreach(c->options, name, value) {
-        bool fits =
-            strlen(name) < sizeof((struct run_spec *)0)->names[0] && (has_room(name, value) || json_array_size(value));
-        json_array_foreach(value, i, one) fits = fits && has_room(name, one);
-        if (!fits)
-            return error_set(f->e, QRT_ETYPE, "the option '%.60s' takes a short text, or a list of them to draw from",
-                             name);
-        if (!strcmp(name, "nodes") || !strcmp(name, "seed") || !strcmp(name, "bug"))
-            return error_set(f->e, QRT_EINVAL, "'%s' is a field of the campaign, not one of its options", name);
-    }
-    return QRT_OK;
-}
-
-static qrt_status parse_workload(struct campaign *c, const json_t *given, struct error *e) {
-    struct workload w;
-    if (!given || json_is_null(given)) return QRT_OK;
-    struct rpc_options served;
-    if (json_is_string(given))
-        return error_set(e, QRT_ETYPE,
-                         "named workloads are for classes and programs; a built-in protocol takes the fields of a "
-                         "workload, such as clients and mix");
-    if (c->request.protocol && request_workload(&c->request, &served))
-        return error_set(e, QRT_EINVAL,
-                         "%s serves the workload %s, which has no such fields: change it with options such as rate=",
-                         c->request.protocol->name, rpc_workload_name(served.workload));
-    c->request.workload = c->workload = text_of_json(given, JSON_ENCODE_ANY);
-    const char *machine = c->request.machine ? WORKLOAD_OWN : json_string_value(json_object_get(c->options, "machine"));
-    workload_standard_for(&w, machine ? machine : "kv",
-                          c->request.protocol ? protocol_operations(c->request.protocol) : 0);
-    if (workload_parse(&w, bytes_text(c->workload), e)) return e->status;
-    workload_warning(&w);
-    return QRT_OK;
-}
-
-static qrt_status parse_fields(struct campaign *c, const struct fields *f) {
-    uint64_t nodes = 0, jobs = 0;
-    qrt_status s = field_text(f, "protocol", c->protocol, sizeof c->protocol);
-    if (!s) s = field_text(f, "bug", c->bug, sizeof c->bug);
-    if (!s) s = field_number(f, "seeds", 100, 1, 100000000, &c->seeds);
-    if (!s) s = field_number(f, "first", 1, 0, INT64_MAX / 2, &c->first);
-    if (!s) s = field_number(f, "nodes", 0, 0, SIM_NODES_MAX, &nodes);
-    if (!s) s = field_number(f, "jobs", 0, 0, THREAD_POOL_MAX, &jobs);
-    if (!s) s = field_number(f, "events", 10000, 1, 1000000000, &c->request.events_min);
-    if (s) return s;
-    if (jobs) c->pool.jobs = (uint32_t)jobs;
-    c->pool.tasks = c->seeds;
-    c->request.nodes = (uint16_t)nodes;
-    c->request.outside = json_is_true(json_object_get(f->root, "outside"));
-    c->request.damage = json_is_true(json_object_get(f->root, "damage"));
-    c->request.changes = json_is_true(json_object_get(f->root, "changes"));
-    const json_t *aim = json_object_get(f->root, "aim");
-    if (aim && !json_is_null(aim) && !json_is_boolean(aim))
-        return error_set(f->e, QRT_ETYPE, "a campaign's aim is true (every seed aims its faults) or false (none does)");
-    c->request.aim = json_is_true(aim) ? AIM_ALWAYS : json_is_false(aim) ? AIM_NEVER : AIM_SOME;
-    c->request.bug = c->bug;
-    s = parse_options(c, f);
-    if (!s) s = spec_parse_code(c->code, json_object_get(f->root, "code"), f->e);
-    c->request.code = c->code;
-    if (!s) s = parse_workload(c, json_object_get(f->root, "workload"), f->e);
-    if (!s) s = parse_save(c, json_object_get(f->root, "save"), f->e);
-    return s ? s
-             : field_plan(f, (uint16_t)((c->request.nodes ? c->request.nodes : 7) + fields_other_nodes(f->root)),
-                          &c->plan, &c->request.plan);
-}
-
-static struct cluster *configure(void *context, uint64_t number) {
-    struct campaign *c = context;
-    struct run_spec spec;
-    struct error e;
-    qrt_option settings[RUN_SETTINGS_MAX];
-    struct cluster_extras extras = {.protocol = c->request.protocol};
-    spec_draw(&spec, &c->request, c->first + number);
-    struct cluster *out =
-        cluster_configured(spec.protocol, settings, spec_settings(&spec, settings), spec.machine, &extras, &e);
-    spec_free(&spec);
-    return out;
-}
-
-/* Sets up the first seed to check all names once. So a mistyped bug is an error, not a verdict. */
-static qrt_status try_first(struct campaign *c, const struct protocol *own, struct error *e) {
-    struct run_spec spec;
-    if (own) return QRT_OK;
-    c->request.protocol = protocol_named(*c->protocol ? c->protocol : protocol_at(0)->name, e);
-    if (!c->request.protocol) return e->status;
-    if (cluster_check_size(c->request.protocol, c->request.nodes, false, e)) return e->status;
-    if (c->request.damage && !c->request.outside && !c->request.protocol->model->crash_wipes)
-        return error_set(e, QRT_ERANGE,
-                         "%s does not tolerate a lost disk (%s): damage=true works only with outside=true",
-                         c->request.protocol->name, c->request.protocol->model->assumes);
-    struct cluster *first = configure(c, 0);
-    qrt_status s = first ? cluster_refuses(first, FEATURE_MANY_RUNS, e) : QRT_OK;
-    cluster_free(first);
-    if (s) return s;
-    spec_draw(&spec, &c->request, c->first);
-    struct runner *r = runner_new(&spec, false, e);
-    if (!r) return e->status;
-    s = c->request.plan ? cluster_takes(r->cluster, c->request.plan, e) : QRT_OK;
-    runner_free(r);
-    return s;
-}
-
-/* Refuses fixed options that a campaign cannot use, and warns of those without an effect. */
-static qrt_status judge_options(struct campaign *c, struct error *e) {
-    if (!json_object_size(c->options)) return QRT_OK;
-    struct cluster *first = configure(c, 0);
-    bool unchecked = first && !first->checkers;
-    cluster_free(first);
-    if (unchecked) return error_set(e, QRT_EINVAL, "a campaign checks every run: leave out check=false");
-    struct unused_options d = {"a campaign", "timeout client_retry", configure, c,
-                               c->seeds < UNUSED_OPTIONS_RUNS ? c->seeds : UNUSED_OPTIONS_RUNS};
-    unused_options_find(&d, c->options);
-    return QRT_OK;
-}
-
-/* Warns of fields that change how faults or clients are drawn, if these are not drawn. */
-static void warn_of_fields(const struct draw_request *r) {
-    struct rpc_options served;
-    if (r->protocol->user && r->protocol->user->expects)
-        rpc_warning(r->protocol, request_workload(r, &served) ? &served : NULL);
-    const char *faults = r->outside ? "outside" : r->damage ? "damage" : r->aim == AIM_ALWAYS ? "aim" : NULL;
-    if ((r->outside || r->damage) && r->aim == AIM_ALWAYS)
-        warning_set("'aim' has no effect with '%s': aimed faults stay in the model, and damage no disk", faults);
-    if (r->plan && faults) warning_set("'%s' has no effect beside a plan: it changes which faults are drawn", faults);
-    const char *disk = json_string_value(json_object_get(r->options, "disk"));
-    const struct fault_model *m = r->protocol->model;
-    if (disk && !strcmp(disk, "memory") && !r->plan && !r->outside && m->crash_recovers && !m->crash_wipes)
-        warning_set("no crashes are drawn: with disk=memory a crash loses all data, which %s does not tolerate; use "
-                    "disk=sim, or outside=true",
-                    r->protocol->name);
-    if (r->changes && r->protocol->values && !protocol_changes(r->protocol))
-        warning_set("'changes' has no effect: %s cannot change its members, and has no read modes", r->protocol->name);
-}
-
-static struct campaign *campaign_parse(struct bytes text, const struct protocol *own,
-                                       const struct machine_class *machine, struct error *e) {
-    static const char *const known[] = {"protocol", "seeds",   "first",    "nodes",   "bug",    "plan",
-                                        "jobs",     "outside", "damage",   "changes", "events", "save",
-                                        "options",  "code",    "workload", "aim",     "reach",  "grade"};
-    struct fields f = {.of = "campaign", .e = e};
-    struct campaign *c = mem_zero(1, sizeof *c);
-    thread_pool_init(&c->pool, 0, work, c);
-    c->request.protocol = own;
-    c->request.machine = machine;
-    qrt_status s = fields_read(&f, text, known, sizeof known / sizeof *known);
-    if (!s) workload_to_options(f.root, own);
-    if (!s) s = parse_fields(c, &f);
-    json_t *grade = json_object_get(f.root, "grade");
-    const struct protocol *graded = own || !grade ? own : protocol_find(c->protocol); /* a program has a name */
-    if (graded && !graded->user) graded = NULL;
-    c->request.protocol = graded;
-    struct rpc_options served;
-    bool serves = !s && grade && graded && request_workload(&c->request, &served);
-    if (!s && grade) c->grade = grade_new(grade, graded, serves ? &served : NULL, c->request.events_min, e);
-    if (!s && grade && !c->grade) s = e->status;
-    if (!s) s = try_first(c, own, e);
-    if (!s) s = reached_begin(&c->reach, c->request.protocol, json_object_get(f.root, "reach"), e);
-    json_decref(f.root);
-    if (!s) warn_of_fields(&c->request);
-    if (!s) s = judge_options(c, e);
-    if (!s) return c;
-    campaign_free(c);
-    return NULL;
-}
-
 static struct campaign *make(struct bytes text, const struct protocol *own, const struct machine_class *machine,
                              struct error *e) {
-    struct campaign *c = campaign_parse(text, own, machine, e);
-    if (!c) return NULL;
+    struct campaign *c = mem_zero(1, sizeof *c);
+    thread_pool_init(&c->pool, 0, work, c);
+    if (arguments_read(&c->asked, text, own, machine, e)) {
+        campaign_free(c);
+        return NULL;
+    }
+    if (c->asked.jobs) c->pool.jobs = c->asked.jobs;
     c->own = own;
-    c->row_count = c->seeds;
+    c->first = c->asked.first;
+    c->row_count = c->pool.tasks = c->seeds = c->asked.seeds;
     c->rows = os_reserve(c->seeds * sizeof *c->rows);
     c->started = stopwatch_ns();
     if (c->rows) return c;
@@ -293,13 +97,13 @@ struct campaign *campaign_new_apart(struct bytes text, const struct protocol *ow
 
 /* Whether a seed runs a second time, which must give the same hash. */
 static bool runs_twice(const struct campaign *c, uint64_t seed, const struct run_result *r) {
-    if (!protocol_is_program(c->request.protocol)) return seed % TWICE_EVERY == 0;
+    if (!protocol_is_program(c->asked.request.protocol)) return seed % TWICE_EVERY == 0;
     return !r->real_time && (seed == c->first || seed % TWICE_PROGRAMS == 0);
 }
 
 static uint64_t run_once(struct campaign *c, uint64_t seed, struct run_result *result, struct error *e) {
     struct run_spec spec;
-    spec_draw(&spec, &c->request, seed);
+    spec_draw(&spec, &c->asked.request, seed);
     struct runner *r = runner_new(&spec, false, e);
     if (!r) return 0;
     while (!runner_step(r, SLICE_NS) && !c->closing) continue;
@@ -312,7 +116,7 @@ static uint64_t run_once(struct campaign *c, uint64_t seed, struct run_result *r
 static char *run_file(struct campaign *c, uint64_t seed, const struct run_result *result) {
     struct run_spec spec;
     struct buffer out = {0};
-    spec_draw(&spec, &c->request, seed);
+    spec_draw(&spec, &c->asked.request, seed);
     spec.settle = run_settle(c->own);
     spec_print(&spec, result->real_time ? 0 : result->hash, result, &out);
     spec_free(&spec);
@@ -324,9 +128,9 @@ static void note_failure(struct campaign *c, uint64_t seed, const struct run_res
     c->failures = mem_grow(c->failures, &c->failure_capacity, c->failure_count + 1, sizeof *c->failures);
     struct failure *f = &c->failures[c->failure_count++];
     *f = (struct failure){seed, result->hash, *result, differed, run_file(c, seed, result), false};
-    if (differed && protocol_is_program(c->request.protocol))
+    if (differed && protocol_is_program(c->asked.request.protocol))
         text_format(f->result.text, sizeof f->result.text, "%s", PROGRAM_DIFFERS);
-    if (*c->save.folder && c->saved_count < SAVED_MAX) f->saved = save_write(&c->save, seed, f->run_file);
+    if (*c->asked.save.folder && c->saved_count < SAVED_MAX) f->saved = save_write(&c->asked.save, seed, f->run_file);
     c->saved_count += f->saved;
 }
 
@@ -342,7 +146,7 @@ static void enter_seed(struct campaign *c, uint64_t i, const struct run_result *
     qrt_campaign_row *row = &c->rows[i];
     *row = (qrt_campaign_row){c->first + i, r->hash,  r->events,  r->faults,          0,
                               seconds,      r->nodes, r->clients, (uint8_t)r->verdict};
-    for (size_t k = 0; !c->grade && k < r->property_count; k++) {
+    for (size_t k = 0; !c->asked.grade && k < r->property_count; k++) {
         size_t slot = property_slot(c, r->properties[k]);
         total_enter(&c->totals[slot], r, k, row->seed);
         if (!(r->violated >> k & 1)) continue;
@@ -352,9 +156,9 @@ static void enter_seed(struct campaign *c, uint64_t i, const struct run_result *
     for (size_t k = 0; k < COVERAGE_COUNT; k++) c->sometimes[k] += r->sometimes >> k & 1;
     for (uint64_t left = r->reached; left; left &= left - 1) c->sometimes[COVERAGE_COUNT + __builtin_ctzll(left)]++;
     c->unjudged |= r->unjudged;
-    reached_wire(&c->reach, r->received);
+    reached_wire(&c->asked.reach, r->received);
     if (differed) row->verdict = RUN_VIOLATED;
-    if (!c->grade && (row->verdict == RUN_VIOLATED || row->verdict == RUN_STUCK))
+    if (!c->asked.grade && (row->verdict == RUN_VIOLATED || row->verdict == RUN_STUCK))
         note_failure(c, row->seed, r, differed);
 }
 
@@ -368,7 +172,7 @@ static void work(void *context, uint64_t i) {
     double seconds = (double)(stopwatch_ns() - begin) / 1e9;
     if (c->closing) return;
     os_lock(&c->pool.lock);
-    if (e.status == QRT_ENOMEM || (e.status && c->options)) { /* not the protocol's fault */
+    if (e.status == QRT_ENOMEM || (e.status && c->asked.options)) { /* not the protocol's fault */
         error_set(&c->refused, e.status, "seed %llu: %.400s", (unsigned long long)seed, e.text);
         c->pool.stop = true;
         os_unlock(&c->pool.lock);
@@ -395,15 +199,15 @@ static void finish(struct campaign *c) {
     c->ended = stopwatch_ns();
     if (!c->failure_count) return;
     sort_stable(c->failures, c->failure_count, sizeof *c->failures, compare_failures);
-    if (!*c->save.folder) return;
+    if (!*c->asked.save.folder) return;
     size_t chosen = 0;
     for (int stuck = 0; stuck < 2; stuck++)
         for (size_t i = 0; i < c->failure_count; i++) {
             struct failure *f = &c->failures[i];
             if ((f->result.verdict == RUN_STUCK) != stuck) continue;
             bool wanted = chosen++ < SAVED_MAX;
-            if (wanted && !f->saved) f->saved = save_write(&c->save, f->seed, f->run_file);
-            if (!wanted && f->saved) save_remove(&c->save, f->seed);
+            if (wanted && !f->saved) f->saved = save_write(&c->asked.save, f->seed, f->run_file);
+            if (!wanted && f->saved) save_remove(&c->asked.save, f->seed);
             f->saved = wanted && f->saved;
         }
 }
@@ -419,28 +223,28 @@ void campaign_stop(struct campaign *c) {
 /* The seed of the next run. */
 static uint64_t next_seed(const struct campaign *c) {
     uint64_t place = c->first + c->pool.done;
-    return c->grade ? grade_seed(c->grade, place) : place;
+    return c->asked.grade ? grade_seed(c->asked.grade, place) : place;
 }
 
 /* Whether the seed must run a second time. It need not if the caller has judged determinism in other processes. */
 static bool repeats(const struct campaign *c, const struct run_result *r) {
     uint64_t place = c->first + c->pool.done;
-    if (!c->grade) return runs_twice(c, place, r);
+    if (!c->asked.grade) return runs_twice(c, place, r);
     bool judged = false;
     for (size_t i = 0; i < r->property_count; i++) judged = judged || !strcmp(r->properties[i], "determinism");
     return grade_repeats(place) && !judged && !r->late;
 }
 
 static bool is_over(const struct campaign *c) {
-    return c->pool.done >= c->seeds || (c->grade && grade_ended(c->grade));
+    return c->pool.done >= c->seeds || (c->asked.grade && grade_ended(c->asked.grade));
 }
 
 struct reached *campaign_reach(struct campaign *c) {
-    return &c->reach;
+    return &c->asked.reach;
 }
 
 int64_t campaign_time(const struct campaign *c) {
-    return c->grade ? grade_time(c->grade) : 0;
+    return c->asked.grade ? grade_time(c->asked.grade) : 0;
 }
 
 struct runner *campaign_next(struct campaign *c, struct error *e) {
@@ -450,9 +254,9 @@ struct runner *campaign_next(struct campaign *c, struct error *e) {
         return NULL;
     }
     if (is_over(c)) return NULL;
-    spec_draw(&spec, &c->request, next_seed(c));
+    spec_draw(&spec, &c->asked.request, next_seed(c));
     struct runner *r = runner_new_with(&spec, c->own, true, NULL, e);
-    if (r && c->grade) r->asks = c->again ? 0 : grade_asks(c->first + c->pool.done);
+    if (r && c->asked.grade) r->asks = c->again ? 0 : grade_asks(c->first + c->pool.done);
     c->given = r;
     return r;
 }
@@ -465,14 +269,14 @@ qrt_status campaign_enter(struct campaign *c, const struct runner *r, struct err
     if (runner_spent(r, e)) return QRT_ENOMEM;
     c->given = NULL;
     bool second = c->again;
-    if (c->grade && !second) grade_enter(c->grade, place, r);
+    if (c->asked.grade && !second) grade_enter(c->asked.grade, place, r);
     c->again = !second && repeats(c, &r->result);
     if (c->again) {
         c->first_run = r->result;
         return QRT_OK;
     }
     const struct run_result *result = second ? &c->first_run : &r->result;
-    if (c->grade && second) grade_compare(c->grade, place, result, &r->result);
+    if (c->asked.grade && second) grade_compare(c->asked.grade, place, result, &r->result);
     enter_seed(c, c->pool.done++, result, result->hash != r->result.hash, (double)(stopwatch_ns() - r->began) / 1e9);
     return QRT_OK;
 }
@@ -513,10 +317,7 @@ void campaign_free(struct campaign *c) {
     for (size_t i = 0; i < c->failure_count; i++) free(c->failures[i].run_file);
     free(c->failures);
     os_release(c->rows, c->row_count * sizeof *c->rows);
-    grade_free(c->grade);
-    plan_free(&c->plan);
-    free(c->workload);
-    json_decref(c->options);
+    arguments_free(&c->asked);
     json_decref(c->parts);
     buffer_free(&c->report);
     free(c);
@@ -557,8 +358,8 @@ const char *campaign_part(struct campaign *c) {
                              failures, "properties", names, "hits", hits, "sometimes", sometimes, "error", c->error);
     json_object_set_new(root, "totals", totals);
     json_object_set_new(root, "unjudged", json_integer((json_int_t)c->unjudged));
-    json_object_set_new(root, "unreached", reached_value(&c->reach));
-    if (c->grade) json_object_set_new(root, "grade", grade_part(c->grade));
+    json_object_set_new(root, "unreached", reached_value(&c->asked.reach));
+    if (c->asked.grade) json_object_set_new(root, "grade", grade_part(c->asked.grade));
     return dump_value(root, &c->report, 17);
 }
 
@@ -612,8 +413,8 @@ static bool add_failure(struct campaign *c, json_t *given) {
     text_format(r.text, sizeof r.text, "%s", text);
     if (!read_raised(given, &r)) return false;
     struct run_spec spec;
-    spec_draw(&spec, &c->request, (uint64_t)seed);
-    r.broken = assumption_broken(&spec.plan, c->request.protocol->model);
+    spec_draw(&spec, &c->asked.request, (uint64_t)seed);
+    r.broken = assumption_broken(&spec.plan, c->asked.request.protocol->model);
     spec_free(&spec);
     note_failure(c, (uint64_t)seed, &r, differed);
     return true;
@@ -637,9 +438,9 @@ static bool add_part(struct campaign *c, json_t *root) {
         c->sometimes[i] += (uint64_t)json_integer_value(json_array_get(sometimes, i));
     json_array_foreach(rows, i, one) if (!add_row(c, one, slots, json_array_size(names))) return false;
     json_array_foreach(failures, i, one) if (!add_failure(c, one)) return false;
-    if (c->grade && !grade_add(c->grade, json_object_get(root, "grade"))) return false;
+    if (c->asked.grade && !grade_add(c->asked.grade, json_object_get(root, "grade"))) return false;
     c->unjudged |= (uint64_t)json_integer_value(json_object_get(root, "unjudged"));
-    reached_add(&c->reach, json_object_get(root, "unreached"));
+    reached_add(&c->asked.reach, json_object_get(root, "unreached"));
     if (*error) text_format(c->error, sizeof c->error, "%s", error);
     c->pool.done += json_array_size(rows);
     return true;
@@ -667,7 +468,7 @@ static json_t *failure_value(const struct campaign *c, const struct failure *f) 
                              (double)f->result.violated_at / 1e9, "text", words_value(f->result.text), "run", run);
     add_raised(root, f->result.raisers, f->result.why_raised);
     if (f->saved) {
-        char *path = save_path(&c->save, f->seed);
+        char *path = save_path(&c->asked.save, f->seed);
         json_object_set_new(root, "file", words_value(path));
         free(path);
     }
@@ -682,7 +483,7 @@ static json_t *failure_value(const struct campaign *c, const struct failure *f) 
 /* Returns the number of events of all seeds. */
 static uint64_t add_counts(const struct campaign *c, json_t *root) {
     json_t *properties = json_object(), *sometimes = json_object();
-    const struct protocol_campaign *campaign = c->request.protocol->campaign;
+    const struct protocol_campaign *campaign = c->asked.request.protocol->campaign;
     const char *wanted = campaign ? campaign->sometimes : NULL;
     uint64_t events = 0, hash = 0, unknown = 0, faults_least = UINT64_MAX, events_least = UINT64_MAX;
     for (size_t i = 0; i < c->property_count; i++)
@@ -739,7 +540,7 @@ static bool add_totals(const struct campaign *c, json_t *root) {
 
 /* The properties that the checkers leave out, by the configuration of the first seed. */
 static json_t *left_out_of(struct campaign *c) {
-    struct cluster *first = configure(c, 0);
+    struct cluster *first = arguments_cluster(&c->asked, 0);
     json_t *left_out = left_out_value(first);
     cluster_free(first);
     return left_out;
@@ -750,21 +551,22 @@ const char *campaign_report(struct campaign *c) {
     for (size_t i = 0; i < c->failure_count; i++)
         json_array_append_new(c->failures[i].result.verdict == RUN_STUCK ? stuck : violations,
                               failure_value(c, &c->failures[i]));
-    json_t *root = json_pack("{s:I, s:I, s:s, s:s, s:o, s:o, s:f, s:I, s:s, s:o}", "seeds", (json_int_t)c->pool.done,
-                             "first", (json_int_t)c->first, "protocol", c->request.protocol->name, "bug", c->bug,
-                             "violations", violations, "stuck", stuck, "seconds", (double)(c->ended - c->started) / 1e9,
-                             "jobs", (json_int_t)c->pool.jobs, "error", c->error, "unsaved", words_value(c->save.why));
+    json_t *root =
+        json_pack("{s:I, s:I, s:s, s:s, s:o, s:o, s:f, s:I, s:s, s:o}", "seeds", (json_int_t)c->pool.done, "first",
+                  (json_int_t)c->first, "protocol", c->asked.request.protocol->name, "bug", c->asked.bug, "violations",
+                  violations, "stuck", stuck, "seconds", (double)(c->ended - c->started) / 1e9, "jobs",
+                  (json_int_t)c->pool.jobs, "error", c->error, "unsaved", words_value(c->asked.save.why));
     uint64_t events = add_counts(c, root);
     bool known = add_totals(c, root);
     json_t *left_out = left_out_of(c);
     json_object_set_new(root, "ok", json_boolean(known && !c->failure_count));
     json_object_set_new(root, "not_judged", left_out);
-    json_object_set_new(root, "unreached", reached_value(&c->reach));
+    json_object_set_new(root, "unreached", reached_value(&c->asked.reach));
     add_build(root);
-    if (c->grade)
+    if (c->asked.grade)
         json_object_set_new(
             root, "grade",
-            grade_value(c->grade, c->pool.done, events, (double)(c->ended - c->started) / 1e9, left_out));
+            grade_value(c->asked.grade, c->pool.done, events, (double)(c->ended - c->started) / 1e9, left_out));
     json_array_extend(json_object_get(json_object_get(root, "grade"), "hints"), json_object_get(root, "warnings"));
     return dump_value(root, &c->report, 12);
 }
@@ -784,11 +586,12 @@ const qrt_campaign_row *campaign_rows(const struct campaign *c, size_t *count) {
 
 qrt_status campaign_draw(struct bytes text, const struct protocol *own, uint64_t seed, struct run_spec *spec,
                          struct error *e) {
-    struct campaign *c = campaign_parse(text, own, NULL, e);
-    if (!c) return e->status;
-    spec_draw(spec, &c->request, seed);
-    campaign_free(c);
-    return QRT_OK;
+    struct campaign_arguments *asked = mem_zero(1, sizeof *asked);
+    qrt_status s = arguments_read(asked, text, own, NULL, e);
+    if (!s) spec_draw(spec, &asked->request, seed);
+    arguments_free(asked);
+    free(asked);
+    return s;
 }
 
 qrt_status campaign_run_file(struct bytes text, uint64_t seed, struct buffer *out, struct error *e) {

@@ -1,0 +1,79 @@
+/* What a run is: a protocol, its options, a workload and a plan. A run is a function of its spec (run.h). The spec is
+ * drawn from a seed (draw.c) or read from a failing run's file (spec.c). */
+#pragma once
+
+#include "cluster/cluster.h"
+
+#define RUN_SETTINGS_MAX 48
+#define RUN_OPTIONS_MAX 16 /* options that a campaign fixes; the other settings are for drawn options */
+#define RUN_CODE_MAX 8192  /* bytes that say where code of the user's own is found */
+#define RUN_TIME_SCALE_NS INT64_C(150000000) /* where a protocol has no election timeout */
+#define RUN_PATIENCE 10                      /* election timeouts within which a healed core must commit */
+/* For randomised elections: if all nodes of the core must agree, one run in 50,000 needs more than ten timeouts. */
+#define RUN_PATIENCE_ELECTING 40
+
+/* What a search has found at run_spec.decided_by. */
+enum run_stall { RUN_UNDECIDED = 0, RUN_DEADLOCK, RUN_UNSETTLED };
+
+struct run_spec {
+    char protocol[64];
+    uint64_t seed;
+    char names[RUN_SETTINGS_MAX][32]; /* options, as text */
+    char values[RUN_SETTINGS_MAX][64];
+    size_t settings;
+    struct blob *network;     /* that option's value with its NUL, as it may be long; NULL: not set */
+    struct blob *logs;        /* likewise */
+    struct workload workload; /* without clients, the plan makes the proposals */
+    struct plan plan;
+    uint64_t events_min;
+    int64_t patience;                  /* RUN_PATIENCE, or RUN_PATIENCE_ELECTING */
+    uint16_t nodes, spares, witnesses; /* nodes: with the witnesses */
+    int64_t election_timeout;          /* ns; the unit in which progress is measured */
+    int64_t decided_by; /* ns: then no running node may wait for a decision (RUN_DECIDED); 0: it is not judged */
+    uint8_t stall;      /* enum run_stall */
+    int64_t settle;     /* ns, for the user's `eventually`; 0: that of the protocol */
+    char broken[PROPERTY_TEXT_MAX]; /* what the saved run of a user's protocol has violated; a line for each name */
+    int64_t until;                  /* ns: then the run is judged, without healing and progress; 0: it has all phases */
+    bool catch_up;                  /* at the end, every member must catch up (campaign/catch_up.h) */
+    bool slow_link;                 /* before that, one member must catch up over a slow link, under load */
+    uint64_t hash;                  /* of the recorded run; 0 unknown */
+    char code[RUN_CODE_MAX]; /* JSON from the binding that finds the user's code, kept as it is; "": no such code */
+    const struct machine_class *machine; /* the user's own, which outlives the run and is not in its file; else NULL */
+};
+
+enum aim_share { AIM_SOME = 0, AIM_NEVER = 1, AIM_ALWAYS = 2 }; /* which seeds aim their faults: campaign/aim.h */
+
+struct draw_request { /* what a campaign fixes; the rest is drawn */
+    const struct protocol *protocol;
+    uint16_t nodes;          /* 0: drawn */
+    const char *bug;         /* "" none */
+    const struct plan *plan; /* NULL: drawn */
+    uint64_t events_min;
+    json_t *options;  /* by name: a text, or an array of them to draw from; NULL: all are drawn */
+    const char *code; /* NULL: none */
+    bool outside;     /* draw beyond the fault model */
+    enum aim_share aim;
+    bool damage;          /* draw damaged disks too, if the model tolerates a lost disk */
+    bool changes;         /* draw membership changes and leadership transfers, if the protocol has them */
+    const char *workload; /* JSON of the clients' fields that are fixed; NULL: all are drawn */
+    const struct machine_class *machine; /* the user's own; NULL: the option says which */
+};
+
+void spec_draw(struct run_spec *spec, const struct draw_request *request, uint64_t seed);
+/* Draws only a plan, within the protocol's fault model at its default options. The plan ends at `duration_ns`. */
+void spec_draw_plan(struct plan *plan, const struct protocol *protocol, uint16_t nodes, uint64_t seed,
+                    int64_t duration_ns);
+void spec_free(struct run_spec *spec);
+void spec_clone(struct run_spec *to, const struct run_spec *from);
+void spec_set(struct run_spec *spec, const char *name, const char *format, ...) __attribute__((format(printf, 3, 4)));
+void spec_replace(struct run_spec *spec, const char *name, const char *value); /* sets it if it is missing */
+bool spec_may_be_long(const char *name);                                       /* the value of that option */
+const char *spec_get(const struct run_spec *spec, const char *name);           /* NULL: left at its default */
+/* Fills in the spec's options as a cluster takes them, and returns their number. They live as long as the spec. */
+size_t spec_settings(const struct run_spec *spec, qrt_option settings[RUN_SETTINGS_MAX]);
+/* The file of a run: JSON that spec_parse reads back. result: names what was violated; NULL: no violation is known. */
+struct run_result;
+void spec_print(const struct run_spec *spec, uint64_t hash, const struct run_result *result, struct buffer *out);
+qrt_status spec_parse(struct run_spec *spec, struct bytes json, struct error *e);
+/* Reads the field "code" of a run file. NULL and JSON's null give "". */
+qrt_status spec_parse_code(char code[RUN_CODE_MAX], json_t *given, struct error *e);
