@@ -22,7 +22,7 @@ static void put_comma(void) {
     if (!strchr("[{", out.data[out.size - 1])) buffer_printf(&out, ",");
 }
 
-static void put_text(const char *name, const char *text) {
+static void write_text(const char *name, const char *text) {
     put_comma();
     if (name) view_text(&out, name, strlen(name));
     if (name) buffer_printf(&out, ":");
@@ -53,15 +53,15 @@ const char *play_protocols(void) {
         if (!f) continue;
         put_comma();
         buffer_printf(&out, "{\"row\":%d,\"instances\":%d", f->in_a_row, f->instances);
-        put_text("name", p->name);
-        put_text("takes", p->elects ? "elect" : f->transacts ? "transact" : "propose");
-        put_text("table", f->table);
-        put_text("story", f->story);
-        put_text("leader", f->leader);
-        put_text("candidate", f->candidate);
-        put_text("term", f->term);
+        write_text("name", p->name);
+        write_text("takes", p->elects ? "elect" : f->transacts ? "transact" : "propose");
+        write_text("table", f->table);
+        write_text("story", f->story);
+        write_text("leader", f->leader);
+        write_text("candidate", f->candidate);
+        write_text("term", f->term);
         buffer_printf(&out, ",\"names\":{");
-        for (const struct face_name *n = f->names; n && n->own; n++) put_text(n->own, n->paper);
+        for (const struct face_name *n = f->names; n && n->own; n++) write_text(n->own, n->paper);
         buffer_printf(&out, "}}");
     }
     return end("]");
@@ -122,11 +122,11 @@ static void put_cells(const struct face *f) {
     for (const struct face_cell *cell = f->cells; cell < f->cells + f->cell_count; cell++) {
         put_comma();
         buffer_printf(&out, "{\"order\":%" PRIu64, cell->order);
-        put_text("term", cell->term ? face_ballot(cell->term).text : "");
-        put_text("look", looks[cell->look]);
-        put_text("column", cell->column);
-        put_text("text", cell->text);
-        put_text("details", cell->details);
+        write_text("term", cell->term ? face_ballot(cell->term).text : "");
+        write_text("look", looks[cell->look]);
+        write_text("column", cell->column);
+        write_text("text", cell->text);
+        write_text("details", cell->details);
         buffer_printf(&out, "}");
     }
     buffer_printf(&out, "]");
@@ -145,11 +145,11 @@ static void put_replica(const struct sim *s, const struct sim_node *n, const str
                   in->group, f.next, f.apart, status.role == QRT_ROLE_LEADER, due_of(s, n, in->group, &f),
                   replicates ? (int64_t)status.commit : -1);
     if (face_of(p) && face_of(p)->transacts) buffer_printf(&out, ",\"forgets\":true");
-    put_text("role", f.role ? f.role : trace_role_name(status.role));
-    put_text("term", replicates && status.term ? face_ballot(status.term).text : "");
-    put_text("timeout", f.timeout);
+    write_text("role", f.role ? f.role : trace_role_name(status.role));
+    write_text("term", replicates && status.term ? face_ballot(status.term).text : "");
+    write_text("timeout", f.timeout);
     buffer_printf(&out, ",\"facts\":[");
-    for (size_t i = 0; i < f.fact_count; i++) put_text(NULL, f.facts[i]);
+    for (size_t i = 0; i < f.fact_count; i++) write_text(NULL, f.facts[i]);
     buffer_printf(&out, "]");
     put_cells(&f);
     buffer_printf(&out, "}");
@@ -173,9 +173,9 @@ static void put_field(void *instance, const char *name, const char *value) {
     char id[24];
     text_format(id, sizeof id, "n%s", value);
     if ((ballot || node) && !strcmp(value, "0"))
-        put_text(name, "none");
+        write_text(name, "none");
     else
-        put_text(name, ballot ? face_ballot(strtoull(value, NULL, 10)).text : node ? id : value);
+        write_text(name, ballot ? face_ballot(strtoull(value, NULL, 10)).text : node ? id : value);
 }
 
 /* All fields of each replica: [{"name": "value"}] */
@@ -202,7 +202,7 @@ static void put_message(void *cluster, struct bytes frame) {
     if (!f || !f->message || !wire_decode_unsealed(frame, &m)) return;
     f->message(&m, caption);
     text_format(id, sizeof id, "#%" PRIx64, m.id);
-    if (*caption) put_text(id, caption);
+    if (*caption) write_text(id, caption);
 }
 
 static void put_deed(const struct word *deed, const qrt_event *e, uint64_t number) {
@@ -212,7 +212,7 @@ static void put_deed(const struct word *deed, const qrt_event *e, uint64_t numbe
                               deed->says[size] ? face_ballot(e->term).text : "");
     if (deed->of_peer) text_format(caption + used, sizeof caption - used, " n%u", e->peer);
     text_format(name, sizeof name, "%" PRIu64, number);
-    put_text(name, caption);
+    write_text(name, caption);
 }
 
 /* The captions of the events from `first` on, by number, and of the messages since the last call, by id:

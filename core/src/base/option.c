@@ -11,6 +11,7 @@
 #include "base/real.h"
 #include "base/synonyms.h"
 #include "base/text.h"
+#include "base/unicode.h"
 
 static const char *const type_names[] = {"", "bool", "integer", "real", "duration", "size", "choice", "text", "text"};
 static const char *const type_units[] = {"", "", "", "", "s", "B", "", "", ""};
@@ -428,16 +429,6 @@ void option_warning(const struct option_table *tables, void *const *options, siz
         }
 }
 
-static void json_text(struct buffer *out, const char *s) {
-    buffer_append(out, "\"", 1);
-    for (; *s; s++)
-        if (*s == '"' || *s == '\\')
-            buffer_printf(out, "\\%c", *s);
-        else
-            buffer_append(out, s, 1);
-    buffer_append(out, "\"", 1);
-}
-
 void option_json(const struct option_table *tables, size_t count, struct buffer *out) {
     const char *separator = "";
     buffer_printf(out, "[");
@@ -448,13 +439,13 @@ void option_json(const struct option_table *tables, size_t count, struct buffer 
             if (s->low < s->high && s->type != OPTION_TEXT)
                 buffer_printf(out, "\"low\": %.17g, \"high\": %.17g, ", s->low, s->high);
             buffer_printf(out, "\"default\": ");
-            json_text(out, s->standard);
+            unicode_quote(out, bytes_text(s->standard));
             buffer_printf(out, ", \"choices\": ");
-            json_text(out, s->choices ? s->choices : "");
+            unicode_quote(out, bytes_text(s->choices ? s->choices : ""));
             buffer_printf(out, ", \"needs\": ");
-            json_text(out, s->needs ? s->needs : "");
+            unicode_quote(out, bytes_text(s->needs ? s->needs : ""));
             buffer_printf(out, ", \"help\": ");
-            json_text(out, s->help);
+            unicode_quote(out, bytes_text(s->help));
             buffer_printf(out, "}");
             separator = ",\n ";
         }

@@ -22,20 +22,22 @@ bool unicode_is_utf8(struct bytes text) {
     return true;
 }
 
-void unicode_quote(struct buffer *out, struct bytes text) {
+void unicode_quote_coding(struct buffer *out, struct bytes text, const char *coded) {
     buffer_append(out, "\"", 1);
     for (uint32_t i = 0; i < text.size; i++) {
         uint8_t c = text.data[i];
-        if (c == '"' || c == '\\')
-            buffer_printf(out, "\\%c", c);
-        else if (c == '\n')
-            buffer_append(out, "\\n", 2);
-        else if (c < 0x20 || c == 0x7f)
+        if ((c < 0x20 && c != '\n') || strchr(coded, c))
             buffer_printf(out, "\\u%04x", c);
+        else if (c == '"' || c == '\\' || c == '\n')
+            buffer_printf(out, "\\%c", c == '\n' ? 'n' : c);
         else
             buffer_append(out, &c, 1);
     }
     buffer_append(out, "\"", 1);
+}
+
+void unicode_quote(struct buffer *out, struct bytes text) {
+    unicode_quote_coding(out, text, "\x7f");
 }
 
 void unicode_append(struct buffer *out, uint32_t c) {

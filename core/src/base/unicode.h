@@ -12,6 +12,8 @@ bool unicode_is_utf8(struct bytes text);
 void unicode_append(struct buffer *out, uint32_t character);
 /* A string literal that JSON and EDN both read: quotes, and escapes of what must be escaped. Needs UTF-8. */
 void unicode_quote(struct buffer *out, struct bytes text);
+/* The same, and each ASCII character of `coded` is written by its number, such as \u003c. */
+void unicode_quote_coding(struct buffer *out, struct bytes text, const char *coded);
 
 /* Converts a text file to UTF-8 without a byte-order mark. The result is a slice of `file` or, for UTF-16 of either
  * byte order, of `room`. Returns QRT_EPARSE if the file begins as UTF-16 but is not valid UTF-16. */

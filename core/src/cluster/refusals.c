@@ -180,7 +180,7 @@ const struct refusal *refusal_at(size_t i) {
 
 /* ---- what a cluster has ---- */
 
-static bool has(const struct cluster *c, enum feature feature) {
+static bool has_feature(const struct cluster *c, enum feature feature) {
     const struct cluster_options *o = &c->config.options;
     const struct protocol *p = c->config.protocol;
     bool live = o->runtime == RUNTIME_LIVE, own = c->config.machine == &c->machine;
@@ -259,7 +259,7 @@ static const char *say(const struct refusal *r, const char *protocol, const char
 
 static qrt_status apply(const struct cluster *c, const struct refusal *r, const char *this, struct error *e) {
     struct buffer text = {0};
-    if (r->suits ? r->suits(c->config.protocol) : !has(c, r->with)) return QRT_OK;
+    if (r->suits ? r->suits(c->config.protocol) : !has_feature(c, r->with)) return QRT_OK;
     say(r, c->config.protocol->name, c->config.machine->name, this, &text);
     qrt_status status = error_set(e, r->status ? r->status : QRT_EUNSUPPORTED, "%s", buffer_text(&text));
     buffer_free(&text);
@@ -280,7 +280,7 @@ qrt_status cluster_refuses(const struct cluster *c, enum feature feature, struct
 qrt_status cluster_refuses_options(const struct cluster *c, struct error *e) {
     qrt_status status = QRT_OK;
     for (size_t i = 0; !status && refusal_at(i); i++)
-        if (has(c, REFUSALS[i].feature)) status = apply(c, &REFUSALS[i], c->config.options.quorum, e);
+        if (has_feature(c, REFUSALS[i].feature)) status = apply(c, &REFUSALS[i], c->config.options.quorum, e);
     return status;
 }
 

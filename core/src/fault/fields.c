@@ -420,10 +420,7 @@ static void print_delay(struct buffer *out, enum field_type type, const struct d
 
 /* Escapes spaces, so that all spaces can be stripped from a plan's text (cluster/json/play_url.c). */
 static void print_text(struct buffer *out, const char *text) {
-    buffer_printf(out, "\"");
-    for (const uint8_t *c = (const uint8_t *)text; *c; c++)
-        buffer_printf(out, *c <= ' ' || *c == '"' || *c == '\\' ? "\\u%04x" : "%c", *c);
-    buffer_printf(out, "\"");
+    unicode_quote_coding(out, bytes_text(text), " \"\\\n");
 }
 
 /* Whether the field has a value that is worth printing. */

@@ -1,59 +1,16 @@
 /* See words.h. */
 #include "report/words.h"
 
-#include <stdlib.h>
 #include <string.h>
 
-#include "base/memory.h"
-#include "base/order.h"
 #include "base/text.h"
 #include "check/evidence.h"
 #include "quorate.h"
-
-static const json_t *at(const json_t *report, const char *name) {
-    return json_object_get(report, name);
-}
-
-long long whole_at(const json_t *report, const char *name) {
-    const json_t *value = at(report, name);
-    return json_is_integer(value) ? json_integer_value(value) : (long long)json_real_value(value);
-}
-
-double real_at(const json_t *report, const char *name) {
-    return json_number_value(at(report, name));
-}
-
-const char *text_of(const json_t *value) {
-    return json_is_string(value) ? json_string_value(value) : "";
-}
-
-const char *text_at(const json_t *report, const char *name) {
-    return text_of(at(report, name));
-}
-
-bool has(const json_t *report, const char *name) {
-    const json_t *value = at(report, name);
-    return json_is_true(value) || json_number_value(value) != 0 || json_string_length(value) ||
-           json_array_size(value) || json_object_size(value);
-}
 
 const char *verdict_at(const json_t *property) {
     const char *verdict = text_at(property, "verdict");
     if (!has(property, "evidence")) return verdict; /* a result that an earlier release has saved */
     return evidence_verdict(verdict, (uint64_t)whole_at(property, "judged"), has(property, "measured"));
-}
-
-static int by_name(const void *a, const void *b) {
-    return strcmp(*(const char *const *)a, *(const char *const *)b);
-}
-
-const char **names_of(const json_t *object) {
-    const char **names = mem_zero(json_object_size(object) + 1, sizeof *names), *name;
-    json_t *value;
-    size_t count = 0;
-    json_object_foreach((json_t *)(uintptr_t)object, name, value) names[count++] = name;
-    sort_stable(names, count, sizeof *names, by_name);
-    return names;
 }
 
 struct words seconds_words(double seconds) {

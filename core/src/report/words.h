@@ -1,18 +1,7 @@
-/* Reads the fields of a report, and formats single values. A field that is missing or null reads as 0 or "". */
+/* Formats single values of a report. */
 #pragma once
 
-#include <jansson.h>
-#include <stdbool.h>
-
-long long whole_at(const json_t *report, const char *name);
-double real_at(const json_t *report, const char *name);
-const char *text_at(const json_t *report, const char *name);
-const char *text_of(const json_t *value);
-bool has(const json_t *report, const char *name); /* present, and not null, false, 0 or empty */
-
-/* The keys of an object, sorted, because front ends give fields in any order. The array ends with NULL; the caller
- * frees it. */
-const char **names_of(const json_t *object);
+#include "base/json.h"
 
 /* A property's verdict as it is printed; see evidence_verdict. */
 const char *verdict_at(const json_t *property);

@@ -87,17 +87,7 @@ static void add(struct model *m, enum column column, int64_t value) {
 void view_text(struct buffer *out, const char *text, size_t size) {
     struct buffer shown = {0};
     unicode_show(&shown, bytes_of(text, size), SIZE_MAX, 0);
-    buffer_append(out, "\"", 1);
-    for (size_t i = 0; i < shown.size; i++) {
-        uint8_t c = shown.data[i];
-        if (c == '"' || c == '\\')
-            buffer_printf(out, "\\%c", c);
-        else if (c == '<' || c < ' ')
-            buffer_printf(out, "\\u%04x", c);
-        else
-            buffer_append(out, &c, 1);
-    }
-    buffer_append(out, "\"", 1);
+    unicode_quote_coding(out, bytes_of(shown.data, shown.size), "<"); /* no </script> in a page */
     buffer_free(&shown);
 }
 

@@ -5,7 +5,7 @@
 #include "protocol/message.h"
 #include "view/scene.h"
 
-static void put_text(struct buffer *out, const char *name, const char *text) {
+static void write_text(struct buffer *out, const char *name, const char *text) {
     buffer_printf(out, ",\"%s\":", name);
     view_text(out, text, strlen(text));
 }
@@ -25,8 +25,8 @@ static void put_words(struct buffer *out, const struct rerun *rerun, const struc
     char text[2][MESSAGE_TEXT_MAX];
     if (told) texts_copy(&rerun->texts, told->says, text[0], sizeof text[0]);
     if (told) texts_copy(&rerun->texts, told->all, text[1], sizeof text[1]);
-    put_text(out, "says", told ? text[0] : says);
-    put_text(out, "all", told ? text[1] : all);
+    write_text(out, "says", told ? text[0] : says);
+    write_text(out, "all", told ? text[1] : all);
 }
 
 static void tell_event(struct scene *scene, uint64_t number, struct buffer *out) {

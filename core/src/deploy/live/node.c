@@ -50,21 +50,21 @@ bool deploy_key_public(const char *secret_key, char public_key[DEPLOY_KEY_TEXT])
 /* ---- start and stop ---- */
 
 /* Writes only if the text differs, because other threads read it. */
-static void put_text(char *place, const char *text, size_t size) {
+static void copy_text(char *place, const char *text, size_t size) {
     if (strcmp(place, text) != 0) text_format(place, size, "%s", text);
 }
 
 /* Copies addresses and keys to the net. A node that is not a member gets no address. */
 static void take_peers(struct live *l, const struct deploy_config *c) {
     if (l->net.peers.curve != c->curve) l->net.peers.curve = c->curve;
-    put_text(l->net.peers.secret_key, c->secret_key, KEY_TEXT);
-    put_text(l->net.peers.public_keys[0], c->public_key, KEY_TEXT);
+    copy_text(l->net.peers.secret_key, c->secret_key, KEY_TEXT);
+    copy_text(l->net.peers.public_keys[0], c->public_key, KEY_TEXT);
     for (uint16_t i = 1; i <= c->last; i++) {
         const struct deploy_node *n = &c->nodes[i];
         const char *endpoint = i == c->self ? n->bind : deploy_is_member(c, i) ? n->endpoint : "";
         if (n->node) l->members[i - 1] = n->node;
-        put_text(l->net.peers.public_keys[i], n->public_key, KEY_TEXT);
-        put_text(l->net.peers.endpoints[i], endpoint, ENDPOINT_MAX);
+        copy_text(l->net.peers.public_keys[i], n->public_key, KEY_TEXT);
+        copy_text(l->net.peers.endpoints[i], endpoint, ENDPOINT_MAX);
     }
 }
 
