@@ -7,7 +7,7 @@
 #include "check/verdict.h"
 #include "trace/trace.h"
 
-#define PROPERTY_TEXT_MAX 256
+#define PROPERTY_TEXT_MAX 512
 #define PROPERTY_NAME_MAX 64 /* for a property that a caller defines */
 
 /* A pattern for the earlier event that a violation contradicts. Among the events that match, explain/ takes the one
@@ -21,6 +21,16 @@ struct counterpart {
     bool other; /* its value differs from that of the violating event */
 };
 
+/* Who has judged a property. A list of verdicts has them in this order. */
+enum judged_by {
+    BY_CHECKER = 0, /* a checker of events */
+    BY_HISTORY,     /* a checker of the clients' history */
+    BY_WORKLOAD,    /* a named workload */
+    BY_RUN,         /* the run of a campaign or a replay, at its end */
+    BY_CLAIM,       /* a function of the user's specification */
+    BY_CALLER,      /* qrt_cluster_judge */
+};
+
 struct property {
     const char *name; /* "election-safety" */
     const char *says; /* one sentence */
@@ -31,8 +41,10 @@ struct property {
     char text[PROPERTY_TEXT_MAX]; /* violated: shortest explanation, with terms, indices and nodes; unknown: why */
     struct counterpart against;   /* violated: what explain/ searches for */
     struct evidence evidence;
-    bool measured; /* it reports a figure in `text`, and is never violated */
-    bool at_end;   /* it is about the end of a run: see enum debts */
+    size_t operation; /* a history is violated: the operation that shows it; SIZE_MAX: no single one does */
+    uint8_t judge;    /* enum judged_by */
+    bool measured;    /* it reports a figure in `text`, and is never violated */
+    bool at_end;      /* it is about the end of a run, which therefore must not be cut short; see enum debts */
 };
 
 struct check_config {

@@ -273,7 +273,7 @@ struct isolated { /* a property of all operations together */
     const char *name, *says;
     enum verdict verdict;
     size_t operation;                 /* violated: the last of those that show it */
-    char text[2 * PROPERTY_TEXT_MAX]; /* why it is violated, or not known */
+    char text[PROPERTY_TEXT_MAX]; /* why it is violated, or not known */
     struct evidence evidence;
 };
 size_t cluster_isolated(struct cluster *c, struct isolated out[2]); /* returns how many there are */

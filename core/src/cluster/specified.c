@@ -64,7 +64,7 @@ static bool is_disturbed(const struct specified *s) {
 /* The state has not changed since it was judged, and lasts until `now`. */
 static void pass_time(struct cluster *c, int64_t now) {
     struct specified *s = c->specified;
-    char text[2 * PROPERTY_TEXT_MAX];
+    char text[PROPERTY_TEXT_MAX];
     if (is_disturbed(s)) s->disturbed = now;
     if (now - s->disturbed <= s->settle) return;
     for (uint64_t left = s->unmet & ~s->ended; left; left &= left - 1) {
@@ -121,7 +121,7 @@ int64_t specified_until(const struct cluster *c) {
 
 void specified_end(struct cluster *c, bool for_ever) {
     struct specified *s = c->specified;
-    char text[2 * PROPERTY_TEXT_MAX];
+    char text[PROPERTY_TEXT_MAX];
     excuse(c, open_eventually(s));
     for (uint64_t left = open_eventually(s); left; left &= left - 1) {
         size_t i = (size_t)__builtin_ctzll(left);

@@ -26,7 +26,7 @@ struct explanation {
     const char *property; /* "election-safety"; NULL: nothing is violated */
     const char *rule;     /* what it promises */
     bool of_history;      /* numbers are those of operations: there is no trace */
-    char sentence[2 * PROPERTY_TEXT_MAX];
+    char sentence[PROPERTY_TEXT_MAX];
     struct explain_point event;   /* the bad one */
     struct explain_point against; /* the earlier one that it contradicts */
     struct explain_point act;     /* where the injected bug took effect, if that is known */
