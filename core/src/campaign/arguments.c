@@ -19,27 +19,17 @@ static qrt_status parse_save(struct campaign_arguments *c, json_t *folder, struc
                       e);
 }
 
-/* Whether the value is a text that fits into a run's spec. */
-static bool has_room(const char *name, const json_t *v) {
-    return json_is_string(v) &&
-           (json_string_length(v) < sizeof((struct run_spec *)0)->values[0] || spec_may_be_long(name));
-}
-
 static qrt_status parse_options(struct campaign_arguments *c, const struct fields *f) {
     const char *name;
     json_t *value, *one;
     size_t i;
     c->options = json_incref(json_object_get(f->root, "options"));
     c->request.options = c->options;
-    if (json_object_size(c->options) > RUN_OPTIONS_MAX)
-        return error_set(f->e, QRT_ERANGE, "a campaign fixes at most %d options", RUN_OPTIONS_MAX);
     json_object_foreach(c->options, name, value) {
-        bool fits =
-            strlen(name) < sizeof((struct run_spec *)0)->names[0] && (has_room(name, value) || json_array_size(value));
-        json_array_foreach(value, i, one) fits = fits && has_room(name, one);
+        bool fits = json_is_string(value) || json_array_size(value);
+        json_array_foreach(value, i, one) fits = fits && json_is_string(one);
         if (!fits)
-            return error_set(f->e, QRT_ETYPE, "the option '%.60s' takes a short text, or a list of them to draw from",
-                             name);
+            return error_set(f->e, QRT_ETYPE, "the option '%.60s' takes a text, or a list of them to draw from", name);
         if (!strcmp(name, "nodes") || !strcmp(name, "seed") || !strcmp(name, "bug"))
             return error_set(f->e, QRT_EINVAL, "'%s' is a field of the campaign, not one of its options", name);
     }
@@ -101,11 +91,10 @@ struct cluster *arguments_cluster(void *arguments, uint64_t number) {
     const struct campaign_arguments *c = arguments;
     struct run_spec spec;
     struct error e;
-    qrt_option settings[RUN_SETTINGS_MAX];
     struct cluster_extras extras = {.protocol = c->request.protocol};
     spec_draw(&spec, &c->request, c->first + number);
     struct cluster *out =
-        cluster_configured(spec.protocol, settings, spec_settings(&spec, settings), spec.machine, &extras, &e);
+        cluster_configured(spec.protocol, spec.options.all, spec.options.count, spec.machine, &extras, &e);
     spec_free(&spec);
     return out;
 }

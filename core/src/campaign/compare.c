@@ -6,6 +6,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/option_list.h"
 #include "base/text.h"
 #include "campaign/fields.h"
 #include "campaign/unused_options.h"
@@ -21,7 +22,6 @@
 #define PROBES 40               /* proposals of the probe */
 #define PROBE_PAUSE (60 * UNIT) /* between two proposals, so that their messages do not overlap */
 #define RUN_MOST (120 * SECOND)
-#define OPTIONS_MAX 32
 
 /* Counts messages, steps and writes from the trace. The coordinator is the leader; without a leader, it is the node
  * that received the last proposal. */
@@ -39,9 +39,7 @@ struct wanted {
     const json_t *workload;              /* fields that replace those of the load; NULL: none */
     json_int_t nodes, seed, clients, operations;
     struct plan plan;
-    qrt_option settings[OPTIONS_MAX + 8];
-    size_t setting_count;
-    char texts[4][24];
+    struct option_list options;
     struct workload load; /* of the run */
     struct tally tally;   /* the trace sink of the latest cluster of make() */
 };
@@ -98,9 +96,7 @@ static qrt_status read_options(struct wanted *w, json_t *options, struct error *
     json_t *value;
     json_object_foreach(options, name, value) {
         if (!json_is_string(value)) return error_set(e, QRT_ETYPE, "the option '%s' must be given as text", name);
-        if (w->setting_count == OPTIONS_MAX)
-            return error_set(e, QRT_ERANGE, "there are more than %d options", OPTIONS_MAX);
-        w->settings[w->setting_count++] = (qrt_option){name, json_string_value(value)};
+        option_list_add(&w->options, name, json_string_value(value));
     }
     return QRT_OK;
 }
@@ -130,15 +126,17 @@ static qrt_status read_wanted(struct wanted *w, json_t *root, struct error *e) {
 
 /* recorded: it keeps its latest events, which the advice on timeouts reads. */
 static struct cluster *make(struct wanted *w, bool recorded, struct error *e) {
-    size_t n = w->setting_count;
-    snprintf(w->texts[0], sizeof w->texts[0], "%lld", (long long)w->nodes);
-    snprintf(w->texts[1], sizeof w->texts[1], "%lld", (long long)w->seed);
-    w->settings[n++] = (qrt_option){"nodes", w->texts[0]};
-    w->settings[n++] = (qrt_option){"seed", w->texts[1]};
-    w->settings[n++] = (qrt_option){"record", recorded ? "last" : "none"};
-    if (recorded) w->settings[n++] = (qrt_option){"record_last", "20000"};
+    struct option_list options = option_list_copy(&w->options);
+    char nodes[24], seed[24];
+    snprintf(nodes, sizeof nodes, "%lld", (long long)w->nodes);
+    snprintf(seed, sizeof seed, "%lld", (long long)w->seed);
+    option_list_add(&options, "nodes", nodes);
+    option_list_add(&options, "seed", seed);
+    option_list_add(&options, "record", recorded ? "last" : "none");
+    if (recorded) option_list_add(&options, "record_last", "20000");
     struct cluster_extras extras = {w->plan.count ? &w->plan : NULL, tally_wrap, &w->tally, .one_of_many = true};
-    struct cluster *c = cluster_new_with(w->protocol, w->settings, n, w->machine, &extras, e);
+    struct cluster *c = cluster_new_with(w->protocol, options.all, options.count, w->machine, &extras, e);
+    option_list_free(&options);
     if (!c || !cluster_takes(c, &w->plan, e)) return c;
     cluster_free(c);
     return NULL;
@@ -361,16 +359,13 @@ static qrt_status measure_probe(struct wanted *w, json_t *root, struct error *e)
                                       {"write", "0"},   {"sync", "0"},     {"disk_jitter", "0"}};
     struct wanted plain = *w;
     plain.plan = (struct plan){0};
-    for (size_t i = 0; i < plain.setting_count; i++)
-        if (!strcmp(plain.settings[i].name, "network"))
-            plain.settings[i].value = "";
-        else if (!strcmp(plain.settings[i].name, "spread"))
-            plain.settings[i].value = "none";
-    for (size_t i = 0; i < sizeof calm / sizeof *calm; i++) {
-        if (plain.setting_count == OPTIONS_MAX) return error_set(e, QRT_ERANGE, "there are too many options");
-        plain.settings[plain.setting_count++] = calm[i];
-    }
+    plain.options = option_list_copy(&w->options);
+    if (option_list_get(&w->options, "network")) option_list_put(&plain.options, "network", "");
+    if (option_list_get(&w->options, "spread")) option_list_put(&plain.options, "spread", "none");
+    for (size_t i = 0; i < sizeof calm / sizeof *calm; i++)
+        option_list_add(&plain.options, calm[i].name, calm[i].value);
     struct cluster *c = make(&plain, false, e);
+    option_list_free(&plain.options);
     if (!c) return e->status;
     json_object_set_new(root, "proposal", probe(c, &plain, c->config.shards.count ? 1 : 0));
     if (c->config.shards.count > 1 && !strcmp(c->config.machine->name, "kv"))
@@ -400,5 +395,6 @@ qrt_status compare_protocol(struct bytes spec_json, const struct machine_class *
     print_value(out, 0, report);
     json_decref(root);
     plan_free(&w.plan);
+    option_list_free(&w.options);
     return s;
 }

@@ -706,12 +706,13 @@ static int64_t unit_wanted(const struct run_spec *spec, const struct draw_reques
 static void scale_times(struct run_spec *spec, int64_t to) {
     int64_t from = spec->election_timeout, ns;
     if (to == from) return;
-    for (size_t i = 0; i < spec->settings; i++) {
-        size_t length = strlen(spec->values[i]);
-        if (length < 3 || strcmp(spec->values[i] + length - 2, "ns")) continue;
-        if (option_parse_duration(spec->values[i], &ns, NULL)) continue;
-        snprintf(spec->values[i], sizeof spec->values[i], "%lldns",
-                 (long long)((double)ns * ((double)to / (double)from)));
+    for (size_t i = 0; i < spec->options.count; i++) {
+        qrt_option o = spec->options.all[i];
+        char scaled[32];
+        size_t length = strlen(o.value);
+        if (length < 3 || strcmp(o.value + length - 2, "ns") || option_parse_duration(o.value, &ns, NULL)) continue;
+        text_format(scaled, sizeof scaled, "%lldns", (long long)((double)ns * ((double)to / (double)from)));
+        spec_replace(spec, o.name, scaled);
     }
     spec->election_timeout = to;
 }
@@ -877,12 +878,12 @@ static void draw_once(struct run_spec *spec, const struct draw_request *request,
 }
 
 static bool is_accepted(const struct run_spec *spec, const struct protocol *p) {
-    qrt_option settings[RUN_SETTINGS_MAX + 1];
-    size_t count = spec_settings(spec, settings);
-    settings[count++] = (qrt_option){"check", "false"};
-    struct cluster *c = cluster_configured(spec->protocol, settings, count, spec->machine,
+    struct option_list options = option_list_copy(&spec->options);
+    option_list_add(&options, "check", "false");
+    struct cluster *c = cluster_configured(spec->protocol, options.all, options.count, spec->machine,
                                            &(struct cluster_extras){.protocol = p}, &(struct error){0});
     cluster_free(c);
+    option_list_free(&options);
     return c != NULL;
 }
 

@@ -16,9 +16,11 @@ bool spec_workload(const struct run_spec *spec, const struct protocol *p, struct
     void *options = mem_zero(1, p->options_size);
     bool sound = true;
     option_defaults(&p->options, options);
-    for (size_t i = 0; sound && i < spec->settings; i++)
-        if (is_workload_option(spec->names[i]))
-            sound = !option_set(&p->options, &options, 1, spec->names[i], spec->values[i], &(struct error){0});
+    for (size_t i = 0; sound && i < spec->options.count; i++) {
+        qrt_option o = spec->options.all[i];
+        if (is_workload_option(o.name))
+            sound = !option_set(&p->options, &options, 1, o.name, o.value, &(struct error){0});
+    }
     memcpy(out, options, sizeof *out);
     free(options);
     return sound && out->workload;
@@ -34,14 +36,11 @@ bool request_workload(const struct draw_request *request, struct rpc_options *ou
 
 void spec_serve(struct run_spec *spec, const struct draw_request *request, const struct rpc_options *o) {
     char text[40];
-    size_t kept = 0;
-    for (size_t i = 0; i < spec->settings; i++) {
-        const char *name = spec->names[i];
-        if (*o->nemesis && !text_lists("nodes seed", name) && !json_object_get(request->options, name)) continue;
-        memmove(spec->names[kept], name, sizeof *spec->names);
-        memmove(spec->values[kept++], spec->values[i], sizeof *spec->values);
+    for (size_t i = spec->options.count; *o->nemesis && i-- > 0;) {
+        const char *name = spec->options.all[i].name;
+        if (!text_lists("nodes seed", name) && !json_object_get(request->options, name))
+            option_list_remove(&spec->options, i);
     }
-    spec->settings = kept;
     spec->events_min = 0;
     workload_standard(&spec->workload, "kv");
     spec->workload.clients = 0;

@@ -76,17 +76,18 @@ struct runner *runner_new(struct run_spec *spec, bool keep, struct error *e) {
 struct runner *runner_new_with(struct run_spec *spec, const struct protocol *own, bool keep, struct acts *acts,
                                struct error *e) {
     struct runner *r = mem_zero(1, sizeof *r);
-    qrt_option settings[RUN_SETTINGS_MAX + 1];
     if (own && (spec->until || spec->decided_by)) spec_replace(spec, "workload", "none"); /* a search has no clients */
     r->spec = *spec;
     r->own = own;
     r->asks = RUN_ASKS_PROPERTIES;
     r->began = stopwatch_ns();
     *spec = (struct run_spec){0};
-    settings[spec_settings(&r->spec, settings)] = (qrt_option){"record", keep ? "all" : "none"};
+    struct option_list options = option_list_copy(&r->spec.options);
+    option_list_add(&options, "record", keep ? "all" : "none");
     struct cluster_extras extras = {
         .plan = &r->spec.plan, .wrap = coverage_wrap, .context = &r->coverage, .protocol = own, .acts = acts};
-    r->cluster = cluster_new_with(r->spec.protocol, settings, r->spec.settings + 1, r->spec.machine, &extras, e);
+    r->cluster = cluster_new_with(r->spec.protocol, options.all, options.count, r->spec.machine, &extras, e);
+    option_list_free(&options);
     if (!r->cluster || take_claims(r, e) ||
         (r->spec.workload.clients && cluster_load(r->cluster, &r->spec.workload, e))) {
         runner_free(r);

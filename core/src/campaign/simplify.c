@@ -7,9 +7,9 @@
 #include "campaign/rpc_run.h"
 
 static void set_number(struct run_spec *spec, const char *name, uint64_t number) {
-    for (size_t i = 0; i < spec->settings; i++)
-        if (!strcmp(spec->names[i], name))
-            snprintf(spec->values[i], sizeof spec->values[i], "%llu", (unsigned long long)number);
+    char text[24];
+    text_format(text, sizeof text, "%llu", (unsigned long long)number);
+    if (spec_get(spec, name)) spec_replace(spec, name, text);
 }
 
 static bool one_client(struct run_spec *spec) {
@@ -83,15 +83,14 @@ static bool fewer_nodes(struct run_spec *spec) {
 
 /* Resets an option to its default. The options that define the run stay. */
 static bool default_setting(struct run_spec *spec, size_t i) {
-    if (text_lists("nodes witnesses seed bug election_timeout", spec->names[i])) return false;
-    if (is_workload_option(spec->names[i]) || !strcmp(spec->names[i], "watchdog")) return false;
-    if (!strcmp(spec->names[i], "spares")) {
+    const char *name = spec->options.all[i].name;
+    if (text_lists("nodes witnesses seed bug election_timeout", name)) return false;
+    if (is_workload_option(name) || !strcmp(name, "watchdog")) return false;
+    if (!strcmp(name, "spares")) {
         if (!plan_fits(spec, spec->nodes)) return false;
         spec->spares = 0;
     }
-    size_t after = --spec->settings - i;
-    memmove(spec->names[i], spec->names[i + 1], after * sizeof spec->names[i]);
-    memmove(spec->values[i], spec->values[i + 1], after * sizeof spec->values[i]);
+    option_list_remove(&spec->options, i);
     return true;
 }
 
@@ -154,7 +153,7 @@ static bool (*const steps[])(struct run_spec *spec) = {one_client,   fewer_clien
 enum { STEPS = sizeof steps / sizeof *steps, STEP_SEEDS = 40, SEEDS = 200, FEW_SEEDS = 4 };
 
 size_t simplify_moves(const struct run_spec *spec) {
-    return STEPS * STEP_SEEDS + SEEDS + spec->settings + spec->plan.count;
+    return STEPS * STEP_SEEDS + SEEDS + spec->options.count + spec->plan.count;
 }
 
 bool simplify_is_long_shot(size_t move) {
@@ -170,7 +169,7 @@ bool simplify(struct run_spec *spec, size_t move) {
     move -= STEPS * STEP_SEEDS;
     if (move < SEEDS) return other_seed(spec, move + 1);
     move -= SEEDS;
-    if (move < spec->settings) return default_setting(spec, move);
-    move -= spec->settings;
+    if (move < spec->options.count) return default_setting(spec, move);
+    move -= spec->options.count;
     return move < spec->plan.count && sooner(spec, move);
 }

@@ -5,7 +5,6 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "base/check.h"
 #include "base/text.h"
 #include "campaign/run.h"
 #include "cluster/json/values.h"
@@ -18,61 +17,30 @@ static const char *const STALLS[] = {"undecided", "deadlock", "eventually"}; /* 
 
 void spec_free(struct run_spec *spec) {
     plan_free(&spec->plan);
-    blob_unref(&spec->network);
-    blob_unref(&spec->logs);
+    option_list_free(&spec->options);
 }
 
 void spec_clone(struct run_spec *to, const struct run_spec *from) {
     *to = *from;
     plan_clone(&to->plan, &from->plan);
-    blob_ref(to->network);
-    blob_ref(to->logs);
-}
-
-static const char *value_at(const struct run_spec *spec, size_t i) {
-    const struct blob *whole = !strcmp(spec->names[i], "network") ? spec->network
-                               : !strcmp(spec->names[i], "logs")  ? spec->logs
-                                                                  : NULL;
-    return whole ? (const char *)whole->data : spec->values[i];
+    to->options = option_list_copy(&from->options);
 }
 
 void spec_set(struct run_spec *spec, const char *name, const char *format, ...) {
-    CHECK(spec->settings < RUN_SETTINGS_MAX);
-    size_t i = spec->settings++;
+    char value[OPTION_TEXT_MAX];
     va_list args;
-    snprintf(spec->names[i], sizeof spec->names[i], "%s", name);
     va_start(args, format);
-    text_print(spec->values[i], sizeof spec->values[i], format, args);
+    text_print(value, sizeof value, format, args);
     va_end(args);
-}
-
-bool spec_may_be_long(const char *name) {
-    return text_lists("network logs", name);
+    option_list_add(&spec->options, name, value);
 }
 
 void spec_replace(struct run_spec *spec, const char *name, const char *value) {
-    if (spec_may_be_long(name)) {
-        struct blob **whole = !strcmp(name, "logs") ? &spec->logs : &spec->network;
-        blob_unref(whole);
-        *whole = blob_new(bytes_of(value, strlen(value) + 1));
-    }
-    for (size_t i = 0; i < spec->settings; i++)
-        if (!strcmp(spec->names[i], name)) {
-            snprintf(spec->values[i], sizeof spec->values[i], "%s", value);
-            return;
-        }
-    spec_set(spec, name, "%s", value);
+    option_list_put(&spec->options, name, value);
 }
 
 const char *spec_get(const struct run_spec *spec, const char *name) {
-    for (size_t i = 0; i < spec->settings; i++)
-        if (!strcmp(spec->names[i], name)) return value_at(spec, i);
-    return NULL;
-}
-
-size_t spec_settings(const struct run_spec *spec, qrt_option settings[RUN_SETTINGS_MAX]) {
-    for (size_t i = 0; i < spec->settings; i++) settings[i] = (qrt_option){spec->names[i], value_at(spec, i)};
-    return spec->settings;
+    return option_list_get(&spec->options, name);
 }
 
 /* ---- the file of a run ---- */
@@ -87,8 +55,8 @@ void spec_print(const struct run_spec *spec, uint64_t hash, const struct run_res
     struct buffer part = {0};
     char hex[20];
     json_t *options = json_object(), *names = json_array();
-    for (size_t i = 0; i < spec->settings; i++)
-        json_object_set_new(options, spec->names[i], json_string(value_at(spec, i)));
+    for (size_t i = 0; i < spec->options.count; i++)
+        json_object_set_new(options, spec->options.all[i].name, json_string(spec->options.all[i].value));
     for (size_t i = 0; result && i < result->property_count; i++)
         if (result->violated >> i & 1) json_array_append_new(names, json_string(result->properties[i]));
     if (spec->workload.clients) workload_print(&spec->workload, &part);
@@ -125,11 +93,9 @@ static qrt_status parse_options(struct run_spec *spec, const char *protocol, jso
     const char *name;
     json_t *value;
     json_object_foreach(options, name, value) {
-        if (!json_is_string(value) || strlen(name) >= sizeof spec->names[0] ||
-            (json_string_length(value) >= sizeof spec->values[0] && !spec_may_be_long(name)) ||
-            spec->settings >= RUN_SETTINGS_MAX)
-            return error_set(e, QRT_EPARSE, "the run file's option '%.40s' is not a short text", name);
-        spec_replace(spec, name, json_string_value(value));
+        if (!json_is_string(value))
+            return error_set(e, QRT_EPARSE, "the run file's option '%.40s' is not a text", name);
+        option_list_add(&spec->options, name, json_string_value(value));
     }
     const char *spares = spec_get(spec, "spares"), *nodes = spec_get(spec, "nodes"), *seed = spec_get(spec, "seed"),
                *timeout = spec_get(spec, "election_timeout");

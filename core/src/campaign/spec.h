@@ -2,11 +2,10 @@
  * drawn from a seed (draw.c) or read from a failing run's file (spec.c). */
 #pragma once
 
+#include "base/option_list.h"
 #include "cluster/cluster.h"
 
-#define RUN_SETTINGS_MAX 48
-#define RUN_OPTIONS_MAX 16 /* options that a campaign fixes; the other settings are for drawn options */
-#define RUN_CODE_MAX 8192  /* bytes that say where code of the user's own is found */
+#define RUN_CODE_MAX 8192                    /* bytes that say where code of the user's own is found */
 #define RUN_TIME_SCALE_NS INT64_C(150000000) /* where a protocol has no election timeout */
 #define RUN_PATIENCE 10                      /* election timeouts within which a healed core must commit */
 /* For randomised elections: if all nodes of the core must agree, one run in 50,000 needs more than ten timeouts. */
@@ -18,11 +17,7 @@ enum run_stall { RUN_UNDECIDED = 0, RUN_DEADLOCK, RUN_UNSETTLED };
 struct run_spec {
     char protocol[64];
     uint64_t seed;
-    char names[RUN_SETTINGS_MAX][32]; /* options, as text */
-    char values[RUN_SETTINGS_MAX][64];
-    size_t settings;
-    struct blob *network;     /* that option's value with its NUL, as it may be long; NULL: not set */
-    struct blob *logs;        /* likewise */
+    struct option_list options;
     struct workload workload; /* without clients, the plan makes the proposals */
     struct plan plan;
     uint64_t events_min;
@@ -67,10 +62,7 @@ void spec_free(struct run_spec *spec);
 void spec_clone(struct run_spec *to, const struct run_spec *from);
 void spec_set(struct run_spec *spec, const char *name, const char *format, ...) __attribute__((format(printf, 3, 4)));
 void spec_replace(struct run_spec *spec, const char *name, const char *value); /* sets it if it is missing */
-bool spec_may_be_long(const char *name);                                       /* the value of that option */
 const char *spec_get(const struct run_spec *spec, const char *name);           /* NULL: left at its default */
-/* Fills in the spec's options as a cluster takes them, and returns their number. They live as long as the spec. */
-size_t spec_settings(const struct run_spec *spec, qrt_option settings[RUN_SETTINGS_MAX]);
 /* The file of a run: JSON that spec_parse reads back. result: names what was violated; NULL: no violation is known. */
 struct run_result;
 void spec_print(const struct run_spec *spec, uint64_t hash, const struct run_result *result, struct buffer *out);

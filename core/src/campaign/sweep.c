@@ -23,7 +23,6 @@
 
 #define AXES_MAX 8
 #define ROWS_MAX 100000000
-#define OPTIONS_MAX 64
 #define EXACT_MAX 1000  /* seeds for which an interval's ranks are counted out; beyond, a normal approximation */
 #define OUTSIDE 0.025   /* the probability outside each end of an interval */
 #define DEVIATIONS 1.96 /* the same, in standard deviations */
@@ -142,23 +141,23 @@ static const char *field_of(const char *axis) {
     return strncmp(axis, "workload.", 9) ? NULL : axis + 9;
 }
 
-static size_t settings_of(const struct sweep *s, uint64_t point, qrt_option *settings) {
-    size_t n = 0;
+static struct option_list options_of(const struct sweep *s, uint64_t point) {
+    struct option_list options = {0};
     const char *name;
     json_t *value;
-    if (!s->own) settings[n++] = (qrt_option){"record", "none"}; /* first, so that what is given prevails */
-    if (!s->own) settings[n++] = (qrt_option){"check", "false"};
+    if (!s->own) option_list_add(&options, "record", "none"); /* first, so that what is given prevails */
+    if (!s->own) option_list_add(&options, "check", "false");
     json_object_foreach(s->options, name, value) {
         if (!is_for_others(s, point, name) && !is_parameter(name))
-            settings[n++] = (qrt_option){name, json_string_value(value)};
+            option_list_add(&options, name, json_string_value(value));
     }
     for (size_t i = 0; i < s->axis_count; i++) {
         name = s->axes[i].name;
         if (field_of(name) || is_parameter(name) || !strcmp(name, "protocol") || is_for_others(s, point, name))
             continue;
-        settings[n++] = (qrt_option){name, axis_value(s, point, i)};
+        option_list_add(&options, name, axis_value(s, point, i));
     }
-    return n;
+    return options;
 }
 
 /* A load that does not say how many operations lasts as long as the run. */
@@ -203,18 +202,18 @@ static qrt_status apply_plan(const struct sweep *s, struct cluster *c, uint64_t 
 
 /* Sets up a row with the same calls as a user would make, so that its events are the same. */
 static struct cluster *begin(const struct sweep *s, uint64_t row, struct census *census, struct error *e) {
-    qrt_option settings[OPTIONS_MAX + AXES_MAX + 3];
     char seed[24];
     uint64_t number = s->first + row % s->seeds;
-    size_t n = settings_of(s, row / s->seeds, settings);
+    struct option_list options = options_of(s, row / s->seeds);
     snprintf(seed, sizeof seed, "%" PRIu64, number);
-    settings[n++] = (qrt_option){"seed", seed};
+    option_list_add(&options, "seed", seed);
     struct cluster_extras extras = {.wrap = census ? census_wrap : NULL,
                                     .context = census,
                                     .protocol = script_of(s, row / s->seeds),
                                     .one_of_many = true};
-    struct cluster *c =
-        cluster_new_with(protocol_name(s, row / s->seeds), settings, n, machine_of(s, row / s->seeds), &extras, e);
+    struct cluster *c = cluster_new_with(protocol_name(s, row / s->seeds), options.all, options.count,
+                                         machine_of(s, row / s->seeds), &extras, e);
+    option_list_free(&options);
     if (!c) return NULL;
     qrt_status status = cluster_refuses(c, FEATURE_SWEEP, e);
     if (!status) status = apply_plan(s, c, number, e);
@@ -322,8 +321,6 @@ static qrt_status read_options(struct sweep *s, const struct fields *f) {
     const char *name;
     json_t *value;
     s->options = json_object_get(f->root, "options");
-    if (json_object_size(s->options) > OPTIONS_MAX)
-        return error_set(f->e, QRT_ERANGE, "a sweep has at most %d options", OPTIONS_MAX);
     json_object_foreach(s->options, name, value) {
         if (json_is_string(value)) continue;
         if (!json_is_array(value)) return error_set(f->e, QRT_ETYPE, "the option '%.60s' must be given as text", name);
@@ -505,10 +502,12 @@ static qrt_status try_points(struct sweep *s, struct error *e) {
 static struct cluster *configure(void *context, uint64_t point) {
     const struct sweep *s = context;
     struct error e;
-    qrt_option settings[OPTIONS_MAX + AXES_MAX + 2];
+    struct option_list options = options_of(s, point);
     struct cluster_extras extras = {.protocol = script_of(s, point)};
-    return cluster_configured(protocol_name(s, point), settings, settings_of(s, point, settings), machine_of(s, point),
-                              &extras, &e);
+    struct cluster *c =
+        cluster_configured(protocol_name(s, point), options.all, options.count, machine_of(s, point), &extras, &e);
+    option_list_free(&options);
+    return c;
 }
 
 /* A measure of the caller's own may use any option. */

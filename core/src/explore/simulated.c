@@ -269,8 +269,7 @@ static void describe_options(const struct wanted *w, struct run_spec *spec) {
     void *const options[] = {w->options, &cluster};
     struct buffer text = {0};
     struct error ignored;
-    qrt_option given[RUN_SETTINGS_MAX];
-    option_read(&cluster_option_table, &cluster, given, spec_settings(spec, given), &ignored);
+    option_read(&cluster_option_table, &cluster, spec->options.all, spec->options.count, &ignored);
     for (const struct option_spec *s = tables[0].specs; s && s->name; s++) {
         if (option_used(tables, options, 2, s->name, &ignored) != OPTION_USED) continue;
         buffer_clear(&text);

@@ -7,11 +7,11 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/option_list.h"
 #include "base/text.h"
 #include "cluster/json/evidence.h"
 #include "cluster/json/values.h"
 
-#define SETTINGS_MAX 256
 #define HISTORY_SLICE 20000 /* records read at a time, some milliseconds */
 #define KEEP 20000          /* the last events that are kept: a megabyte */
 #define CHECK_SECONDS 60.0  /* limit for the history's check, as in a live cluster */
@@ -38,21 +38,21 @@ static qrt_status parse_about(const struct buffer *about, const char *folder, js
 }
 
 static struct cluster *configure(json_t *root, const char *bug, struct error *e) {
-    qrt_option settings[SETTINGS_MAX];
-    size_t count = 0;
-    const char *name;
+    struct option_list options = {0};
+    const char *name, *protocol = json_string_value(json_object_get(root, "protocol"));
     json_t *value;
     json_object_foreach(json_object_get(root, "options"), name, value) {
-        if (!json_is_string(value) || count + 2 > SETTINGS_MAX) {
-            error_set(e, QRT_EPARSE, CAPTURE_FILE ": the option %s is not a text, or there are too many options", name);
+        if (!json_is_string(value)) {
+            error_set(e, QRT_EPARSE, CAPTURE_FILE ": the option %s is not a text", name);
+            option_list_free(&options);
             return NULL;
         }
-        if (!capture_has_option(name) || (bug && !strcmp(name, "bug"))) continue;
-        settings[count++] = (qrt_option){name, json_string_value(value)};
+        if (capture_has_option(name)) option_list_add(&options, name, json_string_value(value));
     }
-    if (bug) settings[count++] = (qrt_option){"bug", bug};
-    return cluster_configured(json_string_value(json_object_get(root, "protocol")), settings, count, NULL,
-                              &(struct cluster_extras){0}, e);
+    if (bug) option_list_put(&options, "bug", bug);
+    struct cluster *c = cluster_configured(protocol, options.all, options.count, NULL, &(struct cluster_extras){0}, e);
+    option_list_free(&options);
+    return c;
 }
 
 /* ---- the replay ---- */
