@@ -15,7 +15,7 @@ struct option_list {
 void option_list_add(struct option_list *list, const char *name, const char *value);
 /* Replaces the first value of that name, or appends the option. */
 void option_list_put(struct option_list *list, const char *name, const char *value);
-/* The first value of that name, valid until it is replaced or removed. NULL: there is none. */
+/* The first value of that name, valid until it is replaced or removed. NULL: the list lacks that name. */
 const char *option_list_get(const struct option_list *list, const char *name);
 void option_list_remove(struct option_list *list, size_t index);
 struct option_list option_list_copy(const struct option_list *from);
