@@ -1,11 +1,13 @@
 /* Operations that clients record as JSON are judged like those of a file, and read back from both of our formats. */
 #include <setjmp.h>
+#include <signal.h>
 #include <stdarg.h>
 #include <stddef.h>
 
 #include <cmocka.h>
 
-#include "check/workloads/workloads.h"
+#include "base/interrupt.h"
+#include "check/histories/judge.h"
 #include "history/record.h"
 
 static struct bytes json(const char *text) {
@@ -27,11 +29,12 @@ static void ask_ok(struct history *h, uint32_t client, uint8_t function, const c
 }
 
 static void expect_one(const struct history *h, const char *model, enum verdict verdict, const char *words) {
-    struct workloads_result r;
+    struct judgement j = {0};
     struct error e = {0};
-    if (workloads_check(h, &(struct workloads_options){model}, &r, &e)) fail_msg("%s", e.text);
-    if (r.verdict != verdict || !strstr(r.text, words)) fail_msg("verdict %d: %s", r.verdict, r.text);
-    workloads_free(&r);
+    if (history_judge(h, &(struct model_choice){model}, &j, 0, &e)) fail_msg("%s", e.text);
+    const struct workloads_result *r = &j.result;
+    if (r->verdict != verdict || !strstr(r->text, words)) fail_msg("verdict %d: %s", r->verdict, r->text);
+    judgement_free(&j);
 }
 
 static void expect(const struct history *h, const char *model, enum verdict verdict, const char *words) {
@@ -135,6 +138,68 @@ static void test_polls_begin_at_the_offset_asked(void **unused) {
     history_free(&h);
 }
 
+static void write_and_read(struct history *h, const char *read) {
+    history_init(h);
+    ask_ok(h, 1, HISTORY_WRITE, "1", "5", NULL);
+    ask_ok(h, 1, HISTORY_READ, "1", NULL, read);
+}
+
+/* As after Ctrl-C in the middle of a search. */
+static void test_another_choice_does_not_get_the_verdict_of_an_unfinished_search(void **unused) {
+    (void)unused;
+    struct history h;
+    struct judgement j = {0};
+    struct error e = {0};
+    write_and_read(&h, "6");
+    assert_int_equal(history_judge(&h, &(struct model_choice){"cas-register"}, &j, 1, &e), QRT_MORE);
+    assert_int_equal(history_judge(&h, &(struct model_choice){"counter"}, &j, 0, &e), QRT_OK);
+    assert_int_equal(verdicts_worst(&j.verdicts), VERDICT_UNKNOWN); /* a counter has no write */
+    struct model_choice same = {"cas-register"};
+    while (history_judge(&h, &same, &j, 1, &e) == QRT_MORE) continue;
+    assert_int_equal(j.verdicts.count, 1);
+    assert_true(verdicts_violate(&j.verdicts, "linearizability"));
+    assert_int_equal(j.verdicts.all->operation, 1);
+    judgement_free(&j);
+    history_free(&h);
+}
+
+static void test_a_history_that_does_not_fit_is_an_error_but_unknown_for_a_cluster(void **unused) {
+    (void)unused;
+    struct history h;
+    struct judgement j = {0};
+    struct error e = {0};
+    write_and_read(&h, "5");
+    assert_int_equal(history_judge(&h, &(struct model_choice){"echo"}, &j, 0, &e), QRT_EPARSE);
+    assert_int_equal(history_judge(&h, &(struct model_choice){BANK_TOTAL}, &j, 0, &e), QRT_ENOTFOUND);
+    assert_int_equal(history_judge(&h, &(struct model_choice){"echo", .of_cluster = true}, &j, 0, &e), QRT_OK);
+    assert_int_equal(verdicts_find(&j.verdicts, "echo")->verdict, VERDICT_UNKNOWN);
+    judgement_free(&j);
+    history_free(&h);
+}
+
+static void ignore_signal(int number) {
+    (void)number;
+}
+
+static void test_ctrl_c_in_an_earlier_call_interrupts_no_check(void **unused) {
+    (void)unused;
+    struct history h;
+    struct judgement j = {0};
+    struct error e = {0};
+    void (*before)(int) = signal(SIGINT, ignore_signal);
+    interrupt_watch();
+    raise(SIGINT);
+    assert_true(interrupt_seen());
+    interrupt_leave();
+    signal(SIGINT, before);
+    history_init(&h);
+    ask_ok(&h, 1, HISTORY_TRANSACTION, NULL, "[[\"w\", 1, 5]]", "[[\"w\", 1, 5]]");
+    assert_int_equal(history_judge(&h, &(struct model_choice){"rw-register"}, &j, 0, &e), QRT_OK);
+    assert_int_equal(j.result.verdict, VERDICT_OK);
+    judgement_free(&j);
+    history_free(&h);
+}
+
 int main(void) {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_a_long_final_read_is_judged),
@@ -142,6 +207,9 @@ int main(void) {
         cmocka_unit_test(test_refusals_of_a_store_are_observations),
         cmocka_unit_test(test_transactions_are_recorded),
         cmocka_unit_test(test_polls_begin_at_the_offset_asked),
+        cmocka_unit_test(test_another_choice_does_not_get_the_verdict_of_an_unfinished_search),
+        cmocka_unit_test(test_a_history_that_does_not_fit_is_an_error_but_unknown_for_a_cluster),
+        cmocka_unit_test(test_ctrl_c_in_an_earlier_call_interrupts_no_check),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

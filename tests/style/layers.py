@@ -34,6 +34,7 @@ TABLE: dict[str, str] = {
     "check/linear": "base history check",
     "check/transactions": "base history check",
     "check/workloads": "base history check check/linear check/transactions",
+    "check/histories": "and check/workloads: machine",
     "explain": "base protocol trace history check check/linear",
     "view": "base protocol trace history fault shard check check/linear check/transactions explain",
     "capture": "base trace history store",
@@ -44,8 +45,8 @@ TABLE: dict[str, str] = {
     "runtime/live/net": "base protocol runtime",
     "runtime/live": "and runtime: runtime/live/net",
     "runtime/live/process": "and runtime/live:",
-    "cluster": "and runtime: check check/linear check/transactions check/workloads explain protocol/shared"
-    " runtime/program protocol/program",
+    "cluster": "and runtime: check check/linear check/transactions check/workloads check/histories"
+    " explain protocol/shared runtime/program protocol/program",
     "campaign": "and cluster:",
     "explore": "and campaign: protocol/script",
     "replay": "and cluster:",

@@ -15,16 +15,16 @@ static void note(void) {
 
 void interrupt_watch(void) {
     os_lock(&mutex);
-    if (watchers++ == 0) {
-        atomic_store(&seen, false);
-        hooked = os_interrupt_hook(note);
-    }
+    if (watchers++ == 0) hooked = os_interrupt_hook(note);
     os_unlock(&mutex);
 }
 
 void interrupt_leave(void) {
     os_lock(&mutex);
-    if (--watchers == 0 && hooked) os_interrupt_unhook();
+    if (--watchers == 0) {
+        if (hooked) os_interrupt_unhook();
+        atomic_store(&seen, false);
+    }
     os_unlock(&mutex);
 }
 

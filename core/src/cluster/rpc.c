@@ -5,18 +5,15 @@
 #include <string.h>
 
 #include "base/unicode.h"
-#include "check/linear/own_model.h"
-#include "check/transactions/levels.h"
-#include "check/workloads/workloads.h"
+#include "check/histories/judge.h"
 #include "client/rpc/clients.h"
 #include "cluster/json/values.h"
 #include "cluster/json/workloads.h"
 #include "history/record.h"
 #include "runtime/nemesis.h"
 
-#define MODEL_STEPS 20000 /* for each second of a budget; counted, so that a verdict is the same on every machine */
-#define KINDS_MAX 64      /* of operations that are told apart */
-#define KIND_TRIES 5      /* after which a kind of operation must have been answered, in a run without faults */
+#define KINDS_MAX 64 /* of operations that are told apart */
+#define KIND_TRIES 5 /* after which a kind of operation must have been answered, in a run without faults */
 
 qrt_status rpc_check_options(const struct cluster *c, struct error *e) {
     const struct rpc_options *o = cluster_workload(c);
@@ -60,29 +57,20 @@ static void set(struct isolated *p, enum verdict verdict, const char *text) {
     if (text_format(p->text, sizeof p->text, "%s", text) < strlen(text)) unicode_trim(p->text);
 }
 
-/* Transactions are judged at each level, until one does not hold. */
-static void judge_history(struct cluster *c, double seconds, struct isolated *p, json_t *figures) {
-    const struct rpc_options *o = cluster_workload(c);
-    const char *levels = o->consistency_models;
-    bool transacts = o->workload == RPC_LIST_APPEND || o->workload == RPC_RW_REGISTER;
-    for (char level[RPC_LIST_MAX]; p->verdict != VERDICT_VIOLATED && rpc_word(&levels, level);) {
-        struct workloads_options options = {
-            .model = rpc_workload_name(o->workload), .isolation = transacts ? level : NULL, .seconds = seconds};
-        struct workloads_result r;
-        struct error e;
-        if (workloads_check(cluster_history(c), &options, &r, &e)) return set(p, VERDICT_UNKNOWN, e.text);
-        if (r.verdict != VERDICT_OK) set(p, r.verdict, r.text);
-        p->says = r.says;
-        p->operation = r.bad;
-        p->evidence = evidence_of_operations(r.judged);
-        json_t *measures = workloads_measures_value(&r), *stable = json_object_get(measures, "stable-latencies");
+static void judge_history(const struct history *h, struct model_choice *choice, struct isolated *p, json_t *figures) {
+    struct judgement j = {0};
+    history_judge(h, choice, &j, 0, &(struct error){0});
+    const struct property *v = j.verdicts.all;
+    *p = (struct isolated){v->name, v->says, .operation = v->operation, .evidence = v->evidence};
+    set(p, v->verdict, v->text);
+    if (j.workload) {
+        json_t *measures = workloads_measures_value(&j.result), *stable = json_object_get(measures, "stable-latencies");
         if (stable) json_object_set(figures, "stable_latencies", stable);
         json_object_set_new(figures, "counts", measures);
         json_object_del(measures, "stable-latencies");
         json_object_del(measures, "availability");
-        workloads_free(&r);
-        if (!transacts) break;
     }
+    judgement_free(&j);
 }
 
 static bool model_step(void *user, struct bytes state, const struct history_operation *op, struct buffer *result,
@@ -106,7 +94,6 @@ static bool model_step(void *user, struct bytes state, const struct history_oper
 static void judge_by_model(struct cluster *c, const struct rpc_summary *s, double seconds, struct isolated *p) {
     struct history h;
     struct own_model model = {model_step, (void *)c->config.protocol->user};
-    struct own_model_result r;
     history_clone(&h, cluster_history(c));
     for (size_t i = 0; i < s->late_count; i++) {
         const struct rpc_late *late = &s->late[i];
@@ -117,20 +104,20 @@ static void judge_by_model(struct cluster *c, const struct rpc_summary *s, doubl
         op->return_ns = late->time;
         op->result = late->result.size ? rpc_bytes(&late->result) : (struct bytes){0};
     }
-    own_model_check(&h, &model, (uint64_t)((seconds < 1e6 ? seconds : 1e6) * MODEL_STEPS) + 10 * h.count, &r);
+    judge_history(&h, &(struct model_choice){"model", .seconds = seconds, .own = &model, .of_cluster = true}, p, NULL);
     history_free(&h);
-    set(p, r.verdict, r.text);
-    p->operation = r.bad;
-    p->evidence = evidence_of_operations(r.judged);
 }
 
 static void judge_workload(struct cluster *c, const struct rpc_summary *s, double seconds, struct rpc_verdicts *v) {
     const struct rpc_options *o = cluster_workload(c);
     struct isolated *p = add(v, rpc_property(o), LINEARIZABILITY_SAYS, evidence_of_operations(0));
+    struct model_choice choice = {rpc_workload_name(o->workload), .seconds = seconds,
+                                  .workload = rpc_workload_name(o->workload), .levels = o->consistency_models,
+                                  .of_cluster = true};
     if (o->workload == RPC_MODEL)
         judge_by_model(c, s, seconds, p);
     else
-        judge_history(c, seconds, p, v->figures);
+        judge_history(cluster_history(c), &choice, p, v->figures);
     if (!requests_converge(o->workload)) return;
     if (s->done && s->committed && !s->listed)
         v->note = "commit_offsets was acknowledged, but list_committed_offsets never returned an offset above 0: "

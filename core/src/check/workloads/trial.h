@@ -94,8 +94,5 @@ qrt_status counter_final_judge(struct trial *t);
 qrt_status counter_bounds_judge(struct trial *t);
 qrt_status bank_judge(struct trial *t);
 qrt_status logs_judge(struct trial *t);
-qrt_status lin_kv_judge(struct trial *t);
-qrt_status list_append_judge(struct trial *t);
-qrt_status rw_register_judge(struct trial *t);
 qrt_status sequential_judge(struct trial *t);
 qrt_status causal_judge(struct trial *t);

@@ -1,5 +1,6 @@
 /* Whether a history keeps the promise of its workload. The workloads and their names are those of Jepsen and Maelstrom.
  * A checker sees the history alone, so the nodes may be programs, classes, or a system that was tested elsewhere.
+ * The table in check/histories/models.c names the checker of each workload.
  *
  *   trial.c       what all checkers share: texts as numbers, findings, counts
  *   answers.c     echo, unique-ids
@@ -7,7 +8,7 @@
  *   counters.c    g-counter, pn-counter, counter-bounds
  *   bank.c        bank
  *   logs.c        kafka
- *   stores.c      lin-kv, txn-list-append, txn-rw-register: by check/linear/ and check/transactions/
+ *   stores.c      lin-kv, txn-list-append, txn-rw-register: what they add to check/linear/ and check/transactions/
  *   programs.c    registers without real time, for sequential.c and causal.c
  *
  * Invariants
@@ -24,12 +25,18 @@
 enum { WORKLOADS_KINDS_MAX = 16, WORKLOADS_ELEMENTS_MAX = 32, WORKLOADS_QUANTILES = 5 };
 extern const char *const workloads_quantiles[WORKLOADS_QUANTILES]; /* "0", "0.5", "0.95", "0.99", "1" */
 
-struct workloads_options {
-    const char *model;
-    const char *isolation; /* of transactions; NULL: strict-serializable */
-    const char *initial;   /* the first value of a counter or of each key, or a bank's total; NULL: the model's own */
-    double seconds;        /* processor time for a search; 0: no limit */
-    size_t memory;         /* bytes for a search; 0: 256 MiB */
+struct workloads_options { /* as in struct model_choice */
+    const char *model, *initial;
+    double seconds;
+    size_t memory;
+};
+
+struct trial;
+struct workloads_checker {
+    qrt_status (*judge)(struct trial *t);
+    enum { ALL_KEYS, EACH_KEY } keys; /* whether it is called once, or for each key by itself */
+    const char *unit, *things;        /* of its evidence: "3 reads of 7 elements"; things may be NULL */
+    const char *idle;                 /* why there was nothing to judge */
 };
 
 /* All findings of one kind. */
@@ -49,7 +56,6 @@ struct workloads_count {
 
 struct workloads_result {
     enum verdict verdict;
-    const char *says;   /* the rule, in one sentence; lives as long as the process */
     size_t judged;      /* operations */
     char evidence[200]; /* "87 elements in 113 reads, 5 of them final" */
     char *text;         /* violated: a line for each anomaly; unknown: why; otherwise a remark, or "" */
@@ -65,15 +71,10 @@ struct workloads_result {
     double seconds;
 };
 
-const char *workloads_name(size_t i); /* the i-th model; NULL after the last */
-bool workloads_has(const char *model);
-/* The first model that knows all functions of the history; NULL if no model does. */
-const char *workloads_fitting(const struct history *h);
-
 /* QRT_EPARSE names the request that does not fit the model. QRT_MORE: Ctrl-C ended the check (base/interrupt.h). There
  * is a result to free only after QRT_OK. */
-qrt_status workloads_check(const struct history *h, const struct workloads_options *options,
-                           struct workloads_result *out, struct error *e);
+qrt_status workloads_check(const struct history *h, const struct workloads_checker *checker,
+                           const struct workloads_options *options, struct workloads_result *out, struct error *e);
 void workloads_free(struct workloads_result *r);
 /* Fills in only `invoked` and `ok`. */
 void workloads_availability(const struct history *h, struct workloads_result *out);

@@ -8,17 +8,9 @@
 #pragma once
 
 #include "client/workload.h"
-#include "history/history.h"
 
 #define TXN_WORKLOAD_ACCOUNTS_MAX 1000
 
 /* The key with that number, also for workloads without transactions. There are more lists than `keys`, because clients
  * leave long lists for new ones. */
 struct bytes txn_workload_key(const struct workload *w, uint64_t number, char room[48]);
-
-struct audits {
-    size_t count; /* committed reads of all accounts of a bank */
-    size_t wrong; /* the first operation that has read another total; SIZE_MAX: none has */
-    int64_t found, expected;
-};
-struct audits txn_workload_audits(const struct history *h);

@@ -1,0 +1,50 @@
+/* The bank of a cluster's clients: every committed read of all accounts has the total of their opening balances. */
+#include "check/histories/models.h"
+
+#include "history/edn.h"
+#include "machine/accounts.h"
+
+static struct bytes unquoted(const struct edn_form *form) {
+    return form->kind == EDN_NIL ? (struct bytes){0} : bytes_of(form->text.data + 1, form->text.size - 2);
+}
+
+/* The total that a transaction has read, if it has read the accounts of a bank from the first to the last, and nothing
+ * else. */
+static bool audit_total(struct bytes transaction, uint32_t *accounts, int64_t *total) {
+    struct edn_reader r = history_actions(transaction);
+    struct edn_form action[3];
+    char room[48];
+    for (*accounts = 0; history_action_next(&r, action);) ++*accounts;
+    *total = 0;
+    r = history_actions(transaction);
+    for (uint32_t i = 0; history_action_next(&r, action); i++) {
+        bool text = action[1].kind == EDN_STRING && (action[2].kind == EDN_STRING || action[2].kind == EDN_NIL);
+        if (!text || !edn_is(&action[0], ":r")) return false;
+        if (!bytes_equal(unquoted(&action[1]), account_key(i, *accounts, room))) return false;
+        *total += account_balance(unquoted(&action[2]));
+    }
+    return *accounts > 1;
+}
+
+qrt_status by_audits(const struct history *h, const struct model_choice *c, struct judgement *j, struct error *e) {
+    (void)c, (void)e;
+    struct buffer text = {0};
+    size_t audits = 0, wrong = SIZE_MAX;
+    for (size_t i = 0; i < h->count; i++) {
+        const struct history_operation *op = &h->operations[i];
+        uint32_t accounts;
+        int64_t total;
+        if (op->function != HISTORY_TRANSACTION || op->outcome != HISTORY_OK) continue;
+        if (!audit_total(op->result, &accounts, &total)) continue;
+        int64_t expected = (int64_t)accounts * OPENING_BALANCE;
+        audits++;
+        if (total == expected || wrong != SIZE_MAX) continue;
+        wrong = i;
+        buffer_printf(&text, "the accounts add up to %" PRId64 ", not %" PRId64 ": ", total, expected);
+        linear_name(h, i, &text);
+    }
+    judgement_set(j, wrong == SIZE_MAX ? VERDICT_OK : VERDICT_VIOLATED, wrong, audits, buffer_text(&text));
+    j->unit = "read(s) of all accounts";
+    buffer_free(&text);
+    return QRT_OK;
+}

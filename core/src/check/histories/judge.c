@@ -1,0 +1,160 @@
+/* See judge.h. */
+#include "check/histories/judge.h"
+
+#include <stdlib.h>
+
+#include "base/hash.h"
+#include "base/interrupt.h"
+#include "check/histories/models.h"
+#include "check/transactions/store.h"
+#include "check/workloads/trial.h"
+
+void judgement_free(struct judgement *j) {
+    verdicts_free(&j->verdicts);
+    workloads_free(&j->result);
+    linear_free(j->linear);
+    history_free(&j->observed);
+    transactions_free(&j->transactions);
+    *j = (struct judgement){0};
+}
+
+void judgement_set(struct judgement *j, enum verdict verdict, size_t bad, size_t judged, const char *text) {
+    struct workloads_result *r = &j->result;
+    free(r->text);
+    r->text = mem_string(text);
+    r->verdict = verdict;
+    r->bad = bad;
+    r->judged = judged;
+}
+
+void judgement_doubt(struct judgement *j, const struct history *h, const char *initial) {
+    const struct workloads_result *r = &j->result;
+    if (!j->workload || r->verdict == VERDICT_VIOLATED) return;
+    const char *why = workloads_unproven(h, initial);
+    if (!why && !r->judged && r->verdict == VERDICT_OK) why = "no answer tells anything, so there is nothing to judge";
+    if (!why) return;
+    judgement_set(j, VERDICT_UNKNOWN, SIZE_MAX, r->judged, why);
+    j->remark = NULL;
+}
+
+qrt_status by_workload(const struct history *h, const struct model_choice *c, struct judgement *j, struct error *e) {
+    const struct history_model *m = j->model;
+    struct workloads_options options = {m->name, c->initial, c->seconds, c->memory};
+    for (size_t i = 0; i < h->count; i++) {
+        uint8_t function = h->operations[i].function;
+        if (m->functions >> function & 1) continue;
+        const char *other = model_fitting(h);
+        char why[100];
+        text_format(why, sizeof why, "it has no %s%s%s", history_function_name(function), other ? "; try " : "",
+                    other ? other : "");
+        return trial_refuse(&(struct trial){h, &options, .error = e}, i, why);
+    }
+    qrt_status status = choice_allows(c, h, WORKLOADS_COPIES, NULL, e);
+    return status ? status : workloads_check(h, &m->rule, &options, &j->result, e);
+}
+
+/* ---- the row ---- */
+
+/* NULL: the choice names no model. */
+static const struct history_model *model_chosen(const struct history *h, const struct model_choice *c) {
+    bool kv = !strcmp(c->model, "kv");
+    /* These two are the defaults of the front ends. They would overlook what the errors of lin-kv say. */
+    if (c->workload && (kv || !strcmp(c->model, "cas-register"))) return model_named(c->workload);
+    if (kv && !c->isolation && !c->initial && first_transaction(h) && (c->of_cluster || store_recognises(h)))
+        return model_named(STRICT_SERIALIZABILITY);
+    const struct history_model *m = model_named(c->model);
+    return m && m->traits & UNNAMED && !(m->checker == by_own_model && c->own) ? NULL : m;
+}
+
+static qrt_status options_fit(const struct history_model *m, const struct model_choice *c, struct error *e) {
+    if (c->isolation && !(m->traits & LEVELS))
+        return error_set(e, QRT_EINVAL,
+                         "the model %s has no isolation levels: they are for transactions, which list-append and "
+                         "rw-register judge",
+                         m->name);
+    if (c->initial && !(m->traits & INITIAL))
+        return error_set(e, QRT_EINVAL, "the model %s has no initial value; leave it out", m->name);
+    return QRT_OK;
+}
+
+static uint64_t choice_hash(const struct model_choice *c) {
+    uint64_t hash = hash_bytes(&c->seconds, sizeof c->seconds, c->memory);
+    const char *texts[] = {c->model, c->isolation, c->initial};
+    for (size_t i = 0; i < 3; i++) hash = hash_bytes(texts[i], texts[i] ? strlen(texts[i]) + 1 : 0, hash);
+    return hash;
+}
+
+/* sliced: the caller can act on Ctrl-C. */
+static qrt_status checker_run(const struct history *h, const struct model_choice *c, struct judgement *j, bool sliced,
+                              struct error *e) {
+    if (sliced) interrupt_watch();
+    qrt_status status = j->model->checker(h, c, j, e);
+    if (sliced) interrupt_leave();
+    if (status == QRT_MORE && !sliced)
+        judgement_set(j, VERDICT_UNKNOWN, SIZE_MAX, 0, "the check was interrupted");
+    else if (status < QRT_OK && status != QRT_ENOMEM && c->of_cluster)
+        judgement_set(j, VERDICT_UNKNOWN, SIZE_MAX, 0, e->text);
+    else
+        return status;
+    *e = (struct error){0};
+    return QRT_OK;
+}
+
+/* ---- the properties ---- */
+
+static void property_add(const struct history *h, const struct judgement *j, struct verdicts *all) {
+    const struct history_model *m = j->model;
+    const struct workloads_result *r = &j->result;
+    bool own = m->checker == by_own_model;
+    struct property p = {.name = m->linear || own ? "linearizability" : m->name,
+                         .says = m->says,
+                         .event = UINT64_MAX,
+                         .evidence = evidence_of_operations(r->judged),
+                         .operation = r->bad,
+                         .judge = j->workload || own ? BY_WORKLOAD : BY_HISTORY};
+    if (j->unit) p.evidence.unit = j->unit;
+    property_set(&p, r->verdict, r->verdict == VERDICT_OK ? "" : r->text);
+    if (m->checker == by_store) store_tell(h, &j->transactions, &p);
+    if (p.operation < h->count) {
+        const struct history_operation *op = &h->operations[p.operation];
+        p.time = history_ended(op);
+        if (m->traits & FRESH && op->process < QRT_CLIENT) p.node = (uint16_t)(QRT_CLIENT + op->process);
+    }
+    verdicts_put(all, &p);
+}
+
+static void judge_beside(const struct history *h, bool inherited, struct verdicts *all) {
+    const struct history_model *m;
+    for (size_t i = 0; (m = model_at(i)); i++) {
+        if (!(m->traits & BESIDE) || (inherited && m->traits & FRESH)) continue;
+        struct judgement beside = {.model = m};
+        m->checker(h, NULL, &beside, NULL);
+        if (beside.result.judged) property_add(h, &beside, all);
+        judgement_free(&beside);
+    }
+}
+
+qrt_status history_judge(const struct history *h, const struct model_choice *c, struct judgement *j, int64_t slice_ns,
+                         struct error *e) {
+    if (c && !(j->searching && j->asked == choice_hash(c))) {
+        const struct history_model *m = model_chosen(h, c);
+        judgement_free(j);
+        if (!m) return model_missing(c->model, e);
+        if (c->inherited && m->traits & FRESH) return QRT_OK;
+        j->model = m;
+        j->workload = m->traits & WORKLOAD ? m->name : NULL;
+        j->asked = choice_hash(c);
+        j->of_cluster = c->of_cluster;
+        qrt_status status = options_fit(m, c, e);
+        if (status == QRT_OK) status = checker_run(h, c, j, slice_ns > 0, e);
+        if (status != QRT_OK) return status;
+    }
+    if (j->searching && !linear_step(j->linear, slice_ns ? slice_ns : INT64_MAX)) return QRT_MORE;
+    if (j->searching) judgement_take_order(h, j);
+    property_add(h, j, &j->verdicts);
+    if (j->workload)
+        workloads_availability(h, &j->result);
+    else if (j->of_cluster)
+        judge_beside(h, c && c->inherited, &j->verdicts);
+    return QRT_OK;
+}
