@@ -96,7 +96,7 @@ static json_t *mix_value(const char *machine) {
     json_t *shares = json_object();
     const struct weighted *mix = workload_mix(machine);
     for (size_t i = 0; mix && i < WORKLOAD_MIX_MAX && mix[i].operation; i++)
-        json_object_set_new(shares, command_name(mix[i].operation), json_real(mix[i].weight));
+        put_real(shares, command_name(mix[i].operation), mix[i].weight);
     return shares;
 }
 

@@ -5,6 +5,8 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/text.h"
+
 struct toml {
     const char *at, *end; /* of the line under way */
     unsigned line;
@@ -41,12 +43,8 @@ static qrt_status line_end(struct toml *t) {
     return fail(t, "only a comment (#) may follow the value");
 }
 
-static bool is_digit(char c) {
-    return c >= '0' && c <= '9';
-}
-
 static bool is_bare(char c) {
-    return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || is_digit(c) || c == '_' || c == '-';
+    return text_is_letter(c) || text_is_digit(c) || c == '_' || c == '-';
 }
 
 /* Reads a bare name into out. dotted: it is a table's name, which may contain dots. */
@@ -88,7 +86,7 @@ static qrt_status add_point(struct toml *t, int digits) {
     for (int i = 0; i < digits; i++) {
         if (t->at == t->end) return fail(t, "a \\u escape in the text is incomplete");
         char c = *t->at++;
-        uint32_t digit = is_digit(c)              ? (uint32_t)(c - '0')
+        uint32_t digit = text_is_digit(c)         ? (uint32_t)(c - '0')
                          : (c >= 'a' && c <= 'f') ? (uint32_t)(c - 'a' + 10)
                          : (c >= 'A' && c <= 'F') ? (uint32_t)(c - 'A' + 10)
                                                   : 16;
@@ -139,7 +137,7 @@ static qrt_status read_string(struct toml *t) {
 static size_t read_digits(struct toml *t) {
     size_t count = 0;
     while (t->at < t->end &&
-           (is_digit(*t->at) || (*t->at == '_' && count && t->at + 1 < t->end && is_digit(t->at[1])))) {
+           (text_is_digit(*t->at) || (*t->at == '_' && count && t->at + 1 < t->end && text_is_digit(t->at[1])))) {
         if (*t->at != '_') buffer_append(&t->text, t->at, 1);
         count += *t->at++ != '_';
     }

@@ -1,8 +1,7 @@
 /* The speed of the exhaustive search (explore/), on all cores. The baseline is the same search on one thread. */
 #include "explore/explore.h"
 
-#include <jansson.h>
-
+#include "base/json.h"
 #include "base/text.h"
 #include "bench/case.h"
 #include "bench/models.h"
@@ -23,18 +22,14 @@ static const char *const searches[] = {
 enum { MODEL_COMMIT, MODEL_PAXOS };
 static const size_t published[] = {[MODEL_COMMIT] = 296448, [MODEL_PAXOS] = 1194428}; /* distinct states */
 
-static double number_of(const json_t *found, const char *name) {
-    return json_number_value(json_object_get(found, name));
-}
-
 static qrt_status search_protocol(const char *fields, uint32_t jobs, double *rate, double *bytes, struct error *e) {
     struct buffer spec = {0}, report = {0};
     json_error_t wrong;
     buffer_printf(&spec, "{%s, \"jobs\": %u}", fields, jobs);
     qrt_status status = explore(bytes_of(spec.data, spec.size), &report, e);
     json_t *found = status ? NULL : text_to_json(report.data, report.size, 0, &wrong);
-    *rate = number_of(found, "distinct") / number_of(found, "seconds");
-    *bytes = number_of(found, "kept") / number_of(found, "distinct");
+    *rate = real_at(found, "distinct") / real_at(found, "seconds");
+    *bytes = real_at(found, "kept") / real_at(found, "distinct");
     json_decref(found);
     buffer_free(&report);
     buffer_free(&spec);

@@ -6,7 +6,6 @@
 
 #include "base/csv.h"
 #include "base/hash.h"
-#include "base/random.h"
 #include "base/text.h"
 #include "base/unicode.h"
 #include "history/text.h"
@@ -108,14 +107,6 @@ struct column_name column_find(struct bytes name) {
 
 /* ---- Unknown columns ---- */
 
-static void marks_add(struct marks *m, uint64_t hash) {
-    for (struct probe p = lookup_probe(&m->places, hash); lookup_next(&p);)
-        if (m->items[p.place] == hash) return;
-    lookup_add(&m->places, hash, m->count);
-    m->items = mem_grow(m->items, &m->capacity, m->count + 1, sizeof *m->items);
-    m->items[m->count++] = hash;
-}
-
 /* NULL: there are too many. */
 static struct column *column_at(struct columns *c, struct history *h, struct bytes name) {
     for (size_t i = 0; i < c->count; i++)
@@ -134,11 +125,11 @@ bool columns_note(struct columns *c, struct history *h, struct bytes name, struc
     if (!column) return true;
     if (!column->line) column->line = line;
     if (column->aside || !begins || column->operations == NOTED_MAX) return !column->aside;
-    uint64_t hash = random_mix(hash_bytes(value.data, value.size, 0)), client = random_mix(process);
+    uint64_t hash = hash_bytes(value.data, value.size, 0);
     column->operations++;
-    marks_add(&column->values, hash);
-    marks_add(&column->clients, client);
-    marks_add(&column->pairs, random_mix(hash ^ client));
+    catalog_add(&column->values, &hash, sizeof hash);
+    catalog_add(&column->clients, &process, sizeof process);
+    catalog_pair(&column->pairs, hash, process);
     return true;
 }
 
@@ -160,16 +151,11 @@ void columns_print(const struct columns *c, bool aside, struct buffer *out) {
     }
 }
 
-static void marks_free(struct marks *m) {
-    lookup_free(&m->places);
-    free(m->items);
-}
-
 void columns_free(struct columns *c) {
     for (size_t i = 0; i < c->count; i++) {
-        marks_free(&c->items[i].values);
-        marks_free(&c->items[i].clients);
-        marks_free(&c->items[i].pairs);
+        catalog_free(&c->items[i].values);
+        catalog_free(&c->items[i].clients);
+        catalog_free(&c->items[i].pairs);
     }
     free(c->items);
     *c = (struct columns){0};

@@ -6,7 +6,7 @@
 
 #include <stdbool.h>
 
-#include "base/lookup.h"
+#include "base/catalog.h"
 #include "history/history.h"
 
 /* The first twelve in the order in which history_print_edn writes them. */
@@ -39,20 +39,13 @@ struct column_name {
 /* Case, spaces and punctuation do not matter: clientId, client_id and "Client ID" are the same. */
 struct column_name column_find(struct bytes name);
 
-/* Sets of hashes. */
-struct marks {
-    struct lookup places;
-    uint64_t *items;
-    size_t count, capacity;
-};
-
 /* A column that is not read. */
 struct column {
     struct bytes name;
-    bool aside;        /* its name says that no verdict depends on it: node, latency */
-    uint32_t line;     /* the first line with a value in it */
-    size_t operations; /* invocations with a value in it */
-    struct marks values, clients, pairs;
+    bool aside;                            /* its name says that no verdict depends on it: node, latency */
+    uint32_t line;                         /* the first line with a value in it */
+    size_t operations;                     /* invocations with a value in it */
+    struct catalog values, clients, pairs; /* a value is its hash */
 };
 
 struct columns {

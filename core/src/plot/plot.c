@@ -4,6 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/json.h"
 #include "base/order.h"
 #include "base/unicode.h"
 
@@ -71,15 +72,15 @@ static json_t *row_value(const struct interval *v, const struct axis *a, bool le
     int64_t end = v->end == ONGOING ? a->last : v->end;
     if (leader) {
         row = json_pack("{s:i, s:I}", "node", v->nodes[0], "term", (json_int_t)v->term);
-        if (v->group) json_object_set_new(row, "shard", json_integer(v->group));
+        if (v->group) put_int(row, "shard", v->group);
     } else {
         row = json_pack("{s:s, s:s, s:o}", "fault", v->kind, "says", v->says, "nodes", nodes = json_array());
         for (uint16_t i = 0; i < v->node_count; i++) json_array_append_new(nodes, json_integer(v->nodes[i]));
     }
-    json_object_set_new(row, "start", json_real(axis_place(a, v->start)));
-    json_object_set_new(row, "end", json_real(axis_place(a, end)));
-    json_object_set_new(row, "duration", json_real(axis_length(a, (double)((__int128)end - v->start))));
-    json_object_set_new(row, "ongoing", json_boolean(v->end == ONGOING));
+    put_real(row, "start", axis_place(a, v->start));
+    put_real(row, "end", axis_place(a, end));
+    put_real(row, "duration", axis_length(a, (double)((__int128)end - v->start)));
+    put_bool(row, "ongoing", v->end == ONGOING);
     if (a->untimed) json_object_set_new(row, "untimed", json_true());
     return row;
 }

@@ -5,6 +5,7 @@
  * of each outcome. The percentiles are exact. */
 #include <stdlib.h>
 
+#include "base/json.h"
 #include "base/percentile.h"
 #include "base/real.h"
 #include "plot/plot.h"
@@ -210,7 +211,7 @@ static json_t *function_value(const struct history *h, const struct axis *a, uin
     json_t *row = json_pack(
         "{s:s, s:o, s:o, s:o}", "f", history_function_name(function), "p50", percentile_value(latencies, timed, 0.5, a),
         "p99", percentile_value(latencies, timed, 0.99, a), "max", percentile_value(latencies, timed, 1, a));
-    for (int o = 0; o < OUTCOMES; o++) json_object_set_new(row, outcomes[o].name, json_integer((json_int_t)of[o]));
+    for (int o = 0; o < OUTCOMES; o++) put_int(row, outcomes[o].name, of[o]);
     return row;
 }
 

@@ -62,7 +62,7 @@ struct model {
     const struct view_run *run;
     uint64_t first, end; /* events of the page */
     int64_t origin;
-    struct texts *texts, own;
+    struct catalog *texts, own;
     struct buffer columns[COLUMNS];
     uint8_t *topics;                 /* of the page's events */
     uint64_t *lasts;                 /* by node: the last index of its log */
@@ -388,10 +388,10 @@ static void write_columns(struct model *m) {
         buffer_append(m->out, "}", 1);
     }
     buffer_printf(m->out, ",\"texts\":[");
-    for (size_t i = 0; i < m->texts->count; i++) {
+    for (uint32_t i = 0; i < m->texts->count; i++) {
+        struct bytes text = catalog_at(m->texts, i);
         write_comma(m->out);
-        view_text(m->out, (char *)m->texts->all.data + m->texts->starts[i],
-                  m->texts->starts[i + 1] - m->texts->starts[i]);
+        view_text(m->out, (const char *)text.data, text.size);
     }
     buffer_append(m->out, "]", 1);
 }
@@ -442,7 +442,7 @@ static void finish(struct model *m) {
     free(m->topics);
     free(m->lasts);
     free(m->fields);
-    texts_free(&m->own);
+    catalog_free(&m->own);
     for (size_t i = 0; i < COLUMNS; i++) buffer_free(&m->columns[i]);
 }
 

@@ -244,10 +244,6 @@ void rerun_state(void *rerun, uint64_t number, uint16_t node, const struct proto
 
 #define CHANGE_MAX 28 /* characters of a value */
 
-static struct bytes text_numbered(const struct texts *t, uint32_t number) {
-    return bytes_of(t->all.data + t->starts[number], t->starts[number + 1] - t->starts[number]);
-}
-
 /* If a list, a set or a table has only grown at its end, the items that it has gained. */
 static bool has_grown(struct bytes before, struct bytes *value) {
     if (before.size < 3 || value->size <= before.size || !strchr("]}", before.data[before.size - 1])) return false;
@@ -259,11 +255,11 @@ static bool has_grown(struct bytes before, struct bytes *value) {
 }
 
 static void say_change(const struct rerun *t, const struct rerun_change *c, struct buffer *out) {
-    struct bytes name = text_numbered(&t->texts, c->field), value = text_numbered(&t->texts, c->value);
+    struct bytes name = catalog_at(&t->texts, c->field), value = catalog_at(&t->texts, c->value);
     if (name.size > 6 && !memcmp(name.data, "state.", 6)) name = bytes_of(name.data + 6, name.size - 6);
     if (out->size) buffer_printf(out, ", ");
     unicode_show(out, name, CHANGE_MAX, 0);
-    buffer_printf(out, has_grown(text_numbered(&t->texts, c->before), &value) ? " += " : " = ");
+    buffer_printf(out, has_grown(catalog_at(&t->texts, c->before), &value) ? " += " : " = ");
     if (unicode_show(out, value, CHANGE_MAX, 0) < value.size) buffer_printf(out, "...");
 }
 
@@ -285,7 +281,7 @@ void rerun_say_changes(const struct rerun *t, uint64_t step, uint16_t node, char
 
 void rerun_free(struct rerun *t) {
     if (!t) return;
-    texts_free(&t->texts);
+    catalog_free(&t->texts);
     free(t->messages);
     lookup_free(&t->places);
     free(t->changes);

@@ -35,7 +35,7 @@ struct rerun_node {
 
 struct rerun {
     const struct trace *trace; /* the run's */
-    struct texts texts;        /* the page's */
+    struct catalog texts;      /* the page's */
     struct rerun_message *messages;
     size_t message_count, message_capacity;
     struct lookup places; /* of messages, by id */

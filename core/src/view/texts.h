@@ -1,16 +1,14 @@
-/* A table of interned strings, by number; 0 is "". */
+/* The strings of a page, by number; 0 is "". */
 #pragma once
 
-#include "base/lookup.h"
-#include "base/memory.h"
+#include "base/catalog.h"
 
-struct texts {
-    struct buffer all;
-    size_t *starts;
-    size_t count, capacity;
-    struct lookup places;
-};
+static inline uint32_t texts_number(struct catalog *t, const char *text) {
+    if (!t->count) catalog_number(t, bytes_text(""));
+    return catalog_number(t, bytes_text(text));
+}
 
-uint32_t texts_number(struct texts *t, const char *text);
-void texts_copy(const struct texts *t, uint32_t number, char *out, size_t size);
-void texts_free(struct texts *t);
+static inline void texts_copy(const struct catalog *t, uint32_t number, char *out, size_t size) {
+    struct bytes text = catalog_at(t, number);
+    text_format(out, size, "%.*s", (int)text.size, (const char *)text.data);
+}

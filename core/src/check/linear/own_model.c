@@ -8,8 +8,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "base/hash.h"
-#include "base/lookup.h"
+#include "base/catalog.h"
 #include "base/text.h"
 #include "base/unicode.h"
 
@@ -18,7 +17,7 @@
 #define SHOWN_MAX 80
 
 struct pair {
-    size_t at, size; /* in `bytes`: a bit for each operation, and then the state */
+    size_t at, size; /* in `seen`: a bit for each operation, and then the state */
     int64_t score;
     size_t answered;
     bool unknowns; /* its likely successors exist already; the others are next */
@@ -31,10 +30,10 @@ struct search {
     bool *likely;      /* by operation: it was answered, or an answer shows its argument */
     size_t *twin;      /* by operation: see twin_of */
     size_t *next_ones; /* room for expand */
-    struct buffer bytes, result, next, made;
+    struct buffer result, next, made;
     struct pair *pairs;
     size_t count, capacity;
-    struct lookup seen;
+    struct catalog seen;
     size_t *heap, heap_count, heap_capacity; /* of open pairs; the best is first */
     size_t furthest;                         /* the operation at whose return the best order ended */
     struct buffer expected;                  /* what the model gave for it */
@@ -66,20 +65,15 @@ static size_t take_best(struct search *s) {
 
 /* Adds the pair in s->made, unless it is known. */
 static void add_pair(struct search *s, int64_t score, size_t answered) {
-    uint64_t hash = hash_bytes(s->made.data, s->made.size, 0);
-    for (struct probe p = lookup_probe(&s->seen, hash); lookup_next(&p);) {
-        const struct pair *known = &s->pairs[p.place];
-        if (known->size == s->made.size && !memcmp(s->bytes.data + known->at, s->made.data, known->size)) return;
-    }
+    size_t at = s->seen.all.size;
+    if (!catalog_add(&s->seen, s->made.data, s->made.size)) return;
     s->pairs = mem_grow(s->pairs, &s->capacity, s->count + 1, sizeof *s->pairs);
-    s->pairs[s->count] = (struct pair){s->bytes.size, s->made.size, score, answered, false};
-    buffer_append(&s->bytes, s->made.data, s->made.size);
-    lookup_add(&s->seen, hash, s->count);
+    s->pairs[s->count] = (struct pair){at, s->made.size, score, answered, false};
     open_pair(s, s->count++);
 }
 
 static bool has(const struct search *s, const struct pair *p, size_t operation) {
-    return s->bytes.data[p->at + operation / 8] >> operation % 8 & 1;
+    return s->seen.all.data[p->at + operation / 8] >> operation % 8 & 1;
 }
 
 /* The answered operation that returned first among those that are left. */
@@ -96,7 +90,7 @@ static size_t first_return(const struct search *s, const struct pair *p) {
 
 static void try_operation(struct search *s, const struct pair *p, size_t i) {
     const struct history_operation *op = &s->history->operations[i];
-    struct bytes state = bytes_of(s->bytes.data + p->at + s->words, p->size - s->words);
+    struct bytes state = bytes_of(s->seen.all.data + p->at + s->words, p->size - s->words);
     bool answered = op->outcome == HISTORY_OK;
     buffer_clear(&s->result);
     buffer_clear(&s->next);
@@ -109,7 +103,7 @@ static void try_operation(struct search *s, const struct pair *p, size_t i) {
     }
     if (!answered && bytes_equal(state, bytes_of(s->next.data, s->next.size))) return; /* as if it never happened */
     buffer_clear(&s->made);
-    buffer_append(&s->made, s->bytes.data + p->at, s->words);
+    buffer_append(&s->made, s->seen.all.data + p->at, s->words);
     buffer_append(&s->made, s->next.data, s->next.size);
     s->made.data[i / 8] |= (uint8_t)(1u << i % 8);
     add_pair(s, p->score + s->likely[i], p->answered + answered);
@@ -219,7 +213,7 @@ void own_model_check(const struct history *h, const struct own_model *model, uin
     s.twin = mem_alloc(h->count * sizeof *s.twin);
     for (size_t i = 0; i < h->count; i++) s.twin[i] = twin_of(h, i);
     if (out->judged) add_pair(&s, 0, 0);
-    while (s.heap_count && s.steps < steps && s.bytes.size < MEMORY_MAX && !s.failure.status) {
+    while (s.heap_count && s.steps < steps && s.seen.all.size < MEMORY_MAX && !s.failure.status) {
         if (s.pairs[s.heap[0]].answered == out->judged) {
             *out = (struct own_model_result){VERDICT_OK, SIZE_MAX, out->judged, ""};
             break;
@@ -236,12 +230,12 @@ void own_model_check(const struct history *h, const struct own_model *model, uin
             "the search for an order gave up at operation %zu, after %llu steps of the model; %zu operations have "
             "an unknown outcome: use fewer faults, or a shorter time_limit",
             s.furthest, (unsigned long long)s.steps, outcomes[HISTORY_UNKNOWN]);
-    struct buffer *buffers[] = {&s.bytes, &s.result, &s.next, &s.made, &s.expected};
+    struct buffer *buffers[] = {&s.result, &s.next, &s.made, &s.expected};
     for (size_t i = 0; i < sizeof buffers / sizeof *buffers; i++) buffer_free(buffers[i]);
     free(s.twin);
     free(s.likely);
     free(s.next_ones);
     free(s.pairs);
     free(s.heap);
-    lookup_free(&s.seen);
+    catalog_free(&s.seen);
 }

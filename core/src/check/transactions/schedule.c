@@ -14,7 +14,7 @@
  *     commit of a transaction whose versions no reader needs. */
 #include <stdlib.h>
 
-#include "base/hash.h"
+#include "base/catalog.h"
 #include "base/interrupt.h"
 #include "check/transactions/found.h"
 
@@ -40,10 +40,9 @@ struct schedule {
     uint32_t count;
     uint64_t guarded; /* writers whose readers hold back another member */
     bool serial;
-    uint64_t wanted; /* the members that take part; the others are as if they did not exist */
-    struct lookup places;
-    struct state *seen;
-    size_t seen_count, seen_capacity, left; /* left: states that may still be tried */
+    uint64_t wanted;     /* the members that take part; the others are as if they did not exist */
+    struct catalog seen; /* states */
+    size_t left;         /* states that may still be tried */
 };
 
 static uint64_t bit(uint32_t member) {
@@ -149,21 +148,11 @@ static struct state settle(const struct schedule *s, struct state at) {
     return at;
 }
 
-static bool is_new(struct schedule *s, struct state at) {
-    uint64_t hash = hash_fold(hash_fold(0, at.started), at.committed);
-    for (struct probe p = lookup_probe(&s->places, hash); lookup_next(&p);)
-        if (s->seen[p.place].started == at.started && s->seen[p.place].committed == at.committed) return false;
-    lookup_add(&s->places, hash, s->seen_count);
-    s->seen = mem_grow(s->seen, &s->seen_capacity, s->seen_count + 1, sizeof *s->seen);
-    s->seen[s->seen_count++] = at;
-    return true;
-}
-
 /* Each level of the recursion starts a member, so it is at most SCHEDULE_MAX deep. */
 static enum verdict search_from(struct schedule *s, struct state at) {
     at = settle(s, at);
     if (at.committed == s->wanted) return VERDICT_OK;
-    if (!is_new(s, at)) return VERDICT_VIOLATED;
+    if (!catalog_add(&s->seen, &at, sizeof at)) return VERDICT_VIOLATED;
     if (!s->left || interrupt_seen()) return VERDICT_UNKNOWN;
     s->left--;
     enum verdict verdict = VERDICT_VIOLATED;
@@ -175,9 +164,8 @@ static enum verdict search_from(struct schedule *s, struct state at) {
 
 static enum verdict search(struct schedule *s, uint64_t wanted) {
     s->wanted = wanted;
-    s->seen_count = 0;
     enum verdict verdict = search_from(s, (struct state){0});
-    lookup_free(&s->places);
+    catalog_free(&s->seen);
     return verdict;
 }
 
@@ -218,7 +206,6 @@ enum verdict schedule_find(const struct transactions *t, const struct graph *g, 
         violation_keep(s, all, f);
         f->unordered = level;
     }
-    free(s->seen);
     free(s);
     free(numbers);
     return verdict;

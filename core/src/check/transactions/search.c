@@ -8,11 +8,10 @@
 
 #include <stdlib.h>
 
+#include "base/catalog.h"
 #include "base/hash.h"
 #include "base/interrupt.h"
-#include "base/lookup.h"
 #include "history/edn.h"
-#include "history/text.h"
 
 #define NONE UINT32_MAX
 
@@ -44,7 +43,6 @@ struct candidate {
 };
 
 struct place {
-    struct bytes key;
     struct content content;
     uint32_t joined;     /* union-find: the parent among connected keys */
     uint32_t head, tail; /* of a root: the operations on its connected keys */
@@ -55,13 +53,10 @@ struct search {
     size_t count, capacity;
     struct effect *effects;
     size_t effect_count, effect_capacity;
-    struct place *places;
-    size_t place_count, place_capacity;
-    struct lookup keys, states;
-    uint64_t *tried; /* fingerprints of states */
-    size_t tried_count, tried_capacity;
-    uint64_t fingerprint; /* of the taken operations and the contents of all keys */
-    struct history texts; /* keys, as they are decoded */
+    struct place *places; /* by key */
+    size_t place_capacity;
+    struct catalog keys, tried; /* tried: fingerprints of states */
+    uint64_t fingerprint;       /* of the taken operations and the contents of all keys */
     struct buffer scratch;
 };
 
@@ -75,13 +70,10 @@ static struct content content_of(struct bytes value) {
 }
 
 static uint32_t place_find(struct search *s, struct bytes key) {
-    uint64_t hash = hash_bytes(key.data, key.size, 0);
-    for (struct probe p = lookup_probe(&s->keys, hash); lookup_next(&p);)
-        if (bytes_equal(s->places[p.place].key, key)) return p.place;
-    uint32_t number = (uint32_t)s->place_count++;
-    lookup_add(&s->keys, hash, number);
-    s->places = mem_grow(s->places, &s->place_capacity, s->place_count, sizeof *s->places);
-    s->places[number] = (struct place){history_copy(&s->texts, key), {0}, number, NONE, NONE};
+    size_t known = s->keys.count;
+    uint32_t number = catalog_number(&s->keys, key);
+    s->places = mem_grow(s->places, &s->place_capacity, s->keys.count, sizeof *s->places);
+    if (number == known) s->places[number] = (struct place){{0}, number, NONE, NONE};
     return number;
 }
 
@@ -205,17 +197,9 @@ static bool take(struct search *s, uint32_t number) {
     uint32_t i = s->all[number].first;
     s->fingerprint ^= hash_fold(0, number + 1u);
     while (i < s->all[number].end && effect_apply(s, &s->effects[i])) i++;
-    bool fresh = i == s->all[number].end;
-    for (struct probe p = lookup_probe(&s->states, s->fingerprint); fresh && lookup_next(&p);)
-        fresh = s->tried[p.place] != s->fingerprint;
-    if (!fresh) {
-        take_back(s, number, i);
-        return false;
-    }
-    lookup_add(&s->states, s->fingerprint, s->tried_count);
-    s->tried = mem_grow(s->tried, &s->tried_capacity, s->tried_count + 1, sizeof *s->tried);
-    s->tried[s->tried_count++] = s->fingerprint;
-    return true;
+    bool fresh = i == s->all[number].end && catalog_add(&s->tried, &s->fingerprint, sizeof s->fingerprint);
+    if (!fresh) take_back(s, number, i);
+    return fresh;
 }
 
 /* Removes an operation from the waiting list, or puts it back. */
@@ -254,7 +238,7 @@ static enum verdict search_connected(struct search *s, struct place *p, uint32_t
     for (*unfit = NONE;;) {
         uint32_t due, next = choose(s, p, after, &due);
         if (due == NONE) return VERDICT_OK;
-        if (s->tried_count > s->count + SEARCH_STATES_MAX || interrupt_seen()) return VERDICT_UNKNOWN;
+        if (s->tried.count > s->count + SEARCH_STATES_MAX || interrupt_seen()) return VERDICT_UNKNOWN;
         if (*unfit == NONE || s->all[due].op->return_order > s->all[*unfit].op->return_order) *unfit = due;
         if (next != NONE && take(s, next)) {
             list_change(s, p, next, false);
@@ -280,20 +264,18 @@ struct searched transactions_search(const struct history *h) {
     for (size_t i = 0; i < h->count; i++) candidate_add(&s, &h->operations[i]);
     candidates_link(&s);
     uint32_t *path = mem_alloc(s.count * sizeof *path), number;
-    for (size_t i = 0; i < s.place_count && found.verdict == VERDICT_OK; i++) {
+    for (size_t i = 0; i < s.keys.count && found.verdict == VERDICT_OK; i++) {
         found.verdict = search_connected(&s, &s.places[i], path, &number);
         if (found.verdict == VERDICT_VIOLATED) found.unfit = (size_t)(s.all[number].op - h->operations);
     }
     for (size_t i = 0; i < s.count; i++) found.operations += s.all[i].op->outcome == HISTORY_OK;
-    found.keys = s.place_count;
+    found.keys = s.keys.count;
     free(path);
     free(s.all);
     free(s.effects);
     free(s.places);
-    free(s.tried);
-    lookup_free(&s.keys);
-    lookup_free(&s.states);
-    history_free(&s.texts);
+    catalog_free(&s.keys);
+    catalog_free(&s.tried);
     buffer_free(&s.scratch);
     return found;
 }

@@ -3,9 +3,8 @@
 
 #include <stdlib.h>
 
-#include "base/hash.h"
+#include "base/catalog.h"
 #include "base/interrupt.h"
-#include "base/lookup.h"
 #include "base/stopwatch.h"
 #include "base/unicode.h"
 #include "check/transactions/search.h"
@@ -50,35 +49,18 @@ bool store_recognises(const struct history *h) {
     return registers;
 }
 
-struct list_keys {
-    struct lookup places;
-    struct bytes *items; /* as EDN, in the history's text */
-    size_t count, capacity;
-};
-
-static bool is_list_key(const struct list_keys *keys, struct bytes key) {
-    for (struct probe p = lookup_probe(&keys->places, hash_bytes(key.data, key.size, 0)); lookup_next(&p);)
-        if (bytes_equal(keys->items[p.place], key)) return true;
-    return false;
-}
-
-static void list_keys_find(const struct history *h, struct list_keys *keys) {
+static void list_keys_find(const struct history *h, struct catalog *keys) {
     struct edn_form action[3];
     for (const struct history_operation *op = h->operations; op < h->operations + h->count; op++) {
         if (op->outcome == HISTORY_FAILED || !uses_lists(op)) continue;
-        for (struct edn_reader r = history_actions(history_told(op)); history_action_next(&r, action);) {
-            struct bytes key = action[1].text;
-            if (is_list_key(keys, key)) continue;
-            lookup_add(&keys->places, hash_bytes(key.data, key.size, 0), keys->count);
-            keys->items = mem_grow(keys->items, &keys->capacity, keys->count + 1, sizeof *keys->items);
-            keys->items[keys->count++] = key;
-        }
+        for (struct edn_reader r = history_actions(history_told(op)); history_action_next(&r, action);)
+            catalog_number(keys, action[1].text);
     }
 }
 
 /* If a key is used as a list and as a register, the note that says so; otherwise NULL. The caller frees it. */
 static char *shared_key_note(const struct history *h) {
-    struct list_keys keys = {0};
+    struct catalog keys = {0};
     struct buffer text = {0}, note = {0};
     struct edn_form action[3];
     list_keys_find(h, &keys);
@@ -90,14 +72,13 @@ static char *shared_key_note(const struct history *h) {
         struct edn_reader r = history_actions(bytes_of(text.data, text.size));
         while (!note.size && history_action_next(&r, action)) {
             bool counts = op->outcome == HISTORY_OK || !edn_is(&action[0], ":r");
-            if (!counts || !is_list_key(&keys, action[1].text)) continue;
+            if (!counts || catalog_find(&keys, action[1].text) == NO_TEXT) continue;
             buffer_printf(&note, "the key ");
             unicode_show(&note, action[1].text, 40, 0);
             buffer_printf(&note, " is used as a list and as a single value, which cannot be judged; use other keys");
         }
     }
-    lookup_free(&keys.places);
-    free(keys.items);
+    catalog_free(&keys);
     buffer_free(&text);
     return note.size ? buffer_text(&note) : NULL;
 }

@@ -5,7 +5,6 @@
 #include <stdlib.h>
 
 #include "base/check.h"
-#include "base/hash.h"
 #include "base/hex.h"
 #include "base/text.h"
 #include "base/unicode.h"
@@ -68,39 +67,6 @@ bool form_names(const struct edn_form *form, const char *name) {
     bool keyword = form->kind == EDN_ATOM && form->text.data[0] == ':', string = form->kind == EDN_STRING;
     if (form->text.size < 2 || !(keyword || string)) return false;
     return bytes_equal(bytes_of(form->text.data + 1, form->text.size - 1u - string), bytes_text(name));
-}
-
-struct bytes catalog_at(const struct catalog *t, uint32_t number) {
-    size_t start = number ? t->ends[number - 1] : 0;
-    return bytes_of(t->all.data + start, t->ends[number] - start);
-}
-
-uint32_t catalog_find(const struct catalog *t, struct bytes text) {
-    for (struct probe p = lookup_probe(&t->places, hash_bytes(text.data, text.size, 0)); lookup_next(&p);)
-        if (bytes_equal(catalog_at(t, p.place), text)) return p.place;
-    return NO_TEXT;
-}
-
-uint32_t catalog_number(struct catalog *t, struct bytes text) {
-    uint32_t known = catalog_find(t, text);
-    if (known != NO_TEXT) return known;
-    lookup_add(&t->places, hash_bytes(text.data, text.size, 0), t->count);
-    uint8_t *place = buffer_extend(&t->all, text.size);
-    if (text.size) memcpy(place, text.data, text.size);
-    t->ends = mem_grow(t->ends, &t->capacity, t->count + 1, sizeof *t->ends);
-    t->ends[t->count] = t->all.size;
-    return (uint32_t)t->count++;
-}
-
-uint32_t catalog_pair(struct catalog *t, uint64_t a, uint64_t b) {
-    uint64_t pair[] = {a, b};
-    return catalog_number(t, bytes_of(pair, sizeof pair));
-}
-
-void catalog_free(struct catalog *t) {
-    buffer_free(&t->all);
-    free(t->ends);
-    lookup_free(&t->places);
 }
 
 /* ---- Findings ---- */

@@ -1,12 +1,11 @@
 /* One check of a history: what the checkers of this folder get, and how they report. */
 #pragma once
 
-#include "base/lookup.h"
+#include "base/catalog.h"
 #include "check/workloads/workloads.h"
 #include "history/edn.h"
 
 #define NO_OPERATION SIZE_MAX
-#define NO_TEXT UINT32_MAX
 
 struct trial {
     const struct history *history;
@@ -47,19 +46,6 @@ bool parts_next(struct edn_reader *parts, struct edn_form *part);
 size_t parts_take(const struct edn_form *form, struct edn_form *parts, size_t most);
 /* Whether the form is that keyword, or that string. */
 bool form_names(const struct edn_form *form, const char *name);
-
-/* Numbers for texts, from 0 in order of their appearance. Zero-initialise. */
-struct catalog {
-    struct buffer all;
-    size_t *ends;
-    size_t count, capacity;
-    struct lookup places;
-};
-uint32_t catalog_find(const struct catalog *t, struct bytes text); /* NO_TEXT: it has no number */
-uint32_t catalog_number(struct catalog *t, struct bytes text);     /* a new text gets the next number */
-uint32_t catalog_pair(struct catalog *t, uint64_t a, uint64_t b);  /* the same for a pair of numbers */
-struct bytes catalog_at(const struct catalog *t, uint32_t number); /* valid until a text is added */
-void catalog_free(struct catalog *t);
 
 /* ---- Findings ---- */
 

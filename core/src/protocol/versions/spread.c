@@ -103,21 +103,16 @@ static void send_hashes(struct versions *v, uint32_t slot, uint32_t node) {
     versions_send(v, slot, &m);
 }
 
-static int by_number(const void *a, const void *b) {
-    uint64_t x = *(const uint64_t *)a, y = *(const uint64_t *)b;
-    return (x > y) - (x < y);
-}
-
 static void send_missing(struct versions *v, uint32_t slot, uint32_t node, struct bytes hashes) {
     size_t count = hashes.size / sizeof(uint64_t);
     struct leaf l;
     buffer_clear(&v->text);
     void *theirs = buffer_extend(&v->text, hashes.size);
     if (count) memcpy(theirs, hashes.data, hashes.size);
-    sort_stable(theirs, count, sizeof l.hash, by_number);
+    sort_stable(theirs, count, sizeof l.hash, order_u64);
     leaf_open(v, &l, slot, node);
     for (int sent = 0; sent < SENT_MAX && leaf_next(v, &l);) {
-        if (bsearch(&l.hash, theirs, count, sizeof l.hash, by_number)) continue;
+        if (bsearch(&l.hash, theirs, count, sizeof l.hash, order_u64)) continue;
         send_copy(v, slot, &l.place, 0);
         sent++;
     }
