@@ -35,7 +35,7 @@ static void step(void *state, const struct event *e, struct outbox *out) {
     if (e->kind != EVENT_MESSAGE) return;
     const struct message *m = e->as.message;
     json_t *body = rpc_parse(rpc_body(m));
-    bool topology = !strcmp(rpc_text(body, "type"), "topology");
+    bool topology = !strcmp(text_at(body, "type"), "topology");
     const char *form = topology ? "{\"type\":\"topology_ok\",\"in_reply_to\":%d}" : program.reply;
     const char *mark = form ? strstr(form, "%d") : NULL;
     char text[200];

@@ -4,6 +4,7 @@
 
 #include "abi/cluster.h"
 #include "abi/judgement.h"
+#include "client/rpc/requests.h"
 #include "cluster/json/values.h"
 #include "cluster/rpc.h"
 #include "cluster/versioned.h"
@@ -26,10 +27,9 @@ struct qrt_history {
 static const char OWN_EDN[] = "; workload: ", OWN_JSON[] = "{\"workload\": \"";
 
 static void own_take(qrt_history *h, const struct rpc_options *o) {
-    if (!o || o->workload == RPC_MODEL) return;
-    text_format(h->own, sizeof h->own, "%s", rpc_workload_name(o->workload));
-    if (o->workload == RPC_LIST_APPEND || o->workload == RPC_RW_REGISTER)
-        text_format(h->levels, sizeof h->levels, "%s", o->consistency_models);
+    const struct named_workload *w = workload_row(o ? o->workload : RPC_NONE);
+    if (w->model) text_format(h->own, sizeof h->own, "%s", w->model);
+    if (w->transacts) text_format(h->levels, sizeof h->levels, "%s", o->consistency_models);
 }
 
 static void own_read(qrt_history *h, const char *text, size_t size) {

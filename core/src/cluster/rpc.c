@@ -42,7 +42,8 @@ void rpc_warning(const struct protocol *p, const struct rpc_options *o) {
 }
 
 const char *rpc_property(const struct rpc_options *o) {
-    return o->workload == RPC_LIN_KV || o->workload == RPC_MODEL ? "linearizability" : rpc_workload_name(o->workload);
+    const char *model = workload_row(o->workload)->model;
+    return !model || history_model_is_linear(model) ? "linearizability" : model;
 }
 
 /* ---- verdicts ---- */
@@ -111,14 +112,14 @@ static void judge_by_model(struct cluster *c, const struct rpc_summary *s, doubl
 static void judge_workload(struct cluster *c, const struct rpc_summary *s, double seconds, struct rpc_verdicts *v) {
     const struct rpc_options *o = cluster_workload(c);
     struct isolated *p = add(v, rpc_property(o), LINEARIZABILITY_SAYS, evidence_of_operations(0));
-    struct model_choice choice = {rpc_workload_name(o->workload), .seconds = seconds,
-                                  .workload = rpc_workload_name(o->workload), .levels = o->consistency_models,
+    const char *model = workload_row(o->workload)->model;
+    struct model_choice choice = {model, .seconds = seconds, .workload = model, .levels = o->consistency_models,
                                   .of_cluster = true};
-    if (o->workload == RPC_MODEL)
+    if (!model)
         judge_by_model(c, s, seconds, p);
     else
         judge_history(cluster_history(c), &choice, p, v->figures);
-    if (!requests_converge(o->workload)) return;
+    if (!workload_row(o->workload)->converges) return;
     if (s->done && s->committed && !s->listed)
         v->note = "commit_offsets was acknowledged, but list_committed_offsets never returned an offset above 0: "
                   "nothing shows that commits are kept";
@@ -211,7 +212,7 @@ static void judge_availability(struct cluster *c, const struct rpc_summary *s, s
 
 static void judge_progress(struct cluster *c, const struct rpc_summary *s, struct rpc_verdicts *v) {
     const struct rpc_options *o = cluster_workload(c);
-    bool each = requests_converge(o->workload);
+    bool each = workload_row(o->workload)->converges;
     v->times[v->count] = cluster_now(c);
     struct isolated *p =
         add(v, "progress", each ? "after the healing, every node answers a read" : "after the healing, a node answers",

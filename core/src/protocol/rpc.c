@@ -32,9 +32,9 @@ enum { ERRORS = sizeof errors / sizeof *errors };
 /* ---- options ---- */
 
 const char *rpc_workload_name(int32_t workload) {
-    static const char *const names[] = {"none",      "echo",       "unique-ids", "broadcast",       "g-set",
-                                        "g-counter", "pn-counter", "lin-kv",     "txn-list-append", "txn-rw-register",
-                                        "kafka",     "model"};
+#define NAME(id, name, ...) name,
+    static const char *const names[] = {"none", NAMED_WORKLOADS(NAME)};
+#undef NAME
     return names[workload];
 }
 

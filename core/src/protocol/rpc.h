@@ -8,23 +8,7 @@
 #pragma once
 
 #include "protocol/protocol.h"
-
-enum rpc_workload {
-    RPC_NONE = 0,
-    RPC_ECHO,
-    RPC_UNIQUE_IDS,
-    RPC_BROADCAST,
-    RPC_G_SET,
-    RPC_G_COUNTER,
-    RPC_PN_COUNTER,
-    RPC_LIN_KV,
-    RPC_LIST_APPEND,
-    RPC_RW_REGISTER,
-    RPC_KAFKA,
-    RPC_MODEL, /* the operations of protocol_user.requests */
-};
-#define RPC_WORKLOADS \
-    "none|echo|unique-ids|broadcast|g-set|g-counter|pn-counter|lin-kv|txn-list-append|txn-rw-register|kafka|model"
+#include "protocol/workloads.h"
 
 enum rpc_topology { RPC_GRID = 0, RPC_LINE, RPC_TOTAL, RPC_TREE, RPC_TREE2, RPC_TREE3, RPC_TREE4 };
 enum rpc_latency { RPC_CONSTANT = 0, RPC_UNIFORM, RPC_EXPONENTIAL };

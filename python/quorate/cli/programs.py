@@ -22,18 +22,6 @@ from quorate.cli.command import Parser
 from quorate.cli.output import EXIT, check_data, show, tell, typed, worst
 from quorate.errors import ArgumentError, RangeError
 
-WORKLOADS = [
-    "echo",
-    "unique-ids",
-    "broadcast",
-    "g-set",
-    "g-counter",
-    "pn-counter",
-    "lin-kv",
-    "txn-list-append",
-    "txn-rw-register",
-    "kafka",
-]
 # The flags that set the option of the same name: metavar and help.
 OPTIONS = {
     "time-limit": ("S", "seconds in which clients send requests (default: 60)"),
@@ -61,8 +49,10 @@ LISTED = 10  # failing seeds that the verdict names
 def test_arguments(sub: Parser) -> None:
     sub.add_argument("--bin", metavar="FILE", required=True, help="the program that each node runs")
     sub.add_argument("arguments", metavar="ARGUMENT", nargs="*", help="for the program; put -- before them")
-    listed = f"{', '.join(WORKLOADS)} (default: lin-kv)"
-    sub.add_argument("-w", "--workload", metavar="W", default="lin-kv", choices=WORKLOADS, help=listed)
+    offered = q.options("script")["workload"]["choices"].split("|")
+    workloads = [name for name in offered if name not in ("none", "model")]  # only a class has a model
+    listed = f"{', '.join(workloads)} (default: lin-kv)"
+    sub.add_argument("-w", "--workload", metavar="W", default="lin-kv", choices=workloads, help=listed)
     sub.add_argument("--node-count", metavar="N", type=int, default=5, help="nodes, from n0 (default: 5)")
     for name, (metavar, text) in OPTIONS.items():
         sub.add_argument(f"--{name}", metavar=metavar, action="append", help=text)

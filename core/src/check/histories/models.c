@@ -4,6 +4,11 @@
 #include "check/linear/committed.h"
 #include "check/workloads/trial.h"
 
+/* The checkers of check/workloads/. */
+typedef qrt_status workload_judge(struct trial *t);
+workload_judge echo_judge, ids_judge, set_judge, set_full_judge, counter_final_judge, counter_bounds_judge, bank_judge,
+    logs_judge, sequential_judge, causal_judge;
+
 #define F(function) (1u << HISTORY_##function)
 #define READS (F(READ) | F(GET))
 #define READS_WRITES (READS | F(WRITE) | F(PUT))

@@ -69,16 +69,3 @@ qrt_status trial_refuse(struct trial *t, size_t number, const char *why);
 void trial_count(struct trial *t, const char *name, uint64_t more); /* adds to a measure */
 /* The whole number in options->initial; *number stays if there is no such option. */
 qrt_status trial_initial(struct trial *t, int64_t *number);
-
-/* ---- The checkers ---- */
-
-qrt_status echo_judge(struct trial *t);
-qrt_status ids_judge(struct trial *t);
-qrt_status set_judge(struct trial *t);
-qrt_status set_full_judge(struct trial *t);
-qrt_status counter_final_judge(struct trial *t);
-qrt_status counter_bounds_judge(struct trial *t);
-qrt_status bank_judge(struct trial *t);
-qrt_status logs_judge(struct trial *t);
-qrt_status sequential_judge(struct trial *t);
-qrt_status causal_judge(struct trial *t);

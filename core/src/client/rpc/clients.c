@@ -114,7 +114,7 @@ static size_t record_call(struct history *h, const struct history_request *r, js
                                                                   .function = HISTORY_CALL,
                                                                   .flags = r->flags,
                                                                   .invoke_ns = r->time_ns,
-                                                                  .key = bytes_text(rpc_text(body, "type")),
+                                                                  .key = bytes_text(text_at(body, "type")),
                                                                   .value = rpc_bytes(&text),
                                                                   .node = r->node});
     json_decref(arguments);
@@ -145,8 +145,8 @@ static void record(struct rpc_clients *w, const struct rpc_io *io, struct rpc_cl
 
 /* Takes the body. */
 static void begin(struct rpc_clients *w, const struct rpc_io *io, struct rpc_client *c, json_t *body) {
-    const struct request_type *t = request_type_of(w->options->workload, rpc_text(body, "type"));
-    bool pinned = w->phase == FINAL && w->numbers.replies == 1 && requests_converge(w->options->workload);
+    const struct request_type *t = request_type_of(w->options->workload, text_at(body, "type"));
+    bool pinned = w->phase == FINAL && w->numbers.replies == 1 && workload_row(w->options->workload)->converges;
     w->busy += !c->busy;
     c->busy = true;
     c->resent = false;
@@ -248,7 +248,7 @@ static void end_final(struct rpc_clients *w, const struct rpc_io *io, struct rpc
         w->summary.given++;
     }
     bool advanced = brought || (answered && function == HISTORY_ASSIGN);
-    bool enough = !requests_converge(w->options->workload) && w->summary.given;
+    bool enough = !workload_row(w->options->workload)->converges && w->summary.given;
     if (enough || (answered && !more) || ++c->polls == FINAL_POLLS)
         c->tries = 0;
     else
@@ -258,7 +258,7 @@ static void end_final(struct rpc_clients *w, const struct rpc_io *io, struct rpc
 
 static void finish(struct rpc_clients *w, const struct rpc_io *io, struct rpc_client *c, const json_t *request,
                    struct ending end) {
-    const struct request_type *t = request_type_of(w->options->workload, rpc_text(request, "type"));
+    const struct request_type *t = request_type_of(w->options->workload, text_at(request, "type"));
     struct buffer answer = {0};
     c->busy = false;
     w->busy--;
@@ -309,7 +309,7 @@ static bool is_type_ok(const char *type, const char *request_type) {
 static bool has_wrong_fields(json_t *body, const struct request_type *t, const char *asked, char *why, size_t size) {
     const char *name;
     json_t *value;
-    if (!is_type_ok(rpc_text(body, "type"), asked))
+    if (!is_type_ok(text_at(body, "type"), asked))
         return text_format(why, size, "sent a reply whose type is neither %s_ok nor error", asked);
     json_object_foreach(body, name, value) {
         if (!strcmp(name, "msg_id") && !json_is_integer(value))
@@ -342,12 +342,12 @@ static struct ending ending_of_error(const struct rpc_clients *w, const struct r
 /* False: the reply is malformed, and a complaint was made. */
 static bool read_reply(struct rpc_clients *w, const struct rpc_io *io, struct rpc_client *c, const struct message *m,
                        const json_t *request, json_t *body, struct ending *end) {
-    const char *asked = rpc_text(request, "type");
+    const char *asked = text_at(request, "type");
     const struct request_type *t = request_type_of(w->options->workload, asked);
     bool bare = m->as.rpc_reply.number, sets_up = c - w->all >= w->first_setup;
     char why[200];
     w->summary.checked++;
-    if (!bare && !sets_up && !strcmp(rpc_text(body, "type"), "error")) {
+    if (!bare && !sets_up && !strcmp(text_at(body, "type"), "error")) {
         *end = ending_of_error(w, c, t->function, body);
         return true;
     }
@@ -355,7 +355,7 @@ static bool read_reply(struct rpc_clients *w, const struct rpc_io *io, struct rp
         json_t *answer = json_incref(bare        ? answer_of_class(body, t)
                                      : t->answer ? json_object_get(body, t->answer)
                                                  : NULL);
-        const char *wanted = answer_fault(t, request, &answer, bare, w->options->workload);
+        const char *wanted = answer_fault(t, request, &answer, bare);
         *end = (struct ending){HISTORY_OK, QRT_OK, answer};
         if (!wanted) return true;
         text_format(why, sizeof why, "sent a reply %s '%s'; it must be %s", answer ? "with a wrong" : "without",
@@ -385,7 +385,7 @@ static void on_reply(struct rpc_clients *w, const struct rpc_io *io, struct rpc_
     json_t *request = rpc_parse(rpc_bytes(&c->request));
     struct ending end = UNANSWERED;
     if (!reply->number && !json_is_integer(to)) {
-        if (is_type_ok(rpc_text(body, "type"), rpc_text(request, "type")))
+        if (is_type_ok(text_at(body, "type"), text_at(request, "type")))
             complain(w, io, m->from, c, "sent a reply without in_reply_to, the msg_id of the request", reply->body);
     } else if ((reply->number ? reply->number : (uint64_t)json_integer_value(to)) == c->number) {
         bool sound = read_reply(w, io, c, m, request, body, &end);
@@ -467,7 +467,7 @@ static void end_load(struct rpc_clients *w, const struct rpc_io *io) {
     w->phase = RECOVERY;
     bool healed = io->port->heal(io->runtime);
     w->faults = io->port->faults(io->runtime);
-    w->next = io->now + (healed || requests_converge(w->options->workload) ? w->options->recovery : 0);
+    w->next = io->now + (healed || workload_row(w->options->workload)->converges ? w->options->recovery : 0);
 }
 
 static void go_on(struct rpc_clients *w, const struct rpc_io *io) {

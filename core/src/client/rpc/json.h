@@ -2,10 +2,7 @@
  * So such a number is a marked string while it is in a json_t. */
 #pragma once
 
-#include <jansson.h>
-
-#include "base/bytes.h"
-#include "base/memory.h"
+#include "base/json.h"
 
 json_t *rpc_parse(struct bytes text); /* any value; NULL: it is not JSON */
 /* Appends one line. Equal values have equal text. NULL is printed as null. */
@@ -14,8 +11,3 @@ static inline struct bytes rpc_bytes(const struct buffer *b) {
     return bytes_of(b->data, b->size);
 }
 json_t *rpc_numbered(const char *prefix, int64_t number); /* a string such as "n3" */
-/* "" if the object has no such string. */
-static inline const char *rpc_text(const json_t *object, const char *field) {
-    const char *text = json_string_value(json_object_get(object, field));
-    return text ? text : "";
-}

@@ -11,43 +11,6 @@
 #define UNKNOWN_USES 10   /* what an operation with an unknown outcome counts for */
 #define ASSIGN_ONE_IN 12  /* operations of kafka */
 
-static const struct {
-    int32_t workload;
-    struct request_type type;
-} types[] = {
-    {RPC_ECHO, {"echo", HISTORY_ECHO, NULL, "echo", NULL, "echo", FORM_ANY}},
-    {RPC_UNIQUE_IDS, {"generate", HISTORY_GENERATE, NULL, NULL, NULL, "id", FORM_ANY}},
-    {RPC_BROADCAST, {"topology"}},
-    {RPC_BROADCAST, {"broadcast", HISTORY_BROADCAST, NULL, "message"}},
-    {RPC_BROADCAST, {"read", HISTORY_READ, NULL, NULL, NULL, "messages", FORM_LIST, true}},
-    {RPC_G_SET, {"add", HISTORY_ADD, NULL, "element"}},
-    {RPC_G_SET, {"read", HISTORY_READ, NULL, NULL, NULL, "value", FORM_LIST, true}},
-    {RPC_G_COUNTER, {"add", HISTORY_ADD, NULL, "delta"}},
-    {RPC_G_COUNTER, {"read", HISTORY_READ, NULL, NULL, NULL, "value", FORM_INTEGER, true}},
-    {RPC_PN_COUNTER, {"add", HISTORY_ADD, NULL, "delta"}},
-    {RPC_PN_COUNTER, {"read", HISTORY_READ, NULL, NULL, NULL, "value", FORM_INTEGER, true}},
-    {RPC_LIN_KV, {"read", HISTORY_READ, "key", NULL, NULL, "value", FORM_ANY, true}},
-    {RPC_LIN_KV, {"write", HISTORY_WRITE, "key", "value"}},
-    {RPC_LIN_KV, {"cas", HISTORY_CAS, "key", "to", "from"}},
-    {RPC_LIST_APPEND, {"txn", HISTORY_TRANSACTION, NULL, "txn", NULL, "txn", FORM_TXN}},
-    {RPC_RW_REGISTER, {"txn", HISTORY_TRANSACTION, NULL, "txn", NULL, "txn", FORM_TXN}},
-    {RPC_KAFKA, {"send", HISTORY_SEND, "key", "msg", NULL, "offset", FORM_INTEGER}},
-    {RPC_KAFKA, {"poll", HISTORY_POLL, NULL, "offsets", NULL, "msgs", FORM_MESSAGES, true}},
-    {RPC_KAFKA, {"list_committed_offsets", HISTORY_ASSIGN, NULL, "keys", NULL, "offsets", FORM_OFFSETS, true}},
-    {RPC_KAFKA, {"commit_offsets"}},
-};
-
-const struct request_type *request_type_of(int32_t workload, const char *name) {
-    static const struct request_type own = {"", HISTORY_CALL, NULL, NULL, NULL, "value", FORM_ANY};
-    for (size_t i = 0; i < sizeof types / sizeof *types; i++)
-        if (types[i].workload == workload && !strcmp(types[i].type.name, name)) return &types[i].type;
-    return &own;
-}
-
-bool requests_converge(int32_t workload) {
-    return (workload >= RPC_BROADCAST && workload <= RPC_PN_COUNTER) || workload == RPC_KAFKA;
-}
-
 void requests_begin(struct requests *r, uint64_t seed) {
     size_t groups = r->clients > 2 * r->nodes ? r->clients / (2u * r->nodes) : 1;
     r->random = random_stream(seed, 1, RANDOM_WORKLOAD);
@@ -76,8 +39,22 @@ static json_t *plain(const char *type) {
     return json_pack("{s:s}", "type", type);
 }
 
-static json_t *with_number(const char *type, const char *field, json_int_t number) {
-    return json_pack("{s:s, s:I}", "type", type, field, number);
+/* For the functions that have the signature of named_workload.draw, and need only some of it. */
+#define UNUSED __attribute__((unused))
+
+/* Draws each recorded type equally often. The last of them is the final request. */
+static json_t *draw_plain(struct requests *r, UNUSED uint16_t client, bool last, UNUSED json_t *offsets) {
+    const struct request_type *t = workload_row(r->options->workload)->requests;
+    int64_t count = 1;
+    while (count < REQUEST_TYPES_MAX && t[count].function) count++;
+    t += last || count == 1 ? count - 1 : below(r, count);
+    json_t *body = plain(t->name);
+    if (t->value) put_int(body, t->value, t->low || t->high ? t->low + below(r, t->high - t->low + 1) : r->values++);
+    return body;
+}
+
+static json_t *draw_echo(struct requests *r, UNUSED uint16_t client, UNUSED bool last, UNUSED json_t *offsets) {
+    return json_pack("{s:s, s:o}", "type", "echo", "echo", rpc_numbered("text ", below(r, 1000)));
 }
 
 /* Each key is drawn half as often as the one before it. */
@@ -99,11 +76,11 @@ static struct key_in_use *register_of(struct requests *r, uint16_t client) {
 }
 
 /* Half of the clients only read, so reads go on while writes wait. */
-static json_t *draw_register(struct requests *r, uint16_t client, bool last) {
+static json_t *draw_register(struct requests *r, uint16_t client, bool last, UNUSED json_t *offsets) {
     struct key_in_use *k = register_of(r, client);
     if (!last) use_key(r, k, REGISTER_USES);
     bool reads = last || (r->clients >= 2 * r->nodes ? client / r->nodes % 2 == 0 : below(r, 2));
-    if (reads) return with_number("read", "key", k->key);
+    if (reads) return json_pack("{s:s, s:I}", "type", "read", "key", (json_int_t)k->key);
     json_int_t key = k->key, from = below(r, REGISTER_VALUES), to = below(r, REGISTER_VALUES);
     if (!below(r, 3)) return json_pack("{s:s, s:I, s:I}", "type", "write", "key", key, "value", to);
     return json_pack("{s:s, s:I, s:I, s:I}", "type", "cas", "key", key, "from", from, "to", to);
@@ -113,8 +90,8 @@ void requests_gave_up(struct requests *r, uint16_t client) {
     if (r->options->workload == RPC_LIN_KV) register_of(r, client)->uses += UNKNOWN_USES;
 }
 
-static json_t *draw_transaction(struct requests *r, bool last) {
-    const char *write = r->options->workload == RPC_LIST_APPEND ? "append" : "w";
+static json_t *draw_transaction(struct requests *r, UNUSED uint16_t client, bool last, UNUSED json_t *offsets) {
+    const char *write = workload_row(r->options->workload)->requests->form == FORM_LIST_TXN ? "append" : "w";
     json_t *txn = json_array();
     for (int64_t left = last ? r->options->max_txn_length : 1 + below(r, r->options->max_txn_length); left; left--) {
         struct key_in_use *k = draw_key(r);
@@ -139,7 +116,7 @@ static json_t *draw_assignment(struct requests *r, bool last) {
     return json_pack("{s:s, s:o}", "type", "list_committed_offsets", "keys", keys);
 }
 
-static json_t *draw_kafka(struct requests *r, bool last, json_t *offsets) {
+static json_t *draw_kafka(struct requests *r, UNUSED uint16_t client, bool last, json_t *offsets) {
     if (!json_object_size(offsets) || (!last && !below(r, ASSIGN_ONE_IN))) return draw_assignment(r, last);
     if (last || below(r, 2)) return json_pack("{s:s, s:O}", "type", "poll", "offsets", offsets);
     struct key_in_use *k = draw_key(r);
@@ -147,7 +124,7 @@ static json_t *draw_kafka(struct requests *r, bool last, json_t *offsets) {
     return json_pack("{s:s, s:o, s:I}", "type", "send", "key", rpc_numbered("", k->key), "msg", (json_int_t)k->uses);
 }
 
-static json_t *draw_own(struct requests *r) {
+static json_t *draw_own(struct requests *r, UNUSED uint16_t client, UNUSED bool last, UNUSED json_t *offsets) {
     json_t *all = rpc_parse(bytes_text(r->own)), *choices;
     void *one = json_object_iter(all);
     const char *name;
@@ -158,31 +135,31 @@ static json_t *draw_own(struct requests *r) {
         if (json_is_array(choices))
             json_object_set(body, name, json_array_get(choices, (size_t)below(r, (int64_t)json_array_size(choices))));
         else
-            json_object_set_new(body, name, json_integer(++r->values));
+            put_int(body, name, ++r->values);
     }
     json_decref(all);
     return body;
 }
 
+/* ---- the workloads ---- */
+
+const struct named_workload *workload_row(int32_t workload) {
+#define ROW(id, name, ...) [RPC_##id] = {__VA_ARGS__},
+    static const struct named_workload rows[] = {NAMED_WORKLOADS(ROW)};
+#undef ROW
+    return &rows[workload];
+}
+
+const struct request_type *request_type_of(int32_t workload, const char *name) {
+    static const struct request_type own = {"", HISTORY_CALL, .answer = "value", .form = FORM_ANY};
+    const struct request_type *types = workload_row(workload)->requests;
+    for (size_t i = 0; i < REQUEST_TYPES_MAX && types[i].name; i++)
+        if (!strcmp(types[i].name, name)) return &types[i];
+    return &own;
+}
+
 json_t *requests_next(struct requests *r, uint16_t client, bool last, json_t *offsets) {
-    enum rpc_workload workload = (enum rpc_workload)r->options->workload;
-    bool reads = workload >= RPC_BROADCAST && workload <= RPC_PN_COUNTER && (last || below(r, 2));
-    if (reads) return plain("read");
-    switch (workload) {
-    case RPC_ECHO: return json_pack("{s:s, s:o}", "type", "echo", "echo", rpc_numbered("text ", below(r, 1000)));
-    case RPC_UNIQUE_IDS: return plain("generate");
-    case RPC_BROADCAST: return with_number("broadcast", "message", r->values++);
-    case RPC_G_SET: return with_number("add", "element", r->values++);
-    case RPC_G_COUNTER: return with_number("add", "delta", below(r, 5));
-    case RPC_PN_COUNTER: return with_number("add", "delta", below(r, 10) - 5);
-    case RPC_LIN_KV: return draw_register(r, client, last);
-    case RPC_LIST_APPEND:
-    case RPC_RW_REGISTER: return draw_transaction(r, last);
-    case RPC_KAFKA: return draw_kafka(r, last, offsets);
-    case RPC_MODEL: return draw_own(r);
-    case RPC_NONE: break;
-    }
-    return NULL;
+    return workload_row(r->options->workload)->draw(r, client, last, offsets);
 }
 
 json_t *requests_topology(const struct requests *r) {
@@ -211,7 +188,7 @@ qrt_status requests_check_own(const json_t *own, struct error *e) {
             if (text_lists("type msg_id client", name))
                 return error_set(e, QRT_EINVAL, "'%s' is a field of every request: rename that argument of '%.40s'",
                                  name, type);
-            if (!json_array_size(choices) && strcmp(rpc_text(arguments, name), "unique"))
+            if (!json_array_size(choices) && strcmp(text_at(arguments, name), "unique"))
                 return error_set(e, QRT_ETYPE, "the argument '%.40s' of '%.40s' is a list to draw from, or \"unique\"",
                                  name, type);
         }
@@ -263,8 +240,7 @@ static void replace(json_t **answer, json_t *with) {
     *answer = with;
 }
 
-const char *answer_fault(const struct request_type *t, const json_t *request, json_t **answer, bool loose,
-                         int32_t workload) {
+const char *answer_fault(const struct request_type *t, const json_t *request, json_t **answer, bool loose) {
     bool null = json_is_null(*answer), empty = loose && json_is_array(*answer) && !json_array_size(*answer);
     if (t->form == FORM_LIST && null && !loose) replace(answer, json_array());
     if (t->form >= FORM_OFFSETS && (loose ? empty : null)) replace(answer, json_object());
@@ -274,9 +250,10 @@ const char *answer_fault(const struct request_type *t, const json_t *request, js
     case FORM_INTEGER: return json_is_integer(*answer) ? NULL : "a whole number";
     case FORM_LIST: return json_is_array(*answer) ? NULL : "a list";
     case FORM_TXN:
-        if (is_transaction(json_object_get(request, "txn"), *answer, loose, workload == RPC_LIST_APPEND)) break;
-        return workload == RPC_LIST_APPEND ? "the steps of the request, with a list or null in each read"
-                                           : "the steps of the request, with a value or null in each read";
+    case FORM_LIST_TXN:
+        if (is_transaction(json_object_get(request, "txn"), *answer, loose, t->form == FORM_LIST_TXN)) break;
+        return t->form == FORM_LIST_TXN ? "the steps of the request, with a list or null in each read"
+                                        : "the steps of the request, with a value or null in each read";
     case FORM_OFFSETS: return is_by_key(*answer, t->form) ? NULL : "a whole number for each key";
     case FORM_MESSAGES: return is_by_key(*answer, t->form) ? NULL : "a list of [offset, message] for each key";
     }

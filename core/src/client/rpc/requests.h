@@ -4,7 +4,16 @@
 #include "client/rpc/json.h"
 #include "protocol/rpc.h"
 
-enum answer_form { FORM_NONE = 0, FORM_ANY, FORM_INTEGER, FORM_LIST, FORM_TXN, FORM_OFFSETS, FORM_MESSAGES };
+enum answer_form {
+    FORM_NONE = 0,
+    FORM_ANY,
+    FORM_INTEGER,
+    FORM_LIST,
+    FORM_TXN,
+    FORM_LIST_TXN, /* its reads return lists */
+    FORM_OFFSETS,
+    FORM_MESSAGES,
+};
 
 struct request_type {
     const char *name;
@@ -12,8 +21,21 @@ struct request_type {
     const char *key, *value, *expected; /* the fields of the request that a history records; NULL: none */
     const char *answer;                 /* the one field of the reply; NULL: it has none */
     enum answer_form form;
-    bool harmless; /* it changes nothing, so without an answer it has failed */
+    bool harmless;     /* it changes nothing, so without an answer it has failed */
+    int32_t low, high; /* draw_plain draws the value from this range; both 0: each value is new */
 };
+
+#define REQUEST_TYPES_MAX 8
+
+struct requests;
+struct named_workload { /* a row of protocol/workloads.h */
+    const char *model;  /* that judges its history (check/histories/models.c); NULL: the user's own */
+    json_t *(*draw)(struct requests *r, uint16_t client, bool last, json_t *offsets); /* see requests_next */
+    struct request_type requests[REQUEST_TYPES_MAX]; /* those that a history records come first */
+    bool converges; /* all nodes must come to give the same answer, so each owes a final read */
+    bool transacts; /* its history is judged at the isolation levels of the option consistency_models */
+};
+const struct named_workload *workload_row(int32_t workload);
 const struct request_type *request_type_of(int32_t workload, const char *name);
 
 struct key_in_use {
@@ -39,12 +61,9 @@ void requests_free(struct requests *r);
 json_t *requests_next(struct requests *r, uint16_t client, bool last, json_t *offsets);
 json_t *requests_topology(const struct requests *r);        /* with the names that programs use */
 void requests_gave_up(struct requests *r, uint16_t client); /* its operation has an unknown outcome */
-/* Whether all nodes must come to give the same answer, so that each owes a final read. */
-bool requests_converge(int32_t workload);
 /* Checks what a user gave as protocol_user.requests. */
 qrt_status requests_check_own(const json_t *own, struct error *e);
 
 /* Checks the value of a reply, which may be NULL. Returns what it should be, or NULL if it is right. loose: it may come
  * from Lua, which has one empty table and no null in tables. Such values are completed. */
-const char *answer_fault(const struct request_type *t, const json_t *request, json_t **answer, bool loose,
-                         int32_t workload);
+const char *answer_fault(const struct request_type *t, const json_t *request, json_t **answer, bool loose);

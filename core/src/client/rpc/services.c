@@ -100,7 +100,7 @@ static json_t *lww_execute(struct services *s, struct kv_request *r) {
 /* ---- all ---- */
 
 json_t *services_answer(struct services *s, uint16_t service, uint16_t sender, const json_t *request) {
-    const char *type = rpc_text(request, "type");
+    const char *type = text_at(request, "type");
     if (service == RPC_LIN_TSO_SERVICE)
         return strcmp(type, "ts") ? error_body(RPC_NOT_SUPPORTED, "lin-tso takes only the request ts")
                                   : json_pack("{s:s, s:I}", "type", "ts_ok", "ts", (json_int_t)s->timestamp++);
