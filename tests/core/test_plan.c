@@ -365,7 +365,7 @@ static void test_plan_draw_uses_every_verb(void **state) {
 /* A mask of verbs that are never drawn gives a plan that only ends active faults. */
 static void test_plan_draw_leaves_other_verbs_alone(void **state) {
     (void)state;
-    for (uint8_t verb = FAULT_FILL; verb < 32 && verb_of(verb); verb++) { /* later ones have no bit */
+    for (uint8_t verb = FAULT_FILL; verb < 32; verb++) { /* later ones have no bit */
         struct random r = random_stream(verb, 0, RANDOM_PLAN);
         struct plan_profile f = {5, 0, 20 * S, 200 * MS, 5, 12, 1u << verb, true, true, true};
         struct plan p = {0};

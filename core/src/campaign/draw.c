@@ -16,6 +16,8 @@
 #include "campaign/focus.h"
 #include "campaign/rpc_run.h"
 #include "client/roles/txn_workload.h"
+#include "cluster/assumption.h"
+#include "fault/verbs.h"
 #include "protocol/draw.h"
 #include "protocol/shard_bugs.h"
 #include "protocol/shared/models.h"
@@ -167,49 +169,29 @@ static void fit_machine(struct run_spec *spec, const struct protocol *p) {
     if (!machine_find(machine)->pairs) w->clients /= 2; /* all have one key */
 }
 
+static bool tolerates(const struct fault_model *m, uint8_t verb) {
+    return !directive_breaks(&(struct directive){.verb = verb}, m);
+}
+
 /* With `outside`, faults that the model does not tolerate are the most likely. */
 static uint32_t draw_verbs(struct random *r, const struct fault_model *m, bool outside) {
-    uint32_t verbs = 1u << FAULT_CRASH | 1u << FAULT_RESTART;
-    const struct {
-        bool tolerated;
+    static const struct {
         uint8_t verb;
         double chance;
-    } kinds[] = {
-        {m->tolerates_pause, FAULT_PAUSE, 0.5},        {m->tolerates_partition, FAULT_PARTITION, 0.7},
-        {m->tolerates_loss, FAULT_LOSS, 0.5},          {!m->synchrony, FAULT_DELAY, 0.4},
-        {m->tolerates_reorder, FAULT_REORDER, 0.4},    {m->tolerates_duplicates, FAULT_DUPLICATE, 0.4},
-        {m->tolerates_corruption, FAULT_CORRUPT, 0.3}, {m->tolerates_skew, FAULT_SKEW, 0.3},
-    };
+    } kinds[] = {{FAULT_PAUSE, 0.5},   {FAULT_PARTITION, 0.7}, {FAULT_LOSS, 0.5},    {FAULT_DELAY, 0.4},
+                 {FAULT_REORDER, 0.4}, {FAULT_DUPLICATE, 0.4}, {FAULT_CORRUPT, 0.3}, {FAULT_SKEW, 0.3}};
+    uint32_t verbs = 1u << FAULT_CRASH;
     for (size_t i = 0; i < sizeof kinds / sizeof *kinds; i++) {
-        bool wanted = kinds[i].tolerated || outside;
-        bool drawn = random_chance(r, kinds[i].tolerated ? kinds[i].chance : 0.8);
-        if (!drawn || !wanted) continue;
-        verbs |= 1u << kinds[i].verb;
-        if (kinds[i].verb == FAULT_PAUSE) verbs |= 1u << FAULT_RESUME;
-        if (kinds[i].verb == FAULT_PARTITION) verbs |= 1u << FAULT_HEAL;
+        bool tolerated = tolerates(m, kinds[i].verb);
+        if (random_chance(r, tolerated ? kinds[i].chance : 0.8) && (tolerated || outside)) verbs |= 1u << kinds[i].verb;
     }
     return verbs;
 }
 
 /* All verbs that the fault model tolerates. spec_draw_plan draws from these. */
 static uint32_t model_verbs(const struct fault_model *m) {
-    uint32_t verbs = 1u << FAULT_CRASH | 1u << FAULT_RESTART;
-    const struct {
-        bool tolerated;
-        uint32_t verbs;
-    } kinds[] = {
-        {m->tolerates_pause, 1u << FAULT_PAUSE | 1u << FAULT_RESUME},
-        {m->tolerates_partition, 1u << FAULT_PARTITION | 1u << FAULT_HEAL},
-        {m->tolerates_loss, 1u << FAULT_LOSS},
-        {!m->synchrony, 1u << FAULT_DELAY | 1u << FAULT_SLOW | 1u << FAULT_BANDWIDTH},
-        {m->tolerates_reorder, 1u << FAULT_REORDER},
-        {m->tolerates_duplicates, 1u << FAULT_DUPLICATE},
-        {m->tolerates_corruption, 1u << FAULT_CORRUPT},
-        {m->tolerates_skew, 1u << FAULT_SKEW},
-        {strcmp(m->liars, "0") != 0, 1u << FAULT_LIE},
-    };
-    for (size_t i = 0; i < sizeof kinds / sizeof *kinds; i++)
-        if (kinds[i].tolerated) verbs |= kinds[i].verbs;
+    uint32_t verbs = 0;
+    for (uint8_t verb = 1; verb < 32; verb++) verbs |= (uint32_t)tolerates(m, verb) << verb;
     return verbs;
 }
 
@@ -734,7 +716,7 @@ static void fit_crashes(struct run_spec *spec, const struct protocol *p) {
     size_t kept = 0;
     for (size_t i = 0; i < spec->plan.count; i++) {
         struct directive d = spec->plan.directives[i];
-        if (most >= 0 && (d.verb == FAULT_CRASH || d.verb == FAULT_LEAK || d.verb == FAULT_WEAR)) {
+        if (most >= 0 && verb_of(d.verb)->assumes & ASSUMES_SAFE_CRASH) {
             if (!most) continue;
             d.target = FAULT_NODE;
             d.node = (uint16_t)(1 + i % (size_t)most);

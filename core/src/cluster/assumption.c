@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "base/text.h"
+#include "fault/verbs.h"
 
 static const char *crash_breaks(const struct directive *d, const struct fault_model *m) {
     bool returns = d->hold > 0 || d->length.kind || d->timing == FAULT_DURING;
@@ -19,62 +20,29 @@ static const char *skew_breaks(const struct directive *d, const struct fault_mod
     return drifts && m->drift_ppm > 0 ? "where leases are used, clock rates differ by at most one percent" : NULL;
 }
 
-/* A copy that is late comes after later messages. */
-static const char *duplicate_breaks(const struct directive *d, const struct fault_model *m) {
-    if (!m->tolerates_duplicates) return "no message comes twice";
-    return !m->tolerates_reorder && (d->delay.a || d->delay.b) ? "links are first-in first-out" : NULL;
-}
-
 const char *directive_breaks(const struct directive *d, const struct fault_model *m) {
     static const char bounded[] = "messages and steps take no longer than a known bound";
-    switch ((enum fault_verb)d->verb) {
-    case FAULT_CRASH: return crash_breaks(d, m);
-    case FAULT_RESTART: return m->crash_recovers ? NULL : "a node that crashed stays down";
-    case FAULT_LEAK:
-    case FAULT_WEAR: return crash_breaks(d, m);
-    case FAULT_HOG:
-    case FAULT_PAUSE: return m->tolerates_pause ? NULL : m->synchrony ? bounded : "no node stops for a while";
-    case FAULT_CUT:
-    case FAULT_PARTITION: return m->tolerates_partition ? NULL : "every node reaches every other";
-    case FAULT_LOSE:
-    case FAULT_LOSS: return m->tolerates_loss ? NULL : "no message is lost";
-    case FAULT_POSTPONE:
-        if (!m->tolerates_reorder) return "links are first-in first-out";
-        return m->synchrony ? bounded : NULL;
-    case FAULT_DELAY:
-    case FAULT_BANDWIDTH:
-    case FAULT_SLOW: return m->synchrony ? bounded : NULL;
-    case FAULT_REORDER: return m->tolerates_reorder ? NULL : "links are first-in first-out";
-    case FAULT_DUPLICATE: return duplicate_breaks(d, m);
-    case FAULT_CORRUPT: return m->tolerates_corruption ? NULL : "no message is damaged";
-    case FAULT_SKEW: return skew_breaks(d, m);
-    case FAULT_LIE: return strcmp(m->liars, "0") ? NULL : "no node is Byzantine";
-    case FAULT_HOLD: return m->synchrony ? bounded : NULL;
-    case FAULT_DELIVER:
-    case FAULT_EXPIRE:
-    case FAULT_PROPOSE:
-    case FAULT_RESUME:
-    case FAULT_FILL: /* a node with a full disk refuses, or stops when its reserve is used up too */
-    case FAULT_FREE:
-    case FAULT_TRANSFER:
-    case FAULT_ADD:
-    case FAULT_PROMOTE:
-    case FAULT_REMOVE:
-    case FAULT_RELIEVE:
-    case FAULT_CHECKPOINT:
-    case FAULT_MOVE:
-    case FAULT_CANCEL:
-    case FAULT_RECONNECT:
-    case FAULT_HEAL: return NULL;
-    }
-    return NULL;
+    unsigned assumes = verb_of(d->verb)->assumes;
+    bool late_copy = assumes & ASSUMES_NO_DUPLICATE && (d->delay.a || d->delay.b); /* it comes after later messages */
+    if (assumes & ASSUMES_SAFE_CRASH) return crash_breaks(d, m);
+    if (assumes & ASSUMES_NO_RESTART && !m->crash_recovers) return "a node that crashed stays down";
+    if (assumes & ASSUMES_NO_PAUSE && !m->tolerates_pause) return m->synchrony ? bounded : "no node stops for a while";
+    if (assumes & ASSUMES_NO_PARTITION && !m->tolerates_partition) return "every node reaches every other";
+    if (assumes & ASSUMES_NO_LOSS && !m->tolerates_loss) return "no message is lost";
+    if (assumes & ASSUMES_NO_DUPLICATE && !m->tolerates_duplicates) return "no message comes twice";
+    if ((assumes & ASSUMES_NO_REORDER || late_copy) && !m->tolerates_reorder) return "links are first-in first-out";
+    if (assumes & ASSUMES_NO_CORRUPTION && !m->tolerates_corruption) return "no message is damaged";
+    if (assumes & ASSUMES_NO_LIE && !strcmp(m->liars, "0")) return "no node is Byzantine";
+    if (assumes & ASSUMES_SYNCHRONY && m->synchrony) return bounded;
+    return assumes & ASSUMES_NO_SKEW ? skew_breaks(d, m) : NULL;
 }
 
-static struct broken_assumption first_broken(const struct plan *plan, const struct fault_model *model, uint64_t verbs) {
+/* among: enum verb_assumes; only verbs that can break one of these count. */
+static struct broken_assumption first_broken(const struct plan *plan, const struct fault_model *model, unsigned among) {
     struct broken_assumption first = {0};
     for (size_t i = 0; i < plan->count; i++) {
         const struct directive *d = &plan->directives[i];
-        const char *assumes = verbs >> d->verb & 1 ? directive_breaks(d, model) : NULL;
+        const char *assumes = verb_of(d->verb)->assumes & among ? directive_breaks(d, model) : NULL;
         if (!assumes || (first.assumes && first.at <= d->at)) continue;
         first = (struct broken_assumption){assumes, d->verb, d->at};
     }
@@ -82,13 +50,13 @@ static struct broken_assumption first_broken(const struct plan *plan, const stru
 }
 
 struct broken_assumption assumption_broken(const struct plan *plan, const struct fault_model *model) {
-    return first_broken(plan, model, UINT64_MAX);
+    return first_broken(plan, model, ~0u);
 }
 
 struct broken_assumption assumption_broken_links(const struct plan *plan, const struct fault_model *model) {
     return first_broken(plan, model,
-                        1u << FAULT_PARTITION | 1u << FAULT_CUT | 1u << FAULT_LOSS | 1u << FAULT_LOSE |
-                            1u << FAULT_REORDER | 1u << FAULT_POSTPONE | 1u << FAULT_DUPLICATE | 1u << FAULT_CORRUPT);
+                        ASSUMES_NO_PARTITION | ASSUMES_NO_LOSS | ASSUMES_NO_REORDER | ASSUMES_NO_DUPLICATE |
+                            ASSUMES_NO_CORRUPTION);
 }
 
 static bool skip_word(const char **at, const char *word) {

@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "cluster/cluster.h"
+#include "fault/verbs.h"
 #include "node/operations.h"
 #include "protocol/untimed.h"
 
@@ -105,11 +106,13 @@ qrt_status cluster_takes(const struct cluster *c, const struct plan *plan, struc
     for (size_t i = 0; i < plan->count; i++) {
         uint8_t verb = plan->directives[i].verb;
         if (plan->directives[i].moment_count && cluster_refuses(c, FEATURE_AIMED_FAULTS, e)) return e->status;
-        if (fault_moves(verb) && cluster_refuses_this(c, FEATURE_MESSAGE_FAULTS, fault_verb_name(verb), e))
+        if (verb_scope(verb) == SCOPE_MESSAGE &&
+            cluster_refuses_this(c, FEATURE_MESSAGE_FAULTS, fault_verb_name(verb), e))
             return e->status;
     }
     for (size_t i = 0; i < plan->count; i++)
-        if (fault_orders(plan->directives[i].verb) && check_step(c, &plan->directives[i], e)) return e->status;
+        if (verb_scope(plan->directives[i].verb) == SCOPE_ORDER && check_step(c, &plan->directives[i], e))
+            return e->status;
     for (size_t i = 0; i < plan->count && !c->remote; i++) {
         uint8_t verb = plan->directives[i].verb;
         if (verb == FAULT_TRANSFER && c->config.shards.count && cluster_refuses(c, FEATURE_TRANSFER, e))

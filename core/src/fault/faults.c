@@ -16,6 +16,7 @@
 #include "base/check.h"
 #include "base/hash.h"
 #include "base/order.h"
+#include "fault/verbs.h"
 
 #define APPLIED_ID 0x80000000u /* ids of a script's own verbs; a plan's stay below */
 #define NO_ITEM UINT32_MAX
@@ -67,7 +68,7 @@ struct link {     /* a link condition, in the form that is consulted for each me
     int64_t rate;
     uint16_t from, to;
     uint8_t verb;
-    bool both;
+    bool both, by_chance;
 };
 
 struct strain {
@@ -142,7 +143,7 @@ static uint32_t item_of(const struct faults *f, const struct fault_action *a) {
 }
 
 /* The moment's verb. At its peak, a hog pauses its node, and other strains crash it. */
-static uint8_t verb_of(const struct faults *f, const struct moment *m) {
+static uint8_t moment_verb(const struct faults *f, const struct moment *m) {
     uint8_t verb = f->items[m->item].d.verb;
     return !m->worst ? verb : verb == FAULT_HOG ? FAULT_PAUSE : FAULT_CRASH;
 }
@@ -151,9 +152,8 @@ static uint8_t verb_of(const struct faults *f, const struct moment *m) {
 static uint32_t *holds(struct faults *f, const struct moment *m) {
     const struct directive *d = &f->items[m->item].d;
     uint16_t node = m->node ? m->node : d->target == FAULT_NODE ? d->node : 0;
-    uint8_t verb = verb_of(f, m);
-    bool holding = verb == FAULT_CRASH || verb == FAULT_PAUSE;
-    return m->ends && holding && node <= f->nodes ? &f->held[node][verb == FAULT_PAUSE] : NULL;
+    uint8_t verb = moment_verb(f, m);
+    return m->ends && verb_of(verb)->stops && node <= f->nodes ? &f->held[node][verb == FAULT_PAUSE] : NULL;
 }
 
 static bool moment_before(const struct moment *a, const struct moment *b) {
@@ -195,18 +195,12 @@ static struct moment moment_pop(struct faults *f) {
 
 /* Targets and shapes. */
 
-/* Whether the runtime carries out the verb, as for verbs on nodes and on single messages. */
-static bool is_node_verb(uint8_t verb) {
-    return fault_moves(verb) || fault_orders(verb) || (verb >= FAULT_CRASH && verb <= FAULT_RESUME) ||
-           (verb >= FAULT_TRANSFER && verb <= FAULT_REMOVE) || verb == FAULT_CHECKPOINT || verb == FAULT_MOVE;
+static bool is_for_runtime(uint8_t verb) {
+    return verb_scope(verb) < SCOPE_LINK;
 }
 
 static bool is_cut_verb(uint8_t verb) {
     return verb == FAULT_CUT || verb == FAULT_RECONNECT;
-}
-
-static bool is_link_verb(uint8_t verb) {
-    return (verb >= FAULT_LOSS && verb <= FAULT_CORRUPT) || verb == FAULT_LIE || verb == FAULT_BANDWIDTH;
 }
 
 /* Fisher and Yates, from keyed bits. */
@@ -331,18 +325,14 @@ static void cut_partition(struct faults *f, const struct directive *d, const str
 
 /* Active conditions, and the tables derived from them. */
 
-/* Whether the verb hits every message of the link. */
-static bool is_certain(uint8_t verb) {
-    return verb == FAULT_DELAY || verb == FAULT_BANDWIDTH;
-}
-
 static void link_insert(struct faults *f, const struct directive *d) {
-    if (!is_certain(d->verb) && !(d->probability > 0)) return;
+    bool by_chance = verb_of(d->verb)->by_chance;
+    if (by_chance && !(d->probability > 0)) return;
     f->links = mem_grow(f->links, &f->link_capacity, f->link_count + 1, sizeof *f->links);
     uint64_t key = (uint64_t)d->id << 32;
     size_t i = f->link_count++;
     for (; i > 0 && f->links[i - 1].key > key; i--) f->links[i] = f->links[i - 1];
-    f->links[i] = (struct link){key, d->delay, d->probability, d->rate, d->from, d->to, d->verb, d->both};
+    f->links[i] = (struct link){key, d->delay, d->probability, d->rate, d->from, d->to, d->verb, d->both, by_chance};
 }
 
 static bool is_freed(const struct condition *c, uint16_t node) {
@@ -357,21 +347,15 @@ static void set_freed(struct condition *c, uint16_t node) {
 static void node_set(struct faults *f, const struct directive *d, const struct condition *c) {
     uint16_t who[SIM_NODES_MAX], count = fault_targets(d, c->random, f->nodes, 0, NULL, who);
     for (uint16_t i = 0; i < count; i++) {
-        if (fault_strains(d->verb)) {
-            if (!is_freed(c, who[i]))
-                f->of[who[i]].strains[d->verb - FAULT_LEAK] = (struct strain){c->since, d->delay.a};
-            continue;
+        struct node_faults *n = &f->of[who[i]];
+        if (is_freed(c, who[i])) continue;
+        if (fault_strains(d->verb)) n->strains[d->verb - FAULT_LEAK] = (struct strain){c->since, d->delay.a};
+        if (d->verb == FAULT_SLOW) n->slowness = d->delay.a;
+        if (d->verb == FAULT_FILL) n->full = true;
+        if (d->verb == FAULT_SKEW) {
+            n->offset = d->offset_ns;
+            n->drift = d->drift_ppm;
         }
-        if (d->verb == FAULT_SLOW) {
-            f->of[who[i]].slowness = d->delay.a;
-            continue;
-        }
-        if (d->verb == FAULT_FILL) {
-            f->of[who[i]].full |= !is_freed(c, who[i]);
-            continue;
-        }
-        f->of[who[i]].offset = d->offset_ns;
-        f->of[who[i]].drift = d->drift_ppm;
     }
 }
 
@@ -385,7 +369,7 @@ static void faults_refresh(struct faults *f) {
             cut_partition(f, d, c);
         else if (is_cut_verb(d->verb))
             cut_link(f, d);
-        else if (is_link_verb(d->verb))
+        else if (verb_scope(d->verb) == SCOPE_LINK)
             link_insert(f, d);
         else
             node_set(f, d, c);
@@ -435,7 +419,7 @@ static bool same_selectors(const struct directive *a, const struct directive *b)
     if (is_cut_verb(a->verb) && is_cut_verb(b->verb))
         return a->from == b->from && a->to == b->to && a->one_way == b->one_way;
     if (a->verb != b->verb) return false;
-    if (is_link_verb(a->verb)) return a->from == b->from && a->to == b->to && a->both == b->both;
+    if (verb_scope(a->verb) == SCOPE_LINK) return a->from == b->from && a->to == b->to && a->both == b->both;
     if (a->verb == FAULT_PARTITION)
         return a->shape == FAULT_GROUPS && b->shape == FAULT_GROUPS && a->one_way == b->one_way &&
                memcmp(a->group_of, b->group_of, sizeof a->group_of) == 0;
@@ -455,14 +439,10 @@ static void standing_add(struct faults *f, struct condition c) {
     faults_refresh(f);
 }
 
-static bool is_of_node(uint8_t verb) {
-    return verb == FAULT_SKEW || verb == FAULT_SLOW || verb == FAULT_FILL || fault_strains(verb);
-}
-
 /* Ends partitions and link conditions. */
 static void heal(struct faults *f) {
     for (size_t i = f->standing_count; i-- > 0;)
-        if (!is_of_node(f->items[f->standing[i].item].d.verb)) standing_remove(f, i);
+        if (verb_scope(f->items[f->standing[i].item].d.verb) != SCOPE_HOST) standing_remove(f, i);
     faults_refresh(f);
 }
 
@@ -540,7 +520,7 @@ static bool kill(struct faults *f, const struct moment *m, struct fault_action *
     struct directive d = f->items[m->item].d;
     const struct condition *c = standing_find(f, m->item, m->number);
     if (!c || is_freed(c, m->node)) return false;
-    d.verb = verb_of(f, m);
+    d.verb = moment_verb(f, m);
     d.target = FAULT_NODE;
     d.node = m->node;
     uint64_t random = random_keyed(f->seed, d.id, m->number);
@@ -566,15 +546,16 @@ static bool begin(struct faults *f, const struct moment *m, struct fault_action 
     schedule_repeat(f, m, &d, length);
     if (ends) moment_push(f, (struct moment){end, m->id, m->number, m->item, 0, true});
     bool needs_leader = d.verb == FAULT_PARTITION && names_node(&d);
-    *action = (struct fault_action){d, random, m->number, !is_node_verb(d.verb) && !needs_leader, m->item};
-    size_t record = !is_node_verb(d.verb) || fault_moves(d.verb) ? log_add(f, &d, random) : FAULT_LOG_MAX;
+    *action = (struct fault_action){d, random, m->number, !is_for_runtime(d.verb) && !needs_leader, m->item};
+    size_t record =
+        !is_for_runtime(d.verb) || verb_scope(d.verb) == SCOPE_MESSAGE ? log_add(f, &d, random) : FAULT_LOG_MAX;
     if (d.verb == FAULT_HEAL)
         heal(f);
     else if (d.verb == FAULT_CANCEL)
         cancel(f);
     else if (d.verb == FAULT_FREE || d.verb == FAULT_RELIEVE)
         free_nodes(f, &d, random);
-    else if (!is_node_verb(d.verb))
+    else if (!is_for_runtime(d.verb))
         standing_add(f, (struct condition){m->item, m->number, m->time, !ends, 0, random, {0}, record});
     schedule_worst(f, m, &d, random);
     return true;
@@ -584,8 +565,8 @@ static bool begin(struct faults *f, const struct moment *m, struct fault_action 
 static bool finish(struct faults *f, const struct moment *m, struct fault_action *action) {
     struct directive d = f->items[m->item].d;
     const uint32_t *held = holds(f, m);
-    d.verb = verb_of(f, m);
-    if (is_node_verb(d.verb)) {
+    d.verb = moment_verb(f, m);
+    if (is_for_runtime(d.verb)) {
         uint16_t node = m->node ? m->node : d.target == FAULT_NODE ? d.node : 0;
         if (!node || (held && *held)) return false; /* another crash (or pause) with an end still holds it */
         d.target = FAULT_NODE;
@@ -602,7 +583,7 @@ static bool finish(struct faults *f, const struct moment *m, struct fault_action
     uint8_t verb = d.verb;
     d.verb = fault_verb_undo(verb);
     uint64_t random = random_keyed(f->seed, d.id, m->number);
-    *action = (struct fault_action){d, random, m->number, !is_node_verb(verb), m->item};
+    *action = (struct fault_action){d, random, m->number, !is_for_runtime(verb), m->item};
     return true;
 }
 
@@ -799,7 +780,7 @@ static int64_t later(int64_t ns, const struct link *l, uint64_t bits) {
 static void link_judge(const struct faults *f, const struct link *l, uint64_t way, uint64_t sequence,
                        uint32_t frame_size, struct fault_fate *fate) {
     uint64_t bits = random_keyed(f->seed, l->key | way, sequence);
-    if (!is_certain(l->verb) && random_unit_of(bits) >= l->probability) return;
+    if (l->by_chance && random_unit_of(bits) >= l->probability) return;
     int64_t wire;
     switch (l->verb) {
     case FAULT_LOSS: fate->drop = QRT_DROP_LOSS; break;
@@ -820,9 +801,10 @@ static void link_judge(const struct faults *f, const struct link *l, uint64_t wa
     case FAULT_LIE:
         if ((way & UINT16_MAX) < QRT_CLIENT) fate->lie = draw_bits(bits, DRAW_LIE, 0) | 1;
         break;
-    default: /* FAULT_CORRUPT */
+    case FAULT_CORRUPT:
         fate->corrupt = frame_size > 0;
         fate->corrupt_bit = (uint32_t)random_scale(draw_bits(bits, DRAW_BIT, 0), (uint64_t)frame_size * 8);
+        break;
     }
 }
 
@@ -887,8 +869,9 @@ static bool concerns(const struct faults *f, const struct condition *c, uint16_t
     const struct directive *d = &f->items[c->item].d;
     uint16_t who[SIM_NODES_MAX], count;
     if (d->verb == FAULT_PARTITION) return true;
-    if (is_link_verb(d->verb)) {
-        bool harms = is_certain(d->verb) ? d->delay.kind != DIST_CONSTANT || d->delay.a || d->rate : d->probability > 0;
+    if (verb_scope(d->verb) == SCOPE_LINK) {
+        bool harms =
+            verb_of(d->verb)->by_chance ? d->probability > 0 : d->delay.kind != DIST_CONSTANT || d->delay.a || d->rate;
         return harms && (!d->from || !d->to || d->from == node || d->to == node);
     }
     if (is_cut_verb(d->verb)) return d->verb == FAULT_CUT && (!d->from || !d->to || d->from == node || d->to == node);
@@ -901,7 +884,7 @@ static bool concerns(const struct faults *f, const struct condition *c, uint16_t
 /* Whether the condition still has an effect. Only a node's latest skew or slowness applies, and it may be zero. */
 static bool is_in_effect(const struct faults *f, size_t at, uint16_t node) {
     const struct directive *d = &f->items[f->standing[at].item].d;
-    if (d->verb != FAULT_SKEW && d->verb != FAULT_SLOW) return true;
+    if (!verb_of(d->verb)->replaces) return true;
     if (d->verb == FAULT_SKEW ? !d->offset_ns && !(d->drift_ppm < 0) && !(d->drift_ppm > 0) : !d->delay.a) return false;
     for (size_t i = at + 1; i < f->standing_count; i++)
         if (f->items[f->standing[i].item].d.verb == d->verb && concerns(f, &f->standing[i], node)) return false;
@@ -936,7 +919,8 @@ bool faults_coming(const struct faults *f) {
 
 bool faults_steps_coming(const struct faults *f) {
     bool coming = false;
-    for (size_t i = 0; i < f->moment_count; i++) coming |= fault_orders(f->items[f->moments[i].item].d.verb);
+    for (size_t i = 0; i < f->moment_count; i++)
+        coming |= verb_scope(f->items[f->moments[i].item].d.verb) == SCOPE_ORDER;
     return coming;
 }
 
@@ -975,7 +959,7 @@ static uint64_t directive_hash(const struct directive *d, uint16_t nodes) {
     size_t named = (nodes > FAULT_NODES_MAX ? nodes : FAULT_NODES_MAX) + 1u;
     uint64_t hash = hash_bytes(d->group_of, named, hash_bytes(fields, sizeof fields, 0));
     if (d->message) hash = hash_fold(hash, d->message);
-    if (fault_orders(d->verb))
+    if (verb_scope(d->verb) == SCOPE_ORDER)
         hash =
             hash_bytes(d->value, strlen(d->value), hash + ((uint64_t)d->timer << 10) + 2 * (uint64_t)d->draw + d->copy);
     return d->gap.kind ? hash_distribution(&d->length, hash_distribution(&d->gap, hash)) : hash;

@@ -102,7 +102,7 @@ bool faults_standing(const struct faults *f, uint16_t node, size_t *at, struct f
 /* When the crash or pause of that node ends; INT64_MAX: only when it is undone. */
 int64_t faults_release(struct faults *f, uint8_t verb, uint16_t node);
 bool faults_coming(const struct faults *f);       /* some directives have yet to begin or repeat */
-bool faults_steps_coming(const struct faults *f); /* the same for the steps of an order (fault_orders) */
+bool faults_steps_coming(const struct faults *f); /* the same for the steps of an order (SCOPE_ORDER) */
 /* Resolves a partition shape into cuts: leader 0 unknown, then nothing is cut. Called by the runtime for
  * actions whose shape wants the leader (they come with applied = false); harmless for others. */
 void faults_partition(struct faults *f, const struct fault_action *action, uint16_t leader);

@@ -38,7 +38,7 @@
 #define FAULT_TIME_MAX_NS ((int64_t)1000000000 * 86400 * 3650)
 #define FAULT_PERIOD_MIN_NS 1000 /* or a plan could hold the run at one instant */
 
-/* These numbers cross trace and files. */
+/* These numbers cross trace and files. Each has a row in fault/verbs.c. */
 enum fault_verb {
     FAULT_CRASH = 1,      /* node; disk: its fate; effect: after how many effects of its next step it dies */
     FAULT_RESTART = 2,    /* node */
@@ -80,14 +80,8 @@ enum fault_verb {
     FAULT_EXPIRE = 35,  /* node, timer */
     FAULT_PROPOSE = 36, /* node, value; those of group 1 vote no */
 };
-#define FAULT_VALUE_MAX 64 /* bytes */
-static inline bool fault_orders(uint8_t verb) {
-    return verb >= FAULT_HOLD && verb <= FAULT_PROPOSE;
-}
-#define FAULT_WHOLE 1000000                    /* faults_strain at its worst */
-static inline bool fault_moves(uint8_t verb) { /* one message that is under way */
-    return verb == FAULT_LOSE || verb == FAULT_POSTPONE;
-}
+#define FAULT_VALUE_MAX 64  /* bytes */
+#define FAULT_WHOLE 1000000 /* faults_strain at its worst */
 static inline bool fault_strains(uint8_t verb) {
     return verb >= FAULT_LEAK && verb <= FAULT_WEAR;
 }

@@ -100,7 +100,7 @@ static const struct {
 #define TIMES (sizeof times / sizeof *times)
 
 static qrt_status check_aim(const struct reading *r, const struct directive *d) {
-    if (d->verb != FAULT_CRASH && d->verb != FAULT_PAUSE && d->verb != FAULT_PARTITION)
+    if (!verb_of(d->verb)->stops && d->verb != FAULT_PARTITION)
         return refuse(r, QRT_EINVAL, "'on' works only with crash, pause, isolate and partition");
     if (d->timing == FAULT_EVERY || d->timing == FAULT_DURING)
         return refuse(r, QRT_EINVAL, "'on' works only with 'at' or 'after'; to repeat a moment, give a list");
@@ -455,8 +455,8 @@ static void print_timing(struct buffer *out, const struct directive *d) {
 
 static void print_deed(struct buffer *out, const struct directive *d) {
     const struct verb *verb = verb_of(d->verb);
-    buffer_printf(out, "\"do\": \"%s\"", fault_verb_name(d->verb));
-    for (size_t i = 0; verb && verb_field(i); i++)
+    buffer_printf(out, "\"do\": \"%s\"", verb->word);
+    for (size_t i = 0; verb_field(i); i++)
         if (verb_takes(verb, verb_field(i))) field_print(verb_field(i), d, out);
     buffer_printf(out, "}");
 }

@@ -94,87 +94,102 @@ static const struct field fields[] = {
 static const struct verb verbs[] = {
     {FAULT_CRASH, FAULT_RESTART, 0, "crash", "crash",
      "Kills a node. If the node is already down, only the contents of its disk may change.",
-     {NEEDS(NODE), TAKES(DISK, "\"unsynced\""), TAKES(EFFECT, NULL), NAMED(GUARDED, "false")}},
+     {NEEDS(NODE), TAKES(DISK, "\"unsynced\""), TAKES(EFFECT, NULL), NAMED(GUARDED, "false")},
+     SCOPE_NODE, ASSUMES_SAFE_CRASH, .stops = true},
     {FAULT_RESTART, 0, 0, "restart", "restart",
-     "Restarts a crashed node from its disk.", {NEEDS(NODE)}},
+     "Restarts a crashed node from its disk.", {NEEDS(NODE)}, SCOPE_NODE, ASSUMES_NO_RESTART},
     {FAULT_PAUSE, FAULT_RESUME, 0, "pause", "pause",
-     "Stops a node. Incoming messages wait in order.", {NEEDS(NODE)}},
+     "Stops a node. Incoming messages wait in order.", {NEEDS(NODE)}, SCOPE_NODE, ASSUMES_NO_PAUSE, .stops = true},
     {FAULT_RESUME, 0, 0, "resume", "resume",
-     "Resumes a paused node.", {NEEDS(NODE)}},
+     "Resumes a paused node.", {NEEDS(NODE)}, SCOPE_NODE},
     {FAULT_PARTITION, FAULT_HEAL, 0, "partition", "partition", "Cuts the links between groups of nodes.",
-     {NEEDS(GROUPS), INSTEAD(SHAPE, GROUPS), NAMED(CENTRE, NULL), NAMED(ONE_WAY, "false")}},
+     {NEEDS(GROUPS), INSTEAD(SHAPE, GROUPS), NAMED(CENTRE, NULL), NAMED(ONE_WAY, "false")},
+     SCOPE_REACH, ASSUMES_NO_PARTITION},
     {FAULT_PARTITION, FAULT_HEAL, FAULT_ONE, "isolate", "isolate", "Cuts one node off from all others.", {NEEDS(ALONE)}},
     {FAULT_CUT, FAULT_RECONNECT, 0, "cut", "cut",
      "Cuts the link between two nodes, or all links of a node. Messages that would arrive meanwhile are lost, too.",
-     {NEEDS(LINK), NAMED(ONE_WAY, "false"), END(FROM), END(TO)}},
+     {NEEDS(LINK), NAMED(ONE_WAY, "false"), END(FROM), END(TO)}, SCOPE_REACH, ASSUMES_NO_PARTITION},
     {FAULT_RECONNECT, 0, 0, "reconnect", "reconnect",
      "Ends cuts and partitions for the link between two nodes, or for all links of a node.",
-     {NEEDS(LINK), NAMED(ONE_WAY, "false"), END(FROM), END(TO)}},
+     {NEEDS(LINK), NAMED(ONE_WAY, "false"), END(FROM), END(TO)}, SCOPE_REACH},
     {FAULT_HEAL, 0, 0, "heal", "heal",
      "Ends all partitions and link faults. Crashed nodes stay down, and paused nodes stay paused. Faults that repeat "
-     "begin again; cancel prevents that.", {{0}}},
-    {FAULT_LOSS, FAULT_HEAL, 0, "loss", "loss", "Loses messages.", {NEEDS(PROBABILITY), TAKES(LINK, NULL), ENDS}},
-    {FAULT_DELAY, FAULT_HEAL, 0, "delay", "delay", "Adds to the delay of links.", {NEEDS(DELAY), TAKES(LINK, NULL), ENDS}},
+     "begin again; cancel prevents that.", {{0}}, SCOPE_PLAN},
+    {FAULT_LOSS, FAULT_HEAL, 0, "loss", "loss", "Loses messages.", {NEEDS(PROBABILITY), TAKES(LINK, NULL), ENDS},
+     SCOPE_LINK, ASSUMES_NO_LOSS, .by_chance = true},
+    {FAULT_DELAY, FAULT_HEAL, 0, "delay", "delay", "Adds to the delay of links.", {NEEDS(DELAY), TAKES(LINK, NULL), ENDS},
+     SCOPE_LINK, ASSUMES_SYNCHRONY},
     {FAULT_REORDER, FAULT_HEAL, 0, "reorder", "reorder", "Lets messages overtake each other.",
-     {NEEDS(PROBABILITY), TAKES(SPREAD, "0.01"), TAKES(LINK, NULL), ENDS}},
+     {NEEDS(PROBABILITY), TAKES(SPREAD, "0.01"), TAKES(LINK, NULL), ENDS},
+     SCOPE_LINK, ASSUMES_NO_REORDER, .by_chance = true},
     {FAULT_DUPLICATE, FAULT_HEAL, 0, "duplicate", "duplicate", "Delivers messages twice, the copy later.",
-     {NEEDS(PROBABILITY), TAKES(SPREAD, "0.01"), TAKES(LINK, NULL), ENDS}},
+     {NEEDS(PROBABILITY), TAKES(SPREAD, "0.01"), TAKES(LINK, NULL), ENDS},
+     SCOPE_LINK, ASSUMES_NO_DUPLICATE, .by_chance = true},
     {FAULT_CORRUPT, FAULT_HEAL, 0, "corrupt", "corrupt",
      "Flips one bit of a frame. The receiver rejects the frame.",
-     {NEEDS(PROBABILITY), TAKES(LINK, NULL), ENDS}},
-    {FAULT_LOSE, 0, 0, "lose", "lose", "Loses one message that is under way in a simulated cluster.", {NEEDS(MESSAGE)}},
+     {NEEDS(PROBABILITY), TAKES(LINK, NULL), ENDS}, SCOPE_LINK, ASSUMES_NO_CORRUPTION, .by_chance = true},
+    {FAULT_LOSE, 0, 0, "lose", "lose", "Loses one message that is under way in a simulated cluster.", {NEEDS(MESSAGE)},
+     SCOPE_MESSAGE, ASSUMES_NO_LOSS},
     {FAULT_POSTPONE, 0, 0, "postpone", "postpone",
      "Delays one message that is under way in a simulated cluster. Later ones may overtake it.",
-     {NEEDS(MESSAGE), NEEDS(LATER)}},
-    {FAULT_HOLD, 0, 0, "hold", NULL, "Holds all messages and timers of simulated nodes, until a heal.", {NAMED(DRAW, NULL)}},
-    {FAULT_DELIVER, 0, 0, "deliver", NULL, "Delivers one message that is under way, now.", {NEEDS(MESSAGE), NAMED(COPY, "false"), NAMED(DRAW, NULL)}},
-    {FAULT_EXPIRE, 0, 0, "expire", NULL, "Fires one timer that is set, now.", {NEEDS(NUMBER), NEEDS(TIMER), NAMED(DRAW, NULL)}},
-    {FAULT_PROPOSE, 0, 0, "propose", NULL, "Proposes a value at a node.", {NEEDS(NUMBER), NEEDS(VALUE), NAMED(REFUSE, NULL), NAMED(DRAW, NULL), NAMED(ASKER, NULL)}},
+     {NEEDS(MESSAGE), NEEDS(LATER)}, SCOPE_MESSAGE, ASSUMES_NO_REORDER | ASSUMES_SYNCHRONY},
+    {FAULT_HOLD, 0, 0, "hold", NULL, "Holds all messages and timers of simulated nodes, until a heal.", {NAMED(DRAW, NULL)},
+     SCOPE_ORDER, ASSUMES_SYNCHRONY},
+    {FAULT_DELIVER, 0, 0, "deliver", NULL, "Delivers one message that is under way, now.", {NEEDS(MESSAGE), NAMED(COPY, "false"), NAMED(DRAW, NULL)},
+     SCOPE_ORDER},
+    {FAULT_EXPIRE, 0, 0, "expire", NULL, "Fires one timer that is set, now.", {NEEDS(NUMBER), NEEDS(TIMER), NAMED(DRAW, NULL)},
+     SCOPE_ORDER},
+    {FAULT_PROPOSE, 0, 0, "propose", NULL, "Proposes a value at a node.", {NEEDS(NUMBER), NEEDS(VALUE), NAMED(REFUSE, NULL), NAMED(DRAW, NULL), NAMED(ASKER, NULL)},
+     SCOPE_ORDER},
     {FAULT_SKEW, FAULT_HEAL, 0, "skew", "skew",
      "Sets a node's wall clock wrong and makes both its clocks drift.",
-     {NEEDS(STEADY), TAKES(OFFSET, "0.0"), TAKES(DRIFT, "0.0")}},
-    {FAULT_SLOW, FAULT_HEAL, 0, "slow", "slow", "Delays every step of a node.", {NEEDS(STEADY), NEEDS(PACE)}},
+     {NEEDS(STEADY), TAKES(OFFSET, "0.0"), TAKES(DRIFT, "0.0")}, SCOPE_HOST, ASSUMES_NO_SKEW, .replaces = true},
+    {FAULT_SLOW, FAULT_HEAL, 0, "slow", "slow", "Delays every step of a node.", {NEEDS(STEADY), NEEDS(PACE)},
+     SCOPE_HOST, ASSUMES_SYNCHRONY, .replaces = true},
     {FAULT_LIE, FAULT_HEAL, 0, "lie", "lie",
      "A Byzantine fault (Lamport, Shostak and Pease 1982): falsifies a randomly chosen field of what a node tells "
      "other nodes, and seals the message again. No built-in protocol tolerates it. Clients receive correct answers.",
-     {NEEDS(LIAR), NEEDS(PROBABILITY), NAMED(TO, "\"any\""), INSTEAD(TOLD, LIAR)}},
+     {NEEDS(LIAR), NEEDS(PROBABILITY), NAMED(TO, "\"any\""), INSTEAD(TOLD, LIAR)},
+     SCOPE_LINK, ASSUMES_NO_LIE, .by_chance = true},
     {FAULT_BANDWIDTH, FAULT_HEAL, 0, "bandwidth", "bandwidth",
      "Limits how many bytes a second a link carries. Messages leave one after the other.",
-     {NEEDS(RATE), TAKES(LINK, NULL), ENDS}},
+     {NEEDS(RATE), TAKES(LINK, NULL), ENDS}, SCOPE_LINK, ASSUMES_SYNCHRONY},
     {FAULT_FILL, FAULT_FREE, 0, "fill", "fill_disk",
      "Fills a node's disk: the node refuses new writes and continues to vote. The disk stays full through heals and "
      "restarts, until it is freed.",
-     {NEEDS(STEADY)}},
+     {NEEDS(STEADY)}, SCOPE_HOST},
     {FAULT_FREE, 0, 0, "free", "free_disk",
      "Frees space on a node's disk. The node takes part again by itself.",
-     {TAKES(STEADY, "\"all\"")}},
+     {TAKES(STEADY, "\"all\"")}, SCOPE_HOST},
     {FAULT_TRANSFER, 0, 0, "transfer", NULL,
-     "Transfers leadership to a node; without node, to the first that is ready.", {NAMED(NUMBER, NULL)}},
+     "Transfers leadership to a node; without node, to the first that is ready.", {NAMED(NUMBER, NULL)},
+     SCOPE_MEMBERSHIP},
     {FAULT_ADD, 0, 0, "add", NULL,
-     "Starts the next node of the option spares, as a learner.", {{0}}},
+     "Starts the next node of the option spares, as a learner.", {{0}}, SCOPE_MEMBERSHIP},
     {FAULT_PROMOTE, 0, 0, "promote", NULL,
-     "Makes learners voters, as soon as they have caught up.", {NEEDS(NODES)}},
+     "Makes learners voters, as soon as they have caught up.", {NEEDS(NODES)}, SCOPE_MEMBERSHIP},
     {FAULT_REMOVE, 0, 0, "remove", NULL,
-     "Removes nodes from the cluster.", {NEEDS(NODES)}},
+     "Removes nodes from the cluster.", {NEEDS(NODES)}, SCOPE_MEMBERSHIP},
     {FAULT_LEAK, FAULT_RELIEVE, 0, "leak", "leak",
      "Fills a node's memory. When it is full, the system kills the node, which frees the memory.",
-     {NEEDS(STEADY), TAKES(WITHIN, "10.0")}},
+     {NEEDS(STEADY), TAKES(WITHIN, "10.0")}, SCOPE_HOST, ASSUMES_SAFE_CRASH},
     {FAULT_HOG, FAULT_RELIEVE, 0, "hog", "hog",
      "Other programs use a node's processor: steps take longer and longer, until the node makes no progress.",
-     {NEEDS(STEADY), TAKES(WITHIN, "10.0")}},
+     {NEEDS(STEADY), TAKES(WITHIN, "10.0")}, SCOPE_HOST, ASSUMES_NO_PAUSE},
     {FAULT_WEAR, FAULT_RELIEVE, 0, "wear", "wear",
      "Slows a node's disk down, to half a second a sync. In the end the disk fails, and the node stops.",
-     {NEEDS(STEADY), TAKES(WITHIN, "10.0")}},
+     {NEEDS(STEADY), TAKES(WITHIN, "10.0")}, SCOPE_HOST, ASSUMES_SAFE_CRASH},
     {FAULT_RELIEVE, 0, 0, "relieve", "relieve",
      "Ends a node's leak, hog and wear. A node that has died stays down.",
-     {TAKES(STEADY, "\"all\"")}},
+     {TAKES(STEADY, "\"all\"")}, SCOPE_HOST},
     {FAULT_MOVE, 0, 0, "move", "move",
      "Moves a slot of keys to another shard. If that shard stays silent, the slot stays where it is.",
-     {NEEDS(SLOT), NEEDS(SHARD)}},
+     {NEEDS(SLOT), NEEDS(SHARD)}, SCOPE_MEMBERSHIP},
     {FAULT_CHECKPOINT, 0, 0, "checkpoint", NULL,
-     "Makes a node save its applied state now.", {NEEDS(NODE)}},
+     "Makes a node save its applied state now.", {NEEDS(NODE)}, SCOPE_NODE},
     {FAULT_CANCEL, 0, 0, "cancel", "cancel",
-     "Cancels all directives that have not begun, and the repetition of others. Active faults end as planned.", {{0}}},
+     "Cancels all directives that have not begun, and the repetition of others. Active faults end as planned.", {{0}},
+     SCOPE_PLAN},
 };
 #undef NEEDS
 #undef TAKES
@@ -190,9 +205,10 @@ const struct verb *verb_at(size_t number) {
 }
 
 const struct verb *verb_of(uint8_t code) {
+    static const struct verb unknown = {.word = "unknown-fault"};
     for (size_t i = 0; i < VERBS; i++)
         if (verbs[i].code == code) return &verbs[i];
-    return NULL;
+    return &unknown;
 }
 
 const struct verb *verb_named(const char *word) {
@@ -212,13 +228,11 @@ const struct takes *verb_takes(const struct verb *v, const struct field *f) {
 }
 
 const char *fault_verb_name(uint8_t code) {
-    const struct verb *v = verb_of(code);
-    return v ? v->word : "unknown-fault";
+    return verb_of(code)->word;
 }
 
 uint8_t fault_verb_undo(uint8_t code) {
-    const struct verb *v = verb_of(code);
-    return v ? v->undo : 0;
+    return verb_of(code)->undo;
 }
 
 /* Types and choices are described as for options: by type name, and as "a|b|c". */

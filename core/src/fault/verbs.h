@@ -54,6 +54,35 @@ struct takes {
 
 #define VERB_TAKES_MAX 8
 
+/* What a verb acts on. The runtime carries out the first group (runtime/director.c). The engine carries out the second
+ * (fault/faults.c), and keeps each such fault as a condition until it is undone. */
+enum verb_scope {
+    SCOPE_NODE = 1,   /* a node's process */
+    SCOPE_MEMBERSHIP, /* who leads, who is a member, and which shard has a slot */
+    SCOPE_MESSAGE,    /* one message that is under way */
+    SCOPE_ORDER,      /* the order of events, step by step: runtime/sim/order.c */
+
+    SCOPE_LINK,  /* the messages from `from` to `to` */
+    SCOPE_REACH, /* which nodes reach each other */
+    SCOPE_HOST,  /* a node's clocks, processor, memory or disk; a heal does not end it */
+    SCOPE_PLAN,  /* other faults */
+};
+
+/* The assumptions of a fault model that a verb can break. cluster/assumption.c has the field and the words of each. */
+enum verb_assumes {
+    ASSUMES_SAFE_CRASH = 1 << 0, /* it depends on the disk's fate, and on whether the node returns */
+    ASSUMES_NO_RESTART = 1 << 1,
+    ASSUMES_NO_PAUSE = 1 << 2,
+    ASSUMES_NO_PARTITION = 1 << 3,
+    ASSUMES_NO_LOSS = 1 << 4,
+    ASSUMES_NO_REORDER = 1 << 5,
+    ASSUMES_NO_DUPLICATE = 1 << 6,
+    ASSUMES_NO_CORRUPTION = 1 << 7,
+    ASSUMES_NO_SKEW = 1 << 8,
+    ASSUMES_NO_LIE = 1 << 9,
+    ASSUMES_SYNCHRONY = 1 << 10,
+};
+
 struct verb {
     uint8_t code, undo; /* enum fault_verb; undo: what ends it; 0: nothing, so it has neither "for" nor "during" */
     uint8_t shape;      /* enum fault_shape, that it implies */
@@ -63,14 +92,24 @@ struct verb {
     const char *method;
     const char *help;
     struct takes takes[VERB_TAKES_MAX]; /* in the order of the method's arguments */
+    /* The traits. Of several rows with one code, only the first has them. */
+    enum verb_scope scope;
+    unsigned assumes; /* enum verb_assumes; 0: every protocol tolerates it */
+    bool by_chance;   /* it hits a message with its `probability` */
+    bool stops;       /* it stops its node */
+    bool replaces;    /* only the latest one applies to a node, so one of size 0 ends it */
 };
 
 const struct verb *verb_at(size_t number);       /* from 0; NULL past the end */
-const struct verb *verb_of(uint8_t code);        /* the first that does it; NULL: none */
+const struct verb *verb_of(uint8_t code);        /* the first that does it; an unknown code has an empty row */
 const struct verb *verb_named(const char *word); /* or by its method; NULL: none */
 const struct field *verb_field(size_t number);   /* from 0, in the order in which they are written; NULL past the end */
 /* How a verb takes a field; NULL: not at all. */
 const struct takes *verb_takes(const struct verb *v, const struct field *f);
+
+static inline enum verb_scope verb_scope(uint8_t code) {
+    return verb_of(code)->scope;
+}
 
 json_t *takes_standard(const struct takes *t); /* null: none */
 json_t *verbs_value(void);                     /* of qrt_verbs */

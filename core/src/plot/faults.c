@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "fault/faults.h"
+#include "fault/verbs.h"
 #include "plot/plot.h"
 #include "report/words.h"
 
@@ -64,8 +65,8 @@ static bool hits(const struct fault_record *r, uint16_t node) {
 static bool harms(const struct fault_record *r) {
     if (r->verb == FAULT_SKEW) return r->skews;
     if (r->verb == FAULT_DELAY || r->verb == FAULT_SLOW) return r->delay.kind != DIST_CONSTANT || r->delay.a;
-    bool by_chance = (r->verb >= FAULT_LOSS && r->verb <= FAULT_CORRUPT) || r->verb == FAULT_LIE;
-    return by_chance ? r->probability > 0 : fault_verb_undo(r->verb) || fault_moves(r->verb);
+    const struct verb *v = verb_of(r->verb);
+    return v->by_chance ? r->probability > 0 : v->undo || v->scope == SCOPE_MESSAGE;
 }
 
 /* Whether a reconnection opens these links; 0 stands for any node. */
@@ -82,11 +83,11 @@ static bool ends(const struct fault_record *later, const struct fault_record *r,
         return opens(later, node, 0) && opens(later, 0, node);
     if (later->verb == FAULT_FREE || later->verb == FAULT_RELIEVE)
         return later->verb == fault_verb_undo(r->verb) && hits(later, node);
-    return (r->verb == FAULT_SKEW || r->verb == FAULT_SLOW) && later->verb == r->verb && hits(later, node);
+    return verb_of(r->verb)->replaces && later->verb == r->verb && hits(later, node);
 }
 
 static int64_t end_of(const struct fault_log *log, const struct fault_record *r, uint16_t node) {
-    if (fault_moves(r->verb)) return r->since;
+    if (verb_scope(r->verb) == SCOPE_MESSAGE) return r->since;
     for (const struct fault_record *later = r + 1; later < log->records + log->count && later->since < r->until;
          later++)
         if (later->until >= r->until && ends(later, r, node)) return later->since;
@@ -172,7 +173,7 @@ void faults_of_log(const struct fault_log *log, struct intervals *out) {
         if (!harms(r)) continue;
         if (r->verb == FAULT_PARTITION)
             add_partition(log, r, out);
-        else if (r->verb == FAULT_SKEW || r->verb == FAULT_SLOW || r->verb == FAULT_FILL || fault_strains(r->verb))
+        else if (verb_scope(r->verb) == SCOPE_HOST)
             add_node_fault(log, r, of_nodes, out);
         else
             add_link_fault(log, r, out);

@@ -1,5 +1,6 @@
 #include "runtime/director.h"
 
+#include "fault/verbs.h"
 #include "runtime/runtime.h"
 
 /* Whether the verb would change the node. A restart also cancels an armed crash. */
@@ -11,7 +12,7 @@ static bool suits(const struct node_seen *n, uint8_t verb) {
 
 uint16_t director_targets(const struct directive *d, uint64_t random, const struct cluster_seen *seen, uint16_t *who) {
     bool suited[SIM_NODES_MAX + 1];
-    bool harms = d->verb == FAULT_CRASH || d->verb == FAULT_PAUSE;
+    bool harms = verb_of(d->verb)->stops;
     for (uint16_t i = 1; i <= seen->nodes; i++)
         suited[i] = suits(&seen->node[i], d->verb) && !(harms && i > seen->nodes - seen->overseers);
     return fault_targets(d, random, seen->nodes, seen_leader(seen), suited, who);
@@ -55,24 +56,25 @@ qrt_event director_event(const struct fault_action *a, int64_t time) {
 bool director_act(const struct fault_action *a, const struct cluster_seen *seen, const struct director_means *means,
                   void *context) {
     const struct directive *d = &a->directive;
+    enum verb_scope scope = verb_scope(d->verb);
     uint16_t who[SIM_NODES_MAX];
     if (d->verb == FAULT_PARTITION) {
         uint16_t named = d->shape == FAULT_RUNNER ? seen_candidate(seen) : seen_leader(seen);
         means->partition(context, a, named);
         return named;
     }
-    if (d->verb >= FAULT_TRANSFER && d->verb <= FAULT_REMOVE) {
-        struct wish w = wanted_by(d);
-        if (!seen_leader(seen) && !seen->groups) return false;
-        means->change(context, seen_leader(seen), &w);
-        return true;
-    }
     if (d->verb == FAULT_MOVE) { /* a move takes time, so a client carries it out */
         struct client_job job = {.kind = JOB_MOVE, .slot = (uint16_t)d->slot, .shard = (uint16_t)d->shard};
         means->client(context, &job);
         return true;
     }
-    if (fault_moves(d->verb) || fault_orders(d->verb)) {
+    if (scope == SCOPE_MEMBERSHIP) {
+        struct wish w = wanted_by(d);
+        if (!seen_leader(seen) && !seen->groups) return false;
+        means->change(context, seen_leader(seen), &w);
+        return true;
+    }
+    if (scope == SCOPE_MESSAGE || scope == SCOPE_ORDER) {
         if (means->move) means->move(context, d);
         return true;
     }

@@ -3,6 +3,7 @@
 #include <time.h>
 
 #include "deploy/live/node.h"
+#include "fault/verbs.h"
 #include "runtime/live/log.h"
 
 /* Records the director's crash and pause orders for this node. The fault engine knows all other active faults. */
@@ -36,7 +37,7 @@ static void add(const struct live *l, const struct directive *standing, int64_t 
     undo.from = d.from;
     undo.to = d.to;
     undo.one_way = d.one_way;
-    undo.verb = d.verb == FAULT_SKEW || d.verb == FAULT_SLOW ? d.verb : fault_verb_undo(d.verb);
+    undo.verb = verb_of(d.verb)->replaces ? d.verb : fault_verb_undo(d.verb);
     undo.delay.kind = DIST_CONSTANT;
     buffer_printf(out, "%s", out->size ? "; " : "");
     directive_print(&d, out);

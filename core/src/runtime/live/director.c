@@ -6,6 +6,7 @@
 #include <time.h>
 
 #include "base/check.h"
+#include "fault/verbs.h"
 #include "runtime/live/hosting.h"
 
 static uint8_t order_kind_of(uint8_t verb) {
@@ -151,8 +152,7 @@ static void note_late(struct live *l, const struct fault_action *a, int64_t late
 /* A plan that crashes and restarts faster than processes can start would lag further and further. Actions that undo a
  * fault are never skipped. */
 static bool left_out(struct live *l, const struct fault_action *a, int64_t due) {
-    bool harms = a->directive.verb == FAULT_CRASH || a->directive.verb == FAULT_PAUSE;
-    if (!harms || live_now(l) - due < LEFT_OUT_NS) return false;
+    if (!verb_of(a->directive.verb)->stops || live_now(l) - due < LEFT_OUT_NS) return false;
     l->director.counts.left_out++;
     return true;
 }

@@ -1,4 +1,5 @@
 /* The simulator's implementation of struct runtime_class. */
+#include "fault/verbs.h"
 #include "node/holdings.h"
 #include "runtime/sim/call_log.h"
 #include "runtime/sim/client.h"
@@ -121,7 +122,7 @@ static void workload(void *runtime, struct rpc_summary *out) {
 static qrt_status check_messages(const struct sim *s, const struct plan *plan, struct error *e) {
     for (size_t i = 0; i < plan->count && !s->rerun; i++) {
         const struct directive *d = &plan->directives[i];
-        if (fault_moves(d->verb) && d->timing == FAULT_AT && !d->at && !sim_carries(s, d->message))
+        if (verb_scope(d->verb) == SCOPE_MESSAGE && d->timing == FAULT_AT && !d->at && !sim_carries(s, d->message))
             return error_set(e, QRT_ENOTFOUND,
                              "message #%llx is not under way: it has arrived, was lost, or was never sent; under_way "
                              "lists those that are",

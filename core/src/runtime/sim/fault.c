@@ -3,6 +3,7 @@
 #include "runtime/sim/client.h"
 
 #include "base/check.h"
+#include "fault/verbs.h"
 
 static uint16_t node_count(const struct sim *s) {
     return (uint16_t)s->config.options.nodes;
@@ -20,7 +21,7 @@ static void hit(void *sim, const struct fault_action *a, uint16_t node) {
     struct sim_node *n = &s->nodes[node];
     sim_clock(s, n);
     faults_hit(s->faults, a, node); /* so that the matching restart or resume finds this node */
-    switch ((enum fault_verb)d->verb) {
+    switch (d->verb) {
     case FAULT_CRASH: life_crash_planned(&n->life, d->effect, d->disk, d->guarded); break;
     case FAULT_RESTART:
         n->host.crash_after = HOST_NO_CRASH; /* cancels an armed crash */
@@ -29,37 +30,7 @@ static void hit(void *sim, const struct fault_action *a, uint16_t node) {
     case FAULT_PAUSE: life_pause(&n->life, true); break;
     case FAULT_RESUME: sim_node_resume(s, node); break;
     case FAULT_CHECKPOINT: checkpoint(n); break;
-    case FAULT_PARTITION:
-    case FAULT_HEAL:
-    case FAULT_LOSS:
-    case FAULT_DELAY:
-    case FAULT_REORDER:
-    case FAULT_DUPLICATE:
-    case FAULT_CORRUPT:
-    case FAULT_SKEW:
-    case FAULT_SLOW:
-    case FAULT_LIE:
-    case FAULT_FILL:
-    case FAULT_FREE:
-    case FAULT_TRANSFER:
-    case FAULT_ADD:
-    case FAULT_PROMOTE:
-    case FAULT_REMOVE:
-    case FAULT_LEAK:
-    case FAULT_HOG:
-    case FAULT_WEAR:
-    case FAULT_RELIEVE:
-    case FAULT_CANCEL:
-    case FAULT_MOVE:
-    case FAULT_CUT:
-    case FAULT_RECONNECT:
-    case FAULT_LOSE:
-    case FAULT_POSTPONE:
-    case FAULT_HOLD:
-    case FAULT_DELIVER:
-    case FAULT_EXPIRE:
-    case FAULT_PROPOSE:
-    case FAULT_BANDWIDTH: CHECK(false && "these hit no nodes");
+    default: CHECK(false && "each verb of SCOPE_NODE needs a case here");
     }
     if (n->watched && !n->host.dying) sim_node_show(n);
 }
@@ -106,7 +77,7 @@ static void change(void *sim, uint16_t leader, const struct wish *w) {
 }
 
 static void move(void *sim, const struct directive *d) {
-    if (fault_orders(d->verb))
+    if (verb_scope(d->verb) == SCOPE_ORDER)
         sim_order(sim, d);
     else
         sim_move(sim, d);
