@@ -15,7 +15,6 @@ import pickle
 import re
 import signal
 import subprocess
-import sys
 import tempfile
 import time
 from collections.abc import Iterator, Mapping, Sequence
@@ -24,6 +23,7 @@ from typing import Any
 
 from quorate._marking.usage import COUNTED, Families, ListedFamilies, Usage
 from quorate._system import system
+from quorate._system.interpreter import interpreter
 
 PERIOD = 0.05  # seconds between two looks
 PAUSE_MAX = 0.25  # of a longer pause no more counts: this process was stopped, or the machine slept
@@ -36,11 +36,8 @@ _NO_MEMORY = re.compile(r"MemoryError|out of memory|not enough memory|Cannot all
 
 def worker_command(hash_seed: int) -> tuple[list[str], dict[str, str]]:
     """The command of a worker, and its environment. A fixed seed gives sets the same order in every run."""
-    paths = os.pathsep.join(os.path.abspath(path) for path in sys.path)
     threads = dict.fromkeys(("OMP_NUM_THREADS", "OPENBLAS_NUM_THREADS"), "1")
-    start = "import sys, os; sys.path[:] = os.environ['QUORATE_PATH'].split(os.pathsep)\n"
-    command = [sys.executable, "-c", start + "from quorate._marking.worker import main; main()"]
-    return command, {**os.environ, **threads, "QUORATE_PATH": paths, "PYTHONHASHSEED": str(hash_seed)}
+    return interpreter("quorate._marking.worker"), {**os.environ, **threads, "PYTHONHASHSEED": str(hash_seed)}
 
 
 class Worker:

@@ -25,13 +25,11 @@ from typing import IO, Any, TypeVar
 
 from quorate._runs.executors import spread
 from quorate._runs.workers import attempt, outcome
+from quorate._system.interpreter import OPTIMIZED, interpreter
 from quorate._user.live_node import pack_by_value
 
 T = TypeVar("T")
-_START = (
-    "import pickle, signal, sys; signal.signal(signal.SIGINT, signal.SIG_IGN); "  # the parent decides
-    "sys.path[:] = pickle.load(sys.stdin.buffer); from quorate._runs.fresh_workers import main; main()"
-)
+_DEAF = "import signal; signal.signal(signal.SIGINT, signal.SIG_IGN)"  # the parent decides about Ctrl-C
 
 
 def _is_users(name: str, module: object, installed: tuple[str, ...]) -> bool:
@@ -79,11 +77,10 @@ def _start(count: int, work: object, started: ExitStack) -> list[subprocess.Pope
     """Returns workers that have loaded the work."""
     cells = {name: one for name, one in dict(linecache.cache).items() if one[1:2] == (None,)}  # in no file
     cargo, workers = (sys.argv, cells, _packed(work)), []
-    command = [sys.executable, *["-O"] * sys.flags.optimize, "-c", _START]
+    command = interpreter(__name__, *OPTIMIZED, first=_DEAF)
     for _ in range(count):
         workers.append(subprocess.Popen(command, stdin=subprocess.PIPE, stdout=subprocess.PIPE))
         started.callback(_end, workers[-1])
-        _send(workers[-1].stdin, [os.path.abspath(place) for place in sys.path])
     for worker in workers:
         _send(worker.stdin, cargo)
     for worker in workers:

@@ -22,6 +22,7 @@ from typing import Any
 
 from quorate._results.display import Result
 from quorate._runs.seed_run import SeedRun
+from quorate._system.interpreter import interpreter
 from quorate._user.node import Node
 from quorate.errors import ArgumentError, ScriptError
 
@@ -89,14 +90,8 @@ def _run_child(kind: type[Node], seed: int, spec: dict[str, Any], out: Path, num
     module = "" if kind.__module__ == "__main__" else kind.__module__
     where = {"module": module, "file": file, "name": kind.__qualname__}
     request = json.dumps({**where, "seed": seed, "spec": spec, "out": str(out)})
-    environment = {
-        **os.environ,
-        _IN_CHILD: "1",
-        "PYTHONHASHSEED": str(number),
-        "PYTHONIOENCODING": "utf-8",
-        "PYTHONPATH": os.pathsep.join(p for p in sys.path if p),
-    }
-    command = [sys.executable, "-m", "quorate._runs.twice"]  # a plan may be too long for a command line
+    environment = {**os.environ, _IN_CHILD: "1", "PYTHONHASHSEED": str(number), "PYTHONIOENCODING": "utf-8"}
+    command = interpreter("quorate._runs.twice")  # without the request: a plan may be too long for it
     done = subprocess.run(
         command, env=environment, input=request, capture_output=True, encoding="utf-8", errors="replace"
     )
@@ -134,7 +129,7 @@ def _load(request: Mapping[str, Any]) -> Any:
         assert spec is not None and spec.loader is not None
         found = importlib.util.module_from_spec(spec)
         sys.modules[spec.name] = found
-        # This module runs as __main__, so its own class differs.
+        # If this module runs as __main__, its own class differs.
         from quorate._runs.twice import Loaded as Raised
 
         with suppress(Raised):
@@ -144,9 +139,9 @@ def _load(request: Mapping[str, Any]) -> Any:
     return found
 
 
-def _main(text: str) -> None:
+def main() -> None:
     """The child process: makes one run, writes its events to a file, and prints its hash."""
-    request = json.loads(text)
+    request = json.loads(sys.argv[1] if sys.argv[1:] else sys.stdin.read())
     run = SeedRun(_load(request), request["spec"], request["seed"])
     with Path(request["out"]).open("w", encoding="utf-8", newline="\n") as out:
         out.writelines(line + "\n" for line in run.trace.lines())
@@ -154,4 +149,4 @@ def _main(text: str) -> None:
 
 
 if __name__ == "__main__":
-    _main(sys.argv[1] if sys.argv[1:] else sys.stdin.read())
+    main()

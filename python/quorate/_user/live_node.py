@@ -25,6 +25,7 @@ from typing import Any
 
 from quorate._bridge.extras import need_live
 from quorate._bridge.ffi import encode, ffi, lib
+from quorate._system.interpreter import OPTIMIZED, interpreter
 from quorate._user.callbacks import explain
 from quorate.errors import UnsupportedError, UsageError
 
@@ -40,9 +41,7 @@ class Launch:
             raise UnsupportedError(
                 "a live cluster of your own code starts Python for each node, but sys.executable is empty"
             )
-        path = [os.path.abspath(place) for place in sys.path]
-        begin = f"import sys; sys.path[:] = {path!r}; from quorate._user.live_node import main; main()"
-        words = [sys.executable, "-u", *["-O"] * sys.flags.optimize, "-c", begin]
+        words = interpreter(__name__, "-u", *OPTIMIZED)
         self._words = [ffi.new("char[]", encode(word)) for word in words]
         self.argv = ffi.new("char *[]", [*self._words, ffi.NULL])
         self.bytes = pickle.dumps({"class": pack(kind), "lines": _lines(kind)})
