@@ -19,42 +19,43 @@ may still be committed. Several tasks may wait for one cluster at the same time.
 from __future__ import annotations
 
 import asyncio
+import functools
+import inspect
 import os
 import sys
-from collections.abc import Generator, Iterable, Mapping
+from collections.abc import Awaitable, Callable, Coroutine, Generator, Iterable, Mapping
 from concurrent.futures import Executor
 from contextlib import closing
 from dataclasses import replace
 from pathlib import Path
-from typing import TYPE_CHECKING, Any, cast
+from typing import TYPE_CHECKING, Any, ParamSpec, TypeVar, cast
 
 from quorate._bench import benchmarks
 from quorate._bridge import boundary
-from quorate._bridge.convert import several, take_own_machine, with_byzantine, with_specification
+from quorate._bridge.convert import several
 from quorate._bridge.ffi import Handle, Seconds, c_text, lib
+from quorate._bridge.keywords import OwnCode, spelled_out
 from quorate._cluster.cluster import Cluster
-from quorate._cluster.event_loop import BRIEF_NS, close, in_thread, until_done
-from quorate._cluster.plan import Plan
-from quorate._cluster.workload import Workload
+from quorate._cluster.event_loop import BRIEF_NS, close, in_thread
 from quorate._results.catalogue import Table
-from quorate._runs import campaigns, captures, grading, replays, shrinking
+from quorate._runs import campaigns, grading, replays, shrinking
 from quorate._runs.campaigns import CampaignResult, Run
 from quorate._runs.compare import Comparison, compare as run_compare
 from quorate._runs.grading import Grade
-from quorate._runs.seed_run import PropertyFunction
 from quorate._runs.sweeps import SweepResult, sweep as run_sweep
 from quorate._runs.twice import Twice, twice as run_twice
 from quorate._soak.soak import Soak, plan_soak
-from quorate._user.machine import MachineFactory
 from quorate._user.node import Node
 from quorate.errors import ArgumentError, QuorateError
 
 if TYPE_CHECKING:
     from typing_extensions import Unpack
 
-    from quorate.types import CampaignOptions, Claims, ProtocolName
 
-__all__ = ["bench", "campaign", "cluster", "compare", "grade", "replay", "soak", "sweep", "twice"]
+__all__ = ["bench", "campaign", "cluster", "compare", "grade", "replay", "shrink", "soak", "sweep", "twice"]
+
+P = ParamSpec("P")
+T = TypeVar("T")
 
 
 class Opening:
@@ -86,41 +87,27 @@ def cluster(*args: Any, **named: Any) -> Opening:
     return Opening(args, named)
 
 
-async def campaign(
-    protocol: ProtocolName | type[Node] = "raft",
-    seeds: int | range = 1000,
-    *,
-    nodes: int | None = None,
-    bug: str | None = None,
-    plan: Plan | str | Mapping[str, Any] | None = None,
-    jobs: int | None = None,
-    outside: bool | None = None,
-    damage: bool | None = None,
-    changes: bool | None = None,
-    aim: bool | None = None,
-    events: int | None = None,
-    save: str | Path | None = None,
-    workload: Workload | Mapping[str, Any] | None = None,
-    properties: Iterable[PropertyFunction] = (),
-    executor: Executor | None = None,
-    byzantine: Mapping[int, type[Node]] | None = None,
-    invariants: Claims | None = None,
-    eventually: Claims | None = None,
-    sometimes: Claims | None = None,
-    settle: Seconds | None = None,
-    **options: Unpack[CampaignOptions],
-) -> CampaignResult:
+def _like(
+    plain: Callable[P, T],
+) -> Callable[[Callable[..., Awaitable[T]]], Callable[P, Coroutine[Any, Any, T]]]:
+    """Gives a coroutine function the signature of its plain form. It receives every argument by name."""
+
+    def decorate(function: Callable[..., Awaitable[T]]) -> Callable[P, Coroutine[Any, Any, T]]:
+        async def awaited(*args: P.args, **named: P.kwargs) -> T:
+            call = inspect.signature(plain).bind(*args, **named)
+            call.apply_defaults()
+            return await function(**call.arguments)
+
+        vars(functools.update_wrapper(awaited, function))["__wrapped__"] = plain  # for inspect.signature
+        return awaited
+
+    return decorate
+
+
+@_like(campaigns.campaign)
+async def campaign(executor: Executor | None, **given: Any) -> CampaignResult:
     """Like :func:`quorate.campaign`. Cancelling it stops its threads."""
-    fields: dict[str, Any] = {"nodes": nodes, "bug": bug, "plan": plan, "jobs": jobs, "outside": outside}
-    fields |= {"damage": damage, "changes": changes, "events": events, "save": str(save) if save else None}
-    fields |= {"aim": aim, "workload": workload, "options": options}
-    protocol, machine = with_byzantine(protocol, byzantine), take_own_machine(options)
-    protocol = with_specification(
-        protocol, invariants=invariants, eventually=eventually, sometimes=sometimes, settle=settle
-    )
-    name = protocol if isinstance(protocol, str) else "script"
-    spec = campaigns.campaign_spec(name, seeds, fields)
-    whole = campaigns.Campaign(spec, campaigns.own_runs(protocol, properties, machine))
+    whole = campaigns.campaign_of(**given)
     try:
         return await (in_thread(lambda: whole.run(executor)) if executor else whole.aio.run())
     except BaseException:
@@ -128,80 +115,30 @@ async def campaign(
         raise
 
 
+@spelled_out(OwnCode)
 async def replay(
-    run: str | Path | Run,
-    bug: str | None = None,
-    record: int | None = None,
-    *,
-    protocol: type[Node] | None = None,
-    properties: Iterable[PropertyFunction] | None = None,
-    machine: MachineFactory | None = None,
-    invariants: Claims | None = None,
-    eventually: Claims | None = None,
-    sometimes: Claims | None = None,
-    settle: Seconds | None = None,
+    run: str | Path | Run, bug: str | None = None, record: int | None = None, **own: Unpack[OwnCode]
 ) -> Any:
     """Like :func:`quorate.replay`, for a run or a capture."""
-    if captures.is_capture(run):
-        captured = captures.capture_handle(cast("str | Path", run), bug, record)
-        await until_done(captured, False, lambda: captured.more(lib.qrt_replay_run))
-        return captures.capture_report(captured)
-    begun = replays.replay_begun(
-        run,
-        bug,
-        record,
-        protocol=protocol,
-        properties=properties,
-        machine=machine,
-        invariants=invariants,
-        eventually=eventually,
-        sometimes=sometimes,
-        settle=settle,
-    )
-    begun[0].call(lib.qrt_slice, BRIEF_NS)
-    cluster = await _run_steps(replays.replay_steps(*begun))
-    begun[0].call(lib.qrt_slice, -1)
-    return cluster
+    return await _run_steps(replays.file_steps(run, bug, record, BRIEF_NS, **own))
 
 
+@spelled_out(OwnCode)
 async def shrink(
-    run: str | Path | Run,
-    keep: str | None = None,
-    *,
-    seconds: Seconds | None = None,
-    protocol: type[Node] | None = None,
-    properties: Iterable[PropertyFunction] | None = None,
-    machine: MachineFactory | None = None,
-    invariants: Claims | None = None,
-    eventually: Claims | None = None,
-    sometimes: Claims | None = None,
-    settle: Seconds | None = None,
+    run: str | Path | Run, keep: str | None = None, *, seconds: Seconds | None = None, **own: Unpack[OwnCode]
 ) -> Run:
     """Like :func:`quorate.shrink`, in short slices."""
-    own = {"protocol": protocol, "properties": properties, "machine": machine}
-    steps = shrinking.shrink_steps(
-        run,
-        keep,
-        BRIEF_NS,
-        seconds=seconds,
-        invariants=invariants,
-        eventually=eventually,
-        sometimes=sometimes,
-        settle=settle,
-        **own,
-    )
-    small: Run = await _run_steps(steps)
-    return small
+    return await _run_steps(shrinking.shrink_steps(run, keep, BRIEF_NS, seconds=seconds, **own))
 
 
-async def _run_steps(steps: Generator[Any, None, Any]) -> Any:
+async def _run_steps(steps: Generator[Any, None, T]) -> T:
     """Runs a generator to its end, and returns its result. Other tasks run between its steps."""
     with closing(steps):
         while True:
             try:
                 next(steps)
             except StopIteration as ended:
-                return ended.value
+                return cast(T, ended.value)
             await asyncio.sleep(0)
 
 

@@ -122,12 +122,13 @@ def _completed(error: QuorateError, unknown: list[str], parameters: list[str], e
 
 def _annotated(function: Callable[..., Any], given: Mapping[str, Any]) -> Iterable[tuple[str, Any, Any]]:
     """Yields name, value and annotation of each argument whose annotation can be evaluated."""
+    names = _Names(function.__globals__ | inspect.unwrap(function).__globals__)  # of a decorator too
     for name, parameter in inspect.signature(function).parameters.items():
         written = parameter.annotation
         if name not in given or written is inspect.Parameter.empty:
             continue
         try:
-            wanted = eval(written, {}, _Names(function.__globals__)) if isinstance(written, str) else written
+            wanted = eval(written, {}, names) if isinstance(written, str) else written
         except NameError:  # a private name that is imported only for type checkers
             continue
         value = given[name]

@@ -9,11 +9,12 @@ import sys
 import time
 import warnings
 from collections.abc import Generator
-from typing import Any
+from contextlib import closing
+from typing import Any, TypeVar, cast
 
-from quorate._bridge.ffi import Handle
 from quorate._system import system
 
+T = TypeVar("T")
 PATIENCE = 0.5  # seconds of real time before a bar appears
 WITH_END = "{desc}: {percentage:3.0f}%|{bar}| {n:.1f} of {total:.1f} s"  # no rate: s/s is confusing
 WITHOUT_END = "{desc}: {n:.1f} s"
@@ -94,18 +95,19 @@ class Progress:
         if self._bar is not None:
             self._bar.update(done - self._bar.n)
 
-    @classmethod
-    def through(cls, what: str, handle: Handle, steps: Generator[Any, None, Any]) -> Any:
-        """Runs a generator of unknown length to its end, and returns its result. Ctrl-C stops it."""
-        with handle.held(), cls(what) as progress:
-            rounds = 0
+    def through(self, steps: Generator[int | None, None, T]) -> T:
+        """Runs a generator to its end, and returns its result. It yields how much is done, or None after each
+        slice. Ctrl-C stops it.
+        """
+        with self, closing(steps):
+            slices = 0
             while True:
                 try:
-                    next(steps)
+                    done = next(steps)
                 except StopIteration as ended:
-                    return ended.value
-                rounds += 1
-                progress.update(rounds * SLICE)
+                    return cast(T, ended.value)
+                slices += 1
+                self.update(slices * SLICE if done is None else done)
 
     def _open(self) -> Any:
         if _notebook():

@@ -15,6 +15,7 @@ from quorate._bridge.convert import option_choices, take_own_machine, with_byzan
 from quorate._bridge.extras import need
 from quorate._bridge.ffi import Handle, Seconds, encode, ffi, lib, library_text, view
 from quorate._bridge.json import written
+from quorate._bridge.keywords import take_specification
 from quorate._bridge.progress import Progress
 from quorate._cluster.plan import Plan
 from quorate._cluster.workload import Workload
@@ -373,21 +374,28 @@ def campaign(
 
     Raises NotFoundError, ArgumentError, RangeError; StorageError if no file can be written to `save`.
     """
-    fields: dict[str, Any] = {"nodes": nodes, "bug": bug, "plan": plan, "jobs": jobs, "outside": outside}
-    fields |= {"damage": damage, "changes": changes, "events": events, "save": str(save) if save else None}
-    machine = take_own_machine(options)
-    fields |= {"aim": aim, "workload": workload, "options": options}
-    protocol = with_byzantine(protocol, byzantine)
-    protocol = with_specification(
-        protocol, invariants=invariants, eventually=eventually, sometimes=sometimes, settle=settle
-    )
-    name = protocol if isinstance(protocol, str) else "script"
-    whole = Campaign(campaign_spec(name, seeds, fields), own_runs(protocol, properties, machine))
+    whole = campaign_of(**{name: value for name, value in locals().items() if name != "executor"})
     try:
         return whole.run(executor)
     except BaseException:
         whole.close()
         raise
+
+
+def campaign_of(
+    protocol: Any,
+    seeds: int | range,
+    properties: Iterable[PropertyFunction],
+    byzantine: Mapping[int, type[Node]] | None,
+    save: str | Path | None,
+    **fields: Any,
+) -> Campaign:
+    """Builds the campaign of a call of :func:`campaign`, from its arguments. `options` is one of them."""
+    machine = take_own_machine(fields["options"])
+    protocol = with_specification(with_byzantine(protocol, byzantine), **take_specification(fields))
+    name = protocol if isinstance(protocol, str) else "script"
+    spec = campaign_spec(name, seeds, {**fields, "save": str(save) if save else None})
+    return Campaign(spec, own_runs(protocol, properties, machine))
 
 
 def run_file(spec: Mapping[str, Any], seed: int) -> Run:

@@ -3,7 +3,8 @@
 from __future__ import annotations
 
 import os
-from collections.abc import Mapping
+from collections.abc import Generator, Mapping
+from contextlib import closing
 from dataclasses import dataclass, field
 from pathlib import Path
 from typing import Any
@@ -80,14 +81,18 @@ def replay_capture(
     folder: str | os.PathLike[str], bug: str | None = None, record: int | None = None
 ) -> CaptureReplay:
     """Feeds the captured inputs to the nodes again, with the mistake `bug` switched on if given."""
-    handle = capture_handle(folder, bug, record)
-    try:
-        Progress.through(
-            "replay", handle, (None for _ in iter(lambda: handle.more(lib.qrt_replay_run), False))
-        )
+    return Progress("replay").through(capture_steps(folder, bug, record))
+
+
+def capture_steps(
+    folder: str | os.PathLike[str], bug: str | None, record: int | None, slice_ns: int = -1
+) -> Generator[None, None, CaptureReplay]:
+    """Like :func:`replay_capture`, in slices of `slice_ns`."""
+    with closing(capture_handle(folder, bug, record)) as handle, handle.held():
+        handle.call(lib.qrt_slice, slice_ns)
+        while handle.more(lib.qrt_replay_run):
+            yield
         return capture_report(handle)
-    finally:
-        handle.close()
 
 
 def capture_handle(folder: str | os.PathLike[str], bug: str | None, record: int | None = None) -> Handle:

@@ -14,7 +14,8 @@ from pathlib import Path
 from typing import TYPE_CHECKING, Any
 
 from quorate._bridge.convert import with_specification
-from quorate._bridge.ffi import Seconds, checked_path
+from quorate._bridge.ffi import checked_path
+from quorate._bridge.keywords import Specification, spelled_out, take_specification
 from quorate._cluster.plan import Plan
 from quorate._results.display import Report, Result
 from quorate._runs.campaigns import Campaign, list_plan
@@ -29,7 +30,7 @@ from quorate._user.unheard import unheard
 from quorate.errors import ArgumentError, NotFoundError, UnsupportedError
 
 if TYPE_CHECKING:
-    from quorate.types import Claims
+    from typing_extensions import Unpack
 
 
 @dataclass(frozen=True)
@@ -99,6 +100,7 @@ class Grade(Report, kind="grade"):
         return f"<Grade of {self.name}: {self.points:g} of {self.of:g} points on {self.seeds} seeds>"
 
 
+@spelled_out(Specification)
 def grade(
     implementation: type[Node] | str | os.PathLike[str],
     seeds: int | range = 400,
@@ -113,10 +115,7 @@ def grade(
     outside: bool = False,
     workload: str | None = None,
     executor: Executor | None = None,
-    invariants: Claims | None = None,
-    eventually: Claims | None = None,
-    sometimes: Claims | None = None,
-    settle: Seconds | None = None,
+    **claims: Unpack[Specification],
 ) -> Grade:
     """Grades a class derived from Node: runs `seeds` seeds as a campaign does, with faults drawn inside its
     `fault_model` (with `outside`, beyond it), and gives points for each property that held on all of them.
@@ -142,14 +141,13 @@ def grade(
     given: dict[str, Any] = {"properties": list(properties), "points": points, "evidence": evidence}
     given |= {"secret": secret, "nodes": nodes, "events": events, "plan": plan, "outside": outside}
     given["workload"] = workload
-    claims = {"invariants": invariants, "eventually": eventually, "sometimes": sometimes, "settle": settle}
     if not isinstance(implementation, type) and executor is None:
         from quorate._marking.marks import grade_one
 
         enough()
         with suppress(UnsupportedError):  # then its properties can run only here
             return grade_one(os.fspath(implementation), {**given, "seeds": seeds, "claims": claims})
-    return grade_of(graded(implementation, seeds, specification=claims, **given).run(executor).report)
+    return grade_of(graded(implementation, seeds, **claims, **given).run(executor).report)
 
 
 def grade_spec(
@@ -183,12 +181,11 @@ def graded(
     evidence: Mapping[str, int] | None = None,
     secret: str | None = None,
     plan: Plan | str | Mapping[str, Any] | None = None,
-    specification: Mapping[str, Any] | None = None,
     **drawn: Any,
 ) -> Campaign:
     """Builds the campaign whose report contains the grade. It runs in this process."""
     enough()
-    judges = list(properties)
+    judges, claims = list(properties), take_specification(drawn)
     spec = grade_spec(seeds, judges, points, evidence, secret)
     wanted = spec["grade"]
     if not isinstance(implementation, type):
@@ -197,7 +194,7 @@ def graded(
     wanted["unheard"] = unheard(implementation, drawn.get("workload"))
     spec["plan"] = list_plan(plan) if plan else None
     spec.update({name: value for name, value in drawn.items() if value is not None})
-    implementation = with_specification(implementation, **specification or {})
+    implementation = with_specification(implementation, **claims)
     return Campaign(spec, OwnRuns(implementation, judges))
 
 

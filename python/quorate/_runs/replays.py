@@ -7,21 +7,23 @@ from contextlib import nullcontext
 from pathlib import Path
 from typing import TYPE_CHECKING, Any, cast, overload
 
-from quorate._bridge.ffi import Handle, Seconds, c_text, file_text, lib, of_file
+from quorate._bridge.ffi import Handle, c_text, file_text, lib, of_file
 from quorate._bridge.json import written
+from quorate._bridge.keywords import OwnCode, spelled_out
 from quorate._bridge.progress import Progress
 from quorate._cluster.cluster import Cluster
 from quorate._runs.campaigns import Run, own_runs
-from quorate._runs.captures import CaptureReplay, is_capture, replay_capture
+from quorate._runs.captures import CaptureReplay, capture_steps, is_capture
 from quorate._user.locate import recall
 from quorate.errors import ArgumentError
 
 if TYPE_CHECKING:
+    from typing_extensions import Unpack
+
     from quorate._runs.seed_run import PropertyFunction
     from quorate._runs.user_runs import OwnRuns
     from quorate._user.machine import MachineFactory
     from quorate._user.node import Node
-    from quorate.types import Claims
 
 
 @overload
@@ -29,14 +31,7 @@ def replay(
     run: Run,
     bug: None = None,
     record: None = None,
-    *,
-    protocol: type[Node] | None = None,
-    properties: Iterable[PropertyFunction] | None = None,
-    machine: MachineFactory | None = None,
-    invariants: Claims | None = None,
-    eventually: Claims | None = None,
-    sometimes: Claims | None = None,
-    settle: Seconds | None = None,
+    **own: Unpack[OwnCode],
 ) -> Cluster: ...
 @overload
 def replay(run: str | Path, bug: str, record: int | None = None) -> CaptureReplay: ...
@@ -49,27 +44,14 @@ def replay(
     run: str | Path,
     bug: None = None,
     record: None = None,
-    *,
-    protocol: type[Node] | None = None,
-    properties: Iterable[PropertyFunction] | None = None,
-    machine: MachineFactory | None = None,
-    invariants: Claims | None = None,
-    eventually: Claims | None = None,
-    sometimes: Claims | None = None,
-    settle: Seconds | None = None,
+    **own: Unpack[OwnCode],
 ) -> Cluster | Any: ...
+@spelled_out(OwnCode)
 def replay(
     run: str | Path | Run,
     bug: str | None = None,
     record: int | None = None,
-    *,
-    protocol: type[Node] | None = None,
-    properties: Iterable[PropertyFunction] | None = None,
-    machine: MachineFactory | None = None,
-    invariants: Claims | None = None,
-    eventually: Claims | None = None,
-    sometimes: Claims | None = None,
-    settle: Seconds | None = None,
+    **own: Unpack[OwnCode],
 ) -> Cluster | CaptureReplay:
     """Repeats a failing run from its run file (path, JSON text or data) and returns the Cluster at the end,
     for inspection.
@@ -85,21 +67,20 @@ def replay(
     Raises ParseError, NewerError, FailedError if the trace hash differs from the file's, CorruptError for a
     damaged capture, or NotFoundError if your code is gone.
     """
+    return Progress("replay").through(file_steps(run, bug, record, **own))
+
+
+def file_steps(
+    run: str | Path | Run, bug: str | None, record: int | None, slice_ns: int = -1, **own: Unpack[OwnCode]
+) -> Generator[None, None, Cluster | CaptureReplay]:
+    """Like :func:`replay`, in slices of `slice_ns`."""
     if is_capture(run):
-        return replay_capture(cast("str | Path", run), bug, record)
-    begun = replay_begun(
-        run,
-        bug,
-        record,
-        protocol=protocol,
-        properties=properties,
-        machine=machine,
-        invariants=invariants,
-        eventually=eventually,
-        sometimes=sometimes,
-        settle=settle,
-    )
-    cluster: Cluster = Progress.through("replay", begun[0], replay_steps(*begun))
+        return (yield from capture_steps(cast("str | Path", run), bug, record, slice_ns))
+    handle, runs = replay_begun(run, bug, record, **own)
+    with handle.held():
+        handle.call(lib.qrt_slice, slice_ns)
+        cluster = yield from replay_steps(handle, runs)
+        handle.call(lib.qrt_slice, -1)
     return cluster
 
 

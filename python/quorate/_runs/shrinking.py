@@ -2,11 +2,12 @@
 
 from __future__ import annotations
 
-from collections.abc import Generator, Iterable
+from collections.abc import Generator
 from pathlib import Path
-from typing import TYPE_CHECKING, Any
+from typing import TYPE_CHECKING
 
 from quorate._bridge.ffi import Seconds, c_text, ffi, lib, to_seconds
+from quorate._bridge.keywords import OwnCode, spelled_out
 from quorate._bridge.progress import Progress
 from quorate._runs.campaigns import Run
 from quorate._runs.captures import is_capture
@@ -14,26 +15,19 @@ from quorate._runs.replays import replay_begun, replay_steps
 from quorate.errors import ArgumentError
 
 if TYPE_CHECKING:
-    from quorate._runs.seed_run import PropertyFunction
-    from quorate._user.machine import MachineFactory
-    from quorate._user.node import Node
-    from quorate.types import Claims
+    from typing_extensions import Unpack
+
 
 __all__ = ["shrink"]
 
 
+@spelled_out(OwnCode)
 def shrink(
     run: str | Path | Run,
     keep: str | None = None,
     *,
     seconds: Seconds | None = None,
-    protocol: type[Node] | None = None,
-    properties: Iterable[PropertyFunction] | None = None,
-    machine: MachineFactory | None = None,
-    invariants: Claims | None = None,
-    eventually: Claims | None = None,
-    sometimes: Claims | None = None,
-    settle: Seconds | None = None,
+    **own: Unpack[OwnCode],
 ) -> Run:
     """Finds a smaller run with the same failure, as data for :func:`quorate.replay`.
 
@@ -49,37 +43,20 @@ def shrink(
     Raises ArgumentError if the run does not violate `keep`; ParseError, NewerError or CorruptError as
     `replay` does.
     """
-    with Progress("shrink", unit=" runs") as progress:
-        steps = shrink_steps(
-            run,
-            keep,
-            seconds=seconds,
-            protocol=protocol,
-            properties=properties,
-            machine=machine,
-            invariants=invariants,
-            eventually=eventually,
-            sometimes=sometimes,
-            settle=settle,
-        )
-        while True:
-            try:
-                progress.update(next(steps))
-            except StopIteration as ended:
-                small: Run = ended.value
-                return small
+    return Progress("shrink", unit=" runs").through(shrink_steps(run, keep, seconds=seconds, **own))
 
 
 def shrink_steps(
     run: str | Path | Run,
     keep: str | None = None,
     slice_ns: int = -1,
-    **given: Any,
+    *,
+    seconds: Seconds | None = None,
+    **given: Unpack[OwnCode],
 ) -> Generator[int, None, Run]:
     """Like :func:`shrink`, in slices of `slice_ns`. After each slice it yields the number of runs so far."""
     if is_capture(run):
         raise ArgumentError("a capture cannot be shrunk: a live run cannot be repeated with a smaller plan")
-    seconds = given.pop("seconds", None)
     handle, own = replay_begun(run, **given)
     handle.call(lib.qrt_slice, slice_ns)
     with handle.held():

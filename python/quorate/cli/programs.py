@@ -210,7 +210,9 @@ def _run_beside(handle: Handle, again: q.Run | None) -> tuple[q.Cluster, Any]:
     with ThreadPoolExecutor(1) as thread:
         try:
             other = thread.submit(_hash_of, again, abandoned) if again else None
-            return Progress.through("test", handle, replay_steps(handle, None)), other and other.result()
+            with handle.held():
+                cluster = Progress("test").through(replay_steps(handle, None))
+            return cluster, other and other.result()
         finally:
             abandoned.set()
 
