@@ -11,76 +11,58 @@
 struct qrt_campaign {
     struct handle handle;
     struct campaign *campaign;
-    struct own_script *script;   /* NULL: a built-in protocol */
-    struct own_machine *machine; /* NULL: a built-in one */
-    bool apart;                  /* the caller runs its seeds */
+    struct own_code own;
+    bool apart; /* the caller runs its seeds */
 };
 
 static _Thread_local struct buffer text;
 
 static void campaign_end(struct handle *h) {
     qrt_campaign *c = (qrt_campaign *)h;
-    own_script_reach(c->script, NULL);
+    own_script_reach(c->own.script, NULL);
     campaign_free(c->campaign);
-    own_script_unref(c->script);
-    own_machine_unref(c->machine);
+    own_code_release(c->own);
 }
 
-static qrt_campaign *wrap(struct campaign *c, struct own_script *script) {
-    qrt_campaign *out = handle_new(sizeof *out, HANDLE_CAMPAIGN, campaign_end);
-    out->campaign = c;
-    out->script = script;
-    own_script_reach(script, campaign_reach(c));
-    return out;
+static qrt_status make(qrt_campaign **out, bool apart, const qrt_script *script, const qrt_machine *machine,
+                       const char *spec_json) {
+    struct error e = {0};
+    if (!out || !spec_json) return last_error_null("out and spec_json");
+    *out = NULL;
+    struct own_code own = own_code_new(script, machine, &e);
+    if (e.status) return last_error_set(&e);
+    struct bytes spec = bytes_text(spec_json);
+    struct campaign *c =
+        apart ? campaign_new_apart(spec, own_script_protocol(own.script), own_machine_class(own.machine), &e)
+              : campaign_new(spec, &e);
+    if (!c) {
+        own_code_release(own);
+        return last_error_set(&e);
+    }
+    *out = handle_new(sizeof **out, HANDLE_CAMPAIGN, campaign_end);
+    (*out)->campaign = c;
+    (*out)->own = own;
+    (*out)->apart = apart;
+    own_script_reach(own.script, campaign_reach(c));
+    return QRT_OK;
 }
 
 QRT_API qrt_status qrt_campaign_new(qrt_campaign **out, const char *spec_json) {
-    struct error e = {0};
-    if (!out || !spec_json) return last_error_null("out and spec_json");
-    *out = NULL;
-    struct campaign *c = campaign_new(bytes_text(spec_json), &e);
-    if (!c) return last_error_set(&e);
-    *out = wrap(c, NULL);
-    return QRT_OK;
+    return make(out, false, NULL, NULL, spec_json);
 }
 
 QRT_API qrt_status qrt_campaign_new_script(qrt_campaign **out, const qrt_script *script, const char *spec_json) {
-    struct error e = {0};
-    if (!out || !spec_json) return last_error_null("out and spec_json");
-    *out = NULL;
-    struct own_script *s = script ? own_script_new(script, &e) : NULL;
-    struct campaign *c = NULL;
-    if (s || !script) c = campaign_new_apart(bytes_text(spec_json), own_script_protocol(s), NULL, &e);
-    if (!c) {
-        own_script_unref(s);
-        return last_error_set(&e);
-    }
-    *out = wrap(c, s);
-    (*out)->apart = true;
-    return QRT_OK;
+    return make(out, true, script, NULL, spec_json);
 }
 
 QRT_API qrt_status qrt_campaign_new_machine(qrt_campaign **out, const qrt_machine *machine, const char *spec_json) {
-    struct error e = {0};
     if (!out || !machine || !spec_json) return last_error_null("out, machine and spec_json");
-    *out = NULL;
-    struct own_machine *m = own_machine_new(machine, NULL, &e);
-    struct campaign *c = m ? campaign_new_apart(bytes_text(spec_json), NULL, own_machine_class(m), &e) : NULL;
-    if (!c) {
-        own_machine_unref(m);
-        return last_error_set(&e);
-    }
-    *out = wrap(c, NULL);
-    (*out)->machine = m;
-    (*out)->apart = true;
-    return QRT_OK;
+    return make(out, true, NULL, machine, spec_json);
 }
 
-qrt_cluster *abi_cluster_of_run(struct runner *r, struct own_script *s) {
-    if (!r) return NULL;
-    qrt_cluster *c = abi_cluster_wrap(r->cluster, NULL);
+qrt_cluster *abi_cluster_of_run(struct runner *r, struct own_code own) {
+    qrt_cluster *c = abi_cluster_wrap(r->cluster, own);
     c->runner = r;
-    c->script = s;
     return c;
 }
 
@@ -89,16 +71,15 @@ QRT_API qrt_status qrt_campaign_next(qrt_campaign *c, qrt_cluster **out) {
     *out = NULL;
     ENTER(c);
     struct error e = {0};
-    own_script_time(c->script, campaign_time(c->campaign));
+    own_script_time(c->own.script, campaign_time(c->campaign));
     struct runner *r = campaign_next(c->campaign, &e);
-    if (r) *out = abi_cluster_of_run(r, own_script_ref(c->script));
-    if (r) (*out)->machine = own_machine_ref(c->machine);
+    if (r) *out = abi_cluster_of_run(r, own_code_share(c->own));
     if (e.status) c->handle.error = e;
     return handle_leave(&c->handle, e.status);
 }
 
 static void tell_late(qrt_cluster *run) {
-    const char *late = own_script_late(run->script);
+    const char *late = own_script_late(run->own.script);
     if (late && run->runner) runner_late(run->runner, late);
 }
 
@@ -203,7 +184,7 @@ QRT_API const char *qrt_compare_machine(const qrt_machine *machine, const char *
     if (!spec_json) return last_error_null("spec_json"), NULL;
     struct own_machine *m = machine ? own_machine_new(machine, NULL, &e) : NULL;
     qrt_status s = e.status ? e.status : compare_protocol(bytes_text(spec_json), own_machine_class(m), &text, &e);
-    own_machine_unref(m);
+    own_machine_free(m);
     if (s) return last_error_set(&e), NULL;
     return buffer_text(&text);
 }
@@ -214,21 +195,18 @@ static qrt_status replay(qrt_cluster **out, const qrt_script *script, const qrt_
     struct run_spec spec;
     if (!out || !run_json) return last_error_null("out and run_json");
     *out = NULL;
-    struct own_script *s = script ? own_script_new(script, &e) : NULL;
-    struct own_machine *m = machine ? own_machine_new(machine, NULL, &e) : NULL;
+    struct own_code own = own_code_new(script, machine, &e);
     struct runner *r = NULL;
     if (!e.status && !spec_parse(&spec, bytes_text(run_json), &e)) {
-        spec.machine = own_machine_class(m);
-        r = runner_new_with(&spec, own_script_protocol(s), true, NULL, &e);
+        spec.machine = own_machine_class(own.machine);
+        r = runner_new_with(&spec, own_script_protocol(own.script), true, NULL, &e);
     }
     if (!r) {
-        own_script_unref(s);
-        own_machine_unref(m);
+        own_code_release(own);
         return last_error_set(&e);
     }
     r->explains = true;
-    *out = abi_cluster_of_run(r, s);
-    (*out)->machine = m;
+    *out = abi_cluster_of_run(r, own);
     return QRT_OK;
 }
 
@@ -321,8 +299,7 @@ QRT_API qrt_status qrt_cluster_shrink_next(qrt_cluster *c, qrt_cluster **out) {
     ENTER(c);
     qrt_status s = shrink_begin(c, NULL);
     struct runner *r = s ? NULL : shrinker_next(c->shrinker);
-    if (r) *out = abi_cluster_of_run(r, own_script_ref(c->script));
-    if (r) (*out)->machine = own_machine_ref(c->machine);
+    if (r) *out = abi_cluster_of_run(r, own_code_share(c->own));
     return handle_leave(&c->handle, s);
 }
 

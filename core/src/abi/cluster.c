@@ -17,8 +17,7 @@ static void cluster_end(struct handle *h) {
         runner_free(c->runner);
     else
         cluster_free(c->cluster);
-    own_machine_unref(c->machine);
-    own_script_unref(c->script);
+    own_code_release(c->own);
     buffer_free(&c->result);
 }
 
@@ -28,11 +27,11 @@ static void cluster_hurry(struct handle *h) {
     c->class->hurry(c->runtime);
 }
 
-qrt_cluster *abi_cluster_wrap(struct cluster *c, struct own_machine *m) {
+qrt_cluster *abi_cluster_wrap(struct cluster *c, struct own_code own) {
     qrt_cluster *q = handle_new(sizeof *q, HANDLE_CLUSTER, cluster_end);
     q->cluster = c;
-    q->machine = m;
-    if (c->config.options.runtime == RUNTIME_LIVE) q->handle.code = m;
+    q->own = own;
+    if (c->config.options.runtime == RUNTIME_LIVE) q->handle.code = own.machine;
     if (!c->class->share) return q;
     handle_share(&q->handle, cluster_hurry);
     c->class->share(c->runtime, handle_recess, q);
@@ -51,11 +50,11 @@ static qrt_status make(qrt_cluster **out, const char *protocol, const qrt_option
     struct cluster_extras extras = {.launch = own_machine_launch(own)};
     struct cluster *c = cluster_new_with(protocol, options, count, own_machine_class(own), &extras, &e);
     if (!c) {
-        own_machine_unref(own);
+        own_machine_free(own);
         return last_error_set(&e);
     }
     cluster_warning(c);
-    *out = abi_cluster_wrap(c, own);
+    *out = abi_cluster_wrap(c, own_code_of(NULL, own));
     return QRT_OK;
 }
 
@@ -86,20 +85,19 @@ QRT_API qrt_status qrt_cluster_fork(qrt_cluster *c, qrt_cluster **out) {
     *out = NULL;
     struct cluster *f = cluster_fork(c->cluster, &c->handle.error);
     if (!f) LEAVE(c, c->handle.error.status);
-    if (own_script_failed(c->script, &c->handle.error)) {
+    if (own_script_failed(c->own.script, &c->handle.error)) {
         cluster_free(f);
         LEAVE(c, c->handle.error.status);
     }
-    *out = abi_cluster_wrap(f, own_machine_ref(c->machine));
-    (*out)->script = own_script_ref(c->script);
+    *out = abi_cluster_wrap(f, own_code_share(c->own));
     LEAVE(c, QRT_OK);
 }
 
 /* Forks share the user's machine and script, and have equal options. */
 static bool same_lineage(const qrt_cluster *a, const qrt_cluster *b) {
     const struct runtime_config *x = &a->cluster->config, *y = &b->cluster->config;
-    return a->machine == b->machine && a->script == b->script && x->protocol == y->protocol && !a->runner &&
-           !b->runner && !memcmp(&x->options, &y->options, sizeof x->options);
+    return a->own.machine == b->own.machine && a->own.script == b->own.script && x->protocol == y->protocol &&
+           !a->runner && !b->runner && !memcmp(&x->options, &y->options, sizeof x->options);
 }
 
 QRT_API qrt_status qrt_cluster_rollback(qrt_cluster *c, qrt_cluster *to) {
@@ -113,7 +111,7 @@ QRT_API qrt_status qrt_cluster_rollback(qrt_cluster *c, qrt_cluster *to) {
         again = cluster_fork(to->cluster, e);
     else
         error_set(e, QRT_EINVAL, "a cluster goes back to a fork of its own, made before: saved = c.fork()");
-    if (again && own_script_failed(c->script, e)) {
+    if (again && own_script_failed(c->own.script, e)) {
         cluster_free(again);
         again = NULL;
     }
@@ -235,7 +233,7 @@ static qrt_status hand_out(qrt_cluster *c, uint16_t node, uint8_t kind, struct b
                            size_t *size) {
     if (!data || !size) return missing(c, "data and size");
     qrt_status s = cluster_holds(c->cluster, node, kind, asked, &c->result, &c->handle.error);
-    if (s == QRT_ESCRIPT && own_script_failed(c->script, &c->handle.error)) s = c->handle.error.status;
+    if (s == QRT_ESCRIPT && own_script_failed(c->own.script, &c->handle.error)) s = c->handle.error.status;
     *data = (const uint8_t *)buffer_text(&c->result);
     *size = c->result.size;
     return handle_leave(&c->handle, s);
@@ -263,7 +261,7 @@ QRT_API qrt_status qrt_cluster_fingerprint(qrt_cluster *c, uint64_t *fingerprint
     if (!fingerprint) return missing(c, "fingerprint");
     if (cluster_refuses(c->cluster, FEATURE_FINGERPRINT, &c->handle.error)) LEAVE(c, c->handle.error.status);
     *fingerprint = c->cluster->class->fingerprint(c->cluster->runtime);
-    LEAVE(c, own_script_failed(c->script, &c->handle.error) ? c->handle.error.status : QRT_OK);
+    LEAVE(c, own_script_failed(c->own.script, &c->handle.error) ? c->handle.error.status : QRT_OK);
 }
 
 /* ---- proposals and operations ---- */

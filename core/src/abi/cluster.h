@@ -11,15 +11,26 @@ struct view_run;
 struct own_machine; /* a user's state machine: machine.c */
 struct own_script;  /* a user's protocol: script.c */
 
+/* The user's code of a handle. Forks, runs and traces share it, and the last of them frees it: own_code.c */
+struct own_code {
+    struct own_script *script;   /* NULL: a built-in protocol */
+    struct own_machine *machine; /* NULL: a built-in one */
+    int *references;             /* NULL: it has neither */
+};
+struct own_code own_code_of(struct own_script *s, struct own_machine *m); /* takes both; each may be NULL */
+/* Each of script and machine may be NULL. On an error the result is empty, and e says why. */
+struct own_code own_code_new(const qrt_script *script, const qrt_machine *machine, struct error *e);
+struct own_code own_code_share(struct own_code own);
+void own_code_release(struct own_code own);
+
 struct qrt_cluster {
     struct handle handle;
     struct cluster *cluster;
-    struct own_machine *machine; /* NULL: a built-in one; shared by forks */
-    struct own_script *script;   /* NULL: a built-in protocol; shared by forks */
-    struct buffer result;        /* the answer returned last */
-    struct runner *runner;       /* a replay; owns the cluster until the handle is freed */
-    struct shrinker *shrinker;   /* of that replay; NULL: shrinking has not begun */
-    struct {                     /* the last check */
+    struct own_code own;
+    struct buffer result;      /* the answer returned last */
+    struct runner *runner;     /* a replay; owns the cluster until the handle is freed */
+    struct shrinker *shrinker; /* of that replay; NULL: shrinking has not begun */
+    struct {                   /* the last check */
         bool done;
         uint64_t events; /* how many it checked */
         double seconds;  /* its budget */
@@ -28,7 +39,7 @@ struct qrt_cluster {
     struct sweep_run row; /* of a sweep; lasts_ns 0: not a sweep's row */
 };
 
-/* The program of a node that runs the user's code: launch.c */
+/* The program of a node that runs the user's code: own_code.c */
 struct own_launch {
     struct launch launch;
     struct buffer cargo;
@@ -40,8 +51,7 @@ void own_launch_free(struct own_launch *l);
 struct own_machine *own_machine_new(const qrt_machine *m, const qrt_launch *launch, struct error *e);
 void own_machine_upgrades(struct own_machine *m, const qrt_upgrade *upgrade); /* NULL is allowed */
 const struct launch *own_machine_launch(const struct own_machine *m);         /* NULL: it may be called on any thread */
-struct own_machine *own_machine_ref(struct own_machine *m);
-void own_machine_unref(struct own_machine *m);
+void own_machine_free(struct own_machine *m);
 const struct machine_class *own_machine_class(const struct own_machine *m);
 struct own_script *own_script_new(const qrt_script *user, struct error *e);
 const struct protocol *own_script_protocol(const struct own_script *s); /* NULL if s is NULL */
@@ -50,8 +60,7 @@ qrt_status own_script_watch(struct own_script *s, const json_t *names, const qrt
 /* specification.c. text NULL: nothing is claimed. The caller sets `judge`. */
 qrt_status specification_read(struct specification *s, const char *text, struct error *e);
 qrt_status specification_add(struct specification *s, uint8_t kind, const json_t *names, struct error *e);
-struct own_script *own_script_ref(struct own_script *s);
-void own_script_unref(struct own_script *s);
+void own_script_free(struct own_script *s);
 /* Before a run: sets the time that the script's code may take in it, in ns; 0: no limit. After the run: why the limit
  * was exceeded; NULL if it was not. */
 void own_script_time(struct own_script *s, int64_t time_ns);
@@ -68,10 +77,10 @@ struct qrt_reply {
     bool raised;
     char text[ERROR_TEXT_MAX];
 };
-/* Takes the cluster and one reference of the machine. */
-qrt_cluster *abi_cluster_wrap(struct cluster *c, struct own_machine *m);
-/* Wraps a run that the caller drives to its end. Takes over the script's reference. Returns NULL if r is NULL. */
-qrt_cluster *abi_cluster_of_run(struct runner *r, struct own_script *s);
+/* Takes the cluster and the caller's share of the code. */
+qrt_cluster *abi_cluster_wrap(struct cluster *c, struct own_code own);
+/* The same for a run that the caller drives to its end. */
+qrt_cluster *abi_cluster_of_run(struct runner *r, struct own_code own);
 /* As qrt_cluster_replay_run, for a caller that has already entered the handle. slice_ns 0: run to the end. */
 qrt_status abi_run_step(qrt_cluster *c, int64_t slice_ns);
 /* What the view needs to describe the cluster's events in words. */

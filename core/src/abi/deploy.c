@@ -23,7 +23,7 @@ QRT_API qrt_status qrt_connect(qrt_cluster **out, const char *file, const char *
     if (!deploy_file_read(f, file, true, &e) && !deploy_identity(f, file, 0, key, &e)) c = deploy_cluster(f, &e);
     free(f);
     if (!c) return last_error_set(&e);
-    *out = abi_cluster_wrap(c, NULL);
+    *out = abi_cluster_wrap(c, (struct own_code){0});
     return QRT_OK;
 }
 
@@ -122,7 +122,7 @@ QRT_API qrt_status qrt_serve_upgrade(const char *file, uint16_t node, const char
     (void)key, (void)lost_data;
     error_no_live(&e);
 #endif
-    own_machine_unref(m);
+    own_machine_free(m);
     return e.status ? last_error_set(&e) : QRT_OK;
 }
 

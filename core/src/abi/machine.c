@@ -16,7 +16,6 @@
 #endif
 
 struct own_machine {
-    int references;
     qrt_machine user;
     qrt_upgrade upgrade;
     char name[MACHINE_NAME_MAX];
@@ -181,7 +180,6 @@ struct own_machine *own_machine_new(const qrt_machine *user, const qrt_launch *l
         return NULL;
     }
     struct own_machine *m = mem_zero(1, sizeof *m);
-    m->references = 1;
     m->user = *user;
     snprintf(m->name, sizeof m->name, "%s", user->name ? user->name : "custom");
     m->class = (struct machine_class){.name = m->name,
@@ -208,13 +206,8 @@ void own_machine_upgrades(struct own_machine *m, const qrt_upgrade *upgrade) {
     m->class.migrate = own_migrate;
 }
 
-struct own_machine *own_machine_ref(struct own_machine *m) {
-    if (m) __atomic_add_fetch(&m->references, 1, __ATOMIC_RELAXED);
-    return m;
-}
-
-void own_machine_unref(struct own_machine *m) {
-    if (!m || __atomic_sub_fetch(&m->references, 1, __ATOMIC_ACQ_REL)) return;
+void own_machine_free(struct own_machine *m) {
+    if (!m) return;
     own_launch_free(&m->launch);
     free(m);
 }
@@ -244,6 +237,6 @@ QRT_API int qrt_node_machine(const qrt_machine *machine) {
     error_no_live(&e);
     last_error_set(&e);
 #endif
-    own_machine_unref(m);
+    own_machine_free(m);
     return code;
 }

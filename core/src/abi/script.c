@@ -25,7 +25,6 @@
 #define WORDS_MAX 64   /* checkers and protocols */
 
 struct own_script {
-    int references;
     qrt_script user;
     qrt_extension extension;
     struct specification specification;
@@ -524,7 +523,6 @@ struct own_script *own_script_new(const qrt_script *user, struct error *e) {
         return NULL;
     }
     struct own_script *s = mem_zero(1, sizeof *s);
-    s->references = 1;
     s->user = *user;
     snprintf(s->name, sizeof s->name, "%s", user->name ? user->name : "script");
     s->class = (struct script_class){s->name,
@@ -554,7 +552,7 @@ struct own_script *own_script_new(const qrt_script *user, struct error *e) {
     if (!take_extension(s, e) && !parse_model(s, user->fault_model, e) &&
         !find_checkers(s, user->judged_by ? user->judged_by : "consensus", e))
         return s;
-    own_script_unref(s);
+    own_script_free(s);
     return NULL;
 }
 
@@ -562,13 +560,8 @@ const struct protocol *own_script_protocol(const struct own_script *s) {
     return s ? &s->protocol : NULL;
 }
 
-struct own_script *own_script_ref(struct own_script *s) {
-    if (s) __atomic_add_fetch(&s->references, 1, __ATOMIC_RELAXED);
-    return s;
-}
-
-void own_script_unref(struct own_script *s) {
-    if (!s || __atomic_sub_fetch(&s->references, 1, __ATOMIC_ACQ_REL)) return;
+void own_script_free(struct own_script *s) {
+    if (!s) return;
     own_launch_free(&s->launch);
     json_decref(s->defaults);
     free(s->requests);
@@ -598,12 +591,11 @@ QRT_API qrt_status qrt_cluster_new_script(qrt_cluster **out, const qrt_script *s
         c = cluster_new_with(s->name, options, count, NULL, &extras, &e);
     }
     if (!c) {
-        own_script_unref(s);
+        own_script_free(s);
         return last_error_set(&e);
     }
     cluster_warning(c);
-    *out = abi_cluster_wrap(c, NULL);
-    (*out)->script = s;
+    *out = abi_cluster_wrap(c, own_code_of(s, NULL));
     return QRT_OK;
 }
 
@@ -618,10 +610,10 @@ QRT_API qrt_status qrt_cluster_seed(qrt_cluster **out, const qrt_script *script,
     if (s && !campaign_draw(bytes_text(spec_json), &s->protocol, seed, &spec, &e))
         r = runner_new_with(&spec, &s->protocol, record, NULL, &e);
     if (!r) {
-        own_script_unref(s);
+        own_script_free(s);
         return last_error_set(&e);
     }
-    *out = abi_cluster_of_run(r, s);
+    *out = abi_cluster_of_run(r, own_code_of(s, NULL));
     return QRT_OK;
 }
 
@@ -631,7 +623,7 @@ QRT_API qrt_status qrt_cluster_own(qrt_cluster *c, uint16_t node, uint64_t *numb
     ENTER(c);
     uint16_t place = cluster_place(c->cluster, node, &c->handle.error);
     if (!place) return handle_leave(&c->handle, c->handle.error.status);
-    const void *state = c->script ? cluster_view(c->cluster, place).state : NULL;
+    const void *state = c->own.script ? cluster_view(c->cluster, place).state : NULL;
     if (state) *number = script_own(state);
     return handle_leave(&c->handle, QRT_OK);
 }
@@ -648,7 +640,7 @@ QRT_API int qrt_node_main(const qrt_script *script) {
         return 2;
     }
     int code = process_main(&s->protocol, NULL);
-    own_script_unref(s);
+    own_script_free(s);
     return code;
 }
 

@@ -6,34 +6,30 @@
 struct qrt_sweep {
     struct handle handle;
     struct sweep *sweep;
-    struct own_script *script;   /* NULL: a built-in protocol */
-    struct own_machine *machine; /* NULL: a built-in one */
+    struct own_code own;
 };
 
 static void sweep_end(struct handle *h) {
     qrt_sweep *s = (qrt_sweep *)h;
     sweep_free(s->sweep);
-    own_script_unref(s->script);
-    own_machine_unref(s->machine);
+    own_code_release(s->own);
 }
 
 static qrt_status make(qrt_sweep **out, const qrt_script *script, const qrt_machine *machine, const char *spec_json) {
     struct error e = {0};
     if (!out || !spec_json) return last_error_null("out and spec_json");
     *out = NULL;
-    struct own_script *own = script ? own_script_new(script, &e) : NULL;
-    struct own_machine *m = machine ? own_machine_new(machine, NULL, &e) : NULL;
-    struct sweep *s =
-        e.status ? NULL : sweep_new(bytes_text(spec_json), own_script_protocol(own), own_machine_class(m), &e);
+    struct own_code own = own_code_new(script, machine, &e);
+    struct sweep *s = e.status ? NULL
+                               : sweep_new(bytes_text(spec_json), own_script_protocol(own.script),
+                                           own_machine_class(own.machine), &e);
     if (!s) {
-        own_script_unref(own);
-        own_machine_unref(m);
+        own_code_release(own);
         return last_error_set(&e);
     }
     *out = handle_new(sizeof **out, HANDLE_SWEEP, sweep_end);
     (*out)->sweep = s;
-    (*out)->script = own;
-    (*out)->machine = m;
+    (*out)->own = own;
     return QRT_OK;
 }
 
@@ -69,8 +65,7 @@ QRT_API qrt_status qrt_sweep_next(qrt_sweep *s, qrt_cluster **out) {
     struct cluster *c = sweep_next(s->sweep, &row, &e);
     if (e.status) s->handle.error = e;
     if (c) {
-        *out = abi_cluster_wrap(c, own_machine_ref(s->machine));
-        (*out)->script = own_script_ref(s->script);
+        *out = abi_cluster_wrap(c, own_code_share(s->own));
         (*out)->row = row;
     }
     return handle_leave(&s->handle, e.status);

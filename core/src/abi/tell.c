@@ -24,7 +24,7 @@ static void ignore_state(void *rerun, uint64_t number, uint16_t node, const stru
  * because that code must not be called here. */
 static void hear_again(const qrt_cluster *c, struct rerun *rerun, uint64_t first) {
     const struct runtime_class *class = c->cluster->class;
-    struct sim_rerun *r = c->script || c->machine ? NULL : class->rerun(c->cluster->runtime);
+    struct sim_rerun *r = c->own.script || c->own.machine ? NULL : class->rerun(c->cluster->runtime);
     struct onlooker o = {.context = rerun,
                          .from = first,
                          .to = rerun->trace->count,

@@ -39,8 +39,7 @@ struct qrt_trace {
     struct sim_rerun *rerun; /* to repeat the run; NULL: it cannot be repeated */
     bool callable;           /* a rerun is safe: there is no user code, or it lives as long as the trace */
     char *folder, *bug;      /* of a capture, whose replay serves as the rerun */
-    struct own_machine *machine;
-    struct own_script *script;
+    struct own_code own;
 };
 
 /* All columns are one block, those of 8 bytes first, so that each is aligned. */
@@ -104,8 +103,7 @@ static void trace_end(struct handle *h) {
     if (t->rerun) t->class->forget_rerun(t->rerun);
     free(t->folder);
     free(t->bug);
-    own_machine_unref(t->machine);
-    own_script_unref(t->script);
+    own_code_release(t->own);
 }
 
 static bool is_built_in(const struct cluster *c) {
@@ -176,8 +174,7 @@ QRT_API qrt_status qrt_cluster_trace(qrt_cluster *c, qrt_trace **out) {
     specified_look(c->cluster);
     *out = trace_snapshot(cluster_trace(c->cluster), c->cluster, UINT64_MAX);
     (*out)->run.values = (*out)->proposed = cluster_proposed(c->cluster);
-    (*out)->machine = own_machine_ref(c->machine);
-    (*out)->script = own_script_ref(c->script);
+    (*out)->own = own_code_share(c->own);
     return handle_leave(&c->handle, QRT_OK);
 }
 
@@ -527,7 +524,7 @@ static qrt_status prepare_play(qrt_trace *t, struct view_play *play) {
     qrt_status s = play_page(t->run.nodes, &play->page, &t->handle.error);
     if (s) return s;
     buffer_clear(&t->touches);
-    if (t->machine || t->script)
+    if (t->own.machine || t->own.script)
         error_set(&why, QRT_EUNSUPPORTED, "its nodes run code of your own");
     else if (t->folder || !t->class || !t->class->calls)
         error_set(&why, QRT_EUNSUPPORTED, "its cluster was live, and only simulated ones can be repeated there");
