@@ -13,7 +13,7 @@
 
 #include "base/random.h"
 #include "base/stopwatch.h"
-#include "check/linear/linear.h"
+#include "check/histories/judge.h"
 #include "support/data.h"
 
 /* One check from beginning to end, in slices of slice_ns. The caller frees it. */

@@ -5,7 +5,7 @@
 #include <string.h>
 
 #include "base/synonyms.h"
-#include "check/transactions/transactions.h"
+#include "check/histories/judge.h"
 #include "cluster/calls.h"
 #include "cluster/rpc.h"
 #include "cluster/specified.h"

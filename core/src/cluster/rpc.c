@@ -43,7 +43,7 @@ void rpc_warning(const struct protocol *p, const struct rpc_options *o) {
 
 const char *rpc_property(const struct rpc_options *o) {
     const char *model = workload_row(o->workload)->model;
-    return !model || history_model_is_linear(model) ? "linearizability" : model;
+    return !model || linear_model_find(model) ? "linearizability" : model;
 }
 
 /* ---- verdicts ---- */

@@ -65,4 +65,4 @@ qrt_status history_judge(const struct history *h, const struct model_choice *cho
 void judgement_free(struct judgement *j); /* leaves it zeroed */
 
 bool history_model_is_workload(const char *name);
-bool history_model_is_linear(const char *name); /* whether it is judged by a search for an order */
+enum linear_model linear_model_find(const char *name); /* 0: no search for an order judges that model */

@@ -94,9 +94,9 @@ bool history_model_is_workload(const char *name) {
     return m && m->traits & WORKLOAD;
 }
 
-bool history_model_is_linear(const char *name) {
+enum linear_model linear_model_find(const char *name) {
     const struct history_model *m = model_named(name);
-    return m && m->linear;
+    return m ? m->linear : 0;
 }
 
 qrt_status model_missing(const char *name, struct error *e) {

@@ -72,14 +72,6 @@ const char *linear_model_name(enum linear_model model) {
     return model >= LINEAR_CAS_REGISTER && model <= LINEAR_LOCK ? model_names[model] : NULL;
 }
 
-enum linear_model linear_model_find(const char *name) {
-    if (strcmp(name, "register") == 0) return LINEAR_CAS_REGISTER; /* as knossos calls them */
-    if (strcmp(name, "mutex") == 0) return LINEAR_LOCK;
-    for (enum linear_model m = LINEAR_CAS_REGISTER; m <= LINEAR_LOCK; m++)
-        if (strcmp(name, model_names[m]) == 0) return m;
-    return 0;
-}
-
 /* By key; the key 7 is another than "7". */
 static int key_order(const struct history_operation *a, const struct history_operation *b) {
     int order = bytes_compare(a->key, b->key);

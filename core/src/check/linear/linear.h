@@ -60,5 +60,4 @@ void linear_free(struct linear *l);
 void linear_name(const struct history *h, size_t number, struct buffer *out);
 /* Whether a counter can have this value. */
 bool linear_is_count(struct bytes text);
-enum linear_model linear_model_find(const char *name); /* "cas-register", "append-kv", ...; 0 for none */
 const char *linear_model_name(enum linear_model model);
