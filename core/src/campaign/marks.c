@@ -7,25 +7,16 @@
 #include "cluster/json/values.h"
 #include "protocol/shared/models.h"
 
-static double number_at(const json_t *object, const char *name) {
-    return json_number_value(json_object_get(object, name));
-}
-
-static const char *name_at(const json_t *object, const char *name) {
-    const char *text = json_string_value(json_object_get(object, name));
-    return text ? text : "";
-}
-
 void marks_add_up(json_t *grade) {
     double points = 0, of = 0;
     size_t i;
     json_t *row;
     json_array_foreach(json_object_get(grade, "properties"), i, row) {
-        points += number_at(row, "points");
-        of += number_at(row, "of");
+        points += real_at(row, "points");
+        of += real_at(row, "of");
     }
-    json_object_set_new(grade, "points", json_real(points));
-    json_object_set_new(grade, "of", json_real(of));
+    put_real(grade, "points", points);
+    put_real(grade, "of", of);
 }
 
 /* ---- one total ---- */
@@ -34,13 +25,13 @@ static json_t *row_named(const json_t *grade, const char *name) {
     size_t i;
     json_t *row;
     json_array_foreach(json_object_get(grade, "properties"), i,
-                       row) if (!strcmp(name_at(row, "name"), name)) return row;
+                       row) if (!strcmp(text_at(row, "name"), name)) return row;
     return NULL;
 }
 
 /* A row without points is listed only where it is violated. Elsewhere it has held, if seeds ran. */
 static json_t *row_lacking(const json_t *grade, const char *name, double of) {
-    bool ran = number_at(grade, "events") > 0, held = ran && of <= 0;
+    bool ran = real_at(grade, "events") > 0, held = ran && of <= 0;
     const char *text = held ? "" : ran ? "it is not judged" : "nothing has run";
     return json_pack("{s:s, s:s, s:f, s:f, s:i, s:i, s:n, s:s, s:i, s:s}", "name", name, "verdict",
                      held ? "ok" : "unknown", "points", 0.0, "of", of, "held", 0, "seeds", 0, "first", "text", text,
@@ -67,9 +58,8 @@ qrt_status marks_level(struct bytes text, struct buffer *out, struct error *e) {
     }
     json_t *worth = json_object();
     json_array_foreach(grades, i, grade) json_array_foreach(json_object_get(grade, "properties"), k, row) {
-        const char *name = name_at(row, "name");
-        if (number_at(row, "of") >= number_at(worth, name))
-            json_object_set_new(worth, name, json_real(number_at(row, "of")));
+        const char *name = text_at(row, "name");
+        if (real_at(row, "of") >= real_at(worth, name)) put_real(worth, name, real_at(row, "of"));
     }
     json_array_foreach(grades, i, grade) level(grade, worth);
     json_decref(worth);
@@ -111,8 +101,8 @@ json_t *marks_excluded(const struct protocol *own) {
 }
 
 void marks_why_stopped(const json_t *stopped, char *out, size_t size) {
-    const char *why = name_at(stopped, "why"), *what = name_at(stopped, "what"), *where = name_at(stopped, "where");
-    double limit = number_at(stopped, "limit");
+    const char *why = text_at(stopped, "why"), *what = text_at(stopped, "what"), *where = text_at(stopped, "where");
+    double limit = real_at(stopped, "limit");
     size_t used;
     if (!strcmp(why, "time") || !strcmp(why, "run"))
         used = text_format(out, size, "time limit: its code took more than %.3g s of processor time%s", limit,

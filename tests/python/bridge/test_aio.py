@@ -289,6 +289,34 @@ def test_what_is_not_a_cluster():
     awaited(work())
 
 
+@pytest.mark.parametrize("name", ["replay", "shrink", "grade"])
+@pytest.mark.parametrize("module", [q, q.aio], ids=["plain", "awaited"])
+def test_both_forms_take_a_specification(module, name):
+    """A claim that is given as a keyword is judged, and a misspelt keyword is refused."""
+
+    def never(nodes):
+        return False
+
+    def call(**claims):
+        if name == "grade":
+            given, claims = Quiet, {"seeds": 1, "events": 100, **claims}
+        else:
+            given = q.campaign(Quiet, 1, events=100, invariants=[never]).violations[0].run
+        result = getattr(module, name)(given, **claims)
+        return result if module is q else awaited(result)
+
+    assert name in module.__all__
+    result = call(invariants=[never])
+    if name == "grade":
+        assert [row.held for row in result.properties if row.name == "never"] == [False]
+    elif name == "shrink":
+        assert result["shrunk"]["kept"] == "never"
+    else:
+        assert result.check().verdicts["never"] == "violated"
+    with pytest.raises(q.UsageError, match="invariantz"):
+        call(invariantz=1)
+
+
 def test_a_soak(tmp_path: Path) -> None:
     """Other tasks go on while a soak is awaited. A cancelled soak leaves no process."""
 

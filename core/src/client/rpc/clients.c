@@ -156,7 +156,7 @@ static void begin(struct rpc_clients *w, const struct rpc_io *io, struct rpc_cli
     c->resend = w->options->resend_after && !pinned ? io->now + w->options->resend_after : NEVER;
     if (c->votes) memset(c->votes, 0, (w->nodes + 1u) * sizeof *c->votes);
     if (t->function) record(w, io, c, t, body);
-    json_object_set_new(body, "msg_id", json_integer((json_int_t)++c->number));
+    put_int(body, "msg_id", ++c->number);
     if (w->protocol->user->serves == RPC_CLASS)
         json_object_set_new(body, "client", rpc_numbered("c", id_of(w, c) - QRT_CLIENT));
     buffer_clear(&c->request);
@@ -191,7 +191,7 @@ static void assign(struct rpc_clients *w, struct rpc_client *c, const json_t *ke
     size_t i;
     json_array_foreach(keys, i, key) {
         json_int_t offset = json_integer_value(json_object_get(before, json_string_value(key)));
-        json_object_set_new(offsets, json_string_value(key), json_integer(offset));
+        put_int(offsets, json_string_value(key), offset);
     }
     buffer_clear(&c->offsets);
     rpc_print(offsets, &c->offsets);
@@ -208,7 +208,7 @@ static json_t *consume(struct rpc_client *c, const json_t *messages) {
         json_int_t offset = json_integer_value(json_array_get(pair, 0));
         if (offset < json_integer_value(next) || offset == INT64_MAX) continue;
         json_integer_set(next, offset + 1);
-        json_object_set_new(highest, key, json_integer(offset));
+        put_int(highest, key, offset);
     }
     buffer_clear(&c->offsets);
     rpc_print(offsets, &c->offsets);

@@ -166,10 +166,10 @@ static void add_moves(json_t *root, struct spread *s, int by) {
     json_t *moves = json_array();
     int unserved = 0;
     for (uint16_t i = 0; i < KEY_SLOTS; i++) unserved += !s->group[i];
-    json_object_set_new(root, "unserved", json_integer(unserved));
-    json_object_set_new(root, "before", json_real(excess(s, by)));
+    put_int(root, "unserved", unserved);
+    put_real(root, "before", excess(s, by));
     for (json_t *move; !unserved && (move = next_move(s, by));) json_array_append_new(moves, move);
-    json_object_set_new(root, "after", json_real(excess(s, by)));
+    put_real(root, "after", excess(s, by));
     json_object_set_new(root, "moves", moves);
 }
 

@@ -8,20 +8,20 @@
 #include "protocol/specification.h"
 
 void add_evidence(json_t *property, struct evidence e) {
-    json_object_set_new(property, "judged", json_integer((json_int_t)e.judged));
-    json_object_set_new(property, "evidence", json_string(evidence_words(e).text));
+    put_int(property, "judged", e.judged);
+    put_text(property, "evidence", evidence_words(e).text);
 }
 
 json_t *left_out_value(const struct cluster *c) {
     json_t *all = json_object();
     const char *name, *why;
     for (size_t i = 0; c && c->checkers && (name = checkers_left_out(c->checkers, i, &why)); i++)
-        json_object_set_new(all, name, json_string(why));
+        put_text(all, name, why);
     if (c && c->config.machine == &c->machine && cluster_promises_linearizability(c))
-        json_object_set_new(all, "linearizability", json_string("there is no model of your own state machine"));
+        put_text(all, "linearizability", "there is no model of your own state machine");
     if (c && c->checkers && c->config.protocol->log && c->config.protocol->log->judged_as &&
         !cluster_promises_linearizability(c))
-        json_object_set_new(all, "linearizability", json_string("this mode may lose answered writes, by design"));
+        put_text(all, "linearizability", "this mode may lose answered writes, by design");
     const struct specification *s = c && c->checkers && c->config.options.runtime == RUNTIME_LIVE
                                         ? protocol_specification(c->config.protocol)
                                         : NULL;

@@ -86,7 +86,7 @@ static json_t *entry_value(struct cluster *c, uint64_t index, uint64_t term, uin
         json_pack("{s:I, s:I, s:s}", "index", (json_int_t)index, "term", (json_int_t)term, "kind", kinds[row].name);
     if (known && command_decode(data, &command)) {
         say_command(&command, &says);
-        json_object_set_new(v, "operation", json_string(command_name(command.operation)));
+        put_text(v, "operation", command_name(command.operation));
         json_object_set_new(v, "key", text_value(command.key));
         json_object_set_new(v, "value", text_value(command.value));
     } else {
@@ -127,7 +127,7 @@ const char *report_log(struct cluster *c, uint16_t node, uint64_t first, uint64_
     reader_take(&r, ends, sizeof ends);
     while (next_entry(&r, &one)) {
         json_t *v = entry_value(c, one.index, one.term, one.kind, one.data);
-        json_object_set_new(v, "committed", json_boolean(c->config.protocol->values || one.index <= ends[0]));
+        put_bool(v, "committed", c->config.protocol->values || one.index <= ends[0]);
         json_array_append_new(entries, v);
     }
     buffer_free(&answer);

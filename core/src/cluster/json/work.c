@@ -35,7 +35,7 @@ void add_busy(struct cluster *c, uint16_t place, json_t *node) {
     if (!is_costly(c)) return;
     shares(c, place, of);
     json_t *busy = json_object();
-    for (size_t i = 0; i < RESOURCES; i++) json_object_set_new(busy, resources[i], json_real(of[i]));
+    for (size_t i = 0; i < RESOURCES; i++) put_real(busy, resources[i], of[i]);
     json_object_set_new(node, "busy", busy);
 }
 
@@ -67,5 +67,5 @@ void add_rates(struct cluster *c, json_t *report) {
     bool any = seconds > 0;
     json_object_set_new(report, "goodput", any ? json_real((double)t->outcomes[HISTORY_OK] / seconds) : json_null());
     json_object_set_new(report, "throughput", any ? json_real((double)h->answers / seconds) : json_null());
-    json_object_set_new(report, "resent", json_integer((json_int_t)h->resent));
+    put_int(report, "resent", h->resent);
 }

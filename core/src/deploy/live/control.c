@@ -53,13 +53,13 @@ static void ask_status(struct question *q) {
     members_show(q->live, &v);
     injected_show(q->live, &v);
     members_answer(q->live, q->asked, q->answer);
-    json_object_set_new(q->answer, "version", json_string(version_text()));
-    json_object_set_new(q->answer, "cluster", json_string(deploy_of(q->live)->config->cluster));
+    put_text(q->answer, "version", version_text());
+    put_text(q->answer, "cluster", deploy_of(q->live)->config->cluster);
     json_object_set_new(q->answer, "node", view_write(&v, live_there(q->live)));
 }
 
 static void add_field(void *fields, const char *name, const char *value) {
-    json_object_set_new(fields, name, words_value(value));
+    put_text(fields, name, value);
 }
 
 static void ask_inspect(struct question *q) {
@@ -75,8 +75,8 @@ static void ask_holds(struct question *q) {
     (void)!text_parse_hex(bytes_text(asked ? asked : ""), &question); /* a bad question fails below */
     qrt_status s = live_class.holds(q->live, deploy_of(q->live)->self, bytes_of(question.data, question.size), &held);
     text_print_hex(&digits, bytes_of(held.data, held.size));
-    json_object_set_new(q->answer, "outcome", json_integer(s));
-    json_object_set_new(q->answer, "held", json_string(buffer_text(&digits)));
+    put_int(q->answer, "outcome", s);
+    put_text(q->answer, "held", buffer_text(&digits));
     buffer_free(&question);
     buffer_free(&held);
     buffer_free(&digits);
@@ -135,7 +135,7 @@ static void ask_fault(struct question *q) {
 
 static void ask_members(struct question *q) {
     const struct deploy_config *c = deploy_of(q->live)->config;
-    json_object_set_new(q->answer, "leader", json_integer(c->nodes[q->live->hosting->leader(q->live)].node));
+    put_int(q->answer, "leader", c->nodes[q->live->hosting->leader(q->live)].node);
     json_object_set_new(q->answer, "roster", roster_write(deploy_of(q->live)->config));
 }
 
@@ -193,8 +193,8 @@ void deploy_serve(struct live *l, struct request *r) {
     q.answer = json_object();
     answer(&q);
     json_object_set(q.answer, "number", json_object_get(q.asked, "number"));
-    json_object_set_new(q.answer, "status", json_integer(q.error.status));
-    if (q.error.status) json_object_set_new(q.answer, "error", words_value(q.error.text));
+    put_int(q.answer, "status", q.error.status);
+    if (q.error.status) put_text(q.answer, "error", q.error.text);
     deploy_reply_to(l, r, q.answer);
     json_decref(q.answer);
     json_decref(q.asked);
