@@ -294,14 +294,20 @@ def test_what_is_not_a_cluster():
 def test_both_forms_take_a_specification(module, name):
     """A claim that is given as a keyword is judged, and a misspelt keyword is refused."""
 
+    class Idle(q.Node):
+        judged_by = ""
+
     def never(nodes):
         return False
 
     def call(**claims):
         if name == "grade":
-            given, claims = Quiet, {"seeds": 1, "events": 100, **claims}
+            given, claims = Idle, {"seeds": 1, "events": 100, **claims}
         else:
-            given = q.campaign(Quiet, 1, events=100, invariants=[never]).violations[0].run
+            given = q.campaign(Idle, 1, events=100, invariants=[never]).violations[0].run
+            claims["protocol"] = Idle
+        if name == "shrink":
+            claims["seconds"] = "1ms"  # any run will do
         result = getattr(module, name)(given, **claims)
         return result if module is q else awaited(result)
 
