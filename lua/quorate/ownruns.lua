@@ -5,6 +5,7 @@ local cluster = require "quorate.cluster"
 local core = require "quorate.core"
 local machine = require "quorate.machine"
 local node = require "quorate.node"
+local specification = require "quorate.specification"
 
 -- A finished run, as properties see it: first with faults, then healed with a demand for progress, then drained.
 
@@ -63,15 +64,16 @@ end
 arguments.guard(Run)
 
 --- The violation that a property reports: by an error, false, a text, or nil with a message. nil: it holds.
-local function judge(property, run)
-   local done, answer, message = pcall(property, run)
-   if done and not answer and type(message) == "string" then
+local function judge(name, property, run)
+   local done, answer, message = xpcall(property, specification.caught, run)
+   if not done then
+      return answer.meant and answer.text or ("%s() raised %s"):format(name, answer.text)
+   elseif not answer and type(message) == "string" then
       return message
-   end
-   if done and (answer == nil or answer == true) then
+   elseif answer == nil or answer == true then
       return nil
    end
-   return done and answer == false and "it does not hold" or tostring(answer)
+   return answer and tostring(answer) or "it does not hold"
 end
 
 local ownruns = {}
@@ -162,7 +164,7 @@ function Runs:finish(made)
          arguments.need(judged ~= property, "%s is judged already: give the property of your own another name",
             property)
       end
-      made:_judge(property, judge(self.functions[property], run))
+      made:_judge(property, judge(property, self.functions[property], run))
    end
    if asked["no-sharing"] then
       local text = "nodes share variables: keep what a node knows in self.state"

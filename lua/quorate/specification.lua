@@ -66,8 +66,8 @@ local function asserts(f)
    return debug.getinfo(f, "S").what == "C" or string.dump(f, true):find("assert", 1, true) ~= nil
 end
 
---- Tells an assertion, which says that a claim is false, from a mistake in its function.
-local function caught(why)
+--- For xpcall. Tells an assertion, which says that a claim is false, from a mistake in its function.
+function specification.caught(why)
    local raiser = debug.getinfo(2, "f").func
    return { text = tostring(why), meant = raiser == assert or raiser == error }
 end
@@ -130,9 +130,11 @@ end
 
 --- Why a claim is false, or nil; and whether the function itself is wrong.
 local function call(claim, nodes)
-   local done, answer, message = xpcall(claim.call, caught, nodes)
-   if not done then -- `eventually` need not make sense in every state. If the error stays, it is the reason.
-      return answer.text, not answer.meant and claim.kind ~= "eventually"
+   local done, answer, message = xpcall(claim.call, specification.caught, nodes)
+   if not done and answer.meant then
+      return answer.text
+   elseif not done then -- `eventually` need not make sense in every state. If the error stays, it is the reason.
+      return ("%s() raised %s"):format(claim.name, answer.text), claim.kind ~= "eventually"
    elseif type(answer) == "string" or (not answer and type(message) == "string") then
       return answer or message
    elseif claim.kind == "invariants" then
@@ -163,7 +165,7 @@ function Specification:judge(number, nodes)
          error(("%s() changes n%d, but may only read the nodes (%s)"):format(claim.name, id, place_of(claim.call)), 0)
       end
    end
-   return failed and error(("%s() raised %s"):format(claim.name, why), 0) or why
+   return failed and error(why, 0) or why
 end
 
 return specification

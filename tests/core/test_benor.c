@@ -259,7 +259,7 @@ static void test_benor_campaign_is_clean(void **unused) {
         struct runner *r = runner_new(&spec, false, &e);
         if (!r) fail_msg("%s", e.text);
         runner_step(r, 0);
-        if (r->result.verdict != RUN_OK) fail_msg("seed %llu: %s", (unsigned long long)seed, r->result.text);
+        if (r->result.verdict != RUN_OK) fail_msg("seed %llu: %s", (unsigned long long)seed, result_text(&r->result));
         runner_free(r);
     }
 }

@@ -20,7 +20,8 @@ static struct run_result run_of(struct run_spec *spec) {
     struct runner *r = runner_new(spec, false, &e);
     if (!r) fail_msg("%s", e.text);
     runner_step(r, 0);
-    struct run_result result = r->result;
+    struct run_result result = {0};
+    result_copy(&result, &r->result);
     runner_free(r);
     return result;
 }
@@ -97,7 +98,8 @@ static void test_campaign_machines_give_out_where_that_is_heeded(void **unused) 
         spec_draw(&spec, &request, seed);
         for (size_t i = 0; i < spec.plan.count; i++) drawn |= 1u << spec.plan.directives[i].verb;
         struct run_result result = run_of(&spec);
-        if (result.verdict != RUN_OK) fail_msg("seed %d: %s", (int)seed, result.text);
+        if (result.verdict != RUN_OK) fail_msg("seed %d: %s", (int)seed, result_text(&result));
+        result_free(&result);
     }
     assert_int_equal(drawn >> FAULT_LEAK & 7, 7);
     json_decref(options);
@@ -120,15 +122,11 @@ static void test_campaign_a_run_file_replays_to_the_same_hash(void **unused) {
         if (a.hash != b.hash || a.events != b.events)
             fail_msg("seed %d: the run hashes to %016llx, its file to %016llx", (int)seed, (unsigned long long)a.hash,
                      (unsigned long long)b.hash);
+        result_free(&a);
+        result_free(&b);
         buffer_free(&once);
         buffer_free(&twice);
     }
-}
-
-static bool fired(const struct run_result *r, const char *property) {
-    for (size_t i = 0; i < r->property_count; i++)
-        if (!strcmp(r->properties[i], property)) return r->violated >> i & 1;
-    return false;
 }
 
 /* The first seed that the property catches; its file must replay to the same violation. */
@@ -141,16 +139,21 @@ static void expect_caught(const char *bug, const char *property, uint64_t seeds)
         spec_draw(&spec, &request, seed);
         print_spec(&spec, 0, &file);
         struct run_result a = run_of(&spec);
-        if (!fired(&a, property)) {
+        if (!verdicts_violate(&a.verdicts, property)) {
+            result_free(&a);
             buffer_free(&file);
             continue;
         }
         if (spec_parse(&again, bytes_of(file.data, file.size), &e)) fail_msg("%s, seed %d: %s", bug, (int)seed, e.text);
         struct run_result b = run_of(&again);
         assert_int_equal(a.verdict, RUN_VIOLATED);
-        assert_true(a.hash == b.hash && a.violated == b.violated && a.violated_at == b.violated_at);
-        assert_string_equal(a.text, b.text);
-        assert_true(strlen(a.text) > 10);
+        assert_true(a.hash == b.hash && a.verdicts.count == b.verdicts.count && result_time(&a) == result_time(&b));
+        for (size_t i = 0; i < a.verdicts.count; i++)
+            assert_int_equal(a.verdicts.all[i].verdict, b.verdicts.all[i].verdict);
+        assert_string_equal(result_text(&a), result_text(&b));
+        assert_true(strlen(result_text(&a)) > 10);
+        result_free(&a);
+        result_free(&b);
         print_message("    %s: caught by %s at seed %d\n", bug, property, (int)seed);
         buffer_free(&file);
         return;

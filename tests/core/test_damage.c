@@ -105,7 +105,7 @@ static void test_damage_with_amnesia_is_caught(void **unused) {
                " {\"every\": 0.7, \"do\": \"crash\", \"node\": \"leader\", \"for\": 0.2}]");
         scenario_run(c, 3 * SECOND);
         assert_int_equal(cluster_check(c, 10, (size_t)256 << 20, 0, &e), QRT_OK);
-        caught += c->verdict == VERDICT_VIOLATED && strstr((const char *)c->report.data, "durability");
+        caught += cluster_verdict(c) == VERDICT_VIOLATED && strstr((const char *)c->report.data, "durability");
         cluster_free(c);
     }
     assert_true(caught > CAMPAIGNS_SEEDS(10));

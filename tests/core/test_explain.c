@@ -16,7 +16,6 @@
 #include "support/sanitized.h"
 
 #define SEEDS 200
-#define EXPLANATIONS 32
 
 static struct runner *run_of(const char *protocol, const char *bug, uint64_t seed, bool keep) {
     struct draw_request request = {protocol_find(protocol), 0, bug, NULL, 10000, false, false};
@@ -29,31 +28,24 @@ static struct runner *run_of(const char *protocol, const char *bug, uint64_t see
     return r;
 }
 
-static bool violates(const struct runner *r, const char *property) {
-    for (size_t i = 0; i < r->result.property_count; i++)
-        if (r->result.violated >> i & 1 && !strcmp(r->result.properties[i], property)) return true;
-    return false;
-}
-
 /* Runs the first seed that violates that property, with its trace. The caller frees it. */
 static struct runner *violating_run(const char *protocol, const char *bug, const char *property, uint64_t *seed) {
     for (*seed = 1; *seed <= SEEDS; ++*seed) {
         struct runner *r = run_of(protocol, bug, *seed, false);
-        bool found = violates(r, property);
+        bool found = verdicts_violate(&r->result.verdicts, property);
         runner_free(r);
         if (found) return run_of(protocol, bug, *seed, true);
     }
     return NULL;
 }
 
-static const struct explanation *explain(struct runner *r, const char *property, struct explanation *list) {
+static const struct explanation *explain(struct runner *r, const char *property, struct explanation *found) {
     struct error e = {0};
     assert_int_equal(cluster_check(r->cluster, 10, 0, 0, &e), QRT_OK);
-    size_t count = cluster_explain(r->cluster, list, EXPLANATIONS);
-    for (size_t i = 0; i < count; i++)
-        if (!strcmp(list[i].property, property)) return &list[i];
-    fail_msg("%s is not explained", property);
-    return NULL;
+    const struct property *p = verdicts_find(cluster_verdicts(r->cluster), property);
+    if (!p || p->verdict != VERDICT_VIOLATED) fail_msg("%s is not violated", property);
+    cluster_explain(r->cluster, cluster_trace(r->cluster), p, found);
+    return found;
 }
 
 struct expected {
@@ -161,10 +153,10 @@ static void test_every_mistake_has_its_pair(void **state) {
         const struct expected *m = &mistakes[i];
         const char *property = known_for(m->protocol, m->bug);
         uint64_t seed;
-        struct explanation list[EXPLANATIONS];
+        struct explanation found;
         struct runner *r = violating_run(m->protocol, m->bug, property, &seed);
         if (!r) fail_msg("%s: no seed of %d violates %s", m->bug, SEEDS, property);
-        const struct explanation *x = explain(r, property, list);
+        const struct explanation *x = explain(r, property, &found);
         const struct trace *t = r->cluster->class->trace(r->cluster->runtime);
         assert_true(lines_of(x, &text) <= 10);
         print_message("    %s %s, seed %d\n%s\n", m->protocol, m->bug, (int)seed, buffer_text(&text));
@@ -188,7 +180,7 @@ static void test_the_act_that_mattered_is_found(void **state) {
         uint64_t seed;
         struct runner *r = violating_run(m->protocol, m->bug, property, &seed);
         assert_non_null(r);
-        struct culprit *c = culprit_new(&r->spec, property);
+        struct culprit *c = culprit_new(&r->spec, verdicts_find(&r->result.verdicts, property));
         assert_true(culprit_step(c, 0));
         const struct explain_point *act = &culprit_found(c)->point;
         assert_true(act->number < run_events_until(r, property));
@@ -201,11 +193,11 @@ static void test_the_act_that_mattered_is_found(void **state) {
 
 static void test_a_sound_run_has_nothing_to_explain(void **state) {
     (void)state;
-    struct explanation list[EXPLANATIONS];
     struct error e = {0};
     struct runner *r = run_of("raft", "", 1, true);
     assert_int_equal(cluster_check(r->cluster, 10, 0, 0, &e), QRT_OK);
-    assert_int_equal(cluster_explain(r->cluster, list, EXPLANATIONS), 0);
+    assert_null(verdicts_first(cluster_verdicts(r->cluster)));
+    assert_null(r->cluster->judged.unordered.property);
     runner_free(r);
 }
 

@@ -14,8 +14,8 @@
 #include "base/hash.h"
 #include "base/text.h"
 #include "explore/explore.h"
+#include "explore/findings.h"
 #include "explore/search.h"
-#include "explore/verdicts.h"
 
 static json_t *found(const char *spec) {
     struct buffer report = {0};
@@ -167,18 +167,18 @@ static void test_a_run_that_cannot_be_judged_is_no_verdict(void **state) {
     (void)state;
     const qrt_event proposal = {.node = 1, .kind = QRT_KIND_PROPOSE, .value = 7};
     struct judges j;
-    struct verdicts v;
+    struct verdicts v = {0};
+    json_t *report = json_object();
     judges_init(&j, &(struct check_config){
                         .members = (uint16_t[]){1}, .member_count = 1, .memory = 1, .judged_by = "consensus"});
     judges_enter(&j, 0, &proposal, 0);
-    verdicts_init(&v, true);
-    verdicts_add_checkers(&v, &j, 0);
-    assert_true(v.unknown);
-    assert_string_equal(text(v.properties, "agreement"), "unknown");
-    assert_non_null(strstr(text(v.evidence, "agreement"), "memory"));
-    json_decref(v.properties);
-    json_decref(v.evidence);
-    json_decref(v.judged);
+    findings_of_checkers(&v, &j, 0);
+    findings_report(&v, report);
+    assert_int_equal(verdicts_worst(&v), VERDICT_UNKNOWN);
+    assert_string_equal(text(json_object_get(report, "properties"), "agreement"), "unknown");
+    assert_non_null(strstr(text(json_object_get(report, "evidence"), "agreement"), "memory"));
+    json_decref(report);
+    verdicts_free(&v);
     judges_free(&j);
 }
 

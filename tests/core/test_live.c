@@ -97,8 +97,8 @@ static void check_is_ok(struct cluster *c) {
     const struct property *p = checkers_properties(c->checkers, &count);
     for (size_t i = 0; i < count; i++)
         if (p[i].verdict != VERDICT_OK) fprintf(stderr, "%s: %s\n", p[i].name, p[i].text);
-    if (c->verdict != VERDICT_OK) fprintf(stderr, "%s\n", buffer_text(&c->report));
-    assert_int_equal(c->verdict, VERDICT_OK);
+    if (cluster_verdict(c) != VERDICT_OK) fprintf(stderr, "%s\n", buffer_text(&c->report));
+    assert_int_equal(cluster_verdict(c), VERDICT_OK);
 }
 
 /* A crash ends the proposals that wait at the node, at once and as unknown. Here the node is a cut-off leader, so
@@ -544,7 +544,7 @@ static void play(const char *runtime, struct outcome *o) {
     load(c, 4, 200);
     wait_for(c, "idle");
     while (cluster_check(c, 20, 0, 20000000, &e) == QRT_MORE) continue;
-    o->verdict = c->verdict;
+    o->verdict = cluster_verdict(c);
     size_t count, used = 0;
     const struct property *p = checkers_properties(c->checkers, &count);
     for (size_t i = 0; i < count; i++)

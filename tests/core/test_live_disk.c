@@ -137,7 +137,7 @@ static void restart(struct cluster *c, uint16_t node) {
 static void free_checked(struct cluster *c) {
     struct error e = {0};
     while (cluster_check(c, 20, 0, 20000000, &e) == QRT_MORE) continue;
-    if (c->verdict != VERDICT_OK) fail_msg("%s", buffer_text(&c->report));
+    if (cluster_verdict(c) != VERDICT_OK) fail_msg("%s", buffer_text(&c->report));
     cluster_free(c);
 }
 

@@ -58,7 +58,7 @@ static void loads(const char *transport, const char *disk, uint32_t count) {
     c->class->counts(c->runtime, &counts);
     assert_int_equal(counts.dropped, 0);
     while (cluster_check(c, 20, 0, 20000000, &e) == QRT_MORE) continue;
-    assert_int_equal(c->verdict, VERDICT_OK);
+    assert_int_equal(cluster_verdict(c), VERDICT_OK);
     cluster_free(c);
 }
 

@@ -71,7 +71,7 @@ static void grow_and_shrink(const char *transport) {
     cluster_load_stop(c);
     run_until(c, "idle");
     while (cluster_check(c, 20, 0, SECOND / 50, &e) == QRT_MORE) continue;
-    if (c->verdict != VERDICT_OK) fail_msg("%s", buffer_text(&c->report));
+    if (cluster_verdict(c) != VERDICT_OK) fail_msg("%s", buffer_text(&c->report));
     cluster_free(c);
 }
 

@@ -47,7 +47,7 @@ static void wait_for(struct cluster *c, uint16_t node, uint64_t restarts) {
 static void finish(struct cluster *c) {
     struct error e = {0};
     while (cluster_check(c, 20, 0, SECOND / 50, &e) == QRT_MORE) continue;
-    if (c->verdict != VERDICT_OK) fail_msg("%s", buffer_text(&c->report));
+    if (cluster_verdict(c) != VERDICT_OK) fail_msg("%s", buffer_text(&c->report));
     cluster_free(c);
 }
 

@@ -340,10 +340,9 @@ static bool caught(const char *bug, uint64_t seed) {
     struct runner *r = runner_new(&spec, false, &e);
     if (!r) fail_msg("%s", e.text);
     runner_step(r, 0);
-    bool seen = false;
-    for (size_t i = 0; i < r->result.property_count; i++)
-        seen |= !strcmp(r->result.properties[i], "agreement") && (r->result.violated >> i & 1);
-    if (!*bug && r->result.verdict != RUN_OK) fail_msg("seed %llu: %s", (unsigned long long)seed, r->result.text);
+    bool seen = verdicts_violate(&r->result.verdicts, "agreement");
+    if (!*bug && r->result.verdict != RUN_OK)
+        fail_msg("seed %llu: %s", (unsigned long long)seed, result_text(&r->result));
     runner_free(r);
     return seen;
 }

@@ -72,24 +72,25 @@ static const struct protocol mock = {.name = "mock",
                                      .status = status,
                                      .user = &user};
 
-/* Runs a workload, and returns the verdicts. Counts the restarts. */
-static struct rpc_verdicts run(const char *workload, const char *nemesis, uint64_t *restarts) {
+/* Runs a workload, and returns the verdicts, which stay valid until the next call. Counts the restarts. */
+static struct verdicts run(const char *workload, const char *nemesis, uint64_t *restarts) {
     qrt_option options[] = {{"workload", workload}, {"nemesis", nemesis}, {"topology", "line"}};
     struct error e = {0};
-    struct rpc_verdicts v;
+    static struct verdicts v;
     struct runtime_counts counts;
     struct cluster *c = cluster_new_with("mock", options, 3, NULL, &(struct cluster_extras){.protocol = &mock}, &e);
     assert_string_equal(e.text, "");
     assert_int_equal(cluster_run(c, INT64_MAX, "idle", 0, &e), QRT_OK);
-    rpc_judge(c, 5, &v);
+    assert_int_equal(cluster_judge(c, (struct check_budget){5}, 0, &e), QRT_OK);
+    verdicts_free(&v);
+    verdicts_copy(&v, cluster_verdicts(c));
     c->class->counts(c->runtime, &counts);
     if (restarts) *restarts = counts.restarts;
-    json_decref(v.figures);
     cluster_free(c);
     return v;
 }
 
-static const struct isolated *property(const struct rpc_verdicts *v, const char *name) {
+static const struct property *property(const struct verdicts *v, const char *name) {
     size_t i = 0;
     while (i < v->count && strcmp(v->all[i].name, name)) i++;
     assert_true(i < v->count);
@@ -98,8 +99,8 @@ static const struct isolated *property(const struct rpc_verdicts *v, const char 
 
 static void assert_complaint(const char *workload, const char *reply, const char *says) {
     program.reply = reply;
-    struct rpc_verdicts v = run(workload, "none", NULL);
-    const struct isolated *p = property(&v, "valid-replies");
+    struct verdicts v = run(workload, "none", NULL);
+    const struct property *p = property(&v, "valid-replies");
     assert_int_equal(p->verdict, says ? VERDICT_VIOLATED : VERDICT_OK);
     if (says && !strstr(p->text, says)) fail_msg("'%s' lacks '%s'", p->text, says);
     if (says) assert_true(p->text[0] == 'n' && p->text[1] >= '0' && p->text[1] <= '2');
@@ -143,8 +144,8 @@ static void test_topology_comes_at_each_start(void **unused) {
 static void test_a_request_may_be_handed_to_a_service(void **unused) {
     (void)unused;
     program.reply = NULL;
-    struct rpc_verdicts v = run("lin-kv", "partition,loss,duplicate,reorder,skew", NULL);
-    assert_int_equal(v.count, RPC_PROPERTIES);
+    struct verdicts v = run("lin-kv", "partition,loss,duplicate,reorder,skew", NULL);
+    assert_int_equal(v.count, 5);
     for (size_t i = 0; i < v.count; i++) assert_int_equal(v.all[i].verdict, VERDICT_OK);
     assert_in_range(property(&v, "linearizability")->evidence.judged, 250,
                     350); /* five requests a second for a minute */

@@ -58,13 +58,13 @@ static int proposals_until_late(const char *value, const char *why) {
     uint64_t ticket;
     int count = 0;
     assert_int_equal(qrt_cluster_new_script(&c, &script, NULL, 0), QRT_OK);
-    own_script_time(c->script, LIMIT);
-    for (; !own_script_late(c->script) && count < 1000; count++) {
+    own_script_time(c->own.script, LIMIT);
+    for (; !own_script_late(c->own.script) && count < 1000; count++) {
         assert_int_equal(qrt_cluster_propose(c, 1, (const uint8_t *)value, strlen(value), &ticket), QRT_OK);
         assert_int_equal(qrt_cluster_run_for(c, MS, NULL), QRT_OK);
     }
-    assert_non_null(own_script_late(c->script));
-    assert_non_null(strstr(own_script_late(c->script), why));
+    assert_non_null(own_script_late(c->own.script));
+    assert_non_null(strstr(own_script_late(c->own.script), why));
     qrt_cluster_free(&c);
     return count;
 }

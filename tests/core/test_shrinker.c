@@ -57,8 +57,8 @@ static void test_shrinker_keeps_the_failure_and_drops_faults(void **state) {
         uint64_t hash = small.hash;
         struct runner *again = run_of(&small);
         assert_int_equal(again->result.verdict, RUN_VIOLATED);
-        assert_true(run_violates(&again->result, shrinker_kept(s)));
-        assert_true(run_violates(&first->result, shrinker_kept(s)));
+        assert_true(verdicts_violate(&again->result.verdicts, shrinker_kept(s)));
+        assert_true(verdicts_violate(&first->result.verdicts, shrinker_kept(s)));
         assert_true(again->result.hash == hash);
         print_message("    %s, seed %d: %zu directives, then %zu, in %u runs\n", bugs[i], (int)seed,
                       first->spec.plan.count, shrinker_directives(s), shrinker_tries(s));
@@ -90,7 +90,8 @@ static void test_shrinker_ends_at_a_plan_that_needs_all_it_has(void **state) {
         struct directive *at = spec.plan.directives + without;
         memmove(at, at + 1, (--spec.plan.count - without) * sizeof *at);
         struct runner *r = run_of(&spec);
-        assert_false(run_violates(&r->result, shrinker_kept(s)) && run_events_until(r, shrinker_kept(s)) <= events);
+        assert_false(verdicts_violate(&r->result.verdicts, shrinker_kept(s)) &&
+                     run_events_until(r, shrinker_kept(s)) <= events);
         runner_free(r);
     }
     runner_free(first);
@@ -134,7 +135,7 @@ static void test_shrinker_keeps_the_harm(void **state) {
             struct run_spec spec;
             spec_draw(&spec, &request, seed);
             struct runner *r = run_of(&spec);
-            if (run_violates(&r->result, known[i][2])) {
+            if (verdicts_violate(&r->result.verdicts, known[i][2])) {
                 struct shrinker *s = shrinker_new(r, NULL, &e);
                 assert_string_equal(shrinker_kept(s), known[i][2]);
                 uint64_t before = run_events_until(r, known[i][2]);
@@ -143,7 +144,7 @@ static void test_shrinker_keeps_the_harm(void **state) {
                 found++;
             } else if (r->result.verdict == RUN_VIOLATED) {
                 struct shrinker *s = shrinker_new(r, NULL, &e);
-                assert_string_equal(shrinker_kept(s), r->result.first);
+                assert_string_equal(shrinker_kept(s), verdicts_first(&r->result.verdicts)->name);
                 shrinker_free(s);
                 assert_null(shrinker_new(r, known[i][2], &e));
                 assert_non_null(strstr(e.text, "the run does not violate"));

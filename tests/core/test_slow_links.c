@@ -23,7 +23,8 @@ static struct run_result run_of(struct run_spec *spec) {
     struct runner *r = runner_new(spec, false, &e);
     if (!r) fail_msg("%s", e.text);
     runner_step(r, 0);
-    struct run_result result = r->result;
+    struct run_result result = {0};
+    result_copy(&result, &r->result);
     runner_free(r);
     return result;
 }
@@ -41,8 +42,11 @@ static void test_slow_links_members_catch_up(void **unused) {
             assert_int_equal(spec_parse(&read, bytes_of(file.data, file.size), &(struct error){0}), QRT_OK);
             buffer_free(&file);
             struct run_result result = run_of(&spec);
-            if (result.verdict != RUN_OK) fail_msg("%s, seed %d: %s", protocols[i], (int)seed, result.text);
-            assert_int_equal(run_of(&read).hash, result.hash);
+            if (result.verdict != RUN_OK) fail_msg("%s, seed %d: %s", protocols[i], (int)seed, result_text(&result));
+            struct run_result again = run_of(&read);
+            assert_int_equal(again.hash, result.hash);
+            result_free(&again);
+            result_free(&result);
         }
 }
 
@@ -59,7 +63,8 @@ static void test_slow_links_a_member_that_falls_behind_is_stuck(void **unused) {
     spec.workload.value_size = 8;
     struct run_result result = run_of(&spec);
     assert_int_equal(result.verdict, RUN_STUCK);
-    assert_non_null(strstr(result.text, "twice what the load needs"));
+    assert_non_null(strstr(result_text(&result), "twice what the load needs"));
+    result_free(&result);
 }
 
 int main(void) {

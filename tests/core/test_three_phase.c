@@ -172,7 +172,7 @@ static void test_three_phase_is_split_by_a_partition(void **unused) {
         scenario_fault(c, "{\"do\": \"partition\", \"groups\": [[1, 2, 3], [4, 5]]}");
         scenario_run(c, 3 * SECOND);
         assert_int_equal(cluster_check(c, 10, (size_t)256 << 20, 0, &e), QRT_OK);
-        assert_int_equal(c->verdict, i ? VERDICT_VIOLATED : VERDICT_OK);
+        assert_int_equal(cluster_verdict(c), i ? VERDICT_VIOLATED : VERDICT_OK);
         assert_int_equal(counts_of(c).blocked, i ? 0 : 2);
         if (i)
             assert_non_null(strstr((const char *)c->report.data,

@@ -306,7 +306,7 @@ static void tell_verdict(struct transcript *t) {
     struct error e = {0};
     size_t count;
     if (cluster_check(t->c, 10, (size_t)256 << 20, 0, &e)) refuse(t, "%s", e.text);
-    if (t->c->verdict == VERDICT_OK) buffer_printf(&t->out, "  every promise is kept\n");
+    if (cluster_verdict(t->c) == VERDICT_OK) buffer_printf(&t->out, "  every promise is kept\n");
     const struct property *p = checkers_properties(t->c->checkers, &count);
     for (size_t i = 0; i < count; i++)
         if (p[i].verdict != VERDICT_OK) buffer_printf(&t->out, "  %s: %s\n", p[i].name, p[i].text);

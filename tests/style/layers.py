@@ -48,8 +48,8 @@ TABLE: dict[str, str] = {
     "cluster": "and runtime: check check/linear check/transactions check/workloads check/histories"
     " explain protocol/shared runtime/program protocol/program",
     "campaign": "and cluster:",
-    "explore": "and campaign: protocol/script",
-    "replay": "and cluster:",
+    "explore": "and campaign: protocol/script report",
+    "replay": "and cluster: report",
     "deploy": "and cluster:",
     "deploy/live": "and deploy: and runtime/live:",
     "bench": "all",

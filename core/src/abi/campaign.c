@@ -238,6 +238,7 @@ qrt_status abi_run_step(qrt_cluster *c, int64_t slice_ns) {
     tell_late(c);
     uint64_t recorded = c->runner->spec.hash, hash = c->runner->result.hash;
     if (!recorded || recorded == hash || c->runner->result.real_time) return QRT_OK;
+    if (verdicts_violate(&c->runner->result.verdicts, DETERMINISM)) return QRT_OK; /* as the saved run did */
     if (protocol_is_program(c->cluster->config.protocol))
         return error_set(
             &c->handle.error, QRT_EFAILED,
@@ -325,7 +326,7 @@ QRT_API const char *qrt_cluster_shrunk(qrt_cluster *c) {
 }
 
 static json_t *questions_value(uint8_t asks) {
-    static const char *const names[] = {"properties", "determinism", "no-sharing"};
+    static const char *const names[] = {"properties", DETERMINISM, NO_SHARING};
     json_t *list = json_array();
     for (size_t i = 0; i < sizeof names / sizeof *names; i++)
         if (asks >> i & 1) json_array_append_new(list, json_string(names[i]));
@@ -334,18 +335,22 @@ static json_t *questions_value(uint8_t asks) {
 
 static const char *print_seed(const struct runner *run) {
     const struct run_result *r = &run->result;
-    json_t *judged = json_array(), *violated = json_array(), *texts = json_object();
-    for (size_t i = 0; i < r->property_count; i++) {
-        json_array_append_new(judged, json_string(r->properties[i]));
-        if (!(r->violated >> i & 1)) continue;
-        json_array_append_new(violated, json_string(r->properties[i]));
-        json_object_set_new(texts, r->properties[i], words_value(runner_text(run, i)));
+    json_t *root = json_object(), *judged = json_array(), *texts = json_object();
+    VERDICTS_EACH(p, &r->verdicts) {
+        if (!property_is_missing(p)) json_array_append_new(judged, words_value(p->name));
+        if (p->verdict == VERDICT_VIOLATED) put_text(texts, p->name, *p->text ? p->text : "it does not hold");
     }
-    json_t *root =
-        json_pack("{s:s, s:o, s:o, s:o, s:f, s:I, s:I, s:i, s:o, s:o, s:o}", "verdict", verdict_name(r->verdict),
-                  "violated", violated, "properties", judged, "text", words_value(r->text), "time",
-                  (double)r->violated_at / 1e9, "events", (json_int_t)r->events, "faults", (json_int_t)r->faults,
-                  "nodes", r->nodes, "hash", hash_value(r->hash), "texts", texts, "asks", questions_value(run->asks));
+    put_text(root, "verdict", verdict_name(r->verdict));
+    json_object_set_new(root, "violated", result_violated(r));
+    json_object_set_new(root, "properties", judged);
+    put_text(root, "text", result_text(r));
+    put_seconds(root, "time", result_time(r));
+    put_int(root, "events", r->events);
+    put_int(root, "faults", r->faults);
+    put_int(root, "nodes", r->nodes);
+    json_object_set_new(root, "hash", hash_value(r->hash));
+    json_object_set_new(root, "texts", texts);
+    json_object_set_new(root, "asks", questions_value(run->asks));
     buffer_clear(&text);
     print_value(root, 0, &text);
     return buffer_text(&text);

@@ -132,7 +132,7 @@ QRT_API qrt_status qrt_cluster_now(qrt_cluster *c, int64_t *now_ns) {
 
 QRT_API qrt_status qrt_cluster_run(qrt_cluster *c, int64_t until_ns, const char *condition) {
     ENTER(c);
-    cluster_check_reset(c->cluster);
+    cluster_judge_reset(c->cluster);
     LEAVE(c, cluster_run(c->cluster, until_ns, condition, c->handle.slice_ns, &c->handle.error));
 }
 
@@ -148,7 +148,7 @@ QRT_API qrt_status qrt_cluster_run_for(qrt_cluster *c, int64_t duration_ns, cons
     ENTER(c);
     int64_t until;
     if (deadline(c, duration_ns, &until)) LEAVE(c, c->handle.error.status);
-    cluster_check_reset(c->cluster);
+    cluster_judge_reset(c->cluster);
     LEAVE(c, cluster_run(c->cluster, until, condition, 0, &c->handle.error));
 }
 
@@ -159,7 +159,7 @@ QRT_API int64_t qrt_cluster_step(qrt_cluster *c, int64_t count) {
         LEAVE(c, error_set(&c->handle.error, QRT_ERANGE, "a number of events must not be negative: %lld",
                            (long long)count));
     if (cluster_refuses(k, FEATURE_STEP, &c->handle.error)) LEAVE(c, c->handle.error.status);
-    cluster_check_reset(k);
+    cluster_judge_reset(k);
     uint64_t done;
     qrt_status s = handle_leave(&c->handle, cluster_step(k, (uint64_t)count, &done, &c->handle.error));
     return s ? s : (int64_t)done;
@@ -174,14 +174,14 @@ QRT_API qrt_status qrt_cluster_leader(qrt_cluster *c, uint16_t *node) {
 QRT_API qrt_status qrt_cluster_transfer(qrt_cluster *c, uint16_t to, int64_t until_ns, uint16_t *leader) {
     ENTER(c);
     if (!leader) return missing(c, "leader");
-    cluster_check_reset(c->cluster);
+    cluster_judge_reset(c->cluster);
     LEAVE(c, cluster_transfer(c->cluster, to, until_ns, c->handle.slice_ns, leader, &c->handle.error));
 }
 
 QRT_API qrt_status qrt_cluster_checkpoint(qrt_cluster *c, int64_t until_ns, uint64_t *index) {
     ENTER(c);
     if (!index) return missing(c, "index");
-    cluster_check_reset(c->cluster);
+    cluster_judge_reset(c->cluster);
     LEAVE(c, cluster_checkpoint(c->cluster, until_ns, c->handle.slice_ns, index, &c->handle.error));
 }
 
@@ -195,7 +195,7 @@ QRT_API qrt_status qrt_cluster_change(qrt_cluster *c, qrt_change what, const uin
         LEAVE(c, error_set(&c->handle.error, QRT_EINVAL,
                            "one node is added at a time, and from 1 to %d are promoted or removed at once", WISH_MAX));
     for (size_t i = 0; i < count; i++) w.nodes[i] = nodes[i];
-    cluster_check_reset(c->cluster);
+    cluster_judge_reset(c->cluster);
     LEAVE(c, cluster_change(c->cluster, &w, until_ns, c->handle.slice_ns, node, &c->handle.error));
 }
 
@@ -270,7 +270,7 @@ QRT_API qrt_status qrt_cluster_propose(qrt_cluster *c, uint16_t node, const uint
                                        uint64_t *ticket) {
     ENTER(c);
     if (!ticket || (size && !data)) return missing(c, "ticket and data");
-    cluster_check_reset(c->cluster);
+    cluster_judge_reset(c->cluster);
     if (size > UINT32_MAX)
         LEAVE(c, error_set(&c->handle.error, QRT_ETOOLARGE, "a proposed value holds at most %u bytes, not %zu",
                            COMMAND_VALUE_MAX, size));
@@ -280,7 +280,7 @@ QRT_API qrt_status qrt_cluster_propose(qrt_cluster *c, uint16_t node, const uint
 QRT_API qrt_status qrt_cluster_elect(qrt_cluster *c, uint16_t node, uint64_t *ticket) {
     ENTER(c);
     if (!ticket) return missing(c, "ticket");
-    cluster_check_reset(c->cluster);
+    cluster_judge_reset(c->cluster);
     LEAVE(c, cluster_elect(c->cluster, node, ticket, &c->handle.error));
 }
 
@@ -290,7 +290,7 @@ QRT_API qrt_status qrt_cluster_propose_many(qrt_cluster *c, uint16_t node, const
     uint64_t total = 0;
     for (size_t i = 0; sizes && i < count; i++) total += sizes[i];
     if (!first || (count && !sizes) || (total && !data)) return missing(c, "first, sizes and data");
-    cluster_check_reset(c->cluster);
+    cluster_judge_reset(c->cluster);
     *first = c->cluster->proposals.last + 1;
     LEAVE(c, cluster_propose_many(c->cluster, node, data, sizes, count, &c->handle.error));
 }
@@ -306,7 +306,7 @@ static qrt_status keep_result(qrt_cluster *c, qrt_status s, qrt_result *r) {
 }
 
 static qrt_status await(qrt_cluster *c, uint64_t ticket, int64_t until, int64_t slice_ns, qrt_result *result) {
-    cluster_check_reset(c->cluster);
+    cluster_judge_reset(c->cluster);
     return keep_result(c, cluster_await(c->cluster, ticket, until, slice_ns, result, &c->handle.error), result);
 }
 
@@ -338,13 +338,13 @@ QRT_API qrt_status qrt_cluster_transact(qrt_cluster *c, uint16_t coordinator, co
     if (!ticket || (count && !participants)) return missing(c, "ticket and participants");
     for (size_t i = 0; i < count; i++)
         if (participants[i].size && !participants[i].work) return missing(c, "a participant's work");
-    cluster_check_reset(c->cluster);
+    cluster_judge_reset(c->cluster);
     LEAVE(c, cluster_transact(c->cluster, coordinator, participants, count, ticket, &c->handle.error));
 }
 
 QRT_API qrt_status qrt_cluster_transaction_await(qrt_cluster *c, uint64_t ticket, int64_t until_ns) {
     ENTER(c);
-    cluster_check_reset(c->cluster);
+    cluster_judge_reset(c->cluster);
     LEAVE(c, cluster_transaction_await(c->cluster, ticket, until_ns, c->handle.slice_ns, &c->handle.error));
 }
 
@@ -440,7 +440,7 @@ QRT_API qrt_status qrt_client_transact(qrt_cluster *c, uint16_t client, const qr
                                        bool again, uint64_t *ticket) {
     ENTER(c);
     if ((count && !steps) || !ticket) return missing(c, "steps and ticket");
-    cluster_check_reset(c->cluster);
+    cluster_judge_reset(c->cluster);
     LEAVE(c, transact(c, client, steps, count, again, ticket));
 }
 
@@ -452,7 +452,7 @@ QRT_API qrt_status qrt_client_read(qrt_cluster *c, uint16_t client, const char *
                                    uint64_t *ticket) {
     ENTER(c);
     if (!m || !ticket) return missing(c, "command and ticket");
-    cluster_check_reset(c->cluster);
+    cluster_judge_reset(c->cluster);
     LEAVE(c, submit(c, client, read, m, ticket));
 }
 
@@ -474,7 +474,7 @@ QRT_API qrt_status qrt_client_read_raw(qrt_cluster *c, uint16_t client, const ch
                                        size_t size, uint64_t *ticket) {
     ENTER(c);
     if (!ticket || (size && !data)) return missing(c, "ticket and data");
-    cluster_check_reset(c->cluster);
+    cluster_judge_reset(c->cluster);
     if (size > COMMAND_VALUE_MAX)
         LEAVE(c, error_set(&c->handle.error, QRT_ETOOLARGE, "a command holds at most %u bytes, not %zu",
                            COMMAND_VALUE_MAX, size));
@@ -485,7 +485,7 @@ QRT_API qrt_status qrt_cluster_load(qrt_cluster *c, const char *json) {
     ENTER(c);
     if (!json) return missing(c, "workload_json");
     struct workload w;
-    cluster_check_reset(c->cluster);
+    cluster_judge_reset(c->cluster);
     if (runtime_workload(&c->cluster->config) && !strcmp(json, "{}")) LEAVE(c, QRT_OK); /* its clients run already */
     workload_standard_for(&w, c->cluster->config.machine->name, protocol_operations(c->cluster->config.protocol));
     qrt_status s = workload_parse(&w, bytes_text(json), &c->handle.error);
@@ -546,7 +546,7 @@ static uint16_t place_named(void *cluster, uint16_t node) {
 
 static qrt_status apply_plan(qrt_cluster *c, struct plan *plan) {
     struct cluster *k = c->cluster;
-    cluster_check_reset(k);
+    cluster_judge_reset(k);
     qrt_status status = cluster_takes(k, plan, &c->handle.error);
     if (!status) status = k->class->fault(k->runtime, plan, &c->handle.error);
     if (!status) cluster_note_assumptions(k, plan);
@@ -611,7 +611,7 @@ QRT_API qrt_status qrt_cluster_verdict(qrt_cluster *c, qrt_verdict *verdict) {
         s = abi_run_step(c, 0);
     else if (!judged)
         s = check(c, c->checked.seconds, c->checked.memory, 0);
-    if (!s) *verdict = c->runner ? (qrt_verdict)c->runner->result.verdict : (qrt_verdict)c->cluster->verdict;
+    if (!s) *verdict = c->runner ? (qrt_verdict)c->runner->result.verdict : (qrt_verdict)cluster_verdict(c->cluster);
     LEAVE(c, s);
 }
 

@@ -481,7 +481,8 @@ QRT_API void qrt_script_extend(qrt_script *script, qrt_extension *extension) {
 static void show_specification(struct own_script *s) {
     s->specification.context = s;
     s->specification.judge = own_judge;
-    if (s->specification.count || s->specification.deadlock) s->code.specification = &s->specification;
+    if (s->specification.count || s->specification.deadlock || s->specification.settle > SETTLE_DEFAULT_NS)
+        s->code.specification = &s->specification;
 }
 
 static qrt_status take_extension(struct own_script *s, struct error *e) {

@@ -29,7 +29,7 @@ struct qrt_trace {
     /* What the view shows of the run besides its events. */
     struct view_run run; /* the whole run, independent of the event in focus */
     char title[256], standstill[128];
-    struct property *properties;
+    struct verdicts verdicts;
     bool mistaken;                /* a published mistake is switched on */
     struct act_found act;         /* the act of that mistake that mattered; if unknown, all its acts */
     struct explanation unordered; /* why no order of the clients' operations is legal */
@@ -75,15 +75,11 @@ static void fill(qrt_trace *t, uint64_t first, size_t n) {
     }
 }
 
-static uint64_t first_violation(const struct cluster *c) {
-    size_t count = 0;
+static uint64_t first_violation(const struct verdicts *v) {
     uint64_t first = UINT64_MAX;
-    const struct property *p = c->checkers ? checkers_properties(c->checkers, &count) : NULL;
-    for (size_t i = 0; i < count; i++)
-        if (p[i].verdict == VERDICT_VIOLATED && p[i].event < first) first = p[i].event;
-    if (c->unordered.property && c->unordered.event.number < first) first = c->unordered.event.number;
-    for (size_t i = 0; i < c->judged_count; i++)
-        if (c->judged[i].verdict == VERDICT_VIOLATED && c->judged[i].event < first) first = c->judged[i].event;
+    VERDICTS_EACH(p, v) {
+        if (p->verdict == VERDICT_VIOLATED && p->event < first) first = p->event;
+    }
     return first;
 }
 
@@ -97,7 +93,7 @@ static void trace_end(struct handle *h) {
     json_decref(t->proposed);
     buffer_free(&t->page);
     buffer_free(&t->touches);
-    free(t->properties);
+    verdicts_free(&t->verdicts);
     if (t->run.history) history_free(&t->history);
     free((void *)t->unfit.order);
     if (t->rerun) t->class->forget_rerun(t->rerun);
@@ -113,32 +109,27 @@ static bool is_built_in(const struct cluster *c) {
 static void describe(qrt_trace *t, const struct cluster *c) {
     const struct cluster_options *o = &c->config.options;
     const struct protocol *p = c->config.protocol;
-    size_t count = 0;
+    const struct order_found *order = &c->judged.order;
     size_t used = text_format(t->title, sizeof t->title, "%s, %lld %s, seed %llu", p->name, (long long)o->nodes,
                               o->nodes == 1 ? "node" : "nodes", (unsigned long long)o->seed);
     if (o->runtime == RUNTIME_LIVE) used += text_format(t->title + used, sizeof t->title - used, ", live");
     if (protocol_is_program(p))
         used += text_format(t->title + used, sizeof t->title - used, "; n1 is its n0, and so on");
     if (*o->bug) text_format(t->title + used, sizeof t->title - used, ", with the bug %s", o->bug);
-    const struct property *all = c->checkers ? checkers_properties(c->checkers, &count) : NULL;
-    t->properties = mem_alloc((count + 1 + c->judged_count) * sizeof *all);
-    if (all) memcpy(t->properties, all, count * sizeof *all);
-    if (c->ordered.name) t->properties[count++] = c->ordered;
-    for (size_t i = 0; i < c->judged_count; i++) t->properties[count++] = c->judged[i];
     t->run = cluster_words(c);
     t->run.title = t->title;
     t->run.hash = trace_hash(&t->trace);
     t->run.standstill = t->standstill;
-    t->run.properties = t->properties;
-    t->run.property_count = count;
+    t->run.properties = t->verdicts.all;
+    t->run.property_count = t->verdicts.count;
     view_standstill(c->checkers, &t->trace, p->values && !p->user, t->standstill, sizeof t->standstill);
-    t->unordered = c->unordered;
+    t->unordered = c->judged.unordered;
     t->mistaken = *o->bug;
     t->act = c->act.property ? c->act : (struct act_found){.until = UINT64_MAX};
-    if (c->unordered.property && c->runtime && c->unfit < cluster_history(c)->count) {
+    if (order->prefix && c->runtime) {
         history_clone(&t->history, cluster_history(c));
-        size_t *order = mem_copy(c->order, c->order_count * sizeof *order);
-        t->unfit = (struct view_history){&t->history, order, c->order_count, c->unfit};
+        size_t *prefix = mem_copy(order->prefix, order->count * sizeof *prefix);
+        t->unfit = (struct view_history){&t->history, prefix, order->count, order->unfit};
         t->run.history = &t->unfit;
     }
     t->class = c->class;
@@ -155,7 +146,8 @@ qrt_trace *trace_snapshot(const struct trace *from, const struct cluster *c, uin
     t->quorum = c->config.quorum;
     t->judges = cluster_judges(c, t->members);
     t->judges.rule = &t->quorum;
-    t->first_bad = bad != UINT64_MAX ? bad : first_violation(c);
+    verdicts_copy(&t->verdicts, &c->judged.verdicts);
+    t->first_bad = bad != UINT64_MAX ? bad : first_violation(&t->verdicts);
     describe(t, c);
     return t;
 }
@@ -171,8 +163,9 @@ QRT_API qrt_status qrt_cluster_trace(qrt_cluster *c, qrt_trace **out) {
     static const uint8_t copies[MEMORY_PARTS] = {[MEMORY_TRACE] = 1, [MEMORY_CALLS] = 1};
     if (memory_budget_allows(&c->cluster->budget, copies, "a copy of the trace", &c->handle.error))
         return handle_leave(&c->handle, QRT_ENOMEM);
-    specified_look(c->cluster);
-    *out = trace_snapshot(cluster_trace(c->cluster), c->cluster, UINT64_MAX);
+    const struct trace *events = cluster_trace(c->cluster);
+    cluster_verdicts(c->cluster);
+    *out = trace_snapshot(events, c->cluster, UINT64_MAX);
     (*out)->run.values = (*out)->proposed = cluster_proposed(c->cluster);
     (*out)->own = own_code_share(c->own);
     return handle_leave(&c->handle, QRT_OK);
@@ -261,10 +254,10 @@ static size_t first_events(const qrt_trace *t, uint64_t *numbers) {
 
 /* The property that is violated at that event, or NULL. */
 static const char *violated_at(const qrt_trace *t, uint64_t event) {
-    for (size_t i = 0; i < t->run.property_count; i++)
-        if (t->properties[i].verdict == VERDICT_VIOLATED && t->properties[i].event == event)
-            return t->properties[i].name;
-    return t->unordered.property && t->unordered.event.number == event ? t->unordered.property : NULL;
+    VERDICTS_EACH(p, &t->verdicts) {
+        if (p->verdict == VERDICT_VIOLATED && p->event == event) return p->name;
+    }
+    return NULL;
 }
 
 /* The caption of a picture: how the run ends, and how many of its messages are among the chosen events. */
@@ -338,7 +331,7 @@ static bool draw(qrt_trace *t, uint64_t focus, bool whole, bool slide) {
     if (!begins || !count) {
         size_t found;
         struct explanation *explained =
-            view_explain(&t->trace, t->properties, t->run.property_count, &t->unordered, &found);
+            view_explain(&t->trace, t->verdicts.all, t->verdicts.count, &t->unordered, &found);
         room = count = view_story(&t->trace, explained, found, focus, numbers, DRAWN_MAX);
         free(explained);
     }
@@ -451,7 +444,7 @@ struct telling { /* a run as a page shows it, with the memory that it borrows */
 };
 
 static struct explanation *explain(const qrt_trace *t, size_t *count) {
-    struct explanation *all = view_explain(&t->trace, t->properties, t->run.property_count, &t->unordered, count);
+    struct explanation *all = view_explain(&t->trace, t->verdicts.all, t->verdicts.count, &t->unordered, count);
     for (size_t i = 0; i < *count && t->act.property; i++)
         if (!strcmp(all[i].property, t->act.property)) all[i].act = t->act.point;
     return all;
@@ -605,8 +598,8 @@ QRT_API const char *qrt_trace_cause(qrt_trace *t, const char *property) {
     ENTER_OR_NULL(t);
     const struct property *p = NULL;
     for (size_t i = 0; property && i < t->run.property_count; i++)
-        if (!strcmp(t->properties[i].name, property) && t->properties[i].verdict == VERDICT_VIOLATED)
-            p = &t->properties[i];
+        if (!strcmp(t->verdicts.all[i].name, property) && t->verdicts.all[i].verdict == VERDICT_VIOLATED)
+            p = &t->verdicts.all[i];
     if (!property || !t->columns.count || t->columns.first) {
         error_set(&t->handle.error, QRT_EINVAL, "a cause needs the name of a property, and a trace with all events");
         return handle_text(&t->handle, NULL);

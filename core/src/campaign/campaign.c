@@ -21,18 +21,23 @@
 #define TWICE_PROGRAMS 10 /* the same for programs, where the first seed does so too */
 #define SLICE_NS 20000000
 #define FAILURES_LISTED 1000 /* failures that the report lists with their run files */
+#define ROW_BITS 64          /* properties that qrt_campaign_row.violated has a bit for */
 
 struct failure {
-    uint64_t seed, hash;
-    struct run_result result;
-    bool differed; /* the seed's second run gave another hash */
+    uint64_t seed;
+    json_t *value; /* as the report lists it, without its run and its file */
     char *run_file;
-    bool saved;
+    bool stuck, saved;
+};
+
+struct counted { /* one property, over all seeds */
+    const char *name;
+    uint64_t hits; /* seeds that violate it */
+    struct total total;
 };
 
 struct campaign {
     struct campaign_arguments asked; /* the lock guards its save and reach */
-    json_t *parts;                   /* results of seeds that ran elsewhere */
     bool apart;                      /* the caller runs the seeds */
     const struct protocol *own;      /* a script's */
     const struct runner *given;      /* the run that the caller has; only compared */
@@ -49,10 +54,8 @@ struct campaign {
     size_t failure_count, failure_capacity, saved_count;
     uint64_t sometimes[COVERAGE_COUNT + CLAIMS_MAX]; /* seeds, by condition of coverage and then by claim */
     uint64_t unjudged;                               /* see run_result */
-    const char *properties[RUN_PROPERTIES_MAX];
-    uint64_t property_hits[RUN_PROPERTIES_MAX];
-    struct total totals[RUN_PROPERTIES_MAX];
-    size_t property_count;
+    struct counted *properties;
+    size_t property_count, property_capacity;
     char error[ERROR_TEXT_MAX]; /* why a seed could not be set up */
     struct error refused;       /* the same, if the given options or a lack of memory are the cause */
     struct buffer report;
@@ -101,6 +104,7 @@ static bool runs_twice(const struct campaign *c, uint64_t seed, const struct run
     return !r->real_time && (seed == c->first || seed % TWICE_PROGRAMS == 0);
 }
 
+/* result: zeroed, or NULL if only the hash is wanted. */
 static uint64_t run_once(struct campaign *c, uint64_t seed, struct run_result *result, struct error *e) {
     struct run_spec spec;
     spec_draw(&spec, &c->asked.request, seed);
@@ -108,83 +112,109 @@ static uint64_t run_once(struct campaign *c, uint64_t seed, struct run_result *r
     if (!r) return 0;
     while (!runner_step(r, SLICE_NS) && !c->closing) continue;
     runner_spent(r, e);
-    *result = r->result;
+    if (result) result_copy(result, &r->result);
+    uint64_t hash = r->result.hash;
     runner_free(r);
-    return result->hash;
+    return hash;
 }
 
-static char *run_file(struct campaign *c, uint64_t seed, const struct run_result *result) {
+static void note_difference(const struct campaign *c, struct run_result *first) {
+    bool program = protocol_is_program(c->asked.request.protocol); /* then this is what its failure is listed with */
+    struct property p = {DETERMINISM, .time = program ? 0 : result_time(first), .evidence = {1, EVIDENCE_RUNS},
+                         .judge = BY_CALLER};
+    property_set(&p, VERDICT_VIOLATED,
+                 program
+                     ? PROGRAM_DIFFERS
+                     : "two runs of this seed differ. Look for input that the seed does not decide, such as a clock");
+    result_put(first, &p);
+}
+
+static json_t *failure_value(uint64_t seed, const struct run_result *r, const char *text) {
+    json_t *value = json_object();
+    put_int(value, "seed", seed);
+    json_object_set_new(value, "properties", result_violated(r));
+    put_seconds(value, "time", result_time(r));
+    put_text(value, "text", text);
+    add_raised(value, r->raisers, r->why_raised);
+    if (r->broken.assumes)
+        json_object_set_new(value, "assumption",
+                            json_pack("{s:s, s:s, s:o}", "assumes", r->broken.assumes, "broken_by",
+                                      fault_verb_name(r->broken.verb), "time", seconds_value(r->broken.at)));
+    return value;
+}
+
+/* Takes the value. repeats: the run has a hash that its replay must give. */
+static void note_failure(struct campaign *c, const qrt_campaign_row *row, json_t *value, bool repeats) {
     struct run_spec spec;
-    struct buffer out = {0};
-    spec_draw(&spec, &c->asked.request, seed);
+    struct buffer file = {0};
+    if (c->failure_count >= FAILURES_LISTED) return json_decref(value);
+    spec_draw(&spec, &c->asked.request, row->seed);
     spec.settle = run_settle(c->own);
-    spec_print(&spec, result->real_time ? 0 : result->hash, result, &out);
+    spec_print(&spec, repeats ? row->hash : 0, json_incref(json_object_get(value, "properties")), &file);
     spec_free(&spec);
-    return buffer_text(&out);
-}
-
-static void note_failure(struct campaign *c, uint64_t seed, const struct run_result *result, bool differed) {
-    if (c->failure_count >= FAILURES_LISTED) return;
     c->failures = mem_grow(c->failures, &c->failure_capacity, c->failure_count + 1, sizeof *c->failures);
     struct failure *f = &c->failures[c->failure_count++];
-    *f = (struct failure){seed, result->hash, *result, differed, run_file(c, seed, result), false};
-    if (differed && protocol_is_program(c->asked.request.protocol))
-        text_format(f->result.text, sizeof f->result.text, "%s", PROGRAM_DIFFERS);
-    if (*c->asked.save.folder && c->saved_count < SAVED_MAX) f->saved = save_write(&c->asked.save, seed, f->run_file);
+    *f = (struct failure){row->seed, value, buffer_text(&file), row->verdict == RUN_STUCK};
+    if (*c->asked.save.folder && c->saved_count < SAVED_MAX)
+        f->saved = save_write(&c->asked.save, f->seed, f->run_file);
     c->saved_count += f->saved;
 }
 
 static size_t property_slot(struct campaign *c, const char *name) {
     for (size_t i = 0; i < c->property_count; i++)
-        if (!strcmp(c->properties[i], name)) return i;
-    c->properties[c->property_count] = name;
+        if (!strcmp(c->properties[i].name, name)) return i;
+    c->properties = mem_grow(c->properties, &c->property_capacity, c->property_count + 1, sizeof *c->properties);
+    c->properties[c->property_count] = (struct counted){property_kept_name(name)};
     return c->property_count++;
 }
 
-/* Records a finished seed. Called with the lock held. */
-static void enter_seed(struct campaign *c, uint64_t i, const struct run_result *r, bool differed, double seconds) {
+static uint64_t slot_bit(size_t slot) {
+    return slot < ROW_BITS ? UINT64_C(1) << slot : 0;
+}
+
+/* Records a finished seed. Called with the lock held. text: what its failure is listed with. */
+static void enter_seed(struct campaign *c, uint64_t i, const struct run_result *r, const char *text, double seconds) {
     qrt_campaign_row *row = &c->rows[i];
     *row = (qrt_campaign_row){c->first + i, r->hash,  r->events,  r->faults,          0,
                               seconds,      r->nodes, r->clients, (uint8_t)r->verdict};
-    for (size_t k = 0; !c->asked.grade && k < r->property_count; k++) {
-        size_t slot = property_slot(c, r->properties[k]);
-        total_enter(&c->totals[slot], r, k, row->seed);
-        if (!(r->violated >> k & 1)) continue;
-        c->property_hits[slot]++;
-        row->violated |= 1ull << slot;
+    for (size_t k = 0; !c->asked.grade && k < r->verdicts.count; k++) {
+        const struct property *p = &r->verdicts.all[k];
+        size_t slot = property_slot(c, p->name);
+        total_enter(&c->properties[slot].total, p, row->seed);
+        if (p->verdict != VERDICT_VIOLATED) continue;
+        c->properties[slot].hits++;
+        row->violated |= slot_bit(slot);
     }
     for (size_t k = 0; k < COVERAGE_COUNT; k++) c->sometimes[k] += r->sometimes >> k & 1;
     for (uint64_t left = r->reached; left; left &= left - 1) c->sometimes[COVERAGE_COUNT + __builtin_ctzll(left)]++;
     c->unjudged |= r->unjudged;
     reached_wire(&c->asked.reach, r->received);
-    if (differed) row->verdict = RUN_VIOLATED;
     if (!c->asked.grade && (row->verdict == RUN_VIOLATED || row->verdict == RUN_STUCK))
-        note_failure(c, row->seed, r, differed);
+        note_failure(c, row, failure_value(row->seed, r, text), !r->real_time);
 }
 
 static void work(void *context, uint64_t i) {
     struct campaign *c = context;
-    struct run_result result = {0}, second = {0};
+    struct run_result result = {0};
     struct error e = {0};
     int64_t begin = stopwatch_ns();
     uint64_t seed = c->first + i, hash = run_once(c, seed, &result, &e);
-    bool differed = runs_twice(c, seed, &result) && run_once(c, seed, &second, &e) != hash;
+    if (runs_twice(c, seed, &result) && run_once(c, seed, NULL, &e) != hash) note_difference(c, &result);
     double seconds = (double)(stopwatch_ns() - begin) / 1e9;
-    if (c->closing) return;
+    if (c->closing) return result_free(&result);
     os_lock(&c->pool.lock);
     if (e.status == QRT_ENOMEM || (e.status && c->asked.options)) { /* not the protocol's fault */
         error_set(&c->refused, e.status, "seed %llu: %.400s", (unsigned long long)seed, e.text);
         c->pool.stop = true;
-        os_unlock(&c->pool.lock);
-        return;
-    }
-    if (e.status) { /* a seed that cannot be set up is our bug, and must not pass */
+    } else if (e.status) { /* a seed that cannot be set up is our bug, and must not pass */
         snprintf(c->error, sizeof c->error, "%s", e.text);
-        text_format(result.text, sizeof result.text, "%s", e.text);
         result.verdict = RUN_VIOLATED;
+        enter_seed(c, i, &result, e.text, seconds);
+    } else {
+        enter_seed(c, i, &result, result_text(&result), seconds);
     }
-    enter_seed(c, i, &result, differed, seconds);
     os_unlock(&c->pool.lock);
+    result_free(&result);
 }
 
 static int compare_failures(const void *a, const void *b) {
@@ -204,7 +234,7 @@ static void finish(struct campaign *c) {
     for (int stuck = 0; stuck < 2; stuck++)
         for (size_t i = 0; i < c->failure_count; i++) {
             struct failure *f = &c->failures[i];
-            if ((f->result.verdict == RUN_STUCK) != stuck) continue;
+            if (f->stuck != stuck) continue;
             bool wanted = chosen++ < SAVED_MAX;
             if (wanted && !f->saved) f->saved = save_write(&c->asked.save, f->seed, f->run_file);
             if (!wanted && f->saved) save_remove(&c->asked.save, f->seed);
@@ -230,9 +260,7 @@ static uint64_t next_seed(const struct campaign *c) {
 static bool repeats(const struct campaign *c, const struct run_result *r) {
     uint64_t place = c->first + c->pool.done;
     if (!c->asked.grade) return runs_twice(c, place, r);
-    bool judged = false;
-    for (size_t i = 0; i < r->property_count; i++) judged = judged || !strcmp(r->properties[i], "determinism");
-    return grade_repeats(place) && !judged && !r->late;
+    return grade_repeats(place) && !verdicts_find(&r->verdicts, DETERMINISM) && !r->late;
 }
 
 static bool is_over(const struct campaign *c) {
@@ -270,14 +298,13 @@ qrt_status campaign_enter(struct campaign *c, const struct runner *r, struct err
     c->given = NULL;
     bool second = c->again;
     if (c->asked.grade && !second) grade_enter(c->asked.grade, place, r);
+    if (!second) result_copy(&c->first_run, &r->result);
     c->again = !second && repeats(c, &r->result);
-    if (c->again) {
-        c->first_run = r->result;
-        return QRT_OK;
-    }
-    const struct run_result *result = second ? &c->first_run : &r->result;
+    if (c->again) return QRT_OK;
+    struct run_result *result = &c->first_run;
     if (c->asked.grade && second) grade_compare(c->asked.grade, place, result, &r->result);
-    enter_seed(c, c->pool.done++, result, result->hash != r->result.hash, (double)(stopwatch_ns() - r->began) / 1e9);
+    if (result->hash != r->result.hash) note_difference(c, result);
+    enter_seed(c, c->pool.done++, result, result_text(result), (double)(stopwatch_ns() - r->began) / 1e9);
     return QRT_OK;
 }
 
@@ -314,29 +341,22 @@ void campaign_free(struct campaign *c) {
     if (!c) return;
     c->closing = true;
     thread_pool_free(&c->pool);
-    for (size_t i = 0; i < c->failure_count; i++) free(c->failures[i].run_file);
+    for (size_t i = 0; i < c->failure_count; i++) {
+        json_decref(c->failures[i].value);
+        free(c->failures[i].run_file);
+    }
+    free(c->properties);
+    result_free(&c->first_run);
     free(c->failures);
     os_release(c->rows, c->row_count * sizeof *c->rows);
     arguments_free(&c->asked);
-    json_decref(c->parts);
     buffer_free(&c->report);
     free(c);
 }
 
 /* ---- parts that run elsewhere ---- */
 
-/* Omits the run file and the broken assumption: the receiver computes them from the spec and the seed. */
-static json_t *failure_part(const struct failure *f) {
-    json_t *names = json_array();
-    for (size_t i = 0; i < f->result.property_count; i++)
-        json_array_append_new(names, json_string(f->result.properties[i]));
-    json_t *part = json_pack("{s:I, s:o, s:I, s:I, s:o, s:b}", "seed", (json_int_t)f->seed, "properties", names,
-                             "violated", (json_int_t)f->result.violated, "time", (json_int_t)f->result.violated_at,
-                             "text", words_value(f->result.text), "differed", f->differed);
-    add_raised(part, f->result.raisers, f->result.why_raised);
-    return part;
-}
-
+/* A part has no run files: the receiver makes them from its own spec, which says where it finds the code. */
 const char *campaign_part(struct campaign *c) {
     json_t *rows = json_array(), *failures = json_array(), *names = json_array(), *hits = json_array(),
            *totals = json_array(), *sometimes = json_array();
@@ -346,25 +366,25 @@ const char *campaign_part(struct campaign *c) {
                                               (json_int_t)r->events, (json_int_t)r->faults, (json_int_t)r->violated,
                                               r->seconds, r->nodes, r->clients, r->verdict));
     }
-    for (size_t i = 0; i < c->failure_count; i++) json_array_append_new(failures, failure_part(&c->failures[i]));
+    for (size_t i = 0; i < c->failure_count; i++) json_array_append(failures, c->failures[i].value);
     for (size_t i = 0; i < c->property_count; i++) {
-        json_array_append_new(names, json_string(c->properties[i]));
-        json_array_append_new(hits, json_integer((json_int_t)c->property_hits[i]));
-        json_array_append_new(totals, total_part(&c->totals[i]));
+        json_array_append_new(names, words_value(c->properties[i].name));
+        json_array_append_new(hits, json_integer((json_int_t)c->properties[i].hits));
+        json_array_append_new(totals, total_part(&c->properties[i].total));
     }
     for (size_t i = 0; i < COVERAGE_COUNT + CLAIMS_MAX; i++)
         json_array_append_new(sometimes, json_integer((json_int_t)c->sometimes[i]));
     json_t *root = json_pack("{s:s, s:o, s:o, s:o, s:o, s:o, s:s}", "version", version_text(), "rows", rows, "failures",
                              failures, "properties", names, "hits", hits, "sometimes", sometimes, "error", c->error);
     json_object_set_new(root, "totals", totals);
-    json_object_set_new(root, "unjudged", json_integer((json_int_t)c->unjudged));
+    put_int(root, "unjudged", c->unjudged);
     json_object_set_new(root, "unreached", reached_value(&c->asked.reach));
     if (c->asked.grade) json_object_set_new(root, "grade", grade_part(c->asked.grade));
     return dump_value(root, &c->report, 17);
 }
 
-/* slots: for each property of the part, its index in this campaign. */
-static bool add_row(struct campaign *c, json_t *given, const size_t *slots, size_t count) {
+/* bits: for each bit of the part's rows, the same property's bit in this campaign. */
+static bool add_row(struct campaign *c, json_t *given, const uint64_t bits[ROW_BITS]) {
     json_int_t seed, hash, events, faults, violated;
     int nodes, clients, verdict;
     double seconds;
@@ -375,68 +395,39 @@ static bool add_row(struct campaign *c, json_t *given, const size_t *slots, size
     if (i >= c->seeds || c->rows[i].events) return false;
     c->rows[i] = (qrt_campaign_row){(uint64_t)seed, (uint64_t)hash,  (uint64_t)events,  (uint64_t)faults, 0,
                                     seconds,        (uint16_t)nodes, (uint16_t)clients, (uint8_t)verdict};
-    for (size_t k = 0; k < count; k++) c->rows[i].violated |= ((uint64_t)violated >> k & 1) << slots[k];
-    return true;
-}
-
-static bool read_raised(json_t *given, struct run_result *r) {
-    json_t *nodes, *node;
-    const char *why;
-    size_t i;
-    if (json_unpack(given, "{s:o, s:s}", "raised", &nodes, "why_raised", &why)) return false;
-    text_format(r->why_raised, sizeof r->why_raised, "%s", why);
-    json_array_foreach(nodes, i, node) {
-        json_int_t bit = json_integer_value(node) - 1;
-        if (bit < 0 || bit >= SIM_NODES_MAX) return false;
-        r->raisers[bit / 64] |= UINT64_C(1) << bit % 64;
-    }
+    for (uint64_t left = (uint64_t)violated; left; left &= left - 1) c->rows[i].violated |= bits[__builtin_ctzll(left)];
     return true;
 }
 
 static bool add_failure(struct campaign *c, json_t *given) {
-    json_int_t seed, violated, time;
-    json_t *names, *name;
+    json_int_t seed;
     const char *text;
-    int differed;
-    size_t k;
-    if (json_unpack(given, "{s:I, s:o, s:I, s:I, s:s, s:b}", "seed", &seed, "properties", &names, "violated", &violated,
-                    "time", &time, "text", &text, "differed", &differed) ||
-        (uint64_t)seed - c->first >= c->seeds || json_array_size(names) > RUN_PROPERTIES_MAX)
+    if (json_unpack(given, "{s:I, s:[*], s:s}", "seed", &seed, "properties", "text", &text) ||
+        (uint64_t)seed - c->first >= c->seeds || c->rows[(uint64_t)seed - c->first].seed != (uint64_t)seed)
         return false;
-    const qrt_campaign_row *row = &c->rows[(uint64_t)seed - c->first];
-    struct run_result r = {
-        .verdict = row->verdict, .hash = row->hash, .violated = (uint64_t)violated, .violated_at = time};
-    json_array_foreach(names, k, name) {
-        if (!json_is_string(name)) return false;
-        r.properties[r.property_count++] = json_string_value(name);
-    }
-    text_format(r.text, sizeof r.text, "%s", text);
-    if (!read_raised(given, &r)) return false;
-    struct run_spec spec;
-    spec_draw(&spec, &c->asked.request, (uint64_t)seed);
-    r.broken = assumption_broken(&spec.plan, c->asked.request.protocol->model);
-    spec_free(&spec);
-    note_failure(c, (uint64_t)seed, &r, differed);
+    note_failure(c, &c->rows[(uint64_t)seed - c->first], json_incref(given), true);
     return true;
 }
 
 static bool add_part(struct campaign *c, json_t *root) {
     json_t *rows, *failures, *names, *hits, *sometimes, *one;
     const char *version, *error;
-    size_t slots[RUN_PROPERTIES_MAX], i;
+    uint64_t bits[ROW_BITS] = {0};
+    size_t i;
     if (json_unpack(root, "{s:s, s:o, s:o, s:o, s:o, s:o, s:s}", "version", &version, "rows", &rows, "failures",
                     &failures, "properties", &names, "hits", &hits, "sometimes", &sometimes, "error", &error) ||
-        strcmp(version, version_text()) || json_array_size(names) > RUN_PROPERTIES_MAX)
+        strcmp(version, version_text()))
         return false;
     json_array_foreach(names, i, one) {
         if (!json_is_string(one)) return false;
-        slots[i] = property_slot(c, json_string_value(one));
-        c->property_hits[slots[i]] += (uint64_t)json_integer_value(json_array_get(hits, i));
-        if (!total_add(&c->totals[slots[i]], json_array_get(json_object_get(root, "totals"), i))) return false;
+        size_t slot = property_slot(c, json_string_value(one));
+        if (i < ROW_BITS) bits[i] = slot_bit(slot);
+        c->properties[slot].hits += (uint64_t)json_integer_value(json_array_get(hits, i));
+        if (!total_add(&c->properties[slot].total, json_array_get(json_object_get(root, "totals"), i))) return false;
     }
     for (i = 0; i < COVERAGE_COUNT + CLAIMS_MAX; i++)
         c->sometimes[i] += (uint64_t)json_integer_value(json_array_get(sometimes, i));
-    json_array_foreach(rows, i, one) if (!add_row(c, one, slots, json_array_size(names))) return false;
+    json_array_foreach(rows, i, one) if (!add_row(c, one, bits)) return false;
     json_array_foreach(failures, i, one) if (!add_failure(c, one)) return false;
     if (c->asked.grade && !grade_add(c->asked.grade, json_object_get(root, "grade"))) return false;
     c->unjudged |= (uint64_t)json_integer_value(json_object_get(root, "unjudged"));
@@ -448,9 +439,9 @@ static bool add_part(struct campaign *c, json_t *root) {
 
 qrt_status campaign_add(struct campaign *c, struct bytes part, struct error *e) {
     json_t *root = text_to_json(part.data, part.size, 0, NULL);
-    if (!c->parts) c->parts = json_array();
-    json_array_append_new(c->parts, root ? root : json_null()); /* results point to its property names */
-    if (!c->pool.started && root && add_part(c, root)) return QRT_OK;
+    bool added = !c->pool.started && root && add_part(c, root);
+    json_decref(root);
+    if (added) return QRT_OK;
     return error_set(e, QRT_EPARSE,
                      "this is not a missing part of this campaign, or another version than this one (%s) ran it",
                      version_text());
@@ -458,25 +449,13 @@ qrt_status campaign_add(struct campaign *c, struct bytes part, struct error *e) 
 
 /* ---- the report ---- */
 
-static json_t *failure_value(const struct campaign *c, const struct failure *f) {
-    json_t *names = json_array();
-    for (size_t i = 0; i < f->result.property_count; i++)
-        if (f->result.violated >> i & 1) json_array_append_new(names, json_string(f->result.properties[i]));
-    if (f->differed) json_array_append_new(names, json_string("determinism"));
-    json_t *run = text_to_json(f->run_file, strlen(f->run_file), 0, NULL);
-    json_t *root = json_pack("{s:I, s:o, s:f, s:o, s:o}", "seed", (json_int_t)f->seed, "properties", names, "time",
-                             (double)f->result.violated_at / 1e9, "text", words_value(f->result.text), "run", run);
-    add_raised(root, f->result.raisers, f->result.why_raised);
-    if (f->saved) {
-        char *path = save_path(&c->asked.save, f->seed);
-        json_object_set_new(root, "file", words_value(path));
-        free(path);
-    }
-    const struct broken_assumption *broken = &f->result.broken;
-    if (!broken->assumes) return root;
-    json_object_set_new(root, "assumption",
-                        json_pack("{s:s, s:s, s:f}", "assumes", broken->assumes, "broken_by",
-                                  fault_verb_name(broken->verb), "time", (double)broken->at / 1e9));
+static json_t *failure_listed(const struct campaign *c, const struct failure *f) {
+    json_t *root = json_copy(f->value);
+    json_object_set_new(root, "run", text_to_json(f->run_file, strlen(f->run_file), 0, NULL));
+    if (!f->saved) return root;
+    char *path = save_path(&c->asked.save, f->seed);
+    put_text(root, "file", path);
+    free(path);
     return root;
 }
 
@@ -486,11 +465,9 @@ static uint64_t add_counts(const struct campaign *c, json_t *root) {
     const struct protocol_campaign *campaign = c->asked.request.protocol->campaign;
     const char *wanted = campaign ? campaign->sometimes : NULL;
     uint64_t events = 0, hash = 0, unknown = 0, faults_least = UINT64_MAX, events_least = UINT64_MAX;
-    for (size_t i = 0; i < c->property_count; i++)
-        json_object_set_new(properties, c->properties[i], json_integer((json_int_t)c->property_hits[i]));
+    for (size_t i = 0; i < c->property_count; i++) put_int(properties, c->properties[i].name, c->properties[i].hits);
     for (size_t i = 0; i < COVERAGE_COUNT; i++)
-        if (wanted && text_lists(wanted, coverage_name(i)))
-            json_object_set_new(sometimes, coverage_name(i), json_integer((json_int_t)c->sometimes[i]));
+        if (wanted && text_lists(wanted, coverage_name(i))) put_int(sometimes, coverage_name(i), c->sometimes[i]);
     for (uint64_t i = 0; i < c->seeds; i++) {
         const qrt_campaign_row *r = &c->rows[i];
         events += r->events;
@@ -503,10 +480,10 @@ static uint64_t add_counts(const struct campaign *c, json_t *root) {
     json_object_set_new(root, "sometimes", sometimes);
     specified_add_sometimes(protocol_specification(c->own), c->sometimes + COVERAGE_COUNT, "in any seed", root);
     unjudged_warn(c->unjudged, root);
-    json_object_set_new(root, "events", json_integer((json_int_t)events));
-    json_object_set_new(root, "events_least", json_integer((json_int_t)events_least));
-    json_object_set_new(root, "faults_least", json_integer((json_int_t)faults_least));
-    json_object_set_new(root, "unknown", json_integer((json_int_t)unknown));
+    put_int(root, "events", events);
+    put_int(root, "events_least", events_least);
+    put_int(root, "faults_least", faults_least);
+    put_int(root, "unknown", unknown);
     json_object_set_new(root, "hash", hash_value(hash));
     return events;
 }
@@ -523,14 +500,15 @@ static bool add_totals(const struct campaign *c, json_t *root) {
     json_t *judged = json_object(), *evidence = json_object(), *why_unknown = json_object();
     bool known = true;
     for (size_t i = 0; i < c->property_count; i++) {
-        const struct total *t = &c->totals[i];
+        const char *name = c->properties[i].name;
+        const struct total *t = &c->properties[i].total;
         char why[TOTAL_WHY_MAX];
-        json_object_set_new(judged, c->properties[i], json_integer((json_int_t)t->judged));
-        json_object_set_new(evidence, c->properties[i], json_string(evidence_words(total_evidence(t)).text));
+        put_int(judged, name, t->judged);
+        put_text(evidence, name, evidence_words(total_evidence(t)).text);
         if (!t->unknown) continue;
         total_why(t, t->first_unknown, why);
-        json_object_set_new(why_unknown, c->properties[i], words_value(why));
-        known = known && !checkers_acts(c->properties[i]) && !is_claim(c, c->properties[i]);
+        put_text(why_unknown, name, why);
+        known = known && !checkers_acts(name) && !is_claim(c, name);
     }
     json_object_set_new(root, "judged", judged);
     json_object_set_new(root, "evidence", evidence);
@@ -549,8 +527,7 @@ static json_t *left_out_of(struct campaign *c) {
 const char *campaign_report(struct campaign *c) {
     json_t *violations = json_array(), *stuck = json_array();
     for (size_t i = 0; i < c->failure_count; i++)
-        json_array_append_new(c->failures[i].result.verdict == RUN_STUCK ? stuck : violations,
-                              failure_value(c, &c->failures[i]));
+        json_array_append_new(c->failures[i].stuck ? stuck : violations, failure_listed(c, &c->failures[i]));
     json_t *root =
         json_pack("{s:I, s:I, s:s, s:s, s:o, s:o, s:f, s:I, s:s, s:o}", "seeds", (json_int_t)c->pool.done, "first",
                   (json_int_t)c->first, "protocol", c->asked.request.protocol->name, "bug", c->asked.bug, "violations",

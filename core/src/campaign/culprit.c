@@ -6,8 +6,6 @@
 #include "base/stopwatch.h"
 #include "protocol/acts.h"
 
-#define EXPLAINED_MAX 24 /* violated properties of one run; their explanations are on the stack */
-
 #define SINGLES_MAX 100  /* acts that are left out one at a time */
 #define SLACK_EVENTS 200 /* a violation that is at most this many events later counts as the same */
 
@@ -16,6 +14,7 @@ enum stage { STAGE_WHOLE, STAGE_SINGLES, STAGE_FROM, STAGE_DONE };
 struct culprit {
     struct run_spec spec;
     const char *property;
+    bool at_end; /* it is judged at the end of a run only */
     enum stage stage;
     struct runner *trial;         /* NULL: no trial runs */
     struct acts acts;             /* of the trial */
@@ -27,10 +26,11 @@ struct culprit {
     struct act_found found;
 };
 
-struct culprit *culprit_new(const struct run_spec *spec, const char *property) {
+struct culprit *culprit_new(const struct run_spec *spec, const struct property *harm) {
     struct culprit *c = mem_zero(1, sizeof *c);
     spec_clone(&c->spec, spec);
-    c->property = property;
+    c->property = harm->name;
+    c->at_end = harm->at_end;
     return c;
 }
 
@@ -52,10 +52,9 @@ static void begin_trial(struct culprit *c, uint64_t without, uint64_t until) {
     c->acts.without = without;
     c->acts.until = until;
     c->trial = runner_new_with(&spec, NULL, true, &c->acts, &e);
-    bool early = !run_judged_late(NULL, c->property);
     if (!c->trial)
         c->stage = STAGE_DONE;
-    else if (early && c->stage != STAGE_WHOLE)
+    else if (!c->at_end && c->stage != STAGE_WHOLE)
         c->trial->give_up = c->events + SLACK_EVENTS;
 }
 
@@ -84,19 +83,19 @@ static void order_acts(struct culprit *c, const struct explanation *x) {
 }
 
 static void end_whole(struct culprit *c) {
-    struct explanation list[EXPLAINED_MAX], x = {0};
+    const struct property *harm = verdicts_find(&c->trial->result.verdicts, c->property);
+    bool violated = harm && harm->verdict == VERDICT_VIOLATED;
+    struct explanation x = {0};
     const struct trace *t = cluster_trace(c->trial->cluster);
     c->events = run_events_until(c->trial, c->property);
     while (c->count < c->acts.count && c->acts.at[c->count] <= c->events) c->count++;
     c->points = mem_zero((size_t)c->count + 1, sizeof *c->points);
     c->order = mem_zero((size_t)c->count + 1, sizeof *c->order);
     for (uint64_t i = 0; i < c->count; i++) point_fill(t, c->acts.at[i], &c->points[i]);
-    size_t found = cluster_explain(c->trial->cluster, list, EXPLAINED_MAX);
-    for (size_t i = 0; i < found; i++)
-        if (!strcmp(list[i].property, c->property)) x = list[i];
+    if (violated) cluster_explain(c->trial->cluster, t, harm, &x);
     order_acts(c, &x);
     c->high = c->count;
-    c->stage = c->count && run_violates(&c->trial->result, c->property) ? STAGE_SINGLES : STAGE_DONE;
+    c->stage = c->count && violated ? STAGE_SINGLES : STAGE_DONE;
 }
 
 /* ---- runs without some acts ---- */
@@ -107,7 +106,7 @@ static void find(struct culprit *c, uint64_t from, uint64_t until) {
 }
 
 static void end_without(struct culprit *c) {
-    bool same = run_violates(&c->trial->result, c->property) &&
+    bool same = verdicts_violate(&c->trial->result.verdicts, c->property) &&
                 run_events_until(c->trial, c->property) <= c->events + SLACK_EVENTS;
     if (c->stage == STAGE_SINGLES) {
         if (!same) {

@@ -11,7 +11,7 @@
 struct culprit;
 
 /* spec: of a run with a bug that violates that property; copied. */
-struct culprit *culprit_new(const struct run_spec *spec, const char *property);
+struct culprit *culprit_new(const struct run_spec *spec, const struct property *harm);
 void culprit_free(struct culprit *c);
 /* True when the search is over. Otherwise it returns after about slice_ns of wall time (0: runs to the end). */
 bool culprit_step(struct culprit *c, int64_t slice_ns);

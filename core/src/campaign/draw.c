@@ -15,6 +15,7 @@
 #include "campaign/catch_up.h"
 #include "campaign/focus.h"
 #include "campaign/rpc_run.h"
+#include "check/histories/judge.h"
 #include "client/roles/txn_workload.h"
 #include "cluster/assumption.h"
 #include "fault/verbs.h"

@@ -17,11 +17,9 @@
 #define REPEATS_EVERY 100 /* every such seed runs twice and must give the same hash, as in a campaign */
 #define APART_FIRST 3     /* the first seeds, and the repeated ones, also run without shared variables */
 #define SCENARIOS_MAX 32
-#define ROWS_MAX (RUN_PROPERTIES_MAX + SCENARIOS_MAX + 4)
 #define TIME_NS INT64_C(10000000000) /* the time limit of a seed, */
 #define TIME_EVENT_NS 1000000        /* plus this for each event: about thirty times what a Python handler takes */
 #define HINTS_MAX 4
-#define SHARING "no-sharing"
 #define IN_SCENARIO (UINT64_MAX - 1) /* the place of all scenarios: after every seed */
 
 struct row {
@@ -41,8 +39,8 @@ struct row {
 struct grade {
     char name[256], secret[256];
     int64_t first, step; /* of the seeds' numbers */
-    struct row rows[ROWS_MAX];
-    size_t count;
+    struct row *rows;
+    size_t count, capacity;
     bool exam;        /* the rows are fixed, whatever the protocol does */
     bool several;     /* other hand-ins get the same points, and may have other checkers */
     bool worked;      /* in some seed */
@@ -68,7 +66,8 @@ static struct row *row_named(struct grade *g, const char *name) {
 
 static struct row *row_of(struct grade *g, const char *name, bool wanted) {
     struct row *row = row_named(g, name);
-    if (row || g->count == ROWS_MAX) return row;
+    if (row) return row;
+    g->rows = mem_grow(g->rows, &g->capacity, g->count + 1, sizeof *g->rows);
     row = &g->rows[g->count++];
     *row = (struct row){.of = wanted, .first = UINT64_MAX, .wanted = wanted};
     text_format(row->name, sizeof row->name, "%s", name);
@@ -105,7 +104,7 @@ static qrt_status list_own(struct grade *g, json_t *names, struct error *e) {
             return error_set(e, QRT_ERANGE, "a property's name has 1 to %d bytes", PROPERTY_NAME_MAX - 1);
         if (row_named(g, text))
             return error_set(e, QRT_EINVAL, "%s is judged already: give the property of your own another name", text);
-        if (!row_of(g, text, true)) return error_set(e, QRT_ERANGE, "a grade has at most %d properties", ROWS_MAX);
+        row_of(g, text, true);
     }
     return QRT_OK;
 }
@@ -147,21 +146,20 @@ static qrt_status list_scenarios(struct grade *g, json_t *scenarios, struct erro
 /* The row that points or evidence are given for. NULL and an error: there is no such property. */
 static struct row *row_given(struct grade *g, const char *what, const char *name, struct error *e) {
     struct row *row = row_named(g, name);
-    const char *known[ROWS_MAX];
     if (row) return row;
-    for (size_t i = 0; i < g->count; i++) known[i] = g->rows[i].name;
-    bool misspelt = *option_hint(name, known, g->count, "") && !checkers_acts(name);
-    bool elsewhere = g->exam ? !strcmp(name, "linearizability") : g->several ? !misspelt : grade_ended(g);
-    if (elsewhere && (row = row_of(g, name, true))) {
-        row->absent = true;
-        return row;
-    }
+    const char **known = mem_alloc(g->count * sizeof *known);
     struct buffer all = {0};
-    for (size_t i = 0; i < g->count; i++) buffer_printf(&all, "%s%s", i ? ", " : "", known[i]);
-    error_set(e, QRT_EINVAL, "there %s for '%.60s', which is not judged%s; judged are %s", what, name,
-              option_hint(name, known, g->count, ""), buffer_text(&all));
+    for (size_t i = 0; i < g->count; i++) buffer_printf(&all, "%s%s", i ? ", " : "", known[i] = g->rows[i].name);
+    const char *hint = option_hint(name, known, g->count, "");
+    bool misspelt = *hint && !checkers_acts(name);
+    if (g->exam ? !strcmp(name, "linearizability") : g->several ? !misspelt : grade_ended(g))
+        (row = row_of(g, name, true))->absent = true;
+    else
+        error_set(e, QRT_EINVAL, "there %s for '%.60s', which is not judged%s; judged are %s", what, name, hint,
+                  buffer_text(&all));
     buffer_free(&all);
-    return NULL;
+    free(known);
+    return row;
 }
 
 static bool is_table(const json_t *given) {
@@ -257,11 +255,11 @@ struct grade *grade_new(json_t *given, const struct protocol *own, const struct 
     if (!s) s = read_text(given, "unloaded", "", g->unloaded, sizeof g->unloaded, e);
     if ((!*g->unloaded || g->exam) && !(served && own->user->usual)) list_checked(g, own);
     if (served) list_served(g, served);
-    row_of(g, "progress", true);
-    row_of(g, "no-exception", true);
+    row_of(g, PROGRESS, true);
+    row_of(g, NO_EXCEPTION, true);
     if (!s) s = list_own(g, json_object_get(given, "properties"), e);
-    row_of(g, "determinism", true);
-    row_of(g, SHARING, false); /* no points for sharing nothing */
+    row_of(g, DETERMINISM, true);
+    row_of(g, NO_SHARING, false); /* no points for sharing nothing */
     if (!s) s = list_scenarios(g, json_object_get(given, "scenarios"), e);
     if (!s) s = read_evidence(g, json_object_get(given, "evidence"), e);
     if (!s) s = read_points(g, json_object_get(given, "points"), e);
@@ -276,6 +274,7 @@ void grade_free(struct grade *g) {
     if (!g) return;
     json_decref(g->raised);
     json_decref(g->excluded);
+    free(g->rows);
     free(g);
 }
 
@@ -321,63 +320,62 @@ static void violate(struct row *row, uint64_t place, const char *text) {
 
 /* Call it before violate(). raised: borrowed. */
 static void keep_raised(struct grade *g, const struct row *row, uint64_t place, json_t *raised) {
-    if (strcmp(row->name, "no-exception") || place >= row->first) return;
+    if (strcmp(row->name, NO_EXCEPTION) || place >= row->first) return;
     json_decref(g->raised);
     g->raised = json_incref(raised);
 }
 
 /* In an exam that has points for progress, code that takes no requests does no work. */
 static bool has_worked(struct grade *g, const struct run_result *s) {
-    return s->worked && !(g->passive && g->exam && row_named(g, "progress")->of > 0);
+    return s->worked && !(g->passive && g->exam && row_named(g, PROGRESS)->of > 0);
 }
 
-static bool could_violate(struct grade *g, const struct run_result *s, size_t i) {
-    const char *name = s->properties[i];
-    uint64_t acts = checkers_acts(name);
-    if (acts) return s->kinds & acts && s->evidence[i].judged;
-    if (!strcmp(name, "progress")) return s->probed;
-    if (g->exam && run_violates(s, "no-exception") && !text_lists("determinism " SHARING, name))
+static bool could_violate(struct grade *g, const struct run_result *s, const struct property *p) {
+    uint64_t acts = checkers_acts(p->name);
+    if (acts) return s->kinds & acts && p->evidence.judged;
+    if (!strcmp(p->name, PROGRESS)) return s->probed;
+    if (g->exam && verdicts_violate(&s->verdicts, NO_EXCEPTION) && !text_lists(DETERMINISM " " NO_SHARING, p->name))
         return false; /* a dead node has no state to judge */
-    return has_worked(g, s) && s->evidence[i].judged;
+    return has_worked(g, s) && p->evidence.judged;
 }
 
 /* In an exam, checkers judge how nodes work together. Removes the evidence that nodes have produced alone. */
 static void discount(struct grade *g, const struct runner *r, struct run_result *s) {
     if (!g->exam || s->nodes < 2) return;
     struct together t = together_in(cluster_trace(r->cluster));
-    for (size_t i = 0; i < s->property_count; i++) {
-        const struct row *row = row_named(g, s->properties[i]);
+    for (struct property *p = s->verdicts.all; p < s->verdicts.all + s->verdicts.count; p++) {
+        const struct row *row = row_named(g, p->name);
         if (!row || !checkers_acts(row->name)) continue;
         bool compares = text_lists("agreement atomicity", row->name);
         uint64_t most = !t.talked ? 0 : compares ? t.decisions : UINT64_MAX;
-        g->alone = g->alone || (!most && s->evidence[i].judged);
-        if (s->evidence[i].judged > most) s->evidence[i].judged = most;
+        g->alone = g->alone || (!most && p->evidence.judged);
+        if (p->evidence.judged > most) p->evidence.judged = most;
         if (compares && !most && row->of > 0) s->worked = false;
     }
 }
 
 void grade_enter(struct grade *g, uint64_t place, const struct runner *r) {
-    struct run_result *s = mem_copy(&r->result, sizeof r->result);
+    struct run_result result = {0}, *s = &result;
+    result_copy(s, &r->result);
     discount(g, r, s);
     g->passive = g->passive || r->passive;
     g->worked = g->worked || has_worked(g, s);
-    for (size_t i = 0; i < s->property_count; i++) {
-        const char *name = s->properties[i];
-        if (s->late && strcmp(name, "no-exception")) continue; /* it was cut short */
-        if (s->late) text_format(g->late, sizeof g->late, "%s", runner_text(r, i));
+    VERDICTS_EACH(p, &s->verdicts) {
+        const char *name = p->name;
+        if (s->late && strcmp(name, NO_EXCEPTION)) continue; /* it was cut short */
+        if (s->late) text_format(g->late, sizeof g->late, "%s", p->text);
         struct row *row = row_of(g, name, !g->exam);
-        bool violated = s->violated >> i & 1;
-        if (!row || (r->passive && !strcmp(name, "progress"))) continue;
-        bool possible = could_violate(g, s, i), unknown = s->unknown >> i & 1;
+        if (r->passive && !strcmp(name, PROGRESS)) continue;
+        bool possible = could_violate(g, s, p), unknown = p->verdict == VERDICT_UNKNOWN;
         row->absent = false;
         row->acted = row->acted || s->kinds & checkers_acts(name);
-        if (possible || !unknown || checkers_acts(name)) total_enter(&row->total, s, i, place);
-        if (violated) {
+        if (possible || !unknown || checkers_acts(name)) total_enter(&row->total, p, place);
+        if (p->verdict == VERDICT_VIOLATED) {
             json_t *raised = json_object();
             add_raised(raised, s->raisers, s->why_raised);
             keep_raised(g, row, place, raised);
             json_decref(raised);
-            violate(row, place, runner_text(r, i));
+            violate(row, place, p->text);
         } else if (possible && unknown) {
             row->seeds++;
         } else if (possible) {
@@ -385,11 +383,11 @@ void grade_enter(struct grade *g, uint64_t place, const struct runner *r) {
             row->seeds++;
         }
     }
-    free(s);
+    result_free(s);
 }
 
 void grade_compare(struct grade *g, uint64_t place, const struct run_result *first, const struct run_result *second) {
-    struct row *row = row_named(g, "determinism");
+    struct row *row = row_named(g, DETERMINISM);
     char text[PROPERTY_TEXT_MAX];
     total_count(&row->total, (struct evidence){1, EVIDENCE_RUNS});
     if (first->hash != second->hash) {
@@ -436,7 +434,7 @@ bool grade_add(struct grade *g, json_t *part) {
         if (json_unpack(one, "[s, I, I, I, s, o, b, b]", &name, &held, &seeds, &first, &text, &total, &acted, &absent))
             return false;
         struct row *row = row_of(g, name, !g->exam);
-        if (!row || !total_add(&row->total, total)) return false;
+        if (!total_add(&row->total, total)) return false;
         row->acted = row->acted || acted;
         row->absent = row->absent && absent;
         row->held += (uint64_t)held;
@@ -453,7 +451,7 @@ bool grade_add(struct grade *g, json_t *part) {
 /* ---- the report ---- */
 
 static bool is_progress(const struct row *r) {
-    return !strcmp(r->name, "progress");
+    return !strcmp(r->name, PROGRESS);
 }
 
 /* What the property has judged. A property of whole runs counts the runs in which it held. */
@@ -464,7 +462,7 @@ static uint64_t evidence_of(const struct row *r) {
 /* Whether nodes share variables, and that has no points of its own. Such runs prove nothing about separate machines. */
 static bool shares(const struct grade *g) {
     for (size_t i = 0; i < g->count; i++)
-        if (!strcmp(g->rows[i].name, SHARING)) return g->rows[i].first != UINT64_MAX && !g->rows[i].pointed;
+        if (!strcmp(g->rows[i].name, NO_SHARING)) return g->rows[i].first != UINT64_MAX && !g->rows[i].pointed;
     return false;
 }
 

@@ -1,20 +1,13 @@
 #include "campaign/run.h"
 
-#include "base/check.h"
 #include "base/stopwatch.h"
 #include "campaign/catch_up.h"
 #include "campaign/culprit.h"
-#include "campaign/together.h"
 #include "check/atomic.h"
-#include "check/linear/committed.h"
-#include "check/unjudged.h"
 #include "check/versioned.h"
 #include "client/own_commands.h"
-#include "cluster/json/evidence.h"
-#include "cluster/own_machine.h"
 #include "cluster/program.h"
 #include "cluster/rpc.h"
-#include "protocol/shard_bugs.h"
 #include "protocol/shared/models.h"
 #include "protocol/untimed.h"
 
@@ -23,15 +16,12 @@
 #include <string.h>
 
 #define CHUNK_EVENTS 512 /* how often a run looks at its verdicts and at the clock */
-#define CHECK_SECONDS 5
 #define SLICE_NS 20000000
 #define DEBTS_NS INT64_C(10000000000)
 #define MOVES_NS INT64_C(60000000000) /* a mover that has met silence waits seconds before it resends */
 #define SWEEP_ROUNDS 30               /* rounds of the sweeper after which no transaction may be open */
-#define SETTLES_MAX 10     /* times `settle`: nodes that keep crashing end the wait for `eventually` no later */
-#define OTHER_PROPERTIES 8 /* that a run may have besides those of checkers and the user's claims */
+#define SETTLES_MAX 10 /* times `settle`: nodes that keep crashing end the wait for `eventually` no later */
 #define LAST_TRANSACTIONS 20
-#define CHECK_MEMORY ((size_t)128 << 20)
 
 static const struct trace *trace_of(const struct runner *r) {
     return cluster_trace(r->cluster);
@@ -52,21 +42,7 @@ static int64_t plan_end(const struct plan *p, int64_t least) {
 
 int64_t run_settle(const struct protocol *p) {
     const struct specification *s = protocol_specification(p);
-    return s && s->of[CLAIM_EVENTUALLY] ? s->settle : 0;
-}
-
-static qrt_status take_claims(struct runner *r, struct error *e) {
-    const struct specification *s = protocol_specification(r->own);
-    size_t checked = 0;
-    if (!s || !r->cluster->checkers) return QRT_OK;
-    if (!r->spec.settle) r->spec.settle = run_settle(r->own);
-    specified_set_settle(r->cluster, r->spec.settle);
-    checkers_properties(r->cluster->checkers, &checked);
-    size_t count = s->count - (size_t)__builtin_popcountll(s->of[CLAIM_SOMETIMES]);
-    if (checked + count + OTHER_PROPERTIES <= RUN_PROPERTIES_MAX) return QRT_OK;
-    return error_set(e, QRT_ERANGE,
-                     "%s has %zu invariants and eventually, but its runs have room for %zu; join some in one function",
-                     r->own->name, count, RUN_PROPERTIES_MAX - OTHER_PROPERTIES - checked);
+    return s && (s->of[CLAIM_EVENTUALLY] || s->settle > SETTLE_DEFAULT_NS) ? s->settle : 0;
 }
 
 struct runner *runner_new(struct run_spec *spec, bool keep, struct error *e) {
@@ -88,8 +64,9 @@ struct runner *runner_new_with(struct run_spec *spec, const struct protocol *own
         .plan = &r->spec.plan, .wrap = coverage_wrap, .context = &r->coverage, .protocol = own, .acts = acts};
     r->cluster = cluster_new_with(r->spec.protocol, options.all, options.count, r->spec.machine, &extras, e);
     option_list_free(&options);
-    if (!r->cluster || take_claims(r, e) ||
-        (r->spec.workload.clients && cluster_load(r->cluster, &r->spec.workload, e))) {
+    if (!r->spec.settle) r->spec.settle = run_settle(own);
+    if (r->cluster) specified_set_settle(r->cluster, r->spec.settle);
+    if (!r->cluster || (r->spec.workload.clients && cluster_load(r->cluster, &r->spec.workload, e))) {
         runner_free(r);
         return NULL;
     }
@@ -111,8 +88,7 @@ struct runner *runner_new_with(struct run_spec *spec, const struct protocol *own
 void runner_free(struct runner *r) {
     cluster_free(r->cluster);
     culprit_free(r->culprit);
-    if (r->served) json_decref(r->served->figures);
-    free(r->served);
+    result_free(&r->result);
     spec_free(&r->spec);
     free(r);
 }
@@ -256,15 +232,16 @@ static void begin_progress(struct runner *r) {
 }
 
 static bool violated(struct runner *r) {
-    return r->result.violated || specified_violations(r->cluster) ||
+    return r->undecided || specified_violations(r->cluster) ||
            (r->cluster->checkers && checkers_violated(r->cluster->checkers));
 }
 
 /* Beyond its fault model, a protocol does not promise that members catch up. */
 static void demand(struct runner *r, bool catches_up(struct cluster *, const struct run_spec *, char *, size_t)) {
-    if (r->result.verdict == RUN_STUCK || r->result.broken.assumes || violated(r)) return;
-    if (catches_up(r->cluster, &r->spec, r->result.text, sizeof r->result.text)) return;
-    r->result.verdict = RUN_STUCK;
+    char why[PROPERTY_TEXT_MAX];
+    if (*r->stuck || r->result.broken.assumes || violated(r) || catches_up(r->cluster, &r->spec, why, sizeof why))
+        return;
+    text_format(r->stuck, sizeof r->stuck, "%s", why);
     r->probe_deadline = now_of(r);
 }
 
@@ -284,34 +261,6 @@ static int64_t horizon(const struct runner *r) {
 
 static bool has_events(const struct runner *r, uint64_t count) {
     return trace_of(r)->count >= count || !r->spec.workload.clients;
-}
-
-/* The evidence of a property that is judged once in a run, if at all. */
-static struct evidence once(bool judged) {
-    return (struct evidence){judged, EVIDENCE_RUNS};
-}
-
-static void judge(struct runner *r, const char *name, enum verdict v, int64_t time, const char *text,
-                  struct evidence evidence) {
-    struct run_result *result = &r->result;
-    CHECK(result->property_count < RUN_PROPERTIES_MAX);
-    size_t i = result->property_count++;
-    result->properties[i] = name;
-    result->evidence[i] = evidence;
-    if (v == VERDICT_UNKNOWN) {
-        text_format(result->why_unknown[i], sizeof result->why_unknown[i], "%s", text);
-        result->unknown |= UINT64_C(1) << i;
-        if (result->verdict == RUN_OK) result->verdict = RUN_UNKNOWN;
-    }
-    if (v != VERDICT_VIOLATED) return;
-    result->times[i] = time;
-    if (!result->violated || time < result->violated_at) {
-        result->first = name;
-        result->violated_at = time;
-        snprintf(result->text, sizeof result->text, "%.*s", (int)sizeof result->text - 1, text);
-    }
-    result->violated |= UINT64_C(1) << i;
-    result->verdict = RUN_VIOLATED;
 }
 
 /* Whether the plan proposes the value of that ticket again. A search's plan makes all proposals of its run. */
@@ -348,14 +297,15 @@ static void await_decisions(struct runner *r) {
     advance(r, r->spec.decided_by);
     if (now_of(r) < r->spec.decided_by) return;
     if (r->spec.stall == RUN_UNSETTLED) return specified_end(r->cluster, true);
-    const char *name = r->spec.stall == RUN_DEADLOCK ? DEADLOCK : RUN_DECIDED;
+    const char *name = r->spec.stall == RUN_DEADLOCK ? DEADLOCK : EVENTUALLY_DECIDED;
     const char *lack = r->spec.stall == RUN_DEADLOCK ? "nothing more happens, and no answer has come from "
                                                      : "no decision has reached ";
     for (uint16_t i = 1; i <= r->result.nodes; i++)
         if (waits(r, i)) buffer_printf(&text, "%sn%u", text.size ? ", " : lack, i);
     if (text.size) buffer_printf(&text, " by %.4g s", (double)now_of(r) / 1e9);
-    judge(r, name, text.size ? VERDICT_VIOLATED : VERDICT_OK, now_of(r), buffer_text(&text), once(true));
-    cluster_judged(r->cluster, name, text.size ? buffer_text(&text) : NULL);
+    r->undecided = text.size;
+    struct property p = property_of_run(r->cluster, BY_RUN, name, r->undecided ? buffer_text(&text) : NULL);
+    cluster_tell(r->cluster, &p);
     buffer_free(&text);
 }
 
@@ -421,10 +371,8 @@ static bool only_learners_lag(struct runner *r) {
 /* The run has healed the network and has stopped some nodes itself, so neither is the cause. */
 static void say_stuck(struct runner *r) {
     struct cluster *c = r->cluster;
-    char *out = r->result.text;
-    size_t size = sizeof r->result.text;
     unsigned running = 0;
-    if (cluster_hindered(c, out, size)) return;
+    if (cluster_hindered(c, r->stuck, sizeof r->stuck)) return;
     for (uint16_t i = 1; i <= r->result.nodes; i++) {
         struct node_view v = cluster_view(c, i);
         running += v.up && !v.paused;
@@ -432,8 +380,8 @@ static void say_stuck(struct runner *r) {
     const char *what = c->config.shards.count ? "a shard's leader committed nothing"
                        : r->reader            ? "no node answered a read"
                                               : "no node answered a proposal";
-    text_format(out, size, "%s within %.4g s, although all faults were healed and %u of %u nodes ran", what,
-                (double)(r->spec.patience * r->spec.election_timeout) / 1e9, running, r->result.nodes);
+    text_format(r->stuck, sizeof r->stuck, "%s within %.4g s, although all faults were healed and %u of %u nodes ran",
+                what, (double)(r->spec.patience * r->spec.election_timeout) / 1e9, running, r->result.nodes);
 }
 
 /* Whether a node of a user's protocol has refused the last proposal that probes. */
@@ -486,10 +434,7 @@ static void in_progress(struct runner *r) {
     if (now_of(r) == begun) r->cluster->class->run(r->cluster->runtime, step, NULL, 0); /* it failed on the spot */
     if (now_of(r) >= r->probe_deadline) {
         r->answered = clients_were_served(r);
-        if (!r->answered && !only_learners_lag(r)) {
-            r->result.verdict = RUN_STUCK;
-            say_stuck(r);
-        }
+        if (!r->answered && !only_learners_lag(r)) say_stuck(r);
         begin_drain(r);
     } else if (asks_in_vain(r)) {
         ask_next_node(r);
@@ -498,26 +443,26 @@ static void in_progress(struct runner *r) {
     }
 }
 
+static void stuck_at(struct runner *r, const char *what) {
+    text_format(r->stuck, sizeof r->stuck, "%s, long after all failures were healed", what);
+}
+
 /* Without faults and load, every shard gets all its replicas. Snapshots in the smallest chunks take long. */
 static void await_replicas(struct runner *r) {
     struct condition replicated = {CONDITION_REPLICATED, 0, 0};
     int64_t until = now_of(r) + 10 * r->spec.patience * r->spec.election_timeout;
-    if (r->result.verdict == RUN_STUCK || !r->cluster->class->run(r->cluster->runtime, until, &replicated, 0)) return;
-    r->result.verdict = RUN_STUCK;
-    text_format(r->result.text, sizeof r->result.text, "%s, long after all failures were healed",
-                r->spec.witnesses ? "a backup is not in sync" : "a shard lacks a replica");
+    if (*r->stuck || !r->cluster->class->run(r->cluster->runtime, until, &replicated, 0)) return;
+    stuck_at(r, r->spec.witnesses ? "a backup is not in sync" : "a shard lacks a replica");
 }
 
 /* Without faults, every move ends, or is cancelled. */
 static void await_moves(struct runner *r) {
     struct condition idle = {CONDITION_IDLE, 0, 0};
     char slots[PROPERTY_TEXT_MAX / 2];
-    if (r->result.verdict == RUN_STUCK || !cluster_unserved(r->cluster, NULL, slots, sizeof slots)) return;
+    if (*r->stuck || !cluster_unserved(r->cluster, NULL, slots, sizeof slots)) return;
     r->cluster->class->run(r->cluster->runtime, now_of(r) + MOVES_NS + 10 * r->spec.patience * r->spec.election_timeout,
                            &idle, 0);
-    if (!cluster_unserved(r->cluster, NULL, slots, sizeof slots)) return;
-    r->result.verdict = RUN_STUCK;
-    text_format(r->result.text, sizeof r->result.text, "%s, long after all failures were healed", slots);
+    if (cluster_unserved(r->cluster, NULL, slots, sizeof slots)) stuck_at(r, slots);
 }
 
 /* One more client reads what all faults have left. */
@@ -537,11 +482,7 @@ static void read_last(struct runner *r) {
 static void await_transactions(struct runner *r) {
     char open[PROPERTY_TEXT_MAX / 2];
     for (int round = 0; cluster_unfinished(r->cluster, open, sizeof open); round++) {
-        if (round == SWEEP_ROUNDS) {
-            r->result.verdict = RUN_STUCK;
-            text_format(r->result.text, sizeof r->result.text, "%s, long after all failures were healed", open);
-            return;
-        }
+        if (round == SWEEP_ROUNDS) return stuck_at(r, open);
         r->cluster->class->run(r->cluster->runtime, now_of(r) + SWEEPER_ROUND * r->spec.workload.retry_ns, NULL, 0);
     }
     read_last(r);
@@ -556,201 +497,38 @@ static void in_drain(struct runner *r) {
     await_moves(r);
     if (r->cluster->config.shards.change || r->spec.witnesses) await_replicas(r);
     if (r->spec.catch_up) demand(r, catch_up_all);
-    if (r->spec.workload.transactions && r->result.verdict != RUN_STUCK) await_transactions(r);
+    if (r->spec.workload.transactions && !*r->stuck) await_transactions(r);
     if (now_of(r) < r->deadline && versioned_counts_of(r->cluster->checkers, &copies) && copies.differing) {
         advance(r, r->deadline);
         r->phase = RUN_DRAIN;
     }
-    if (!atomic_counts_of(r->cluster->checkers, &n) || !n.undecided || r->result.verdict == RUN_STUCK) return;
+    if (!atomic_counts_of(r->cluster->checkers, &n) || !n.undecided || *r->stuck) return;
     int64_t now = now_of(r), next = now + r->spec.election_timeout / 4;
     if (now < r->deadline) { /* nothing fails any more: every node must learn every decision */
         advance(r, next < r->deadline ? next : r->deadline);
         r->phase = RUN_DRAIN;
         return;
     }
-    r->result.verdict = RUN_STUCK;
-    snprintf(r->result.text, sizeof r->result.text,
-             "%llu votes still wait for a decision, long after all failures were healed",
-             (unsigned long long)n.undecided);
-}
-
-static void judge_stale_reads(struct runner *r) {
-    const struct history *h = cluster_history(r->cluster);
-    struct committed stale;
-    committed_judge(h, &stale);
-    bool wrong = stale.bad < h->count;
-    if (stale.reads)
-        judge(r, READ_COMMITTED, wrong ? VERDICT_VIOLATED : VERDICT_OK, wrong ? h->operations[stale.bad].return_ns : 0,
-              stale.text, (struct evidence){stale.reads, READ_COMMITTED_UNIT});
-}
-
-static void judge_history(struct runner *r) {
-    const struct history *h = cluster_history(r->cluster);
-    enum linear_model model = cluster_linear_model(r->cluster);
-    struct linear_options options = {.model = model, .seconds = CHECK_SECONDS, .memory = CHECK_MEMORY};
-    struct linear *l = linear_new(h, &options);
-    while (!linear_step(l, INT64_MAX)) continue;
-    const struct linear_result *v = linear_result(l);
-    int64_t time = v->verdict == VERDICT_VIOLATED && v->bad < h->count ? h->operations[v->bad].return_ns : 0;
-    judge(r, "linearizability", v->verdict, time, v->explanation, evidence_of_operations(v->judged));
-    judge_stale_reads(r);
-    linear_free(l);
-}
-
-static void cover_reads(struct runner *r) {
-    const struct history *h = cluster_history(r->cluster);
-    for (size_t i = 0; i < h->count; i++)
-        if (command_is_read(h->operations[i].function) && h->operations[i].outcome == HISTORY_OK)
-            coverage_see(&r->coverage, COVERAGE_READ_SERVED);
-}
-
-static void judge_convergence(struct runner *r) {
-    char text[PROPERTY_TEXT_MAX];
-    struct versioned_counts n;
-    if (!r->result.probed || !versioned_counts_of(r->cluster->checkers, &n)) return;
-    text_format(text, sizeof text, "the replicas of %llu keys still differ, long after all failures were healed",
-                (unsigned long long)n.differing);
-    judge(r, CONVERGENCE, n.differing ? VERDICT_VIOLATED : VERDICT_OK, now_of(r), text,
-          (struct evidence){n.keys, CONVERGENCE_UNIT});
-}
-
-static void judge_transactions(struct runner *r) {
-    struct isolated all[2];
-    for (size_t i = 0, count = cluster_isolated(r->cluster, all); i < count; i++) {
-        bool bad = all[i].verdict == VERDICT_VIOLATED;
-        judge(r, all[i].name, all[i].verdict,
-              bad ? cluster_history(r->cluster)->operations[all[i].operation].return_ns : 0, all[i].text,
-              all[i].evidence);
-    }
-    judge_stale_reads(r);
-}
-
-/* Recomputes the first violation and the verdict from the properties. */
-static void sum_up(struct run_result *s) {
-    const char *first = NULL;
-    for (size_t i = 0; i < s->property_count; i++)
-        if (s->violated >> i & 1 && (!first || s->times[i] < s->violated_at)) {
-            first = s->properties[i];
-            s->violated_at = s->times[i];
-        }
-    if (s->first && (!first || strcmp(first, s->first))) *s->text = 0;
-    s->first = first;
-    if (!first) s->verdict = s->unknown ? RUN_UNKNOWN : RUN_OK;
-    if (first) s->verdict = s->violated & (s->violated - 1) || strcmp(first, "progress") ? RUN_VIOLATED : RUN_STUCK;
-}
-
-static void judge_workload(struct runner *r) {
-    rpc_judge(r->cluster, CHECK_SECONDS, r->served = mem_alloc(sizeof *r->served));
-    for (size_t i = 0; i < r->served->count; i++) {
-        const struct isolated *p = &r->served->all[i];
-        judge(r, p->name, p->verdict, r->served->times[i], p->text, p->evidence);
-    }
-    if (r->result.violated) sum_up(&r->result);
-}
-
-/* Notes whether a user's protocol did any work, and which kinds of events it had. */
-static void look_at_work(struct runner *r) {
-    const struct history *h = cluster_history(r->cluster);
-    const struct trace *t = trace_of(r);
-    bool answered = r->answered, sent = false;
-    for (size_t i = 0; i < h->count && !answered; i++) {
-        answered = h->operations[i].outcome == HISTORY_OK;
-        if (h->operations[i].status == QRT_EUNSUPPORTED) r->passive = true;
-    }
-    for (uint64_t i = trace_first(t); r->passive && !sent && i < t->count; i++) sent = together_sends(trace_at(t, i));
-    r->result.worked = answered || (r->passive && sent);
-    r->result.kinds = r->coverage.kinds;
-}
-
-/* The user's code promises that it raises no error and, if it takes proposals, that it answers them. */
-static void judge_own(struct runner *r, struct runtime_counts *n) {
-    struct error e;
-    n->why_raised[strcspn(n->why_raised, "\n")] = 0; /* where a traceback begins */
-    bool raised = cluster_machine_raised(r->cluster, n->why_raised, sizeof n->why_raised) || n->raised;
-    memcpy(r->result.raisers, n->raisers, sizeof n->raisers);
-    text_format(r->result.why_raised, sizeof r->result.why_raised, "%s", n->why_raised);
-    look_at_work(r);
-    if (r->passive) runner_judge(r, "progress", NULL, &e);
-    runner_judge(r, "no-exception", raised ? n->why_raised : NULL, &e);
-}
-
-/* Replicas of the user's machine may diverge although they give the same answers to all commands. */
-static void judge_states(struct runner *r) {
-    struct run_result *s = &r->result;
-    char text[PROPERTY_TEXT_MAX];
-    struct error e;
-    uint64_t pairs = 0;
-    bool same_log = false;
-    for (size_t i = 0; i < s->property_count; i++) same_log |= !strcmp(s->properties[i], "state-machine-safety");
-    if (!same_log) return;
-    bool differ = !s->violated && own_states_differ(r->cluster, &pairs, text, sizeof text);
-    if (!runner_judge(r, SAME_STATE, differ ? text : NULL, &e))
-        s->evidence[s->property_count - 1] = (struct evidence){pairs, "pair(s) of nodes"};
-}
-
-/* A claim may have the name of another property. Then the two share a verdict, which is the worse one. */
-static void judge_claim(struct runner *r, const struct property *p) {
-    struct run_result *s = &r->result;
-    size_t i = 0, count = s->property_count;
-    while (i < count && strcmp(s->properties[i], p->name)) i++;
-    if (i == RUN_PROPERTIES_MAX || (i < count && s->violated >> i & 1)) return;
-    s->property_count = i;
-    judge(r, p->name, p->verdict, p->time, p->text, p->evidence);
-    if (i < count) s->property_count = count;
-}
-
-static void judge_claims(struct runner *r) {
-    if (!r->result.probed) specified_end(r->cluster, false);
-    specified_look(r->cluster);
-    for (size_t i = 0; i < CLAIMS_MAX; i++)
-        if (specified_property(r->cluster, i)) judge_claim(r, specified_property(r->cluster, i));
-    r->result.reached = specified_reached(r->cluster);
-}
-
-/* Interns a property's name for the life of the process: results point to names, and outlive their runs. */
-static const char *kept_name(const char *name, bool add) {
-    static os_mutex lock = OS_MUTEX_INIT;
-    static struct kept_name {
-        struct kept_name *next;
-        char name[PROPERTY_NAME_MAX];
-    } * names;
-    os_lock(&lock);
-    struct kept_name *k = names;
-    while (k && strcmp(k->name, name)) k = k->next;
-    if (!k && add) {
-        k = mem_zero(1, sizeof *k);
-        snprintf(k->name, sizeof k->name, "%s", name);
-        k->next = names;
-        names = k;
-    }
-    os_unlock(&lock);
-    return k ? k->name : NULL;
-}
-
-/* A saved violation must not replay as ok only because its function is missing. */
-static void judge_missing(struct runner *r) {
-    char name[PROPERTY_NAME_MAX];
-    for (const char *at = r->spec.broken; *at; at += strcspn(at, "\n") + 1) {
-        size_t i = 0;
-        text_format(name, sizeof name, "%.*s", (int)strcspn(at, "\n"), at);
-        while (i < r->result.property_count && strcmp(r->result.properties[i], name)) i++;
-        if (i == r->result.property_count) cluster_unjudged(r->cluster, kept_name(name, true));
-    }
+    char votes[64];
+    text_format(votes, sizeof votes, "%llu votes still wait for a decision", (unsigned long long)n.undecided);
+    stuck_at(r, votes);
 }
 
 /* Runs on, without faults and clients, for the user's `eventually`. False: that is over. */
 static bool settles(struct runner *r) {
-    if (!r->settle_end) r->settle_end = now_of(r) + SETTLES_MAX * r->spec.settle;
-    int64_t until = specified_until(r->cluster) < r->settle_end ? specified_until(r->cluster) : r->settle_end;
+    int64_t until = specified_until(r->cluster), latest = r->drained + SETTLES_MAX * r->spec.settle;
+    if (until > latest) until = latest;
     if (!r->result.probed || now_of(r) >= until) return false;
     advance(r, until);
     return true;
 }
 
-/* After the faults, the nodes get some time for what they still owe, such as a delivery. False: that is over. */
+/* After the faults, the nodes get some time for what they still owe, such as a delivery, and `settle` at least. False:
+ * that is over. */
 static bool awaits_debts(struct runner *r) {
     if (!checkers_owed(r->cluster->checkers)) return false;
     if (!r->debts_due) r->debts_due = now_of(r) + DEBTS_NS;
+    if (r->debts_due < r->drained + r->spec.settle) r->debts_due = r->drained + r->spec.settle;
     bool rests = cluster_rests(r->cluster), waits = r->result.probed && !rests && now_of(r) < r->debts_due;
     if (waits)
         advance(r, r->debts_due);
@@ -760,113 +538,10 @@ static bool awaits_debts(struct runner *r) {
 }
 
 static void in_check(struct runner *r) {
+    if (!r->drained) r->drained = now_of(r);
     if (settles(r) || awaits_debts(r)) return;
-    size_t count = 0;
-    const struct property *p = r->cluster->checkers ? checkers_properties(r->cluster->checkers, &count) : NULL;
-    bool stuck = r->result.verdict == RUN_STUCK;
-    memcpy(r->waits, r->result.text, sizeof r->waits); /* the verdicts below write over it */
-    struct runtime_counts counts;
-    for (size_t i = 0; i < count; i++) judge(r, p[i].name, p[i].verdict, p[i].time, p[i].text, p[i].evidence);
-    if (cluster_transacted(r->cluster))
-        judge_transactions(r);
-    else if (cluster_linear_model(r->cluster))
-        judge_history(r);
-    if (!cluster_transacted(r->cluster) && cluster_promises_linearizability(r->cluster)) cover_reads(r);
-    judge_convergence(r);
-    if (cluster_workload(r->cluster))
-        judge_workload(r);
-    else
-        judge(r, "progress", stuck ? VERDICT_VIOLATED : VERDICT_OK, r->probe_deadline, r->waits,
-              once(r->result.probed || stuck));
-    if (stuck && !(r->result.violated & (r->result.violated - 1))) r->result.verdict = RUN_STUCK;
-    r->cluster->class->counts(r->cluster->runtime, &counts);
-    r->result.faults = counts.faults;
-    r->result.events = trace_of(r)->count;
-    r->result.hash = trace_hash(trace_of(r));
-    r->result.sometimes = r->coverage.seen;
-    r->result.unjudged = checkers_unjudged(r->cluster->checkers, 0);
-    memcpy(r->result.received, r->coverage.received, sizeof r->result.received);
-    r->phase = r->explains && r->result.violated && spec_get(&r->spec, "bug") && !r->own ? RUN_CULPRIT : RUN_DONE;
-    if (r->own || r->spec.machine)
-        judge_own(r, &counts);
-    else if (r->cluster->config.protocol->user)
-        look_at_work(r);
-    if (r->own) judge_claims(r);
-    if (r->own) judge_missing(r);
-    if (r->spec.machine && r->phase == RUN_DONE) judge_states(r);
-}
-
-static const char *advertised(const struct run_spec *spec) {
-    const struct protocol *p = protocol_find(spec->protocol);
-    const char *name = spec_get(spec, "bug");
-    for (const struct bug *b = p && name ? protocol_bugs(p) : NULL; b && b->name; b++)
-        if (!strcmp(b->name, name)) return b->property;
-    return name && shard_bug_find(name) ? shard_bug_find(name)->property : NULL;
-}
-
-/* ---- what the caller judges ---- */
-qrt_status runner_judge(struct runner *r, const char *property, const char *text, struct error *e) {
-    struct run_result *s = &r->result;
-    size_t i = 0;
-    if (r->phase != RUN_DONE) return error_set(e, QRT_EINVAL, "a run is judged when it is over");
-    if (runner_spent(r, e)) return QRT_ENOMEM;
-    if (!*property || strlen(property) >= PROPERTY_NAME_MAX)
-        return error_set(e, QRT_ERANGE, "a property's name has 1 to %d bytes", PROPERTY_NAME_MAX - 1);
-    while (i < s->property_count && strcmp(s->properties[i], property)) i++;
-    if (i == RUN_PROPERTIES_MAX)
-        return error_set(e, QRT_ERANGE, "a run is judged by at most %d properties, including those of its protocol",
-                         RUN_PROPERTIES_MAX);
-    if (i == s->property_count) s->properties[s->property_count++] = kept_name(property, true);
-    if (s->properties[i] == kept_name(property, false)) cluster_judged(r->cluster, s->properties[i], text);
-    s->violated &= ~(UINT64_C(1) << i);
-    if (text) s->violated |= UINT64_C(1) << i;
-    s->times[i] = now_of(r);
-    s->evidence[i] = once(!r->passive || strcmp(property, "progress"));
-    sum_up(s);
-    if (text && !strcmp(s->first, property)) text_format(s->text, sizeof s->text, "%s", text);
-    return QRT_OK;
-}
-
-void runner_late(struct runner *r, const char *why) {
-    struct error e;
-    char text[PROPERTY_TEXT_MAX];
-    text_format(text, sizeof text, "time limit: %s", why);
-    r->result.late = true;
-    r->asks = 0;
-    runner_judge(r, "no-exception", text, &e);
-}
-
-static const char *text_among(const struct property *list, size_t count, const char *name) {
-    for (size_t i = 0; i < count; i++)
-        if (!strcmp(list[i].name, name) && *list[i].text) return list[i].text;
-    return NULL;
-}
-
-const char *runner_text(const struct runner *r, size_t i) {
-    size_t count = 0;
-    const char *name = r->result.properties[i];
-    const struct property *p = r->cluster->checkers ? checkers_properties(r->cluster->checkers, &count) : NULL;
-    const char *text = text_among(p, count, name);
-    if (!text) text = text_among(r->cluster->judged, r->cluster->judged_count, name);
-    for (size_t k = 0; !text && r->served && k < r->served->count; k++)
-        if (!strcmp(r->served->all[k].name, name) && *r->served->all[k].text) text = r->served->all[k].text;
-    if (!text && !strcmp(name, "progress") && *r->waits) text = r->waits;
-    if (!text && r->result.first && !strcmp(r->result.first, name) && *r->result.text) text = r->result.text;
-    return text ? text : "it does not hold";
-}
-
-bool run_judged_late(const struct protocol *own, const char *property) {
-    const struct specification *s = protocol_specification(own);
-    for (size_t i = 0; s && i < s->count; i++)
-        if (s->claims[i].kind == CLAIM_EVENTUALLY && !strcmp(s->claims[i].name, property)) return true;
-    return !strcmp(property, "linearizability") || !strcmp(property, READ_COMMITTED) || !strcmp(property, "progress") ||
-           !strcmp(property, CONVERGENCE) || !strcmp(property, STRICT_SERIALIZABILITY) ||
-           !strcmp(property, BANK_TOTAL) || checkers_at_end(property) || kept_name(property, false);
-}
-
-const char *run_harm(const struct runner *r) {
-    const char *known = advertised(&r->spec);
-    return known && run_violates(&r->result, known) ? known : r->result.first;
+    runner_end(r);
+    r->phase = r->explains && run_harm(r) && spec_get(&r->spec, "bug") && !r->own ? RUN_CULPRIT : RUN_DONE;
 }
 
 /* Looks for the act that caused the violation of run_harm's property. */
@@ -880,6 +555,7 @@ static void in_culprit(struct runner *r, int64_t slice_ns) {
 static void end_spent(struct runner *r) {
     r->spent = true;
     r->phase = RUN_DONE;
+    result_free(&r->result);
     r->result = (struct run_result){.verdict = RUN_UNKNOWN, .nodes = r->result.nodes, .events = trace_of(r)->count};
 }
 
@@ -906,26 +582,4 @@ bool runner_step(struct runner *r, int64_t slice_ns) {
         if (slice_ns && stopwatch_ns() >= deadline) break;
     }
     return r->phase == RUN_DONE;
-}
-
-bool run_violates(const struct run_result *result, const char *property) {
-    for (size_t i = 0; i < result->property_count; i++)
-        if (result->violated >> i & 1 && !strcmp(result->properties[i], property)) return true;
-    return false;
-}
-
-uint64_t run_events_until(const struct runner *r, const char *property) {
-    const struct trace *t = trace_of(r);
-    int64_t time = 0;
-    for (size_t i = 0; i < r->result.property_count; i++)
-        if (!strcmp(r->result.properties[i], property)) time = r->result.times[i];
-    uint64_t low = trace_first(t), high = t->count;
-    while (low < high) {
-        uint64_t middle = low + (high - low) / 2;
-        if (trace_at(t, middle)->time <= time)
-            low = middle + 1;
-        else
-            high = middle;
-    }
-    return low;
 }

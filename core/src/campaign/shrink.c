@@ -9,6 +9,7 @@
 
 #include <jansson.h>
 #include <stdlib.h>
+#include <string.h>
 
 #include "base/stopwatch.h"
 #include "base/text.h"
@@ -25,7 +26,7 @@ struct shrinker {
     struct run_spec spec;       /* the smallest so far */
     struct run_result result;   /* of that run */
     const struct protocol *own; /* a script's */
-    const char *keep;           /* which property stays violated */
+    struct property keep;       /* the violation that stays */
     bool shortens;              /* SHORT */
     size_t before;              /* directives of the plan as it was */
     uint64_t events_before, events;
@@ -46,13 +47,33 @@ struct shrinker {
 /* ---- which failure stays ---- */
 
 /* Returns NULL and an error if the run does not violate the wanted property. */
-static const char *choose(const struct runner *of, const char *wanted, struct error *e) {
-    const struct run_result *r = &of->result;
-    if (!wanted) return run_harm(of);
-    for (size_t i = 0; i < r->property_count; i++)
-        if (r->violated >> i & 1 && !strcmp(r->properties[i], wanted)) return r->properties[i];
-    error_set(e, QRT_EINVAL, "the run does not violate '%.60s'; what it violates first is '%s'", wanted, r->first);
+static const struct property *choose(const struct runner *of, const char *wanted, struct error *e) {
+    const struct verdicts *v = &of->result.verdicts;
+    const struct property *p = wanted ? verdicts_find(v, wanted) : run_harm(of);
+    if (!p || p->verdict != VERDICT_VIOLATED)
+        error_set(e, QRT_EINVAL, "the run does not violate '%.60s'; what it violates first is '%s'", wanted,
+                  verdicts_first(v)->name);
+    else if (!strcmp(p->name, DETERMINISM))
+        error_set(e, QRT_EUNSUPPORTED, "two runs of this seed differ, so it cannot be shrunk; make it deterministic");
+    else
+        return p;
     return NULL;
+}
+
+/* The bindings describe an error in the user's code as "f() raised KeyError: 5". Returns the part up to ": ", or
+ * nothing if the text is not about such an error. */
+static struct bytes raised_in(const char *text) {
+    const char *begin = strstr(text, "() raised "), *end = begin ? strstr(begin, ": ") : NULL;
+    if (!begin) return bytes_text("");
+    while (begin > text && begin[-1] != ' ') begin--;
+    return bytes_of(begin, end ? (size_t)(end - begin) : strlen(begin));
+}
+
+/* A smaller run may lack a node that an invariant reads. The error that follows is another failure. */
+static bool fails_alike(const struct property *kept, const struct run_result *trial) {
+    const struct property *p = verdicts_find(&trial->verdicts, kept->name);
+    return p && p->verdict == VERDICT_VIOLATED && p->failed == kept->failed &&
+           bytes_equal(raised_in(p->text), raised_in(kept->text));
 }
 
 /* ---- the interface ---- */
@@ -77,16 +98,16 @@ struct shrinker *shrinker_new(const struct runner *of, const char *keep, struct 
                   "a run in real time cannot be shrunk, as it does not repeat; find the failure in virtual time");
         return NULL;
     }
-    const char *kept = choose(of, keep, e);
+    const struct property *kept = choose(of, keep, e);
     if (!kept) return NULL;
     struct shrinker *s = mem_zero(1, sizeof *s);
     spec_clone(&s->spec, &of->spec);
-    s->keep = kept;
+    s->keep = *kept;
     s->own = of->own;
-    s->shortens = of->own || of->spec.machine || run_judged_late(s->own, kept);
-    s->result = of->result;
+    s->shortens = of->own || of->spec.machine || kept->at_end;
+    result_copy(&s->result, &of->result);
     s->before = of->spec.plan.count;
-    s->events_before = s->events = run_events_until(of, kept);
+    s->events_before = s->events = run_events_until(of, kept->name);
     s->shrink = shrink_new(&s->spec.plan);
     s->costly = protocol_is_program(of->cluster->config.protocol);
     if (s->costly) shrinker_budget(s, PROGRAM_SECONDS);
@@ -103,6 +124,7 @@ void shrinker_free(struct shrinker *s) {
     shrink_free(s->shrink);
     spec_free(&s->candidate);
     spec_free(&s->spec);
+    result_free(&s->result);
     free(s);
 }
 
@@ -178,13 +200,13 @@ static uint64_t latest(const struct shrinker *s) {
 
 /* r: the finished trial; NULL: the candidate's cluster cannot be created. */
 static void report(struct shrinker *s, const struct runner *r) {
-    uint64_t events = r ? run_events_until(r, s->keep) : 0;
-    bool fails = r && run_violates(&r->result, s->keep) && events <= latest(s);
+    uint64_t events = r ? run_events_until(r, s->keep.name) : 0;
+    bool fails = r && fails_alike(&s->keep, &r->result) && events <= latest(s);
     if (fails) {
         spec_free(&s->spec);
         s->spec = s->candidate;
         s->candidate = (struct run_spec){0};
-        s->result = r->result;
+        result_copy(&s->result, &r->result);
         s->events = events;
     }
     spec_free(&s->candidate);
@@ -208,7 +230,7 @@ static void begin_trial(struct shrinker *s) {
     s->trial = runner_new_with(&spec, s->own, true, NULL, &e);
     if (!s->trial)
         report(s, NULL); /* the remaining options conflict */
-    else if (s->rounds && !run_judged_late(s->own, s->keep))
+    else if (s->rounds && !s->keep.at_end)
         s->trial->give_up = latest(s);
 }
 
@@ -259,16 +281,16 @@ uint64_t shrinker_events(const struct shrinker *s) {
 }
 
 const char *shrinker_kept(const struct shrinker *s) {
-    return s->keep;
+    return s->keep.name;
 }
 
 void shrinker_print(const struct shrinker *s, struct buffer *out) {
     struct buffer file = {0};
-    spec_print(&s->spec, s->result.hash, &s->result, &file);
+    spec_print(&s->spec, s->result.hash, result_violated(&s->result), &file);
     json_t *root = text_to_json(file.data, file.size, 0, NULL);
     json_object_set_new(root, "shrunk",
                         json_pack("{s:I, s:I, s:I, s:s, s:[I, I]}", "from", (json_int_t)s->before, "to",
-                                  (json_int_t)s->spec.plan.count, "tries", (json_int_t)s->tries, "kept", s->keep,
+                                  (json_int_t)s->spec.plan.count, "tries", (json_int_t)s->tries, "kept", s->keep.name,
                                   "events", (json_int_t)s->events_before, (json_int_t)s->events));
     if (s->spent) json_object_set_new(json_object_get(root, "shrunk"), "spent", json_true());
     print_value(root, JSON_INDENT(1), out);

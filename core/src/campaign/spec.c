@@ -18,12 +18,15 @@ static const char *const STALLS[] = {"undecided", "deadlock", "eventually"}; /* 
 void spec_free(struct run_spec *spec) {
     plan_free(&spec->plan);
     option_list_free(&spec->options);
+    json_decref(spec->violated);
+    spec->violated = NULL;
 }
 
 void spec_clone(struct run_spec *to, const struct run_spec *from) {
     *to = *from;
     plan_clone(&to->plan, &from->plan);
     to->options = option_list_copy(&from->options);
+    to->violated = NULL; /* a clone is made to be changed */
 }
 
 void spec_set(struct run_spec *spec, const char *name, const char *format, ...) {
@@ -51,14 +54,12 @@ static json_t *parsed(struct buffer *b) {
     return v;
 }
 
-void spec_print(const struct run_spec *spec, uint64_t hash, const struct run_result *result, struct buffer *out) {
+void spec_print(const struct run_spec *spec, uint64_t hash, json_t *violated, struct buffer *out) {
     struct buffer part = {0};
     char hex[20];
-    json_t *options = json_object(), *names = json_array();
+    json_t *options = json_object(), *names = violated ? violated : json_array();
     for (size_t i = 0; i < spec->options.count; i++)
         json_object_set_new(options, spec->options.all[i].name, json_string(spec->options.all[i].value));
-    for (size_t i = 0; result && i < result->property_count; i++)
-        if (result->violated >> i & 1) json_array_append_new(names, json_string(result->properties[i]));
     if (spec->workload.clients) workload_print(&spec->workload, &part);
     json_t *workload = spec->workload.clients ? parsed(&part) : json_pack("{s:i}", "clients", 0);
     plan_print(&spec->plan, &part);
@@ -143,15 +144,13 @@ static qrt_status parse_stall(struct run_spec *spec, const json_t *stall, struct
     return stall ? error_set(e, QRT_EPARSE, "the run file's stall is \"deadlock\" or \"eventually\"") : QRT_OK;
 }
 
-/* Properties are judged by the caller, after the run. With them, the run cannot tell whether one is missing. */
-static void parse_broken(struct run_spec *spec, const json_t *root) {
-    size_t i, used = 0;
+static void parse_violated(struct run_spec *spec, const json_t *names) {
+    size_t i;
     json_t *name;
-    if (json_array_size(json_object_get(json_object_get(root, "code"), "properties"))) return;
-    json_array_foreach(json_object_get(root, "violated"), i, name) {
+    spec->violated = json_array();
+    json_array_foreach(names, i, name) {
         size_t size = json_string_length(name);
-        if (size && size < PROPERTY_NAME_MAX && used + size + 1 < sizeof spec->broken)
-            used += text_format(spec->broken + used, sizeof spec->broken - used, "%s\n", json_string_value(name));
+        if (size && size < PROPERTY_NAME_MAX) json_array_append(spec->violated, name);
     }
 }
 
@@ -234,7 +233,7 @@ qrt_status spec_parse(struct run_spec *spec, struct bytes text, struct error *e)
         spec->events_min = (uint64_t)json_integer_value(events);
         spec->catch_up = json_is_true(json_object_get(root, "catch_up"));
         spec->slow_link = json_is_true(json_object_get(root, "slow_link"));
-        parse_broken(spec, root);
+        parse_violated(spec, json_object_get(root, "violated"));
         spec->hash = hash ? strtoull(hash, NULL, 16) : 0;
     }
     json_decref(root);

@@ -24,14 +24,14 @@ struct run_spec {
     int64_t patience;                  /* RUN_PATIENCE, or RUN_PATIENCE_ELECTING */
     uint16_t nodes, spares, witnesses; /* nodes: with the witnesses */
     int64_t election_timeout;          /* ns; the unit in which progress is measured */
-    int64_t decided_by; /* ns: then no running node may wait for a decision (RUN_DECIDED); 0: it is not judged */
+    int64_t decided_by; /* ns: then no running node may wait for a decision (EVENTUALLY_DECIDED); 0: it is not judged */
     uint8_t stall;      /* enum run_stall */
-    int64_t settle;     /* ns, for the user's `eventually`; 0: that of the protocol */
-    char broken[PROPERTY_TEXT_MAX]; /* what the saved run of a user's protocol has violated; a line for each name */
-    int64_t until;                  /* ns: then the run is judged, without healing and progress; 0: it has all phases */
-    bool catch_up;                  /* at the end, every member must catch up (campaign/catch_up.h) */
-    bool slow_link;                 /* before that, one member must catch up over a slow link, under load */
-    uint64_t hash;                  /* of the recorded run; 0 unknown */
+    int64_t settle;     /* ns, for the user's `eventually` and for debts; 0: that of the protocol */
+    json_t *violated;   /* the names of what the saved run has violated; NULL: it was not saved */
+    int64_t until;      /* ns: then the run is judged, without healing and progress; 0: it has all phases */
+    bool catch_up;      /* at the end, every member must catch up (campaign/catch_up.h) */
+    bool slow_link;     /* before that, one member must catch up over a slow link, under load */
+    uint64_t hash;      /* of the recorded run; 0 unknown */
     char code[RUN_CODE_MAX]; /* JSON from the binding that finds the user's code, kept as it is; "": no such code */
     const struct machine_class *machine; /* the user's own, which outlives the run and is not in its file; else NULL */
 };
@@ -63,9 +63,8 @@ void spec_clone(struct run_spec *to, const struct run_spec *from);
 void spec_set(struct run_spec *spec, const char *name, const char *format, ...) __attribute__((format(printf, 3, 4)));
 void spec_replace(struct run_spec *spec, const char *name, const char *value); /* sets it if it is missing */
 const char *spec_get(const struct run_spec *spec, const char *name);           /* NULL: left at its default */
-/* The file of a run: JSON that spec_parse reads back. result: names what was violated; NULL: no violation is known. */
-struct run_result;
-void spec_print(const struct run_spec *spec, uint64_t hash, const struct run_result *result, struct buffer *out);
+/* The file of a run: JSON that spec_parse reads back. violated: an array of names, which it takes; or NULL. */
+void spec_print(const struct run_spec *spec, uint64_t hash, json_t *violated, struct buffer *out);
 qrt_status spec_parse(struct run_spec *spec, struct bytes json, struct error *e);
 /* Reads the field "code" of a run file. NULL and JSON's null give "". */
 qrt_status spec_parse_code(char code[RUN_CODE_MAX], json_t *given, struct error *e);

@@ -4,7 +4,8 @@
 #include <inttypes.h>
 #include <string.h>
 
-#include "cluster/json/values.h"
+#include "base/json.h"
+#include "base/text.h"
 
 static void add_judged(struct total *t, uint64_t judged, uint64_t seeds, const char *unit) {
     t->judged += judged;
@@ -24,9 +25,9 @@ void total_count(struct total *t, struct evidence e) {
     add_judged(t, e.judged, e.judged > 0, e.unit);
 }
 
-void total_enter(struct total *t, const struct run_result *r, size_t i, uint64_t seed) {
-    total_count(t, r->evidence[i]);
-    if (r->unknown >> i & 1) add_unknown(t, 1, seed, r->why_unknown[i]);
+void total_enter(struct total *t, const struct property *p, uint64_t seed) {
+    total_count(t, p->evidence);
+    if (p->verdict == VERDICT_UNKNOWN) add_unknown(t, 1, seed, p->text);
 }
 
 json_t *total_part(const struct total *t) {

@@ -4,7 +4,7 @@
 
 #include <jansson.h>
 
-#include "campaign/run.h"
+#include "check/check.h"
 
 #define TOTAL_WHY_MAX (PROPERTY_TEXT_MAX + 80)
 
@@ -17,8 +17,8 @@ struct total {
 
 /* Adds the evidence of one seed. */
 void total_count(struct total *t, struct evidence e);
-/* Adds property i of a seed's result. */
-void total_enter(struct total *t, const struct run_result *r, size_t i, uint64_t seed);
+/* Adds the verdict of one seed. */
+void total_enter(struct total *t, const struct property *p, uint64_t seed);
 /* For totals that another process has made. False: this is not such a part. */
 json_t *total_part(const struct total *t);
 bool total_add(struct total *t, json_t *part);

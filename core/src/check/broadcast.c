@@ -228,27 +228,20 @@ static void broadcasts_event(void *state, struct judge *j, const qrt_event *e) {
 /* ---- the end ---- */
 
 static bool is_correct(const struct broadcasts *b, unsigned node) {
-    return node && !b->members[node - 1].crashes;
+    return node && !b->members[node - 1].crashes && !check_is_byzantine(b->config, node);
 }
 
-/* Byzantine nodes note nothing, so as many nodes may lack each message. */
 static bool reliable_owes(const void *state, size_t property, struct debt *d) {
     const struct broadcasts *b = state;
     for (uint32_t id = 1; id <= b->count; id++) {
         const struct message *m = message_at(b, id);
-        unsigned has = 0, lacks = 0, lacking = 0;
-        for (unsigned node = b->size; node; node--) {
-            if (!is_correct(b, node)) continue;
-            *(mark_at(b, id, node)->place ? &has : &lacks) = node;
-            lacking += !mark_at(b, id, node)->place;
-        }
+        unsigned has = 0, lacks = 0;
+        for (unsigned node = b->size; node; node--)
+            if (is_correct(b, node)) *(mark_at(b, id, node)->place ? &has : &lacks) = node;
         if (property == VALIDITY && is_correct(b, m->sender) && !mark_at(b, id, m->sender)->place)
             text_format(d->text, sizeof d->text, "n%u has not delivered its own message %" PRIu32, m->sender,
                         m->number);
-        else if (property == AGREEMENT && has && lacking > b->config->byzantine && b->config->byzantine)
-            text_format(d->text, sizeof d->text, "n%u has delivered %s, but a node that is not Byzantine has not", has,
-                        name_of(b, id).text);
-        else if (property == AGREEMENT && has && lacking > b->config->byzantine)
+        else if (property == AGREEMENT && has && lacks)
             text_format(d->text, sizeof d->text, "n%u has delivered %s, but n%u has not", has, name_of(b, id).text,
                         lacks);
         else

@@ -57,13 +57,6 @@ uint64_t checkers_acts(const char *property) {
     return 0;
 }
 
-bool checkers_at_end(const char *property) {
-    for (size_t i = 0; i < CHECKERS; i++)
-        for (size_t k = 0; k < registry[i]->property_count; k++)
-            if (!strcmp(registry[i]->properties[k].name, property)) return registry[i]->properties[k].at_end;
-    return false;
-}
-
 static struct shared *shared_new(const struct check_config *given) {
     struct shared *t = mem_alloc(sizeof *t);
     *t = (struct shared){1, *given};
@@ -265,6 +258,11 @@ const struct property *checkers_properties(const struct checkers *c, size_t *cou
             if (owes(c, i, k, &d)) debt_report(c, &d, p);
         }
     return c->reported;
+}
+
+void checkers_evidence(const struct checkers *c, uint64_t *judged) {
+    for (size_t i = 0; i < c->property_count; i++)
+        if (c->properties[i].name) *judged++ = c->properties[i].evidence.judged;
 }
 
 const char *checkers_left_out(const struct checkers *c, size_t i, const char **why) {

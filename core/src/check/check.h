@@ -28,7 +28,7 @@ enum judged_by {
     BY_WORKLOAD,    /* a named workload */
     BY_RUN,         /* the run of a campaign or a replay, at its end */
     BY_CLAIM,       /* a function of the user's specification */
-    BY_CALLER,      /* qrt_cluster_judge */
+    BY_CALLER,      /* the caller, by qrt_cluster_judge; or a search itself */
 };
 
 struct property {
@@ -43,19 +43,21 @@ struct property {
     struct evidence evidence;
     size_t operation; /* a history is violated: the operation that shows it; SIZE_MAX: no single one does */
     uint8_t judge;    /* enum judged_by */
+    bool failed;      /* violated: the user's function itself is wrong, so it has not said that the run is */
     bool measured;    /* it reports a figure in `text`, and is never violated */
     bool at_end;      /* it is about the end of a run, which therefore must not be cut short; see enum debts */
 };
 
 struct check_config {
-    const uint16_t *members; /* with several groups: those of the first, then those of the second, ... */
-    uint16_t member_count;   /* of one group */
-    uint16_t groups;         /* 0: a single group, with number 0 */
-    uint64_t memory;         /* bytes; beyond it a property is unknown; 0: 1 GiB */
-    uint16_t byzantine;      /* how many members are Byzantine; they emit no events */
-    uint16_t witnesses;      /* how many members at the end vote, and hold no data */
-    bool chained;            /* every write passes all members that a master has not removed */
-    bool fixed_members;      /* the membership never changes, and its quorums can be counted */
+    const uint16_t *members;         /* with several groups: those of the first, then those of the second, ... */
+    uint16_t member_count;           /* of one group */
+    uint16_t groups;                 /* 0: a single group, with number 0 */
+    uint64_t memory;                 /* bytes; beyond it a property is unknown; 0: 1 GiB */
+    uint16_t byzantine;              /* how many members are Byzantine; they emit no events of their own */
+    const uint16_t *byzantine_nodes; /* their ids; the array outlives the checkers */
+    uint16_t witnesses;              /* how many members at the end vote, and hold no data */
+    bool chained;                    /* every write passes all members that a master has not removed */
+    bool fixed_members;              /* the membership never changes, and its quorums can be counted */
     /* Whether these members (bit i % 64 of word i / 64: the i-th) hold a quorum to commit; NULL: a majority does. */
     bool (*quorum)(const void *rule, const uint64_t members[2]);
     const void *rule;
@@ -65,6 +67,12 @@ struct check_config {
 
 static inline const uint16_t *check_members(const struct check_config *c, uint16_t group) {
     return c->members + (group && group <= c->groups ? (group - 1u) * c->member_count : 0);
+}
+
+static inline bool check_is_byzantine(const struct check_config *c, unsigned node) {
+    for (uint16_t i = 0; i < c->byzantine; i++)
+        if (c->byzantine_nodes[i] == node) return true;
+    return false;
 }
 
 /* The share of time in which all nodes had applied the same entries (reported as `consistency`), and since when they
@@ -104,7 +112,6 @@ const char *checkers_name(size_t i); /* the i-th checker of the registry; NULL a
 /* The kinds of event (bit k: kind k) by which nodes can violate that property: a run without them gives it nothing
  * to judge. 0: no checker has that property. */
 uint64_t checkers_acts(const char *property);
-bool checkers_at_end(const char *property); /* whether a checker has it, and it is about the end of a run */
 
 struct checkers;
 struct checkers *checkers_new(const struct check_config *config); /* copies members and rule */
@@ -114,6 +121,8 @@ struct checkers *checkers_clone(const struct checkers *c);
 struct trace_sink checkers_sink(struct checkers *c);
 /* All properties that are judged, with their verdicts as of now; the array belongs to c. */
 const struct property *checkers_properties(const struct checkers *c, size_t *count);
+/* How much each of these properties has judged so far, in the same order. It is cheap. */
+void checkers_evidence(const struct checkers *c, uint64_t *judged);
 bool checkers_owed(const struct checkers *c); /* whether the nodes have a debt; NULL is allowed */
 /* Says what debts mean at the time `now`. That holds until the checkers see another event. NULL is allowed. */
 void checkers_end(struct checkers *c, enum debts debts, int64_t now);

@@ -69,21 +69,20 @@ static void convergence_event(void *state, struct judge *j, const qrt_event *e) 
     if (e->link) judge_strong(c, j, e);
 }
 
-/* Byzantine nodes note nothing, so as many nodes may be silent. */
 static bool convergence_owes(const void *state, size_t property, struct debt *d) {
     const struct convergence *c = state;
-    unsigned first = 0, silent = 0, silent_count = 0;
+    unsigned first = 0, silent = 0;
     (void)property;
     for (unsigned node = 1; node <= c->config->member_count; node++) {
         const struct replica *r = &c->replicas[node - 1];
-        if (!r->noted && !r->down) silent = node, silent_count++;
+        if (!r->noted && !r->down && !check_is_byzantine(c->config, node)) silent = node;
         if (r->noted && !first) first = node;
         if (!r->noted || r->value == c->replicas[first - 1].value) continue;
         *d = (struct debt){r->event, (uint16_t)node};
         text_format(d->text, sizeof d->text, "n%u and n%u have different values", first, node);
         return true;
     }
-    if (!first || silent_count <= c->config->byzantine) return false;
+    if (!first || !silent) return false;
     *d = (struct debt){c->replicas[first - 1].event, (uint16_t)first};
     text_format(d->text, sizeof d->text, "n%u has a value, but n%u has not noted one since it started", first, silent);
     return true;

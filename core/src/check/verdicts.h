@@ -4,7 +4,12 @@
 
 #include "check/check.h"
 
+/* Properties of a whole run. */
 #define PROGRESS "progress"
+#define NO_EXCEPTION "no-exception"
+#define EVENTUALLY_DECIDED "eventually-decided"
+#define DETERMINISM "determinism"
+#define NO_SHARING "no-sharing"
 
 struct verdicts {
     struct property *all; /* by their judges, and then in the order in which they were put */
@@ -16,7 +21,7 @@ struct verdicts {
 /* Adds a copy. It replaces the same judge's verdict on that property. If another judge has a property of that name,
  * the verdict that says more stays: violated, then unknown, then ok with evidence. */
 void verdicts_put(struct verdicts *v, const struct property *p);
-void verdicts_drop(struct verdicts *v, enum judged_by judge); /* all verdicts of that judge */
+void verdicts_drop(struct verdicts *v, enum judged_by judge);               /* all verdicts of that judge */
 struct property *verdicts_find(const struct verdicts *v, const char *name); /* NULL: it is not judged */
 bool verdicts_violate(const struct verdicts *v, const char *name);
 /* The violation with the earliest time; NULL: nothing is violated. */

@@ -5,7 +5,6 @@
 #include <string.h>
 
 #include "base/synonyms.h"
-#include "check/histories/judge.h"
 #include "cluster/calls.h"
 #include "cluster/rpc.h"
 #include "cluster/specified.h"
@@ -40,13 +39,15 @@ struct check_config cluster_judges(const struct cluster *c, uint16_t members[JUD
     uint16_t n = (uint16_t)(c->config.options.nodes - protocol_overseers(c->config.protocol));
     for (uint16_t i = 0; i < n; i++) members[i] = (uint16_t)(i + 1);
     for (uint16_t i = 1; i <= s->count; i++) n = shards_members(s, i, members + (i - 1u) * s->replicas);
-    uint16_t byzantine = protocol_byzantine(c->config.protocol).count, witnesses = runtime_witnesses(&c->config);
+    struct node_list byzantine = protocol_byzantine(c->config.protocol);
+    uint16_t witnesses = runtime_witnesses(&c->config);
     /* Properties that count quorums need the votes of all members, and have a bit for each of 128. */
-    bool countable = n <= QUORUM_NODES_MAX && !byzantine;
+    bool countable = n <= QUORUM_NODES_MAX && !byzantine.count;
     return (struct check_config){.members = members,
                                  .member_count = n,
                                  .groups = s->count,
-                                 .byzantine = byzantine,
+                                 .byzantine = byzantine.count,
+                                 .byzantine_nodes = byzantine.ids,
                                  .chained = protocol_overseers(c->config.protocol) > 0,
                                  .witnesses = witnesses,
                                  .fixed_members = countable && !protocol_overseers(c->config.protocol) && !witnesses,
@@ -265,13 +266,11 @@ void cluster_free(struct cluster *c) {
     memory_budget_end(&c->budget);
     checkers_free(c->checkers);
     bounds_free(c->bounds);
-    linear_free(c->linear);
+    judged_free(&c->judged);
     tally_free(&c->tally);
     network_unref(c->config.network);
     free(c->protocol_options);
     free(c->work.before);
-    free(c->order);
-    free(c->judged);
     specified_free(c->specified);
     for (uint64_t i = 1; i <= c->proposals.last; i = ledger_next(&c->proposals, i)) {
         struct proposal *p = ledger_at(&c->proposals, i);
@@ -302,11 +301,9 @@ struct cluster *cluster_fork(struct cluster *c, struct error *e) {
         if (p) blob_ref(p->data);
     }
     f->report = f->text = (struct buffer){0};
-    f->linear = NULL;
+    judged_clone(&f->judged, &c->judged);
     f->tally = (struct history_tally){0};
     if (c->work.before) f->work.before = mem_copy(c->work.before, (c->work.count + 1u) * sizeof *c->work.before);
-    f->order = mem_copy(c->order, c->order_count * sizeof *c->order);
-    f->judged = mem_copy(c->judged, c->judged_count * sizeof *c->judged);
     specified_attach(f, c);
     f->runtime = c->class->clone(c->runtime, &f->config, cluster_sink(f, false));
     specified_begin(f);
@@ -348,10 +345,11 @@ static void describe_timeout(struct cluster *c, const struct condition *conditio
     char why[ERROR_TEXT_MAX - 128];
     bool led = cluster_is_led(c, why, sizeof why);
     if (condition->kind == CONDITION_VIOLATED) {
-        size_t all;
-        checkers_properties(c->checkers, &all);
+        size_t all = 0;
+        const struct verdicts *v = cluster_verdicts(c);
+        VERDICTS_EACH(p, v) all += p->judge == BY_CHECKER || p->judge == BY_CLAIM;
         error_set(e, QRT_ETIMEOUT, "'%s' was not reached in time: %zu of %zu properties are violated", text,
-                  violations(c), all + c->judged_count);
+                  violations(c), all);
     } else if (condition->kind == CONDITION_LEADER && led && condition->except) {
         error_set(e, QRT_ETIMEOUT, "'%s' was not reached in time: n%u still leads", text,
                   cluster_number(c, condition->except));
@@ -443,47 +441,6 @@ qrt_status cluster_leader(struct cluster *c, uint16_t *node, struct error *e) {
     return error_set(e, QRT_ENOLEADER, "%s", why);
 }
 
-/* ---- verdicts ---- */
-
-enum linear_model cluster_linear_model(const struct cluster *c) {
-    bool judged = c->config.machine != &c->machine && cluster_promises_linearizability(c);
-    return judged ? linear_model_find(c->config.machine->name) : 0;
-}
-
 bool cluster_rests(struct cluster *c) {
     return c->class->rests && c->class->rests(c->runtime);
-}
-
-void cluster_check_reset(struct cluster *c) {
-    linear_free(c->linear);
-    c->linear = NULL;
-}
-
-qrt_status cluster_check(struct cluster *c, double seconds, size_t memory, int64_t slice_ns, struct error *e) {
-    enum linear_model model = cluster_linear_model(c);
-    cluster_trace(c); /* live: merges what its nodes have written, which feeds the checkers */
-    if (checkers_owed(c->checkers) && !checkers_ended(c->checkers, cluster_now(c)))
-        checkers_end(c->checkers, cluster_rests(c) ? DEBTS_DUE : DEBTS_OPEN, cluster_now(c));
-    bool inherited = c->class->inherited && c->class->inherited(c->runtime);
-    bool transacted = cluster_transacted(c);
-    if (transacted &&
-        memory_process_allows(TRANSACTIONS_COPIES * (double)history_memory(cluster_history(c)), "this check", NULL, e))
-        return QRT_ENOMEM;
-    /* No model explains reads of what an earlier cluster wrote, or a transaction. */
-    c->check_seconds = seconds > 0 ? seconds : 60;
-    if (!model || inherited || transacted) {
-        report_check(c, NULL);
-        return QRT_OK;
-    }
-    if (!c->linear) {
-        struct linear_options options = {.model = model, .seconds = seconds > 0 ? seconds : 60, .memory = memory};
-        const struct history *h = cluster_history(c);
-        if (memory_process_allows(LINEAR_COPIES * (double)history_memory(h), "this check", &options.room, e))
-            return QRT_ENOMEM;
-        c->linear = linear_new(h, &options);
-    }
-    if (!linear_step(c->linear, slice_ns ? slice_ns : INT64_MAX)) return QRT_MORE;
-    report_check(c, linear_result(c->linear));
-    cluster_check_reset(c);
-    return QRT_OK;
 }

@@ -4,14 +4,12 @@
 
 #include <jansson.h>
 
-#include "check/check.h"
-#include "check/linear/linear.h"
 #include "cluster/assumption.h"
 #include "cluster/bounds.h"
+#include "cluster/judge.h"
 #include "cluster/refusals.h"
 #include "cluster/tally.h"
 #include "cluster/wait_limit.h"
-#include "explain/explain.h"
 #include "runtime/runtime.h"
 
 /* A result that was returned is kept until this many later results, or bytes, have been returned. */
@@ -76,17 +74,9 @@ struct cluster {
     struct wait_limit patience;
     struct memory_budget budget;
     struct saving saving;
-    struct linear *linear; /* a check under way */
-    double check_seconds;  /* its budget */
-    struct buffer report;  /* JSON of the last complete check */
-    enum verdict verdict;
-    struct property ordered; /* linearizability, as the last check found it; name NULL: it did not judge it */
-    size_t *order;           /* if the history is not linearizable: the longest valid order, as numbers of operations */
-    size_t order_count, unfit;    /* unfit: the operation that no order explains */
-    struct explanation unordered; /* of the last check, where the clients' history is not linearizable */
-    struct act_found act;         /* of a replay */
-    struct property *judged;      /* properties that the caller has judged */
-    size_t judged_count;
+    struct judged judged;        /* its verdicts */
+    struct buffer report;        /* JSON of the last complete check */
+    struct act_found act;        /* of a replay */
     struct specified *specified; /* specified.h; NULL: no claims are judged */
     struct buffer text;          /* JSON handed out by other calls */
 };
@@ -246,37 +236,17 @@ qrt_status cluster_reading(const struct cluster *c, const char *read, uint8_t *o
 qrt_status cluster_load(struct cluster *c, const struct workload *w, struct error *e);
 void cluster_load_stop(struct cluster *c); /* each client finishes its current operation, and begins no other */
 
-/* Every property and every client history. QRT_MORE after slice_ns. */
-qrt_status cluster_check(struct cluster *c, double seconds, size_t memory, int64_t slice_ns, struct error *e);
 bool cluster_rests(struct cluster *c); /* see runtime_class.rests */
-void cluster_check_reset(struct cluster *c);
-/* Sets the verdict of a property that the caller judges; reports and pictures include it from now on. name: kept,
- * and must be the same pointer each time. text: the violation; NULL: the property holds. */
-void cluster_judged(struct cluster *c, const char *name, const char *text);
-/* The same for a property that a saved run has violated, and that nothing judges now. It is unknown. */
-void cluster_unjudged(struct cluster *c, const char *name);
-/* The model of its state machine; 0: it has no model, or histories need not be linearizable. */
-enum linear_model cluster_linear_model(const struct cluster *c);
 /* Whether its protocol, with the options it has, promises that client histories are linearizable. */
 bool cluster_promises_linearizability(const struct cluster *c);
 /* The configuration of its checkers. It borrows `members`, which this fills, and the cluster's quorum rule. */
 struct check_config cluster_judges(const struct cluster *c, uint16_t members[JUDGED_MAX]);
 
 /* isolation.c: transactions of clients. */
-#define STRICT_SERIALIZABILITY "strict-serializability"
-#define BANK_TOTAL "bank-total"
 /* Call before each transaction: refuses it if the cluster has no transactions. retry_ns: when its client resends. */
 qrt_status cluster_transacts(struct cluster *c, int64_t retry_ns, struct error *e);
 /* Whether clients have used transactions: then the history is judged as one of transactions. */
-bool cluster_transacted(const struct cluster *c);
-struct isolated { /* a property of all operations together */
-    const char *name, *says;
-    enum verdict verdict;
-    size_t operation;                 /* violated: the last of those that show it */
-    char text[PROPERTY_TEXT_MAX]; /* why it is violated, or not known */
-    struct evidence evidence;
-};
-size_t cluster_isolated(struct cluster *c, struct isolated out[2]); /* returns how many there are */
+bool cluster_transacted(const struct cluster *c, const struct history *h);
 /* Whether a shard has an unfinished transaction; `out` says which shard. */
 bool cluster_unfinished(struct cluster *c, char *out, size_t size);
 
@@ -306,19 +276,14 @@ qrt_status cluster_capture(struct cluster *c, bool own, bool shared, struct erro
 /* Whether a capture records the option: it omits those that only say where and how the run was hosted. */
 bool capture_has_option(const char *name);
 
-/* json/explained.c: explains up to `max` violations, the earliest first, and returns their number. For the clients'
- * history it uses the last check. */
-size_t cluster_explain(struct cluster *c, struct explanation *list, size_t max);
-void cluster_explain_one(struct cluster *c, const struct property *p, struct explanation *out);
-/* As reports have it: {"event", "against", "act" (each {"number","time","node","says"} or null), "quorums"
+/* json/explained.c: {"event", "against", "act" (each {"number","time","node","says"} or null), "quorums"
  * ("shared", "apart" or null), "shared", "members", "text"}. */
 json_t *explanation_value(const struct explanation *x);
 
-/* json/report.c: JSON into c->text (or c->report) */
-void report_check(struct cluster *c, const struct linear_result *linear);
-/* The assumption that was broken first, as the field `assumption` of a report, and as a line. False: no assumption
- * was broken. */
-bool report_assumption(struct cluster *c, json_t *root, char *text, size_t size);
+/* json/check.c: cluster_judge, and then its report into c->report. seconds 0: a minute. */
+qrt_status cluster_check(struct cluster *c, double seconds, size_t memory, int64_t slice_ns, struct error *e);
+
+/* json/report.c: JSON into c->text */
 const char *report_status(struct cluster *c);
 const char *report_inspect(struct cluster *c, uint16_t node, struct error *e);
 const char *report_node(struct cluster *c, uint16_t node, struct error *e);

@@ -1,12 +1,9 @@
-/* Transactions of clients: where they can run, and whether they were isolated. The check of isolation levels judges
- * all operations together, since linearizability is judged key by key. */
+/* Transactions of clients: where they can run, and whether they have ended. */
 #include "cluster/cluster.h"
 
 #include <inttypes.h>
 #include <stdlib.h>
-#include <string.h>
 
-#include "check/histories/judge.h"
 #include "node/holdings.h"
 
 qrt_status cluster_transacts(struct cluster *c, int64_t retry_ns, struct error *e) {
@@ -17,8 +14,7 @@ qrt_status cluster_transacts(struct cluster *c, int64_t retry_ns, struct error *
     return QRT_OK;
 }
 
-bool cluster_transacted(const struct cluster *c) {
-    const struct history *h = cluster_history(c);
+bool cluster_transacted(const struct cluster *c, const struct history *h) {
     for (size_t i = 0; i < h->count && c->config.shards.count; i++)
         if (h->operations[i].function == HISTORY_TRANSACTION) return true;
     return false;
@@ -35,21 +31,4 @@ bool cluster_unfinished(struct cluster *c, char *out, size_t size) {
         if (open) return true;
     }
     return false;
-}
-
-/* ---- verdicts ---- */
-
-size_t cluster_isolated(struct cluster *c, struct isolated out[2]) {
-    bool inherited = c->class->inherited && c->class->inherited(c->runtime); /* keys had values from the beginning */
-    struct model_choice choice = {"kv", .of_cluster = true, .inherited = inherited};
-    struct judgement j = {0};
-    size_t count = 0;
-    history_judge(cluster_history(c), &choice, &j, 0, &(struct error){0});
-    VERDICTS_EACH(p, &j.verdicts) {
-        if (count && strcmp(p->name, BANK_TOTAL)) break;
-        out[count] = (struct isolated){p->name, p->says, p->verdict, p->operation, .evidence = p->evidence};
-        text_format(out[count++].text, sizeof out->text, "%s", p->text);
-    }
-    judgement_free(&j);
-    return count;
 }

@@ -160,15 +160,15 @@ static double figure(const json_t *figures, const char *group, const char *name)
 
 /* valid: 1 if all properties of the workload hold, 0 if one is violated. */
 static void measure_workload(struct cluster *c, double values[MEASURES]) {
-    struct rpc_verdicts v = {.figures = NULL};
-    enum verdict verdict = cluster_workload(c) ? VERDICT_OK : VERDICT_UNKNOWN;
-    if (cluster_workload(c)) rpc_judge(c, CHECK_SECONDS, &v);
-    for (size_t i = 0; i < v.count; i++) worsen(&verdict, v.all[i].verdict);
+    struct verdicts v = {0};
+    json_t *figures = cluster_workload(c) ? rpc_judge(c, CHECK_SECONDS, &v, &(const char *){NULL}) : NULL;
+    enum verdict verdict = figures ? verdicts_worst(&v) : VERDICT_UNKNOWN;
     values[MEASURE_VALID] = verdict == VERDICT_UNKNOWN ? NONE : verdict == VERDICT_OK;
-    values[MEASURE_MESSAGES_PER_OPERATION] = figure(v.figures, "messages_per_operation", "servers");
-    values[MEASURE_STABLE_P50] = figure(v.figures, "stable_latencies", "0.5") / 1000;
-    values[MEASURE_STABLE_MAX] = figure(v.figures, "stable_latencies", "1") / 1000;
-    json_decref(v.figures);
+    values[MEASURE_MESSAGES_PER_OPERATION] = figure(figures, "messages_per_operation", "servers");
+    values[MEASURE_STABLE_P50] = figure(figures, "stable_latencies", "0.5") / 1000;
+    values[MEASURE_STABLE_MAX] = figure(figures, "stable_latencies", "1") / 1000;
+    json_decref(figures);
+    verdicts_free(&v);
 }
 
 void measure_columns(struct cluster *c, const struct census *t, int64_t from, const struct column *columns,

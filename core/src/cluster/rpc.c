@@ -4,9 +4,9 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "base/unicode.h"
 #include "check/histories/judge.h"
 #include "client/rpc/clients.h"
+#include "cluster/json/check.h"
 #include "cluster/json/values.h"
 #include "cluster/json/workloads.h"
 #include "history/record.h"
@@ -48,30 +48,35 @@ const char *rpc_property(const struct rpc_options *o) {
 
 /* ---- verdicts ---- */
 
-static struct isolated *add(struct rpc_verdicts *v, const char *name, const char *says, struct evidence evidence) {
-    v->all[v->count] = (struct isolated){name, says, VERDICT_OK, SIZE_MAX, "", evidence};
-    return &v->all[v->count++];
+struct rpc_verdicts {
+    struct verdicts *list;
+    json_t *figures;
+    const char *note;
+    int64_t now;
+};
+
+/* A verdict of ok, which the caller may change until it adds the next one. */
+static struct property *add(struct rpc_verdicts *v, const char *name, const char *says, struct evidence evidence) {
+    verdicts_put(v->list, &(struct property){name, says, .event = EXPLAIN_NONE, .time = v->now, .evidence = evidence,
+                                             .operation = SIZE_MAX, .judge = BY_WORKLOAD});
+    return verdicts_find(v->list, name);
 }
 
-static void set(struct isolated *p, enum verdict verdict, const char *text) {
-    p->verdict = verdict;
-    if (text_format(p->text, sizeof p->text, "%s", text) < strlen(text)) unicode_trim(p->text);
-}
-
-static void judge_history(const struct history *h, struct model_choice *choice, struct isolated *p, json_t *figures) {
+static struct property *judge_history(const struct history *h, struct model_choice *choice, struct rpc_verdicts *v) {
     struct judgement j = {0};
     history_judge(h, choice, &j, 0, &(struct error){0});
-    const struct property *v = j.verdicts.all;
-    *p = (struct isolated){v->name, v->says, .operation = v->operation, .evidence = v->evidence};
-    set(p, v->verdict, v->text);
+    struct property *p = add(v, j.verdicts.all->name, NULL, j.verdicts.all->evidence);
+    *p = *j.verdicts.all;
+    p->time = v->now;
     if (j.workload) {
         json_t *measures = workloads_measures_value(&j.result), *stable = json_object_get(measures, "stable-latencies");
-        if (stable) json_object_set(figures, "stable_latencies", stable);
-        json_object_set_new(figures, "counts", measures);
+        if (stable) json_object_set(v->figures, "stable_latencies", stable);
+        json_object_set_new(v->figures, "counts", measures);
         json_object_del(measures, "stable-latencies");
         json_object_del(measures, "availability");
     }
     judgement_free(&j);
+    return p;
 }
 
 static bool model_step(void *user, struct bytes state, const struct history_operation *op, struct buffer *result,
@@ -92,7 +97,7 @@ static bool model_step(void *user, struct bytes state, const struct history_oper
     return value;
 }
 
-static void judge_by_model(struct cluster *c, const struct rpc_summary *s, double seconds, struct isolated *p) {
+static void judge_by_model(struct cluster *c, const struct rpc_summary *s, double seconds, struct rpc_verdicts *v) {
     struct history h;
     struct own_model model = {model_step, (void *)c->config.protocol->user};
     history_clone(&h, cluster_history(c));
@@ -105,48 +110,45 @@ static void judge_by_model(struct cluster *c, const struct rpc_summary *s, doubl
         op->return_ns = late->time;
         op->result = late->result.size ? rpc_bytes(&late->result) : (struct bytes){0};
     }
-    judge_history(&h, &(struct model_choice){"model", .seconds = seconds, .own = &model, .of_cluster = true}, p, NULL);
+    judge_history(&h, &(struct model_choice){"model", .seconds = seconds, .own = &model, .of_cluster = true}, v);
     history_free(&h);
 }
 
 static void judge_workload(struct cluster *c, const struct rpc_summary *s, double seconds, struct rpc_verdicts *v) {
     const struct rpc_options *o = cluster_workload(c);
-    struct isolated *p = add(v, rpc_property(o), LINEARIZABILITY_SAYS, evidence_of_operations(0));
     const char *model = workload_row(o->workload)->model;
     struct model_choice choice = {model, .seconds = seconds, .workload = model, .levels = o->consistency_models,
                                   .of_cluster = true};
-    if (!model)
-        judge_by_model(c, s, seconds, p);
-    else
-        judge_history(cluster_history(c), &choice, p, v->figures);
+    if (!model) return judge_by_model(c, s, seconds, v);
+    struct property *p = judge_history(cluster_history(c), &choice, v);
     if (!workload_row(o->workload)->converges) return;
     if (s->done && s->committed && !s->listed)
         v->note = "commit_offsets was acknowledged, but list_committed_offsets never returned an offset above 0: "
                   "nothing shows that commits are kept";
     if (!s->done)
-        set(p, VERDICT_UNKNOWN, "the final reads have not been made yet: load() runs the workload to its end");
+        property_set(p, VERDICT_UNKNOWN, "the final reads have not been made yet: load() runs the workload to its end");
     else if (s->disturbed && p->verdict == VERDICT_VIOLATED)
-        set(p, VERDICT_UNKNOWN, "a fault came after the healing, so the final reads need not agree: raise time_limit");
+        property_set(p, VERDICT_UNKNOWN,
+                     "a fault came after the healing, so the final reads need not agree: raise time_limit");
 }
 
 /* False: a program has failed, which has ended the run. */
 static bool judge_program(struct cluster *c, struct rpc_verdicts *v) {
     struct runtime_counts counts;
     c->class->counts(c->runtime, &counts);
-    v->times[v->count] = cluster_now(c);
-    struct isolated *p = add(v, "no-exception", "every program answers init, prints only messages, and keeps running",
+    struct property *p = add(v, NO_EXCEPTION, "every program answers init, prints only messages, and keeps running",
                              (struct evidence){(uint64_t)c->config.options.nodes, "node(s)"});
-    if (counts.raised) set(p, VERDICT_VIOLATED, counts.why_raised);
+    if (counts.raised) property_set(p, VERDICT_VIOLATED, counts.why_raised);
     return !counts.raised;
 }
 
 static void judge_replies(const struct rpc_summary *s, struct rpc_verdicts *v) {
-    v->times[v->count] = s->complaint_ns;
-    struct isolated *p = add(v, "valid-replies", "every message to a client or a service has the form that it expects",
+    struct property *p = add(v, "valid-replies", "every message to a client or a service has the form that it expects",
                              (struct evidence){s->checked, "message(s)"});
     if (!*s->complaint) return;
-    set(p, VERDICT_VIOLATED, s->complaint);
+    property_set(p, VERDICT_VIOLATED, s->complaint);
     p->operation = s->complaint_operation;
+    p->time = s->complaint_ns;
 }
 
 static bool is_answered(const struct history_operation *op) {
@@ -187,8 +189,7 @@ static void judge_availability(struct cluster *c, const struct rpc_summary *s, s
     double share = all.ended ? (double)all.answered / (double)all.ended : 0;
     rpc_numbers(cluster_workload(c), (uint16_t)c->config.options.nodes, &numbers, &(struct error){0});
     json_object_set_new(v->figures, "availability", all.ended ? json_real(share) : json_null());
-    v->times[v->count] = cluster_now(c);
-    struct isolated *p = add(v, "availability",
+    struct property *p = add(v, "availability",
                              numbers.availability < 0 ? "each kind of operation succeeds at least once"
                                                       : "the required share of operations succeeds",
                              evidence_of_operations(all.ended));
@@ -199,7 +200,7 @@ static void judge_availability(struct cluster *c, const struct rpc_summary *s, s
         text_format(p->text, sizeof p->text, "no %.*s succeeded, of %zu, so these are not judged", (int)k->name.size,
                     (const char *)k->name.data, k->ended);
     }
-    if (!all.ended) set(p, VERDICT_UNKNOWN, "no operation has ended");
+    if (!all.ended) property_set(p, VERDICT_UNKNOWN, "no operation has ended");
     if (!all.ended || share >= numbers.availability || (!s->done && numbers.availability < 1)) return;
     const struct history *h = cluster_history(c);
     p->operation = 0;
@@ -213,17 +214,16 @@ static void judge_availability(struct cluster *c, const struct rpc_summary *s, s
 static void judge_progress(struct cluster *c, const struct rpc_summary *s, struct rpc_verdicts *v) {
     const struct rpc_options *o = cluster_workload(c);
     bool each = workload_row(o->workload)->converges;
-    v->times[v->count] = cluster_now(c);
-    struct isolated *p =
-        add(v, "progress", each ? "after the healing, every node answers a read" : "after the healing, a node answers",
+    struct property *p =
+        add(v, PROGRESS, each ? "after the healing, every node answers a read" : "after the healing, a node answers",
             (struct evidence){s->owed, "final request(s)"});
     if (s->given && !json_integer_value(json_object_get(v->figures, "ok")))
-        return set(p, VERDICT_UNKNOWN, "no operation succeeded, so an error shows no progress");
+        return property_set(p, VERDICT_UNKNOWN, "no operation succeeded, so an error shows no progress");
     if (s->given && (!each || s->given == s->owed)) return;
-    if (s->disturbed) return set(p, VERDICT_UNKNOWN, "a fault came after the healing: raise time_limit");
-    if (!s->owed) return set(p, VERDICT_UNKNOWN, "no node runs any more");
+    if (s->disturbed) return property_set(p, VERDICT_UNKNOWN, "a fault came after the healing: raise time_limit");
+    if (!s->owed) return property_set(p, VERDICT_UNKNOWN, "no node runs any more");
     if (protocol_is_program(c->config.protocol) && json_real_value(json_object_get(v->figures, "availability")) <= 0)
-        return set(p, VERDICT_UNKNOWN, "no operation succeeded, so nothing was judged: read the nodes' logs");
+        return property_set(p, VERDICT_UNKNOWN, "no operation succeeded, so nothing was judged: read the nodes' logs");
     p->verdict = VERDICT_VIOLATED;
     const char *although = s->faults ? "although all faults were healed" : "although there was no fault";
     if (each)
@@ -264,25 +264,19 @@ static void add_messages(struct cluster *c, const struct rpc_summary *s, json_t 
                                       (double)clients / operations, "all", (double)(servers + clients) / operations));
 }
 
-void rpc_judge(struct cluster *c, double seconds, struct rpc_verdicts *v) {
-    const struct history *h = cluster_history(c);
+json_t *rpc_judge(struct cluster *c, double seconds, struct verdicts *out, const char **note) {
+    struct rpc_verdicts v = {out, outcomes_value(cluster_history(c)), .now = cluster_now(c)};
     struct rpc_summary s;
-    size_t of[4];
     c->class->workload(c->runtime, &s);
-    history_outcomes(h, of);
-    *v = (struct rpc_verdicts){0};
-    v->figures = json_pack("{s:s, s:b, s:I, s:I, s:I, s:I}", "name", rpc_workload_name(cluster_workload(c)->workload),
-                           "done", s.done, "operations", (json_int_t)h->count, "ok", (json_int_t)of[HISTORY_OK],
-                           "failed", (json_int_t)of[HISTORY_FAILED], "unknown", (json_int_t)of[HISTORY_UNKNOWN]);
-    if (protocol_is_program(c->config.protocol) && !judge_program(c, v)) return add_messages(c, &s, v->figures);
-    judge_replies(&s, v); /* first, because a malformed reply is the cause of what follows */
-    v->times[v->count] = cluster_now(c);
-    judge_workload(c, &s, seconds, v);
-    judge_availability(c, &s, v);
-    if (s.done) judge_progress(c, &s, v);
-    add_messages(c, &s, v->figures);
-    for (size_t i = 1; i < v->count; i++) {
-        int64_t ended = v->all[i].operation < h->count ? history_ended(&h->operations[v->all[i].operation]) : INT64_MAX;
-        if (ended < v->times[i]) v->times[i] = ended;
+    put_text(v.figures, "name", rpc_workload_name(cluster_workload(c)->workload));
+    put_bool(v.figures, "done", s.done);
+    if (!protocol_is_program(c->config.protocol) || judge_program(c, &v)) {
+        judge_replies(&s, &v); /* first, because a malformed reply is the cause of what follows */
+        judge_workload(c, &s, seconds, &v);
+        judge_availability(c, &s, &v);
+        if (s.done) judge_progress(c, &s, &v);
     }
+    add_messages(c, &s, v.figures);
+    *note = v.note;
+    return v.figures;
 }

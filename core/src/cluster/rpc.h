@@ -3,8 +3,6 @@
 
 #include "cluster/cluster.h"
 
-#define RPC_PROPERTIES 5
-
 /* The options of the cluster's workload; NULL: it has none. */
 static inline const struct rpc_options *cluster_workload(const struct cluster *c) {
     return runtime_workload(&c->config);
@@ -15,12 +13,6 @@ void rpc_warning(const struct protocol *p, const struct rpc_options *o);
 /* The name of the property that judges the history. */
 const char *rpc_property(const struct rpc_options *o);
 
-struct rpc_verdicts {
-    struct isolated all[RPC_PROPERTIES]; /* operation SIZE_MAX: no single operation shows the violation */
-    int64_t times[RPC_PROPERTIES];       /* of the violations */
-    size_t count;                        /* progress is the last, if the workload has ended */
-    json_t *figures;                     /* the field "workload" of a report; the caller frees it */
-    const char *note;                    /* what the verdicts leave open; NULL: nothing */
-};
-/* seconds: the budget of a search for an order. */
-void rpc_judge(struct cluster *c, double seconds, struct rpc_verdicts *out);
+/* Puts the workload's verdicts into `out`, and returns the field "workload" of a report. seconds: the budget of a
+ * search for an order. *note: what the verdicts leave open; NULL: nothing. */
+json_t *rpc_judge(struct cluster *c, double seconds, struct verdicts *out, const char **note);

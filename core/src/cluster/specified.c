@@ -24,8 +24,8 @@ struct specified {
     uint64_t unmet, reached;   /* the `eventually` that are false now; the `sometimes` that were true */
     uint64_t ended;            /* the claims that are no longer judged */
     struct claimed {
-        size_t place; /* 1 + its index in cluster.judged; 0: it is not there */
-        char why[PROPERTY_TEXT_MAX];
+        struct property property;
+        char why[PROPERTY_TEXT_MAX]; /* an `eventually` is false */
     } claims[];
 };
 
@@ -33,26 +33,17 @@ static const char *const RULES[CLAIM_KINDS] = {"your invariant holds in every st
                                                "your function becomes true after the last fault, and stays true",
                                                "your function is true in some state"};
 
-static struct property *property_of(struct cluster *c, size_t i) {
-    struct specified *s = c->specified;
-    const struct claim *claim = &s->of->claims[i];
-    if (!s->claims[i].place) {
-        c->judged = mem_resize(c->judged, ++c->judged_count * sizeof *c->judged);
-        s->claims[i].place = c->judged_count;
-        c->judged[c->judged_count - 1] =
-            (struct property){.name = claim->name, .says = RULES[claim->kind], .evidence.unit = "state(s)"};
-    }
-    return &c->judged[s->claims[i].place - 1];
+static struct property *property_of(const struct cluster *c, size_t i) {
+    return &c->specified->claims[i].property;
 }
 
 static void violate(struct cluster *c, size_t i, int64_t time, uint16_t node, const char *text) {
     struct property *p = property_of(c, i);
-    p->verdict = VERDICT_VIOLATED;
+    property_set(p, VERDICT_VIOLATED, text);
     p->event = c->specified->events ? c->specified->events - 1 : EXPLAIN_NONE;
     p->time = time;
     p->node = node;
-    text_format(p->text, sizeof p->text, "%s", text);
-    unicode_trim(p->text);
+    unicode_trim(p->text); /* the caller may have cut it */
 }
 
 /* ---- eventually ---- */
@@ -80,18 +71,15 @@ static void pass_time(struct cluster *c, int64_t now) {
 }
 
 static void excuse(struct cluster *c, uint64_t claims) {
-    for (; claims; claims &= claims - 1) {
-        struct property *p = property_of(c, (size_t)__builtin_ctzll(claims));
-        p->verdict = VERDICT_OK;
-        *p->text = 0;
-    }
+    for (; claims; claims &= claims - 1) property_set(property_of(c, (size_t)__builtin_ctzll(claims)), VERDICT_OK, "");
 }
 
 static uint64_t open_eventually(const struct specified *s) {
     return s ? s->of->of[CLAIM_EVENTUALLY] & ~s->ended : 0;
 }
 
-void specified_look(struct cluster *c) {
+/* Brings the verdicts of `eventually` up to the present time. */
+static void look(struct cluster *c) {
     struct specified *s = c->specified;
     if (!open_eventually(s)) return;
     pass_time(c, cluster_now(c));
@@ -144,6 +132,7 @@ static void judge_claim(struct cluster *c, size_t i, int64_t now, uint16_t node)
     if (answer != CLAIM_TRUE) unicode_show_lines(&shown, bytes_of(why.data, why.size));
     if (answer == CLAIM_FAILED || (answer == CLAIM_FALSE && kind == CLAIM_INVARIANT)) {
         violate(c, i, now, node, buffer_text(&shown));
+        property_of(c, i)->failed = answer == CLAIM_FAILED;
         s->ended |= claim_bit(i);
     } else if (answer == CLAIM_TRUE) {
         s->unmet &= ~claim_bit(i);
@@ -167,9 +156,11 @@ static void judge_state(struct cluster *c, int64_t now, uint16_t node) {
 static void set_node(struct cluster *c, uint16_t node, const void *state, bool paused) {
     struct specified *s = c->specified;
     struct watched_node *n = &s->nodes[node - 1];
+    bool byzantine = node_list_has(protocol_byzantine(c->config.protocol), node);
+    paused = paused && !byzantine; /* a Byzantine node may be silent for ever anyway */
     s->paused = (uint16_t)(s->paused + paused - n->paused);
     *n = (struct watched_node){state ? c->config.protocol->user->node(state) : (struct user_node){0}, paused};
-    if (node_list_has(protocol_byzantine(c->config.protocol), node)) return;
+    if (byzantine) return;
     s->running = (uint16_t)(s->running + (n->user.number != 0) - (s->shown[node - 1] != 0));
     s->shown[node - 1] = n->user.number;
 }
@@ -218,8 +209,11 @@ void specified_begin(struct cluster *c) {
     if (!s || s->begun) return;
     s->begun = true;
     s->events = cluster_trace(c)->count;
-    for (size_t i = 0; i < s->of->count; i++)
-        if (s->of->claims[i].kind != CLAIM_SOMETIMES) property_of(c, i);
+    for (size_t i = 0; i < s->of->count; i++) {
+        const struct claim *claim = &s->of->claims[i];
+        *property_of(c, i) = (struct property){claim->name, RULES[claim->kind], .evidence.unit = "state(s)",
+                                               .judge = BY_CLAIM, .at_end = claim->kind == CLAIM_EVENTUALLY};
+    }
     judge_state(c, 0, 0);
 }
 
@@ -236,21 +230,17 @@ void specified_set_settle(struct cluster *c, int64_t settle) {
 
 /* ---- results ---- */
 
-const struct property *specified_property(const struct cluster *c, size_t claim) {
+void specified_put(struct cluster *c, struct verdicts *v) {
     const struct specified *s = c->specified;
-    return s && claim < s->of->count && s->claims[claim].place ? &c->judged[s->claims[claim].place - 1] : NULL;
-}
-
-bool specified_has(const struct cluster *c, const struct property *p) {
-    for (size_t i = 0; c->specified && i < c->specified->of->count; i++)
-        if (specified_property(c, i) == p) return true;
-    return false;
+    look(c);
+    for (size_t i = 0; s && i < s->of->count; i++)
+        if (s->of->claims[i].kind != CLAIM_SOMETIMES || property_of(c, i)->failed) verdicts_put(v, property_of(c, i));
 }
 
 size_t specified_violations(const struct cluster *c) {
     size_t count = 0;
     for (uint64_t left = c->specified ? c->specified->ended : 0; left; left &= left - 1)
-        count += specified_property(c, (size_t)__builtin_ctzll(left))->verdict == VERDICT_VIOLATED;
+        count += property_of(c, (size_t)__builtin_ctzll(left))->verdict == VERDICT_VIOLATED;
     return count;
 }
 

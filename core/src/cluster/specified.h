@@ -1,5 +1,4 @@
 /* A user's specification (protocol/specification.h) in a simulated run. It is judged after each step and each fault.
- * The verdicts are among those that the caller judges (cluster.judged).
  *
  * Invariants
  *  1. The first state that breaks an invariant violates it. The other claims are still judged.
@@ -10,7 +9,7 @@
 
 #include <jansson.h>
 
-#include "check/check.h"
+#include "check/verdicts.h"
 #include "protocol/specification.h"
 
 struct cluster;
@@ -23,16 +22,13 @@ void specified_begin(struct cluster *c); /* after that */
 void specified_free(struct specified *s);
 void specified_set_settle(struct cluster *c, int64_t settle);
 
-/* Brings the verdicts of `eventually` up to the present time. */
-void specified_look(struct cluster *c);
+/* Puts the verdicts as of now into a list. A `sometimes` has one only if its function is wrong. */
+void specified_put(struct cluster *c, struct verdicts *v);
 /* Until when the run must go on to see that every `eventually` becomes true and stays true; 0: it need not. */
 int64_t specified_until(const struct cluster *c);
 /* Ends the judging of `eventually`. for_ever: the present state recurs without end, so it must hold now. Otherwise the
  * run was cut short, and there is nothing to judge. */
 void specified_end(struct cluster *c, bool for_ever);
-/* The verdict on a claim; NULL: it has none, as a `sometimes` without a mistake. */
-const struct property *specified_property(const struct cluster *c, size_t claim);
-bool specified_has(const struct cluster *c, const struct property *p);
 size_t specified_violations(const struct cluster *c); /* that no later event can take back */
 uint64_t specified_reached(const struct cluster *c);  /* a set of claims */
 

@@ -1,7 +1,6 @@
 #include "cluster/versioned.h"
 
 #include "check/versioned.h"
-#include "cluster/json/evidence.h"
 #include "cluster/json/values.h"
 #include "cluster/reach.h"
 #include "node/holdings.h"
@@ -145,7 +144,6 @@ static uint64_t count_returned(const struct cluster *c) {
     return returned;
 }
 
-/* Replicas that differ now may agree later, which is no verdict. */
 void versioned_report(const struct cluster *c, json_t *report) {
     struct versioned_counts n;
     if (!versioned_counts_of(c->checkers, &n)) return;
@@ -155,10 +153,4 @@ void versioned_report(const struct cluster *c, json_t *report) {
                                   (json_int_t)n.differing, "hints", (json_int_t)n.hints, "tombstones",
                                   (json_int_t)n.tombstones));
     json_object_set_new(json_object_get(report, "writes"), "returned", json_integer((json_int_t)count_returned(c)));
-    if (n.differing) return;
-    json_t *convergence =
-        json_pack("{s:s, s:s, s:s, s:s, s:n, s:n, s:i}", "name", CONVERGENCE, "says", CONVERGENCE_SAYS, "verdict",
-                  verdict_name(VERDICT_OK), "text", "", "event", "time", "node", 0);
-    add_evidence(convergence, (struct evidence){n.keys, CONVERGENCE_UNIT});
-    json_array_append_new(json_object_get(report, "properties"), convergence);
 }

@@ -19,5 +19,5 @@ qrt_status versioned_load(const struct cluster *c, struct workload *w, struct er
 bool versioned_hindered(struct cluster *c, struct bytes request, char *out, size_t size);
 /* Sets a warning if the ring spreads the keys unevenly. */
 void versioned_warning(const struct cluster *c);
-/* Adds convergence and the counts of writes to the report of a check. */
+/* Adds the counts of writes to the report of a check. */
 void versioned_report(const struct cluster *c, json_t *report);

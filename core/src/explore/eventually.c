@@ -112,21 +112,21 @@ void eventually_verdicts(const struct wanted *w, const struct search *s, const s
                          struct verdicts *v) {
     struct buffer why = {0};
     bool violated = w->eventually && s->end == SEARCH_VIOLATED;
-    struct finding f = {.judged = s->waiting, .unit = "waiting state"};
-    if (!w->eventually && v->complete) return; /* the second pass follows */
+    bool complete = s->end == SEARCH_COMPLETE;
+    struct property p = {EVENTUALLY_DECIDED, .evidence = {s->waiting, "waiting state(s)"}, .judge = BY_CALLER};
+    if (!w->eventually && complete) return; /* the second pass follows */
     if (violated && stall->kind == STALL_UNDECIDED) say_stall(s, stall, &why);
     if (violated && stall->kind == STALL_DEADLOCK) {
         buffer_printf(&why, "nothing can happen, but ");
         say_nodes(stall->waiting, "has an open request", "have open requests", &why);
     }
-    f.name = "eventually-decided";
-    f.violated = why.size && stall->kind == STALL_UNDECIDED ? buffer_text(&why) : NULL;
-    if (v->complete && stall->cut_waits) f.unknown = "a node still waits where a bound cuts a run off; raise the bound";
-    if (w->goals.decided) verdicts_add(v, f);
-    f.unknown = NULL;
-    f.name = DEADLOCK;
-    f.violated = why.size && stall->kind == STALL_DEADLOCK ? buffer_text(&why) : NULL;
-    if (w->goals.deadlock) verdicts_add(v, f);
+    if (w->goals.decided)
+        findings_put(v, p, why.size && stall->kind == STALL_UNDECIDED ? buffer_text(&why) : NULL,
+                     complete && stall->cut_waits ? "a node still waits where a bound cuts a run off; raise the bound"
+                                                  : NULL);
+    p.name = DEADLOCK;
+    if (w->goals.deadlock)
+        findings_put(v, p, why.size && stall->kind == STALL_DEADLOCK ? buffer_text(&why) : NULL, NULL);
     buffer_free(&why);
 }
 

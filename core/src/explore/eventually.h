@@ -1,8 +1,8 @@
 /* The option `eventually`: how it is read, and the words for what the search of progress (progress.h) has found. */
 #pragma once
 
+#include "explore/findings.h"
 #include "explore/progress.h"
-#include "explore/verdicts.h"
 #include "explore/wanted.h"
 
 /* After all other bounds are read: it lifts those on timeouts and rounds, and switches the reductions off. */

@@ -4,6 +4,7 @@
 #include <stdlib.h>
 
 #include "base/interrupt.h"
+#include "base/json.h"
 #include "base/stopwatch.h"
 #include "explore/constraint.h"
 #include "explore/eventually.h"
@@ -55,7 +56,7 @@ static bool shows_more(void *context) {
 }
 
 /* Returns an error if the search shows that the caller's symmetry or constraint is wrong. */
-static qrt_status run(const struct wanted *w, struct buffer *report) {
+static qrt_status run(const struct wanted *w, struct pass *found) {
     struct watcher watch = {.caller = w->caller, .own = w->own, .constraint.wanted = w};
     struct search s = {.system = {.bounds = w->bounds, .node_count = (uint16_t)w->nodes}};
     watch.budget = w->bounds.memory;
@@ -76,6 +77,7 @@ static qrt_status run(const struct wanted *w, struct buffer *report) {
     struct check_config checks = {.members = w->members,
                                   .member_count = s.system.node_count,
                                   .byzantine = protocol_byzantine(w->protocol).count,
+                                  .byzantine_nodes = protocol_byzantine(w->protocol).ids,
                                   .fixed_members = !protocol_byzantine(w->protocol).count,
                                   .judged_by = protocol_judged_by(w->protocol, w->options)};
     int64_t left = watch.deadline - stopwatch_ns();
@@ -99,7 +101,7 @@ static qrt_status run(const struct wanted *w, struct buffer *report) {
     qrt_status status = w->own && !refused ? symmetric_check(w, &s.system) : QRT_OK;
     if (!refused && !status) status = constraint_check(w, &s);
     if (!refused && !status)
-        found_print(w, &s, &stall, (double)(stopwatch_ns() - w->since) / 1e9, report);
+        *found = found_in_pass(w, &s, &stall, (double)(stopwatch_ns() - w->since) / 1e9);
     else
         free(stall.path);
     search_free(&s);
@@ -114,17 +116,19 @@ qrt_status explore(struct bytes spec_json, struct buffer *report, struct error *
 
 /* A user's protocol is searched again if the order of its dicts turns out to matter. Afterwards `pass` has what the next
  * one needs: ordered, reached and goals. */
-static qrt_status run_pass(struct wanted *pass, struct bytes spec_json, struct buffer *report) {
+static qrt_status run_pass(struct wanted *pass, struct bytes spec_json, struct pass *found) {
     for (;; pass->ordered = true) {
         struct wanted w = *pass;
         qrt_status status = wanted_read(&w, spec_json);
-        if (!status) status = run(&w, report);
+        if (!status) status = run(&w, found);
         bool again = !status && w.own && own_needs_order(w.own);
         if (!status && !again && w.own && own_refused(w.own)->status) status = (*w.e = *own_refused(w.own)).status;
         if (!status && w.own) pass->reached = own_reached(w.own);
         pass->goals = w.goals;
         wanted_free(&w);
         if (!again) return status;
+        pass_free(found);
+        *found = (struct pass){0};
     }
 }
 
@@ -132,12 +136,13 @@ qrt_status explore_for(const struct explore_caller *caller, struct bytes spec_js
                        struct error *e) {
     const struct specification *own = protocol_specification(caller->own);
     struct wanted pass = {.e = e, .caller = caller, .since = stopwatch_ns()};
-    struct buffer second = {0};
-    qrt_status status = run_pass(&pass, spec_json, report);
-    if (status || !own) return status;
-    pass.second = eventually_has_goals(&pass) && passes_complete(report);
+    struct pass first = {0}, second = {0};
+    qrt_status status = run_pass(&pass, spec_json, &first);
+    pass.second = !status && own && eventually_has_goals(&pass) && first.finished;
     if (pass.second) status = run_pass(&pass, spec_json, &second);
-    if (!status) passes_join(own, pass.reached, &second, report);
-    buffer_free(&second);
+    if (!status && own) passes_join(own, pass.reached, &first, &second);
+    if (!status) print_value(json_incref(first.report), JSON_INDENT(1), report);
+    pass_free(&first);
+    pass_free(&second);
     return status;
 }

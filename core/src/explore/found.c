@@ -10,10 +10,11 @@
 #include "cluster/json/values.h"
 #include "explain/explain.h"
 #include "explore/eventually.h"
+#include "explore/findings.h"
 #include "explore/own.h"
 #include "explore/simulated.h"
 #include "explore/untried.h"
-#include "explore/verdicts.h"
+#include "report/report.h"
 #include "trace/named.h"
 
 #define TOLD                                                                                                \
@@ -126,8 +127,17 @@ static void say_cut(const struct wanted *w, const struct search *s, bool unknown
     json_decref(cuts);
 }
 
+static void say_violated(const struct verdicts *v, struct buffer *text) {
+    size_t begin = text->size;
+    VERDICTS_EACH(p, v) {
+        if (p->verdict == VERDICT_VIOLATED)
+            buffer_printf(text, "%s%s is violated: %s", text->size > begin ? "; " : "", p->name, p->text);
+    }
+}
+
 /* What was tried, and how far it got. */
-static void say_end(const struct wanted *w, const struct search *s, struct verdicts *v, struct buffer *text) {
+static void say_end(const struct wanted *w, const struct search *s, const struct verdicts *v, struct buffer *text) {
+    bool unknown = verdicts_worst(v) == VERDICT_UNKNOWN;
     static const char *const spent[] = {[SEARCH_MEMORY] = "the memory was used up",
                                         [SEARCH_TIME] = "the time was up",
                                         [SEARCH_INTERRUPTED] = "interrupted"};
@@ -156,15 +166,15 @@ static void say_end(const struct wanted *w, const struct search *s, struct verdi
                       s->system.bounds.early_timeouts ? "at any time" : "only when no message is under way");
     if (*w->bug) buffer_printf(text, "; bug=%s", w->bug);
     buffer_printf(text, "\n");
-    if (s->end == SEARCH_COMPLETE && v->unknown && !s->cut)
+    if (s->end == SEARCH_COMPLETE && unknown && !s->cut)
         buffer_printf(text, "unknown: every order was tried, but a property could not be judged in all of them");
     else if (s->end == SEARCH_COMPLETE && s->cut)
-        say_cut(w, s, v->unknown, text);
+        say_cut(w, s, unknown, text);
     else if (s->end == SEARCH_COMPLETE)
         buffer_printf(text, "complete: %s",
                       w->eventually ? eventually_goal(w, true) : "no order of events violates a property");
     else if (s->end == SEARCH_VIOLATED)
-        buffer_printf(text, "%s", buffer_text(&v->violated));
+        say_violated(v, text);
     else if (w->eventually)
         buffer_printf(text, "not complete: %s; %s", spent[s->end], eventually_goal(w, false));
     else
@@ -175,9 +185,19 @@ static void say_end(const struct wanted *w, const struct search *s, struct verdi
     say_reductions(s, text);
 }
 
-static void add_linearizability(struct register_clients *c, struct verdicts *v) {
-    verdicts_add(v, (struct finding){"linearizability", .judged = c->judged_count, .unit = "different outcome",
-                                     .violated = c->why.size ? buffer_text(&c->why) : NULL});
+static struct verdicts verdicts_of(const struct wanted *w, const struct search *s, const struct stall *stall) {
+    struct verdicts v = {0};
+    struct register_clients *c = w->eventually ? NULL : w->clients;
+    if (!w->eventually) findings_of_checkers(&v, &s->system.judges, s->last_account);
+    if (w->own && w->eventually == w->second) own_verdicts(w->own, s->end == SEARCH_COMPLETE, stall->cut_unmet, &v);
+    eventually_verdicts(w, s, stall, &v);
+    if (c) {
+        struct property p = {"linearizability", .evidence = {c->judged_count, "different outcome(s)"},
+                             .judge = BY_CALLER};
+        findings_put(&v, p, c->why.size ? buffer_text(&c->why) : NULL, NULL);
+    }
+    if (s->end != SEARCH_COMPLETE) findings_incomplete(&v);
+    return v;
 }
 
 static void warn_of_unjudged(const struct search *s, json_t *root, struct buffer *text) {
@@ -193,19 +213,29 @@ static void warn_of_unjudged(const struct search *s, json_t *root, struct buffer
         buffer_printf(text, "\n%s", json_string_value(json_array_get(warnings, i)));
 }
 
-void found_print(const struct wanted *w, struct search *s, const struct stall *stall, double seconds,
-                 struct buffer *report) {
+struct pass found_in_pass(const struct wanted *w, struct search *s, const struct stall *stall, double seconds) {
     struct buffer text = {0};
-    struct verdicts v;
-    verdicts_init(&v, s->end == SEARCH_COMPLETE);
-    if (!w->eventually) verdicts_add_checkers(&v, &s->system.judges, s->last_account);
-    if (w->own && w->eventually == w->second) own_verdicts(w->own, stall->cut_unmet, &v);
-    eventually_verdicts(w, s, stall, &v);
-    if (!w->eventually && w->clients) add_linearizability(w->clients, &v);
-    const char *verdict = s->end == SEARCH_VIOLATED ? "violated" : v.unknown || !v.complete ? "unknown" : "ok";
+    struct verdicts v = verdicts_of(w, s, stall);
+    json_t *root = json_object();
+    bool complete = s->end == SEARCH_COMPLETE;
+    enum verdict verdict = s->end == SEARCH_VIOLATED ? VERDICT_VIOLATED
+                           : complete                ? verdicts_worst(&v)
+                                                     : VERDICT_UNKNOWN;
+    put_text(root, "protocol", w->protocol->name);
+    put_text(root, "verdict", verdict_name(verdict));
+    put_bool(root, "ok", verdict == VERDICT_OK);
+    put_bool(root, "complete", complete && !s->cut);
+    put_int(root, "states", s->steps + 1);
+    put_int(root, "distinct", s->count);
+    put_int(root, "depth", s->depth);
+    put_int(root, "memory", s->memory);
+    put_int(root, "kept", s->kept);
+    put_real(root, "collision", seen_collision(s->count));
+    put_real(root, "seconds", seconds);
+    findings_report(&v, root);
     say_end(w, s, &v, &text);
-    verdicts_say(&v, &text);
-    json_t *never = !v.complete ? json_array()
+    report_append(write_findings, root, &text);
+    json_t *never = !complete   ? json_array()
                     : w->second ? eventually_untried(w, stall, &text)
                                 : untried_list(w, &s->system, &text);
     if (s->end == SEARCH_VIOLATED)
@@ -215,29 +245,28 @@ void found_print(const struct wanted *w, struct search *s, const struct stall *s
                                                     : "a fair");
     size_t count = stall->count;
     struct step *path = s->end == SEARCH_VIOLATED && !stall->path ? search_path(s, s->last, &count) : stall->path;
-    json_t *steps = steps_of(s, path, count, &text);
+    json_object_set_new(root, "steps", steps_of(s, path, count, &text));
     if (stall->path) eventually_say_rest(stall, &text);
-    json_t *root =
-        json_pack("{s:s, s:s, s:b, s:I, s:I, s:I, s:I, s:I, s:f, s:f, s:o, s:o, s:o, s:[], s:n}", "protocol",
-                  w->protocol->name, "verdict", verdict, "complete", s->end == SEARCH_COMPLETE && !s->cut, "states",
-                  (json_int_t)s->steps + 1, "distinct", (json_int_t)s->count, "depth", (json_int_t)s->depth, "memory",
-                  (json_int_t)s->memory, "kept", (json_int_t)s->kept, "collision", seen_collision(s->count), "seconds",
-                  seconds, "properties", v.properties, "steps", steps, "repeats_after",
-                  stall->path && stall->kind != STALL_UNSAFE ? json_integer((json_int_t)stall->stem) : json_null(),
-                  "violations", "confirmed");
-    json_object_set_new(root, "ok", json_boolean(!strcmp(verdict, "ok")));
-    json_object_set_new(root, "evidence", v.evidence);
-    json_object_set_new(root, "judged", v.judged);
+    json_object_set_new(root, "repeats_after",
+                        stall->path && stall->kind != STALL_UNSAFE ? json_integer((json_int_t)stall->stem)
+                                                                   : json_null());
+    json_object_set_new(root, "violations", json_array());
+    json_object_set_new(root, "confirmed", json_null());
     json_object_set_new(root, "bug", *w->bug ? json_string(w->bug) : json_null());
     json_object_set_new(root, "never", never);
     json_object_set_new(root, "cut", cuts_of(w, s));
     if (w->own) warn_of_unjudged(s, root, &text);
     if (w->own) own_say(w->own, &text);
     if (s->end == SEARCH_VIOLATED)
-        simulated_report(w, &s->system.nodes, path, stall->path ? stall->unrolled : count, stall->kind, root, &text);
-    json_object_set_new(root, "text", words_value(buffer_text(&text)));
-    print_value(root, JSON_INDENT(1), report);
+        simulated_report(w, &s->system.nodes, path, stall->path ? stall->unrolled : count, stall->kind, &v, root,
+                         &text);
+    put_text(root, "text", buffer_text(&text));
     free(path);
-    buffer_free(&v.violated);
     buffer_free(&text);
+    return (struct pass){v, root, complete && (!s->cut || verdict == VERDICT_OK)};
+}
+
+void pass_free(struct pass *f) {
+    verdicts_free(&f->verdicts);
+    json_decref(f->report);
 }

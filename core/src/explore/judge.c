@@ -30,6 +30,9 @@ void judges_init(struct judges *j, const struct check_config *config) {
     const struct property *all = checkers_properties(c, &count);
     for (size_t i = 0; i < count; i++) j->ends = j->ends || all[i].at_end;
     j->unknown = mem_zero(count + 1, sizeof *j->unknown);
+    j->property_count = count;
+    j->before = mem_zero(2 * count + 1, sizeof *j->before);
+    j->after = j->before + count;
     checkers_free(c);
     j->accounts = mem_grow(NULL, &j->account_capacity, 1, sizeof *j->accounts);
     j->accounts[j->account_count++] = (struct account){.print = fingerprint_of("", 0)};
@@ -43,6 +46,8 @@ void judges_free(struct judges *j) {
     free(j->accounts);
     free(j->made);
     free(j->unknown);
+    free(j->counted);
+    free(j->before);
     buffer_free(&j->saved);
     lookup_free(&j->events_by);
     lookup_free(&j->accounts_by);
@@ -71,15 +76,31 @@ static size_t feed(const struct judges *j, const struct account *a, struct trace
     return fed;
 }
 
-static struct checkers *judge(const struct judges *j, const struct account *a) {
+struct checkers *judges_checkers(const struct judges *j, uint32_t account) {
     struct checkers *c = checkers_new(&j->config);
-    feed(j, a, checkers_sink(c));
+    feed(j, &j->accounts[account], checkers_sink(c));
     checkers_end(c, j->due ? DEBTS_DUE : DEBTS_WAIVED, 0);
     return c;
 }
 
-struct checkers *judges_checkers(const struct judges *j, uint32_t account) {
-    return judge(j, &j->accounts[account]);
+/* Checkers that have seen one more event after that account. Notes for which properties it was evidence. */
+static struct checkers *judge_after(struct judges *j, uint32_t account, uint32_t event) {
+    struct checkers *c = checkers_new(&j->config);
+    struct trace_sink sink = checkers_sink(c);
+    size_t fed = feed(j, &j->accounts[account], sink), n = j->property_count;
+    checkers_evidence(c, j->before);
+    sink.event(sink.context, &j->events[event], fed);
+    checkers_evidence(c, j->after);
+    j->counted = mem_reach(j->counted, &j->counted_count, &j->counted_capacity, (event + 1u) * n, sizeof *j->counted);
+    for (size_t i = 0; i < n; i++) j->counted[event * n + i] |= j->after[i] > j->before[i];
+    checkers_end(c, j->due ? DEBTS_DUE : DEBTS_WAIVED, 0);
+    return c;
+}
+
+uint64_t judges_evidence(const struct judges *j, size_t property) {
+    uint64_t events = 0;
+    for (size_t i = property; i < j->counted_count; i += j->property_count) events += j->counted[i];
+    return events;
 }
 
 /* The sort key of an event in an account. Events of a set are also sorted by their number. */
@@ -126,7 +147,7 @@ static uint32_t account_of(struct judges *j, uint32_t from, uint32_t event) {
     uint32_t *list = j->lists + a.at;
     memcpy(list, j->lists + j->accounts[from].at, copied * sizeof *list);
     list[copied] = event;
-    struct checkers *c = judge(j, &a);
+    struct checkers *c = judge_after(j, from, event);
     a.violated = checkers_violated(c);
     a.owes = checkers_owed(c);
     note_unknown(j, c);

@@ -43,7 +43,11 @@ struct judges {
     struct buffer saved;
     /* By property, in the checkers' order: why it could not be judged in some account; "": it always could. */
     char (*unknown)[PROPERTY_TEXT_MAX];
-    bool frozen, missed; /* a frozen copy makes no account: it sets `missed`, and answers with the old one */
+    size_t property_count;
+    bool *counted; /* by event and then by property: the event was evidence for the property, in some account */
+    size_t counted_count, counted_capacity;
+    uint64_t *before, *after; /* by property: its evidence around the event that is being judged */
+    bool frozen, missed;      /* a frozen copy makes no account: it sets `missed`, and answers with the old one */
 };
 
 /* Account 0 has no events. The config's arrays outlive it. */
@@ -53,4 +57,6 @@ void judges_free(struct judges *j);
 uint32_t judges_enter(struct judges *j, uint32_t account, const qrt_event *all, size_t at);
 /* Checkers that have seen that account's events, for checkers_free. */
 struct checkers *judges_checkers(const struct judges *j, uint32_t account);
+/* The different events that the property at that index has counted as evidence, as it would in a run. */
+uint64_t judges_evidence(const struct judges *j, size_t property);
 uint64_t judges_memory(const struct judges *j);

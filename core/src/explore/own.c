@@ -400,27 +400,27 @@ uint64_t own_reached(const struct own *o) {
 }
 
 /* Each pass lists its own claims, and what it has found violated. A first pass that is the last lists all. */
-static bool is_listed(const struct own *o, size_t claim, const struct verdicts *v) {
+static bool is_listed(const struct own *o, size_t claim, bool complete) {
     uint8_t kind = o->invariants.of->claims[claim].kind;
     if (o->invariants.violated & claim_bit(claim)) return true;
-    return kind == CLAIM_EVENTUALLY ? o->second || !v->complete : kind == CLAIM_INVARIANT && !o->second;
+    return kind == CLAIM_EVENTUALLY ? o->second || !complete : kind == CLAIM_INVARIANT && !o->second;
 }
 
-void own_verdicts(const struct own *o, uint64_t cut, struct verdicts *v) {
+void own_verdicts(const struct own *o, bool complete, uint64_t cut, struct verdicts *v) {
     const struct invariants *all = &o->invariants;
     struct buffer why = {0};
     unicode_show_lines(&why, bytes_of(o->why.data, o->why.size));
-    if (why.size || !o->second)
-        verdicts_add(v, (struct finding){"no-exception", .judged = o->logs.trial_count, .unit = "different step",
-                                         .violated = why.size ? buffer_text(&why) : NULL});
+    struct property p = {NO_EXCEPTION, .evidence = {o->logs.trial_count, "different step(s)"}, .judge = BY_RUN};
+    if (why.size || !o->second) findings_put(v, p, why.size ? buffer_text(&why) : NULL, NULL);
     for (size_t i = 0; all->of && i < all->of->count; i++) {
-        if (!is_listed(o, i, v)) continue;
-        struct finding f = {all->of->claims[i].name, all->wanted & claim_bit(i) ? all->count : 0, "different state"};
+        if (!is_listed(o, i, complete)) continue;
+        p = (struct property){all->of->claims[i].name, .judge = BY_CLAIM,
+                              .evidence = {all->wanted & claim_bit(i) ? all->count : 0, "different state(s)"}};
         buffer_clear(&why);
         buffer_append(&why, all->why[i].data, all->why[i].size);
-        if (all->violated & claim_bit(i)) f.violated = buffer_text(&why);
-        if (v->complete && cut & claim_bit(i)) f.unknown = "it is false where a bound cuts a run off; raise the bound";
-        verdicts_add(v, f);
+        findings_put(v, p, all->violated & claim_bit(i) ? buffer_text(&why) : NULL,
+                     complete && cut & claim_bit(i) ? "it is false where a bound cuts a run off; raise the bound"
+                                                    : NULL);
     }
     buffer_free(&why);
 }

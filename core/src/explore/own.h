@@ -3,7 +3,7 @@
  * invariants over the states of all nodes. */
 #pragma once
 
-#include "explore/verdicts.h"
+#include "explore/findings.h"
 #include "explore/wanted.h"
 
 /* Creates w->own from the caller's protocol, and sets w->protocol to the proxy. */
@@ -32,6 +32,6 @@ uint64_t own_peek(struct own *o, const struct nodes *n, const uint32_t *places);
 void own_recurs(struct own *o);            /* that state recurs for ever, which violates them */
 uint64_t own_reached(const struct own *o); /* the claims that were true in some state */
 /* Adds the properties that are judged here. cut: the claims that are false where a bound has cut a run off. */
-void own_verdicts(const struct own *o, uint64_t cut, struct verdicts *v);
+void own_verdicts(const struct own *o, bool complete, uint64_t cut, struct verdicts *v);
 /* Appends the states of the nodes that violate an invariant; false: all invariants hold. */
 bool own_say(struct own *o, struct buffer *text);

@@ -3,25 +3,15 @@
 
 #include <string.h>
 
+#include "base/json.h"
 #include "base/text.h"
-#include "cluster/json/values.h"
 #include "cluster/specified.h"
-
-bool passes_complete(const struct buffer *report) {
-    json_t *root = text_to_json(report->data, report->size, 0, NULL);
-    bool complete = json_is_true(json_object_get(root, "complete")) || json_is_true(json_object_get(root, "ok"));
-    json_decref(root);
-    return complete;
-}
-
-static const char *text_in(const json_t *root, const char *name) {
-    return json_string_value(json_object_get(root, name));
-}
+#include "explore/findings.h"
 
 static void add_text(json_t *root, const char *gap, const char *more) {
     struct buffer text = {0};
-    buffer_printf(&text, "%s%s%s", text_in(root, "text"), gap, more);
-    json_object_set_new(root, "text", json_string(buffer_text(&text)));
+    buffer_printf(&text, "%s%s%s", text_at(root, "text"), gap, more);
+    put_text(root, "text", buffer_text(&text));
     buffer_free(&text);
 }
 
@@ -41,36 +31,28 @@ static void add_cuts(json_t *cuts, const json_t *more) {
 
 /* The first pass has violated nothing. The figures are sums, except that a violation has the text of its own pass. */
 static void join(json_t *first, json_t *second) {
-    static const char *const tables[] = {"properties", "evidence", "judged"}, *const sums[] = {"states", "distinct"};
-    for (size_t i = 0; i < 3; i++)
-        json_object_update(json_object_get(first, tables[i]), json_object_get(second, tables[i]));
-    for (size_t i = 0; i < 2; i++) {
-        json_t *sum = json_object_get(first, sums[i]);
-        json_integer_set(sum, json_integer_value(sum) + json_integer_value(json_object_get(second, sums[i])));
-    }
+    put_int(first, "states", whole_at(first, "states") + whole_at(second, "states"));
+    put_int(first, "distinct", whole_at(first, "distinct") + whole_at(second, "distinct"));
     json_array_extend(json_object_get(first, "never"), json_object_get(second, "never"));
     add_cuts(json_object_get(first, "cut"), json_object_get(second, "cut"));
     if (json_object_get(second, "warnings")) take(first, second, "warnings");
     if (json_is_false(json_object_get(second, "complete"))) take(first, second, "complete");
     take(first, second, "seconds steps repeats_after violations confirmed");
-    if (strcmp(text_in(second, "verdict"), "ok")) take(first, second, "verdict ok");
-    if (strcmp(text_in(second, "verdict"), "violated"))
-        add_text(first, "\n\nprogress: ", text_in(second, "text"));
+    if (strcmp(text_at(second, "verdict"), "ok")) take(first, second, "verdict ok");
+    if (strcmp(text_at(second, "verdict"), "violated"))
+        add_text(first, "\n\nprogress: ", text_at(second, "text"));
     else
         take(first, second, "text");
 }
 
-void passes_join(const struct specification *s, uint64_t reached, const struct buffer *second, struct buffer *report) {
-    json_t *root = text_to_json(report->data, report->size, 0, NULL), *warning;
-    json_t *more = second->size ? text_to_json(second->data, second->size, 0, NULL) : NULL;
+void passes_join(const struct specification *s, uint64_t reached, struct pass *first, const struct pass *second) {
+    json_t *root = first->report, *warning;
     uint64_t counts[CLAIMS_MAX];
     size_t i;
-    if (more) join(root, more);
+    VERDICTS_EACH(p, &second->verdicts) verdicts_put(&first->verdicts, p);
+    findings_report(&first->verdicts, root);
+    if (second->report) join(root, second->report);
     for (i = 0; i < CLAIMS_MAX; i++) counts[i] = reached >> i & 1;
-    bool violated = !strcmp(text_in(root, "verdict"), "violated");
-    specified_add_sometimes(s, counts, violated ? NULL : "in this search", root);
-    json_array_foreach(json_object_get(root, "warnings"), i, warning) add_text(root, "\n", json_string_value(warning));
-    buffer_clear(report);
-    print_value(root, JSON_INDENT(1), report);
-    json_decref(more);
+    specified_add_sometimes(s, counts, verdicts_first(&first->verdicts) ? NULL : "in this search", root);
+    json_array_foreach(json_object_get(root, "warnings"), i, warning) add_text(root, "\n", text_of(warning));
 }

@@ -310,15 +310,13 @@ static void write_plan(struct follower *f, const struct wanted *w) {
 }
 
 /* What the search has found must be violated before the hold ends. */
-static void judge(struct follower *f, const struct run_result *result, json_t *properties) {
+static void judge(struct follower *f, const struct run_result *result, const struct verdicts *found) {
     int64_t end = f->spec.plan.directives[f->spec.plan.count - 1].at;
-    const char *name;
-    json_t *verdict;
-    json_object_foreach(properties, name, verdict) {
-        bool met = strcmp(json_string_value(verdict), "violated") != 0 || (f->raised && !strcmp(name, "no-exception"));
-        for (size_t i = 0; i < result->property_count; i++)
-            met = met || (result->violated >> i & 1 && result->times[i] < end && !strcmp(result->properties[i], name));
-        if (!met) error_set(&f->error, QRT_EFAILED, "%s is not violated there", name);
+    VERDICTS_EACH(p, found) {
+        const struct property *there = verdicts_find(&result->verdicts, p->name);
+        if (p->verdict != VERDICT_VIOLATED || (f->raised && !strcmp(p->name, NO_EXCEPTION))) continue;
+        if (!there || there->verdict != VERDICT_VIOLATED || there->time >= end)
+            error_set(&f->error, QRT_EFAILED, "%s is not violated there", p->name);
     }
 }
 
@@ -328,11 +326,11 @@ static json_t *violation_of(const struct wanted *w, const struct runner *r, stru
     struct save save;
     struct error e = {0};
     const char *folder = json_string_value(json_object_get(w->root, "save"));
-    spec_print(&r->spec, r->result.hash, &r->result, &file);
+    spec_print(&r->spec, r->result.hash, result_violated(&r->result), &file);
     json_t *run = text_to_json(file.data, file.size, 0, NULL);
     json_t *violation = json_pack("{s:i, s:O, s:f, s:o, s:o}", "seed", (int)r->spec.seed, "properties",
-                                  json_object_get(run, "violated"), "time", (double)r->result.violated_at / 1e9, "text",
-                                  words_value(r->result.text), "run", run);
+                                  json_object_get(run, "violated"), "time", (double)result_time(&r->result) / 1e9,
+                                  "text", words_value(result_text(&r->result)), "run", run);
     char *name = mem_format("explored-%s", r->spec.protocol);
     if (folder && *folder && !save_begin(&save, folder, name, w->bug, &e) &&
         save_write(&save, r->spec.seed, buffer_text(&file))) {
@@ -348,12 +346,8 @@ static json_t *violation_of(const struct wanted *w, const struct runner *r, stru
 }
 
 /* Returns the finished run, or NULL. f->error says whether it confirms the search. */
-static struct runner *follow(struct follower *f, const struct wanted *w, unsigned seed, json_t *properties) {
-    const char *name;
-    json_t *verdict;
-    json_object_foreach(properties, name, verdict) {
-        f->rests = f->rests || (checkers_at_end(name) && !strcmp(json_string_value(verdict), "violated"));
-    }
+static struct runner *follow(struct follower *f, const struct wanted *w, unsigned seed, const struct verdicts *found) {
+    VERDICTS_EACH(p, found) f->rests = f->rests || (p->at_end && p->verdict == VERDICT_VIOLATED);
     describe(w, seed, &f->spec);
     describe_options(w, &f->spec);
     spec_parse_code(f->spec.code, json_object_get(w->root, "code"), &f->error);
@@ -362,7 +356,7 @@ static struct runner *follow(struct follower *f, const struct wanted *w, unsigne
     if (!r) return NULL;
     runner_step(r, 0);
     if (runner_spent(r, &f->error)) return r;
-    judge(f, &r->result, properties);
+    judge(f, &r->result, found);
     return r;
 }
 
@@ -377,7 +371,7 @@ static void follower_free(struct follower *f, struct runner *r) {
 
 /* The seed decides which sector the simulator damages, so a path that needs a certain sector may need several. */
 void simulated_report(const struct wanted *w, struct nodes *n, const struct step *path, size_t count,
-                      enum stall_kind stall, json_t *report, struct buffer *text) {
+                      enum stall_kind stall, const struct verdicts *found, json_t *report, struct buffer *text) {
     struct follower f;
     struct runner *r;
     for (unsigned seed = 1;; seed++) {
@@ -387,7 +381,7 @@ void simulated_report(const struct wanted *w, struct nodes *n, const struct step
                               .count = count,
                               .draw = -1,
                               .stall = stall};
-        r = follow(&f, w, seed, json_object_get(report, "properties"));
+        r = follow(&f, w, seed, found);
         if (!f.error.status || !f.damages || seed == SEEDS_MAX || is_late(w)) break;
         follower_free(&f, r);
     }

@@ -4,9 +4,9 @@
  * and its checkers report the violation too, the violation is real. */
 #pragma once
 
+#include "check/verdicts.h"
 #include "explore/wanted.h"
 
-/* Adds "violations" and "confirmed" to the report, and a line to its text. `properties` of the report says what must be
- * violated. */
+/* Adds "violations" and "confirmed" to the report, and a line to its text. found: what must be violated. */
 void simulated_report(const struct wanted *w, struct nodes *n, const struct step *path, size_t count,
-                      enum stall_kind stall, json_t *report, struct buffer *text);
+                      enum stall_kind stall, const struct verdicts *found, json_t *report, struct buffer *text);

@@ -61,22 +61,13 @@ static void say_step(const struct nodes *n, uint32_t reaction, struct buffer *ou
 
 /* The property that the last image has violated. */
 static void say_property(const struct wanted *w, struct buffer *out) {
-    struct verdicts v;
-    const char *name;
-    json_t *verdict;
-    verdicts_init(&v, false);
-    own_verdicts(w->own, false, &v);
-    json_object_foreach(v.properties, name, verdict) {
-        if (strcmp(json_string_value(verdict), "violated") != 0) continue;
-        buffer_printf(out, "%s", name);
-        say_line(w, name, out);
-        break;
-    }
+    struct verdicts v = {0};
+    own_verdicts(w->own, false, 0, &v);
+    const struct property *p = verdicts_first(&v);
+    if (p) buffer_printf(out, "%s", p->name);
+    if (p) say_line(w, p->name, out);
     buffer_printf(out, " is violated in a state in which it held before");
-    json_decref(v.properties);
-    json_decref(v.evidence);
-    json_decref(v.judged);
-    buffer_free(&v.violated);
+    verdicts_free(&v);
 }
 
 static void say_asymmetry(const struct wanted *w, const struct system *s, struct buffer *out) {

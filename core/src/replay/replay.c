@@ -9,8 +9,9 @@
 
 #include "base/option_list.h"
 #include "base/text.h"
-#include "cluster/json/evidence.h"
+#include "cluster/json/check.h"
 #include "cluster/json/values.h"
+#include "report/report.h"
 
 #define HISTORY_SLICE 20000 /* records read at a time, some milliseconds */
 #define KEEP 20000          /* the last events that are kept: a megabyte */
@@ -84,7 +85,6 @@ struct capture_replay *capture_replay_new(const char *folder, const char *bug, s
 void capture_replay_free(struct capture_replay *r) {
     if (!r) return;
     replay_free(r->replay);
-    linear_free(r->linear);
     captured_history_close(&r->clients);
     cluster_free(r->cluster);
     buffer_free(&r->report);
@@ -130,14 +130,36 @@ static const char *history_end(const struct capture_replay *r) {
 
 /* Reads and then checks the clients' history, one slice at a time. True: done, or there is nothing to check. */
 static bool judge_history(struct capture_replay *r, int64_t slice_ns) {
-    enum linear_model model = cluster_linear_model(r->cluster);
-    if (!model || unjudged(r)) return true;
-    if (!r->linear) {
-        if (!r->of_nodes && !captured_history_read(&r->clients, slice_ns ? HISTORY_SLICE : SIZE_MAX)) return false;
-        struct linear_options options = {.model = model, .seconds = CHECK_SECONDS};
-        r->linear = linear_new(capture_replay_history(r), &options);
+    if (!cluster_linear_model(r->cluster) || unjudged(r)) return true;
+    if (!r->of_nodes && !r->cluster->judged.under_way &&
+        !captured_history_read(&r->clients, slice_ns ? HISTORY_SLICE : SIZE_MAX))
+        return false;
+    return cluster_judge_history(r->cluster, &r->replay->kept, capture_replay_history(r), false,
+                                 (struct check_budget){CHECK_SECONDS}, slice_ns, &(struct error){0}) != QRT_MORE;
+}
+
+/* What the capture lacks makes verdicts unknown. If frames were replayed before their sends, a violation may be an
+ * artifact. If the history ends early, only a violation is certain. */
+static void doubt(struct capture_replay *r) {
+    struct verdicts *v = &r->cluster->judged.verdicts;
+    const char *why = unjudged(r), *end = history_end(r);
+    char early[PROPERTY_TEXT_MAX];
+    text_format(early, sizeof early, "this is true for the first %zu operations; the history ends after them: %s",
+                capture_replay_history(r)->count, end ? end : "");
+    if (cluster_linear_model(r->cluster) && (why || end) && !verdicts_find(v, "linearizability"))
+        verdicts_put(v, &(struct property){"linearizability", LINEARIZABILITY_SAYS,
+                                           .evidence = evidence_of_operations(0), .judge = BY_HISTORY});
+    for (struct property *p = v->all; p && p < v->all + v->count; p++) {
+        if (p->judge == BY_CHECKER && p->verdict == VERDICT_VIOLATED && r->replay->unsent)
+            property_set(p, VERDICT_UNKNOWN, UNSENT);
+        if (p->judge == BY_HISTORY && p->verdict == VERDICT_OK && (why || end))
+            property_set(p, VERDICT_UNKNOWN, why ? why : early);
     }
-    return linear_step(r->linear, slice_ns ? slice_ns : INT64_MAX);
+}
+
+void capture_replay_judge(struct capture_replay *r) {
+    cluster_verdicts(r->cluster);
+    if (r->done) doubt(r);
 }
 
 bool capture_replay_run(struct capture_replay *r, int64_t slice_ns) {
@@ -193,76 +215,6 @@ static json_t *notes_value(const struct replay *r) {
     return notes;
 }
 
-/* If the history ends early, only a violation is certain; "ok" becomes "unknown". */
-static void judge_clients(const struct capture_replay *r, const struct linear_result *result, struct property *p) {
-    const struct history *h = capture_replay_history(r);
-    const char *end = history_end(r);
-    p->verdict = result->verdict;
-    p->evidence = evidence_of_operations(result->judged);
-    snprintf(p->text, sizeof p->text, "%.*s", PROPERTY_TEXT_MAX - 1, result->explanation);
-    if (result->verdict == VERDICT_VIOLATED && result->bad < h->count)
-        p->node = (uint16_t)(QRT_CLIENT + h->operations[result->bad].process);
-    if (result->verdict != VERDICT_OK || !end) return;
-    p->verdict = VERDICT_UNKNOWN;
-    snprintf(p->text, sizeof p->text, "this is true for the first %zu operations; the history ends after them: %.180s",
-             h->count, end);
-}
-
-/* False: the cluster does not promise linearizability, or there were no operations. */
-static bool linearizability(const struct capture_replay *r, struct property *p) {
-    const char *why = unjudged(r);
-    if (!cluster_linear_model(r->cluster)) return false;
-    *p = (struct property){.name = "linearizability", .says = LINEARIZABILITY_SAYS, .verdict = VERDICT_UNKNOWN};
-    if (why)
-        snprintf(p->text, sizeof p->text, "%s", why);
-    else
-        judge_clients(r, linear_result(r->linear), p);
-    return why || history_end(r) || capture_replay_history(r)->count;
-}
-
-static json_t *property_value(const struct property *p) {
-    json_t *value = json_pack("{s:s, s:s, s:s, s:o, s:i}", "name", p->name, "says", p->says, "verdict",
-                              verdict_name(p->verdict), "text", words_value(p->text), "node", p->node);
-    add_evidence(value, p->evidence);
-    return value;
-}
-
-static json_t *explained_value(const struct capture_replay *r, const struct property *p) {
-    struct explanation x;
-    explain_violation(&r->replay->kept, p, &x);
-    return explanation_value(&x);
-}
-
-/* A checker's verdict. If frames were replayed before their sends, a violation may be an artifact, so it becomes
- * "unknown". */
-static struct property judged(const struct capture_replay *r, const struct property *p) {
-    struct property judged = *p;
-    if (p->verdict != VERDICT_VIOLATED || !r->replay->unsent) return judged;
-    judged.verdict = VERDICT_UNKNOWN;
-    snprintf(judged.text, sizeof judged.text, "%s", UNSENT);
-    return judged;
-}
-
-/* Adds the checkers' verdicts to the list, and returns the worst. */
-static enum verdict add_properties(const struct capture_replay *r, json_t *list) {
-    size_t count = 0;
-    enum verdict worst = VERDICT_OK;
-    const struct checkers *k = r->cluster->checkers;
-    const struct property *p = k ? checkers_properties(k, &count) : NULL;
-    for (size_t i = 0; i < count; i++) {
-        const struct property one = judged(r, &p[i]);
-        json_t *value = property_value(&one);
-        if (one.verdict == VERDICT_VIOLATED) json_object_set_new(value, "explained", explained_value(r, &one));
-        json_array_append_new(list, value);
-        worsen(&worst, one.verdict);
-    }
-    struct property history;
-    if (!linearizability(r, &history)) return worst;
-    json_array_append_new(list, property_value(&history));
-    if (!r->replay->inherited) worsen(&worst, history.verdict); /* else it can't be known */
-    return worst;
-}
-
 /* The version that recorded the first differing step; NULL if that is this version, or no step differs. */
 static const char *other_version(const struct replay *r) {
     return r->first.node && strcmp(r->first.version, version_text()) ? r->first.version : NULL;
@@ -271,7 +223,9 @@ static const char *other_version(const struct replay *r) {
 /* The overall verdict: "differs" if a step differs, else the checkers' verdict, where a gap turns "ok" into "unknown".
  * A differing step of another version is not a fault of either version, so it gives "unknown" unless a property is
  * violated. */
-static qrt_verdict whole_verdict(const struct replay *r, enum verdict properties) {
+static qrt_verdict whole_verdict(const struct replay *r, struct verdicts v) {
+    if (r->inherited && v.count && v.all[v.count - 1].judge == BY_HISTORY) v.count--; /* it cannot be known */
+    enum verdict properties = verdicts_worst(&v);
     if (other_version(r)) return properties == VERDICT_VIOLATED ? QRT_VERDICT_VIOLATED : QRT_VERDICT_UNKNOWN;
     if (r->first.node) return QRT_VERDICT_DIFFERS;
     if (properties == VERDICT_OK && r->gaps) return QRT_VERDICT_UNKNOWN;
@@ -304,34 +258,24 @@ static void say_difference(struct buffer *out, const struct replay_difference *d
     say_outcome(out, "replayed", &d->replayed);
 }
 
-static void say_property(struct buffer *out, const struct property *p) {
-    bool holds = p->verdict == VERDICT_OK;
-    const char *verdict = evidence_verdict(verdict_name(p->verdict), p->evidence.judged, p->measured);
-    buffer_printf(out, "%-25s %s  %s\n", p->name, verdict, holds ? evidence_words(p->evidence).text : p->text);
-}
-
-/* Explains the first violation. */
-static void say_why(struct buffer *out, const struct capture_replay *r, const struct property *p, size_t count) {
+/* Explains the violation with the first event. */
+static void say_why(struct buffer *out, const struct capture_replay *r) {
     const struct property *first = NULL;
     struct explanation x;
-    for (size_t i = 0; i < count; i++)
-        if (p[i].verdict == VERDICT_VIOLATED && (!first || p[i].event < first->event)) first = &p[i];
+    VERDICTS_EACH(p, &r->cluster->judged.verdicts) {
+        if (p->judge == BY_CHECKER && p->verdict == VERDICT_VIOLATED && (!first || p->event < first->event)) first = p;
+    }
     if (!first) return;
-    explain_violation(&r->replay->kept, first, &x);
+    cluster_explain(r->cluster, &r->replay->kept, first, &x);
     explain_print(&x, out);
 }
 
-static void say_properties(struct buffer *out, const struct capture_replay *r) {
-    size_t count = 0;
-    const struct checkers *k = r->cluster->checkers;
-    const struct property *p = k ? checkers_properties(k, &count) : NULL;
-    struct property history;
-    for (size_t i = 0; i < count; i++) {
-        const struct property one = judged(r, &p[i]);
-        say_property(out, &one);
-    }
-    if (linearizability(r, &history)) say_property(out, &history);
-    if (!r->replay->unsent) say_why(out, r, p, count);
+static void say_properties(struct buffer *out, const struct capture_replay *r, const json_t *root) {
+    struct buffer table = {0};
+    report_append(write_properties, root, &table);
+    if (table.size) buffer_printf(out, "%s\n", buffer_text(&table));
+    buffer_free(&table);
+    say_why(out, r);
     if (capture_replay_history(r)->count) {
         size_t of[4];
         history_outcomes(capture_replay_history(r), of);
@@ -348,7 +292,7 @@ static void say_properties(struct buffer *out, const struct capture_replay *r) {
                       (double)r->replay->blind_from / 1e9);
 }
 
-static json_t *summary_value(const struct capture_replay *r, uint64_t steps, uint64_t matched, const char *assumption) {
+static json_t *summary_value(const struct capture_replay *r, const json_t *root, const char *assumption) {
     const struct replay *p = r->replay;
     struct buffer out = {0};
     for (uint16_t i = 1; i <= p->config.options.nodes; i++)
@@ -360,10 +304,10 @@ static json_t *summary_value(const struct capture_replay *r, uint64_t steps, uin
                       "it was captured by Quorate %s, whose nodes take different steps than those of %s: replay it "
                       "with that version\n",
                       other_version(p), version_text());
-    say_properties(&out, r);
+    say_properties(&out, r, root);
     if (*assumption) buffer_printf(&out, "%s\n", assumption);
-    buffer_printf(&out, "%" PRIu64 " steps of %d nodes, %" PRIu64 " matched", steps, (int)p->config.options.nodes,
-                  matched);
+    buffer_printf(&out, "%lld steps of %d nodes, %lld matched", whole_at(root, "steps"), (int)p->config.options.nodes,
+                  whole_at(root, "matched"));
     if (p->gaps) buffer_printf(&out, "; %zu gap%s in the capture", p->gaps, p->gaps == 1 ? "" : "s");
     json_t *value = words_value(buffer_text(&out));
     buffer_free(&out);
@@ -371,20 +315,19 @@ static json_t *summary_value(const struct capture_replay *r, uint64_t steps, uin
 }
 
 static json_t *history_value(const struct capture_replay *r) {
-    size_t of[4];
     if (!r->of_nodes && !captured_history_there(&r->clients)) return json_null();
-    history_outcomes(capture_replay_history(r), of);
-    return json_pack("{s:s, s:I, s:I, s:I, s:I, s:I, s:b}", "of", r->of_nodes ? "nodes" : "clients", "operations",
-                     (json_int_t)capture_replay_history(r)->count, "ok", (json_int_t)of[HISTORY_OK], "failed",
-                     (json_int_t)of[HISTORY_FAILED], "unknown", (json_int_t)of[HISTORY_UNKNOWN], "pending",
-                     (json_int_t)of[HISTORY_PENDING], "whole", !history_end(r));
+    json_t *value = outcomes_value(capture_replay_history(r));
+    put_text(value, "of", r->of_nodes ? "nodes" : "clients");
+    put_bool(value, "whole", !history_end(r));
+    return value;
 }
 
 const char *capture_replay_report(struct capture_replay *r) {
     const struct replay *p = r->replay;
     uint64_t steps = 0, matched = 0, uncompared = 0;
-    json_t *properties = json_array(), *nodes = nodes_value(p, &steps, &matched, &uncompared);
-    r->verdict = whole_verdict(p, add_properties(r, properties));
+    capture_replay_judge(r);
+    json_t *properties = properties_value(r->cluster, &p->kept), *nodes = nodes_value(p, &steps, &matched, &uncompared);
+    r->verdict = whole_verdict(p, r->cluster->judged.verdicts);
     json_t *until = p->blind_from == INT64_MAX ? json_null() : seconds_value(p->blind_from > 0 ? p->blind_from : 0);
     json_t *root =
         json_pack("{s:s, s:s, s:I, s:I, s:I, s:I, s:o, s:o, s:o, s:I, s:o, s:o, s:o}", "verdict",
@@ -395,6 +338,6 @@ const char *capture_replay_report(struct capture_replay *r) {
     json_object_set_new(root, "history", history_value(r));
     char assumption[ERROR_TEXT_MAX] = "";
     if (!r->of_nodes) report_assumption(r->cluster, root, assumption, sizeof assumption); /* clocks may differ */
-    json_object_set_new(root, "text", summary_value(r, steps, matched, assumption));
+    json_object_set_new(root, "text", summary_value(r, root, assumption));
     return dump_value(root, &r->report, 15);
 }

@@ -43,7 +43,7 @@ static void write_sometimes(struct sheet *s, const json_t *counts) {
     free(names);
 }
 
-static void write_properties(struct sheet *s, const json_t *r) {
+static void write_totals(struct sheet *s, const json_t *r) {
     static const char *const header[] = {"property", "violations", "evidence"};
     const json_t *violations = json_object_get(r, "properties"), *evidence = json_object_get(r, "evidence");
     const json_t *judged = json_object_get(r, "judged"), *why = json_object_get(r, "why_unknown");
@@ -81,7 +81,7 @@ void write_campaign(struct sheet *s, const json_t *r) {
     sheet_line(s, "%lld seeds, %lld events", whole_at(r, "seeds"), whole_at(r, "events"));
     sheet_line(s, "%zu violated, %zu stuck, %lld unknown; hash %s", json_array_size(violations), json_array_size(stuck),
                whole_at(r, "unknown"), text_at(r, "hash"));
-    write_properties(s, r);
+    write_totals(s, r);
     write_sometimes(s, json_object_get(r, "sometimes"));
     json_array_foreach(json_object_get(r, "warnings"), i, one) sheet_line(s, "%s", text_of(one));
     write_unreached(s, json_object_get(r, "unreached"), "handlers", "handlers");

@@ -48,7 +48,8 @@ void write_raised(struct sheet *s, const json_t *r) {
 }
 
 /* A terminal has no room for the rules beside the evidence, so it shows only those that are violated. */
-static void write_properties(struct sheet *s, const json_t *properties) {
+void write_properties(struct sheet *s, const json_t *r) {
+    const json_t *properties = json_object_get(r, "properties");
     size_t i;
     json_t *p;
     sheet_table(s, s->html ? 4 : 3);
@@ -109,7 +110,7 @@ void write_check(struct sheet *s, const json_t *r) {
     struct words time = seconds_words(real_at(r, "time"));
     size_t i;
     json_t *note;
-    write_properties(s, json_object_get(r, "properties"));
+    write_properties(s, r);
     write_not_judged(s, r);
     write_raised(s, r);
     json_array_foreach(json_object_get(r, "warnings"), i, note) sheet_line(s, "%s", text_of(note));

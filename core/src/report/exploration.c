@@ -24,6 +24,24 @@ static void write_steps(struct sheet *s, const json_t *steps) {
     sheet_table_end(s, true);
 }
 
+/* A property that had nothing to judge has no verdict beside it. */
+void write_findings(struct sheet *s, const json_t *r) {
+    json_t *verdicts = json_object_get(r, "properties"), *verdict;
+    const char *name;
+    int names = 0, words = 0;
+    json_object_foreach(verdicts, name, verdict) {
+        if ((int)strlen(name) > names) names = (int)strlen(name);
+        if (strcmp(text_of(verdict), "ok")) words = sizeof "violated" - 1;
+    }
+    json_object_foreach(verdicts, name, verdict) {
+        const char *evidence = text_at(json_object_get(r, "evidence"), name);
+        if (!strcmp(text_of(verdict), "ok") && !whole_at(json_object_get(r, "judged"), name))
+            sheet_line(s, "%-*s  %s", names, name, evidence);
+        else
+            sheet_line(s, "%-*s  %-*s  %s", names, name, words, text_of(verdict), evidence);
+    }
+}
+
 void write_exploration(struct sheet *s, const json_t *r) {
     const char *text = text_at(r, "text"), *first = s->html ? strstr(text, "\n  1. ") : NULL, *rest = first;
     if (!first) return sheet_line(s, "%s", text);

@@ -78,3 +78,9 @@ qrt_status report_write(const char *kind, const char *json, struct sheet *s, str
     json_decref(report);
     return QRT_OK;
 }
+
+void report_append(report_writer *write, const json_t *report, struct buffer *out) {
+    struct sheet s = {.out = out};
+    write(&s, report);
+    sheet_end(&s);
+}

@@ -12,9 +12,19 @@ from typing import Any
 from quorate._bridge.ffi import Handle, c_text, ffi, lib
 from quorate._bridge.progress import Progress
 from quorate._results.display import Report
+from quorate._results.explanation import Property
 from quorate._results.plots import Between, Led
 from quorate._results.trace import Trace
 from quorate.errors import ArgumentError
+
+
+class _Judged(dict[str, Any]):
+    """A property of a replay. It is a dict, and has the attributes of a check's `Property` too."""
+
+    def __getattr__(self, name: str) -> Any:
+        if name.startswith("_"):
+            raise AttributeError(name)
+        return getattr(Property.from_report(self), name)
 
 
 @dataclass(frozen=True, repr=False)
@@ -28,7 +38,8 @@ class CaptureReplay(Report, Led, kind="text"):
     both fingerprints. `notes` say what is missing, and where. `history` has the client operations that were
     judged: operations, ok, failed, unknown, whether it is whole, and its source: "clients" (captured by them)
     or "nodes" (captured requests and answers); None if it is missing. `trace` has the last events of the
-    replay (20,000 by default, or `record`): those before the difference, if a step differs.
+    replay (20,000 by default, or `record`): those before the difference, if a step differs. `properties`
+    are those that ``check()`` has for the cluster.
     """
 
     verdict: str
@@ -114,6 +125,7 @@ def capture_report(handle: Handle) -> CaptureReplay:
             **report,
             "nodes": tuple(report["nodes"]),
             "notes": tuple(report["notes"]),
+            "properties": [_Judged(entry) for entry in report["properties"]],
             "verdicts": {entry["name"]: entry["verdict"] for entry in report["properties"]},
             "trace": Trace(Handle(place, lib.qrt_trace_free)),
             "report": report,

@@ -120,7 +120,7 @@ uint64_t scenario_events(struct cluster *c, uint16_t node, uint8_t kind, uint8_t
 void scenario_expect_sound(struct cluster *c, const char *story) {
     struct error e = {0};
     assert_int_equal(cluster_check(c, 10, (size_t)256 << 20, 0, &e), QRT_OK);
-    if (c->verdict != VERDICT_OK) fail_msg("%s: %s", story, (const char *)c->report.data);
+    if (cluster_verdict(c) != VERDICT_OK) fail_msg("%s: %s", story, (const char *)c->report.data);
 }
 
 void scenario_step_soundly(struct cluster *c, int events) {

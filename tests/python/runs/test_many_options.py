@@ -3,7 +3,6 @@
 import json
 
 import pytest
-
 import quorate as q
 from quorate._runs.campaigns import run_file
 

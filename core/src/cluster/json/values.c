@@ -29,7 +29,3 @@ void add_build(json_t *report) {
     put_text(report, "version", version_text());
     put_text(report, "commit", build_commit);
 }
-
-void worsen(enum verdict *whole, enum verdict one) {
-    if (one == VERDICT_VIOLATED || *whole == VERDICT_OK) *whole = *whole == VERDICT_VIOLATED ? *whole : one;
-}

@@ -1,0 +1,213 @@
+/* See check.h. */
+#include "cluster/json/check.h"
+
+#include <stdio.h>
+
+#include "base/text.h"
+#include "check/unjudged.h"
+#include "cluster/json/availability.h"
+#include "cluster/json/evidence.h"
+#include "cluster/json/values.h"
+#include "cluster/own_machine.h"
+#include "cluster/program.h"
+#include "cluster/specified.h"
+#include "cluster/timeout_advice.h"
+#include "cluster/transaction.h"
+#include "cluster/versioned.h"
+
+#define CHECK_SECONDS 60
+#define BYZANTINE_NAMED 10 /* in a note; more are counted */
+
+static json_t *property_value(const struct cluster *c, const struct trace *t, const struct property *p) {
+    bool bad = p->verdict == VERDICT_VIOLATED;
+    struct explanation x;
+    json_t *value = json_pack("{s:s, s:s, s:s, s:o, s:n, s:n, s:i}", "name", p->name, "says", p->says, "verdict",
+                              verdict_name(p->verdict), "text", words_value(p->text), "event", "time", "node", p->node);
+    add_evidence(value, p->evidence);
+    if (p->measured) put_bool(value, "measured", true);
+    if (!bad) return value;
+    if (p->event != EXPLAIN_NONE) put_int(value, "event", p->event);
+    put_seconds(value, "time", p->time);
+    cluster_explain(c, t, p, &x);
+    json_object_set_new(value, "explained", explanation_value(&x));
+    return value;
+}
+
+json_t *properties_value(const struct cluster *c, const struct trace *t) {
+    json_t *list = json_array();
+    VERDICTS_EACH(p, &c->judged.verdicts) json_array_append_new(list, property_value(c, t, p));
+    return list;
+}
+
+json_t *outcomes_value(const struct history *h) {
+    size_t of[4];
+    json_t *value = json_object();
+    history_outcomes(h, of);
+    put_int(value, "operations", h->count);
+    put_int(value, "ok", of[HISTORY_OK]);
+    put_int(value, "failed", of[HISTORY_FAILED]);
+    put_int(value, "unknown", of[HISTORY_UNKNOWN]);
+    put_int(value, "pending", of[HISTORY_PENDING]);
+    return value;
+}
+
+static json_t *history_value(const struct history *h, const struct order_found *order) {
+    json_t *value = outcomes_value(h);
+    if (!order->searched) return value;
+    put_int(value, "prefix", order->count);
+    put_int(value, "states", order->states);
+    put_real(value, "seconds", order->seconds);
+    return value;
+}
+
+static void add_measures(struct cluster *c, json_t *root) {
+    if (!c->checkers) return;
+    struct agreement_measure m;
+    if (!checkers_measure(c->checkers, cluster_now(c), &m)) return;
+    json_object_set_new(root, "consistency",
+                        json_pack("{s:s, s:f, s:o}", "of", m.of, "share", m.consistent_share, "first_inconsistent",
+                                  m.first_inconsistent < 0 ? json_null() : seconds_value(m.first_inconsistent)));
+    json_object_set_new(root, "consensus",
+                        json_pack("{s:o}", "at", m.consensus_at < 0 ? json_null() : seconds_value(m.consensus_at)));
+}
+
+json_t *counts_value(const struct runtime_counts *n) {
+    json_t *o = json_object();
+#define PUT(field) put_int(o, #field, n->field)
+    PUT(delivered), PUT(dropped), PUT(duplicated), PUT(corrupted), PUT(lied), PUT(reordered), PUT(crashes);
+    PUT(restarts), PUT(pauses), PUT(wipes), PUT(raised), PUT(faults), PUT(late), PUT(left_out);
+#undef PUT
+    return o;
+}
+
+static void add_lateness(struct cluster *c) {
+    for (uint16_t i = 1; i <= c->config.options.nodes; i++) {
+        struct node_view v = cluster_view(c, i);
+        bounds_late(c->bounds, i, v.late, v.late_at);
+    }
+}
+
+bool report_assumption(struct cluster *c, json_t *root, char *text, size_t size) {
+    struct breach planned = {.at = c->broken.at, .assumes = c->broken.assumes};
+    if (!c->bounds && !planned.assumes) return false;
+    text_format(planned.how, sizeof planned.how, "a fault of the plan: %s", fault_verb_name(c->broken.verb));
+    if (c->bounds && c->runtime) add_lateness(c); /* a replay has no runtime */
+    const struct breach *b = c->bounds ? bounds_first(c->bounds) : &planned;
+    if (b->at < 0) return false;
+    text_format(text, size, "assumption broken: %s at %.4g s; %s assumes that %s", b->how, (double)b->at / 1e9,
+                c->config.protocol->name, b->assumes);
+    json_object_set_new(root, "assumption",
+                        json_pack("{s:s, s:s, s:o, s:o}", "assumes", b->assumes, "broken_by", b->how, "time",
+                                  seconds_value(b->at), "text", words_value(text)));
+    return true;
+}
+
+/* Notes that a live cluster could not keep up with its plan. */
+static bool say_late(const struct runtime_counts *n, char *text, size_t size) {
+    char node[32] = "";
+    if (!n->late && !n->left_out) return false;
+    if (n->late_node) snprintf(node, sizeof node, " of n%u", n->late_node);
+    size_t at = text_format(text, size, "the plan was ahead of its processes: %llu faults came late",
+                            (unsigned long long)n->late);
+    if (n->late)
+        at += text_format(text + at, size - at, ", the %s%s by %.3g s", fault_verb_name(n->late_verb), node,
+                          (double)n->late_most / 1e9);
+    if (n->left_out)
+        text_format(text + at, size - at, "; %llu crashes and pauses, overdue by a second, were left out",
+                    (unsigned long long)n->left_out);
+    return true;
+}
+
+/* Notes a plan that was made for another run: ids of messages depend on the seed and on all earlier calls. */
+static bool say_missed(const struct runtime_counts *n, char *text, size_t size) {
+    if (!n->missed) return false;
+    text_format(text, size,
+                "the plan has messages that were not under way (%llu, the first #%llx): nothing happened to them",
+                (unsigned long long)n->missed, (unsigned long long)n->missed_message);
+    return true;
+}
+
+static bool say_idle(const struct runtime_counts *n, char *text, size_t size) {
+    if (!n->idle) return false;
+    text_format(text, size,
+                "directives that found no node, such as a leader, and did nothing: %llu, first the %s at %.4g s",
+                (unsigned long long)n->idle, fault_verb_name(n->idle_verb), (double)n->idle_ns / 1e9);
+    return true;
+}
+
+/* Notes that a live trace has lost its beginning. */
+static bool say_forgotten(const struct cluster *c, const struct trace *t, char *text, size_t size) {
+    uint64_t first = trace_first(t);
+    if (c->config.options.runtime != RUNTIME_LIVE || c->config.options.record != RECORD_LAST || !first) return false;
+    text_format(text, size, "the trace keeps the last %llu of %llu events; record=all keeps every one",
+                (unsigned long long)(t->count - first), (unsigned long long)t->count);
+    return true;
+}
+
+static bool say_byzantine(const struct cluster *c, char *text, size_t size) {
+    struct node_list byzantine = protocol_byzantine(c->config.protocol);
+    size_t at = text_format(text, size, "the verdicts are about the honest nodes; Byzantine:");
+    for (uint16_t i = 0; i < byzantine.count && i < BYZANTINE_NAMED; i++)
+        at += text_format(text + at, size - at, "%s n%u", i ? "," : "", byzantine.ids[i]);
+    if (byzantine.count > BYZANTINE_NAMED)
+        text_format(text + at, size - at, " and %u more", byzantine.count - BYZANTINE_NAMED);
+    return byzantine.count;
+}
+
+static const char NOTHING_JUDGED[] =
+    "nothing was judged: no checker was on (check=false), or the protocol has none, and no client's history says more";
+
+static void add_notes(struct cluster *c, const struct runtime_counts *counts, json_t *root) {
+    const struct trace *t = cluster_trace(c);
+    json_t *notes = json_array();
+    char note[ERROR_TEXT_MAX];
+    json_object_set_new(root, "availability", availability_value(c, note, sizeof note));
+    if (!c->judged.verdicts.count) json_array_append_new(notes, json_string(NOTHING_JUDGED));
+    if (report_assumption(c, root, note, sizeof note)) json_array_append_new(notes, json_string(note));
+    if (timeout_advice_note(c, t, note, sizeof note)) json_array_append_new(notes, json_string(note));
+    if (say_byzantine(c, note, sizeof note)) json_array_append_new(notes, json_string(note));
+    if (say_late(counts, note, sizeof note)) json_array_append_new(notes, json_string(note));
+    if (say_missed(counts, note, sizeof note)) json_array_append_new(notes, json_string(note));
+    if (say_idle(counts, note, sizeof note)) json_array_append_new(notes, json_string(note));
+    if (say_forgotten(c, t, note, sizeof note)) json_array_append_new(notes, json_string(note));
+    if (own_query_raised(c, note, sizeof note)) json_array_append_new(notes, words_value(note));
+    if (c->judged.note) json_array_append_new(notes, json_string(c->judged.note));
+    if (program_in_real_time(c))
+        json_array_append_new(notes, json_string("the programs ran in real time, so this run cannot be repeated"));
+    json_object_set_new(root, "notes", notes);
+}
+
+static void report_check(struct cluster *c) {
+    const struct trace *t = cluster_trace(c);
+    struct runtime_counts counts; /* taken once: a live cluster goes on */
+    json_t *root = json_object();
+    c->class->counts(c->runtime, &counts);
+    cluster_verdicts(c); /* the trace of a live cluster may have grown */
+    put_text(root, "verdict", verdict_name(cluster_verdict(c)));
+    json_object_set_new(root, "hash", hash_value(trace_hash(t)));
+    put_int(root, "events", t->count);
+    put_seconds(root, "time", cluster_now(c));
+    json_object_set_new(root, "properties", properties_value(c, t));
+    json_object_set_new(root, "history", history_value(cluster_history(c), &c->judged.order));
+    json_object_set_new(root, "counts", counts_value(&counts));
+    add_measures(c, root);
+    versioned_report(c, root);
+    if (c->judged.workload) json_object_set(root, "workload", c->judged.workload);
+    specified_report(c, root);
+    unjudged_warn(checkers_unjudged(c->checkers, 0), root);
+    add_notes(c, &counts, root);
+    if (c->judged.workload && protocol_is_program(c->config.protocol))
+        counts = (struct runtime_counts){0}; /* a property says it */
+    add_raised(root, counts.raisers, counts.why_raised);
+    json_object_set_new(root, "not_judged", left_out_value(c));
+    json_t *transactions = report_transactions(c);
+    if (transactions) json_object_set_new(root, "transactions", transactions);
+    dump_value(root, &c->report, 15);
+}
+
+qrt_status cluster_check(struct cluster *c, double seconds, size_t memory, int64_t slice_ns, struct error *e) {
+    struct check_budget budget = {seconds > 0 ? seconds : CHECK_SECONDS, memory, .refuses = true};
+    qrt_status s = cluster_judge(c, budget, slice_ns, e);
+    if (!s) report_check(c);
+    return s;
+}

@@ -1,0 +1,13 @@
+/* The report of a check, and its parts that a capture's replay has too. */
+#pragma once
+
+#include "cluster/cluster.h"
+
+/* The cluster's verdicts (judge.h) as the field "properties" has them. t: the trace that explains violations. */
+json_t *properties_value(const struct cluster *c, const struct trace *t);
+/* {"operations", "ok", "failed", "unknown", "pending"} */
+json_t *outcomes_value(const struct history *h);
+json_t *counts_value(const struct runtime_counts *n);
+/* The assumption that was broken first, as the field `assumption` of a report, and as a line. False: no assumption
+ * was broken. */
+bool report_assumption(struct cluster *c, json_t *root, char *text, size_t size);

@@ -1,0 +1,192 @@
+/* See judge.h. */
+#include "cluster/judge.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+#include "check/histories/judge.h"
+#include "check/versioned.h"
+#include "cluster/own_machine.h"
+#include "cluster/rpc.h"
+#include "cluster/specified.h"
+
+void judged_clone(struct judged *to, const struct judged *from) {
+    *to = *from;
+    verdicts_copy(&to->verdicts, &from->verdicts);
+    to->under_way = NULL;
+    to->workload = NULL;
+    if (from->order.prefix) to->order.prefix = mem_copy(from->order.prefix, from->order.count * sizeof(size_t));
+}
+
+static void end_judging(struct judged *j) {
+    if (!j->under_way) return;
+    judgement_free(j->under_way);
+    free(j->under_way);
+    j->under_way = NULL;
+}
+
+void judged_free(struct judged *j) {
+    end_judging(j);
+    verdicts_free(&j->verdicts);
+    free(j->order.prefix);
+    json_decref(j->workload);
+}
+
+void cluster_judge_reset(struct cluster *c) {
+    end_judging(&c->judged);
+}
+
+/* ---- events ---- */
+
+const struct verdicts *cluster_verdicts(struct cluster *c) {
+    struct verdicts *v = &c->judged.verdicts;
+    struct versioned_counts n;
+    size_t count = 0;
+    const struct property *all = c->checkers ? checkers_properties(c->checkers, &count) : NULL;
+    verdicts_drop(v, BY_CHECKER);
+    verdicts_drop(v, BY_CLAIM);
+    for (size_t i = 0; i < count; i++) verdicts_put(v, &all[i]);
+    /* Replicas that differ now may agree later. Only the end of a campaign's run makes that a violation. */
+    if (versioned_counts_of(c->checkers, &n) && !n.differing)
+        verdicts_put(v, &(struct property){CONVERGENCE, CONVERGENCE_SAYS, .evidence = {n.keys, CONVERGENCE_UNIT}});
+    specified_put(c, v);
+    return v;
+}
+
+/* ---- the clients ---- */
+
+enum linear_model cluster_linear_model(const struct cluster *c) {
+    bool judged = c->config.machine != &c->machine && cluster_promises_linearizability(c);
+    return judged ? linear_model_find(c->config.machine->name) : 0;
+}
+
+static void forget_history(struct judged *j) {
+    verdicts_drop(&j->verdicts, BY_HISTORY);
+    verdicts_drop(&j->verdicts, BY_WORKLOAD);
+    free(j->order.prefix);
+    j->order = (struct order_found){0};
+    j->unordered.property = NULL;
+}
+
+/* Puts the verdicts, each violation with the event at which its operation returned. */
+static void put_history(struct judged *j, const struct trace *t, const struct history *h,
+                        const struct verdicts *found) {
+    VERDICTS_EACH(given, found) {
+        struct property p = *given;
+        struct explanation x;
+        p.at_end = true;
+        if (p.verdict == VERDICT_VIOLATED && p.operation < h->count) {
+            explain_operation(t, h, p.operation, p.name, p.says, p.text, &x);
+            if (!j->unordered.property) j->unordered = x;
+            p.event = x.event.number;
+            p.node = x.event.node;
+            if (x.event.time < p.time) p.time = x.event.time;
+        }
+        verdicts_put(&j->verdicts, &p);
+    }
+}
+
+static void keep_order(struct judged *j, const struct trace *t, const struct history *h,
+                       const struct linear_result *r) {
+    j->order = (struct order_found){true, NULL, r->prefix_count, r->bad, r->states, r->seconds};
+    explain_history(h, r, &j->unordered);
+    if (!j->unordered.property) return;
+    explain_returns(t, &j->unordered);
+    j->order.prefix = mem_copy(r->prefix, r->prefix_count * sizeof *r->prefix);
+}
+
+qrt_status cluster_judge_history(struct cluster *c, const struct trace *t, const struct history *h, bool inherited,
+                                 struct check_budget budget, int64_t slice_ns, struct error *e) {
+    struct judged *j = &c->judged;
+    enum linear_model model = cluster_transacted(c, h) ? LINEAR_KV : cluster_linear_model(c);
+    if (!model) return QRT_OK;
+    struct model_choice choice = {.model = linear_model_name(model),
+                                  .seconds = budget.seconds,
+                                  .memory = budget.memory,
+                                  .allows = budget.refuses ? memory_process_allows : NULL,
+                                  .of_cluster = true,
+                                  .inherited = inherited};
+    if (!j->under_way) j->under_way = mem_zero(1, sizeof *j->under_way);
+    qrt_status s = history_judge(h, &choice, j->under_way, slice_ns, e);
+    if (s == QRT_MORE) return s;
+    if (!s) forget_history(j);
+    if (!s && j->under_way->linear) keep_order(j, t, h, linear_result(j->under_way->linear));
+    if (!s && h->count) put_history(j, t, h, &j->under_way->verdicts);
+    end_judging(j);
+    return s;
+}
+
+static void judge_workload(struct cluster *c, double seconds) {
+    struct judged *j = &c->judged;
+    struct verdicts found = {0};
+    forget_history(j);
+    json_decref(j->workload);
+    j->workload = rpc_judge(c, seconds, &found, &j->note);
+    put_history(j, cluster_trace(c), cluster_history(c), &found);
+    verdicts_free(&found);
+}
+
+/* ---- all ---- */
+
+qrt_status cluster_judge(struct cluster *c, struct check_budget budget, int64_t slice_ns, struct error *e) {
+    const struct trace *t = cluster_trace(c); /* live: merges what its nodes have written, which feeds the checkers */
+    bool inherited = c->class->inherited && c->class->inherited(c->runtime);
+    if (checkers_owed(c->checkers) && !checkers_ended(c->checkers, cluster_now(c)))
+        checkers_end(c->checkers, cluster_rests(c) ? DEBTS_DUE : DEBTS_OPEN, cluster_now(c));
+    if (cluster_workload(c)) judge_workload(c, budget.seconds);
+    qrt_status s = cluster_judge_history(c, t, cluster_history(c), inherited, budget, slice_ns, e);
+    if (!s) cluster_verdicts(c);
+    return s;
+}
+
+enum verdict cluster_verdict(const struct cluster *c) {
+    return c->judged.verdicts.count ? verdicts_worst(&c->judged.verdicts) : VERDICT_UNKNOWN;
+}
+
+/* ---- whole runs ---- */
+
+static const char *rule_of(const char *name) {
+    static const char *const rules[][2] = {
+        {PROGRESS, "after all faults are healed, the cluster answers and finishes its work"},
+        {CONVERGENCE, CONVERGENCE_SAYS},
+        {NO_EXCEPTION, "no handler raises"},
+        {SAME_STATE, "nodes that have applied the same entries have the same state"},
+        {DEADLOCK, "something can happen while a request is open"},
+        {EVENTUALLY_DECIDED, "no running node waits for a decision for ever"},
+        {DETERMINISM, "two runs of one seed have the same events"},
+        {NO_SHARING, "nodes share no variables"},
+    };
+    for (size_t i = 0; i < sizeof rules / sizeof *rules; i++)
+        if (!strcmp(name, rules[i][0])) return rules[i][1];
+    return "a property of your own";
+}
+
+struct property property_of_run(struct cluster *c, enum judged_by judge, const char *name, const char *text) {
+    const struct trace *t = cluster_trace(c);
+    struct property p = {.name = name,
+                         .says = rule_of(name),
+                         .event = t->count ? t->count - 1 : EXPLAIN_NONE,
+                         .time = cluster_now(c),
+                         .evidence = {1, EVIDENCE_RUNS},
+                         .judge = (uint8_t)judge,
+                         .at_end = true};
+    if (text) property_set(&p, VERDICT_VIOLATED, text);
+    return p;
+}
+
+void cluster_tell(struct cluster *c, const struct property *p) {
+    verdicts_put(&c->judged.verdicts, p);
+}
+
+void cluster_explain(const struct cluster *c, const struct trace *t, const struct property *p,
+                     struct explanation *out) {
+    const struct explanation *unordered = &c->judged.unordered;
+    bool of_history = p->judge == BY_HISTORY || p->judge == BY_WORKLOAD;
+    if (of_history && unordered->property && !strcmp(unordered->property, p->name))
+        *out = *unordered;
+    else
+        explain_violation(t, p, out);
+    if (c->act.property && !strcmp(c->act.property, p->name)) out->act = c->act.point;
+    /* These are about the whole run, not about its last event. */
+    if (p->judge >= BY_RUN && !p->node) out->event = (struct explain_point){.number = EXPLAIN_NONE};
+}

@@ -1,0 +1,49 @@
+/* See findings.h. */
+#include "explore/findings.h"
+
+#include "base/text.h"
+#include "cluster/json/values.h"
+
+void findings_put(struct verdicts *v, struct property p, const char *violated, const char *unknown) {
+    if (violated)
+        property_set(&p, VERDICT_VIOLATED, violated);
+    else if (unknown)
+        property_set(&p, VERDICT_UNKNOWN, unknown);
+    if (violated && !p.evidence.judged) p.evidence.judged = 1;
+    verdicts_put(v, &p);
+}
+
+void findings_of_checkers(struct verdicts *v, const struct judges *j, uint32_t account) {
+    struct checkers *c = judges_checkers(j, account);
+    char unit[EVIDENCE_TEXT_MAX];
+    size_t count;
+    const struct property *all = checkers_properties(c, &count);
+    for (size_t i = 0; i < count; i++) {
+        struct property p = {all[i].name, .evidence.judged = judges_evidence(j, i), .at_end = all[i].at_end};
+        text_format(unit, sizeof unit, "different %s", all[i].evidence.unit);
+        p.evidence.unit = p.at_end ? "resting state(s)" : property_kept_name(unit);
+        if (p.at_end && p.evidence.judged) p.evidence.judged = j->rests;
+        findings_put(v, p, all[i].verdict == VERDICT_VIOLATED ? all[i].text : NULL,
+                     *j->unknown[i] ? j->unknown[i] : NULL);
+    }
+    checkers_free(c);
+}
+
+void findings_incomplete(struct verdicts *v) {
+    for (size_t i = 0; i < v->count; i++)
+        if (v->all[i].verdict == VERDICT_OK) v->all[i].verdict = VERDICT_UNKNOWN;
+}
+
+void findings_report(const struct verdicts *v, json_t *report) {
+    json_t *verdicts = json_object(), *evidence = json_object(), *judged = json_object();
+    VERDICTS_EACH(p, v) {
+        struct evidence_words words = evidence_words(p->evidence);
+        bool has_reason = p->verdict == VERDICT_UNKNOWN && *p->text;
+        put_text(verdicts, p->name, verdict_name(p->verdict));
+        put_text(evidence, p->name, has_reason ? p->text : p->evidence.judged ? words.text : "nothing to judge");
+        put_int(judged, p->name, p->evidence.judged);
+    }
+    json_object_set_new(report, "properties", verdicts);
+    json_object_set_new(report, "evidence", evidence);
+    json_object_set_new(report, "judged", judged);
+}
