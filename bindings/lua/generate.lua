@@ -41,7 +41,7 @@ local LEFT_OUT = set [[
 -- lookups of single keys (joining them costs more), and qrt_explore_script.
 
 local JSON = set [[
-   qrt_protocols qrt_options qrt_machines qrt_verbs qrt_refusals qrt_compare qrt_compare_machine
+   qrt_protocols qrt_options qrt_machines qrt_verbs qrt_arguments qrt_refusals qrt_compare qrt_compare_machine
    qrt_keygen qrt_backup_read qrt_restore
    qrt_node_ask qrt_cluster_status qrt_cluster_inspect qrt_cluster_log qrt_cluster_tracebacks qrt_cluster_transaction
    qrt_cluster_tell qrt_cluster_node qrt_cluster_under_way qrt_topology qrt_cluster_balance qrt_explore_script

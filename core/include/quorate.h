@@ -129,11 +129,15 @@ QRT_API uint32_t qrt_abi_version(void);
  * verbs:     of plans: [{"verb","method","fields": [{"name","type","unit","default","required","choices","positional",
  *            "help"}],"help"}]; method: the cluster's method in Python and Lua; null: that method waits for the
  *            outcome; positional: the value may be given without its name, in the order of the fields
+ * arguments: the fields of all JSON arguments, in the form of options. section: "campaign", "sweep", "workload" and so
+ *            on. A row may also have "flag" (of the command line), "required" and "internal" (front ends set it). In
+ *            each of these arguments null means absent, and an unknown name or a wrong type is an error
  * refusals:  what does not work together: [{"feature","with","reason"}] */
 QRT_API const char *qrt_protocols(void);
 QRT_API const char *qrt_options(const char *protocol);
 QRT_API const char *qrt_machines(void);
 QRT_API const char *qrt_verbs(void);
+QRT_API const char *qrt_arguments(void);
 QRT_API const char *qrt_refusals(void);
 
 /* --- Clusters --------------------------------------------------------------------------------- */

@@ -76,6 +76,17 @@ local function check_name(name, known)
    arguments.need(options[name], "there is no option '%s'%s", name, arguments.hint("", name, known, options))
 end
 
+--- The names in one of the core's tables of arguments that users give. Options of clusters are given beside them.
+function campaign.known(section)
+   local known = {}
+   for _, row in ipairs(core.arguments()) do
+      if row.section == section and not row.internal and row.name ~= "options" then
+         known[row.name] = true
+      end
+   end
+   return known
+end
+
 --- What a spec takes as it is, by names that are true in `known`; options of clusters are all others that it lacks.
 --- lists: the core judges an option that is a list.
 function campaign.spec(given, known, lists)
@@ -186,7 +197,8 @@ end
 function campaign.compare(given)
    arguments.is(given, "table", "compare takes a list of protocols, { \"raft\", \"paxos\" }, not a")
    arguments.need(#given > 0, "a comparison needs at least one protocol")
-   local known = { nodes = true, seed = true, clients = true, operations = true, workload = true, plan = false }
+   local known = campaign.known "comparison"
+   known.protocol, known.plan = nil, false
    given = arguments.copy(given)
    local own = machine.take(given)
    local driver = own and machine.driver(own)

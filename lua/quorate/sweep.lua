@@ -52,9 +52,6 @@ function metatable.__tostring(result)
    return core.report_text("sweep", data)
 end
 
-local known <const> = { seeds = true, first = true, time = true, jobs = true, save = true, workload = true, plan = true,
-   warmup = true, over = false, measure = false, protocol = false, byzantine = false }
-
 --- A value of an axis as the core reads it and tables show it.
 local function axis_text(axis, value)
    local is_data = type(value) == "table" and (axis:find "^workload%." or axis:find "^protocol%.")
@@ -65,6 +62,8 @@ local function axis_text(axis, value)
 end
 
 local function spec_of(given)
+   local known = campaign.known "sweep"
+   known.over, known.measure, known.protocol, known.byzantine = false, false, false, false
    local spec = campaign.spec(given, known, true)
    spec.over = {}
    for axis, values in pairs(given.over or {}) do

@@ -246,16 +246,17 @@ static void test_campaign_refuses_malformed_run_files(void **unused) {
         {1, "1000", "\"3\"", "{}", "{\"directives\": []}", QRT_OK},
         {2, "1000", "\"3\"", "{}", "{\"directives\": []}", QRT_ENEWER},
         {1, "-1", "\"3\"", "{}", "{\"directives\": []}", QRT_ERANGE},
-        {1, "\"x\"", "\"3\"", "{}", "{\"directives\": []}", QRT_ERANGE},
+        {1, "\"x\"", "\"3\"", "{}", "{\"directives\": []}", QRT_ETYPE},
         {1, "1000, \"patience\": 40", "\"3\"", "{}", "{\"directives\": []}", QRT_OK},
         {1, "1000, \"patience\": 0", "\"3\"", "{}", "{\"directives\": []}", QRT_ERANGE},
-        {1, "1000", "3", "{}", "{\"directives\": []}", QRT_EPARSE},
+        {1, "1000", "3", "{}", "{\"directives\": []}", QRT_OK},
+        {1, "1000", "[3]", "{}", "{\"directives\": []}", QRT_ETYPE},
         {1, "1000", "\"0\"", "{}", "{\"directives\": []}", QRT_ERANGE},
         {1, "1000", "\"1000\"", "{}", "{\"directives\": []}", QRT_ERANGE},
         {1, "1000", "\"x\"", "{}", "{\"directives\": []}", QRT_ERANGE},
         {1, "1000", "\"65539\"", "{}", "{\"directives\": []}", QRT_ERANGE},
-        {1, "1000", "\"3\"", "3", "{\"directives\": []}", QRT_EPARSE},
-        {1, "1000", "\"3\"", "{}", "3", QRT_EPARSE},
+        {1, "1000", "\"3\"", "3", "{\"directives\": []}", QRT_ETYPE},
+        {1, "1000", "\"3\"", "{}", "3", QRT_ETYPE},
     };
     for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
         char text[600];

@@ -202,7 +202,7 @@ static const struct refusal refusals[] = {
     {"[7]", QRT_ETYPE, "directive 1: it must be an object"},
     {"{\"directive\": []}", QRT_EOPTION, "did you mean 'directives'?"},
     {"7", QRT_EPARSE, "line 1"},
-    {"{\"directives\": 7}", QRT_ETYPE, "a plan is"},
+    {"{\"directives\": 7}", QRT_ETYPE, "'directives'"},
 };
 
 /* What is wrong with a directive is said by its number, the field, and the nearest known word. */

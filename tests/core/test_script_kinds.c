@@ -153,8 +153,8 @@ static void test_script_kinds_refuse_bad_input(void **unused) {
         const char *says;
     } cases[] = {
         {"write", NULL, "3", QRT_EINVAL, "but no read"},
-        {NULL, "{\"byzantine\": 4}", "4", QRT_ETYPE, "a list of nodes"},
-        {NULL, "{\"byzantine\": [0]}", "4", QRT_ERANGE, "from 1 to 1000"},
+        {NULL, "{\"byzantine\": 4}", "4", QRT_ETYPE, "'byzantine'"},
+        {NULL, "{\"byzantine\": [0]}", "4", QRT_ERANGE, "between 1 and 1000"},
         {NULL, "{\"byzantine\": [5]}", "4", QRT_ERANGE, "has only 4 nodes"},
         {NULL, "{\"byzantine\": [2, 1]}", "2", QRT_ERANGE, "leave one honest"},
         {NULL, NULL, "1001", QRT_ERANGE, "between 1 and 1000"},

@@ -119,33 +119,33 @@ static void test_workload_survives_its_text_exactly(void **unused) {
     }
 }
 
-/* What is wrong is said with line, column and the nearest known name, and nothing is changed. */
+/* What is wrong is said with the field and the nearest known name, and nothing is changed. */
 static void test_workload_refuses(void **unused) {
     (void)unused;
     assert_refused("{\"clients\": 8,\n \"keys\" 5}", QRT_EPARSE, "line 2");
     assert_refused("", QRT_EPARSE, "line 1");
     assert_refused("[]", QRT_ETYPE, "object");
-    assert_refused("{\"keys\": 5,\n  \"client\": 3}", QRT_EOPTION, "line 2, column 3: client");
-    assert_refused("{\"client\": 3}", QRT_EOPTION, "clients?");
-    assert_refused("{\"clients\": 0}", QRT_ERANGE, "1 to 1000");
-    assert_refused("{\"clients\": 1001}", QRT_ERANGE, "1 to 1000");
+    assert_refused("{\"keys\": 5,\n  \"client\": 3}", QRT_EOPTION, "'client'");
+    assert_refused("{\"client\": 3}", QRT_EOPTION, "'clients'?");
+    assert_refused("{\"clients\": 0}", QRT_ERANGE, "1 and 1000");
+    assert_refused("{\"clients\": 1001}", QRT_ERANGE, "1 and 1000");
     assert_refused("{\"clients\": 2.5}", QRT_ETYPE, "whole number");
     assert_refused("{\"clients\": \"2\"}", QRT_ETYPE, "whole number");
     assert_refused("{\"mix\": {\"get\": -1}}", QRT_ERANGE, "get");
     assert_refused("{\"mix\": {\"get\": 0}}", QRT_ERANGE, "above 0");
     assert_refused("{\"mix\": {}}", QRT_ERANGE, "above 0");
     assert_refused("{\"mix\": [1]}", QRT_ETYPE, "object");
-    assert_refused("{\"mix\": {\"git\": 1}}", QRT_EOPTION, "get?");
+    assert_refused("{\"mix\": {\"git\": 1}}", QRT_EOPTION, "'get'?");
     assert_refused("{\"mix\": {\"read\": 1}}", QRT_EOPTION, "machine kv");
-    assert_refused("{\"machine\": \"registre\"}", QRT_ENOTFOUND, "register?");
-    assert_refused("{\"machine\": 4}", QRT_ETYPE, "name");
+    assert_refused("{\"machine\": \"registre\"}", QRT_ENOTFOUND, "'register'?");
+    assert_refused("{\"machine\": 4}", QRT_ETYPE, "machine");
     assert_refused("{\"timeout\": 0}", QRT_ERANGE, "timeout");
     assert_refused("{\"timeout\": \"soon\"}", QRT_ETYPE, "timeout");
     assert_refused("{\"timeout\": []}", QRT_ETYPE, "seconds");
-    assert_refused("{\"retry\": null}", QRT_ETYPE, "true, false, or a time");
+    assert_refused("{\"retry\": []}", QRT_ETYPE, "true, false, or a time");
     assert_refused("{\"rate\": 10, \"think\": 1}", QRT_EINVAL, "do not pause");
     assert_refused("{\"retry_after\": -1}", QRT_ERANGE, "retry_after");
-    assert_refused("{\"think\": null}", QRT_ETYPE, "think");
+    assert_refused("{\"think\": true}", QRT_ETYPE, "think");
     assert_refused("{\"keys\": 1, \"keys\": 2}", QRT_EPARSE, "duplicate");
 }
 

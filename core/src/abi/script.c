@@ -7,6 +7,7 @@
 #include "abi/cluster.h"
 #include "base/cbor.h"
 #include "base/hash.h"
+#include "base/option_json.h"
 #include "base/stopwatch.h"
 #include "base/text.h"
 #include "base/unicode.h"
@@ -283,40 +284,26 @@ static void own_opinion(void *context, uint64_t own, struct script *x, uint16_t 
 
 /* ---- its fault model ---- */
 
-static const struct model_field {
-    const char *name;
-    size_t offset;
-} model_fields[] = {
-    {"synchrony", offsetof(struct fault_model, synchrony)},
-    {"loss", offsetof(struct fault_model, tolerates_loss)},
-    {"reorder", offsetof(struct fault_model, tolerates_reorder)},
-    {"duplicates", offsetof(struct fault_model, tolerates_duplicates)},
-    {"corruption", offsetof(struct fault_model, tolerates_corruption)},
-    {"partition", offsetof(struct fault_model, tolerates_partition)},
-    {"pause", offsetof(struct fault_model, tolerates_pause)},
-    {"skew", offsetof(struct fault_model, tolerates_skew)},
-    {"crash_recovers", offsetof(struct fault_model, crash_recovers)},
-    {"crash_wipes", offsetof(struct fault_model, crash_wipes)},
-    {"loses_unsynced", offsetof(struct fault_model, loses_unsynced)},
-};
-enum { MODEL_FIELDS = sizeof model_fields / sizeof *model_fields };
-
-static qrt_status unknown_field(const char *name, struct error *e) {
-    const char *known[MODEL_FIELDS + 3] = {"crashes", "byzantine", "links"};
-    for (size_t i = 0; i < MODEL_FIELDS; i++) known[i + 3] = model_fields[i].name;
-    return error_set(e, QRT_EOPTION, "a fault model has no field '%.40s'%s", name,
-                     option_hint(name, known, MODEL_FIELDS + 3, ""));
+static qrt_status read_links(const struct reading *r, const char *name, json_t *words, void *model) {
+    (void)name;
+    return assumption_links(json_string_value(words), model, r->e);
 }
 
-static qrt_status set_byzantine(struct own_script *s, const json_t *list, struct error *e) {
+static qrt_status read_crashes(const struct reading *r, const char *name, json_t *value, void *script) {
+    struct own_script *s = script;
+    snprintf(s->crashes, sizeof s->crashes, "%s", json_string_value(value));
+    if (model_down(s->crashes, 5) >= 0) return QRT_OK;
+    return refuse_value(r, QRT_ERANGE, name, "how many of n nodes may be down, as \"2\", \"n-1\" or \"(n-1)/2\"",
+                        value);
+}
+
+static qrt_status read_byzantine(const struct reading *r, const char *name, json_t *list, void *script) {
+    struct own_script *s = script;
     bool named[SIM_NODES_MAX + 1] = {false};
     uint16_t count = 0;
-    if (!json_is_array(list)) return error_set(e, QRT_ETYPE, "a fault model's byzantine is a list of nodes: [4]");
     for (size_t i = 0; i < json_array_size(list); i++) {
-        json_int_t node = json_integer_value(json_array_get(list, i));
-        if (node < 1 || node > SIM_NODES_MAX)
-            return error_set(e, QRT_ERANGE, "byzantine names nodes by their ids, whole numbers from 1 to %d",
-                             SIM_NODES_MAX);
+        int64_t node;
+        if (read_integer(r, name, json_array_get(list, i), 1, SIM_NODES_MAX, &node)) return r->e->status;
         named[node] = true;
     }
     for (uint16_t node = 1; node <= SIM_NODES_MAX; node++)
@@ -325,18 +312,23 @@ static qrt_status set_byzantine(struct own_script *s, const json_t *list, struct
     return QRT_OK;
 }
 
+/* Puts the place in the user's code, which is the reading's context, before the error. */
+static qrt_status name_source(const struct reading *r) {
+    struct error why = *r->e;
+    const char *source = r->context;
+    return *source ? error_set(r->e, why.status, "%s: %s", source, why.text) : why.status;
+}
+
 /* Gives options of workloads other defaults. */
-static qrt_status set_clients(struct own_script *s, json_t *given, struct error *e) {
+static qrt_status read_clients(const struct reading *r, const char *name, json_t *given, void *script) {
+    struct own_script *s = script;
     struct rpc_options checked = {0};
     void *place = &checked;
-    const char *name;
     json_t *value;
-    if (!json_is_object(given))
-        return error_set(e, QRT_ETYPE, "clients gives options by name, such as {\"rate\": 100}");
     s->defaults = json_incref(given);
+    if (read_option_texts(&(struct reading){r->e, name}, given, false)) return name_source(r);
     json_object_foreach(given, name, value) {
-        if (!json_is_string(value)) return error_set(e, QRT_ETYPE, "the option '%.40s' must be given as text", name);
-        if (option_set(&s->protocol.options, &place, 1, name, json_string_value(value), e)) return e->status;
+        if (option_set(&s->protocol.options, &place, 1, name, json_string_value(value), r->e)) return name_source(r);
         for (struct option_spec *o = s->options; o->name; o++) {
             if (!strcmp(o->name, name)) o->standard = json_string_value(value);
             if (checked.workload && o->needs && !strcmp(o->needs, "workload")) o->needs = NULL;
@@ -355,60 +347,48 @@ static bool own_model(const void *class, struct bytes state, const char *call, s
     return !r.raised;
 }
 
-static qrt_status set_operations(struct own_script *s, const json_t *given, struct error *e) {
-    if (requests_check_own(given, e)) return e->status;
-    if (!s->extension.model) return error_set(e, QRT_EINVAL, "operations of your own need the extension's `model`");
+static qrt_status read_operations(const struct reading *r, const char *name, json_t *given, void *script) {
+    struct own_script *s = script;
+    if (requests_check_own(given, r->e)) return name_source(r);
+    if (!s->extension.model) return error_set(r->e, QRT_EINVAL, "%s of your own need the extension's `model`", name);
     s->code.model = own_model;
     s->code.requests = s->requests = text_of_json(given, JSON_COMPACT | JSON_SORT_KEYS);
     return QRT_OK;
 }
 
-static qrt_status set_field(struct own_script *s, const char *name, json_t *value, struct error *e) {
-    if (!strcmp(name, "byzantine")) return set_byzantine(s, value, e);
-    if (!strcmp(name, "source")) return QRT_OK;
-    if (!strcmp(name, "clients")) return set_clients(s, value, e);
-    if (!strcmp(name, "operations")) return set_operations(s, value, e);
-    if (!strcmp(name, "crashes")) {
-        if (!json_is_string(value))
-            return error_set(e, QRT_ETYPE, "a fault model's crashes is text: \"(n-1)/2\", \"0\"");
-        snprintf(s->crashes, sizeof s->crashes, "%s", json_string_value(value));
-        if (model_down(s->crashes, 5) < 0)
-            return error_set(e, QRT_ERANGE,
-                             "a fault model's crashes says how many of n nodes may be down, as \"2\", \"n-1\" or "
-                             "\"(n-1)/2\"; '%s' does not",
-                             s->crashes);
-        return QRT_OK;
-    }
-    for (size_t i = 0; i < MODEL_FIELDS; i++) {
-        if (strcmp(name, model_fields[i].name)) continue;
-        if (!json_is_boolean(value)) return error_set(e, QRT_ETYPE, "a fault model's %s is true or false", name);
-        *(bool *)((char *)&s->model + model_fields[i].offset) = json_is_true(value);
-        return QRT_OK;
-    }
-    return unknown_field(name, e);
-}
+#define AT(member) OPTION_MEMBER(struct own_script, member)
+/* clang-format off */
+static const struct option_spec model_fields[] = {
+    {"links", OPTION_DOCUMENT, AT(model), .read = read_links, .help = "fifo, reliable, reliable fifo or any; single fields override it"},
+    {"synchrony", OPTION_BOOL, AT(model.synchrony), .help = "it needs a bound on delays"},
+    {"loss", OPTION_BOOL, AT(model.tolerates_loss), .help = "it tolerates lost messages"},
+    {"reorder", OPTION_BOOL, AT(model.tolerates_reorder), .help = "it tolerates reordered messages"},
+    {"duplicates", OPTION_BOOL, AT(model.tolerates_duplicates), .help = "it tolerates repeated messages"},
+    {"corruption", OPTION_BOOL, AT(model.tolerates_corruption), .help = "it tolerates damaged messages"},
+    {"partition", OPTION_BOOL, AT(model.tolerates_partition), .help = "it tolerates partitions"},
+    {"pause", OPTION_BOOL, AT(model.tolerates_pause), .help = "it tolerates paused nodes"},
+    {"skew", OPTION_BOOL, AT(model.tolerates_skew), .help = "it tolerates clock skew"},
+    {"crash_recovers", OPTION_BOOL, AT(model.crash_recovers), .help = "a crashed node may restart"},
+    {"crash_wipes", OPTION_BOOL, AT(model.crash_wipes), .help = "it may have lost its disk then"},
+    {"loses_unsynced", OPTION_BOOL, AT(model.loses_unsynced), .help = "a crash may lose unsynced writes"},
+    {"crashes", OPTION_DOCUMENT, .read = read_crashes, .help = "how many of n nodes may be down"},
+    {"byzantine", OPTION_LIST, .read = read_byzantine, .help = "the ids of the Byzantine nodes"},
+    {"clients", OPTION_OBJECT, .read = read_clients, .internal = true, .help = "defaults for the options of a named workload"},
+    {"operations", OPTION_ANY, .read = read_operations, .internal = true, .help = "the requests of the user's own model"},
+    {"source", OPTION_DOCUMENT, .internal = true, .help = "where the user's code declares those two, for errors"},
+    {0},
+};
+/* clang-format on */
+const struct option_table fault_model_table = {"fault model", model_fields};
 
 static qrt_status parse_model(struct own_script *s, const char *text, struct error *e) {
-    json_error_t je;
     s->model = *protocol_script.model;
     snprintf(s->crashes, sizeof s->crashes, "%s", s->model.crashes);
     s->model.crashes = s->crashes;
     if (!text) return QRT_OK;
-    json_t *root = text_to_json(text, strlen(text), JSON_REJECT_DUPLICATES, &je), *value;
-    const char *name;
-    qrt_status status = QRT_OK;
-    if (!json_is_object(root))
-        status = error_set(e, QRT_EPARSE, "a fault model is a JSON object; this is not: %.60s", text);
-    if (!status && (value = json_object_get(root, "links"))) { /* first, so that single fields override it */
-        status = assumption_links(json_string_value(value), &s->model, e);
-        json_object_del(root, "links");
-    }
-    json_object_foreach(root, name, value) {
-        const char *source = json_string_value(json_object_get(root, "source"));
-        if (status || !(status = set_field(s, name, value, e))) continue;
-        struct error why = *e;
-        if (source && text_lists("clients operations", name)) error_set(e, status, "%s: %s", source, why.text);
-    }
+    json_t *root = option_parse_json(&fault_model_table, bytes_text(text), e);
+    struct reading r = {e, fault_model_table.section, .context = text_at(root, "source")};
+    qrt_status status = root ? option_read_nested(&r, &fault_model_table, s, root) : QRT_EPARSE;
     json_decref(root);
     return status;
 }

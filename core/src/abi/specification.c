@@ -3,8 +3,7 @@
 #include <string.h>
 
 #include "abi/cluster.h"
-#include "base/text.h"
-#include "fault/time.h"
+#include "base/option_json.h"
 
 static const char *const KINDS[CLAIM_KINDS] = {"invariants", "eventually", "sometimes"};
 
@@ -30,29 +29,30 @@ qrt_status specification_add(struct specification *s, uint8_t kind, const json_t
     return QRT_OK;
 }
 
-static qrt_status read_fields(struct specification *s, json_t *root, struct error *e) {
-    const json_t *settle = json_object_get(root, "settle"), *deadlock = json_object_get(root, "deadlock");
-    const char *name;
-    json_t *value;
-    if (!json_is_object(root)) return error_set(e, QRT_EPARSE, "a specification is a JSON object");
-    json_object_foreach(root, name, value) {
-        if (!text_lists("invariants eventually sometimes settle deadlock", name))
-            return error_set(e, QRT_EOPTION, "a specification has no field '%.40s'", name);
-    }
-    for (uint8_t kind = 0; kind < CLAIM_KINDS; kind++)
-        if (specification_add(s, kind, json_object_get(root, KINDS[kind]), e)) return e->status;
-    if (settle && (!fault_time(settle, &s->settle) || s->settle <= 0 || s->settle > SETTLE_MAX_NS))
-        return error_set(e, QRT_ERANGE, "settle is a time above 0 and of at most a day, such as 2 or \"500ms\"");
-    if (deadlock && !json_is_boolean(deadlock)) return error_set(e, QRT_ETYPE, "deadlock is true or false");
-    s->deadlock = json_is_true(deadlock);
-    return QRT_OK;
+static qrt_status read_names(const struct reading *r, const char *field, json_t *names, void *specification) {
+    uint8_t kind = 0;
+    while (strcmp(KINDS[kind], field)) kind++;
+    return specification_add(specification, kind, names, r->e);
 }
+
+#define AT(member) OPTION_MEMBER(struct specification, member)
+/* clang-format off */
+static const struct option_spec fields[] = {
+    {"invariants", OPTION_LIST, .read = read_names, .help = "the names of what must hold in every state"},
+    {"eventually", OPTION_LIST, .read = read_names, .help = "the names of what must become true and stay true"},
+    {"sometimes", OPTION_LIST, .read = read_names, .help = "the names of what some run must reach"},
+    {"settle", OPTION_DURATION, AT(settle), 1e-9, SETTLE_MAX_NS / 1e9, .help = "the time that `eventually` has"},
+    {"deadlock", OPTION_BOOL, AT(deadlock), .help = "a search reports a state in which nothing can happen"},
+    {0},
+};
+/* clang-format on */
+const struct option_table specification_table = {"specification", fields};
 
 qrt_status specification_read(struct specification *s, const char *text, struct error *e) {
     *s = (struct specification){.settle = SETTLE_DEFAULT_NS};
     if (!text) return QRT_OK;
-    json_t *root = text_to_json(text, strlen(text), JSON_REJECT_DUPLICATES, NULL);
-    qrt_status status = read_fields(s, root, e);
+    json_t *root = option_parse_json(&specification_table, bytes_text(text), e);
+    qrt_status status = root ? option_read_json(&specification_table, s, root, e) : QRT_EPARSE;
     json_decref(root);
     return status;
 }

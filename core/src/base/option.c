@@ -13,8 +13,9 @@
 #include "base/text.h"
 #include "base/unicode.h"
 
-static const char *const type_names[] = {"", "bool", "integer", "real", "duration", "size", "choice", "text", "text"};
-static const char *const type_units[] = {"", "", "", "", "s", "B", "", "", ""};
+static const char *const type_names[] = {"",       "bool", "integer", "real", "duration", "size",
+                                         "choice", "text", "text",    "list", "object",   "any"};
+static const char *const type_units[] = {"", "", "", "", "s", "B", "", "", "", "", "", ""};
 
 struct unit {
     const char *name;
@@ -184,6 +185,9 @@ static qrt_status set_value(const struct option_spec *s, void *options, const ch
     case OPTION_REAL:
     case OPTION_DURATION:
     case OPTION_SIZE: return set_number(s, place, text, e);
+    case OPTION_LIST:
+    case OPTION_OBJECT:
+    case OPTION_ANY: break;
     }
     return error_set(e, QRT_EINTERNAL, "option '%s' has no type", s->name);
 }
@@ -356,6 +360,9 @@ void option_print(const struct option_spec *s, const void *options, struct buffe
             buffer_printf(out, s->type == OPTION_DURATION ? "%lldns" : "%lld", (long long)n);
         break;
     }
+    case OPTION_LIST:
+    case OPTION_OBJECT:
+    case OPTION_ANY: break;
     }
 }
 
@@ -439,13 +446,16 @@ void option_json(const struct option_table *tables, size_t count, struct buffer 
             if (s->low < s->high && s->type != OPTION_TEXT)
                 buffer_printf(out, "\"low\": %.17g, \"high\": %.17g, ", s->low, s->high);
             buffer_printf(out, "\"default\": ");
-            unicode_quote(out, bytes_text(s->standard));
+            unicode_quote(out, bytes_text(s->standard ? s->standard : ""));
             buffer_printf(out, ", \"choices\": ");
             unicode_quote(out, bytes_text(s->choices ? s->choices : ""));
             buffer_printf(out, ", \"needs\": ");
             unicode_quote(out, bytes_text(s->needs ? s->needs : ""));
             buffer_printf(out, ", \"help\": ");
             unicode_quote(out, bytes_text(s->help));
+            if (s->flag) buffer_printf(out, ", \"flag\": \"%s\"", s->flag);
+            if (s->required) buffer_printf(out, ", \"required\": true");
+            if (s->internal) buffer_printf(out, ", \"internal\": true");
             buffer_printf(out, "}");
             separator = ",\n ";
         }

@@ -18,9 +18,16 @@ enum option_type {
     OPTION_CHOICE = 6,   /* int32_t, the index into choices ("a|b|c") */
     OPTION_TEXT = 7,     /* char[OPTION_TEXT_MAX], or as many as `high` says; with choices: one of them, or JSON */
     OPTION_DOCUMENT = 8, /* const char *: text of any length, borrowed from the caller; NULL: empty */
+    /* Only in tables of JSON arguments (option_json.h): */
+    OPTION_LIST = 9,    /* json_t *, borrowed */
+    OPTION_OBJECT = 10, /* json_t *, borrowed; without its nulls */
+    OPTION_ANY = 11,    /* json_t *, borrowed; a value that has several forms */
 };
 
 #define OPTION_TEXT_MAX 256
+
+struct json_t;
+struct reading;
 
 struct option_spec {
     const char *name;
@@ -36,6 +43,14 @@ struct option_spec {
     /* For a duration that may be given as a range, "150ms..155ms": the option of the same table that receives the
      * range's width. */
     const char *spread;
+
+    /* Only in tables of JSON arguments (option_json.h): */
+    size_t size; /* of the member at `offset` */
+    /* Reads the value in place of its type. place: the member, or the whole struct if the row has no member. */
+    qrt_status (*read)(const struct reading *r, const char *name, struct json_t *value, void *place);
+    const char *flag; /* the command line has a flag for it, whose value has this name; "": a switch */
+    bool required;
+    bool internal; /* the front ends set it, so no hint names it */
 };
 
 /* A section is one module's table: "cluster", "network", a protocol's. Tables end with a NULL name. */
@@ -83,5 +98,6 @@ size_t option_edits(const char *a, const char *b); /* how many typos lie between
 /* For the end of a sentence: "; did you mean 'delay'?", or `otherwise` when nothing is near. Valid until this thread's
  * next call. */
 const char *option_hint(const char *name, const char *const *known, size_t count, const char *otherwise);
-/* The tables as JSON: [{"section","name","type","unit","low","high","default","choices","needs","help"}, ...]. */
+/* The tables as JSON: [{"section","name","type","unit","low","high","default","choices","needs","help"}, ...].
+ * A row of JSON arguments may also have "flag", "required" and "internal". */
 void option_json(const struct option_table *tables, size_t count, struct buffer *out);

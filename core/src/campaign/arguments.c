@@ -3,43 +3,40 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/option_json.h"
 #include "base/pool.h"
 #include "base/text.h"
-#include "campaign/fields.h"
 #include "campaign/rpc_run.h"
 #include "campaign/unused_options.h"
 #include "cluster/rpc.h"
 
 #define UNUSED_OPTIONS_RUNS 1000 /* seeds in which a fixed option must have an effect, or there is a warning */
 
-static qrt_status parse_save(struct campaign_arguments *c, json_t *folder, struct error *e) {
-    if (!folder || json_is_null(folder)) return QRT_OK;
-    if (!json_is_string(folder)) return error_set(e, QRT_ETYPE, "a campaign's save is the path of a folder");
-    return save_begin(&c->save, json_string_value(folder), *c->protocol ? c->protocol : protocol_at(0)->name, c->bug,
-                      e);
-}
-
-static qrt_status parse_options(struct campaign_arguments *c, const struct fields *f) {
+static qrt_status read_options(const struct reading *r, const char *field, json_t *options, void *arguments) {
+    struct campaign_arguments *c = arguments;
     const char *name;
-    json_t *value, *one;
-    size_t i;
-    c->options = json_incref(json_object_get(f->root, "options"));
-    c->request.options = c->options;
-    json_object_foreach(c->options, name, value) {
-        bool fits = json_is_string(value) || json_array_size(value);
-        json_array_foreach(value, i, one) fits = fits && json_is_string(one);
-        if (!fits)
-            return error_set(f->e, QRT_ETYPE, "the option '%.60s' takes a text, or a list of them to draw from", name);
-        if (!strcmp(name, "nodes") || !strcmp(name, "seed") || !strcmp(name, "bug"))
-            return error_set(f->e, QRT_EINVAL, "'%s' is a field of the campaign, not one of its options", name);
+    json_t *value;
+    c->request.options = c->options = options;
+    json_object_foreach(options, name, value) {
+        if (json_is_array(value) && !json_array_size(value))
+            return refuse(r, QRT_ETYPE, "the option '%.60s' needs at least one value to draw from", name);
+        if (text_lists("nodes seed bug", name))
+            return error_set(r->e, QRT_EINVAL, "'%s' is a field of the campaign, not one of its %s", name, field);
     }
-    return QRT_OK;
+    return read_option_texts(r, options, true);
 }
 
-static qrt_status parse_workload(struct campaign_arguments *c, const json_t *given, struct error *e) {
+static qrt_status read_code(const struct reading *r, const char *name, json_t *value, void *code) {
+    (void)name;
+    return spec_parse_code(code, value, r->e);
+}
+
+static qrt_status read_workload(const struct reading *r, const char *name, json_t *given, void *arguments) {
+    struct campaign_arguments *c = arguments;
+    struct error *e = r->e;
     struct workload w;
-    if (!given || json_is_null(given)) return QRT_OK;
     struct rpc_options served;
+    (void)name;
     if (json_is_string(given))
         return error_set(e, QRT_ETYPE,
                          "named workloads are for classes and programs; a built-in protocol takes the fields of a "
@@ -52,39 +49,59 @@ static qrt_status parse_workload(struct campaign_arguments *c, const json_t *giv
     const char *machine = c->request.machine ? WORKLOAD_OWN : json_string_value(json_object_get(c->options, "machine"));
     workload_standard_for(&w, machine ? machine : "kv",
                           c->request.protocol ? protocol_operations(c->request.protocol) : 0);
-    if (workload_parse(&w, bytes_text(c->workload), e)) return e->status;
+    if (workload_read(&w, given, e)) return e->status;
     workload_warning(&w);
     return QRT_OK;
 }
 
-static qrt_status parse_fields(struct campaign_arguments *c, const struct fields *f) {
-    uint64_t nodes = 0, jobs = 0;
-    qrt_status s = field_text(f, "protocol", c->protocol, sizeof c->protocol);
-    if (!s) s = field_text(f, "bug", c->bug, sizeof c->bug);
-    if (!s) s = field_number(f, "seeds", 100, 1, 100000000, &c->seeds);
-    if (!s) s = field_number(f, "first", 1, 0, INT64_MAX / 2, &c->first);
-    if (!s) s = field_number(f, "nodes", 0, 0, SIM_NODES_MAX, &nodes);
-    if (!s) s = field_number(f, "jobs", 0, 0, THREAD_POOL_MAX, &jobs);
-    if (!s) s = field_number(f, "events", 10000, 1, 1000000000, &c->request.events_min);
-    if (s) return s;
-    c->jobs = (uint32_t)jobs;
-    c->request.nodes = (uint16_t)nodes;
-    c->request.outside = json_is_true(json_object_get(f->root, "outside"));
-    c->request.damage = json_is_true(json_object_get(f->root, "damage"));
-    c->request.changes = json_is_true(json_object_get(f->root, "changes"));
-    const json_t *aim = json_object_get(f->root, "aim");
-    if (aim && !json_is_null(aim) && !json_is_boolean(aim))
-        return error_set(f->e, QRT_ETYPE, "a campaign's aim is true (every seed aims its faults) or false (none does)");
-    c->request.aim = json_is_true(aim) ? AIM_ALWAYS : json_is_false(aim) ? AIM_NEVER : AIM_SOME;
-    c->request.bug = c->bug;
-    s = parse_options(c, f);
-    if (!s) s = spec_parse_code(c->code, json_object_get(f->root, "code"), f->e);
-    c->request.code = c->code;
-    if (!s) s = parse_workload(c, json_object_get(f->root, "workload"), f->e);
-    if (!s) s = parse_save(c, json_object_get(f->root, "save"), f->e);
-    return s ? s
-             : field_plan(f, (uint16_t)((c->request.nodes ? c->request.nodes : 7) + fields_other_nodes(f->root)),
-                          &c->plan, &c->request.plan);
+static qrt_status read_plan(const struct reading *r, const char *name, json_t *value, void *arguments) {
+    struct campaign_arguments *c = arguments;
+    uint16_t nodes = c->request.nodes ? c->request.nodes : 7; /* the most that are drawn */
+    (void)name;
+    c->request.plan = &c->plan;
+    return plan_read(&c->plan, value, (uint16_t)(nodes + spec_other_nodes(c->options)), r->e);
+}
+
+static qrt_status read_save(const struct reading *r, const char *name, json_t *folder, void *arguments) {
+    struct campaign_arguments *c = arguments;
+    (void)name;
+    return save_begin(&c->save, json_string_value(folder), *c->protocol ? c->protocol : protocol_at(0)->name, c->bug,
+                      r->e);
+}
+
+#define AT(member) OPTION_MEMBER(struct campaign_arguments, member)
+/* clang-format off */
+static const struct option_spec fields[] = {
+    {"protocol", OPTION_TEXT, AT(protocol), .help = "the name of a protocol (default: the first of the list)"},
+    {"nodes", OPTION_INTEGER, AT(request.nodes), 0, SIM_NODES_MAX, .flag = "N", .help = "members (default: drawn from 3 to 7)"},
+    {"seeds", OPTION_INTEGER, AT(seeds), 1, 1e8, "100", .flag = "K", .help = "how many seeds"},
+    {"first", OPTION_INTEGER, AT(first), 0, 0x1p62, "1", .flag = "S", .help = "the first seed"},
+    {"bug", OPTION_TEXT, AT(bug), .flag = "B", .help = "switch on a published bug; see `quorate bugs`"},
+    {"jobs", OPTION_INTEGER, AT(jobs), 0, THREAD_POOL_MAX, .flag = "J", .help = "cores (default: all; one for your own code)"},
+    {"events", OPTION_INTEGER, AT(request.events_min), 1, 1e9, "10000", .flag = "E", .help = "least number of events for each seed"},
+    {"outside", OPTION_BOOL, AT(request.outside), 0, 0, "false", .flag = "", .help = "draw faults beyond the protocol's fault model"},
+    {"changes", OPTION_BOOL, AT(request.changes), 0, 0, "false", .flag = "", .help = "also draw membership changes, leases and all read modes"},
+    {"damage", OPTION_BOOL, AT(request.damage), 0, 0, "false", .flag = "", .help = "also draw damaged disks, if the protocol tolerates a lost disk"},
+    {"aim", OPTION_BOOL, .flag = "", .help = "all seeds aim their faults at what nodes do, or none (default: some)"},
+    {"options", OPTION_OBJECT, .read = read_options, .help = "options of the clusters: a value, or a list to draw from"},
+    {"code", OPTION_ANY, AT(code), .read = read_code, .internal = true, .help = "copied into the file of every run"},
+    {"workload", OPTION_ANY, .read = read_workload, .help = "fields that replace those of the drawn workload, or a workload's name"},
+    {"plan", OPTION_ANY, .read = read_plan, .help = "replaces the drawn faults"},
+    {"save", OPTION_DOCUMENT, .read = read_save, .help = "a folder for failing runs"},
+    {"grade", OPTION_OBJECT, .internal = true, .help = "gives points for each property"},
+    {"reach", OPTION_OBJECT, .internal = true, .help = "the handlers and messages of a user's protocol"},
+    {0},
+};
+/* clang-format on */
+const struct option_table campaign_table = {"campaign", fields};
+
+static qrt_status begin_grade(struct campaign_arguments *c, json_t *given, struct error *e) {
+    const struct protocol *p = c->request.protocol ? c->request.protocol : protocol_find(c->protocol); /* a program */
+    struct rpc_options served;
+    if (!p || !p->user) return error_set(e, QRT_EINVAL, "a grade needs a protocol of your own");
+    c->request.protocol = p;
+    c->grade = grade_new(given, p, request_workload(&c->request, &served) ? &served : NULL, c->request.events_min, e);
+    return c->grade ? QRT_OK : e->status;
 }
 
 struct cluster *arguments_cluster(void *arguments, uint64_t number) {
@@ -156,26 +173,15 @@ static void warn_of_fields(const struct draw_request *r) {
 
 qrt_status arguments_read(struct campaign_arguments *c, struct bytes text, const struct protocol *own,
                           const struct machine_class *machine, struct error *e) {
-    static const char *const known[] = {"protocol", "seeds",   "first",    "nodes",   "bug",    "plan",
-                                        "jobs",     "outside", "damage",   "changes", "events", "save",
-                                        "options",  "code",    "workload", "aim",     "reach",  "grade"};
-    struct fields f = {.of = "campaign", .e = e};
-    c->request.protocol = own;
-    c->request.machine = machine;
-    qrt_status s = fields_read(&f, text, known, sizeof known / sizeof *known);
-    if (!s) workload_to_options(f.root, own);
-    if (!s) s = parse_fields(c, &f);
-    json_t *grade = json_object_get(f.root, "grade");
-    const struct protocol *graded = own || !grade ? own : protocol_find(c->protocol); /* a program has a name */
-    if (graded && !graded->user) graded = NULL;
-    c->request.protocol = graded;
-    struct rpc_options served;
-    bool serves = !s && grade && graded && request_workload(&c->request, &served);
-    if (!s && grade) c->grade = grade_new(grade, graded, serves ? &served : NULL, c->request.events_min, e);
-    if (!s && grade && !c->grade) s = e->status;
+    c->request = (struct draw_request){.protocol = own, .bug = c->bug, .code = c->code, .machine = machine};
+    if (!(c->root = option_parse_json(&campaign_table, text, e))) return e->status;
+    workload_to_options(c->root, own);
+    qrt_status s = option_read_json(&campaign_table, c, c->root, e);
+    json_t *aim = json_object_get(c->root, "aim"), *grade = json_object_get(c->root, "grade");
+    c->request.aim = !aim ? AIM_SOME : json_is_true(aim) ? AIM_ALWAYS : AIM_NEVER;
+    if (!s && grade) s = begin_grade(c, grade, e);
     if (!s) s = try_first(c, own, e);
-    if (!s) s = reached_begin(&c->reach, c->request.protocol, json_object_get(f.root, "reach"), e);
-    json_decref(f.root);
+    if (!s) s = reached_begin(&c->reach, c->request.protocol, json_object_get(c->root, "reach"), e);
     if (!s) warn_of_fields(&c->request);
     if (!s) s = judge_options(c, e);
     return s;
@@ -185,5 +191,5 @@ void arguments_free(struct campaign_arguments *c) {
     grade_free(c->grade);
     plan_free(&c->plan);
     free(c->workload);
-    json_decref(c->options);
+    json_decref(c->root);
 }

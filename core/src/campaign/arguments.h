@@ -9,8 +9,9 @@ struct campaign_arguments {
     struct draw_request request; /* it points into this struct, which therefore must not move */
     char protocol[64], bug[64];
     struct plan plan;
+    json_t *root;    /* what was given */
     char *workload;  /* as given; NULL: drawn */
-    json_t *options; /* read by all threads, changed by none */
+    json_t *options; /* in the root; read by all threads, changed by none */
     char code[RUN_CODE_MAX];
     uint64_t seeds, first;
     uint32_t jobs;       /* 0: one for each core */
@@ -18,6 +19,8 @@ struct campaign_arguments {
     struct save save;
     struct reached reach;
 };
+
+extern const struct option_table campaign_table;
 
 /* Fills a zeroed struct. own, machine: the user's, or NULL. Call arguments_free after an error too. */
 qrt_status arguments_read(struct campaign_arguments *c, struct bytes json, const struct protocol *own,

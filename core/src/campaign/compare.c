@@ -6,9 +6,9 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "base/option_list.h"
+#include "base/option_json.h"
 #include "base/text.h"
-#include "campaign/fields.h"
+#include "campaign/spec.h"
 #include "campaign/unused_options.h"
 #include "client/own_commands.h"
 #include "client/roles/txn_workload.h"
@@ -36,10 +36,11 @@ struct tally {
 struct wanted {
     const char *protocol;
     const struct machine_class *machine; /* the user's own, or NULL */
-    const json_t *workload;              /* fields that replace those of the load; NULL: none */
+    json_t *workload;                    /* fields that replace those of the load; NULL: none */
     json_int_t nodes, seed, clients, operations;
     struct plan plan;
     struct option_list options;
+    uint16_t others;      /* spares and witnesses */
     struct workload load; /* of the run */
     struct tally tally;   /* the trace sink of the latest cluster of make() */
 };
@@ -80,49 +81,36 @@ static struct trace_sink tally_wrap(void *context, struct trace_sink next) {
 
 /* ---- the spec ---- */
 
-static qrt_status read_number(const json_t *root, const char *name, json_int_t low, json_int_t high, json_int_t *value,
-                              struct error *e) {
-    const json_t *v = json_object_get(root, name);
-    if (!v) return QRT_OK;
-    if (!json_is_integer(v) || json_integer_value(v) < low || json_integer_value(v) > high)
-        return error_set(e, QRT_ERANGE, "%s must be a whole number from %lld to %lld", name, (long long)low,
-                         (long long)high);
-    *value = json_integer_value(v);
+static qrt_status read_options(const struct reading *r, const char *name, json_t *options, void *wanted) {
+    struct wanted *w = wanted;
+    if (json_object_get(options, "nodes") || json_object_get(options, "seed"))
+        return refuse(r, QRT_EINVAL, "'nodes' and 'seed' are fields of their own, and not among the %s", name);
+    if (read_option_list(r, options, &w->options)) return r->e->status;
+    w->others = spec_other_nodes(options);
     return QRT_OK;
 }
 
-static qrt_status read_options(struct wanted *w, json_t *options, struct error *e) {
-    const char *name;
-    json_t *value;
-    json_object_foreach(options, name, value) {
-        if (!json_is_string(value)) return error_set(e, QRT_ETYPE, "the option '%s' must be given as text", name);
-        option_list_add(&w->options, name, json_string_value(value));
-    }
-    return QRT_OK;
+static qrt_status read_plan(const struct reading *r, const char *name, json_t *value, void *wanted) {
+    struct wanted *w = wanted;
+    (void)name;
+    return plan_read(&w->plan, value, (uint16_t)(w->nodes + w->others), r->e);
 }
 
-static qrt_status read_plan(struct wanted *w, const json_t *root, struct error *e) {
-    const json_t *plan = json_object_get(root, "plan");
-    if (!plan) return QRT_OK;
-    char *text = text_of_json(plan, JSON_ENCODE_ANY);
-    qrt_status s = plan_parse(&w->plan, bytes_text(text), (uint16_t)(w->nodes + fields_other_nodes(root)), e);
-    free(text);
-    return s;
-}
-
-static qrt_status read_wanted(struct wanted *w, json_t *root, struct error *e) {
-    qrt_status s;
-    *w = (struct wanted){.machine = w->machine, .nodes = 5, .seed = 1, .clients = 4, .operations = 400};
-    w->workload = json_object_get(root, "workload");
-    w->protocol = json_string_value(json_object_get(root, "protocol"));
-    if (!w->protocol) return error_set(e, QRT_EINVAL, "a comparison needs the name of a protocol");
-    if ((s = read_number(root, "nodes", 1, FAULT_NODES_MAX, &w->nodes, e))) return s;
-    if ((s = read_number(root, "seed", 0, INT64_MAX, &w->seed, e))) return s;
-    if ((s = read_number(root, "clients", 1, 1000, &w->clients, e))) return s;
-    if ((s = read_number(root, "operations", 1, 1000000, &w->operations, e))) return s;
-    if ((s = read_options(w, json_object_get(root, "options"), e))) return s;
-    return read_plan(w, root, e);
-}
+#define AT(member) OPTION_MEMBER(struct wanted, member)
+/* clang-format off */
+static const struct option_spec fields[] = {
+    {"protocol", OPTION_DOCUMENT, AT(protocol), .required = true, .help = "the name of a protocol"},
+    {"nodes", OPTION_INTEGER, AT(nodes), 1, FAULT_NODES_MAX, "5", .flag = "N", .help = "members"},
+    {"seed", OPTION_INTEGER, AT(seed), 0, 0x1p63, "1", .flag = "S", .help = "of everything random"},
+    {"clients", OPTION_INTEGER, AT(clients), 1, 1000, "4", .flag = "C", .help = "number of clients"},
+    {"operations", OPTION_INTEGER, AT(operations), 1, 1e6, "400", .flag = "K", .help = "altogether"},
+    {"options", OPTION_OBJECT, .read = read_options, .help = "options of the clusters"},
+    {"plan", OPTION_ANY, .read = read_plan, .help = "the faults of the run"},
+    {"workload", OPTION_OBJECT, AT(workload), .help = "fields that replace those of the load"},
+    {0},
+};
+/* clang-format on */
+const struct option_table comparison_table = {"comparison", fields};
 
 /* recorded: it keeps its latest events, which the advice on timeouts reads. */
 static struct cluster *make(struct wanted *w, bool recorded, struct error *e) {
@@ -234,11 +222,7 @@ static qrt_status load_of(const struct wanted *w, const struct cluster *c, struc
     load->operations = (uint64_t)w->operations;
     load->think_ns = json_object_get(w->workload, "rate") ? 0 : 5 * UNIT;
     if (c->config.options.cache_lease) load->reads[load->read_count++] = (struct weighted){CLIENT_CACHED, 1};
-    if (!w->workload) return QRT_OK;
-    char *text = text_of_json(w->workload, JSON_ENCODE_ANY);
-    qrt_status s = workload_parse(load, bytes_text(text), e);
-    free(text);
-    return s;
+    return w->workload ? workload_read(load, w->workload, e) : QRT_OK;
 }
 
 static qrt_status measure_run(struct wanted *w, json_t *root, struct error *e) {
@@ -377,14 +361,9 @@ static qrt_status measure_probe(struct wanted *w, json_t *root, struct error *e)
 
 qrt_status compare_protocol(struct bytes spec_json, const struct machine_class *machine, struct buffer *report,
                             struct error *e) {
-    json_error_t je;
     struct wanted w = {.machine = machine};
-    json_t *root = text_to_json(spec_json.data, spec_json.size, JSON_REJECT_DUPLICATES, &je);
-    json_t *out = json_object();
-    if (!root)
-        error_set(e, QRT_EPARSE, "the comparison is not valid JSON: %s, line %d, column %d", je.text, je.line,
-                  je.column);
-    qrt_status s = root ? read_wanted(&w, root, e) : QRT_EPARSE;
+    json_t *root = option_parse_json(&comparison_table, spec_json, e), *out = json_object();
+    qrt_status s = root ? option_read_json(&comparison_table, &w, root, e) : QRT_EPARSE;
     if (!s) json_object_set_new(out, "protocol", json_string(w.protocol));
     if (!s) s = measure_run(&w, out, e);
     if (!s) s = measure_probe(&w, out, e);

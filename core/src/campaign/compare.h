@@ -6,8 +6,9 @@
 #include "base/memory.h"
 #include "base/status.h"
 
-/* JSON in: {"protocol", "nodes": 5, "seed": 1, "clients": 4, "operations": 400, "plan": {..}, "options": {name:
- * value}, "workload": {..}}. machine: the user's own, or NULL. Only protocol is required. JSON out: see qrt_compare in quorate.h. */
+extern const struct option_table comparison_table;
+
+/* machine: the user's own, or NULL. qrt_compare in quorate.h describes the JSON. */
 struct machine_class;
 qrt_status compare_protocol(struct bytes spec_json, const struct machine_class *machine, struct buffer *report,
                             struct error *e);

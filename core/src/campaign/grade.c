@@ -6,7 +6,7 @@
 #include <string.h>
 
 #include "base/hash.h"
-#include "base/option.h"
+#include "base/option_json.h"
 #include "campaign/marks.h"
 #include "campaign/together.h"
 #include "campaign/totals.h"
@@ -162,21 +162,15 @@ static struct row *row_given(struct grade *g, const char *what, const char *name
     return row;
 }
 
-static bool is_table(const json_t *given) {
-    return !given || json_is_null(given) || json_is_object(given) || (json_is_array(given) && !json_array_size(given));
-}
-
 static qrt_status read_evidence(struct grade *g, json_t *evidence, struct error *e) {
     const char *name;
     json_t *value;
-    if (!is_table(evidence))
-        return error_set(e, QRT_ETYPE, "evidence has counts by the names of properties: {\"agreement\": 100}");
     json_object_foreach(evidence, name, value) {
         struct row *row = row_given(g, "is evidence", name, e);
         if (!row) return e->status;
-        if (!json_is_integer(value) || json_integer_value(value) < 1)
-            return error_set(e, QRT_ERANGE, "the least evidence for %s is a whole number from 1", name);
-        row->least = (uint64_t)json_integer_value(value);
+        int64_t least;
+        if (read_integer(&(struct reading){e, "evidence"}, name, value, 1, INT64_MAX, &least)) return e->status;
+        row->least = (uint64_t)least;
     }
     return QRT_OK;
 }
@@ -184,18 +178,16 @@ static qrt_status read_evidence(struct grade *g, json_t *evidence, struct error 
 static qrt_status read_points(struct grade *g, json_t *points, struct error *e) {
     const char *name;
     json_t *value;
-    if (!is_table(points))
-        return error_set(e, QRT_ETYPE, "points are numbers by the names of properties: {\"progress\": 2}");
     json_object_foreach(points, name, value) {
         bool others = !strcmp(name, "*");
         struct row *row = others ? NULL : row_given(g, "are points", name, e);
         if (!row && !others) return e->status;
-        if (!json_is_number(value) || !(json_number_value(value) >= 0 && json_number_value(value) <= 1e9))
-            return error_set(e, QRT_ERANGE, "the points for %s are a number from 0 to 1e9", name);
+        double worth;
+        if (read_real(&(struct reading){e, "points"}, name, value, 0, 1e9, &worth)) return e->status;
         for (size_t i = 0; others && i < g->count; i++)
-            if (g->rows[i].wanted && !g->rows[i].pointed) g->rows[i].of = json_number_value(value);
+            if (g->rows[i].wanted && !g->rows[i].pointed) g->rows[i].of = worth;
         if (others) continue;
-        row->of = json_number_value(value);
+        row->of = worth;
         row->pointed = true;
     }
     return QRT_OK;
@@ -214,19 +206,26 @@ static void hint_at(struct grade *g, json_t *unheard) {
     }
 }
 
-static qrt_status read_text(json_t *given, const char *name, const char *standard, char *out, size_t size,
-                            struct error *e) {
-    json_t *value = json_object_get(given, name);
-    if (value && !json_is_null(value) && !json_is_string(value))
-        return error_set(e, QRT_ETYPE, "a grade's %s is text", name);
-    text_format(out, size, "%s", json_is_string(value) ? json_string_value(value) : standard);
-    return QRT_OK;
-}
-
-static int64_t number_of(json_t *given, const char *name) {
-    json_t *value = json_object_get(given, name);
-    return json_is_integer(value) ? (int64_t)json_integer_value(value) : 1;
-}
+#define AT(member) OPTION_MEMBER(struct grade, member)
+/* clang-format off */
+static const struct option_spec fields[] = {
+    {"name", OPTION_DOCUMENT, .help = "what is graded (default: the protocol's name)"},
+    {"secret", OPTION_DOCUMENT, .help = "a text from which the seeds are derived"},
+    {"first", OPTION_INTEGER, AT(first), -0x1p63, 0x1p63, "1", NULL, "the number of the first seed"},
+    {"step", OPTION_INTEGER, AT(step), -0x1p63, 0x1p63, "1", NULL, "between the numbers of two seeds"},
+    {"points", OPTION_OBJECT, .help = "for each property (default: 1)"},
+    {"evidence", OPTION_OBJECT, .help = "for each property, the least that earns its points"},
+    {"properties", OPTION_LIST, .help = "the names of the caller's own properties"},
+    {"exam", OPTION_BOOL, AT(exam), 0, 0, "false", NULL, "a lecturer has set checkers and faults"},
+    {"several", OPTION_BOOL, AT(several), 0, 0, "false", NULL, "points may name checkers of other hand-ins"},
+    {"scenarios", OPTION_LIST, .internal = true, .help = "the results of the scenarios that the caller has run"},
+    {"unheard", OPTION_LIST, .internal = true, .help = "handlers that nothing calls"},
+    {"unloaded", OPTION_DOCUMENT, .internal = true, .help = "why there is nothing to run"},
+    {"stopped", OPTION_OBJECT, .internal = true, .help = "why the caller has ended the process that ran the seeds"},
+    {0},
+};
+/* clang-format on */
+const struct option_table grade_table = {"grade", fields};
 
 /* The caller has ended the process that ran the seeds, or has refused the code. */
 static void read_stopped(struct grade *g, json_t *stopped) {
@@ -238,21 +237,14 @@ static void read_stopped(struct grade *g, json_t *stopped) {
 
 struct grade *grade_new(json_t *given, const struct protocol *own, const struct rpc_options *served, uint64_t events,
                         struct error *e) {
-    if (!own || !json_is_object(given)) {
-        error_set(e, QRT_EINVAL, "a grade must be an object, and it needs a protocol of your own");
-        return NULL;
-    }
     struct grade *g = mem_zero(1, sizeof *g);
-    g->first = number_of(given, "first");
-    g->step = number_of(given, "step");
+    qrt_status s = option_read_json(&grade_table, g, given, e);
     g->time_ns = TIME_NS + (int64_t)events * TIME_EVENT_NS;
-    g->exam = json_is_true(json_object_get(given, "exam"));
-    g->several = json_is_true(json_object_get(given, "several"));
     g->excluded = marks_excluded(g->exam ? NULL : own);
     read_stopped(g, json_object_get(given, "stopped"));
-    qrt_status s = read_text(given, "name", own->name, g->name, sizeof g->name, e);
-    if (!s) s = read_text(given, "secret", "", g->secret, sizeof g->secret, e);
-    if (!s) s = read_text(given, "unloaded", "", g->unloaded, sizeof g->unloaded, e);
+    text_format(g->name, sizeof g->name, "%s", json_object_get(given, "name") ? text_at(given, "name") : own->name);
+    text_format(g->secret, sizeof g->secret, "%s", text_at(given, "secret"));
+    text_format(g->unloaded, sizeof g->unloaded, "%s", text_at(given, "unloaded"));
     if ((!*g->unloaded || g->exam) && !(served && own->user->usual)) list_checked(g, own);
     if (served) list_served(g, served);
     row_of(g, PROGRESS, true);

@@ -23,6 +23,7 @@
 #include "campaign/run.h"
 
 struct grade;
+extern const struct option_table grade_table;
 
 /* JSON: see qrt_campaign_new in quorate.h. events: the least number of events in each seed. */
 struct grade *grade_new(json_t *given, const struct protocol *own, const struct rpc_options *served, uint64_t events,

@@ -3,6 +3,7 @@
 
 #include <string.h>
 
+#include "base/option_json.h"
 #include "base/text.h"
 
 #define CALLED "on_start on_message on_timer on_propose on_opinion on_read on_write on_cas"
@@ -28,18 +29,27 @@ static void watch_built_in(struct reached *r, const struct protocol *p) {
         for (const uint8_t *k = kinds[i]; protocol_at(i) == p && *k; k++) watch(r, wire_kind_name(*k), *k, false);
 }
 
-qrt_status reached_begin(struct reached *r, const struct protocol *p, const json_t *given, struct error *e) {
-    watch_built_in(r, p);
-    for (int handler = 0; given && handler < 2; handler++) {
-        const json_t *names = json_object_get(given, lists[handler]);
-        bool sound = json_is_object(given) && (!names || json_is_array(names));
-        for (size_t i = 0; sound && i < json_array_size(names); i++) {
-            sound = json_is_string(json_array_get(names, i));
-            if (sound) watch(r, json_string_value(json_array_get(names, i)), 0, handler);
-        }
-        if (!sound) return error_set(e, QRT_ETYPE, "a campaign's reach has lists of names: handlers and messages");
+static qrt_status read_names(const struct reading *r, const char *field, json_t *names, void *reached) {
+    for (size_t i = 0; i < json_array_size(names); i++) {
+        const char *name = json_string_value(json_array_get(names, i));
+        if (!name) return refuse_value(r, QRT_ETYPE, field, "a list of names", names);
+        watch(reached, name, 0, !strcmp(field, "handlers"));
     }
     return QRT_OK;
+}
+
+/* clang-format off */
+static const struct option_spec fields[] = {
+    {"messages", OPTION_LIST, .read = read_names, .help = "the kinds of messages that the code names"},
+    {"handlers", OPTION_LIST, .read = read_names, .help = "the handlers that it defines"},
+    {0},
+};
+/* clang-format on */
+const struct option_table reach_table = {"reach", fields};
+
+qrt_status reached_begin(struct reached *r, const struct protocol *p, json_t *given, struct error *e) {
+    watch_built_in(r, p);
+    return option_read_json(&reach_table, r, given, e);
 }
 
 static void arrive(struct reached *r, struct reached_entry *entry) {

@@ -20,8 +20,10 @@ struct reached {
     size_t count, left; /* left: not reached so far */
 };
 
+extern const struct option_table reach_table;
+
 /* given: the field "reach", or NULL. */
-qrt_status reached_begin(struct reached *r, const struct protocol *p, const json_t *given, struct error *e);
+qrt_status reached_begin(struct reached *r, const struct protocol *p, json_t *given, struct error *e);
 void reached_handler(struct reached *r, const char *name);
 void reached_named(struct reached *r, struct bytes name,
                    bool message);                                 /* a message of that kind arrived, or a timer rang */

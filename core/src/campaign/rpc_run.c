@@ -57,7 +57,9 @@ void workload_to_options(json_t *root, const struct protocol *p) {
     const char *protocol = json_string_value(json_object_get(root, "protocol"));
     if (!p && protocol) p = protocol_find(protocol);
     if (!json_is_string(name) || !p || !p->user || !p->user->serves) return;
-    if (!json_is_object(json_object_get(root, "options"))) json_object_set_new(root, "options", json_object());
+    json_t *options = json_object_get(root, "options");
+    bool absent = !options || json_is_null(options) || (json_is_array(options) && !json_array_size(options));
+    if (absent) json_object_set_new(root, "options", json_object());
     json_object_set(json_object_get(root, "options"), "workload", name);
     json_object_del(root, "workload");
 }

@@ -5,15 +5,14 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/option_json.h"
 #include "base/text.h"
 #include "campaign/run.h"
 #include "cluster/json/values.h"
 #include "cluster/program.h"
 
-#define EVENTS_MAX 1000000000 /* the same limit as in a campaign */
-#define PATIENCE_MAX 10000
-
-static const char *const STALLS[] = {"undecided", "deadlock", "eventually"}; /* by enum run_stall */
+#define TIME_MAX 9e9                           /* seconds */
+#define STALLS "undecided|deadlock|eventually" /* by enum run_stall */
 
 void spec_free(struct run_spec *spec) {
     plan_free(&spec->plan);
@@ -46,6 +45,20 @@ const char *spec_get(const struct run_spec *spec, const char *name) {
     return option_list_get(&spec->options, name);
 }
 
+static uint16_t most_of(const json_t *given) {
+    size_t count = json_is_array(given) ? json_array_size(given) : 1;
+    long long most = 0;
+    for (size_t i = 0; i < count; i++) {
+        long long nodes = atoll(text_of(json_is_array(given) ? json_array_get(given, i) : given));
+        if (nodes > most && nodes <= FAULT_NODES_MAX) most = nodes;
+    }
+    return (uint16_t)most;
+}
+
+uint16_t spec_other_nodes(const json_t *options) {
+    return (uint16_t)(most_of(json_object_get(options, "spares")) + most_of(json_object_get(options, "witnesses")));
+}
+
 /* ---- the file of a run ---- */
 
 static json_t *parsed(struct buffer *b) {
@@ -75,7 +88,8 @@ void spec_print(const struct run_spec *spec, uint64_t hash, json_t *violated, st
     }
     snprintf(hex, sizeof hex, "%lldns", (long long)spec->decided_by);
     if (spec->decided_by) json_object_set_new(root, "decided_by", json_string(hex));
-    if (spec->stall) json_object_set_new(root, "stall", json_string(STALLS[spec->stall]));
+    if (spec->stall)
+        json_object_set_new(root, "stall", json_string(option_choice(STALLS, spec->stall, (char[OPTION_WORD_MAX]){0})));
     snprintf(hex, sizeof hex, "%lldns", (long long)spec->settle);
     if (spec->settle) json_object_set_new(root, "settle", json_string(hex));
     snprintf(hex, sizeof hex, "%lldns", (long long)spec->until);
@@ -90,14 +104,28 @@ void spec_print(const struct run_spec *spec, uint64_t hash, json_t *violated, st
     buffer_free(&part);
 }
 
-static qrt_status parse_options(struct run_spec *spec, const char *protocol, json_t *options, struct error *e) {
-    const char *name;
-    json_t *value;
-    json_object_foreach(options, name, value) {
-        if (!json_is_string(value))
-            return error_set(e, QRT_EPARSE, "the run file's option '%.40s' is not a text", name);
-        option_list_add(&spec->options, name, json_string_value(value));
-    }
+static qrt_status read_hash(const struct reading *r, const char *name, json_t *value, void *hash) {
+    char *end;
+    *(uint64_t *)hash = strtoull(json_string_value(value), &end, 16);
+    return *end ? refuse_value(r, QRT_ETYPE, name, "hexadecimal digits", value) : QRT_OK;
+}
+
+/* Defines the run's program again. In this process it may have another name. */
+static qrt_status read_program(const struct reading *r, const char *name, json_t *saved, void *place) {
+    struct run_spec *spec = place;
+    bool changed;
+    const struct protocol *p = program_recall(saved, &changed, r->e);
+    if (!p) return r->e->status;
+    text_format(spec->protocol, sizeof spec->protocol, "%s", p->name);
+    if (changed) warning_set("the %s has changed since this run was saved: the replay may differ", name);
+    if (changed) spec->hash = 0;
+    return QRT_OK;
+}
+
+static qrt_status read_options(const struct reading *r, const char *name, json_t *options, void *place) {
+    struct run_spec *spec = place;
+    (void)name;
+    if (read_option_list(r, options, &spec->options)) return r->e->status;
     const char *spares = spec_get(spec, "spares"), *nodes = spec_get(spec, "nodes"), *seed = spec_get(spec, "seed"),
                *timeout = spec_get(spec, "election_timeout");
     const char *witnesses = spec_get(spec, "witnesses");
@@ -106,42 +134,11 @@ static qrt_status parse_options(struct run_spec *spec, const char *protocol, jso
     spec->nodes = (uint16_t)count;
     spec->spares = (uint16_t)(spares ? atoll(spares) : 0);
     spec->seed = seed ? strtoull(seed, NULL, 10) : 1;
-    spec->election_timeout = RUN_TIME_SCALE_NS;
-    int most = protocol_find(protocol) ? FAULT_NODES_MAX : SIM_NODES_MAX;
+    int most = protocol_find(spec->protocol) ? FAULT_NODES_MAX : SIM_NODES_MAX;
     if (count < 1 || count > most)
-        return error_set(e, QRT_ERANGE, "the run file has %s nodes; a cluster has 1 to %d", nodes, most);
-    return timeout ? option_parse_least(timeout, &spec->election_timeout, e) : QRT_OK;
-}
-
-/* Reads the run's unit of time, if the protocol has no option election_timeout. */
-static qrt_status parse_scale(struct run_spec *spec, json_t *scale, struct error *e) {
-    if (!scale || spec_get(spec, "election_timeout")) return QRT_OK;
-    const char *text = json_string_value(scale);
-    qrt_status s = text ? option_parse_duration(text, &spec->election_timeout, e) : QRT_EPARSE;
-    if (s || spec->election_timeout < 1000 || spec->election_timeout > INT64_C(3600) * 1000000000)
-        return error_set(e, QRT_ERANGE,
-                         "the run file's time_scale is a time from a microsecond to an hour, like 150ms");
-    return QRT_OK;
-}
-
-static qrt_status parse_patience(struct run_spec *spec, const json_t *patience, struct error *e) {
-    spec->patience = patience ? json_integer_value(patience) : RUN_PATIENCE;
-    if (spec->patience >= 1 && spec->patience <= PATIENCE_MAX) return QRT_OK;
-    return error_set(e, QRT_ERANGE, "the run file's patience is a whole number from 1 to %d, in election timeouts",
-                     PATIENCE_MAX);
-}
-
-static qrt_status parse_time(const json_t *root, const char *name, int64_t *ns, struct error *e) {
-    const json_t *time = json_object_get(root, name);
-    const char *text = json_string_value(time);
-    if (!time || (text && !option_parse_duration(text, ns, e) && *ns > 0)) return QRT_OK;
-    return error_set(e, QRT_ERANGE, "the run file's %s is a time above 0, like 150ms", name);
-}
-
-static qrt_status parse_stall(struct run_spec *spec, const json_t *stall, struct error *e) {
-    for (; json_is_string(stall) && spec->stall <= RUN_UNSETTLED; spec->stall++)
-        if (!strcmp(json_string_value(stall), STALLS[spec->stall])) return QRT_OK;
-    return stall ? error_set(e, QRT_EPARSE, "the run file's stall is \"deadlock\" or \"eventually\"") : QRT_OK;
+        return error_set(r->e, QRT_ERANGE, "the run file has %s nodes; a cluster has 1 to %d", nodes ? nodes : "3",
+                         most);
+    return timeout ? option_parse_least(timeout, &spec->election_timeout, r->e) : QRT_OK;
 }
 
 static void parse_violated(struct run_spec *spec, const json_t *names) {
@@ -154,13 +151,21 @@ static void parse_violated(struct run_spec *spec, const json_t *names) {
     }
 }
 
-static qrt_status parse_part(json_t *part, const char *what, struct run_spec *spec, struct error *e) {
-    if (!json_is_object(part)) return error_set(e, QRT_EPARSE, "the run file has no %s object", what);
-    char *text = text_of_json(part, 0);
-    qrt_status s = *what == 'w' ? workload_parse(&spec->workload, bytes_text(text), e)
-                                : plan_parse(&spec->plan, bytes_text(text), (uint16_t)(spec->nodes + spec->spares), e);
-    free(text);
-    return s;
+/* Without clients, the plan makes the proposals. */
+static qrt_status read_workload(const struct reading *r, const char *name, json_t *value, void *place) {
+    struct workload *w = place;
+    const json_t *clients = json_object_get(value, "clients");
+    (void)name;
+    workload_standard(w, "kv");
+    if (!json_is_integer(clients) || json_integer_value(clients)) return workload_read(w, value, r->e);
+    w->clients = 0;
+    return QRT_OK;
+}
+
+static qrt_status read_plan(const struct reading *r, const char *name, json_t *value, void *place) {
+    struct run_spec *spec = place;
+    (void)name;
+    return plan_read(&spec->plan, value, (uint16_t)(spec->nodes + spec->spares), r->e);
 }
 
 qrt_status spec_parse_code(char code[RUN_CODE_MAX], json_t *given, struct error *e) {
@@ -179,63 +184,53 @@ qrt_status spec_parse_code(char code[RUN_CODE_MAX], json_t *given, struct error 
                            RUN_CODE_MAX - 1, size);
 }
 
-/* Defines the run's program again. In this process it may have another name. */
-static qrt_status parse_program(const json_t *saved, const char **protocol, const char **hash, struct error *e) {
-    bool changed;
-    if (!saved) return QRT_OK;
-    const struct protocol *p = program_recall(saved, &changed, e);
-    if (!p) return e->status;
-    *protocol = p->name;
-    if (changed) warning_set("the program has changed since this run was saved: the replay may differ");
-    if (changed) *hash = NULL;
-    return QRT_OK;
+#define AT(member) OPTION_MEMBER(struct run_spec, member)
+/* clang-format off */
+static const struct option_spec fields[] = {
+    {"quorate", OPTION_DOCUMENT, .help = "the version that wrote the file"},
+    {"format", OPTION_INTEGER, .low = 0, .high = 1, .required = true, .help = "the version of this format"},
+    {"protocol", OPTION_TEXT, AT(protocol), .required = true, .help = "the name of the protocol"},
+    {"seed", OPTION_ANY, .help = "for people; the run takes the option seed"},
+    {"hash", OPTION_DOCUMENT, AT(hash), .read = read_hash, .help = "of the recorded run's trace"},
+    {"violated", OPTION_LIST, .help = "the properties that the recorded run has violated"},
+    {"program", OPTION_OBJECT, .read = read_program, .help = "the command of the nodes, if they are programs"},
+    {"time_scale", OPTION_DURATION, AT(election_timeout), 1e-6, 3600, .help = "the unit of time, if no option election_timeout gives it"},
+    {"options", OPTION_OBJECT, .read = read_options, .required = true, .help = "the options of the cluster"},
+    {"events_min", OPTION_INTEGER, AT(events_min), 0, 1e9, .required = true, .help = "the least number of events"},
+    {"patience", OPTION_INTEGER, AT(patience), 1, 10000, .help = "units of time within which the healed cluster must answer"},
+    {"decided_by", OPTION_DURATION, AT(decided_by), 1e-9, TIME_MAX, .help = "then no running node may wait for a decision"},
+    {"stall", OPTION_CHOICE, AT(stall), .choices = STALLS, .help = "what a search has found at that time"},
+    {"settle", OPTION_DURATION, AT(settle), 1e-9, SETTLE_MAX_NS / 1e9, .help = "the time that `eventually` has"},
+    {"until", OPTION_DURATION, AT(until), 1e-9, TIME_MAX, .help = "then the run is judged, without healing"},
+    {"catch_up", OPTION_BOOL, AT(catch_up), .help = "at the end, every member must catch up"},
+    {"slow_link", OPTION_BOOL, AT(slow_link), .help = "before that, one member must catch up over a slow link"},
+    {"workload", OPTION_OBJECT, AT(workload), .read = read_workload, .required = true, .help = "the load of the clients"},
+    {"plan", OPTION_OBJECT, .read = read_plan, .required = true, .help = "the faults"},
+    {"code", OPTION_ANY, .internal = true, .help = "where the front end finds the user's code"},
+    {"shrunk", OPTION_OBJECT, .internal = true, .help = "what shrinking has achieved"},
+    {"file", OPTION_DOCUMENT, .internal = true, .help = "where `quorate shrink --json` has saved the run"},
+    {0},
+};
+/* clang-format on */
+const struct option_table run_file_table = {"run file", fields};
+
+/* A newer format may have other fields, so this comes before they are read. */
+static qrt_status check_format(const json_t *root, struct error *e) {
+    const json_t *format = json_object_get(root, "format");
+    if (json_integer_value(format) > 1)
+        return error_set(e, QRT_ENEWER, "the run file has format %lld, this version reads 1; use a newer Quorate",
+                         (long long)json_integer_value(format));
+    if (format && json_object_get(root, "protocol") && json_object_get(root, "options")) return QRT_OK;
+    return error_set(e, QRT_EPARSE, "this is not a run file: it lacks protocol, format or options");
 }
 
 qrt_status spec_parse(struct run_spec *spec, struct bytes text, struct error *e) {
-    json_error_t je;
-    *spec = (struct run_spec){0};
-    json_t *root = text_to_json(text.data, text.size, JSON_REJECT_DUPLICATES, &je);
-    if (!root)
-        return error_set(e, QRT_EPARSE, "the run file is not valid JSON: %s, line %d, column %d", je.text, je.line,
-                         je.column);
-    const char *protocol = json_string_value(json_object_get(root, "protocol"));
-    const char *hash = json_string_value(json_object_get(root, "hash"));
-    json_t *format = json_object_get(root, "format");
-    json_t *events = json_object_get(root, "events_min");
-    qrt_status s = QRT_OK;
-    if (!protocol || strlen(protocol) >= sizeof spec->protocol || !json_is_integer(format) ||
-        !json_is_object(json_object_get(root, "options")))
-        s = error_set(e, QRT_EPARSE, "this is not a run file: it lacks protocol, format or options");
-    else if (json_integer_value(format) > 1)
-        s = error_set(e, QRT_ENEWER, "the run file has format %d, this version reads 1; use a newer Quorate",
-                      (int)json_integer_value(format));
-    else if (!json_is_integer(events) || json_integer_value(events) < 0 || json_integer_value(events) > EVENTS_MAX)
-        s = error_set(e, QRT_ERANGE, "the run file's events_min is a whole number from 0 to %d", EVENTS_MAX);
-    if (!s) s = parse_program(json_object_get(root, "program"), &protocol, &hash, e);
-    if (!s) s = parse_options(spec, protocol, json_object_get(root, "options"), e);
-    if (!s) s = parse_scale(spec, json_object_get(root, "time_scale"), e);
-    if (!s) s = parse_patience(spec, json_object_get(root, "patience"), e);
-    if (!s) s = parse_time(root, "decided_by", &spec->decided_by, e);
-    if (!s) s = parse_stall(spec, json_object_get(root, "stall"), e);
-    if (!s) s = parse_time(root, "settle", &spec->settle, e);
-    if (!s && spec->settle > SETTLE_MAX_NS) s = error_set(e, QRT_ERANGE, "the run file's settle is at most a day");
-    if (!s) s = parse_time(root, "until", &spec->until, e);
+    *spec = (struct run_spec){.patience = RUN_PATIENCE, .election_timeout = RUN_TIME_SCALE_NS};
+    json_t *root = option_parse_json(&run_file_table, text, e);
+    qrt_status s = root ? check_format(root, e) : QRT_EPARSE;
+    if (!s) s = option_read_json(&run_file_table, spec, root, e);
     if (!s) s = spec_parse_code(spec->code, json_object_get(root, "code"), e);
-    workload_standard(&spec->workload, "kv");
-    json_t *workload = json_object_get(root, "workload"), *clients = json_object_get(workload, "clients");
-    if (json_is_integer(clients) && !json_integer_value(clients))
-        spec->workload.clients = 0;
-    else if (!s)
-        s = parse_part(workload, "workload", spec, e);
-    if (!s) s = parse_part(json_object_get(root, "plan"), "plan", spec, e);
-    if (!s) {
-        snprintf(spec->protocol, sizeof spec->protocol, "%s", protocol);
-        spec->events_min = (uint64_t)json_integer_value(events);
-        spec->catch_up = json_is_true(json_object_get(root, "catch_up"));
-        spec->slow_link = json_is_true(json_object_get(root, "slow_link"));
-        parse_violated(spec, json_object_get(root, "violated"));
-        spec->hash = hash ? strtoull(hash, NULL, 16) : 0;
-    }
+    if (!s) parse_violated(spec, json_object_get(root, "violated"));
     json_decref(root);
     if (s) spec_free(spec);
     return s;

@@ -66,5 +66,8 @@ const char *spec_get(const struct run_spec *spec, const char *name);           /
 /* The file of a run: JSON that spec_parse reads back. violated: an array of names, which it takes; or NULL. */
 void spec_print(const struct run_spec *spec, uint64_t hash, json_t *violated, struct buffer *out);
 qrt_status spec_parse(struct run_spec *spec, struct bytes json, struct error *e);
+extern const struct option_table run_file_table;
+/* The most nodes beside `nodes` that these options may give: spares and witnesses. A plan may name them too. */
+uint16_t spec_other_nodes(const json_t *options);
 /* Reads the field "code" of a run file. NULL and JSON's null give "". */
 qrt_status spec_parse_code(char code[RUN_CODE_MAX], json_t *given, struct error *e);

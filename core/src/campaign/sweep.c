@@ -7,19 +7,18 @@
 
 #include "base/csv.h"
 #include "base/hash.h"
+#include "base/option_json.h"
 #include "base/order.h"
 #include "base/pool.h"
 #include "base/real.h"
 #include "base/stopwatch.h"
 #include "base/text.h"
-#include "campaign/fields.h"
 #include "campaign/rpc_run.h"
 #include "campaign/run.h"
 #include "campaign/sweep_file.h"
 #include "campaign/unused_options.h"
 #include "cluster/json/values.h"
 #include "cluster/measure.h"
-#include "fault/time.h"
 
 #define AXES_MAX 8
 #define ROWS_MAX 100000000
@@ -41,10 +40,12 @@ struct sweep {
     struct axis axes[AXES_MAX];
     size_t axis_count;
     uint64_t seeds, first, points, rows, from, to;
+    uint32_t jobs; /* 0: one for each core */
     int64_t length_ns, warmup_ns;
-    char *plan;  /* NULL: none */
-    bool drawn;  /* a plan for each seed */
-    bool loaded; /* it has a workload */
+    json_t *plan, *workload; /* NULL: none */
+    const char *save;        /* NULL: no file */
+    bool drawn;              /* a plan for each seed */
+    bool loaded;             /* it has a workload */
     const char *names[SWEEP_COLUMNS_MAX];
     struct column measures[SWEEP_COLUMNS_MAX];
     size_t columns;
@@ -122,9 +123,7 @@ static bool is_foreign(const struct sweep *s, uint64_t point) {
 }
 
 static bool has_option(const struct protocol *p, const char *name) {
-    for (const struct option_spec *o = p ? p->options.specs : NULL; o && o->name; o++)
-        if (!strcmp(o->name, name)) return true;
-    return false;
+    return p && option_find(&p->options, name);
 }
 
 /* Where protocols vary, an option that some of them have is left out for the others. */
@@ -164,8 +163,8 @@ static struct option_list options_of(const struct sweep *s, uint64_t point) {
 static qrt_status load_of(const struct sweep *s, uint64_t point, struct workload *w, struct error *e) {
     const struct protocol *p = script_of(s, point) ? s->script : protocol_find(protocol_name(s, point));
     const char *machine = machine_of(s, point) ? WORKLOAD_OWN : machine_name(s, point);
-    json_t *given = json_object_get(s->root, "workload");
-    json_t *load = given && !json_is_null(given) ? json_deep_copy(given) : json_object();
+    json_t *load = s->workload ? json_deep_copy(s->workload) : json_object();
+    drop_nulls(load);
     if (!json_object_get(load, "operations")) json_object_set_new(load, "operations", json_integer(0));
     for (size_t i = 0; i < s->axis_count; i++) {
         const char *field = field_of(s->axes[i].name), *text = axis_value(s, point, i);
@@ -173,14 +172,12 @@ static qrt_status load_of(const struct sweep *s, uint64_t point, struct workload
             field ? text_to_json(text, strlen(text), JSON_DECODE_ANY, NULL) : NULL; /* a number, else a text: "20ms" */
         if (field) json_object_set_new(load, field, value ? value : json_string(text));
     }
-    char *text = text_of_json(load, JSON_ENCODE_ANY);
     workload_standard_for(w,
                           p && p->values && !machine_of(s, point) ? "values"
                           : machine                               ? machine
                                                                   : "kv",
                           p ? protocol_operations(p) : 0);
-    qrt_status status = workload_parse(w, bytes_text(text), e);
-    free(text);
+    qrt_status status = workload_read(w, load, e);
     json_decref(load);
     return status;
 }
@@ -193,7 +190,7 @@ static qrt_status apply_plan(const struct sweep *s, struct cluster *c, uint64_t 
     if (s->drawn)
         spec_draw_plan(&plan, c->config.protocol, nodes, seed, served ? served->time_limit : s->length_ns);
     else if (s->plan)
-        status = plan_parse(&plan, bytes_text(s->plan), (uint16_t)(nodes + c->config.options.spares), e);
+        status = plan_read(&plan, s->plan, (uint16_t)(nodes + c->config.options.spares), e);
     if (!status) status = cluster_takes(c, &plan, e);
     if (!status && plan.count) status = c->class->fault(c->runtime, &plan, e);
     plan_free(&plan);
@@ -294,18 +291,18 @@ static qrt_status refuse_seed(struct error *e) {
     return error_set(e, QRT_EINVAL, "every point of a sweep has the same seeds: say how many with seeds=");
 }
 
-static bool takes_range(const struct option_spec *o, const char *name) {
-    while (o && o->name && strcmp(o->name, name)) o++;
+static bool takes_range(const struct option_table *table, const char *name) {
+    const struct option_spec *o = option_find(table, name);
     return o && o->spread;
 }
 
 /* A list for an option is probably an axis without `over`. A pair of times is a range, as in a cluster. */
 static qrt_status read_list(struct sweep *s, const char *name, const json_t *list, struct error *e) {
     const char *low = json_string_value(json_array_get(list, 0)), *high = json_string_value(json_array_get(list, 1));
-    bool ranged = takes_range(cluster_option_table.specs, name);
+    bool ranged = takes_range(&cluster_option_table, name);
     char range[128];
-    for (size_t i = 0; protocol_at(i); i++) ranged = ranged || takes_range(protocol_at(i)->options.specs, name);
-    if (!ranged || json_array_size(list) != 2 || !low || !high)
+    for (size_t i = 0; protocol_at(i); i++) ranged = ranged || takes_range(&protocol_at(i)->options, name);
+    if (!ranged || json_array_size(list) != 2)
         return error_set(e, QRT_ETYPE,
                          "the option '%.60s' takes one value; to compare several, give their list in over=", name);
     text_format(range, sizeof range, "%.60s..%.60s", low, high);
@@ -317,16 +314,16 @@ static qrt_status read_list(struct sweep *s, const char *name, const json_t *lis
     return QRT_OK;
 }
 
-static qrt_status read_options(struct sweep *s, const struct fields *f) {
+static qrt_status read_options(const struct reading *r, const char *field, json_t *options, void *sweep) {
+    struct sweep *s = sweep;
     const char *name;
     json_t *value;
-    s->options = json_object_get(f->root, "options");
-    json_object_foreach(s->options, name, value) {
-        if (json_is_string(value)) continue;
-        if (!json_is_array(value)) return error_set(f->e, QRT_ETYPE, "the option '%.60s' must be given as text", name);
-        if (read_list(s, name, value, f->e)) return f->e->status;
-    }
-    return json_object_get(s->options, "seed") ? refuse_seed(f->e) : QRT_OK;
+    (void)field;
+    s->options = options;
+    if (read_option_texts(r, options, true)) return r->e->status;
+    json_object_foreach(options, name,
+                        value) if (json_is_array(value) && read_list(s, name, value, r->e)) return r->e->status;
+    return json_object_get(options, "seed") ? refuse_seed(r->e) : QRT_OK;
 }
 
 /* A network is too long for a table: it is shown by its name, or by its place in the list. */
@@ -346,12 +343,8 @@ static json_t *labels_of(const char *axis, json_t *values) {
 }
 
 static qrt_status read_axis(struct sweep *s, const char *name, json_t *values, struct error *e) {
-    size_t i;
-    json_t *value;
-    if (!json_is_array(values) || !json_array_size(values))
+    if (!json_array_size(values))
         return error_set(e, QRT_ETYPE, "a sweep needs a list of values for '%.60s', with at least one value", name);
-    json_array_foreach(values, i, value) if (!json_is_string(value)) return error_set(
-        e, QRT_ETYPE, "the values of '%.60s' must be given as texts", name);
     if (!strcmp(name, "seed")) return refuse_seed(e);
     s->loaded = s->loaded || field_of(name);
     s->axes[s->axis_count++] = (struct axis){name, values, labels_of(name, values), json_array_size(values)};
@@ -360,16 +353,14 @@ static qrt_status read_axis(struct sweep *s, const char *name, json_t *values, s
     return QRT_OK;
 }
 
-static qrt_status read_axes(struct sweep *s, const struct fields *f) {
-    json_t *over = json_object_get(f->root, "over"), *values;
+static qrt_status read_axes(struct sweep *s, struct error *e) {
+    json_t *over = json_object_get(s->root, "over"), *values;
     const char *name;
     s->points = 1;
     if (json_object_size(over) > AXES_MAX)
-        return error_set(f->e, QRT_ERANGE, "a sweep varies at most %d options", AXES_MAX);
-    json_object_foreach(over, name, values) {
-        qrt_status status = read_axis(s, name, values, f->e);
-        if (status) return status;
-    }
+        return error_set(e, QRT_ERANGE, "a sweep varies at most %d options", AXES_MAX);
+    if (read_option_texts(&(struct reading){e, "over"}, over, true)) return e->status;
+    json_object_foreach(over, name, values) if (read_axis(s, name, values, e)) return e->status;
     return QRT_OK;
 }
 
@@ -391,62 +382,36 @@ static qrt_status read_measure(struct sweep *s, const char *name, struct error *
 }
 
 /* Whether the caller wants the measure of that name, and has no measure of its own with that name. */
-static bool listed(const struct fields *f, const char *name) {
+static bool listed(const struct sweep *s, const char *name) {
     size_t i;
     json_t *one;
-    json_array_foreach(json_object_get(f->root, "measure"), i,
+    json_array_foreach(json_object_get(s->root, "measure"), i,
                        one) if (!strcmp(json_string_value(one), name)) return true;
     return false;
 }
 
 /* ours: known measures; else columns whose values the caller supplies. */
-static qrt_status read_columns(struct sweep *s, const struct fields *f, const char *field, bool ours) {
-    json_t *names = json_object_get(f->root, field), *name;
+static qrt_status read_columns(struct sweep *s, const char *field, bool ours, struct error *e) {
+    json_t *names = json_object_get(s->root, field), *name;
     size_t i;
     json_array_foreach(names, i, name) {
-        if (!json_is_string(name)) return error_set(f->e, QRT_ETYPE, "a measure is given by its name");
+        if (!json_is_string(name)) return error_set(e, QRT_ETYPE, "a measure is given by its name");
         if (s->columns == SWEEP_COLUMNS_MAX)
-            return error_set(f->e, QRT_ERANGE, "a sweep has at most %d measures", SWEEP_COLUMNS_MAX);
+            return error_set(e, QRT_ERANGE, "a sweep has at most %d measures", SWEEP_COLUMNS_MAX);
         s->measures[s->columns] = (struct column){MEASURES, 0};
         s->names[s->columns] = json_string_value(name);
-        qrt_status status =
-            ours || listed(f, s->names[s->columns]) ? read_measure(s, s->names[s->columns], f->e) : QRT_OK;
+        qrt_status status = ours || listed(s, s->names[s->columns]) ? read_measure(s, s->names[s->columns], e) : QRT_OK;
         if (status) return status;
         s->columns++;
     }
     return QRT_OK;
 }
 
-static qrt_status read_time(struct sweep *s, const struct fields *f) {
-    json_t *time = json_object_get(f->root, "time");
-    s->length_ns = INT64_C(10000000000);
-    if (json_is_string(time)) {
-        qrt_status status = option_parse_duration(json_string_value(time), &s->length_ns, f->e);
-        if (status) return status;
-    } else if (json_is_number(time)) {
-        s->length_ns = real_to_ns(json_number_value(time));
-    } else if (time) {
-        return error_set(f->e, QRT_ETYPE, "a sweep's time is that of each run: seconds, or text such as \"500ms\"");
-    }
-    if (s->length_ns > 0 && s->length_ns <= INT64_C(1000000) * 1000000000) return QRT_OK;
-    return error_set(f->e, QRT_ERANGE, "the time of a sweep's runs lies between a nanosecond and a million seconds");
-}
-
-static qrt_status read_warmup(struct sweep *s, const struct fields *f) {
-    const json_t *given = json_object_get(f->root, "warmup");
-    if (!given) return QRT_OK;
-    if (!fault_time(given, &s->warmup_ns) || s->warmup_ns < 0 || s->warmup_ns >= s->length_ns)
-        return error_set(f->e, QRT_ERANGE, "a sweep's warmup is a time of 0 or more, and less than its time, %.6g s",
+static qrt_status check_warmup(const struct sweep *s, struct error *e) {
+    if (s->warmup_ns >= s->length_ns)
+        return error_set(e, QRT_ERANGE, "a sweep's warmup must be less than its time, %.6g s",
                          (double)s->length_ns / 1e9);
     if (s->warmup_ns && !s->loaded && !serves(s)) warning_set("'warmup' has no effect in a sweep without a workload");
-    return QRT_OK;
-}
-
-static qrt_status read_plan(struct sweep *s, const struct fields *f) {
-    json_t *plan = json_object_get(f->root, "plan");
-    if (!plan || json_is_null(plan)) return QRT_OK;
-    s->drawn = json_is_string(plan) && !strcmp(json_string_value(plan), "drawn");
-    if (!s->drawn) s->plan = text_of_json(plan, JSON_ENCODE_ANY);
     return QRT_OK;
 }
 
@@ -464,24 +429,14 @@ static qrt_status check_parameters(const struct sweep *s, struct error *e) {
     return QRT_OK;
 }
 
-static qrt_status read_load(struct sweep *s, const struct fields *f) {
-    json_t *given = json_object_get(f->root, "workload");
+static qrt_status read_load(struct sweep *s, struct error *e) {
     struct workload load;
-    s->loaded = s->loaded || (given && !json_is_null(given));
+    s->loaded = s->loaded || s->workload;
     if (is_foreign(s, 0)) return QRT_OK;
-    if (!script_of(s, 0) && !protocol_named(protocol_name(s, 0), f->e)) return f->e->status;
-    qrt_status status = s->loaded ? load_of(s, 0, &load, f->e) : QRT_OK;
+    if (!script_of(s, 0) && !protocol_named(protocol_name(s, 0), e)) return e->status;
+    qrt_status status = s->loaded ? load_of(s, 0, &load, e) : QRT_OK;
     if (!status && s->loaded) workload_warning(&load);
     return status;
-}
-
-static qrt_status read_rows(struct sweep *s, const struct fields *f) {
-    uint64_t jobs = 0;
-    qrt_status status = field_number(f, "jobs", 0, 0, THREAD_POOL_MAX, &jobs);
-    s->rows = s->points * s->seeds;
-    if (jobs) s->pool.jobs = (uint32_t)jobs;
-    if (!status) status = field_number(f, "from", 0, 0, s->rows, &s->from);
-    return status ? status : field_number(f, "to", s->rows, s->from, s->rows, &s->to);
 }
 
 /* Refuses an invalid point now, not after an hour, and names its options. */
@@ -526,52 +481,67 @@ static void found(void *context, uint64_t point, uint64_t seed, uint64_t hash, c
 }
 
 static qrt_status make_rows(struct sweep *s, struct error *e) {
-    char path[4096];
-    struct fields f = {"sweep", s->root, e};
     s->values = os_reserve(s->rows * s->columns * sizeof *s->values);
     s->hashes = os_reserve(s->rows * sizeof *s->hashes);
     if (!s->values || !s->hashes)
         return error_set(e, QRT_ETOOLARGE, "there is no room for the results of %" PRIu64 " runs", s->rows);
-    qrt_status status = field_text(&f, "save", path, sizeof path);
-    if (!status && *path) status = sweep_file_open(&s->file, path, s->root, s->columns, found, s, e);
+    qrt_status status =
+        s->save && *s->save ? sweep_file_open(&s->file, s->save, s->root, s->columns, found, s, e) : QRT_OK;
     if (s->present == s->rows) sweep_file_close(&s->file);
     return status;
 }
 
-static qrt_status read_all(struct sweep *s, const struct fields *f) {
-    qrt_status status = field_text(f, "protocol", s->protocol, sizeof s->protocol);
+#define AT(member) OPTION_MEMBER(struct sweep, member)
+/* clang-format off */
+static const struct option_spec fields[] = {
+    {"protocol", OPTION_TEXT, AT(protocol), .help = "the name of a protocol (default: the first of the list)"},
+    {"over", OPTION_OBJECT, .help = "for each option that varies, the list of its values"},
+    {"options", OPTION_OBJECT, .read = read_options, .help = "options that are the same in all runs"},
+    {"seeds", OPTION_INTEGER, AT(seeds), 1, ROWS_MAX, "100", NULL, "how many seeds for each point"},
+    {"first", OPTION_INTEGER, AT(first), 0, 0x1p62, "1", NULL, "the first seed"},
+    {"time", OPTION_DURATION, AT(length_ns), 1e-9, 1e6, "10", NULL, "of each run"},
+    {"warmup", OPTION_DURATION, AT(warmup_ns), 0, 1e6, "0", NULL, "measures of clients begin after this time"},
+    {"plan", OPTION_ANY, AT(plan), .help = "the faults of every run; \"drawn\": a plan for each seed"},
+    {"workload", OPTION_ANY, AT(workload), .help = "the fields of the load, or a workload's name"},
+    {"measure", OPTION_LIST, .help = "the names of the measures"},
+    {"jobs", OPTION_INTEGER, AT(jobs), 0, THREAD_POOL_MAX, .flag = "J", .help = "threads (default: all cores)"},
+    {"save", OPTION_DOCUMENT, AT(save), .flag = "ROWS", .help = "save finished runs to this file, and continue from it"},
+    {"own", OPTION_LIST, .internal = true, .help = "the names of all columns, if the caller runs the rows"},
+    {"from", OPTION_INTEGER, AT(from), 0, ROWS_MAX, "0", .internal = true, .help = "the first row to run"},
+    {"to", OPTION_INTEGER, AT(to), 0, ROWS_MAX, .internal = true, .help = "the row after the last to run (default: the end)"},
+    {0},
+};
+/* clang-format on */
+const struct option_table sweep_table = {"sweep", fields};
+
+static qrt_status read_all(struct sweep *s, struct error *e) {
+    workload_to_options(s->root, s->script);
+    if (option_read_json(&sweep_table, s, s->root, e) || read_axes(s, e)) return e->status;
     if (!*s->protocol) snprintf(s->protocol, sizeof s->protocol, "%s", protocol_at(0)->name);
-    if (!status) status = field_number(f, "seeds", 100, 1, ROWS_MAX, &s->seeds);
-    if (!status) status = field_number(f, "first", 1, 0, INT64_MAX / 2, &s->first);
-    if (!status) status = read_options(s, f);
-    if (!status) status = read_axes(s, f);
-    if (!status) status = read_time(s, f);
-    if (!status) status = read_plan(s, f);
-    bool more_columns = json_array_size(json_object_get(f->root, "own")) > 0;
+    if (s->jobs) s->pool.jobs = s->jobs;
+    if ((s->drawn = !strcmp(text_of(s->plan), "drawn"))) s->plan = NULL;
+    bool more_columns = json_array_size(json_object_get(s->root, "own")) > 0;
     s->own = more_columns || s->script || s->machine;
-    if (!status) status = check_parameters(s, f->e);
-    if (!status) status = read_load(s, f);
-    if (!status) status = read_warmup(s, f);
-    if (!status) status = read_columns(s, f, "measure", true);
+    if (check_parameters(s, e) || read_load(s, e) || check_warmup(s, e) || read_columns(s, "measure", true, e))
+        return e->status;
     if (more_columns) s->columns = 0; /* the field "own" then lists all columns, in their order */
-    if (!status) status = read_columns(s, f, "own", false);
-    if (!status && !s->columns) status = error_set(f->e, QRT_EINVAL, "a sweep needs at least one measure");
-    return status ? status : read_rows(s, f);
+    if (read_columns(s, "own", false, e)) return e->status;
+    if (!s->columns) return error_set(e, QRT_EINVAL, "a sweep needs at least one measure");
+    s->rows = s->points * s->seeds;
+    if (!json_object_get(s->root, "to")) s->to = s->rows;
+    if (s->from <= s->to && s->to <= s->rows) return QRT_OK;
+    return error_set(e, QRT_ERANGE, "'from' and 'to' lie between 0 and the sweep's %" PRIu64 " rows, in this order",
+                     s->rows);
 }
 
 struct sweep *sweep_new(struct bytes text, const struct protocol *own, const struct machine_class *machine,
                         struct error *e) {
-    static const char *const known[] = {"protocol", "over", "options", "seeds", "first", "time", "plan",  "workload",
-                                        "measure",  "own",  "jobs",    "save",  "from",  "to",   "warmup"};
-    struct fields f = {.of = "sweep", .e = e};
     struct sweep *s = mem_zero(1, sizeof *s);
     s->script = own;
     s->machine = machine;
     thread_pool_init(&s->pool, 0, work, s);
-    qrt_status status = fields_read(&f, text, known, sizeof known / sizeof *known);
-    s->root = f.root;
-    if (!status) workload_to_options(f.root, own);
-    if (!status) status = read_all(s, &f);
+    s->root = option_parse_json(&sweep_table, text, e);
+    qrt_status status = s->root ? read_all(s, e) : QRT_EPARSE;
     if (!status) status = try_points(s, e);
     if (!status) judge_options(s);
     if (!status && *s->doubt && !json_object_get(s->root, "from"))
@@ -585,7 +555,7 @@ struct sweep *sweep_new(struct bytes text, const struct protocol *own, const str
 /* ---- a saved sweep ---- */
 
 /* Adds the axes in the order of `names`; NULL: in that of the file, which is alphabetical. */
-static qrt_status load_axes(struct sweep *s, const struct fields *f, const json_t *names) {
+static qrt_status load_axes(struct sweep *s, const json_t *names, struct error *e) {
     json_t *over = json_object_get(s->root, "over"), *ordered = json_object(), *name;
     size_t i;
     json_array_foreach(names, i, name) {
@@ -596,8 +566,8 @@ static qrt_status load_axes(struct sweep *s, const struct fields *f, const json_
         json_object_size(ordered) == json_object_size(over) && json_object_size(over) == json_array_size(names);
     if (names && whole) json_object_set(s->root, "over", ordered);
     json_decref(ordered);
-    if (!names || whole) return read_axes(s, f);
-    return error_set(f->e, QRT_EINVAL, "axes must name each of the %zu axes of the saved sweep once",
+    if (!names || whole) return read_axes(s, e);
+    return error_set(e, QRT_EINVAL, "axes must name each of the %zu axes of the saved sweep once",
                      json_object_size(over));
 }
 
@@ -615,7 +585,7 @@ static void warn_of_order(const struct sweep *s, const struct sweep_saved *saved
 }
 
 /* The measures of another release need not be known to this one. */
-static qrt_status load_columns(struct sweep *s, const struct fields *f) {
+static qrt_status load_columns(struct sweep *s, struct error *e) {
     json_t *names = json_object_get(s->root, json_array_size(json_object_get(s->root, "own")) ? "own" : "measure");
     for (; s->columns < json_array_size(names) && s->columns < SWEEP_COLUMNS_MAX; s->columns++) {
         const char *name = s->names[s->columns] = json_string_value(json_array_get(names, s->columns));
@@ -623,7 +593,7 @@ static qrt_status load_columns(struct sweep *s, const struct fields *f) {
         if (column_named(name, &s->measures[s->columns], NULL)) s->measures[s->columns] = (struct column){MEASURES, 0};
     }
     if (s->columns && s->columns == json_array_size(names)) return QRT_OK;
-    return error_set(f->e, QRT_ECORRUPT, "the first line of the saved sweep does not list its measures");
+    return error_set(e, QRT_ECORRUPT, "the first line of the saved sweep does not list its measures");
 }
 
 struct extent { /* of the rows of a file */
@@ -651,19 +621,18 @@ static qrt_status load_rows(struct sweep *s, struct sweep_saved *saved, struct e
     s->first = x.first;
     s->seeds = x.last - x.first + 1;
     s->rows = s->points * s->seeds;
-    json_object_del(s->root, "save");
     return make_rows(s, e) ? e->status : sweep_saved_rows(saved, s->columns, found, s, e);
 }
 
 static qrt_status load_all(struct sweep *s, struct sweep_saved *saved, const json_t *given, struct error *e) {
     const json_t *axes = json_object_get(saved->head, "axes") ? json_object_get(saved->head, "axes") : given;
-    struct fields f = {"sweep", s->root = json_incref(json_object_get(saved->head, "sweep")), e};
+    s->root = json_incref(json_object_get(saved->head, "sweep"));
     text_format(s->version, sizeof s->version, "%s", json_string_value(json_object_get(saved->head, "quorate")));
     s->seeds = 1;
-    qrt_status status = field_text(&f, "protocol", s->protocol, sizeof s->protocol);
-    if (!*s->protocol) snprintf(s->protocol, sizeof s->protocol, "%s", protocol_at(0)->name);
-    if (!status) status = load_axes(s, &f, axes);
-    if (!status) status = load_columns(s, &f);
+    text_format(s->protocol, sizeof s->protocol, "%s",
+                has(s->root, "protocol") ? text_at(s->root, "protocol") : protocol_at(0)->name);
+    qrt_status status = load_axes(s, axes, e);
+    if (!status) status = load_columns(s, e);
     if (!status) status = load_rows(s, saved, e);
     if (!status && !axes) warn_of_order(s, saved);
     return status;
@@ -692,7 +661,6 @@ void sweep_free(struct sweep *s) {
     os_release(s->hashes, s->rows * sizeof *s->hashes);
     for (size_t i = 0; i < s->axis_count; i++) json_decref(s->axes[i].labels);
     free(s->todo);
-    free(s->plan);
     buffer_free(&s->text);
     json_decref(s->root);
     free(s);

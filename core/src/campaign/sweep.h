@@ -16,6 +16,7 @@
 #define SWEEP_COLUMNS_MAX 64
 
 struct sweep;
+extern const struct option_table sweep_table;
 
 struct sweep_run { /* a row that the caller runs */
     int64_t lasts_ns, warmup_ns;

@@ -7,7 +7,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "base/option.h"
+#include "base/option_json.h"
 #include "base/real.h"
 #include "base/text.h"
 #include "client/own_commands.h"
@@ -17,6 +17,8 @@
 
 #define RETRY_STANDARD_NS 200000000 /* 0.2 s, but at most a quarter of the timeout */
 #define WRONG_SHARE 0.125           /* the share of cas operations that expect a value that was never written */
+#define TIME_MIN 1e-6               /* seconds */
+#define TIME_MAX 1e6
 #define SCAN_LIMIT "10"
 
 /* ---- which commands a machine has, and how often each is drawn where nothing is said ---- */
@@ -88,151 +90,20 @@ void workload_standard_for(struct workload *w, const char *machine, uint32_t ope
 
 /* ---- reading JSON ---- */
 
-enum field_kind {
-    FIELD_U32 = 1,
-    FIELD_U64,
-    FIELD_REAL,
-    FIELD_TIME,
-    FIELD_MACHINE, /* and others that are read first */
-    FIELD_MIX,
-    FIELD_RETRY,
-    FIELD_READ,
-    FIELD_TRANSACTIONS
-};
-
-struct field {
-    const char *name;
-    enum field_kind kind;
-    size_t offset;
-    double low, high; /* inclusive */
-};
-
-static const struct field FIELDS[] = {
-    {"clients", FIELD_U32, offsetof(struct workload, clients), 1, 1000},
-    {"operations", FIELD_U64, offsetof(struct workload, operations), 0, 1e12},
-    {"duration", FIELD_TIME, offsetof(struct workload, duration_ns), 1e-6, 1e6},
-    {"machine", FIELD_MACHINE, 0, 0, 0},
-    {"commands", FIELD_MACHINE, 0, 0, 0},
-    {"queries", FIELD_MACHINE, 0, 0, 0},
-    {"mix", FIELD_MIX, 0, 0, 0},
-    {"keys", FIELD_U32, offsetof(struct workload, keys), 1, 1e6},
-    {"key_skew", FIELD_REAL, offsetof(struct workload, key_skew), 0, 10},
-    {"value_size", FIELD_U32, offsetof(struct workload, value_size), 0, WORKLOAD_VALUE_MAX},
-    {"timeout", FIELD_TIME, offsetof(struct workload, timeout_ns), 1e-6, 1e6},
-    {"retry", FIELD_RETRY, 0, 0, 0},
-    {"retry_after", FIELD_TIME, offsetof(struct workload, retry_ns), 1e-6, 1e6},
-    {"think", FIELD_TIME, offsetof(struct workload, think_ns), 0, 1e6},
-    {"read", FIELD_READ, 0, 0, 0},
-    {"rate", FIELD_REAL, offsetof(struct workload, rate), 0, 1e9},
-    {"transactions", FIELD_TRANSACTIONS, 0, 0, 0},
-};
-#define FIELD_COUNT (sizeof FIELDS / sizeof *FIELDS)
-
-/* The state of the parser. Jansson keeps no positions, so an error looks for its field in the text again. */
-struct parse {
-    struct workload *w;
-    struct bytes text;
-    struct error *e;
-};
-
-/* Line and column of the first `"name":` of the text. */
-static void field_position(struct bytes text, const char *name, int *line, int *column) {
-    const char *at = (const char *)text.data, *end = at + text.size;
-    size_t length = strlen(name);
-    *line = *column = 1;
-    for (; at < end; at++) {
-        bool fits = (size_t)(end - at) >= length + 2;
-        if (*at == '"' && fits && memcmp(at + 1, name, length) == 0 && at[length + 1] == '"') {
-            const char *after = at + length + 2;
-            while (after < end && strchr(" \t\r\n", *after)) after++;
-            if (after < end && *after == ':') return;
-        }
-        *column = *at == '\n' ? 1 : *column + 1;
-        *line += *at == '\n';
-    }
-    *line = *column = 1;
-}
-
-static qrt_status __attribute__((format(printf, 4, 5)))
-refuse(const struct parse *p, const char *name, qrt_status status, const char *format, ...) {
-    char text[ERROR_TEXT_MAX / 2];
-    int line, column;
-    va_list args;
-    va_start(args, format);
-    text_print(text, sizeof text, format, args);
-    va_end(args);
-    field_position(p->text, name, &line, &column);
-    return error_set(p->e, status, "workload, line %d, column %d: %.64s: %s", line, column, name, text);
-}
-
-static qrt_status read_real(const struct parse *p, const char *name, const json_t *value, double low, double high,
-                            double *out) {
-    if (!json_is_number(value)) return refuse(p, name, QRT_ETYPE, "expects a number");
-    *out = json_number_value(value);
-    if (*out >= low && *out <= high) return QRT_OK;
-    return refuse(p, name, QRT_ERANGE, "%g is outside %g to %g", *out, low, high);
-}
-
-static qrt_status read_integer(const struct parse *p, const struct field *f, const json_t *value, uint64_t *out) {
-    double real;
-    if (!json_is_integer(value)) return refuse(p, f->name, QRT_ETYPE, "expects a whole number");
-    qrt_status status = read_real(p, f->name, value, f->low, f->high, &real);
-    if (status == QRT_OK) *out = (uint64_t)json_integer_value(value);
-    return status;
-}
-
-static qrt_status read_time(const struct parse *p, const struct field *f, const json_t *value, int64_t *ns) {
-    struct error inner = {0};
-    double seconds;
-    if (json_is_string(value)) {
-        if (option_parse_duration(json_string_value(value), ns, &inner))
-            return refuse(p, f->name, inner.status, "%s", inner.text);
-        seconds = (double)*ns * 1e-9;
-    } else if (json_is_number(value)) {
-        seconds = json_number_value(value);
-        *ns = real_to_ns(seconds);
-    } else {
-        return refuse(p, f->name, QRT_ETYPE, "expects seconds, or text with a unit such as \"250ms\"");
-    }
-    if (seconds >= f->low && seconds <= f->high) return QRT_OK;
-    return refuse(p, f->name, QRT_ERANGE, "%g s is outside %g to %g s", seconds, f->low, f->high);
-}
+#define TRANSACTIONS "none|bank|list-append" /* by enum workload_transactions */
 
 /* A time here sets retry_after. */
-static qrt_status read_retry(const struct parse *p, const struct field *f, const json_t *value) {
-    static const struct field after = {"retry", FIELD_TIME, offsetof(struct workload, retry_ns), 1e-6, 1e6};
-    bool time = json_is_number(value) || json_is_string(value);
-    p->w->retry = time || json_is_true(value);
-    if (time) return read_time(p, &after, value, &p->w->retry_ns);
-    return json_is_boolean(value) ? QRT_OK : refuse(p, f->name, QRT_ETYPE, "expects true, false, or a time");
-}
-
-static bool machine_has(const struct machine_mix *m, uint8_t operation) {
-    for (size_t i = 0; i < WORKLOAD_MIX_MAX && m->mix[i].operation; i++)
-        if (m->mix[i].operation == operation) return true;
-    return false;
-}
-
-static qrt_status refuse_operation(const struct parse *p, const char *name) {
-    const char *known[WORKLOAD_MIX_MAX];
-    size_t count = 0;
-    const struct machine_mix *m = mix_find(p->w->machine);
-    for (size_t i = 0; i < WORKLOAD_MIX_MAX && m->mix[i].operation; i++)
-        known[count++] = command_name(m->mix[i].operation);
-    const char *nearest = option_nearest(name, known, count);
-    struct buffer list = {0};
-    for (size_t i = 0; i < count; i++) buffer_printf(&list, "%s%s", i ? ", " : "", known[i]);
-    qrt_status status = nearest ? refuse(p, name, QRT_EOPTION, "no operation of the machine %s; did you mean %s?",
-                                         p->w->machine, nearest)
-                                : refuse(p, name, QRT_EOPTION, "no operation of the machine %s, which has %s",
-                                         p->w->machine, buffer_text(&list));
-    buffer_free(&list);
-    return status;
+static qrt_status read_retry(const struct reading *r, const char *name, json_t *value, void *workload) {
+    struct workload *w = workload;
+    w->retry = !json_is_false(value);
+    if (json_is_boolean(value)) return QRT_OK;
+    if (!time_of_json(value, &w->retry_ns)) return refuse_value(r, QRT_ETYPE, name, "true, false, or a time", value);
+    return read_time(r, name, value, real_to_ns(TIME_MIN), real_to_ns(TIME_MAX), &w->retry_ns);
 }
 
 /* Reads the weights in the order of `known`, and not of the text. A draw depends on the order, and languages whose
  * objects have no order (Lua's tables) would otherwise give other runs. */
-static qrt_status read_weights(const struct parse *p, const char *field, const json_t *object,
+static qrt_status read_weights(const struct reading *r, const char *field, const json_t *object,
                                const struct weighted *known, size_t size, const char *(*name_of)(uint8_t operation),
                                struct weighted *out, uint32_t *count) {
     double total = 0;
@@ -242,171 +113,154 @@ static qrt_status read_weights(const struct parse *p, const char *field, const j
         const json_t *value = json_object_get(object, name);
         struct weighted *to = &out[*count];
         if (!value) continue;
-        qrt_status status = read_real(p, name, value, 0, 1e9, &to->weight);
-        if (status) return status;
+        if (read_real(r, name, value, 0, 1e9, &to->weight)) return r->e->status;
         to->operation = known[i].operation;
         total += to->weight;
         ++*count;
     }
-    return total > 0 ? QRT_OK : refuse(p, field, QRT_ERANGE, "at least one weight must be above 0");
+    return total > 0 ? QRT_OK : refuse(r, QRT_ERANGE, "at least one weight in '%s' must be above 0", field);
 }
 
-static qrt_status read_mix(const struct parse *p, json_t *mix) {
-    const struct machine_mix *m = mix_find(p->w->machine);
-    const char *name;
+static qrt_status read_mix(const struct reading *r, const char *field, json_t *mix, void *workload) {
+    struct workload *w = workload;
+    const struct weighted *all = workload_mix(w->machine);
+    const char *name, *known[WORKLOAD_MIX_MAX];
+    size_t count = 0;
     json_t *value;
-    if (!json_is_object(mix)) return refuse(p, "mix", QRT_ETYPE, "expects an object, such as {\"get\": 0.5}");
-    json_object_foreach(mix, name, value) if (!machine_has(m, command_by_name(name))) return refuse_operation(p, name);
-    return read_weights(p, "mix", mix, m->mix, WORKLOAD_MIX_MAX, command_name, p->w->mix, &p->w->mix_count);
+    for (; count < WORKLOAD_MIX_MAX && all[count].operation; count++) known[count] = command_name(all[count].operation);
+    json_object_foreach(mix, name, value) {
+        size_t i = 0;
+        while (i < count && all[i].operation != command_by_name(name)) i++;
+        if (i < count) continue;
+        char what[64];
+        text_format(what, sizeof what, "in the mix of the machine %s, the operation", w->machine);
+        refuse_word(r, what, name, known, count);
+        return r->e->status = QRT_EOPTION;
+    }
+    return read_weights(r, field, mix, all, count, command_name, w->mix, &w->mix_count);
 }
 
-static qrt_status refuse_reading(const struct parse *p, const char *name) {
+static qrt_status refuse_reading(const struct reading *r, const char *name) {
     char why[ERROR_TEXT_MAX / 4];
     reading_refuse(name, why, sizeof why);
-    return refuse(p, "read", QRT_ENOTFOUND, "%s", why);
+    return refuse(r, QRT_ENOTFOUND, "'read': %s", why);
 }
 
 /* A name, or names with their weights. */
-static qrt_status read_reads(const struct parse *p, json_t *reads) {
+static qrt_status read_reads(const struct reading *r, const char *field, json_t *reads, void *workload) {
     static const struct weighted known[] = {
         {CLIENT_READ, 1}, {CLIENT_STALE, 0}, {CLIENT_LEASED, 0}, {CLIENT_FOLLOWER, 0}, {CLIENT_CACHED, 0}};
+    struct workload *w = workload;
     const char *name = json_string_value(reads);
     json_t *value;
     if (name) {
-        p->w->reads[0] = (struct weighted){reading_find(name), 1};
-        p->w->read_count = 1;
-        return p->w->reads[0].operation ? QRT_OK : refuse_reading(p, name);
+        w->reads[0] = (struct weighted){reading_find(name), 1};
+        w->read_count = 1;
+        return w->reads[0].operation ? QRT_OK : refuse_reading(r, name);
     }
     if (!json_is_object(reads))
-        return refuse(p, "read", QRT_ETYPE, "expects a name, or an object such as {\"leased\": 0.9, \"stale\": 0.1}");
-    json_object_foreach(reads, name, value) if (!reading_find(name)) return refuse_reading(p, name);
-    return read_weights(p, "read", reads, known, sizeof known / sizeof *known, reading_name, p->w->reads,
-                        &p->w->read_count);
+        return refuse_value(r, QRT_ETYPE, field, "a name, or an object such as {\"leased\": 0.9, \"stale\": 0.1}",
+                            reads);
+    drop_nulls(reads);
+    json_object_foreach(reads, name, value) if (!reading_find(name)) return refuse_reading(r, name);
+    return read_weights(r, field, reads, known, sizeof known / sizeof *known, reading_name, w->reads, &w->read_count);
 }
 
-static qrt_status read_machine(const struct parse *p, const json_t *value) {
-    const char *known[MIX_COUNT];
+static qrt_status read_machine(const struct reading *r, const char *field, json_t *value, void *workload) {
+    const char *known[MIX_COUNT], *name = json_string_value(value);
     for (size_t i = 0; i < MIX_COUNT; i++) known[i] = MIXES[i].machine;
-    if (!json_is_string(value)) return refuse(p, "machine", QRT_ETYPE, "expects a name");
-    const char *name = json_string_value(value);
-    if (mix_find(name)) {
-        workload_standard(p->w, name);
-        return QRT_OK;
-    }
-    const char *nearest = option_nearest(name, known, MIX_COUNT);
-    if (nearest) return refuse(p, "machine", QRT_ENOTFOUND, "there is no \"%.64s\"; did you mean %s?", name, nearest);
-    return refuse(p, "machine", QRT_ENOTFOUND, "there is no \"%.64s\"; known are kv, register, counter, lock, values",
-                  name);
+    if (!mix_find(name)) return refuse_word(r, field, name, known, MIX_COUNT - 1); /* users do not name the last */
+    workload_standard(workload, name);
+    return QRT_OK;
 }
 
-/* Appends a list of texts to those of the workload, of which `used` bytes are taken. */
-static qrt_status read_texts(const struct parse *p, const char *name, const json_t *list, size_t *used,
+/* Appends a list of texts to those of the workload, and counts them. */
+static qrt_status read_texts(const struct reading *r, const char *name, const json_t *list, struct workload *w,
                              uint16_t *count) {
     bool sound = json_array_size(list) > 0;
     for (*count = 0; sound && *count < json_array_size(list); ++*count) {
         const char *text = json_string_value(json_array_get(list, *count));
+        size_t used = (size_t)(own_command_text(w, (size_t)w->commands + w->queries) - w->texts);
         if (!(sound = text)) break;
-        if (*used + strlen(text) >= sizeof p->w->texts)
-            return refuse(p, name, QRT_ETOOLARGE,
+        if (used + strlen(text) >= sizeof w->texts)
+            return refuse(r, QRT_ETOOLARGE,
                           "commands and queries have at most %d bytes in all; for long ones use {value} and value_size",
                           WORKLOAD_TEXTS_MAX - 1);
-        *used += text_format(p->w->texts + *used, sizeof p->w->texts - *used, "%s", text) + 1;
+        strcpy(w->texts + used, text);
     }
-    return sound ? QRT_OK : refuse(p, name, QRT_ETYPE, "expects a list of texts, such as [\"add {number}\"]");
+    return sound ? QRT_OK : refuse_value(r, QRT_ETYPE, name, "a list of texts, such as [\"add {number}\"]", list);
 }
 
-static qrt_status read_commands(const struct parse *p, const json_t *commands, const json_t *queries) {
-    size_t used = 0;
-    if (!commands && !queries) return QRT_OK;
-    if (!commands) return refuse(p, "queries", QRT_EINVAL, "a workload with queries needs commands too");
-    workload_own(p->w);
-    qrt_status status = read_texts(p, "commands", commands, &used, &p->w->commands);
-    if (status || !queries) return status;
-    p->w->mix[p->w->mix_count++] = (struct weighted){COMMAND_READ, 1};
-    return read_texts(p, "queries", queries, &used, &p->w->queries);
+static qrt_status read_commands(const struct reading *r, const char *name, json_t *list, void *workload) {
+    struct workload *w = workload;
+    workload_own(w);
+    return read_texts(r, name, list, w, &w->commands);
 }
 
-static const char *const TRANSACTIONS[] = {
-    [WORKLOAD_SINGLE] = "none", [WORKLOAD_BANK] = "bank", [WORKLOAD_LISTS] = "list-append"};
-
-static qrt_status read_transactions(const struct parse *p, const json_t *value) {
-    if (!json_is_string(value)) return refuse(p, "transactions", QRT_ETYPE, "expects \"bank\" or \"list-append\"");
-    for (p->w->transactions = 0; p->w->transactions <= WORKLOAD_LISTS; p->w->transactions++)
-        if (!strcmp(TRANSACTIONS[p->w->transactions], json_string_value(value))) return QRT_OK;
-    return refuse(p, "transactions", QRT_ENOTFOUND, "there is no \"%.64s\"; known are bank, list-append, none",
-                  json_string_value(value));
+static qrt_status read_queries(const struct reading *r, const char *name, json_t *list, void *workload) {
+    struct workload *w = workload;
+    w->mix[w->mix_count++] = (struct weighted){COMMAND_READ, 1};
+    return read_texts(r, name, list, w, &w->queries);
 }
 
-static qrt_status read_field(const struct parse *p, const struct field *f, json_t *value) {
-    char *place = (char *)p->w + f->offset;
-    uint64_t number = 0;
-    qrt_status status = QRT_OK;
-    switch (f->kind) {
-    case FIELD_U32:
-        status = read_integer(p, f, value, &number);
-        if (status == QRT_OK) *(uint32_t *)(void *)place = (uint32_t)number;
-        return status;
-    case FIELD_U64: return read_integer(p, f, value, (uint64_t *)(void *)place);
-    case FIELD_REAL: return read_real(p, f->name, value, f->low, f->high, (double *)(void *)place);
-    case FIELD_TIME: return read_time(p, f, value, (int64_t *)(void *)place);
-    case FIELD_MACHINE: return status; /* read before all others */
-    case FIELD_MIX: return read_mix(p, value);
-    case FIELD_RETRY: return read_retry(p, f, value);
-    case FIELD_READ: return read_reads(p, value);
-    case FIELD_TRANSACTIONS: return read_transactions(p, value);
-    }
-    return status;
-}
+/* No row has a default, because the defaults depend on where the workload runs. */
+#define AT(member) OPTION_MEMBER(struct workload, member)
+/* clang-format off */
+static const struct option_spec fields[] = {
+    {"machine", OPTION_DOCUMENT, .read = read_machine, .help = "the state machine whose commands the clients send"},
+    {"commands", OPTION_LIST, .read = read_commands, .help = "texts that clients send to a state machine of your own"},
+    {"queries", OPTION_LIST, .read = read_queries, .help = "texts with which they read it"},
+    {"clients", OPTION_INTEGER, AT(clients), 1, 1000, .help = "number of clients"},
+    {"operations", OPTION_INTEGER, AT(operations), 0, 1e12, .help = "of all clients together; 0: until the load is stopped"},
+    {"duration", OPTION_DURATION, AT(duration_ns), TIME_MIN, TIME_MAX, .help = "after this time no operation begins"},
+    {"mix", OPTION_OBJECT, .read = read_mix, .help = "the weight of each operation"},
+    {"keys", OPTION_INTEGER, AT(keys), 1, 1e6, .help = "number of keys"},
+    {"key_skew", OPTION_REAL, AT(key_skew), 0, 10, .help = "0: all keys are equally likely; else a Zipf-like exponent"},
+    {"value_size", OPTION_INTEGER, AT(value_size), 0, WORKLOAD_VALUE_MAX, .help = "bytes of a value"},
+    {"timeout", OPTION_DURATION, AT(timeout_ns), TIME_MIN, TIME_MAX, .help = "after this time an operation ends unknown"},
+    {"retry", OPTION_ANY, .read = read_retry, .help = "whether a client resends after silence, or after what time"},
+    {"retry_after", OPTION_DURATION, AT(retry_ns), TIME_MIN, TIME_MAX, .help = "silence after which a client resends"},
+    {"think", OPTION_DURATION, AT(think_ns), 0, TIME_MAX, .help = "mean pause between two operations"},
+    {"read", OPTION_ANY, .read = read_reads, .help = "a read mode, or the weights of several"},
+    {"rate", OPTION_REAL, AT(rate), 0, 1e9, .help = "operations that all clients together begin in a second"},
+    {"transactions", OPTION_CHOICE, AT(transactions), .choices = TRANSACTIONS, .help = "with shards, instead of the mix"},
+    {0},
+};
+/* clang-format on */
+const struct option_table workload_table = {"workload", fields};
 
-static qrt_status refuse_field(const struct parse *p, const char *name) {
-    const char *known[FIELD_COUNT];
-    for (size_t i = 0; i < FIELD_COUNT; i++) known[i] = FIELDS[i].name;
-    const char *nearest = option_nearest(name, known, FIELD_COUNT);
-    if (nearest) return refuse(p, name, QRT_EOPTION, "no field of a workload; did you mean %s?", nearest);
-    return refuse(p, name, QRT_EOPTION, "no field of a workload");
-}
-
-static qrt_status read_fields(const struct parse *p, json_t *root) {
-    const char *name;
-    json_t *value;
-    json_object_foreach(root, name, value) {
-        size_t i = 0;
-        while (i < FIELD_COUNT && strcmp(FIELDS[i].name, name) != 0) i++;
-        qrt_status status = i < FIELD_COUNT ? read_field(p, &FIELDS[i], value) : refuse_field(p, name);
-        if (status) return status;
-    }
+/* The defaults that depend on other fields, and the rules between fields. */
+static qrt_status finish(struct workload *w, const json_t *root, const struct reading *r) {
     json_t *retry = json_object_get(root, "retry");
     bool said = json_object_get(root, "retry_after") || (retry && !json_is_boolean(retry));
-    p->w->patience = !said;
-    if (json_object_get(root, "duration") && !json_object_get(root, "operations")) p->w->operations = 0;
-    if (json_object_get(root, "timeout") && !said) p->w->retry_ns = retry_standard(p->w->timeout_ns);
-    for (uint32_t i = 0; workload_is_own(p->w) && !p->w->queries && i < p->w->mix_count; i++)
-        if (p->w->mix[i].operation == COMMAND_READ && p->w->mix[i].weight > 0)
-            return refuse(p, "mix", QRT_EINVAL, "there is nothing to read with: give the workload queries");
-    if (p->w->rate > 0 && p->w->think_ns > 0)
-        return refuse(p, "rate", QRT_EINVAL, "clients with a rate do not pause: leave out one of rate and think");
-    if (p->w->transactions == WORKLOAD_BANK && (p->w->keys < 2 || p->w->keys > TXN_WORKLOAD_ACCOUNTS_MAX))
-        return refuse(p, "keys", QRT_ERANGE, "a bank has 2 to %d accounts, not %" PRIu32, TXN_WORKLOAD_ACCOUNTS_MAX,
-                      p->w->keys);
+    w->patience = !said;
+    if (json_object_get(root, "duration") && !json_object_get(root, "operations")) w->operations = 0;
+    if (json_object_get(root, "timeout") && !said) w->retry_ns = retry_standard(w->timeout_ns);
+    if (json_object_get(root, "queries") && !json_object_get(root, "commands"))
+        return refuse(r, QRT_EINVAL, "a workload with queries needs commands too");
+    for (uint32_t i = 0; workload_is_own(w) && !w->queries && i < w->mix_count; i++)
+        if (w->mix[i].operation == COMMAND_READ && w->mix[i].weight > 0)
+            return refuse(r, QRT_EINVAL,
+                          "the mix has reads, but there is nothing to read with: give the workload queries");
+    if (w->rate > 0 && w->think_ns > 0)
+        return refuse(r, QRT_EINVAL, "clients with a rate do not pause: leave out one of rate and think");
+    if (w->transactions == WORKLOAD_BANK && (w->keys < 2 || w->keys > TXN_WORKLOAD_ACCOUNTS_MAX))
+        return refuse(r, QRT_ERANGE, "a bank has 2 to %d accounts, not %" PRIu32 ": change keys",
+                      TXN_WORKLOAD_ACCOUNTS_MAX, w->keys);
+    return QRT_OK;
+}
+
+qrt_status workload_read(struct workload *w, json_t *json, struct error *e) {
+    struct workload fresh = *w;
+    struct reading r = {e, workload_table.section};
+    if (option_read_nested(&r, &workload_table, &fresh, json) || finish(&fresh, json, &r)) return e->status;
+    *w = fresh;
     return QRT_OK;
 }
 
 qrt_status workload_parse(struct workload *w, struct bytes json, struct error *e) {
-    struct workload fresh = *w;
-    struct parse p = {&fresh, json, e};
-    json_error_t at;
-    json_t *root = text_to_json(json.data, json.size, JSON_REJECT_DUPLICATES, &at);
-    if (!root)
-        return error_set(e, QRT_EPARSE, "workload, line %d, column %d: %.160s", at.line > 0 ? at.line : 1,
-                         at.column > 0 ? at.column : 1, at.text);
-    qrt_status status = QRT_OK;
-    const json_t *machine = json_object_get(root, "machine");
-    if (!json_is_object(root)) status = error_set(e, QRT_ETYPE, "workload, line 1, column 1: expects an object");
-    if (status == QRT_OK && machine) status = read_machine(&p, machine);
-    if (status == QRT_OK)
-        status = read_commands(&p, json_object_get(root, "commands"), json_object_get(root, "queries"));
-    if (status == QRT_OK) status = read_fields(&p, root);
-    if (status == QRT_OK) *w = fresh;
+    json_t *root = option_parse_json(&workload_table, json, e);
+    qrt_status status = root ? workload_read(w, root, e) : QRT_EPARSE;
     json_decref(root);
     return status;
 }
@@ -490,7 +344,9 @@ void workload_print(const struct workload *w, struct buffer *out) {
         buffer_real(out, w->rate);
     }
     if (w->read_count) print_weights(out, "read", w->reads, w->read_count, reading_name);
-    if (w->transactions) buffer_printf(out, ", \"transactions\": \"%s\"", TRANSACTIONS[w->transactions]);
+    if (w->transactions)
+        buffer_printf(out, ", \"transactions\": \"%s\"",
+                      option_choice(TRANSACTIONS, w->transactions, (char[OPTION_WORD_MAX]){0}));
     buffer_printf(out, "}");
 }
 

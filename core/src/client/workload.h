@@ -57,8 +57,11 @@ static inline bool workload_is_own(const struct workload *w) {
 }
 
 /* w holds the defaults for what is absent: begin with workload_standard. Where the text names a machine, they
- * are that machine's. Errors name line and column, and leave w as it was. */
+ * are that machine's. An error leaves w as it was. */
 qrt_status workload_parse(struct workload *w, struct bytes json, struct error *e);
+struct json_t;
+qrt_status workload_read(struct workload *w, struct json_t *json, struct error *e);
+extern const struct option_table workload_table;
 /* Leaves a warning (base/status.h) where a field was changed that means nothing to the workload's machine. */
 void workload_warning(const struct workload *w);
 /* The same where the text that a user typed has a number of seconds that probably means milliseconds. */

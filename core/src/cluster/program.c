@@ -141,7 +141,7 @@ static const struct protocol *find_or_define(json_t *value, const char *file) {
     return &d->protocol;
 }
 
-const struct protocol *program_define(const json_t *given, struct error *e) {
+const struct protocol *program_define(json_t *given, struct error *e) {
     const char *file;
     json_t *value = command_complete(given, false, &file, e);
     if (value && child_lacks_tracing())
@@ -149,7 +149,7 @@ const struct protocol *program_define(const json_t *given, struct error *e) {
     return value ? find_or_define(value, file) : NULL;
 }
 
-const struct protocol *program_recall(const json_t *saved, bool *changed, struct error *e) {
+const struct protocol *program_recall(json_t *saved, bool *changed, struct error *e) {
     const char *file;
     json_t *value = command_complete(saved, true, &file, e);
     *changed = !json_equal(json_object_get(value, "hash"), json_object_get(saved, "hash"));

@@ -15,9 +15,9 @@
 
 /* given: {"command": [path, arguments...], "environment": {name: text}, "folder"}; only the command is required, and
  * may be one text. The environment is added to a small fixed one. An equal program gets the same protocol again. */
-const struct protocol *program_define(const json_t *given, struct error *e);
+const struct protocol *program_define(json_t *given, struct error *e);
 /* The same from what program_value gave. *changed: its files are no longer those of then. */
-const struct protocol *program_recall(const json_t *saved, bool *changed, struct error *e);
+const struct protocol *program_recall(json_t *saved, bool *changed, struct error *e);
 /* A new reference to {"command", "environment", "folder", "hash"}; NULL if p is NULL or not a program. */
 json_t *program_value(const struct protocol *p);
 /* Whether its nodes are programs that run by the wall clock. */

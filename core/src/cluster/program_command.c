@@ -7,7 +7,7 @@
 
 #include "base/file.h"
 #include "base/hash.h"
-#include "base/option.h"
+#include "base/option_json.h"
 #include "base/unicode.h"
 #include "cluster/json/values.h"
 #include "runtime/program/child.h"
@@ -111,21 +111,27 @@ static json_t *command_of(const json_t *given, struct error *e) {
     return NULL;
 }
 
-static qrt_status check_fields(const json_t *given, struct error *e) {
-    static const char *const known[] = {"command", "environment", "folder", "hash"};
-    json_t *environment = json_object_get(given, "environment"), *folder = json_object_get(given, "folder"), *value;
-    bool sound = !environment || json_is_object(environment);
+static qrt_status check_environment(const struct reading *r, const char *field, json_t *environment, void *nothing) {
     const char *name;
-    json_object_foreach((json_t *)given, name,
-                        value) if (!text_lists("command environment folder hash",
-                                               name)) return error_set(e, QRT_EOPTION,
-                                                                       "a program has no field '%.40s'%s", name,
-                                                                       option_hint(name, known, 3, ""));
-    json_object_foreach(environment, name, value) sound = sound && *name && !strchr(name, '=') && is_word(value);
-    if (!sound) return error_set(e, QRT_ETYPE, "a program's environment has texts by name, such as {\"DEBUG\": \"1\"}");
-    if (folder && !is_word(folder)) return error_set(e, QRT_ETYPE, "a program's folder is a path");
+    json_t *value;
+    (void)nothing;
+    json_object_foreach(environment, name, value) {
+        if (!*name || strchr(name, '=') || !is_word(value))
+            return refuse(r, QRT_ETYPE, "'%s' has texts by name, such as {\"DEBUG\": \"1\"}", field);
+    }
     return QRT_OK;
 }
+
+/* clang-format off */
+static const struct option_spec fields[] = {
+    {"command", OPTION_ANY, .help = "a path, or a list of the path and its arguments"},
+    {"environment", OPTION_OBJECT, .read = check_environment, .help = "variables beside the usual ones"},
+    {"folder", OPTION_DOCUMENT, .help = "where it runs (default: here)"},
+    {"hash", OPTION_DOCUMENT, .internal = true, .help = "of its files, in a saved run"},
+    {0},
+};
+/* clang-format on */
+const struct option_table program_table = {"program", fields};
 
 static char *folder_of(const json_t *given, const char *here, struct error *e) {
     struct os_about s;
@@ -148,13 +154,15 @@ static json_t *usual_environment(bool script) {
     return environment;
 }
 
-json_t *command_complete(const json_t *given, bool saved, const char **file, struct error *e) {
+json_t *command_complete(json_t *given, bool saved, const char **file, struct error *e) {
     char here[FOLDER_MAX], *folder = NULL, *path = NULL;
     json_t *command = NULL, *result = NULL;
     bool script = false;
     if (child_refused(e)) return NULL;
     if (!os_folder_current(here, sizeof here)) strcpy(here, "/");
-    if (check_fields(given, e) || !(command = command_of(json_object_get(given, "command"), e))) goto out;
+    if (option_read_json(&program_table, NULL, given, e) ||
+        !(command = command_of(json_object_get(given, "command"), e)))
+        goto out;
     if (!(folder = folder_of(json_object_get(given, "folder"), here, e))) goto out;
     path = find_program(here, json_string_value(json_array_get(command, 0)));
     if (check_program(json_string_value(json_array_get(command, 0)), path, e)) goto out;

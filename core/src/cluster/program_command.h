@@ -9,4 +9,5 @@
 /* given: as for program_define. saved: its environment is complete. Returns {"command", "environment", "folder",
  * "hash"}, with absolute paths and the hash of the command's files; or NULL. *file: the word of the command that names
  * it best, such as the script of an interpreter. It lives as long as the result. */
-json_t *command_complete(const json_t *given, bool saved, const char **file, struct error *e);
+json_t *command_complete(json_t *given, bool saved, const char **file, struct error *e);
+extern const struct option_table program_table;

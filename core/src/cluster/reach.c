@@ -3,7 +3,6 @@
 
 #include "cluster/timeout_advice.h"
 #include "fault/faults.h"
-#include "fault/time.h"
 
 #define MANY_LOST 0.2 /* protocols resend, and get by with a smaller share of lost messages */
 

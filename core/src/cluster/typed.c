@@ -6,10 +6,9 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "base/option.h"
+#include "base/option_json.h"
 #include "base/text.h"
 #include "fault/fields.h"
-#include "fault/time.h"
 
 static bool is_role(const char *word) {
     return word && (!strcmp(word, "leader") || !strcmp(word, "follower"));
@@ -72,7 +71,7 @@ static qrt_status check_second(const json_t *call, const struct verb *verb, stru
     int64_t ns;
     if (!second || strcmp(verb->takes[0].field->name, "node")) return QRT_OK;
     if (next->field && !next->by_name && next->field->type != FIELD_CHOICE) return QRT_OK;
-    if (!fault_time(second, &ns) && !(word && node_name_number(word) >= 0)) return QRT_OK;
+    if (!time_of_json(second, &ns) && !(word && node_name_number(word) >= 0)) return QRT_OK;
     return error_set(e, QRT_ETYPE,
                      "'%s' takes several nodes as one list, [1, 2] (in Lua { 1, 2 }), and times by name: 'at' says "
                      "when%s",

@@ -8,9 +8,7 @@
 #include "explore/own.h"
 
 qrt_status constraint_read(struct wanted *w) {
-    const json_t *given = json_object_get(w->root, "constraint");
-    w->constrained = json_is_true(given);
-    if (!given || json_is_null(given) || json_is_false(given) || (w->constrained && w->caller->judge)) return QRT_OK;
+    if (!w->constrained || w->caller->judge) return QRT_OK;
     return error_set(w->e, QRT_ETYPE, "constraint is true if the watcher's `judge` judges one, or else false");
 }
 

@@ -38,10 +38,6 @@ static qrt_status refuse_limits(struct wanted *w) {
 }
 
 static qrt_status read_coins(struct wanted *w) {
-    const json_t *fixed = json_object_get(w->root, "fixed_coins");
-    if (fixed && !json_is_boolean(fixed))
-        return error_set(w->e, QRT_ETYPE, "fixed_coins of an exploration must be true or false");
-    w->fixed_coins = json_is_true(fixed);
     if (w->fixed_coins && !w->protocol->untimed->draws)
         return error_set(w->e, QRT_EOPTION,
                          "fixed_coins changes nothing for %s: it tosses no coins; leave the option out",
@@ -69,7 +65,7 @@ static void begin_pass(struct wanted *w) {
 qrt_status eventually_read(struct wanted *w) {
     const json_t *goal = json_object_get(w->root, "eventually");
     const struct specification *own = protocol_specification(w->protocol);
-    w->eventually = goal && !json_is_null(goal);
+    w->eventually = goal;
     w->goals = (struct goals){w->eventually, own && own->of[CLAIM_EVENTUALLY], own && own->deadlock};
     qrt_status s = read_coins(w);
     if (own) begin_pass(w);

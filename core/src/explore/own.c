@@ -185,7 +185,7 @@ static const char *own_timer_name(const void *state, uint32_t timer) {
 
 static const struct protocol_untimed untimed = {.save = own_save,
                                                 .timers = UINT32_MAX,
-                                                .options = NULL,
+                                                .options = "",
                                                 .timer_name = own_timer_name,
                                                 .role = untimed_one_role,
                                                 .draws = true,
@@ -275,9 +275,6 @@ static qrt_status check_beginning(const struct wanted *w) {
 
 qrt_status own_read(struct wanted *w) {
     const struct explore_caller *caller = w->caller;
-    const json_t *ordered = json_object_get(w->root, "ordered");
-    if (ordered && !json_is_boolean(ordered))
-        return error_set(w->e, QRT_ETYPE, "ordered of an exploration must be true or false");
     struct own *o = w->own = mem_zero(1, sizeof *o);
     o->logs.protocol = caller->own;
     o->user = (struct protocol_user){.class = o,
@@ -295,7 +292,7 @@ qrt_status own_read(struct wanted *w) {
     o->untimed = untimed;
     o->protocol.untimed = &o->untimed;
     o->protocol.user = &o->user;
-    o->logs.ordered = w->ordered || json_is_true(ordered);
+    o->logs.ordered = w->ordered || json_is_true(json_object_get(w->root, "ordered"));
     w->protocol = &o->protocol;
     const struct specification *of = o->invariants.of = o->user.specification;
     o->invariants.logs = &o->logs;

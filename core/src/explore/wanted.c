@@ -4,6 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/option_json.h"
 #include "base/pool.h"
 #include "base/text.h"
 #include "cluster/assumption.h"
@@ -12,12 +13,11 @@
 #include "explore/eventually.h"
 #include "explore/own.h"
 #include "explore/symmetric.h"
-#include "fault/time.h"
 #include "protocol/shard_bugs.h"
 
-#define OPTIONS_MAX 16
 #define VALUE_MAX 64
-#define MEMORY_DEFAULT (UINT64_C(1) << 30)
+#define OPTIONS_HINTED 16 /* of a protocol, that a hint chooses from */
+#define OWN_FIELDS "invariants code ordered clients constraint symmetric lines" /* only for a user's protocol */
 
 /* The error lists the protocols that can be explored. */
 static qrt_status refuse_protocol(struct wanted *w) {
@@ -53,7 +53,6 @@ static const char *bug_needs(const struct wanted *w) {
 }
 
 static qrt_status read_protocol(struct wanted *w) {
-    const json_t *bug = json_object_get(w->root, "bug");
     const char *name = json_string_value(json_object_get(w->root, "protocol"));
     if (w->caller && w->caller->own && own_read(w)) return w->e->status;
     if (!name && !w->protocol) return refuse_protocol(w);
@@ -64,9 +63,6 @@ static qrt_status read_protocol(struct wanted *w) {
                          "a program cannot be explored: a search copies and compares states, and a running process "
                          "allows neither; run a campaign of many seeds");
     if (!w->protocol->untimed) return refuse_protocol(w);
-    if (bug && !json_is_null(bug) && !json_is_string(bug))
-        return error_set(w->e, QRT_ETYPE, "`bug` is the name of a bug; `quorate bugs` lists them");
-    w->bug = json_is_string(bug) ? json_string_value(bug) : "";
     if (protocol_bug(w->protocol, w->bug, &w->bugs, w->e)) return w->e->status;
     if (!w->bugs || !bug_needs(w)) return QRT_OK;
     return error_set(w->e, QRT_EUNSUPPORTED,
@@ -75,17 +71,11 @@ static qrt_status read_protocol(struct wanted *w) {
                      w->bug, bug_needs(w), w->protocol->name, w->bug);
 }
 
-static qrt_status read_proposals(struct wanted *w) {
-    const json_t *list = json_object_get(w->root, "proposals");
+static qrt_status read_proposals(const struct reading *r, const char *name, json_t *list, void *wanted) {
+    struct wanted *w = wanted;
     size_t count = json_array_size(list);
-    if (!count && !w->protocol->untimed->symmetric && !w->own) /* there, timeouts alone make things happen */
-        return error_set(w->e, QRT_EINVAL,
-                         "an exploration needs a list of proposals, such as [\"a\", \"b\"]: without a bound on them it "
-                         "would never end");
-    if (list && !json_is_array(list) && !(json_is_object(list) && !json_object_size(list))) /* Lua's empty table */
-        return error_set(w->e, QRT_ETYPE, "the proposals of an exploration are a list, such as [\"a\", \"b\"]");
     if (count > EXPLORE_PROPOSALS_MAX)
-        return error_set(w->e, QRT_ERANGE, "an exploration has at most %d proposals, not %zu", EXPLORE_PROPOSALS_MAX,
+        return error_set(r->e, QRT_ERANGE, "an exploration has at most %d %s, not %zu", EXPLORE_PROPOSALS_MAX, name,
                          count);
     for (size_t i = 0; i < count; i++) {
         const json_t *value = json_array_get(list, i);
@@ -97,59 +87,74 @@ static qrt_status read_proposals(struct wanted *w) {
     return QRT_OK;
 }
 
-static const struct {
-    const char *name;
-    uint64_t standard, low, high;
-} numbers[] = {{"nodes", 3, 1, EXPLORE_NODES_MAX},
-               {"crashes", 0, 0, BOUND_MAX},
-               {"timeouts", 0, 0, BOUND_MAX},
-               {"rounds", 0, 0, BOUND_MAX},
-               {"duplicates", BOUND_NONE, 0, BOUND_MAX},
-               {"depth", 0, 1, 1000000},
-               {"capacity", 0, 1, 100},
-               {"memory", MEMORY_DEFAULT, 1 << 20, UINT64_C(1) << 40},
-               {"jobs", 0, 0, THREAD_POOL_MAX},
-               {"seconds", 0, 0, 1000000}};
-enum { NODES, CRASHES, TIMEOUTS, ROUNDS, DUPLICATES, DEPTH, CAPACITY, MEMORY, JOBS, SECONDS, NUMBERS };
+/* False saves nothing. */
+static qrt_status read_save(const struct reading *r, const char *name, json_t *folder, void *wanted) {
+    (void)wanted;
+    return json_is_string(folder) || json_is_false(folder) ? QRT_OK
+                                                           : refuse_value(r, QRT_ETYPE, name, "a folder", folder);
+}
+
+/* As an OPTION_OBJECT it would lose its nulls. */
+static qrt_status check_code(const struct reading *r, const char *name, json_t *code, void *wanted) {
+    (void)wanted;
+    return json_is_object(code) ? QRT_OK : refuse_value(r, QRT_ETYPE, name, "an object", code);
+}
+
+#define AT(member) OPTION_MEMBER(struct wanted, member)
+/* clang-format off */
+static const struct option_spec fields[] = {
+    {"protocol", OPTION_DOCUMENT, .help = "the name of a protocol"},
+    {"proposals", OPTION_LIST, .read = read_proposals, .help = "the values that are proposed"},
+    {"nodes", OPTION_INTEGER, AT(nodes), 1, EXPLORE_NODES_MAX, "3", .flag = "N", .help = "members"},
+    {"crashes", OPTION_INTEGER, AT(bounds.crashes), 0, BOUND_MAX, "0", .flag = "K", .help = "at most"},
+    {"timeouts", OPTION_INTEGER, AT(bounds.timeouts), 0, BOUND_MAX, "0", .flag = "K", .help = "at most"},
+    {"duplicates", OPTION_INTEGER, .high = BOUND_MAX, .flag = "K", .help = "at most (default: no limit)"},
+    {"anywhere", OPTION_BOOL, AT(bounds.anywhere), .flag = "", .help = "any node may get any proposal (default: if any node may become the leader, and for your class)"},
+    {"links", OPTION_DOCUMENT, .flag = "KIND", .help = "fifo, reliable, reliable,fifo or any"},
+    {"capacity", OPTION_INTEGER, AT(bounds.capacity), 1, 100, .flag = "K", .help = "cut runs off at more messages on a FIFO link"},
+    {"depth", OPTION_INTEGER, AT(bounds.depth), 1, 1e6, .flag = "K", .help = "cut runs off after that many steps"},
+    {"disk_loss", OPTION_BOOL, AT(bounds.disk_loss), 0, 0, "false", .flag = "", .help = "one crash may wipe or damage a disk"},
+    {"early_timeouts", OPTION_BOOL, AT(bounds.early_timeouts), 0, 0, "false", .flag = "", .help = "timers of a synchronous protocol do not wait for messages"},
+    {"symmetry", OPTION_BOOL, AT(bounds.symmetry), 0, 0, "true", .flag = "", .help = "merge states that differ only in names"},
+    {"partial_order", OPTION_BOOL, AT(bounds.partial_order), 0, 0, "true", .flag = "", .help = "try one order of deliveries that commute"},
+    {"rounds", OPTION_INTEGER, AT(bounds.rounds), 0, BOUND_MAX, .flag = "K", .help = "at most, if the protocol tosses coins (default: 2)"},
+    {"eventually", OPTION_ANY, .flag = "GOAL", .help = "check progress instead of safety: decided"},
+    {"fixed_coins", OPTION_BOOL, AT(fixed_coins), 0, 0, "false", .flag = "", .help = "with eventually: no coin changes"},
+    {"ordered", OPTION_BOOL, .standard = "false", .flag = "", .help = "of your class: try every order of its dicts"},
+    {"bug", OPTION_DOCUMENT, AT(bug), .standard = "", .flag = "B", .help = "switch on a published bug; see `quorate bugs`"},
+    {"jobs", OPTION_INTEGER, AT(bounds.jobs), 0, THREAD_POOL_MAX, .flag = "J", .help = "threads (default: all cores)"},
+    {"seconds", OPTION_DURATION, AT(bounds.time_ns), 0, 1e6, "0", .flag = "S", .help = "time budget (default: no limit)"},
+    {"memory", OPTION_INTEGER, AT(bounds.memory), 0x1p20, 0x1p40, "1073741824", .flag = "BYTES", .help = "memory budget (default: 1 GiB)"},
+    {"save", OPTION_ANY, .read = read_save, .help = "a folder for the run of a violation"},
+    {"clients", OPTION_LIST, .help = "of your register: the operations of each client"},
+    {"invariants", OPTION_LIST, .help = "of your class: the names of those that the watcher judges"},
+    {"constraint", OPTION_BOOL, AT(constrained), .help = "of your class: the watcher judges a constraint"},
+    {"symmetric", OPTION_ANY, .internal = true, .help = "true, or the nodes of your class that are alike"},
+    {"lines", OPTION_OBJECT, .internal = true, .help = "where the functions of your class are, for errors"},
+    {"code", OPTION_ANY, .read = check_code, .internal = true, .help = "copied into the file of a run"},
+    {0},
+};
+/* clang-format on */
+const struct option_table exploration_table = {"exploration", fields};
 
 static qrt_status read_bounds(struct wanted *w) {
-    double got[NUMBERS];
-    for (size_t i = 0; i < NUMBERS; i++) {
-        const json_t *v = json_object_get(w->root, numbers[i].name);
-        bool given = v && !json_is_null(v), fits = i == SECONDS ? json_is_number(v) : json_is_integer(v);
-        int64_t ns;
-        got[i] = given ? json_number_value(v) : (double)numbers[i].standard;
-        if (i == SECONDS && json_is_string(v) && (fits = fault_time(v, &ns))) got[i] = (double)ns / 1e9;
-        if (given && (!fits || got[i] < (double)numbers[i].low || got[i] > (double)numbers[i].high))
-            return error_set(w->e, fits ? QRT_ERANGE : QRT_ETYPE,
-                             "%s of an exploration must be a %snumber from %llu to %llu", numbers[i].name,
-                             i == SECONDS ? "" : "whole ", (unsigned long long)numbers[i].low,
-                             (unsigned long long)numbers[i].high);
-    }
-    w->nodes = (uint64_t)got[NODES];
-    w->bounds.crashes = (uint32_t)got[CRASHES];
-    w->bounds.timeouts = (uint32_t)got[TIMEOUTS];
-    w->bounds.rounds = got[ROUNDS] > 0 ? (uint32_t)got[ROUNDS] : w->protocol->untimed->rounds;
+    if (!w->bounds.proposals && !w->protocol->untimed->symmetric &&
+        !w->own) /* there, timeouts alone make things happen */
+        return error_set(w->e, QRT_EINVAL,
+                         "an exploration needs a list of proposals, such as [\"a\", \"b\"]: without a bound on them it "
+                         "would never end");
+    if (!w->bounds.rounds) w->bounds.rounds = w->protocol->untimed->rounds;
     if (w->bounds.rounds && !w->protocol->untimed->rounds)
         return error_set(w->e, QRT_EOPTION,
                          "rounds changes nothing for %s: its other bounds end every run; leave the option out",
                          w->protocol->name);
-    w->bounds.copies = got[DUPLICATES] < BOUND_NONE ? (uint32_t)got[DUPLICATES] + 1 : 0;
-    w->bounds.depth = (uint32_t)got[DEPTH];
-    w->bounds.capacity = (uint32_t)got[CAPACITY];
-    w->bounds.memory = (uint64_t)got[MEMORY];
-    w->bounds.jobs = (uint32_t)got[JOBS];
-    w->bounds.time_ns = (int64_t)(got[SECONDS] * 1e9);
+    if (json_object_get(w->root, "duplicates")) w->bounds.copies = (uint32_t)whole_at(w->root, "duplicates") + 1;
     for (uint16_t i = 0; i < w->nodes; i++) w->members[i] = (uint16_t)(i + 1);
     return QRT_OK;
 }
 
 /* Refuses timeout options that conflict, or with which nothing would happen. */
 static qrt_status read_timeouts(struct wanted *w) {
-    const json_t *early = json_object_get(w->root, "early_timeouts");
-    if (early && !json_is_boolean(early))
-        return error_set(w->e, QRT_ETYPE, "early_timeouts of an exploration must be true or false");
-    w->bounds.early_timeouts = json_is_true(early);
     if (w->bounds.early_timeouts && !w->protocol->model->synchrony)
         return error_set(w->e, QRT_EOPTION,
                          "early_timeouts changes nothing for %s: it assumes no bound on delays, so its timers always "
@@ -163,33 +168,19 @@ static qrt_status read_timeouts(struct wanted *w) {
     return QRT_OK;
 }
 
-static qrt_status read_reduction(struct wanted *w, const char *name, bool *on) {
-    const json_t *given = json_object_get(w->root, name);
-    if (given && !json_is_null(given) && !json_is_boolean(given))
-        return error_set(w->e, QRT_ETYPE, "%s of an exploration must be true or false", name);
-    *on = !json_is_false(given);
-    return QRT_OK;
-}
-
 static qrt_status read_anywhere(struct wanted *w) {
     const json_t *given = json_object_get(w->root, "anywhere");
     bool always = w->protocol->untimed->symmetric;
-    if (given && !json_is_null(given) && !json_is_boolean(given))
-        return error_set(w->e, QRT_ETYPE, "anywhere of an exploration must be true or false");
     if (always && json_is_false(given))
         return error_set(w->e, QRT_EOPTION,
                          "anywhere cannot be false for %s: any node may become the leader that takes proposals; leave "
                          "the option out",
                          w->protocol->name);
-    w->bounds.anywhere = json_is_boolean(given) ? json_is_true(given) : always || w->own;
+    if (!given) w->bounds.anywhere = always || w->own;
     return QRT_OK;
 }
 
 static qrt_status read_faults(struct wanted *w) {
-    const json_t *given = json_object_get(w->root, "disk_loss");
-    if (given && !json_is_boolean(given))
-        return error_set(w->e, QRT_ETYPE, "disk_loss of an exploration must be true or false");
-    w->bounds.disk_loss = json_is_true(given);
     if (w->bounds.disk_loss && !w->protocol->untimed->disk_loss)
         return error_set(w->e, QRT_EUNSUPPORTED,
                          "%s cannot be explored with disk_loss: its untimed mode assumes that synced writes survive; "
@@ -209,8 +200,8 @@ static qrt_status read_faults(struct wanted *w) {
 static qrt_status read_links(struct wanted *w) {
     const json_t *given = json_object_get(w->root, "links");
     struct fault_model model = *w->protocol->model;
-    bool named = given && !json_is_null(given), assumed = named || w->own;
-    if (named && assumption_links(json_string_value(given), &model, w->e)) return w->e->status;
+    bool assumed = given || w->own;
+    if (given && assumption_links(json_string_value(given), &model, w->e)) return w->e->status;
     w->bounds.fifo = assumed && !model.tolerates_reorder;
     w->bounds.lossless = !model.tolerates_loss;
     if (assumed && !model.tolerates_duplicates && !w->bounds.copies && !w->eventually) w->bounds.copies = 1;
@@ -221,13 +212,18 @@ static qrt_status read_links(struct wanted *w) {
         "\"reliable fifo\", or leave capacity out");
 }
 
-static bool is_field(const char *name) {
-    for (size_t i = 0; i < NUMBERS; i++)
-        if (!strcmp(name, numbers[i].name)) return true;
-    return text_lists(
-        "protocol proposals anywhere bug save eventually fixed_coins early_timeouts symmetry partial_order disk_loss "
-        "links",
-        name);
+/* Moves the fields that the table lacks to `options`. */
+static void split_options(struct wanted *w, json_t *options) {
+    const char *name;
+    json_t *value;
+    void *next;
+    bool own = w->caller && w->caller->own;
+    json_object_foreach_safe(w->root, next, name, value) {
+        if (option_find(&exploration_table, name) && (own || json_is_null(value) || !text_lists(OWN_FIELDS, name)))
+            continue;
+        json_object_set(options, name, value);
+        json_object_del(w->root, name);
+    }
 }
 
 /* Options that people try, and that no search can have. */
@@ -251,57 +247,59 @@ static qrt_status refuse_known(struct wanted *w, const char *name) {
     return QRT_OK;
 }
 
-/* All other fields are options of the protocol, and only those that decide an outcome: the rest is about time, disks
- * and sockets, or prefers one order among many. */
-static qrt_status read_options(struct wanted *w) {
-    const char *name, *taken = w->protocol->untimed->options;
-    json_t *value;
-    qrt_option given[OPTIONS_MAX];
-    char texts[OPTIONS_MAX][24];
+static qrt_status refuse_option(struct wanted *w, const char *name) {
+    const char *known[sizeof fields / sizeof *fields + OPTIONS_HINTED], *taken = w->protocol->untimed->options;
+    struct buffer all = {0};
     size_t count = 0;
-    for (const qrt_option *fixed = w->protocol->untimed->fixed; fixed && fixed->name; fixed++) given[count++] = *fixed;
-    json_object_foreach(w->root, name, value) {
-        if (is_field(name) ||
-            (w->own && text_lists("invariants code ordered clients constraint symmetric lines", name)))
-            continue;
+    for (const struct option_spec *s = fields; s->name; s++)
+        if (!s->internal && (w->own || !text_lists(OWN_FIELDS, s->name))) known[count++] = s->name;
+    for (size_t i = 0; i < count; i++) buffer_printf(&all, "%s, ", known[i]);
+    for (const struct option_spec *s = w->protocol->options.specs; s && s->name; s++)
+        if (text_lists(taken, s->name) && count < sizeof known / sizeof *known) known[count++] = s->name;
+    const char *hint = option_find(&w->protocol->options, name) ? "" : option_hint(name, known, count, "");
+    if (*hint)
+        error_set(w->e, QRT_EOPTION, "an exploration has no option '%.60s'%s", name, hint);
+    else
+        error_set(
+            w->e, QRT_EOPTION,
+            "an exploration has no option '%.60s': it tries every order, without clocks, networks and threads; it "
+            "takes %sand of %s's options: %s",
+            name, buffer_text(&all), w->protocol->name, *taken ? taken : "none");
+    buffer_free(&all);
+    return QRT_EOPTION;
+}
+
+/* A search takes only the protocol's options that decide an outcome: the rest is about time, disks and sockets, or
+ * prefers one order among many. */
+static qrt_status read_options(struct wanted *w, json_t *given) {
+    struct option_list list = {0};
+    const char *name;
+    json_t *value;
+    json_object_foreach(given, name, value) {
         if (refuse_known(w, name)) return w->e->status;
-        if (!text_lists(taken, name) || count == OPTIONS_MAX)
-            return error_set(
-                w->e, QRT_EOPTION,
-                "an exploration has no option '%.60s': it tries every order, without clocks, networks and "
-                "threads; it takes protocol, nodes, proposals, anywhere, crashes, disk_loss, timeouts, duplicates, "
-                "links, capacity, depth, rounds, early_timeouts, bug, "
-                "eventually, fixed_coins, symmetry, partial_order, memory, seconds, jobs, and "
-                "of %s's options: %s",
-                name, w->protocol->name, *taken ? taken : "none");
-        if (!json_is_string(value) && !json_is_integer(value) && !json_is_boolean(value))
-            return error_set(w->e, QRT_ETYPE, "%s of an exploration must be a whole number, a text, true or false",
-                             name);
-        text_format(texts[count], sizeof texts[count], "%lld", (long long)json_integer_value(value));
-        if (json_is_boolean(value))
-            text_format(texts[count], sizeof texts[count], json_is_true(value) ? "true" : "false");
-        given[count] = (qrt_option){name, json_is_string(value) ? json_string_value(value) : texts[count]};
-        count++;
+        if (!text_lists(w->protocol->untimed->options, name)) return refuse_option(w, name);
     }
-    qrt_status s = option_read(&w->protocol->options, w->options, given, count, w->e);
-    if (s || !w->protocol->fits) return s;
-    return w->protocol->fits(w->options, (uint16_t)w->nodes, w->e);
+    drop_nulls(given);
+    for (const qrt_option *o = w->protocol->untimed->fixed; o && o->name; o++)
+        option_list_add(&list, o->name, o->value);
+    w->options = mem_zero(1, w->protocol->options_size);
+    qrt_status s = read_option_list(&(struct reading){w->e, exploration_table.section}, given, &list);
+    if (!s) s = option_read(&w->protocol->options, w->options, list.all, list.count, w->e);
+    option_list_free(&list);
+    return s || !w->protocol->fits ? s : w->protocol->fits(w->options, (uint16_t)w->nodes, w->e);
 }
 
 qrt_status wanted_read(struct wanted *w, struct bytes text) {
-    json_error_t wrong;
-    w->root = text_to_json(text.data, text.size, JSON_REJECT_DUPLICATES, &wrong);
-    if (!json_is_object(w->root)) return error_set(w->e, QRT_EPARSE, "what to explore must be a JSON object");
-    qrt_status s = read_protocol(w);
-    if (s || (s = read_proposals(w)) || (s = read_bounds(w))) return s;
-    if ((s = read_reduction(w, "symmetry", &w->bounds.symmetry))) return s;
-    if ((s = read_reduction(w, "partial_order", &w->bounds.partial_order))) return s;
-    if ((s = eventually_read(w)) || (s = read_timeouts(w))) return s;
-    if ((s = read_anywhere(w)) || (s = read_faults(w)) || (s = read_links(w))) return s;
-    w->options = mem_zero(1, w->protocol->options_size);
-    if ((s = read_options(w))) return s;
-    if (!w->own || (s = register_read(w)) || (s = constraint_read(w)) || (s = symmetric_read(w))) return s;
-    return own_fits(w);
+    if (!(w->root = option_parse_json(&exploration_table, text, w->e))) return QRT_EPARSE;
+    json_t *options = json_object();
+    split_options(w, options);
+    bool wrong = option_read_json(&exploration_table, w, w->root, w->e) || read_protocol(w) || read_options(w, options);
+    json_decref(options);
+    if (wrong || read_bounds(w) || eventually_read(w) || read_timeouts(w) || read_anywhere(w) || read_faults(w) ||
+        read_links(w))
+        return w->e->status;
+    if (!w->own) return QRT_OK;
+    return register_read(w) || constraint_read(w) || symmetric_read(w) ? w->e->status : own_fits(w);
 }
 
 void wanted_free(struct wanted *w) {

@@ -29,6 +29,8 @@ struct wanted {
     uint16_t members[EXPLORE_NODES_MAX];
 };
 
+extern const struct option_table exploration_table;
+
 /* Reads the JSON of qrt_explore. Errors go to w->e. Afterwards, in any case: wanted_free. */
 qrt_status wanted_read(struct wanted *w, struct bytes text);
 void wanted_free(struct wanted *w);

@@ -9,127 +9,16 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "base/option.h"
-#include "base/real.h"
 #include "base/slots.h"
 #include "base/text.h"
 #include "base/unicode.h"
-#include "fault/time.h"
 
 #define SHAPE_MIN 0.1 /* of Weibull: below this, its mean explodes */
 #define SHAPE_MAX 1000
 #define DEVIATION_MAX 10                    /* of the logarithm of a lognormal: above this, its mean explodes */
 #define DECIMAL_EXACT_NS ((int64_t)1 << 50) /* below, seconds with nine decimals in a double round back exactly */
 
-qrt_status refuse(const struct reading *r, qrt_status status, const char *format, ...) {
-    char text[ERROR_TEXT_MAX];
-    va_list args;
-    va_start(args, format);
-    text_print(text, sizeof text, format, args);
-    va_end(args);
-    if (r->number) return error_set(r->e, status, "directive %zu: %s", r->number, text);
-    return error_set(r->e, status, "%s: %s", r->subject ? r->subject : "directive", text);
-}
-
-/* The value as the user wrote it, for a message; cut to a readable length. */
-static const char *value_text(const json_t *value, char out[64]) {
-    char *text = text_of_json(value, JSON_ENCODE_ANY | JSON_COMPACT | JSON_ENSURE_ASCII | JSON_REAL_PRECISION(10));
-    snprintf(out, 64, "%.60s", text ? text : "?");
-    free(text);
-    return out;
-}
-
-/* A user's word for a message, cut where a character ends. */
-const char *word_text(const char *word, char out[64]) {
-    text_format(out, 61, "%s", word);
-    unicode_trim(out);
-    return out;
-}
-
-qrt_status refuse_value(const struct reading *r, qrt_status status, const char *name, const char *wanted,
-                        const json_t *value) {
-    char text[64];
-    return refuse(r, status, "'%s' must be %s, not %s", name, wanted, value_text(value, text));
-}
-
-qrt_status refuse_word(const struct reading *r, const char *what, const char *word, const char *const *known,
-                       size_t count) {
-    const char *nearest = option_nearest(word, known, count);
-    char cut[64], list[320] = "";
-    word_text(word, cut);
-    if (nearest) return refuse(r, QRT_ENOTFOUND, "%s '%s' is not known; did you mean '%s'?", what, cut, nearest);
-    for (size_t i = 0, used = 0; i < count && used < sizeof list; i++)
-        used += (size_t)snprintf(list + used, sizeof list - used, "%s%s", i ? ", " : "", known[i]);
-    return refuse(r, QRT_ENOTFOUND, "%s '%s' is not known; there are: %s", what, cut, list);
-}
-
-/* Readers of values. */
-
-static bool text_whole_ns(const char *text, int64_t *ns) {
-    char *end;
-    long long v = strtoll(text, &end, 10);
-    if (end == text || strcmp(end, "ns") != 0) return false;
-    *ns = v;
-    return true;
-}
-
-bool fault_time(const json_t *value, int64_t *ns) {
-    struct error e;
-    if (json_is_integer(value)) {
-        json_int_t s = json_integer_value(value);
-        *ns = s > FAULT_TIME_MAX_NS / 1000000000    ? INT64_MAX
-              : s < -FAULT_TIME_MAX_NS / 1000000000 ? INT64_MIN
-                                                    : (int64_t)s * 1000000000;
-        return true;
-    }
-    if (json_is_real(value)) return *ns = real_to_ns(json_real_value(value)), true;
-    const char *text = json_string_value(value);
-    return text && (text_whole_ns(text, ns) || !option_parse_duration(text, ns, &e));
-}
-
-qrt_status read_time(const struct reading *r, const char *name, const json_t *value, int64_t low, int64_t high,
-                     int64_t *ns) {
-    if (r->unit && json_is_number(value))
-        *ns = real_to_ns(json_number_value(value) * ((double)r->unit / 1e9));
-    else if (!fault_time(value, ns))
-        return refuse_value(r, QRT_ETYPE, name, "seconds, or text with a unit (\"150ms\")", value);
-    if (*ns >= low && *ns <= high) return QRT_OK;
-    char wanted[96];
-    text_format(wanted, sizeof wanted, "between %.10g and %.10g seconds", (double)low / 1e9, (double)high / 1e9);
-    return refuse_value(r, QRT_ERANGE, name, wanted, value);
-}
-
-qrt_status read_real(const struct reading *r, const char *name, const json_t *value, double low, double high,
-                     double *out) {
-    char wanted[96];
-    text_format(wanted, sizeof wanted, "a number between %.10g and %.10g", low, high);
-    if (!json_is_number(value)) return refuse_value(r, QRT_ETYPE, name, wanted, value);
-    *out = json_number_value(value);
-    return *out >= low && *out <= high ? QRT_OK : refuse_value(r, QRT_ERANGE, name, wanted, value);
-}
-
-/* 1e6 is a whole number, too, which languages and files may keep as a fraction. */
-static bool whole_of(const json_t *value, int64_t *out) {
-    double number = json_number_value(value);
-    if (json_is_integer(value)) return *out = json_integer_value(value), true;
-    if (!json_is_real(value) || number < -1e15 || number > 1e15) return false;
-    *out = (int64_t)number;
-    return (double)*out >= number && (double)*out <= number;
-}
-
-qrt_status read_integer(const struct reading *r, const char *name, const json_t *value, int64_t low, int64_t high,
-                        int64_t *out) {
-    char wanted[96];
-    snprintf(wanted, sizeof wanted, "a whole number between %lld and %lld", (long long)low, (long long)high);
-    if (!whole_of(value, out)) return refuse_value(r, QRT_ETYPE, name, wanted, value);
-    return *out >= low && *out <= high ? QRT_OK : refuse_value(r, QRT_ERANGE, name, wanted, value);
-}
-
-static qrt_status read_bool(const struct reading *r, const char *name, const json_t *value, bool *out) {
-    if (!json_is_boolean(value)) return refuse_value(r, QRT_ETYPE, name, "true or false", value);
-    *out = json_is_true(value);
-    return QRT_OK;
-}
+/* Reading. */
 
 int64_t node_name_number(const char *text) {
     size_t digits = text && text_lower(*text) == 'n' ? strspn(text + 1, "0123456789") : 0;
@@ -149,9 +38,10 @@ qrt_status read_node_number(const struct reading *r, const char *name, const jso
 }
 
 static qrt_status read_id(const struct reading *r, const char *name, const json_t *value, uint16_t *out) {
+    const struct plan_nodes *n = r->context;
     int64_t id = 0;
-    qrt_status status = read_node_number(r, name, value, r->names ? r->names->last : r->nodes, &id);
-    if (!status) *out = r->names ? r->names->place(r->names->context, (uint16_t)id) : (uint16_t)id;
+    qrt_status status = read_node_number(r, name, value, n->names ? n->names->last : n->count, &id);
+    if (!status) *out = n->names ? n->names->place(n->names->context, (uint16_t)id) : (uint16_t)id;
     return status || *out ? status : refuse_value(r, QRT_ERANGE, name, "an existing node", value);
 }
 

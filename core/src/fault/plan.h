@@ -187,6 +187,8 @@ void plan_absolute(struct plan *p);                 /* turns every FAULT_AFTER i
 /* Errors name line and column, or the directive and field, and the nearest known word. nodes 0: not known
  * yet. On an error the plan is empty. A directive alone needs no time: it means now. */
 qrt_status plan_parse(struct plan *p, struct bytes json, uint16_t nodes, struct error *e);
+struct json_t;
+qrt_status plan_read(struct plan *p, const struct json_t *json, uint16_t nodes, struct error *e);
 qrt_status directive_parse(struct directive *d, struct bytes json, uint16_t nodes, struct error *e);
 /* The same for clusters whose node ids, up to `last`, may differ from their places. `place` returns an id's place, or 0
  * if it has no place. */
@@ -241,3 +243,5 @@ struct plan_profile {
 /* The last directives of a drawn plan are a heal, a resume of all and a restart of all at end_ns, whatever
  * the mask. */
 void plan_draw(struct plan *p, const struct plan_profile *profile, struct random *random);
+
+extern const struct option_table plan_table, random_plan_table; /* the fields of their JSON */

@@ -4,7 +4,6 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "base/option.h"
 #include "base/order.h"
 #include "base/text.h"
 #include "fault/aim.h"
@@ -211,14 +210,11 @@ static qrt_status refuse_null_node(const struct reading *r, const struct verb *v
 
 /* A null field counts as not given. But a null node, such as the leader while there is no leader, is an error: it must
  * not turn into a default. */
-static qrt_status drop_nulls(const struct reading *r, json_t *object, const struct verb *verb) {
+static qrt_status check_nulls(const struct reading *r, json_t *object, const struct verb *verb) {
     for (const struct takes *t = verb->takes; t < verb->takes + VERB_TAKES_MAX && t->field; t++)
         if (!t->by_name && !strcmp(t->field->name, "node") && json_is_null(json_object_get(object, "node")))
             return refuse_null_node(r, verb);
-    const char *name;
-    json_t *value;
-    void *next;
-    json_object_foreach_safe(object, next, name, value) if (json_is_null(value)) json_object_del(object, name);
+    drop_nulls(object);
     return QRT_OK;
 }
 
@@ -278,7 +274,7 @@ static qrt_status directive_read(const struct reading *r, json_t *object, bool n
     qrt_status status = read_verb(r, object, &verb);
     if (!status) status = name_given(r, object, verb);
     if (!status) status = check_names(r, object, verb);
-    if (!status) status = drop_nulls(r, object, verb);
+    if (!status) status = check_nulls(r, object, verb);
     if (!status) status = check_given(r, object, verb);
     if (status) return status;
     d->verb = verb->code;
@@ -301,7 +297,8 @@ static json_t *several_nodes(const struct reading *r, json_t *object) {
     if (!first || strcmp(first->name, "node") || first->type == FIELD_NODES) return NULL;
     json_t *nodes = json_array_get(json_object_get(object, "given"), 0);
     if (!nodes) nodes = json_object_get(object, "node");
-    return json_array_size(nodes) && json_array_size(nodes) <= r->nodes ? nodes : NULL;
+    const struct plan_nodes *all = r->context;
+    return json_array_size(nodes) && json_array_size(nodes) <= all->count ? nodes : NULL;
 }
 
 /* Adds the directive, or one for each node of its list. These begin together, and the first one has the given id. */
@@ -325,11 +322,16 @@ static qrt_status add_directives(const struct reading *r, json_t *object, bool n
 
 /* Reading a plan. */
 
-static json_t *json_read(struct bytes json, struct error *e) {
-    json_error_t error;
-    json_t *root = text_to_json(json.data, json.size, JSON_REJECT_DUPLICATES, &error);
-    if (!root) error_set(e, QRT_EPARSE, "a plan is JSON; line %d, column %d: %s", error.line, error.column, error.text);
-    return root;
+/* clang-format off */
+static const struct option_spec fields[] = {
+    {"directives", OPTION_LIST, .required = true, .help = "a plan is {\"directives\": [...]}, a list of objects"},
+    {0},
+};
+/* clang-format on */
+const struct option_table plan_table = {"plan", fields};
+
+static struct plan_nodes nodes_of(uint16_t count, const struct plan_names *names) {
+    return (struct plan_nodes){count && count < SIM_NODES_MAX ? count : SIM_NODES_MAX, names};
 }
 
 /* Two directives of one id would share their random choices. */
@@ -344,32 +346,16 @@ static qrt_status check_ids(const struct plan *p, struct error *e) {
     return status;
 }
 
-/* Finds a plan's list of directives. The list may also be given without the enclosing object. */
-static qrt_status plan_list(json_t *root, json_t **list, struct error *e) {
-    *list = json_is_object(root) ? json_object_get(root, "directives") : root;
-    const char *name;
-    json_t *value;
-    static const char *const known[] = {"directives"};
-    if (json_is_object(root)) json_object_foreach(root, name, value) {
-            if (!strcmp(name, known[0])) continue;
-            char cut[64];
-            return error_set(e, QRT_EOPTION, "the plan has no field '%s'%s", word_text(name, cut),
-                             option_nearest(name, known, 1) ? "; did you mean 'directives'?" : "");
-        }
-    if (!json_is_array(*list)) return error_set(e, QRT_ETYPE, "a plan is {\"directives\": [...]}, a list of objects");
-    if (json_array_size(*list) > FAULT_DIRECTIVES_MAX)
-        return error_set(e, QRT_ERANGE, "a plan holds at most %d directives, not %zu", FAULT_DIRECTIVES_MAX,
-                         json_array_size(*list));
-    return QRT_OK;
-}
-
-qrt_status plan_parse_named(struct plan *p, struct bytes json, uint16_t nodes, const struct plan_names *names,
-                            struct error *e) {
+/* Takes the JSON: a plan, or its list of directives alone. NULL: it was not JSON. */
+static qrt_status read_plan(struct plan *p, json_t *root, struct plan_nodes nodes, struct error *e) {
+    struct reading r = {e, "directive", .context = &nodes};
     *p = (struct plan){0};
-    json_t *root = json_read(json, e), *list;
     if (!root) return QRT_EPARSE;
-    struct reading r = {e, 0, nodes && nodes < SIM_NODES_MAX ? nodes : SIM_NODES_MAX, names};
-    qrt_status status = plan_list(root, &list, e);
+    qrt_status status = json_is_array(root) ? QRT_OK : option_read_json(&plan_table, p, root, e);
+    json_t *list = json_is_array(root) ? root : json_object_get(root, "directives");
+    if (!status && json_array_size(list) > FAULT_DIRECTIVES_MAX)
+        status = error_set(e, QRT_ERANGE, "a plan holds at most %d directives, not %zu", FAULT_DIRECTIVES_MAX,
+                           json_array_size(list));
     for (size_t i = 0; !status && i < json_array_size(list); i++) {
         r.number = i + 1;
         status = add_directives(&r, json_array_get(list, i), false, p);
@@ -380,6 +366,15 @@ qrt_status plan_parse_named(struct plan *p, struct bytes json, uint16_t nodes, c
     return status;
 }
 
+qrt_status plan_read(struct plan *p, const json_t *json, uint16_t nodes, struct error *e) {
+    return read_plan(p, json_deep_copy(json), nodes_of(nodes, NULL), e);
+}
+
+qrt_status plan_parse_named(struct plan *p, struct bytes json, uint16_t nodes, const struct plan_names *names,
+                            struct error *e) {
+    return read_plan(p, option_parse_json(&plan_table, json, e), nodes_of(nodes, names), e);
+}
+
 qrt_status plan_parse(struct plan *p, struct bytes json, uint16_t nodes, struct error *e) {
     return plan_parse_named(p, json, nodes, NULL, e);
 }
@@ -387,9 +382,10 @@ qrt_status plan_parse(struct plan *p, struct bytes json, uint16_t nodes, struct 
 qrt_status plan_parse_one(struct plan *p, struct bytes json, uint16_t nodes, const struct plan_names *names,
                           struct error *e) {
     *p = (struct plan){0};
-    json_t *root = json_read(json, e);
+    json_t *root = option_parse_json(&plan_table, json, e);
     if (!root) return QRT_EPARSE;
-    struct reading r = {e, 0, nodes && nodes < SIM_NODES_MAX ? nodes : SIM_NODES_MAX, names};
+    struct plan_nodes all = nodes_of(nodes, names);
+    struct reading r = {e, "directive", .context = &all};
     qrt_status status = add_directives(&r, root, true, p);
     if (status) plan_free(p);
     json_decref(root);
@@ -398,9 +394,10 @@ qrt_status plan_parse_one(struct plan *p, struct bytes json, uint16_t nodes, con
 
 qrt_status directive_parse(struct directive *d, struct bytes json, uint16_t nodes, struct error *e) {
     memset(d, 0, sizeof *d);
-    json_t *root = json_read(json, e);
+    json_t *root = option_parse_json(&plan_table, json, e);
     if (!root) return QRT_EPARSE;
-    struct reading r = {e, 0, nodes && nodes < SIM_NODES_MAX ? nodes : SIM_NODES_MAX};
+    struct plan_nodes all = nodes_of(nodes, NULL);
+    struct reading r = {e, "directive", .context = &all};
     qrt_status status = directive_read(&r, root, true, d);
     json_decref(root);
     return status;

@@ -44,6 +44,7 @@ struct network {
 
 /* network_read.c. NULL: e says what is wrong with the text. */
 struct network *network_new(const char *json, struct error *e);
+extern const struct option_table network_table, burst_table; /* the fields of their JSON */
 /* network_file.c. The same description, checked, with the values of a sample in place of the name of their CSV file. */
 qrt_status network_complete(const char *json, struct buffer *out, struct error *e);
 

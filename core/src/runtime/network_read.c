@@ -2,34 +2,21 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "base/option.h"
 #include "base/text.h"
 #include "fault/fields.h"
 #include "runtime/network.h"
 
 #define HOUR_NS (INT64_C(3600) * 1000000000)
-#define COUNT(array) (sizeof(array) / sizeof *(array))
 
 struct draft {
-    struct reading r;
+    struct reading r; /* its context is the draft */
     struct network *n;
     const char *names[NETWORK_REGIONS_MAX]; /* of region i + 1 */
 };
 
-static qrt_status check_fields(const struct reading *r, json_t *object, const char *const *known, size_t count) {
-    const char *name;
-    json_t *value;
-    json_object_foreach(object, name, value) {
-        size_t i = 0;
-        while (i < count && strcmp(name, known[i])) i++;
-        if (i == count) return refuse_word(r, "the field", name, known, count);
-    }
-    return QRT_OK;
-}
-
-static qrt_status read_unit(struct reading *r, const json_t *unit) {
-    if (!json_is_string(unit) || option_times(&(double){1}, 1, json_string_value(unit), &r->unit, &(struct error){0}))
-        return refuse_value(r, QRT_EINVAL, "unit", "ns, us, ms, s, min or h", unit);
+static qrt_status read_unit(const struct reading *r, const char *name, json_t *unit, void *ns) {
+    if (option_times(&(double){1}, 1, json_string_value(unit), ns, NULL))
+        return refuse_value(r, QRT_EINVAL, name, "ns, us, ms, s, min or h", unit);
     return QRT_OK;
 }
 
@@ -58,16 +45,16 @@ static qrt_status read_region(struct draft *d, const char *name, const json_t *n
     return QRT_OK;
 }
 
-static qrt_status read_regions(struct draft *d, json_t *regions) {
+static qrt_status read_regions(const struct reading *r, const char *field, json_t *regions, void *draft) {
+    struct draft *d = draft;
     const char *name;
     json_t *nodes;
     if (!json_object_size(regions))
-        return refuse_value(&d->r, QRT_ETYPE, "regions", "names with their nodes, such as {\"tokyo\": [1, 2]}",
-                            regions);
+        return refuse_value(r, QRT_ETYPE, field, "names with their nodes, such as {\"tokyo\": [1, 2]}", regions);
     if (json_object_size(regions) > NETWORK_REGIONS_MAX)
-        return refuse(&d->r, QRT_ERANGE, "there are at most %d regions, not %zu", NETWORK_REGIONS_MAX,
+        return refuse(r, QRT_ERANGE, "there are at most %d regions, not %zu", NETWORK_REGIONS_MAX,
                       json_object_size(regions));
-    json_object_foreach(regions, name, nodes) if (read_region(d, name, nodes)) return d->r.e->status;
+    json_object_foreach(regions, name, nodes) if (read_region(d, name, nodes)) return r->e->status;
     return QRT_OK;
 }
 
@@ -79,6 +66,7 @@ static qrt_status read_row(struct draft *d, const char *from, json_t *row) {
     if (!json_is_object(row))
         return refuse_value(&d->r, QRT_ETYPE, from, "regions with their round trips, such as {\"tokyo\": \"160ms\"}",
                             row);
+    drop_nulls(row);
     json_object_foreach(row, to, time) {
         char what[160];
         int64_t ns = 0;
@@ -90,13 +78,11 @@ static qrt_status read_row(struct draft *d, const char *from, json_t *row) {
     return QRT_OK;
 }
 
-static qrt_status read_round_trips(struct draft *d, json_t *rows) {
+static qrt_status read_round_trips(const struct reading *r, const char *field, json_t *rows, void *draft) {
     const char *from;
     json_t *row;
-    if (!json_is_object(rows))
-        return refuse_value(&d->r, QRT_ETYPE, "round_trips",
-                            "rows by region, such as {\"oregon\": {\"tokyo\": \"95ms\"}}", rows);
-    json_object_foreach(rows, from, row) if (read_row(d, from, row)) return d->r.e->status;
+    (void)field;
+    json_object_foreach(rows, from, row) if (read_row(draft, from, row)) return r->e->status;
     return QRT_OK;
 }
 
@@ -115,14 +101,15 @@ static qrt_status mirror_round_trips(const struct draft *d) {
     return QRT_OK;
 }
 
-static qrt_status read_clients(const struct draft *d, const json_t *given) {
+static qrt_status read_clients(const struct reading *r, const char *field, json_t *given, void *draft) {
+    struct draft *d = draft;
     size_t count = json_is_array(given) ? json_array_size(given) : 1;
     if (count < 1 || count > NETWORK_REGIONS_MAX)
-        return refuse(&d->r, QRT_ERANGE, "'clients' lists 1 to %d regions, not %zu", NETWORK_REGIONS_MAX, count);
+        return refuse(r, QRT_ERANGE, "'clients' lists 1 to %d regions, not %zu", NETWORK_REGIONS_MAX, count);
     for (size_t i = 0; i < count; i++) {
         const char *name = json_string_value(json_is_array(given) ? json_array_get(given, i) : given);
-        if (!name) return refuse_value(&d->r, QRT_ETYPE, "clients", "the name of a region, or a list of names", given);
-        if (region_named(d, name, &d->n->clients[d->n->client_count++])) return d->r.e->status;
+        if (!name) return refuse_value(r, QRT_ETYPE, field, "the name of a region, or a list of names", given);
+        if (region_named(d, name, &d->n->clients[d->n->client_count++])) return r->e->status;
     }
     return QRT_OK;
 }
@@ -146,17 +133,18 @@ static qrt_status read_sample(const struct draft *d, const json_t *sample) {
 }
 
 /* A plain time is the maximum of a uniform jitter, as in the option `jitter`. */
-static qrt_status read_jitter(const struct draft *d, const json_t *given) {
+static qrt_status read_jitter(const struct reading *r, const char *field, json_t *given, void *draft) {
+    struct draft *d = draft;
     const json_t *sample = json_object_get(given, "sample");
     if (json_object_get(given, "csv"))
-        return refuse(&d->r, QRT_EINVAL,
+        return refuse(r, QRT_EINVAL,
                       "a cluster reads no CSV file: pass the network through q.Topology, q.topology or qrt_topology");
     if (json_is_array(given)) return read_sample(d, given);
     if (json_is_object(given) && !json_object_size(given)) return read_sample(d, given);
     if (sample && json_object_size(given) == 1) return read_sample(d, sample);
-    if (json_is_object(given)) return read_distribution(&d->r, "jitter", given, 0, HOUR_NS, &d->n->jitter);
+    if (json_is_object(given)) return read_distribution(r, field, given, 0, HOUR_NS, &d->n->jitter);
     d->n->jitter.kind = DIST_UNIFORM;
-    return read_time(&d->r, "jitter", given, 0, HOUR_NS, &d->n->jitter.b);
+    return read_time(r, field, given, 0, HOUR_NS, &d->n->jitter.b);
 }
 
 static qrt_status read_end(const struct draft *d, const json_t *given, struct burst_end *end) {
@@ -172,65 +160,63 @@ static qrt_status read_end(const struct draft *d, const json_t *given, struct bu
     return status;
 }
 
-static qrt_status read_burst(const struct draft *d, json_t *given, struct burst *b) {
-    static const char *const known[] = {"link", "every", "lasts", "probability"};
-    const struct reading *r = &d->r;
-    const json_t *link = json_object_get(given, "link"), *probability = json_object_get(given, "probability");
-    const json_t *every = json_object_get(given, "every"), *lasts = json_object_get(given, "lasts");
-    if (check_fields(r, given, known, COUNT(known))) return r->e->status;
-    if (!every || !lasts)
-        return refuse_value(r, QRT_ETYPE, "bursts", "a list such as [{\"every\": \"10s\", \"lasts\": \"200ms\"}]",
-                            given);
-    if (read_time(r, "every", every, FAULT_PERIOD_MIN_NS, FAULT_TIME_MAX_NS, &b->every) ||
-        read_time(r, "lasts", lasts, FAULT_PERIOD_MIN_NS, HOUR_NS, &b->lasts))
+static qrt_status read_link(const struct reading *r, const char *name, json_t *link, void *place) {
+    struct burst_end *ends = place;
+    if (read_pair(r, name, link, "a list of two regions or nodes") ||
+        read_end(r->context, json_array_get(link, 0), ends))
         return r->e->status;
-    b->probability = 1;
-    if (probability && read_real(r, "probability", probability, 0, 1, &b->probability)) return r->e->status;
-    if (!link) return QRT_OK;
-    if (read_pair(r, "link", link, "a list of two regions or nodes") ||
-        read_end(d, json_array_get(link, 0), &b->ends[0]))
-        return r->e->status;
-    return read_end(d, json_array_get(link, 1), &b->ends[1]);
+    return read_end(r->context, json_array_get(link, 1), ends + 1);
 }
 
-static qrt_status read_bursts(const struct draft *d, json_t *given) {
+#define BURST(member) OPTION_MEMBER(struct burst, member)
+/* clang-format off */
+static const struct option_spec burst_fields[] = {
+    {"link", OPTION_LIST, BURST(ends), .read = read_link, .help = "two regions or nodes (default: every link)"},
+    {"every", OPTION_DURATION, BURST(every), FAULT_PERIOD_MIN_NS / 1e9, FAULT_TIME_MAX_NS / 1e9, .required = true, .help = "the mean time between bursts"},
+    {"lasts", OPTION_DURATION, BURST(lasts), FAULT_PERIOD_MIN_NS / 1e9, HOUR_NS / 1e9, .required = true, .help = "the mean length of a burst"},
+    {"probability", OPTION_REAL, BURST(probability), 0, 1, "1", NULL, "of each message's loss in a burst"},
+    {0},
+};
+/* clang-format on */
+const struct option_table burst_table = {"burst", burst_fields};
+
+static qrt_status read_bursts(const struct reading *r, const char *field, json_t *given, void *draft) {
+    struct network *n = ((struct draft *)draft)->n;
     size_t count = json_is_array(given) ? json_array_size(given) : 1;
     if (count > NETWORK_BURSTS_MAX)
-        return refuse(&d->r, QRT_ERANGE, "'bursts' has at most %d entries, not %zu", NETWORK_BURSTS_MAX, count);
-    for (size_t i = 0; i < count; i++)
-        if (read_burst(d, json_is_array(given) ? json_array_get(given, i) : given, &d->n->bursts[d->n->burst_count++]))
-            return d->r.e->status;
+        return refuse(r, QRT_ERANGE, "'%s' has at most %d entries, not %zu", field, NETWORK_BURSTS_MAX, count);
+    for (size_t i = 0; i < count; i++) {
+        json_t *one = json_is_array(given) ? json_array_get(given, i) : given;
+        if (!json_is_object(one))
+            return refuse_value(r, QRT_ETYPE, field, "a list such as [{\"every\": \"10s\", \"lasts\": \"200ms\"}]",
+                                one);
+        if (option_read_nested(r, &burst_table, &n->bursts[n->burst_count++], one)) return r->e->status;
+    }
     return QRT_OK;
 }
 
-static qrt_status read_all(struct draft *d, json_t *root) {
-    static const char *const known[] = {"name", "unit", "regions", "round_trips", "clients", "jitter", "bursts"};
-    json_t *field;
-    if (!json_is_object(root)) return refuse_value(&d->r, QRT_ETYPE, "network", "an object with named fields", root);
-    qrt_status s = check_fields(&d->r, root, known, COUNT(known));
-    if (!s && (field = json_object_get(root, "name")) && !json_is_string(field))
-        s = refuse_value(&d->r, QRT_ETYPE, "name", "text", field);
-    if (!s && (field = json_object_get(root, "unit"))) s = read_unit(&d->r, field);
-    if (!s && (field = json_object_get(root, "regions"))) s = read_regions(d, field);
-    if (!s && (field = json_object_get(root, "round_trips"))) s = read_round_trips(d, field);
-    if (!s) s = mirror_round_trips(d);
-    if (!s && (field = json_object_get(root, "clients"))) s = read_clients(d, field);
-    if (!s && (field = json_object_get(root, "jitter"))) s = read_jitter(d, field);
-    if (!s && (field = json_object_get(root, "bursts"))) s = read_bursts(d, field);
-    return s;
-}
+/* clang-format off */
+static const struct option_spec fields[] = {
+    {"name", OPTION_DOCUMENT, .help = "what tables call this network"},
+    {"unit", OPTION_DOCUMENT, OPTION_MEMBER(struct draft, r.unit), .read = read_unit, .help = "of times without a unit (default: s)"},
+    {"regions", OPTION_OBJECT, .read = read_regions, .help = "the nodes of each region"},
+    {"round_trips", OPTION_OBJECT, .read = read_round_trips, .help = "for each region, its round trips to the others"},
+    {"clients", OPTION_ANY, .read = read_clients, .help = "the region of the clients, or a list of regions"},
+    {"jitter", OPTION_ANY, .read = read_jitter, .help = "a time, a distribution, or measured times"},
+    {"bursts", OPTION_ANY, .read = read_bursts, .help = "times in which a link loses messages"},
+    {0},
+};
+/* clang-format on */
+const struct option_table network_table = {"network", fields};
 
 struct network *network_new(const char *json, struct error *e) {
-    json_error_t why;
-    json_t *root = text_to_json(json, strlen(json), JSON_REJECT_DUPLICATES | JSON_DECODE_ANY, &why);
-    if (!root) {
-        error_set(e, QRT_EPARSE, "network: this is not JSON: %s, line %d, column %d", why.text, why.line, why.column);
-        return NULL;
-    }
-    struct draft d = {.r = {.e = e, .subject = "network"}, .n = mem_zero(1, sizeof *d.n)};
+    json_t *root = option_parse_json(&network_table, bytes_text(json), e);
+    if (!root) return NULL;
+    struct draft d = {.r = {e, network_table.section, .context = &d}, .n = mem_zero(1, sizeof *d.n)};
     d.n->references = 1;
     d.n->text = mem_copy(json, strlen(json) + 1);
-    qrt_status status = read_all(&d, root);
+    qrt_status status = option_read_nested(&d.r, &network_table, &d, root);
+    if (!status) status = mirror_round_trips(&d);
     json_decref(root);
     if (!status) return d.n;
     network_unref(d.n);

@@ -304,8 +304,10 @@ def own_runs(
     return OwnRuns(None if protocol is None or isinstance(protocol, str) else protocol, properties, machine)
 
 
-def campaign_spec(protocol: str, seeds: int | range, fields: Mapping[str, Any]) -> dict[str, Any]:
+def campaign_spec(protocol: str, seeds: int | range | None, fields: Mapping[str, Any]) -> dict[str, Any]:
     """Builds the campaign's specification for the core. Fields that are None are left out."""
+    if seeds is None:
+        seeds = 1000
     if isinstance(seeds, range):
         if seeds.step != 1 or not seeds:
             raise ArgumentError(f"seeds must be a count or a range of step 1 that is not empty, not {seeds}")

@@ -43,27 +43,8 @@ def campaign_arguments(sub: Parser) -> None:
         default=[],
         help="of that file (or FILE.py:FUNCTION): judges each run too; repeatable",
     )
-    sub.add_argument("--nodes", metavar="N", type=int, help="members (default: drawn from 3 to 7)")
-    sub.add_argument("--seeds", metavar="K", type=int, default=1000, help="how many seeds (default: 1000)")
-    sub.add_argument("--first", metavar="S", type=int, default=1, help="the first seed (default: 1)")
-    sub.add_argument("--bug", metavar="B", help="switch on a published bug; see `quorate bugs`")
+    flags.add_fields(sub, "campaign", seeds=1000)
     sub.add_argument("--plan", metavar="FILE", help="a plan of faults (JSON) instead of drawn ones")
-    sub.add_argument("--jobs", metavar="J", type=int, help="cores (default: all; one for your own code)")
-    sub.add_argument(
-        "--events", metavar="E", type=int, help="least number of events for each seed (default: 10000)"
-    )
-    sub.add_argument("--outside", action="store_true", help="draw faults beyond the protocol's fault model")
-    sub.add_argument(
-        "--changes", action="store_true", help="also draw membership changes, leases and all read modes"
-    )
-    sub.add_argument(
-        "--damage", action="store_true", help="also draw damaged disks, if the protocol tolerates a lost disk"
-    )
-    sub.add_argument(
-        "--aim",
-        action=argparse.BooleanOptionalAction,
-        help="all seeds aim their faults at what nodes do, or none (default: some)",
-    )
     sub.add_argument("--transactions", metavar="KIND", help="with shards: bank, list-append or none")
     sub.add_argument("--save", metavar="DIR", default=".", help="folder for failing runs (default: here)")
     add_option(
@@ -75,9 +56,7 @@ def campaign(arguments: argparse.Namespace) -> int:
     """Runs the seeds, writes failing ones to files, and says how to replay each. After Ctrl-C it shows the
     results so far."""
     plan = Plan.load(arguments.plan) if arguments.plan else None
-    fields = {name: getattr(arguments, name) for name in ("first", "nodes", "bug", "jobs", "events", "save")}
-    fields.update(plan=plan, outside=arguments.outside or None, damage=arguments.damage or None)
-    fields.update(changes=arguments.changes or None, aim=arguments.aim)
+    fields = {**flags.fields(arguments, "campaign"), "plan": plan, "save": arguments.save}
     fields["options"] = option_values(arguments.option) or None
     fields["workload"] = arguments.transactions and {"transactions": arguments.transactions}
     own = None
@@ -130,77 +109,24 @@ def _campaign_data(result: campaigns.CampaignResult) -> dict[str, Any]:
 def explore_arguments(sub: Parser) -> None:
     sub.add_argument("protocol", metavar="P", help="one from docs/guides/explore.md, or FILE.py[:CLASS]")
     sub.add_argument("proposals", metavar="VALUE", nargs="*", help="what is proposed; raft needs none")
-    sub.add_argument("--nodes", metavar="N", type=int, default=3, help="members (default: 3)")
-    sub.add_argument("--crashes", metavar="K", type=int, default=0, help="at most (default: 0)")
-    sub.add_argument("--timeouts", metavar="K", type=int, default=0, help="at most (default: 0)")
-    sub.add_argument("--duplicates", metavar="K", type=int, help="at most (default: no limit)")
-    sub.add_argument(
-        "--anywhere",
-        action=argparse.BooleanOptionalAction,
-        help="any node may get any proposal (default: only for raft and your class)",
-    )
-    sub.add_argument("--links", metavar="KIND", help="fifo, reliable, reliable,fifo or any")
-    sub.add_argument("--capacity", metavar="K", type=int, help="cut runs off at more messages on a FIFO link")
-    sub.add_argument("--depth", metavar="K", type=int, help="cut runs off after that many steps")
+    flags.add_fields(sub, "exploration")
     sub.add_argument("--constraint", metavar="F", help="cut runs off where [FILE.py:]FUNCTION is false")
     sub.add_argument(
         "--client", metavar="OPS", action="append", help="of your register: its operations, as 'write a,read'"
     )
-    sub.add_argument("--disk-loss", action="store_true", help="one crash may wipe or damage a disk")
-    sub.add_argument("--early-timeouts", action="store_true", help="3pc: timers do not wait for messages")
-    for name in ("symmetry", "partial-order"):
-        sub.add_argument(
-            f"--no-{name}",
-            dest=name.replace("-", "_"),
-            action="store_false",
-            default=None,
-            help="without this reduction",
-        )
-    sub.add_argument("--rounds", metavar="K", type=int, help="benor: at most (default: 2)")
-    sub.add_argument("--eventually", metavar="GOAL", help="check progress instead of safety: decided")
-    sub.add_argument("--fixed-coins", action="store_true", help="with --eventually: no coin changes")
     sub.add_argument(
         "--invariant", metavar="F", action="append", default=[], help="of your class: [FILE.py:]FUNCTION"
     )
-    sub.add_argument("--ordered", action="store_true", help="of your class: try every order of its dicts")
-    sub.add_argument("--bug", metavar="B", help="switch on a published bug; see `quorate bugs`")
-    sub.add_argument("--jobs", metavar="J", type=int, help="threads (default: all cores)")
     sub.add_argument("--save", metavar="DIR", nargs="?", const=".", help="write a violating run's file there")
-    sub.add_argument(
-        "--seconds", metavar="S", type=flags.seconds, default=0, help="time budget (default: no limit)"
-    )
-    sub.add_argument(
-        "--memory", metavar="BYTES", type=int, default=1 << 30, help="memory budget (default: 1 GiB)"
-    )
 
 
 def explore(arguments: argparse.Namespace) -> int:
     """Tries every order within the bounds."""
-    names = (
-        "proposals",
-        "nodes",
-        "crashes",
-        "timeouts",
-        "duplicates",
-        "links",
-        "capacity",
-        "depth",
-        "anywhere",
-        "ordered",
-        "disk_loss",
-        "early_timeouts",
-        "symmetry",
-        "partial_order",
-        "rounds",
-        "eventually",
-        "fixed_coins",
-        "bug",
-        "seconds",
-        "memory",
-        "jobs",
-        "save",
-    )
-    options = {name: getattr(arguments, name) for name in names}
+    options = {
+        **flags.fields(arguments, "exploration"),
+        "proposals": arguments.proposals,
+        "save": arguments.save,
+    }
     protocol = arguments.protocol
     if arguments.invariant or split_place(protocol)[0].endswith((".py", ".lua")):
         from quorate.cli.user_code import load_invariants

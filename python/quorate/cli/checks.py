@@ -143,8 +143,7 @@ def grade_arguments(sub: Parser) -> None:
     sub.add_argument("--points", metavar="PROPERTY=K", help="its value (default: 1); repeatable", **several)
     sub.add_argument("--seeds", metavar="K", type=int, help="how many seeds (default: 400)")
     sub.add_argument("--secret", metavar="TEXT", help="derive the seeds from this text, and do not show them")
-    sub.add_argument("--nodes", metavar="N", type=int, help="members (default: drawn from 3 to 7)")
-    sub.add_argument("--events", metavar="E", type=int, help="least events for each seed (default: 10000)")
+    flags.add_fields(sub, "campaign", "nodes", "events")
     sub.add_argument("--marks", metavar="FILE.csv", help="write the marks; a second run marks only changes")
     sub.add_argument("--gradescope", metavar="FILE.json", help="write the marks in Gradescope's format")
     pages = "write a page for each student (default: the folder feedback beside the marks)"

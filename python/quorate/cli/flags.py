@@ -3,7 +3,10 @@
 from __future__ import annotations
 
 import argparse
+import json
 import os
+from collections.abc import Callable
+from typing import Any
 
 from quorate.cli.command import Parser
 from quorate.errors import ArgumentError
@@ -22,6 +25,44 @@ def seconds(text: str) -> float:
         return float(text)
     except ValueError:
         return to_seconds(text)  # its error is a TypeError, which argparse reports
+
+
+def _flagged(section: str) -> list[dict[str, Any]]:
+    """The rows of one of the core's tables of arguments that have a flag."""
+    from quorate._bridge.ffi import lib, library_text
+
+    rows = json.loads(library_text(lib.qrt_arguments()))
+    return [row for row in rows if row["section"] == section and "flag" in row]
+
+
+def add_fields(sub: Parser, section: str, *only: str, **defaults: int) -> None:
+    """Adds the flags of a table of arguments, or `only` those. `defaults` replace the core's."""
+    types: dict[str, Callable[[str], object]] = {"integer": int, "real": float, "duration": seconds}
+    for row in _flagged(section):
+        name, text = row["name"], row["help"]
+        flag, shown = name.replace("_", "-"), defaults.get(name, row["default"])
+        if only and name not in only:
+            continue
+        if row["type"] != "bool":
+            text += f" (default: {shown})" if shown and "(default" not in text else ""
+            kind = types.get(row["type"], str)
+            sub.add_argument(
+                f"--{flag}", metavar=row["flag"], type=kind, default=defaults.get(name), help=text
+            )
+        elif shown == "true":
+            sub.add_argument(
+                f"--no-{flag}", dest=name, action="store_false", default=None, help=f"do not {text}"
+            )
+        elif shown == "false":
+            sub.add_argument(f"--{flag}", action="store_true", default=None, help=text)
+        else:
+            sub.add_argument(f"--{flag}", action=argparse.BooleanOptionalAction, help=text)
+
+
+def fields(arguments: argparse.Namespace, section: str) -> dict[str, Any]:
+    """The values of the flags of `add_fields`, without those that were not given."""
+    given = {row["name"]: getattr(arguments, row["name"]) for row in _flagged(section)}
+    return {name: value for name, value in given.items() if value is not None}
 
 
 def add_protocol(sub: Parser, text: str) -> None:

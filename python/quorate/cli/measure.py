@@ -11,11 +11,8 @@ from typing import Any
 
 import quorate as q
 from quorate._bridge.ffi import file_text
+from quorate.cli import flags
 from quorate.cli.command import Parser
-from quorate.cli.flags import (
-    add_option,
-    option_values,
-)
 from quorate.cli.output import EXIT, show, worst
 from quorate.errors import (
     ParseError,
@@ -26,19 +23,16 @@ from quorate.errors import (
 
 def compare_arguments(sub: Parser) -> None:
     sub.add_argument("protocols", metavar="P", nargs="+", help="see `quorate protocols`")
-    sub.add_argument("--nodes", metavar="N", type=int, default=5, help="members (default: 5)")
-    sub.add_argument("--seed", metavar="S", type=int, default=1, help="of everything random (default: 1)")
-    sub.add_argument("--clients", metavar="C", type=int, default=4, help="default: 4")
-    sub.add_argument("--operations", metavar="K", type=int, default=400, help="altogether (default: 400)")
+    flags.add_fields(sub, "comparison")
     sub.add_argument("--plan", metavar="FILE", help="a plan of faults (JSON; default: none)")
-    add_option(sub, "option of every cluster; repeatable")
+    flags.add_option(sub, "option of every cluster; repeatable")
 
 
 def compare(arguments: argparse.Namespace) -> int:
     """Measures each protocol on the same seed, load and plan."""
     plan = q.Plan.load(arguments.plan) if arguments.plan else None
-    fields = {name: getattr(arguments, name) for name in ("nodes", "seed", "clients", "operations")}
-    options = {name: values[-1] for name, values in option_values(arguments.option).items()}
+    fields = flags.fields(arguments, "comparison")
+    options = {name: values[-1] for name, values in flags.option_values(arguments.option).items()}
     result = q.compare(arguments.protocols, **{"plan": plan, **fields, **options})
     show(arguments, {"protocols": result}, result)
     return EXIT[worst([report["verdict"] for report in result.values()])]
@@ -49,8 +43,7 @@ def sweep_arguments(sub: Parser) -> None:
     sub.add_argument(
         "--csv", action="store_true", help="one line for each run, instead of the table of medians"
     )
-    sub.add_argument("--jobs", metavar="J", type=int, help="threads (default: all cores)")
-    sub.add_argument("--save", metavar="ROWS", help="save finished runs to this file, and continue from it")
+    flags.add_fields(sub, "sweep")
 
 
 def sweep(arguments: argparse.Namespace) -> int:
@@ -58,8 +51,7 @@ def sweep(arguments: argparse.Namespace) -> int:
     fields = _read_toml(arguments.file)
     if isinstance(fields.get("plan"), str) and fields["plan"] != "drawn":
         fields["plan"] = q.Plan.load(Path(arguments.file).parent / fields["plan"])
-    given = {"jobs": arguments.jobs, "save": arguments.save}
-    fields.update({name: value for name, value in given.items() if value is not None})
+    fields.update(flags.fields(arguments, "sweep"))
     try:
         result = q.sweep(**fields)
     except QuorateError as error:
@@ -69,9 +61,9 @@ def sweep(arguments: argparse.Namespace) -> int:
     return 0
 
 
-def _with_line_number(path: str, error: str) -> str:
+def _with_line_number(path: str, text: str) -> str:
     """Adds a line of the file to an error message: the line of the first key that the message names."""
-    text = re.sub(r"^workload, line \d+, column \d+: ", "", error)
+    text = re.sub(r"^(workload|sweep): ", "", text)
     # After a prefix such as "delay=5ms: ".
     about = text.partition(": ")[2] if "=" in text.partition(": ")[0] else text
     for word in re.findall(r"\w+", f"{about} {text}"):

@@ -1,0 +1,19 @@
+/* The tables of all JSON arguments (base/option_json.h), for the front ends. */
+#include "campaign/arguments.h"
+#include "abi/cluster.h"
+#include "campaign/compare.h"
+#include "campaign/sweep.h"
+#include "cluster/program_command.h"
+#include "explore/wanted.h"
+#include "runtime/network.h"
+
+QRT_API const char *qrt_arguments(void) {
+    static _Thread_local struct buffer text;
+    const struct option_table tables[] = {campaign_table,      grade_table,       reach_table,       run_file_table,
+                                          sweep_table,         comparison_table,  exploration_table, workload_table,
+                                          network_table,       burst_table,       plan_table,        random_plan_table,
+                                          specification_table, fault_model_table, program_table};
+    buffer_clear(&text);
+    option_json(tables, sizeof tables / sizeof *tables, &text);
+    return buffer_text(&text);
+}
