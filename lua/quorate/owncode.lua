@@ -156,6 +156,14 @@ function owncode.recall(run, given, beside)
       for _, place in ipairs(code.properties) do
          properties[place.name] = find(place, beside)
       end
+   elseif code.properties and type(run.violated) == "table" then -- the saved properties are replaced, not missing
+      for _, place in ipairs(code.properties) do
+         for i = #run.violated, 1, -1 do
+            if run.violated[i] == place.name then
+               table.remove(run.violated, i)
+            end
+         end
+      end
    end
    return class, properties, same, machine
 end

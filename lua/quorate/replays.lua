@@ -57,8 +57,8 @@ local function repeated(given, what, own)
    if type(data) == "table" then -- else the core says what is wrong with it
       local same
       class, properties, same, machine = owncode.recall(data, own, beside)
-      if not same then
-         data.hash = "0"
+      if not same or own.properties then
+         data.hash = same and data.hash or "0"
          text = core.json_encode(data, true)
       end
    end

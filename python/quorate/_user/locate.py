@@ -25,6 +25,7 @@ from quorate._user.specification import KINDS, claims_of, specified
 from quorate.errors import ArgumentError, NotFoundError, ParseError
 
 _AS_LOADED = "__quorate_hash__"  # an attribute of a module loaded here: the hash of its file at that time
+_folders: set[str] = set()  # of the files that were loaded here
 
 # Where a class or function is: "name"; and if it is in a file, also "file", "module" and "hash" (of the
 # file).
@@ -178,7 +179,7 @@ def load_file(path: str, name: str = "") -> ModuleType:
     module = importlib.util.module_from_spec(spec)
     setattr(module, _AS_LOADED, _hash(path))
     if not name:
-        sys.path.insert(0, str(Path(path).resolve().parent))
+        _enter_folder(Path(path).resolve().parent)
     sys.modules[spec.name] = module
     try:
         spec.loader.exec_module(module)
@@ -188,6 +189,16 @@ def load_file(path: str, name: str = "") -> ModuleType:
         where = f" (line {own[-1].lineno}: {own[-1].line})" if own else ""
         raise ArgumentError(f"{path} cannot be loaded: {type(error).__name__}: {error}{where}") from error
     return module
+
+
+def _enter_folder(folder: Path) -> None:
+    """Lets a file import its neighbours, also if a file from another folder had neighbours of those names."""
+    others = _folders - {str(folder)}
+    for name in {file.stem for file in folder.glob("*.py")} & sys.modules.keys():
+        if any(is_beside(sys.modules[name], other) for other in others):
+            del sys.modules[name]
+    _folders.add(str(folder))
+    sys.path.insert(0, str(folder))
 
 
 def is_beside(module: object, folder: str) -> bool:
@@ -306,6 +317,10 @@ def recall(
     same = same and all(one is None for one in specification.values())  # `eventually` makes a run longer
     if judges is None:
         judges = [find(place, beside)[0] for place in places]
+    elif places and isinstance(run.get("violated"), list):  # the saved properties are replaced, not missing
+        saved = [place["name"].rpartition(".")[2].replace("_", "-") for place in places]
+        run["violated"] = [name for name in run["violated"] if name not in saved]
+        text = json.dumps(run)
     if not same:
         text = json.dumps({**run, "hash": "0"})
     return text, kind, judges, machine

@@ -20,6 +20,7 @@ from program_support import virtual
 from quorate._marking import hand_ins, processes
 from quorate._marking.exam import read_exam
 from quorate._marking.usage import Usage
+from quorate._user.locate import load_file
 from quorate._user.unheard import unheard
 from quorate.cli import main
 
@@ -436,3 +437,11 @@ def test_hand_ins_that_are_programs(tmp_path):
     assert marks["right"].ok and marks["right"].points == 6, str(marks["right"])
     assert marks["wrong"]["echo"].verdict == "violated" and marks["wrong"].of == 6
     assert "quorate replay wrong.run.json" in (tmp_path / "wrong.html").read_text()
+
+
+def test_two_exams_may_have_neighbours_of_one_name(tmp_path):
+    for name in ("first", "second"):
+        (tmp_path / name).mkdir()
+        (tmp_path / name / "neighbour.py").write_text(f"NAME = {name!r}")
+        (tmp_path / name / "exam.py").write_text("from neighbour import NAME")
+        assert name == load_file(str(tmp_path / name / "exam.py")).NAME

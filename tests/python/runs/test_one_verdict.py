@@ -124,6 +124,18 @@ def test_a_saved_violation_that_nothing_judges_is_unknown():
         assert (c.check().verdict, c.check()["never"].verdict) == ("unknown", "unknown")
 
 
+def test_a_lua_replay_judges_by_the_properties_that_it_is_given():
+    program = """
+        local q = require "quorate"
+        local never = { never = function() return false end }
+        local found = q.campaign { protocol = "raft", seeds = 1, events = 300, properties = never }
+        for _, properties in ipairs { never, {} } do
+           print(q.replay(found.violations[1].run, { properties = properties }):check().verdict)
+        end
+    """
+    assert run_lua(program).stdout.split() == ["violated", "ok"]
+
+
 class Moody(Counter):
     """Its messages depend on how many nodes this process has started."""
 
