@@ -33,6 +33,7 @@ BUILD ?= build
 BIN := $(VENV)/bin
 DEV := $(BUILD)/dev
 STAMPS := $(BUILD)/stamps
+configured := $(STAMPS)/configured-$(WERROR)
 # From PyPI: the extension needs a newer CMake than Debian 12 has.
 CMAKE ?= $(BIN)/cmake
 CTEST ?= $(BIN)/ctest
@@ -45,7 +46,10 @@ unexport PYTHONDONTWRITEBYTECODE
 .PHONY: demo build quick test test-long test-c test-python test-lua play site lessons bench hostile lint format sanitize \
   tsan fuzz wheel wheels test-wine test-source rock clean system python libraries c browser-tools
 
-build: c $(STAMPS)/test-tools
+# pip uses one processor at most, so it works beside the compiler.
+build: $(configured)
+	@$(MAKE) --no-print-directory -s $(STAMPS)/test-tools & tools=$$!; \
+	$(MAKE) --no-print-directory c || { wait; exit 1; }; wait $$tools
 
 demo: python
 	$(BIN)/quorate demo
@@ -90,7 +94,6 @@ $(STAMPS)/dev-tools: $(STAMPS)/test-tools
 
 # --- The core, its bindings and the C tests ---------------------------------------------------------------------
 
-configured := $(STAMPS)/configured-$(WERROR)
 $(configured): $(STAMPS)/venv Makefile
 	$(CMAKE) -S . -B $(DEV) -G Ninja -DCMAKE_BUILD_TYPE=Dev -DQUORATE_WERROR=$(WERROR) -DQUORATE_TESTS=ON \
 	  -DQUORATE_STATIC=ON -DQUORATE_LUA=ON -DQUORATE_PYTHON=ON -DPython_EXECUTABLE=$(abspath $(BIN)/python) \
@@ -152,19 +155,27 @@ site: $(STAMPS)/site-tools
 # --- Tests ----------------------------------------------------------------------------------------------------
 
 # $(call run_c,OPTIONS), $(call run_python,OPTIONS), $(call run_lua,FILES)
-run_c = $(CTEST) --test-dir $(DEV) --output-on-failure --no-tests=error -j $(WORKERS) $(1)
+run_c = $(CTEST) --test-dir $(DEV) --output-on-failure --no-tests=error $(1)
 run_python = QUORATE_BUILD=$(abspath $(DEV)) $(BIN)/python -m pytest -q --dist worksteal $(1)
 # The Lua files from the source, the module from the build, LuaUnit from Debian.
 run_lua = printf '%s\n' $(1) | LUA_PATH='lua/?.lua;lua/?/init.lua;tests/lua/?.lua;;' LUA_CPATH='$(DEV)/lua/?.so;;' \
   xargs -P $(JOBS) -I FILE bash -c 'output=$$(lua5.4 FILE 2>&1) && echo "passed: FILE" \
     || { printf "%s\nFAILED: FILE\n" "$$output"; exit 1; }'
 
-# Runs the three languages' tests, each also after another has failed, and fails at the end if any did.
+# The first time, each worker would compile the tests and all that they import. The real run reports any error.
+compile_python_tests = [[ -e $(STAMPS)/collected ]] || { $(call run_python,--collect-only) &>$(STAMPS)/collected || true; }
+
+# Runs the three languages' tests at once, so that no processor is idle while a test waits. Fails at the end if any did.
+# Job control keeps Ctrl-C from being ignored in the background, which tests of interrupts need.
 define run_all
-@failed=; \
-echo "== C tests"; $(call run_c,$(1)) || failed+=" C"; \
-echo "== Python tests"; $(call run_python,$(2)) || failed+=" Python"; \
-echo "== Lua tests"; $(call run_lua,$(3)) || failed+=" Lua"; \
+@failed=; set -m; \
+$(call run_c,-j $(JOBS) $(1)) >$(BUILD)/test-c.log 2>&1 </dev/null & c=$$!; \
+($(call run_lua,$(3))) >$(BUILD)/test-lua.log 2>&1 </dev/null & lua=$$!; \
+set +m; trap 'kill -- -$$c -$$lua 2>/dev/null; exit 130' INT TERM HUP; \
+echo "== Python tests, with the C and Lua tests beside them"; $(compile_python_tests); \
+$(call run_python,$(2)) || failed+=" Python"; \
+echo "== C tests"; wait $$c || failed+=" C"; cat $(BUILD)/test-c.log; \
+echo "== Lua tests"; wait $$lua || failed+=" Lua"; cat $(BUILD)/test-lua.log; \
 [[ -z $$failed ]] || { echo "== FAILED:$$failed"; exit 1; }; echo "== all tests have passed"
 endef
 
@@ -180,7 +191,7 @@ test-long: export QUORATE_LONG = 1
 test-long: test
 
 test-c: c
-	$(call run_c)
+	$(call run_c,-j $(WORKERS))
 
 test-python: build
 	$(call run_python,-n $(WORKERS))
@@ -214,15 +225,29 @@ bench: $(STAMPS)/venv
 
 c_files = $(shell find core tests bindings bench examples -name '*.[ch]' 2>/dev/null)
 lua_files = $(shell find lua bindings tests examples -name '*.lua' 2>/dev/null)
+# New files count too. A shell file is named *.sh, or names a shell in its first line.
+project_files = git ls-files --cached --others --exclude-standard
+js_files = $(wildcard $(shell $(project_files) '*.js' '*.[cm]js'))
+shell_files = $(shell awk 'FILENAME ~ /\.(ba)?sh$$/ || /^.!.*[\/ ](ba|da)?sh( |$$)/ { print FILENAME } { nextfile }' \
+  $(wildcard $(shell $(project_files))))
+
+# From npm: Debian's ESLint is too old for the pages' JavaScript.
+ESLINT := $(abspath $(BUILD)/eslint)
+$(STAMPS)/eslint: $(STAMPS)/system
+	command -v npm >/dev/null || echo npm | .ci/install-packages -
+	npm install --silent --no-audit --no-fund --ignore-scripts --prefix $(ESLINT) eslint@9 @eslint/js@9 globals@16
+	@touch $@
 
 # Every linter has its say before the first failure ends it.
-lint: $(STAMPS)/dev-tools
+lint: $(STAMPS)/dev-tools $(STAMPS)/eslint
 	.ci/install-packages .ci/packages.txt
 	@failed=0; try() { echo "== $${1##*/}"; "$$@" || failed=1; }; \
 	try $(BIN)/ruff check -q .; \
 	try $(BIN)/mypy; \
 	try clang-format --dry-run --Werror $(c_files); \
 	[[ -z "$(lua_files)" ]] || try luacheck -q $(lua_files); \
+	try shellcheck -x $(shell_files); \
+	NODE_PATH=$(ESLINT)/node_modules try $(ESLINT)/node_modules/.bin/eslint $(js_files); \
 	exit $$failed
 
 format: $(STAMPS)/dev-tools

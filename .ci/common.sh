@@ -1,0 +1,68 @@
+# shellcheck shell=bash
+# What .ci/run and .ci/release share: their settings, and how they build and test.
+
+# shellcheck source=.ci/phases.sh
+source .ci/phases.sh
+export CI=true JOBS=${JOBS:-2}
+export CTEST_PARALLEL_LEVEL=$JOBS CMAKE_BUILD_PARALLEL_LEVEL=$JOBS
+export GIT_CONFIG_COUNT=1 GIT_CONFIG_KEY_0=safe.directory GIT_CONFIG_VALUE_0="$PWD"
+
+packages() { echo "$@" | .ci/install-packages packages.txt -; } # packages NAME...: Debian's, beside those for building
+
+configure() { # configure FOLDER COMPILER OPTION...: a development build with tests, without the Lua module
+    local folder=build/$1 compiler=$2
+    shift 2
+    CC=$compiler cmake -S . -B "$folder" -G Ninja -DCMAKE_BUILD_TYPE=Dev -DQUORATE_WERROR=ON -DQUORATE_LUA=OFF \
+        -DQUORATE_TESTS=ON "$@" >"$folder.log" 2>&1 || { cat "$folder.log"; return 1; }
+}
+
+# build_and_test FOLDER NAME...: builds these programs of ctest and no others, and runs them.
+build_and_test() {
+    local folder=build/$1 names
+    shift
+    names="$*"
+    [[ $names != *test_live* ]] || set -- "$@" quorate-node # which those tests start
+    cmake --build "$folder" --target "$@"
+    fixed_addresses ctest --test-dir "$folder" --output-on-failure --no-tests=error -R "^(${names// /|})\$"
+}
+
+# More random addresses than clang 14 expects would stop a sanitizer at its start.
+fixed_addresses() { if setarch -R true 2>/dev/null; then setarch -R "$@"; else "$@"; fi; }
+
+# programs FOLDER PATTERN [COSTLY]: the names of the C files that match, but for test_COSTLY, a regular expression.
+programs() { find "$1" -maxdepth 1 -name "$2.c" -printf '%f\n' | sed 's/\.c$//' | grep -Evx "test_(${3:-})" | sort; }
+
+sanitized() { # sanitized FOLDER OPTION...: configures a build with clang, and with its linker, which is faster
+    packages clang libclang-rt-14-dev lld llvm-14
+    need clang
+    configure "$1" clang -DCMAKE_EXE_LINKER_FLAGS=-fuse-ld=lld "${@:2}"
+}
+
+# address_tests SECONDS PATTERN [COSTLY]: under AddressSanitizer and UndefinedBehaviorSanitizer. Each fuzzer runs for SECONDS.
+address_tests() {
+    # The fuzzer follows branches alone: following each comparison too would make the tests several times slower.
+    sanitized asan -DCMAKE_C_FLAGS=-fno-sanitize-coverage=trace-cmp,stack-depth,indirect-calls \
+        -DQUORATE_FUZZ=ON -DQUORATE_FUZZ_SECONDS="${FUZZ_SECONDS:-$1}"
+    local names
+    mapfile -t names < <(programs tests/core "${@:2}" && programs tests/fuzz 'fuzz_*')
+    UBSAN_OPTIONS=print_stacktrace=1 build_and_test asan "${names[@]}"
+}
+
+# thread_tests PATTERN [COSTLY]: under ThreadSanitizer. Debian's libzmq is not built with it, hence the first option.
+thread_tests() {
+    sanitized tsan -DQUORATE_SANITIZE=thread
+    export TSAN_OPTIONS="ignore_noninstrumented_modules=1 halt_on_error=1 second_deadlock_stack=1"
+    TSAN_OPTIONS+=" suppressions=$PWD/tests/tsan.suppressions"
+    local names
+    mapfile -t names < <(programs tests/core "$@")
+    build_and_test tsan "${names[@]}"
+}
+
+# python_tests ARGUMENT...: runs pytest. Each of these tests must run.
+python_tests() { whole .venv/bin/python -m pytest -q -n "$JOBS" --dist worksteal "$@"; }
+
+browser_tools() {
+    packages chromium libcairo2
+    need chromium
+    make python play browser-tools
+}

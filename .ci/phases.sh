@@ -1,0 +1,80 @@
+# shellcheck shell=bash
+# Runs the phases of .ci/run and .ci/release. Such a script defines a function phase_NAME for each phase, lists the names
+# in PHASES, and calls run_phases "$@". Without arguments, all phases run. A failure does not end the script, so one run
+# tells all. With MAY_SKIP=no, a skipped phase makes the script fail.
+
+: "${LOGS:=build/ci}"   # NAME.log for each phase
+: "${HANGS:=3600}"      # seconds: no phase takes so long, on however slow a machine, unless something waits for ever
+
+# Ends the phase as skipped. A program that a phase calls does the same: it prints that line, and ends with 77.
+skip() {
+    echo "skipped: $*"
+    exit 77
+}
+
+need() { # need PROGRAM...
+    local program
+    for program; do command -v "$program" >/dev/null || skip "there is no $program here"; done
+}
+
+# whole COMMAND...: runs pytest, which succeeds also if it has skipped tests. Here that makes the phase a skipped one.
+whole() {
+    local output=$LOGS/pytest.log reason
+    "$@" | tee "$output"
+    reason=$(sed -n 's/^SKIPPED \[[0-9]*\] //p' "$output" | paste -sd ';')
+    [[ -z $reason ]] || skip "$reason"
+}
+
+# Runs a phase in a shell of its own, so that the first command that fails ends it. The phase writes to a file: a process
+# that it leaves behind would keep a pipe open.
+run_phase() { # run_phase NAME LOG
+    : >"$2"
+    LOGS=$LOGS timeout --kill-after=10 "$HANGS" bash -euo pipefail -c "$(declare -f); phase_$1" </dev/null >>"$2" 2>&1 &
+    local phase=$!
+    trap 'kill $phase; exit 130' INT TERM
+    tail -n +1 -f -s 0.05 --pid=$phase "$2"
+    trap - INT TERM
+    wait $phase
+}
+
+result_of() { # result_of CODE LOG
+    local reason
+    reason=$(grep -a '^skipped: ' "$2" | tail -n 1)
+    case $1 in
+    0) echo ok ;;
+    77) echo "${reason:-FAILED: 77}" ;;
+    124 | 137) echo "FAILED: killed, or more than $HANGS s" ;;
+    *) echo "FAILED: $1" ;;
+    esac
+}
+
+# The tests that pytest, ctest and the Lua runner name as failed, and the last lines.
+failures_in() { # failures_in LOG
+    {
+        grep -aE '^(FAILED|ERROR)[ :]|^\s+[0-9]+ - \S+ \(' "$1" | tail -n 20
+        tail -n 10 "$1"
+    } | awk '!seen[$0]++' | cut -c 1-200 | sed 's/^/    /'
+}
+
+run_phases() { # run_phases [NAME...]
+    local name started code result failures=() results=() status=0
+    (($#)) || set -- "${PHASES[@]}"
+    for name; do
+        [[ " ${PHASES[*]} " == *" $name "* ]] || { echo "There is no phase $name. Name some of: ${PHASES[*]}" >&2; return 2; }
+    done
+    mkdir -p "$LOGS"
+    for name; do
+        printf '\n=== %s\n' "$name"
+        started=$SECONDS code=0
+        run_phase "$name" "$LOGS/$name.log" || code=$?
+        result=$(result_of $code "$LOGS/$name.log")
+        case $result in
+        FAILED*) status=1 failures+=("--- $name has failed; all of it is in $LOGS/$name.log" "$(failures_in "$LOGS/$name.log")") ;;
+        skipped*) [[ ${MAY_SKIP:-yes} == yes ]] || status=1 result+=" (FAILED: no phase may be skipped)" ;;
+        esac
+        results+=("$(printf '%5d s  %-16s %s' $((SECONDS - started)) "$name" "$result")")
+    done
+    printf '%s\n' "" "=== summary" "${failures[@]}" "${results[@]}"
+    printf '%5d s  altogether\n' "$SECONDS"
+    return $status
+}

@@ -1,0 +1,75 @@
+# Before a release: .ci/release, then its wheels on their own systems.
+name: Release
+
+on:
+  push:
+    tags: ["*"]
+  workflow_dispatch:
+
+permissions:
+  contents: read
+
+jobs:
+  check:
+    name: .ci/release ${{ matrix.phases }}
+    runs-on: ubuntu-latest
+    container:
+      image: debian:12
+      options: --init # reaps the nodes that tests kill
+    timeout-minutes: 180
+    strategy:
+      fail-fast: false
+      matrix:
+        phases:
+          - long verdicts upgrades
+          - browser
+          - address threads
+          - without_live warnings aarch64 newest rock
+          - wheels wine
+    steps:
+      - name: Install git and make
+        run: |
+          apt-get -qq update
+          apt-get -qq install -y --no-install-recommends bzip2 ca-certificates curl git make
+          git config --global --add safe.directory "$GITHUB_WORKSPACE"
+      - uses: actions/checkout@v4
+        with:
+          fetch-depth: 0 # the earlier releases
+          persist-credentials: false
+      - uses: mamba-org/setup-micromamba@v2
+        with:
+          init-shell: none
+      - run: .ci/release ${{ matrix.phases }}
+      - if: contains(matrix.phases, 'wheels')
+        uses: actions/upload-artifact@v4
+        with:
+          name: dist
+          path: dist
+
+  wheel:
+    name: the wheel on ${{ matrix.system }}, Python ${{ matrix.python }}
+    needs: check
+    runs-on: ${{ matrix.system }}
+    timeout-minutes: 20
+    strategy:
+      fail-fast: false
+      matrix:
+        system: [ubuntu-22.04, windows-latest, macos-latest]
+        python: ["3.10", "3.13"]
+        include:
+          - { system: ubuntu-22.04, tag: manylinux }
+          - { system: windows-latest, tag: win_amd64 }
+          - { system: macos-latest, tag: macosx }
+    steps:
+      - uses: actions/checkout@v4
+        with:
+          persist-credentials: false
+      - uses: actions/setup-python@v5
+        with:
+          python-version: ${{ matrix.python }}
+      - uses: actions/download-artifact@v4
+        with:
+          name: dist
+          path: dist
+      - run: python packaging/prove_wheel.py dist/*${{ matrix.tag }}*.whl
+        shell: bash

@@ -1,0 +1,66 @@
+"""The summary of .ci/run and .ci/release tells what passed, what was skipped and what failed."""
+
+from __future__ import annotations
+
+import re
+import subprocess
+import sys
+from pathlib import Path
+
+import pytest
+
+CI = Path(__file__).resolve().parents[2] / ".ci"
+pytestmark = pytest.mark.skipif(sys.platform != "linux" or not CI.exists(), reason="needs Linux and .ci")
+
+SCRIPT = """
+phase_good() { need bash; echo fine; }
+phase_lacking() { need no-such-tool; echo reached; }
+phase_bad() { echo "FAILED test_x.py::test_y"; printf '\\t  3 - test_z (Failed)\\n'; seq 100; false; echo reached; }
+phase_silent() { exit 77; }
+phase_partial() { whole echo "SKIPPED [2] test_x.py:5: there is no browser"; }
+phase_red() { whole bash -c 'echo "SKIPPED [1] test_x.py:5: why"; exit 1'; }
+phase_endless() { sleep 1000; }
+PHASES=(good lacking bad silent partial red)
+"""
+
+
+def run(folder: Path, *names: str, settings: str = "") -> tuple[int, dict[str, str], str]:
+    """The exit code, the result of each phase, and the summary."""
+    script = f'source "$0"\n{SCRIPT}\n{settings}\nLOGS=logs\nrun_phases "$@"'
+    command = ["bash", "-uo", "pipefail", "-c", script, CI / "phases.sh", *names]
+    done = subprocess.run(command, cwd=folder, capture_output=True, text=True)
+    assert "reached" not in done.stdout
+    summary = done.stdout.partition("=== summary")[2]
+    return done.returncode, dict(re.findall(r"(?m)^ *\d+ s  (\S+) +(.+)$", summary)), summary
+
+
+def test_all_phases_run_and_failed_tests_are_named_at_the_end(tmp_path):
+    code, results, summary = run(tmp_path)
+    kinds = [result.partition(":")[0] for result in results.values()]
+    assert (code, kinds) == (1, ["ok", "skipped", "FAILED", "FAILED", "skipped", "FAILED"])
+    assert "no-such-tool" in results["lacking"] and "there is no browser" in results["partial"]
+    assert "test_x.py::test_y" in summary and "test_z" in summary and " 100\n" in summary
+
+
+@pytest.mark.parametrize(("may_skip", "expected"), [("yes", 0), ("no", 1)])
+def test_a_skipped_phase_fails_only_a_release(tmp_path, may_skip, expected):
+    code, results, _ = run(tmp_path, "lacking", "good", settings=f"MAY_SKIP={may_skip}")
+    assert code == expected and list(results) == ["lacking", "good"]
+    assert results["lacking"].startswith("skipped: ") and results["good"] == "ok"
+
+
+def test_a_phase_that_hangs_fails(tmp_path):
+    code, results, _ = run(tmp_path, "endless", settings="PHASES+=(endless) HANGS=0.1")
+    assert code == 1 and results["endless"].startswith("FAILED")
+
+
+def test_an_unknown_name_runs_nothing(tmp_path):
+    assert run(tmp_path, "good", "goood") == (2, {}, "")
+
+
+@pytest.mark.parametrize("name", ["run", "release"])
+def test_a_script_lists_each_of_its_phases(name):
+    text = (CI / name).read_text(encoding="utf-8")
+    listed = re.search(r"(?m)^PHASES=\(([^)]*)\)", text)[1].split()
+    assert sorted(listed) == sorted(re.findall(r"(?m)^phase_(\w+)\(\)", text))
+    assert ("MAY_SKIP=no" in text) == (name == "release")
