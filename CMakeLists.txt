@@ -68,6 +68,8 @@ target_include_directories(
   quorate_objects PUBLIC ${CMAKE_CURRENT_SOURCE_DIR}/core/src ${CMAKE_CURRENT_SOURCE_DIR}/core/include)
 target_link_libraries(quorate_objects PUBLIC quorate_flags quorate_dependencies PRIVATE quorate_warnings)
 set_target_properties(quorate_objects PROPERTIES POSITION_INDEPENDENT_CODE ON C_VISIBILITY_PRESET hidden)
+# With less optimisation, xxHash would take a sixth of a simulation's time.
+set_property(SOURCE core/src/base/hash.c core/src/base/hash_long.c APPEND PROPERTY COMPILE_OPTIONS $<$<CONFIG:Dev>:-O2>)
 if(QUORATE_LIVE)
   target_compile_definitions(quorate_objects PUBLIC QRT_HAVE_LIVE=1)
 endif()

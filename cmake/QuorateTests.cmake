@@ -21,6 +21,16 @@ if(QUORATE_LIVE)
 endif()
 set_target_properties(quorate_test_objects PROPERTIES LINKER_LANGUAGE C)
 
+# For tests that link the core themselves. The folder of the objects also keeps those of removed sources.
+file(GENERATE OUTPUT core-objects.txt CONTENT "$<JOIN:$<TARGET_OBJECTS:quorate_objects>,\n>\n")
+
+# Each test program links the core again. gold does that in half the time, but warns of clang's sanitizers.
+if(CMAKE_BUILD_TYPE STREQUAL Dev AND on_linux AND NOT CMAKE_CROSSCOMPILING AND NOT QUORATE_SANITIZE)
+  include(CheckLinkerFlag)
+  check_linker_flag(C -fuse-ld=gold QUORATE_HAVE_GOLD)
+  target_link_options(quorate_test_objects INTERFACE $<$<BOOL:${QUORATE_HAVE_GOLD}>:-fuse-ld=gold>)
+endif()
+
 foreach(source IN LISTS test_sources)
   get_filename_component(name ${source} NAME_WE)
   add_executable(${name} ${source})

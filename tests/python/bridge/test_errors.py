@@ -318,9 +318,16 @@ def test_a_number_of_events_is_not_negative():
 
 def test_handles_are_freed_by_the_collector():
     """Clusters that are never closed do not pile up."""
-    for _ in range(50):
-        q.Cluster("raft").run(0.01)
+    clusters = [q.Cluster("raft") for _ in range(50)]
+    for c in clusters:
+        c.run(0.01)
+    places = [c._handle._place for c in clusters]  # the core clears the pointer when it frees the cluster
+    clusters.append(clusters)  # a cycle, which only the collector frees
     gc.collect()
+    assert all(place[0] for place in places)
+    del clusters, c
+    gc.collect()
+    assert not any(place[0] for place in places)
 
 
 def test_names_and_numbers_are_those_of_c():

@@ -68,9 +68,9 @@ def generate(tmp_path, new):
 
 def test_a_new_function_can_be_called(tmp_path):
     """Numbers, lists, texts, bytes, structs, enums and methods, given back or refused as any others."""
-    objects = [str(path) for path in BUILD.glob("CMakeFiles/quorate_objects.dir/**/*.o")]
-    if not objects:
+    if not (listed := BUILD / "core-objects.txt").exists():
         pytest.skip("the core's objects are not in " + str(BUILD))
+    objects = listed.read_text(encoding="utf-8").splitlines()
     made = generate(tmp_path, NEW)
     assert made.returncode == 0, made.stderr
     (tmp_path / "new.c").write_text(CODE)
