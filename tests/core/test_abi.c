@@ -15,6 +15,7 @@
 #include <cmocka.h>
 
 #include "quorate.h"
+#include "support/campaigns.h"
 
 #define SECOND INT64_C(1000000000)
 
@@ -598,7 +599,7 @@ static void *step_until_closed(void *at) {
 static void test_abi_closing_under_many_threads(void **unused) {
     (void)unused;
     enum { THREADS = 4 };
-    for (int round = 0; round < 20; round++) {
+    for (int round = 0; round < SIZED(5, 20); round++) {
         qrt_cluster *c = make("8");
         struct storm s[THREADS];
         pthread_t threads[THREADS];

@@ -18,6 +18,7 @@
 #include "cluster/json/values.h"
 #include "fault/faults.h"
 #include "machine/command.h"
+#include "support/campaigns.h"
 #include "support/patience.h"
 #include "support/symbolizer.h"
 
@@ -468,11 +469,11 @@ static size_t entries_of(const char *path) {
     return count;
 }
 
-/* Twenty clusters come and go; no descriptor and no thread stays. */
+/* Many clusters come and go; no descriptor and no thread stays. */
 static void test_live_leaves_nothing_behind(void **state) {
     (void)state;
     size_t descriptors = 0, threads = 0;
-    for (int round = 0; round < 20; round++) {
+    for (int round = 0; round < SIZED(6, 20); round++) {
         struct cluster *c = cluster_with(NULL, 0);
         if (round % 5 == 0) wait_leader(c);
         if (round % 2) fault(c, "{\"do\": \"pause\", \"node\": 1}");

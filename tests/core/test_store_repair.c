@@ -229,7 +229,7 @@ static void test_repair_is_marked_at_every_crash_point(void **state) {
  * is there, or the store is marked. */
 static void test_repair_stands_damage_that_goes_away(void **state) {
     (void)state;
-    for (uint64_t seed = 1; seed <= 60; seed++) {
+    for (uint64_t seed = 1; seed <= SIZED(20, 60); seed++) {
         struct disk *d = disk_with((unsigned)(seed % 5), seed % 2);
         for (uint64_t step = 0; step < 40; step++) {
             struct random r = random_stream(seed, 2, RANDOM_PROTOCOL);

@@ -148,8 +148,9 @@ def test_a_free_threaded_python_is_refused(tmp_path: Path) -> None:
     told = "import sysconfig\nsysconfig.get_config_vars()['Py_GIL_DISABLED'] = 1\n"
     (tmp_path / "sitecustomize.py").write_text(told)
     cmake = shutil.which("cmake", path=Path(sys.executable).parent) or "cmake"  # the system's may be too old
+    options = ["-DQUORATE_PYTHON=ON", "-DQUORATE_LUA=OFF", f"-DPython_EXECUTABLE={sys.executable}"]
     done = subprocess.run(
-        [cmake, "-S", ROOT, "-B", tmp_path / "build", "-DQUORATE_PYTHON=ON", "-DQUORATE_LUA=OFF"],
+        [cmake, "-S", ROOT, "-B", tmp_path / "build", *options],
         env=os.environ | {"PYTHONPATH": str(tmp_path)},
         capture_output=True,
         text=True,

@@ -15,7 +15,9 @@ pytestmark = pytest.mark.skipif(sys.platform != "linux" or not CI.exists(), reas
 SCRIPT = """
 phase_good() { need bash; echo fine; }
 phase_lacking() { need no-such-tool; echo reached; }
-phase_bad() { echo "FAILED test_x.py::test_y"; printf '\\t  3 - test_z (Failed)\\n'; seq 100; false; echo reached; }
+phase_bad() {
+    printf 'FAILED test_x.py::test_y\\n\\t  3 - test_z (Failed)\\n'; seq 100; false; echo reached
+}
 phase_silent() { exit 77; }
 phase_partial() { whole echo "SKIPPED [2] test_x.py:5: there is no browser"; }
 phase_red() { whole bash -c 'echo "SKIPPED [1] test_x.py:5: why"; exit 1'; }

@@ -45,6 +45,8 @@ FOUND = [
     (re.compile(rf"(?<![\w`-])(?:{phrase.replace(' ', chr(92) + 's+')})(?![\w=-])", re.M), plain)
     for phrase, plain in PLAIN.items()
 ]
+# Nearly every text has none of them, which one search shows sooner.
+ANY = re.compile(rf"(?<![\w`-])(?:{'|'.join(PLAIN).replace(' ', chr(92) + 's+')})(?![\w=-])", re.M)
 
 
 def page_text(page: str) -> str:
@@ -87,7 +89,7 @@ def comments(code: str) -> Iterator[tuple[int, str]]:
 def judge(path: str, text: str, first: int = 1) -> list[str]:
     """Every phrase of the table in a text, with its line and what to write."""
     faults = []
-    for pattern, plain in FOUND:
+    for pattern, plain in FOUND if ANY.search(text) else ():
         for found in pattern.finditer(text):
             line, phrase = first + text.count("\n", 0, found.start()), " ".join(found[0].split())
             faults.append(f"{path}:{line}: '{phrase[:60]}': write {plain}")

@@ -9,6 +9,8 @@
 /* Whether random tests run all their seeds: with QUORATE_LONG (make test-long), and never under a sanitizer, which
  * looks for other mistakes and takes ten times as long. */
 #define LONG_FORM (!SANITIZED && getenv("QUORATE_LONG") != NULL)
+/* A size in the short form, and in the long one. The short form must still reach what the test is about. */
+#define SIZED(short_form, long_form) (LONG_FORM ? (long_form) : (short_form))
 /* How many of `count` seeds a test runs. */
 #define CAMPAIGNS_SEEDS(count) (LONG_FORM ? (count) : (count) / 5)
 

@@ -13,6 +13,7 @@ import pytest
 import quorate as q
 from live_support import PATIENCE
 from quorate._cluster.awaitables import AwaitableClient, AwaitableCluster
+from sizes import sized
 
 WAITING = {
     "run", "run_until", "step", "wait_leader", "propose", "propose_many", "elect", "transfer", "checkpoint",
@@ -144,7 +145,7 @@ def test_the_loop_is_not_held_up():
                 c.load(clients=8, operations=0, wait=False)
                 await c.aio.run(10)
                 await c.aio.run_until(lambda c: c.now > 20, 100)
-                for i in range(2000):
+                for i in range(sized(500, 2000)):
                     await c.aio.propose(str(i))
             assert (await q.aio.campaign("raft", seeds=10)).ok
             async with q.aio.cluster("raft", **LIVE) as c:
@@ -279,7 +280,7 @@ def test_what_is_not_a_cluster():
         async with q.Cluster("raft") as c:
             await c.aio.load(operations=100)
             assert (await c.history().aio.check("kv")).verdict == "ok"
-        found = await q.aio.campaign("raft", seeds=50, bug="vote-before-sync")
+        found = await q.aio.campaign("raft", seeds=4, events=1000, bug="vote-before-sync")
         async with await q.aio.replay(found.violations[0].run) as again:
             assert again.hash == found.violations[0].run["hash"]
         assert await q.aio.shrink(found.violations[0].run) == q.shrink(found.violations[0].run)

@@ -6,6 +6,7 @@ the reason.
 """
 
 import dataclasses
+import functools
 import inspect
 import os
 import random
@@ -140,11 +141,16 @@ def needs_of(option, table, folder):
     return met, unmet
 
 
+# Most options show their effect in a run that costs far less.
+LIGHT = {"plans": TROUBLE[:1], "load": {"clients": 2, "think": "20ms"}}
+
+
 @pytest.mark.slow
 @pytest.mark.parametrize("protocol", PROTOCOLS)
 def test_options(protocol, tmp_path):
     table = {option["name"]: option for option in q.options(protocol)}
-    usual, silent = run(protocol), []
+    usual, light, silent = run(protocol), run(protocol, **LIGHT), []
+    assert not isinstance(light, str), light
     assert not isinstance(usual, str), usual
     for name, option in table.items():
         if {(protocol, name), ("any", name)} & set(EXEMPT):
@@ -159,6 +165,9 @@ def test_options(protocol, tmp_path):
         if met.get("runtime") == "live":
             continue
         beside = {**met, **BESIDE.get(name, {})} if met or name in BESIDE else {}
+        lightly = (run(protocol, **LIGHT, **{name: value}) for value in values_of(option, tmp_path))
+        if not beside and any(seen != light for seen in lightly):
+            continue
         before = run(protocol, **beside) if beside else usual
         if "capture" in beside:
             beside["capture"] = values_of(table["capture"], tmp_path)[0]
@@ -293,12 +302,12 @@ OPERATIONS = {"kv": "get", "register": "read", "counter": "read", "lock": "acqui
 def test_fields_of_workloads(machine):
     """Each changes the run, or warns that it means nothing to the machine."""
     protocol, options = ("paxos", {}) if machine == "values" else ("raft", {"machine": machine})
-    silent = []
+    usually, silent = functools.cache(lambda **load: run(protocol, load=load, **options)), []
     for field in dataclasses.fields(q.Workload):
         name = field.name
         value = {**WORKLOAD, "mix": {OPERATIONS[machine]: 1}, "machine": "values"}[name]
         load = {"value_size": q.Workload.value_size, "think": 0 if name == "rate" else "4ms"}
-        usual = run(protocol, load=load, **options)
+        usual = usually(**load)
         assert not isinstance(usual, str), usual
         if run(protocol, load={**load, name: value}, **options) == usual:
             silent.append(name)

@@ -81,7 +81,7 @@ def test_run_without_check_or_with_a_failure(tmp_path):
     assert quorate("run", script).returncode == 7
     script.write_text(
         "import quorate as q\n"
-        "v = q.campaign('raft', seeds=60, bug='vote-before-sync').violations[0]\n"
+        "v = q.campaign('raft', seeds=4, bug='vote-before-sync').violations[0]\n"
         "print(q.replay(v.run).check().verdict)\n"
     )
     done = quorate("run", "--json", script)

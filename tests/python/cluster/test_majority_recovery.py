@@ -13,8 +13,9 @@ from pathlib import Path
 import pytest
 import quorate as q
 from live_support import PATIENCE, ByHand, eventually
+from sizes import sized
 
-POWER_CUTS = int(os.environ.get("QUORATE_POWER_CUTS", "200"))
+POWER_CUTS = int(os.environ.get("QUORATE_POWER_CUTS", sized(50, 200)))
 
 
 def power_cut(c: q.Cluster, choose: random.Random, nodes: int) -> None:

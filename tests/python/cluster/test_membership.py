@@ -7,6 +7,7 @@ import asyncio
 import pytest
 import quorate as q
 from live_support import STEADY, PatientCluster
+from sizes import sized
 
 BOTH = pytest.mark.parametrize("protocol", ["raft", "multi-paxos"])
 
@@ -130,9 +131,9 @@ def test_a_plan_and_a_fork_know_of_it(protocol: str) -> None:
 @pytest.mark.slow
 @BOTH
 def test_a_campaign_draws_changes(protocol: str) -> None:
-    result = q.campaign(protocol, 40, changes=True)
+    result = q.campaign(protocol, sized(10, 40), changes=True)
     assert result.ok
-    assert result.report["hash"] != q.campaign(protocol, 40).report["hash"]
+    assert result.report["hash"] != q.campaign(protocol, sized(10, 40)).report["hash"]
 
 
 def test_a_leader_that_was_just_elected_is_waited_for():

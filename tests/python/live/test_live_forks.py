@@ -10,7 +10,7 @@ from pathlib import Path
 
 import pytest
 from checkout import SUPPORT
-from live_processes import APART, cluster
+from live_processes import APART, needs_processes
 
 ALL = ("inproc", *APART)
 BEGIN = """
@@ -47,7 +47,7 @@ def run(program: str, *arguments: str) -> str:
 @pytest.mark.parametrize("transport", ALL)
 def test_a_child_neither_uses_nor_ends_its_parents_cluster(transport: str):
     """The child's calls are refused by name; its exit and a cluster of its own leave the parent's at work."""
-    cluster(transport).close()
+    needs_processes()
     printed = run(
         """
 transport = sys.argv[1]
@@ -88,7 +88,7 @@ def test_a_child_that_stays_holds_nothing_up(transport: str):
     """Forked children inherit the nodes' control sockets. Killed nodes are still seen as dead, and closing
     ends everything.
     """
-    cluster(transport).close()
+    needs_processes()
     printed = run(
         """
 c = PatientCluster(nodes=3, runtime="live", transport=sys.argv[1])
@@ -118,7 +118,7 @@ def test_what_a_scripts_node_starts_holds_nothing_up():
     """A node forks, starts a program, and dies. The owner sees its death, although both children live on and
     the fork has the node's control socket. The fork still locks the folder, and a restart reports that.
     """
-    cluster("tcp").close()
+    needs_processes()
     printed = run(
         """
 from live_protocols import Parent
@@ -157,7 +157,7 @@ def test_an_owner_that_leaves_no_exit_status(ignored: bool):
     """If SIGCHLD is ignored, or the program waits for every child, nodes still die, restart and end. The
     status says that their exit status is unknown.
     """
-    cluster("tcp").close()
+    needs_processes()
     printed = run(
         """
 if sys.argv[1] == "True":
@@ -195,7 +195,7 @@ c.close()
 @pytest.mark.parametrize("transport", ALL)
 def test_a_child_does_not_keep_a_closed_clusters_folder(transport: str, tmp_path: Path):
     """A forked child inherits its parent's locks, but the folder of the closed cluster is still free."""
-    cluster(transport).close()
+    needs_processes()
     printed = run(
         """
 options = {"nodes": 3, "runtime": "live", "transport": sys.argv[1], "disk": "folder", "data": sys.argv[2]}

@@ -15,7 +15,7 @@ from pathlib import Path
 import pytest
 import quorate as q
 from checkout import ROOT
-from live_processes import APART, children, cluster, own_things, pids, state
+from live_processes import APART, children, cluster, needs_processes, own_things, pids, state
 from live_support import PATIENCE, PatientCluster, eventually
 from lua_support import lua_environment
 from manual import FIRST_CLUSTER, blocks
@@ -33,7 +33,7 @@ def test_the_first_cluster(transport: str):
     program = blocks(FIRST_CLUSTER, "python")[0]
     changed = program.replace("seed=7)", f'seed=7, runtime="live", transport="{transport}")')
     assert changed != program
-    cluster(transport).close()
+    needs_processes()
     printed = subprocess.run([sys.executable, "-c", changed], capture_output=True, text=True, timeout=600)
     assert printed.returncode == 0, printed.stderr
     assert re.search(r"^n\d is down, n\d leads$", printed.stdout, re.M)
@@ -48,7 +48,7 @@ def test_the_first_cluster_in_lua(transport: str):
     changed = program.replace("seed = 7 }", f'seed = 7, runtime = "live", transport = "{transport}" }}')
     assert changed != program
     environment = {**os.environ, **lua_environment()}
-    cluster(transport).close()
+    needs_processes()
     printed = subprocess.run(
         ["lua5.4", "-"], input=changed, capture_output=True, text=True, timeout=600, env=environment
     )
@@ -59,7 +59,7 @@ def test_the_first_cluster_in_lua(transport: str):
 
 def test_examples():
     """The two examples end in a verdict."""
-    cluster("tcp").close()
+    needs_processes()
     environment = {**os.environ, **lua_environment()}
     for command in ([sys.executable, "processes.py"], ["lua5.4", "processes.lua"]):
         done = subprocess.run(
@@ -103,7 +103,7 @@ def test_every_protocol_runs_in_processes(protocol: str):
     """Each protocol gets its options, detector and quorum rule, and survives the kill and restart of a
     node.
     """
-    cluster("tcp").close()
+    needs_processes()
     options = {"quorum": "flexible:3,2"} if protocol in ("raft", "paxos") else q.protocols()[protocol]["busy"]
     with PatientCluster(
         protocol, nodes=4, runtime="live", transport="tcp", detector="phi", timeout=PATIENCE, **options
@@ -122,7 +122,7 @@ def test_every_protocol_runs_in_processes(protocol: str):
 
 def test_nodes_say_what_they_take():
     """A process's memory is within its budget, which follows from the options; a thread has neither."""
-    cluster("tcp").close()
+    needs_processes()
     budgets = []
     for nodes, pending in ((3, "64MiB"), (5, "64MiB"), (3, "128MiB")):
         with PatientCluster(nodes=nodes, runtime="live", transport="tcp", max_pending_bytes=pending) as c:
@@ -140,7 +140,7 @@ def test_nodes_say_what_they_take():
 def test_closing_leaves_nothing(transport: str, monkeypatch: pytest.MonkeyPatch, tmp_path: Path):
     """No process, folder, descriptor or thread stays: closed, left by an exception, or never begun."""
     monkeypatch.setenv("TMPDIR", str(tmp_path))
-    cluster(transport).close()
+    needs_processes()
     before = own_things()
     for ending in ("close", "exception", "stopped"):
         with pytest.raises(ZeroDivisionError), cluster(transport, nodes=3) as c:
@@ -173,7 +173,7 @@ os.kill(os.getpid(), signal.SIGKILL)
 @pytest.mark.parametrize("transport", APART)
 def test_a_killed_owner_leaves_nothing(transport: str, tmp_path: Path):
     """kill -9 of the owner, with one node stopped: every process ends and the private folder goes."""
-    cluster(transport).close()
+    needs_processes()
     environment = {**os.environ, "TMPDIR": str(tmp_path)}
     owner = subprocess.run(
         [sys.executable, "-c", ORPHAN, transport],
@@ -215,7 +215,7 @@ def test_what_cannot_be_is_said(monkeypatch: pytest.MonkeyPatch, tmp_path: Path)
     before = children()
     with pytest.raises(q.ArgumentError, match="need runtime=live"):
         q.Cluster(transport="tcp")
-    cluster("tcp").close()
+    needs_processes()
     monkeypatch.setenv("QUORATE_NODE", str(tmp_path / "none"))
     with pytest.raises(q.NotFoundError, match="QUORATE_NODE is"):
         cluster("tcp")

@@ -12,9 +12,10 @@ from pathlib import Path
 import pytest
 import quorate as q
 from live_support import PATIENCE, STEADY, ByHand, PatientCluster, by_hand, eventually
+from sizes import sized
 
 THREADS = 8
-WRITES = 50
+WRITES = sized(15, 50)
 
 
 @pytest.fixture

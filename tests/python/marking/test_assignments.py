@@ -8,8 +8,10 @@ import runpy
 import pytest
 import quorate as q
 from checkout import ROOT
+from sizes import sized
 
 ASSIGNMENTS = ROOT / "examples/assignments"
+SEEDS = sized(1, 3)
 long = pytest.mark.skipif(not os.environ.get("QUORATE_LONG"), reason="only with QUORATE_LONG=1")
 
 # The property that each wrong solution loses, and what its feedback says.
@@ -50,9 +52,9 @@ def test_each_wrong_solution_loses_points_and_is_told_why(name, tmp_path):
 def test_the_public_checks_pass_the_model_and_not_the_skeleton(name):
     folder = ASSIGNMENTS / name
     model, skeleton = q.mark(
-        [folder / "solutions/model.py", folder / "skeleton.py"], folder / "checks.py", seeds=3
+        [folder / "solutions/model.py", folder / "skeleton.py"], folder / "checks.py", seeds=SEEDS
     )
-    assert model.points == model.of > 0 and (skeleton.points, skeleton.seeds) == (0, 3), (
+    assert model.points == model.of > 0 and (skeleton.points, skeleton.seeds) == (0, SEEDS), (
         f"{model}\n{skeleton}"
     )
 

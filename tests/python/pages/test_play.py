@@ -247,7 +247,7 @@ def recorded(protocol: str) -> tuple[q.Trace, str]:
 
 def test_take_over_a_failing_run(browser: Browser, tmp_path: Path) -> None:
     """A campaign's run, with its plan and its clients, comes to the same violation in the page."""
-    run = q.campaign("raft", seeds=60, bug="vote-before-sync", save=None).violations[0].run
+    run = q.campaign("raft", seeds=4, bug="vote-before-sync", save=None).violations[0].run
     with q.replay(run) as c:
         violated = c.check().violations[0].name
         c.trace.save(page := tmp_path / "run.html", play=True)

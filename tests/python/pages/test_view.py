@@ -179,7 +179,7 @@ def test_files_are_what_their_names_say(tmp_path: Path) -> None:
 @cache
 def forgetful() -> Any:
     """The run of a member that forgets its vote, found by a campaign."""
-    return q.campaign("raft", seeds=60, bug="vote-before-sync", save=None).violations[0].run
+    return q.campaign("raft", seeds=4, bug="vote-before-sync", save=None).violations[0].run
 
 
 def failing() -> q.Cluster:

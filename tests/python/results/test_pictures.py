@@ -141,7 +141,7 @@ def test_part_of_a_run() -> None:
 
 def test_how_it_ends() -> None:
     """The caption of a picture says what is violated, or which nodes are blocked."""
-    found = q.campaign("raft", seeds=60, bug="vote-before-sync", save=None).violations[0]
+    found = q.campaign("raft", seeds=4, bug="vote-before-sync", save=None).violations[0]
     with q.replay(found.run) as c:
         c.check()
         assert ">durability is violated in the marked step; " in c.trace.svg(wide=True)

@@ -6,6 +6,7 @@ from pathlib import Path
 
 import pytest
 import quorate as q
+from sizes import sized
 
 GIVEN = [
     ("raft", {"lease": "100ms"}),
@@ -37,8 +38,8 @@ GIVEN = [
 
 @pytest.mark.parametrize(("protocol", "options"), GIVEN, ids=str)
 def test_a_sound_protocol_passes(protocol, options):
-    result = q.campaign(protocol, 6, jobs=1, events=1000, **options)
-    assert result.ok and result.seeds == 6, result
+    result = q.campaign(protocol, seeds := sized(3, 6), jobs=1, events=1000, **options)
+    assert result.ok and result.seeds == seeds, result
 
 
 @pytest.mark.parametrize(

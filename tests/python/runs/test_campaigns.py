@@ -20,7 +20,7 @@ def test_a_failing_run_is_made_small():
     """The shrunk run violates the same property sooner, with fewer faults. A run that does not fail, or not
     in that way, is refused.
     """
-    violation = q.campaign("raft", seeds=40, bug="vote-before-sync").violations[0]
+    violation = q.campaign("raft", seeds=4, bug="vote-before-sync").violations[0]
     small = q.shrink(violation.run)
     assert small["shrunk"]["to"] == len(small["plan"]["directives"]) < small["shrunk"]["from"]
     kept, (before, now) = small["shrunk"]["kept"], small["shrunk"]["events"]

@@ -15,6 +15,7 @@ import pytest
 import quorate as q
 from checkout import ROOT
 from quorate.cli import main
+from sizes import sized
 
 
 class FirstWins(q.Node):
@@ -289,7 +290,7 @@ def test_a_fault_model_bounds_crashes():
     def one_stopped(run):
         assert len([s for s in run.states.values() if s is None]) <= 1
 
-    found = q.campaign(Stops, seeds=20, nodes=4, events=1000, properties=[one_stopped])
+    found = q.campaign(Stops, seeds=sized(6, 20), nodes=4, events=1000, properties=[one_stopped])
     assert not found.violations and not found.stuck
 
     class Returns(Ledger):
@@ -302,8 +303,9 @@ def test_a_fault_model_bounds_crashes():
             most = max(most, len(down))
         return f"{most} down"
 
+    seeds = sized(12, 30)
     bounded, free = (
-        {v.text for v in q.campaign(kind, seeds=30, nodes=5, events=500, properties=[most_down]).violations}
+        {v.text for v in q.campaign(kind, seeds, nodes=5, events=500, properties=[most_down]).violations}
         for kind in (Returns, Ledger)
     )
     assert bounded <= {"0 down", "1 down", "2 down"} and "2 down" in bounded and "5 down" in free

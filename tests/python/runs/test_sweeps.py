@@ -10,6 +10,7 @@ from concurrent.futures import Executor, Future, ProcessPoolExecutor
 import pytest
 import quorate as q
 from checkout import ROOT
+from sizes import sized
 
 PLAN = q.Plan().every(1.0, "crash", node="leader", for_="300ms")
 OVER = {"delay": ["1ms", "5ms"], "election_timeout": ["50ms", "100ms", "200ms"]}
@@ -325,7 +326,7 @@ def test_dask_gives_the_same(swept):
         pool = client.get_executor()
         measure = ["leaderless", "elections", "messages"]
         assert q.sweep("raft", measure=measure, executor=pool, **FIELDS).to_csv() == swept.to_csv()
-        assert q.campaign("raft", 20, executor=pool).hash == q.campaign("raft", 20).hash
+        assert q.campaign("raft", seeds := sized(6, 20), executor=pool).hash == q.campaign("raft", seeds).hash
 
 
 # --- campaigns, grades and proofs by other workers ---
@@ -383,9 +384,11 @@ def test_grades_and_proofs_are_the_same_from_workers():
 
     exhibit = next(x for x in EXHIBITS if x.has_mended)
     names = ["vote-before-sync", "late-heartbeat-truncates"]
-    here = [(p.name, p.hits, p.first, p.seeds) for p in prove(names, seeds=100)]
+    seeds = sized(10, 100)
+    here = [(p.name, p.hits, p.first, p.seeds) for p in prove(names, seeds=seeds)]
+    assert all(hits for _, hits, *_ in here[1:])
     with ProcessPoolExecutor(2) as pool:
-        there = [(p.name, p.hits, p.first, p.seeds) for p in prove(names, seeds=100, executor=pool)]
+        there = [(p.name, p.hits, p.first, p.seeds) for p in prove(names, seeds=seeds, executor=pool)]
         grade = q.grade(exhibit.right, seeds=4, events=1000, executor=pool)
     assert there == here
     assert grade.properties == q.grade(exhibit.right, seeds=4, events=1000).properties

@@ -1,5 +1,6 @@
 """Clusters whose nodes are processes, and what Linux says about those."""
 
+import functools
 import os
 from pathlib import Path
 
@@ -16,6 +17,12 @@ def cluster(transport: str, **options: object) -> q.Cluster:
         return PatientCluster("raft", runtime="live", transport=transport, **options)
     except q.UnsupportedError as error:
         pytest.skip(str(error))
+
+
+@functools.cache
+def needs_processes() -> None:
+    """Skips where the build has no live runtime."""
+    cluster("tcp", nodes=1).close()
 
 
 def state(pid: int) -> str:

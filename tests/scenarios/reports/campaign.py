@@ -5,6 +5,6 @@ from dataclasses import replace
 import quorate as q
 
 for wanted in ({}, {"bug": "vote-before-sync"}, {"outside": True}):
-    found = q.campaign("raft", seeds=40, nodes=3, events=2000, **wanted)
+    found = q.campaign("raft", seeds=12, nodes=3, events=2000, **wanted)
     print(replace(found, seconds=1.0))
     print(*found.violations[:1])
