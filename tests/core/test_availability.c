@@ -84,7 +84,7 @@ static void test_what_makes_no_sense_is_refused(void **state) {
         const char *json, *says;
         qrt_status status;
     } cases[] = {
-        {"{\"mttr\": 1}", "mttf, the mean time to a failure", QRT_EINVAL},
+        {"{\"mttr\": 1}", "'mttf'", QRT_EINVAL},
         {"{\"mttf\": 0, \"mttr\": 1}", "'mttf'", QRT_ERANGE},
         {"{\"mttf\": 5, \"mttr\": -1}", "'mttr'", QRT_ERANGE},
         {"{\"mttf\": 1e10, \"mttr\": 1}", "'mttf'", QRT_ERANGE},

@@ -46,7 +46,7 @@ static void test_a_wrong_network_is_refused_with_the_reason(void **unused) {
         {"{" REGIONS ", \"round_trips\": {\"a\": {\"b\": 1, \"c\": 1}}}", "lacks the pair b and c"},
         {"{\"jitter\": {\"sample\": []}}", "the sample of 'jitter' is empty"},
         {"{\"jitter\": [1, \"soon\"]}", "'value 2 of the sample' must be"},
-        {"{\"jitter\": ", "not JSON"},
+        {"{\"jitter\": ", "not valid JSON"},
         {"[]", "an object"},
     };
     for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {

@@ -295,7 +295,7 @@ static void test_script_misuse(void **unused) {
     s.fault_model = "{\"los\": false}";
     assert_int_equal(qrt_cluster_new_script(&c, &s, NULL, 0), QRT_EOPTION);
     assert_non_null(strstr(qrt_last_error(NULL), "did you mean 'loss'"));
-    s.fault_model = "{\"loss\": 1}";
+    s.fault_model = "{\"loss\": 2}";
     assert_int_equal(qrt_cluster_new_script(&c, &s, NULL, 0), QRT_ETYPE);
     s = script();
     s.timer = NULL;

@@ -35,6 +35,13 @@ class Mute(q.Node):
         pass
 
 
+@pytest.fixture(autouse=True)
+def no_warning_is_left():
+    """A call of the library itself leaves its warning for the next call."""
+    yield
+    lib.qrt_last_warning()
+
+
 def text(given):
     return c_text(json.dumps(given))
 

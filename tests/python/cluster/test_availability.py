@@ -53,11 +53,11 @@ def test_campaigns_end_what_fails_at_random():
 
 
 def test_a_failure_of_nothing_is_refused():
-    with pytest.raises(q.RangeError, match="no availability"):
+    with pytest.raises(q.RangeError, match="'mttf'"):
         q.Plan.random(0, 1)
     with pytest.raises(q.RangeError, match="no links"):
         q.Plan.random(1, 1, of="links", nodes=1)
-    with pytest.raises(q.RangeError, match="ten years"):
+    with pytest.raises(q.RangeError, match="'mttf'"):
         q.Plan.random("90000h", 1)
 
 

@@ -86,7 +86,7 @@ def test_a_sweep_over_clients_gives_latency_over_throughput():
     pytest.importorskip("matplotlib").use("Agg")
     line = swept.plot("p50", against="goodput").lines[0]
     assert list(line.get_xdata()) == swept.median("goodput").tolist()
-    with pytest.raises(q.QuorateError, match="clients: expects a whole number"):
+    with pytest.raises(q.WrongTypeError, match="'clients'"):
         q.sweep("raft", over={"workload.clients": ["many"]}, seeds=1)
 
 

@@ -179,7 +179,7 @@ TWO = {"regions": {"a": [1, 2], "b": [3]}, "round_trips": {"a": {"b": 0.1}}}
         ({"jitter": [1, -1]}, "'value 2 of the sample' must be between 0"),
         ({"jitter": [float("nan")]}, "cannot hold nan"),
         ({"jitter": np.zeros(100_001)}, "has 100001 values"),
-        ({"bursts": {"every": 1}}, "'bursts' must be a list such as"),
+        ({"bursts": {"every": 1}}, "'lasts' is missing"),
         ({"bursts": {"every": 1, "lasts": 1, "probability": 2}}, "'probability' must be a number between"),
         ({"unit": "days"}, "'unit' must be ns, us"),
         ({"region": {}}, "did you mean 'regions'"),

@@ -70,18 +70,18 @@ def test_only_proposers_receive_proposals():
         (q.RangeError, "nothing happens in raft without a timeout", {"protocol": "raft"}),
         (q.OptionError, "has no option 'lease'", {"protocol": "raft", "timeouts": 1, "lease": "50ms"}),
         (q.OptionError, "early_timeouts changes nothing for paxos", {"early_timeouts": True}),
-        (q.WrongTypeError, "must be true or false", {"protocol": "3pc", "early_timeouts": 1}),
-        (q.WrongTypeError, "symmetry of an exploration must be true or false", {"symmetry": "off"}),
+        (q.WrongTypeError, "'early_timeouts'", {"protocol": "3pc", "early_timeouts": 2}),
+        (q.WrongTypeError, "'symmetry'", {"symmetry": "off"}),
         (q.UnsupportedError, "assumes that synced writes survive", {"protocol": "2pc", "disk_loss": True}),
         (q.RangeError, "a disk is lost only in a crash", {"disk_loss": True}),
-        (q.RangeError, "duplicates of an exploration must be a whole number from 0 to 9", {"duplicates": -1}),
+        (q.RangeError, "'duplicates'", {"duplicates": -1}),
         (q.OptionError, "duplicates cannot be used with", {"duplicates": 0, "eventually": "decided"}),
         (q.NotFoundError, "did you mean 'paxos'", {"protocol": "paxoss"}),
         (q.NotFoundError, "has no bug 'x'", {"bug": "x"}),
         (q.OptionError, "has no option 'transport'", {"transport": "tcp"}),
         (q.OptionError, "has no option 'retry'", {"retry": "5ms"}),
-        (q.RangeError, "nodes of an exploration must be a whole number from 1 to 7", {"nodes": 8}),
-        (q.WrongTypeError, "crashes of an exploration must be a whole number", {"crashes": 0.5}),
+        (q.RangeError, "'nodes'", {"nodes": 8}),
+        (q.WrongTypeError, "'crashes'", {"crashes": 0.5}),
         (q.RangeError, "acceptors=9 needs as many nodes", {"acceptors": 9}),
         (q.WrongTypeError, "a proposal of an exploration is a text", {"proposals": [[1]]}),
     ],
@@ -109,5 +109,5 @@ def test_threads_change_nothing_and_a_collision_is_unlikely(capsys: pytest.Captu
     assert f"probability of a collision: {one.collision:.0e}" in one.text
     assert main(["explore", "paxos", "a", "b", "--jobs", "3"]) == 0
     assert capsys.readouterr().out.strip() == one.text
-    with pytest.raises(q.RangeError, match="jobs of an exploration"):
+    with pytest.raises(q.RangeError, match="'jobs'"):
         q.explore("paxos", proposals=["a"], jobs=-1)

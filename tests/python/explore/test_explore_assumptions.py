@@ -79,9 +79,9 @@ def test_a_built_in_protocol_takes_links_too():
 
 @pytest.mark.parametrize("links", ["", "fast", "fifo any", "fifos", 1, ["fifo"]])
 def test_unknown_links_are_refused(links):
-    with pytest.raises(q.UsageError, match="links is one of"):
+    with pytest.raises(q.UsageError, match="links"):
         q.explore(Counting, nodes=2, links=links)
-    with pytest.raises(q.UsageError, match="links is one of"):
+    with pytest.raises(q.UsageError, match="links"):
         q.Cluster(with_model(Counting, links=links))
 
 
@@ -278,7 +278,7 @@ def test_a_read_of_a_value_that_nobody_wrote_is_found(answer):
         ({"clients": ["read a"]}, "is not an operation"),
         ({"clients": [[]]}, "clients is a list"),
         ({"clients": []}, "clients is a list"),
-        ({"clients": 2}, "clients is a list"),
+        ({"clients": 2}, "'clients'"),
         ({"clients": ["read"] * 9}, "at most 8 operations"),
         ({"clients": ["read"], "proposals": ["a"]}, "leave one of them out"),
         ({"eventually": "decided"}, "is a register"),

@@ -396,7 +396,7 @@ def test_a_found_run_ends_with_its_last_step():
     [violation] = q.explore(Flood, proposals=["a"], invariants=[lambda nodes: not nodes[1].state]).violations
     with q.replay(violation.run) as c:
         assert c.hash == violation.run["hash"] and len(c.trace) < 50
-    with pytest.raises(q.RangeError, match="until is a time above 0"):
+    with pytest.raises(q.WrongTypeError, match="'until'"):
         q.replay({**violation.run, "until": "soon"})
 
 

@@ -49,7 +49,7 @@ def test_rounds_bound_the_safety_of_ben_or():
         (q.OptionError, "rounds changes nothing for paxos", {"protocol": "paxos", "rounds": 2}),
         (q.OptionError, "it tosses no coins", {"protocol": "2pc", "fixed_coins": True}),
         (q.OptionError, "fixed_coins needs eventually", {"eventually": None, "fixed_coins": True}),
-        (q.WrongTypeError, "must be true or false", {"fixed_coins": 1}),
+        (q.WrongTypeError, "'fixed_coins'", {"fixed_coins": 2}),
     ],
 )
 def test_what_would_hide_a_run_is_refused(error: type[Exception], says: str, fields: dict[str, object]):

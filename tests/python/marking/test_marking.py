@@ -140,7 +140,7 @@ def test_hints_name_only_methods_that_nothing_calls():
         ("fault_modell = {}", "no setting 'fault_modell'; did you mean 'fault_model'"),
         ("fault_model = {'los': False}", "did you mean 'loss'"),
         ("points = {'agreement': 2}", "there are points for 'agreement', which is not judged"),
-        ("evidence = {'progress': 0}", "a whole number from 1"),
+        ("evidence = {'progress': 0}", "'progress'"),
         ("forbidden = 'time'", "forbidden is a list of modules"),
         ("timeout = 0", "above 0"),
         ("memory = 512", "from 64 MiB"),

@@ -458,7 +458,7 @@ def test_what_is_no_function_is_named_with_its_line():
         q.explore(Grab, sometimes=[lambda: True])
     with pytest.raises(q.OptionError, match="only for a protocol of your own"):
         q.campaign("raft", invariants=[never])
-    with pytest.raises(q.RangeError, match="settle is a time above 0"):
+    with pytest.raises(q.RangeError, match="'settle'"):
         q.Cluster(Once, settle=0)
 
 
