@@ -486,7 +486,7 @@ static qrt_status make_rows(struct sweep *s, struct error *e) {
     if (!s->values || !s->hashes)
         return error_set(e, QRT_ETOOLARGE, "there is no room for the results of %" PRIu64 " runs", s->rows);
     qrt_status status =
-        s->save && *s->save ? sweep_file_open(&s->file, s->save, s->root, s->columns, found, s, e) : QRT_OK;
+        s->save && *s->save ? sweep_file_open(&s->file, s->save, s->root, s->machine, s->columns, found, s, e) : QRT_OK;
     if (s->present == s->rows) sweep_file_close(&s->file);
     return status;
 }

@@ -128,6 +128,17 @@ def test_a_sweep_in_utf_16_is_refused_with_that_reason(tmp_path, encoding):
     assert file.read_bytes() == saved
 
 
+def test_a_sweep_of_a_release_with_the_same_rows_is_continued(tmp_path):
+    """If the rows differ, take that release out of SAME_ROWS in sweep_file.c."""
+    file = tmp_path / "rows"
+    file.write_bytes(saved := (ROOT / "tests/released/0.4.0.sweep").read_bytes())
+    asked = {"over": {"delay": ["1ms", "5ms"]}, "seeds": 3, "workload": {"operations": 20}}
+    asked["measure"] = json.loads(saved.splitlines()[0])["sweep"]["measure"]
+    continued, fresh = q.sweep("raft", save=file, **asked), q.sweep("raft", **asked)
+    assert (continued.hash, continued.to_csv()) == (fresh.hash, fresh.to_csv())
+    assert file.read_bytes().removeprefix(saved).count(b"\n") == 2
+
+
 def test_a_sweep_of_an_earlier_release_is_loaded_but_not_continued(tmp_path):
     file = tmp_path / "rows"
     swept = q.sweep(save=file, **UNSORTED)
