@@ -1,4 +1,5 @@
 #include "base/option_json.h"
+#include "base/json.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -223,13 +224,13 @@ static qrt_status read_row(const struct reading *r, const struct option_spec *s,
     switch (s->type) {
     case OPTION_BOOL:
         if (read_bool(r, s->name, value, &yes)) return r->e->status;
-        if (object && !json_is_boolean(value)) json_object_set_new(object, s->name, json_boolean(yes));
+        if (object && !json_is_boolean(value)) put_bool(object, s->name, yes);
         whole = yes;
         break;
     case OPTION_INTEGER:
     case OPTION_SIZE:
         if (read_integer(r, s->name, value, limit_of(s->low), limit_of(s->high), &whole)) return r->e->status;
-        if (object && !json_is_integer(value)) json_object_set_new(object, s->name, json_integer(whole));
+        if (object && !json_is_integer(value)) put_int(object, s->name, whole);
         break;
     case OPTION_DURATION:
         if (read_time(r, s->name, value, real_to_ns(s->low), real_to_ns(s->high), &whole)) return r->e->status;

@@ -161,14 +161,14 @@ static json_t *seconds_of(const int64_t *times, size_t count, double share) {
 static void add_history(json_t *root, struct cluster *c) {
     struct served s;
     serve_measure(cluster_history(c), 0, cluster_now(c), 0, &s);
-    json_object_set_new(root, "operations", json_integer((json_int_t)s.operations));
-    json_object_set_new(root, "ok", json_integer((json_int_t)s.ok));
-    json_object_set_new(root, "failed", json_integer((json_int_t)s.failed));
-    json_object_set_new(root, "unknown", json_integer((json_int_t)s.unknown));
-    json_object_set_new(root, "pending", json_integer((json_int_t)s.pending));
+    put_int(root, "operations", s.operations);
+    put_int(root, "ok", s.ok);
+    put_int(root, "failed", s.failed);
+    put_int(root, "unknown", s.unknown);
+    put_int(root, "pending", s.pending);
     json_object_set_new(root, "p50", seconds_of(s.latencies, s.ok, 0.5));
     json_object_set_new(root, "p99", seconds_of(s.latencies, s.ok, 0.99));
-    json_object_set_new(root, "unavailable", json_real((double)(s.ok ? s.gap : cluster_now(c)) / 1e9));
+    put_real(root, "unavailable", (double)(s.ok ? s.gap : cluster_now(c)) / 1e9);
     free(s.latencies);
 }
 
@@ -179,10 +179,10 @@ static void add_traffic(json_t *root, struct cluster *c, const struct tally *t) 
         bytes += v.counts.bytes_sent;
         forced += v.counts.flushes;
     }
-    json_object_set_new(root, "messages", json_integer((json_int_t)(t->with_coordinator + t->among_others)));
-    json_object_set_new(root, "bytes", json_integer((json_int_t)bytes));
-    json_object_set_new(root, "writes", json_integer((json_int_t)(t->writes[0] + t->writes[1])));
-    json_object_set_new(root, "syncs", json_integer((json_int_t)forced));
+    put_int(root, "messages", t->with_coordinator + t->among_others);
+    put_int(root, "bytes", bytes);
+    put_int(root, "writes", t->writes[0] + t->writes[1]);
+    put_int(root, "syncs", forced);
 }
 
 /* A run ends with its load, which may be before the plan has begun. */

@@ -292,7 +292,7 @@ void shrinker_print(const struct shrinker *s, struct buffer *out) {
                         json_pack("{s:I, s:I, s:I, s:s, s:[I, I]}", "from", (json_int_t)s->before, "to",
                                   (json_int_t)s->spec.plan.count, "tries", (json_int_t)s->tries, "kept", s->keep.name,
                                   "events", (json_int_t)s->events_before, (json_int_t)s->events));
-    if (s->spent) json_object_set_new(json_object_get(root, "shrunk"), "spent", json_true());
+    if (s->spent) put_bool(json_object_get(root, "shrunk"), "spent", true);
     print_value(root, JSON_INDENT(1), out);
     buffer_free(&file);
 }

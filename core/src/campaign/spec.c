@@ -94,9 +94,9 @@ void spec_print(const struct run_spec *spec, uint64_t hash, json_t *violated, st
     if (spec->settle) json_object_set_new(root, "settle", json_string(hex));
     snprintf(hex, sizeof hex, "%lldns", (long long)spec->until);
     if (spec->until) json_object_set_new(root, "until", json_string(hex));
-    if (spec->patience != RUN_PATIENCE) json_object_set_new(root, "patience", json_integer(spec->patience));
-    if (spec->catch_up) json_object_set_new(root, "catch_up", json_true());
-    if (spec->slow_link) json_object_set_new(root, "slow_link", json_true());
+    if (spec->patience != RUN_PATIENCE) put_int(root, "patience", spec->patience);
+    if (spec->catch_up) put_bool(root, "catch_up", true);
+    if (spec->slow_link) put_bool(root, "slow_link", true);
     if (*spec->code) json_object_set_new(root, "code", text_to_json(spec->code, strlen(spec->code), 0, NULL));
     json_t *program = program_value(protocol_find(spec->protocol));
     if (program) json_object_set_new(root, "program", program);

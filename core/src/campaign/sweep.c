@@ -165,7 +165,7 @@ static qrt_status load_of(const struct sweep *s, uint64_t point, struct workload
     const char *machine = machine_of(s, point) ? WORKLOAD_OWN : machine_name(s, point);
     json_t *load = s->workload ? json_deep_copy(s->workload) : json_object();
     drop_nulls(load);
-    if (!json_object_get(load, "operations")) json_object_set_new(load, "operations", json_integer(0));
+    if (!json_object_get(load, "operations")) put_int(load, "operations", 0);
     for (size_t i = 0; i < s->axis_count; i++) {
         const char *field = field_of(s->axes[i].name), *text = axis_value(s, point, i);
         json_t *value =
@@ -876,7 +876,7 @@ const char *sweep_report(struct sweep *s) {
     json_object_set_new(root, "own", own);
     json_object_set_new(root, "notes", notes_value(s));
     add_build(root);
-    if (*s->version) json_object_set_new(root, "version", words_value(s->version));
+    if (*s->version) put_text(root, "version", s->version);
     if (*s->version) json_object_set_new(root, "commit", json_string(""));
     return dump_value(root, &s->text, 17);
 }

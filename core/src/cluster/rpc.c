@@ -255,7 +255,7 @@ static void add_messages(struct cluster *c, const struct rpc_summary *s, json_t 
     for (uint16_t i = 1; i <= c->config.options.nodes; i++) servers += (json_int_t)cluster_view(c, i).counts.sent;
     bool watched = cluster_options_watch(&c->config.options), kept = !trace_first(cluster_trace(c));
     if (watched && kept) servers -= heartbeats_in(cluster_trace(c));
-    if (watched && !kept) json_object_set_new(figures, "with_heartbeats", json_true());
+    if (watched && !kept) put_bool(figures, "with_heartbeats", true);
     json_object_set_new(figures, "messages",
                         json_pack("{s:I, s:I, s:I}", "servers", servers, "clients", clients, "all", servers + clients));
     if (operations > 0)

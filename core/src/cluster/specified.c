@@ -256,7 +256,7 @@ void specified_add_sometimes(const struct specification *s, const uint64_t *coun
     for (size_t i = 0; i < s->count; i++) {
         const char *name = s->claims[i].name;
         if (s->claims[i].kind != CLAIM_SOMETIMES) continue;
-        json_object_set_new(json_object_get(report, "sometimes"), name, json_integer((json_int_t)counts[i]));
+        put_int(json_object_get(report, "sometimes"), name, counts[i]);
         if (counts[i] || !where) continue;
         text_format(text, sizeof text, "warning: %s was never reached %s, so the verdicts say nothing about that case",
                     name, where);
@@ -270,5 +270,5 @@ void specified_report(const struct cluster *c, json_t *report) {
     for (size_t i = 0; i < CLAIMS_MAX; i++) counts[i] = c->specified->reached >> i & 1;
     specified_add_sometimes(c->specified->of, counts, "in this run", report);
     int64_t left = specified_until(c) - cluster_now(c);
-    json_object_set_new(report, "settles_in", seconds_value(left > 0 ? left : 0));
+    put_seconds(report, "settles_in", left > 0 ? left : 0);
 }

@@ -152,5 +152,5 @@ void versioned_report(const struct cluster *c, json_t *report) {
                                   "discarded", (json_int_t)n.discarded, "lost", (json_int_t)n.lost, "differing",
                                   (json_int_t)n.differing, "hints", (json_int_t)n.hints, "tombstones",
                                   (json_int_t)n.tombstones));
-    json_object_set_new(json_object_get(report, "writes"), "returned", json_integer((json_int_t)count_returned(c)));
+    put_int(json_object_get(report, "writes"), "returned", count_returned(c));
 }

@@ -25,7 +25,7 @@ void backup_say(const struct backup *b, json_t *o) {
     json_object_set_new(o, "cluster", json_string(b->cluster));
     json_object_set_new(o, "life", hash_value(b->life));
     json_object_set_new(o, "file", json_string(file));
-    json_object_set_new(o, "size", json_integer((json_int_t)b->size));
+    put_int(o, "size", b->size);
     json_object_set_new(o, "terms", fixed_options_write(&b->terms));
 }
 

@@ -335,7 +335,7 @@ static json_t *violation_of(const struct wanted *w, const struct runner *r, stru
     if (folder && *folder && !save_begin(&save, folder, name, w->bug, &e) &&
         save_write(&save, r->spec.seed, buffer_text(&file))) {
         char *path = save_path(&save, r->spec.seed);
-        json_object_set_new(violation, "file", words_value(path));
+        put_text(violation, "file", path);
         free(path);
     } else if (folder && *folder) {
         buffer_printf(text, "\nthe run is not saved: %s", e.status ? e.text : save.why);
@@ -398,6 +398,6 @@ void simulated_report(const struct wanted *w, struct nodes *n, const struct step
         buffer_printf(text, "\nthe simulator has repeated this run, with the same violation");
         json_array_append_new(json_object_get(report, "violations"), violation_of(w, r, text));
     }
-    json_object_set_new(report, "confirmed", json_boolean(fails_at_once || !f.error.status));
+    put_bool(report, "confirmed", fails_at_once || !f.error.status);
     follower_free(&f, r);
 }

@@ -81,7 +81,7 @@ static json_t *row_value(const struct interval *v, const struct axis *a, bool le
     put_real(row, "end", axis_place(a, end));
     put_real(row, "duration", axis_length(a, (double)((__int128)end - v->start)));
     put_bool(row, "ongoing", v->end == ONGOING);
-    if (a->untimed) json_object_set_new(row, "untimed", json_true());
+    if (a->untimed) put_bool(row, "untimed", true);
     return row;
 }
 

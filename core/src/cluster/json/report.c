@@ -39,7 +39,7 @@ static void add_own_role(const struct cluster *c, const struct node_view *v, jso
     if (!v->state || !user || !user->node || !user->node(v->state).role || node_list_has(user->byzantine, v->node))
         return;
     name_text(user->node(v->state).role, name);
-    json_object_set_new(node, "role", words_value(name));
+    put_text(node, "role", name);
 }
 
 /* Null: not known. */
@@ -72,10 +72,10 @@ static json_t *node_value(struct cluster *c, uint16_t place, const struct shard_
             json_array_append_new(suspects, json_integer(cluster_number(c, i)));
     json_object_set_new(o, "suspects", suspects);
     if (c->config.watch.health.on) json_object_set_new(o, "sample", sample_value(&v.sample));
-    json_object_set_new(o, "ready", json_boolean(is_ready(c, &v, shards)));
+    put_bool(o, "ready", is_ready(c, &v, shards));
     add_busy(c, place, o);
     if (c->config.options.transport) {
-        json_object_set_new(o, "pid", json_integer(v.pid));
+        put_int(o, "pid", v.pid);
         json_t *own =
             json_pack("{s:I, s:I, s:I, s:I, s:I, s:I}", "restarts", (json_int_t)v.restarts, "refused",
                       (json_int_t)v.refused, "shut", (json_int_t)v.shut, "unaccepted", (json_int_t)v.unaccepted,
@@ -87,17 +87,17 @@ static json_t *node_value(struct cluster *c, uint16_t place, const struct shard_
         json_object_set_new(o, "capture",
                             json_pack("{s:I, s:I, s:o}", "bytes", (json_int_t)v.captured, "lost",
                                       (json_int_t)v.uncaptured, "why", words_value(v.why_uncaptured)));
-    if (v.metrics_port) json_object_set_new(o, "metrics_port", json_integer(v.metrics_port));
+    if (v.metrics_port) put_int(o, "metrics_port", v.metrics_port);
     char warning[ERROR_TEXT_MAX] = "";
     view_warning_text(&v, warning, sizeof warning);
     json_t *disk = json_pack("{s:b, s:I, s:I, s:I}", "full", v.full, "reserve", (json_int_t)v.reserve, "refused",
                              (json_int_t)v.counts.disk_refused, "skipped", (json_int_t)v.skipped);
     json_object_set_new(o, "disk", disk);
-    json_object_set_new(o, "other_version", json_integer((json_int_t)v.counts.other_version));
-    json_object_set_new(o, "warning", words_value(warning));
-    json_object_set_new(o, "why_down", words_value(v.why_down));
-    if (c->remote) json_object_set_new(o, "injected", words_value(v.injected));
-    if (c->remote && !*cluster_part(c, place)) json_object_set_new(o, "removed", json_true());
+    put_int(o, "other_version", v.counts.other_version);
+    put_text(o, "warning", warning);
+    put_text(o, "why_down", v.why_down);
+    if (c->remote) put_text(o, "injected", v.injected);
+    if (c->remote && !*cluster_part(c, place)) put_bool(o, "removed", true);
     if (c->config.founders || c->remote) json_object_set_new(o, "part", json_string(cluster_part(c, place)));
     return o;
 }
@@ -166,7 +166,7 @@ const char *report_status(struct cluster *c) {
         c->class->name, "machine", words_value(c->config.machine->name), "now", seconds_value(cluster_now(c)), "leader",
         leader, "ready", ready, "writable", ready && (!full || cluster_has_room(c)), "reason", words_value(why),
         "headline", words_value(headline), "nodes", nodes, "counts", counts_value(&counts), "options", options);
-    if (c->config.protocol->versioned) json_object_set_new(root, "versioned", json_true());
+    if (c->config.protocol->versioned) put_bool(root, "versioned", true);
     if (sharded) json_object_set_new(root, "shards", cluster_shards(c));
     if (sharded) json_object_set_new(root, "unserved", unserved);
     add_busiest(c, root);
@@ -174,7 +174,7 @@ const char *report_status(struct cluster *c) {
 }
 
 static void inspect_field(void *context, const char *name, const char *value) {
-    json_object_set_new(context, name, words_value(value));
+    put_text(context, name, value);
 }
 
 void report_no_state(struct cluster *c, uint16_t node, struct error *e) {
@@ -258,20 +258,18 @@ const char *report_load(struct cluster *c) {
     tally_look(t, h);
     json_t *each = json_object();
     for (uint8_t f = 1; f <= COMMAND_PROPOSE; f++)
-        if (t->functions[f] && command_name(f))
-            json_object_set_new(each, command_name(f), json_integer((json_int_t)t->functions[f]));
+        if (t->functions[f] && command_name(f)) put_int(each, command_name(f), t->functions[f]);
     for (uint8_t f = HISTORY_TRANSACTION + 1; f <= HISTORY_CALL; f++)
-        if (t->functions[f])
-            json_object_set_new(each, history_function_name(f), json_integer((json_int_t)t->functions[f]));
+        if (t->functions[f]) put_int(each, history_function_name(f), t->functions[f]);
     size_t transactions = t->functions[HISTORY_TRANSACTION];
-    if (transactions) json_object_set_new(each, "transaction", json_integer((json_int_t)transactions));
+    if (transactions) put_int(each, "transaction", transactions);
     json_t *root = json_pack("{s:I, s:I, s:I, s:I, s:I, s:o, s:o}", "clients",
                              (json_int_t)(c->loaded ? c->workload.clients : rpc_client_count(c)), "operations",
                              (json_int_t)(t->seen + unsent), "ok", (json_int_t)t->outcomes[HISTORY_OK], "failed",
                              (json_int_t)(t->outcomes[HISTORY_FAILED] + unsent), "unknown",
                              (json_int_t)t->outcomes[HISTORY_UNKNOWN], "latency", latency_value(&t->latencies),
                              "by_operation", each);
-    json_object_set_new(root, "pending", json_integer((json_int_t)t->outcomes[HISTORY_PENDING]));
+    put_int(root, "pending", t->outcomes[HISTORY_PENDING]);
     if (transactions)
         json_object_set_new(root, "transactions",
                             json_pack("{s:I, s:I, s:I, s:I}", "begun", (json_int_t)transactions, "committed",

@@ -297,7 +297,7 @@ static qrt_status ask(struct live *l, uint16_t node, json_t *question, struct er
     struct order o = {.kind = ORDER_CALL, .client = live_place(l, node), .call = send_question};
     struct question q = {0};
     question_enlist(r, &q);
-    json_object_set_new(question, "number", json_integer((json_int_t)q.number));
+    put_int(question, "number", q.number);
     print_value(question, JSON_COMPACT, &o.data);
     if (o.data.size > DEPLOY_CONTROL_MAX)
         o.status = error_set(e, QRT_ETOOLARGE, "a question to a node holds at most %d bytes", DEPLOY_CONTROL_MAX);

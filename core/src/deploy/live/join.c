@@ -106,12 +106,12 @@ static json_t *say(const struct live *l, bool whole) {
     const struct deploy_config *c = deploy_of(l)->config;
     json_t *o = json_object();
     json_object_set_new(o, "incarnation", hash_value(j->phase == ASKS ? 0 : m->standing.incarnation));
-    json_object_set_new(o, "node", json_integer(deploy_own(c)));
+    put_int(o, "node", deploy_own(c));
     json_object_set_new(o, "caught_up", hash_value(m->caught_up));
     json_object_set_new(o, "cluster", json_string(c->cluster));
     if (m->standing.life) json_object_set_new(o, "life", hash_value(m->standing.life));
-    json_object_set_new(o, "whole", json_boolean(whole));
-    json_object_set_new(o, "begun", json_boolean(m->standing.begun));
+    put_bool(o, "whole", whole);
+    put_bool(o, "begun", m->standing.begun);
     if (m->standing.founded) say_founders(o, &m->standing, c->node_count);
     json_object_set_new(o, "endpoint", json_string(c->nodes[c->self].endpoint));
     sessions_say(l, o);
@@ -420,7 +420,7 @@ static void hear_question(struct live *l, const struct request *r, const json_t 
     json_object_set_new(you, "index", hash_value(heard.reached.index));
     json_object_set_new(you, "hash", hash_value(heard.reached.hash));
     if (ours && json_is_true(json_object_get(o, "whole"))) look_there(l, r);
-    if (ours && !incarnation && is_doubled(l, r->node)) json_object_set_new(you, "doubled", json_true());
+    if (ours && !incarnation && is_doubled(l, r->node)) put_bool(you, "doubled", true);
     json_object_set_new(answer, "you", you);
     verify_say(l, answer);
     members_answer(l, o, answer);

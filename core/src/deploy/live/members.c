@@ -209,8 +209,8 @@ static void take_seen(struct live *l) {
 
 void members_say(const struct live *l, json_t *o) {
     json_object_set_new(o, SINCE, hash_value(members_of(l)->roster.since));
-    json_object_set_new(o, "members_change", json_boolean(members_of(l)->can));
-    json_object_set_new(o, "members_last", json_integer(NODE_LAST));
+    put_bool(o, "members_change", members_of(l)->can);
+    put_int(o, "members_last", NODE_LAST);
 }
 
 void members_answer(const struct live *l, const json_t *asked, json_t *answer) {
