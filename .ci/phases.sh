@@ -32,7 +32,8 @@ run_phase() { # run_phase NAME LOG
     LOGS=$LOGS timeout --kill-after=10 "$HANGS" bash -euo pipefail -c "$(declare -f); phase_$1" </dev/null >>"$2" 2>&1 &
     local phase=$!
     trap 'kill $phase; exit 130' INT TERM
-    tail -n +1 -f -s 0.05 --pid=$phase "$2"
+    tail -n +1 -f -s 0.05 --pid=$phase "$2" &
+    wait $! # unlike a command in the foreground, it lets the trap run at once
     trap - INT TERM
     wait $phase
 }

@@ -56,6 +56,13 @@ def test_a_phase_that_hangs_fails(tmp_path):
     assert code == 1 and results["endless"].startswith("FAILED")
 
 
+def test_a_signal_ends_the_script_with_its_phase(tmp_path):
+    shown = "echo begun; until grep -q begun shown; do sleep 0.01; done"  # by then, the script awaits signals
+    stops = f"export SCRIPT=$$; exec >shown; phase_stops() {{ {shown}; kill $SCRIPT; sleep 1000; }}"
+    code, _, _ = run(tmp_path, settings=f"{stops}; PHASES=(stops good)")
+    assert code == 130 and "good" not in (tmp_path / "shown").read_text(encoding="utf-8")
+
+
 def test_an_unknown_name_runs_nothing(tmp_path):
     assert run(tmp_path, "good", "goood") == (2, {}, "")
 
