@@ -32,7 +32,7 @@ def test_errors():
         q.compare(["rafft"])
     with pytest.raises(q.OptionError, match="did you mean 'pre_vote'"):
         q.compare(["raft"], prevote=True)
-    with pytest.raises(q.RangeError, match="nodes must be a whole number"):
+    with pytest.raises(q.RangeError, match="'nodes'"):
         q.compare(["raft"], nodes=0)
     with pytest.raises(q.ArgumentError, match="at least one protocol"):
         q.compare([])

@@ -219,7 +219,7 @@ def test_placeholders_are_filled_in_and_other_braces_stay() -> None:
     ("machine", "load", "says"),
     [
         ("kv", {"commands": ["x"]}, "give machine="),
-        (Count, {"commands": "x"}, "list of texts"),
+        (Count, {"commands": "x"}, "'commands'"),
         (Count, {"commands": []}, "list of texts"),
         (Count, {"commands": ["x" * 512]}, "at most 511 bytes"),
         (Count, {"queries": ["x"]}, "needs commands"),

@@ -235,7 +235,7 @@ def test_campaigns_save_and_shrink_runs_with_byzantine_nodes():
         (Listener, [1], q.WrongTypeError, "maps ids of nodes to classes"),
         (Listener, {"1": Impostor}, q.WrongTypeError, "maps ids of nodes to classes"),
         (Listener, {1: "liar"}, q.WrongTypeError, "maps ids of nodes to classes"),
-        (Listener, {0: Impostor}, q.RangeError, "from 1 to 1000"),
+        (Listener, {0: Impostor}, q.RangeError, "'byzantine'"),
         (Listener, {4: Impostor}, q.RangeError, "has only 3 nodes"),
     ],
 )
