@@ -207,9 +207,12 @@ static void put_table(lua_State *L, int index, const struct place *p, int depth)
         lua_pop(L, 1);
         if (client) return;
     }
-    for (lua_pushnil(L); lua_next(L, index); lua_pop(L, 1)) count++;
-    if (form == JSON && length && count != length) face_raise(L, "a table for JSON is a list or has names, not both");
-    if (count == length)
+    bool list = true; /* the length alone does not say so: { 1, nil, 3, x = 4 } has the length 3 */
+    for (lua_pushnil(L); lua_next(L, index); lua_pop(L, 1), count++)
+        list = list && lua_isinteger(L, -2) && (lua_Unsigned)lua_tointeger(L, -2) - 1 < length;
+    list = list && count == length;
+    if (form == JSON && length && !list) face_raise(L, "a table for JSON is a list or has names, not both");
+    if (list)
         put_list(L, index, count, p, depth);
     else
         put_map(L, index, count, p, depth);

@@ -136,6 +136,15 @@ function arguments.read_file(path)
    return nil, "cannot read " .. (problem or path), "io"
 end
 
+--- The lines of a function's file without their comments; none if it is in no file. source: from debug.getinfo.
+function arguments.source_lines(source)
+   local lines, path = {}, source:match "^@(.*)"
+   for line in (path and arguments.read_file(path) or ""):gmatch "([^\n]*)\n?" do
+      lines[#lines + 1] = line:gsub("%-%-.*", "")
+   end
+   return lines
+end
+
 --- What was made of a file's text. An error message names the file.
 function arguments.of_file(path, made, message, name)
    if made or not message or type(path) ~= "string" or path:find "%c" or message:find(path, 1, true) then

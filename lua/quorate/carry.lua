@@ -1,22 +1,76 @@
---- Copies Lua values with their metatables, functions with their upvalues, and everything that these refer to. Shared
---- parts stay shared.
+--- A graph of quorate.state as bytes, and back.
 ---
 --- `pack` gives bytes, from which another interpreter of the same version makes the value again. What a module holds is
 --- sent by name, and the other interpreter requires the module. Globals that are not Lua's own are sent if they can be.
 --- Userdata, coroutines and C functions without a name cannot be sent. No packaged Lua library does this (Python has
 --- cloudpickle), and `string.dump` alone loses upvalues.
 ---
---- `apart` copies a protocol within this interpreter, for one node. A node stands for a machine. In one process,
---- though, all nodes share the fields of their protocol's table, the locals around its handlers and the globals: a node
---- can read there what another wrote, without the network. A run in which every node has its own copy shows whether
---- that mattered.
----
---- The form, as plain data: { objects, cells, root, globals }. A value is { 1, it }, { 2, an object's number }, { 3 }
---- for nil, or { 4, a float's bytes }; an object says its kind; a cell is a local variable that functions share.
+--- As plain data a graph is a list: the root, then a row for each entry. An item is a boolean, an integer or a string,
+--- { } for nil, { number } for an entry, or { bytes } for a float. A row is { "constant", name }, { "table", metatable,
+--- key, item, ... }, { "function", code, 1, upvalue, ... } or { "upvalue", { }, 1, item }.
 local core = require "quorate.core"
-local system = require "quorate.system"
+local state = require "quorate.state"
 
 local carry = {}
+
+--- The graph as plain data. Its entries are numbered in the order of its keys.
+function carry.rows(graph)
+   local rows, queue, numbers = {}, {}, {}
+   local function plain(item)
+      if type(item) == "table" then
+         if not numbers[item] then
+            queue[#queue + 1] = item
+            numbers[item] = #queue
+         end
+         return { numbers[item] }
+      end
+      return item == nil and {} or math.type(item) == "float" and { string.pack(">d", item) } or item
+   end
+   rows[1] = plain(graph.root)
+   for number, entry in ipairs(queue) do
+      local code = entry.kind == "function" and string.dump(entry.value)
+      local row = { entry.kind, entry.name or code or plain(entry.meta) }
+      for i, key in ipairs(entry.keys or {}) do
+         row[2 * i + 1] = plain(key)
+         row[2 * i + 2] = plain(entry.held[key])
+      end
+      rows[number + 1] = row
+   end
+   return rows
+end
+
+--- The value of such plain data. find(name): the constant of that name. trusted: the data may have code.
+function carry.value(rows, find, trusted)
+   local graph = {}
+   local function item(plain)
+      if type(plain) ~= "table" then
+         return plain
+      elseif type(plain[1]) == "string" then
+         return (string.unpack(">d", plain[1]))
+      end
+      return plain[1] and (graph[plain[1]] or error("the data refers to an object that it does not have", 0))
+   end
+   for number = 1, #rows - 1 do
+      graph[number] = { kind = rows[number + 1][1] }
+   end
+   for number, entry in ipairs(graph) do
+      local row = rows[number + 1]
+      if entry.kind == "constant" then
+         entry.value = find(row[2])
+      elseif entry.kind ~= "table" and not trusted then
+         error("the data has something other than tables and names", 0)
+      else
+         entry.keys, entry.held = {}, {}
+         entry.code, entry.meta = entry.kind == "function" and row[2], entry.kind == "table" and item(row[2]) or nil
+         for i = 1, #row // 2 - 1 do
+            entry.keys[i] = item(row[2 * i + 1])
+            entry.held[entry.keys[i]] = item(row[2 * i + 2])
+         end
+      end
+   end
+   graph.root = item(rows[1])
+   return state.build(graph)
+end
 
 local OWN = {} -- globals that every interpreter has
 for name in ([[_G _VERSION arg assert collectgarbage coroutine debug dofile error getmetatable io ipairs load loadfile
@@ -30,16 +84,16 @@ local function requirable(name)
    return OWN[name] or package.searchpath(name, package.path) or package.searchpath(name, package.cpath)
 end
 
---- Objects that have a name: modules, and the functions and tables that they hold. here: for this interpreter.
-local function named(here)
+--- The names of modules, and of the functions and tables that they hold: { module } or { module, field }.
+local function named()
    local names = {}
    for module, value in pairs(package.loaded) do
-      if type(value) == "table" and type(module) == "string" and (here or requirable(module)) then
-         names[value] = { kind = "named", path = { module } }
+      if type(value) == "table" and type(module) == "string" and requirable(module) then
+         names[value] = { module }
          for field, held in pairs(value) do
             local object = type(held) == "table" or type(held) == "function"
             if object and type(field) == "string" and (module ~= "_G" or OWN[field]) then
-               names[held] = names[held] or { kind = "named", path = { module, field } }
+               names[held] = names[held] or { module, field }
             end
          end
       end
@@ -47,160 +101,31 @@ local function named(here)
    return names
 end
 
-local Packer = {}
-Packer.__index = Packer
-
---- known: the entries of objects that have a name. here: for this interpreter, which shares what cannot be copied.
-local function packer_of(known, here)
-   return setmetatable({ objects = {}, number_of = {}, cells = {}, cell_of = {}, known = known, here = here }, Packer)
-end
-
-function Packer:refuse(entry, value, place)
-   if not self.here then
-      error(string.format("%s is a %s, which cannot be handed to another interpreter", place, type(value)), 0)
-   end
-   entry.kind, entry.value = "shared", value
-end
-
-function Packer:table(entry, value, place)
-   entry.kind, entry.pairs = "table", {}
-   for key, held in next, value do
-      local at = place .. "." .. tostring(key)
-      table.insert(entry.pairs, { self:value(key, at), self:value(held, at) })
-   end
-   entry.meta = self:value(debug.getmetatable(value), "the metatable of " .. place)
-end
-
-function Packer:cell(value, i, place)
-   local identity = debug.upvalueid(value, i)
-   if not self.cell_of[identity] then
-      local name, held = debug.getupvalue(value, i)
-      local number = #self.cells + 1
-      self.cells[number] = {}
-      self.cell_of[identity] = number
-      self.cells[number] = self:value(held, string.format("'%s' in %s", name, place))
-   end
-   return self.cell_of[identity]
-end
-
-function Packer:func(entry, value, place)
-   local info = debug.getinfo(value, "S")
-   if info.what == "C" or self.here and system.is_library(info.source) then
-      return self:refuse(entry, value, place .. ", of C without a name,")
-   end
-   entry.kind, entry.code, entry.cells = "function", string.dump(value), {}
-   for i = 1, debug.getinfo(value, "u").nups do
-      entry.cells[i] = self:cell(value, i, place)
-   end
-end
-
---- The number of an object; what it refers to gets numbers too.
-function Packer:object(value, place)
-   local number = self.number_of[value]
-   if number then
-      return number
-   end
-   number = #self.objects + 1
-   local entry = not (self.here and type(value) == "function") and self.known[value] or {}
-   self.objects[number], self.number_of[value] = entry, number
-   if entry.kind then
-      return number
-   elseif type(value) == "table" then
-      self:table(entry, value, place)
-   elseif type(value) == "function" then
-      self:func(entry, value, place)
-   else
-      self:refuse(entry, value, place)
-   end
-   return number
-end
-
-function Packer:value(value, place)
-   local kind = type(value)
-   if kind == "nil" then
-      return { 3 }
-   elseif kind == "number" and math.type(value) == "float" then
-      return { 4, string.pack("<d", value) } -- also infinities and NaN
-   elseif kind == "number" or kind == "boolean" or kind == "string" then
-      return { 1, value }
-   end
-   return { 2, self:object(value, place) }
-end
-
---- An object without what it refers to.
-local function skeleton(entry)
-   if entry.kind == "named" then
-      local module = require(entry.path[1])
-      return entry.path[2] and module[entry.path[2]] or module
-   elseif entry.kind == "shared" then
-      return entry.value
-   end
-   return entry.kind == "table" and {} or assert(load(entry.code, "a function", "b"))
-end
-
---- The value again.
-local function build(packed)
-   local objects, cells = {}, {}
-   local function value(v)
-      if v[1] == 2 then
-         return objects[v[2]]
-      elseif v[1] == 4 then
-         return (string.unpack("<d", v[2]))
-      end
-      return v[2]
-   end
-   for i, entry in ipairs(packed.objects) do
-      objects[i] = skeleton(entry)
-   end
-   for i, entry in ipairs(packed.objects) do
-      for _, pair in ipairs(entry.pairs or {}) do
-         rawset(objects[i], value(pair[1]), value(pair[2]))
-      end
-      for at, cell in ipairs(entry.cells or {}) do
-         if cells[cell] then
-            debug.upvaluejoin(objects[i], at, table.unpack(cells[cell]))
-         else
-            cells[cell] = { objects[i], at }
-            debug.setupvalue(objects[i], at, value(packed.cells[cell]))
-         end
-      end
-   end
-   for i, entry in ipairs(packed.objects) do
-      if entry.meta and entry.meta[1] ~= 3 then
-         debug.setmetatable(objects[i], value(entry.meta))
-      end
-   end
-   for name, held in pairs(packed.globals or {}) do
-      _G[name] = value(held)
-   end
-   return value(packed.root)
-end
-
 --- The value as bytes. Raises an error that names the place of a part that cannot be sent.
 function carry.pack(value, place)
-   local packer = packer_of(named())
-   local root, globals = packer:value(value, place), {}
-   for name, held in pairs(_G) do -- sends the globals that can be packed; each is tried separately first
-      if type(name) == "string" and not OWN[name] and pcall(Packer.value, packer_of(packer.known), held, name) then
-         globals[name] = packer:value(held, name)
+   local names, globals = named(), {}
+   local how = { name_of = function(object) return names[object] end }
+   local hidden = state.walk(value, place, how).hidden
+   if hidden then
+      error(("%s is a %s, which cannot be handed to another interpreter"):format(state.path(hidden), hidden.kind), 0)
+   end
+   for name, held in pairs(_G) do
+      if type(name) == "string" and not OWN[name] and not state.walk(held, name, how).hidden then
+         globals[name] = held
       end
    end
-   return core.plain_encode { objects = packer.objects, cells = packer.cells, root = root, globals = globals }
+   return core.plain_encode(carry.rows(state.walk({ value = value, globals = globals }, place, how)))
 end
 
 function carry.unpack(bytes)
-   return build(core.plain_decode(bytes))
-end
-
-local modules -- as they were at the first copy
-
---- A protocol like the given one that shares no variable with it.
-function carry.apart(class)
-   modules = modules or named(true)
-   modules[_G] = nil
-   local packer = packer_of(modules, true)
-   packer.root = packer:value(class, "the protocol")
-   return build(packer)
+   local sent = carry.value(core.plain_decode(bytes), function(name)
+      local module = require(name[1])
+      return name[2] and module[name[2]] or module
+   end, true)
+   for name, held in pairs(sent.globals) do
+      _G[name] = held
+   end
+   return sent.value
 end
 
 return carry

@@ -38,6 +38,28 @@ local getmetatable = getmetatable
 --- By cluster: title, timeout (ns), live; each: called between two slices of a call that waits; repair: decides.
 local facts = setmetatable({}, { __mode = "k" })
 
+--- By simulated cluster of the user's own code: the watch of its shared variables.
+local watches = setmetatable({}, { __mode = "k" })
+
+local function looked(its, cluster, ...)
+   its:look(debug.getuservalue(cluster, 2) and "both" or "nodes") -- the script may run between two slices
+   return ...
+end
+
+--- The primitives of such a cluster. Those that may run nodes tell the watch.
+local watched = {}
+for name, primitive in pairs(primitives) do
+   local reads = (" close _closed _now _status _leader _hash _node _own _fork _fingerprint _report _result _trace ")
+      :find(" " .. name .. " ", 1, true)
+   watched[name] = reads and primitive or function(cluster, ...)
+      local its = watches[cluster]
+      if its and its:begin(1) then
+         return looked(its, cluster, primitive(cluster, ...))
+      end
+      return primitive(cluster, ...)
+   end
+end
+
 local function slip(self, name)
    arguments.misuse("%s is called as a method of a cluster, with a colon: c:%s(..); it got a %s", name, name,
       type(self))
@@ -59,6 +81,9 @@ local function note(hash, verdicts)
 end
 
 function Cluster:close()
+   if watches[self] then
+      watches[self]:catch_up()
+   end
    if REPORT and not self:_closed() then
       note(self.hash)
    end
@@ -106,7 +131,7 @@ end
 
 function Cluster:fork()
    local fork = adopt(self:_fork())
-   facts[fork].merge = facts[self].merge
+   facts[fork].merge, watches[fork] = facts[self].merge, watches[self]
    watch(fork, nil, facts[self].repair)
    return fork
 end
@@ -169,9 +194,9 @@ function Cluster:step(count, surplus)
    elseif count ~= nil and type(count) ~= "number" then
       arguments.misuse("step takes a number of events, not a %s; run takes a time", type(count))
    end
-   local all, left = 0, count or 1
+   local all, left, take = 0, count or 1, watches[self] and watched._step or step
    repeat
-      local done = step(self, left < 10000 and left or 10000)
+      local done = take(self, left < 10000 and left or 10000)
       all, left = all + done, left - done
    until done == 0 or left <= 0
    return all
@@ -401,6 +426,9 @@ end
 
 function Cluster:check(named)
    named = arguments.named(named, "check", "memory", "seconds")
+   if watches[self] then
+      watches[self]:catch_up()
+   end
    return results.through(function()
       local result = results.check(self:_report())
       note(result.hash, result.verdicts)
@@ -515,7 +543,7 @@ local getters = {
 }
 
 function metatable.__index(cluster, key)
-   local method = Cluster[key] or primitives[key]
+   local method = Cluster[key] or (watches[cluster] and watched or primitives)[key]
    if method then
       return method
    elseif getters[key] then
@@ -569,6 +597,11 @@ function cluster.new(given)
       made, message, name = core.cluster_new_machine(protocol, options, driver_of(machine, given, own, "machine"))
    else
       made, message, name = core.cluster(protocol, options)
+   end
+   local driver = made and options.runtime ~= "live" and debug.getuservalue(made)
+   if driver then
+      watches[made] = driver.watch
+      driver.watch:look "nodes"
    end
    if made and merge then
       facts[adopt(made)].merge = merge

@@ -6,17 +6,26 @@ local fields = require "quorate.fields"
 local node = require "quorate.node"
 local owncode = require "quorate.owncode"
 local results = require "quorate.results"
-local watch = require "quorate.shared"
+local shared = require "quorate.shared"
 
 local LARGE <const> = 5000 -- more shared variables than this are not compared after every step,
 local LOOKS <const> = 100 -- but after each of the first steps, and then after every such step
+
+--- Returns a function that names a shared variable which has changed since, or returns nil; and their number.
+local function watch(owners)
+   local graph = shared.now(owners, true)
+   return function()
+      local change = shared.changes(graph)[1]
+      return change and change.text
+   end, shared.size(graph)
+end
 
 --- The driver of a protocol, fit for a search. Its `look` raises an error if a shared variable has changed.
 --- Its `aside` calls code that is not a handler, and so may change them.
 local function searched(class)
    local driver, steps = node.driver(class), 0
-   local classes, known = driver.classes, driver.known
-   local changed, size = watch(classes)
+   local owners, known = driver.known.owners, driver.known
+   local changed, size = watch(owners)
    local name
    function driver.look()
       name = name or changed()
@@ -28,7 +37,7 @@ local function searched(class)
    function driver.aside(...)
       name = name or changed()
       local done, answer = pcall(...)
-      changed, size = watch(classes)
+      changed, size = watch(owners)
       return done, answer
    end
    function driver.save(number)
@@ -40,7 +49,7 @@ local function searched(class)
       return text
    end
    function driver.describe(number)
-      return fields.form(driver[number], { known = known, as_it_is = true }, { 0 })
+      return fields.form(driver[number], known)
    end
    return driver
 end
@@ -118,7 +127,8 @@ local function search(given, progress, affirms, spent)
       end
       return not (done and admitted) and "no" or nil
    end
-   local kept = driver and not progress and watch { { given.invariants, given.eventually, given.sometimes } }
+   local kept = driver and not progress
+      and watch { { "specification", { given.invariants, given.eventually, given.sometimes } } }
    local ended, report, message, name = pcall(core.explore_script, driver, spec, watcher)
    if not told or not ended then
       error(told and report or answer, 0)

@@ -1,59 +1,10 @@
---- The fields of a user's node are its state: this copies, compares and describes them.
+--- The fields of a user's node are its state (quorate.state): this copies, compares and describes them.
 local core = require "quorate.core"
+local state = require "quorate.state"
 
 local fields = {}
 
 local LIBRARY <const> = { id = true, peers = true, how = true, stored = true }
-
---- Any value as text. how.known: what counts by its identity. how.as_it_is: for people, in the order of `pairs`;
---- otherwise sorted. how.hidden is set where the value hides its state. seen: numbers what was met; nil: a key.
-local function form(value, how, seen)
-   local kind, parts = type(value), {}
-   if kind == "number" or kind == "boolean" or kind == "nil" or kind == "string" then
-      return core.format(math.type(value) == "float" and "%#.17g" or "%q", value)
-   elseif how.known[value] or not seen or kind == "thread" or kind == "userdata" then
-      how.hidden = not how.known[value] and kind .. (seen and "" or " as a key") or how.hidden
-      return string.format("<%s %p>", kind, value)
-   elseif seen[value] then
-      return "<" .. kind .. " " .. seen[value] .. ">"
-   end
-   seen[1] = seen[1] + 1
-   seen[value] = seen[1]
-   if kind == "function" then
-      local info = debug.getinfo(value, "Su")
-      parts[1] = info.what == "C" and tostring(value) or core.hash(string.dump(value))
-      for i = 1, info.nups do
-         parts[i + 1] = form(select(2, debug.getupvalue(value, i)), how, seen)
-      end
-      return "function(" .. table.concat(parts, ", ") .. ")"
-   end
-   local held = {}
-   for key, one in next, value do
-      local name = form(key, how)
-      parts[#parts + 1], held[name] = name, one
-   end
-   if not how.as_it_is then
-      table.sort(parts)
-   end
-   for i, name in ipairs(parts) do
-      parts[i] = "[" .. name .. "] = " .. form(held[name], how, seen)
-   end
-   local meta = not how.as_it_is and debug.getmetatable(value)
-   return "{" .. table.concat(parts, ", ") .. "}" .. (meta and form(meta, how, seen) or "")
-end
-
-fields.form = form
-
---- What belongs to no node, and counts by its identity: these protocols, and all modules.
-function fields.known(classes)
-   local known = { [core.Node] = true }
-   for _, all in ipairs { classes, package.loaded } do
-      for _, one in pairs(all) do
-         known[one] = true
-      end
-   end
-   return known
-end
 
 --- The fields that the user's code has made, with `state`.
 function fields.own(node)
@@ -66,66 +17,58 @@ function fields.own(node)
    return own
 end
 
---- The node's whole state as text. Raises an error if a field hides its state.
-function fields.whole(node, known)
-   local how = { known = known }
-   local text = form(node, how, { 0 })
-   if how.hidden then
-      error(("n%d holds a %s, whose state cannot be compared; keep data there"):format(node.id, how.hidden), 0)
+--- constants, here and below: from shared.constants.
+local function graph_of(node, constants)
+   constants.update()
+   return state.walk(node, "self", constants)
+end
+
+--- The same, but raises an error if a field cannot be state.
+local function whole_graph(node, constants)
+   local graph = graph_of(node, constants)
+   if graph.hidden then
+      error(("%s of n%d holds a %s, whose state cannot be copied or compared; keep data there")
+         :format(state.path(graph.hidden), node.id, graph.hidden.kind), 0)
    end
-   return text
+   return graph
+end
+
+--- The node as text for people, in the order of `pairs`.
+function fields.form(node, constants)
+   local graph = graph_of(node, constants)
+   graph.root.meta = nil
+   return state.form(graph)
+end
+
+--- The node's whole state as text that is the same for equal states. lenient: leaves out what cannot be state.
+function fields.whole(node, constants, lenient)
+   return state.form(state.order((lenient and graph_of or whole_graph)(node, constants)))
 end
 
 --- What a fingerprint hashes. A node with only a plain `self.state` has the same bytes in Python.
-function fields.saved(node, known)
+function fields.saved(node, constants)
    local own = fields.own(node)
    own.state = nil
-   local plain, bytes = pcall(core.plain_encode, node.state, "self.state")
-   return plain and next(own) == nil and bytes or fields.whole(node, known)
-end
-
---- A deep copy that shares metatables. made: the copies so far, by their originals, and by the ids of upvalues.
-local function copy(value, known, made)
-   local kind = type(value)
-   if made[value] or known[value] or (kind ~= "table" and kind ~= "function") then
-      return made[value] or value
-   elseif kind == "table" then
-      local new = {}
-      made[value] = new
-      for key, one in next, value do
-         new[copy(key, known, made)] = copy(one, known, made)
-      end
-      return debug.setmetatable(new, debug.getmetatable(value))
-   elseif debug.getinfo(value, "S").what == "C" then
-      return value
-   end
-   local new = load(string.dump(value), nil, "b")
-   made[value] = new
-   for i = 1, debug.getinfo(value, "u").nups do
-      local id = debug.upvalueid(value, i)
-      if made[id] then
-         debug.upvaluejoin(new, i, table.unpack(made[id]))
-      else
-         made[id] = { new, i }
-         debug.setupvalue(new, i, copy(select(2, debug.getupvalue(value, i)), known, made))
+   constants.update()
+   if next(own) == nil and state.is_tree(node.state, constants.name_of) then
+      local plain, bytes = pcall(core.plain_encode, node.state, "self.state")
+      if plain then
+         return bytes
       end
    end
-   return new
+   return fields.whole(node, constants)
 end
 
 --- Gives a new node a copy of the fields of another.
-function fields.copy(node, original, known)
-   local made = { [original] = node }
-   fields.whole(original, known)
+function fields.copy(node, original, constants)
+   local graph = whole_graph(original, constants)
    node.state = nil
-   for name, value in next, original do
-      rawset(node, name, copy(value, known, made))
-   end
+   state.build(graph, node)
 end
 
 --- A copy of the node's own fields, for its user.
-function fields.copied(node, known)
-   return copy(fields.own(node), known, { [node] = node })
+function fields.copied(node, constants)
+   return fields.own(state.build(graph_of(node, constants)))
 end
 
 --- A value for people.
@@ -166,9 +109,9 @@ end
 --- The fields as qrt_extension.attributes gives them.
 function fields.described(node)
    local own, parts = fields.own(node), {}
-   local state = own.state
+   local kept = own.state
    own.state = nil
-   for name, value in next, type(state) == "table" and not is_list(state) and state or {} do
+   for name, value in next, type(kept) == "table" and not is_list(kept) and kept or {} do
       own["state." .. tostring(name)] = value
    end
    for name, value in next, own do

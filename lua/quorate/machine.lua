@@ -5,6 +5,8 @@
 --- snapshot() and restore(bytes).
 local arguments = require "quorate.arguments"
 local core = require "quorate.core"
+local shared = require "quorate.shared"
+local watch = require "quorate.watch"
 
 local machine = {}
 
@@ -112,7 +114,8 @@ local UNMADE <const> = setmetatable({}, {
 --- What the C side calls, see callback.c; it holds the machines by number.
 function machine.driver(given)
    local make, name, plain = validate(given)
-   local count, driver = 0, { name = name, plain = plain, tracebacks = {} }
+   local constants = shared.constants { { "machine", given } }
+   local count, driver = 0, { name = name, plain = plain, tracebacks = {}, watch = watch.new(constants) }
 
    function driver.create()
       local done, made = pcall(make, given)

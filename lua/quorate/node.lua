@@ -4,7 +4,9 @@ local arguments = require "quorate.arguments"
 local core = require "quorate.core"
 local fields = require "quorate.fields"
 local requests = require "quorate.requests"
+local shared = require "quorate.shared"
 local specification = require "quorate.specification"
+local watch = require "quorate.watch"
 
 local Base = core.Node
 
@@ -444,16 +446,18 @@ function node.driver(class, copied)
    validate(class)
    warn_of_unheard(class)
    warn_of_misspelt(class, class.name or "the protocol")
-   local made, instance = 0, { __index = class }
-   local model, opinion = model_of(class)
-   local classes = { class }
-   for _, liar in pairs(class.byzantine or {}) do
-      classes[#classes + 1] = liar
+   local made, model, opinion = 0, model_of(class)
+   local instance, liars = { __index = class }, {} -- the metatables of the nodes
+   local owners = { { "protocol", class }, { "node", instance } }
+   for _, id in ipairs(arguments.names(class.byzantine or {})) do
+      liars[id] = { __index = class.byzantine[id] }
+      table.insert(owners, { "protocol of n" .. id, class.byzantine[id] })
+      table.insert(owners, { "node n" .. id, liars[id] })
    end
-   local known = fields.known(classes)
+   local known = shared.constants(owners)
    local claims = specification.new(class, known)
    local driver = {
-      class = class, classes = classes, known = known, claims = claims,
+      class = class, known = known, watch = watch.new(known), claims = claims,
       specification = claims.json,
       name = type(class.name) == "string" and class.name or "script",
       judged_by = judged_by(class),
@@ -468,7 +472,7 @@ function node.driver(class, copied)
       driver.latest[id] = made
       local liar = class.byzantine and class.byzantine[id]
       driver[made] = setmetatable({ id = id, peers = peers, state = decode(encode((liar or class).state, "state")) },
-         liar and { __index = liar } or copied and { __index = copied(class) } or instance)
+         liars[id] or copied and { __index = copied() } or instance)
       return made
    end
 
@@ -490,7 +494,12 @@ function node.driver(class, copied)
 
    --- The state as bytes. A live node is asked only for `self.state`.
    function driver.save(number)
-      return driver.apart and encode(driver[number].state, "self.state") or fields.saved(driver[number], known)
+      local own = driver[number]
+      debug.sethook() -- the limit of a step does not apply
+      if driver.apart then
+         return encode(own.state, "self.state")
+      end
+      return (debug.getmetatable(own) == (liars[own.id] or instance) and fields.saved or fields.whole)(own, known)
    end
 
    function driver.model(call, state)
@@ -498,6 +507,7 @@ function node.driver(class, copied)
    end
 
    function driver.copy(number, original)
+      debug.sethook()
       fields.copy(driver[number], driver[original], known)
    end
 

@@ -1,10 +1,10 @@
 --- Runs your own protocol or properties: in this process, one run after another.
 local arguments = require "quorate.arguments"
-local carry = require "quorate.carry"
 local cluster = require "quorate.cluster"
 local core = require "quorate.core"
 local machine = require "quorate.machine"
 local node = require "quorate.node"
+local shared = require "quorate.shared"
 local specification = require "quorate.specification"
 
 -- A finished run, as properties see it: first with faults, then healed with a demand for progress, then drained.
@@ -78,6 +78,8 @@ end
 
 local ownruns = {}
 
+local WORTH <const> = 5000 -- the shared variables that may be compared for each run
+
 local Runs = {}
 Runs.__index = Runs
 
@@ -91,10 +93,18 @@ function ownruns.names(given)
 end
 
 --- One seed of a campaign over a protocol of your own, to its end. copied: makes a protocol of its own for each node.
-function ownruns.seed(class, spec, seed, record, copied)
-   local drawn = { protocol = "script", plan = spec.plan }
+--- each: is called after each step.
+function ownruns.seed(class, spec, seed, record, copied, each)
+   local driver, drawn = node.driver(class, copied), { protocol = "script", plan = spec.plan }
+   for _, name in ipairs(each and { "start", "on_message", "on_timer", "on_propose", "on_opinion" } or {}) do
+      local step = driver[name] or function(number, ...) driver[number][name](driver[number], ...) end
+      driver[name] = function(...)
+         step(...)
+         each()
+      end
+   end
    drawn.events, drawn.nodes, drawn.outside = spec.events, spec.nodes, spec.outside
-   local made, message = cluster.finish(core.cluster_seed(node.driver(class, copied), drawn, seed, record))
+   local made, message = cluster.finish(core.cluster_seed(driver, drawn, seed, record))
    return made or arguments.misuse("%s", message)
 end
 
@@ -106,7 +116,7 @@ function ownruns.new(class, properties, graded, own_machine)
       machine = own_machine, driver = class and node.driver(class) or own_machine and machine.driver(own_machine),
       names = ownruns.names(properties),
       functions = properties or {}, graded = graded,
-      pristine = graded and node.quietly(carry.apart, class), -- which copies the globals
+      pristine = graded and node.quietly(shared.copier, class), -- which copies the globals
    }, Runs)
 end
 
@@ -139,6 +149,7 @@ function Runs:prepare()
    if self.driver and self.driver.claims then
       self.driver.claims:begin()
    end
+   self.unwatched = not self.graded and self.driver and not self.driver.watch:begin(WORTH)
 end
 
 --- Takes a run to its end and judges what the core asks about; or nil, message, name.
@@ -154,6 +165,9 @@ function Runs:finish(made)
    end
    if not done then
       return nil, message, name
+   end
+   if self.driver and not (self.graded or self.unwatched) then -- a grade has `no-sharing` instead
+      self.driver.watch:look "nodes"
    end
    local run, asked = run_of(made), {}
    for _, question in ipairs(run.report.asks) do
@@ -175,19 +189,32 @@ end
 
 --- Whether nodes share data without the network: then a run changes if each node has its own variables.
 function Runs:shares(seed)
-   local function outcome(class, copied)
-      local made <close> = ownruns.seed(class, self.graded, seed, false, copied)
+   local function outcome(class, copied, each)
+      local made <close> = ownruns.seed(class, self.graded, seed, false, copied, each)
       local run = run_of(made)
       local plain, states = pcall(function() return core.plain_encode(run:states(), "states") end)
       return { made.hash, plain and states, table.concat(run.report.violated, " ") }
    end
-   local first, apart = outcome(carry.apart(self.pristine)), outcome(self.pristine, carry.apart)
-   for i, part in ipairs(first) do
-      if apart[i] ~= part and outcome(carry.apart(self.pristine))[i] == part then -- else it always differs
-         return true
+   local first = outcome(self.pristine())
+   local function differs(copy)
+      local apart = outcome(copy(), copy)
+      for i, part in ipairs(first) do
+         if apart[i] ~= part and outcome(self.pristine())[i] == part then -- else it always differs
+            return true
+         end
       end
+      return false
    end
-   return false
+   local differed = differs(self.pristine)
+   if differed and not self.sharing and self.driver.claims.claims[1] then
+      -- An invariant does not know a node's copy of a marker. So copy only the variables that a step changes.
+      local class = self.pristine()
+      local copy, look = shared.copier(class)
+      outcome(class, nil, look)
+      differed = differs(copy)
+      self.sharing = differed
+   end
+   return differed
 end
 
 return ownruns

@@ -6,11 +6,8 @@ local KIND <const> = "[\"']([%w_%-]+)[\"']"
 
 --- The text of a function, without comments; "" if it is in no file.
 local function source_of(method)
-   local info, lines = debug.getinfo(method, "S"), {}
-   local path = info.source:match "^@(.*)"
-   for line in (path and arguments.read_file(path) or ""):gmatch "([^\n]*)\n?" do
-      lines[#lines + 1] = line:gsub("%-%-.*", "")
-   end
+   local info = debug.getinfo(method, "S")
+   local lines = arguments.source_lines(info.source)
    return lines[info.lastlinedefined] and table.concat(lines, "\n", info.linedefined, info.lastlinedefined) or ""
 end
 

@@ -1,14 +1,191 @@
---- Notices when a handler changes a variable that all nodes share. A search cannot undo such a change.
---- The watch covers all that can be reached from the protocols, the globals and the loaded modules: tables,
---- metatables, upvalues, and the locals of coroutines. It leaves out Quorate's own modules.
+--- The variables that code can reach without a node: through its protocol or state machine, the globals and the loaded
+--- modules. All nodes of a process share them. Their objects are the constants of quorate.state, and a handler that
+--- changes one of them acts on other nodes without the network.
 local core = require "quorate.core"
+local state = require "quorate.state"
 local system = require "quorate.system"
 
-local function same(a, b)
-   return rawequal(a, b) or (math.type(a) == "float" and math.type(b) == "float" and a ~= a and b ~= b)
+local shared = {}
+
+local MOST <const> = 2000 -- pairs that a cluster looks at in one global or module which the protocol does not hold
+
+local STANDARD <const> = {} -- Lua's own modules
+for name in ("coroutine debug io math os package string table utf8"):gmatch "%S+" do
+   STANDARD[name] = package.loaded[name]
 end
 
---- Each reader returns a table of the variables that a value holds. This one says where a coroutine is, too.
+local getupvalue = debug.getupvalue
+
+local function weak(mode)
+   return setmetatable({}, { __mode = mode })
+end
+
+local function is_ours(module)
+   return module:find "^quorate%f[.\0]" ~= nil
+end
+
+--- The names of the loaded modules, in order.
+local function modules()
+   local names = {}
+   for name, module in next, package.loaded do
+      names[#names + 1] = type(name) == "string" and name ~= "_G" and not state.SCALAR[type(module)] and name or nil
+   end
+   table.sort(names)
+   return names
+end
+
+-- Names.
+
+--- Names the entries of a graph by their variables, alike in every process. roots: { name, entry } for each place to
+--- begin. Returns the name of each entry, and the entry of each name; an entry with two variables has both names there.
+--- A name begins with "?" if only a table as a key leads to the entry, so that another process may name it otherwise.
+function shared.names(graph, roots)
+   local names, named, queue = {}, {}, {}
+   local function give(entry, name)
+      if type(entry) ~= "table" or entry.name then
+         return
+      end
+      local free, count = name, 1
+      while named[free] and named[free] ~= entry do
+         count = count + 1
+         free = name .. "#" .. count
+      end
+      named[free] = entry
+      if not names[entry] then
+         names[entry], queue[#queue + 1] = free, entry
+      end
+   end
+   local function enter(entry)
+      if entry.index then
+         return give(entry.held[1], names[entry]:sub(2))
+      end
+      state.sort(entry)
+      for _, key in ipairs(entry.keys) do
+         local held = entry.held[key]
+         if type(held) == "table" and type(key) ~= "table" then
+            give(held, held.index and "&" .. held.key or names[entry] .. state.step(key))
+         end
+      end
+      give(entry.meta, "getmetatable(" .. names[entry] .. ")")
+   end
+   local function drain()
+      for _, entry in ipairs(queue) do
+         if entry.keys then
+            enter(entry)
+         end
+      end
+      queue = {}
+   end
+   for _, root in ipairs(roots) do
+      give(root[2], root[1])
+   end
+   local begun = queue
+   for _, entry in ipairs(begun) do
+      queue = { entry }
+      drain()
+   end
+   for _, entry in ipairs(graph) do
+      for key, held in next, names[entry] and entry.held or {} do
+         if names[key] and not names[held] then
+            give(held, names[entry] .. "[" .. names[key] .. "]")
+         end
+      end
+      drain()
+   end
+   for number, entry in ipairs(graph) do
+      give(not names[entry] and entry, "?" .. number)
+   end
+   return names, named
+end
+
+--- Makes a graph hold its objects weakly, in `graph.object`: one of them may be an earlier cluster.
+local function loosen(graph)
+   graph.object = weak "v"
+   setmetatable(graph.entry, { __mode = "k" })
+   for _, entry in ipairs(graph) do
+      graph.object[entry], entry.value = entry.value, nil
+   end
+   return graph
+end
+
+-- Constants.
+
+local Constants = {}
+Constants.__index = Constants
+
+--- The objects and upvalues of a graph as constants. All their names begin with the prefix.
+function shared.constants_of(graph, roots, prefix)
+   return setmetatable({ graph = loosen(graph), roots = roots, prefix = prefix }, Constants)
+end
+
+function Constants:named()
+   if not self.names then
+      self.names, self.entries = shared.names(self.graph, self.roots)
+   end
+   return self.names, self.entries
+end
+
+--- The name of an object, or of an upvalue's id; nil if it is not one of these.
+function Constants:name(value)
+   local entry = self.graph.entry[value]
+   return entry and not entry.name and self.graph.object[entry] and self.prefix .. self:named()[entry] or nil
+end
+
+--- The object of that name, or nil.
+function Constants:find(name)
+   local entry = name:sub(1, #self.prefix) == self.prefix and select(2, self:named())[name:sub(#self.prefix + 1)]
+   return entry and not entry.index and self.graph.object[entry] or nil
+end
+
+local library
+
+--- The constants of Lua and of Quorate. Weak tables are caches, and may hold a user's objects.
+local function library_constants()
+   if library then
+      return library
+   end
+   local graph, roots = { entry = {} }, {}
+   local function name_of(value)
+      local meta = type(value) == "table" and debug.getmetatable(value)
+      local foreign = type(value) == "function" and debug.getinfo(value, "S")
+      foreign = foreign and foreign.what ~= "C" and not system.is_library(foreign.source)
+      return (foreign or rawequal(value, _G) or rawequal(value, package.loaded) or meta and rawget(meta, "__mode"))
+         and ""
+   end
+   for _, name in ipairs(modules()) do
+      if STANDARD[name] or is_ours(name) then
+         state.walk(package.loaded[name], name, { name_of = name_of }, graph)
+         table.insert(roots, STANDARD[name] and 1 or #roots + 1, { name, graph.root })
+      end
+   end
+   library = shared.constants_of(graph, roots, "lua:")
+   return library
+end
+
+--- Whether a function is Quorate's. What its coroutine.wrap returns is the user's.
+local function is_library(f)
+   local info = debug.getinfo(f, "Su")
+   local ours = system.is_library(info.source)
+   for i = 1, ours and info.nups or 0 do
+      ours = ours and type(select(2, getupvalue(f, i))) ~= "thread"
+   end
+   return ours
+end
+
+--- A `name_of` that ends a walk at Quorate; without `standard`, also at Lua's own modules and at quorate.Node.
+local function borders(standard)
+   local ends = { [package.loaded] = "", [core.Node] = not standard and "" or nil }
+   for name, module in next, package.loaded do
+      if type(name) == "string" and type(module) == "table" and (is_ours(name) or not standard and STANDARD[name]) then
+         ends[module] = ""
+      end
+   end
+   return function(value)
+      return ends[value] or type(value) == "function" and is_library(value) and "" or nil
+   end
+end
+
+--- The variables of a coroutine, and where it is.
 local function locals_of(thread)
    local found, level = { status = coroutine.status(thread) }, 0
    while found.status == "suspended" and debug.getinfo(thread, level, "l") do
@@ -22,101 +199,231 @@ local function locals_of(thread)
    return found
 end
 
---- Of Quorate's functions only the coroutines count: it replaces coroutine.wrap.
-local function upvalue_numbers(f)
-   local info, numbers = debug.getinfo(f, "Su"), {}
-   local ours = system.is_library(info.source)
-   for i = 1, info.nups do
-      numbers[#numbers + 1] = (not ours or type(select(2, debug.getupvalue(f, i))) == "thread") and i or nil
+--- The graph of the shared variables as they are now, and its roots. owners: { name, value } for each protocol or
+--- machine. whole: also Lua's own modules, and globals and modules of any size.
+local function survey(owners, whole)
+   local graph, roots = { entry = {} }, {}
+   local how = { name_of = borders(whole), inside = locals_of }
+   local function add(name, value, prefix, most)
+      how.most = most
+      local entry = state.walk(value, name, how, graph).root
+      roots[#roots + 1] = { name, entry }
+      entry.prefix = entry.prefix or entry.kind == "table" and prefix
+      return entry
    end
-   return numbers
+   local globals = add("_G", _G, "the global ", 0)
+   table.remove(roots)
+   for _, owner in ipairs(owners) do
+      local entry = add(owner[1], owner[2], "the field ")
+      while entry.meta and type(entry.meta.held and entry.meta.held.__index) == "table" do -- what it inherits from
+         entry = entry.meta.held.__index
+         if entry.prefix or entry.kind ~= "table" or rawequal(entry.value, core.Node) then
+            break
+         end
+         entry.prefix = "the field "
+      end
+   end
+   roots[#roots + 1], how.most = { "_G", globals }, not whole and MOST or nil
+   for _, held in next, globals.held do
+      if type(held) == "table" then
+         state.walk(held.value, "_G", how, graph)
+      end
+   end
+   for _, name in ipairs(modules()) do
+      if not how.name_of(package.loaded[name]) then
+         add(name, package.loaded[name], name .. ".", how.most)
+      end
+   end
+   if whole then
+      add("quorate.Node", core.Node, "quorate.Node.")
+   end
+   return graph, roots
 end
 
-local function copy_of(variables)
-   local copy, count = {}, 0
-   for key, value in next, variables do
-      copy[key], count = value, count + 1
+local numbered, numbers = weak "k", 0
+
+--- Names a function of C that has no variable and holds nothing, such as the first result of ipairs.
+local function anonymous(value)
+   if type(value) == "function" and not getupvalue(value, 1) and debug.getinfo(value, "S").what == "C" then
+      numbers = numbers + (numbered[value] and 0 or 1)
+      numbered[value] = numbered[value] or "?C" .. numbers
+      return numbered[value]
    end
-   return copy, count
 end
 
---- A key whose value differs from the copy's, in a table of one; nil if they are equal.
-local function difference(variables, copy, count)
-   for key, value in next, variables do
-      if not same(value, copy[key]) then
+--- The constants of protocols or of a machine; call it before any node runs. owners: as for `survey`. Returns a table:
+--- `name_of` for state.walk; `find(name)`, its inverse; `update()`, which adds the modules that were loaded since;
+--- `graph`, the variables as they were at first.
+function shared.constants(owners)
+   local graph, roots = survey(owners)
+   local all, loaded = { shared.constants_of(graph, roots, "") }, {}
+   local constants = { owners = owners, graph = graph }
+   for name in next, package.loaded do
+      loaded[name] = true
+   end
+
+   function constants.name_of(value)
+      for i = 1, #all do
+         local name = all[i]:name(value)
+         if name then
+            return name
+         end
+      end
+      return library_constants():name(value) or rawequal(value, package.loaded) and "lua:loaded" or anonymous(value)
+   end
+
+   function constants.find(name)
+      local found = library_constants():find(name)
+      for _, some in ipairs(all) do
+         found = found or some:find(name)
+      end
+      return found
+   end
+
+   function constants.update()
+      for name, module in next, package.loaded do
+         if not loaded[name] and not state.SCALAR[type(module)] then
+            local later = state.walk(module, name, { name_of = constants.name_of })
+            all[#all + 1] = shared.constants_of(later, { { "", later.root } }, tostring(name))
+         end
+         loaded[name] = true
+      end
+   end
+
+   return constants
+end
+
+-- Changes.
+
+local function same(was, now)
+   return rawequal(was, now) or math.type(was) == "float" and math.type(now) == "float" and was ~= was and now ~= now
+end
+
+--- How an entry's object differs from the graph: { key } of a table, or {}; nil if it does not.
+function shared.difference(graph, entry)
+   local object, held, entry_of = graph.object[entry], entry.held, graph.entry
+   if entry.index and object then
+      local _, now = getupvalue(object, entry.index)
+      return not same(held[1], entry_of[now] or now) and {} or nil
+   elseif not (object and held) or entry.kind ~= "table" and entry.kind ~= "thread" then
+      return nil
+   end
+   local variables, count, meta = entry.kind == "thread" and locals_of(object) or object, 0, debug.getmetatable(object)
+   for key, now in next, variables do
+      local was = held[entry_of[key] or key]
+      if not rawequal(was, entry_of[now] or now) and not same(was, now) then
          return { key }
       end
-      count = count - 1
+      count = count + 1
    end
-   for key in next, count > 0 and copy or {} do
-      if rawget(variables, key) == nil then
+   for _, key in ipairs(count < #entry.keys and entry.keys or {}) do
+      if rawget(variables, graph.object[key] or key) == nil then
          return { key }
       end
    end
+   return not rawequal(entry.meta, entry_of[meta] or meta) and {} or nil
 end
 
---- Returns a function that names a variable which has changed since, or returns nil; and the number of variables.
-return function(classes)
-   local queue, seen, holders, upvalues, size = {}, { [package.loaded] = true }, {}, {}, 0
-   --- name: of the variable that leads to it. prefix: its keys are variables of their own, such as "the global ".
-   local function reach(value, name, key, prefix)
-      local kind = type(value)
-      if (kind == "table" or kind == "function" or kind == "thread") and not seen[value] then
-         seen[value] = true
-         queue[#queue + 1] = { value = value, name = name, key = key, prefix = prefix }
-      end
-   end
-   local function name_in(holder, key)
-      return holder.prefix and holder.prefix .. tostring(key) or holder.name
-   end
-   local function visit(one)
-      if type(one.value) == "function" then
-         for _, i in ipairs(upvalue_numbers(one.value)) do
-            local upvalue, held = debug.getupvalue(one.value, i)
-            local name = one.key and upvalue ~= "" and ("the variable %s of %s"):format(upvalue, one.key) or one.name
-            upvalues[#upvalues + 1], size = { one.value, i, held, name }, size + 1
-            reach(held, name)
-         end
-         return
-      end
-      one.copy, one.count = copy_of(type(one.value) == "thread" and locals_of(one.value) or one.value)
-      one.meta = debug.getmetatable(one.value)
-      holders[#holders + 1], size = one, size + one.count
-      reach(one.meta, one.prefix and "the metatable of " .. one.name or one.name)
-      for key, value in next, one.copy do
-         reach(key, name_in(one, key))
-         reach(value, name_in(one, key), one.prefix and tostring(key))
-      end
-   end
-
-   for _, class in ipairs(classes) do
-      reach(class, "the protocol", nil, "the field ")
-   end
-   reach(_G, "the globals", nil, "the global ")
-   reach(core.Node, "quorate.Node", nil, "quorate.Node.")
-   for name, module in pairs(package.loaded) do
-      if tostring(name):match "^quorate%f[.\0]" then
-         seen[module] = true
-      else
-         reach(module, "the module " .. tostring(name), nil, tostring(name) .. ".")
-      end
-   end
-   for _, one in ipairs(queue) do
-      visit(one)
-   end
-
-   return function()
-      for _, one in ipairs(holders) do
-         local now = type(one.value) == "thread" and locals_of(one.value) or one.value
-         local differs = difference(now, one.copy, one.count)
-         if differs or not rawequal(debug.getmetatable(one.value), one.meta) then
-            return differs and name_in(one, differs[1]) or one.name
-         end
-      end
-      for _, one in ipairs(upvalues) do
-         if not same(select(2, debug.getupvalue(one[1], one[2])), one[3]) then
-            return one[4]
-         end
-      end
-   end, size
+--- Whether an entry is an upvalue that the user has named.
+local function is_variable(graph, entry)
+   local f = entry.index and entry.key ~= "" and graph.object[entry]
+   return f and not system.is_library(debug.getinfo(f, "S").source)
 end
+
+--- The variable that leads to a changed entry: its description, its bare name, and its entry if it is an upvalue.
+--- key: from shared.difference.
+local function variable(graph, entry, key)
+   local below
+   while entry.above and not (entry.prefix or is_variable(graph, entry)) do
+      entry, below = entry.above, entry
+   end
+   if entry.index then
+      local f = entry.above
+      local of = f.above and (f.above.index and f.above.key or (state.key_of(f) or {})[1])
+      of = type(of) == "string" and of ~= "" and " of " .. of or ""
+      return "the variable " .. entry.key .. of, entry.key, entry
+   end
+   key = (below and (state.key_of(below) or {}) or key)[1]
+   if entry.prefix and key ~= nil then
+      local name = state.SCALAR[type(key)] and core.format("%s", key) or "[an object]"
+      return entry.prefix .. name, name
+   end
+   return "the metatable of " .. (entry.key or "the protocol"), ""
+end
+
+--- What has changed since a graph was made: { entry, text, name, upvalue } for each, in the order of the texts.
+function shared.changes(graph)
+   local found, difference = {}, shared.difference
+   for _, entry in ipairs(graph) do
+      local key = entry.held and entry.kind ~= "function" and difference(graph, entry)
+      if key then
+         local text, name, upvalue = variable(graph, entry, key)
+         found[#found + 1] = { entry = entry, text = text, name = name, upvalue = upvalue }
+      end
+   end
+   table.sort(found, function(a, b) return a.text < b.text end)
+   return found
+end
+
+--- The number of variables in a graph.
+function shared.size(graph)
+   local size = 0
+   for _, entry in ipairs(graph) do
+      size = size + (entry.keys and #entry.keys or 0)
+   end
+   return size
+end
+
+--- The shared variables as they are now, for shared.changes. owners, whole: as for `survey`.
+function shared.now(owners, whole)
+   return loosen((survey(owners, whole)))
+end
+
+-- Private copies. A node stands for a machine, but in one process it can read what another node wrote to a shared
+-- variable. A run in which every node has its own copy of the variables shows whether that mattered.
+
+--- The entries from which one of the given entries can be reached, with these.
+local function reaching(graph, given)
+   local holders, found, queue = {}, {}, {}
+   local function note(entry, item)
+      if type(item) == "table" then
+         holders[item] = holders[item] or {}
+         table.insert(holders[item], entry)
+      end
+   end
+   for _, entry in ipairs(graph) do
+      for key, held in next, entry.held or {} do
+         note(entry, key)
+         note(entry, held)
+      end
+      note(entry, entry.meta)
+      queue[#queue + 1], found[entry] = given[entry] and entry or nil, given[entry]
+   end
+   for _, entry in ipairs(queue) do
+      for _, holder in ipairs(holders[entry] or {}) do
+         queue[#queue + 1], found[holder] = not found[holder] and holder or nil, true
+      end
+   end
+   return found
+end
+
+--- Returns two functions. `copy()` makes a protocol as the given one is now, with its own globals. `look()` notes
+--- which variables of the given protocol have changed. After a look, `copy` shares all that leads to none of them.
+function shared.copier(class)
+   local graph = state.walk(class, "the protocol", { name_of = borders() })
+   local changed, private
+   graph.object = setmetatable({}, { __index = function(_, entry) return type(entry) == "table" and entry.value end })
+   local function copy()
+      private = private or changed and reaching(graph, changed)
+      return state.build(graph, nil, private and function(entry) return not private[entry] end)
+   end
+   local function look()
+      changed = changed or {}
+      for _, entry in ipairs(graph) do
+         changed[entry] = changed[entry] or entry.held and shared.difference(graph, entry) and true
+      end
+   end
+   return copy, look
+end
+
+return shared

@@ -148,7 +148,7 @@ end
 --- Text that differs if the node has changed. Plain data is much faster than a form.
 function Specification:look(node)
    local plain, bytes = pcall(core.plain_encode, arguments.copy(node), "a node")
-   return plain and bytes or fields.form(node, { known = self.known }, { 0 })
+   return plain and bytes or fields.whole(node, self.known, true)
 end
 
 --- Why the claim of that number is false for these nodes, or nil. Raises an error if its function is wrong.

@@ -5,6 +5,7 @@ local carry = require "quorate.carry"
 local core = require "quorate.core"
 local livenode = require "quorate.livenode"
 local system = require "quorate.system"
+local watch = require "quorate.watch"
 
 local workers = {}
 
@@ -33,12 +34,17 @@ end
 --- A worker: writes its part of the campaign to the file `out`, or why it has none.
 function workers.main(cargo, out, first, seeds)
    require "quorate"
+   local warning
+   function watch.warn(text) -- the campaign's process warns, once for all workers
+      warning = text
+   end
    local done, part, message, name = pcall(function()
       local given = carry.unpack(assert(arguments.read_file(cargo)))
       given.first, given.seeds, given.jobs, given.save = first, seeds, nil, nil
       return require("quorate.campaign").part(given)
    end)
-   local result = done and { part = part, message = message, name = name } or { raised = tostring(part) }
+   local result = done and { part = part, message = message, name = name, warning = warning }
+      or { raised = tostring(part) }
    write_file(out, core.plain_encode(result))
 end
 
@@ -75,6 +81,7 @@ function workers.run(made, cargo, spec, progress)
    write_file(path, cargo)
    io.stdout:flush()
    local size, begun, done = math.min(-(-spec.seeds // (RANGES * spec.jobs)), SEEDS_MAX), 0, 0
+   local warned
    while done < spec.seeds do
       while #running < spec.jobs and begun < spec.seeds do
          local worker = { out = os.tmpname(), seeds = math.min(size, spec.seeds - begun) }
@@ -86,6 +93,10 @@ function workers.run(made, cargo, spec, progress)
       local worker = table.remove(running, 1)
       local result = collect(worker)
       arguments.need(not result.raised, "%s", result.raised)
+      if result.warning and not warned then
+         warned = true
+         watch.warn(result.warning)
+      end
       local added, message, name = result.part, result.message, result.name
       if added then
          added, message, name = made:_add(result.part)

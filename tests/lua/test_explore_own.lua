@@ -70,8 +70,8 @@ for says, handler in pairs {
    ["reads the clock"] = function(self) self.state = self:now() end,
    ["acts differently when the same inputs come again"] = function(self) self.state = math.random() end,
    ["too many outcomes"] = function(self) self.state = self:random() end,
-   ["n1 holds a thread"] = function(self) self.job = coroutine.create(print) end,
-   ["n1 holds a table as a key"] = function(self) self.state = { [{}] = true } end,
+   ["self.job of n1"] = function(self) self.job = coroutine.create(print) end,
+   ["self.state.words[1] of n1"] = function(self) self.state = { words = { ("a"):gmatch "a" } } end,
 } do
    local done, why = pcall(q.explore, { protocol = proposes(handler), proposals = { "a" } })
    assert(not done, says)

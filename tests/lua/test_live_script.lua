@@ -37,7 +37,7 @@ function TestCarry:test_globals_and_refusals()
    lu.assertEquals({ f() }, { "said" })
    TheWord = nil
    local file = io.tmpfile()
-   lu.assertErrorMsgEquals("it.deep.2 is a userdata, which cannot be handed to another interpreter",
+   lu.assertErrorMsgEquals("it.deep[2] is a userdata, which cannot be handed to another interpreter",
       carry.pack, { deep = { 1, file } }, "it")
    lu.assertErrorMsgEquals("'file' in it.say is a userdata, which cannot be handed to another interpreter",
       carry.pack, { say = function() return file end }, "it")

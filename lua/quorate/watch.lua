@@ -1,0 +1,189 @@
+--- Warns once if a handler changes a variable that all nodes share. The watch looks before and after a call that runs
+--- nodes, never between two steps, so it can tell a handler's change from one that the script made. After the first
+--- calls it looks less often.
+local arguments = require "quorate.arguments"
+local core = require "quorate.core"
+local shared = require "quorate.shared"
+
+local watch = {}
+
+local FIRST_CALLS <const>, FIRST_MOST <const> = 32, 200000 -- are all watched, up to so many variables in all
+
+local SPECIFICATION <const> = { invariants = true, eventually = true, sometimes = true, model = true }
+
+--- How a line changes a variable. The name replaces NAME.
+local WRITES <const> = {
+   "NAME%s*[%[.][^=~<>]*=[^=]", "[.%s]insert%s*%([%w_.]*NAME", "[.%s]remove%s*%([%w_.]*NAME", "NAME[%w_, ]*=[^=]",
+   "NAME[%w_.]*:",
+}
+
+local warned = {}
+
+function watch.warn(text)
+   if not warned[text] then
+      warned[text] = true
+      core.warn(text)
+   end
+end
+
+--- The entries that the handlers can reach, and the functions among them. A function of the specification is no
+--- handler, and may keep a history outside the nodes.
+local function reached_from(graph, owners)
+   local queue, reached, functions = {}, {}, {}
+   local function reach(item)
+      if type(item) == "table" and not reached[item] then
+         queue[#queue + 1], reached[item] = item, true
+      end
+   end
+   for _, owner in ipairs(owners) do
+      reach(graph.entry[owner[2]])
+   end
+   for _, entry in ipairs(queue) do
+      functions[#functions + 1] = entry.kind == "function" and graph.object[entry] and entry or nil
+      for key, held in next, entry.held or {} do
+         if not (entry.prefix == "the field " and SPECIFICATION[key]) then
+            reach(key)
+            reach(held)
+         end
+      end
+      reach(entry.meta)
+   end
+   return reached, functions
+end
+
+local function place(info, line)
+   return ("%s:%d"):format(info.short_src, line)
+end
+
+--- The first line from `first` to `last` that has the pattern, or nil.
+local function line_with(lines, first, last, pattern)
+   for number = math.max(first, 1), math.min(last, #lines) do
+      if (" " .. lines[number] .. " "):find(pattern) then
+         return number
+      end
+   end
+end
+
+--- The line before a function that makes its variable, or nil. name: a pattern.
+local function line_that_makes(name, f, functions, is_local)
+   for number = math.min(f.linedefined - 1, #f.lines), 1, -1 do
+      local found = f.lines[number]:find(is_local and "local [%w_, ]*" .. name or name .. "[%w_, ]*=[^=]")
+      for _, other in ipairs(found and functions or {}) do
+         local inside = other.lines == f.lines and other.linedefined < number and number < other.lastlinedefined
+         found = found and not inside
+      end
+      if found then
+         return number
+      end
+   end
+end
+
+--- Where these functions seem to change a variable, or else where one of them has it, or else nil. Then whether it is
+--- such a change, and where the variable is made, if the same file shows it.
+local function places_of(change, functions)
+   local name = "%f[%w_]" .. change.name:gsub("%p", "%%%0") .. "%f[^%w_]"
+   local patterns = table.move(WRITES, 1, #WRITES, 1, {})
+   patterns[#patterns + 1] = "NAME"
+   for rank, pattern in ipairs(change.name ~= "" and patterns or {}) do
+      pattern = pattern:gsub("NAME", function() return name end)
+      for _, f in ipairs(functions) do
+         local line = (not change.upvalue or f.upvalues[change.upvalue])
+            and line_with(f.lines, f.linedefined, f.lastlinedefined, pattern)
+         if line then
+            local made = line_that_makes(name, f, functions, change.upvalue)
+            return place(f, line), rank <= #WRITES, made and place(f, made)
+         end
+      end
+   end
+end
+
+--- What debug.getinfo says of each function, with its upvalues and the lines of its file, in the order of places.
+local function described(graph, functions)
+   local infos, files = {}, {}
+   for i, entry in ipairs(functions) do
+      local info = debug.getinfo(graph.object[entry], "S")
+      files[info.source] = files[info.source] or arguments.source_lines(info.source)
+      infos[i], info.lines, info.upvalues = info, files[info.source], {}
+      for _, upvalue in ipairs(entry.held or {}) do
+         info.upvalues[upvalue] = true
+      end
+   end
+   table.sort(infos, function(a, b)
+      return a.source < b.source or a.source == b.source and a.linedefined < b.linedefined
+   end)
+   return infos
+end
+
+--- The place of the function in which the walk found an entry, or else of the first of these functions.
+local function holder_of(graph, entry, functions)
+   while entry and not (entry.kind == "function" and graph.object[entry]) do
+      entry = entry.above
+   end
+   local info = entry and debug.getinfo(graph.object[entry], "S") or functions[1]
+   return info and place(info, info.linedefined)
+end
+
+--- The warning about one of the changes, or nil. sure: the script has not run since the last look. Otherwise only a
+--- variable counts that a handler seems to change.
+local function warning(graph, owners, changes, sure)
+   local reached, functions = reached_from(graph, owners)
+   functions = described(graph, functions)
+   for _, change in ipairs(changes) do
+      local at, writes, made = places_of(change, functions)
+      local of_module = not reached[change.entry] and at and not change.text:find "^the "
+      if (reached[change.entry] or of_module) and (sure or writes) then
+         at = at or holder_of(graph, change.entry, functions)
+         return ("all nodes share %s%s, and a node changes it%s. Nodes on different machines cannot share a variable, "
+            .. "so this run may hide a bug. Keep the data in a field of self, and make it there"):format(change.text,
+            made and " (" .. made .. ")" or "", at and " (" .. at .. ")" or "")
+      end
+   end
+end
+
+local Watch = {}
+Watch.__index = Watch
+
+--- constants: from shared.constants.
+function watch.new(constants)
+   local size = shared.size(constants.graph)
+   return setmetatable({
+      owners = constants.owners, graph = constants.graph, size = size,
+      credit = math.min(FIRST_CALLS * size, FIRST_MOST), -- in variables
+      blind = false, -- whether nodes have run since the last look
+   }, Watch)
+end
+
+--- Looks for changes. by: who has run since the last look: "nodes", "script" or "both".
+function Watch:look(by)
+   local changes = self.graph and shared.changes(self.graph) or {}
+   local text = changes[1] and by ~= "script" and warning(self.graph, self.owners, changes, by == "nodes")
+   self.blind = false
+   if text then
+      self.graph = nil
+      watch.warn(text)
+   elseif changes[1] then
+      self.graph, self.credit = shared.now(self.owners), self.credit - self.size
+   end
+end
+
+--- Call it before nodes run. Returns whether to call `look "nodes"` afterwards. work: how many variables the call is
+--- worth.
+function Watch:begin(work)
+   self.credit = self.credit + work
+   if self.credit < 0 or not self.graph then
+      self.blind = true
+      return false
+   end
+   self.credit = self.credit - self.size
+   self:look(self.blind and "both" or "script")
+   return true
+end
+
+--- Looks at what nodes have done since the last look.
+function Watch:catch_up()
+   if self.blind then
+      self:look "both"
+   end
+end
+
+return watch
