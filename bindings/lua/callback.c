@@ -41,6 +41,7 @@ struct own {
         qrt_watcher watcher;
     } table;
     qrt_extension extension; /* of a script */
+    qrt_exact exact;         /* of a machine whose driver has save(number) and load(number, bytes) */
 };
 
 struct call { /* the argument passed through lua_pcall */
@@ -297,14 +298,20 @@ qrt_launch callback_launch(lua_State *L, int driver) {
     return launch;
 }
 
+/* Whether this process has left the snapshot to a child. */
+static bool left_to_child(const struct own *own, qrt_reply *reply) {
+    if (!own->plain || !qrt_reply_forks(reply)) return false;
+    int64_t child = apart_fork();
+    qrt_reply_forked(reply, child);
+    return child > 0;
+}
+
 static void snapshot(void *context, uint64_t machine, qrt_reply *reply) {
-    const struct own *own = context;
-    if (own->plain && qrt_reply_forks(reply)) {
-        int64_t child = apart_fork();
-        qrt_reply_forked(reply, child);
-        if (child > 0) return;
-    }
-    machine_callbacks.snapshot(context, machine, reply);
+    if (!left_to_child(context, reply)) machine_callbacks.snapshot(context, machine, reply);
+}
+
+static void save(void *context, uint64_t machine, qrt_reply *reply) {
+    if (!left_to_child(context, reply)) exact_callbacks.save(context, machine, reply);
 }
 
 const qrt_machine *machine_of(lua_State *L, int driver) {
@@ -315,7 +322,9 @@ const qrt_machine *machine_of(lua_State *L, int driver) {
     own->table.machine.context = own;
     own->table.machine.snapshot = snapshot;
     own->plain = (lua_getfield(L, driver, "plain"), lua_toboolean(L, -1));
-    lua_pop(L, 1);
+    own->exact = (qrt_exact){.save = save, .load = exact_callbacks.load};
+    if (lua_getfield(L, driver, "save") != LUA_TNIL) qrt_machine_exact(&own->table.machine, &own->exact);
+    lua_pop(L, 2);
     return &own->table.machine;
 }
 

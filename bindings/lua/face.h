@@ -115,7 +115,8 @@ int data_plain_decode(lua_State *L); /* core.plain_decode(bytes); from C: a poin
  * value: i lua_Integer, f flag, d double; and, each followed by a size, B bytes, P plain data, N nodes, U numbers. A
  * string result goes to `reply`; a number is returned. */
 uint64_t callback_call(void *context, const char *name, qrt_ctx *x, qrt_reply *reply, const char *types, ...);
-extern const qrt_machine machine_callbacks; /* defined in wrappers.c, like the next four */
+extern const qrt_machine machine_callbacks; /* defined in wrappers.c, like the next five */
+extern const qrt_exact exact_callbacks;
 extern const qrt_extension extension_callbacks;
 extern const qrt_script script_callbacks;
 extern const qrt_upgrade upgrade_callbacks;

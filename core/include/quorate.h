@@ -719,6 +719,25 @@ struct qrt_machine {
     void (*restore)(void *context, uint64_t machine, const uint8_t *snapshot, size_t size, qrt_reply *reply);
 };
 
+/* Exact snapshots (format 2), for a machine whose `snapshot` loses something, such as an order, and cannot change
+ * because other nodes compare its bytes. The callbacks get the machine's context.
+ *
+ * Simulated and live clusters call `save` in place of `snapshot`. Nodes by hand do so from one log entry on, once all
+ * members have these callbacks. A run file that was saved without them is replayed without them. */
+typedef struct qrt_exact {
+    /* As `snapshot`, with qrt_reply_forks. Equal states give equal bytes, which differ from any of `snapshot`. */
+    void (*save)(void *context, uint64_t machine, qrt_reply *reply);
+    /* Takes the place of `restore`, for the bytes of `save` and of `snapshot`. */
+    void (*load)(void *context, uint64_t machine, const uint8_t *snapshot, size_t size, qrt_reply *reply);
+    /* The simulator calls it after commands: raises if `save` would. Returns how many bytes of state it has read; the
+     * more, the less often it is called. NULL: the simulator calls `save`. */
+    uint64_t (*check)(void *context, uint64_t machine, qrt_reply *reply);
+    qrt_machine before; /* set by qrt_machine_exact */
+} qrt_exact;
+/* Adds exact snapshots to a machine whose callbacks and context are set. Call it once. `exact` must live as long as you
+ * pass that machine to functions. */
+QRT_API void qrt_machine_exact(qrt_machine *machine, qrt_exact *exact);
+
 /* How to start the program of one node, in a live cluster whose nodes are processes (transport ipc or tcp).
  * Everything is copied. */
 typedef struct qrt_launch {

@@ -49,8 +49,8 @@ void own_launch_free(struct own_launch *l);
 /* launch: NULL, or how to start a node's process. With a launch, the machine is called only on its caller's thread.
  * Returns NULL on error; e says what is missing. */
 struct own_machine *own_machine_new(const qrt_machine *m, const qrt_launch *launch, struct error *e);
-void own_machine_upgrades(struct own_machine *m, const qrt_upgrade *upgrade); /* NULL is allowed */
-const struct launch *own_machine_launch(const struct own_machine *m);         /* NULL: it may be called on any thread */
+void own_machine_by_hand(struct own_machine *m, const qrt_upgrade *upgrade); /* NULL is allowed */
+const struct launch *own_machine_launch(const struct own_machine *m);        /* NULL: it may be called on any thread */
 void own_machine_free(struct own_machine *m);
 const struct machine_class *own_machine_class(const struct own_machine *m);
 struct own_script *own_script_new(const qrt_script *user, struct error *e);

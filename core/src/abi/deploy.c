@@ -115,7 +115,7 @@ QRT_API qrt_status qrt_serve_upgrade(const char *file, uint16_t node, const char
     struct error e = {0};
     if (!file || !node) return last_error_format(QRT_EINVAL, "qrt_serve needs a cluster file and a node's id");
     struct own_machine *m = machine ? own_machine_new(machine, NULL, &e) : NULL;
-    if (m) own_machine_upgrades(m, upgrade);
+    if (m) own_machine_by_hand(m, upgrade);
 #ifdef QRT_HAVE_LIVE
     if (!e.status) deploy_run(file, node, key, lost_data ? DEPLOY_LOST : DEPLOY_RECOVER, own_machine_class(m), &e);
 #else

@@ -18,8 +18,10 @@
 struct own_machine {
     qrt_machine user;
     qrt_upgrade upgrade;
+    qrt_exact exact;
     char name[MACHINE_NAME_MAX];
-    struct machine_class class;
+    struct machine_class class, inexact;
+    bool by_hand;              /* its log says from when on snapshots are exact */
     bool bound;                /* called only on its caller's thread */
     atomic_uint_fast64_t size; /* of the latest snapshot */
     struct own_launch launch;
@@ -30,9 +32,16 @@ struct own_state {
     uint64_t id; /* 0: this is an image: a snapshot, or the child process that writes it */
     struct buffer data;
     struct apart apart;
+    bool loads, saves;  /* it calls these callbacks of qrt_exact */
+    bool lost;          /* a clone that could not be made; `data` has the error's text */
+    uint64_t unchecked; /* commands that may pass before the next check */
 };
 
 #define LARGE (1u << 20) /* snapshots from this size on are worth a child process */
+/* Up to this size in bytes, the simulator checks a state after every command. Then it waits a command for each
+ * CHECKED_EACH bytes beyond, so the cost of a command does not grow with the state. */
+#define CHECKED_ALWAYS 1024u
+#define CHECKED_EACH 64u
 
 QRT_API void qrt_reply_put(qrt_reply *r, const uint8_t *data, size_t size) {
     if (!r) return;
@@ -78,6 +87,13 @@ static void *own_create(void *context) {
     return s;
 }
 
+static void *own_create_exact(void *context) {
+    struct own_state *s = own_create(context);
+    s->loads = true;
+    s->saves = !s->machine->by_hand;
+    return s;
+}
+
 static void own_destroy(void *state) {
     struct own_state *s = state;
     if (s->id) s->machine->user.destroy(s->machine->user.context, s->id);
@@ -86,17 +102,27 @@ static void own_destroy(void *state) {
     free(s);
 }
 
+static void save(const struct own_state *s, struct qrt_reply *r) {
+    const struct own_machine *m = s->machine;
+    (s->saves ? m->exact.save : m->user.snapshot)(m->user.context, s->id, r);
+}
+
+static qrt_status refuse_lost(const struct own_state *s, struct error *e) {
+    return error_set(e, QRT_ESCRIPT, "a fork could not copy the machine: %.*s", (int)s->data.size, s->data.data);
+}
+
 static qrt_status own_snapshot(const void *state, struct buffer *out, struct error *e) {
     struct own_state *s = (void *)(uintptr_t)state;
     size_t before = out->size;
     qrt_status status = QRT_OK;
+    if (s->lost) return refuse_lost(s, e);
     if (s->apart.from >= 0) {
         status = apart_take(&s->apart, out, e);
     } else if (!s->id) {
         buffer_append(out, s->data.data, s->data.size);
     } else {
         struct qrt_reply r = begin(s, out);
-        s->machine->user.snapshot(s->machine->user.context, s->id, &r);
+        save(s, &r);
         status = finish(&r, e);
     }
     atomic_store(&s->machine->size, out->size - before);
@@ -112,7 +138,7 @@ static void *own_image(const void *state, struct error *e) {
     image->apart = size && size < LARGE ? (struct apart){-1, -1, -1} : apart_new();
     struct qrt_reply r = begin(s, &image->data);
     r.apart = &image->apart;
-    s->machine->user.snapshot(s->machine->user.context, s->id, &r);
+    save(s, &r);
     if (!image->apart.child) apart_send(&image->apart, r.raised ? NULL : &image->data);
     if (image->apart.child < 0) apart_end(&image->apart); /* no child: the snapshot is complete */
     if (!finish(&r, e)) return image;
@@ -124,8 +150,9 @@ static qrt_status own_restore(void *state, struct bytes snapshot, struct error *
     struct own_state *s = state;
     struct buffer ignored = {0};
     struct qrt_reply r = begin(s, &ignored);
-    atomic_store(&s->machine->size, snapshot.size);
-    s->machine->user.restore(s->machine->user.context, s->id, snapshot.data, snapshot.size, &r);
+    struct own_machine *m = s->machine;
+    atomic_store(&m->size, snapshot.size);
+    (s->loads ? m->exact.load : m->user.restore)(m->user.context, s->id, snapshot.data, snapshot.size, &r);
     buffer_free(&ignored);
     return finish(&r, e);
 }
@@ -139,11 +166,32 @@ static qrt_status own_migrate(void *state, const char *from, struct error *e) {
     return finish(&r, e);
 }
 
+/* A state that the earlier format refuses was never restored from it, and stays as it is. */
+static qrt_status own_make_exact(void *state, bool level, struct error *e) {
+    struct own_state *s = state;
+    const qrt_machine *user = &s->machine->user;
+    struct buffer snapshot = {0};
+    qrt_status status = QRT_OK;
+    if (level && !s->saves && !own_snapshot(s, &snapshot, NULL)) {
+        user->destroy(user->context, s->id);
+        s->id = user->create(user->context);
+        status = own_restore(s, bytes_of(snapshot.data, snapshot.size), e);
+    }
+    buffer_free(&snapshot);
+    s->saves = true;
+    return status;
+}
+
 static void *own_clone(const void *state) {
     const struct own_state *s = state;
     struct own_state *copy = own_create(s->machine);
     struct buffer snapshot = {0};
-    if (own_snapshot(state, &snapshot, NULL) == QRT_OK) own_restore(copy, bytes_of(snapshot.data, snapshot.size), NULL);
+    struct error e = {0};
+    copy->loads = s->loads;
+    copy->saves = s->saves;
+    copy->unchecked = s->unchecked;
+    copy->lost = own_snapshot(state, &snapshot, &e) || own_restore(copy, bytes_of(snapshot.data, snapshot.size), &e);
+    if (copy->lost) buffer_printf(&copy->data, "%s", e.text);
     buffer_free(&snapshot);
     return copy;
 }
@@ -162,16 +210,57 @@ static uint64_t own_weight(const void *state) {
 
 static qrt_status own_apply(void *state, uint64_t index, struct bytes command, struct buffer *reply, struct error *e) {
     struct own_state *s = state;
+    if (s->lost) return refuse_lost(s, e);
     struct qrt_reply r = begin(s, reply);
     s->machine->user.apply(s->machine->user.context, s->id, index, command.data, command.size, &r);
     return finish(&r, e);
 }
 
+static qrt_status own_apply_checked(void *state, uint64_t index, struct bytes command, struct buffer *reply,
+                                    struct error *e) {
+    struct own_state *s = state;
+    const struct own_machine *m = s->machine;
+    qrt_status status = own_apply(s, index, command, reply, e);
+    if (status || s->unchecked--) return status;
+    struct buffer ignored = {0};
+    struct qrt_reply r = begin(s, &ignored);
+    uint64_t size = m->exact.check ? m->exact.check(m->user.context, s->id, &r) : (save(s, &r), ignored.size);
+    s->unchecked = size > CHECKED_ALWAYS ? (size - CHECKED_ALWAYS) / CHECKED_EACH : 0;
+    buffer_free(&ignored);
+    return finish(&r, e);
+}
+
 static qrt_status own_query(const void *state, struct bytes command, struct buffer *reply, struct error *e) {
     const struct own_state *s = state;
+    if (s->lost) return refuse_lost(s, e);
     struct qrt_reply r = begin(s, reply);
     s->machine->user.query(s->machine->user.context, s->id, command.data, command.size, &r);
     return finish(&r, e);
+}
+
+/* qrt_machine cannot grow. So a machine with exact snapshots has this `create` as a mark, and them as its context. */
+static uint64_t create_marked(void *context) {
+    const qrt_machine *before = &((const qrt_exact *)context)->before;
+    return before->create(before->context);
+}
+
+QRT_API void qrt_machine_exact(qrt_machine *machine, qrt_exact *exact) {
+    if (!machine || !machine->create || machine->create == create_marked) return;
+    if (!exact || !exact->save || !exact->load) return;
+    exact->before = *machine;
+    machine->context = exact;
+    machine->create = create_marked;
+}
+
+static void take_exact(struct own_machine *m) {
+    m->exact = *(const qrt_exact *)m->user.context;
+    m->user.context = m->exact.before.context;
+    m->user.create = m->exact.before.create;
+    m->inexact = m->class;
+    m->class.inexact = &m->inexact;
+    m->class.create = own_create_exact;
+    m->class.make_exact = own_make_exact;
+    m->class.apply_checked = own_apply_checked;
 }
 
 struct own_machine *own_machine_new(const qrt_machine *user, const qrt_launch *launch, struct error *e) {
@@ -195,12 +284,14 @@ struct own_machine *own_machine_new(const qrt_machine *user, const qrt_launch *l
                                       .restore = own_restore,
                                       .image = own_image,
                                       .context = m};
+    if (user->create == create_marked) take_exact(m);
     m->bound = launch != NULL;
     if (launch) own_launch_copy(&m->launch, launch->argv, launch->cargo, launch->cargo_size);
     return m;
 }
 
-void own_machine_upgrades(struct own_machine *m, const qrt_upgrade *upgrade) {
+void own_machine_by_hand(struct own_machine *m, const qrt_upgrade *upgrade) {
+    m->by_hand = true;
     if (!upgrade || !upgrade->migrate) return;
     m->upgrade = *upgrade;
     m->class.migrate = own_migrate;

@@ -62,7 +62,9 @@ struct runner *runner_new_with(struct run_spec *spec, const struct protocol *own
     option_list_add(&options, "record", keep ? "all" : "none");
     struct cluster_extras extras = {
         .plan = &r->spec.plan, .wrap = coverage_wrap, .context = &r->coverage, .protocol = own, .acts = acts};
-    r->cluster = cluster_new_with(r->spec.protocol, options.all, options.count, r->spec.machine, &extras, e);
+    const struct machine_class *machine = r->spec.machine;
+    if (machine && machine->inexact && r->spec.snapshots == 1) machine = machine->inexact;
+    r->cluster = cluster_new_with(r->spec.protocol, options.all, options.count, machine, &extras, e);
     option_list_free(&options);
     if (!r->spec.settle) r->spec.settle = run_settle(own);
     if (r->cluster) specified_set_settle(r->cluster, r->spec.settle);

@@ -97,6 +97,8 @@ void spec_print(const struct run_spec *spec, uint64_t hash, json_t *violated, st
     if (spec->patience != RUN_PATIENCE) put_int(root, "patience", spec->patience);
     if (spec->catch_up) put_bool(root, "catch_up", true);
     if (spec->slow_link) put_bool(root, "slow_link", true);
+    if (spec->snapshots ? spec->snapshots == 2 : spec->machine && spec->machine->inexact)
+        json_object_set_new(root, "snapshots", json_integer(2));
     if (*spec->code) json_object_set_new(root, "code", text_to_json(spec->code, strlen(spec->code), 0, NULL));
     json_t *program = program_value(protocol_find(spec->protocol));
     if (program) json_object_set_new(root, "program", program);
@@ -204,6 +206,7 @@ static const struct option_spec fields[] = {
     {"until", OPTION_DURATION, AT(until), 1e-9, TIME_MAX, .help = "then the run is judged, without healing"},
     {"catch_up", OPTION_BOOL, AT(catch_up), .help = "at the end, every member must catch up"},
     {"slow_link", OPTION_BOOL, AT(slow_link), .help = "before that, one member must catch up over a slow link"},
+    {"snapshots", OPTION_INTEGER, AT(snapshots), 1, 2, .help = "the format of the snapshots of the user's state machine"},
     {"workload", OPTION_OBJECT, AT(workload), .read = read_workload, .required = true, .help = "the load of the clients"},
     {"plan", OPTION_OBJECT, .read = read_plan, .required = true, .help = "the faults"},
     {"code", OPTION_ANY, .internal = true, .help = "where the front end finds the user's code"},
@@ -225,7 +228,7 @@ static qrt_status check_format(const json_t *root, struct error *e) {
 }
 
 qrt_status spec_parse(struct run_spec *spec, struct bytes text, struct error *e) {
-    *spec = (struct run_spec){.patience = RUN_PATIENCE, .election_timeout = RUN_TIME_SCALE_NS};
+    *spec = (struct run_spec){.patience = RUN_PATIENCE, .election_timeout = RUN_TIME_SCALE_NS, .snapshots = 1};
     json_t *root = option_parse_json(&run_file_table, text, e);
     qrt_status s = root ? check_format(root, e) : QRT_EPARSE;
     if (!s) s = option_read_json(&run_file_table, spec, root, e);

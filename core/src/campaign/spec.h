@@ -33,6 +33,7 @@ struct run_spec {
     bool slow_link;     /* before that, one member must catch up over a slow link, under load */
     uint64_t hash;      /* of the recorded run; 0 unknown */
     char code[RUN_CODE_MAX]; /* JSON from the binding that finds the user's code, kept as it is; "": no such code */
+    int64_t snapshots;       /* the format of that machine's snapshots; 0: the latest that it has */
     const struct machine_class *machine; /* the user's own, which outlives the run and is not in its file; else NULL */
 };
 

@@ -1,6 +1,8 @@
 /* See addresses.h. The blob is a list of u16 node, u32 size, text. */
 #include "node/addresses.h"
 
+#include <string.h>
+
 #include "protocol/places.h"
 
 bool addresses_next(struct reader *in, uint16_t *node, struct bytes *text) {
@@ -32,14 +34,21 @@ struct blob *addresses_with(const struct blob *addresses, uint16_t node, struct 
     return blob_take(&out);
 }
 
-bool addresses_machine(const struct blob *addresses, char name[MACHINE_NAME_MAX]) {
+struct machine_version addresses_version(struct bytes text) {
+    size_t mark = strlen(ADDRESSES_EXACT);
+    struct machine_version v = {.exact =
+                                    text.size > mark && !memcmp(text.data + text.size - mark, ADDRESSES_EXACT, mark)};
+    text_format(v.name, sizeof v.name, "%.*s", (int)(text.size - (v.exact ? mark : 0)), (const char *)text.data);
+    return v;
+}
+
+struct machine_version addresses_machine(const struct blob *addresses) {
     struct reader in = reader_of(addresses ? blob_bytes(addresses) : (struct bytes){0});
     uint16_t node;
     struct bytes text;
     while (addresses_next(&in, &node, &text))
-        if (node == ADDRESSES_MACHINE)
-            return text_format(name, MACHINE_NAME_MAX, "%.*s", (int)text.size, (const char *)text.data) > 0;
-    return false;
+        if (node == ADDRESSES_MACHINE) return addresses_version(text);
+    return (struct machine_version){0};
 }
 
 bool addresses_read(struct reader *in, struct blob **addresses) {

@@ -10,13 +10,20 @@
 /* Used in place of a node's number: the text names the user's state machine that this state belongs to. Without such
  * a record, the state belongs to the machine that the log began with. */
 #define ADDRESSES_MACHINE UINT16_MAX
+/* Follows that name once snapshots are exact. Release 0.4.0 takes both for the name of another machine, and stops. */
+#define ADDRESSES_EXACT " (snapshot format 2)"
+
+struct machine_version {
+    char name[MACHINE_NAME_MAX]; /* "": not known */
+    bool exact;
+};
 
 /* Returns a new list in which `text` is the node's record, and replaces any record for the node's place. The caller
  * owns the reference. */
 struct blob *addresses_with(const struct blob *addresses, uint16_t node, struct bytes text, uint16_t places);
 /* Reads the next record of a list. False: the list has ended, or the record is malformed (in->failed). */
 bool addresses_next(struct reader *in, uint16_t *node, struct bytes *text);
-/* false: the list names no machine */
-bool addresses_machine(const struct blob *addresses, char name[MACHINE_NAME_MAX]);
+struct machine_version addresses_version(struct bytes text); /* reads the text of a record ADDRESSES_MACHINE */
+struct machine_version addresses_machine(const struct blob *addresses);
 /* Reads the list from a snapshot: all remaining bytes. False: it is malformed. */
 bool addresses_read(struct reader *in, struct blob **addresses);

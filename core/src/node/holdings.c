@@ -92,6 +92,17 @@ static qrt_status tell_slots(const struct host *h, struct bytes asked, struct bu
     return QRT_OK;
 }
 
+/* The fingerprint of a user's machine is the hash of its snapshot, which may fail. */
+static qrt_status tell_fingerprint(const struct instance *i, struct buffer *out) {
+    const struct machine_class *m = i->machine;
+    struct buffer snapshot = {0};
+    qrt_status s = m->image ? m->snapshot(i->machine_state, &snapshot, NULL) : QRT_OK;
+    uint64_t hash = m->image ? hash_bytes(snapshot.data, snapshot.size, 0) : m->fingerprint(i->machine_state);
+    buffer_free(&snapshot);
+    if (!s) put(out, &hash, sizeof hash);
+    return s;
+}
+
 qrt_status host_holds(const struct host *h, struct bytes question, struct buffer *answer) {
     uint64_t range[2] = {0};
     if (!h->up) return QRT_EDOWN;
@@ -106,10 +117,7 @@ qrt_status host_holds(const struct host *h, struct bytes question, struct buffer
     case HOLD_VALUE: return tell_value(i, rest, answer);
     case HOLD_SHARD: return tell_shard(h, rest, answer);
     case HOLD_SLOTS: return tell_slots(h, rest, answer);
-    case HOLD_FINGERPRINT:
-        if (!i->machine_state) return QRT_EUNSUPPORTED;
-        put(answer, &(uint64_t){i->machine->fingerprint(i->machine_state)}, sizeof(uint64_t));
-        return QRT_OK;
+    case HOLD_FINGERPRINT: return i->machine_state ? tell_fingerprint(i, answer) : QRT_EUNSUPPORTED;
     case HOLD_WRITES:
         if (!i->protocol->store) return QRT_EUNSUPPORTED;
         i->protocol->store->writes(i->state, answer);

@@ -486,13 +486,15 @@ void host_skip(struct host *h, uint64_t command, struct bytes why) {
     input_end(h);
 }
 
-void host_upgrade(struct host *h, const char *from) {
+void host_upgrade(struct host *h, const char *from, bool exact, bool unsaved) {
     struct instance *in = &h->instances[0];
     struct buffer names = {0};
+    char to[ADDRESSES_TEXT_MAX];
+    text_format(to, sizeof to, "%s%s", in->machine->name, exact ? ADDRESSES_EXACT : "");
     append_string(&names, bytes_text(from));
-    append_string(&names, bytes_text(in->machine->name));
+    append_string(&names, bytes_text(to));
     input_begin(h);
-    service_propose(h, in, ENTRY_MACHINE, 0, 0, bytes_of(names.data, names.size), 0);
+    service_propose(h, in, ENTRY_MACHINE, 0, unsaved, bytes_of(names.data, names.size), 0);
     input_end(h);
     buffer_free(&names);
 }

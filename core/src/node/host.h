@@ -233,8 +233,9 @@ void host_limit_sessions(struct host *h, uint32_t limit);
 void host_place_member(struct host *h, uint16_t node, struct bytes text);
 /* Proposes to skip a command, with the reason. */
 void host_skip(struct host *h, uint64_t command, struct bytes why);
-/* Proposes to upgrade the state from the machine version `from` to the version that this node runs. */
-void host_upgrade(struct host *h, const char *from);
+/* Proposes to upgrade the state from the machine version `from` to the version that this node runs, and if `exact`
+ * to exact snapshots. unsaved: no member has a snapshot. */
+void host_upgrade(struct host *h, const char *from, bool exact, bool unsaved);
 /* Ends the incarnation, as the user's own code has failed. */
 void host_fail(struct host *h, const char *why);
 /* A flush has two halves: the runtime calls host_flush_begin, and later host_flush_end. */

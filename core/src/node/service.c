@@ -16,9 +16,11 @@
 #include "node/lineage.h"
 #include "node/operations.h"
 #include "node/replicas.h"
+#include "protocol/codec.h"
 
 #define PENDING_MAX 65536u /* requests that wait in one instance; beyond: QRT_EFULL */
 #define NO_INDEX UINT32_MAX
+#define ANSWER_MAX (WIRE_FRAME_MAX - WIRE_HEADER - WIRE_CLIENT_REPLY_FIXED_SIZE - 4u) /* bytes that a reply holds */
 
 static uint32_t pending_take(struct instance *in) {
     if (in->pending_free == NO_INDEX) {
@@ -86,6 +88,15 @@ static void reply_to_client(struct instance *in, uint16_t client, uint64_t numbe
     m.as.client_reply.status = (uint32_t)(int32_t)a->status;
     m.as.client_reply.leader = a->leader;
     m.as.client_reply.data = a->data;
+    char why[192];
+    if (__builtin_expect(a->data.size > ANSWER_MAX, 0)) {
+        text_format(why, sizeof why,
+                    "the state machine has executed this, but its answer has %u bytes, and an answer holds at most %u: "
+                    "answer in parts",
+                    a->data.size, ANSWER_MAX);
+        m.as.client_reply.status = (uint32_t)(int32_t)QRT_ETOOLARGE;
+        m.as.client_reply.data = bytes_text(why);
+    }
     outbox_send(&in->service, client, &m, 0, a->term, a->index);
 }
 
@@ -339,29 +350,37 @@ static void place_member(const struct host *h, struct instance *in, const struct
 /* Whether this node's machine can use the state, whose version in->addresses names. A machine that was never
  * upgraded has no such record. */
 static bool fits_machine(const struct instance *in, struct error *e) {
-    char name[MACHINE_NAME_MAX];
-    if (!addresses_machine(in->addresses, name) || !strcmp(name, in->machine->name)) return true;
-    if (in->machine->migrate && machine_succeeds(in->machine->name, name)) return true;
+    struct machine_version v = addresses_machine(in->addresses);
+    if (!*v.name || !strcmp(v.name, in->machine->name)) return true;
+    if (in->machine->migrate && machine_succeeds(in->machine->name, v.name)) return true;
     error_set(e, QRT_EINVAL, "the data is of the state machine %s, and this node runs %s: start it with that version",
-              name, in->machine->name);
+              v.name, in->machine->name);
     return false;
 }
 
-/* From this entry on, the state belongs to a later version of the machine. The same upgrade may be in the log twice. */
+/* Makes the machine's snapshots exact if in->addresses says that they are. */
+static bool follow_format(struct instance *in, bool level, struct error *e) {
+    return !in->machine->make_exact || !addresses_machine(in->addresses).exact ||
+           !in->machine->make_exact(in->machine_state, level, e);
+}
+
+/* From this entry on, the state belongs to a later version of the machine, or its snapshots are exact, or both. The same
+ * upgrade may be in the log twice. */
 static bool upgrade(struct host *h, struct instance *in, const struct entry *entry) {
-    char from[MACHINE_NAME_MAX], now[MACHINE_NAME_MAX] = "";
+    char record[ADDRESSES_TEXT_MAX];
     struct reader r = reader_of(entry->data);
-    struct bytes was = read_bytes(&r), is = read_bytes(&r);
+    struct bytes from = read_bytes(&r), to = read_bytes(&r);
     struct error e = {0};
-    if (r.failed || was.size >= sizeof from || is.size >= sizeof now) return true;
-    text_format(from, sizeof from, "%.*s", (int)was.size, (const char *)was.data);
-    (void)!addresses_machine(in->addresses, now);
-    if (strlen(now) == is.size && !memcmp(now, is.data, is.size)) return true;
+    if (r.failed) return true;
+    struct machine_version was = addresses_machine(in->addresses), is = addresses_version(to);
+    if (!*was.name) was = addresses_version(from);
+    text_format(record, sizeof record, "%s%s", is.name, was.exact || is.exact ? ADDRESSES_EXACT : "");
     struct blob *old = in->addresses;
-    in->addresses = addresses_with(old, ADDRESSES_MACHINE, is, h->config.member_count);
+    in->addresses = addresses_with(old, ADDRESSES_MACHINE, bytes_text(record), h->config.member_count);
     blob_unref(&old);
-    bool own = strlen(in->machine->name) == is.size && !memcmp(in->machine->name, is.data, is.size);
-    if (own ? !in->machine->migrate || !in->machine->migrate(in->machine_state, from, &e) : fits_machine(in, &e))
+    bool migrates = in->machine->migrate && !strcmp(is.name, in->machine->name) && strcmp(is.name, was.name);
+    if (fits_machine(in, &e) && follow_format(in, !entry->sequence, &e) &&
+        !(migrates && in->machine->migrate(in->machine_state, was.name, &e)))
         return true;
     driver_raise(h, e.text);
     return false;
@@ -512,7 +531,8 @@ bool service_load(struct instance *in, struct bytes snapshot, struct error *e) {
         error_set(e, QRT_ECORRUPT, "the snapshot's table of slots, locked keys or sessions is malformed");
         return false;
     }
-    return fits_machine(in, e) && in->machine->restore(in->machine_state, machine, e) == QRT_OK;
+    return fits_machine(in, e) && in->machine->restore(in->machine_state, machine, e) == QRT_OK &&
+           follow_format(in, false, e);
 }
 
 void service_taken(struct instance *in, struct blob *snapshot) {

@@ -43,8 +43,8 @@ enum entry_kind {
     /* The command at index `sequence` is not executed, and its client is answered with these bytes (node/skip.h).
      * Proposed once all members support this kind. */
     ENTRY_SKIP = 8,
-    /* Changes the version of the user's state machine. Holds two byte strings: the old name and the new name. Proposed
-     * once all members support this kind. */
+    /* Changes the version of the user's state machine. Holds two byte strings: the old name and the new name, which
+     * may end in ADDRESSES_EXACT. `sequence` is 1 if no member had a snapshot. Proposed once all members support it. */
     ENTRY_MACHINE = 9,
 };
 #define ENTRY_LAST ENTRY_MACHINE

@@ -476,10 +476,6 @@ bool join_met(const struct live *l, uint16_t node) {
     return j->folder.file && member_heard(j->folder.file, node).incarnation;
 }
 
-const char *join_machine(const struct live *l) {
-    return fixed_options_value(&deploy_of(l)->join->folder.member.terms, FIXED_OPTION_MACHINE);
-}
-
 void join_meet(struct live *l, uint16_t place, uint16_t node) {
     struct join *j = deploy_of(l)->join;
     j->answered[place] = 0;
@@ -693,6 +689,7 @@ static qrt_status take_part(struct live *l, struct error *e) {
     pthread_mutex_unlock(&deploy_of(l)->mutex);
     *j->why = 0;
     join_tell(l);
+    upgrade_begin(l, fixed_options_value(&j->folder.member.terms, FIXED_OPTION_MACHINE));
     deploy_call(l, begin);
     return QRT_OK;
 }
@@ -800,6 +797,7 @@ qrt_status join_new(struct live *l, struct error *e) {
     char folder[DEPLOY_FOLDER_MAX];
     deploy_folder(h->config, deploy_own(h->config), "", folder);
     verify_load(l, folder, j->recall.last);
+    deploy_of(l)->upgrade.empty = !j->recall.last;
     j->joining.self = h->self;
     j->joining.joins = deploy_own(h->config) > h->config->node_count;
     for (uint16_t i = 1; i <= h->config->last && j->folder.file; i++)

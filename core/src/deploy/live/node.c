@@ -19,6 +19,7 @@
 #include "deploy/live/join.h"
 #include "deploy/live/members.h"
 #include "deploy/live/skips.h"
+#include "deploy/live/upgrade.h"
 #include "deploy/live/verify.h"
 #include "runtime/live/log.h"
 
@@ -431,6 +432,7 @@ static int64_t tick(struct actor *a) {
     int64_t look = reach_tick(&a->sockets), speaks = join_speak(a), verifies = verify_tick(a);
     int64_t members = members_look(a), keeps = folder_keep(a);
     skips_look(&a->live->nodes[a->id]);
+    if (upgrade_look(&a->live->nodes[a->id])) return 0;
     busy_look(&a->live->nodes[a->id]);
     if (verifies < speaks) speaks = verifies;
     if (members < speaks) speaks = members;

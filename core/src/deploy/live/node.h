@@ -62,10 +62,24 @@ struct deploy_skips {                        /* skips.h */
 
 enum upgrade_state { UPGRADE_UNKNOWN = 0, UPGRADE_WAITS = 1, UPGRADE_DONE = 2 };
 
-struct deploy_upgrade {              /* upgrade.h */
-    atomic_int state;                /* enum upgrade_state; written by the node's thread */
-    int was;                         /* the state when the main thread last checked */
-    bool ready[FAULT_NODES_MAX + 1]; /* it runs this node's version */
+/* What a member is ready for. Each includes the ones before it. These numbers are sent. */
+enum upgrade_offer {
+    OFFER_NOTHING = 0,
+    OFFER_VERSION = 1, /* it runs this node's version */
+    OFFER_EXACT = 2,   /* its machine has exact snapshots */
+    OFFER_UNSAVED = 3, /* it has no snapshot yet */
+};
+
+struct deploy_upgrade {                  /* upgrade.h */
+    atomic_int state;                    /* enum upgrade_state; written by the node's thread */
+    int was;                             /* the state when the main thread last checked */
+    int told;                            /* this node's offer then */
+    bool empty;                          /* it started without a log */
+    uint8_t offers[FAULT_NODES_MAX + 1]; /* enum upgrade_offer */
+    atomic_int agreed;                   /* the least of them; the leader takes it when it proposes */
+    atomic_bool saved;                   /* this node has a snapshot */
+    bool exact;                          /* its snapshots are exact; used only by the node's thread */
+    char began[MACHINE_NAME_MAX];        /* the machine that the log began with; set before the node starts */
 };
 
 struct deploy {

@@ -1,68 +1,101 @@
-/* See upgrade.h. A member that reports its machine also understands the log entry. A member of an earlier release
- * reports nothing. */
+/* See upgrade.h. A member that reports its machine also understands the log entry. A member of 0.3.0 reports nothing,
+ * and one of 0.4.0 only its machine. */
 #include "deploy/live/upgrade.h"
 
 #include "deploy/live/join.h"
+#include "node/skip.h"
 #include "runtime/live/log.h"
 
 #define NAME "runs"
+#define OFFER "offers"
+
+/* A node with a log knows only after its start whether it has a snapshot. */
+static int own_offer(const struct live *l) {
+    struct deploy_upgrade *u = &deploy_of(l)->upgrade;
+    if (!l->config.machine->make_exact || (!u->empty && atomic_load(&u->state) == UPGRADE_UNKNOWN))
+        return OFFER_VERSION;
+    return atomic_load(&u->saved) ? OFFER_EXACT : OFFER_UNSAVED;
+}
 
 void upgrade_say(const struct live *l, json_t *o) {
     json_object_set_new(o, NAME, json_string(l->config.machine->name));
+    json_object_set_new(o, OFFER, json_integer(own_offer(l)));
 }
 
+/* A member's questions can be older than its answers, so one that has had a snapshot keeps counting as such. */
 void upgrade_hear(struct live *l, uint16_t node, const json_t *o) {
     const char *name = json_string_value(json_object_get(o, NAME));
-    deploy_of(l)->upgrade.ready[node] = name && !strcmp(name, l->config.machine->name);
+    json_int_t said = json_integer_value(json_object_get(o, OFFER));
+    uint8_t *offer = &deploy_of(l)->upgrade.offers[node];
+    if (!name || strcmp(name, l->config.machine->name))
+        *offer = OFFER_NOTHING;
+    else if (said < OFFER_EXACT)
+        *offer = OFFER_VERSION;
+    else
+        *offer = said == OFFER_UNSAVED && *offer != OFFER_EXACT ? OFFER_UNSAVED : OFFER_EXACT;
+}
+
+/* Tells the node's thread what all members offer. Returns a member that offers the least; 0: there is no other. */
+static uint16_t agree(struct live *l) {
+    struct deploy *h = deploy_of(l);
+    struct deploy_upgrade *u = &h->upgrade;
+    uint16_t least = 0;
+    for (uint16_t i = 1; i <= h->config->last; i++)
+        if (i != h->self && deploy_is_member(h->config, i) && (!least || u->offers[i] < u->offers[least])) least = i;
+    atomic_store(&u->agreed, least ? u->offers[least] : OFFER_UNSAVED);
+    return least;
+}
+
+/* The founders of a new cluster have all heard each other, so its first leader proposes exact snapshots at once. */
+void upgrade_begin(struct live *l, const char *began) {
+    text_format(deploy_of(l)->upgrade.began, MACHINE_NAME_MAX, "%s", began ? began : "");
+    agree(l);
 }
 
 bool upgrade_done(const struct live *l) {
     return atomic_load(&deploy_of(l)->upgrade.state) == UPGRADE_DONE;
 }
 
-/* Runs on the node's thread. The order's data is the name of the machine that the log began with. */
-static void look(struct actor *a, struct order *o) {
-    struct live_node *n = &a->live->nodes[a->id];
-    struct protocol_status status;
-    char name[MACHINE_NAME_MAX];
-    if (!n->host.up || n->life.paused) return;
-    const struct instance *in = n->host.instances;
-    if (!addresses_machine(in->addresses, name)) text_format(name, sizeof name, "%s", buffer_text(&o->data));
-    bool done = !strcmp(name, in->machine->name);
-    atomic_store(&deploy_of(a->live)->upgrade.state, done ? UPGRADE_DONE : UPGRADE_WAITS);
-    in->protocol->status(in->state, &status);
-    if (o->detail && !done && status.role == QRT_ROLE_LEADER) host_upgrade(&n->host, name);
-}
-
-/* The first member that does not run this version, or has not reported; 0 if all run it. */
-static uint16_t first_other(const struct live *l) {
-    const struct deploy *h = deploy_of(l);
-    for (uint16_t i = 1; i <= h->config->last; i++)
-        if (i != h->self && deploy_is_member(h->config, i) && !h->upgrade.ready[i]) return i;
-    return 0;
-}
-
 void upgrade_tick(struct live *l) {
     struct deploy *h = deploy_of(l);
     struct deploy_upgrade *u = &h->upgrade;
-    const char *began = join_machine(l), *name = l->config.machine->name;
+    const char *name = l->config.machine->name;
     int state = atomic_load(&u->state), was = u->was;
-    if (!l->config.machine->migrate || !began || !strcmp(began, name)) return;
-    uint16_t other = first_other(l);
+    uint16_t other = agree(l);
+    int told = u->told;
     u->was = state;
-    if (state == UPGRADE_DONE) {
-        if (was == UPGRADE_WAITS)
-            log_line(l->log, LOG_WARN, h->self, "all nodes have migrated their state to %s", name);
-        return;
-    }
-    if (state == UPGRADE_WAITS && was != state && other)
+    u->told = own_offer(l);
+    if (u->told != told && u->told > OFFER_VERSION) join_tell(l);
+    if (state == was || !strcmp(u->began, name)) return;
+    if (state == UPGRADE_DONE && was == UPGRADE_WAITS)
+        log_line(l->log, LOG_WARN, h->self, "all nodes have migrated their state to %s", name);
+    if (state == UPGRADE_WAITS && other && !u->offers[other])
         log_line(l->log, LOG_WARN, h->self,
                  "this node runs %s, and n%u does not yet: the state is migrated once all nodes run it", name,
                  h->config->nodes[other].node);
-    struct order *o = mem_zero(1, sizeof *o);
-    o->kind = ORDER_CALL;
-    o->call = look;
-    o->detail = !other && state == UPGRADE_WAITS;
-    buffer_append(&o->data, began, strlen(began));
-    order_give(&l->nodes[h->self].actor, o);
+}
+
+bool upgrade_look(struct live_node *n) {
+    struct live *l = n->actor.live;
+    struct deploy_upgrade *u = &deploy_of(l)->upgrade;
+    const struct instance *in = n->host.instances;
+    struct protocol_status status;
+    if (u->exact && upgrade_done(l)) return false;
+    if (!n->host.up || n->life.paused || !in->skipping || !*u->began) return false;
+    struct machine_version v = addresses_machine(in->addresses);
+    const char *name = *v.name ? v.name : u->began;
+    bool done = !strcmp(name, in->machine->name);
+    if (in->skipping->base || in->checkpoint_pending) atomic_store(&u->saved, true);
+    atomic_store(&u->state, done ? UPGRADE_DONE : UPGRADE_WAITS);
+    if (v.exact && !u->exact) log_line(l->log, LOG_INFO, n->actor.id, "snapshots have format 2, which is exact");
+    u->exact = v.exact;
+    in->protocol->status(in->state, &status);
+    if (status.role != QRT_ROLE_LEADER) return false;
+    int offer = atomic_exchange(&u->agreed, OFFER_NOTHING);
+    if (own_offer(l) < offer) offer = own_offer(l);
+    if (offer < (done ? OFFER_EXACT : OFFER_VERSION) || (done && v.exact)) return false;
+    node_input(n, n->actor.time);
+    host_upgrade(&n->host, name, offer >= OFFER_EXACT, offer == OFFER_UNSAVED);
+    node_input_end(n);
+    return true;
 }
