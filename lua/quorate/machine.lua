@@ -1,11 +1,12 @@
 --- State machines of your own: a Lua table, replicated, of which each node gets its own copy; or a function that makes
 --- one for each node. docs/guides/machines.md has the rules.
 ---
---- Snapshots save `self.state` and the other fields that have changed: plain data, unless the machine defines
---- snapshot() and restore(bytes).
+--- The core saves a machine exactly (quorate.snapshot), unless it defines snapshot() and restore(bytes). The default
+--- snapshot() writes format 1: `self.state` and the other fields that have changed, as plain data.
 local arguments = require "quorate.arguments"
 local core = require "quorate.core"
 local shared = require "quorate.shared"
+local snapshot = require "quorate.snapshot"
 local watch = require "quorate.watch"
 
 local machine = {}
@@ -117,16 +118,33 @@ function machine.driver(given)
    local constants = shared.constants { { "machine", given } }
    local count, driver = 0, { name = name, plain = plain, tracebacks = {}, watch = watch.new(constants) }
 
+   local keepers = {} -- by the machines' numbers
+
    function driver.create()
       local done, made = pcall(make, given)
       count = count + 1
       driver[count] = done and made or UNMADE
       begun[driver[count]] = fields_beside(driver[count])
+      keepers[count] = plain and done and snapshot.keeper(made, constants) or UNMADE
       return count
    end
 
    function driver.destroy(number)
-      driver[number] = nil
+      driver[number], keepers[number] = nil, nil
+   end
+
+   if plain then
+      function driver.save(number)
+         return keepers[number]:save()
+      end
+
+      function driver.load(number, bytes)
+         if snapshot.is_exact(bytes) then
+            keepers[number]:load(bytes)
+         else
+            driver[number]:restore(bytes)
+         end
+      end
    end
 
    function driver.migrate(number, from)

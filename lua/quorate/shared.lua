@@ -284,7 +284,7 @@ function shared.constants(owners)
       for name, module in next, package.loaded do
          if not loaded[name] and not state.SCALAR[type(module)] then
             local later = state.walk(module, name, { name_of = constants.name_of })
-            all[#all + 1] = shared.constants_of(later, { { "", later.root } }, tostring(name))
+            all[#all + 1] = shared.constants_of(later, { { "", later.root } }, "?" .. tostring(name))
          end
          loaded[name] = true
       end
@@ -299,7 +299,7 @@ local function same(was, now)
    return rawequal(was, now) or math.type(was) == "float" and math.type(now) == "float" and was ~= was and now ~= now
 end
 
---- How an entry's object differs from the graph: { key } of a table, or {}; nil if it does not.
+--- How an entry's object differs from the graph: the keys that do, which may be none; nil if it does not.
 function shared.difference(graph, entry)
    local object, held, entry_of = graph.object[entry], entry.held, graph.entry
    if entry.index and object then
@@ -309,19 +309,22 @@ function shared.difference(graph, entry)
       return nil
    end
    local variables, count, meta = entry.kind == "thread" and locals_of(object) or object, 0, debug.getmetatable(object)
+   local keys
    for key, now in next, variables do
       local was = held[entry_of[key] or key]
       if not rawequal(was, entry_of[now] or now) and not same(was, now) then
-         return { key }
+         keys = keys or {}
+         keys[#keys + 1] = key
       end
-      count = count + 1
+      count = was == nil and count or count + 1
    end
    for _, key in ipairs(count < #entry.keys and entry.keys or {}) do
       if rawget(variables, graph.object[key] or key) == nil then
-         return { key }
+         keys = keys or {}
+         keys[#keys + 1] = key
       end
    end
-   return not rawequal(entry.meta, entry_of[meta] or meta) and {} or nil
+   return keys or not rawequal(entry.meta, entry_of[meta] or meta) and {} or nil
 end
 
 --- Whether an entry is an upvalue that the user has named.
@@ -331,7 +334,7 @@ local function is_variable(graph, entry)
 end
 
 --- The variable that leads to a changed entry: its description, its bare name, and its entry if it is an upvalue.
---- key: from shared.difference.
+--- key: what differs in the entry.
 local function variable(graph, entry, key)
    local below
    while entry.above and not (entry.prefix or is_variable(graph, entry)) do
@@ -343,7 +346,7 @@ local function variable(graph, entry, key)
       of = type(of) == "string" and of ~= "" and " of " .. of or ""
       return "the variable " .. entry.key .. of, entry.key, entry
    end
-   key = (below and (state.key_of(below) or {}) or key)[1]
+   key = (below and (state.key_of(below) or {}) or { key })[1]
    if entry.prefix and key ~= nil then
       local name = state.SCALAR[type(key)] and core.format("%s", key) or "[an object]"
       return entry.prefix .. name, name
@@ -355,9 +358,9 @@ end
 function shared.changes(graph)
    local found, difference = {}, shared.difference
    for _, entry in ipairs(graph) do
-      local key = entry.held and entry.kind ~= "function" and difference(graph, entry)
-      if key then
-         local text, name, upvalue = variable(graph, entry, key)
+      local keys = entry.held and entry.kind ~= "function" and difference(graph, entry)
+      for i = 1, not keys and 0 or entry.prefix and math.max(#keys, 1) or 1 do
+         local text, name, upvalue = variable(graph, entry, keys[i])
          found[#found + 1] = { entry = entry, text = text, name = name, upvalue = upvalue }
       end
    end

@@ -26,29 +26,68 @@ function watch.warn(text)
    end
 end
 
---- The entries that the handlers can reach, and the functions among them. A function of the specification is no
---- handler, and may keep a history outside the nodes.
+--- What debug.getinfo says of a function, with its upvalues and the lines of its file. files: the lines read so far.
+local function described(graph, entry, files)
+   local info = debug.getinfo(graph.object[entry], "S")
+   files[info.source] = files[info.source] or arguments.source_lines(info.source)
+   info.lines, info.upvalues = files[info.source], {}
+   for _, upvalue in ipairs(entry.held or {}) do
+      info.upvalues[upvalue] = true
+   end
+   return info
+end
+
+--- What the handlers can reach: the entries, the functions in the order of their places, and a function that says
+--- whether they use a name. Of the globals and of a module they reach only what their source names. A function of the
+--- specification is no handler, and may keep a history outside the nodes.
 local function reached_from(graph, owners)
-   local queue, reached, functions = {}, {}, {}
+   local queue, reached, functions, files, words, modules = {}, {}, {}, {}, {}, {}
    local function reach(item)
       if type(item) == "table" and not reached[item] then
          queue[#queue + 1], reached[item] = item, true
       end
    end
-   for _, owner in ipairs(owners) do
-      reach(graph.entry[owner[2]])
+   local function uses(name)
+      return words[name] or words._G
    end
-   for _, entry in ipairs(queue) do
-      functions[#functions + 1] = entry.kind == "function" and graph.object[entry] and entry or nil
-      for key, held in next, entry.held or {} do
-         if not (entry.prefix == "the field " and SPECIFICATION[key]) then
+   local function enter(entry)
+      if entry.kind == "function" and graph.object[entry] then
+         local info = described(graph, entry, files)
+         local has_source = info.lines[info.lastlinedefined] and info.linedefined > 0
+         local text = has_source and table.concat(info.lines, " ", info.linedefined, info.lastlinedefined) or "_G"
+         for word in text:gmatch "[%w_]+" do
+            words[word] = true
+         end
+         for module in text:gmatch "require%W*([%w_.%-]+)" do
+            reach(graph.entry[package.loaded[module]])
+         end
+         functions[#functions + 1] = info
+      end
+      local is_module = entry.prefix and entry.prefix ~= "the field "
+      modules[#modules + 1] = is_module and entry or nil
+      for key, held in next, not is_module and entry.held or {} do
+         if not (entry.prefix and SPECIFICATION[key]) then
             reach(key)
             reach(held)
          end
       end
       reach(entry.meta)
    end
-   return reached, functions
+   for _, owner in ipairs(owners) do
+      reach(graph.entry[owner[2]])
+   end
+   while queue[1] do
+      enter(table.remove(queue))
+      for _, module in ipairs(queue[1] and {} or modules) do
+         for name, held in next, module.held or {} do
+            reach(uses(name) and held)
+         end
+      end
+   end
+   table.sort(functions, function(a, b)
+      return a.source < b.source or a.source == b.source and a.linedefined < b.linedefined
+   end)
+   return reached, functions, uses
 end
 
 local function place(info, line)
@@ -97,23 +136,6 @@ local function places_of(change, functions)
    end
 end
 
---- What debug.getinfo says of each function, with its upvalues and the lines of its file, in the order of places.
-local function described(graph, functions)
-   local infos, files = {}, {}
-   for i, entry in ipairs(functions) do
-      local info = debug.getinfo(graph.object[entry], "S")
-      files[info.source] = files[info.source] or arguments.source_lines(info.source)
-      infos[i], info.lines, info.upvalues = info, files[info.source], {}
-      for _, upvalue in ipairs(entry.held or {}) do
-         info.upvalues[upvalue] = true
-      end
-   end
-   table.sort(infos, function(a, b)
-      return a.source < b.source or a.source == b.source and a.linedefined < b.linedefined
-   end)
-   return infos
-end
-
 --- The place of the function in which the walk found an entry, or else of the first of these functions.
 local function holder_of(graph, entry, functions)
    while entry and not (entry.kind == "function" and graph.object[entry]) do
@@ -126,12 +148,12 @@ end
 --- The warning about one of the changes, or nil. sure: the script has not run since the last look. Otherwise only a
 --- variable counts that a handler seems to change.
 local function warning(graph, owners, changes, sure)
-   local reached, functions = reached_from(graph, owners)
-   functions = described(graph, functions)
+   local reached, functions, uses = reached_from(graph, owners)
    for _, change in ipairs(changes) do
-      local at, writes, made = places_of(change, functions)
-      local of_module = not reached[change.entry] and at and not change.text:find "^the "
-      if (reached[change.entry] or of_module) and (sure or writes) then
+      local of_module = change.entry.prefix and change.entry.prefix ~= "the field "
+      local counts = reached[change.entry] and (not of_module or uses(change.name))
+      local at, writes, made = places_of(change, counts and functions or {})
+      if counts and (sure or writes) then
          at = at or holder_of(graph, change.entry, functions)
          return ("all nodes share %s%s, and a node changes it%s. Nodes on different machines cannot share a variable, "
             .. "so this run may hide a bug. Keep the data in a field of self, and make it there"):format(change.text,

@@ -1,0 +1,479 @@
+-- Lua's idioms in every tool: each behaves as in a plain run, or is refused with the field's name. And the warning
+-- about variables that nodes share.
+local core = require "quorate.core"
+local lu = require "luaunit"
+local machine = require "quorate.machine"
+local q = require "quorate"
+
+local NIL, GONE = {}, {}
+
+local Queue = {}
+Queue.__index = Queue
+
+function Queue:push(value)
+   self[#self + 1] = value
+   return #self
+end
+
+local function counter()
+   local count = 0
+   return function()
+      count = count + 1
+      return count
+   end, function()
+      return count
+   end
+end
+
+--- An idiom counts: `make(self)` sets the field `it`, and the nth call of `next(self)` returns n. If a tool loses
+--- something, the count is wrong. refused: the tools that must refuse it.
+local IDIOMS = {
+   metatable = {
+      make = function(self) self.it = setmetatable({}, Queue) end,
+      next = function(self) return getmetatable(self.it) == Queue and self.it:push "x" end,
+   },
+   default_values = { -- a metatable that the node makes, and that refers to the node
+      make = function(self)
+         self.count = 0
+         self.it = setmetatable({}, { __index = function() return self.count end })
+      end,
+      next = function(self)
+         self.count = self.it.any + 1
+         return self.count
+      end,
+   },
+   markers = {
+      make = function(self) self.it = { NIL } end,
+      next = function(self)
+         local count = #self.it
+         self.it[count + 1] = count % 2 == 0 and NIL or GONE
+         return self.it[count] == (count % 2 == 0 and GONE or NIL) and count
+      end,
+   },
+   markers_as_keys = {
+      make = function(self) self.it = { [NIL] = 0, [GONE] = 0 } end,
+      next = function(self)
+         self.it[NIL], self.it[GONE] = self.it[GONE], self.it[NIL] + 1
+         return self.it[NIL] + self.it[GONE]
+      end,
+   },
+   closures = { -- two that share a variable
+      make = function(self) self.it = { counter() } end,
+      next = function(self) return self.it[1]() and self.it[2]() end,
+   },
+   closure_with_a_marker = {
+      make = function(self)
+         local last, count = NIL, 0
+         self.it = function()
+            count = last == NIL and count + 1
+            return count
+         end
+      end,
+      next = function(self) return self.it() end,
+   },
+   closure_of_each_step = {
+      make = function(self) self.it = function() return 0 end end,
+      next = function(self)
+         local count = self.it() + 1
+         self.it = function() return count end
+         return count
+      end,
+      refused = { snapshot = true },
+   },
+   held_twice = {
+      make = function(self)
+         local list = {}
+         self.it = { list, list }
+         self.it.self = self.it
+      end,
+      next = function(self)
+         table.insert(self.it.self[1], true)
+         return #self.it[2]
+      end,
+   },
+   set_of_tables = {
+      make = function(self) self.it = {} end,
+      next = function(self)
+         local count = 0
+         self.last = {}
+         self.it[self.last] = true
+         for _ in pairs(self.it) do
+            count = count + 1
+         end
+         return count
+      end,
+   },
+   numbers = {
+      make = function(self) self.it = { 0, nil, 1.0, nan = 0 / 0, [0.5] = -0.0, [true] = math.huge } end,
+      next = function(self)
+         local it = self.it
+         it[1] = it[1] + 1
+         return it.nan ~= it.nan and math.type(it[3]) == "float" and 1 / it[0.5] == -it[true] and it[1]
+      end,
+   },
+   library = {
+      make = function(self) self.it = { 0, add = math.max, log = io.stderr, from = string } end,
+      next = function(self)
+         self.it[1] = self.it.add(self.it[1] + 1, 0)
+         return self.it.log == io.stderr and self.it.from == string and self.it[1]
+      end,
+   },
+   coroutine = {
+      make = function(self)
+         self.it = coroutine.wrap(function()
+            for count = 1, math.huge do
+               coroutine.yield(count)
+            end
+         end)
+      end,
+      next = function(self) return self.it() end,
+      refused = { fork = true, fingerprint = true, search = true, snapshot = true },
+   },
+}
+
+--- A protocol whose nodes count proposals by the idiom, and raise an error if it miscounts.
+local function protocol(idiom)
+   local make, next = idiom.make, idiom.next
+   local Counts = { name = "Counts", judged_by = "" }
+   function Counts:on_start()
+      self.state = 0
+      make(self)
+   end
+   function Counts:on_propose(_, ticket)
+      self.state = self.state + 1
+      assert(next(self) == self.state, "miscounted")
+      self:reply(ticket, tostring(self.state))
+   end
+   return Counts
+end
+
+local function ask(c)
+   return tonumber(assert(c:propose("x", { node = 1 })).answer)
+end
+
+local TOOLS = {}
+local CRASH = q.plan():at(0.05, "crash", { node = 1, ["for"] = 0.01 })
+
+function TOOLS.cluster(idiom)
+   local c <close> = q.cluster { protocol = protocol(idiom) }
+   lu.assertEquals({ ask(c), ask(c), c:node(1).it ~= nil, ask(c), c.tracebacks }, { 1, 2, true, 3, {} })
+end
+
+function TOOLS.fork(idiom)
+   local c <close> = q.cluster { protocol = protocol(idiom) }
+   ask(c)
+   local f <close> = c:fork()
+   lu.assertEquals({ ask(f), ask(f), ask(c), ask(f), ask(c) }, { 2, 3, 2, 4, 3 })
+end
+
+function TOOLS.fingerprint(idiom)
+   local c <close>, d = q.cluster { protocol = protocol(idiom) }, q.cluster { protocol = protocol(idiom) }
+   for _ = 1, 4 do
+      ask(c)
+      lu.assertNotEquals(c.fingerprint, d.fingerprint)
+      ask(d)
+      lu.assertEquals(c.fingerprint, d.fingerprint)
+   end
+   d:close()
+end
+
+function TOOLS.search(idiom)
+   local function search(of)
+      local found = assert(q.explore { protocol = protocol(of), nodes = 1, proposals = { "a", "b", "c" } })
+      return { found.verdict, found.complete, found.distinct }
+   end
+   lu.assertEquals(search(idiom), search { make = function() end, next = function(self) return self.state end })
+end
+
+function TOOLS.campaign(idiom)
+   local function run(jobs)
+      local found = assert(q.campaign { protocol = protocol(idiom), seeds = 2, events = 60, plan = CRASH,
+         jobs = jobs })
+      return { found.ok, found.rows[1].hash, found.rows[2].hash }
+   end
+   local alone = run(1)
+   lu.assertTrue(alone[1])
+   lu.assertEquals(run(2), alone)
+end
+
+function TOOLS.marking(idiom)
+   local grade = q.grade(protocol(idiom), { seeds = 1, events = 60, plan = CRASH })
+   lu.assertTrue(grade.points == grade.of and grade.of > 0, tostring(grade))
+end
+
+function TOOLS.live(idiom)
+   local c <close>, why, what = q.cluster {
+      protocol = protocol(idiom), nodes = 1, runtime = "live", transport = "ipc", timeout = 120,
+   }
+   lu.skipIf(what == "unsupported", why)
+   lu.assertEquals({ ask(assert(c, why)), ask(c), ask(c) }, { 1, 2, 3 })
+end
+
+function TOOLS.snapshot(idiom)
+   local make, next = idiom.make, idiom.next
+   local c <close> = q.cluster { machine = function()
+      local Counts = { query = function() end }
+      function Counts:apply()
+         return tostring(next(self))
+      end
+      make(Counts)
+      return Counts
+   end }
+   local client = c:client()
+   for count = 1, 4 do
+      local answer = client:call("x", { timeout = 2 })
+      assert(not c.tracebacks[1], c.tracebacks[1])
+      lu.assertEquals(answer, tostring(count))
+      c:checkpoint()
+      assert(not c.tracebacks[1], c.tracebacks[1])
+      c:crash "all"
+      c:restart "all"
+   end
+end
+
+--- The warnings of a call.
+local function warnings_of(call, ...)
+   local warn, texts = core.warn, {}
+   function core.warn(text)
+      texts[#texts + 1] = text
+   end
+   local done, why = pcall(call, ...)
+   core.warn = warn
+   return done and texts or error(why, 0)
+end
+
+TestIdioms = {}
+
+for name, idiom in pairs(IDIOMS) do
+   for tool, use in pairs(TOOLS) do
+      TestIdioms["test_" .. name .. "_in_" .. tool] = function()
+         if idiom.refused and idiom.refused[tool] then
+            lu.assertErrorMsgContains("self.it", use, idiom)
+         else
+            lu.assertEquals(warnings_of(use, idiom), {})
+         end
+      end
+   end
+end
+
+-- A search tells states apart that differ only in a marker, a kind of number, or a function of the same line.
+function TestIdioms.test_a_search_misses_no_state()
+   local makers = { function() return function() return 1 end end, function() return function() return 2 end end }
+   for _, pair in ipairs {
+      { function() return NIL end, function() return GONE end },
+      { function() return NIL end, function() return {} end },
+      { function() return 1 end, function() return 1.0 end }, makers,
+   } do
+      local Last = { judged_by = "" }
+      function Last:on_propose(value)
+         self.state = pair[tonumber(value)]()
+      end
+      local function distinct(...)
+         return assert(q.explore { protocol = Last, nodes = 1, proposals = { ... } }).distinct
+      end
+      lu.assertEquals(distinct("1", "2"), distinct("1", "01") + 1)
+   end
+end
+
+-- A node that changes its own metatable keeps it in a fork.
+function TestIdioms.test_a_role_as_a_metatable()
+   local Follower = { judged_by = "" }
+   local Leader = { __index = setmetatable({}, { __index = Follower }) }
+   function Follower:on_propose(_, ticket)
+      setmetatable(self, Leader):reply(ticket, "1")
+   end
+   function Leader.__index:on_propose(_, ticket)
+      self:reply(ticket, "2")
+   end
+   local c <close> = q.cluster { protocol = Follower }
+   ask(c)
+   local f <close> = c:fork()
+   lu.assertEquals(ask(f), 2)
+end
+
+-- An invariant knows the markers of the nodes also in the test for sharing, and a counter for debugging costs nothing.
+-- A variable that nodes use to talk does, even if it ends with its first value.
+function TestIdioms.test_marks_with_an_invariant_about_markers()
+   local calls, note = 0, nil
+   local function graded(talks)
+      local Marked = { judged_by = "", invariants = {} }
+      function Marked.invariants.marked(nodes)
+         return not nodes[1] or nodes[1].mark == NIL
+      end
+      function Marked:on_start()
+         self.mark = NIL
+      end
+      function Marked:on_propose(_, ticket)
+         calls, note = calls + 1, "asked"
+         self:send_all "look"
+         self:reply(ticket)
+      end
+      function Marked:on_message()
+         self.state, note = talks and note or self.state, nil
+      end
+      return tostring(q.grade(Marked, { seeds = 1, events = 60, plan = CRASH }))
+   end
+   lu.assertNotStrContains(graded(false), "no-sharing")
+   lu.assertStrContains(graded(true), "no-sharing")
+end
+
+TestSnapshots = {}
+
+local function pair_of(given)
+   local driver = machine.driver(given)
+   return driver, driver.create(), driver.create()
+end
+
+local function nothing() end
+
+-- A machine that has run takes exactly the saved fields: also those with their first value, and those that are nil.
+function TestSnapshots.test_fields_go_back()
+   local driver, a, b = pair_of(function()
+      return { apply = nothing, query = nothing, mode = "first", once = 1, zero = 0, file = io.tmpfile() }
+   end)
+   local file = driver[b].file
+   driver[a].once, driver[a].zero, driver[a].state = nil, 0.0, { 1, nil, 3, x = 4 }
+   driver[b].mode, driver[b].extra = "second", {}
+   driver.load(b, driver.save(a))
+   local it = driver[b]
+   lu.assertEquals({ it.mode, it.once, it.extra, math.type(it.zero), it.state.x }, { "first", nil, nil, "float", 4 })
+   lu.assertIs(it.file, file)
+   lu.assertEquals(driver.save(b), driver.save(a))
+end
+
+-- snapshot() writes format 1, which opens.
+function TestSnapshots.test_format_1()
+   local driver, a, b = pair_of { apply = nothing, query = nothing, state = { a = { "b" } } }
+   lu.assertEquals(driver[a]:snapshot(), "\xa1\x41a\x81\x41b")
+   driver[a].n = 1
+   lu.assertEquals(driver[a]:snapshot(), "\xff\xa2\x45state\xa1\x41a\x81\x41b\x46others\xa1\x41n\x01")
+   driver.load(b, "\xff\xa2\x45state\x07\x46others\xa1\x41n\x02")
+   lu.assertEquals({ driver[b].state, driver[b].n }, { 7, 2 })
+end
+
+-- Newer code with another command opens a snapshot, writes the same bytes, and keeps its command.
+function TestSnapshots.test_newer_code()
+   local function version(more)
+      return function()
+         local commands = { put = function(self) self.state = setmetatable({ NIL }, Queue) end, more = more }
+         return { query = nothing, apply = function(self, _, name) return commands[name](self) end }
+      end
+   end
+   local old, a = pair_of(version())
+   local new, b = pair_of(version(function(self) return self.state[1] == NIL and self.state:push "x" end))
+   old[a]:apply(1, "put")
+   new.load(b, old.save(a))
+   lu.assertEquals(new.save(b), old.save(a))
+   lu.assertEquals(new[b]:apply(2, "more"), 2)
+end
+
+-- A node with a process of its own may keep its data in a table of its module.
+function TestSnapshots.test_a_changed_table_of_the_module_is_saved()
+   local function process()
+      local store = { accounts = {} }
+      return pair_of(function() return { apply = nothing, query = nothing, state = store } end)
+   end
+   local one, a = process()
+   local other, b = process()
+   one[a].state.accounts.rent = 5
+   other.load(b, one.save(a))
+   lu.assertEquals(other[b].state, { accounts = { rent = 5 } })
+end
+
+function TestSnapshots.test_refusals()
+   local driver, a, b = pair_of { apply = nothing, query = nothing }
+   for _, value in ipairs { function() return a end, coroutine.create(nothing), io.tmpfile() } do
+      driver[a].jobs = { first = { 1, value } }
+      lu.assertErrorMsgContains("self.jobs.first[2]", driver.save, a)
+   end
+   driver[a].jobs = NIL
+   local mark = driver.save(a):sub(1, 3)
+   for _, row in ipairs { { "function", string.dump(nothing) }, { "constant", "missing" }, { "table", { 9 } } } do
+      lu.assertError(driver.load, b, mark .. core.plain_encode { { 1 }, row })
+      lu.assertIsFunction(driver[b].apply)
+   end
+end
+
+TestSharing = {}
+
+--- A protocol in a file of its own. body: of on_propose, in line 4.
+local function from_file(body)
+   local path = os.tmpname()
+   local file = assert(io.open(path, "w"))
+   file:write("local P = { judged_by = '', items = {} }\nlocal seen = {}\nfunction P:on_propose(value, ticket)\n", body,
+      "\nself:reply(ticket, '1')\nend\nreturn P"):close()
+   return dofile(path), path
+end
+
+local RUNS = {
+   cluster = function(class)
+      local c <close> = q.cluster { protocol = class }
+      ask(c)
+      ask(c)
+      c:check()
+   end,
+   campaign = function(class) assert(q.campaign { protocol = class, seeds = 2, events = 60, plan = CRASH }) end,
+   jobs = function(class) assert(q.campaign { protocol = class, seeds = 2, events = 60, plan = CRASH, jobs = 2 }) end,
+}
+
+function TestSharing.test_one_warning_with_the_line()
+   for name, body in pairs {
+      items = "self.items[value] = true", seen = "table.insert(seen, value)", Leaked = "Leaked = (Leaked or 0) + 1",
+   } do
+      for how, run in pairs(RUNS) do
+         local class, path = from_file(body)
+         local warnings = warnings_of(run, class)
+         os.remove(path)
+         rawset(_G, "Leaked", nil)
+         lu.assertEquals(#warnings, 1, name .. " in " .. how)
+         lu.assertStrContains(warnings[1], name)
+         lu.assertStrContains(warnings[1], path:sub(-6) .. ":4")
+      end
+   end
+end
+
+function TestSharing.test_a_late_change_is_seen()
+   local class, path = from_file "self.state = (self.state or 0) + 1; seen[1] = self.state > 100 or nil"
+   local warnings = warnings_of(function()
+      local c <close> = q.cluster { protocol = class }
+      for _ = 1, 101 do
+         ask(c)
+      end
+      c:check()
+   end)
+   os.remove(path)
+   lu.assertEquals(#warnings, 1)
+end
+
+function TestSharing.test_a_table_on_a_machine()
+   local Set = { members = {}, query = nothing }
+   function Set:apply(_, name)
+      self.members[name] = true
+   end
+   local warnings = warnings_of(function()
+      local c <close> = q.cluster { machine = Set }
+      c:client():call "a"
+   end)
+   lu.assertStrContains(warnings[1], "members")
+end
+
+-- The script may change what nodes read, and an invariant may keep a history.
+function TestSharing.test_what_is_no_sharing()
+   local answer, history = 0, {}
+   local Reads = { judged_by = "", invariants = { noted = function() history[#history + 1] = 1 return true end } }
+   function Reads:on_propose(_, ticket)
+      self:reply(ticket, tostring(answer))
+   end
+   lu.assertEquals(warnings_of(function()
+      local c <close> = q.cluster { protocol = Reads }
+      for i = 1, 100 do
+         answer = i
+         rawset(_G, "Asked", ask(c))
+      end
+      c:check()
+   end), {})
+   rawset(_G, "Asked", nil)
+   lu.assertTrue(#history > 0)
+end
+
+os.exit(lu.LuaUnit.run(), true)
