@@ -51,9 +51,10 @@ local watched = {}
 for name, primitive in pairs(primitives) do
    local reads = (" close _closed _now _status _leader _hash _node _own _fork _fingerprint _report _result _trace ")
       :find(" " .. name .. " ", 1, true)
+   local worth = name == "_step" and 0.02 or 0.5 -- in variables that may be compared
    watched[name] = reads and primitive or function(cluster, ...)
       local its = watches[cluster]
-      if its and its:begin(1) then
+      if its and its:begin(worth) then
          return looked(its, cluster, primitive(cluster, ...))
       end
       return primitive(cluster, ...)

@@ -35,7 +35,7 @@ end
 
 --- The node as text for people, in the order of `pairs`.
 function fields.form(node, constants)
-   local graph = graph_of(node, constants)
+   local graph = state.walk(node, "self", constants)
    graph.root.meta = nil
    return state.form(graph)
 end

@@ -21,14 +21,16 @@ local function weak(mode)
 end
 
 local function is_ours(module)
-   return module:find "^quorate%f[.\0]" ~= nil
+   return module == "quorate" or module:sub(1, 8) == "quorate."
 end
 
---- The names of the loaded modules, in order.
-local function modules()
+--- The names of the loaded modules that are wanted, in order.
+local function modules(wanted)
    local names = {}
    for name, module in next, package.loaded do
-      names[#names + 1] = type(name) == "string" and name ~= "_G" and not state.SCALAR[type(module)] and name or nil
+      if type(name) == "string" and name ~= "_G" and not state.SCALAR[type(module)] and wanted(name, module) then
+         names[#names + 1] = name
+      end
    end
    table.sort(names)
    return names
@@ -100,10 +102,13 @@ end
 
 --- Makes a graph hold its objects weakly, in `graph.object`: one of them may be an earlier cluster.
 local function loosen(graph)
-   graph.object = weak "v"
+   graph.object, graph.changeable = weak "v", {}
    setmetatable(graph.entry, { __mode = "k" })
    for _, entry in ipairs(graph) do
       graph.object[entry], entry.value = entry.value, nil
+      if entry.held and not entry.kind:find "^function" then
+         table.insert(graph.changeable, entry)
+      end
    end
    return graph
 end
@@ -152,11 +157,9 @@ local function library_constants()
       return (foreign or rawequal(value, _G) or rawequal(value, package.loaded) or meta and rawget(meta, "__mode"))
          and ""
    end
-   for _, name in ipairs(modules()) do
-      if STANDARD[name] or is_ours(name) then
-         state.walk(package.loaded[name], name, { name_of = name_of }, graph)
-         table.insert(roots, STANDARD[name] and 1 or #roots + 1, { name, graph.root })
-      end
+   for _, name in ipairs(modules(function(name) return STANDARD[name] or is_ours(name) end)) do
+      state.walk(package.loaded[name], name, { name_of = name_of }, graph)
+      table.insert(roots, STANDARD[name] and 1 or #roots + 1, { name, graph.root })
    end
    library = shared.constants_of(graph, roots, "lua:")
    return library
@@ -165,7 +168,7 @@ end
 --- Whether a function is Quorate's. What its coroutine.wrap returns is the user's.
 local function is_library(f)
    local info = debug.getinfo(f, "Su")
-   local ours = system.is_library(info.source)
+   local ours = info.what ~= "C" and system.is_library(info.source)
    for i = 1, ours and info.nups or 0 do
       ours = ours and type(select(2, getupvalue(f, i))) ~= "thread"
    end
@@ -225,14 +228,12 @@ local function survey(owners, whole)
    end
    roots[#roots + 1], how.most = { "_G", globals }, not whole and MOST or nil
    for _, held in next, globals.held do
-      if type(held) == "table" then
+      if type(held) == "table" and (held.kind ~= "function of C" or getupvalue(held.value, 1)) then
          state.walk(held.value, "_G", how, graph)
       end
    end
-   for _, name in ipairs(modules()) do
-      if not how.name_of(package.loaded[name]) then
-         add(name, package.loaded[name], name .. ".", how.most)
-      end
+   for _, name in ipairs(modules(function(_, module) return not how.name_of(module) end)) do
+      add(name, package.loaded[name], name .. ".", how.most)
    end
    if whole then
       add("quorate.Node", core.Node, "quorate.Node.")
@@ -283,10 +284,10 @@ function shared.constants(owners)
    function constants.update()
       for name, module in next, package.loaded do
          if not loaded[name] and not state.SCALAR[type(module)] then
+            loaded[name] = true
             local later = state.walk(module, name, { name_of = constants.name_of })
             all[#all + 1] = shared.constants_of(later, { { "", later.root } }, "?" .. tostring(name))
          end
-         loaded[name] = true
       end
    end
 
@@ -312,13 +313,16 @@ function shared.difference(graph, entry)
    local keys
    for key, now in next, variables do
       local was = held[entry_of[key] or key]
-      if not rawequal(was, entry_of[now] or now) and not same(was, now) then
+      if was == nil or was ~= entry_of[now] and not same(was, now) then
          keys = keys or {}
          keys[#keys + 1] = key
       end
-      count = was == nil and count or count + 1
+      if was ~= nil then
+         count = count + 1
+      end
    end
-   for _, key in ipairs(count < #entry.keys and entry.keys or {}) do
+   for i = 1, count < #entry.keys and #entry.keys or 0 do
+      local key = entry.keys[i]
       if rawget(variables, graph.object[key] or key) == nil then
          keys = keys or {}
          keys[#keys + 1] = key
@@ -357,8 +361,8 @@ end
 --- What has changed since a graph was made: { entry, text, name, upvalue } for each, in the order of the texts.
 function shared.changes(graph)
    local found, difference = {}, shared.difference
-   for _, entry in ipairs(graph) do
-      local keys = entry.held and entry.kind ~= "function" and difference(graph, entry)
+   for _, entry in ipairs(graph.changeable) do
+      local keys = difference(graph, entry)
       for i = 1, not keys and 0 or entry.prefix and math.max(#keys, 1) or 1 do
          local text, name, upvalue = variable(graph, entry, keys[i])
          found[#found + 1] = { entry = entry, text = text, name = name, upvalue = upvalue }

@@ -24,7 +24,7 @@ local state = {}
 local SCALAR <const> = { ["nil"] = true, boolean = true, number = true, string = true }
 local ONE <const> = { 1 }
 
-local type, next = type, next
+local type, next, math_type, format = type, next, math.type, string.format
 local getupvalue, upvalueid, metatable_of = debug.getupvalue, debug.upvalueid, debug.getmetatable
 
 state.SCALAR = SCALAR
@@ -72,8 +72,12 @@ function state.walk(root, place, how, graph)
       end
       entry.keys, entry.held, left = keys, held, left and left - count
       for i = 1, count do
-         local key = item(keys[i], entry, "a key")
-         keys[i], held[key] = key, item(rawget(variables, keys[i]), entry)
+         local key = keys[i]
+         local value = rawget(variables, key)
+         if not (SCALAR[type(key)] and SCALAR[type(value)]) then
+            key, value = item(key, entry, "a key"), item(value, entry)
+         end
+         keys[i], held[key] = key, value
       end
       entry.meta = item(metatable_of(entry.value), entry, "the metatable")
    end
@@ -109,7 +113,10 @@ end
 
 --- A scalar as text. Different scalars have different texts, also 1 and 1.0.
 local function scalar(value)
-   return core.format(math.type(value) == "float" and "%#.17g" or "%q", value)
+   if math_type(value) == "float" then
+      return core.format("%#.17g", value)
+   end
+   return format("%q", value)
 end
 
 --- A key as it follows the name of its table: .name, [2], ["two words"].
