@@ -40,8 +40,10 @@ local function searched(class)
       changed, size = watch(owners)
       return done, answer
    end
+   local last, described -- a search describes each node right after it has saved it
    function driver.save(number)
-      local text = fields.whole(driver[number], known)
+      local text
+      last, described, text = number, fields.both(driver[number], known)
       steps = steps + 1
       if size < LARGE or steps < LOOKS or steps % LOOKS == 0 then
          driver.look()
@@ -49,7 +51,9 @@ local function searched(class)
       return text
    end
    function driver.describe(number)
-      return fields.form(driver[number], known)
+      local text = last == number and described or fields.form(driver[number], known)
+      last = nil
+      return text
    end
    return driver
 end

@@ -33,16 +33,28 @@ local function whole_graph(node, constants)
    return graph
 end
 
+local function as_it_is(graph)
+   local root, meta = graph.root, graph.root.meta
+   root.meta = nil
+   local text = state.form(graph)
+   root.meta = meta
+   return text
+end
+
 --- The node as text for people, in the order of `pairs`.
 function fields.form(node, constants)
-   local graph = state.walk(node, "self", constants)
-   graph.root.meta = nil
-   return state.form(graph)
+   return as_it_is(graph_of(node, constants))
 end
 
 --- The node's whole state as text that is the same for equal states. lenient: leaves out what cannot be state.
 function fields.whole(node, constants, lenient)
    return state.form(state.order((lenient and graph_of or whole_graph)(node, constants)))
+end
+
+--- What `form` and `whole` return, from one walk.
+function fields.both(node, constants)
+   local graph = whole_graph(node, constants)
+   return as_it_is(graph), state.form(state.order(graph))
 end
 
 --- What a fingerprint hashes. A node with only a plain `self.state` has the same bytes in Python.

@@ -244,8 +244,26 @@ end
 
 TestIdioms = {}
 
-for name, idiom in pairs(IDIOMS) do
-   for tool, use in pairs(TOOLS) do
+--- All idioms in one node, for the tools that take long and refuse none.
+local TOGETHER = {
+   make = function(self)
+      self.it = {}
+      for name, idiom in pairs(IDIOMS) do
+         self.it[name] = {}
+         idiom.make(self.it[name])
+      end
+   end,
+   next = function(self)
+      for name, idiom in pairs(IDIOMS) do
+         assert(idiom.next(self.it[name]) == self.state, name)
+      end
+      return self.state
+   end,
+}
+
+for tool, use in pairs(TOOLS) do
+   local takes_long = tool == "campaign" or tool == "marking" or tool == "live"
+   for name, idiom in pairs(takes_long and { all = TOGETHER } or IDIOMS) do
       TestIdioms["test_" .. name .. "_in_" .. tool] = function()
          if idiom.refused and idiom.refused[tool] then
             lu.assertErrorMsgContains("self.it", use, idiom)
@@ -309,7 +327,7 @@ function TestIdioms.test_marks_with_an_invariant_about_markers()
          self:reply(ticket)
       end
       function Marked:on_message()
-         self.state, note = talks and note or self.state, nil
+         self.state, note = (self.state or 0) + (talks and note and 1 or 0), nil
       end
       return tostring(q.grade(Marked, { seeds = 1, events = 60, plan = CRASH }))
    end
