@@ -16,10 +16,8 @@ A machine must be deterministic: the same commands give the same answers on ever
     with q.Cluster("raft", machine=Stack) as c:
         c.client().call("push this")
 
-Snapshots: StateMachine saves ``self.state`` as JSON, and every other field that has changed since
-``__init__``. These must be plain data (None, bool, int, finite float, str, lists, dicts with str keys); for
-anything else, an error names the place. A class may instead define ``snapshot() -> bytes`` and
-``restore(data)``; then it need not derive from StateMachine.
+Snapshots: a cluster saves the fields of a StateMachine exactly (exact.py). A class may instead define
+``snapshot() -> bytes`` and ``restore(data)``; then it need not derive from StateMachine.
 
 An error in `query` fails that read. An error in any other method crashes its node; the report has the
 traceback. A method must not call the cluster: that raises an error.
@@ -30,7 +28,6 @@ from __future__ import annotations
 import json
 import math
 import os
-import pickle
 import warnings
 from collections.abc import Callable
 from typing import Any
@@ -38,6 +35,8 @@ from typing import Any
 from quorate._bridge.ffi import bytes_at, encode, ffi, lib, text_at
 from quorate._user import watchdog
 from quorate._user.callbacks import Callbacks, explain
+from quorate._user.exact import MARK, Fields, pickled
+from quorate._user.graph import Code
 from quorate._user.live_node import Launch
 from quorate.errors import WrongTypeError
 
@@ -51,9 +50,9 @@ class StateMachine:
     Override `apply`, and `query` for reads. Both must be deterministic, and must not call the cluster. An
     error in `query` fails that read; an error in any other method crashes its node.
 
-    A snapshot has ``self.state``, and every other field that has changed since ``__init__``. These must be
-    plain data: None, bool, int, finite float, str, lists, and dicts with str keys. For other data, override
-    `snapshot` and `restore`.
+    A cluster's snapshots keep the machine's fields exactly: containers with their order, objects of your own
+    classes, and objects that are held twice. What they cannot keep, such as a generator, is refused with the
+    field's name. For such data, override `snapshot` and `restore`; the cluster then calls these.
 
     In a deployed cluster, increase `version` whenever the meaning of commands changes; see `migrate`.
     """
@@ -82,7 +81,8 @@ class StateMachine:
 
     def snapshot(self) -> bytes:
         """Returns the state as bytes: canonical JSON of ``self.state``. Other fields that have changed follow
-        on a second line.
+        on a second line. All must be plain data: None, bool, int, finite float, str, lists, and dicts with
+        str keys. This is format 1, which sorts dicts; clusters use the exact format 2.
         """
         begun = self._begun
         others = {} if begun is None else fields_beside(self)
@@ -91,6 +91,9 @@ class StateMachine:
 
     def restore(self, data: bytes) -> None:
         """Restores the state from the bytes of `snapshot`."""
+        if data.startswith(MARK):  # a cluster has saved it before this class had its own methods
+            Fields(Code([type(self)]), self).load(data)
+            return
         state, _, others = data.partition(b"\n")
         self.state = json.loads(state)
         vars(self).update(json.loads(others or b"{}"))
@@ -100,14 +103,7 @@ def fields_beside(machine: StateMachine) -> dict[str, bytes | None]:
     """The fields except `state`, each pickled so that a change can be detected. None for a field that cannot
     be pickled, such as a lock or a file.
     """
-    found: dict[str, bytes | None] = {}
-    for name, value in vars(machine).items():
-        if name not in ("state", "_begun"):
-            try:
-                found[name] = pickle.dumps(value)
-            except Exception:  # a user's class may raise anything
-                found[name] = None
-    return found
+    return {name: pickled(value) for name, value in vars(machine).items() if name not in ("state", "_begun")}
 
 
 def _json(value: Any, place: str) -> bytes:
@@ -165,6 +161,12 @@ class Machines(Callbacks):
         self.struct.context = self._handle
         for method in ("create", "destroy", *_METHODS):
             setattr(self.struct, method, getattr(lib, f"machine_{method}"))
+        self._fields: dict[int, Fields] = {}
+        self._code = None
+        if _inherits(first, "snapshot") and _inherits(first, "restore"):
+            self._code = Code([factory, type(first)])
+            self._exact = ffi.new("qrt_exact *", [lib.machine_save, lib.machine_load, lib.machine_check])
+            lib.qrt_machine_exact(self.struct, self._exact)
         self.upgrade = ffi.new("qrt_upgrade *")
         if callable(getattr(first, "migrate", None)):
             self.upgrade.migrate = lib.machine_migrate
@@ -178,10 +180,8 @@ class Machines(Callbacks):
 
     def watched(self) -> None:
         """Limits the time of a node's methods: an endless one would block the whole node."""
-        watchdog.HANDLERS |= {
-            f.__code__
-            for f in (machine_apply, machine_query, machine_snapshot, machine_migrate, machine_restore)
-        }
+        saving = machine_snapshot, machine_restore, machine_save, machine_load
+        watchdog.HANDLERS |= {f.__code__ for f in (machine_apply, machine_query, machine_migrate, *saving)}
         watchdog.watch(self)
 
     def create(self) -> int:
@@ -192,17 +192,24 @@ class Machines(Callbacks):
             made = self._machines[self._made] = self._factory()
             if isinstance(made, StateMachine):
                 made._begun = fields_beside(made)
+            if self._code:
+                self._fields[self._made] = Fields(self._code, made)
         except BaseException as error:
             self._machines[self._made] = _Broken(error)
         return self._made
 
     def destroy(self, machine: int) -> None:
         self._machines.pop(machine, None)
+        self._fields.pop(machine, None)
 
-    def run(self, machine: int, reply: Any, method: str, *args: Any) -> None:
-        """Calls a method and writes its answer, or its traceback, into the reply."""
+    def run(self, machine: int, reply: Any, method: str, *args: Any, exact: str = "") -> int:
+        """Calls a method and writes its answer, or its traceback, into the reply. `exact`: the method of its
+        `Fields` that is called instead. Returns what `check` has answered."""
         try:
-            answer = getattr(self._machines[machine], method)(*args)
+            fields = self._fields.get(machine) if exact else None
+            answer = (getattr(fields, exact) if fields else getattr(self._machines[machine], method))(*args)
+            if exact == "check":
+                return int(answer)
             if answer is not None and method not in ("restore", "migrate"):
                 data = encode(answer)
                 lib.qrt_reply_put(reply, data, len(data))
@@ -211,18 +218,22 @@ class Machines(Callbacks):
                 self.interrupted = error
             self.keep(error)
             lib.qrt_reply_raise(reply, explain(method, error).encode("utf-8", "replace"))
+        return 0
 
-    def snapshot(self, machine: int, reply: Any) -> None:
-        """Writes a snapshot. A large one of plain data is written by a forked process, so that the node keeps
-        running.
+    def snapshot(self, machine: int, reply: Any, exact: str = "") -> None:
+        """Writes a snapshot. A large one is written by a forked process, so that the node keeps running,
+        unless the user's own method writes it.
         """
-        plain = getattr(type(self._machines.get(machine)), "snapshot", None) is StateMachine.snapshot
-        if plain and lib.qrt_reply_forks(reply):
+        if _inherits(self._machines.get(machine), "snapshot") and lib.qrt_reply_forks(reply):
             child = _fork()
             lib.qrt_reply_forked(reply, child)
             if child > 0:
                 return
-        self.run(machine, reply, "snapshot")
+        self.run(machine, reply, "snapshot", exact=exact)
+
+
+def _inherits(machine: Any, method: str) -> bool:
+    return getattr(getattr(machine, method, None), "__func__", None) is getattr(StateMachine, method)
 
 
 def _fork() -> int:
@@ -279,3 +290,18 @@ def machine_migrate(context: Any, machine: int, name: Any, reply: Any) -> None:
 @ffi.def_extern()  # type: ignore[untyped-decorator]
 def machine_restore(context: Any, machine: int, snapshot: Any, size: int, reply: Any) -> None:
     ffi.from_handle(context).run(machine, reply, "restore", bytes_at(snapshot, size))
+
+
+@ffi.def_extern()  # type: ignore[untyped-decorator]
+def machine_save(context: Any, machine: int, reply: Any) -> None:
+    ffi.from_handle(context).snapshot(machine, reply, "save")
+
+
+@ffi.def_extern()  # type: ignore[untyped-decorator]
+def machine_load(context: Any, machine: int, snapshot: Any, size: int, reply: Any) -> None:
+    ffi.from_handle(context).run(machine, reply, "restore", bytes_at(snapshot, size), exact="load")
+
+
+@ffi.def_extern(error=0)  # type: ignore[untyped-decorator]
+def machine_check(context: Any, machine: int, reply: Any) -> int:
+    return int(ffi.from_handle(context).run(machine, reply, "snapshot", exact="check"))

@@ -95,6 +95,33 @@ class Stuck(Sum):
         return ""
 
 
+class Jobs(q.StateMachine):
+    """A queue in a dict, whose order only an exact snapshot keeps."""
+
+    def __init__(self) -> None:
+        self.state: dict[str, int] = {}
+        self.last: str | None = None
+        self.process = os.getpid()
+
+    def apply(self, index: int, command: bytes) -> str:
+        if command == b"wordy":
+            return "x" * 2_000_000
+        self.state[command.decode()] = index
+        self.last = command.decode()
+        return str(len(self.state))
+
+    def query(self, command: bytes) -> str:
+        return "x" * 2_000_000 if command == b"wordy" else " ".join(self.state)
+
+
+class EarlierJobs(Jobs):
+    """Offers no exact snapshots, as a node of release 0.4.0."""
+
+    def snapshot(self) -> bytes:
+        return super().snapshot()
+
+
+EarlierJobs.__name__ = "Jobs"
 NewSum.__name__ = OtherSum.__name__ = Fragile.__name__ = "Sum"
 
 if __name__ == "__main__":

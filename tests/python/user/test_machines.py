@@ -184,7 +184,7 @@ def test_plain_state_round_trips():
 
 
 def test_other_fields_are_in_snapshots_once_they_have_changed():
-    """A lock may stay beside the state; a set that changes is refused by name."""
+    """A lock may stay beside the state; a set that changes is kept."""
 
     class Sum(q.StateMachine):
         def __init__(self):
@@ -208,9 +208,11 @@ def test_other_fields_are_in_snapshots_once_they_have_changed():
 
         def apply(self, index, command):
             self.seen.add(command)
+            return str(len(self.seen))
 
     with q.Cluster("raft", machine=Seen) as c:
         c.client().call("1")
-        with pytest.raises(q.QuorateError):
-            c.checkpoint()
-        assert "self['seen'] is of type set" in c.tracebacks[0]
+        c.checkpoint()
+        c.crash("all")
+        c.restart("all")
+        assert c.client().call("2") == b"2"
