@@ -227,10 +227,25 @@ static qrt_status check_format(const json_t *root, struct error *e) {
     return error_set(e, QRT_EPARSE, "this is not a run file: it lacks protocol, format or options");
 }
 
+/* People annotate the runs that they keep. A field that is nearly one of ours stays, and is refused as misspelt. */
+static void drop_notes(json_t *root) {
+    const char *known[sizeof fields / sizeof *fields], *name;
+    size_t count = 0;
+    json_t *value;
+    void *next;
+    for (; fields[count].name; count++) known[count] = fields[count].name;
+    json_object_foreach_safe(root, next, name, value) {
+        if (option_find(&run_file_table, name) || option_nearest(name, known, count)) continue;
+        warning_set("the run file's field '%.60s' has no effect", name);
+        json_object_del(root, name);
+    }
+}
+
 qrt_status spec_parse(struct run_spec *spec, struct bytes text, struct error *e) {
     *spec = (struct run_spec){.patience = RUN_PATIENCE, .election_timeout = RUN_TIME_SCALE_NS, .snapshots = 1};
     json_t *root = option_parse_json(&run_file_table, text, e);
     qrt_status s = root ? check_format(root, e) : QRT_EPARSE;
+    if (!s) drop_notes(root);
     if (!s) s = option_read_json(&run_file_table, spec, root, e);
     if (!s) s = spec_parse_code(spec->code, json_object_get(root, "code"), e);
     if (!s) parse_violated(spec, json_object_get(root, "violated"));

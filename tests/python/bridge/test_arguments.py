@@ -185,6 +185,12 @@ def test_a_misspelt_name_is_refused_with_a_hint(row):
         call(row, 1, misspelt(row["name"]))
 
 
+def test_a_run_file_with_a_note_replays_with_a_warning():
+    run = q.campaign("raft", seeds=4, events=1000, bug="vote-before-sync").violations[0].run
+    with pytest.warns(UserWarning, match="'comment'"), q.replay({**run, "comment": "found on Monday"}) as c:
+        assert c.hash == run["hash"]
+
+
 @rows()
 def test_null_means_absent(row):
     least, function = CALLS[row["section"]]
