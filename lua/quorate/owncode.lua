@@ -121,6 +121,22 @@ local function with_claims(class, code, given, beside)
    return node.specified(class, named)
 end
 
+--- A saved violation of a function that an argument replaces is not missing in the replay.
+local function drop_replaced(run, code, given)
+   local replaced = {}
+   for _, place in ipairs(given.properties and code.properties or {}) do
+      replaced[tostring(place.name)] = true
+   end
+   for _, place in ipairs(code.specification or {}) do
+      replaced[tostring(place.name):gsub("_", "-")] = given[place.kind] ~= nil
+   end
+   for i = type(run.violated) == "table" and #run.violated or 0, 1, -1 do
+      if replaced[run.violated[i]] then
+         table.remove(run.violated, i)
+      end
+   end
+end
+
 --- From a run's data: its protocol if it is your own, the properties that judge it, by name, whether the code is
 --- unchanged, and its state machine if that is your own. What `given` has is taken from there.
 function owncode.recall(run, given, beside)
@@ -150,19 +166,12 @@ function owncode.recall(run, given, beside)
    end
    class = with_claims(class, code, given, beside)
    same = same and not (given.invariants or given.eventually or given.settle) -- these may change how long a run is
-   run.settle = not given.settle and run.settle or nil
+   run.settle = given.settle and core.to_ns(given.settle, "settle") .. "ns" or run.settle
+   drop_replaced(run, code, given)
    if not properties and code.properties and #code.properties > 0 then
       properties = {}
       for _, place in ipairs(code.properties) do
          properties[place.name] = find(place, beside)
-      end
-   elseif code.properties and type(run.violated) == "table" then -- the saved properties are replaced, not missing
-      for _, place in ipairs(code.properties) do
-         for i = #run.violated, 1, -1 do
-            if run.violated[i] == place.name then
-               table.remove(run.violated, i)
-            end
-         end
       end
    end
    return class, properties, same, machine

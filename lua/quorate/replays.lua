@@ -52,12 +52,12 @@ local function repeated(given, what, own)
       text, beside = found, system.split(given) or "."
    end
    local called = own.protocol or own.properties or own.machine or own.invariants or own.eventually
-      or text:find('"code"', 1, true)
+      or own.sometimes or own.settle or text:find('"code"', 1, true)
    local data, class, properties, machine = called and core.json_decode(text), nil, nil, nil
    if type(data) == "table" then -- else the core says what is wrong with it
       local same
       class, properties, same, machine = owncode.recall(data, own, beside)
-      if not same or own.properties then
+      if not same or own.properties or own.sometimes then
          data.hash = same and data.hash or "0"
          text = core.json_encode(data, true)
       end
@@ -75,11 +75,15 @@ end
 local replays = {}
 
 function replays.replay(given, bug, record, named)
-   if is_capture(given) then
-      return replay_capture(given, bug, record)
-   elseif type(bug) == "table" and named == nil then
-      named = bug
+   if type(bug) == "table" and named == nil then
+      named, bug = bug, nil
    end
+   if is_capture(given) then
+      arguments.need(not next(named or {}), "%s is for run files: a capture is judged by its protocol's checkers",
+         next(named or {}))
+      return replay_capture(given, bug, record)
+   end
+   arguments.need(bug == nil and record == nil, "bug and record are for captures: a run file has its own")
    named = arguments.named(named, "replay", "machine", "properties", "protocol", "invariants", "eventually",
       "sometimes", "settle")
    local made, message, name = repeated(given, "replay", named)

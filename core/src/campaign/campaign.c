@@ -149,7 +149,6 @@ static void note_failure(struct campaign *c, const qrt_campaign_row *row, json_t
     struct buffer file = {0};
     if (c->failure_count >= FAILURES_LISTED) return json_decref(value);
     spec_draw(&spec, &c->asked.request, row->seed);
-    spec.settle = run_settle(c->own);
     spec_print(&spec, repeats ? row->hash : 0, json_incref(json_object_get(value, "properties")), &file);
     spec_free(&spec);
     c->failures = mem_grow(c->failures, &c->failure_capacity, c->failure_count + 1, sizeof *c->failures);

@@ -15,6 +15,7 @@
 #include "campaign/catch_up.h"
 #include "campaign/focus.h"
 #include "campaign/rpc_run.h"
+#include "campaign/run.h"
 #include "check/histories/judge.h"
 #include "client/roles/txn_workload.h"
 #include "cluster/assumption.h"
@@ -786,6 +787,7 @@ static void draw_once(struct run_spec *spec, const struct draw_request *request,
                               .events_min = request->events_min,
                               .patience = RUN_PATIENCE,
                               .election_timeout = RUN_TIME_SCALE_NS,
+                              .settle = run_settle(request->protocol),
                               .machine = request->machine};
     struct random r = random_stream(source, 0, RANDOM_CONFIG);
     const char *name;

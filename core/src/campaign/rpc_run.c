@@ -4,6 +4,8 @@
 #include <stdlib.h>
 #include <string.h>
 
+#define RECOVERY_MAX_NS (3600 * QRT_SECOND) /* the limit of that option */
+
 bool is_workload_option(const char *name) {
     static const struct option_spec specs[] = {RPC_OPTIONS_CLASS};
     for (size_t i = 0; i < sizeof specs / sizeof *specs; i++)
@@ -50,6 +52,10 @@ void spec_serve(struct run_spec *spec, const struct draw_request *request, const
     spec_replace(spec, "time_limit", text);
     text_format(text, sizeof text, "%.17g", o->rate);
     spec_replace(spec, "rate", text);
+    text_format(text, sizeof text, "%lldns",
+                (long long)(spec->settle < RECOVERY_MAX_NS ? spec->settle : RECOVERY_MAX_NS));
+    bool longer = spec->settle > SETTLE_DEFAULT_NS && spec->settle > o->recovery;
+    if (longer && !json_object_get(request->options, "recovery")) spec_replace(spec, "recovery", text);
 }
 
 void workload_to_options(json_t *root, const struct protocol *p) {

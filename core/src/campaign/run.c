@@ -66,7 +66,8 @@ struct runner *runner_new_with(struct run_spec *spec, const struct protocol *own
     if (machine && machine->inexact && r->spec.snapshots == 1) machine = machine->inexact;
     r->cluster = cluster_new_with(r->spec.protocol, options.all, options.count, machine, &extras, e);
     option_list_free(&options);
-    if (!r->spec.settle) r->spec.settle = run_settle(own);
+    const struct specification *claims = protocol_specification(own);
+    if (!r->spec.settle && claims && claims->of[CLAIM_EVENTUALLY]) r->spec.settle = claims->settle;
     if (r->cluster) specified_set_settle(r->cluster, r->spec.settle);
     if (!r->cluster || (r->spec.workload.clients && cluster_load(r->cluster, &r->spec.workload, e))) {
         runner_free(r);

@@ -69,11 +69,20 @@ static struct bytes raised_in(const char *text) {
     return bytes_of(begin, end ? (size_t)(end - begin) : strlen(begin));
 }
 
-/* A smaller run may lack a node that an invariant reads. The error that follows is another failure. */
-static bool fails_alike(const struct property *kept, const struct run_result *trial) {
-    const struct property *p = verdicts_find(&trial->verdicts, kept->name);
-    return p && p->verdict == VERDICT_VIOLATED && p->failed == kept->failed &&
-           bytes_equal(raised_in(p->text), raised_in(kept->text));
+/* Whether a violation is in that list too, with the same error of the user's code or with none. */
+static bool is_among(const struct property *p, const struct verdicts *v) {
+    const struct property *there = verdicts_find(v, p->name);
+    return there && there->verdict == VERDICT_VIOLATED && there->failed == p->failed &&
+           bytes_equal(raised_in(there->text), raised_in(p->text));
+}
+
+/* A smaller run may lack a node that a function reads. The error that follows is another failure. */
+static bool fails_alike(const struct shrinker *s, const struct verdicts *trial) {
+    VERDICTS_EACH(p, trial) {
+        bool raises = p->verdict == VERDICT_VIOLATED && (p->failed || raised_in(p->text).size);
+        if (raises && !is_among(p, &s->result.verdicts)) return false;
+    }
+    return is_among(&s->keep, trial);
 }
 
 /* ---- the interface ---- */
@@ -201,7 +210,7 @@ static uint64_t latest(const struct shrinker *s) {
 /* r: the finished trial; NULL: the candidate's cluster cannot be created. */
 static void report(struct shrinker *s, const struct runner *r) {
     uint64_t events = r ? run_events_until(r, s->keep.name) : 0;
-    bool fails = r && fails_alike(&s->keep, &r->result) && events <= latest(s);
+    bool fails = r && fails_alike(s, &r->result.verdicts) && events <= latest(s);
     if (fails) {
         spec_free(&s->spec);
         s->spec = s->candidate;

@@ -223,8 +223,13 @@ static qrt_status check_format(const json_t *root, struct error *e) {
     if (json_integer_value(format) > 1)
         return error_set(e, QRT_ENEWER, "the run file has format %lld, this version reads 1; use a newer Quorate",
                          (long long)json_integer_value(format));
-    if (format && json_object_get(root, "protocol") && json_object_get(root, "options")) return QRT_OK;
-    return error_set(e, QRT_EPARSE, "this is not a run file: it lacks protocol, format or options");
+    if (!json_is_number(format) || !json_is_string(json_object_get(root, "protocol")) ||
+        !json_object_get(root, "options"))
+        return error_set(e, QRT_EPARSE, "this is not a run file: it lacks protocol, format or options");
+    for (const struct option_spec *s = fields; s->name; s++)
+        if (s->required && s->type == OPTION_OBJECT && !json_is_object(json_object_get(root, s->name)))
+            return error_set(e, QRT_EPARSE, "the run file has no %s object", s->name);
+    return QRT_OK;
 }
 
 /* People annotate the runs that they keep. A field that is nearly one of ours stays, and is refused as misspelt. */

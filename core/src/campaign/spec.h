@@ -26,7 +26,7 @@ struct run_spec {
     int64_t election_timeout;          /* ns; the unit in which progress is measured */
     int64_t decided_by; /* ns: then no running node may wait for a decision (EVENTUALLY_DECIDED); 0: it is not judged */
     uint8_t stall;      /* enum run_stall */
-    int64_t settle;     /* ns, for the user's `eventually` and for debts; 0: that of the protocol */
+    int64_t settle;     /* ns, for the user's `eventually` and for debts; 0: the usual times */
     json_t *violated;   /* the names of what the saved run has violated; NULL: it was not saved */
     int64_t until;      /* ns: then the run is judged, without healing and progress; 0: it has all phases */
     bool catch_up;      /* at the end, every member must catch up (campaign/catch_up.h) */

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Mapping, Sequence
+from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import asdict, dataclass
 from typing import Any
 
@@ -69,9 +69,9 @@ class Workload:
     def to_json(self) -> str:
         """The workload as JSON, without the fields that have their default."""
         values = asdict(self)
-        if self.mix is not None:
+        if isinstance(self.mix, Iterable) and not isinstance(self.mix, str):
             values["mix"] = dict(self.mix)
-        if self.read is not None and not isinstance(self.read, str):
+        if isinstance(self.read, Iterable) and not isinstance(self.read, str):
             values["read"] = dict(self.read)
         said = {name: v for name, v in values.items() if v is not None and not isinstance(v, Standard)}
         return written(said)

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import json
+import os
 from collections.abc import Callable, Generator, Iterable, Iterator, Mapping, Sequence
 from concurrent.futures import Executor
 from contextlib import closing
@@ -144,8 +145,9 @@ class CampaignResult(Report, kind="campaign"):
     @property
     def rows(self) -> numpy.ndarray[Any, Any]:
         """One row for each seed, as a read-only structured array of shape ``(seeds,)`` over the campaign's
-        own memory: seed, hash, events, faults, violated (one bit for each property), seconds, nodes, clients,
-        verdict (0 ok, 1 violated, 2 unknown, 3 stuck)."""
+        own memory: seed, hash, events, faults, violated (a bit for each of the first 64 properties), seconds,
+        nodes, clients, verdict (0 ok, 1 violated, 2 unknown, 3 stuck).
+        """
         need("numpy")
         import numpy
 
@@ -396,7 +398,8 @@ def campaign_of(
     machine = take_own_machine(fields["options"])
     protocol = with_specification(with_byzantine(protocol, byzantine), **take_specification(fields))
     name = protocol if isinstance(protocol, str) else "script"
-    spec = campaign_spec(name, seeds, {**fields, "save": str(save) if save else None})
+    folder = os.fspath(save) if isinstance(save, os.PathLike) else save or None
+    spec = campaign_spec(name, seeds, {**fields, "save": folder})
     return Campaign(spec, own_runs(protocol, properties, machine))
 
 

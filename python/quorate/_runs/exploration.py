@@ -8,6 +8,7 @@ for shared variables, and tracebacks.
 from __future__ import annotations
 
 import json
+import os
 import traceback
 from collections.abc import Callable, Iterable, Mapping
 from dataclasses import dataclass, field
@@ -183,7 +184,7 @@ def explore(
         "memory": memory,
         "seconds": seconds,
         "jobs": jobs,
-        "save": save and str(save),
+        "save": os.fspath(save) if isinstance(save, os.PathLike) else save or None,
         **({"ordered": ordered} if ordered else {}),
         "links": links,
         "capacity": capacity,

@@ -75,6 +75,8 @@ def file_steps(
 ) -> Generator[None, None, Cluster | CaptureReplay]:
     """Like :func:`replay`, in slices of `slice_ns`."""
     if is_capture(run):
+        for name in (name for name, given in own.items() if given is not None):
+            raise ArgumentError(f"{name}= is for run files: a capture is judged by its protocol's checkers")
         return (yield from capture_steps(cast("str | Path", run), bug, record, slice_ns))
     handle, runs = replay_begun(run, bug, record, **own)
     with handle.held():

@@ -16,7 +16,7 @@ from pathlib import Path, PureWindowsPath
 from types import ModuleType
 from typing import Any
 
-from quorate._bridge.ffi import checked_path, lib
+from quorate._bridge.ffi import checked_path, lib, to_ns
 from quorate._system import split_place
 from quorate._user.byzantine import mixed
 from quorate._user.derived import as_written, given_to
@@ -313,14 +313,17 @@ def recall(
     elif any(one is not None for one in specification.values()):
         specified(str(run.get("protocol")), **specification)  # refuses a built-in protocol
     if specification.get("settle") is not None:
-        run.pop("settle", None)
+        run["settle"] = f"{to_ns(specification['settle'])}ns"
     same = same and all(one is None for one in specification.values())  # `eventually` makes a run longer
+    # What an argument replaces is not missing.
+    claims = code.get("specification", []) if kind else []
+    replaced = [place["as"] for place in claims if specification.get(place["kind"]) is not None]
     if judges is None:
         judges = [find(place, beside)[0] for place in places]
-    elif places and isinstance(run.get("violated"), list):  # the saved properties are replaced, not missing
-        saved = [place["name"].rpartition(".")[2].replace("_", "-") for place in places]
-        run["violated"] = [name for name in run["violated"] if name not in saved]
-        text = json.dumps(run)
-    if not same:
-        text = json.dumps({**run, "hash": "0"})
+    else:
+        replaced += [place["name"].rpartition(".")[2].replace("_", "-") for place in places]
+    if replaced and isinstance(run.get("violated"), list):
+        run["violated"] = [name for name in run["violated"] if name not in replaced]
+    if replaced or not same:
+        text = json.dumps(run if same else {**run, "hash": "0"})
     return text, kind, judges, machine

@@ -24,7 +24,7 @@ from quorate.cli.flags import (
 )
 from quorate.cli.lua_runs import is_lua, repeated
 from quorate.cli.output import EXIT, NOT_DONE, check_data, show, tell, typed, worst
-from quorate.errors import (
+from quorate.errors import ArgumentError, (
     NotFoundError,
     RangeError,
     UnsupportedError,
@@ -82,7 +82,7 @@ def campaign(arguments: argparse.Namespace) -> int:
 
 
 def _campaign_code(result: campaigns.CampaignResult) -> int:
-    if not result.ok:
+    if result.violations or result.stuck:
         return EXIT["violated"]
     missed = [name for name, seeds in result.sometimes.items() if not seeds]
     if missed:
@@ -178,27 +178,23 @@ def replay(arguments: argparse.Namespace) -> int:
         data = {**replayed.report, "last": lines} if arguments.last else dict(replayed.report)
         show(arguments, data, "\n".join([*lines, str(replayed)]))
         return EXIT.get(replayed.verdict, NOT_DONE)
+    for name in ("bug", "last", "id"):
+        if getattr(arguments, name) is not None:
+            raise ArgumentError(f"--{name} is for captures, and {arguments.file} is not a capture's folder")
     if is_lua(arguments.file):
         text, report = repeated(arguments, "replay", arguments.picture)
         show(arguments, report, text)
         return EXIT[worst(list(report["verdicts"].values()))]
     with q.replay(Path(arguments.file)) as cluster:
         result = cluster.check()
-        run = json.loads(file_text(arguments.file))
-        expected = run.get("hash")
+        expected = json.loads(file_text(arguments.file)).get("hash")
         if arguments.picture:
             Path(arguments.picture).write_text(cluster.trace.svg(), encoding="utf-8", newline="\n")
     same = expected is None or int(str(expected), 16) == int(result.hash, 16)
     why = result.explain()
     data = {**check_data(result), "same": same, "explained": [p.explained for p in result.violations]}
     show(arguments, data, f"{result}\n\n{why}" if why else result)
-    # A user's protocol may have changed; the replay has warned of that.
-    code = run.get("code") or {}
-    own = code.get("protocol") or code.get("hand_in") or run.get("program")
-    if same or own:
-        return EXIT[result.verdict]
-    tell(f"the trace hash is {result.hash}, the file says {expected}: was it made by another version?")
-    return NOT_DONE
+    return EXIT[result.verdict]  # the replay has refused another hash, or has warned of changed code
 
 
 def _last_events(trace: q.Trace, node: int | None, count: int) -> list[str]:

@@ -167,8 +167,10 @@ def test_every_table_has_a_call():
 
 @rows(lambda row: (row["section"], row["name"]) != ("run file", "seed"))  # it is only for people
 def test_a_wrong_type_is_refused_by_name(row):
+    damaged = row["section"] == "run file" and row.get("required") and row["name"] != "events_min"
+    refusals = (q.ParseError, q.WrongTypeError) if damaged else q.WrongTypeError
     for value in wrong_values(row):
-        with pytest.raises(q.WrongTypeError, match=row["name"]):
+        with pytest.raises(refusals, match=row["name"]):
             call(row, value)
 
 

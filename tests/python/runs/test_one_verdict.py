@@ -202,7 +202,54 @@ def test_a_run_and_a_grade_have_room_for_many_claims_and_properties():
     assert [p.name for p in grade.properties if p.verdict == "violated"] == ["own-99"]
 
 
+def test_an_argument_of_a_replay_replaces_the_saved_functions():
+    run = q.campaign(Counter, 1, nodes=5, events=1, invariants=[tail_is_idle]).violations[0].run
+    with q.replay(run, invariants={"any": lambda nodes: True}) as c:
+        assert c.check().verdict == "ok"
+
+
+def test_a_replay_refuses_the_arguments_of_the_other_kind(tmp_path, capfd):
+    with q.Cluster("raft", capture=str(tmp_path / "capture")) as c:
+        c.run(1)
+    with pytest.raises(q.ArgumentError, match="properties"):
+        q.replay(tmp_path / "capture", properties=[tail_ends_idle])
+    [(file, _), *_] = failures("versions", tmp_path, seeds=range(6, 7), outside=True)
+    assert main(["replay", file, "--bug", "any"]) == 2 and "--bug" in capfd.readouterr().err
+    program = f"""
+        local q = require "quorate"
+        print(pcall(q.replay, {json.dumps(file)}, "any"))
+        print(pcall(q.replay, {json.dumps(file)}, {{ settle = 1 }}))
+        print(pcall(q.replay, {json.dumps(str(tmp_path / "capture"))}, {{ properties = {{}} }}))
+    """
+    assert [line.split()[0] for line in run_lua(program).stdout.splitlines()] == ["false"] * 3
+
+
+@pytest.mark.parametrize("field", ["options", "workload", "plan"])
+def test_a_damaged_run_file_is_a_parse_error(field):
+    run = q.campaign(Mute, 1, events=1).stuck[0]["run"]
+    for damaged in ({**run, field: 3}, {name: one for name, one in run.items() if name != field}):
+        with pytest.raises(q.ParseError, match=field):
+            q.replay(damaged)
+
+
+def test_values_that_python_converts_are_refused_by_name():
+    with pytest.raises(q.WrongTypeError, match="save"):
+        q.campaign("raft", 1, save=True)
+    with pytest.raises(q.WrongTypeError, match="save"):
+        q.explore("paxos", ["a"], save=True)
+    for name in ("mix", "read"):
+        with q.Cluster("raft") as c, pytest.raises(q.WrongTypeError, match=name):
+            c.load(**{name: 1})
+
+
 # --- shrinking keeps the reason ---
+
+
+def test_a_shrunk_run_makes_no_other_invariant_raise():
+    claims = {"never": lambda nodes: False, "fourth": lambda nodes: nodes[4].asked >= 0}
+    first = q.campaign(Counter, 1, nodes=4, events=1, workload={"clients": 1, "think": 1}, invariants=claims)
+    with q.replay(q.shrink(first.violations[0].run)) as c:
+        assert [p.name for p in c.check().violations] == ["never"]
 
 
 CLAIMS = [
@@ -305,6 +352,44 @@ class SlowGossip(q.Node):
 def test_settle_gives_convergence_its_time():
     assert not q.campaign(SlowGossip, 3, events=200).ok
     assert q.campaign(SlowGossip, 3, events=200, settle=120).ok
+
+
+class Patient(SlowGossip):
+    settle = 120
+
+
+def test_a_replay_has_the_settle_of_its_run_unless_it_is_given_another():
+    run = q.campaign(Patient, 3, events=200, settle=1).violations[0].run
+    with q.replay(run) as saved, q.replay(run, settle=120) as longer:
+        assert (saved.check().verdict, longer.check().verdict) == ("violated", "ok")
+
+
+class LateRelay(q.Node):
+    workload = "broadcast"
+
+    def on_start(self):
+        self.seen = []
+        self.set_timer("relay", 40)
+
+    def on_broadcast(self, request):
+        self.seen.append(request["message"])
+        self.reply(request)
+
+    def on_read(self, request):
+        self.reply(request, self.seen)
+
+    def on_timer(self, name):
+        self.send_all(self.seen)
+        self.set_timer("relay", 40)
+
+    def on_message(self, sender, seen):
+        self.seen = sorted({*self.seen, *seen})
+
+
+def test_settle_gives_a_named_workload_its_time():
+    asked = {"nodes": 2, "plan": q.Plan().at(0, "heal"), "time_limit": 2}
+    assert not q.campaign(LateRelay, 1, **asked).ok
+    assert q.campaign(LateRelay, 1, settle=100, **asked).ok
 
 
 class Broadcast(q.Node):
