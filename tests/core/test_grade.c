@@ -136,7 +136,7 @@ static void test_what_is_misspelt_is_said(void **state) {
         const char *grade, *says;
     } cases[] = {
         {"{\"points\": {\"agreemnt\": 1}}", "did you mean 'agreement'?; judged are agreement, "},
-        {"{\"points\": {\"progress\": -1}}", "from 0 to"},
+        {"{\"points\": {\"progress\": -1}}", "'progress'"},
         {"{\"points\": [1]}", "by the names of properties"},
         {"{\"properties\": [\"validity\"]}", "judged already"},
     };

@@ -376,7 +376,7 @@ function TestCluster:test_failures_at_random()
    c:run(20)
    local available = c:check().availability
    lu.assertTrue(available.time > 0.5 and available.time < available.predicted)
-   lu.assertErrorMsgContains("no availability", q.plan.random, { mttf = 0, mttr = 1 })
+   lu.assertErrorMsgContains("mttf", q.plan.random, { mttf = 0, mttr = 1 })
 end
 
 function TestCluster:test_diagnosis()

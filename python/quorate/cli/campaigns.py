@@ -24,7 +24,8 @@ from quorate.cli.flags import (
 )
 from quorate.cli.lua_runs import is_lua, repeated
 from quorate.cli.output import EXIT, NOT_DONE, check_data, show, tell, typed, worst
-from quorate.errors import ArgumentError, (
+from quorate.errors import (
+    ArgumentError,
     NotFoundError,
     RangeError,
     UnsupportedError,

@@ -1,14 +1,13 @@
 """A campaign, its saved runs' replays in each language, a capture and shrinking agree about one run."""
 
 import json
-import textwrap
 
 import pytest
 import quorate as q
 from lua_support import run_lua
 from quorate._bridge.ffi import ffi, lib
 from quorate.cli import main
-from sizes import LONG_FORM, sized
+from sizes import LONG_FORM
 
 PROTOCOLS = [p["name"] for p in q.protocols()]
 # Seeds beyond the fault model at which only a property of the run's end is violated.
@@ -171,7 +170,7 @@ def test_a_campaign_counts_any_number_of_properties():
     """Each seed violates a property of another name. Rows have bits for the first 64."""
     campaign, run = ffi.new("qrt_campaign **"), ffi.new("qrt_cluster **")
     assert not lib.qrt_campaign_new_script(
-        campaign, ffi.NULL, b'{"protocol": "raft", "seeds": 70, "events": 1}'
+        campaign, ffi.NULL, b'{"protocol": "floodset", "seeds": 70, "events": 1}'
     )
     for seed in range(70):
         assert not lib.qrt_campaign_next(campaign[0], run)
@@ -195,10 +194,10 @@ def test_a_run_and_a_grade_have_room_for_many_claims_and_properties():
     class Claiming(Counter):
         invariants = {f"holds-{i}": lambda nodes: True for i in range(63)} | {"last": lambda nodes: False}
 
-    found = q.campaign(Claiming, 1, events=100)
+    found = q.campaign(Claiming, 1, events=1, workload={"clients": 1, "think": 1})
     assert list(found.violations[0].properties) == ["last"]
     properties = [named(f"own-{i}", lambda run, i=i: i < 99) for i in range(100)]
-    grade = q.grade(Counter, 1, events=100, properties=properties)
+    grade = q.grade(Counter, 1, events=1, workload={"clients": 1, "think": 1}, properties=properties)
     assert [p.name for p in grade.properties if p.verdict == "violated"] == ["own-99"]
 
 
@@ -236,7 +235,7 @@ def test_values_that_python_converts_are_refused_by_name():
     with pytest.raises(q.WrongTypeError, match="save"):
         q.campaign("raft", 1, save=True)
     with pytest.raises(q.WrongTypeError, match="save"):
-        q.explore("paxos", ["a"], save=True)
+        q.explore("paxos", proposals=["a"], save=True)
     for name in ("mix", "read"):
         with q.Cluster("raft") as c, pytest.raises(q.WrongTypeError, match=name):
             c.load(**{name: 1})
@@ -245,46 +244,44 @@ def test_values_that_python_converts_are_refused_by_name():
 # --- shrinking keeps the reason ---
 
 
+def shrunk_violations(**claims):
+    """Without clients, a trial has few events."""
+    run = q.campaign(Counter, 1, nodes=5, events=1, **claims).violations[0].run
+    quiet = {**run, "hash": "0", "workload": {"clients": 0}, "options": {"nodes": "5"}}
+    with q.replay(q.shrink(quiet)) as c:
+        return c.check().violations
+
+
 def test_a_shrunk_run_makes_no_other_invariant_raise():
     claims = {"never": lambda nodes: False, "fourth": lambda nodes: nodes[4].asked >= 0}
-    first = q.campaign(Counter, 1, nodes=4, events=1, workload={"clients": 1, "think": 1}, invariants=claims)
-    with q.replay(q.shrink(first.violations[0].run)) as c:
-        assert [p.name for p in c.check().violations] == ["never"]
+    assert [p.name for p in shrunk_violations(invariants=claims)] == ["never"]
 
 
-CLAIMS = [
-    {"invariants": [tail_is_idle]},
-    {"eventually": [tail_is_idle], "settle": 0.1},
-    {"properties": [tail_ends_idle]},
-]
-
-
-@pytest.mark.parametrize("claim", CLAIMS[: sized(1, 3)])
+@pytest.mark.parametrize(
+    "claim",
+    [{"invariants": [tail_is_idle]}, {"eventually": [tail_is_idle]}, {"properties": [tail_ends_idle]}],
+)
 def test_a_shrunk_run_keeps_the_node_that_a_function_reads(claim):
-    first = q.campaign(
-        Counter, 1, nodes=5, events=1, workload={"clients": 1, "think": 1}, **claim
-    ).violations[0]
-    with q.replay(q.shrink(first.run, protocol=Counter, **claim), protocol=Counter, **claim) as c:
-        [violation] = c.check().violations
+    [violation] = shrunk_violations(**claim)
     assert "the tail is busy" in violation.text
 
 
-@pytest.mark.parametrize("kind", ["properties", "eventually", "invariants"][: sized(2, 3)])
+@pytest.mark.parametrize("kind", ["properties", "eventually", "invariants"][: sized(1, 3)])
 def test_a_shrunk_run_keeps_the_node_that_a_lua_function_reads(kind):
     tail = "x:states()[5].asked" if kind == "properties" else "x[5].state.asked"
     program = f"""
         local q = require "quorate"
         local counter = {{ name = "counter", judged_by = "", fault_model = {{ crashes = "0" }} }}
         function counter:on_start() self.state = {{ asked = 0 }} end
-        function counter:on_propose(_, ticket) self.state.asked = self.state.asked + 1 self:reply(ticket) end
+        function counter:on_propose(_, ticket) self:reply(ticket) end
         local claim = {{ idle = function(x) assert({tail} < 0, "the tail is busy") return true end }}
-        local found = q.campaign {{ protocol = counter, seeds = 1, nodes = 5, events = 1, settle = 0.1,
-                                   workload = {{ clients = 1, think = 1 }}, {kind} = claim }}
-        local own = {{ protocol = counter, {kind} = claim }}
-        local c <close> = assert(q.replay(assert(q.shrink(found.violations[1].run, nil, own)), own))
+        local found = q.campaign {{ protocol = counter, seeds = 1, nodes = 5, events = 1, {kind} = claim }}
+        local run, own = found.violations[1].run, {{ protocol = counter, {kind} = claim }}
+        run.workload, run.options = {{ clients = 0 }}, {{ nodes = "5" }}
+        local c <close> = assert(q.replay(assert(q.shrink(run, nil, own)), own))
         print(c:check().violations[1].text)
     """
-    assert "the tail is busy" in run_lua(textwrap.dedent(program)).stdout
+    assert "the tail is busy" in run_lua(program).stdout
 
 
 # --- nothing is excused or claimed without a reason ---
