@@ -238,7 +238,14 @@ class Cluster(Faults, Led, Hinted):
         """Frees the cluster. You can call it again. Traces, histories and arrays taken from it stay valid."""
         if not self._handle.closed and run_report.wanted():
             run_report.note(self.hash, {})
+        was_open = not self._handle.closed
         self._handle.close()
+        if was_open:
+            self._warn_of_sharing(may_skip=True)
+
+    def _warn_of_sharing(self, may_skip: bool = False) -> None:
+        if self._user_code and self._user_code.watch:
+            self._user_code.watch.look(may_skip)
 
     @property
     def aio(self) -> AwaitableCluster:
@@ -642,6 +649,7 @@ class Cluster(Faults, Led, Hinted):
     def _check_result(self) -> CheckResult:
         result = quorate.CheckResult.from_report(self._handle.json(lib.qrt_cluster_report))
         run_report.note(result.hash, result.verdicts)
+        self._warn_of_sharing()
         if result.violations:
             vars(result)["_view"] = partial(_notebook_view, ref(self), result.events)
         return result

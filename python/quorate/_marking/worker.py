@@ -95,13 +95,13 @@ class MarkedRuns(HandInRuns):
             if text:
                 self.seeds.setdefault(name, run.seed)
             yield name, text.replace(str(run.seed), "(secret)") if self._secret else text
-        suspect = self.kind is not None and self._sharing.changes and self._count <= SHARING_SEEDS
+        suspect = self.kind is not None and self._count <= SHARING_SEEDS and self._sharing.changes()
         if suspect and "no-sharing" not in run.report["asks"]:
             yield "no-sharing", self.shared(run)
 
-    def outcome(self, seed: int, judged: bool) -> list[object]:
+    def outcome(self, seed: int, kind: type[Node]) -> list[object]:
         self._tell()
-        return super().outcome(seed, judged)
+        return super().outcome(seed, kind)
 
     def shared(self, run: SeedRun) -> str:
         self._shared = self._shared or super().shared(run)  # once is enough

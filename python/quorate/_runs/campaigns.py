@@ -237,8 +237,10 @@ class Campaign:
                     yield int(done[0])
                 self._handle.call(lib.qrt_campaign_enter, handle.pointer)
                 handle.close()
+        if self._user_runs and self._user_runs.callbacks and self._user_runs.callbacks.watch:
+            self._user_runs.callbacks.watch.look()
 
-    def _run_in_parts(self, run_all: Callable[..., Generator[tuple[int, str], None, None]]) -> CampaignResult:
+    def _run_in_parts(self, run_all: Callable[..., Generator[tuple[int, Any], None, None]]) -> CampaignResult:
         """Enters the parts in the order of their seeds, so that the result is that of one process."""
         given = {name: value for name, value in self.spec.items() if name not in ("save", "jobs")}
         first, seeds = int(given.get("first", 1)), int(given.get("seeds", 100))
@@ -247,7 +249,9 @@ class Campaign:
         tasks = [(given, some, own) for some in ranges(range(first, first + seeds))]
         done, parts = 0, run_all(run_part, tasks)
         with self._handle.held(), Progress("campaign", seeds, "seeds") as progress, closing(parts):
-            for number, part in enumerate(in_order(parts)):
+            for number, (part, warning) in enumerate(in_order(parts)):
+                if warning and runs and runs.callbacks and runs.callbacks.watch:
+                    runs.callbacks.watch.tell(warning)
                 self._handle.call(lib.qrt_campaign_add, encode(part))
                 done += len(tasks[number][1])
                 progress.update(done)
@@ -280,15 +284,17 @@ class Campaign:
         self._handle.close()
 
 
-def run_part(spec: Mapping[str, Any], seeds: range, own: tuple[Any, ...] | None = None) -> str:
-    """Runs some seeds of a campaign in this process; `qrt_campaign_add` takes the result."""
-    part = Campaign(
-        {**spec, "first": seeds.start, "seeds": len(seeds), "jobs": 1}, own_runs(*own or (None, ()))
-    )
+def run_part(spec: Mapping[str, Any], seeds: range, own: tuple[Any, ...] | None = None) -> tuple[str, str]:
+    """Runs some seeds of a campaign in this process. Returns the text for `qrt_campaign_add`, and the warning
+    of shared variables, which the whole campaign gives once."""
+    runs = own_runs(*own or (None, ()))
+    if watch := runs and runs.callbacks and runs.callbacks.watch:
+        watch.silent = True
+    part = Campaign({**spec, "first": seeds.start, "seeds": len(seeds), "jobs": 1}, runs)
     part.run()
     text = part._handle.text(lib.qrt_campaign_part)
     part.close()
-    return text
+    return text, watch.warning if watch else ""
 
 
 def own_runs(

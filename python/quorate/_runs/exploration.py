@@ -25,13 +25,14 @@ from quorate._runs.campaigns import Violation
 from quorate._runs.seed_run import name_of
 from quorate._user.attributes import form_of
 from quorate._user.callbacks import Callbacks, explain
-from quorate._user.canonical import Form, attributes
+from quorate._user.canonical import Form
 from quorate._user.lines import lines_of
 from quorate._user.locate import code_of
 from quorate._user.node import Node
 from quorate._user.returns import unwrapped
 from quorate._user.scripts import Scripts, node_of
 from quorate._user.shared_watch import SharedWatch
+from quorate._user.state import attributes
 from quorate.errors import ArgumentError, UnsupportedError, WrongTypeError
 
 if TYPE_CHECKING:
@@ -274,7 +275,7 @@ def watcher_judge(context: Any, invariant: int, nodes: Any, count: int, reply: A
 
 # Large shared data is compared after each of the first 500 steps, and then after every 500th.
 _COMPARE_EVERY = 500
-_LARGE = 5000  # characters of its form
+_LARGE = 1000  # values in it
 
 
 def _is_usual(name: str, value: object) -> bool:

@@ -59,6 +59,7 @@ class SeedRun:
     def __init__(self, kind: type[Node], spec: Mapping[str, Any], seed: int, *, record: bool = True) -> None:
         self.seed = seed
         self._scripts: Scripts | None = Scripts(kind)
+        self._scripts.watch = None  # it repeats a run that has warned already
         text = encode(written({"protocol": "script", **spec}))
         handle = Handle.make(
             "cluster",

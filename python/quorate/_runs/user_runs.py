@@ -63,7 +63,7 @@ class OwnRuns:
         and sharing.
         """
         assert self.kind is not None and self.scripts is not None
-        self.scripts.quiet = True
+        self.scripts.quiet, self.scripts.watch = True, None
         self._spec = {name: value for name, value in spec.items() if name in _RUN_FIELDS}
         self._sharing = Sharing(self.kind)
 
@@ -94,6 +94,8 @@ class OwnRuns:
             with self.called():
                 more = handle.more(lib.qrt_cluster_replay_run)
             yield
+        if self.callbacks and self.callbacks.watch:
+            self.callbacks.watch.look(may_skip=True)
         run = SeedRun.ended(handle, self.callbacks)
         for name, text in self.verdicts(run):
             handle.call(lib.qrt_cluster_judge, c_text(name), encode(text) if text else ffi.NULL)
@@ -121,10 +123,9 @@ class OwnRuns:
         """What the nodes share in the run's seed, or ""."""
         return self._sharing.explain(partial(self.outcome, run.seed))
 
-    def outcome(self, seed: int, judged: bool) -> list[object]:
+    def outcome(self, seed: int, kind: type[Node]) -> list[object]:
         """What another run of a seed shows: its trace hash, answers, verdicts and last states."""
-        assert self.kind is not None
-        with redirect_stdout(StringIO()), closing(SeedRun(self.kind, self._spec, seed, record=judged)) as run:
+        with redirect_stdout(StringIO()), closing(SeedRun(kind, self._spec, seed)) as run:
             answers, states = run.cluster.history().json(), state_form(run.states)
-            own = [bool(judge_one(function, run)) for function in self.properties if judged]
+            own = [bool(judge_one(function, run)) for function in self.properties]
             return [run.hash, answers, states, run.report["violated"], own]

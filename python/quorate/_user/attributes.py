@@ -2,13 +2,13 @@
 
 from __future__ import annotations
 
-import copy
-from types import BuiltinMethodType, CellType, FunctionType, ModuleType
+from contextlib import suppress
 from typing import Any
 
 from quorate import plain
-from quorate._user.canonical import Form, attributes
+from quorate._user.canonical import Form, copied, glance
 from quorate._user.node import Node
+from quorate._user.state import NotStateError, attributes, fill_object
 
 _LIBRARY = {"_scripts", "_x"}  # the library's own, which are not part of a node's state
 
@@ -18,14 +18,15 @@ def own_attributes(node: Node) -> dict[str, Any]:
     return {name: value for name, value in attributes(node).items() if name not in Node.__slots__}
 
 
-def form_of(node: Node, form: Form | None = None) -> bytes:
+def form_of(node: Node) -> bytes:
     """The node's whole state, canonical. Raises TypeError, naming the attribute, if that hides its state."""
-    form, parts = form or Form([node]), []
+    form, parts = Form([node], node._scripts.shared), []
     for name, value in sorted(attributes(node).items()):
         try:
             parts += [] if name in _LIBRARY else [name, form.of(value)]
-        except TypeError as error:
-            raise TypeError(f"self.{name} of n{node.id} holds {error}; keep data there") from None
+        except NotStateError as error:
+            path = name + Form([node], node._scripts.shared).path_in(value)
+            raise TypeError(f"self.{path} of n{node.id} holds {error}; keep data there") from None
         except RecursionError:
             raise TypeError(f"self.{name} of n{node.id} is nested too deeply to be compared") from None
     return "\n".join(parts).encode("utf-8", "surrogatepass")
@@ -45,51 +46,43 @@ def save(node: Node) -> bytes:
         return form_of(node)
 
 
+def _copy(value: Any, original: Node, node: Node) -> Any:
+    replaced = {id(original): node, id(original.random): node.random, id(original._scripts): node._scripts}
+    return copied(value, node._scripts.shared.describe, replaced)
+
+
 def copy_node(node: Node, original: Node) -> None:
-    """Gives a new node a deep copy of the attributes of another. Raises TypeError as `form_of` does."""
-    form = Form([original])
-    form_of(original, form)
-    memo: dict[int, Any] = {id(original): node, id(original.random): node.random}
-    memo[id(original._scripts)] = node._scripts
-    _copy_functions(form.objects(), memo)
-    vars(node).clear()
-    for name, value in attributes(original).items():
-        try:
-            object.__setattr__(node, name, _copy(value, memo))
-        except Exception as error:
+    """Gives a new node a copy of the attributes of another. Raises TypeError as `form_of` does."""
+    named = attributes(original)
+    try:
+        copies = _copy(named, original, node)
+    except Exception as error:  # a user's class may raise anything
+        form_of(original)
+        for name, value in named.items():
+            with suppress(Exception):
+                _copy(value, original, node)
+                continue
             raise TypeError(f"self.{name} of n{node.id} cannot be copied: {error}; keep data there") from None
-
-
-def _copy(value: Any, memo: dict[int, Any]) -> Any:
-    return value if isinstance(value, ModuleType) else copy.deepcopy(value, memo)
-
-
-def _copy_functions(objects: list[Any], memo: dict[int, Any]) -> None:
-    """`deepcopy` shares functions, but a closure or a method such as ``items.append`` holds state."""
-    cells = [one for one in objects if isinstance(one, CellType)]
-    functions = [one for one in objects if isinstance(one, FunctionType)]
-    memo.update((id(cell), CellType()) for cell in cells)
-    for one in functions:
-        closure = one.__closure__ and tuple(memo[id(cell)] for cell in one.__closure__)
-        memo[id(one)] = FunctionType(one.__code__, one.__globals__, one.__name__, None, closure)
-        memo[id(one)].__qualname__, memo[id(one)].__module__ = one.__qualname__, one.__module__
-    for one in objects:
-        if isinstance(one, BuiltinMethodType) and not isinstance(one.__self__, ModuleType | type | None):
-            memo[id(one)] = getattr(_copy(one.__self__, memo), one.__name__)
-    for one in functions:
-        for name in ("__defaults__", "__kwdefaults__", "__dict__"):
-            setattr(memo[id(one)], name, _copy(getattr(one, name), memo))
-    for cell in cells:
-        if cell != CellType():
-            memo[id(cell)].cell_contents = _copy(cell.cell_contents, memo)
+        raise
+    vars(node).clear()
+    fill_object(node, (copies,))
 
 
 def shown(node: Node, value: Any) -> Any:
     """A copy of one of the node's values for its user; its text, if it cannot be copied."""
     try:
-        return copy.deepcopy(value, {id(node): node, id(node.random): node.random})
+        return _copy(value, node, node)
     except Exception:
         return _text(value)
+
+
+def look_at(node: Node) -> bytes:
+    """Bytes that differ if the node has changed."""
+    named = vars(node) if type(node).__slots__ is Node.__slots__ else own_attributes(node)
+    try:
+        return glance((named, node.id, node.peers))
+    except RecursionError:
+        return b""
 
 
 def _text(value: Any) -> str:

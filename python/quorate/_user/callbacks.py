@@ -31,6 +31,7 @@ class Callbacks:
         self.last_error: BaseException | None = None
         self.apart = False  # this process is a live node
         self.quiet = False  # discard what the user's code prints
+        self.watch: Any = None  # the SharedWatch of the user's code
 
     def keep(self, error: BaseException) -> None:
         """Keeps the traceback of a callback's error. A live node also sends it to the cluster's process."""

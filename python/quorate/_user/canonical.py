@@ -1,4 +1,4 @@
-"""Writes any object as canonical text, its form, so that a search can compare the states of nodes.
+"""Writes a user's object as canonical text, its form, and copies it. Both follow from state.py.
 
 Two objects have the same form if they have the same types and contents, and share the same parts. Sharing
 matters: changing a list that two attributes refer to changes both.
@@ -7,28 +7,18 @@ matters: changing a list that two attributes refer to changes both.
 from __future__ import annotations
 
 import enum
-import logging
-from collections import OrderedDict, defaultdict, deque
-from collections.abc import Iterable
-from types import CellType, FunctionType, MemberDescriptorType, MethodType, ModuleType
+import io
+import pickle
+from collections import deque
+from collections.abc import Callable, Iterable, Mapping
+from contextlib import suppress
+from types import CodeType, FunctionType
 from typing import Any
 
 from quorate._user.randomness import NodeRandom
+from quorate._user.state import SCALARS, NotStateError, Parts, Shared, attributes, blank
 
-SCALARS = {type(None), bool, int, float, complex, str, bytes, range}
-_HEAP_TYPE = 1 << 9  # Py_TPFLAGS_HEAPTYPE: set for classes that a class statement makes
-# Written by name: their contents are not a node's state.
-_OPAQUE = (type, ModuleType, enum.Enum, logging.Logger, NodeRandom)
-
-
-def attributes(value: object) -> dict[str, Any]:
-    """An object's attributes, from its dict and from its slots."""
-    found = dict(getattr(value, "__dict__", {}))
-    for kind in type(value).__mro__:
-        for name, slot in vars(kind).items() if "__slots__" in vars(kind) else ():
-            if isinstance(slot, MemberDescriptorType) and hasattr(value, name):
-                found[name] = slot.__get__(value)
-    return found
+NOTHING_SHARED = Shared([])
 
 
 def _hashes_by_address(value: object) -> bool:
@@ -38,20 +28,20 @@ def _hashes_by_address(value: object) -> bool:
 
 
 class Form:
-    """Writes the form of one object.
+    """Writes the form of one object. Raises NotStateError.
 
     Dicts and sets are sorted, unless the form is `for_people`. Objects in `known` are only referred to by
-    number. Raises TypeError for an object that hides its state, such as a generator.
+    number.
     """
 
-    def __init__(self, known: Iterable[object] = (), for_people: bool = False) -> None:
-        self._for_people = for_people
+    def __init__(self, known: Iterable[Any] = (), shared: Shared = NOTHING_SHARED, for_people: bool = False):
+        self._shared, self._for_people = shared, for_people
         # Keeps them alive, so ids are not reused.
         self._seen = {id(one): (number, one) for number, one in enumerate(known)}
 
     def of(self, value: Any) -> str:
         """The form of a value."""
-        kind = type(value)
+        kind: Any = type(value)
         if kind in SCALARS:
             return repr(value)
         if kind is tuple:
@@ -60,24 +50,62 @@ class Form:
             return f"<object {self._seen[id(value)][0]}>"
         if kind is frozenset:
             return f"frozenset({self._joined(self._sorted(value))})"
-        if kind not in (list, dict, set) and isinstance(value, _OPAQUE):
-            return "self.random" if kind is NodeRandom else repr(value)
+        if kind is NodeRandom:
+            return "self.random"
+        parts = self._shared.describe(value)
+        if isinstance(parts, str):
+            return self._constant(value, parts)
         self._seen[id(value)] = len(self._seen), value
-        if kind is list:
+        if parts:
+            text = self._object(kind, parts)
+        elif kind is list:
             text = f"[{self._joined(value)}]"
         elif kind is dict:
             text = "{" + ", ".join([f"{self.of(k)}: {self.of(value[k])}" for k in self._sorted(value)]) + "}"
-        elif kind is set:
-            text = "{" + self._joined(self._sorted(value)) + "}" if value else "set()"
         else:
-            text = f"{kind.__qualname__}({self._joined(self._parts(value))})"
-        if self._for_people:  # for people, a shared part is written twice; only a cycle is cut
-            del self._seen[id(value)]
+            text = "{" + self._joined(self._sorted(value)) + "}" if value else "set()"
+        # For people, a shared part is written twice; only a cycle is cut. NumPy shares dtypes as it likes.
+        if self._for_people or (parts and kind.__base__.__name__.endswith(("dtype", "DType"))):
+            while self._seen.popitem()[0] != id(value):
+                pass
         return text
 
-    def objects(self) -> list[Any]:
-        """The objects that it has written, and that can change."""
-        return [one for _, one in self._seen.values()]
+    def _object(self, kind: type, parts: Parts) -> str:
+        name = kind.__qualname__ if self._for_people else self.of(kind)
+        if parts.make is not blank:
+            return f"{name}({self._joined([parts.make, *parts.args, parts.state])})"
+        named, *rest = parts.state
+        return f"{name}({self._joined([*parts.args[1:], *rest, *([named] if named else ())])})"
+
+    def _constant(self, value: Any, name: str) -> str:
+        """Code that a handler makes may have the name of other code, so its contents count too."""
+        if self._for_people:
+            return repr(value) if isinstance(value, type | enum.Enum) else name
+        if self._shared.knows(value):
+            return f"<{name}>"
+        if isinstance(value, CodeType):
+            name += self.of((value.co_code, value.co_consts, value.co_names))
+        elif isinstance(value, enum.Enum):
+            name += self.of(type(value))
+        elif isinstance(value, type) and self._shared.is_own(value.__module__):
+            self._seen[id(value)] = len(self._seen), value
+            kinds = {*SCALARS, tuple, FunctionType}
+            members = [one for one in vars(value).items() if type(one[1]) in kinds and "annot" not in one[0]]
+            name += self.of((value.__bases__, members))
+        return f"<{name}>"
+
+    def path_in(self, value: Any) -> str:
+        """Where a value holds what cannot be state, such as ``["a"].lock``."""
+        known = [value, *(one for _, one in self._seen.values())]
+        items = value.items() if isinstance(value, dict) else ()
+        steps = enumerate(value) if isinstance(value, list | tuple | deque) else items
+        named = [(f".{name}", part) for name, part in attributes(value).items()]
+        for step, part in [*((f"[{key!r}]", part) for key, part in steps), *named]:
+            try:
+                Form(known, self._shared).of(part)
+            except NotStateError:
+                return step + Form(known, self._shared).path_in(part)
+        return ""
 
     def _joined(self, values: Iterable[Any]) -> str:
         return ", ".join([repr(one) if type(one) in SCALARS else self.of(one) for one in values])
@@ -88,49 +116,49 @@ class Form:
             return values
         return sorted(values, key=self._sort_key)
 
-    def _parts(self, value: Any) -> list[Any]:
-        return parts_of(value)
-
     def _sort_key(self, value: Any) -> str:
         """The form of a value, independent of the order in which its neighbours are written."""
-        return (
-            repr(value) if type(value) in SCALARS else Form(one for _, one in self._seen.values()).of(value)
-        )
+        if type(value) in SCALARS:
+            return repr(value)
+        return Form([one for _, one in self._seen.values()], self._shared).of(value)
 
 
-def parts_of(value: Any) -> list[Any]:
-    """Everything that an object holds."""
-    parts: list[Any]
-    kind: Any = type(value)
-    named = attributes(value)  # first, because asking for them makes the dict of some objects
-    if isinstance(value, FunctionType):
-        place = f"{value.__module__}.{value.__qualname__}:{id(value.__code__)}"
-        parts = [place, value.__defaults__, value.__kwdefaults__, *(value.__closure__ or ())]
-    elif isinstance(value, CellType):
-        parts = [] if value == CellType() else [value.cell_contents]
-    elif isinstance(value, MethodType):
-        return [value.__func__, value.__self__]
-    elif isinstance(value, OrderedDict):
-        parts = list(value.items())
-    elif isinstance(value, dict):
-        parts = [dict(value), *([value.default_factory] if isinstance(value, defaultdict) else ())]
-    elif isinstance(value, set | frozenset):
-        parts = [set(value)]
-    elif isinstance(value, list | tuple | deque):
-        parts = [list(value), *([value.maxlen] if isinstance(value, deque) else ())]
-    elif kind.__new__ is object.__new__ and kind.__flags__ & _HEAP_TYPE:
-        parts = []
-    else:
-        parts = _pickled(value)
-    return [*parts, named] if named else parts
+def copied(value: Any, describe: Callable[[Any], str | Parts | None], replaced: Mapping[int, Any]) -> Any:
+    """A copy that shares the constants. `replaced`: what takes the place of some objects, by their id."""
+    kept: list[Any] = []
+    taken: dict[int, tuple[Any, Any]] = {}
+
+    class Writer(pickle.Pickler):
+        def persistent_id(self, one: Any) -> int | None:
+            if (type(one) in SCALARS and one == one) or id(one) in taken:  # NaN is found only by its identity
+                return None
+            if id(one) in replaced or type(one) in SCALARS or isinstance(parts := describe(one), str):
+                kept.append(replaced.get(id(one), one))
+                return len(kept) - 1
+            taken[id(one)] = one, parts
+            return None
+
+        def reducer_override(self, one: Any) -> Any:
+            parts = taken.get(id(one), (one, None))[1]
+            return (parts.make, parts.args, parts.state, None, None, parts.fill) if parts else NotImplemented
+
+    class Reader(pickle.Unpickler):
+        persistent_load = staticmethod(kept.__getitem__)
+
+    Writer(file := io.BytesIO(), 5).dump(value)
+    return Reader(io.BytesIO(file.getvalue())).load()
 
 
-def _pickled(value: Any) -> list[Any]:
-    """The parts that pickle would write for an object of a C type."""
-    try:
-        reduced = value.__reduce_ex__(4)
-    except TypeError:
-        raise TypeError(f"a {type(value).__name__}, whose state cannot be compared") from None
-    if isinstance(reduced, str):
-        return [reduced]
-    return [*reduced[:3], *(list(items or ()) for items in reduced[3:5])]
+class _Glance(pickle.Pickler):
+    def reducer_override(self, one: Any) -> Any:
+        """Nothing reads the bytes, so any class serves to write an object's parts."""
+        with suppress(NotStateError):
+            if isinstance(parts := NOTHING_SHARED.describe(one), Parts):
+                return slice, (), (parts.args, parts.state)
+        return NotImplemented if one is slice else (slice, (repr(one) if type(one) in SCALARS else id(one),))
+
+
+def glance(value: Any) -> bytes:
+    """Bytes that change when a value does. They take much less time than a form, and are not canonical."""
+    _Glance(file := io.BytesIO(), 5).dump(value)
+    return file.getvalue()

@@ -14,7 +14,7 @@ from quorate import plain
 from quorate._bridge.convert import option_text
 from quorate._bridge.ffi import c_text, encode, lib
 from quorate._user.callbacks import explain
-from quorate._user.canonical import attributes
+from quorate._user.state import attributes
 from quorate.errors import WrongTypeError
 
 _TYPES = ("request", "echo", "generate", "broadcast", "add", "write", "txn", "poll")

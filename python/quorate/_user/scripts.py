@@ -16,6 +16,7 @@ from quorate._user.callbacks import Callbacks, explain
 from quorate._user.live_node import Launch
 from quorate._user.node import OPERATIONS, Node, how_text
 from quorate._user.randomness import NodeRandom
+from quorate._user.shared_watch import JUDGES, SharedWatch
 from quorate._user.specification import Specification, warn_of_misspelt
 from quorate.errors import WrongTypeError
 
@@ -48,6 +49,7 @@ class Scripts(Callbacks):
         self.values: dict[int, Any] = {}  # what was decided, by its hash
         self._handle = ffi.new_handle(self)
         self.byzantine = classes_of(kind.byzantine)
+        self.shared = self.watch = SharedWatch([kind, *self.byzantine.values()], JUDGES)
         clients = requests.declared(kind, _overrides(kind, "on_propose"))
         self.operations = [name[3:] for name in OPERATIONS if _serves(kind, name, bool(clients))]
         _warn_of_unheard(kind, bool(self.operations or clients))

@@ -1,99 +1,30 @@
-"""Finds out whether the nodes of a user's protocol share variables.
+"""Finds out whether the nodes of a user's protocol communicate through shared variables.
 
 Each node models a separate machine. In one process, however, all nodes see the same variables of their class,
-its module and its closures, so they can communicate past the network. To detect that, a seed runs again with
-private copies of these variables for every node. If the trace, the answers, the states or the verdicts
-differ, the nodes shared something. A constant, or a cache of a pure function, makes no difference.
+its module and its closures. If one of them changes, a seed runs again, and every node gets a private copy of
+the code that reaches it. If the trace, the answers, the states or the verdicts differ, the nodes shared
+something. A constant, a counter for debugging, or a cache of a pure function makes no difference.
 """
 
 from __future__ import annotations
 
-import copy
-import dis
-import importlib
-import os
-import sys
-from collections.abc import Callable, Iterator, Sequence
-from contextlib import contextmanager, suppress
-from dataclasses import dataclass
-from functools import lru_cache, wraps
-from types import BuiltinMethodType, FunctionType, MethodWrapperType, ModuleType
+import builtins
+import enum
+import re
+from collections.abc import Callable, Sequence
+from contextlib import suppress
+from types import CellType, FunctionType, GetSetDescriptorType, MemberDescriptorType, ModuleType
 from typing import Any
 
-from quorate._user.canonical import Form
-from quorate._user.node import OPERATIONS, Node
-from quorate._user.shared_watch import codes, contents
-from quorate._user.unheard import names_in
+from quorate._user.canonical import NOTHING_SHARED, Form, copied
+from quorate._user.node import Node
+from quorate._user.shared_watch import JUDGES, SharedWatch, is_cache
+from quorate._user.state import CACHE, HOLDERS, Key, NotStateError, Parts, parts_of, path_of
 
-HANDLERS = ("__init__", "on_start", "on_message", "on_timer", "on_propose", "on_opinion", *OPERATIONS)
-# Class attributes that the library reads.
-SETTINGS = {"judged_by", "fault_model", "time_limit", "byzantine", "workload", "operations"}
-ABSENT = object()
-
-
-@dataclass(frozen=True, eq=False)
-class Place:
-    """The location of a variable: an attribute of a class or a module, a closure's cell, or a function's
-    defaults.
-    """
-
-    name: str
-    holder: Any
-    key: str
-
-    def words(self) -> str:
-        if self.key.endswith("defaults__"):
-            return f"{self.name}, which Python creates only once"
-        return f"the cache of {self.name}()" if _is_cache(self.get()) else f"the variable {self.name}"
-
-    def get(self) -> Any:
-        if isinstance(self.holder, dict):
-            return self.holder.get(self.key, ABSENT)
-        if isinstance(self.holder, type):
-            return vars(self.holder).get(self.key, ABSENT)
-        return getattr(self.holder, self.key)
-
-    def set(self, value: Any) -> None:
-        if value is not ABSENT:
-            if isinstance(self.holder, dict):
-                self.holder[self.key] = value
-            else:
-                setattr(self.holder, self.key, value)
-        elif isinstance(self.holder, dict):
-            self.holder.pop(self.key, None)
-        elif self.key in vars(self.holder):
-            delattr(self.holder, self.key)
-
-
-def _is_cache(value: object) -> bool:
-    """Whether it is a function with functools.cache, or a static or class method of one."""
-    if isinstance(value, classmethod | staticmethod):
-        value = value.__func__
-    return hasattr(type(value), "cache_info")
-
-
-def _is_bound(value: object) -> bool:
-    """Whether it is a method of built-in data, such as ``items.append``."""
-    built_in = isinstance(value, BuiltinMethodType | MethodWrapperType)
-    return built_in and not isinstance(getattr(value, "__self__", None), ModuleType | type | None)
-
-
-def _is_data(value: object) -> bool:
-    code = (type, FunctionType, BuiltinMethodType, ModuleType, property, classmethod, staticmethod)
-    return not isinstance(value, code) or _is_cache(value) or _is_bound(value)
-
-
-def _copy(value: Any, memo: dict[int, Any]) -> Any:
-    """A deep copy, also of what `deepcopy` would share. The copy of a cache is empty."""
-    if value is ABSENT:
-        return value
-    if isinstance(value, classmethod | staticmethod):
-        return type(value)(_copy(value.__func__, memo))
-    if _is_cache(value):
-        return memo.setdefault(id(value), lru_cache(**value.cache_parameters())(value.__wrapped__))
-    if _is_bound(value):
-        return getattr(copy.deepcopy(value.__self__, memo), value.__name__)
-    return copy.deepcopy(value, memo)
+# A change may be undone before the run ends, as in a mailbox. Then only the source shows it.
+_UNDONE = (
+    r"(global|nonlocal) .*\b{0}\b|del .*\b{0}\[|\b{0}(\[.*\])*\.(pop\w*|remove|discard|clear|get_nowait)\("
+)
 
 
 def state_form(state: object) -> str:
@@ -104,220 +35,175 @@ def state_form(state: object) -> str:
         return ""
 
 
-def _is_library(module: str) -> bool:
-    return module.startswith("quorate.") or module in ("builtins", "abc", "typing")
+def _describe(value: Any) -> str | Parts | None:
+    """Shared data is copied, and a cache becomes empty. Code stays, and so does what cannot be copied."""
+    with suppress(NotStateError):
+        if not isinstance(value, HOLDERS):
+            return parts_of(value) if type(value) is CACHE else NOTHING_SHARED.describe(value)
+    return ""
 
 
-class _PlaceFinder:
-    """Finds every place that the handlers of a class can reach by name."""
-
-    def __init__(self, kind: type[Node]) -> None:
-        self.places: dict[tuple[int, str], Place] = {}
-        self._seen: set[int] = set()
-        classes = [cls for cls in kind.__mro__ if not _is_library(cls.__module__)]
-        self._modules = {cls.__module__ for cls in classes}
-        files = (getattr(sys.modules.get(module), "__file__", None) for module in self._modules)
-        self._folders = {os.path.dirname(file) for file in files if file}
-        for cls in classes:
-            self._visit(cls)
-
-    def _add(self, name: str, holder: Any, key: str) -> None:
-        if (id(holder), key) in self.places:
-            return
-        place = self.places[id(holder), key] = Place(name, holder, key)
-        met: list[Any] = []  # data leads to further code: a table of functions, the class of an object
-        contents(place.get(), met)
-        for one in met:
-            if self._is_own(getattr(one, "__module__", None)):
-                self._visit(one)
-
-    def _visit(self, thing: Any) -> None:
-        """Visits a user's function or class."""
-        if isinstance(thing, property | classmethod | staticmethod):
-            thing = getattr(thing, "fget", None) or getattr(thing, "__func__", None)
-        if _is_cache(thing):
-            thing = thing.__wrapped__
-        if id(thing) in self._seen or not isinstance(thing, type | FunctionType):
-            return
-        self._seen.add(id(thing))
-        if isinstance(thing, FunctionType):
-            self._visit_function(thing)
-            return
-        for base in thing.__bases__:
-            if self._is_own(base.__module__):
-                self._visit(base)
-        members = list(vars(thing).items())
-        methods = [m.__func__ if isinstance(m, classmethod | staticmethod) else m for _, m in members]
-        written = {n for m in methods if isinstance(m, FunctionType) for n in names_in(m.__code__)}
-        for name, value in members:
-            self._visit(value)
-            if _is_data(value) and not name.startswith("__") and name not in (*SETTINGS, *HANDLERS):
-                self._add(f"{thing.__name__}.{name}", thing, name)
-        for name in written:
-            if not hasattr(thing, name):  # a handler may make it: type(self).count = 1
-                self._add(f"{thing.__name__}.{name}", thing, name)
-
-    def _is_own(self, name: object) -> bool:
-        """Whether a module is that of the class or a base, or another of the user's from the same folder."""
-        file = getattr(sys.modules.get(str(name)), "__file__", None) or ""
-        tops = [os.path.join(folder, str(name).partition(".")[0]) for folder in self._folders]
-        return name in self._modules or any(file.startswith((top + os.sep, top + ".")) for top in tops)
-
-    def _visit_names(self, variables: dict[str, Any], names: list[str], prefix: str) -> None:
-        for name in names:
-            value = variables.get(name, ABSENT)
-            if value is ABSENT or _is_data(value):
-                self._add(prefix + name, variables, name)
-                if _is_cache(value) and self._is_own(value.__module__):
-                    self._visit(value)
-            elif isinstance(value, ModuleType):
-                if self._is_own(value.__name__) and f".{name}." not in f".{prefix}":
-                    self._visit_names(vars(value), names, f"{prefix}{name}.")
-            elif self._is_own(getattr(value, "__module__", None)):
-                self._visit(value)
-
-    def _visit_function(self, function: FunctionType) -> None:
-        names = sorted(set(names_in(function.__code__)))
-        self._visit_names(function.__globals__, names, "")
-        for module in self._imported(function):
-            self._visit_names(vars(module), names, f"{module.__name__}.")
-        for name, cell in zip(function.__code__.co_freevars, function.__closure__ or (), strict=True):
-            try:
-                value = cell.cell_contents
-            except ValueError:  # not yet filled
-                continue
-            self._visit(value)
-            if _is_data(value):
-                self._add(name, cell, "cell_contents")
-        for key in ("__defaults__", "__kwdefaults__"):
-            if getattr(function, key):
-                self._add(f"a default of {function.__name__}()", function, key)
-        for name in {*vars(function), *(names if function.__name__ in names else ())}:
-            if not name.startswith("__") and _is_data(vars(function).get(name)):
-                self._add(f"{function.__name__}.{name}", vars(function), name)
-
-    def _imported(self, function: FunctionType) -> Iterator[ModuleType]:
-        """The user's modules that a function imports when it runs."""
-        steps = [step for code in codes(function.__code__) for step in dis.get_instructions(code)]
-        for name in (step.argval for step in steps if step.opname == "IMPORT_NAME"):
-            paths = [os.path.join(folder, *name.split(".")) for folder in self._folders if name]
-            if any(os.path.isdir(path) or os.path.isfile(path + ".py") for path in paths):
-                with suppress(Exception):  # the handler will raise it
-                    importlib.import_module(name)
-            if name in sys.modules and self._is_own(name):
-                yield sys.modules[name]
-
-
-def places_of(kind: type[Node]) -> list[Place]:
-    """Every variable that the handlers of a class can reach by name."""
-    return list(_PlaceFinder(kind).places.values())
+def _copies(values: dict[Any, Any], replaced: dict[int, Any]) -> dict[Any, Any]:
+    try:
+        return dict(zip(values, copied([*values.values()], _describe, replaced), strict=True))
+    except Exception:  # a user's class may raise anything; then only that value stays
+        each = [_copies({key: one}, replaced) for key, one in values.items()] if len(values) > 1 else [values]
+        return {key: one for copy in each for key, one in copy.items()}
 
 
 class Sharing:
-    """Keeps copies of the variables of a class from before its first run, and tests if nodes share them.
-
-    `changes`: whether a run has changed one of the variables.
-    """
+    """Keeps copies of the variables of a class from before its first run, and tests if nodes share them."""
 
     def __init__(self, kind: type[Node]) -> None:
         self._kind = kind
-        self.changes = False
-        self._initial: dict[Place, Any] = {}
-        memo: dict[int, Any] = {}
-        for place in places_of(kind):
-            try:
-                self._initial[place] = _copy(place.get(), memo)
-            except Exception:  # it cannot be copied: a file or a lock
-                continue
+        self._watch = watch = SharedWatch([kind], JUDGES)
+        self._first = _copies({number: met[0] for number, (_, met) in watch.data.items()}, {})
+        source = watch.source()
+        self._changed = {  # the first value of each variable that has changed, by the id of its holder
+            (number, key): value
+            for number, (_, variables) in watch.holders.items()
+            for key, value in variables.items()
+            if not callable(value) and re.search(_UNDONE.format(re.escape(key[1])), source)
+        }
+        self._reaching: dict[int, Any] = {}  # the code and the data that lead to them, by id
 
-    def explain(self, run: Callable[[bool], Sequence[object]]) -> str:
-        """Names the variable that nodes share, or returns "". ``run(judged)`` runs a seed, and returns the
-        parts of its outcome; if `judged`, also the verdicts of the user's properties.
+    def changes(self) -> bool:
+        """Whether a run may have changed a variable."""
+        for holder, key in self._watch.changes():
+            self._changed[id(holder), key] = self._watch.holders[id(holder)][1].get(key)
+        return bool(self._changed)
+
+    def explain(self, run: Callable[[type[Node]], Sequence[object]]) -> str:
+        """Names the variable that nodes share, or returns "". ``run(kind)`` runs a seed with a class, and
+        returns the parts of its outcome.
         """
-        places = list(self._initial)
-
-        def outcome(private: list[Place]) -> list[object]:
-            with self._reset(places), self._private_copies(private) as starts:
-                before = [contents(place.get()) for place in places]
-                parts = run(self.changes)
-                self.changes |= before != [contents(place.get()) for place in places]
-                return [starts, *parts]
-
-        if not places:
+        holders = self._watch.holders
+        if self.changes():
+            self._find_reaching()
+        if id(self._kind) not in self._reaching:
             return ""
-        judged, first = self.changes, outcome([])
-        if judged != self.changes:
-            first = outcome([])
-        apart = outcome(places)
+        first, apart = self._outcome(run, None), self._outcome(run, set(map(id, self._changed.values())))
         if apart == first:
             return ""
         # A part that differs even without private copies proves nothing.
-        stable = [i for i, part in enumerate(outcome([])) if part == first[i]]
+        stable = [i for i, part in enumerate(self._outcome(run, None)) if part == first[i]]
 
         def differs(other: list[object]) -> bool:
             return any(other[i] != first[i] for i in stable)
 
         if not differs(apart):
             return ""
-        held = [place for place in places if self._initial[place] is not ABSENT]
-        which = next((place.words() for place in held if differs(outcome([place]))), "variables")
+        words = {_words(holders[number][0], key, one): one for (number, key), one in self._changed.items()}
+        if differs(self._outcome(run, set())):  # a variable that handlers assign to is private in every copy
+            now = {(n, key): self._watch.read(holders[n][0]).get(key) for n, key in self._changed}
+            bound = [(n, key) for (n, key), one in self._changed.items() if now[n, key] is not one]
+            which = " or ".join(sorted({_words(holders[n][0], key, None) for n, key in bound} or words))
+        else:
+            guilty = (text for text, one in words.items() if differs(self._outcome(run, {id(one)})))
+            which = next(guilty, "variables")
         return f"nodes share {which}: keep what a node knows in self.state"
 
-    @contextmanager
-    def _reset(self, places: list[Place]) -> Iterator[None]:
-        """Resets the variables to their values from before the first run, and restores them afterwards."""
-        before = [place.get() for place in places]
-        for place, value in zip(places, self._copies(places), strict=True):
-            place.set(value)
-        try:
-            yield
-        finally:
-            for place, value in zip(places, before, strict=True):
-                place.set(value)
+    def _find_reaching(self) -> None:
+        watch, found, size = self._watch, self._reaching, -1
+        found.update((id(one), one) for one in self._changed.values() if id(one) in watch.data)
+        changed = {number for number, _ in self._changed}
+        while size < (size := len(found)):
+            for number, (holder, variables) in watch.holders.items():
+                parts = [*variables.values(), *getattr(holder, "__bases__", ())]
+                if self._can_copy(holder) and (number in changed or found.keys() & map(id, parts)):
+                    found[number] = holder
+            found.update((n, met[0]) for n, (_, met) in watch.data.items() if found.keys() & map(id, met))
 
-    @contextmanager
-    def _private_copies(self, places: list[Place]) -> Iterator[list[str]]:
-        """Gives every node its own copies of the variables, for the duration of the block. A restart loses
-        them. The list gets the state of each node after each start.
+    def _can_copy(self, holder: Any) -> bool:
+        module = holder.__name__ if isinstance(holder, ModuleType) else holder.__module__
+        own = self._watch.is_own(module) and not isinstance(holder, enum.EnumMeta)
+        return own or isinstance(holder, FunctionType)
+
+    def _outcome(
+        self, run: Callable[[type[Node]], Sequence[object]], private: set[int] | None
+    ) -> list[object]:
+        """Runs a copy of the class. Unless `private` is None, each start of a node gets a further copy, which
+        shares the changed data whose id is not in `private`. The first part has the state after each start.
         """
         starts: list[str] = []
-        running: list[Node] = []
-        # By id(); the node is kept alive, so that its id is not reused.
-        held: dict[int, tuple[Node, list[Any]]] = {}
 
-        def wrap(name: str, handler: Callable[..., Any]) -> Callable[..., Any]:
-            @wraps(handler)
-            def wrapped(node: Node, *args: Any, **named: Any) -> Any:
-                if running:  # one handler calls another
-                    return handler(node, *args, **named)
-                outer = [place.get() for place in places]
-                mine = held[id(node)][1] if id(node) in held else self._copies(places)
-                for place, value in zip(places, mine, strict=True):
-                    place.set(value)
-                running.append(node)
-                try:
-                    return handler(node, *args, **named)
-                finally:
-                    running.clear()
-                    if name == "on_start":
-                        starts.append(state_form(getattr(node, "state", None)))
-                    held[id(node)] = node, [place.get() for place in places]
-                    for place, value in zip(places, outer, strict=True):
-                        place.set(value)
+        def copy(common: dict[int, Any]) -> tuple[Any, dict[int, Any]]:
+            made = self._copy(common)
+            kind = made[id(self._kind)]
+            start = kind.on_start
 
-            return wrapped
+            def on_start(node: Node) -> None:
+                start(node)
+                starts.append(state_form(getattr(node, "state", None)))
 
-        own = [name for name in HANDLERS if getattr(self._kind, name) is not getattr(Node, name)]
-        own += ["on_request", "on_answer"]  # the default of the first calls the handler of each type
-        before = {name: vars(self._kind).get(name, ABSENT) for name in own}
-        for name in own:
-            setattr(self._kind, name, wrap(name, getattr(self._kind, name)))
-        try:
-            yield starts
-        finally:
-            for name, handler in before.items():
-                Place(name, self._kind, name).set(handler)
+            kind.on_start = on_start
+            return kind, made
 
-    def _copies(self, places: list[Place]) -> list[Any]:
-        memo: dict[int, Any] = {}
-        return [_copy(self._initial[place], memo) for place in places]
+        kind, made = copy({})
+        if private is not None:
+            data = [id(one) for one in self._changed.values() if id(one) in made.keys() - private]
+            common = {id(self._first[number]): made[number] for number in data}
+            kind.__new__ = lambda asked: object.__new__(copy(common)[0] if asked is kind else asked)
+        return [starts, *run(kind)]
+
+    def _copy(self, common: dict[int, Any]) -> dict[int, Any]:
+        """Copies what reaches the changed variables, with their first values. By the ids of the originals."""
+        made: dict[int, Any] = {}
+
+        def imports(*args: Any) -> Any:
+            module = builtins.__import__(*args)
+            return made.get(id(module), module)
+
+        def space(variables: dict[str, Any], into: dict[str, Any]) -> Any:
+            if id(variables) not in made:
+                into.update(variables, __builtins__={**vars(builtins), "__import__": imports})
+            return made.setdefault(id(variables), into)
+
+        holders = [one for one in self._reaching.values() if isinstance(one, HOLDERS)]
+        for one in sorted(holders, key=lambda one: len(getattr(one, "__mro__", ())) + callable(one)):
+            if isinstance(one, ModuleType):
+                space(vars(one), vars(made.setdefault(id(one), ModuleType(one.__name__))))
+            elif isinstance(one, FunctionType):
+                cells = tuple(made.setdefault(id(cell), _cell(cell)) for cell in one.__closure__ or ())
+                new = FunctionType(
+                    one.__code__, space(one.__globals__, {}), one.__name__, one.__defaults__, cells
+                )
+                new.__kwdefaults__, new.__dict__, made[id(one)] = one.__kwdefaults__, dict(vars(one)), new
+            else:
+                layout = (GetSetDescriptorType, MemberDescriptorType)
+                members = {name: value for name, value in vars(one).items() if not isinstance(value, layout)}
+                bases = tuple(made.get(id(base), base) for base in one.__bases__)
+                made[id(one)] = type(one)(one.__name__, bases, members)
+        data = {n: first for n, first in self._first.items() if n in self._reaching and n not in made}
+        kept = {id(first): self._watch.data[n][1][0] for n, first in self._first.items() if n not in data}
+        made |= _copies(data, kept | made | common)
+        for one in holders:
+            variables = self._watch.holders[id(one)][1]
+            for key in {*variables, *(key for number, key in self._changed if number == id(one))}:
+                if (id(one), key) in self._changed or id(variables[key]) in made:
+                    first = [made.get(id(variables[key]), variables[key])] if key in variables else []
+                    _assign(made[id(one)], key, *first)
+        return made
+
+
+def _cell(cell: CellType) -> CellType:
+    return CellType() if cell == CellType() else CellType(cell.cell_contents)
+
+
+def _assign(copy: Any, key: Key, *value: Any) -> None:
+    """Sets a variable of copied code. Without a value, deletes it."""
+    where, name = key
+    if where == "global":
+        copy.__globals__.update({name: value[0]}) if value else copy.__globals__.pop(name, None)
+    elif where != "import":
+        if where == "cell":
+            copy, name = copy.__closure__[copy.__code__.co_freevars.index(name)], "cell_contents"
+        with suppress(AttributeError):
+            setattr(copy, name, *value) if value else delattr(copy, name)
+
+
+def _words(holder: Any, key: Key, value: Any) -> str:
+    name = path_of(holder, key)
+    if key[0] == "default":
+        return f"{name}, which Python creates only once"
+    return f"the cache of {name}()" if is_cache(value) else f"the variable {name}"

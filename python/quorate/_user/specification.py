@@ -10,7 +10,6 @@ import difflib
 import inspect
 import itertools
 import os
-import pickle
 import traceback
 from collections.abc import Callable, Iterable, Iterator, Mapping
 from functools import partial
@@ -18,7 +17,7 @@ from types import MemberDescriptorType
 from typing import Any, NamedTuple
 
 from quorate._bridge.ffi import to_ns, warn
-from quorate._user.attributes import form_of, own_attributes
+from quorate._user.attributes import look_at
 from quorate._user.callbacks import explain, is_library
 from quorate._user.derived import as_written, derive, given_to
 from quorate._user.lines import line_of_attribute
@@ -178,7 +177,6 @@ class Specification:
         self._none_means = [meaning_of_none(claim.function, kind) for claim in self.claims]
         self.lenient = False  # whether None is true for all invariants that are arguments, as in `explore`
         self.warnings: dict[str, str] = {}  # of the invariants that only this has saved, by name
-        self._pickles = True
         self.begin()
 
     def begin(self) -> None:
@@ -190,27 +188,19 @@ class Specification:
         """Why a claim is false, or ""; and whether the function itself is wrong."""
         claim = self.claims[number]
         self._credit += _COMPARED_EACH
-        before = self._look(nodes) if self._credit > 0 else None
+        before = [*map(look_at, nodes.values())] if self._credit > 0 else None
         answer = self._call(number, dict(nodes), count)
         if before is None:
             return answer
         self._credit -= sum(map(len, before))
-        pickles = self._pickles
-        after = self._look(nodes)
+        after = [*map(look_at, nodes.values())]
         if after == before:
             return answer
         changed = next(at for at, a, b in zip(nodes, before, after, strict=True) if a != b)
-        which = f"n{changed}" if pickles == self._pickles else "a node"
-        return f"{claim.name}() changes {which}, but may only read the nodes ({_place(claim.function)})", True
-
-    def _look(self, nodes: dict[int, Node]) -> list[bytes]:
-        """Bytes that differ if a node has changed. Pickles are much faster than forms."""
-        if self._pickles:
-            try:
-                return [pickle.dumps((_state_of(node), node.id, node.peers), -1) for node in nodes.values()]
-            except Exception:
-                self._pickles = False
-        return [_form_or_text(node) for node in nodes.values()]
+        return (
+            f"{claim.name}() changes n{changed}, but may only read the nodes ({_place(claim.function)})",
+            True,
+        )
 
     def _true_or_none(self, number: int, answer: bool | None) -> tuple[str, bool]:
         """As `judge`. An invariant may return a reason or None, or else True or False. If it returns both
@@ -256,14 +246,3 @@ class Specification:
                 text += f"; n{missing} is down or Byzantine, and so not among the nodes"
             # `eventually` need not make sense in every state. If the error stays, it is the reason.
             return text, claim.kind != "eventually" or isinstance(error, EndlessLoop | UsageError)
-
-
-def _state_of(node: Node) -> dict[str, Any]:
-    return vars(node) if type(node).__slots__ is Node.__slots__ else own_attributes(node)
-
-
-def _form_or_text(node: Node) -> bytes:
-    try:
-        return form_of(node)
-    except TypeError:  # it holds a generator, for example
-        return repr(own_attributes(node)).encode("utf-8", "replace")

@@ -94,14 +94,14 @@ def _layout(kind: type) -> tuple[Any, list[tuple[str, Any]]]:
     return native, [(name, slot) for name, slot in members if isinstance(slot, Slot)]
 
 
-def blank(kind: type, *contents: Any) -> Any:
+def blank(kind: Any, *contents: Any) -> Any:
     """An object without attributes. No code of its class runs."""
     return _layout(kind)[0].__new__(kind, *contents)
 
 
 def fill_object(made: Any, state: tuple[Any, ...]) -> None:
     """`state`: the attributes, and then the arguments for the built-in type, such as a list's items."""
-    native, slots = _layout(type(made))
+    native, slots = _layout(type(made))  # type: ignore[arg-type]
     for name, value in state[0].items():
         slot = dict(slots).get(name)
         slot.__set__(made, value) if slot else vars(made).update({name: value})
@@ -141,8 +141,7 @@ def parts_of(value: Any) -> Parts | str:
     if native:
         args, rest = [kind], list[Any]()
         if native in _FIXED:
-            args += [frozenset(value)] if native is frozenset else native.__getnewargs__(value)[:1]
-            args[1:] = native.__getnewargs__(value) if native is complex else args[1:]
+            args += [frozenset(value)] if native is frozenset else native.__getnewargs__(value)
         elif native is OrderedDict:
             rest = [list(native.items(value))]
         elif native in (dict, defaultdict):
@@ -174,8 +173,8 @@ def parts_of(value: Any) -> Parts | str:
         raise NotStateError(f"a {kind.__name__}, which hides its state") from None
     if isinstance(reduced, str):
         return f"{getattr(value, '__module__', '')}.{reduced}"
-    make, given, state, items, pairs, setter = (*reduced, None, None, None, None)[:6]
-    return Parts(make, given, (state, list(items or ()), list(pairs or ()), setter), fill_reduced)
+    state, items, pairs, setter = (*reduced, None, None, None, None)[2:6]
+    return Parts(reduced[0], reduced[1], (state, list(items or ()), list(pairs or ()), setter), fill_reduced)
 
 
 def _public_name(value: Any) -> str | None:
@@ -185,7 +184,7 @@ def _public_name(value: Any) -> str | None:
         return f"vars({value['__name__']})" if kind is dict and "__loader__" in value else None
     if issubclass(kind, type | FunctionType | CACHE):
         found = sys.modules.get(value.__module__)
-        for name in value.__qualname__.split("."):
+        for name in getattr(value, "__qualname__", "?").split("."):
             found = getattr(found, name, None)
         named = found is value or issubclass(kind, type)
         return f"{value.__module__}.{value.__qualname__}" if named else None
@@ -221,8 +220,11 @@ def _inside(value: Any) -> Iterable[Any]:
         return [kind, value.value, *(one for name, one in vars(value).items() if not _is_bookkeeping(name))]
     if kind is CACHE:
         held = [one for one in gc.get_referents(value) if one is not vars(value)]
-        results = [result for one in held for result in (one.values() if type(one) is dict else [one])]
-        return [value.__wrapped__, *filter(_can_change, results)]
+        table = [{}, *(one for one in held if type(one) is dict)][-1]
+        return [
+            value.__wrapped__,
+            *(v for v in (*held, *table.values()) if v is not table and _can_change(v)),
+        ]
     if _public_name(value) is not None:
         return []
     with suppress(NotStateError):

@@ -1,0 +1,269 @@
+"""Copies and fingerprints of a user's objects, and the warning of variables that nodes share."""
+
+import collections
+import functools
+import itertools
+import logging
+import threading
+import warnings
+from typing import Any, ClassVar
+
+import pytest
+import quorate as q
+from object_graphs import NO, YES, Term, draw, execute, term, told
+from sizes import sized
+
+try:
+    import numpy as np
+except ImportError:
+    np = None
+
+
+class Drawn(q.Node):
+    """The proposal "draw N" draws a graph, and "do N" changes it."""
+
+    judged_by = ""
+
+    def on_propose(self, value, ticket):
+        verb, number = value.split()
+        if verb == "draw":
+            self.graph = draw(int(number), 1 + int(number) % 8)
+        self.reply(ticket, execute(self.graph, int(number)) if verb == "do" else "")
+
+
+def test_a_copy_answers_as_its_original_does():
+    with q.Cluster(Drawn, nodes=1) as c:
+        for seed in range(sized(80, 5000)):
+            commands, alone = range(seed * 12, seed * 12 + 12), draw(seed, 1 + seed % 8)
+            expected = [execute(alone, number) for number in commands]
+
+            def answers(cluster, numbers):
+                return [cluster.propose(f"do {number}", node=1).answer.decode() for number in numbers]
+
+            c.propose(f"draw {seed}", node=1)
+            assert answers(c, commands[:6]) == expected[:6]
+            with c.fork() as f:
+                assert f.fingerprint == c.fingerprint, seed
+                assert told(c.node(1).graph) == expected[5], seed
+                assert answers(f, commands[6:]) == answers(c, commands[6:]) == expected[6:], seed
+                assert f.fingerprint == c.fingerprint, seed
+
+
+def test_graphs_that_can_be_told_apart_have_different_fingerprints():
+    told_by_fingerprint: dict[int, str] = {}
+    with q.Cluster(Drawn, nodes=1) as c:
+        for seed in range(sized(300, 20000)):
+            with c.fork() as f:
+                f.propose(f"draw {seed}", node=1)
+                text = told(draw(seed, 1 + seed % 8), orders=False)
+                assert told_by_fingerprint.setdefault(f.fingerprint, text) == text, seed
+    assert 200 < len(told_by_fingerprint) < sized(300, 20000)  # equal graphs have met, too
+
+
+def holder(make: Any) -> type[q.Node]:
+    class Holder(q.Node):
+        judged_by = ""
+
+        def on_propose(self, value, ticket):
+            self.held = make(int(value))
+            self.reply(ticket)
+
+    return Holder
+
+
+def named_alike(number):
+    return type("Alike", (), {"number": number})
+
+
+def marked(base, value, number):
+    made = type("Marked", (base,), {})(value)
+    made.number = number
+    return made
+
+
+class Votes(collections.defaultdict):
+    def __init__(self, number):
+        super().__init__(set)
+        self.number = number
+
+
+ALIKE = [named_alike(0), named_alike(0)]
+PAIRS = {
+    "int, float": lambda n: [1, 1.0][n],
+    "int, bool": lambda n: [1, True][n],
+    "zeros": lambda n: [0.0, -0.0][n],
+    "markers": lambda n: [YES, NO][n],
+    "markers in a set": lambda n: {[YES, NO][n]},
+    "lambdas on one line": lambda n: [lambda: 1, lambda: 2][n],
+    "classes of one name": lambda n: ALIKE[n](),
+    "classes that a handler makes": lambda n: named_alike(n)(),
+    "a list held twice": lambda n: [[[]] * 2, [[], []]][n],
+    "an int's attribute": lambda n: term(1, n),
+    "an int's class": lambda n: [1, Term(1)][n],
+    "a text's attribute": lambda n: marked(str, "a", n),
+    "a tuple's attribute": lambda n: marked(tuple, "a", n),
+    "a defaultdict's attribute": Votes,
+    "maxlen": lambda n: collections.deque(maxlen=n + 1),
+    "count": itertools.count,
+    "dtype": lambda n: np.zeros(1, ["int64", "uint64"][n]),
+    "shape": lambda n: np.zeros([(1, 2), (2, 1)][n]),
+}
+
+
+@pytest.mark.parametrize("name", PAIRS)
+def test_fingerprints_tell_apart(name):
+    if np is None and name in ("dtype", "shape"):
+        pytest.skip("needs NumPy")
+    found = []
+    for number in "001":
+        with q.Cluster(holder(PAIRS[name]), nodes=1) as c:
+            c.propose(number, node=1)
+            with c.fork() as f:
+                assert f.fingerprint == c.fingerprint
+            found.append(c.fingerprint)
+    assert found[0] == found[1] != found[2]
+
+
+def test_what_cannot_be_state_is_refused_with_its_path():
+    kind = holder(lambda _: {"a": [term(1, threading.Lock())]})
+    with q.Cluster(kind, nodes=1) as c:
+        c.propose("0", node=1)
+        for tool in (c.fork, lambda: c.fingerprint, lambda: q.explore(kind, nodes=1, proposals=["0"])):
+            with pytest.raises(q.QuorateError, match=r"self\.held\['a'\]\[0\]\.held of n1"):
+                tool()
+
+
+def test_looking_assigns_to_no_class():
+    class Own:
+        pass
+
+    before = dict(vars(Own))
+    kind = holder(lambda _: Own())
+    with q.Cluster(kind, nodes=1, invariants=[lambda nodes: True]) as c:
+        c.propose("0", node=1)
+        with c.fork() as f:
+            assert f.fingerprint == c.fingerprint
+    assert q.explore(kind, nodes=1, proposals=["0"]).ok and vars(Own) == before
+
+
+# --- shared variables ---
+
+
+def warned(run: Any) -> list[str]:
+    with warnings.catch_warnings(record=True) as caught:
+        warnings.simplefilter("always")
+        run()
+    return [str(one.message) for one in caught]
+
+
+def in_a_cluster(kind):
+    with q.Cluster(kind) as c, c.fork():
+        c.propose("a", node=1)
+        c.check()
+        c.propose("b", node=2)
+        c.check()
+
+
+class Shares(q.Node):
+    judged_by = ""
+    items: ClassVar = []
+
+    def on_propose(self, value, ticket):
+        self.items.append(value)
+        self.reply(ticket)
+
+
+TOOLS = {
+    "cluster": in_a_cluster,
+    "campaign": lambda kind: q.campaign(kind, 3, events=200),
+    "jobs": lambda kind: q.campaign(kind, 8, events=200, jobs=2),
+}
+
+
+def line_with(text: str) -> str:
+    with open(__file__) as file:
+        return f"test_state.py, line {[line.strip().startswith(text) for line in file].index(True) + 1}"
+
+
+@pytest.mark.parametrize("tool", TOOLS)
+def test_a_shared_variable_gives_one_warning_with_its_line(tool):
+    (warning,) = warned(lambda: TOOLS[tool](Shares))
+    assert f"Shares.items ({line_with('items: ClassVar')})" in warning
+
+
+@pytest.mark.filterwarnings("ignore:Shares.items")
+def test_a_replay_warns_too():
+    def fails(run):
+        return False
+
+    run = q.campaign(Shares, 1, events=200, properties=[fails]).violations[0].run
+    (warning,) = warned(lambda: q.replay(run, protocol=Shares, properties=[fails]).close())
+    assert "Shares.items" in warning
+
+
+COUNT = 0
+LIMIT = 1
+LOG = logging.getLogger("test_state")
+answers: list[Any] = []
+
+
+def count(_):
+    global COUNT
+    COUNT += 1
+
+
+def test_a_global_is_named_with_its_line():
+    def run():
+        with q.Cluster(holder(count)) as c:
+            c.propose("1", node=1)
+
+    (warning,) = warned(run)
+    assert f"COUNT ({line_with('COUNT = 0')})" in warning
+
+
+@functools.cache
+def digits(value):
+    return list(value)
+
+
+def test_caches_loggers_claims_and_the_caller_s_variables_give_no_warning():
+    history = []
+
+    class Right(q.Node):
+        judged_by = ""
+        invariants: ClassVar = {"recorded": lambda nodes: history.append(len(nodes)) or True}
+
+        def on_propose(self, value, ticket):
+            LOG.debug("%s", value)
+            self.answers = digits(value)[:LIMIT]
+            self.reply(ticket)
+
+    def run():
+        global LIMIT
+        with q.Cluster(Right) as c:
+            answers.append(c.propose("a", node=1))
+            LIMIT += 1
+            assert c.check().ok
+
+    assert not warned(run) and history
+
+
+def test_a_grade_finds_a_mailbox_that_is_empty_at_the_end():
+    mail = []
+
+    class Posts(q.Node):
+        judged_by = ""
+        fault_model: ClassVar = {"crashes": "0"}
+
+        def on_propose(self, value, ticket):
+            mail.append(value)
+            self.send_all("look")
+            self.reply(ticket)
+
+        def on_message(self, sender, message):
+            while mail:
+                self.state = mail.pop()
+
+    before = dict(vars(Posts))
+    assert "the variable mail" in q.grade(Posts, seeds=1, events=300)["no-sharing"].text
+    assert vars(Posts) == before
