@@ -25,8 +25,9 @@ def form_of(node: Node) -> bytes:
         try:
             parts += [] if name in _LIBRARY else [name, form.of(value)]
         except NotStateError as error:
-            path = name + Form([node], node._scripts.shared).path_in(value)
-            raise TypeError(f"self.{path} of n{node.id} holds {error}; keep data there") from None
+            path = Form([node], node._scripts.shared).path_in(value)
+            where = path and f", at self.{name}{path}"
+            raise TypeError(f"self.{name} of n{node.id} holds {error}{where}; keep data there") from None
         except RecursionError:
             raise TypeError(f"self.{name} of n{node.id} is nested too deeply to be compared") from None
     return "\n".join(parts).encode("utf-8", "surrogatepass")

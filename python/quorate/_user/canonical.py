@@ -11,7 +11,6 @@ import io
 import pickle
 from collections import deque
 from collections.abc import Callable, Iterable, Mapping
-from contextlib import suppress
 from types import CodeType, FunctionType
 from typing import Any
 
@@ -19,6 +18,7 @@ from quorate._user.randomness import NodeRandom
 from quorate._user.state import SCALARS, NotStateError, Parts, Shared, attributes, blank
 
 NOTHING_SHARED = Shared([])
+_CODE = (type, enum.Enum)
 
 
 def _hashes_by_address(value: object) -> bool:
@@ -80,7 +80,7 @@ class Form:
     def _constant(self, value: Any, name: str) -> str:
         """Code that a handler makes may have the name of other code, so its contents count too."""
         if self._for_people:
-            return repr(value) if isinstance(value, type | enum.Enum) else name
+            return repr(value) if isinstance(value, _CODE) else name
         if self._shared.knows(value):
             return f"<{name}>"
         if isinstance(value, CodeType):
@@ -152,10 +152,15 @@ def copied(value: Any, describe: Callable[[Any], str | Parts | None], replaced: 
 class _Glance(pickle.Pickler):
     def reducer_override(self, one: Any) -> Any:
         """Nothing reads the bytes, so any class serves to write an object's parts."""
-        with suppress(NotStateError):
-            if isinstance(parts := NOTHING_SHARED.describe(one), Parts):
-                return slice, (), (parts.args, parts.state)
-        return NotImplemented if one is slice else (slice, (repr(one) if type(one) in SCALARS else id(one),))
+        if isinstance(one, _CODE):
+            return NotImplemented if one is slice else (slice, (id(one),))
+        try:
+            parts = NOTHING_SHARED.describe(one) or repr(one)
+        except NotStateError:
+            parts = ""
+        if isinstance(parts, str):
+            return slice, (parts,)
+        return slice, (id(type(one)),), (parts.args[parts.make is blank :], parts.state)
 
 
 def glance(value: Any) -> bytes:

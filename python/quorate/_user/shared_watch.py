@@ -2,11 +2,14 @@
 
 from __future__ import annotations
 
+import gc
 import linecache
 import operator
 import os
 import re
+from collections import namedtuple
 from collections.abc import Collection, Iterable, Iterator
+from itertools import chain
 from types import FunctionType, MemberDescriptorType
 from typing import Any
 
@@ -15,7 +18,8 @@ from quorate._user.lines import line_of_attribute
 from quorate._user.state import CACHE, HOLDERS, SCALARS, Key, Shared, contents, path_of, source_of
 
 JUDGES = ("invariants", "eventually", "sometimes", "model")  # attributes of a class that no node runs
-_FROZEN = (*HOLDERS, property, MemberDescriptorType)
+_FROZEN = (*HOLDERS, property, MemberDescriptorType, type(vars(namedtuple("Any", "field"))["field"]))
+_DEFAULTS = operator.attrgetter("__defaults__", "__kwdefaults__")
 
 
 def is_cache(value: Any) -> bool:
@@ -37,9 +41,12 @@ class SharedWatch(Shared):
     def __init__(self, roots: Iterable[Any], without: Collection[str] = ()) -> None:
         super().__init__(roots, without)
         self._data = {number: one for number, one in self.data.items() if not _is_frozen(one[1][0])}
-        self._holders = [
-            one for one in self.holders.values() if getattr(one[0], "__module__", "") != "builtins"
-        ]
+        holders = [one for one, _ in self.holders.values() if getattr(one, "__module__", "") != "builtins"]
+        self._functions = [one for one in holders if isinstance(one, FunctionType)]
+        self._cells = [cell for one in self._functions for cell in one.__closure__ or ()]
+        spaces = {id(one.__globals__): one.__globals__ for one in self._functions if id(one) in self._uses}
+        self._spaces = [space.values() for space in (*map(vars, holders), *spaces.values())]
+        self._same = self._values()
         marks = [mark for marks, _ in self._data.values() for mark in marks]
         self.size = sum(len(mark[0]) if type(mark) is tuple else 1 for mark in marks)
         self.warning, self.silent, self._looks = "", False, 0
@@ -47,17 +54,21 @@ class SharedWatch(Shared):
     def changes(self) -> Iterator[tuple[Any, Key]]:
         """The variables that have changed, each with its holder."""
         data = {number for number, (marks, met) in self._data.items() if contents(met[0])[0] != marks}
-        for holder, before in self._holders:
+        values = self._values()
+        if not data and len(values) == len(self._same) and all(map(operator.is_, values, self._same)):
+            return
+        for holder, before in self.holders.values():
             now = self.read(holder)
-            if (
-                data
-                or now.keys() != before.keys()
-                or not all(map(operator.is_, now.values(), before.values()))
-            ):
-                for key in {**before, **now}:
-                    old, new = before.get(key, ...), now.get(key, ...)
-                    if id(old) in data or (new is not old and contents(new)[0] != contents(old)[0]):
-                        yield holder, key
+            for key in {**before, **now}:
+                old, new = before.get(key, ...), now.get(key, ...)
+                if id(old) in data or (new is not old and contents(new)[0] != contents(old)[0]):
+                    values = self._same
+                    yield holder, key
+        self._same = values
+
+    def _values(self) -> list[Any]:
+        """The values of all variables, and more. That is quick, and shows that none has been assigned to."""
+        return [*chain(*self._spaces, *map(_DEFAULTS, self._functions)), *gc.get_referents(*self._cells)]
 
     def changed(self) -> str:
         """The name of a variable that has changed, or ""."""
@@ -65,8 +76,7 @@ class SharedWatch(Shared):
 
     def source(self) -> str:
         """The source of the user's functions. One whose source is not known may assign to anything."""
-        functions = [one for one, _ in self.holders.values() if isinstance(one, FunctionType)]
-        own = [one.__code__ for one in functions if self.is_own(one.__globals__.get("__name__"))]
+        own = [one.__code__ for one in self._functions if id(one) in self._uses]
         return "".join(line for code in own for line in source_of(code) or ["setattr\n"])
 
     def look(self, may_skip: bool = False) -> None:

@@ -49,15 +49,14 @@ SCALARS = {type(None), bool, int, float, complex, str, bytes, range}
 CONTAINERS = {tuple, frozenset, list, set, dict}
 HOLDERS = (type, ModuleType, FunctionType)  # they have variables
 CACHE: Any = type(functools.cache(len))
+_NAMED = (*HOLDERS, CACHE, CodeType, enum.Enum, logging.Logger, Callbacks)
 _FIXED = (int, float, complex, str, bytes, tuple, frozenset)
 _NATIVE = (object, *_FIXED, list, set, dict, deque, defaultdict, OrderedDict)
 _HOOKS = {"__reduce__", "__reduce_ex__", "__getstate__", "__setstate__"}
 
 
 class NotStateError(TypeError):
-    """A value hides its state. Whoever takes an object apart adds to `path` where it is: ``["a"].lock``."""
-
-    path = ""
+    """A value hides its state."""
 
 
 class Parts(NamedTuple):
@@ -138,6 +137,8 @@ def parts_of(value: Any) -> Parts | str:
     """Takes apart what is no scalar and no container. A text is the name by which pickle knows a constant."""
     kind: Any = type(value)
     native = None if kind in copyreg.dispatch_table else _layout(kind)[0]
+    if native is object:
+        return Parts(blank, (kind,), (attributes(value),), fill_object)
     if native:
         args, rest = [kind], list[Any]()
         if native in _FIXED:
@@ -146,7 +147,7 @@ def parts_of(value: Any) -> Parts | str:
             rest = [list(native.items(value))]
         elif native in (dict, defaultdict):
             rest = [*([value.default_factory] if native is defaultdict else ()), dict(dict.items(value))]
-        elif native is not object:
+        else:
             rest = [(set if native is set else list)(native.__iter__(value))]
             rest += [value.maxlen] if native is deque else []
         return Parts(blank, tuple(args), (attributes(value), *rest), fill_object)
@@ -182,7 +183,9 @@ def _public_name(value: Any) -> str | None:
     kind = type(value)
     if kind in CONTAINERS:
         return f"vars({value['__name__']})" if kind is dict and "__loader__" in value else None
-    if issubclass(kind, type | FunctionType | CACHE):
+    if not issubclass(kind, _NAMED):
+        return None
+    if issubclass(kind, (type, FunctionType, CACHE)):
         found = sys.modules.get(value.__module__)
         for name in getattr(value, "__qualname__", "?").split("."):
             found = getattr(found, name, None)
@@ -194,7 +197,7 @@ def _public_name(value: Any) -> str | None:
         return f"{kind.__qualname__}({value.name or value.value!r})"
     if issubclass(kind, logging.Logger):
         return f"getLogger({value.name!r})"
-    return value.__name__ if issubclass(kind, ModuleType) else "" if issubclass(kind, Callbacks) else None
+    return value.__name__ if issubclass(kind, ModuleType) else "a cluster"
 
 
 def _is_bookkeeping(name: str) -> bool:
@@ -275,6 +278,18 @@ def source_of(code: CodeType) -> list[str]:
     """The lines of a function, from `co_firstlineno` on. Empty if they are not known."""
     last = max(line or 0 for one in codes(code) for *_, line in one.co_lines())
     return linecache.getlines(code.co_filename)[code.co_firstlineno - 1 : last]
+
+
+@functools.lru_cache(maxsize=4096)
+def _words_in(code: CodeType) -> tuple[list[str], list[str], list[str]]:
+    """A function's names and texts; the names that may be globals; the modules that it imports."""
+    source = "".join(source_of(code))
+    names = [name for one in codes(code) for name in one.co_names]
+    texts = [text for one in codes(code) for text in one.co_consts if isinstance(text, str)]
+    only_attributes = {*re.findall(r"\.(\w+)", source)} - {*re.findall(r"(?<![.\w])\w+", source)}
+    statements = re.findall(r"^\s*(?:from|import) ([\w.]+(?:, [\w.]+)*)", source, re.M)
+    imports = [name for statement in statements for name in statement.split(", ")]
+    return names + texts, [name for name in names if name not in only_attributes], imports
 
 
 @functools.cache
@@ -369,29 +384,24 @@ class Shared:
         self._name(holder, holder.__name__)
         if not isinstance(holder, FunctionType) or not self.is_own(holder.__globals__.get("__name__")):
             return
-        variables, source = holder.__globals__, "".join(source_of(holder.__code__))
+        variables = holder.__globals__
         self._name(variables, "globals()")
-        words: list[str] = []
         for number, code in enumerate(codes(holder.__code__)):
             self._name(code, f"{self._names[id(holder)]}:{number}")
-            words += [*code.co_names, *(text for text in code.co_consts if isinstance(text, str))]
+        words, names, imports = _words_in(holder.__code__)
         self._words.update(words)
-        # A name that the source has only after a dot is an attribute.
-        dotted = {*re.findall(r"\.(\w+)", source)} - {*re.findall(r"(?<![.\w])\w+", source)}
-        names = [name for code in codes(holder.__code__) for name in code.co_names if name not in dotted]
-        for name in names if "import " in source else ():  # a handler may be the first to import a module
-            if found := re.search(rf"^\s*(?:from (\.*)|import (?:.*, )?){re.escape(name)}\s", source, re.M):
-                with suppress(Exception):  # the handler will raise it
-                    words.append(
-                        importlib.util.resolve_name((found[1] or "") + name, variables["__package__"])
-                    )
-                    top = importlib.util.find_spec(words[-1].partition(".")[0])
-                    if top and self.is_own(top.name) and not _is_installed(top.origin or "."):
-                        importlib.import_module(words[-1])
-        words += [variables.get("__name__", "")] if "modules" in words else []  # sys.modules[__name__]
-        modules = [name for name in words if name in sys.modules and name not in dotted]
-        modules = [name for name in modules if self.is_own(name) or f"import {name}" in source]
-        self._uses[id(holder)] = names, {("import", name): sys.modules[name] for name in modules}
+        modules = [name for name in words if name in sys.modules and self.is_own(name)]
+        modules += [variables.get("__name__", "")] if "modules" in words else []  # sys.modules[__name__]
+        for name in imports:  # a handler may be the first to import a module
+            with suppress(Exception):  # the handler will raise it
+                modules.append(importlib.util.resolve_name(name, variables.get("__package__")))
+                top = importlib.util.find_spec(modules[-1].partition(".")[0])
+                if top and self.is_own(top.name) and not _is_installed(top.origin or "."):
+                    importlib.import_module(modules[-1])
+        self._uses[id(holder)] = (
+            names,
+            {("import", one): sys.modules[one] for one in modules if one in sys.modules},
+        )
 
     def read(self, holder: Any) -> dict[Key, Any]:
         """The variables of a class, module or function."""

@@ -94,7 +94,8 @@ def last(held, new):
 
 def array(held, value):
     held *= 3
-    held[0, ord(value[0]) % 2] += 1
+    held %= 1009
+    held += [[1, 0], [0, 1]][ord(value[0]) % 2]
     return held.tolist(), str(held.dtype)
 
 
@@ -103,8 +104,8 @@ IDIOMS = {
     "frozen": (lambda: {Frozen("")}, lambda held, v: held.add(Frozen(v)) or sorted(one.text for one in held)),
     "slots": (lambda: [Slotted("")], lambda held, v: last(held, Slotted(v)) == Slotted("a")),
     "enum": (lambda: [None], lambda held, v: last(held, Role(v if v == "a" else "b")) is Role.LEADER),
-    "named_tuple": (lambda: [Ballot(0, "")], lambda held, v: last(held, Ballot(held[0].number + 1, v))._asdict()),
-    "defaultdict": (lambda: defaultdict(lambda: [0]), lambda held, v: held[v].append(1) or sorted(held.items())),
+    "named_tuple": (lambda: [Ballot(0, "")], lambda held, v: last(held, Ballot(held[0].number + 1, v)).value),
+    "defaultdict": (lambda: defaultdict(lambda: [0]), lambda held, v: held[v].append(1) or dict(held)),
     "deque": (lambda: deque(maxlen=2), lambda held, v: held.append(v) or list(held)),
     "counter": (Counter, lambda held, v: held.update(v) or held.most_common()),
     "heapq": (list, lambda held, v: heapq.heappush(held, (v, len(held))) or held[0]),
@@ -116,10 +117,10 @@ IDIOMS = {
     "marker": (lambda: [NO], lambda held, v: [YES, NO].index(last(held, YES if v == "a" else NO))),
     "held_twice": (two_names, lambda held, v: held[0].append(v) or held[1]),
     "count": (lambda: (itertools.count(), {}), lambda held, v: held[1].setdefault(v, next(held[0]))),
-    "logger": (lambda: [LOG, ""], lambda held, v: held[0].debug(v) or [held[0] is LOG, held.pop(), held.append(v)]),
+    "logger": (lambda: (LOG, [""]), lambda held, v: [held[0].debug(v), held[0] is LOG, last(held[1], v)]),
     "cache": (lambda: [doubled, ""], lambda held, v: [held.pop(), held.append(held[0](v))]),
     "generator": (lambda: started(echo()), lambda held, v: held.send(v)),
-    **({"numpy": (lambda: np.zeros((1, 2), "uint8"), array)} if np else {}),
+    **({"numpy": (lambda: np.zeros((1, 2), "int64"), array)} if np else {}),
 }  # fmt: skip
 
 
@@ -133,7 +134,9 @@ class Holder:
             setattr(self, f"my_{name}", IDIOMS[name][0]())
 
     def execute(self, command):
-        return json.dumps({name: IDIOMS[name][1](getattr(self, f"my_{name}"), command) for name in self.names})
+        return json.dumps(
+            {name: IDIOMS[name][1](getattr(self, f"my_{name}"), command) for name in self.names}
+        )
 
 
 def plain_run(names, commands):

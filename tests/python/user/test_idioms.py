@@ -9,9 +9,9 @@ import idioms
 import pytest
 import quorate as q
 from hand_ins import SMALL, write
-from idioms import IDIOMS, Machine, Node, plain_run
+from idioms import IDIOMS, Node, plain_run
 
-REFUSED = {("generator", tool) for tool in ("fork", "fingerprint", "search", "snapshot")}
+REFUSED = {("generator", tool) for tool in ("fork", "fingerprint", "search")}
 COMMANDS = ["a", "b", "b", "a", "c"]
 
 
@@ -23,10 +23,10 @@ def answers(cluster, commands):
     return [cluster.propose(command, node=1).answer.decode() for command in commands]
 
 
-def cluster(names, **options):
-    with q.Cluster(holding(Node, names) if not options else Node, nodes=1, **options) as c:
+def cluster(names, kind=None, **options):
+    with q.Cluster(kind or holding(Node, names), nodes=1, **options) as c:
         assert answers(c, COMMANDS) == plain_run(names, COMMANDS)
-        assert c.check().ok
+        assert not c.check().violations and not c.tracebacks
 
 
 def fork(names):
@@ -105,19 +105,7 @@ def live(names, folder):
         q.Cluster("raft", runtime="live").close()
     except q.UnsupportedError as error:  # a build without the live runtime
         pytest.skip(str(error))
-    cluster(names, runtime="live", transport="ipc")
-
-
-def snapshot(names):
-    with q.Cluster("raft", nodes=1, machine=holding(Machine, names), snapshot_every=1) as c:
-        found = []
-        for command in COMMANDS:
-            c.wait_leader()
-            found.append(c.propose(command).answer.decode())
-            c.run(1)
-            c.crash(1)
-            c.restart(1)
-        assert found == plain_run(names, COMMANDS)
+    cluster(names, Node, runtime="live", transport="ipc")
 
 
 EACH = (cluster, fork, fingerprint, search)

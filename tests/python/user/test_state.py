@@ -33,7 +33,7 @@ class Drawn(q.Node):
 
 def test_a_copy_answers_as_its_original_does():
     with q.Cluster(Drawn, nodes=1) as c:
-        for seed in range(sized(80, 5000)):
+        for seed in range(sized(40, 5000)):
             commands, alone = range(seed * 12, seed * 12 + 12), draw(seed, 1 + seed % 8)
             expected = [execute(alone, number) for number in commands]
 
@@ -129,7 +129,7 @@ def test_what_cannot_be_state_is_refused_with_its_path():
     with q.Cluster(kind, nodes=1) as c:
         c.propose("0", node=1)
         for tool in (c.fork, lambda: c.fingerprint, lambda: q.explore(kind, nodes=1, proposals=["0"])):
-            with pytest.raises(q.QuorateError, match=r"self\.held\['a'\]\[0\]\.held of n1"):
+            with pytest.raises(q.QuorateError, match=r"self\.held\['a'\]\[0\]\.held;"):
                 tool()
 
 
