@@ -137,7 +137,7 @@ static void test_what_is_misspelt_is_said(void **state) {
     } cases[] = {
         {"{\"points\": {\"agreemnt\": 1}}", "did you mean 'agreement'?; judged are agreement, "},
         {"{\"points\": {\"progress\": -1}}", "'progress'"},
-        {"{\"points\": [1]}", "by the names of properties"},
+        {"{\"points\": [1]}", "'points'"},
         {"{\"properties\": [\"validity\"]}", "judged already"},
     };
     for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {

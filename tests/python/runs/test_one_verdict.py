@@ -7,7 +7,7 @@ import quorate as q
 from lua_support import run_lua
 from quorate._bridge.ffi import ffi, lib
 from quorate.cli import main
-from sizes import LONG_FORM
+from sizes import LONG_FORM, sized
 
 PROTOCOLS = [p["name"] for p in q.protocols()]
 # Seeds beyond the fault model at which only a property of the run's end is violated.
@@ -257,10 +257,10 @@ def test_a_shrunk_run_makes_no_other_invariant_raise():
     assert [p.name for p in shrunk_violations(invariants=claims)] == ["never"]
 
 
-@pytest.mark.parametrize(
-    "claim",
-    [{"invariants": [tail_is_idle]}, {"eventually": [tail_is_idle]}, {"properties": [tail_ends_idle]}],
-)
+CLAIMS = [{"invariants": [tail_is_idle]}, {"eventually": [tail_is_idle]}, {"properties": [tail_ends_idle]}]
+
+
+@pytest.mark.parametrize("claim", CLAIMS[: sized(1, 3)])
 def test_a_shrunk_run_keeps_the_node_that_a_function_reads(claim):
     [violation] = shrunk_violations(**claim)
     assert "the tail is busy" in violation.text
