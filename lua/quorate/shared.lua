@@ -414,10 +414,30 @@ local function reaching(graph, given)
    return found
 end
 
+--- The graph of a protocol and of the globals. It ends at the modules that only the globals lead to.
+local function with_globals(class)
+   local ends, loaded = borders(), {}
+   for _, module in next, package.loaded do
+      loaded[module] = type(module) == "table" and "" or nil
+   end
+   loaded[_G], loaded[class] = nil, nil
+   local how = { name_of = function(value) return loaded[value] or ends(value) end, most = 0 }
+   local graph = state.walk(_G, "_G", how)
+   local globals, root = graph.root, state.walk(class, "the protocol", { name_of = ends }, graph).root
+   how.most = nil
+   for _, held in next, globals.held do
+      if type(held) == "table" then
+         state.walk(held.value, "_G", how, graph)
+      end
+   end
+   graph.root = root
+   return graph
+end
+
 --- Returns two functions. `copy()` makes a protocol as the given one is now, with its own globals. `look()` notes
 --- which variables of the given protocol have changed. After a look, `copy` shares all that leads to none of them.
 function shared.copier(class)
-   local graph = state.walk(class, "the protocol", { name_of = borders() })
+   local graph = with_globals(class)
    local changed, private
    graph.object = setmetatable({}, { __index = function(_, entry) return type(entry) == "table" and entry.value end })
    local function copy()

@@ -1,5 +1,6 @@
 -- Lua's idioms in every tool: each behaves as in a plain run, or is refused with the field's name. And the warning
 -- about variables that nodes share.
+-- Not in `make quick`: it takes some seconds.
 local core = require "quorate.core"
 local lu = require "luaunit"
 local machine = require "quorate.machine"
@@ -177,12 +178,15 @@ function TOOLS.fingerprint(idiom)
    d:close()
 end
 
+local plain -- what a search finds without an idiom
+
 function TOOLS.search(idiom)
    local function search(of)
       local found = assert(q.explore { protocol = protocol(of), nodes = 1, proposals = { "a", "b", "c" } })
       return { found.verdict, found.complete, found.distinct }
    end
-   lu.assertEquals(search(idiom), search { make = function() end, next = function(self) return self.state end })
+   plain = plain or search { make = function() end, next = function(self) return self.state end }
+   lu.assertEquals(search(idiom), plain)
 end
 
 function TOOLS.campaign(idiom)
