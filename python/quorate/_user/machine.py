@@ -38,6 +38,7 @@ from quorate._user.callbacks import Callbacks, explain
 from quorate._user.exact import MARK, Fields, pickled
 from quorate._user.graph import Code
 from quorate._user.live_node import Launch
+from quorate._user.shared_watch import SharedWatch
 from quorate.errors import WrongTypeError
 
 MachineFactory = Callable[[], Any]
@@ -150,7 +151,7 @@ class Machines(Callbacks):
             raise WrongTypeError(
                 f"{name} is not a state machine: it has no {', '.join(missing)}; derive it from StateMachine"
             )
-        self._factory = factory
+        self._factory, self.watch = factory, SharedWatch([factory, type(first)])
         self.time_limit = float(getattr(first, "time_limit", 10.0))
         self._machines: dict[int, Any] = {}
         self._made = 0

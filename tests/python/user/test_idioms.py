@@ -9,9 +9,10 @@ import idioms
 import pytest
 import quorate as q
 from hand_ins import SMALL, write
-from idioms import IDIOMS, Node, plain_run
+from idioms import IDIOMS, Machine, Node, plain_run
 
-REFUSED = {("generator", tool) for tool in ("fork", "fingerprint", "search")}
+REFUSED = {("generator", tool) for tool in ("fork", "fingerprint", "search", "snapshot")}
+REFUSED |= {("built_in_method", "snapshot")}
 COMMANDS = ["a", "b", "b", "a", "c"]
 
 
@@ -108,7 +109,21 @@ def live(names, folder):
     cluster(names, Node, runtime="live", transport="ipc")
 
 
-EACH = (cluster, fork, fingerprint, search)
+def snapshot(names):
+    """A restarted node goes on from a snapshot, with a shortened log."""
+    with q.Cluster("raft", nodes=1, machine=holding(Machine, names), snapshot_threshold=1) as c:
+        found = []
+        for command in COMMANDS:
+            c.wait_leader()
+            found.append(c.propose(command).answer.decode())
+            c.run(1)
+            c.crash(1)
+            c.restart(1)
+        assert found == plain_run(names, COMMANDS)
+        assert c.inspect(1)["snapshot"] == c.inspect(1)["last"]
+
+
+EACH = (cluster, fork, fingerprint, search, snapshot)
 TOGETHER = (campaign, marking, live)  # they start processes, so one run holds all idioms
 pytestmark = pytest.mark.filterwarnings("error:.*nodes share")
 

@@ -201,6 +201,21 @@ def test_a_replay_warns_too():
     assert "Shares.items" in warning
 
 
+def test_machines_that_share_a_list_warn():
+    class Stack(q.StateMachine):
+        state: ClassVar = []
+
+        def apply(self, index, command):
+            self.state.append(command.decode())
+
+    def run():
+        with q.Cluster("raft", machine=Stack) as c:
+            c.client().call("a")
+
+    (warning,) = warned(run)
+    assert f"Stack.state ({line_with('state: ClassVar')})" in warning
+
+
 COUNT = 0
 LIMIT = 1
 LOG = logging.getLogger("test_state")
