@@ -11,10 +11,11 @@ import pickle
 from collections import Counter
 from collections.abc import Set
 from contextlib import suppress
+from types import GeneratorType
 from typing import Any, NamedTuple
 
 from quorate._user.graph import Code
-from quorate._user.state import SCALARS, NotStateError, attributes, fill_object
+from quorate._user.state import SCALARS, NotStateError, attributes, contents, fill_object
 
 MARK = b"#Quorate snapshot, format 2\n"
 
@@ -62,7 +63,8 @@ class Fields:
         try:
             data, ids = self._code.write(value, self._machine)
         except (NotStateError, RecursionError):
-            return Form(None, pickled(value)), set()
+            runs = isinstance(value, GeneratorType)  # it is refused as soon as it has advanced
+            return Form(None, repr(contents(value)[0]).encode() if runs else pickled(value)), set()
         return Form(data, None), ids
 
     def _unchanged(self, fields: dict[str, Any]) -> dict[str, Set[int]]:
