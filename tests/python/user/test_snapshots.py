@@ -158,6 +158,7 @@ def same_state(machine):
     return q.campaign("raft", 3, machine=machine, workload=load, events=1000, plan=q.Plan())
 
 
+@pytest.mark.filterwarnings("ignore:turns")  # the nodes share it on purpose, to differ
 def test_same_state_sees_the_order_of_a_dict_but_not_of_a_set():
     def machine(kind):
         turns = itertools.cycle([(0, 8), (8, 0)])
