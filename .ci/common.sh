@@ -66,3 +66,14 @@ browser_tools() {
     need chromium
     make python play browser-tools
 }
+
+# other_python VERSION ARGUMENT...: runs pytest on that Python of conda-forge, with the package of the checkout.
+other_python() {
+    local version=$1 prefix=$PWD/build/python-$1
+    shift
+    # One call of micromamba at a time: they share a cache.
+    [[ -x $prefix/bin/python ]] || flock build micromamba create -y -q -p "$prefix" -c conda-forge "python=$version" pip ||
+        skip "conda-forge has no Python $version here"
+    "$prefix/bin/python" -m pip install -q --no-compile --root-user-action ignore cffi shtab cloudpickle numpy pytest || return
+    PYTHONPATH=$PWD/python "$prefix/bin/python" -m pytest -q -p no:cacheprovider --basetemp "$prefix/tmp" "$@"
+}

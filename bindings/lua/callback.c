@@ -184,7 +184,9 @@ static int call_driver(lua_State *L) {
         qrt_ctx_reject(now);
         return 0;
     }
-    lua_call(L, method + count, 1);
+    int judges = !strcmp(call->name, "judge"); /* it gives a qrt_returned before its text */
+    lua_call(L, method + count, 1 + judges);
+    if (judges) qrt_reply_returned(call->reply, (qrt_returned)lua_tointeger(L, -2));
     call->answer = (uint64_t)lua_tointeger(L, -1);
     if (!call->reply || lua_isnil(L, -1) || !strcmp(call->name, "restore")) return 0;
     if (lua_type(L, -1) != LUA_TSTRING) {

@@ -1,6 +1,6 @@
 /* Lua values as bytes, and back.
  *
- * Plain data has one encoding for each value: deterministic CBOR (RFC 8949, section 4.2), as the Python package writes
+ * Plain data has one encoding for each value: CBOR (RFC 8949) with sorted keys, as the Python package writes
  * it. Plain data is nil, booleans, finite numbers, strings (text if they are UTF-8, else bytes), and tables of these:
  * lists, or tables whose keys are strings and integers. Floats have 64 bits.
  *

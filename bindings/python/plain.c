@@ -1,4 +1,4 @@
-/* Python values as deterministic CBOR (RFC 8949, section 4.2), and back: the work of quorate.plain, which describes the
+/* Python values as CBOR (RFC 8949) with one form for each, and back: the work of quorate.plain, which describes the
  * format and words the errors of encoding. tests/python/support/plain_oracle.py does the same in Python.
  *
  * Only exact types are plain data, so no code of the user runs while a value is walked, and borrowed references stay
@@ -204,7 +204,7 @@ static uint64_t take_number(struct reader *r, size_t size) {
 }
 
 static PyObject *take_simple(struct reader *r, unsigned first) {
-    if (first == BYTE_NULL) Py_RETURN_NONE;
+    if (first == BYTE_NULL) return Py_NewRef(Py_None);
     if (first == BYTE_FALSE || first == BYTE_TRUE) return PyBool_FromLong(first == BYTE_TRUE);
     if (first != BYTE_DOUBLE || r->size - r->at < sizeof(double)) return malformed();
     uint64_t bits = take_number(r, sizeof bits);

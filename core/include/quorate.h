@@ -846,10 +846,36 @@ typedef struct qrt_script {
     size_t cargo_size;
 } qrt_script;
 
+/* For bindings: what a user's function has returned. One rule gives it its meaning (docs/reference/answers.md). Each
+ * comes with a text, which is named here. */
+typedef enum qrt_returned {
+    QRT_RETURNED_TRUE,
+    QRT_RETURNED_FALSE,     /* the reason, if it gave one */
+    QRT_RETURNED_TRUTHY,    /* a number, a container or another object, as text */
+    QRT_RETURNED_FALSY,     /* the same, if the language takes it for false */
+    QRT_RETURNED_TEXT,      /* that text */
+    QRT_RETURNED_ASSERTION, /* one has failed: its message */
+    QRT_RETURNED_ERROR,     /* "NAME() raised TYPE: ..." */
+    QRT_RETURNED_MISUSE,    /* it did what it must not, such as change a node: the whole message */
+    QRT_RETURNED_GENERATOR, /* the function's file and line */
+    QRT_RETURNED_PAIR,      /* that begins with false; likewise */
+    QRT_RETURNED_NOTHING,   /* and there is no source to read. In the cases below, the source says why: */
+    QRT_RETURNED_NONE_HOLDS,    /* the function says only what is wrong */
+    QRT_RETURNED_NONE_GUARDED,  /* it returns a value in some branches, and nothing in the others */
+    QRT_RETURNED_NONE_VALUE,    /* it is a result like any other, such as that of `a and b` */
+    QRT_RETURNED_NONE_PASSED,   /* a result too, but it may be that of a function which only asserts */
+    QRT_RETURNED_NONE_FORGOTTEN /* the function returns nothing else, and asserts nothing */
+} qrt_returned;
+/* Within a callback `judge`: the text in the reply belongs to this answer. */
+QRT_API void qrt_reply_returned(qrt_reply *r, qrt_returned what);
+/* What violates a campaign's property that gave this answer; "": it holds. Thread-local. May set qrt_last_warning. */
+QRT_API const char *qrt_returned_violation(const char *property, qrt_returned what, const char *text);
+
 /* What a protocol may have besides. Its callbacks get the script's context, and each may be NULL. */
 typedef struct qrt_extension {
     /* What must hold (docs/guides/specification.md), or NULL: {"invariants": [names], "eventually": [names],
-     * "sometimes": [names], "settle": "5s", "deadlock": false}. */
+     * "sometimes": [names], "settle": "5s", "deadlock": false}. For qrt_reply_returned also "places": {name: file and
+     * line}, "lenient": [invariants for which nothing is always true], "affirms": [those known to return true]. */
     const char *specification;
     /* Judges one of these names; they are numbered from 0, in that order. nodes: by id - 1, 0 if down or Byzantine.
      * Any text in reply says why it is false. qrt_reply_raise: the function itself is wrong, which violates it. */
@@ -1081,6 +1107,8 @@ QRT_API const char *qrt_cluster_seed_report(qrt_cluster *c);
 /* After such a run: adds a property of your own, or judges it again. text: what violates it; NULL: it holds. From
  * then on reports, pages and shrinking have it like any other. */
 QRT_API qrt_status qrt_cluster_judge(qrt_cluster *c, const char *property, const char *text);
+QRT_API qrt_status qrt_cluster_judge_returned(qrt_cluster *c, const char *property, qrt_returned what,
+                                              const char *text); /* the same, by what its function has returned */
 
 /* Looks for a smaller run that violates the same property: with fewer, shorter and simpler faults (delta debugging;
  * Zeller and Hildebrandt 2002), then with fewer clients, keys, operations, nodes and options, less time, and other
@@ -1202,6 +1230,7 @@ QRT_API const char *qrt_compare_machine(const qrt_machine *machine, const char *
  *   ok, complete, states, distinct, depth (no shorter run violates a property), collision, memory, kept, seconds,
  *     properties: {name: verdict}
  *   evidence: {name: text}, judged: {name: count}: what each property has judged; bug: its name, or null
+ *   wavering, if there are any: functions for which nothing has counted as true, but which return true too
  *   cut: the bounds that have cut runs off ("depth", "capacity", "constraint"), in words; then `complete` is false
  *   never: texts that say what never happened in a complete search, and which bound would allow it
  *   repeats_after: with "eventually": "decided" (docs/guides/progress.md), the number of steps after which the

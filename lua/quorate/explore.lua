@@ -1,5 +1,5 @@
 --- The search through every order of events. Of a protocol of your own, C rebuilds nodes and tests that they are
---- deterministic; what needs Lua is here: the variables that nodes share, and invariants that return nil.
+--- deterministic; what needs Lua is here: the variables that nodes share.
 local arguments = require "quorate.arguments"
 local core = require "quorate.core"
 local fields = require "quorate.fields"
@@ -7,6 +7,7 @@ local node = require "quorate.node"
 local owncode = require "quorate.owncode"
 local results = require "quorate.results"
 local shared = require "quorate.shared"
+local specification = require "quorate.specification"
 
 local LARGE <const> = 5000 -- more shared variables than this are not compared after every step,
 local LOOKS <const> = 100 -- but after each of the first steps, and then after every such step
@@ -75,8 +76,8 @@ local function lines_of(class, claims, constraint)
    return lines
 end
 
---- Whether the nodes meet the constraint. An error in it must not pass for "false", which would hide states.
-local function admits(constraint, driver, numbers, nodes)
+--- What the constraint returns for these nodes.
+local function answer_of(constraint, driver, numbers, nodes)
    local function described()
       local texts = {}
       for _, number in ipairs(numbers) do
@@ -85,16 +86,14 @@ local function admits(constraint, driver, numbers, nodes)
       return table.concat(texts, "\n")
    end
    local before = described()
-   local done, answer = pcall(constraint, nodes)
-   if not done then
-      error(string.format("the constraint (%s) failed: %s", line_of(constraint), tostring(answer)), 0)
-   elseif before ~= described() then
+   local what, text = specification.answer("constraint", constraint, nodes)
+   if before ~= described() then
       error(string.format("the constraint (%s) changes a node; it may only read the nodes", line_of(constraint)), 0)
    end
-   return answer
+   return what, text
 end
 
---- One search. affirms: the invariants that are known to return true, so that their nil is a violation. spent: the
+--- One search. affirms: the functions that are known to return true, so that their nil is false. spent: the
 --- seconds of earlier searches of the same call.
 local function search(given, progress, affirms, spent)
    local spec, watcher, told, answer, driver = arguments.copy(given), {}, true, nil, nil
@@ -125,11 +124,11 @@ local function search(given, progress, affirms, spent)
       for id, number in ipairs(numbers) do
          nodes[id] = driver[number]
       end
-      local done, admitted = pcall(admits, given.constraint, driver, numbers, nodes)
+      local done, what, text = pcall(answer_of, given.constraint, driver, numbers, nodes)
       if told and not done then
-         told, answer = false, admitted
+         told, answer = false, what
       end
-      return not (done and admitted) and "no" or nil
+      return done and what or core.returned["false"], text
    end
    local kept = driver and not progress
       and watch { { "specification", { given.invariants, given.eventually, given.sometimes } } }
@@ -151,9 +150,12 @@ local function search(given, progress, affirms, spent)
          end
       end
    end
-   local wavering = report and driver and driver.claims:wavering()
-   if wavering then -- an earlier nil may have passed
-      return search(given, progress, wavering, spent + report.seconds)
+   if report and report.wavering then -- an earlier nil has passed
+      local known = arguments.copy(affirms)
+      for _, one in ipairs(report.wavering) do
+         known[one] = true
+      end
+      return search(given, progress, known, spent + report.seconds)
    end
    return results.as("text", report, message, name)
 end

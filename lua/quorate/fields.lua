@@ -4,7 +4,7 @@ local state = require "quorate.state"
 
 local fields = {}
 
-local LIBRARY <const> = { id = true, peers = true, how = true, stored = true }
+local LIBRARY <const> = { id = true, peers = true }
 
 --- The fields that the user's code has made, with `state`.
 function fields.own(node)

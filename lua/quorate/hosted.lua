@@ -175,7 +175,9 @@ local function answer(request)
          given[i] = request.given[tostring(i)]
       end
       given[1] = request.json and core.json_decode(request.json) or given[1]
-      own.how, own.stored = request.how, request.stored
+      if request.handler == "on_start" then
+         return node.start(own, request.how, request.stored)
+      end
       own[request.handler](own, table.unpack(given, 1, request.given.n))
    end
 end

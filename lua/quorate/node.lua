@@ -75,15 +75,15 @@ function Base:send_all(message, named)
 end
 
 function Base:set_timer(name, seconds)
-   self:_timer(name, core.to_ns(seconds, "a timer's seconds"))
+   Base._timer(self, name, core.to_ns(seconds, "a timer's seconds"))
 end
 
 function Base:clear_timer(name)
-   self:_timer(name, math.maxinteger)
+   Base._timer(self, name, math.maxinteger)
 end
 
 function Base:persist(value)
-   self:_persist(encode(value, "the persisted value"))
+   Base._persist(self, encode(value, "the persisted value"))
 end
 
 local PARAMETERS <const> = { on_read = 2, on_write = 3, on_cas = 4 } -- with self
@@ -105,7 +105,7 @@ end
 
 function Base:reply(ticket, text, named)
    if type(ticket) == "table" then
-      return self:_reply(requests.address(ticket, core.json_encode(text)))
+      return Base._reply(self, requests.address(ticket, core.json_encode(text)))
    end
    local status = OK
    if (text == nil or type(text) == "boolean") and is_register(self) then -- the answer to an operation
@@ -118,26 +118,26 @@ end
 function Base:fail(ticket, text)
    if type(ticket) == "table" then
       text = tostring(text or "abort")
-      return self:_error(requests.address(ticket, text, text, nil))
+      return Base._error(self, requests.address(ticket, text, text, nil))
    end
    answer(self, ticket, FAILED, nil, 0, 0, text or "")
 end
 
 function Base:refuse(ticket, leader)
    if type(ticket) == "table" then
-      return self:_error(requests.address(ticket, "temporarily-unavailable", "not the leader", leader))
+      return Base._error(self, requests.address(ticket, "temporarily-unavailable", "not the leader", leader))
    end
    answer(self, ticket, core.status.enotleader, leader, 0, 0, "")
 end
 
 function Base:call(service, request, context)
-   self:_call(service, core.json_encode(request, true), encode(context, "the context"))
+   Base._call(self, service, core.json_encode(request, true), encode(context, "the context"))
 end
 
 function Base:neighbors()
    local found = {}
    for _, peer in ipairs(self.peers) do
-      found[#found + 1] = self:_is_neighbor(peer) and peer or nil
+      found[#found + 1] = Base._is_neighbor(self, peer) and peer or nil
    end
    return found
 end
@@ -162,11 +162,11 @@ end
 function Base:decide(instance, value, named)
    named = named_for("decide", named)
    local outcome = type(named.outcome) == "string" and select(2, numbers("decide", named.outcome)) or named.outcome
-   self:_decide(instance, named.ballot or 0, outcome or 0, named_bytes(value))
+   Base._decide(self, instance, named.ballot or 0, outcome or 0, named_bytes(value))
 end
 
 function Base:sign(value)
-   return self:_sign(encode(value, "the signed value"))
+   return Base._sign(self, encode(value, "the signed value"))
 end
 
 function Base.verify(_, signer, value, signature)
@@ -222,11 +222,11 @@ end
 Base.session, Base.sequence = Base._session, Base._sequence
 
 function Base:now()
-   return self:_mono() / 1e9
+   return Base._mono(self) / 1e9
 end
 
 function Base:wall()
-   return self:_wall() / 1e9
+   return Base._wall(self) / 1e9
 end
 
 local bare_send = Base.send -- most steps call it, so it looks for a surplus argument itself
@@ -278,6 +278,19 @@ node.HANDLERS = {
    on_read = true, on_write = true, on_cas = true, on_request = true, on_answer = true,
 }
 
+--- Calls on_start. The node inherits `how` and `stored` meanwhile, so what it assigns to them stays its own.
+function node.start(own, how, stored)
+   if stored ~= nil and own.stored then
+      error("the protocol has its own field `stored`, which hides what the node has persisted; rename it", 0)
+   end
+   local meta = getmetatable(own)
+   local starting = { __index = setmetatable({ how = own.how or how, stored = stored }, meta) }
+   setmetatable(own, starting):on_start()
+   if getmetatable(own) == starting then
+      setmetatable(own, meta)
+   end
+end
+
 --- Calls the user's code, and drops what it prints.
 function node.quietly(call, ...)
    local heard = print
@@ -299,6 +312,10 @@ local function validate(class)
    end
    arguments.need(any or requests.are_served(class),
       "a protocol has at least one of on_start, on_message, on_timer, on_propose")
+   for name, empty in pairs { id = 0, peers = "{}" } do -- an empty one only announces ours
+      local own = type(class[name]) == "table" and next(class[name]) == nil and "{}" or class[name]
+      arguments.need(not own or own == empty, "the protocol has %s, which Quorate sets in every node; rename it", name)
+   end
    local root = class
    while type(getmetatable(root)) == "table" and type(getmetatable(root).__index) == "table" do
       root = getmetatable(root).__index
@@ -378,7 +395,7 @@ local function propose(own, ticket, value)
    if ticket == 0 then
       return requests.deliver(own, value)
    end
-   local command = is_register(own) and own:_command()
+   local command = is_register(own) and Base._command(own)
    if not command or command.operation == 0 then
       own:on_propose(value, ticket)
    elseif command.operation == core.operation.read then
@@ -481,11 +498,7 @@ function node.driver(class, copied)
    end
 
    function driver.start(number, how, stored)
-      local own = driver[number]
-      own.how = STARTS[how]
-      own.stored = stored ~= "" and decode(stored) or nil
-      own:on_start()
-      own.how, own.stored = nil, nil
+      node.start(driver[number], STARTS[how], stored ~= "" and decode(stored) or nil)
    end
 
    function driver.on_propose(number, ticket, value)

@@ -63,19 +63,6 @@ end
 
 arguments.guard(Run)
 
---- The violation that a property reports: by an error, false, a text, or nil with a message. nil: it holds.
-local function judge(name, property, run)
-   local done, answer, message = xpcall(property, specification.caught, run)
-   if not done then
-      return answer.meant and answer.text or ("%s() raised %s"):format(name, answer.text)
-   elseif not answer and type(message) == "string" then
-      return message
-   elseif answer == nil or answer == true then
-      return nil
-   end
-   return answer and tostring(answer) or "it does not hold"
-end
-
 local ownruns = {}
 
 local WORTH <const> = 5000 -- the shared variables that may be compared for each run
@@ -178,7 +165,8 @@ function Runs:finish(made)
          arguments.need(judged ~= property, "%s is judged already: give the property of your own another name",
             property)
       end
-      made:_judge(property, judge(property, self.functions[property], run))
+      local what, text = specification.answer(property, self.functions[property], run)
+      made:_judge_returned(property, what, text)
    end
    if asked["no-sharing"] then
       local text = "nodes share variables: keep what a node knows in self.state"

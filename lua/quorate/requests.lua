@@ -38,7 +38,7 @@ function requests.deliver(own, value)
    else
       local request = core.json_decode(value)
       if own.signed_requests then
-         request.signature = own:_sign_request(core.plain_encode(request, "the request"))
+         request.signature = core.Node._sign_request(own, core.plain_encode(request, "the request"))
       end
       own:on_request(request)
    end

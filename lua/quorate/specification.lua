@@ -61,15 +61,39 @@ local function claims_of(class)
    return claims
 end
 
---- Whether the function calls assert, and so may return nothing where it holds.
-local function asserts(f)
-   return debug.getinfo(f, "S").what == "C" or string.dump(f, true):find("assert", 1, true) ~= nil
-end
+local RETURNED <const> = core.returned
 
---- For xpcall. Tells an assertion, which says that a claim is false, from a mistake in its function.
-function specification.caught(why)
+--- Tells an assertion, which says that a claim is false, from a mistake in its function.
+local function caught(why)
    local raiser = debug.getinfo(2, "f").func
    return { text = tostring(why), meant = raiser == assert or raiser == error }
+end
+
+local function described(name, f, done, ...)
+   local answer, message = ...
+   if answer == true then
+      return RETURNED["true"], ""
+   elseif not done then
+      return answer.meant and RETURNED.assertion or RETURNED.error,
+         answer.meant and answer.text or ("%s() raised %s"):format(name, answer.text)
+   elseif answer == false or answer == nil and type(message) == "string" then
+      return RETURNED["false"], type(message) == "string" and message or ""
+   elseif answer == nil then -- `return a and b` gives a nil; a function that just ends gives no value
+      return select("#", ...) == 0 and RETURNED.nothing or RETURNED["none-passed"], ""
+   elseif type(answer) == "string" then
+      return RETURNED.text, answer
+   elseif type(answer) == "function" or type(answer) == "thread" then
+      return RETURNED.generator, place_of(f)
+   elseif type(answer) == "table" and rawlen(answer) == 2 and rawget(answer, 1) == false then
+      return RETURNED.pair, place_of(f)
+   end
+   return RETURNED.truthy, tostring(answer)
+end
+
+--- Calls a user's function. Returns what it has returned, as a number of core.returned and a text. The core decides
+--- what that means (docs/reference/answers.md).
+function specification.answer(name, f, argument)
+   return described(name, f, xpcall(f, caught, argument))
 end
 
 local Specification = {}
@@ -77,9 +101,9 @@ Specification.__index = Specification
 
 --- The claims of a protocol, for the runs or the search of one call. known: as for fields.whole.
 function specification.new(class, known)
-   local self, names = setmetatable({ claims = claims_of(class), known = known }, Specification), {}
+   local self, names = setmetatable({ claims = claims_of(class), known = known }, Specification), { places = {} }
    for _, claim in ipairs(self.claims) do
-      claim.asserts = asserts(claim.call)
+      names.places[claim.name] = place_of(claim.call)
       names[claim.kind] = names[claim.kind] or {}
       table.insert(names[claim.kind], claim.name)
    end
@@ -90,7 +114,8 @@ function specification.new(class, known)
    if given.deadlock == nil then
       names.deadlock = declared(class, "deadlock")
    end
-   self.json, self.affirms = core.json_encode(names, true), given.affirms or {}
+   names.affirms = arguments.names(given.affirms or {})
+   self.json = core.json_encode(names, true)
    self:begin()
    return self
 end
@@ -98,51 +123,6 @@ end
 --- Prepares for a run. Its verdicts must not depend on earlier runs.
 function Specification:begin()
    self.credit = COMPARED_FIRST
-   for _, claim in ipairs(self.claims) do
-      claim.affirms = self.affirms[claim.name]
-      claim.affirmed, claim.passed_nil = claim.affirms, false
-   end
-end
-
---- The invariants that have returned both nil and true, by their names; nil if there is no new one.
-function Specification:wavering()
-   local found
-   for _, claim in ipairs(self.claims) do
-      if claim.affirmed and claim.passed_nil and not claim.affirms then
-         found = found or arguments.copy(self.affirms)
-         found[claim.name] = true
-      end
-   end
-   return found
-end
-
---- `a and b` is nil where b is, so nil violates an invariant that returns true for other states. One that only asserts
---- never does.
-local function invariant_says(claim, answer)
-   if answer ~= nil and answer ~= true then
-      return answer and tostring(answer) or "it does not hold"
-   end
-   claim.affirmed = claim.affirmed or answer == true
-   claim.passed_nil = claim.passed_nil or answer == nil
-   local wrong = claim.affirmed and (answer == nil or claim.passed_nil and not claim.affirms)
-   return wrong and "it returns nil, and true for other states" or nil
-end
-
---- Why a claim is false, or nil; and whether the function itself is wrong.
-local function call(claim, nodes)
-   local done, answer, message = xpcall(claim.call, specification.caught, nodes)
-   if not done and answer.meant then
-      return answer.text
-   elseif not done then -- `eventually` need not make sense in every state. If the error stays, it is the reason.
-      return ("%s() raised %s"):format(claim.name, answer.text), claim.kind ~= "eventually"
-   elseif type(answer) == "string" or (not answer and type(message) == "string") then
-      return answer or message
-   elseif claim.kind == "invariants" then
-      return invariant_says(claim, answer)
-   elseif answer == nil then
-      return not claim.asserts and "it returns nil, not true" or nil
-   end
-   return not answer and "it does not hold" or nil
 end
 
 --- Text that differs if the node has changed. Plain data is much faster than a form.
@@ -151,7 +131,7 @@ function Specification:look(node)
    return plain and bytes or fields.whole(node, self.known, true)
 end
 
---- Why the claim of that number is false for these nodes, or nil. Raises an error if its function is wrong.
+--- What the claim of that number returns for these nodes, as `answer`. Raises an error if it changes them.
 function Specification:judge(number, nodes)
    local claim, before = self.claims[number + 1], {}
    self.credit = self.credit + COMPARED_EACH
@@ -159,13 +139,13 @@ function Specification:judge(number, nodes)
       before[id] = self:look(node)
       self.credit = self.credit - #before[id]
    end
-   local why, failed = call(claim, arguments.copy(nodes))
+   local what, text = specification.answer(claim.name, claim.call, arguments.copy(nodes))
    for _, id in ipairs(arguments.names(before)) do
       if self:look(nodes[id]) ~= before[id] then
          error(("%s() changes n%d, but may only read the nodes (%s)"):format(claim.name, id, place_of(claim.call)), 0)
       end
    end
-   return failed and error(why, 0) or why
+   return what, text
 end
 
 return specification

@@ -1,4 +1,4 @@
-"""Plain data as bytes, one form for each value: deterministic CBOR (RFC 8949, section 4.2).
+"""Plain data as bytes, one form for each value: CBOR (RFC 8949) with sorted keys and 64-bit floats.
 
 Plain data is None, bool, int (64 bits, signed), finite float, str, bytes, and lists, tuples and dicts of
 these; keys of dicts are str or int. Dicts are written in order of their keys' bytes, floats in 64 bits, so

@@ -48,7 +48,7 @@ result = q.explore { protocol = Reliable, nodes = 2, invariants = ORDER,
 assert(result.distinct == 2)
 has(result, "ok only within the constraint")
 refused({ protocol = Reliable, nodes = 2, constraint = function(nodes) return nodes[3].state end },
-   "the constraint %(test_explore_assumptions.lua, line %d+%) failed")
+   "the constraint failed: .*test_explore_assumptions.lua:%d+")
 refused({ protocol = Reliable, nodes = 2, constraint = function(nodes) nodes[1].state = "x" end }, "changes a node")
 refused({ protocol = Reliable, nodes = 2, constraint = true }, "constraint is a function")
 

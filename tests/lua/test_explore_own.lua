@@ -125,11 +125,12 @@ local function judged_with(invariant)
 end
 local late = judged_with(function(nodes) return not nodes[1].asked or nodes[2].asked end)
 assert(late.verdict == "violated" and #late.steps == 1 and late.confirmed)
-has(late, "it returns nil, and true for other states")
+has(late, "mine() returns nothing, and true for other states")
 local early = judged_with(function(nodes) return nodes[3].asked end)
 assert(early.verdict == "violated" and #early.steps == 0 and early.confirmed)
 local asserting = judged_with(function(nodes) assert(#nodes == 3) end)
-assert(asserting.verdict == "ok" and asserting.judged.mine == 4 and asserting.evidence.mine == "4 different states")
+assert(asserting.verdict == "ok" and asserting.judged.mine == 4)
+assert(asserting.evidence.mine == "4 different states in which it returned nothing")
 
 -- Lua's usual way to fail, nil and a message, is a violation in searches and in campaigns.
 local function fails() return nil, "broken" end

@@ -73,7 +73,7 @@ function TestSpecification:test_nil_replays_as_a_violation()
 end
 
 function TestSpecification:test_eventually_and_sometimes()
-   local good = q.campaign { Gossip, seeds = 4, events = 200, sometimes = { never = function() end } }
+   local good = q.campaign { Gossip, seeds = 4, events = 200, sometimes = { never = function() return false end } }
    lu.assertTrue(good.ok)
    lu.assertEquals(good.sometimes, { differ = 4, never = 0 })
    lu.assertStrContains(tostring(good), "never was never reached")

@@ -7,6 +7,7 @@
 #include "campaign/marks.h"
 #include "campaign/run.h"
 #include "cluster/json/values.h"
+#include "cluster/returned.h"
 
 struct qrt_campaign {
     struct handle handle;
@@ -222,14 +223,31 @@ QRT_API qrt_status qrt_cluster_replay_machine(qrt_cluster **out, const qrt_machi
     return replay(out, NULL, machine, run_json);
 }
 
-QRT_API qrt_status qrt_cluster_judge(qrt_cluster *c, const char *property, const char *why) {
+QRT_API const char *qrt_returned_violation(const char *property, qrt_returned what, const char *said) {
+    if (!property) return last_error_null("property"), NULL;
+    buffer_clear(&text);
+    buffer_printf(&text, "%s", said ? said : "");
+    return returned_property(property, what, &text) == CLAIM_TRUE ? "" : buffer_text(&text);
+}
+
+static qrt_status judge(qrt_cluster *c, const char *property, const char *why, bool silent) {
     if (!property) return handle_null(c, "property");
     ENTER(c);
     struct error *e = &c->handle.error;
-    if (c->runner) return handle_leave(&c->handle, runner_judge(c->runner, property, why, e));
+    if (c->runner) return handle_leave(&c->handle, runner_judge(c->runner, property, why, silent, e));
     return handle_leave(
         &c->handle,
         error_set(e, QRT_EINVAL, "this cluster was not made from a run file or for a campaign, so it has no verdict"));
+}
+
+QRT_API qrt_status qrt_cluster_judge(qrt_cluster *c, const char *property, const char *why) {
+    return judge(c, property, why, false);
+}
+
+QRT_API qrt_status qrt_cluster_judge_returned(qrt_cluster *c, const char *property, qrt_returned what,
+                                              const char *said) {
+    const char *why = qrt_returned_violation(property, what, said);
+    return judge(c, property, why && *why ? why : NULL, what == QRT_RETURNED_NOTHING);
 }
 
 qrt_status abi_run_step(qrt_cluster *c, int64_t slice_ns) {

@@ -74,9 +74,12 @@ struct qrt_reply {
     struct buffer *out;
     const void *before;  /* the code that the thread ran before: see handle_running */
     struct apart *apart; /* apart.h; NULL: the answer must be complete when the callback returns */
-    bool raised;
+    bool raised, told;   /* told: by qrt_reply_returned */
+    qrt_returned returned;
     char text[ERROR_TEXT_MAX];
 };
+/* What a callback `judge` has answered; its text is in r->out, which was empty. specification.c */
+qrt_returned reply_returned(const struct qrt_reply *r);
 /* Takes the cluster and the caller's share of the code. */
 qrt_cluster *abi_cluster_wrap(struct cluster *c, struct own_code own);
 /* The same for a run that the caller drives to its end. */

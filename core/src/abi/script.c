@@ -222,17 +222,14 @@ static void own_attributes(void *context, uint64_t own, struct buffer *out) {
     s->extension.attributes(s->user.context, own, &r);
 }
 
-static enum claim_answer own_judge(void *context, uint32_t claim, const uint64_t *nodes, size_t count,
-                                   struct buffer *why) {
+static qrt_returned own_judge(void *context, uint32_t claim, const uint64_t *nodes, size_t count, struct buffer *why) {
     const struct own_script *s = context;
     struct qrt_reply r = {.out = why};
-    size_t before = why->size;
     if (s->watcher && claim >= s->watched)
         s->watcher->judge(s->watcher->context, claim - s->watched, nodes, count, &r);
     else
         s->extension.judge(s->user.context, claim, nodes, count, &r);
-    if (r.raised) buffer_printf(why, "%s", *r.text ? r.text : "it raised an error");
-    return r.raised ? CLAIM_FAILED : why->size > before ? CLAIM_FALSE : CLAIM_TRUE;
+    return reply_returned(&r);
 }
 
 static void own_start(void *context, uint64_t own, struct script *x, uint8_t how, bool has_stored,

@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "abi/cluster.h"
+#include "base/json.h"
 #include "base/option_json.h"
 
 static const char *const KINDS[CLAIM_KINDS] = {"invariants", "eventually", "sometimes"};
@@ -35,12 +36,24 @@ static qrt_status read_names(const struct reading *r, const char *field, json_t 
     return specification_add(specification, kind, names, r->e);
 }
 
+/* The claims whose names are in the list. */
+static uint64_t claims_named(const struct specification *s, const json_t *names) {
+    uint64_t found = 0;
+    for (size_t k = 0; k < json_array_size(names); k++)
+        for (size_t i = 0; i < s->count; i++)
+            if (!strcmp(s->claims[i].name, text_of(json_array_get(names, k)))) found |= claim_bit(i);
+    return found;
+}
+
 #define AT(member) OPTION_MEMBER(struct specification, member)
 /* clang-format off */
 static const struct option_spec fields[] = {
     {"invariants", OPTION_LIST, .read = read_names, .help = "the names of what must hold in every state"},
     {"eventually", OPTION_LIST, .read = read_names, .help = "the names of what must become true and stay true"},
     {"sometimes", OPTION_LIST, .read = read_names, .help = "the names of what some run must reach"},
+    {"places", OPTION_OBJECT, .help = "the file and line of each function, by its name"},
+    {"lenient", OPTION_LIST, .help = "the invariants for which nothing is always true"},
+    {"affirms", OPTION_LIST, .help = "the functions that are known to return true"},
     {"settle", OPTION_DURATION, AT(settle), 1e-9, SETTLE_MAX_NS / 1e9, .help = "the time that `eventually` has"},
     {"deadlock", OPTION_BOOL, AT(deadlock), .help = "a search reports a state in which nothing can happen"},
     {0},
@@ -53,6 +66,23 @@ qrt_status specification_read(struct specification *s, const char *text, struct 
     if (!text) return QRT_OK;
     json_t *root = option_parse_json(&specification_table, bytes_text(text), e);
     qrt_status status = root ? option_read_json(&specification_table, s, root, e) : QRT_EPARSE;
+    s->lenient = claims_named(s, json_object_get(root, "lenient"));
+    s->affirms = claims_named(s, json_object_get(root, "affirms"));
+    for (struct claim *c = s->claims; c < s->claims + s->count; c++)
+        text_format(c->place, sizeof c->place, "%s", text_at(json_object_get(root, "places"), c->name));
     json_decref(root);
     return status;
+}
+
+QRT_API void qrt_reply_returned(qrt_reply *r, qrt_returned what) {
+    if (r && (unsigned)what > QRT_RETURNED_NONE_FORGOTTEN) qrt_reply_raise(r, "the answer is no qrt_returned");
+    if (r) r->told = true, r->returned = what;
+}
+
+qrt_returned reply_returned(const struct qrt_reply *r) {
+    if (r->raised) buffer_printf(r->out, "%s", r->text);
+    return r->raised      ? QRT_RETURNED_MISUSE
+           : r->told      ? r->returned
+           : r->out->size ? QRT_RETURNED_TEXT
+                          : QRT_RETURNED_TRUE;
 }

@@ -1,5 +1,5 @@
 /* Prints CBOR (RFC 8949) for people, in JSON's notation: ["ping", {"n": 1}]. Python and Lua encode the messages of a
- * user's protocol as deterministic CBOR (section 4.2), without tags and indefinite lengths. */
+ * user's protocol with sorted keys and 64-bit floats, without tags and indefinite lengths. */
 #pragma once
 
 #include "base/bytes.h"

@@ -52,8 +52,9 @@ struct campaign {
     struct thread_pool pool; /* its lock guards everything below */
     struct failure *failures;
     size_t failure_count, failure_capacity, saved_count;
-    uint64_t sometimes[COVERAGE_COUNT + CLAIMS_MAX]; /* seeds, by condition of coverage and then by claim */
-    uint64_t unjudged;                               /* see run_result */
+    uint64_t
+        sometimes[COVERAGE_COUNT + TALLY_SIZE]; /* seeds, by condition of coverage and then as a tally of the claims */
+    uint64_t unjudged;                          /* see run_result */
     struct counted *properties;
     size_t property_count, property_capacity;
     char error[ERROR_TEXT_MAX]; /* why a seed could not be set up */
@@ -185,7 +186,7 @@ static void enter_seed(struct campaign *c, uint64_t i, const struct run_result *
         row->violated |= slot_bit(slot);
     }
     for (size_t k = 0; k < COVERAGE_COUNT; k++) c->sometimes[k] += r->sometimes >> k & 1;
-    for (uint64_t left = r->reached; left; left &= left - 1) c->sometimes[COVERAGE_COUNT + __builtin_ctzll(left)]++;
+    returned_tally(protocol_specification(c->own), &r->heard, c->sometimes + COVERAGE_COUNT);
     c->unjudged |= r->unjudged;
     reached_wire(&c->asked.reach, r->received);
     if (!c->asked.grade && (row->verdict == RUN_VIOLATED || row->verdict == RUN_STUCK))
@@ -371,7 +372,7 @@ const char *campaign_part(struct campaign *c) {
         json_array_append_new(hits, json_integer((json_int_t)c->properties[i].hits));
         json_array_append_new(totals, total_part(&c->properties[i].total));
     }
-    for (size_t i = 0; i < COVERAGE_COUNT + CLAIMS_MAX; i++)
+    for (size_t i = 0; i < COVERAGE_COUNT + TALLY_SIZE; i++)
         json_array_append_new(sometimes, json_integer((json_int_t)c->sometimes[i]));
     json_t *root = json_pack("{s:s, s:o, s:o, s:o, s:o, s:o, s:s}", "version", version_text(), "rows", rows, "failures",
                              failures, "properties", names, "hits", hits, "sometimes", sometimes, "error", c->error);
@@ -424,7 +425,7 @@ static bool add_part(struct campaign *c, json_t *root) {
         c->properties[slot].hits += (uint64_t)json_integer_value(json_array_get(hits, i));
         if (!total_add(&c->properties[slot].total, json_array_get(json_object_get(root, "totals"), i))) return false;
     }
-    for (i = 0; i < COVERAGE_COUNT + CLAIMS_MAX; i++)
+    for (i = 0; i < COVERAGE_COUNT + TALLY_SIZE; i++)
         c->sometimes[i] += (uint64_t)json_integer_value(json_array_get(sometimes, i));
     json_array_foreach(rows, i, one) if (!add_row(c, one, bits)) return false;
     json_array_foreach(failures, i, one) if (!add_failure(c, one)) return false;
@@ -477,7 +478,7 @@ static uint64_t add_counts(const struct campaign *c, json_t *root) {
     }
     json_object_set_new(root, "properties", properties);
     json_object_set_new(root, "sometimes", sometimes);
-    specified_add_sometimes(protocol_specification(c->own), c->sometimes + COVERAGE_COUNT, "in any seed", root);
+    returned_report(protocol_specification(c->own), c->sometimes + COVERAGE_COUNT, "in any seed", root);
     unjudged_warn(c->unjudged, root);
     put_int(root, "events", events);
     put_int(root, "events_least", events_least);

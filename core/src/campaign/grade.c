@@ -448,7 +448,7 @@ static bool is_progress(const struct row *r) {
 
 /* What the property has judged. A property of whole runs counts the runs in which it held. */
 static uint64_t evidence_of(const struct row *r) {
-    return !*r->total.unit || !strcmp(r->total.unit, EVIDENCE_RUNS) ? r->held : r->total.judged;
+    return !*r->total.unit || strstr(r->total.unit, EVIDENCE_RUNS) == r->total.unit ? r->held : r->total.judged;
 }
 
 /* Whether nodes share variables, and that has no points of its own. Such runs prove nothing about separate machines. */

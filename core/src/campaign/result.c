@@ -155,7 +155,7 @@ void runner_end(struct runner *r) {
     s->events = cluster_trace(c)->count;
     s->hash = trace_hash(cluster_trace(c));
     s->sometimes = r->coverage.seen;
-    s->reached = specified_reached(c);
+    s->heard = specified_heard(c);
     s->unjudged = checkers_unjudged(c->checkers, 0);
     memcpy(s->received, r->coverage.received, sizeof s->received);
 
@@ -172,18 +172,19 @@ void runner_end(struct runner *r) {
 
 /* ---- what the caller judges ---- */
 
-static void amend(struct runner *r, enum judged_by judge, const char *name, const char *violation) {
+static void amend(struct runner *r, enum judged_by judge, const char *name, const char *violation, bool silent) {
     struct property p = property_of_run(r->cluster, judge, name, violation);
+    if (silent) p.evidence.unit = EVIDENCE_RUNS EVIDENCE_SILENT;
     cluster_tell(r->cluster, &p);
     result_put(&r->result, &p);
 }
 
-qrt_status runner_judge(struct runner *r, const char *property, const char *text, struct error *e) {
+qrt_status runner_judge(struct runner *r, const char *property, const char *text, bool silent, struct error *e) {
     if (r->phase != RUN_DONE) return error_set(e, QRT_EINVAL, "a run is judged when it is over");
     if (runner_spent(r, e)) return QRT_ENOMEM;
     if (!*property || strlen(property) >= PROPERTY_NAME_MAX)
         return error_set(e, QRT_ERANGE, "a property's name has 1 to %d bytes", PROPERTY_NAME_MAX - 1);
-    amend(r, BY_CALLER, property_kept_name(property), text && !*text ? "it does not hold" : text);
+    amend(r, BY_CALLER, property_kept_name(property), text && !*text ? "it does not hold" : text, silent);
     return QRT_OK;
 }
 
@@ -192,7 +193,7 @@ void runner_late(struct runner *r, const char *why) {
     text_format(text, sizeof text, "time limit: %s", why);
     r->result.late = true;
     r->asks = 0;
-    if (r->phase == RUN_DONE && !r->spent) amend(r, BY_RUN, NO_EXCEPTION, text);
+    if (r->phase == RUN_DONE && !r->spent) amend(r, BY_RUN, NO_EXCEPTION, text, false);
 }
 
 /* ---- violations ---- */

@@ -3,6 +3,7 @@
 #pragma once
 
 #include "cluster/cluster.h"
+#include "cluster/returned.h"
 
 enum run_verdict {
     RUN_OK = QRT_VERDICT_OK,
@@ -20,7 +21,7 @@ struct run_result {
     char why_raised[PROPERTY_TEXT_MAX];
     uint64_t sometimes;              /* bit per coverage condition */
     uint64_t unjudged;               /* the kinds of notes that no checker has judged */
-    uint64_t reached;                /* the user's `sometimes`, as a set of claims */
+    struct heard heard;              /* of the user's claims */
     struct broken_assumption broken; /* what its plan does beyond the protocol's fault model */
     bool probed;                     /* progress was demanded */
     bool worked;                     /* a request was answered; if the protocol takes no requests, a message was sent */
@@ -42,8 +43,8 @@ bool property_is_missing(const struct property *p);
 struct runner;
 void runner_end(struct runner *r); /* judges the run, and fills in its result */
 /* Adds the caller's verdict on a property to a finished run. text: what violates it; NULL: it holds. It replaces the
- * caller's earlier verdict on that property. */
-qrt_status runner_judge(struct runner *r, const char *property, const char *text, struct error *e);
+ * caller's earlier verdict on that property. silent: its function returned nothing, and has no source. */
+qrt_status runner_judge(struct runner *r, const char *property, const char *text, bool silent, struct error *e);
 /* Records that the caller's code exceeded its time limit, and was not called for the rest of the run. */
 void runner_late(struct runner *r, const char *why);
 /* The main violation of a failing run: of the property that its bug is known to violate, or else the first. */

@@ -10,7 +10,8 @@
 static void add_judged(struct total *t, uint64_t judged, uint64_t seeds, const char *unit) {
     t->judged += judged;
     t->seeds += seeds;
-    if (!*t->unit && unit) text_format(t->unit, sizeof t->unit, "%s", unit);
+    bool open = !*t->unit || strstr(t->unit, EVIDENCE_SILENT); /* that is said only if it is true of all seeds */
+    if (open && unit && *unit) text_format(t->unit, sizeof t->unit, "%s", unit);
 }
 
 static void add_unknown(struct total *t, uint64_t seeds, uint64_t first, const char *why) {
@@ -46,7 +47,7 @@ bool total_add(struct total *t, json_t *part) {
 
 struct evidence total_evidence(const struct total *t) {
     const char *unit = *t->unit ? t->unit : EVIDENCE_RUNS;
-    return (struct evidence){t->judged, unit, t->seeds, strcmp(unit, EVIDENCE_RUNS) ? "seed(s)" : NULL};
+    return (struct evidence){t->judged, unit, t->seeds, strstr(unit, EVIDENCE_RUNS) == unit ? NULL : "seed(s)"};
 }
 
 void total_why(const struct total *t, uint64_t seed, char why[TOTAL_WHY_MAX]) {

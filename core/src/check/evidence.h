@@ -7,6 +7,7 @@
 
 #define EVIDENCE_TEXT_MAX 120
 #define EVIDENCE_RUNS "run(s)" /* the unit of a property that is judged once, at the end of a run */
+#define EVIDENCE_SILENT " in which it returned nothing" /* ends the unit of a user's function that did so */
 
 /* A unit is written for any number, as in "append(s) by a leader". It lives as long as the process. */
 struct evidence {

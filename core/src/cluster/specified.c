@@ -7,6 +7,7 @@
 #include "base/unicode.h"
 #include "cluster/cluster.h"
 #include "cluster/json/values.h"
+#include "cluster/returned.h"
 
 struct watched_node {
     struct user_node user;
@@ -21,8 +22,9 @@ struct specified {
     bool begun, troubled;
     uint64_t faults, events;
     int64_t settle, disturbed; /* the time of the last fault or request */
-    uint64_t unmet, reached;   /* the `eventually` that are false now; the `sometimes` that were true */
-    uint64_t ended;            /* the claims that are no longer judged */
+    uint64_t unmet;            /* the `eventually` that are false now */
+    struct heard heard;
+    uint64_t ended; /* the claims that are no longer judged */
     struct claimed {
         struct property property;
         char why[PROPERTY_TEXT_MAX]; /* an `eventually` is false */
@@ -126,8 +128,14 @@ void specified_end(struct cluster *c, bool for_ever) {
 static void judge_claim(struct cluster *c, size_t i, int64_t now, uint16_t node) {
     struct specified *s = c->specified;
     struct buffer why = {0}, shown = {0};
-    enum claim_answer answer = s->of->judge(s->of->context, (uint32_t)i, s->shown, s->count, &why);
+    uint64_t assumed = s->heard.silent & ~s->heard.valued & s->of->of[CLAIM_EVENTUALLY] & claim_bit(i);
+    enum claim_answer answer = returned_claim(s->of, i, s->shown, s->count, &s->heard, &why);
     uint8_t kind = s->of->claims[i].kind;
+    if (assumed & s->heard.valued) { /* its first truth value shows that it was false so far */
+        s->unmet |= claim_bit(i);
+        text_format(s->claims[i].why, sizeof s->claims[i].why, RETURNED_NOTHING);
+        pass_time(c, now);
+    }
     if (kind != CLAIM_SOMETIMES) property_of(c, i)->evidence.judged++;
     if (answer != CLAIM_TRUE) unicode_show_lines(&shown, bytes_of(why.data, why.size));
     if (answer == CLAIM_FAILED || (answer == CLAIM_FALSE && kind == CLAIM_INVARIANT)) {
@@ -136,7 +144,6 @@ static void judge_claim(struct cluster *c, size_t i, int64_t now, uint16_t node)
         s->ended |= claim_bit(i);
     } else if (answer == CLAIM_TRUE) {
         s->unmet &= ~claim_bit(i);
-        if (kind == CLAIM_SOMETIMES) s->reached |= claim_bit(i);
     } else if (kind == CLAIM_EVENTUALLY) {
         if (!(s->unmet & claim_bit(i)) && property_of(c, i)->verdict != VERDICT_VIOLATED) property_of(c, i)->time = now;
         s->unmet |= claim_bit(i);
@@ -148,9 +155,10 @@ static void judge_claim(struct cluster *c, size_t i, int64_t now, uint16_t node)
 
 static void judge_state(struct cluster *c, int64_t now, uint16_t node) {
     struct specified *s = c->specified;
+    uint64_t reached = s->heard.reached & s->of->of[CLAIM_SOMETIMES];
     if (!s->running) s->unmet = 0;
     for (size_t i = 0; i < s->of->count && s->running; i++)
-        if (!((s->ended | s->reached) & claim_bit(i))) judge_claim(c, i, now, node);
+        if (!((s->ended | reached) & claim_bit(i))) judge_claim(c, i, now, node);
 }
 
 static void set_node(struct cluster *c, uint16_t node, const void *state, bool paused) {
@@ -211,8 +219,8 @@ void specified_begin(struct cluster *c) {
     s->events = cluster_trace(c)->count;
     for (size_t i = 0; i < s->of->count; i++) {
         const struct claim *claim = &s->of->claims[i];
-        *property_of(c, i) = (struct property){claim->name, RULES[claim->kind], .evidence.unit = "state(s)",
-                                               .judge = BY_CLAIM, .at_end = claim->kind == CLAIM_EVENTUALLY};
+        *property_of(c, i) = (struct property){claim->name, RULES[claim->kind], .judge = BY_CLAIM,
+                                               .at_end = claim->kind == CLAIM_EVENTUALLY};
     }
     judge_state(c, 0, 0);
 }
@@ -233,8 +241,11 @@ void specified_set_settle(struct cluster *c, int64_t settle) {
 void specified_put(struct cluster *c, struct verdicts *v) {
     const struct specified *s = c->specified;
     look(c);
-    for (size_t i = 0; s && i < s->of->count; i++)
-        if (s->of->claims[i].kind != CLAIM_SOMETIMES || property_of(c, i)->failed) verdicts_put(v, property_of(c, i));
+    for (size_t i = 0; s && i < s->of->count; i++) {
+        struct property *p = property_of(c, i);
+        p->evidence.unit = returned_only_nothing(&s->heard) & claim_bit(i) ? "state(s)" EVIDENCE_SILENT : "state(s)";
+        if (s->of->claims[i].kind != CLAIM_SOMETIMES || p->failed) verdicts_put(v, p);
+    }
 }
 
 size_t specified_violations(const struct cluster *c) {
@@ -244,31 +255,15 @@ size_t specified_violations(const struct cluster *c) {
     return count;
 }
 
-uint64_t specified_reached(const struct cluster *c) {
-    return c->specified ? c->specified->reached : 0;
-}
-
-void specified_add_sometimes(const struct specification *s, const uint64_t *counts, const char *where, json_t *report) {
-    char text[PROPERTY_TEXT_MAX];
-    if (!s || !s->of[CLAIM_SOMETIMES]) return;
-    if (!json_object_get(report, "sometimes")) json_object_set_new(report, "sometimes", json_object());
-    if (!json_object_get(report, "warnings")) json_object_set_new(report, "warnings", json_array());
-    for (size_t i = 0; i < s->count; i++) {
-        const char *name = s->claims[i].name;
-        if (s->claims[i].kind != CLAIM_SOMETIMES) continue;
-        put_int(json_object_get(report, "sometimes"), name, counts[i]);
-        if (counts[i] || !where) continue;
-        text_format(text, sizeof text, "warning: %s was never reached %s, so the verdicts say nothing about that case",
-                    name, where);
-        json_array_append_new(json_object_get(report, "warnings"), words_value(text));
-    }
+struct heard specified_heard(const struct cluster *c) {
+    return c->specified ? c->specified->heard : (struct heard){0};
 }
 
 void specified_report(const struct cluster *c, json_t *report) {
-    uint64_t counts[CLAIMS_MAX];
+    uint64_t tally[TALLY_SIZE] = {0};
     if (!c->specified) return;
-    for (size_t i = 0; i < CLAIMS_MAX; i++) counts[i] = c->specified->reached >> i & 1;
-    specified_add_sometimes(c->specified->of, counts, "in this run", report);
+    returned_tally(c->specified->of, &c->specified->heard, tally);
+    returned_report(c->specified->of, tally, "in this run", report);
     int64_t left = specified_until(c) - cluster_now(c);
     put_seconds(report, "settles_in", left > 0 ? left : 0);
 }

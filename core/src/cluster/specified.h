@@ -30,10 +30,7 @@ int64_t specified_until(const struct cluster *c);
  * run was cut short, and there is nothing to judge. */
 void specified_end(struct cluster *c, bool for_ever);
 size_t specified_violations(const struct cluster *c); /* that no later event can take back */
-uint64_t specified_reached(const struct cluster *c);  /* a set of claims */
+struct heard specified_heard(const struct cluster *c);
 
-/* Adds each `sometimes` to the report's table of that name, and a line to its "warnings" if the count is 0. counts: by
- * claim. where: "in this run"; NULL: no warnings. s may be NULL. */
-void specified_add_sometimes(const struct specification *s, const uint64_t *counts, const char *where, json_t *report);
 /* Adds what a check reports besides the verdicts. */
 void specified_report(const struct cluster *c, json_t *report);

@@ -115,7 +115,7 @@ qrt_status explore(struct bytes spec_json, struct buffer *report, struct error *
 }
 
 /* A user's protocol is searched again if the order of its dicts turns out to matter. Afterwards `pass` has what the next
- * one needs: ordered, reached and goals. */
+ * one needs: ordered, heard and goals. */
 static qrt_status run_pass(struct wanted *pass, struct bytes spec_json, struct pass *found) {
     for (;; pass->ordered = true) {
         struct wanted w = *pass;
@@ -123,7 +123,7 @@ static qrt_status run_pass(struct wanted *pass, struct bytes spec_json, struct p
         if (!status) status = run(&w, found);
         bool again = !status && w.own && own_needs_order(w.own);
         if (!status && !again && w.own && own_refused(w.own)->status) status = (*w.e = *own_refused(w.own)).status;
-        if (!status && w.own) pass->reached = own_reached(w.own);
+        if (!status && w.own) pass->heard = own_heard(w.own);
         pass->goals = w.goals;
         wanted_free(&w);
         if (!again) return status;
@@ -140,7 +140,7 @@ qrt_status explore_for(const struct explore_caller *caller, struct bytes spec_js
     qrt_status status = run_pass(&pass, spec_json, &first);
     pass.second = !status && own && eventually_has_goals(&pass) && first.finished;
     if (pass.second) status = run_pass(&pass, spec_json, &second);
-    if (!status && own) passes_join(own, pass.reached, &first, &second);
+    if (!status && own) passes_join(own, &pass.heard, &first, &second);
     if (!status) print_value(json_incref(first.report), JSON_INDENT(1), report);
     pass_free(&first);
     pass_free(&second);

@@ -6,6 +6,7 @@
 
 #include "base/hash.h"
 #include "base/unicode.h"
+#include "cluster/returned.h"
 
 #define SHOWN_MAX 100000u /* combinations of orders; the earliest states get them */
 #define SAMPLES 2u        /* combinations for each later one */
@@ -26,12 +27,12 @@ static uint64_t judge(struct invariants *v, const struct combination *states, ui
     uint64_t nodes[EXPLORE_NODES_MAX] = {0}, unmet = 0;
     struct buffer why = {0};
     find_nodes(v->logs, states, choice, nodes);
-    uint64_t asked = v->wanted | (v->of->of[CLAIM_SOMETIMES] & ~v->reached);
+    uint64_t asked = v->wanted | (v->of->of[CLAIM_SOMETIMES] & ~v->heard.reached);
     for (; asked && !v->logs->refused.status; asked &= asked - 1) {
         uint32_t i = (uint32_t)__builtin_ctzll(asked);
         buffer_clear(&why);
-        enum claim_answer answer = v->of->judge(v->of->context, i, nodes, v->logs->member_count, &why);
-        *(answer == CLAIM_TRUE ? &v->reached : &unmet) |= claim_bit(i);
+        enum claim_answer answer = returned_claim(v->of, i, nodes, v->logs->member_count, &v->heard, &why);
+        if (answer != CLAIM_TRUE) unmet |= claim_bit(i);
         if (choice || answer == CLAIM_TRUE || (answer == CLAIM_FALSE && !(fatal & claim_bit(i)))) continue;
         v->violated |= claim_bit(i);
         buffer_clear(&v->why[i]);
@@ -64,7 +65,9 @@ uint64_t invariants_peek(struct invariants *v, const struct combination *states)
     find_nodes(v->logs, states, 0, nodes);
     for (uint64_t asked = v->of->of[CLAIM_EVENTUALLY]; asked && !v->logs->refused.status; asked &= asked - 1) {
         uint32_t i = (uint32_t)__builtin_ctzll(asked);
-        if (v->of->judge(v->of->context, i, nodes, v->logs->member_count, &why) != CLAIM_TRUE) unmet |= claim_bit(i);
+        buffer_clear(&why);
+        if (returned_claim(v->of, i, nodes, v->logs->member_count, &v->heard, &why) != CLAIM_TRUE)
+            unmet |= claim_bit(i);
     }
     buffer_free(&why);
     return unmet;

@@ -6,6 +6,7 @@
 
 #include "base/cbor.h"
 #include "base/unicode.h"
+#include "cluster/returned.h"
 #include "explore/invariants.h"
 #include "explore/tickets.h"
 #include "protocol/rpc.h"
@@ -297,7 +298,7 @@ qrt_status own_read(struct wanted *w) {
     const struct specification *of = o->invariants.of = o->user.specification;
     o->invariants.logs = &o->logs;
     if (of) o->invariants.wanted = of->of[CLAIM_INVARIANT] | (w->second ? of->of[CLAIM_EVENTUALLY] : 0);
-    o->invariants.reached = w->reached;
+    o->invariants.heard = w->heard;
     o->second = w->second;
     return QRT_OK;
 }
@@ -392,8 +393,8 @@ void own_recurs(struct own *o) {
     invariants_recur(&o->invariants, &o->last);
 }
 
-uint64_t own_reached(const struct own *o) {
-    return o->invariants.reached;
+struct heard own_heard(const struct own *o) {
+    return o->invariants.heard;
 }
 
 /* Each pass lists its own claims, and what it has found violated. A first pass that is the last lists all. */
@@ -413,11 +414,14 @@ void own_verdicts(const struct own *o, bool complete, uint64_t cut, struct verdi
         if (!is_listed(o, i, complete)) continue;
         p = (struct property){all->of->claims[i].name, .judge = BY_CLAIM,
                               .evidence = {all->wanted & claim_bit(i) ? all->count : 0, "different state(s)"}};
+        if (returned_only_nothing(&all->heard) & claim_bit(i)) p.evidence.unit = "different state(s)" EVIDENCE_SILENT;
+        const char *unknown = NULL;
+        if (complete && cut & claim_bit(i)) unknown = "it is false where a bound cuts a run off; raise the bound";
+        if (returned_wavering(all->of, &all->heard) & ~all->of->lenient & claim_bit(i))
+            unknown = "it returns nothing, and true or false for other states; let it return true or false";
         buffer_clear(&why);
         buffer_append(&why, all->why[i].data, all->why[i].size);
-        findings_put(v, p, all->violated & claim_bit(i) ? buffer_text(&why) : NULL,
-                     complete && cut & claim_bit(i) ? "it is false where a bound cuts a run off; raise the bound"
-                                                    : NULL);
+        findings_put(v, p, all->violated & claim_bit(i) ? buffer_text(&why) : NULL, unknown);
     }
     buffer_free(&why);
 }

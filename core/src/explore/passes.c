@@ -5,7 +5,7 @@
 
 #include "base/json.h"
 #include "base/text.h"
-#include "cluster/specified.h"
+#include "cluster/returned.h"
 #include "explore/findings.h"
 
 static void add_text(json_t *root, const char *gap, const char *more) {
@@ -45,14 +45,18 @@ static void join(json_t *first, json_t *second) {
         take(first, second, "text");
 }
 
-void passes_join(const struct specification *s, uint64_t reached, struct pass *first, const struct pass *second) {
+void passes_join(const struct specification *s, const struct heard *h, struct pass *first, const struct pass *second) {
     json_t *root = first->report, *warning;
-    uint64_t counts[CLAIMS_MAX];
+    uint64_t tally[TALLY_SIZE] = {0};
     size_t i;
     VERDICTS_EACH(p, &second->verdicts) verdicts_put(&first->verdicts, p);
     findings_report(&first->verdicts, root);
     if (second->report) join(root, second->report);
-    for (i = 0; i < CLAIMS_MAX; i++) counts[i] = reached >> i & 1;
-    specified_add_sometimes(s, counts, verdicts_first(&first->verdicts) ? NULL : "in this search", root);
+    for (uint64_t left = returned_wavering(s, h) & ~s->lenient & ~s->affirms; left; left &= left - 1) {
+        if (!json_object_get(root, "wavering")) json_object_set_new(root, "wavering", json_array());
+        json_array_append_new(json_object_get(root, "wavering"), words_value(s->claims[__builtin_ctzll(left)].name));
+    }
+    returned_tally(s, h, tally);
+    returned_report(s, tally, verdicts_first(&first->verdicts) ? NULL : "in this search", root);
     json_array_foreach(json_object_get(root, "warnings"), i, warning) add_text(root, "\n", text_of(warning));
 }

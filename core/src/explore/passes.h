@@ -4,5 +4,5 @@
 #include "explore/found.h"
 #include "protocol/specification.h"
 
-/* Adds the second pass, which may be zeroed, and the `sometimes` to the first. reached: a set of claims. */
-void passes_join(const struct specification *s, uint64_t reached, struct pass *first, const struct pass *second);
+/* Adds the second pass, which may be zeroed, and what was heard of the claims to the first. */
+void passes_join(const struct specification *s, const struct heard *h, struct pass *first, const struct pass *second);

@@ -5,6 +5,7 @@
 
 #include "explore/explore.h"
 #include "explore/progress.h"
+#include "protocol/specification.h"
 
 struct wanted {
     struct error *e;
@@ -25,7 +26,7 @@ struct wanted {
     /* A user's specification with goals takes two passes: one for safety, and then one for progress. */
     struct goals goals;
     bool second;
-    uint64_t reached; /* the claims that were true in some state of the first pass */
+    struct heard heard; /* in the first pass */
     uint16_t members[EXPLORE_NODES_MAX];
 };
 

@@ -3,9 +3,11 @@
 #pragma once
 
 #include "base/memory.h"
+#include "quorate.h"
 
 #define CLAIMS_MAX 64
 #define CLAIM_NAME_MAX 64 /* bytes, with the NUL */
+#define CLAIM_PLACE_MAX 96
 #define SETTLE_DEFAULT_NS INT64_C(5000000000)
 #define SETTLE_MAX_NS (86400 * INT64_C(1000000000))
 #define DEADLOCK "no-deadlock" /* the name of that property */
@@ -16,16 +18,26 @@ enum claim_answer { CLAIM_TRUE, CLAIM_FALSE, CLAIM_FAILED };
 
 struct specification {
     struct claim {
-        char name[CLAIM_NAME_MAX];
+        char name[CLAIM_NAME_MAX], place[CLAIM_PLACE_MAX];
         uint8_t kind;
     } claims[CLAIMS_MAX];
     size_t count;
     uint64_t of[CLAIM_KINDS]; /* the claims of each kind */
+    uint64_t lenient;         /* invariants for which nothing is always true */
+    uint64_t affirms;         /* claims that are known to return truth values */
     int64_t settle;           /* ns */
     bool deadlock;            /* a search looks for one */
     void *context;
-    /* nodes: the binding's numbers, by id - 1; 0: down or Byzantine. Appends the reason, unless the claim is true. */
-    enum claim_answer (*judge)(void *context, uint32_t claim, const uint64_t *nodes, size_t count, struct buffer *why);
+    /* nodes: the binding's numbers, by id - 1; 0: down or Byzantine. Appends the text of the answer. */
+    qrt_returned (*judge)(void *context, uint32_t claim, const uint64_t *nodes, size_t count, struct buffer *text);
+};
+
+/* What the claims have answered so far, in a run or a search (cluster/returned.h). Each is a set of claims. */
+struct heard {
+    uint64_t reached;        /* were true */
+    uint64_t valued, worded; /* returned a truth value; a text */
+    uint64_t silent;         /* returned nothing, and it counted as true without a sign that it is */
+    uint64_t doubted;        /* those of them that get a warning if they return nothing else */
 };
 
 static inline uint64_t claim_bit(size_t claim) {

@@ -7,12 +7,13 @@ from collections.abc import Callable
 from dataclasses import dataclass
 from typing import Any
 
-from quorate._bridge.ffi import encode
+from quorate._bridge.ffi import encode, lib
 from quorate._cluster.cluster import Cluster
 from quorate._cluster.plan import typed_directive
 from quorate._marking.exam import CLASS_CLIENTS, Exam
 from quorate._marking.mistakes import blame
-from quorate._runs.seed_run import name_of
+from quorate._runs.seed_run import name_of, violation
+from quorate._user.returns import answer_of
 
 
 class Recording(Cluster):
@@ -75,10 +76,7 @@ def _play(script: Any, kind: Any, exam: Exam, tell: Callable[[], None]) -> Playe
 def _violated(script: Any, cluster: Cluster) -> dict[str, str]:
     """The violated properties with their texts, the likely cause first."""
     try:
-        answer = script(cluster)
-        own = "" if answer is None or answer is True else answer or "it does not hold"
-    except AssertionError as error:
-        own = str(error) or "an assertion failed"
+        own = violation(name_of(script), *answer_of(script, cluster, lib.QRT_RETURNED_NOTHING))
     except MemoryError:
         raise
     except Exception as error:  # the text has no line of the exam, which may be secret

@@ -29,8 +29,8 @@ from quorate._user.canonical import Form
 from quorate._user.lines import lines_of
 from quorate._user.locate import code_of
 from quorate._user.node import Node
-from quorate._user.returns import unwrapped
-from quorate._user.scripts import Scripts, node_of
+from quorate._user.returns import answer_of, place_of, unwrapped
+from quorate._user.scripts import Scripts, node_of, tell
 from quorate._user.shared_watch import SharedWatch
 from quorate._user.state import attributes
 from quorate.errors import ArgumentError, UnsupportedError, WrongTypeError
@@ -229,8 +229,8 @@ class Watcher:
         self._handle = ffi.new_handle(self)
         self.struct = ffi.new("qrt_watcher *", [self._handle, lib.watcher_progress, lib.watcher_judge])
 
-    def judge(self, numbers: list[int]) -> str:
-        """Returns "" if these nodes meet the constraint. Only a user's protocol has one."""
+    def judge(self, numbers: list[int]) -> tuple[int, str]:
+        """What the constraint returns for these nodes. Only a user's protocol has one."""
         raise NotImplementedError
 
     def report(self, text: str) -> dict[str, Any]:
@@ -268,9 +268,8 @@ def watcher_progress(context: Any, distinct: int, depth: int) -> bool:
 @ffi.def_extern(onerror=_keep_callback_error)  # type: ignore[untyped-decorator]
 def watcher_judge(context: Any, invariant: int, nodes: Any, count: int, reply: Any) -> None:
     watcher = ffi.from_handle(context)
-    if watcher.callbacks.interrupted is None and (why := watcher.judge(list(nodes[0:count]))):
-        data = why.encode("utf-8", "replace")
-        lib.qrt_reply_put(reply, data, len(data))
+    if watcher.callbacks.interrupted is None:
+        tell(reply, *watcher.judge(list(nodes[0:count])))
 
 
 # Large shared data is compared after each of the first 500 steps, and then after every 500th.
@@ -280,7 +279,7 @@ _LARGE = 1000  # values in it
 
 def _is_usual(name: str, value: object) -> bool:
     """Whether an attribute is as Node has made it, so that a description leaves it out."""
-    if name in ("state", "stored"):
+    if name == "state":
         return value is None
     return name in Node.__slots__ and not isinstance(value, dict | set)
 
@@ -288,11 +287,12 @@ def _is_usual(name: str, value: object) -> bool:
 class Searched(Scripts):
     """The nodes of a search of a user's class."""
 
+    lenient = True
+
     def __init__(self, kind: type[Node]) -> None:
         super().__init__(kind)
         self.quiet = True  # each step runs many times
         self._shared = SharedWatch([kind, *self.byzantine.values()])
-        self.specification.lenient = True
         self._steps = 0
         self.errors: dict[str, BaseException] = {}  # by the beginning of the core's text for each
 
@@ -347,25 +347,21 @@ class OwnWatcher(Watcher):
             raise UnsupportedError(f"{self._nodes.kind.__name__} cannot be explored: {why}")
         return result
 
-    def judge(self, numbers: list[int]) -> str:
+    def judge(self, numbers: list[int]) -> tuple[int, str]:
         nodes = {at: node_of(number) for at, number in enumerate(numbers, 1) if number}
-        return "" if self._admits(nodes) else "no"
-
-    def _admits(self, nodes: dict[int, Node]) -> bool:
-        """Calls the constraint. An error in it must not pass for "false", which would hide states."""
         before = [self._nodes.describe(node) for node in nodes.values()]
         try:
-            admitted = bool(self._constraint(dict(nodes)))
+            what, text = answer_of(self._constraint, dict(nodes), lib.QRT_RETURNED_NOTHING, shown=False)
         except Exception as error:
-            raise ArgumentError(
-                f"the constraint failed: {explain(name_of(self._constraint), error)}"
-            ) from error
+            return lib.QRT_RETURNED_ERROR, explain(name_of(self._constraint), error)
         if before != [self._nodes.describe(node) for node in nodes.values()]:
             line = lines_of(self._nodes.kind, {"constraint": self._constraint}).get(
                 "constraint", "in no file"
             )
             raise ArgumentError(f"the constraint ({line}) changes a node; it may only read the nodes")
-        return admitted
+        if what == lib.QRT_RETURNED_ASSERTION:  # it ends the search, so it needs a place
+            text = f"{text or 'an assertion failed'} ({place_of(self._constraint)})"
+        return what, text
 
     def report(self, text: str) -> dict[str, Any]:
         report = super().report(text)
@@ -375,7 +371,7 @@ class OwnWatcher(Watcher):
             own = error.__traceback__.tb_next  # the first frame is the library's
             report["traceback"] = "".join(traceback.format_exception(type(error), error, own))
             report["text"] += "\n" + report["traceback"].rstrip()
-        warnings = list(self._nodes.specification.warnings.values())
+        warnings = []
         if name := self._kept.changed():
             warnings.append(
                 f"warning: a function of the specification changes {name}. A search jumps between runs, so a "

@@ -9,7 +9,7 @@ from functools import cached_property
 from io import StringIO
 from typing import Any
 
-from quorate._bridge.ffi import Handle, encode, lib
+from quorate._bridge.ffi import Handle, encode, lib, text_at
 from quorate._bridge.json import written
 from quorate._cluster.cluster import Cluster
 from quorate._results.display import Result
@@ -17,6 +17,7 @@ from quorate._results.trace import Trace
 from quorate._user.callbacks import explain
 from quorate._user.machine import Machines
 from quorate._user.node import Node, note_numbers
+from quorate._user.returns import answer_of
 from quorate._user.scripts import Scripts
 from quorate.errors import ArgumentError, NotFoundError, UsageError
 
@@ -197,17 +198,23 @@ def names_of(properties: Iterable[PropertyFunction]) -> list[str]:
 
 def judge_one(function: Callable[[Any], object], run: object) -> str:
     """Calls one property. Returns the violation that it reports, or ""."""
+    return violation(name_of(function), *property_answer(function, run))
+
+
+def property_answer(function: Callable[[Any], object], run: object) -> tuple[int, str]:
+    """Calls one property. Returns a qrt_returned, and its text."""
     try:
-        answer = function(run)
-    except AssertionError as error:
-        return str(error) or "an assertion failed"
+        return answer_of(function, run, lib.QRT_RETURNED_NOTHING)
     except UsageError:  # a mistake in the property itself, which would recur in every run
         raise
     except Exception as error:  # a node's state may be anything, so this is a violation; other runs continue
-        return explain(name_of(function), error)
-    if answer is None or answer is True:
-        return ""
-    return answer if isinstance(answer, str) else "it does not hold" if answer is False else str(answer)
+        return lib.QRT_RETURNED_ERROR, explain(name_of(function), error)
+
+
+def violation(name: str, what: int, text: str = "") -> str:
+    """What violates a property that gave this answer, or ""."""
+    said = text.replace("\0", " ").encode("utf-8", "replace")
+    return text_at(lib.qrt_returned_violation(encode(name), what, said))
 
 
 def hash_of(kind: type[Node], spec: Mapping[str, Any], seed: int) -> str:

@@ -9,13 +9,13 @@ from io import StringIO
 from typing import Any
 
 from quorate._bridge.ffi import Handle, c_text, encode, ffi, lib, warn
-from quorate._runs.seed_run import PropertyFunction, SeedRun, judge_one, names_of
+from quorate._runs.seed_run import PropertyFunction, SeedRun, judge_one, names_of, property_answer, violation
 from quorate._runs.twice import importable, twice
 from quorate._user.locate import code_of
 from quorate._user.machine import MachineFactory, Machines
 from quorate._user.node import Node
 from quorate._user.reachable import reachable
-from quorate._user.returns import Nothing, meaning_of_none
+from quorate._user.returns import meaning_of_none
 from quorate._user.scripts import Scripts
 from quorate._user.shared_state import Sharing, state_form
 from quorate.errors import ArgumentError
@@ -38,9 +38,12 @@ class OwnRuns:
         if kind is not None and machine is not None:
             raise ArgumentError("a protocol of your own has no state machine: leave out machine")
         self.kind, self.properties, self.machine = kind, tuple(properties), machine
-        for name, function in zip(names_of(self.properties), self.properties, strict=True):
-            if meaning_of_none(function, kind or Node) is Nothing.FORGOTTEN:
-                warn(f"the property {name} returns nothing and asserts nothing, so it holds: add `return`")
+        meanings = (meaning_of_none(function, kind or Node) for function in self.properties)
+        self._none_means = dict(zip(names_of(self.properties), meanings, strict=True))
+        for name, what in self._none_means.items():
+            violation(name, what)  # the core warns of a property that cannot be violated
+            warn()
+        self._silent: set[str] = set()  # the properties without a source that returned None in this run
         self.scripts = Scripts(kind) if kind is not None else None
         self.callbacks = self.scripts if machine is None else Machines(machine)
 
@@ -98,18 +101,24 @@ class OwnRuns:
             self.callbacks.watch.look(may_skip=True)
         run = SeedRun.ended(handle, self.callbacks)
         for name, text in self.verdicts(run):
-            handle.call(lib.qrt_cluster_judge, c_text(name), encode(text) if text else ffi.NULL)
+            silent = not text and name in self._silent
+            what = lib.QRT_RETURNED_NOTHING if silent else lib.QRT_RETURNED_TEXT
+            handle.call(lib.qrt_cluster_judge_returned, c_text(name), what, encode(text))
         return run
 
     def verdicts(self, run: SeedRun) -> Iterator[tuple[str, str]]:
         """Yields each property that the core asks Python to judge, with its violation or ""."""
         asks = run.report["asks"]
+        self._silent.clear()
         if "properties" in asks:
             for function in self.properties:
                 run._forget()
-                yield run.own_name(function), judge_one(function, run)
-        if "determinism" in asks and (text := self.differs(run)) is not None:
-            yield "determinism", text
+                name, (what, text) = run.own_name(function), property_answer(function, run)
+                if what == self._none_means[name] == lib.QRT_RETURNED_NOTHING:
+                    self._silent.add(name)
+                yield name, violation(name, what, text)
+        if "determinism" in asks and (how := self.differs(run)) is not None:
+            yield "determinism", how
         if "no-sharing" in asks and self.kind is not None:
             yield "no-sharing", self.shared(run)
 

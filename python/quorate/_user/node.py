@@ -36,14 +36,13 @@ from __future__ import annotations
 
 import warnings
 from collections.abc import Mapping, Sequence
-from functools import lru_cache
-from typing import Any, ClassVar
+from functools import cached_property, lru_cache
+from typing import Any, ClassVar, TypeVar
 
 from quorate import plain
 from quorate._bridge.ffi import NEVER, Seconds, c_text, encode, ffi, lib, text_at, to_ns
-from quorate._user.randomness import NodeRandom
-from quorate._user.requests import Neighbors, address_of, written
-from quorate.errors import UsageError
+from quorate._user.randomness import NodeRandom, context_of
+from quorate._user.requests import address_of, written
 
 Ticket = int | dict[str, Any]  # of a proposal; or a request of a workload
 OPERATIONS = ("on_read", "on_write", "on_cas")
@@ -54,6 +53,14 @@ _START = {
     lib.QRT_START_WIPED: "wiped",
     lib.QRT_START_DAMAGED: "damaged",
 }
+T = TypeVar("T")
+
+
+class _Provided(cached_property[T]):
+    """A property that yields to a node's own attribute of that name. It caches nothing."""
+
+    def __get__(self, node: Any, kind: Any = None) -> T:  # type: ignore[override]
+        return self if node is None else self.func(node)  # type: ignore[return-value]
 
 
 class Node:
@@ -90,7 +97,6 @@ class Node:
         "id": "Its number, from 1.",
         "peers": "The other members' ids, ascending.",
         "random": "Its only randomness: a random.Random with a stream of its own, which cannot be seeded.",
-        "stored": "In `on_start`: the last persisted value that survived, or None.",
     }
 
     judged_by: ClassVar[str] = "consensus"  # checkers that judge its decisions, separated by spaces
@@ -108,14 +114,11 @@ class Node:
         False  # whether a request has the client's "signature" of its other fields
     )
 
-    neighbors = Neighbors()
-
     state: Any
     id: int
     peers: list[int]
     random: NodeRandom
     how: str
-    stored: Any
     _scripts: Any  # the cluster's Scripts; and below, this node's C context while a handler runs
     _x: Any
 
@@ -138,7 +141,7 @@ class Node:
         Clients send a request again if they get no answer, and networks duplicate it. `session` and
         `sequence` are then the same.
         """
-        self._answer(ticket, lib.QRT_EUNSUPPORTED, 0, 0, 0, b"")
+        _answer(self, ticket, lib.QRT_EUNSUPPORTED, 0, 0, 0, b"")
 
     def on_read(self, ticket: int) -> None:
         """A client reads the register: `reply` with the value, or with None if nothing was written yet.
@@ -146,16 +149,16 @@ class Node:
         A class with this handler and without `on_propose` is a register: the history of its clients is
         checked for linearizability.
         """
-        self._answer(ticket, lib.QRT_EUNSUPPORTED, 0, 0, 0, b"")
+        _answer(self, ticket, lib.QRT_EUNSUPPORTED, 0, 0, 0, b"")
 
     def on_write(self, value: str | bytes, ticket: int) -> None:
         """A client writes the register: `reply` when that is done. A write arrives at most once, unless a
         node has refused it."""
-        self._answer(ticket, lib.QRT_EUNSUPPORTED, 0, 0, 0, b"")
+        _answer(self, ticket, lib.QRT_EUNSUPPORTED, 0, 0, 0, b"")
 
     def on_cas(self, expected: str | bytes | None, value: str | bytes, ticket: int) -> None:
         """A client asks to write the value if the register has `expected`. `reply` with whether it had."""
-        self._answer(ticket, lib.QRT_EUNSUPPORTED, 0, 0, 0, b"")
+        _answer(self, ticket, lib.QRT_EUNSUPPORTED, 0, 0, 0, b"")
 
     def on_request(self, request: dict[str, Any]) -> None:
         """A client of the workload asks for something: ``{"type": "add", "delta": 3, "client": "c1",
@@ -183,9 +186,7 @@ class Node:
     def send(self, to: int, message: Any, *, at_once: bool = False) -> None:
         """Sends plain data to a node, which may be this one, once everything persisted before is durable
         (with `at_once`: without waiting for that)."""
-        x = self._x
-        if x is None:
-            raise _outside_handler_error("send")
+        x = self._x or context_of(self, "send")
         data = plain.encode(message)
         if at_once:
             lib.qrt_ctx_send_now(x, to, data, len(data))
@@ -194,16 +195,16 @@ class Node:
 
     def send_all(self, message: Any, *, at_once: bool = False) -> None:
         """Sends the same message to all other nodes; see `send`."""
-        self.send(0, message, at_once=at_once)
+        _method(self, "send")(0, message, at_once=at_once)
 
     def set_timer(self, name: str, seconds: Seconds) -> None:
         """Calls on_timer(name) after that time by the node's own clock. Replaces an earlier timer of that
         name."""
-        lib.qrt_ctx_timer(self._ctx("set_timer"), c_text(name), to_ns(seconds))
+        lib.qrt_ctx_timer(context_of(self, "set_timer"), c_text(name), to_ns(seconds))
 
     def clear_timer(self, name: str) -> None:
         """Cancels the timer of that name."""
-        lib.qrt_ctx_timer(self._ctx("clear_timer"), c_text(name), NEVER)
+        lib.qrt_ctx_timer(context_of(self, "clear_timer"), c_text(name), NEVER)
 
     def persist(self, value: Any) -> None:
         """Writes plain data to disk and replaces what was persisted before; a restart finds it in `stored`.
@@ -211,7 +212,7 @@ class Node:
         Later messages, replies and decisions wait until it is durable.
         """
         data = plain.encode(value, "the persisted value")
-        lib.qrt_ctx_persist(self._ctx("persist"), data, len(data))
+        lib.qrt_ctx_persist(context_of(self, "persist"), data, len(data))
 
     def reply(self, ticket: Ticket, answer: Any = b"", *, index: int = 0, term: int = 0) -> None:
         """Ends a proposal or an operation made at this node, at that index and term if it has them. Only
@@ -221,19 +222,19 @@ class Node:
         """
         if isinstance(ticket, dict):
             text = written(None if answer == b"" else answer)
-            lib.qrt_ctx_reply(self._ctx("reply"), *address_of(ticket), text.encode())
+            lib.qrt_ctx_reply(context_of(self, "reply"), *address_of(ticket), text.encode())
         elif self._scripts.operations and (answer is None or isinstance(answer, bool)):
-            self._answer(ticket, _OUTCOMES[answer], 0, term, index, b"")
+            _answer(self, ticket, _OUTCOMES[answer], 0, term, index, b"")
         else:
-            self._answer(ticket, lib.QRT_OK, 0, term, index, encode(answer))
+            _answer(self, ticket, lib.QRT_OK, 0, term, index, encode(answer))
 
     def refuse(self, ticket: Ticket, leader: int | None = None) -> None:
         """Ends a proposal or a request: this node does not lead. `leader`, if given, is the node to ask."""
         if isinstance(ticket, dict):
             error = (b"temporarily-unavailable", b"not the leader", leader or 0)
-            lib.qrt_ctx_error(self._ctx("refuse"), *address_of(ticket), *error)
+            lib.qrt_ctx_error(context_of(self, "refuse"), *address_of(ticket), *error)
         else:
-            self._answer(ticket, lib.QRT_ENOTLEADER, leader or 0, 0, 0, b"")
+            _answer(self, ticket, lib.QRT_ENOTLEADER, leader or 0, 0, 0, b"")
 
     def fail(self, ticket: Ticket, answer: str | bytes | int = b"") -> None:
         """Ends a proposal: it was certainly not executed. The caller reads `answer` as the reason.
@@ -243,20 +244,20 @@ class Node:
         """
         if isinstance(ticket, dict):
             error = c_text("abort" if answer == b"" else str(answer))
-            lib.qrt_ctx_error(self._ctx("fail"), *address_of(ticket), error, error, 0)
+            lib.qrt_ctx_error(context_of(self, "fail"), *address_of(ticket), error, error, 0)
         else:
-            self._answer(ticket, lib.QRT_EFAILED, 0, 0, 0, encode(answer))  # type: ignore[arg-type]
+            _answer(self, ticket, lib.QRT_EFAILED, 0, 0, 0, encode(answer))  # type: ignore[arg-type]
 
     def call(self, service: str, request: Mapping[str, Any], context: Any = None) -> None:
         """Sends a request to a service of the workload: "lin-kv", "seq-kv", "lww-kv" or "lin-tso". Its answer
         comes to `on_answer`, together with `context`, which is any plain data."""
-        data = plain.encode(context, "the context")
-        lib.qrt_ctx_call(self._ctx("call"), c_text(service), written(request).encode(), data, len(data))
+        x, data = context_of(self, "call"), plain.encode(context, "the context")
+        lib.qrt_ctx_call(x, c_text(service), written(request).encode(), data, len(data))
 
     def decide(self, instance: int, value: Any, *, ballot: int = 0, outcome: int | str = 0) -> None:
         """Decides a value (text and bytes as they were proposed, or plain data) in an instance. Checkers
         judge this event. `outcome` of a transaction: "commit" or "abort"."""
-        x = self._ctx("decide")
+        x = context_of(self, "decide")
         data = encode(value) if isinstance(value, str | bytes) else plain.encode(value, "the decided value")
         self._scripts.values[int(lib.qrt_hash(data, len(data)))] = value
         outcome = _numbers("decide", outcome)[1] if isinstance(outcome, str) else outcome
@@ -266,7 +267,7 @@ class Node:
              link: int = 0, value: int = 0) -> None:  # fmt: skip
         """Adds an event to the trace. `kind` is a name of your own, such as "enters", or a kind that checkers
         read: "term", "vote", "append", "commit", "state", ... Its `detail` has a name too: "yes"."""
-        x = self._ctx("note")
+        x = context_of(self, "note")
         number, named, name = _numbers(kind, detail if isinstance(detail, str) else None)
         if name and (link or (detail and not isinstance(detail, str))):
             raise ValueError(f"the note {kind!r} has a name of your own, so it takes no detail and no link")
@@ -276,34 +277,34 @@ class Node:
     def become(self, role: str, *, term: int = 0, leader: int | None = None) -> None:
         """Reports the node's role, and the leader that it knows. Checkers know "leader", "follower" and
         "candidate". A name of your own, such as "coordinator", counts as a follower."""
-        self.note("role", detail=role, term=term, peer=leader or 0)
+        _method(self, "note")("role", detail=role, term=term, peer=leader or 0)
 
     def note_broadcast(self, message: Any) -> None:
         """Tells the checkers of broadcasts that the node broadcasts this message. Call it before you send.
         Each broadcast needs a different message, such as ``[self.id, count, value]``."""
-        self._note_value("note_broadcast", lib.QRT_KIND_BROADCAST, message)
+        _note_value(self, "note_broadcast", lib.QRT_KIND_BROADCAST, message)
 
     def note_delivery(self, message: Any) -> None:
         """Tells them that the node delivers the message to its application. The sender does that too."""
-        self._note_value("note_delivery", lib.QRT_KIND_DELIVER, message)
+        _note_value(self, "note_delivery", lib.QRT_KIND_DELIVER, message)
 
     def note_enter(self) -> None:
         """Tells the checker "mutual-exclusion" that the node enters the critical section."""
-        lib.qrt_ctx_note(self._ctx("note_enter"), lib.QRT_KIND_CRITICAL, lib.QRT_CRITICAL_ENTER, *[0] * 5)
+        _note_critical(self, "note_enter", lib.QRT_CRITICAL_ENTER)
 
     def note_leave(self) -> None:
         """Tells it that the node leaves the critical section."""
-        lib.qrt_ctx_note(self._ctx("note_leave"), lib.QRT_KIND_CRITICAL, lib.QRT_CRITICAL_LEAVE, *[0] * 5)
+        _note_critical(self, "note_leave", lib.QRT_CRITICAL_LEAVE)
 
     def note_replica(self, value: Any, seen: Any = None) -> None:
         """Tells the checker "convergence" the value of this replica: in `on_start`, and after each change.
         `seen` says which updates the replica has, as a version vector or a sorted list."""
-        self._note_value("note_replica", lib.QRT_KIND_REPLICA, value, seen)
+        _note_value(self, "note_replica", lib.QRT_KIND_REPLICA, value, seen)
 
     def sign(self, value: Any) -> int:
         """This node's signature of plain data. No other node can make it, not even a Byzantine one."""
         data = plain.encode(value, "the signed value")
-        return int(lib.qrt_ctx_sign(self._ctx("sign"), data, len(data)))
+        return int(lib.qrt_ctx_sign(context_of(self, "sign"), data, len(data)))
 
     @staticmethod
     def verify(signer: Any, value: Any, signature: Any) -> bool:
@@ -323,45 +324,36 @@ class Node:
         data = encode(value) if isinstance(value, str | bytes) else plain.encode(value, "the value")
         return int(lib.qrt_hash(data, len(data)))
 
-    @property
+    @_Provided
+    def stored(self) -> Any:
+        """In `on_start`: the last persisted value that survived, or None."""
+        return None if self._x is None else self._scripts.stored
+
+    @_Provided
+    def neighbors(self) -> list[int]:
+        """The ids of the node's neighbors by the option `topology`."""
+        x = context_of(self, "neighbors")
+        return [peer for peer in self.peers if lib.qrt_ctx_is_neighbor(x, peer)]
+
+    @_Provided
     def session(self) -> int:
         """In `on_propose`: the id of the client; 0: the caller of ``cluster.propose()``."""
-        return int(lib.qrt_ctx_session(self._ctx("session")))
+        return int(lib.qrt_ctx_session(context_of(self, "session")))
 
-    @property
+    @_Provided
     def sequence(self) -> int:
         """In `on_propose`: the number of the client's request; the same when it is sent again."""
-        return int(lib.qrt_ctx_sequence(self._ctx("sequence")))
+        return int(lib.qrt_ctx_sequence(context_of(self, "sequence")))
 
-    @property
+    @_Provided
     def now(self) -> float:
         """Seconds by the node's own clock, which drifts but never jumps. Use it to measure durations."""
-        return float(lib.qrt_ctx_mono(self._ctx("now")) / 1e9)
+        return float(lib.qrt_ctx_mono(context_of(self, "now")) / 1e9)
 
-    @property
+    @_Provided
     def wall(self) -> float:
         """Seconds since 1970 by the node's wall clock, which may be wrong, and may jump."""
-        return float(lib.qrt_ctx_wall(self._ctx("wall")) / 1e9)
-
-    # --- used by the library ---
-
-    def _ctx(self, call: str) -> Any:
-        if self._x is None:
-            raise _outside_handler_error(call)
-        return self._x
-
-    def _answer(self, ticket: int, status: int, leader: int, term: int, index: int, data: bytes) -> None:
-        lib.qrt_ctx_answer(self._ctx("reply"), ticket, status, leader, term, index, data, len(data))
-
-    def _note_value(self, call: str, kind: int, value: Any, seen: Any = None) -> None:
-        link = 0 if seen is None else Node.hash(seen)
-        lib.qrt_ctx_note(self._ctx(call), kind, 0, 0, 0, 0, link, Node.hash(value))
-
-    def _bits(self) -> int:
-        return int(lib.qrt_ctx_random(self._ctx("random")))
-
-    def _below(self, n: int) -> int:
-        return int(lib.qrt_ctx_below(self._ctx("random"), n))
+        return float(lib.qrt_ctx_wall(context_of(self, "wall")) / 1e9)
 
     def __repr__(self) -> str:
         return f"<{type(self).__name__} n{self.id}: {self.__dict__.get('state')!r}>"
@@ -388,8 +380,22 @@ def _warn_missing_handler(node: Node, handler: str, what: str) -> None:
     warnings.warn(f"{what}, and {type(node).__name__} has no {handler}: is its name misspelt?", stacklevel=2)
 
 
-def _outside_handler_error(call: str) -> UsageError:
-    return UsageError(f"{call}() can be called only by a handler, while the cluster runs it")
+def _method(node: Node, name: str) -> Any:
+    """The node's method; that of Node if the node keeps data under its name."""
+    return own if callable(own := getattr(node, name)) else getattr(Node, name).__get__(node)
+
+
+def _answer(node: Node, ticket: int, status: int, leader: int, term: int, index: int, data: bytes) -> None:
+    lib.qrt_ctx_answer(context_of(node, "reply"), ticket, status, leader, term, index, data, len(data))
+
+
+def _note_critical(node: Node, call: str, detail: int) -> None:
+    lib.qrt_ctx_note(context_of(node, call), lib.QRT_KIND_CRITICAL, detail, 0, 0, 0, 0, 0)
+
+
+def _note_value(node: Node, call: str, kind: int, value: Any, seen: Any = None) -> None:
+    link = 0 if seen is None else Node.hash(seen)
+    lib.qrt_ctx_note(context_of(node, call), kind, 0, 0, 0, 0, link, Node.hash(value))
 
 
 def how_text(how: int) -> str:

@@ -5,6 +5,16 @@ from __future__ import annotations
 import random
 from typing import Any
 
+from quorate._bridge.ffi import lib
+from quorate.errors import UsageError
+
+
+def context_of(node: Any, call: str) -> Any:
+    """The C context of a node whose handler runs."""
+    if node._x is None:
+        raise UsageError(f"{call}() can be called only by a handler, while the cluster runs it")
+    return node._x
+
 
 class NodeRandom(random.Random):
     """A random.Random that draws from the node's stream in C, with one 64-bit draw for each number.
@@ -20,7 +30,7 @@ class NodeRandom(random.Random):
 
     def random(self) -> float:
         """Uniform in [0, 1), 53 bits."""
-        return float(self._node._bits() >> 11) * 2.0**-53
+        return float(lib.qrt_ctx_random(context_of(self._node, "random")) >> 11) * 2.0**-53
 
     def getrandbits(self, k: int) -> int:
         """An integer of `k` random bits."""
@@ -28,7 +38,7 @@ class NodeRandom(random.Random):
             raise ValueError("a number of bits must not be negative")
         bits = 0
         for shift in range(0, k, 64):
-            bits |= self._node._bits() << shift
+            bits |= lib.qrt_ctx_random(context_of(self._node, "random")) << shift
         return bits & ((1 << k) - 1)
 
     def _randbelow(self, n: int) -> int:
@@ -37,7 +47,7 @@ class NodeRandom(random.Random):
             raise ValueError(f"the limit of a random number must be above 0, not {n}")
         if n > 1 << 64:
             return int(super()._randbelow(n))  # type: ignore[misc]
-        return int(self._node._below(n % (1 << 64)))
+        return int(lib.qrt_ctx_below(context_of(self._node, "random"), n % (1 << 64)))
 
     def gauss(self, mu: float = 0.0, sigma: float = 1.0) -> float:
         """The same as normalvariate. random.Random would keep a second number for the next call, outside the

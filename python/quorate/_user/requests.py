@@ -32,16 +32,6 @@ def _listed(value: Any) -> list[Any]:
 written = json.JSONEncoder(ensure_ascii=False, sort_keys=True, allow_nan=False, default=_listed).encode
 
 
-class Neighbors:
-    """The ids of a node's neighbors by the option `topology`. A class may use the name for something else."""
-
-    def __get__(self, node: Any, kind: type) -> list[int]:
-        if node is None:
-            return self  # type: ignore[return-value]
-        x = node._ctx("neighbors")
-        return [peer for peer in node.peers if lib.qrt_ctx_is_neighbor(x, peer)]
-
-
 def address_of(request: Mapping[str, Any]) -> tuple[bytes, int]:
     """The client and the number of a request."""
     client, number = request.get("client"), request.get("msg_id")

@@ -1,34 +1,21 @@
-"""What a user's function means when it returns None, as far as its code shows that."""
+"""Tells the core what a user's function has returned, and what its source says about None.
+
+The core decides what that means (docs/reference/answers.md).
+"""
 
 from __future__ import annotations
 
+import ast
 import contextlib
-import dis
-import enum
 import inspect
-import itertools
-import re
+import linecache
+import os
 from collections.abc import Iterator
 from functools import lru_cache
 from types import CodeType, FunctionType
 from typing import Any
 
-from quorate._user.unheard import names_in
-
-_TEXTS = ("BUILD_STRING", "FORMAT_VALUE", "FORMAT_SIMPLE", "FORMAT_WITH_SPEC")
-_LEAVES_LOOP = ("SWAP", "ROT_TWO", "POP_TOP")  # between a value and its return
-_STORES = ("STORE_SUBSCR", "STORE_GLOBAL", "STORE_DEREF", "STORE_ATTR")
-_ACTS = re.compile(r"_?(assert|check|verify|validate).*|append|add|extend|update|setdefault|print|write")
-_COMPUTED = object()
-
-
-class Nothing(enum.Enum):
-    """The meaning of None."""
-
-    HOLDS = enum.auto()  # the function says only what is wrong
-    GUARDED = enum.auto()  # it returns a value in some branches, and nothing in the others
-    VALUE = enum.auto()  # it is a result like any other, such as that of `a and b`
-    FORGOTTEN = enum.auto()  # the function cannot be false: it returns nothing else, and raises nothing
+from quorate._bridge.ffi import lib
 
 
 def unwrapped(function: Any) -> Any:
@@ -37,64 +24,136 @@ def unwrapped(function: Any) -> Any:
     return inspect.unwrap(getattr(function, "__func__", function))
 
 
-def meaning_of_none(function: Any, kind: type) -> Nothing:
-    """`kind` is the class of the nodes, whose methods the function may call."""
+def place_of(function: Any) -> str:
+    """Its file and line, or ""."""
+    code = getattr(unwrapped(function), "__code__", None)
+    return f"{os.path.basename(code.co_filename)}, line {code.co_firstlineno}" if code else ""
+
+
+def answer_of(function: Any, argument: object, none: int, *, shown: bool = True) -> tuple[int, str]:
+    """Calls it, and returns a qrt_returned with its text. Without `shown`, an object gets no text."""
+    try:
+        answer = function(argument)
+    except AssertionError as error:
+        return lib.QRT_RETURNED_ASSERTION, str(error)
+    if answer is None:
+        return none, ""
+    if answer is True or _is_truth(answer):
+        return lib.QRT_RETURNED_TRUE if answer else lib.QRT_RETURNED_FALSE, ""
+    if isinstance(answer, str):
+        return lib.QRT_RETURNED_TEXT, answer
+    if isinstance(answer, Iterator) or inspect.iscoroutine(answer) or inspect.isasyncgen(answer):
+        return lib.QRT_RETURNED_GENERATOR, place_of(function)
+    if type(answer) is tuple and len(answer) == 2 and _is_truth(answer[0]) and not answer[0]:
+        return lib.QRT_RETURNED_PAIR, place_of(function)
+    return lib.QRT_RETURNED_TRUTHY if answer else lib.QRT_RETURNED_FALSY, str(answer) if shown else ""
+
+
+def _is_truth(value: Any) -> bool:
+    """Whether it is True or False, also NumPy's."""
+    return type(value) is bool or (getattr(value, "shape", None) == () and str(value) in ("True", "False"))
+
+
+def meaning_of_none(function: Any, kind: type) -> Any:
+    """None is true if the function says only what is wrong: it returns no value but False or a text, or it
+    ends with an assertion. `kind` is the class of the nodes, whose methods the function may call."""
     function = unwrapped(function)
-    if not isinstance(function, FunctionType):
-        function = type(function).__call__
-    if not isinstance(function, FunctionType):
-        return Nothing.HOLDS
-    returned = _returned(function.__code__)
-    if None not in returned:
-        return Nothing.VALUE
-    if True in returned and not _has(function.__code__, ("RAISE_VARARGS",)):
-        return Nothing.VALUE
-    if _COMPUTED in returned:
-        return Nothing.GUARDED
-    return Nothing.HOLDS if returned != {None} or _acts(function, kind, set()) else Nothing.FORGOTTEN
+    function = function if isinstance(function, FunctionType) else type(function).__call__
+    if (tree := _tree(function)) is None:
+        expression = getattr(function, "__name__", "") == "<lambda>"
+        return lib.QRT_RETURNED_NONE_PASSED if expression else lib.QRT_RETURNED_NOTHING
+    results = list(_results(tree.body, last=True))
+    values = [one for one in results if not _is(one, None, False, str)]
+    asserts = [one.lineno for one in ast.walk(tree) if isinstance(one, ast.Assert | ast.Raise)]
+    if all(_is(one, None) for one in results) and not _may_object(function, kind, set()):
+        return lib.QRT_RETURNED_NONE_FORGOTTEN
+    if not any(_is(one, None) for one in results):
+        calls = all(isinstance(one, ast.Call) for one in values)
+        return lib.QRT_RETURNED_NONE_PASSED if calls else lib.QRT_RETURNED_NONE_VALUE
+    if all(one.lineno < max(asserts, default=0) for one in values):
+        return lib.QRT_RETURNED_NONE_HOLDS
+    affirms = not asserts and any(_is(one, True) for one in values)
+    return lib.QRT_RETURNED_NONE_VALUE if affirms else lib.QRT_RETURNED_NONE_GUARDED
 
 
-@lru_cache(maxsize=256)
-def _returned(code: CodeType) -> frozenset[object]:
-    """The constants that it returns, "" for a formatted text, and _COMPUTED for anything else."""
-    steps = [step for step in dis.get_instructions(code) if step.opname not in _LEAVES_LOOP]
-    ends = {step.offset for step in steps if step.opname == "RETURN_VALUE"}
-    jumps = [step for step in steps if step.opcode in dis.hasjrel + dis.hasjabs and step.argval in ends]
-    ends |= {step.offset for step in jumps if step.opname == "JUMP_FORWARD"}
-    found = {step.argval for step in steps if step.opname == "RETURN_CONST"}
-    found |= {_COMPUTED for step in jumps if step.opname != "JUMP_FORWARD"}
-    for last in (a for a, b in itertools.pairwise(steps) if b.offset in ends):
-        found.add(last.argval if last.opname == "LOAD_CONST" else "" if last.opname in _TEXTS else _COMPUTED)
-    return frozenset(found)
+def _is(result: ast.expr, *constants: object) -> bool:
+    """Whether it is one of these constants; `str` stands for every text."""
+    value: object = result.value if isinstance(result, ast.Constant) else ...
+    value = str if isinstance(result, ast.JoinedStr) or isinstance(value, str) else value
+    return any(one is value for one in constants)
 
 
-@lru_cache(maxsize=256)
-def _has(code: CodeType, opnames: tuple[str, ...]) -> bool:
-    inner = (part for part in code.co_consts if isinstance(part, CodeType))
-    local = code.co_cellvars
-    steps = (s for s in dis.get_instructions(code) if s.opname != "STORE_DEREF" or s.argval not in local)
-    return any(step.opname in opnames for step in steps) or any(_has(part, opnames) for part in inner)
+def _results(code: Any, last: bool) -> Iterator[ast.expr]:
+    """What an expression or a list of statements may return. `last`: the function ends after them."""
+    if isinstance(code, ast.IfExp):
+        yield from (*_results(code.body, last), *_results(code.orelse, last))
+    elif not isinstance(code, list):
+        yield code or ast.Constant(None)
+    else:
+        for one in code:
+            if isinstance(one, ast.Return):
+                yield from _results(one.value, last)
+            elif isinstance(one, ast.If):
+                for branch in (one.body, one.orelse):
+                    yield from _results(branch, last and one is code[-1])
+            elif not isinstance(one, ast.FunctionDef | ast.AsyncFunctionDef | ast.expr):
+                yield from _results(list(ast.iter_child_nodes(one)), False)
+        if last and not (code and isinstance(code[-1], ast.Return | ast.Raise | ast.If)):
+            yield ast.Constant(None)
 
 
-def _callees(function: FunctionType, kind: type) -> Iterator[Any]:
-    """What the names in its code may stand for."""
-    names = set(names_in(function.__code__))
-    values = [function.__globals__[name] for name in names if name in function.__globals__]
-    values += [*(function.__defaults__ or ()), *(function.__kwdefaults__ or {}).values()]
-    for cell in function.__closure__ or ():
+def _may_object(function: Any, kind: type, seen: set[int]) -> bool:
+    """Whether it, or a function that it names, raises an error or may have an effect outside of itself."""
+    if id(function) in seen or (tree := _tree(function)) is None:
+        return id(function) not in seen
+    seen.add(id(function))
+    outer = dict(function.__globals__)
+    for name, cell in zip(function.__code__.co_freevars, function.__closure__ or (), strict=True):
         with contextlib.suppress(ValueError):  # the cell is empty
-            values.append(cell.cell_contents)
-    for value in (*values, kind):
-        yield value
-        yield from value if isinstance(value, list | tuple) else ()
-        yield from (inspect.getattr_static(value, name, None) for name in names)
+            outer[name] = cell.cell_contents
+    named = []
+    for one in ast.walk(tree):
+        match one:
+            case ast.Assert() | ast.Raise() | ast.Global() | ast.Nonlocal():
+                return True
+            case ast.Expr(ast.Call(ast.Attribute(attr=name))):
+                if not any(hasattr(owner, name) for owner in (list, set, dict)):
+                    return True
+            case ast.Expr(ast.Call(ast.Name(name))) if name in function.__code__.co_varnames:
+                return True
+            case ast.Attribute(attr=name) if inspect.isfunction(getattr(kind, name, None)):
+                named.append(getattr(kind, name))
+            case ast.Name(name) if not isinstance(outer.get(name), type | int | float | str | None):
+                named.append(outer[name])
+    return any(_may_object(unwrapped(one), kind, seen) for one in named)
 
 
-def _acts(function: FunctionType, kind: type, seen: set[Any]) -> bool:
-    """Whether it, or a function that it calls, raises an error or records what it sees."""
-    seen.add(function)
+def _tree(function: Any) -> Any:
+    """Its syntax tree, or None. Of several lambdas in a line, it is the one with its names and constants."""
+    if not isinstance(function, FunctionType):
+        return None
     code = function.__code__
-    if _has(code, ("RAISE_VARARGS", *_STORES)) or any(map(_ACTS.fullmatch, names_in(code))):
-        return True
-    callees = (unwrapped(one) for one in _callees(function, kind) if callable(one))
-    return any(isinstance(f, FunctionType) and f not in seen and _acts(f, kind, seen) for f in callees)
+    linecache.checkcache(code.co_filename)
+    source = "".join(linecache.getlines(code.co_filename, function.__globals__))
+    found = _trees(source).get((code.co_name, code.co_firstlineno), [None])
+    if len(found) == 1:
+        return found[0]
+    return min(found, key=lambda one: len(_words(compile(ast.Expression(one), "", "eval")) ^ _words(code)))
+
+
+@lru_cache(maxsize=32)
+def _trees(source: str) -> dict[tuple[str, int], list[Any]]:
+    """The functions of a file, by their names and first lines."""
+    found: dict[tuple[str, int], list[Any]] = {}
+    with contextlib.suppress(SyntaxError, ValueError):  # the file has changed
+        for one in ast.walk(ast.parse(source)):
+            if isinstance(one, ast.FunctionDef | ast.Lambda):
+                first = [*getattr(one, "decorator_list", ()), one][0]
+                found.setdefault((getattr(one, "name", "<lambda>"), first.lineno), []).append(one)
+    return found
+
+
+def _words(code: Any) -> set[object]:
+    if not isinstance(code, CodeType):
+        return {code}
+    return {*code.co_names, *code.co_freevars}.union(*map(_words, code.co_consts))

@@ -18,6 +18,7 @@ from quorate._user.node import OPERATIONS, Node, how_text
 from quorate._user.randomness import NodeRandom
 from quorate._user.shared_watch import JUDGES, SharedWatch
 from quorate._user.specification import Specification, warn_of_misspelt
+from quorate._user.state import attributes
 from quorate.errors import WrongTypeError
 
 _HANDLERS = ("on_start", "on_message", "on_timer", "on_propose")
@@ -40,6 +41,9 @@ def is_script(protocol: object) -> bool:
 class Scripts(Callbacks):
     """The nodes of one cluster and its forks."""
 
+    lenient = False  # see Specification
+    stored: Any = None  # of the node that is starting
+
     def __init__(self, kind: type[Node]) -> None:
         super().__init__()
         if not is_script(kind):
@@ -49,6 +53,8 @@ class Scripts(Callbacks):
         self.values: dict[int, Any] = {}  # what was decided, by its hash
         self._handle = ffi.new_handle(self)
         self.byzantine = classes_of(kind.byzantine)
+        for one in (kind, *self.byzantine.values()):
+            _refuse_collisions(one)
         self.shared = self.watch = SharedWatch([kind, *self.byzantine.values()], JUDGES)
         clients = requests.declared(kind, _overrides(kind, "on_propose"))
         self.operations = [name[3:] for name in OPERATIONS if _serves(kind, name, bool(clients))]
@@ -69,7 +75,7 @@ class Scripts(Callbacks):
             setattr(self.struct, name, getattr(lib, f"script_{name}"))
         if any(_overrides(one, "on_opinion") for one in (kind, *self.byzantine.values())):
             self.struct.opinion = lib.script_opinion
-        self.specification = Specification(kind)
+        self.specification = Specification(kind, self.lenient)
         self._texts.append(ffi.new("char[]", encode(json.dumps(self.specification.fields, default=repr))))
         callbacks = [lib.extension_judge, lib.extension_copy, lib.extension_attributes, lib.extension_model]
         self._extension = ffi.new("qrt_extension *", [self._texts[-1], *callbacks])
@@ -99,13 +105,13 @@ class Scripts(Callbacks):
             self._ids = list(range(1, nodes + 1))  # the nodes' lists of peers share these numbers
         kind, peers = self.byzantine.get(node, self.kind), self._ids[: node - 1] + self._ids[node:]
         made = kind.__new__(kind)
-        made._scripts, made._x, made.id, made.peers = self, None, node, peers
-        made.how, made.stored = "", None
+        made._scripts, made._x, made.id, made.peers, made.how = self, None, node, peers, ""
         made.random = NodeRandom()
         made.random._node = made
         made.state = plain.decode(plain.encode(getattr(kind, "state", None), "state"))
         try:
             made.__init__()  # type: ignore[misc]
+            _check_slots(made, self, None)
         except BaseException as error:
             self.raised("__init__", error)
             return 0
@@ -133,6 +139,20 @@ class Scripts(Callbacks):
         if self.interrupted is None and _escaped:
             self.interrupted = _escaped.pop()
         super().raise_interrupt()
+
+
+def _refuse_collisions(kind: type[Node]) -> None:
+    """Refuses an attribute of the class that each node would hide. An empty one only announces ours."""
+    for name in Node.__slots__:
+        if (own := getattr(kind, name)) and not inspect.isdatadescriptor(own):
+            raise WrongTypeError(f"{kind.__name__} has {name}, which Quorate sets in every node; rename it")
+
+
+def _check_slots(node: Node, scripts: Scripts, x: Any) -> None:
+    """Refuses an assignment to an attribute in which the library keeps its own."""
+    if node._x is not x or node._scripts is not scripts:
+        name, node._scripts = "_x" if node._x is not x else "_scripts", scripts
+        raise AttributeError(f"it sets self.{name}, which Quorate uses; rename it")
 
 
 def _overrides(kind: type[Node], handler: str) -> bool:
@@ -176,15 +196,25 @@ def _names_judges(kind: type[Node]) -> bool:
 
 
 def _run(node: Node, x: Any, method: str, *args: Any) -> None:
-    node._x = x
+    scripts, node._x = node._scripts, x
     try:
-        if node._scripts.interrupted is not None:
-            raise node._scripts.interrupted  # start no more handlers until C has returned
-        getattr(node, method)(*args)
+        if scripts.interrupted is not None:
+            raise scripts.interrupted  # start no more handlers until C has returned
+        try:
+            getattr(node, method)(*args)
+        finally:
+            _check_slots(node, scripts, x)
     except BaseException as error:
-        lib.qrt_ctx_raise(x, node._scripts.raised(method, error))
+        lib.qrt_ctx_raise(x, scripts.raised(method, error))
     finally:
         node._x = None
+
+
+def tell(reply: Any, what: int, text: str) -> None:
+    """Replies with what a user's function has returned."""
+    data = text.encode("utf-8", "replace")
+    lib.qrt_reply_put(reply, data, len(data))
+    lib.qrt_reply_returned(reply, what)
 
 
 def _reply_with(node: Node, reply: Any, function: Any, *args: Any) -> None:
@@ -276,29 +306,32 @@ def extension_judge(context: Any, claim: int, numbers: Any, count: int, reply: A
     scripts = ffi.from_handle(context)
     nodes = {at: _nodes[number] for at, number in enumerate(numbers[0:count], 1) if number}
     try:
-        why, failed = scripts.specification.judge(claim, nodes, count)
+        what, text = scripts.specification.judge(claim, nodes, count)
     except BaseException as error:  # such as Ctrl-C
-        scripts.interrupted, why, failed = error, "it was interrupted", True
-    data = why.encode("utf-8", "replace")
-    if failed:
-        lib.qrt_reply_raise(reply, data)
-    elif data:
-        lib.qrt_reply_put(reply, data, len(data))
+        scripts.interrupted, what, text = error, lib.QRT_RETURNED_MISUSE, "it was interrupted"
+    if what:  # an empty reply is true
+        tell(reply, what, text)
 
 
 @ffi.def_extern(onerror=on_error)  # type: ignore[untyped-decorator]
 def script_start(context: Any, node: int, x: Any, how: int, stored: Any, size: int) -> None:
     own = _nodes[node]
-    own.how = how_text(how)
-    own.stored = None if stored == ffi.NULL else plain.decode(bytes_at(stored, size))
+    scripts, value = own._scripts, None if stored == ffi.NULL else plain.decode(bytes_at(stored, size))
+    if value is not None and own.stored is not None:
+        why = "the node has its own attribute `stored`, which hides what it has persisted; rename it"
+        lib.qrt_ctx_raise(x, encode(why))
+        return
+    if value is not None and ("stored" in attributes(own) or type(own).stored is not Node.stored):
+        own.stored = value  # its own was None, which only announces ours
+    own.how, scripts.stored = own.how or how_text(how), value
     _run(own, x, "on_start")
-    own.stored = None
+    scripts.stored = None
 
 
 @ffi.def_extern(onerror=on_error)  # type: ignore[untyped-decorator]
 def script_message(context: Any, node: int, x: Any, sender: int, data: Any, size: int) -> None:
     own = _nodes[node]
-    own._x = x
+    scripts, own._x = own._scripts, x
     try:
         try:
             message = plain_decode(ffi.buffer(data, size)[:])
@@ -306,8 +339,11 @@ def script_message(context: Any, node: int, x: Any, sender: int, data: Any, size
             lib.qrt_ctx_reject(x)
         else:
             own.on_message(sender, message)
+        finally:
+            if own._x is not x or own._scripts is not scripts:  # most steps come here, so they save the call
+                _check_slots(own, scripts, x)
     except BaseException as error:
-        lib.qrt_ctx_raise(x, own._scripts.raised("on_message", error))
+        lib.qrt_ctx_raise(x, scripts.raised("on_message", error))
     own._x = None
 
 

@@ -16,13 +16,13 @@ from functools import partial
 from types import MemberDescriptorType
 from typing import Any, NamedTuple
 
-from quorate._bridge.ffi import to_ns, warn
+from quorate._bridge.ffi import lib, to_ns, warn
 from quorate._user.attributes import look_at
 from quorate._user.callbacks import explain, is_library
 from quorate._user.derived import as_written, derive, given_to
 from quorate._user.lines import line_of_attribute
 from quorate._user.node import Node
-from quorate._user.returns import Nothing, meaning_of_none
+from quorate._user.returns import answer_of, meaning_of_none, place_of
 from quorate._user.watchdog import EndlessLoop
 from quorate.errors import ArgumentError, OptionError, UsageError, WrongTypeError
 
@@ -81,7 +81,7 @@ def _listed(kind: str, given: Any, place: Callable[[], str]) -> list[tuple[str, 
         own = str(name or getattr(function, "__name__", "<lambda>"))
         if not _takes_nodes(function):
             raise WrongTypeError(
-                f"{own} of {kind} must take one argument, the nodes ({_place(function) or place()})"
+                f"{own} of {kind} must take one argument, the nodes ({place_of(function) or place()})"
             )
         found.append(("" if own == "<lambda>" else own.replace("_", "-"), function))
     return found
@@ -97,11 +97,6 @@ def _takes_nodes(function: Any) -> bool:
     return True
 
 
-def _place(function: Any) -> str:
-    code = getattr(inspect.unwrap(getattr(function, "func", function)), "__code__", None)
-    return f"{os.path.basename(code.co_filename)}, line {code.co_firstlineno}" if code else ""
-
-
 def _place_in(kind: type, name: str) -> str:
     return line_of_attribute(kind, name).get(name, f"class {kind.__name__}")
 
@@ -115,9 +110,8 @@ def _declared(kind: type, name: str) -> Any:
     code = getattr(value, "__code__", None)
     method = code is not None and code.co_varnames[:1] == ("self",) and not inspect.ismethod(value)
     if method and name in KINDS:
-        warn(
-            f"{kind.__name__}.{name} takes self, so it is not judged; let it take the nodes ({_place(value)})"
-        )
+        where = place_of(value)
+        warn(f"{kind.__name__}.{name} takes self, so it is not judged; let it take the nodes ({where})")
     own = isinstance(value, property | MemberDescriptorType) or (name not in KINDS and callable(value))
     return None if method or own else value
 
@@ -167,25 +161,25 @@ def warn_of_misspelt(kind: type[Node]) -> None:
 class Specification:
     """The claims of a class, for the runs or the search of one call."""
 
-    def __init__(self, kind: type[Node]) -> None:
+    def __init__(self, kind: type[Node], lenient: bool) -> None:
+        """`lenient`: None is true for all invariants that are arguments, as in `explore`."""
         self.claims = claims_of(kind)
         self.fields: dict[str, Any] = {one: [c.name for c in self.claims if c.kind == one] for one in KINDS}
         for name in ("settle", "deadlock"):
             value = given_to(kind).get(name, _declared(kind, name))
             if value is not None:
                 self.fields[name] = f"{to_ns(value)}ns" if name == "settle" else value
+        self.fields["places"] = {claim.name: place_of(claim.function) for claim in self.claims}
+        self.fields["lenient"] = [c.name for c in self.claims if lenient and c.given and c.kind == KINDS[0]]
         self._none_means = [meaning_of_none(claim.function, kind) for claim in self.claims]
-        self.lenient = False  # whether None is true for all invariants that are arguments, as in `explore`
-        self.warnings: dict[str, str] = {}  # of the invariants that only this has saved, by name
         self.begin()
 
     def begin(self) -> None:
         """Prepares for a run. What is compared in it must not depend on earlier runs."""
         self._credit = _COMPARED_FIRST
-        self._answers: list[set[bool | None]] = [set() for _ in self.claims]  # True and None, once returned
 
-    def judge(self, number: int, nodes: dict[int, Node], count: int) -> tuple[str, bool]:
-        """Why a claim is false, or ""; and whether the function itself is wrong."""
+    def judge(self, number: int, nodes: dict[int, Node], count: int) -> tuple[int, str]:
+        """What a claim returns: a qrt_returned, and its text."""
         claim = self.claims[number]
         self._credit += _COMPARED_EACH
         before = [*map(look_at, nodes.values())] if self._credit > 0 else None
@@ -197,52 +191,17 @@ class Specification:
         if after == before:
             return answer
         changed = next(at for at, a, b in zip(nodes, before, after, strict=True) if a != b)
-        return (
-            f"{claim.name}() changes n{changed}, but may only read the nodes ({_place(claim.function)})",
-            True,
-        )
+        why = f"{claim.name}() changes n{changed}, but may only read the nodes ({place_of(claim.function)})"
+        return lib.QRT_RETURNED_MISUSE, why
 
-    def _true_or_none(self, number: int, answer: bool | None) -> tuple[str, bool]:
-        """As `judge`. An invariant may return a reason or None, or else True or False. If it returns both
-        None and True, its None is that of ``a and b``.
-        """
-        claim, means, answers = self.claims[number], self._none_means[number], self._answers[number]
-        if means is Nothing.HOLDS:
-            return "", False
-        answers.add(answer)
-        if means is Nothing.FORGOTTEN and answer is None:
-            why = "returns nothing and asserts nothing, so it judges nothing; add `return`"
-        elif claim.kind != "invariants":
-            return "" if answer else "it returns None, not True", False
-        elif means is Nothing.VALUE and len(answers) == 2:
-            why = "returns None, and True for other states; let it return True or False"
-        else:
-            return "", False
-        if not (self.lenient and claim.given and claim.kind == "invariants"):
-            return f"{claim.name}() {why} ({_place(claim.function)})", True
-        if claim.name not in self.warnings:
-            self.warnings[claim.name] = (
-                f"warning: {claim.name}() {why} ({_place(claim.function)}). This search took None for true"
-            )
-        return "", False
-
-    def _call(self, number: int, nodes: dict[int, Node], count: int) -> tuple[str, bool]:
-        claim = self.claims[number]
+    def _call(self, number: int, nodes: dict[int, Node], count: int) -> tuple[int, str]:
+        claim, none = self.claims[number], self._none_means[number]
         try:
-            answer = claim.function(nodes)
-            if answer is True or answer is None:
-                return self._true_or_none(number, answer)
-            if isinstance(answer, str):
-                return answer, False
-            if claim.kind == "invariants" and answer is not False:
-                return str(answer), False
-            return "" if answer else "it does not hold", False
-        except AssertionError as error:
-            return str(error) or "an assertion failed", False
+            return answer_of(claim.function, nodes, none, shown=claim.kind == "invariants")
         except (Exception, EndlessLoop) as error:
             text = explain(claim.name, error)
             missing = error.args[0] if isinstance(error, KeyError) and error.args else None
             if missing in range(1, count + 1) and missing not in nodes:
                 text += f"; n{missing} is down or Byzantine, and so not among the nodes"
-            # `eventually` need not make sense in every state. If the error stays, it is the reason.
-            return text, claim.kind != "eventually" or isinstance(error, EndlessLoop | UsageError)
+            misuse = isinstance(error, EndlessLoop | UsageError)
+            return lib.QRT_RETURNED_MISUSE if misuse else lib.QRT_RETURNED_ERROR, text

@@ -1,0 +1,37 @@
+/* What the answer of a user's function means, in every language. A binding only reports it, as a qrt_returned.
+ *
+ * Rules
+ *  1. True and an empty text hold. False, another text and a failed assertion do not.
+ *  2. A number or a container counts by its truth. But it violates an invariant or a campaign's property, which may
+ *     return what they have found wrong.
+ *  3. A generator, or a pair that begins with false, is a mistake in the function. So is an error, except in
+ *     `eventually`, which need not make sense in every state.
+ *  4. Nothing means what the function's source says. Without a source it counts as true, until the function returns a
+ *     truth value. The evidence then says so, and `eventually` and `sometimes` warn.
+ *  5. A constraint only counts by its truth, also if it is a text. */
+#pragma once
+
+#include <jansson.h>
+
+#include "protocol/specification.h"
+
+#define RETURNED_NOTHING "it returns nothing, not true"
+
+/* Calls a claim, and adds to what was heard of it. Appends the reason, unless the claim is true. */
+enum claim_answer returned_claim(const struct specification *s, size_t claim, const uint64_t *nodes, size_t count,
+                                 struct heard *h, struct buffer *why);
+/* The same for what a campaign's property and a constraint have returned. why: the binding's text; then the reason. */
+enum claim_answer returned_property(const char *name, qrt_returned what, struct buffer *why);
+enum claim_answer returned_constraint(qrt_returned what, struct buffer *why);
+
+/* The claims for which nothing has counted as true, although they return truth values too. */
+uint64_t returned_wavering(const struct specification *s, const struct heard *h);
+uint64_t returned_only_nothing(const struct heard *h);
+
+/* A tally counts runs or searches: for each claim, those in which it was reached, and so on. */
+enum { TALLY_REACHED, TALLY_ASSUMED, TALLY_VALUED, TALLY_WAVERED, TALLY_ROWS, TALLY_SIZE = TALLY_ROWS * CLAIMS_MAX };
+void returned_tally(const struct specification *s, const struct heard *h, uint64_t tally[TALLY_SIZE]);
+/* Adds the table "sometimes" to a report, and lines to its "warnings". where: "in this run"; NULL: the test has ended
+ * early, so nothing is said about what it has not seen. s may be NULL in both functions. */
+void returned_report(const struct specification *s, const uint64_t tally[TALLY_SIZE], const char *where,
+                     json_t *report);

@@ -1,0 +1,250 @@
+"""What the answer of a user's function means, wherever one is read. tests/lua/test_returns.lua is the same
+for Lua."""
+
+from __future__ import annotations
+
+import warnings
+from collections import Counter
+from functools import partial
+
+import pytest
+import quorate as q
+
+
+class Asked(q.Node):
+    judged_by, fault_model, asked, leader = "", {"crashes": "0"}, 0, None
+
+    def on_propose(self, value, ticket):
+        self.asked = 1
+        self.reply(ticket)
+
+    def check(self):
+        assert self.asked < 9
+
+    def is_idle(self):
+        return not self.asked
+
+
+def asked(given):
+    """Whether n1 has had a proposal. Every run of a campaign has one."""
+    return not isinstance(given, dict) or given[1].asked
+
+
+def returning(value):
+    return lambda _: value
+
+
+def numpy(make):
+    return returning(make(pytest.importorskip("numpy")))
+
+
+def without_source(body):
+    scope = {"asked": asked}
+    exec(f"def function(given):\n    {body}", scope)
+    return scope["function"]
+
+
+def asserts(given):
+    assert given
+
+
+def fails(given):
+    assert not given
+
+
+def raises(given):
+    return given.no_such_thing
+
+
+def yields(given):
+    yield False
+
+
+def delegates(given):
+    asserts(given)
+
+
+def asks_the_nodes(given):
+    for node in given.values() if isinstance(given, dict) else ():
+        node.check()
+
+
+def objects(given):
+    for _ in range(2):
+        if not given:
+            return f"there is {given}"
+
+
+def skips(given):
+    if not asked(given):
+        return True
+    assert given
+
+
+def guarded(given):
+    if not given:
+        return len(given) > 1
+
+
+def affirms_late(given):
+    if asked(given):
+        return True
+
+
+def asserts_and_never_affirms(given):
+    assert given
+    if not given:
+        return True
+
+
+def forgets(given):
+    all(one for one in [given])
+
+
+def forgets_beside_a_list(given):
+    found, counts = [], Counter()
+    found.append(given)
+    counts["all"] += 1
+    len(found) == 0  # noqa: B015
+
+
+def forgets_a_helper(given):
+    asked(given)
+
+
+def forgets_a_method(given):
+    all(node.is_idle() for node in (given.values() if isinstance(given, dict) else ()))
+
+
+class Callable:
+    def __call__(self, given):
+        assert given
+
+
+# Lambdas in one line are told apart.
+IN_ONE_LINE = [lambda given: given and None, lambda given: None if given else "empty"]
+
+# ok: it holds. says: it holds, and its evidence says that it returned nothing. warns: it holds with a
+# warning. no: it is false. wrong: it is refused, or violated with its line. A star marks where 0.4.0 differs.
+ROLES = ("invariants", "eventually", "sometimes", "constraint", "properties")
+TABLE = {
+    "true": (returning(True), "ok ok ok ok ok"),
+    "false": (returning(False), "no no no no no"),
+    "text": (returning("why"), "no no no ok no"),
+    "empty text": (returning(""), "ok ok ok no ok"),
+    "1": (returning(1), "no ok ok ok no"),
+    "0": (returning(0), "no no no no no"),
+    "list": (returning([False, 2]), "no ok ok ok no"),
+    "empty list": (returning([]), "no no no no no"),
+    "numpy true": (partial(numpy, lambda np: np.all([1])), "ok* ok ok ok ok*"),
+    "numpy false": (partial(numpy, lambda np: np.all([0])), "no no no no no"),
+    "pair": (returning((False, "why")), "wrong* wrong* wrong* wrong* wrong*"),
+    "true pair": (returning((True, "why")), "no ok ok ok no"),
+    "generator": (yields, "wrong* wrong* wrong* wrong* wrong*"),
+    "iterator": (lambda given: map(bool, [0]), "wrong* wrong* wrong* wrong* wrong*"),
+    "assertion": (fails, "no no no wrong no"),
+    "error": (raises, "wrong wrong wrong wrong wrong"),
+    "asserts": (asserts, "ok ok ok no ok"),
+    "delegates": (delegates, "ok ok ok no ok"),
+    "asks the nodes": (asks_the_nodes, "ok ok ok no ok"),
+    "callable": (Callable(), "ok ok ok no ok"),
+    "objects": (objects, "ok ok ok no ok"),
+    "objects in a lambda": (IN_ONE_LINE[1], "ok ok ok no ok"),
+    "skips": (skips, "ok ok ok ok ok"),
+    "guarded": (guarded, "ok no no no ok"),
+    "affirms late": (affirms_late, "wrong ok ok no ok"),
+    "asserts, never affirms": (asserts_and_never_affirms, "ok no* no* no ok"),
+    "conjunction": (IN_ONE_LINE[0], "warns* no no no ok"),
+    "call": (lambda given: asserts(given), "says* no no no ok"),
+    "forgets": (forgets, "wrong wrong wrong no warns"),
+    "forgets beside a list": (forgets_beside_a_list, "wrong* wrong* wrong* no warns*"),
+    "forgets a helper": (forgets_a_helper, "wrong wrong wrong no warns"),
+    "forgets a method": (forgets_a_method, "wrong wrong wrong no warns"),
+    "no source, asserts": (without_source("assert given"), "says* warns* warns* no says*"),
+    "no source, forgets": (without_source("bool(given)"), "says* warns* warns* no says*"),
+    "no source, lambda": (eval("lambda given: given and None"), "says* no no no ok"),
+}
+
+
+def cell(holds, text, warned, evidence=""):
+    if not holds:
+        return "wrong" if "test_returns.py, line" in text else "no"
+    return "warns" if warned else "says" if "returned nothing" in evidence else "ok"
+
+
+def declaring(role, function):
+    return type("Declares", (Asked,), {role: {"it": function}, "settle": 0.1})
+
+
+def in_a_run(role, function):
+    with q.Cluster(declaring(role, function), nodes=1) as c:
+        c.propose("a")
+        c.run(0.3)
+        result = c.check()
+    if role == "sometimes":  # it has no verdict of its own
+        return cell(result.verdict != "violated" and result.sometimes["it"], str(result), result.warnings)
+    return cell(result.ok, str(result), result.warnings, result["it"].evidence)
+
+
+def in_a_search(role, function):
+    if role == "constraint":
+        try:
+            return cell(q.explore(Asked, nodes=1, proposals=["a"], constraint=function), "", False)
+        except q.ArgumentError as error:
+            return cell(False, str(error), False)
+    result = q.explore(declaring(role, function), nodes=1, proposals=["a"])
+    holds = result.ok and result.sometimes.get("it", 1)
+    return cell(holds, str(result), result.warnings, result.evidence.get("it", ""))
+
+
+def in_a_campaign(role, function):
+    kind, properties = (Asked, [function]) if role == "properties" else (declaring(role, function), [])
+    with warnings.catch_warnings(record=True) as caught:
+        warnings.simplefilter("always")
+        result = q.campaign(kind, 1, nodes=1, events=20, jobs=1, properties=properties)
+    text, evidence = "".join(one.text for one in result.violations), str(result.evidence)
+    return cell(result.ok and result.sometimes.get("it", 1), text, caught or result.warnings, evidence)
+
+
+@pytest.mark.parametrize("row", TABLE)
+def test_the_table(row):
+    function, cells = TABLE[row]
+    function = function() if isinstance(function, partial) else function
+    if isinstance(function, Callable):
+        function.__name__ = "it"
+    expected = dict(zip(ROLES, cells.replace("*", "").split(), strict=True))
+    tools = {in_a_run: ROLES[:3], in_a_search: ROLES[:4], in_a_campaign: ROLES[4:]}
+    found = {(tool.__name__, role): tool(role, function) for tool, roles in tools.items() for role in roles}
+    assert found == {key: expected[key[1]] for key in found}
+
+
+@pytest.mark.parametrize("role", ROLES[:3])
+def test_a_campaign_tells_of_a_function_that_only_returned_nothing(role):
+    function, cells = TABLE["no source, asserts"]
+    assert in_a_campaign(role, function) == cells.split()[ROLES.index(role)].rstrip("*")
+
+
+def test_without_a_source_a_truth_value_makes_nothing_false():
+    late = without_source("if asked(given): return True")
+    assert [in_a_run(role, late) for role in ROLES[:3]] == ["no", "ok", "ok"]
+    assert in_a_search("eventually", late) == "no"
+    early = without_source("if not asked(given): return True")
+    assert in_a_run("eventually", early) == in_a_search("eventually", early) == "no"
+
+
+def test_a_late_truth_value_shows_that_nothing_was_false():
+    class Slow(Asked):
+        def on_start(self):
+            self.set_timer("late", 1)
+
+        def on_timer(self, name):
+            self.asked = 1
+
+    with q.Cluster(Slow, eventually=[without_source("if asked(given): return True")], settle=0.1) as c:
+        c.run(2)
+        assert c.check().verdict == "violated"
+
+
+def test_an_error_keeps_its_beginning():
+    with q.Cluster(Asked, invariants=[raises]) as c:
+        assert c.check()["raises"].text.startswith("raises() raised AttributeError: ")
