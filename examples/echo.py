@@ -39,4 +39,4 @@ if __name__ == "__main__":
         c.isolate(3)
         print(c.propose("two are a majority").answer)
         print(c.state(1))
-    print(q.grade(Echo, seeds=20, events=3000))
+    print(q.grade(Echo, seeds=8, events=3000))

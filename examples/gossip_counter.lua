@@ -54,4 +54,4 @@ for _, node in ipairs(c.nodes) do
 end
 c:run(1)
 print(c:inspect(1).state)
-print(q.grade(GossipCounter, { seeds = 20, events = 3000, properties = { ["counts-meet"] = counts_meet } }))
+print(q.grade(GossipCounter, { seeds = 8, events = 3000, properties = { ["counts-meet"] = counts_meet } }))

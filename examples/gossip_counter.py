@@ -44,4 +44,4 @@ if __name__ == "__main__":
             c.propose("one more", node=node)
         c.run(1)
         print(c.state(1))
-    print(q.grade(GossipCounter, seeds=20, events=3000, properties=[counts_meet]))
+    print(q.grade(GossipCounter, seeds=8, events=3000, properties=[counts_meet]))

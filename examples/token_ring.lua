@@ -62,4 +62,4 @@ local c <close> = q.cluster { protocol = TokenRing, nodes = 4, seed = 5 }
 print(c:propose "work")
 c:crash(2)
 print(c:propose "work without n2")
-print(q.grade(TokenRing, { seeds = 20, events = 3000, properties = { ["one-holder"] = one_holder } }))
+print(q.grade(TokenRing, { seeds = 8, events = 3000, properties = { ["one-holder"] = one_holder } }))

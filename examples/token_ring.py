@@ -55,4 +55,4 @@ if __name__ == "__main__":
         print(c.propose("work"))
         c.crash(2)
         print(c.propose("work without n2"))
-    print(q.grade(TokenRing, seeds=20, events=3000, properties=[one_holder]))
+    print(q.grade(TokenRing, seeds=8, events=3000, properties=[one_holder]))

@@ -17,7 +17,7 @@ _COMMENT = re.compile(r"/\*.*?\*/|//[^\n]*", re.DOTALL)
 
 # Functions that ask the locale whatever they are given.
 _ASKS = re.compile(
-    r"(?<![\w.>])("
+    r"\b(?<![.>])(?=\w+\s*\()("
     r"strto(?:d|f|ld)|atof|wcsto(?:d|f|ld)|strfmon|localeconv|(?:set|new|use|dup)locale"
     r"|is(?:alnum|alpha|blank|cntrl|digit|graph|lower|print|punct|space|upper|xdigit)|to(?:lower|upper)"
     r"|str(?:n)?casecmp|strcoll|strxfrm|v(?:s|sn|f|as|d)?printf"
@@ -48,7 +48,7 @@ def _faults(path: str, text: str) -> Iterator[tuple[int, str]]:
             if any(map(_REAL.search, _LITERAL.findall(_arguments(text, call.end())))):
                 yield call.start(), "string.format prints a real number by the locale; use core.format"
         return
-    text = _COMMENT.sub(lambda match: re.sub(r"[^\n]", " ", match[0]), text)
+    text = _COMMENT.sub(lambda match: "\n".join(" " * len(line) for line in match[0].split("\n")), text)
     for call in _ASKS.finditer(text):
         yield call.start(), f"{call[1]} asks the locale; base/text.h has what does not"
     for call in _PRINTS.finditer(text):

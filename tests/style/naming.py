@@ -60,6 +60,9 @@ def judge(path: str, text: str, known: dict[str, set[str]]) -> list[str]:
         others = {name for other, names in known.items() if other != folder for name in names}
         others -= set(folder.split("_"))  # a name made of other protocols' names may mention them
         text = RELATED.sub("", text)
+        lowered = text.lower()
+        if not any(name.lower() in lowered for name in others):  # far quicker than the pattern
+            return []
         # Ignores names within the address of another project, which a mistake may cite.
         words = re.compile(rf"(?<![\w/-])(?:{'|'.join(sorted(others))})(?![\w-])", re.IGNORECASE)
         named = [(text.count("\n", 0, match.start()) + 1, match[0]) for match in words.finditer(text)]

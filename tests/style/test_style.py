@@ -71,12 +71,15 @@ def test_python_is_the_same_on_every_system() -> None:
         if not re.fullmatch(r"python/quorate/(?!_system/|_soak/).*\.py", path):
             continue
         for node in ast.walk(ast.parse(read(path))):
-            text = ast.unparse(node) if isinstance(node, ast.Call | ast.Attribute) else ""
-            if text in ("sys.platform", "os.name"):
+            asks = isinstance(node, ast.Attribute) and node.attr in ("platform", "name")
+            if asks and ast.unparse(node) in ("sys.platform", "os.name"):
                 faults.append(f"{path}:{node.lineno}: move this into _system/")
-            if not isinstance(node, ast.Call) or "devnull" in text or "installed." in text:
+            if not isinstance(node, ast.Call):
                 continue
             name = getattr(node.func, "attr", getattr(node.func, "id", ""))
+            text = ast.unparse(node) if name in ("write_text", "read_text", "open") else ""
+            if "devnull" in text or "installed." in text:
+                continue
             writes = name == "write_text" or (name == "open" and re.search(r"'[wa]'", text))
             if (writes and "newline=" not in text) or (
                 (writes or name == "read_text") and "utf-8" not in text

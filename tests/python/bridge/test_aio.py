@@ -12,6 +12,7 @@ from pathlib import Path
 import pytest
 import quorate as q
 from live_support import PATIENCE
+from plain_nodes import Quiet
 from quorate._cluster.awaitables import AwaitableClient, AwaitableCluster
 from sizes import sized
 
@@ -353,7 +354,3 @@ def children() -> set[str]:
     """The ids of this process's child processes."""
     tasks = Path("/proc/self/task").iterdir()
     return {number for task in tasks for number in (task / "children").read_text().split()}
-
-
-class Quiet(q.Node):
-    """Does nothing."""

@@ -19,6 +19,7 @@ import pytest
 import quorate as q
 from checkout import ROOT
 from lua_support import lua_environment
+from sizes import LONG_FORM, sized
 
 PROTOCOLS = [protocol["name"] for protocol in q.protocols()]
 STORES = {
@@ -145,6 +146,14 @@ def needs_of(option, table, folder):
 LIGHT = {"plans": TROUBLE[:1], "load": {"clients": 2, "think": "20ms"}}
 
 
+def tried_earlier(protocol):
+    """Names and descriptions of the options that a protocol before this one has. The short form tries an
+    option only with the first protocol that has it.
+    """
+    earlier = [] if LONG_FORM else PROTOCOLS[: PROTOCOLS.index(protocol)]
+    return {(o["name"], o["help"]) for p in earlier for o in q.options(p) if (p, o["name"]) not in EXEMPT}
+
+
 @pytest.mark.slow
 @pytest.mark.parametrize("protocol", PROTOCOLS)
 def test_options(protocol, tmp_path):
@@ -152,8 +161,9 @@ def test_options(protocol, tmp_path):
     usual, light, silent = run(protocol), run(protocol, **LIGHT), []
     assert not isinstance(light, str), light
     assert not isinstance(usual, str), usual
+    tried = tried_earlier(protocol)
     for name, option in table.items():
-        if {(protocol, name), ("any", name)} & set(EXEMPT):
+        if {(protocol, name), ("any", name)} & set(EXEMPT) or (name, option["help"]) in tried:
             continue
         met, unmet = needs_of(option, table, tmp_path)
         if unmet:
@@ -232,17 +242,28 @@ BESIDE_FIELDS = {  # the other fields that a field needs, beyond those that its 
 }
 
 
+RUNS_UNDER = {}
+
+
+def run_under(plan, protocol="raft", **options):
+    """A run under one plan. Many fields and verbs compare with the same run, which runs once."""
+    key = plan.to_json(), protocol, *options.items()
+    if key not in RUNS_UNDER:
+        RUNS_UNDER[key] = run(protocol, [plan], **options)
+    return RUNS_UNDER[key]
+
+
 def directed(verb, fields):
     """A run in which node 1 leads when the fault comes. With fields None there is no fault."""
     calm = q.Plan().at(0, "heal")  # an empty plan would give a warning
     if verb == "move":
-        return run(plans=[calm if fields is None else calm.at("450ms", verb, **fields)], shards=2)
+        return run_under(calm if fields is None else calm.at("450ms", verb, **fields), shards=2)
     before, those = BEFORE.get(verb, ("heal", {}))
     plan = q.Plan().at("300ms", "transfer", node=1).at("400ms", before, **those)
     try:
         if verb == "propose":  # where nodes vote on it
-            return run("2pc", [calm if fields is None else calm.at("450ms", verb, **fields)])
-        return run(plans=[plan if fields is None else plan.at("450ms", verb, **fields)], spares=1)
+            return run_under(calm if fields is None else calm.at("450ms", verb, **fields), "2pc")
+        return run_under(plan if fields is None else plan.at("450ms", verb, **fields), spares=1)
     except q.QuorateError as error:
         return str(error)
 
@@ -302,6 +323,7 @@ OPERATIONS = {"kv": "get", "register": "read", "counter": "read", "lock": "acqui
 def test_fields_of_workloads(machine):
     """Each changes the run, or warns that it means nothing to the machine."""
     protocol, options = ("paxos", {}) if machine == "values" else ("raft", {"machine": machine})
+    options["plans"] = TROUBLE[: sized(1, 2)]
     usually, silent = functools.cache(lambda **load: run(protocol, load=load, **options)), []
     for field in dataclasses.fields(q.Workload):
         name = field.name
@@ -407,17 +429,22 @@ def test_options_of_detectors(kind, tmp_path):
 # ---- parameters of larger calls ----------------------------------------------------------------------------
 
 
-class Answers(q.Node):
-    judged_by = ""
+def local_classes():
+    """No other process finds these, so a grade starts none to judge their determinism."""
 
-    def on_propose(self, value, ticket):
-        self.reply(ticket, value)
+    class Answers(q.Node):
+        judged_by = ""
+
+        def on_propose(self, value, ticket):
+            self.reply(ticket, value)
+
+    class Waits(q.Node):
+        judged_by = ""
+
+    return Answers, Waits
 
 
-class Waits(q.Node):
-    judged_by = ""
-
-
+Answers, Waits = local_classes()
 SPECIFICATION = {
     "invariants": [lambda nodes: False],
     "eventually": lambda nodes: False,
@@ -515,7 +542,7 @@ def test_options_without_effect_in_larger_calls(call, options, says):
 def test_an_option_may_have_an_effect_in_some_runs_only():
     seen = [
         outcome(q.sweep, seeds=1, time=1, over={"detector": ["none", "phi"]}, detector_threshold=2),
-        outcome(q.campaign, seeds=100, events=100, detector_threshold=2),  # detectors are drawn
+        outcome(q.campaign, seeds=sized(30, 100), events=100, detector_threshold=2),  # detectors are drawn
     ]
     assert not any(isinstance(result, str) for result in seen), seen
 

@@ -17,6 +17,7 @@ from typing import Any
 import numpy as np
 import pytest
 import quorate as q
+from sizes import LONG_FORM
 
 PATIENCE = 300.0  # seconds for one call on a loaded machine: then it hangs
 BAD: list[Any] = [
@@ -80,6 +81,8 @@ SOUND: dict[str, Any] = {
     "dimensions": 1,
     "seeds": 1,
 }
+# What the short form gives in place of defaults that take long.
+SMALL: dict[str, dict[str, Any]] = {} if LONG_FORM else {"sweep": {"seeds": 1, "time": 0.1}}
 # Calls that are long by design, or about something else. Each has its own test elsewhere.
 LEFT = {"bench", "soak", "compare", "grade", "campaign", "twice", "close", "from_report", "aio", "load"}
 LEFT |= {"curve", "fit"}
@@ -168,7 +171,7 @@ def faults(shown: str, function: Callable[..., Any]) -> list[str]:
             if p.kind is p.VAR_POSITIONAL:
                 wrong = fault_of(partial(function, *needed.values(), bad))
             else:
-                given = {**needed, p.name: bad}
+                given = {**needed, **SMALL.get(shown, {}), p.name: bad}
                 first = [given.pop(o.name, o.default) for o in parameters if o.kind is o.POSITIONAL_ONLY]
                 wrong = fault_of(partial(function, *first, **given))
             if wrong:

@@ -17,6 +17,7 @@ import pytest
 import quorate as q
 from live_support import PatientCluster, eventually
 from lua_support import lua_environment
+from sizes import sized
 
 
 @pytest.mark.parametrize("runtime", ["sim", "live"])
@@ -155,7 +156,8 @@ def test_the_files_are_those_of_the_first_seeds(tmp_path: Path) -> None:
     anything runs.
     """
     campaigns = [
-        q.campaign("raft", 80, bug="vote-before-sync", jobs=n, save=tmp_path / str(n)) for n in (1, 2)
+        q.campaign("raft", sized(40, 80), bug="vote-before-sync", jobs=n, save=tmp_path / str(n))
+        for n in (1, 2)
     ]
     names = [sorted(p.name for p in (tmp_path / str(jobs)).iterdir()) for jobs in (1, 2)]
     assert names[0] == names[1] and 1 <= len(names[0]) <= 10

@@ -9,10 +9,12 @@ from pathlib import Path
 
 import pytest
 import quorate as q
+from commands import here
 from lua_support import lua_environment
 from quorate._bridge import progress
 from quorate.cli import main
 from quorate.remote import node_command
+from sizes import sized
 
 LUA = Path(sys.prefix) / "lib" / "lua" / "5.4" / "quorate" / "core.so"
 
@@ -144,36 +146,45 @@ def test_run_finds_the_lua_that_loads_the_module(tmp_path, monkeypatch, capfd):
     assert "lua5.4 cannot load the Lua module: it is not built" in capfd.readouterr().err
 
 
+@pytest.mark.slow
 def test_campaign_and_replay(tmp_path):
     """A failing seed is written and replayed by the command that is printed; a clean campaign ends with 0."""
-    clean = spoken(quorate("campaign", "--seeds", 20, "--events", 2000, "--json", cwd=tmp_path), 0)
+    clean = spoken(here("campaign", "--seeds", 20, "--events", 2000, "--json", cwd=tmp_path), 0)
     assert clean["seeds"] == 20 and clean["violations"] == [] and clean["stuck"] == []
     names = {"seeds", "violations", "stuck", "properties", "sometimes", "events", "seconds", "hash"}
     assert names <= set(clean) and clean["events"] >= 20 * 2000
-    done = quorate(
-        "campaign", "--protocol", "raft", "--seeds", 60, "--bug", "vote-before-sync", "--json", cwd=tmp_path
+    done = here(
+        "campaign",
+        "--protocol",
+        "raft",
+        "--seeds",
+        sized(4, 60),
+        "--bug",
+        "vote-before-sync",
+        "--json",
+        cwd=tmp_path,
     )
     data = spoken(done, 1)
     command = data["violations"][0]["replay"].split()
     assert f"replay it: {' '.join(command)}" in done.stderr
     picture = tmp_path / "violation.svg"
-    again = quorate(*command[1:], "--json", "--picture", picture, cwd=tmp_path)
+    again = here(*command[1:], "--json", "--picture", picture, cwd=tmp_path)
     verdicts = spoken(again, 1)["verdicts"]
     assert verdicts[data["violations"][0]["properties"][0]] == "violated"
     assert picture.read_text().lstrip().startswith("<svg")
     page = tmp_path / "violation.html"
-    viewed = quorate("view", command[2], "--html", page, "--json", cwd=tmp_path)
+    viewed = here("view", command[2], "--html", page, "--json", cwd=tmp_path)
     assert spoken(viewed, 0) == {"file": str(page)}
     assert page.read_text().startswith("<!doctype html>")
-    shrunk = quorate("shrink", command[2], cwd=tmp_path)
+    shrunk = here("shrink", command[2], cwd=tmp_path)
     assert shrunk.returncode == 0 and " directives, now " in shrunk.stdout, shrunk.stderr
     small = shrunk.stdout.splitlines()[-1].removeprefix("replay it: quorate replay ")
     assert small == command[2].replace(".run.json", ".small.run.json")
-    assert spoken(quorate("replay", small, "--json", cwd=tmp_path), 1)["same"]
+    assert spoken(here("replay", small, "--json", cwd=tmp_path), 1)["same"]
     run = json.loads((tmp_path / command[2]).read_text())
     run["hash"] = "0" * 16
     (tmp_path / "other.json").write_text(json.dumps(run))
-    assert quorate("replay", "other.json", cwd=tmp_path).returncode in (2, 4)
+    assert here("replay", "other.json", cwd=tmp_path).returncode in (2, 4)
 
 
 def test_campaign_with_a_plan(tmp_path):
@@ -181,10 +192,10 @@ def test_campaign_with_a_plan(tmp_path):
     plan = tmp_path / "plan.json"
     plan.write_text('{"directives": [{"every": 1, "do": "crash", "node": "leader", "for": "300ms"}]}')
     command = ("campaign", "--seeds", 5, "--plan", plan, "--nodes", 3, "--jobs", 1, "--json")
-    data = spoken(quorate(*command, cwd=tmp_path), 0)
+    data = spoken(here(*command, cwd=tmp_path), 0)
     assert data["sometimes"]["leader-crashed"] == 5 and data["sometimes"]["partition-dropped"] == 0
     plan.write_text("{")
-    assert quorate("campaign", "--seeds", 5, "--plan", plan).returncode == 2
+    assert here("campaign", "--seeds", 5, "--plan", plan).returncode == 2
 
 
 def test_check(tmp_path):
@@ -195,15 +206,15 @@ def test_check(tmp_path):
         "{:process 1, :type :invoke, :f :read, :value nil}\n{:process 1, :type :ok, :f :read, :value 1}\n"
     )
     bad.write_text(good.read_text().replace(":read, :value 1", ":read, :value 2"))
-    data = spoken(quorate("check", good, "--model", "cas-register", "--json"), 0)
+    data = spoken(here("check", good, "--model", "cas-register", "--json"), 0)
     assert data["verdict"] == "ok" and data["operations"] == data["prefix"] == 2 and data["seconds"] >= 0
-    data = spoken(quorate("check", good, bad, "--model", "cas-register", "--initial", "nil", "--json"), 1)
+    data = spoken(here("check", good, bad, "--model", "cas-register", "--initial", "nil", "--json"), 1)
     assert [entry["verdict"] for entry in data["files"]] == ["ok", "violated"]
-    assert spoken(quorate("check", good, "--model", "cas-register(0)", "--json"), 0)["verdict"] == "ok"
-    text = quorate("check", bad, "--model", "cas-register")
+    assert spoken(here("check", good, "--model", "cas-register(0)", "--json"), 0)["verdict"] == "ok"
+    text = here("check", bad, "--model", "cas-register")
     assert text.returncode == 1 and "violated" in text.stdout
     bad.write_text("{:process")
-    done = quorate("check", bad, "--model", "cas-register")
+    done = here("check", bad, "--model", "cas-register")
     assert done.returncode == 2 and "line 1" in done.stderr and "bad.edn" in done.stderr
 
 
@@ -213,9 +224,9 @@ LISTS = [(("protocols",), "protocols"), (("options", "raft"), "options"), (("bug
 @pytest.mark.parametrize(("arguments", "name"), LISTS)
 def test_lists(arguments, name):
     """Names for people, data for programs."""
-    rows = spoken(quorate(*arguments, "--json"), 0)[name]
+    rows = spoken(here(*arguments, "--json"), 0)[name]
     assert rows and all("name" in row for row in rows)
-    assert rows[0]["name"] in quorate(*arguments).stdout
+    assert rows[0]["name"] in here(*arguments).stdout
 
 
 UNLOADED = {
@@ -245,7 +256,7 @@ def test_what_there_is_not_is_said(capsys: pytest.CaptureFixture[str]):
 
 def test_options_show_what_may_be_chosen():
     """The choices of an option are listed after its help."""
-    printed = quorate("options", "2pc").stdout
+    printed = here("options", "2pc").stdout
     assert "how delays are distributed (constant, uniform, normal, exponential, pareto)" in printed
     assert "participant-initiated" in printed
 
@@ -278,7 +289,7 @@ USAGE = [
 @pytest.mark.parametrize("arguments", USAGE, ids=" ".join)
 def test_usage_errors(arguments):
     """Exit code 2, one sentence, no traceback."""
-    done = quorate(*arguments)
+    done = here(*arguments)
     assert done.returncode == 2 and done.stderr and "Traceback" not in done.stderr and not done.stdout
 
 
@@ -286,10 +297,10 @@ def test_help_and_version_are_everywhere():
     """Help and version work as options and as commands, for every command, and for quorate-node."""
     version = f"quorate {q.__version__}\n"
     for words in (["--version"], ["version"], ["get", "--version"], ["run", "--version"]):
-        assert quorate(*words).stdout == version
-    assert quorate("help").stdout == quorate("--help").stdout
+        assert here(*words).stdout == version
+    assert here("help").stdout == here("--help").stdout
     for name in ("campaign", "get", "help"):
-        assert quorate("help", name).stdout == quorate(name, "--help").stdout != ""
+        assert here("help", name).stdout == here(name, "--help").stdout != ""
     try:
         program = node_command("run", "x", 1)[0]
     except q.UnsupportedError as error:

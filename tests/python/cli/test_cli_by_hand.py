@@ -8,7 +8,7 @@ import sys
 from collections.abc import Iterator
 
 import pytest
-from commands import said
+from commands import said, said_here
 from live_support import ByHand, by_hand, eventually
 
 
@@ -21,14 +21,14 @@ def test_a_missing_key(hand: ByHand) -> None:
     """A missing key prints "(nothing)", as in earlier releases. With --fail the exit code is 1, also with
     --json.
     """
-    assert eventually(lambda: said(hand, "health")[0] == 0)
-    assert said(hand, "get", "none") == (0, b"(nothing)\n", "")
-    assert said(hand, "get", "none", "--raw") == (0, b"", "")
-    assert said(hand, "get", "none", "--fail") == (1, b"", "")
-    code, out, _ = said(hand, "get", "none", "--fail", "--json")
+    assert eventually(lambda: said_here(hand, "health")[0] == 0)
+    assert said_here(hand, "get", "none") == (0, b"(nothing)\n", "")
+    assert said_here(hand, "get", "none", "--raw") == (0, b"", "")
+    assert said_here(hand, "get", "none", "--fail") == (1, b"", "")
+    code, out, _ = said_here(hand, "get", "none", "--fail", "--json")
     assert code == 1 and json.loads(out) == {"value": None}
-    assert said(hand, "delete", "none") == (0, b"there was no value\n", "")
-    assert said(hand, "delete", "none", "--fail") == (1, b"", "quorate: there was no value\n")
+    assert said_here(hand, "delete", "none") == (0, b"there was no value\n", "")
+    assert said_here(hand, "delete", "none", "--fail") == (1, b"", "quorate: there was no value\n")
 
 
 def test_values_of_any_bytes(hand: ByHand) -> None:
@@ -52,15 +52,15 @@ def test_values_of_any_bytes(hand: ByHand) -> None:
 def test_scan_and_delete(hand: ByHand) -> None:
     """In the order of the keys; by range or by prefix."""
     for key in ("a/1", "a/2", "a0", "b"):
-        said(hand, "put", key, f"<{key}>")
-    assert said(hand, "scan", "--prefix", "a/") == (0, b"a/1\t<a/1>\na/2\t<a/2>\n", "")
-    assert said(hand, "scan", "a/2", "b", "--keys")[1] == b"a/2\na0\n"
-    assert said(hand, "scan", "a", "--limit", "1", "--keys")[1] == b"a/1\n"
-    assert json.loads(said(hand, "scan", "a0", "b", "--json")[1]) == {
+        said_here(hand, "put", key, f"<{key}>")
+    assert said_here(hand, "scan", "--prefix", "a/") == (0, b"a/1\t<a/1>\na/2\t<a/2>\n", "")
+    assert said_here(hand, "scan", "a/2", "b", "--keys")[1] == b"a/2\na0\n"
+    assert said_here(hand, "scan", "a", "--limit", "1", "--keys")[1] == b"a/1\n"
+    assert json.loads(said_here(hand, "scan", "a0", "b", "--json")[1]) == {
         "pairs": [{"key": "a0", "value": "<a0>"}]
     }
-    assert said(hand, "delete", "a0", "--fail") == (0, b"ok\n", "")
-    assert said(hand, "scan", "a0", "b") == (0, b"", "")
+    assert said_here(hand, "delete", "a0", "--fail") == (0, b"ok\n", "")
+    assert said_here(hand, "scan", "a0", "b") == (0, b"", "")
 
 
 def test_the_key_has_a_default(hand: ByHand) -> None:
@@ -87,22 +87,22 @@ def test_the_key_has_a_default(hand: ByHand) -> None:
 
 def test_health_and_status(hand: ByHand) -> None:
     """`health` is for load balancers. `status --fail` fails if no node answers."""
-    code, out, _ = said(hand, "health", "--id", "2")
+    code, out, _ = said_here(hand, "health", "--id", "2")
     assert code == 0 and out.startswith(b"n2: ") and b"leads" in out
-    assert said(hand, "health", "--id", "9")[0] == 2
-    assert said(hand, "status", "--fail")[0] == 0
+    assert said_here(hand, "health", "--id", "9")[0] == 2
+    assert said_here(hand, "status", "--fail")[0] == 0
     hand.kill(2)
-    assert eventually(lambda: said(hand, "health", "--id", "2")[0] == 1)
-    assert json.loads(said(hand, "health", "--json")[1])["ready"]
-    said(hand, "put", "left", "1")
-    assert eventually(lambda: said(hand, "get", "left", "--read", "stale") == (0, b"1\n", ""))
+    assert eventually(lambda: said_here(hand, "health", "--id", "2")[0] == 1)
+    assert json.loads(said_here(hand, "health", "--json")[1])["ready"]
+    said_here(hand, "put", "left", "1")
+    assert eventually(lambda: said_here(hand, "get", "left", "--read", "stale") == (0, b"1\n", ""))
     hand.kill(1)  # a majority is gone
-    assert said(hand, "get", "left", "--timeout", "1")[0] == 4
-    assert said(hand, "get", "left", "--read", "stale") == (0, b"1\n", "")
-    assert said(hand, "scan", "--prefix", "left", "--read", "stale") == (0, b"left\t1\n", "")
+    assert said_here(hand, "get", "left", "--timeout", "1")[0] == 4
+    assert said_here(hand, "get", "left", "--read", "stale") == (0, b"1\n", "")
+    assert said_here(hand, "scan", "--prefix", "left", "--read", "stale") == (0, b"left\t1\n", "")
     hand.close()
-    assert eventually(lambda: said(hand, "health")[0] == 1)
-    code, out, err = said(hand, "health")
+    assert eventually(lambda: said_here(hand, "health")[0] == 1)
+    code, out, err = said_here(hand, "health")
     assert out == b"" and "0 of 3 nodes answer" in err
-    assert said(hand, "status")[0] == 0
-    assert said(hand, "status", "--fail")[0] == 4
+    assert said_here(hand, "status")[0] == 0
+    assert said_here(hand, "status", "--fail")[0] == 4

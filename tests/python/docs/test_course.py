@@ -12,10 +12,7 @@ from typing import Any
 import pytest
 from checkout import ROOT
 
-pytest.importorskip("matplotlib").use("Agg")
-
 COURSE = ROOT / "examples" / "course"
-Lesson = runpy.run_path(str(COURSE / "store_outputs.py"))["Lesson"]
 
 # The failure that a lesson shows first, and what a later cell makes of it: printed, shown, or a picture's
 # title.
@@ -53,6 +50,13 @@ SHOWN = {
 }  # fmt: skip
 
 
+@pytest.fixture(scope="module")
+def open_lesson() -> Any:
+    """The class of lessons. Loading it takes a second, so collecting the tests does not."""
+    pytest.importorskip("matplotlib").use("Agg")
+    return runpy.run_path(str(COURSE / "store_outputs.py"))["Lesson"]
+
+
 def shown_by(lesson: Any) -> str:
     """The text, the tables and the words of the pictures in a lesson's outputs."""
     outputs = [output for cell in lesson.cells for output in cell["outputs"]]
@@ -68,9 +72,9 @@ def test_the_page_lists_every_lesson() -> None:
 
 @pytest.mark.slow
 @pytest.mark.parametrize("name", SHOWN)
-def test_lesson(name: str) -> None:
+def test_lesson(name: str, open_lesson: Any) -> None:
     """A lesson shows what it describes, within some seconds of work, and its stored outputs are current."""
-    lesson = Lesson(COURSE / f"{name}.ipynb")
+    lesson = open_lesson(COURSE / f"{name}.ipynb")
     first, last = ("".join(lesson.notebook["cells"][i]["source"]) for i in (0, -1))
     assert first.startswith(f"# {int(name[:2])}. ") and "## Question" in last and last.endswith("?")
     stored, began = shown_by(lesson), time.process_time()
@@ -86,7 +90,7 @@ def test_lesson(name: str) -> None:
 
 
 @pytest.mark.slow
-def test_stale_outputs_are_found(tmp_path: Path) -> None:
+def test_stale_outputs_are_found(tmp_path: Path, open_lesson: Any) -> None:
     """In text and in each kind of picture, also if the code is the same and only its result has changed."""
     sources = [
         "print(n)",
@@ -101,7 +105,7 @@ def test_stale_outputs_are_found(tmp_path: Path) -> None:
     (path := tmp_path / "lesson.ipynb").write_text(json.dumps({"cells": cells}))
 
     def stale(n: int, *, store: bool = False) -> str:
-        lesson = Lesson(path)
+        lesson = open_lesson(path)
         lesson.names["n"] = n
         found = lesson.run(draw=False)
         if store:

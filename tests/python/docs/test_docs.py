@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import argparse
 import contextlib
 import io
 import re
@@ -41,10 +42,14 @@ def command_lines(page: Path) -> Iterator[str]:
             yield line
 
 
+@pytest.fixture(scope="module")
+def arguments() -> argparse.ArgumentParser:
+    return parser()
+
+
 @pytest.mark.parametrize("page", DOCS, ids=name_of)
-def test_command_lines_are_ones(page: Path) -> None:
+def test_command_lines_are_ones(page: Path, arguments: argparse.ArgumentParser) -> None:
     """The command line's own parser takes each of them."""
-    arguments = parser()
     for line in command_lines(page):
         words = shlex.split(line, comments=True)[1:]
         try:

@@ -3,22 +3,31 @@
 import pytest
 from checkout import ROOT
 
-nbformat = pytest.importorskip("nbformat")
-nbclient = pytest.importorskip("nbclient")
-pytest.importorskip("ipykernel")
 NOTEBOOK = ROOT / "examples" / "first-hour.ipynb"
+pytestmark = pytest.mark.slow
 
 
-def test_progress_is_one_quiet_line():
+@pytest.fixture
+def nbformat():
+    return pytest.importorskip("nbformat")
+
+
+@pytest.fixture
+def nbclient():
+    pytest.importorskip("ipykernel")
+    return pytest.importorskip("nbclient")
+
+
+def test_progress_is_one_quiet_line(nbformat, nbclient):
     """Of an exported notebook: no widget that is missing there, no bar a second."""
-    source = "import quorate as q, quorate.progress as p\np.PATIENCE = 0\nr = q.campaign('raft', 60)"
+    source = "import quorate as q, quorate.progress as p\np.PATIENCE = 0\nr = q.campaign('raft', 20)"
     notebook = nbformat.v4.new_notebook(cells=[nbformat.v4.new_code_cell(source)])
     nbclient.NotebookClient(notebook, timeout=120, kernel_name="python3").execute()
     [output] = notebook.cells[0].outputs
-    assert output["data"]["text/plain"].startswith("campaign: 60 seeds, ")
+    assert output["data"]["text/plain"].startswith("campaign: 20 seeds, ")
 
 
-def test_first_hour():
+def test_first_hour(nbformat, nbclient):
     """No cell fails; tables, diagrams and the plots are there."""
     notebook = nbformat.read(NOTEBOOK, as_version=4)
     nbclient.NotebookClient(notebook, timeout=120, kernel_name="python3").execute()

@@ -8,10 +8,6 @@ import pytest
 import quorate as q
 from checkout import ROOT, data
 
-pytest.importorskip("pandas")
-pytest.importorskip("matplotlib").use("Agg")
-from matplotlib import pyplot as plt  # noqa: E402
-
 pytestmark = pytest.mark.slow
 
 PAPERS = ROOT / "examples" / "papers"
@@ -19,6 +15,10 @@ PAPERS = ROOT / "examples" / "papers"
 
 def run(notebook, **sizes):
     """The names that its cells define. `sizes` replace those of its cell of parameters."""
+    pytest.importorskip("pandas")
+    pytest.importorskip("matplotlib").use("Agg")
+    from matplotlib import pyplot as plt
+
     names = {}
     for cell in json.loads((PAPERS / f"{notebook}.ipynb").read_text(encoding="utf-8"))["cells"]:
         if cell["cell_type"] == "code":

@@ -16,6 +16,7 @@ import quorate as q
 from checkout import ROOT
 from lua_support import lua_environment
 from manual import DOCS, FIRST_CLUSTER, MANUAL, README, blocks, name_of
+from sizes import LONG_FORM
 
 SHOWN = {"readme": README, "failover": FIRST_CLUSTER}  # examples that a page shows with their output
 
@@ -53,6 +54,8 @@ def test_commands(tmp_path: Path):
     for line in lines:
         program, *words = shlex.split(line, comments=True)
         assert program == ".venv/bin/quorate"
+        if "--seeds" in words and not LONG_FORM:
+            words[words.index("--seeds") + 1] = "4"  # the README shrinks the run of seed 3
         command = [sys.executable, "-m", "quorate", *words]
         done = subprocess.run(command, cwd=tmp_path, capture_output=True, text=True)
         assert done.returncode == (1 if "--bug" in words else 0), line + done.stderr
@@ -114,11 +117,21 @@ def test_c_of_ones_own_machine(tmp_path: Path):
     assert run([built(ROOT / "examples/rate_limiter.c", tmp_path)]).count(": 5 of 8 requests allowed") == 3
 
 
+@pytest.mark.slow
+@pytest.mark.filterwarnings("ignore")
 @pytest.mark.parametrize("page", MANUAL, ids=name_of)
-def test_pages_run(page: Path, tmp_path: Path):
-    """The Python blocks of the other pages run without an error."""
+def test_pages_run(page: Path, tmp_path: Path, monkeypatch: pytest.MonkeyPatch):
+    """The Python blocks of the other pages run without an error. The short form starts an interpreter only
+    for those that define code or start processes.
+    """
+    monkeypatch.chdir(tmp_path)
     for program in blocks(page, "python"):
         if re.search(r"q\.(connect|serve)\(", program):  # it needs nodes by hand, which test_by_hand.py has
+            continue
+        if not LONG_FORM and not re.search(r"^(class|def) |live|__main__|q\.(fit|play)\(", program, re.M):
+            exec(program, {"__name__": "__main__"})
+            if pyplot := sys.modules.get("matplotlib.pyplot"):
+                pyplot.close("all")
             continue
         done = subprocess.run([sys.executable, "-c", program], cwd=tmp_path, capture_output=True, text=True)
         assert done.returncode == 0, done.stderr

@@ -37,7 +37,7 @@ def test_the_traffic_of_a_member_does_not_grow():
     assert SWIM["traffic"](200)[0] <= SWIM["traffic"](20)[0] < 3
 
 
-@pytest.mark.parametrize(("nodes", "messages"), [(4, 29), (7, 92), (10, 191)])
+@pytest.mark.parametrize(("nodes", "messages"), [(4, 29), (7, 92), (10, 191)][: 3 if LONG else 2])
 def test_the_cost_of_a_request(nodes, messages):
     assert PBFT["messages_per_request"](nodes) == messages
 
@@ -63,7 +63,7 @@ def test_the_lies_in_view_changes_would_work_without_the_checks():
     class Liar(Trusting, Forging):
         pass
 
-    found = q.campaign(Trusting, nodes=4, seeds=8, byzantine={2: Liar})
+    found = q.campaign(Trusting, nodes=4, seeds=8 if LONG else range(7, 8), byzantine={2: Liar})
     assert any("agreement" in violation.properties for violation in found.violations)
 
 

@@ -3,6 +3,7 @@
 import pytest
 import quorate as q
 from live_support import PatientCluster
+from sizes import sized
 
 
 def test_commit_and_abort():
@@ -84,7 +85,7 @@ def test_three_phase_commit_does_not_block():
 @pytest.mark.slow
 def test_three_phase_commit_is_split_by_a_partition():
     """Outside of its fault model: a seed finds it, and the broken assumption is named."""
-    result = q.campaign("3pc", seeds=100, outside=True, jobs=1)
+    result = q.campaign("3pc", seeds=sized(30, 100), outside=True, jobs=1)
     assert result.properties["atomicity"] > 0
     assert not q.fault_model("3pc")["partition"] and q.fault_model("3pc")["synchrony"]
 
@@ -133,7 +134,7 @@ def test_values_and_load():
 def test_mistakes_are_caught(bug: str):
     """Each mistake is caught by the property that the list of mistakes names."""
     assert q.bugs("2pc")[bug]["property"] == "atomicity"
-    result = q.campaign("2pc", seeds=40, bug=bug, jobs=1)
+    result = q.campaign("2pc", seeds=sized(15, 40), bug=bug, jobs=1)
     assert result.properties["atomicity"] > 0
 
 

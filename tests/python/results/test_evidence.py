@@ -7,6 +7,7 @@ from concurrent.futures import ProcessPoolExecutor
 
 import pytest
 import quorate as q
+from plain_nodes import Decides, Forgets, Raises, Watched
 from quorate._bridge.ffi import lib
 
 
@@ -21,40 +22,6 @@ def kinds_of(c: q.Cluster) -> Counter[str]:
 
 def line_of(result: object, name: str) -> str:
     return " ".join(next(line for line in str(result).splitlines() if line.startswith(name + " ")).split())
-
-
-class Decides(q.Node):
-    """A node decides every proposal in an instance of its own."""
-
-    fault_model = {"crashes": "0"}  # noqa: RUF012
-
-    def on_propose(self, value, ticket):
-        self.decide(self.id << 40 | ticket, value)
-        self.reply(ticket)
-
-
-class Forgets(Decides):
-    """Its decisions lack the outcome that the checker needs."""
-
-    judged_by = "atomic-commit"
-
-
-class Raises(Decides):
-    def on_start(self):
-        self.set_timer("t", 0.01)
-
-    def on_timer(self, name):
-        if self.id > 1:
-            raise KeyError("lost")
-
-
-class Silent(q.Node):
-    def on_message(self, sender, message):
-        pass
-
-
-class Watched(Decides):
-    byzantine = {4: Silent}  # noqa: RUF012
 
 
 def test_the_evidence_of_raft_is_in_its_trace():

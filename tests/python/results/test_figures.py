@@ -7,6 +7,7 @@ import numpy as np
 import pytest
 import quorate as q
 from checkout import data
+from sizes import sized
 from timings import NORMAL, flights, silences
 
 
@@ -53,7 +54,7 @@ def outage(timeout: float, seed: int) -> float:
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize("timeouts", ["12-24", "25-50", "50-100", "100-200", "150-300"])
+@pytest.mark.parametrize("timeouts", ["12-24", "150-300", "25-50", "50-100", "100-200"][: sized(2, 5)])
 def test_elections_take_as_long_as_published(timeouts):
     """The paper's network is not described exactly: one latency fits all rows."""
     rows = [line.split(",") for line in data("raft-election.csv").read_text().splitlines()]
@@ -64,7 +65,7 @@ def test_elections_take_as_long_as_published(timeouts):
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize("skew", [0.5, 0.99, 1.0, 2.5])
+@pytest.mark.parametrize("skew", [0.5, 1.0, 0.99, 2.5][: sized(2, 4)])
 def test_keys_follow_zipf(skew):
     """Key k of n is asked for with a probability in proportion to k ** -skew."""
     with q.Cluster("raft", nodes=3, record="none", check=False) as c:
@@ -113,7 +114,7 @@ def test_a_probability_is_the_share_of_messages(verb, arrive):
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize("latency", [0.1, 0.2])
+@pytest.mark.parametrize("latency", [0.1, 0.2][: sized(1, 2)])
 def test_votes_split_as_often_as_three_candidates_stand_at_once(latency):
     """Of four survivors whose timeouts are uniform: Ongaro 2014, section 9.3."""
     raft = {"pre_vote": False, "check_quorum": False, "election_timeout": "1s", "heartbeat_interval": "250ms"}

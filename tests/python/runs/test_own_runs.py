@@ -262,7 +262,7 @@ def no_value_twice(run):
 @pytest.mark.slow
 def test_a_request_that_is_sent_again_can_be_recognised():
     """Clients resend, and networks duplicate: a node that does not check for that executes requests twice."""
-    common = {"seeds": 20, "nodes": 1, "events": 1000, "properties": [no_value_twice]}
+    common = {"seeds": sized(6, 20), "nodes": 1, "events": 1000, "properties": [no_value_twice]}
     assert q.campaign(Ledger, **common).violations
     assert not q.campaign(Once, **common).violations
 

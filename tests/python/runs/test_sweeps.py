@@ -10,6 +10,7 @@ from concurrent.futures import Executor, Future, ProcessPoolExecutor
 import pytest
 import quorate as q
 from checkout import ROOT
+from commands import here
 from sizes import sized
 
 PLAN = q.Plan().every(1.0, "crash", node="leader", for_="300ms")
@@ -323,7 +324,7 @@ def test_the_shell_reads_a_file(tmp_path):
     }
     for text, said in wrong_files.items():
         file.write_text(text)
-        wrong = subprocess.run(command, capture_output=True, text=True)
+        wrong = here("sweep", file)
         assert wrong.returncode == 2 and said in wrong.stderr and "Traceback" not in wrong.stderr
 
 
@@ -331,7 +332,9 @@ def test_the_shell_reads_a_file(tmp_path):
 def test_dask_gives_the_same(swept):
     distributed = pytest.importorskip("distributed", reason="dask.distributed is not installed")
     with (
-        distributed.LocalCluster(n_workers=2, threads_per_worker=1, dashboard_address=None) as cluster,
+        distributed.LocalCluster(
+            n_workers=sized(1, 2), threads_per_worker=1, dashboard_address=None
+        ) as cluster,
         distributed.Client(cluster) as client,
     ):
         pool = client.get_executor()
