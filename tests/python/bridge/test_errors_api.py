@@ -17,7 +17,7 @@ from typing import Any
 import numpy as np
 import pytest
 import quorate as q
-from sizes import LONG_FORM
+from sizes import LONG_FORM, sized
 
 PATIENCE = 300.0  # seconds for one call on a loaded machine: then it hangs
 BAD: list[Any] = [
@@ -161,13 +161,16 @@ def fault_of(call: Callable[[], Any]) -> str:
 
 
 def faults(shown: str, function: Callable[..., Any]) -> list[str]:
-    """Each parameter in turn with each bad value."""
+    """Each parameter in turn with each bad value. The options of a cluster are many, and read alike: in the
+    short form they take turns with the values.
+    """
     parameters = [p for p in inspect.signature(function).parameters.values() if p.kind is not p.VAR_KEYWORD]
     bare = [p.name for p in parameters if p.default is p.empty and p.kind is not p.VAR_POSITIONAL]
     needed = {name: SOUND.get(name, "x") for name in bare}
     found = []
-    for p in parameters:
-        for bad in BAD:
+    for i, p in enumerate(parameters):
+        turns = sized(6, 1) if function is q.Cluster and p.kind is p.KEYWORD_ONLY else 1
+        for bad in BAD[i % turns :: turns]:
             if p.kind is p.VAR_POSITIONAL:
                 wrong = fault_of(partial(function, *needed.values(), bad))
             else:
