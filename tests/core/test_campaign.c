@@ -40,10 +40,9 @@ static int64_t number(json_t *o, const char *name) {
 /* A campaign's hash, and every row, is the same with 1 and 2 jobs. */
 static void test_campaign_is_the_same_with_one_and_two_jobs(void **unused) {
     (void)unused;
-    json_t *one =
-        campaigns_run("{\"protocol\": \"raft\", \"seeds\": 24, \"first\": 90, \"jobs\": 1, \"events\": 3000}");
-    json_t *two =
-        campaigns_run("{\"protocol\": \"raft\", \"seeds\": 24, \"first\": 90, \"jobs\": 2, \"events\": 3000}");
+#define SPEC "{\"protocol\": \"raft\", \"seeds\": %d, \"first\": 90, \"jobs\": %d, \"events\": 3000}"
+    json_t *one = campaigns_run(SPEC, SIZED(8, 24), 1), *two = campaigns_run(SPEC, SIZED(8, 24), 2);
+#undef SPEC
     const char *fields[] = {"hash", "events", "sometimes", "properties", "violations", "stuck", "seeds"};
     for (int i = 0; i < 7; i++)
         assert_true(json_equal(json_object_get(one, fields[i]), json_object_get(two, fields[i])));
@@ -93,7 +92,7 @@ static void test_campaign_machines_give_out_where_that_is_heeded(void **unused) 
     struct draw_request request = {
         .protocol = protocol_find("raft"), .bug = "", .events_min = 3000, .options = options};
     unsigned drawn = 0;
-    for (uint64_t seed = 1; seed <= 60; seed++) {
+    for (uint64_t seed = 1; seed <= SIZED(15, 60); seed++) {
         struct run_spec spec;
         spec_draw(&spec, &request, seed);
         for (size_t i = 0; i < spec.plan.count; i++) drawn |= 1u << spec.plan.directives[i].verb;
@@ -109,7 +108,7 @@ static void test_campaign_machines_give_out_where_that_is_heeded(void **unused) 
 static void test_campaign_a_run_file_replays_to_the_same_hash(void **unused) {
     (void)unused;
     struct draw_request request = {protocol_find("raft"), 0, "", NULL, 3000, false, false};
-    for (uint64_t seed = 1; seed <= 12; seed++) {
+    for (uint64_t seed = 1; seed <= SIZED(4, 12); seed++) {
         struct run_spec spec, again;
         struct error e = {0};
         struct buffer once = {0}, twice = {0};

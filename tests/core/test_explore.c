@@ -16,6 +16,7 @@
 #include "explore/explore.h"
 #include "explore/findings.h"
 #include "explore/search.h"
+#include "support/campaigns.h"
 
 static json_t *found(const char *spec) {
     struct buffer report = {0};
@@ -280,8 +281,9 @@ static void test_states_that_are_written_alike_act_alike(void **state) {
     const struct protocol *p;
     for (size_t i = 0; (p = protocol_at(i)); i++) {
         if (!p->untimed) continue;
-        struct search s = {
-            .system.bounds = {.proposals = 2, .timeouts = p->untimed->decides_once ? 1 : 2, .memory = 1 << 24}};
+        struct search s = {.system.bounds = {.proposals = 2,
+                                             .timeouts = p->untimed->decides_once ? 1 : 2,
+                                             .memory = SIZED(1 << 21, 1 << 24)}};
         void *options = search_with(&s, p, 0);
         assert_true(compare_walks(&s.system.nodes) > 1000);
         free(options);
@@ -356,11 +358,12 @@ static bool note_sight(void *context, const struct nodes *n, const uint32_t *pla
 /* The pools contain every combination of states that the three nodes can reach. */
 static void test_pools_miss_no_state_of_the_nodes(void **state) {
     (void)state;
-    static const struct {
+    const struct {
         const char *protocol;
         struct bounds bounds;
-    } cases[] = {
-        {"paxos", {.proposals = 2}}, {"2pc", {.proposals = 1, .crashes = 1, .timeouts = 2}}, {"raft", {.timeouts = 2}}};
+    } cases[] = {{"paxos", {.proposals = 2}},
+                 {"2pc", {.proposals = 1, .crashes = 1, .timeouts = 2}},
+                 {"raft", {.proposals = SIZED(1, 0), .timeouts = SIZED(1, 2)}}};
     for (size_t i = 0; i < 3; i++) {
         struct sights sights[2] = {0};
         for (size_t pooled = 0; pooled < 2; pooled++) {

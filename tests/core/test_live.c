@@ -1,6 +1,6 @@
 /* The live runtime: the simulator's host and protocols on threads or processes and ZeroMQ, in real time: each test runs
- * over every transport. Every wait is for a condition, with a bound; the same checkers judge live and simulated
- * runs. */
+ * over inproc and tcp, and in the long form over ipc too. Every wait is for a condition, with a bound; the same
+ * checkers judge live and simulated runs. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -583,9 +583,9 @@ int main(void) {
         cmocka_unit_test(test_live_targets_by_number_and_role),
         cmocka_unit_test(test_live_verdicts_are_the_simulators),
     };
-    static const char *const transports[] = {"inproc", "ipc", "tcp"};
+    static const char *const transports[] = {"inproc", "tcp", "ipc"};
     int failed = 0;
-    for (size_t i = 0; i < 3; i++) {
+    for (size_t i = 0; i < SIZED(2, 3); i++) {
         transport = transports[i];
         failed += cmocka_run_group_tests_name(transport, tests, NULL, NULL);
     }

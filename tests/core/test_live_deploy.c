@@ -838,7 +838,7 @@ static void test_who_reads_no_answers_is_shut(void **state) {
     for (int i = 0; i < PATIENCE_MS && !atomic_load(&l->net.shut); i++) {
         raw_frame(&bob, 0, &question, sizeof question.head + sizeof ask - 1);
         raw_flush(&bob);
-        nap();
+        deploy_ask(alice->runtime, 1, "{\"ask\": \"status\"}", &e); /* so that bob's questions do not pile up */
         uint64_t owed = most_owed(l);
         most = owed > most ? owed : most;
     }

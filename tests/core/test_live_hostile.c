@@ -24,6 +24,7 @@
 #include "runtime/live/net/auth.h"
 #include "runtime/live/net/guard.h"
 #include "runtime/live/process/share.h"
+#include "support/campaigns.h"
 #include "support/patience.h"
 #include "support/raw_peer.h"
 #include "support/sanitized.h"
@@ -31,11 +32,11 @@
 #define SECOND INT64_C(1000000000)
 #define NODES 3
 #define SILENT 200
-#define STRANGE_KEYS 40
-#define HALVES 3000
+#define STRANGE_KEYS SIZED(8, 40)
+#define HALVES SIZED(500, 3000)
 #define PART 65536
 #define MANY_PARTS 8192 /* 512 MiB in one message */
-#define MAD_MESSAGES 3
+#define MAD_MESSAGES SIZED(2, 3)
 
 /* ---- a cluster under siege ---- */
 
@@ -229,7 +230,7 @@ static void endless_without_key(struct siege *s) {
     static uint8_t frame[9 + PART] = {3, [6] = 1}; /* more, long; 65,536 bytes */
     static const uint8_t ready[] = "\x04\x1c\x05READY\x0bSocket-Type\0\0\0\x06"
                                    "DEALER";
-    for (int i = 0; i < 100; i++) {
+    for (int i = 0; i < SIZED(20, 100); i++) {
         int fd = connect_raw(s);
         greet(fd, "NULL");
         (void)say_raw(fd, ready, sizeof ready - 1);
@@ -252,7 +253,7 @@ static void giant_headers(struct siege *s) {
     uint8_t giant[9] = {6, 0x40}, noise[4096];
     static const char *mechanisms[] = {"NULL", "PLAIN", "CURVE", "GSSAPI", "", "CURVECURVECURVECURVE"};
     s->random = random_stream(1, 1, RANDOM_BENCH);
-    for (int i = 0; i < 300; i++) {
+    for (int i = 0; i < SIZED(70, 300); i++) {
         int fd = connect_raw(s);
         for (size_t k = 0; k < sizeof noise; k++) noise[k] = (uint8_t)random_u64(&s->random);
         if (i % 7 < 6) greet(fd, mechanisms[i % 7]);
@@ -308,7 +309,7 @@ static void test_live_silent_connections(void **state) {
     siege_end(&s);
 }
 
-/* Strangers who know the node's public key and stop half way, thousands of them; the last ones stay. */
+/* Strangers who know the node's public key and stop half way, hundreds of them; the last ones stay. */
 static void half_handshakes(struct siege *s) {
     enum { STAY = 300 };
     static struct raw_peer peers[STAY];
@@ -384,7 +385,7 @@ static void test_live_strange_keys(void **state) {
 
 /* ---- a peer with an allowed key ---- */
 
-/* A gigabyte and a half, in messages of 512 MiB. Without the guard each of them is kept whole. */
+/* Messages of 512 MiB. Without the guard each of them is kept whole. */
 static void endless_with_key(struct siege *s) {
     struct dealer d = dealer_thief(s, NULL, 0);
     for (int i = 1; i <= MAD_MESSAGES; i++) {
@@ -408,7 +409,7 @@ static void test_live_endless_message_of_a_peer(void **state) {
 static void giant_frames(struct siege *s) {
     uint8_t *giant = mem_zero(1, 64u << 20);
     struct dealer d = dealer_thief(s, NULL, 0);
-    for (int i = 0; i < 20; i++) {
+    for (int i = 0; i < SIZED(6, 20); i++) {
         zmq_msg_t m;
         zmq_msg_init_data(&m, giant, (size_t)2 << 20 << i % 6, keep, NULL);
         if (zmq_msg_send(&m, d.socket, 0) < 0) zmq_msg_close(&m);
@@ -458,7 +459,7 @@ static void test_live_claimed_identities(void **state) {
 
 static uint64_t storm_frames(void) {
     const char *text = getenv("QUORATE_HOSTILE_FRAMES");
-    return text ? strtoull(text, NULL, 10) : 100000;
+    return text ? strtoull(text, NULL, 10) : SIZED(10000, 100000);
 }
 
 static size_t fill_noise(struct siege *s, uint8_t *out, size_t size) {
@@ -589,7 +590,7 @@ static void test_live_heartbeats_of_a_peer_that_goes(void **state) {
     s.target = (uint16_t)(s.leader % NODES + 1);
     s.thief = s.leader;
     int32_t pid = view_of(s.c, s.target).pid;
-    for (int i = 0; i < 3; i++) {
+    for (int i = 0; i < SIZED(1, 3); i++) {
         uint64_t before = view_of(s.c, s.target).counts.rejected;
         struct dealer d = dealer_thief(&s, NULL, 1);
         assert_true(zmq_send(d.socket, "hello", 5, 0) >= 0);

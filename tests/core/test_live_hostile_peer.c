@@ -18,6 +18,7 @@
 
 #include "base/random.h"
 #include "runtime/live/net/guard.h"
+#include "support/campaigns.h"
 #include "support/live_inbox.h"
 #include "support/patience.h"
 #include "support/raw_peer.h"
@@ -113,7 +114,8 @@ static void test_live_pings_of_a_peer_that_has_gone(void **state) {
 
 /* ---- whatever there is to say ---- */
 
-enum { VISITS = 200, SAYINGS = 100 };
+#define VISITS SIZED(50, 200)
+#define SAYINGS 100
 
 /* A command of any name, cut off anywhere; a frame of noise; now and then a message that is sound. */
 static void say_anything(struct raw_peer *p, struct random *r) {
@@ -179,7 +181,7 @@ static size_t descriptors(void) {
     return count;
 }
 
-/* Strangers who know the inbox's public key and stop half way, a thousand of them at a time: few are kept, and a member
+/* Strangers who know the inbox's public key and stop half way, hundreds of them at a time: few are kept, and a member
  * comes in. */
 static void test_live_half_handshakes(void **state) {
     (void)state;
@@ -194,15 +196,16 @@ static void test_live_half_handshakes(void **state) {
     inbox_begin(&f, transport, true);
     server_key(&f, server);
     size_t at_rest = descriptors() + SYMBOLIZER_PIPES;
-    for (int i = 0; i < HALVES; i++) {
+    int count = SIZED(200, HALVES);
+    for (int i = 0; i < count; i++) {
         int fd = raw_connect(f.live.net.peers.endpoints[0]);
         assert_true(fd >= 0);
         if (!raw_hello(&halves[i], fd, server)) halves[i].fd = fd;
     }
-    for (int i = 0; i < PATIENCE_MS && descriptors() > at_rest + HALVES + GUARD_STRANGERS + 2; i++) wait_ms(1);
-    assert_true(descriptors() <= at_rest + HALVES + GUARD_STRANGERS + 2);
+    for (int i = 0; i < PATIENCE_MS && descriptors() > at_rest + (size_t)count + GUARD_STRANGERS + 2; i++) wait_ms(1);
+    assert_true(descriptors() <= at_rest + (size_t)count + GUARD_STRANGERS + 2);
     assert_heard(&f);
-    for (int i = 0; i < HALVES; i++) raw_shut(&halves[i]);
+    for (int i = 0; i < count; i++) raw_shut(&halves[i]);
     for (int i = 0; i < PATIENCE_MS && descriptors() > at_rest + 1; i++) wait_ms(1);
     assert_true(descriptors() <= at_rest + 1);
     inbox_end(&f);

@@ -11,6 +11,7 @@
 #include "bench/live/bare.h"
 #include "cluster/cluster.h"
 #include "runtime/live/net/parcel.h"
+#include "support/campaigns.h"
 #include "support/patience.h"
 
 #define SECOND INT64_C(1000000000)
@@ -64,17 +65,17 @@ static void loads(const char *transport, const char *disk, uint32_t count) {
 
 static void test_live_load_on_threads(void **state) {
     (void)state;
-    loads("inproc", "memory", 20000);
+    loads("inproc", "memory", SIZED(5000, 20000));
 }
 
 static void test_live_load_on_processes(void **state) {
     (void)state;
-    loads("tcp", "memory", 20000);
+    loads("tcp", "memory", SIZED(5000, 20000));
 }
 
 static void test_live_load_on_disk(void **state) {
     (void)state;
-    loads("ipc", "sim", 2000);
+    loads("ipc", "sim", SIZED(500, 2000));
 }
 
 /* An open load proposes on schedule. The first refusal ends a load, and so does the end of its node. */

@@ -246,7 +246,7 @@ static void test_plan_times_are_exact(void **state) {
     (void)state;
     struct random r = random_stream(1, 0, RANDOM_PLAN);
     struct plan p = {0};
-    for (int i = 0; i < 20000; i++) {
+    for (int i = 0; i < SIZED(4000, 20000); i++) {
         struct directive d = {.verb = FAULT_SKEW, .timing = FAULT_AT, .target = FAULT_NODE, .node = 1, .effect = -1};
         d.at = (int64_t)(random_u64(&r) >> (8 + random_below(&r, 55)));
         if (d.at > FAULT_TIME_MAX_NS) d.at = FAULT_TIME_MAX_NS;
@@ -382,7 +382,7 @@ static void test_plan_parse_survives_fuzz(void **state) {
     struct random r = random_stream(4, 0, RANDOM_PLAN);
     struct buffer text = {0};
     size_t accepted = 0;
-    for (int round = 0; round < 30000; round++) {
+    for (int round = 0; round < SIZED(12000, 30000); round++) {
         buffer_clear(&text);
         if (round % 3 == 0) {
             size_t size = random_below(&r, 200);

@@ -11,6 +11,7 @@
 #include <cmocka.h>
 
 #include "campaign/shrink.h"
+#include "campaign/simplify.h"
 #include "protocol/protocol.h"
 #include "quorate.h"
 #include "support/campaigns.h"
@@ -40,7 +41,7 @@ static struct runner *failing_run(const char *bug, uint64_t *seed) {
 static void test_shrinker_keeps_the_failure_and_drops_faults(void **state) {
     (void)state;
     static const char *const bugs[] = {"vote-before-sync", "step-down-clears-vote", "late-heartbeat-truncates"};
-    for (size_t i = 0; i < (SANITIZED ? 1 : sizeof bugs / sizeof *bugs); i++) {
+    for (size_t i = 0; i < SIZED(1, sizeof bugs / sizeof *bugs); i++) {
         struct error e = {0};
         uint64_t seed;
         struct runner *first = failing_run(bugs[i], &seed);
@@ -99,7 +100,8 @@ static void test_shrinker_ends_at_a_plan_that_needs_all_it_has(void **state) {
     buffer_free(&file);
 }
 
-/* Spares that the plan uses are not dropped as an option without effect. */
+/* Spares that the plan uses are not dropped as an option without effect: after any move, the run's file is valid. The
+ * long form also shrinks the run. */
 static void test_shrinker_keeps_the_nodes_of_the_plan(void **state) {
     (void)state;
     struct draw_request request = {
@@ -107,6 +109,19 @@ static void test_shrinker_keeps_the_nodes_of_the_plan(void **state) {
     struct run_spec spec, small;
     struct error e = {0};
     struct buffer file = {0};
+    for (size_t move = 0, moves = 1; move < moves; move++) {
+        spec_draw(&spec, &request, 212);
+        assert_true(spec.spares > 0);
+        moves = simplify_moves(&spec);
+        if (simplify(&spec, move)) {
+            spec_print(&spec, 0, NULL, &file);
+            if (spec_parse(&small, bytes_of(file.data, file.size), &e)) fail_msg("move %zu: %s", move, e.text);
+            spec_free(&small);
+            buffer_free(&file);
+        }
+        spec_free(&spec);
+    }
+    if (!LONG_FORM) return;
     spec_draw(&spec, &request, 212);
     struct runner *r = run_of(&spec);
     struct shrinker *s = shrinker_new(r, NULL, &e);
@@ -129,7 +144,7 @@ static void test_shrinker_keeps_the_harm(void **state) {
                                            {"paxos", "one-ballot-variable", "agreement"},
                                            {"2pc", "refuse-after-yes", "atomicity"},
                                            {"primary-backup", "unclean-switch-over", "no-acknowledged-write-lost"}};
-    for (size_t i = 0; i < sizeof known / sizeof *known; i += SANITIZED ? 3 : 1) {
+    for (size_t i = 0; i < sizeof known / sizeof *known; i += SIZED(3, 1)) {
         struct draw_request request = {protocol_find(known[i][0]), 0, known[i][1], NULL, 10000, false, false};
         for (uint64_t seed = 1, found = 0; found < (LONG_FORM ? 2u : 1u); seed++) {
             struct run_spec spec;

@@ -189,7 +189,8 @@ static void test_three_phase_campaigns(void **unused) {
     size_t i, partitions = 0;
     campaigns_expect_clean(report);
     json_decref(report);
-    report = campaigns_run("{\"protocol\": \"3pc\", \"seeds\": 120, \"jobs\": 1, \"outside\": true}");
+    report = campaigns_run("{\"protocol\": \"3pc\", \"first\": %d, \"seeds\": %d, \"jobs\": 1, \"outside\": true}",
+                           SIZED(44, 1), CAMPAIGNS_SEEDS(120));
     json_array_foreach(json_object_get(report, "violations"), i, value) {
         const char *verb = json_string_value(json_object_get(json_object_get(value, "assumption"), "broken_by"));
         partitions += verb && !strcmp(verb, "partition");

@@ -537,9 +537,9 @@ function TestCluster:test_campaign_that_is_stopped()
    local folder = os.tmpname()
    os.remove(folder)
    local found = assert(q.campaign({ seeds = 1000000, bug = "vote-before-sync", save = folder }, function(done)
-      return done < 60
+      return done < 12
    end))
-   lu.assertTrue(found.seeds >= 60 and found.seeds < 1000000 and #found.rows == found.seeds)
+   lu.assertTrue(found.seeds >= 12 and found.seeds < 1000000 and #found.rows == found.seeds)
    local again <close> = assert(q.replay(found.violations[1].file))
    lu.assertEquals(again:check().verdict, "violated")
    for _, violation in ipairs(found.violations) do

@@ -2,6 +2,7 @@
 
 import pytest
 import quorate as q
+from sizes import cases
 
 CHAIN = {"nodes": 4, "query_time": "5ms", "update_time": "50ms", "forward_time": "20ms", "check": False}
 
@@ -35,7 +36,7 @@ def test_a_card_limits_large_values():
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize("share", [0, 0.1, 0.25, 0.5, 1])
+@pytest.mark.parametrize("share", cases([0.1, 0.5], [0, 0.25, 1]))
 def test_chain_replication_is_as_fast_as_its_busiest_server(share: float):
     """Clients that resend after 0.2 s make no difference."""
     with q.Cluster("chain-replication", seed=1, **CHAIN) as c:

@@ -14,6 +14,7 @@ from commands import quorate
 from live_support import PATIENCE, ByHand, eventually
 from quorate._bridge.ffi import lib
 from quorate.remote import node_command
+from sizes import sized
 
 SECTOR = 512
 START, DAMAGED = lib.QRT_KIND_START, lib.QRT_START_DAMAGED
@@ -88,12 +89,12 @@ def test_scripts_hear_that_their_store_is_damaged() -> None:
 
 
 def test_campaigns_draw_damage_when_asked(tmp_path: Path) -> None:
-    result = q.campaign("raft", 40, damage=True)
+    result = q.campaign("raft", sized(10, 40), damage=True)
     assert not result.violations and not result.stuck
-    assert result.hash != q.campaign("raft", 40).hash
+    assert result.hash != q.campaign("raft", sized(10, 40)).hash
     with pytest.raises(q.RangeError, match="paxos does not tolerate a lost disk"):
         q.campaign("paxos", 10, damage=True)
-    ended = quorate("campaign", "--seeds", 20, "--damage", "--json", "--save", tmp_path)
+    ended = quorate("campaign", "--seeds", sized(4, 20), "--damage", "--json", "--save", tmp_path)
     assert ended.returncode == 0, ended.stderr
 
 

@@ -8,6 +8,7 @@ import pytest
 import quorate as q
 from checkout import ROOT
 from live_support import PatientCluster
+from sizes import sized
 
 BENCH = runpy.run_path(str(ROOT / "bench/decline.py"))
 
@@ -15,7 +16,7 @@ BENCH = runpy.run_path(str(ROOT / "bench/decline.py"))
 @pytest.mark.slow
 @pytest.mark.parametrize("strain", BENCH["STRAINS"])
 def test_who_fails_by_and_by_is_given_up_before_it_dies(strain):
-    for seed in range(3):
+    for seed in range(sized(1, 3)):
         warned, _, accused = BENCH["declined"]("threshold", strain, seed)
         assert warned and not accused, f"seed {seed}"
 

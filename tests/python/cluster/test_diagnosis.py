@@ -8,6 +8,7 @@ import pytest
 import quorate as q
 from checkout import ROOT
 from live_support import PatientCluster, eventually
+from sizes import sized
 
 BENCH = runpy.run_path(str(ROOT / "bench/diagnosis.py"))
 
@@ -15,8 +16,9 @@ BENCH = runpy.run_path(str(ROOT / "bench/diagnosis.py"))
 @pytest.mark.slow
 @pytest.mark.parametrize("kind", BENCH["KINDS"], ids=lambda kind: kind.__name__)
 def test_the_culprit_is_named(kind):
-    right, wrong = BENCH["tried"](100, lambda r: [kind], 3)
-    assert right >= 99, wrong
+    runs = sized(25, 100)
+    right, wrong = BENCH["tried"](runs, lambda r: [kind], 3)
+    assert right >= 0.99 * runs, wrong
 
 
 def test_two_culprits_are_named():

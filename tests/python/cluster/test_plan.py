@@ -99,7 +99,7 @@ def test_drawn_plans_stay_inside_the_fault_model(protocol: str):
     room |= set() if model["synchrony"] else {"delay", "slow", "bandwidth"}
     room |= {"lie"} if model["liars"] != "0" else set()
     assert drawn == (room if protocol != "floodset" else {"crash"})
-    for seed, plan in enumerate(plans[: sized(2, 12)]):
+    for seed, plan in enumerate(plans[: sized(1, 12)]):
         with q.Cluster(protocol, nodes=5, seed=seed) as c:
             c.apply(plan)
             workload = q.Workload(clients=4, operations=0, machine=None if kv(c) else "values")

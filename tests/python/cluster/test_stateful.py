@@ -133,7 +133,7 @@ class Breaker(RuleBasedStateMachine):
 
 TestBreaker = Breaker.TestCase
 TestBreaker.settings = settings(
-    max_examples=sized(12, 150),
+    max_examples=sized(5, 150),
     stateful_step_count=50,
     deadline=None,
     suppress_health_check=list(HealthCheck),

@@ -18,6 +18,7 @@ from pathlib import Path
 import pytest
 import quorate as q
 from checkout import ROOT
+from commands import here, quorate
 from live_support import PATIENCE, ByHand, by_hand, eventually, ports, transfer
 from quorate.remote import node_command
 
@@ -708,8 +709,8 @@ def test_command_line(hand: ByHand) -> None:
 
     def run(*words: str) -> subprocess.CompletedProcess[str]:
         command, *rest = words
-        line = [sys.executable, "-m", "quorate", command, "--config", str(hand.file), *rest]
-        return subprocess.run(line, capture_output=True, text=True, timeout=600, check=False)
+        how = quorate if command == "put" else here
+        return how(command, "--config", hand.file, *rest)
 
     alice = ("--key", str(hand.folder / "keys" / "alice.key"))
     carol = ("--key", str(hand.folder / "keys" / "carol.key"))

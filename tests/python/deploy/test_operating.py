@@ -190,10 +190,14 @@ def test_two_damaged_disks_of_three(protocol: str, tmp_path: Path) -> None:
             for node in (1, 2):
                 hand.kill(node)
                 (tmp_path / "data" / f"n{node}" / "root").unlink()
+            usual = hand.file.read_text(encoding="utf-8")
+            waits = '[options]\nelection_timeout = "1h"\n'  # Raft recovers by itself after three of these
+            hand.file.write_text(usual + waits, encoding="utf-8")
             for node in (1, 2, 3):
                 hand.start(node)
             assert eventually(lambda: "2 of them lost their data" in r.status().reason)
             assert eventually(lambda: "`quorate rebuild` makes a new cluster" in r.status().reason)
+        hand.file.write_text(usual, encoding="utf-8")
         assert "These are the folders of all nodes" in rebuild(hand, 1, 2, 3)
         for node in (1, 2, 3):
             hand.start(node)

@@ -12,7 +12,7 @@ import quorate as q
 from quorate._soak.growth import SPARE, Amounts, Growth, growth
 from quorate._soak.soak import FAULTS, PATIENCE, _write, choose_faults, soak, trouble
 from quorate.cli import main
-from sizes import LONG_FORM
+from sizes import LONG_FORM, cases
 
 
 def live() -> None:
@@ -41,7 +41,7 @@ MODES = [("primary-backup", {"mode": mode}) for mode in ("semi-sync", "async")]
 SYNCHRONOUS = {"3pc": ("kill", "duplicate", "skew")}  # the other synchronous protocols tolerate only kills
 
 
-@pytest.mark.parametrize(("protocol", "options"), [*OTHERS, *FORMS, *MODES])
+@pytest.mark.parametrize(("protocol", "options"), cases([*OTHERS, MODES[1]], [*FORMS, MODES[0]]))
 def test_every_protocol_has_its_soak(protocol: str, options: dict[str, str], tmp_path: Path):
     """The soak uses all faults that the protocol's model allows, and no others. Nothing is violated, answers
     come again after each round, and the capture replays.

@@ -13,11 +13,12 @@ from pathlib import Path
 import pytest
 import quorate as q
 from captures import live, whole
-from commands import quorate
+from commands import here, quorate
 from live_support import PatientCluster
+from sizes import cases
 
 
-@pytest.mark.parametrize("transport", ["inproc", "ipc", "tcp"])
+@pytest.mark.parametrize("transport", cases(["inproc", "tcp"], ["ipc"]))
 def test_kills_and_pauses_replay(tmp_path: Path, transport: str) -> None:
     folder = tmp_path / "capture"
     with live(folder, transport) as c:
@@ -67,7 +68,7 @@ def test_a_majority_killed_from_outside(tmp_path: Path) -> None:
     whole(folder, 9, 150)
 
 
-@pytest.mark.parametrize("transport", ["inproc", "tcp"])
+@pytest.mark.parametrize("transport", cases(["tcp"], ["inproc"]))
 def test_checkpoints_and_kills_replay(tmp_path: Path, transport: str) -> None:
     """A thread saves checkpoints every few entries, and lagging nodes get snapshots. The replay reproduces
     when each became durable, whether a kill came before or after that.
@@ -98,22 +99,22 @@ def test_the_command_line(tmp_path: Path) -> None:
     replayed = whole(folder, 3, 100)
     again = quorate("replay", folder, "--json")
     assert again.returncode == 0 and json.loads(again.stdout)["hash"] == replayed.hash
-    differs = quorate("replay", folder, "--bug", "vote-before-sync")
+    differs = here("replay", folder, "--bug", "vote-before-sync")
     assert differs.returncode == 4 and "the first step that differs: n" in differs.stdout
-    shown = quorate("replay", folder)
+    shown = here("replay", folder)
     assert shown.returncode == 0 and "n1 incarnation 1" in shown.stdout
-    lines = quorate("replay", folder, "--last", 5, "--id", 2, "--picture", tmp_path / "it.svg")
+    lines = here("replay", folder, "--last", 5, "--id", 2, "--picture", tmp_path / "it.svg")
     assert lines.returncode == 0 and all(" n2 " in line for line in lines.stdout.splitlines()[:5]), lines
     assert "<svg" in (tmp_path / "it.svg").read_text(encoding="utf-8")
-    assert json.loads(quorate("replay", folder, "--last", 3, "--json").stdout)["last"]
+    assert json.loads(here("replay", folder, "--last", 3, "--json").stdout)["last"]
     assert len(q.replay(folder, record=7).trace) == 7
     first = next(folder.glob("n2-*.capture"))
     first.write_bytes(first.read_bytes()[:2000])
-    cut = quorate("replay", folder)
+    cut = here("replay", folder)
     assert cut.returncode == 3 and f"n2: {first.name}, byte " in cut.stdout
     assert "; 1 gap in the capture" in cut.stdout
     for wrong, why in ((("--last", 0), "from 1 on, not 0"), (("--last", 1, "--id", 9), "nodes are 1 to 3")):
-        refused = quorate("replay", folder, *wrong)
+        refused = here("replay", folder, *wrong)
         assert refused.returncode == 2 and why in refused.stderr
     clients = folder / "clients-000001.capture"
     clients.write_bytes(clients.read_bytes()[:9000])

@@ -7,6 +7,7 @@ from pathlib import Path
 
 import pytest
 from live_support import PATIENCE, eventually
+from sizes import cases
 
 jupyter_client = pytest.importorskip("jupyter_client")
 pytest.importorskip("ipykernel")
@@ -89,7 +90,7 @@ def gone(folder: Path, taken: set[str]) -> bool:
     return not processes(folder) and not list(folder.glob("quorate*")) and not taken & listening()
 
 
-@pytest.mark.parametrize("end", ["restart", "restart now", "kill", "shutdown"])
+@pytest.mark.parametrize("end", cases(["restart", "kill"], ["restart now", "shutdown"]))
 def test_the_end_of_a_kernel_leaves_nothing_behind(end, tmp_path):
     """Restarting (politely or at once), killing, shutting down: its nodes end, paused ones too."""
     environment = {**os.environ, "TMPDIR": str(tmp_path)}

@@ -9,13 +9,13 @@ from pathlib import Path
 
 import pytest
 from live_support import STEADY, PatientCluster
-from sizes import LONG_FORM
+from sizes import LONG_FORM, cases
 
 VALUE = "v" * (255 * 1024)
 KEYS = 256 if LONG_FORM else 64  # 64 MiB, or 16
 
 
-@pytest.mark.parametrize("transport", ["inproc", "tcp"])
+@pytest.mark.parametrize("transport", cases(["inproc"], ["tcp"]))
 def test_a_large_checkpoint_is_written_under_load(tmp_path: Path, transport: str) -> None:
     """On all nodes at once; and all is read back after a restart of everything."""
     options = {"disk": "folder", "data": str(tmp_path), "snapshot_threshold": KEYS // 2, "snapshot_keep": 10}

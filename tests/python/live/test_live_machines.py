@@ -11,6 +11,7 @@ from live_machines import Sum
 from live_processes import pids, state
 from live_support import PATIENCE, PatientCluster, eventually
 from machines_by_hand import Served
+from sizes import cases
 
 try:
     q.Cluster("raft", runtime="live").close()
@@ -22,7 +23,7 @@ def live(transport: str = "ipc", **options: object) -> q.Cluster:
     return PatientCluster("raft", machine=Sum, runtime="live", transport=transport, **options)
 
 
-@pytest.mark.parametrize("transport", ["ipc", "tcp"])
+@pytest.mark.parametrize("transport", cases(["ipc"], ["tcp"]))
 def test_a_machine_lives_dies_and_comes_back(transport: str):
     """Each command counts once, whichever node is killed. Snapshots restore a node that has lost
     everything.

@@ -9,6 +9,7 @@ from pathlib import Path
 import pytest
 import quorate as q
 from live_support import PATIENCE, STEADY, PatientCluster
+from sizes import cases
 
 
 def live(transport: str, **options: object) -> q.Cluster:
@@ -30,7 +31,7 @@ def kill(c: q.Cluster, node: int) -> None:
     c.run_until(lambda c: not c.status().nodes[node - 1].up, timeout=PATIENCE, every=0.001)
 
 
-@pytest.mark.parametrize("transport", ["inproc", "tcp"])
+@pytest.mark.parametrize("transport", cases(["tcp"], ["inproc"]))
 def test_three_grow_to_five_and_shrink_to_three_under_load_and_kills(transport: str) -> None:
     """Then all restart one by one; every write that was acknowledged is there."""
     written: list[str] = []

@@ -19,7 +19,7 @@ from live_processes import APART, children, cluster, needs_processes, own_things
 from live_support import PATIENCE, PatientCluster, eventually
 from lua_support import lua_environment
 from manual import FIRST_CLUSTER, blocks
-from sizes import LONG_FORM
+from sizes import sized
 
 
 def assert_all_held(printed: str) -> None:
@@ -109,9 +109,9 @@ def test_every_protocol_runs_in_processes(protocol: str):
         protocol, nodes=4, runtime="live", transport="tcp", detector="phi", timeout=PATIENCE, **options
     ) as c:
         try:
-            c.load(clients=2, operations=50)
+            c.load(clients=2, operations=sized(6, 50))
         except q.UnsupportedError:
-            c.load(clients=2, operations=50, machine="values")
+            c.load(clients=2, operations=sized(6, 50), machine="values")
         c.crash(4)
         c.run_until(lambda c: any(4 in n.suspects for n in c.status().nodes))
         c.restart(4)
@@ -136,7 +136,7 @@ def test_nodes_say_what_they_take():
         assert c.status().nodes[0].memory_budget == 0
 
 
-@pytest.mark.parametrize("transport", APART)
+@pytest.mark.parametrize("transport", ["ipc", "tcp"])
 def test_closing_leaves_nothing(transport: str, monkeypatch: pytest.MonkeyPatch, tmp_path: Path):
     """No process, folder, descriptor or thread stays: closed, left by an exception, or never begun."""
     monkeypatch.setenv("TMPDIR", str(tmp_path))
@@ -170,7 +170,7 @@ os.kill(os.getpid(), signal.SIGKILL)
 """
 
 
-@pytest.mark.parametrize("transport", APART)
+@pytest.mark.parametrize("transport", ["ipc", "tcp"])
 def test_a_killed_owner_leaves_nothing(transport: str, tmp_path: Path):
     """kill -9 of the owner, with one node stopped: every process ends and the private folder goes."""
     needs_processes()
@@ -196,7 +196,7 @@ def test_processes_that_the_system_holds_up_go_on():
     with cluster("tcp", nodes=3, seed=4, election_timeout=0.06, heartbeat_interval=0.01, log="error") as c:
         c.wait_leader()
         everybody = pids(c)
-        for i in range(60 if LONG_FORM else 21):
+        for i in range(sized(21, 60)):
             for _ in range(200):
                 c.propose_later(f"x = {i}")
             held = everybody[i % 3]
@@ -254,7 +254,7 @@ def test_twenty_processes(transport: str):
         c.crash(old)
         c.wait_leader(timeout=PATIENCE, other_than=old)
         c.restart(old)
-        assert c.load(clients=4, operations=100).ok == 100
+        assert c.load(clients=4, operations=sized(12, 100)).ok == sized(12, 100)
         assert [pid for n, pid in enumerate(pids(c), 1) if n != old] == [
             pid for n, pid in enumerate(first, 1) if n != old
         ]

@@ -8,6 +8,7 @@ import pytest
 import quorate as q
 from live_protocols import Notebook
 from live_support import PATIENCE, PatientCluster
+from sizes import cases
 
 try:
     q.Cluster("raft", runtime="live").close()
@@ -26,7 +27,7 @@ FIRST: dict[str, Callable[[q.Cluster], object]] = {
 
 
 @pytest.mark.parametrize("protocol", FIRST)
-@pytest.mark.parametrize("transport", ["inproc", "ipc", "tcp"])
+@pytest.mark.parametrize("transport", cases(["inproc", "tcp"], ["ipc"]))
 def test_the_first_proposal_loses_no_message(protocol: str, transport: str):
     """Every link is connected before the first message, so no message is dropped."""
     with PatientCluster(protocol, nodes=5, runtime="live", transport=transport) as c:
@@ -35,7 +36,7 @@ def test_the_first_proposal_loses_no_message(protocol: str, transport: str):
         assert c.check().counts["dropped"] == 0
 
 
-@pytest.mark.parametrize("transport", ["ipc", "tcp"])
+@pytest.mark.parametrize("transport", cases(["ipc"], ["tcp"]))
 def test_the_first_proposal_of_a_script_is_heard(transport: str):
     """A script sends each proposal only once. All other nodes hear it, although interpreters start slowly."""
     with PatientCluster(Notebook, nodes=3, runtime="live", transport=transport) as c:

@@ -17,6 +17,7 @@ from live_protocols import Notebook
 from live_support import PatientCluster, eventually
 from quorate._user import live_node as livenode
 from quorate._user.locate import class_of
+from sizes import cases
 
 try:
     q.Cluster("raft", runtime="live").close()
@@ -41,7 +42,7 @@ def first_is_heard(c: q.Cluster) -> bool:
     return all("'first'" in heard(c, node) for node in (2, 3))
 
 
-@pytest.mark.parametrize("transport", ["ipc", "tcp"])
+@pytest.mark.parametrize("transport", cases(["ipc"], ["tcp"]))
 def test_a_script_lives_dies_and_comes_back(transport: str):
     """Messages, a crash by SIGKILL, a restart that recovers persisted values, and a wipe that loses them."""
     with live(Notebook, transport, nodes=3) as c:

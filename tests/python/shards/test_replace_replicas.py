@@ -8,7 +8,7 @@ import pytest
 import quorate as q
 from checkout import ROOT
 from sharded import place
-from sizes import sized
+from sizes import cases, sized
 
 BENCH = runpy.run_path(str(ROOT / "bench/takeover.py"))
 KEYS = {f"mine{i}": str(i) for i in range(24)}
@@ -203,7 +203,7 @@ def test_random_faults(protocol):
 
 
 @pytest.mark.parametrize(
-    ("protocol", "transport"), [("raft", "inproc"), ("raft", "ipc"), ("multi-paxos", "ipc")]
+    ("protocol", "transport"), cases([("raft", "inproc"), ("multi-paxos", "ipc")], [("raft", "ipc")])
 )
 def test_live(protocol, transport, tmp_path):
     options = {"nodes": 4, "spares": 1, "placement": "ring", "runtime": "live", "transport": transport}

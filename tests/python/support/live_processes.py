@@ -7,8 +7,9 @@ from pathlib import Path
 import pytest
 import quorate as q
 from live_support import PatientCluster
+from sizes import cases
 
-APART = ("ipc", "tcp")
+APART = cases(["tcp"], ["ipc"])  # transports between processes
 
 
 def cluster(transport: str, **options: object) -> q.Cluster:
