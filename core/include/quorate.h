@@ -850,16 +850,16 @@ typedef struct qrt_script {
  * comes with a text, which is named here. */
 typedef enum qrt_returned {
     QRT_RETURNED_TRUE,
-    QRT_RETURNED_FALSE,     /* the reason, if it gave one */
-    QRT_RETURNED_TRUTHY,    /* a number, a container or another object, as text */
-    QRT_RETURNED_FALSY,     /* the same, if the language takes it for false */
-    QRT_RETURNED_TEXT,      /* that text */
-    QRT_RETURNED_ASSERTION, /* one has failed: its message */
-    QRT_RETURNED_ERROR,     /* "NAME() raised TYPE: ..." */
-    QRT_RETURNED_MISUSE,    /* it did what it must not, such as change a node: the whole message */
-    QRT_RETURNED_GENERATOR, /* the function's file and line */
-    QRT_RETURNED_PAIR,      /* that begins with false; likewise */
-    QRT_RETURNED_NOTHING,   /* and there is no source to read. In the cases below, the source says why: */
+    QRT_RETURNED_FALSE,         /* the reason, if it gave one */
+    QRT_RETURNED_TRUTHY,        /* a number, a container or another object, as text */
+    QRT_RETURNED_FALSY,         /* the same, if the language takes it for false */
+    QRT_RETURNED_TEXT,          /* that text */
+    QRT_RETURNED_ASSERTION,     /* one has failed: its message */
+    QRT_RETURNED_ERROR,         /* "NAME() raised TYPE: ..." */
+    QRT_RETURNED_MISUSE,        /* it did what it must not, such as change a node: the whole message */
+    QRT_RETURNED_GENERATOR,     /* the function's file and line */
+    QRT_RETURNED_PAIR,          /* that begins with false; likewise */
+    QRT_RETURNED_NOTHING,       /* and there is no source to read. In the cases below, the source says why: */
     QRT_RETURNED_NONE_HOLDS,    /* the function says only what is wrong */
     QRT_RETURNED_NONE_GUARDED,  /* it returns a value in some branches, and nothing in the others */
     QRT_RETURNED_NONE_VALUE,    /* it is a result like any other, such as that of `a and b` */
@@ -1049,7 +1049,7 @@ QRT_API qrt_status qrt_campaign_verdict(qrt_campaign *c, qrt_verdict *verdict);
 QRT_API const char *qrt_campaign_report(qrt_campaign *c);
 
 typedef struct qrt_campaign_row {                  /* one seed */
-    uint64_t seed, hash, events, faults, violated; /* violated: one bit for each property of the report */
+    uint64_t seed, hash, events, faults, violated; /* violated: a bit for each of the first 64 properties of the report */
     double seconds;
     uint16_t nodes, clients;
     uint8_t verdict; /* qrt_verdict */

@@ -21,7 +21,7 @@ struct run_result {
     char why_raised[PROPERTY_TEXT_MAX];
     uint64_t sometimes;              /* bit per coverage condition */
     uint64_t unjudged;               /* the kinds of notes that no checker has judged */
-    struct heard heard;              /* of the user's claims */
+    struct claims_heard heard;       /* of the user's claims */
     struct broken_assumption broken; /* what its plan does beyond the protocol's fault model */
     bool probed;                     /* progress was demanded */
     bool worked;                     /* a request was answered; if the protocol takes no requests, a message was sent */

@@ -45,8 +45,8 @@ static enum claim_answer read_value(const char *name, const char *place, bool by
 }
 
 /* Rule 4. */
-static enum claim_answer read_nothing(const struct specification *s, size_t i, qrt_returned what, struct heard *h,
-                                      struct buffer *why) {
+static enum claim_answer read_nothing(const struct specification *s, size_t i, qrt_returned what,
+                                      struct claims_heard *h, struct buffer *why) {
     const struct claim *c = &s->claims[i];
     uint64_t bit = claim_bit(i);
     bool goal = c->kind != CLAIM_INVARIANT, unread = what == QRT_RETURNED_NOTHING;
@@ -60,7 +60,7 @@ static enum claim_answer read_nothing(const struct specification *s, size_t i, q
 }
 
 enum claim_answer returned_claim(const struct specification *s, size_t i, const uint64_t *nodes, size_t count,
-                                 struct heard *h, struct buffer *why) {
+                                 struct claims_heard *h, struct buffer *why) {
     const struct claim *c = &s->claims[i];
     uint64_t bit = claim_bit(i);
     qrt_returned what = s->judge(s->context, (uint32_t)i, nodes, count, why);
@@ -92,15 +92,15 @@ enum claim_answer returned_constraint(qrt_returned what, struct buffer *why) {
 
 /* ---- evidence and warnings ---- */
 
-uint64_t returned_wavering(const struct specification *s, const struct heard *h) {
+uint64_t returned_wavering(const struct specification *s, const struct claims_heard *h) {
     return h->silent & h->valued & ~s->of[CLAIM_SOMETIMES];
 }
 
-uint64_t returned_only_nothing(const struct heard *h) {
+uint64_t returned_only_nothing(const struct claims_heard *h) {
     return h->silent & ~h->valued & ~h->worded;
 }
 
-void returned_tally(const struct specification *s, const struct heard *h, uint64_t tally[TALLY_SIZE]) {
+void returned_tally(const struct specification *s, const struct claims_heard *h, uint64_t tally[TALLY_SIZE]) {
     if (!s) return;
     const uint64_t rows[TALLY_ROWS] = {h->reached | (h->silent & ~h->valued & h->worded),
                                        returned_only_nothing(h) & h->doubted, h->valued,

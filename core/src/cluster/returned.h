@@ -19,18 +19,18 @@
 
 /* Calls a claim, and adds to what was heard of it. Appends the reason, unless the claim is true. */
 enum claim_answer returned_claim(const struct specification *s, size_t claim, const uint64_t *nodes, size_t count,
-                                 struct heard *h, struct buffer *why);
+                                 struct claims_heard *h, struct buffer *why);
 /* The same for what a campaign's property and a constraint have returned. why: the binding's text; then the reason. */
 enum claim_answer returned_property(const char *name, qrt_returned what, struct buffer *why);
 enum claim_answer returned_constraint(qrt_returned what, struct buffer *why);
 
 /* The claims for which nothing has counted as true, although they return truth values too. */
-uint64_t returned_wavering(const struct specification *s, const struct heard *h);
-uint64_t returned_only_nothing(const struct heard *h);
+uint64_t returned_wavering(const struct specification *s, const struct claims_heard *h);
+uint64_t returned_only_nothing(const struct claims_heard *h);
 
 /* A tally counts runs or searches: for each claim, those in which it was reached, and so on. */
 enum { TALLY_REACHED, TALLY_ASSUMED, TALLY_VALUED, TALLY_WAVERED, TALLY_ROWS, TALLY_SIZE = TALLY_ROWS * CLAIMS_MAX };
-void returned_tally(const struct specification *s, const struct heard *h, uint64_t tally[TALLY_SIZE]);
+void returned_tally(const struct specification *s, const struct claims_heard *h, uint64_t tally[TALLY_SIZE]);
 /* Adds the table "sometimes" to a report, and lines to its "warnings". where: "in this run"; NULL: the test has ended
  * early, so nothing is said about what it has not seen. s may be NULL in both functions. */
 void returned_report(const struct specification *s, const uint64_t tally[TALLY_SIZE], const char *where,

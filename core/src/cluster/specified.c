@@ -23,7 +23,7 @@ struct specified {
     uint64_t faults, events;
     int64_t settle, disturbed; /* the time of the last fault or request */
     uint64_t unmet;            /* the `eventually` that are false now */
-    struct heard heard;
+    struct claims_heard heard;
     uint64_t ended; /* the claims that are no longer judged */
     struct claimed {
         struct property property;
@@ -255,8 +255,8 @@ size_t specified_violations(const struct cluster *c) {
     return count;
 }
 
-struct heard specified_heard(const struct cluster *c) {
-    return c->specified ? c->specified->heard : (struct heard){0};
+struct claims_heard specified_heard(const struct cluster *c) {
+    return c->specified ? c->specified->heard : (struct claims_heard){0};
 }
 
 void specified_report(const struct cluster *c, json_t *report) {

@@ -30,7 +30,7 @@ int64_t specified_until(const struct cluster *c);
  * run was cut short, and there is nothing to judge. */
 void specified_end(struct cluster *c, bool for_ever);
 size_t specified_violations(const struct cluster *c); /* that no later event can take back */
-struct heard specified_heard(const struct cluster *c);
+struct claims_heard specified_heard(const struct cluster *c);
 
 /* Adds what a check reports besides the verdicts. */
 void specified_report(const struct cluster *c, json_t *report);

@@ -23,7 +23,7 @@ struct invariants {
     size_t count, capacity;
     struct lookup judged_by;
     uint64_t violated;             /* by the states that were judged last */
-    struct heard heard;            /* also in earlier passes */
+    struct claims_heard heard;     /* also in earlier passes */
     struct buffer why[CLAIMS_MAX]; /* of those that are violated */
     bool sampled;                  /* there were too many combinations of orders to show all */
 };

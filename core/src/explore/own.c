@@ -393,7 +393,7 @@ void own_recurs(struct own *o) {
     invariants_recur(&o->invariants, &o->last);
 }
 
-struct heard own_heard(const struct own *o) {
+struct claims_heard own_heard(const struct own *o) {
     return o->invariants.heard;
 }
 

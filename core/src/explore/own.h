@@ -30,7 +30,7 @@ uint64_t own_unmet(const struct own *o);
 /* The same of another state, which lies beyond the bounds and so violates nothing. All, if a handler has failed. */
 uint64_t own_peek(struct own *o, const struct nodes *n, const uint32_t *places);
 void own_recurs(struct own *o); /* that state recurs for ever, which violates them */
-struct heard own_heard(const struct own *o);
+struct claims_heard own_heard(const struct own *o);
 /* Adds the properties that are judged here. cut: the claims that are false where a bound has cut a run off. */
 void own_verdicts(const struct own *o, bool complete, uint64_t cut, struct verdicts *v);
 /* Appends the states of the nodes that violate an invariant; false: all invariants hold. */

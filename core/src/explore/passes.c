@@ -45,7 +45,8 @@ static void join(json_t *first, json_t *second) {
         take(first, second, "text");
 }
 
-void passes_join(const struct specification *s, const struct heard *h, struct pass *first, const struct pass *second) {
+void passes_join(const struct specification *s, const struct claims_heard *h, struct pass *first,
+                 const struct pass *second) {
     json_t *root = first->report, *warning;
     uint64_t tally[TALLY_SIZE] = {0};
     size_t i;

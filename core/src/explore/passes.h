@@ -5,4 +5,5 @@
 #include "protocol/specification.h"
 
 /* Adds the second pass, which may be zeroed, and what was heard of the claims to the first. */
-void passes_join(const struct specification *s, const struct heard *h, struct pass *first, const struct pass *second);
+void passes_join(const struct specification *s, const struct claims_heard *h, struct pass *first,
+                 const struct pass *second);

@@ -26,7 +26,7 @@ struct wanted {
     /* A user's specification with goals takes two passes: one for safety, and then one for progress. */
     struct goals goals;
     bool second;
-    struct heard heard; /* in the first pass */
+    struct claims_heard heard; /* in the first pass */
     uint16_t members[EXPLORE_NODES_MAX];
 };
 

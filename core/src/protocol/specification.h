@@ -33,7 +33,7 @@ struct specification {
 };
 
 /* What the claims have answered so far, in a run or a search (cluster/returned.h). Each is a set of claims. */
-struct heard {
+struct claims_heard {
     uint64_t reached;        /* were true */
     uint64_t valued, worded; /* returned a truth value; a text */
     uint64_t silent;         /* returned nothing, and it counted as true without a sign that it is */
