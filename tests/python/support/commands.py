@@ -36,6 +36,7 @@ def here(*arguments: object, cwd: Path | None = None, **environment: str) -> sub
         streams = [io.TextIOWrapper(io.BytesIO(), "utf-8", newline="\n", write_through=True) for _ in "oe"]
         patch.setattr(sys, "stdout", streams[0])
         patch.setattr(sys, "stderr", streams[1])
+        patch.setattr(os, "execv", lambda *_: pytest.fail("this command replaces its process: use quorate()"))
         try:
             code = main(words)
         except SystemExit as end:  # of the parser
