@@ -6,6 +6,7 @@ matters: changing a list that two attributes refer to changes both.
 
 from __future__ import annotations
 
+import copy
 import enum
 import io
 import pickle
@@ -15,7 +16,7 @@ from types import CodeType, FunctionType
 from typing import Any
 
 from quorate._user.randomness import NodeRandom
-from quorate._user.state import SCALARS, NotStateError, Parts, Shared, attributes, blank
+from quorate._user.state import SCALARS, NotStateError, Parts, Shared, attributes, blank, is_lock
 
 NOTHING_SHARED = Shared([])
 _CODE = (type, enum.Enum)
@@ -25,6 +26,13 @@ def _hashes_by_address(value: object) -> bool:
     if isinstance(value, tuple | frozenset):
         return any(map(_hashes_by_address, value))
     return type(value) not in SCALARS and type(value).__hash__ is object.__hash__
+
+
+def _copies_its_lock(kind: type, parts: Parts) -> bool:
+    """A lock cannot be state, unless its owner says with ``__deepcopy__`` what becomes of it."""
+    return (
+        hasattr(kind, "__deepcopy__") and parts.make is blank and any(map(is_lock, parts.state[0].values()))
+    )
 
 
 class Form:
@@ -61,7 +69,10 @@ class Form:
         elif kind is list:
             text = f"[{self._joined(value)}]"
         elif kind is dict:
-            text = "{" + ", ".join([f"{self.of(k)}: {self.of(value[k])}" for k in self._sorted(value)]) + "}"
+            pairs = []
+            for key in self._sorted(value):  # a comprehension would need a frame more for each level
+                pairs.append(f"{self.of(key)}: {self.of(value[key])}")
+            text = "{" + ", ".join(pairs) + "}"
         else:
             text = "{" + self._joined(self._sorted(value)) + "}" if value else "set()"
         # For people, a shared part is written twice; only a cycle is cut. NumPy shares dtypes as it likes.
@@ -75,6 +86,8 @@ class Form:
         if parts.make is not blank:
             return f"{name}({self._joined([parts.make, *parts.args, parts.state])})"
         named, *rest = parts.state
+        if _copies_its_lock(kind, parts):
+            named = {name: one for name, one in named.items() if not is_lock(one)}
         return f"{name}({self._joined([*parts.args[1:], *rest, *([named] if named else ())])})"
 
     def _constant(self, value: Any, name: str) -> str:
@@ -126,6 +139,7 @@ class Form:
 def copied(value: Any, describe: Callable[[Any], str | Parts | None], replaced: Mapping[int, Any]) -> Any:
     """A copy that shares the constants. `replaced`: what takes the place of some objects, by their id."""
     kept: list[Any] = []
+    memo: dict[int, Any] = {}
     taken: dict[int, tuple[Any, Any]] = {}
 
     class Writer(pickle.Pickler):
@@ -134,6 +148,9 @@ def copied(value: Any, describe: Callable[[Any], str | Parts | None], replaced: 
                 return None
             if id(one) in replaced or type(one) in SCALARS or isinstance(parts := describe(one), str):
                 kept.append(replaced.get(id(one), one))
+                return len(kept) - 1
+            if parts and _copies_its_lock(type(one), parts):
+                kept.append(copy.deepcopy(one, memo))
                 return len(kept) - 1
             taken[id(one)] = one, parts
             return None

@@ -11,11 +11,10 @@ import pickle
 from collections import Counter
 from collections.abc import Set
 from contextlib import suppress
-from types import GeneratorType
 from typing import Any, NamedTuple
 
 from quorate._user.graph import Code
-from quorate._user.state import SCALARS, NotStateError, attributes, contents, fill_object
+from quorate._user.state import SCALARS, NotStateError, attributes, contents, fill_object, is_lock
 
 MARK = b"#Quorate snapshot, format 2\n"
 
@@ -39,7 +38,7 @@ class Form(NamedTuple):
     """One field by itself."""
 
     exact: bytes | None  # None: a snapshot cannot keep it
-    pickled: bytes | None  # in that case
+    visible: bytes | None  # in that case: bytes by which a change shows
 
 
 class Fields:
@@ -51,7 +50,7 @@ class Fields:
         self._first = {name: self._form(one)[0] for name, one in self._objects.items() if name != "state"}
         self._outlines = {name: _outline(one) for name, one in self._objects.items()}
         self._objects = {name: self._objects[name] for name, form in self._first.items() if not form.exact}
-        self._unsaved = sum(len(form.exact or form.pickled or b"") for form in self._first.values())
+        self._unsaved = sum(len(form.exact or form.visible or b"") for form in self._first.values())
 
     def _now(self) -> dict[str, Any]:
         fields = attributes(self._machine)
@@ -63,9 +62,12 @@ class Fields:
         try:
             data, ids = self._code.write(value, self._machine)
         except (NotStateError, RecursionError):
-            runs = isinstance(value, GeneratorType)  # it is refused as soon as it has advanced
-            return Form(None, repr(contents(value)[0]).encode() if runs else pickled(value)), set()
+            return Form(None, pickled(value) or self._visible(value)), set()
         return Form(data, None), ids
+
+    def _visible(self, value: Any) -> bytes:
+        """What can be seen in a value that hides a part of its state."""
+        return repr(contents(value, lambda one: one is self._machine or is_lock(one))[0]).encode()
 
     def _unchanged(self, fields: dict[str, Any]) -> dict[str, Set[int]]:
         """The fields that are as at first, with the ids of their objects."""

@@ -35,11 +35,12 @@ _VALUES = """array.array collections.Counter collections.OrderedDict collections
     builtins.bool builtins.bytes builtins.dict builtins.float builtins.frozenset builtins.int builtins.list
     builtins.max builtins.min builtins.object builtins.set builtins.str builtins.tuple"""
 MAKERS = set(_MAKERS.split())
-LIBRARY = MAKERS | set(_VALUES.split())
+LIBRARY = {*MAKERS, *_VALUES.split(), *(f"builtins.{one.__name__}" for one in state.EXCEPTIONS)}
 _NEW: Any = copyreg.__newobj__  # type: ignore[attr-defined]
 _OURS: dict[str, Any] = {
     "blank": state.blank,
     "cached": state.cached,
+    "exception": state.exception,
     "new": _NEW,
     "method": MethodType,
     "cell": CellType,
@@ -111,7 +112,7 @@ class Code:
 
     def may_call(self, make: Any, args: Any) -> bool:
         """Whether reading may call it. Of the user's code, that is only what a class has for being copied."""
-        if make is state.blank:
+        if make is state.blank or make is state.exception:
             return self.shared.is_own(args[0].__module__) or not hasattr(args[0], "__del__")
         kind = args[0] if make is _NEW else make
         if isinstance(kind, enum.EnumMeta):

@@ -65,7 +65,9 @@ def meaning_of_none(function: Any, kind: type) -> Any:
     results = list(_results(tree.body, last=True))
     values = [one for one in results if not _is(one, None, False, str)]
     asserts = [one.lineno for one in ast.walk(tree) if isinstance(one, ast.Assert | ast.Raise)]
-    if all(_is(one, None) for one in results) and not _may_object(function, kind, set()):
+    last = tree.body[-1] if isinstance(tree.body, list) else None
+    drops = not asserts and isinstance(last, ast.Expr) and _is_condition(last.value)
+    if all(_is(one, None) for one in results) and (drops or not _may_object(function, kind, set())):
         return lib.QRT_RETURNED_NONE_FORGOTTEN
     if not any(_is(one, None) for one in results):
         calls = all(isinstance(one, ast.Call) for one in values)
@@ -81,6 +83,16 @@ def _is(result: ast.expr, *constants: object) -> bool:
     value: object = result.value if isinstance(result, ast.Constant) else ...
     value = str if isinstance(result, ast.JoinedStr) or isinstance(value, str) else value
     return any(one is value for one in constants)
+
+
+def _is_condition(code: ast.expr) -> bool:
+    """Whether an expression is of no use but for its truth."""
+    match code:
+        case ast.BoolOp(values=[*_, last]):
+            return _is_condition(last)
+        case ast.Call(ast.Name(name) | ast.Attribute(attr=name)):
+            return name in ("all", "any")
+    return isinstance(code, ast.Compare | ast.UnaryOp)
 
 
 def _results(code: Any, last: bool) -> Iterator[ast.expr]:

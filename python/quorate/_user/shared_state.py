@@ -170,10 +170,7 @@ class Sharing:
                 )
                 new.__kwdefaults__, new.__dict__, made[id(one)] = one.__kwdefaults__, dict(vars(one)), new
             else:
-                layout = (GetSetDescriptorType, MemberDescriptorType)
-                members = {name: value for name, value in vars(one).items() if not isinstance(value, layout)}
-                bases = tuple(made.get(id(base), base) for base in one.__bases__)
-                made[id(one)] = type(one)(one.__name__, bases, members)
+                made[id(one)] = self._copy_class(one, [made.get(id(base), base) for base in one.__bases__])
         data = {n: first for n, first in self._first.items() if n in self._reaching and n not in made}
         kept = {id(first): self._watch.data[n][1][0] for n, first in self._first.items() if n not in data}
         made |= _copies(data, kept | made | common)
@@ -183,6 +180,16 @@ class Sharing:
                 if (id(one), key) in self._changed or id(variables[key]) in made:
                     first = [made.get(id(variables[key]), variables[key])] if key in variables else []
                     _assign(made[id(one)], key, *first)
+        return made
+
+    def _copy_class(self, kind: type, bases: list[type]) -> Any:
+        """Neither ``__init_subclass__`` nor a metaclass of the user's runs again."""
+        layout = (GetSetDescriptorType, MemberDescriptorType)
+        members = {name: value for name, value in vars(kind).items() if not isinstance(value, layout)}
+        quiet = type("Quiet", (), {"__slots__": (), "__init_subclass__": lambda _: None})
+        meta: Any = next(one for one in type(kind).__mro__ if not self._watch.is_own(one.__module__))
+        made = meta.__new__(type(kind), kind.__name__, (quiet, *bases), members)
+        delattr(quiet, "__init_subclass__")
         return made
 
 

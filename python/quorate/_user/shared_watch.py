@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import gc
 import linecache
+import marshal
 import operator
 import os
 import re
@@ -35,12 +36,21 @@ def _is_frozen(value: Any) -> bool:
     return type(value) in (object, *SCALARS) or isinstance(code, _FROZEN)
 
 
+def _marshalled(value: Any) -> bytes:
+    """Empty unless the value is plain data. No code of the user's runs."""
+    try:
+        return marshal.dumps(value)
+    except (ValueError, BufferError):
+        return b""
+
+
 class SharedWatch(Shared):
     """The shared variables of this code, as they are now. `size`: a comparison's cost."""
 
     def __init__(self, roots: Iterable[Any], without: Collection[str] = ()) -> None:
         super().__init__(roots, without)
         self._data = {number: one for number, one in self.data.items() if not _is_frozen(one[1][0])}
+        self._plain = {number: _marshalled(met[0]) for number, (_, met) in self._data.items()}
         holders = [one for one, _ in self.holders.values() if getattr(one, "__module__", "") != "builtins"]
         self._functions = [one for one in holders if isinstance(one, FunctionType)]
         self._cells = [cell for one in self._functions for cell in one.__closure__ or ()]
@@ -53,7 +63,7 @@ class SharedWatch(Shared):
 
     def changes(self) -> Iterator[tuple[Any, Key]]:
         """The variables that have changed, each with its holder."""
-        data = {number for number, (marks, met) in self._data.items() if contents(met[0])[0] != marks}
+        data = set(filter(self._differs, self._data))
         values = self._values()
         if not data and len(values) == len(self._same) and all(map(operator.is_, values, self._same)):
             return
@@ -65,6 +75,16 @@ class SharedWatch(Shared):
                     values = self._same
                     yield holder, key
         self._same = values
+
+    def _differs(self, number: int) -> bool:
+        """Whether the data with this id has changed. Equal bytes save the walk through a large table."""
+        marks, met = self._data[number]
+        plain = _marshalled(met[0])
+        if plain and plain == self._plain[number]:
+            return False
+        differs = contents(met[0])[0] != marks
+        self._plain[number] = b"" if differs else plain
+        return differs
 
     def _values(self) -> list[Any]:
         """The values of all variables, and more. That is quick, and shows that none has been assigned to."""

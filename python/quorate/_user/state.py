@@ -16,6 +16,7 @@ it is. ``shared.constants`` has the constants that it has reached, by name.
 from __future__ import annotations
 
 import ast
+import builtins
 import copyreg
 import enum
 import functools
@@ -49,6 +50,7 @@ SCALARS = {type(None), bool, int, float, complex, str, bytes, range}
 CONTAINERS = {tuple, frozenset, list, set, dict}
 HOLDERS = (type, ModuleType, FunctionType)  # they have variables
 CACHE: Any = type(functools.cache(len))
+EXCEPTIONS = {one for one in vars(builtins).values() if type(one) is type and issubclass(one, BaseException)}
 _NAMED = (*HOLDERS, CACHE, CodeType, enum.Enum, logging.Logger, Callbacks)
 _FIXED = (int, float, complex, str, bytes, tuple, frozenset)
 _NATIVE = (object, *_FIXED, list, set, dict, deque, defaultdict, OrderedDict)
@@ -104,7 +106,10 @@ def fill_object(made: Any, state: tuple[Any, ...]) -> None:
     for name, value in state[0].items():
         slot = dict(slots).get(name)
         slot.__set__(made, value) if slot else vars(made).update({name: value})
-    if state[1:]:
+    if state[1:] and native is OrderedDict:  # its __init__ would call the __setitem__ of a subclass
+        for key, item in state[1]:
+            native.__setitem__(made, key, item)
+    elif state[1:]:
         native.__init__(made, *state[1:])
 
 
@@ -126,6 +131,19 @@ def fill_reduced(made: Any, parts: tuple[Any, ...]) -> None:
     elif state is not None:
         named, slots = state if type(state) is tuple else (state, None)
         fill_object(made, ({**(named or {}), **(slots or {})},))
+
+
+def exception(kind: Any, *args: Any) -> Any:
+    """An exception with these `args`. The ``__init__`` of its class may take others, and does not run."""
+    native = next(base for base in kind.__mro__ if base in EXCEPTIONS)
+    made = native.__new__(kind, *args)
+    native.__init__(made, *args)
+    return made
+
+
+def is_lock(value: Any) -> bool:
+    """A lock holds nothing between two steps."""
+    return type(value).__module__ == "_thread" and hasattr(value, "acquire")
 
 
 def cached(function: Any, maxsize: int | None, typed: bool) -> Any:
@@ -174,6 +192,8 @@ def parts_of(value: Any) -> Parts | str:
         raise NotStateError(f"a {kind.__name__}, which hides its state") from None
     if isinstance(reduced, str):
         return f"{getattr(value, '__module__', '')}.{reduced}"
+    if isinstance(value, BaseException) and not reduce and not isinstance(kind.__reduce__, FunctionType):
+        reduced = (exception, (kind, *reduced[1]), *reduced[2:]) if reduced[0] is kind else reduced
     state, items, pairs, setter = (*reduced, None, None, None, None)[2:6]
     return Parts(reduced[0], reduced[1], (state, list(items or ()), list(pairs or ()), setter), fill_reduced)
 
@@ -213,6 +233,12 @@ def _can_change(result: Any) -> bool:
         return True
 
 
+@functools.lru_cache(maxsize=512)
+def _cached_properties(kind: type) -> list[str]:
+    members = [member for base in kind.__mro__ for member in vars(base).items()]
+    return [name for name, one in members if isinstance(one, functools.cached_property)]
+
+
 def _inside(value: Any) -> Iterable[Any]:
     """What can be seen in shared data, even if it cannot be state."""
     kind = type(value)
@@ -231,8 +257,14 @@ def _inside(value: Any) -> Iterable[Any]:
     if _public_name(value) is not None:
         return []
     with suppress(NotStateError):
-        parts = parts_of(value)
-        return [] if isinstance(parts, str) else [kind, *parts.args, parts.state]
+        if isinstance(parts := parts_of(value), str):
+            return []
+        for name in _cached_properties(kind) if parts.make is blank else ():  # type: ignore[arg-type]
+            if not _can_change(parts.state[0].get(name)):
+                parts.state[0].pop(name, None)
+        return [kind, *parts.args, parts.state]
+    if hasattr(kind, "hexdigest"):  # a running hash
+        return [value.digest()]
     if isinstance(value, ContextVar | io.IOBase):
         return [value.get(None)] if isinstance(value, ContextVar) else []
     frame = getattr(value, "gi_frame", None)
@@ -241,13 +273,14 @@ def _inside(value: Any) -> Iterable[Any]:
     return [id(value), locked, dict(getattr(value, "__dict__", {})), *seen]
 
 
-def contents(value: Any) -> tuple[list[Any], list[Any]]:
-    """A list that changes when shared data does, and all objects in the data. Code counts by its identity."""
+def contents(value: Any, closed: Callable[[Any], bool] | None = None) -> tuple[list[Any], list[Any]]:
+    """A list that changes when data does, and all objects in the data. Code and what is `closed` count by
+    their identity."""
     marks: list[Any] = []
     numbers: dict[int, int] = {}
     met = [value]
     for one in met:
-        if type(one) in SCALARS or isinstance(one, HOLDERS):
+        if type(one) in SCALARS or isinstance(one, HOLDERS) or (closed and closed(one)):
             marks.append(repr(one) if type(one) in SCALARS else id(one))
             continue
         try:
@@ -322,7 +355,7 @@ class Shared:
         self.constants: dict[str, Any] = {}
         self._names: dict[int, str] = {}
         nested = [("root", met)]
-        met = [*met, sys.modules["builtins"]]
+        met = [*met, builtins]
         while new := {
             id(one): one for one in met if isinstance(one, HOLDERS) and id(one) not in self.holders
         }:
@@ -445,7 +478,8 @@ def _is_method(name: str, value: Any) -> bool:
 
 
 def _is_library_data(value: Any) -> bool:
-    return type(value) is object or (isinstance(value, Collection) and not callable(value))
+    is_code = callable(value) and not isinstance(value, enum.EnumMeta)
+    return type(value) is object or (isinstance(value, Collection) and not is_code)
 
 
 def path_of(holder: Any, key: Key) -> str:

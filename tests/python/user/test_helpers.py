@@ -1,0 +1,200 @@
+"""What nodes and machines keep beside their data: helpers with locks, exceptions, hooks and tables."""
+
+import collections
+import dataclasses
+import functools
+import hashlib
+import http
+import threading
+import types
+import warnings
+
+import pytest
+import quorate as q
+from quorate._user import shared_watch
+from quorate._user.exact import Fields
+from quorate._user.graph import Code
+from quorate._user.state import NotStateError
+
+
+class Store:
+    def __init__(self, owner=None):
+        self.items, self.lock, self.owner = [], threading.Lock(), owner
+
+
+class CopiedStore(Store):
+    def __deepcopy__(self, memo):
+        made = CopiedStore()
+        made.items = list(self.items)
+        return made
+
+
+class Versioned(collections.OrderedDict):
+    version = 0
+
+    def __setitem__(self, key, value):
+        super().__setitem__(key, value)
+        self.version += 1
+
+
+class RejectedError(Exception):
+    def __init__(self, key, why):
+        super().__init__(f"{key}: {why}")
+        self.key = key
+
+
+class Helped(q.StateMachine):
+    def __init__(self):
+        self.state = {"n": 0}
+        self.store, self.digest = Store(self), hashlib.sha256()
+
+    def values(self):
+        ordered = Versioned()
+        ordered["a"] = ordered["b"] = 1
+        return [ordered, RejectedError("k", "no"), KeyError("k"), OSError(2, "gone"), http.HTTPStatus.OK]
+
+
+class Viewed(Helped):
+    def __init__(self):
+        super().__init__()
+        self.view = types.MappingProxyType(self.state)
+
+
+@pytest.mark.parametrize(
+    ("field", "change"),
+    [
+        ("store", lambda machine: machine.store.items.append(1)),
+        ("digest", lambda machine: machine.digest.update(b"a")),
+        ("view", lambda machine: machine.state.update(n=1)),
+    ],
+)
+def test_a_snapshot_refuses_a_changed_field_that_it_cannot_keep(field, change):
+    machine = Viewed()
+    fields = Fields(Code([Viewed]), machine)
+    fields.save()
+    change(machine)
+    with pytest.raises(NotStateError, match=rf"self\.{field}"):
+        fields.save()
+
+
+def test_a_helper_is_unchanged_if_only_its_lock_or_its_machine_has_changed():
+    machine = Helped()
+    fields = Fields(Code([Helped]), machine)
+    machine.state["n"] = 1
+    with machine.store.lock:
+        assert b"store" not in fields.save()
+
+
+def test_a_snapshot_keeps_exceptions_and_ordered_dicts_and_runs_no_code_of_theirs():
+    code, machine, other = Code([Helped]), Helped(), Helped()
+    saving, loading = Fields(code, machine), Fields(code, other)
+    machine.state = machine.values()
+    loading.load(saving.save())
+    assert repr(other.state) == repr(machine.state)
+    assert (other.state[0].version, other.state[1].key, other.state[3].errno) == (2, "k", 2)
+    assert other.state[4] is http.HTTPStatus.OK
+
+
+class Keeps(q.Node):
+    def on_start(self):
+        self.ordered, self.store, self.error = Versioned(), CopiedStore(), RejectedError("k", "no")
+        self.again = self.store
+
+    def on_propose(self, value, ticket):
+        self.ordered[value] = 1
+        self.store.items.append(value)
+        self.reply(ticket, f"{self.ordered.version} {self.again.items} {self.error}")
+
+
+def test_a_fork_answers_as_its_original():
+    with q.Cluster(Keeps, nodes=1) as c:
+        c.propose("a", node=1)
+        with c.fork() as fork:
+            assert fork.fingerprint == c.fingerprint
+            answers = [one.propose("b", node=1).answer for one in (fork, c)]
+    assert answers == [b"2 ['a', 'b'] k: no"] * 2
+
+
+@dataclasses.dataclass(frozen=True)
+class Configuration:
+    nodes: int = 3
+
+    @functools.cached_property
+    def quorum(self):
+        return self.nodes // 2 + 1
+
+
+def test_a_cached_property_is_no_shared_variable():
+    configuration = Configuration()
+
+    class Reads(q.Node):
+        def on_propose(self, value, ticket):
+            self.reply(ticket, str(configuration.quorum))
+
+    with warnings.catch_warnings(), q.Cluster(Reads, nodes=1) as c:
+        warnings.simplefilter("error")
+        assert c.propose("a", node=1).answer == b"2"
+        c.check()
+
+
+def test_the_watch_walks_a_plain_table_only_when_it_has_changed(monkeypatch):
+    rows = [{"a": [number]} for number in range(100)]
+    watch, walked, contents = shared_watch.SharedWatch([lambda: rows]), [], shared_watch.contents
+    monkeypatch.setattr(shared_watch, "contents", lambda value: walked.append(value) or contents(value))
+    assert watch.changed() == ""  # the first look may see other counts of references
+    walked.clear()
+    assert (watch.changed(), walked) == ("", [])
+    rows[50]["a"].append(0)
+    assert watch.changed() == watch.changed() == "rows"
+
+
+VALID = {1, 2}
+
+
+def forgets_with_a_set(nodes):
+    all(node.id + 2 in VALID for node in nodes.values())
+
+
+def forgets_with_a_module(nodes):
+    nodes and http.HTTPStatus.OK < 0  # noqa: B018
+
+
+@pytest.mark.parametrize("invariant", [forgets_with_a_set, forgets_with_a_module])
+def test_a_bare_condition_is_a_forgotten_return(invariant):
+    with q.Cluster(type("Judged", (Keeps,), {"invariants": [invariant]}), nodes=1) as c:
+        c.run(1)
+        report = c.check()
+    assert report.verdict == "violated"
+    assert "`return`" in str(report)
+
+
+REGISTRY = """import quorate as q
+class Once(type):
+    names = set()
+    def __init__(cls, name, /, *args, **named):
+        assert name not in Once.names
+        Once.names.add(name)
+class Message(metaclass=Once):
+    kinds, made = {}, 0
+    def __init_subclass__(cls, name):
+        Message.kinds[name] = cls
+    def __init__(self):
+        Message.made += 1
+class Ping(Message, name="ping"):
+    pass
+class Replies(q.Node):
+    def on_propose(self, value, ticket):
+        Message.kinds["ping"]()
+        self.reply(ticket)
+"""
+EXAM = """nodes, seeds, events = 3, 2, 1
+workload = {"clients": 2, "think": "500ms"}
+points = {"no-sharing": 1}
+"""
+
+
+def test_marking_does_not_run_the_hooks_of_a_class_again(tmp_path):
+    (tmp_path / "hand_in.py").write_text(REGISTRY)
+    (tmp_path / "exam.py").write_text(EXAM)
+    (grade,) = q.mark([tmp_path / "hand_in.py"], tmp_path / "exam.py", jobs=1)
+    assert grade.ok, str(grade)
