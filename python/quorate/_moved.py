@@ -119,7 +119,7 @@ MOVED = {
     "node": "_user.node",
     "randomness": "_user.randomness",
     "scripts": "_user.scripts",
-    "sharing": "_user.shared_state",
+    "sharing": "_user.shared_state _user.places",
     "watchdog": "_user.watchdog",
     "cli.arguments": "cli.families",
     "cli.backups": "cli.nodes",

@@ -254,8 +254,8 @@ static void test_campaign_refuses_malformed_run_files(void **unused) {
         {1, "1000", "\"1000\"", "{}", "{\"directives\": []}", QRT_ERANGE},
         {1, "1000", "\"x\"", "{}", "{\"directives\": []}", QRT_ERANGE},
         {1, "1000", "\"65539\"", "{}", "{\"directives\": []}", QRT_ERANGE},
-        {1, "1000", "\"3\"", "3", "{\"directives\": []}", QRT_ETYPE},
-        {1, "1000", "\"3\"", "{}", "3", QRT_ETYPE},
+        {1, "1000", "\"3\"", "3", "{\"directives\": []}", QRT_EPARSE},
+        {1, "1000", "\"3\"", "{}", "3", QRT_EPARSE},
     };
     for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
         char text[600];

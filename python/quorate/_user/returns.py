@@ -86,7 +86,7 @@ def _is(result: ast.expr, *constants: object) -> bool:
 
 
 def _is_condition(code: ast.expr) -> bool:
-    """Whether an expression is of no use but for its truth."""
+    """Whether an expression only gives a truth value."""
     match code:
         case ast.BoolOp(values=[*_, last]):
             return _is_condition(last)

@@ -186,13 +186,14 @@ def parts_of(value: Any) -> Parts | str:
     try:
         if kind is itertools.count:  # newer versions of Python do not pickle it
             return Parts(kind, ast.literal_eval(repr(value)[len("count") : -1] + ",)"))
-        reduce = copyreg.dispatch_table.get(kind)
+        # Dask registers its own way for every exception.
+        reduce = None if isinstance(value, BaseException) else copyreg.dispatch_table.get(kind)
         reduced: Any = reduce(value) if reduce else value.__reduce_ex__(4)
     except Exception:  # a user's class may raise anything
         raise NotStateError(f"a {kind.__name__}, which hides its state") from None
     if isinstance(reduced, str):
         return f"{getattr(value, '__module__', '')}.{reduced}"
-    if isinstance(value, BaseException) and not reduce and not isinstance(kind.__reduce__, FunctionType):
+    if isinstance(value, BaseException) and not isinstance(kind.__reduce__, FunctionType):
         reduced = (exception, (kind, *reduced[1]), *reduced[2:]) if reduced[0] is kind else reduced
     state, items, pairs, setter = (*reduced, None, None, None, None)[2:6]
     return Parts(reduced[0], reduced[1], (state, list(items or ()), list(pairs or ()), setter), fill_reduced)

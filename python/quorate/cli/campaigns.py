@@ -191,7 +191,7 @@ def replay(arguments: argparse.Namespace) -> int:
         expected = json.loads(file_text(arguments.file)).get("hash")
         if arguments.picture:
             Path(arguments.picture).write_text(cluster.trace.svg(), encoding="utf-8", newline="\n")
-    same = expected is None or int(str(expected), 16) == int(result.hash, 16)
+    same = int(str(expected or 0), 16) in (0, int(result.hash, 16))  # 0: the file has no hash
     why = result.explain()
     data = {**check_data(result), "same": same, "explained": [p.explained for p in result.violations]}
     show(arguments, data, f"{result}\n\n{why}" if why else result)

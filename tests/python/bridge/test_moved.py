@@ -120,3 +120,18 @@ def test_the_help_lists_every_command_under_its_heading(capsys: pytest.CaptureFi
         assert [line.split()[0] for line in lines if line[2] != " "] == list(commands)
     assert len(COMMANDS) == sum(len(commands) for _, commands in FAMILIES.values())
     assert callable(parser().parse_args(["version"]).function)
+
+
+def test_the_places_of_a_class_can_be_read_and_set() -> None:
+    seen: list[int] = []
+
+    class Counts(q.Node):
+        total = 0
+
+        def on_start(self) -> None:
+            seen.append(Counts.total)
+
+    places = {place.name: place for place in importlib.import_module("quorate.sharing").places_of(Counts)}
+    places["Counts.total"].set(3)
+    assert (Counts.total, places["seen"].words()) == (3, "the variable seen")
+    assert places["seen"].get() is seen

@@ -182,7 +182,7 @@ def test_campaign_and_replay(tmp_path):
     assert small == command[2].replace(".run.json", ".small.run.json")
     assert spoken(here("replay", small, "--json", cwd=tmp_path), 1)["same"]
     run = json.loads((tmp_path / command[2]).read_text())
-    run["hash"] = "0" * 16
+    run["hash"] = "1" * 16
     (tmp_path / "other.json").write_text(json.dumps(run))
     assert here("replay", "other.json", cwd=tmp_path).returncode in (2, 4)
 

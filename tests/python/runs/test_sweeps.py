@@ -1,5 +1,6 @@
 """Sweeps: options times seeds; the same table from threads, processes, other workers, and in pieces."""
 
+import ast
 import json
 import pickle
 import re
@@ -365,10 +366,10 @@ def test_invariants_reach_workers_that_use_cloudpickle():
 
     class Elsewhere(Executor):
         def submit(self, *call):
-            code = "import pickle, sys; f, *a = pickle.load(sys.stdin.buffer); print(f(*a))"
+            code = "import pickle, sys; f, *a = pickle.load(sys.stdin.buffer); print(repr(f(*a)))"
             printed = subprocess.check_output([sys.executable, "-c", code], input=cloudpickle.dumps(call))
             future = Future()
-            future.set_result(printed.decode())
+            future.set_result(ast.literal_eval(printed.decode()))
             return future
 
     result = q.campaign(Echo, seeds=1, events=100, invariants=[never], executor=Elsewhere())
