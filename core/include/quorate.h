@@ -1049,7 +1049,7 @@ QRT_API qrt_status qrt_campaign_verdict(qrt_campaign *c, qrt_verdict *verdict);
 QRT_API const char *qrt_campaign_report(qrt_campaign *c);
 
 typedef struct qrt_campaign_row {                  /* one seed */
-    uint64_t seed, hash, events, faults, violated; /* violated: a bit for each of the first 64 properties of the report */
+    uint64_t seed, hash, events, faults, violated; /* violated: bits of the report's first 64 properties */
     double seconds;
     uint16_t nodes, clients;
     uint8_t verdict; /* qrt_verdict */

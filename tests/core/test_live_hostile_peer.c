@@ -225,6 +225,7 @@ static void test_live_replays(void **state) {
     assert_true(raw_hello(&first, raw_connect(f.live.net.peers.endpoints[0]), server));
     assert_true(raw_hello(&second, raw_connect(f.live.net.peers.endpoints[0]), server));
     int fd = second.fd;
+    free(second.out);
     second = first;
     second.fd = fd;
     assert_false(raw_initiate(&second, server, &key, NULL, 0));

@@ -335,7 +335,7 @@ static bool could_violate(struct grade *g, const struct run_result *s, const str
 static void discount(struct grade *g, const struct runner *r, struct run_result *s) {
     if (!g->exam || s->nodes < 2) return;
     struct together t = together_in(cluster_trace(r->cluster));
-    for (struct property *p = s->verdicts.all; p < s->verdicts.all + s->verdicts.count; p++) {
+    for (struct property *p = s->verdicts.all; p && p < s->verdicts.all + s->verdicts.count; p++) {
         const struct row *row = row_named(g, p->name);
         if (!row || !checkers_acts(row->name)) continue;
         bool compares = text_lists("agreement atomicity", row->name);

@@ -163,7 +163,7 @@ struct kind {
 
 static size_t count_kinds(const struct history *h, struct kind kinds[KINDS_MAX], struct kind *all) {
     size_t count = 0;
-    for (const struct history_operation *op = h->operations; op < h->operations + h->count; op++) {
+    for (const struct history_operation *op = h->operations; op && op < h->operations + h->count; op++) {
         struct bytes name = op->function == HISTORY_CALL ? op->key : bytes_text(history_function_name(op->function));
         size_t i = 0;
         if (op->outcome == HISTORY_PENDING) continue;

@@ -117,7 +117,7 @@ qrt_status model_missing(const char *name, struct error *e) {
 const char *model_fitting(const struct history *h) {
     uint32_t functions = 0;
     bool sums = false; /* a read has returned a number, and so no set */
-    for (const struct history_operation *op = h->operations; op < h->operations + h->count; op++) {
+    for (const struct history_operation *op = h->operations; op && op < h->operations + h->count; op++) {
         functions |= 1u << op->function;
         sums = sums || (is_reading(op) && form_of(op->result, op->flags & HISTORY_RESULT).kind == EDN_ATOM);
     }

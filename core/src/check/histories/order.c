@@ -8,6 +8,7 @@
 
 /* Refuses transactions, and the requests of other workloads. */
 static qrt_status functions_fit(const struct history *h, const char *model, struct error *e) {
+    if (!h->count) return QRT_OK;
     const struct history_operation *op = first_transaction(h), *end = h->operations + h->count;
     if (!op)
         for (op = h->operations; op < end && op->function < HISTORY_TRANSACTION;) op++;

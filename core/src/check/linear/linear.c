@@ -130,6 +130,7 @@ static void kept_search_free(struct part *part) {
 
 void linear_free(struct linear *l) {
     if (!l) return;
+    zones_free(&l->zones);
     if (l->under_way) partition_free(&l->partition);
     history_free(&l->history);
     free(l->initial);

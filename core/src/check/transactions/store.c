@@ -51,7 +51,7 @@ bool store_recognises(const struct history *h) {
 
 static void list_keys_find(const struct history *h, struct catalog *keys) {
     struct edn_form action[3];
-    for (const struct history_operation *op = h->operations; op < h->operations + h->count; op++) {
+    for (const struct history_operation *op = h->operations; op && op < h->operations + h->count; op++) {
         if (op->outcome == HISTORY_FAILED || !uses_lists(op)) continue;
         for (struct edn_reader r = history_actions(history_told(op)); history_action_next(&r, action);)
             catalog_number(keys, action[1].text);

@@ -46,7 +46,7 @@ static bool sees_another(struct bytes transaction, const char *initial) {
 
 const char *workloads_unproven(const struct history *h, const char *initial) {
     bool writes = false, succeeded = false, refused = false;
-    for (const struct history_operation *op = h->operations; op < h->operations + h->count; op++) {
+    for (const struct history_operation *op = h->operations; op && op < h->operations + h->count; op++) {
         succeeded = succeeded || op->outcome == HISTORY_OK;
         refused = refused || op->status == QRT_ENOTFOUND || op->status == QRT_ECAS;
         if (op->function != HISTORY_TRANSACTION) continue;
