@@ -84,6 +84,7 @@ static qrt_status fields_take(struct events *s, const uint8_t *type, const uint8
         qrt_status status = edn_next(&r, fields[i], e);
         bool told = i == 2 && !edn_is(&v->type, ":info") && !edn_is(&v->type, ":fail");
         if (status != QRT_OK && i == 2 && !told) { /* such as a Java object; the value does not matter here */
+            v->value = (struct edn_form){0};
             r.at = end;
             break;
         }
