@@ -70,6 +70,10 @@ target_link_libraries(quorate_objects PUBLIC quorate_flags quorate_dependencies 
 set_target_properties(quorate_objects PROPERTIES POSITION_INDEPENDENT_CODE ON C_VISIBILITY_PRESET hidden)
 # With less optimisation, xxHash would take a sixth of a simulation's time.
 set_property(SOURCE core/src/base/hash.c core/src/base/hash_long.c APPEND PROPERTY COMPILE_OPTIONS $<$<CONFIG:Dev>:-O2>)
+# Tests spend little time in these folders: less than the compiler would need to optimise them.
+set(cold ${core_sources})
+list(FILTER cold INCLUDE REGEX "/core/src/(abi|campaign|cluster|deploy|plot|replay|report|view|runtime/program|client/r[a-z]+)/")
+set_property(SOURCE ${cold} APPEND PROPERTY COMPILE_OPTIONS $<$<CONFIG:Dev>:-O0>)
 if(QUORATE_LIVE)
   target_compile_definitions(quorate_objects PUBLIC QRT_HAVE_LIVE=1)
 endif()

@@ -50,7 +50,7 @@ address_tests() {
 
 # thread_tests PATTERN [COSTLY]: under ThreadSanitizer. Debian's libzmq is not built with it, hence the first option.
 thread_tests() {
-    sanitized tsan -DQUORATE_SANITIZE=thread
+    sanitized tsan -DQUORATE_SANITIZE=thread -DCMAKE_C_FLAGS_DEV="-O0 -g1 -DQRT_HASH_ONCE" # these tests mostly wait
     export TSAN_OPTIONS="ignore_noninstrumented_modules=1 halt_on_error=1 second_deadlock_stack=1"
     TSAN_OPTIONS+=" suppressions=$PWD/tests/tsan.suppressions"
     local names

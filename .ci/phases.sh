@@ -2,6 +2,9 @@
 # Runs the phases of .ci/run and .ci/release. Such a script defines a function phase_NAME for each phase, lists the names
 # in PHASES, and calls run_phases "$@". Without arguments, all phases run. A failure does not end the script, so one run
 # tells all. With MAY_SKIP=no, a skipped phase makes the script fail.
+#
+# The phases that BESIDE lists run one after another in the background, beside the phases that come after the first of
+# them. Their output is shown at the end.
 
 : "${LOGS:=build/ci}"   # NAME.log for each phase
 : "${HANGS:=3600}"      # seconds: no phase takes so long, on however slow a machine, unless something waits for ever
@@ -57,25 +60,50 @@ failures_in() { # failures_in LOG
     } | awk '!seen[$0]++' | cut -c 1-200 | sed 's/^/    /'
 }
 
-run_phases() { # run_phases [NAME...]
-    local name started code result failures=() results=() status=0
-    (($#)) || set -- "${PHASES[@]}"
+# Runs a phase, and leaves its exit code and its seconds in NAME.result.
+timed_phase() { # timed_phase NAME
+    local started=$SECONDS code=0
+    printf '\n=== %s\n' "$1"
+    run_phase "$1" "$LOGS/$1.log" || code=$?
+    echo "$code $((SECONDS - started))" >"$LOGS/$1.result"
+}
+
+summary() { # summary NAME...: fails if one of these phases has failed
+    local name code seconds result failures=() results=() status=0
     for name; do
-        [[ " ${PHASES[*]} " == *" $name "* ]] || { echo "There is no phase $name. Name some of: ${PHASES[*]}" >&2; return 2; }
-    done
-    mkdir -p "$LOGS"
-    for name; do
-        printf '\n=== %s\n' "$name"
-        started=$SECONDS code=0
-        run_phase "$name" "$LOGS/$name.log" || code=$?
-        result=$(result_of $code "$LOGS/$name.log")
+        read -r code seconds <"$LOGS/$name.result" || code=1 seconds=0
+        result=$(result_of "$code" "$LOGS/$name.log")
         case $result in
         FAILED*) status=1 failures+=("--- $name has failed; all of it is in $LOGS/$name.log" "$(failures_in "$LOGS/$name.log")") ;;
         skipped*) [[ ${MAY_SKIP:-yes} == yes ]] || status=1 result+=" (FAILED: no phase may be skipped)" ;;
         esac
-        results+=("$(printf '%5d s  %-16s %s' $((SECONDS - started)) "$name" "$result")")
+        results+=("$(printf '%5d s  %-16s %s' "$seconds" "$name" "$result")")
     done
     printf '%s\n' "" "=== summary" "${failures[@]}" "${results[@]}"
     printf '%5d s  altogether\n' "$SECONDS"
     return $status
+}
+
+run_phases() { # run_phases [NAME...]
+    local name other beside=() lane=
+    (($#)) || set -- "${PHASES[@]}"
+    for name; do
+        [[ " ${PHASES[*]} " == *" $name "* ]] || { echo "There is no phase $name. Name some of: ${PHASES[*]}" >&2; return 2; }
+        [[ " ${BESIDE[*]-} " != *" $name "* ]] || beside+=("$name")
+    done
+    ((${#beside[@]} < $#)) || beside=() # nothing would run beside them
+    mkdir -p "$LOGS"
+    rm -f "$LOGS"/*.result
+    for name; do
+        if [[ " ${beside[*]} " != *" $name "* ]]; then
+            timed_phase "$name"
+        elif [[ -z $lane ]]; then
+            (for other in "${beside[@]}"; do timed_phase "$other"; done) >"$LOGS/beside.log" &
+            lane=$!
+            # shellcheck disable=SC2064 # the number is meant as it is now
+            trap "kill $lane 2>/dev/null" EXIT
+        fi
+    done
+    [[ -z $lane ]] || { wait "$lane"; trap - EXIT; cat "$LOGS/beside.log"; }
+    summary "$@"
 }

@@ -10,6 +10,7 @@ Quorate refuses a live cluster or a program, or until its own code uses a part o
 from __future__ import annotations
 
 import functools
+import gc
 import multiprocessing.process
 import os
 import re
@@ -24,6 +25,7 @@ import pytest
 import quorate as q
 
 os.environ["QUORATE_NO_BUILD"] = "1"  # tests of the page are skipped until `make play` has built it
+os.environ.setdefault("OPENBLAS_NUM_THREADS", "1")  # NumPy's idle threads would spin in each process
 
 LINUX = sys.platform == "linux"
 REFUSED = re.compile(
@@ -48,6 +50,17 @@ def pytest_collection_modifyitems(config: pytest.Config, items: list[pytest.Item
     if config.getoption("--quick"):
         config.hook.pytest_deselected(items=[item for item in items if item.get_closest_marker("slow")])
         items[:] = [item for item in items if not item.get_closest_marker("slow")]
+
+
+@pytest.hookimpl(wrapper=True)
+def pytest_collection() -> Generator[None, Any, Any]:
+    """The tests and their modules live to the end, so the collector need not walk them again and again."""
+    gc.disable()
+    try:
+        return (yield)
+    finally:
+        gc.freeze()
+        gc.enable()
 
 
 @pytest.hookimpl(wrapper=True)

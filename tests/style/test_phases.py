@@ -63,6 +63,15 @@ def test_a_signal_ends_the_script_with_its_phase(tmp_path):
     assert code == 130 and "good" not in (tmp_path / "shown").read_text(encoding="utf-8")
 
 
+def test_phases_run_beside_the_later_ones_and_count_alike(tmp_path):
+    meet = "meet() { touch $1; until [[ -e $2 ]]; do sleep 0.01; done; }"  # one after the other, they hang
+    phases = f"{meet}; phase_one() {{ meet a b; }}; phase_two() {{ meet b a; }}"
+    settings = f"{phases}; PHASES=(good one bad two) BESIDE=(one bad) HANGS=600"
+    code, results, summary = run(tmp_path, settings=settings)
+    assert (code, results) == (1, {"good": "ok", "one": "ok", "bad": "FAILED: 1", "two": "ok"})
+    assert "test_x.py::test_y" in summary
+
+
 def test_an_unknown_name_runs_nothing(tmp_path):
     assert run(tmp_path, "good", "goood") == (2, {}, "")
 
