@@ -153,13 +153,28 @@ local function refuse_one_of(variables, how)
    refuse(table.unpack(found[1]))
 end
 
+--- What a value is, if it hides a position that may have changed since it was made; else nil.
+local function may_have_moved(value)
+   if type(value) == "thread" then
+      return (coroutine.status(value) == "dead" or debug.getinfo(value, 0, "l")) and "a coroutine that has run" or nil
+   end
+   local info = type(value) == "function" and debug.getinfo(value, "Su")
+   for i = 1, info and info.what == "C" and info.nups or 0 do
+      local _, held = debug.getupvalue(value, i)
+      local what = type(held) == "userdata" and "an iterator of C" or type(held) == "thread" and may_have_moved(held)
+      if what then
+         return what
+      end
+   end
+end
+
 --- The machine's state as bytes, which are equal for equal states.
 function Keeper:save()
    self.constants.update()
    for _, entry in ipairs(self.born.hidden and self.born or {}) do
-      local thread = entry.kind == "thread" and self.first[entry]
-      if thread and (coroutine.status(thread) == "dead" or debug.getinfo(thread, 0, "l")) then
-         refuse(state.path(entry), "a coroutine that has run")
+      local what = may_have_moved(self.first[entry])
+      if what and not entry.name and not entry.index then
+         refuse(state.path(entry), what)
       end
    end
    local variables, how = self:variables(), { name_of = function(value) return self:name_of(value) end }

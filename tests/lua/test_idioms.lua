@@ -348,6 +348,18 @@ end
 
 local function nothing() end
 
+function TestSnapshots.test_an_iterator_that_hides_its_position_is_refused()
+   local makers = {
+      function() return ("1 2 3"):gmatch "%d" end,
+      function() return coroutine.wrap(function() coroutine.yield(1) end) end,
+   }
+   for _, make in ipairs(makers) do
+      local driver, a = pair_of(function() return { apply = nothing, query = nothing, ids = make() } end)
+      driver[a].ids()
+      lu.assertErrorMsgContains("self.ids", driver.save, a)
+   end
+end
+
 -- A machine that has run takes exactly the saved fields: also those with their first value, and those that are nil.
 function TestSnapshots.test_fields_go_back()
    local driver, a, b = pair_of(function()

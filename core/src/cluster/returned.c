@@ -131,7 +131,7 @@ void returned_report(const struct specification *s, const uint64_t tally[TALLY_S
         uint64_t assumed = sometimes && row[TALLY_VALUED] ? 0 : row[TALLY_ASSUMED];
         if (sometimes) put_int(json_object_get(report, "sometimes"), c->name, row[TALLY_REACHED] + assumed);
         if (row[TALLY_WAVERED])
-            is_mistake(c->name, WAVERS ". This search took nothing for true", c->place, &text);
+            is_mistake(c->name, WAVERS ". Here nothing was taken for true", c->place, &text);
         else if (assumed && where)
             is_mistake(c->name, "only ever returned nothing, which counts as true; let it return true or false",
                        c->place, &text);

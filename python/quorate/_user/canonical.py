@@ -16,7 +16,8 @@ from types import CodeType, FunctionType
 from typing import Any
 
 from quorate._user.randomness import NodeRandom
-from quorate._user.state import SCALARS, NotStateError, Parts, Shared, attributes, blank, is_lock
+from quorate._user.shared_code import Shared
+from quorate._user.state import SCALARS, NotStateError, Parts, attributes, blank, is_lock
 
 NOTHING_SHARED = Shared([])
 _CODE = (type, enum.Enum)

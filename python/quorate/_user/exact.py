@@ -7,24 +7,35 @@ lock, and a new version may add one. The key "" has the fields of ``__init__`` t
 
 from __future__ import annotations
 
+import io
 import pickle
 from collections import Counter
 from collections.abc import Set
 from contextlib import suppress
 from typing import Any, NamedTuple
 
+from quorate._user.canonical import glance
+from quorate._user.contents import contents
 from quorate._user.graph import Code
-from quorate._user.state import SCALARS, NotStateError, attributes, contents, fill_object, is_lock
+from quorate._user.state import SCALARS, NotStateError, attributes, fill_object, is_lock
 
 MARK = b"#Quorate snapshot, format 2\n"
+
+
+class _Pickler(pickle.Pickler):
+    def reducer_override(self, one: Any) -> Any:
+        """Pickle may ask an object for hooks, and a ``__getattr__`` may create what it is asked for."""
+        asks = hasattr(type(one), "__getattr__") and not isinstance(one, type)
+        return (bytes, (glance(one),)) if asks else NotImplemented
 
 
 def pickled(value: Any) -> bytes | None:
     """Bytes by which a change shows. None for what cannot be pickled, such as a lock or a file."""
     try:
-        return pickle.dumps(value)
+        _Pickler(file := io.BytesIO()).dump(value)
     except Exception:  # a user's class may raise anything
         return None
+    return file.getvalue()
 
 
 def _outline(value: Any) -> tuple[type, Any] | int | None:

@@ -24,7 +24,9 @@ from types import CellType, FunctionType, MethodType
 from typing import Any
 
 from quorate._user import state
-from quorate._user.state import NotStateError, Parts, Shared
+from quorate._user.contents import contents
+from quorate._user.shared_code import Shared, codes
+from quorate._user.state import NotStateError, Parts
 
 _MAKERS = """builtins.bytearray builtins.complex builtins.range builtins.slice array._array_reconstructor
     datetime.date datetime.datetime datetime.time datetime.timedelta datetime.timezone decimal.Decimal
@@ -103,7 +105,7 @@ class Code:
         self.inner: dict[str, tuple[Any, FunctionType]] = {}  # the code of lambdas and inner functions
         for name, outer in self.shared.constants.items():
             if isinstance(outer, FunctionType) and self.shared.is_own(outer.__module__):
-                for code in list(state.codes(outer.__code__))[1:]:
+                for code in list(codes(outer.__code__))[1:]:
                     key = f"{name}.{code.co_name}"
                     while key in self.inner:
                         key += "'"
@@ -200,7 +202,7 @@ class _Writer:
         if not data or callable(value) or type(value) is object or isinstance(value, enum.Enum):
             return False
         if id(data) not in self.changed:
-            self.changed[id(data)] = state.contents(data[1][0])[0] != data[0]
+            self.changed[id(data)] = contents(data[1][0])[0] != data[0]
         return self.changed[id(data)]
 
     def parts(self, value: Any) -> Parts:

@@ -5,8 +5,9 @@ from __future__ import annotations
 from dataclasses import dataclass
 from typing import Any
 
+from quorate._user.shared_code import Shared, path_of
 from quorate._user.shared_watch import JUDGES
-from quorate._user.state import HOLDERS, Shared, path_of
+from quorate._user.state import HOLDERS
 
 ABSENT = object()
 

@@ -78,6 +78,14 @@ def meaning_of_none(function: Any, kind: type) -> Any:
     return lib.QRT_RETURNED_NONE_VALUE if affirms else lib.QRT_RETURNED_NONE_GUARDED
 
 
+def may_be_guarded(function: Any) -> bool:
+    """Whether it has no source, and no constant True. So its None may come from a guard, and mean no harm."""
+    function = unwrapped(function)
+    if not isinstance(function, FunctionType) or function.__name__ == "<lambda>" or _tree(function):
+        return False
+    return not any(one is True for one in function.__code__.co_consts)
+
+
 def _is(result: ast.expr, *constants: object) -> bool:
     """Whether it is one of these constants; `str` stands for every text."""
     value: object = result.value if isinstance(result, ast.Constant) else ...

@@ -18,8 +18,9 @@ from typing import Any
 
 from quorate._user.canonical import NOTHING_SHARED, Form, copied
 from quorate._user.node import Node
+from quorate._user.shared_code import Key, path_of
 from quorate._user.shared_watch import JUDGES, SharedWatch, is_cache
-from quorate._user.state import CACHE, HOLDERS, Key, NotStateError, Parts, parts_of, path_of
+from quorate._user.state import CACHE, HOLDERS, NotStateError, Parts, parts_of
 
 # A change may be undone before the run ends, as in a mailbox. Then only the source shows it.
 _UNDONE = (
@@ -91,10 +92,13 @@ class Sharing:
         def differs(other: list[object]) -> bool:
             return any(other[i] != first[i] for i in stable)
 
-        if not differs(apart):
-            return ""
         words = {_words(holders[number][0], key, one): one for (number, key), one in self._changed.items()}
-        if differs(self._outcome(run, set())):  # a variable that handlers assign to is private in every copy
+        if not differs(apart):  # what cannot be copied, such as a generator, is shared even among the runs
+            stays = [text for text, one in words.items() if self._first.get(id(one), ...) is one]
+            if not stays or len(stable) == len(first):
+                return ""
+            which = " or ".join(stays)
+        elif differs(self._outcome(run, set())):  # what handlers assign to is private in every copy
             now = {(n, key): self._watch.read(holders[n][0]).get(key) for n, key in self._changed}
             bound = [(n, key) for (n, key), one in self._changed.items() if now[n, key] is not one]
             which = " or ".join(sorted({_words(holders[n][0], key, None) for n, key in bound} or words))

@@ -15,8 +15,10 @@ from types import FunctionType, MemberDescriptorType
 from typing import Any
 
 from quorate._bridge.ffi import warn
+from quorate._user.contents import contents
 from quorate._user.lines import line_of_attribute
-from quorate._user.state import CACHE, HOLDERS, SCALARS, Key, Shared, contents, path_of, source_of
+from quorate._user.shared_code import Key, Shared, path_of, source_of
+from quorate._user.state import CACHE, HOLDERS, SCALARS
 
 JUDGES = ("invariants", "eventually", "sometimes", "model")  # attributes of a class that no node runs
 _FROZEN = (*HOLDERS, property, MemberDescriptorType, type(vars(namedtuple("Any", "field"))["field"]))

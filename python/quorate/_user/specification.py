@@ -22,7 +22,7 @@ from quorate._user.callbacks import explain, is_library
 from quorate._user.derived import as_written, derive, given_to
 from quorate._user.lines import line_of_attribute
 from quorate._user.node import Node
-from quorate._user.returns import answer_of, meaning_of_none, place_of
+from quorate._user.returns import answer_of, may_be_guarded, meaning_of_none, place_of
 from quorate._user.watchdog import EndlessLoop
 from quorate.errors import ArgumentError, OptionError, UsageError, WrongTypeError
 
@@ -170,7 +170,9 @@ class Specification:
             if value is not None:
                 self.fields[name] = f"{to_ns(value)}ns" if name == "settle" else value
         self.fields["places"] = {claim.name: place_of(claim.function) for claim in self.claims}
-        self.fields["lenient"] = [c.name for c in self.claims if lenient and c.given and c.kind == KINDS[0]]
+        invariants = [c for c in self.claims if c.kind == KINDS[0]]
+        excused = [c for c in invariants if (lenient and c.given) or may_be_guarded(c.function)]
+        self.fields["lenient"] = [c.name for c in excused]
         self._none_means = [meaning_of_none(claim.function, kind) for claim in self.claims]
         self.begin()
 

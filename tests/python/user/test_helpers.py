@@ -198,3 +198,38 @@ def test_marking_does_not_run_the_hooks_of_a_class_again(tmp_path):
     (tmp_path / "exam.py").write_text(EXAM)
     (grade,) = q.mark([tmp_path / "hand_in.py"], tmp_path / "exam.py", jobs=1)
     assert grade.ok, str(grade)
+
+
+NUMBERS = """import quorate as q
+IDS = (n for n in range(10**9))
+class Numbers(q.Node):
+    def on_propose(self, value, ticket):
+        number = next(IDS)
+        self.reply(ticket, {answer})
+"""
+
+
+@pytest.mark.parametrize(("answer", "points"), [("str(number)", 0), ("'done'", 1)])
+def test_a_shared_generator_costs_points_if_the_run_depends_on_it(answer, points, tmp_path):
+    (tmp_path / "hand_in.py").write_text(NUMBERS.format(answer=answer))
+    (tmp_path / "exam.py").write_text(EXAM)
+    (grade,) = q.mark([tmp_path / "hand_in.py"], tmp_path / "exam.py", jobs=1)
+    assert grade["no-sharing"].points == points and ("IDS" in grade["no-sharing"].text) == (not points)
+
+
+def test_looking_at_a_machine_creates_no_key_in_it():
+    class Tree(dict):
+        def __missing__(self, key):
+            return self.setdefault(key, Tree())
+
+        __getattr__ = dict.__getitem__
+
+    class Grows(q.StateMachine):
+        def __init__(self):
+            self.tree = Tree()
+
+        def apply(self, index, command):
+            return str(list(self.tree))
+
+    with q.Cluster("raft", nodes=1, machine=Grows) as c:
+        assert c.client().call("a") == b"[]"

@@ -232,6 +232,11 @@ def test_without_a_source_a_truth_value_makes_nothing_false():
     assert in_a_run("eventually", early) == in_a_search("eventually", early) == "no"
 
 
+def test_without_a_source_a_guard_in_an_invariant_holds_with_a_warning():
+    guarded = without_source("if not asked(given): return\n    return asked(given) > 0")
+    assert in_a_run("invariants", guarded) == "warns"
+
+
 def test_a_late_truth_value_shows_that_nothing_was_false():
     class Slow(Asked):
         def on_start(self):

@@ -1,0 +1,101 @@
+"""What can be seen in data that nodes share, so that a change shows. Such data need not be fit for state."""
+
+from __future__ import annotations
+
+import enum
+import functools
+import gc
+import io
+from collections.abc import Callable, Iterable
+from contextlib import suppress
+from contextvars import ContextVar
+from typing import Any
+
+from quorate._user.state import (
+    CACHE,
+    CONTAINERS,
+    HOLDERS,
+    SCALARS,
+    NotStateError,
+    attributes,
+    blank,
+    parts_of,
+    public_name,
+)
+
+
+def is_bookkeeping(name: str) -> bool:
+    """Python and enum keep caches under such names."""
+    return name == "_abc_impl" or (name.startswith("_") and name.endswith("_"))
+
+
+def _can_change(result: Any) -> bool:
+    """Whether a result in a cache can carry news from one node to another."""
+    try:
+        return hash(result) == object.__hash__(result) and bool(attributes(result)) and not callable(result)
+    except TypeError:
+        return True
+
+
+@functools.lru_cache(maxsize=512)
+def _cached_properties(kind: type) -> list[str]:
+    members = [member for base in kind.__mro__ for member in vars(base).items()]
+    return [name for name, one in members if isinstance(one, functools.cached_property)]
+
+
+def _inside(value: Any) -> Iterable[Any]:
+    """What can be seen in shared data, even if it cannot be state."""
+    kind = type(value)
+    if kind in CONTAINERS:
+        items = [*value, *value.values()] if kind is dict else value
+        return sorted(items, key=repr) if kind in (set, frozenset) else items
+    if issubclass(kind, enum.Enum):
+        return [kind, value.value, *(one for name, one in vars(value).items() if not is_bookkeeping(name))]
+    if kind is CACHE:
+        held = [one for one in gc.get_referents(value) if one is not vars(value)]
+        table = [{}, *(one for one in held if type(one) is dict)][-1]
+        return [
+            value.__wrapped__,
+            *(v for v in (*held, *table.values()) if v is not table and _can_change(v)),
+        ]
+    if public_name(value) is not None:
+        return []
+    with suppress(NotStateError):
+        if isinstance(parts := parts_of(value), str):
+            return []
+        for name in _cached_properties(kind) if parts.make is blank else ():  # type: ignore[arg-type]
+            if not _can_change(parts.state[0].get(name)):
+                parts.state[0].pop(name, None)
+        return [kind, *parts.args, parts.state]
+    if hasattr(kind, "hexdigest"):  # a running hash
+        return [value.digest()]
+    if isinstance(value, ContextVar | io.IOBase):
+        return [value.get(None)] if isinstance(value, ContextVar) else []
+    frame = getattr(value, "gi_frame", None)
+    locked = value.locked() if kind.__module__ == "_thread" and hasattr(value, "locked") else None
+    seen = [frame.f_lineno, dict(frame.f_locals)] if frame else gc.get_referents(value)
+    return [id(value), locked, dict(getattr(value, "__dict__", {})), *seen]
+
+
+def contents(value: Any, closed: Callable[[Any], bool] | None = None) -> tuple[list[Any], list[Any]]:
+    """A list that changes when data does, and all objects in the data. Code and what is `closed` count by
+    their identity."""
+    marks: list[Any] = []
+    numbers: dict[int, int] = {}
+    met = [value]
+    for one in met:
+        kind = type(one)
+        if kind in SCALARS or issubclass(kind, HOLDERS) or (closed and closed(one)):
+            marks.append(repr(one) if kind in SCALARS else id(one))
+            continue
+        try:
+            inside = list(_inside(one))
+        except Exception:  # it refuses to be looked at
+            inside = [id(one)]
+        kinds = [*map(type, inside)]
+        for at, part in () if SCALARS.issuperset(kinds) else enumerate(inside):
+            if kinds[at] not in SCALARS:
+                inside[at] = numbers.setdefault(id(part), len(met))
+                met += [part] * (inside[at] == len(met))
+        marks += kind, (inside, kinds)
+    return marks, met

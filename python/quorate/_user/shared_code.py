@@ -1,0 +1,212 @@
+"""Walks a user's code, and finds the variables that it reaches without a node. They hold the constants."""
+
+from __future__ import annotations
+
+import builtins
+import enum
+import functools
+import importlib.util
+import linecache
+import re
+import sys
+from collections.abc import Collection, Iterable, Iterator
+from contextlib import suppress
+from pathlib import Path
+from types import (
+    CodeType,
+    FunctionType,
+)
+from typing import Any
+
+from quorate._user.contents import contents, is_bookkeeping
+from quorate._user.state import CONTAINERS, HOLDERS, SCALARS, Parts, parts_of, public_name
+
+
+def codes(code: CodeType) -> Iterator[CodeType]:
+    """A function's code, and that of the functions which it defines."""
+    yield code
+    for constant in code.co_consts:
+        if isinstance(constant, CodeType):
+            yield from codes(constant)
+
+
+def source_of(code: CodeType) -> list[str]:
+    """The lines of a function, from `co_firstlineno` on. Empty if they are not known."""
+    last = max(line or 0 for one in codes(code) for *_, line in one.co_lines())
+    return linecache.getlines(code.co_filename)[code.co_firstlineno - 1 : last]
+
+
+@functools.lru_cache(maxsize=4096)
+def _words_in(code: CodeType) -> tuple[list[str], list[str], list[str]]:
+    """A function's names and texts; the names that may be globals; the modules that it imports."""
+    source = "".join(source_of(code))
+    names = [name for one in codes(code) for name in one.co_names]
+    texts = [text for one in codes(code) for text in one.co_consts if isinstance(text, str)]
+    only_attributes = {*re.findall(r"\.(\w+)", source)} - {*re.findall(r"(?<![.\w])\w+", source)}
+    statements = re.findall(r"^\s*(?:from|import) ([\w.]+(?:, [\w.]+)*)", source, re.M)
+    imports = [name for statement in statements for name in statement.split(", ")]
+    return names + texts, [name for name in names if name not in only_attributes], imports
+
+
+@functools.cache
+def _is_installed(file: str) -> bool:
+    """Whether the file of a top-level module or package is in a folder that an installer has written."""
+    folder = Path(file).parent.parent if Path(file).stem == "__init__" else Path(file).parent
+    return folder.name.endswith("-packages") or any(folder.glob("*.dist-info"))
+
+
+Key = tuple[str, str]  # of a variable: "attribute", "global", "cell", "default" or "import"; and its name
+
+
+class Shared:
+    """The variables that code reaches without a node, as they are now, and the constants in them.
+
+    `holders`: each class, module and function with its variables, by its id. `data`: the `contents` of each
+    value, by its id. The code of libraries is not followed; their variables count if the user's code names
+    them. Nor are the attributes of classes in `without` followed.
+    """
+
+    def __init__(self, roots: Iterable[Any], without: Collection[str] = ()) -> None:
+        met = [one for root in roots for one in contents(root)[1]]
+        self._packages = {(one.__module__ or "").partition(".")[0] for one in met if callable(one) and
+                          isinstance(one, HOLDERS)} - {"quorate", *sys.stdlib_module_names}  # fmt: skip
+        self._without = without
+        self._words: set[str] = set()  # all names and texts in the user's code
+        self._uses: dict[int, tuple[list[str], dict[Key, Any]]] = {}  # a function's globals and imports
+        self.holders: dict[int, tuple[Any, dict[Key, Any]]] = {}
+        self.data: dict[int, tuple[list[Any], list[Any]]] = {}
+        self.constants: dict[str, Any] = {}
+        self._names: dict[int, str] = {}
+        nested = [("root", met)]
+        met = [*met, builtins]
+        while new := {
+            id(one): one for one in met if isinstance(one, HOLDERS) and id(one) not in self.holders
+        }:
+            for one in new.values():
+                self._add(one)
+            met = [
+                base for one in new.values() if isinstance(one, type) for base in (*one.__mro__, type(one))
+            ]
+            for holder, variables in self.holders.values():  # new words may reach more of each
+                if id(holder) in new or not isinstance(holder, FunctionType):
+                    variables.update(self.read(holder))
+                for key, value in variables.items():
+                    if id(value) not in self.data and type(value) not in SCALARS:
+                        self.data[id(value)] = contents(value)
+                        self._name(value, path_of(holder, key))
+                        nested.append((path_of(holder, key), self.data[id(value)][1]))
+                        met += self.data[id(value)][1]
+        for path, objects in nested:
+            for number, one in enumerate(objects):
+                self._name(one, f"{path}/{number}")
+
+    def describe(self, value: Any) -> str | Parts | None:
+        """A constant's name; an own value's parts; None for a scalar or for a container that is an own value.
+        Raises NotStateError.
+        """
+        if type(value) in SCALARS:
+            return None
+        name = self._names.get(id(value)) or public_name(value)
+        return name if name is not None or type(value) in CONTAINERS else parts_of(value)
+
+    def knows(self, value: Any) -> bool:
+        """Whether it is one of `constants`. Other constants may have equal names, such as two classes that
+        a handler makes."""
+        return id(value) in self._names
+
+    def _name(self, value: Any, name: str) -> None:
+        if id(value) in self._names or type(value) in (tuple, frozenset, *SCALARS):
+            return
+        if isinstance(value, type | FunctionType):
+            name = value.__qualname__
+        elif isinstance(value, enum.Enum):
+            name = public_name(value) or name
+        while name in self.constants:
+            name += "'"
+        self.constants[name], self._names[id(value)] = value, name
+
+    def is_own(self, module: str | None) -> bool:
+        """Whether a module is the user's. One that is installed is a library, unless it has the protocol."""
+        package = (module or "").partition(".")[0]
+        if package in self._packages or (module or "").startswith(("quorate.museum", "quorate.textbook")):
+            return True
+        if package == "quorate" or package in sys.stdlib_module_names:
+            return False
+        file = getattr(sys.modules.get(package), "__file__", None)
+        return not file or not _is_installed(file)
+
+    def _add(self, holder: Any) -> None:
+        self.holders[id(holder)] = holder, {}
+        self._name(holder, holder.__name__)
+        if not isinstance(holder, FunctionType) or not self.is_own(holder.__globals__.get("__name__")):
+            return
+        variables = holder.__globals__
+        self._name(variables, "globals()")
+        for number, code in enumerate(codes(holder.__code__)):
+            self._name(code, f"{self._names[id(holder)]}:{number}")
+        words, names, imports = _words_in(holder.__code__)
+        self._words.update(words)
+        modules = [name for name in words if name in sys.modules and self.is_own(name)]
+        modules += [variables.get("__name__", "")] if "modules" in words else []  # sys.modules[__name__]
+        for name in imports:  # a handler may be the first to import a module
+            with suppress(Exception):  # the handler will raise it
+                modules.append(importlib.util.resolve_name(name, variables.get("__package__")))
+                top = importlib.util.find_spec(modules[-1].partition(".")[0])
+                if top and self.is_own(top.name) and not _is_installed(top.origin or "."):
+                    importlib.import_module(modules[-1])
+        self._uses[id(holder)] = (
+            names,
+            {("import", one): sys.modules[one] for one in modules if one in sys.modules},
+        )
+
+    def read(self, holder: Any) -> dict[Key, Any]:
+        """The variables of a class, module or function."""
+        if isinstance(holder, FunctionType):
+            return self._read_function(holder)
+        named = vars(holder)
+        own = self.is_own(holder.__module__ if isinstance(holder, type) else holder.__name__)
+        if own and isinstance(holder, type):
+            members = {**named, **holder.__members__} if isinstance(holder, enum.EnumMeta) else named
+            return {
+                ("attribute", name): value
+                for name, value in members.items()
+                if name not in self._without
+                and (name in self._words or not is_bookkeeping(name) or _is_method(name, value))
+            }
+        names = self._words & named.keys()
+        names -= {"modules", "stdin", "stdout", "stderr"} if holder is sys else set()
+        found = {("attribute", name): named[name] for name in sorted(names) if not is_bookkeeping(name)}
+        # A library may load its code lazily, and its other objects have caches.
+        return {key: v for key, v in found.items() if own or type(v) in SCALARS or _is_library_data(v)}
+
+    def _read_function(self, function: FunctionType) -> dict[Key, Any]:
+        found: dict[Key, Any] = {("attribute", name): value for name, value in vars(function).items()}
+        for name, cell in zip(function.__code__.co_freevars, function.__closure__ or (), strict=True):
+            with suppress(ValueError):  # the cell is empty
+                found["cell", name] = cell.cell_contents
+        if id(function) not in self._uses:  # a library's function may be a wrapper around one of the user's
+            return {key: value for key, value in found.items() if isinstance(value, FunctionType)}
+        (names, imports), variables = self._uses[id(function)], function.__globals__
+        if "globals" in names:  # it reaches any of them
+            names = [name for name in variables if not is_bookkeeping(name)]
+        found.update({("global", name): variables[name] for name in names if name in variables})
+        for name in ("__defaults__", "__kwdefaults__"):
+            if getattr(function, name):
+                found["default", name] = getattr(function, name)
+        return found | imports
+
+
+def _is_method(name: str, value: Any) -> bool:
+    return isinstance(value, FunctionType | classmethod | staticmethod) and not name.startswith("__annotate")
+
+
+def _is_library_data(value: Any) -> bool:
+    is_code = callable(value) and not isinstance(value, enum.EnumMeta)
+    return type(value) is object or (isinstance(value, Collection) and not is_code)
+
+
+def path_of(holder: Any, key: Key) -> str:
+    """What people call a variable."""
+    if key[0] == "default":
+        return f"a default of {holder.__name__}()"
+    return f"{holder.__name__}.{key[1]}" if key[0] == "attribute" else key[1]
