@@ -34,6 +34,7 @@
 #define SILENT 200
 #define STRANGE_KEYS SIZED(8, 40)
 #define HALVES SIZED(500, 3000)
+#define HALVES_STAY 300 /* the last of them stay open */
 #define PART 65536
 #define MANY_PARTS 8192 /* 512 MiB in one message */
 #define MAD_MESSAGES SIZED(2, 3)
@@ -311,18 +312,17 @@ static void test_live_silent_connections(void **state) {
 
 /* Strangers who know the node's public key and stop half way, hundreds of them; the last ones stay. */
 static void half_handshakes(struct siege *s) {
-    enum { STAY = 300 };
-    static struct raw_peer peers[STAY];
+    static struct raw_peer peers[HALVES_STAY];
     uint8_t server[32];
     size_t before = descriptors_of(process_share(s->live, s->target)->shown.view.pid);
     zmq_z85_decode(server, s->live->net.peers.public_keys[s->target]);
     for (int i = 0; i < HALVES; i++) {
-        struct raw_peer *p = &peers[i % STAY];
-        if (i >= STAY) raw_shut(p);
+        struct raw_peer *p = &peers[i % HALVES_STAY];
+        if (i >= HALVES_STAY) raw_shut(p);
         (void)!raw_hello(p, connect_raw(s), server);
     }
     s->frames = few_descriptors(s, before + GUARD_STRANGERS + 2);
-    for (int i = 0; i < STAY; i++) raw_shut(&peers[i]);
+    for (int i = 0; i < HALVES_STAY; i++) raw_shut(&peers[i]);
 }
 
 static void test_live_half_handshakes(void **state) {
@@ -331,7 +331,8 @@ static void test_live_half_handshakes(void **state) {
     siege_begin(&s, half_handshakes);
     endure(&s);
     assert_true(s.frames);
-    assert_true(view_of(s.c, s.target).refused >= HALVES - 300);
+    WAIT_UNTIL(view_of(s.c, s.target).refused >= HALVES - HALVES_STAY);
+    assert_true(view_of(s.c, s.target).refused >= HALVES - HALVES_STAY);
     siege_end(&s);
 }
 
