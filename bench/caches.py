@@ -1,4 +1,4 @@
-"""The load that caches put on their leader, beside the closed form that docs/guides/caches.md derives.
+"""The load that caches put on their leader, beside the closed form that docs/reference/reads.md derives.
 
 ``python bench/caches.py [OPERATIONS]`` (default: 100,000 a row). All runs are simulated.
 """

@@ -31,8 +31,8 @@ A cluster takes [the options of every cluster](#every-cluster) and those of its 
 
 A duration is seconds, or text with a unit. A size is bytes, or text such as `64KiB`. An unknown option, and a
 value outside its range, is refused. An option that *needs* others has no effect without them, and gives a
-warning. The fields of [workloads](../guides/workloads.md), [plans](../guides/plans.md) and
-[networks](../guides/networks.md) are on their own pages. The last table has
+warning. The fields of [workloads](../guides/workloads.md), [plans](plans.md) and
+[networks](networks.md) are on their own pages. The last table has
 [what does not work together](#what-does-not-work-together)."""
 REFUSALS = """Quorate refuses these combinations; `q.refusals()` returns them. Options have
 [limits](limits.md) too, and [a search](../guides/explore.md) takes only some protocols."""

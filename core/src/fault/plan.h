@@ -13,7 +13,7 @@
  *   "for": s                      with at, after or every: each firing ends in the same way after that long
  *   "on": moment, or a list       with at or after: from then on it waits for each moment in turn, until "until", and
  *                                 hits the node that had it (fault/aim.h). Each firing ends the one before
- *   "do": verb                    with its own fields: see fault/verbs.c, and the examples in docs/guides/plans.md
+ *   "do": verb                    with its own fields: see fault/verbs.c, and the examples in docs/reference/plans.md
  *   "id": n                       unique in the plan (default: the next): the key of the directive's random choices
  *
  * Times are seconds, or text with a unit ("150ms"). */

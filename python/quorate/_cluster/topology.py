@@ -22,7 +22,7 @@ class Topology:
     turn; None: beside the node that they talk to. `jitter` is added to each message: a time (uniform up to
     it), a distribution as in plans, a measured sample (a list or an array), or ``{"csv": path, "column":
     name}``. `bursts` of loss: ``{"every": "10s", "lasts": "200ms"}``, or a list of such; see
-    docs/guides/networks.md. `unit` is that of all times that are plain numbers.
+    docs/reference/networks.md. `unit` is that of all times that are plain numbers.
     Tables show the network as `name`.
 
     Raises ArgumentError, RangeError and the like with the reason, such as a pair without a round trip.

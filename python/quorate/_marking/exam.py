@@ -60,7 +60,7 @@ def scenario(function: Any = None, /, *, nodes: int | None = None, seeds: int = 
 
 @dataclass
 class Exam:
-    """The settings; docs/guides/marking.md describes them. Without a file, `checks` is None, and each class
+    """The settings; see docs/reference/marking.md. Without a file, `checks` is None, and each class
     declares its own checkers and faults.
     """
 

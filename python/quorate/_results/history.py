@@ -108,7 +108,7 @@ class History(Plotted, Hinted, metaclass=HintedClass):
     """The requests and answers of clients: a snapshot from ``cluster.history()``, or a history of your own.
 
     :meth:`parse` and :meth:`load` read EDN, JSON, Jepsen's log lines, or Quorate's JSON, and detect the
-    format. docs/guides/histories.md describes all formats.
+    format. docs/reference/histories.md describes all formats.
     """
 
     def __init__(self, handle: Handle) -> None:

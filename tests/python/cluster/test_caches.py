@@ -1,4 +1,4 @@
-"""Caches under leases (docs/guides/caches.md): each rule, the load, the clocks, and what is refused."""
+"""Caches under leases (docs/reference/reads.md): each rule, the load, the clocks, and what is refused."""
 
 import runpy
 

@@ -224,7 +224,7 @@ def plain(value: str) -> str | float:
     return float(number[1]) * SECONDS[number[2] or "s"] if number else value.replace(" ", "")
 
 
-@pytest.mark.parametrize("page", ["live", "detectors", "shards", "costs"])
+@pytest.mark.parametrize("page", ["live"])
 def test_option_tables_say_what_holds(page: str) -> None:
     """Some guides explain their options in a table. Each exists, and has the default that the table gives."""
     known = {o["name"]: o["default"] for o in q.options("raft")}

@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+import contextlib
+import io
 import json
 import os
 import re
@@ -15,7 +17,7 @@ import pytest
 import quorate as q
 from checkout import ROOT
 from lua_support import lua_environment
-from manual import DOCS, FIRST_CLUSTER, MANUAL, README, blocks, name_of
+from manual import DOCS, FIRST_CLUSTER, MANUAL, README, blocks, examples, name_of
 from sizes import LONG_FORM
 
 SHOWN = {"readme": README, "failover": FIRST_CLUSTER}  # examples that a page shows with their output
@@ -121,25 +123,30 @@ def test_c_of_ones_own_machine(tmp_path: Path):
 @pytest.mark.filterwarnings("ignore")
 @pytest.mark.parametrize("page", MANUAL, ids=name_of)
 def test_pages_run(page: Path, tmp_path: Path, monkeypatch: pytest.MonkeyPatch):
-    """The Python blocks of the other pages run without an error. The short form starts an interpreter only
-    for those that define code or start processes.
+    """The Python blocks of the other pages run without an error, and print the `text` block that follows them
+    directly. The short form starts an interpreter only for those that define code or start processes.
     """
     monkeypatch.chdir(tmp_path)
-    for program in blocks(page, "python"):
+    assert [program for program, _ in examples(page)] == blocks(page, "python")
+    for program, shown in examples(page):
         if re.search(r"q\.(connect|serve)\(", program):  # it needs nodes by hand, which test_by_hand.py has
             continue
         if not LONG_FORM and not re.search(r"^(class|def) |live|__main__|q\.(fit|play)\(", program, re.M):
-            exec(program, {"__name__": "__main__"})
+            with contextlib.redirect_stdout(io.StringIO()) as output:
+                exec(program, {"__name__": "__main__"})
             if pyplot := sys.modules.get("matplotlib.pyplot"):
                 pyplot.close("all")
-            continue
-        done = subprocess.run([sys.executable, "-c", program], cwd=tmp_path, capture_output=True, text=True)
-        assert done.returncode == 0, done.stderr
+            printed = output.getvalue()
+        else:
+            done = subprocess.run([sys.executable, "-c", program], capture_output=True, text=True)
+            assert done.returncode == 0, done.stderr
+            printed = done.stdout
+        assert shown is None or printed == shown
 
 
 def test_every_directive_of_the_plans_page_is_one():
-    """The table of docs/guides/plans.md has directives that the core reads, of every verb."""
-    page = (ROOT / "docs/guides/plans.md").read_text(encoding="utf-8")
+    """The table of docs/reference/plans.md has directives that the core reads, of every verb."""
+    page = (ROOT / "docs/reference/plans.md").read_text(encoding="utf-8")
     found = [json.loads(text) for text in re.findall(r"`(\{\"do\".*?\})` \|", page)]
     assert {d["do"] for d in found} == {verb["verb"] for verb in q.verbs()}
     for directive in found:
@@ -158,6 +165,20 @@ def test_links_and_examples():
         assert example.name in everything or example.name.startswith((".", "__")), example.name
 
 
+def test_links_to_headings():
+    """Every link to a heading has its heading. test_site.py checks that too, but only after `make site`."""
+    others = [ROOT / "CHANGELOG.md", ROOT / "CONTRIBUTING.md", *ROOT.glob("examples/**/*.md")]
+    texts = {page.resolve(): page.read_text(encoding="utf-8") for page in [*DOCS, *others]}
+    wrong = []
+    for page, text in texts.items():
+        for file, anchor in re.findall(r"\]\(((?:[\w./-]+\.md)?)#([^)]+)\)", text):
+            target = texts.get((page.parent / file).resolve(), "") if file else text
+            headings = re.findall(r"^#+ (.*)", re.sub(r"(?ms)^```.*?^```$", "", target), re.M)
+            if anchor not in [re.sub(r"[^\w -]", "", h).lower().replace(" ", "-") for h in headings]:
+                wrong.append(f"{page.name}: {file}#{anchor}")
+    assert not wrong
+
+
 def test_each_folder_lists_its_pages():
     """The README has one row for each folder, and the folder's index has one item for each page."""
     indexes = re.findall(r"^\| \[\w+\]\((docs/\w+/README\.md)\)", README.read_text("utf-8"), re.M)
@@ -172,7 +193,7 @@ def test_the_page_of_raft_lists_every_mistake_and_property():
     page = (ROOT / "docs/protocols/raft.md").read_text(encoding="utf-8")
     for bug in q.bugs("raft"):
         name, broken = bug["name"], bug["property"]
-        listed = (ROOT / "docs/guides/shards.md").read_text(encoding="utf-8") if bug["shards"] else page
+        listed = (ROOT / "docs/reference/shards.md").read_text(encoding="utf-8") if bug["shards"] else page
         assert re.search(rf"^\| `{name}` \|.*\| `{broken}` \|$", listed, re.M), name
     with q.Cluster("raft", seed=1) as c:
         for p in c.check():

@@ -19,3 +19,10 @@ def name_of(page: Path) -> str:
 def blocks(path: Path, language: str) -> list[str]:
     """The fenced blocks of a page in one language."""
     return re.findall(rf"^```{language}\n(.*?)^```$", path.read_text(encoding="utf-8"), re.M | re.S)
+
+
+def examples(path: Path) -> list[tuple[str, str | None]]:
+    """The Python blocks of a page, each with the `text` block that follows it directly, if any."""
+    lines = r"((?:(?!```).*\n)*)"
+    pattern = rf"^```python\n{lines}```$(?:\n\n```text\n{lines}```$)?"
+    return [(found[1], found[2]) for found in re.finditer(pattern, path.read_text(encoding="utf-8"), re.M)]
