@@ -2,7 +2,8 @@
 local q = require "quorate"
 
 local c <close> = q.cluster { protocol = "raft", nodes = 5, seed = 7 }
-print(c:propose "x = 1")
+local client = c:client()
+assert(client:put("x", "kept"))
 c:crash "leader"
-print(c:propose "x = 2")
+print(assert(client:get "x"))
 print(c:check().verdict)

@@ -224,12 +224,10 @@ def plain(value: str) -> str | float:
     return float(number[1]) * SECONDS[number[2] or "s"] if number else value.replace(" ", "")
 
 
-@pytest.mark.parametrize("page", ["live"])
-def test_option_tables_say_what_holds(page: str) -> None:
-    """Some guides explain their options in a table. Each exists, and has the default that the table gives."""
+def test_the_table_of_live_options_says_what_holds() -> None:
+    """Each option exists, and has the default that the table gives."""
     known = {o["name"]: o["default"] for o in q.options("raft")}
-    rows = re.findall(r"^\| option \| default (?:.*\|\n)+", text(ROOT / f"docs/guides/{page}.md"), re.M)
-    assert rows, page
+    rows = re.findall(r"^\| option \| default (?:.*\|\n)+", text(ROOT / "docs/guides/live.md"), re.M)
     for line in rows[-1].splitlines()[2:]:
         cells = [cell.strip() for cell in line.strip("|").split("|")]
         names = re.findall(r"`(\w+)`", cells[0])

@@ -35,7 +35,7 @@ def run(command: list[str], **environment: str) -> str:
 @pytest.mark.parametrize(("example", "page"), SHOWN.items(), ids=list(SHOWN))
 def test_python(example: str, page: Path):
     """The first program of the page prints what the page says, to the last digit; so does its file."""
-    program, [printed] = blocks(page, "python")[0], blocks(page, "text")
+    program, printed = blocks(page, "python")[0], blocks(page, "text")[0]
     assert run([sys.executable, "-c", program]) == printed
     file = (ROOT / f"examples/{example}.py").read_text(encoding="utf-8")
     assert program.replace("\n\n", "\n") in file.replace("\n\n", "\n")
@@ -44,7 +44,7 @@ def test_python(example: str, page: Path):
 @pytest.mark.parametrize(("example", "page"), SHOWN.items(), ids=list(SHOWN))
 def test_lua(example: str, page: Path):
     """The same program in Lua prints the same, except for nil before the reason of an error."""
-    [printed] = blocks(page, "text")
+    printed = blocks(page, "text")[0]
     lua = run(["lua5.4", str(ROOT / f"examples/{example}.lua")], **lua_environment())
     assert re.sub(r"^nil\t(.*)\t[a-z-]+$", r"\1", lua, flags=re.M) == printed
 
@@ -121,9 +121,9 @@ def test_c_of_ones_own_machine(tmp_path: Path):
 
 @pytest.mark.slow
 @pytest.mark.filterwarnings("ignore")
-@pytest.mark.parametrize("page", MANUAL, ids=name_of)
+@pytest.mark.parametrize("page", DOCS, ids=name_of)
 def test_pages_run(page: Path, tmp_path: Path, monkeypatch: pytest.MonkeyPatch):
-    """The Python blocks of the other pages run without an error, and print the `text` block that follows them
+    """The Python blocks of all pages run without an error, and print the `text` block that follows them
     directly. The short form starts an interpreter only for those that define code or start processes.
     """
     monkeypatch.chdir(tmp_path)
