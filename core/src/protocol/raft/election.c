@@ -107,6 +107,7 @@ static void begin_candidacy(struct raft *r, uint8_t role) {
 
 /* The candidate's own vote counts when it is durable (raft_on_own_vote_stored), like every other vote. */
 void become_candidate(struct raft *r) {
+    r->lagged = false;
     set_term(r, r->term + 1, r->node);
     begin_candidacy(r, QRT_ROLE_CANDIDATE);
     raft_save(r);
@@ -151,8 +152,14 @@ void raft_on_opinion(struct raft *r, uint16_t peer, bool suspected) {
                  (int64_t)random_below(&r->random, (uint64_t)r->options.election_timeout / 4));
 }
 
+/* On a slow link, heartbeats wait for the data that a follower lacks, so it suspects every leader. If it deposed them,
+ * each new leader would begin another snapshot. So a follower that has lagged asks first, even without pre_vote. */
 void raft_on_suspect_timer(struct raft *r) {
-    if (r->role == QRT_ROLE_FOLLOWER && !r->leader && !r->recovering && !r->full && raft_may_stand(r)) stand(r);
+    if (r->role != QRT_ROLE_FOLLOWER || r->leader || r->recovering || r->full || !raft_may_stand(r)) return;
+    if (r->lagged)
+        become_pre_candidate(r);
+    else
+        stand(r);
 }
 
 void raft_on_candidate_timer(struct raft *r) {

@@ -182,6 +182,7 @@ struct raft {
 
     int64_t contact_mono;   /* when the leader was last heard */
     struct silence silence; /* the election timeout: uniform in [t, 2t) */
+    bool lagged;            /* it has needed a snapshot since it was last a candidate; in no fingerprint */
 
     struct member_set granted, refused; /* the answers to our candidacy of this term and kind */
     struct member_set active;           /* heard from since the last check of the quorum */

@@ -462,6 +462,7 @@ void raft_on_snapshot_chunk(struct raft *r, const struct message *m) {
         reply_chunk(r, m->from, q->index, r->restoring == q->index ? q->total : 0, q->round, false);
         return;
     }
+    r->lagged = true;
     receive_chunk(r, q);
     uint64_t offset = r->incoming.stream.size;
     try_install(r);
