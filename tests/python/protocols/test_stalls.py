@@ -13,7 +13,7 @@ def replay_of(name):
     return q.replay({**run, "hash": "0"})
 
 
-@pytest.mark.parametrize("name", ["raft-999"])
+@pytest.mark.parametrize("name", ["raft-999", "multi-paxos-snapshot"])
 def test_a_saved_run_makes_progress(name):
     found = replay_of(name).check()
     assert found.verdict == found["progress"].verdict == "ok"
@@ -36,3 +36,39 @@ def test_a_follower_of_raft_on_a_slow_link_does_not_depose_the_leader_that_feeds
         c.crash(leader)  # now its suspicion is right
         client.put("after", "1")
         assert c.check().verdict == "ok"
+
+
+def test_an_acceptor_drops_a_snapshot_that_late_entries_have_overtaken():
+    with q.Cluster("multi-paxos", snapshot_threshold=4, snapshot_keep=0, chunk_size=64) as c:
+        leader = c.wait_leader()
+        late = leader % 3 + 1
+        c.client().put("k", "a snapshot of several chunks" * 10)
+        c.run("50ms")
+        held = set()
+
+        def hold_back():
+            """Entries reach the acceptor late, in order, and before any chunk except the first."""
+            for m in c.under_way():
+                if m["message"] in held or late not in (m["from"], m["to"]):
+                    continue
+                if m["says"].startswith(("accept ", "fetch")):
+                    held.add(m["message"])
+                    c.postpone(m["message"], "60ms" if m["to"] == late else "100ms")
+
+        for i in range(6):
+            ticket = c.propose_later(f"{i}" * 100)
+            while not ticket.done:
+                c.step()
+                hold_back()
+        end = c.now + 0.055
+        while c.now < end:
+            c.step()
+            hold_back()
+        assert any(m["says"].startswith("fetch") for m in c.under_way())
+        c.run("20ms")
+        assert c.node(late).applied >= int(c.inspect(leader)["snapshot"]) > 0
+        c.cut((leader, late))
+        c.propose("lost on its way")
+        c.heal()
+        c.run(1)
+        assert c.node(late).applied == c.node(leader).applied

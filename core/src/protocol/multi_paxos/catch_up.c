@@ -15,10 +15,7 @@ void multi_ask(struct multi *p) {
     uint16_t to = multi_source(p);
     if (!to || p->restoring || (p->asked && !p->taking)) return;
     p->asked = true;
-    if (p->fetching) {
-        multi_fetch(p);
-        return;
-    }
+    if (multi_fetch(p)) return;
     /* While we adopt a log, our entries after the fetched part may differ from that log. */
     uint64_t last = p->taking && p->taken > p->commit ? p->taken : p->log.last;
     struct message m = {

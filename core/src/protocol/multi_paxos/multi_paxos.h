@@ -302,7 +302,8 @@ void multi_send_snapshot(struct multi *p, int slot, uint64_t place); /* to a mem
 void multi_drop_sent(struct multi *p);
 void multi_on_snapshot(struct multi *p, const struct message *m);
 void multi_on_fetch(struct multi *p, const struct message *m, int slot);
-void multi_fetch(struct multi *p); /* finds out whether chunks of the incoming snapshot are lost */
+/* Finds out whether chunks of the incoming snapshot are lost. Returns false if no snapshot is being fetched. */
+bool multi_fetch(struct multi *p);
 
 /* read.c */
 void multi_on_read(struct multi *p, uint64_t token);

@@ -58,13 +58,9 @@ static uint64_t checksum_of(struct bytes head, const struct blob *blob) {
     return head.size ? hash_bytes(head.data, head.size, hash) : hash;
 }
 
-/* A checkpoint is due after enough entries or enough bytes. */
 static bool is_due(const struct multi *p) {
-    if (__builtin_expect(multi_owes_checkpoint(p), 0)) return true;
-    if (p->applied >= p->snapshot.index + (uint64_t)p->options.snapshot_threshold) return true;
-    if (p->log.last_end - p->log.base_end < (uint64_t)p->options.snapshot_bytes) return false;
-    uint64_t since = p->snapshot.index > p->log.base ? p->snapshot.index : p->log.base;
-    return p->applied > since && log_bytes(&p->log, since, p->applied) >= (uint64_t)p->options.snapshot_bytes;
+    return multi_owes_checkpoint(p) || compaction_is_due(&p->log, p->applied, p->snapshot.index, p->snapshot.total,
+                                                         p->options.snapshot_threshold, p->options.snapshot_bytes);
 }
 
 void multi_maybe_checkpoint(struct multi *p) {
@@ -250,17 +246,21 @@ static void request_again(struct multi *p) {
     request_ahead(p);
 }
 
-void multi_fetch(struct multi *p) {
-    struct multi_requests *q = &p->requests;
-    if (!q->moved && p->stream.size < p->incoming.total)
-        request(p, p->incoming.total - doubt_raise(&q->doubt, q->next) % 2);
-    q->moved = false;
-}
-
 static void drop_incoming(struct multi *p) {
     buffer_free(&p->stream);
     p->incoming = (struct multi_snapshot){0};
     p->fetching = false;
+}
+
+/* Late entries may have overtaken the snapshot. Its chunks are then ignored, so the transfer would never end. */
+bool multi_fetch(struct multi *p) {
+    struct multi_requests *q = &p->requests;
+    if (p->fetching && p->incoming.index <= p->commit) drop_incoming(p);
+    if (!p->fetching) return false;
+    if (!q->moved && p->stream.size < p->incoming.total)
+        request(p, p->incoming.total - doubt_raise(&q->doubt, q->next) % 2);
+    q->moved = false;
+    return true;
 }
 
 /* Once the stream is complete and its checksum is right, the snapshot replaces the machine. */
