@@ -72,3 +72,21 @@ def test_an_acceptor_drops_a_snapshot_that_late_entries_have_overtaken():
         c.heal()
         c.run(1)
         assert c.node(late).applied == c.node(leader).applied
+
+
+@pytest.mark.parametrize("protocol", ["raft", "multi-paxos"])
+def test_a_large_checkpoint_waits_for_entries_of_half_its_size(protocol):
+    with q.Cluster(protocol, nodes=1, snapshot_threshold=4) as c:
+        client = c.client()
+
+        def checkpoints_after(values):
+            for i, value in enumerate(values):
+                client.put(f"k{len(value)}-{i}", value)
+            c.run(1)
+            return int(c.inspect(1)["snapshot"])
+
+        checkpoints_after(["v" * 200_000] * 6)
+        c.checkpoint()
+        large = int(c.inspect(1)["snapshot"])
+        assert checkpoints_after(["small"] * 20) == large
+        assert checkpoints_after(["v" * 100_000] * 7) > large

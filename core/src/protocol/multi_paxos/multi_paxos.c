@@ -353,7 +353,8 @@ static const struct option_spec option_specs[] = {
     OPTION(max_reads, OPTION_INTEGER, 1, 16777216, "65536",
            "unconfirmed reads that a leader holds before it refuses more"),
     OPTION(snapshot_threshold, OPTION_INTEGER, 1, 1e15, "8192",
-           "entries applied since the last snapshot after which a node takes the next one"),
+           "entries applied since the last snapshot after which a node takes the next one; if the last one is over 1 "
+           "MiB, also half its size"),
     OPTION(snapshot_bytes, OPTION_SIZE, 4096, 1e15, "32MiB",
            "bytes of applied entries after which a node takes a snapshot earlier"),
     OPTION(snapshot_interval, OPTION_DURATION, 0, 31536000, "0s",

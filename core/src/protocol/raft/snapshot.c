@@ -23,8 +23,6 @@
 
 enum { META_RECOVERING = 1, META_TAIL = 11 };
 
-#define CHECKPOINT_LARGE (UINT64_C(1) << 20)
-
 /* Replaces the number of members after a membership change. It is followed by the configuration's u64 index and the
  * configuration. */
 #define CHANGED UINT16_MAX
@@ -119,21 +117,10 @@ static void add_checkpoint(struct raft *r, uint8_t kind, uint64_t index, uint64_
     write_u8(&w, r->recovering ? META_RECOVERING : 0);
 }
 
-/* After a large checkpoint, the next waits for entries of half its size. Otherwise a growing store would be rewritten
- * again and again, in quadratic total time. */
-static bool checkpoint_would_repeat(const struct raft *r) {
-    if (!r->snapshot || r->snapshot->total < CHECKPOINT_LARGE || raft_owes_checkpoint(r)) return false;
-    uint64_t since = r->saved < r->log.base ? r->log.base : r->saved;
-    return r->applied <= since || log_bytes(&r->log, since, r->applied) < r->snapshot->total / 2;
-}
-
-/* A checkpoint is due after enough entries or enough bytes. Without the byte limit, overwriting one key with large
- * values would fill memory and disk. */
 static bool checkpoint_is_due(const struct raft *r) {
-    if (raft_owes_checkpoint(r) || r->applied >= r->saved + (uint64_t)r->options.snapshot_threshold) return true;
-    if (r->log.last_end - r->log.base_end < (uint64_t)r->options.snapshot_bytes) return false; /* the common case */
-    uint64_t since = r->saved < r->log.base ? r->log.base : r->saved;
-    return r->applied > since && log_bytes(&r->log, since, r->applied) >= (uint64_t)r->options.snapshot_bytes;
+    return raft_owes_checkpoint(r) ||
+           compaction_is_due(&r->log, r->applied, r->saved, r->snapshot ? r->snapshot->total : 0,
+                             r->options.snapshot_threshold, r->options.snapshot_bytes);
 }
 
 static void take_checkpoint(struct raft *r) {
@@ -149,8 +136,7 @@ void raft_maybe_checkpoint(struct raft *r) {
         outbox_timer(r->out, RAFT_TIMER_CHECKPOINT, r->options.snapshot_interval);
         r->clocked = true;
     }
-    if (r->snapshotting || r->restoring || !checkpoint_is_due(r) || !log_knows(&r->log, r->applied)) return;
-    if (checkpoint_would_repeat(r)) return;
+    if (r->snapshotting || r->restoring || !log_knows(&r->log, r->applied) || !checkpoint_is_due(r)) return;
     take_checkpoint(r);
 }
 
