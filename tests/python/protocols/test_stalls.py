@@ -90,3 +90,38 @@ def test_a_large_checkpoint_waits_for_entries_of_half_its_size(protocol):
         large = int(c.inspect(1)["snapshot"])
         assert checkpoints_after(["small"] * 20) == large
         assert checkpoints_after(["v" * 100_000] * 7) > large
+
+
+@pytest.mark.parametrize("window", [{"max_pending": 1}, {"max_in_flight": 1}, {}])
+@pytest.mark.parametrize("middle", [2, 3])
+def test_a_chain_repeats_an_acknowledgement_that_a_middle_server_took_with_it(middle, window):
+    """The server crashes at each step of a write. The head learns the outcome without another write."""
+    with q.Cluster("chain-replication", nodes=5, **window) as start:
+        start.client().put("a", "1")
+        start.run(1)
+        before = start.node(1).applied
+        start.propose_later("under way")
+        while start.node(1).applied == before:
+            start.step()
+            with start.fork() as c:
+                c.crash(middle)
+                c.run(1)
+                assert c.node(1).applied == c.node(4).applied == before + 1
+                c.client().put("a", "2")
+
+
+def test_a_head_learns_what_is_committed_after_a_restart_during_the_return_of_the_tail():
+    """The head restarts with more entries than its window, and its successor has committed them all."""
+    with q.Cluster("chain-replication", nodes=3, max_pending=1) as start:
+        start.client().put("a", "1")
+        start.crash(2)
+        start.run(1)
+        start.restart(2)
+        for _ in range(20):
+            start.step()
+            for nodes in ([1], [1, 2]):
+                with start.fork() as c:
+                    for node in nodes:
+                        c.crash(node)
+                    c.restart("all")
+                    c.client().put("a", "2")

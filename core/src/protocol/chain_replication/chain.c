@@ -159,6 +159,7 @@ static void forward(struct chain *c, bool word) {
 /* ---- what is committed ---- */
 
 static void acknowledge(struct chain *c) {
+    c->ack_due = 0;
     if (!c->place.previous) return;
     struct message m = {.kind = WIRE_CHAIN_ACK,
                         .as.chain_ack = {.last = c->log.last, .term = c->log.last_term, .commit = c->commit}};
@@ -352,6 +353,8 @@ static void on_update(struct chain *c, const struct message *m) {
     }
     if (outbox_rejects(c->out, m, QRT_DROP_CORRUPT, !take_entries(c, u))) return;
     uint64_t agreed = u->previous_index + u->count;
+    bool waits = agreed <= c->commit && (u->count || u->commit < agreed); /* see acknowledge_again */
+    c->ack_due = waits ? c->now + 2 * c->options.failure_timeout : 0;
     if (agreed >= u->reach && u->version > c->heard) c->heard = u->version;
     bool further = !chain_is_tail(c) && commit_to(c, least(u->commit, agreed), 0);
     if (!c->whole && c->place.tail == c->node && c->heard >= c->place.named) become_whole(c, agreed);
@@ -392,6 +395,13 @@ static void ask_to_become_whole(struct chain *c) {
     outbox_send(c->out, c->place.previous, &m, 0, c->epoch, c->log.last);
 }
 
+/* An update may show that its sender lacks an acknowledgement. Mostly that is still on its way, or the next write brings
+ * another one. But it may have been lost with a middle server, in a restart of the head, or while the master renewed the
+ * link. And a head with a full window takes no write. So the acknowledgement is repeated if the link stays idle. */
+static void acknowledge_again(struct chain *c) {
+    if (c->ack_due && c->now > c->ack_due) acknowledge(c);
+}
+
 static void take_place(struct chain *c, const struct wire_chain_place *p) {
     bool later = p->version > c->place.version;
     bool linked = p->next && (p->next != c->place.next || p->linked != c->place.linked);
@@ -409,6 +419,7 @@ static void take_place(struct chain *c, const struct wire_chain_place *p) {
     forward(c, later || linked);
     settle(c);
     ask_to_become_whole(c);
+    acknowledge_again(c);
 }
 
 static void on_place(struct chain *c, const struct message *m) {

@@ -63,8 +63,9 @@ struct chain {
     struct wire_chain_place place;
     uint8_t role;
     bool whole, forgot, gap;
-    uint64_t heard; /* the latest version in which the predecessor sent a message */
-    uint8_t waited; /* how often the master has named it the tail since it last asked to become whole */
+    uint64_t heard;  /* the latest version in which the predecessor sent a message */
+    uint8_t waited;  /* how often the master has named it the tail since it last asked to become whole */
+    int64_t ack_due; /* mono: then it repeats its last acknowledgement; 0: never; in no fingerprint */
 
     struct log log;
     uint64_t commit, durable, processed;
