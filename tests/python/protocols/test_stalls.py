@@ -125,3 +125,27 @@ def test_a_head_learns_what_is_committed_after_a_restart_during_the_return_of_th
                         c.crash(node)
                     c.restart("all")
                     c.client().put("a", "2")
+
+
+ALONE = {"nodes": 1, "copies": 1, "read_quorum": 1, "write_quorum": 1}
+
+
+@pytest.mark.parametrize("crash_after", ["20ms", "70ms", "200ms"])
+def test_a_single_node_collects_a_tombstone_only_when_it_is_durable(crash_after):
+    with q.Cluster("versions", upkeep="5ms", sync="50ms", **ALONE) as c:
+        client = c.client()
+        client.start("delete", "a", context=client.put("a", "1").context)
+        c.run(crash_after)
+        c.crash(1, disk="lost")
+        c.restart(1)
+        c.run(1)
+        assert not c.check().violations
+        assert c.inspect(1)["keys"] == "0"  # the client has retried
+
+
+def test_tombstones_are_collected_if_upkeep_is_far_shorter_than_a_round_trip():
+    with q.Cluster("versions", upkeep="1ms", delay="10ms") as c:
+        client = c.client()
+        client.delete("a", context=client.put("a", "1").context)
+        c.run(1)
+        assert [c.inspect(node)["keys"] for node in c.nodes] == ["0"] * 3

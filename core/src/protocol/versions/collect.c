@@ -20,7 +20,7 @@
 #include "protocol/versions/versions.h"
 
 #define BATCH_MAX 64 /* the bits of `agreed` */
-#define TICKS_MAX 8  /* of TIMER_UPKEEP; then a round is given up */
+#define TICKS_MAX 8  /* of TIMER_UPKEEP; then a round may be given up */
 
 void send_hello(struct versions *v, uint32_t slot, bool asks) {
     struct message m = {.kind = WIRE_VERSIONS_HELLO, .as.versions_hello = {v->gate, asks}};
@@ -98,6 +98,12 @@ static void keep_agreed(struct collection *c) {
     c->tombstones.size = kept;
 }
 
+/* Messages wait for the disk, so an answer shows that the tombstones are durable here. A single node gets no answers,
+ * and waits for its disk itself. Otherwise a crash would bring back the values of a tombstone that was collected. */
+static bool goes_on_alone(const struct versions *v) {
+    return v->members.count == 1 && v->stored >= v->collection.record;
+}
+
 /* Begins the next wave. With a single node, it runs the following waves too. */
 static void next_wave(struct versions *v) {
     struct collection *c = &v->collection;
@@ -111,7 +117,7 @@ static void next_wave(struct versions *v) {
             take_wave(v, &(struct wire_versions_collect){v->gate, c->round, c->wave, bytes_in(&c->tombstones)});
         count_answer(c, &own, v->slot);
         send_wave(v);
-    } while (c->wave != WAVE_REMOVE && v->members.count == 1);
+    } while (c->wave != WAVE_REMOVE && goes_on_alone(v));
     if (c->wave == WAVE_REMOVE) c->wave = 0;
 }
 
@@ -122,11 +128,22 @@ void on_agree(struct versions *v, const struct wire_versions_agree *a, uint32_t 
     if (set_count(&c->answered) == v->members.count) next_wave(v);
 }
 
+void collection_durable(struct versions *v) {
+    if (v->collection.wave && goes_on_alone(v)) next_wave(v);
+}
+
+/* However short `upkeep` is, the two waves that are answered get a peer_timeout each. */
+static bool is_given_up(const struct versions *v) {
+    int64_t ticks = v->collection.age;
+    return v->members.count > 1 && ticks >= TICKS_MAX && ticks * v->options.upkeep >= 2 * v->options.peer_timeout;
+}
+
 void collection_tick(struct versions *v) {
     struct collection *c = &v->collection;
     struct place p;
     struct bytes nothing;
-    if (c->wave && c->age++ < TICKS_MAX) {
+    if (c->wave && !is_given_up(v)) {
+        c->age++;
         send_wave(v);
         return;
     }
@@ -137,7 +154,9 @@ void collection_tick(struct versions *v) {
         buffer_append(&c->tombstones, &hash, sizeof hash);
     }
     c->round = ++v->numbered;
-    c->wave = c->age = 0;
+    c->record = v->written;
+    c->wave = 0;
+    c->age = 0;
     c->agreed = UINT64_MAX;
     next_wave(v);
 }

@@ -135,6 +135,7 @@ static void versions_step(void *state, const struct event *e, struct outbox *out
     case EVENT_STORED:
         v->stored = e->as.stored.index;
         requests_durable(v);
+        collection_durable(v);
         break;
     case EVENT_READ: outbox_reply(out, e->as.read.token, QRT_EUNSUPPORTED, 0); break;
     case EVENT_RECORD: copies_recall(v, e->as.record.data); break;
@@ -243,6 +244,7 @@ static uint64_t versions_fingerprint(const void *state) {
                                tree_fingerprint(&v->hints)};
     uint64_t f = hash_fold_all(hash_fold_all(0, fields, sizeof fields / sizeof *fields), v->random.s, 4);
     f = fold_buffer(set_fold(hash_fold_all(f, c->marks, v->members.count), &c->answered), &c->tombstones);
+    if (c->wave && v->members.count == 1) f = hash_fold(f, c->record);
     for (size_t i = 0; i < WALKS; i++) f = fold_buffer(f, &v->walks[i]);
     for (uint16_t i = 0; i < v->members.count; i++)
         f = hash_fold(hash_fold(f, v->peers[i].gate), v->peers[i].suspected);

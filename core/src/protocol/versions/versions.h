@@ -100,7 +100,9 @@ enum wave { WAVE_ASK = 1, WAVE_CLOSE = 2, WAVE_REMOVE = 3 }; /* on the wire */
 
 struct collection {
     uint64_t round, agreed;
-    uint8_t wave, age; /* wave 0: no collection is in progress */
+    uint64_t record; /* the tombstones are durable with this record */
+    uint32_t age;    /* ticks of TIMER_UPKEEP */
+    uint8_t wave;    /* 0: no collection is in progress */
     struct member_set answered;
     uint64_t marks[MEMBERS_MAX]; /* of the first wave */
     struct buffer tombstones;    /* as on the wire */
@@ -213,6 +215,7 @@ void on_hashes(struct versions *v, const struct message *m, uint32_t slot);
 /* collect.c */
 void send_hello(struct versions *v, uint32_t slot, bool asks);
 void collection_tick(struct versions *v);
+void collection_durable(struct versions *v);
 void on_collect(struct versions *v, const struct message *m, uint32_t slot);
 void on_agree(struct versions *v, const struct wire_versions_agree *a, uint32_t slot);
 
