@@ -149,3 +149,15 @@ def test_tombstones_are_collected_if_upkeep_is_far_shorter_than_a_round_trip():
         client.delete("a", context=client.put("a", "1").context)
         c.run(1)
         assert [c.inspect(node)["keys"] for node in c.nodes] == ["0"] * 3
+
+
+def test_a_single_node_of_ben_or_goes_on_with_the_instance_that_a_crash_has_interrupted():
+    for steps in range(1, 6):
+        with q.Cluster("benor", nodes=1) as c:
+            c.propose("first")
+            c.propose_later("under way")
+            c.step(steps)
+            c.crash(1)
+            c.restart(1)
+            c.propose("next")
+            assert c.check().verdict == "ok"

@@ -389,6 +389,7 @@ static void on_start(struct benor *b, uint8_t how) {
     if (!b->step) return;
     b->voices[b->base.slot] = (struct voice){b->step, b->said[b->step - 2]};
     on_repeat_timer(b);
+    advance(b); /* a single node is a quorum, and gets no message */
 }
 
 /* ---- proposals, dispatch ---- */
