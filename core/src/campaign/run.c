@@ -79,7 +79,7 @@ struct runner *runner_new_with(struct run_spec *spec, const struct protocol *own
     r->end = plan_end(&r->spec.plan, 10 * r->spec.election_timeout) + r->spec.election_timeout;
     r->result.nodes = (uint16_t)r->cluster->config.options.nodes;
     r->result.clients = (uint16_t)r->spec.workload.clients;
-    r->result.broken = assumption_broken(&r->spec.plan, r->cluster->config.protocol->model);
+    r->result.broken = assumption_broken(&r->spec.plan, &r->cluster->config);
     const struct network *network = r->cluster->config.network;
     const char *lossless =
         directive_breaks(&(struct directive){.verb = FAULT_LOSS}, r->cluster->config.protocol->model);

@@ -4,6 +4,7 @@
 
 #include "base/text.h"
 #include "fault/verbs.h"
+#include "runtime/runtime.h"
 
 static const char *crash_breaks(const struct directive *d, const struct fault_model *m) {
     bool returns = d->hold > 0 || d->length.kind || d->timing == FAULT_DURING;
@@ -38,23 +39,25 @@ const char *directive_breaks(const struct directive *d, const struct fault_model
 }
 
 /* among: enum verb_assumes; only verbs that can break one of these count. */
-static struct broken_assumption first_broken(const struct plan *plan, const struct fault_model *model, unsigned among) {
+static struct broken_assumption first_broken(const struct plan *plan, const struct runtime_config *c, unsigned among) {
     struct broken_assumption first = {0};
     for (size_t i = 0; i < plan->count; i++) {
         const struct directive *d = &plan->directives[i];
-        const char *assumes = verb_of(d->verb)->assumes & among ? directive_breaks(d, model) : NULL;
+        bool witness = d->target == FAULT_NODE && runtime_is_witness(c, d->node);
+        if (witness && d->verb == FAULT_CRASH && d->disk == QRT_DISK_WIPED) continue;
+        const char *assumes = verb_of(d->verb)->assumes & among ? directive_breaks(d, c->protocol->model) : NULL;
         if (!assumes || (first.assumes && first.at <= d->at)) continue;
         first = (struct broken_assumption){assumes, d->verb, d->at};
     }
     return first;
 }
 
-struct broken_assumption assumption_broken(const struct plan *plan, const struct fault_model *model) {
-    return first_broken(plan, model, ~0u);
+struct broken_assumption assumption_broken(const struct plan *plan, const struct runtime_config *c) {
+    return first_broken(plan, c, ~0u);
 }
 
-struct broken_assumption assumption_broken_links(const struct plan *plan, const struct fault_model *model) {
-    return first_broken(plan, model,
+struct broken_assumption assumption_broken_links(const struct plan *plan, const struct runtime_config *c) {
+    return first_broken(plan, c,
                         ASSUMES_NO_PARTITION | ASSUMES_NO_LOSS | ASSUMES_NO_REORDER | ASSUMES_NO_DUPLICATE |
                             ASSUMES_NO_CORRUPTION);
 }

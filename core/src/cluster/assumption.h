@@ -4,6 +4,8 @@
 #include "fault/plan.h"
 #include "protocol/protocol.h"
 
+struct runtime_config;
+
 struct broken_assumption {
     const char *assumes; /* "no message is lost"; NULL: the plan stays inside the model */
     uint8_t verb;        /* of the directive that breaks it first */
@@ -12,8 +14,9 @@ struct broken_assumption {
 
 /* The assumption of the model that the directive breaks; NULL: it breaks no assumption. */
 const char *directive_breaks(const struct directive *d, const struct fault_model *m);
-struct broken_assumption assumption_broken(const struct plan *plan, const struct fault_model *model);
+/* The first directive that breaks one. A witness may lose its disk. */
+struct broken_assumption assumption_broken(const struct plan *plan, const struct runtime_config *c);
 /* The first directive that a protocol's assumptions on links rule out. */
-struct broken_assumption assumption_broken_links(const struct plan *plan, const struct fault_model *model);
+struct broken_assumption assumption_broken_links(const struct plan *plan, const struct runtime_config *c);
 /* Sets what the model tolerates of links. words: "fifo", "reliable", both, or "any"; NULL: they were not a text. */
 qrt_status assumption_links(const char *words, struct fault_model *model, struct error *e);

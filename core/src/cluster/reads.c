@@ -28,7 +28,7 @@ void cluster_note_assumptions(struct cluster *c, const struct plan *plan) {
     bool leased = p->reads && p->reads->lease && p->reads->lease(c->config.protocol_options);
     bool timed = c->config.options.cache_lease || leased;
     if (c->broken.assumes || !(timed || p->user)) return;
-    struct broken_assumption b = (p->user ? assumption_broken_links : assumption_broken)(plan, p->model);
+    struct broken_assumption b = (p->user ? assumption_broken_links : assumption_broken)(plan, &c->config);
     int64_t now = cluster_now(c);
     if (!b.assumes || !(p->user || b.verb == FAULT_SKEW)) return;
     c->broken = b;

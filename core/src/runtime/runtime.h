@@ -63,6 +63,9 @@ static inline uint16_t runtime_witnesses(const struct runtime_config *c) {
     const struct protocol_members *m = c->protocol->members;
     return m && m->witnesses ? m->witnesses(c->protocol_options) : 0;
 }
+static inline bool runtime_is_witness(const struct runtime_config *c, uint16_t place) {
+    return place <= c->options.nodes && place + runtime_witnesses(c) > c->options.nodes;
+}
 /* The options of its named workload; NULL: it has none. */
 static inline const struct rpc_options *runtime_workload(const struct runtime_config *c) {
     return rpc_options_of(c->protocol, c->protocol_options);

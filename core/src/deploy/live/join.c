@@ -521,7 +521,7 @@ static qrt_status mark_stale(struct live *l, const char *why, struct error *e) {
     struct live_node *n = &l->nodes[deploy_of(l)->self];
     const struct protocol *p = l->config.protocol;
     const struct deploy_config *c = deploy_of(l)->config;
-    if (!p->model->crash_wipes)
+    if (!p->model->crash_wipes && !runtime_is_witness(&l->config, c->self))
         return error_set(e, QRT_EDENIED,
                          "%.160s/n%u: %s; %s does not tolerate a lost disk, so this node cannot catch up: restore the "
                          "newest copy of the folder",

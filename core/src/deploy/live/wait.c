@@ -22,12 +22,20 @@ static bool serves(struct waiting *w) {
     return led && (!cluster_full(c, w->why, sizeof w->why) || cluster_has_room(c));
 }
 
+static const char *why_recovering(const struct runtime_config *c, uint16_t place) {
+    if (runtime_is_witness(c, place))
+        return "has lost data, and waits for an answer of each node with data; nodes of release 0.4.0 do not answer";
+    if (protocol_votes(c->protocol) && !c->protocol->model->crash_wipes)
+        return "has lost data, and takes no further part: its protocol does not tolerate a lost disk";
+    return "has lost data, and catches up";
+}
+
 static bool is_back(struct waiting *w, uint16_t place, const struct node_view *v) {
     const struct protocol_status *s = &v->status;
     bool logless = place + runtime_logless(&w->cluster->config) > w->cluster->config.options.nodes;
-    const char *missing = !v->up                                                   ? "is down"
-                          : v->paused                                              ? "is paused"
-                          : s->role == QRT_ROLE_RECOVERING                         ? "has lost data, and catches up"
+    const char *missing = !v->up                           ? "is down"
+                          : v->paused                      ? "is paused"
+                          : s->role == QRT_ROLE_RECOVERING ? why_recovering(&w->cluster->config, place)
                           : !strcmp(cluster_part(w->cluster, place), "learner")    ? "does not vote yet"
                           : !s->leader && !w->cluster->config.protocol->leaderless ? "does not follow the leader yet"
                                                                                    : NULL;

@@ -241,7 +241,7 @@ void primary_on_epoch_request(struct primary *p, const struct message *m) {
     answer_epoch(p, m->from, p->epoch, false, granted);
 }
 
-static bool is_sound_set(const struct primary *p, uint64_t low, uint64_t high) {
+bool primary_is_sound_set(const struct primary *p, uint64_t low, uint64_t high) {
     struct member_set s = {{low, high}};
     for (int i = primary_holders(p); i < MEMBERS_MAX; i++)
         if (set_has(&s, i)) return false;
@@ -250,7 +250,7 @@ static bool is_sound_set(const struct primary *p, uint64_t low, uint64_t high) {
 
 static bool is_sound_reply(const struct primary *p, const struct wire_epoch_reply *a) {
     return a->epoch <= PRIMARY_NUMBER_MAX && a->view_epoch <= a->epoch && a->view_version <= PRIMARY_NUMBER_MAX &&
-           a->pre <= 1 && a->granted <= 1 && is_sound_set(p, a->in_sync_low, a->in_sync_high);
+           a->pre <= 1 && a->granted <= 1 && primary_is_sound_set(p, a->in_sync_low, a->in_sync_high);
 }
 
 void primary_on_epoch_reply(struct primary *p, const struct message *m, int slot) {
@@ -375,7 +375,7 @@ void primary_on_own_view_stored(struct primary *p) {
 void primary_on_view_request(struct primary *p, const struct message *m) {
     const struct wire_view_request *q = &m->as.view_request;
     bool corrupt = q->epoch == 0 || q->epoch > PRIMARY_NUMBER_MAX || q->version == 0 ||
-                   q->version > PRIMARY_NUMBER_MAX || !is_sound_set(p, q->in_sync_low, q->in_sync_high);
+                   q->version > PRIMARY_NUMBER_MAX || !primary_is_sound_set(p, q->in_sync_low, q->in_sync_high);
     if (outbox_rejects(p->out, m, QRT_DROP_CORRUPT, corrupt)) return;
     if (q->epoch == p->epoch && primary_replicates(p)) return; /* two primaries: only with a bug switched on */
     struct primary_view asked = {q->epoch, q->version, {{q->in_sync_low, q->in_sync_high}}};

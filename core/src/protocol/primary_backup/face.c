@@ -32,6 +32,8 @@ static void message(const struct message *m, char *out) {
     if (m->kind == WIRE_VIEW_REQUEST) text_format(out, FACE_TEXT_MAX, "new view");
     if (m->kind == WIRE_VIEW_REPLY)
         text_format(out, FACE_TEXT_MAX, m->as.view_reply.version ? "view accepted" : "view refused");
+    if (m->kind == WIRE_WITNESS_REQUEST) text_format(out, FACE_TEXT_MAX, "which view?");
+    if (m->kind == WIRE_WITNESS_REPLY) text_format(out, FACE_TEXT_MAX, "epoch and view");
 }
 
 static const struct word deeds[] = {

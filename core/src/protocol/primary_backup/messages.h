@@ -23,5 +23,10 @@
     M(34, view_request, VIEW_REQUEST, "view request", \
       F(uint64_t, epoch) F(uint64_t, version) F(uint64_t, in_sync_low) F(uint64_t, in_sync_high)) \
     /* version 0: the monitor has promised a later epoch. */ \
-    M(35, view_reply, VIEW_REPLY, "view reply", F(uint64_t, epoch) F(uint64_t, version))
+    M(35, view_reply, VIEW_REPLY, "view reply", F(uint64_t, epoch) F(uint64_t, version)) \
+    /* A witness that has lost its disk asks each node with data for its epoch and its view (witness.c). */ \
+    M(54, witness_request, WITNESS_REQUEST, "witness request", F(uint64_t, nonce)) \
+    M(55, witness_reply, WITNESS_REPLY, "witness reply", \
+      F(uint64_t, nonce) F(uint64_t, epoch) F(uint64_t, view_epoch) F(uint64_t, view_version) \
+      F(uint64_t, in_sync_low) F(uint64_t, in_sync_high))
 /* clang-format on */

@@ -11,7 +11,8 @@
  *     is durable. Only a primary's writes go in parallel with its disk, and it counts itself when its record is
  *     durable.
  *  3. applied <= commit <= last. The log is kept whole: there are no snapshots, and a restart applies it again.
- *  4. A member that came back with less than it had told others takes no part from then on (role recovering).
+ *  4. A member that came back with less than it had told others takes no part (role recovering). Only a witness
+ *     returns from that.
  *
  * A record: u64 epoch, u16 promised to, u64 view epoch, u64 view version, 2 u64 in sync (bit = slot), u64 first,
  * u32 count, entries (protocol/shared/entries.h). */
@@ -130,12 +131,17 @@ void primary_truncate(struct primary *p, uint64_t from) {
 
 /* ---- events ---- */
 
-static void on_start(struct primary *p, uint8_t how) {
+static void on_start(struct primary *p, uint8_t how, int64_t wall) {
     p->silent = start_forgot(how) || p->gap;
     p->durable = p->log.last;
     outbox_note(p->out, QRT_KIND_START, how, p->vote, p->epoch, p->log.last, 0, p->log.last_hash);
     if (p->silent) {
         primary_set_role(p, QRT_ROLE_RECOVERING);
+        if (primary_is_witness(p)) witness_recover(p, wall);
+        return;
+    }
+    if (primary_is_witness(p) && p->vote == p->node) {
+        witness_on_stored(p);
         return;
     }
     if (primary_rewinds(p) && !p->genesis) outbox_add(p->out, FX_CHECKPOINT);
@@ -170,6 +176,7 @@ static void on_propose(struct primary *p, const struct event *e) {
 static void on_stored(struct primary *p) {
     struct pending_record record;
     if (!records_take(&p->pending, &record)) return;
+    if (p->silent) witness_on_stored(p); /* no other silent member writes */
     bool longer = record.last > p->durable;
     if (longer) p->durable = record.last;
     if (p->role == QRT_ROLE_CANDIDATE && !p->reconciling && record.term == p->epoch) {
@@ -190,6 +197,7 @@ static void on_timer(struct primary *p, uint32_t id) {
     switch (id) {
     case PRIMARY_TIMER_ELECTION: primary_on_election_timer(p); break;
     case PRIMARY_TIMER_SUSPECT: primary_on_suspect_timer(p); break;
+    case PRIMARY_TIMER_RECOVER: witness_ask(p); break;
     case PRIMARY_TIMER_HEARTBEAT:
         if (primary_replicates(p))
             primary_on_heartbeat_timer(p);
@@ -203,7 +211,7 @@ static void on_timer(struct primary *p, uint32_t id) {
 static void on_message(struct primary *p, const struct message *m) {
     int slot = members_sender(&p->members, p->out, m);
     if (slot < 0) return;
-    if (p->silent) return;
+    if (p->silent && m->kind != WIRE_WITNESS_REPLY) return;
     switch (m->kind) {
     case WIRE_REPLICATE_REQUEST: primary_on_replicate_request(p, m); break;
     case WIRE_REPLICATE_REPLY: primary_on_replicate_reply(p, m, slot); break;
@@ -211,6 +219,8 @@ static void on_message(struct primary *p, const struct message *m) {
     case WIRE_EPOCH_REPLY: primary_on_epoch_reply(p, m, slot); break;
     case WIRE_VIEW_REQUEST: primary_on_view_request(p, m); break;
     case WIRE_VIEW_REPLY: primary_on_view_reply(p, m, slot); break;
+    case WIRE_WITNESS_REQUEST: witness_on_request(p, m); break;
+    case WIRE_WITNESS_REPLY: witness_on_reply(p, m, slot); break;
     default: outbox_reject(p->out, m, QRT_DROP_FOREIGN); break;
     }
 }
@@ -231,7 +241,7 @@ static void primary_step(void *state, const struct event *e, struct outbox *out)
     case EVENT_TIMER: on_timer(p, e->as.timer.id); break;
     case EVENT_CHECKPOINT: on_checkpoint(p, e); break;
     case EVENT_RECORD: on_record(p, e->as.record.data); break;
-    case EVENT_START: on_start(p, e->as.start.how); break;
+    case EVENT_START: on_start(p, e->as.start.how, e->wall); break;
     case EVENT_OPINION:
         primary_on_opinion(p, members_index(&p->members, e->as.opinion.peer), e->as.opinion.suspected);
         break;
@@ -361,8 +371,8 @@ static const struct fault_model model = {
     MODEL_ASYNCHRONOUS,
     .crashes = "(n-1)/2",
     .liars = "0",
-    .assumes = "synced writes survive on every member; no node is Byzantine; in the modes semi-sync and async a "
-               "fail-over may lose answered writes",
+    .assumes = "synced writes survive on every member except witnesses; no node is Byzantine; in the modes semi-sync "
+               "and async a fail-over may lose answered writes",
 };
 
 /* The modes that answer early may lose answered writes by design. The loss is measured, and no order is guaranteed. */

@@ -3,6 +3,7 @@
  *   primary.c     lifecycle, records, proposals, dispatch, the interface table
  *   epoch.c       epochs and views: requests to the monitors, their grants, switch-over
  *   replicate.c   writes to the backups, their answers, what is acknowledged, reads
+ *   witness.c     recovery of a witness that has lost its disk
  *   view.c        status, inspect, fingerprint, invariants
  *
  * All state here is volatile. What must survive a crash is in the records (primary.c). Only contact_mono,
@@ -28,6 +29,7 @@ enum primary_timer {
     PRIMARY_TIMER_ELECTION = 1,  /* no primary was heard */
     PRIMARY_TIMER_HEARTBEAT = 2, /* a primary's heartbeats; a candidate's repeated requests */
     PRIMARY_TIMER_SUSPECT = 3,   /* the primary is suspected: campaign, unless a primary is heard first */
+    PRIMARY_TIMER_RECOVER = 4,   /* a witness that has lost its disk asks again */
 };
 
 enum primary_mode { PRIMARY_SYNC = 0, PRIMARY_SEMI_SYNC = 1, PRIMARY_ASYNC = 2 };
@@ -110,6 +112,9 @@ struct primary {
     int64_t won_mono;     /* when it won the epoch */
     uint64_t epoch_start; /* index of the first entry of our own epoch */
 
+    uint64_t nonce;               /* a silent witness: of its request; else 0 */
+    struct member_set informants; /* the nodes that have answered it */
+
     uint64_t round, round_confirmed;
     struct reads reads;
     struct buffer scratch;
@@ -180,6 +185,14 @@ void primary_on_own_promise_stored(struct primary *p);
 void primary_on_own_view_stored(struct primary *p);
 /* Proposes the next view if the set of in-sync backups has changed. Repeats a pending proposal. */
 void primary_review(struct primary *p);
+bool primary_is_sound_set(const struct primary *p, uint64_t low, uint64_t high); /* for a view in a message */
+
+/* witness.c */
+void witness_recover(struct primary *p, int64_t wall);
+void witness_ask(struct primary *p);
+void witness_on_request(struct primary *p, const struct message *m);
+void witness_on_reply(struct primary *p, const struct message *m, int slot);
+void witness_on_stored(struct primary *p);
 
 /* replicate.c */
 void primary_begin_replication(struct primary *p);

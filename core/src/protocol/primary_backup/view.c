@@ -96,6 +96,7 @@ uint64_t primary_fingerprint(const void *state) {
     for (int i = 0; i < p->members.count; i++) f = fold_peer(f, p, i);
     f = hash_fold(hash_fold(hash_fold(f, p->round), p->round_confirmed), p->epoch_start);
     f = reads_fold(f, &p->reads);
+    if (p->nonce) f = set_fold(hash_fold(f, p->nonce), &p->informants);
     return hash_fold(f, (uint64_t)p->silence.limit);
 }
 
