@@ -5,7 +5,9 @@ import subprocess
 import sys
 
 import pytest
+import quorate as q
 from live_support import PATIENCE, ByHand, by_hand, eventually
+from machines_by_hand import Served
 
 TRIO = ('protocol = "primary-backup"', "[options]", "witnesses = 1")
 
@@ -56,3 +58,19 @@ def test_a_backup_without_its_data_is_not_said_to_catch_up(trio):
         lose_data(trio, backup)
         trio.start(backup, "--lost-data")
         assert eventually(lambda: "takes no further part" in wait(trio, 0.5).stderr)
+
+
+def test_a_primary_that_is_alone_in_its_view_skips_a_command_that_fails(tmp_path):
+    hand = Served(tmp_path, more=TRIO)
+    try:
+        with hand.connect() as remote:
+            client = remote.client()
+            assert client.call("1") == b"1"
+            with pytest.raises(q.ScriptError):
+                client.call("with the backup")
+            hand.kill(3 - remote.wait_leader(PATIENCE))
+            with pytest.raises(q.ScriptError):
+                client.call("without the backup")
+            assert client.call("1") == b"2"
+    finally:
+        hand.close()

@@ -52,6 +52,7 @@ enum { SKIPS_HALTED = 0, SKIPS_APPLIED = 1, SKIPS_ANSWERED = 2, SKIPS_INDICES = 
 
 struct deploy_skips {                        /* skips.h */
     atomic_uint_fast64_t own[SKIPS_INDICES]; /* written by the node's thread */
+    atomic_uint_fast64_t view;               /* likewise: see view_of in skips.c */
     uint64_t command;                        /* the command at which this node's machine is halted */
     int64_t since, next;                     /* since when; the earliest time for the next action */
     struct {

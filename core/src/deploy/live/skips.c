@@ -22,11 +22,22 @@ void skips_begin(struct live_node *n) {
         n->host.instances->skipping = mem_zero(1, sizeof *n->host.instances->skipping);
 }
 
+/* With witnesses: the nodes in sync, if this node is their primary and has added the command itself; else 0. No other
+ * node can have answered such a command. */
+static uint64_t view_of(const struct instance *in, uint64_t command) {
+    struct protocol_status status = {0};
+    struct entry entry;
+    if (!command || !in->protocol->log->entry(in->state, command, &entry)) return 0;
+    in->protocol->status(in->state, &status);
+    return status.role == QRT_ROLE_LEADER && entry.term == status.term ? status.in_sync : 0;
+}
+
 void skips_look(struct live_node *n) {
     struct deploy_skips *s = &deploy_of(n->actor.live)->skips;
     const struct instance *in = n->host.instances;
     if (!in->skipping) return;
     uint64_t halted = in->skipping->halted, before = atomic_load(&s->own[SKIPS_HALTED]);
+    atomic_store(&s->view, n->host.up ? view_of(in, halted) : 0);
     atomic_store(&s->own[SKIPS_HALTED], halted);
     atomic_store(&s->own[SKIPS_APPLIED], in->applied);
     atomic_store(&s->own[SKIPS_ANSWERED], in->skipping->answered);
@@ -84,17 +95,21 @@ void skips_hear(struct live *l, uint16_t node, const json_t *o) {
 static void (*decide(const struct live *l, uint64_t command, int64_t waits))(struct actor *a, struct order *o) {
     const struct deploy *h = deploy_of(l);
     unsigned members = 0, same = 0, executed = 0, answered = 0, earlier = 0;
+    uint64_t view = atomic_load(&h->skips.view), failed = 0;
     for (uint16_t i = 1; i <= h->config->last; i++) {
         const uint64_t *at = h->skips.others[i].at;
-        if (!deploy_is_member(h->config, i)) continue;
+        if (!deploy_is_member(h->config, i) || runtime_is_witness(&l->config, i)) continue;
         members++;
-        same += i == h->self || at[SKIPS_HALTED] == command;
+        bool halted = i == h->self || at[SKIPS_HALTED] == command;
+        same += halted;
+        if (halted && view) failed |= UINT64_C(1) << (i - 1);
         executed += i != h->self && at[SKIPS_APPLIED] >= command;
         answered += i != h->self && at[SKIPS_ANSWERED] >= command;
         earlier += i != h->self && h->skips.others[i].earlier;
     }
     if (waits > (answered || 2 * executed >= members ? SURE_NS : PATIENCE_NS)) return end;
-    return 2 * same > members && !answered && !earlier ? skip : NULL;
+    bool enough = 2 * same > members || (view && !(view & ~failed));
+    return enough && !answered && !earlier ? skip : NULL;
 }
 
 void skips_tick(struct live *l) {
