@@ -421,6 +421,19 @@ static bool clients_were_served(struct runner *r) {
     return false;
 }
 
+/* Whether a node had no room for the probe. Some such refusals make the cluster pause, and propose again. */
+static bool probe_found_no_room(struct runner *r, qrt_status awaited, const qrt_result *result) {
+    const struct proposal *p = r->probe ? cluster_proposal(r->cluster, r->probe, &(struct error){0}) : NULL;
+    return (awaited == QRT_OK && result->status == QRT_EFULL) || (p && p->pause);
+}
+
+/* Clients can keep a small window full at all times. They stop, and the probe gets its time once more. */
+static void make_room(struct runner *r) {
+    r->cluster->class->stop_clients(r->cluster->runtime);
+    r->probe_deadline += r->spec.workload.timeout_ns + r->spec.patience * r->spec.election_timeout;
+    r->room = ROOM_MADE;
+}
+
 static void in_progress(struct runner *r) {
     qrt_result result;
     struct error e;
@@ -429,12 +442,14 @@ static void in_progress(struct runner *r) {
     if (step > r->probe_deadline) step = r->probe_deadline;
     qrt_status s = sharded ? await_shards(r, step, &result) : cluster_await(r->cluster, r->probe, step, 0, &result, &e);
     if (s == QRT_OK && result.status == QRT_EUNSUPPORTED) r->passive = true;
+    if (!r->room && !r->own && probe_found_no_room(r, s, &result)) r->room = ROOM_LACKED;
     if (s == QRT_OK && (result.status == QRT_OK || (r->reader && result.status == QRT_ENOTFOUND))) {
         r->answered = true;
         begin_drain(r);
         return;
     }
     if (now_of(r) == begun) r->cluster->class->run(r->cluster->runtime, step, NULL, 0); /* it failed on the spot */
+    if (now_of(r) >= r->probe_deadline && r->room == ROOM_LACKED) make_room(r);
     if (now_of(r) >= r->probe_deadline) {
         r->answered = clients_were_served(r);
         if (!r->answered && !only_learners_lag(r)) say_stuck(r);

@@ -29,6 +29,8 @@ enum run_phase {
 
 enum run_question { RUN_ASKS_PROPERTIES = 1, RUN_ASKS_TWICE = 2, RUN_ASKS_SHARING = 4 };
 
+enum run_room { ROOM_ENOUGH = 0, ROOM_LACKED, ROOM_MADE }; /* for the probe, in the window of the node that takes it */
+
 struct runner {
     struct run_spec spec;       /* owned */
     const struct protocol *own; /* a script's; NULL: the one that the spec names */
@@ -45,6 +47,7 @@ struct runner {
     uint64_t probes;   /* so far */
     uint16_t reader;   /* the client that probes with a read; 0: not created yet */
     uint16_t asked;    /* the node that gets the next probe; 0: the cluster chooses */
+    enum run_room room;
     struct run_result result;
     bool answered;                 /* progress was made */
     bool spent;                    /* it ended at its budget of memory */
