@@ -66,7 +66,7 @@ static void test_campaign_default_seeds_are_clean_and_exercise_everything(void *
     json_decref(report);
 }
 
-/* Swarm: seeds differ in kind; the configuration is drawn first, from 3 to 7 nodes and 4 to 16 clients. */
+/* Swarm: seeds differ in kind; the configuration is drawn first, 1 or 3 to 7 nodes, and 4 to 16 clients. */
 static void test_campaign_seeds_differ_in_kind(void **unused) {
     (void)unused;
     uint32_t nodes = 0, clients = 0;
@@ -74,13 +74,13 @@ static void test_campaign_seeds_differ_in_kind(void **unused) {
     for (uint64_t seed = 1; seed <= 300; seed++) {
         struct run_spec spec;
         spec_draw(&spec, &request, seed);
-        assert_true(spec.nodes >= 3 && spec.nodes <= 7);
+        assert_true(spec.nodes >= 1 && spec.nodes <= 7);
         assert_true(spec.workload.clients >= 4 && spec.workload.clients <= 16);
         nodes |= 1u << spec.nodes;
         clients |= 1u << spec.workload.clients;
         spec_free(&spec);
     }
-    assert_int_equal(nodes, 0xf8);
+    assert_int_equal(nodes, 0xfa);
     assert_int_equal(clients, 0x1fff0);
 }
 

@@ -15,9 +15,6 @@
 
 #include "protocol/shared/models.h"
 
-/* The first seeds draw what they drew in earlier releases, because tests and lessons name them. */
-#define RELEASED_SEEDS 100
-#define RELEASED_SEEDS_OWN 30 /* of a user's protocol, whose campaigns are shorter */
 #define PALETTE 3
 
 struct aiming {

@@ -20,7 +20,7 @@ static qrt_status read_options(const struct reading *r, const char *field, json_
     json_object_foreach(options, name, value) {
         if (json_is_array(value) && !json_array_size(value))
             return refuse(r, QRT_ETYPE, "the option '%.60s' needs at least one value to draw from", name);
-        if (text_lists("nodes seed bug", name))
+        if (text_lists(CAMPAIGN_FIELDS, name))
             return error_set(r->e, QRT_EINVAL, "'%s' is a field of the campaign, not one of its %s", name, field);
     }
     return read_option_texts(r, options, true);
@@ -73,7 +73,7 @@ static qrt_status read_save(const struct reading *r, const char *name, json_t *f
 /* clang-format off */
 static const struct option_spec fields[] = {
     {"protocol", OPTION_TEXT, AT(protocol), .help = "the name of a protocol (default: the first of the list)"},
-    {"nodes", OPTION_INTEGER, AT(request.nodes), 0, SIM_NODES_MAX, .flag = "N", .help = "members (default: drawn from 3 to 7)"},
+    {"nodes", OPTION_INTEGER, AT(request.nodes), 0, SIM_NODES_MAX, .flag = "N", .help = "members (default: drawn, mostly 3 to 7)"},
     {"seeds", OPTION_INTEGER, AT(seeds), 1, 1e8, "100", .flag = "K", .help = "how many seeds"},
     {"first", OPTION_INTEGER, AT(first), 0, 0x1p62, "1", .flag = "S", .help = "the first seed"},
     {"bug", OPTION_TEXT, AT(bug), .flag = "B", .help = "switch on a published bug; see `quorate bugs`"},
@@ -83,6 +83,7 @@ static const struct option_spec fields[] = {
     {"changes", OPTION_BOOL, AT(request.changes), 0, 0, "false", .flag = "", .help = "also draw membership changes, leases and all read modes"},
     {"damage", OPTION_BOOL, AT(request.damage), 0, 0, "false", .flag = "", .help = "also draw damaged disks, if the protocol tolerates a lost disk"},
     {"aim", OPTION_BOOL, .flag = "", .help = "all seeds aim their faults at what nodes do, or none (default: some)"},
+    {"draws", OPTION_CHOICE, AT(request.draws), 0, 0, "latest", "latest|0.4", .flag = "RELEASE", .help = "0.4: each seed draws what it drew in that release"},
     {"options", OPTION_OBJECT, .read = read_options, .help = "options of the clusters: a value, or a list to draw from"},
     {"code", OPTION_ANY, AT(code), .read = read_code, .internal = true, .help = "copied into the file of every run"},
     {"workload", OPTION_ANY, .read = read_workload, .help = "fields that replace those of the drawn workload, or a workload's name"},

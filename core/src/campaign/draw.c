@@ -13,6 +13,7 @@
 #include "base/hash.h"
 #include "campaign/aim.h"
 #include "campaign/catch_up.h"
+#include "campaign/corners.h"
 #include "campaign/focus.h"
 #include "campaign/rpc_run.h"
 #include "campaign/run.h"
@@ -661,12 +662,17 @@ static const char *const TIMEOUTS[] = {"bound",        "failure_timeout", "reply
                                        "repeat",       "peer_timeout",    "backup_timeout"};
 enum { DELAY_BOUNDS = 4 };
 
+static int64_t unit_in_range(double unit) {
+    return unit < (double)UNIT_MIN_NS ? UNIT_MIN_NS : unit > (double)UNIT_MAX_NS ? UNIT_MAX_NS : (int64_t)unit;
+}
+
 /* The unit of time that fits the given options, and is at least `least`. It is the drawn unit if that fits. */
 static int64_t unit_wanted(const struct run_spec *spec, const struct draw_request *request, uint64_t seed,
                            int64_t least) {
     int64_t drawn = spec->election_timeout, given, own;
     double unit = (double)(least > drawn ? least : drawn);
     if (spec_get(spec, "election_timeout") && (given = time_wanted(request, "election_timeout", seed))) return given;
+    if (request->pace > 0) return unit_in_range(unit * request->pace);
     if (request->protocol->user) return (int64_t)unit; /* its timeouts are in its code */
     for (size_t i = 0; i < sizeof SLOW_TIMES / sizeof *SLOW_TIMES; i++) {
         double time = (double)time_wanted(request, SLOW_TIMES[i].option, seed);
@@ -683,7 +689,7 @@ static int64_t unit_wanted(const struct run_spec *spec, const struct draw_reques
             unit = scaled;                                                /* progress would take too many units */
         if (i < DELAY_BOUNDS && given < own / 2 && !least) unit = scaled; /* drawn delays would exceed it */
     }
-    return unit < (double)UNIT_MIN_NS ? UNIT_MIN_NS : unit > (double)UNIT_MAX_NS ? UNIT_MAX_NS : (int64_t)unit;
+    return unit_in_range(unit);
 }
 
 /* Scales all drawn times to another unit. */
@@ -862,18 +868,27 @@ static void draw_once(struct run_spec *spec, const struct draw_request *request,
     spec->seed = seed;
 }
 
-static bool is_accepted(const struct run_spec *spec, const struct protocol *p) {
+void spec_draw_once(struct run_spec *spec, const struct draw_request *request, uint64_t seed) {
+    draw_once(spec, request, seed, seed);
+}
+
+struct cluster *spec_configured(const struct run_spec *spec, const struct protocol *p) {
     struct option_list options = option_list_copy(&spec->options);
     option_list_add(&options, "check", "false");
     struct cluster *c = cluster_configured(spec->protocol, options.all, options.count, spec->machine,
                                            &(struct cluster_extras){.protocol = p}, &(struct error){0});
-    cluster_free(c);
     option_list_free(&options);
+    return c;
+}
+
+static bool is_accepted(const struct run_spec *spec, const struct protocol *p) {
+    struct cluster *c = spec_configured(spec, p);
+    cluster_free(c);
     return c != NULL;
 }
 
 /* If no draw is accepted, the given options are at fault: the first draw stays, and its run says why. */
-void spec_draw(struct run_spec *spec, const struct draw_request *request, uint64_t seed) {
+static void draw_accepted(struct run_spec *spec, const struct draw_request *request, uint64_t seed) {
     draw_once(spec, request, seed, seed);
     if (!json_object_size(request->options) || is_accepted(spec, request->protocol)) return;
     for (unsigned attempt = 1; attempt < USUAL_DRAWS + 2 * (NODES_DRAWN_MAX - 2); attempt++) {
@@ -887,4 +902,9 @@ void spec_draw(struct run_spec *spec, const struct draw_request *request, uint64
         *spec = other;
         return;
     }
+}
+
+void spec_draw(struct run_spec *spec, const struct draw_request *request, uint64_t seed) {
+    draw_accepted(spec, request, seed);
+    if (corners_chosen(request, seed)) corners_draw(spec, request, seed);
 }

@@ -11,6 +11,11 @@
 /* For randomised elections: if all nodes of the core must agree, one run in 50,000 needs more than ten timeouts. */
 #define RUN_PATIENCE_ELECTING 40
 
+/* The first seeds draw what they drew in earlier releases, because tests and lessons name them. */
+#define RELEASED_SEEDS 100
+#define RELEASED_SEEDS_OWN 30            /* of a user's protocol, whose campaigns are shorter */
+#define CAMPAIGN_FIELDS "nodes seed bug" /* options of a cluster that a campaign sets from its own fields */
+
 /* What a search has found at run_spec.decided_by. */
 enum run_stall { RUN_UNDECIDED = 0, RUN_DEADLOCK, RUN_UNSETTLED };
 
@@ -39,6 +44,8 @@ struct run_spec {
 
 enum aim_share { AIM_SOME = 0, AIM_NEVER = 1, AIM_ALWAYS = 2 }; /* which seeds aim their faults: campaign/aim.h */
 
+enum draws_release { DRAWS_LATEST = 0, DRAWS_0_4 = 1 }; /* the release whose draws a campaign repeats */
+
 struct draw_request { /* what a campaign fixes; the rest is drawn */
     const struct protocol *protocol;
     uint16_t nodes;          /* 0: drawn */
@@ -53,9 +60,15 @@ struct draw_request { /* what a campaign fixes; the rest is drawn */
     bool changes;         /* draw membership changes and leadership transfers, if the protocol has them */
     const char *workload; /* JSON of the clients' fields that are fixed; NULL: all are drawn */
     const struct machine_class *machine; /* the user's own; NULL: the option says which */
+    enum draws_release draws;
+    double pace; /* the drawn unit of time is multiplied by this (campaign/corners.h); 0: it fits the options */
 };
 
 void spec_draw(struct run_spec *spec, const struct draw_request *request, uint64_t seed);
+/* The seed's first draw, without corners. A cluster may refuse it. */
+void spec_draw_once(struct run_spec *spec, const struct draw_request *request, uint64_t seed);
+/* The spec's cluster, without a runtime and checkers. NULL: its options are refused. */
+struct cluster *spec_configured(const struct run_spec *spec, const struct protocol *protocol);
 /* Draws only a plan, within the protocol's fault model at its default options. The plan ends at `duration_ns`. */
 void spec_draw_plan(struct plan *plan, const struct protocol *protocol, uint16_t nodes, uint64_t seed,
                     int64_t duration_ns);

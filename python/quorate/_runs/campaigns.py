@@ -10,7 +10,7 @@ from contextlib import closing
 from dataclasses import dataclass, field
 from functools import partial
 from pathlib import Path
-from typing import TYPE_CHECKING, Any
+from typing import TYPE_CHECKING, Any, Literal
 
 from quorate._bridge.convert import option_choices, take_own_machine, with_byzantine, with_specification
 from quorate._bridge.extras import need
@@ -348,6 +348,7 @@ def campaign(
     damage: bool | None = None,
     changes: bool | None = None,
     aim: bool | None = None,
+    draws: Literal["latest", "0.4"] | None = None,
     events: int | None = None,
     save: str | Path | None = None,
     workload: Workload | Mapping[str, Any] | str | None = None,
@@ -362,16 +363,16 @@ def campaign(
 ) -> CampaignResult:
     """Runs that many seeds (or a range of them) and judges every run. Each has at least `events` events, and
     faults drawn inside the protocol's fault model (with `outside`, beyond it). Some seeds aim their faults at
-    what nodes do (docs/reference/campaigns.md); with `aim` True all do, with False none.
+    what nodes do (docs/reference/campaigns.md); with `aim` True all do, with False none. Some seeds of a built-in
+    protocol take the least values of options; with ``draws="0.4"`` each seed draws as in that release.
 
-    `nodes`: None draws 3 to 7. `bug` switches on a published mistake; see :func:`bugs`. `damage` also draws
-    damaged disks, if the fault model tolerates a lost disk. `changes` also draws changes of members, leases,
-    and every kind of read. `plan` replaces the drawn faults. `jobs`: threads, None: all cores; the result is
-    the same with any number. `save`: a folder for failing runs. `workload`: the load during each run; fields
-    that it leaves out are drawn; for a class or a program, the name of a workload, such as "broadcast".
-    `options` of the clusters are fixed, ``election_timeout="50ms"``, or a list
-    from which each seed draws a value. `executor`: any ``concurrent.futures.Executor`` runs the seeds, with
-    the same result.
+    `nodes`: None draws mostly 3 to 7. `bug` switches on a published mistake; see :func:`bugs`. `damage` also
+    draws damaged disks, if the fault model tolerates a lost disk. `changes` also draws changes of members,
+    leases, and every kind of read. `plan` replaces the drawn faults. `jobs`: threads, None: all cores; the
+    result is the same with any number. `save`: a folder for failing runs. `workload`: the load during each
+    run; fields that it leaves out are drawn; for a class or a program, the name of a workload, such as
+    "broadcast". `options` of the clusters are fixed, ``election_timeout="50ms"``, or a list from which each
+    seed draws a value. `executor`: any ``concurrent.futures.Executor`` runs the seeds, with the same result.
 
     `protocol` may be a class derived from Node. `properties` are your own functions of a
     :class:`quorate.SeedRun`, which judge each run in addition to the protocol's properties. A function

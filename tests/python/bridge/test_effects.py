@@ -455,6 +455,7 @@ LARGER = {
     q.campaign: {
         **SPECIFICATION,
         "aim": True,
+        "draws": "0.4",
         "protocol": "paxos",
         "seeds": 4,
         "nodes": 7,
@@ -585,6 +586,8 @@ def test_parameters_of_larger_calls(call):
         if name in SPECIFICATION:  # only classes have one, and `settle` is about `eventually`
             beside = {"protocol": Answers} if call is q.campaign else {}
             beside |= {"eventually": SPECIFICATION["eventually"]} if name == "settle" else {}
+        if name == "draws":  # the first seeds draw the same in all releases
+            beside = {"seeds": range(109, 110)}
         before = shown(**beside) if beside else usual
         if shown(**beside, **(value if name == "options" else {name: value})) == before:
             silent.append(name)

@@ -2,6 +2,8 @@
 
 import pytest
 import quorate as q
+from quorate._runs.campaigns import campaign_spec, run_file
+from sizes import sized
 
 PAIR = {"nodes": 2, "witnesses": 1}
 WITNESS = 3
@@ -81,3 +83,17 @@ def test_it_may_crash_at_each_step_of_its_return(disk):
                 c.run_until("replicated")
                 c.crash("leader")
                 assert c.client().get("x") == "1" and c.check().verdict == "ok"
+
+
+@pytest.mark.parametrize("sizes", [PAIR, {"nodes": 3, "witnesses": 2}])
+def test_campaigns_wipe_witnesses(sizes):
+    spec = campaign_spec(
+        "primary-backup", 1, {"nodes": sizes["nodes"], "options": {"witnesses": sizes["witnesses"]}}
+    )
+    runs = [run_file(spec, seed) for seed in range(101, sized(130, 2000))]
+    wiping = [run for run in runs if "wiped" in str(run["plan"])]
+    assert len(wiping) >= 3
+    for run in wiping:
+        with q.replay(run) as c:
+            assert c.check().verdict == "ok", run["seed"]
+            assert c.node(len(c.nodes)).role == "witness"

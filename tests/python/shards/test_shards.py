@@ -121,7 +121,7 @@ def test_random_faults():
 
 def test_a_learner_that_lags_under_load_is_not_stuck():
     """In this seed a message holds one entry, and the learner gains only slowly."""
-    assert q.campaign("raft", seeds=range(422, 423), nodes=6, shards=3, replace_after="100ms", save=None).ok
+    assert q.campaign("raft", range(422, 423), nodes=6, shards=3, replace_after="100ms", draws="0.4").ok
 
 
 @pytest.mark.slow
