@@ -1,0 +1,15 @@
+"""No seed of a store is violated or stuck. The long form is a hundredth of bench/stores.py."""
+
+import pytest
+import quorate as q
+from sizes import sized
+
+
+@pytest.mark.parametrize("nodes", [3, 5, 7])
+@pytest.mark.parametrize(
+    "protocol", ["raft", "multi-paxos", "primary-backup", "chain-replication", "versions"]
+)
+def test_seeds_with_corner_cases(protocol, nodes):
+    first = 200 * nodes
+    found = q.campaign(protocol, range(first, first + sized(8, 67)), nodes=nodes, jobs=1)
+    assert not found.violations and not found.stuck, found
