@@ -12,6 +12,8 @@
 #define RETRY_MIN_NS INT64_C(200000000)
 #define SILENCES_EACH 3 /* silences that double the time between two resends */
 #define SILENCES_MAX (4 * SILENCES_EACH)
+#define LAPSES_USUAL 4 /* timeouts in a row that a short outage may cause */
+#define LAPSES_MAX 12
 #define TELL_RETRIES 5 /* then a silent group is skipped: it names an older owner, which names the new one */
 
 /* ---- the next step ---- */
@@ -103,17 +105,29 @@ void mover_silent(struct role_state *s) {
     slow_down(s, ((struct mover *)s->own)->silences + 1u);
 }
 
+static void count_lapse(struct mover *m, const struct role_result *r) {
+    if (r->answered && r->group == m->lapsed) m->lapses = 0;
+    if (r->answered) return;
+    m->lapses = r->group != m->lapsed ? 1 : m->lapses < LAPSES_MAX ? m->lapses + 1 : LAPSES_MAX;
+    m->lapsed = r->group;
+}
+
 static void pace(struct role_state *s, const struct role_result *r) {
     struct mover *m = s->own;
+    count_lapse(m, r);
     if (!r->answered) slow_down(s, m->silences + SILENCES_EACH);
     if (!r->answered) return;
     if (r->latency_ns < s->retry_ns / 4) slow_down(s, m->silences / 2u);
     if (r->latency_ns < m->round_trip_ns) m->round_trip_ns = r->latency_ns;
 }
 
+/* A step that times out is sent again at once, and its late answer is of no use. Many movers would keep a slow log so
+ * long that no answer comes in time. So if one group lets step after step time out, each timeout doubles the next. */
 static int64_t timeout_of(const struct mover *m) {
+    bool doubles = mover_group(m) == m->lapsed && m->lapses > LAPSES_USUAL;
     if (m->step == SLOT_TELL && !m->insists) return TELL_RETRIES * m->retry_ns;
-    return m->patience_ns - (m->step == SLOT_TAKE && slot_stays(m->now) ? m->silent_ns : 0);
+    if (m->step == SLOT_TAKE && slot_stays(m->now)) return m->patience_ns - m->silent_ns;
+    return m->patience_ns << (doubles ? m->lapses - LAPSES_USUAL : 0);
 }
 
 /* ---- for the roles ---- */

@@ -20,6 +20,8 @@ struct mover {
     int64_t retry_ns;      /* before any backoff */
     int64_t round_trip_ns; /* the shortest that it has seen */
     uint8_t silences;      /* recent ones; they slow its resends down */
+    uint16_t lapsed;       /* the group at which a step has last timed out */
+    int lapses;            /* how many in a row have */
     struct slot_copy copy;
 };
 
