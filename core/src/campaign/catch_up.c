@@ -2,6 +2,7 @@
 #include "campaign/catch_up.h"
 
 enum { MEASURED_UNITS = 5, DOWN_UNITS = 12 };
+#define LULL 1.5         /* a load that has grown so much leaves little of a link for twice the measured one */
 #define MESSAGES_LEAST 8 /* in a unit, of the largest size: a slower link would keep heartbeats from the member */
 
 bool catch_up_applies(const struct protocol *p) {
@@ -98,10 +99,28 @@ static bool gains(struct cluster *c, const struct run_spec *spec, uint16_t late,
     return false;
 }
 
-bool catch_up_slowly(struct cluster *c, const struct run_spec *spec, char *why, size_t size) {
-    if (spec->nodes < 3 || spec->nodes - spec->witnesses < 2 || spec->nodes > FAULT_NODES_MAX) return true;
+struct progress_mark {
+    int64_t time;
+    uint64_t committed;
+};
+
+static struct progress_mark mark_now(struct cluster *c) {
+    struct cluster_seen s;
+    c->class->look(c->runtime, 0, &s);
+    return (struct progress_mark){cluster_now(c), committed(&s)};
+}
+
+static double entries_a_second(struct progress_mark from, struct progress_mark to) {
+    return to.time > from.time ? ((double)to.committed - (double)from.committed) * 1e9 / (double)(to.time - from.time)
+                               : 0;
+}
+
+/* lull: the clients wrote much less while the load was measured than afterwards, so the links were too slow. */
+static bool try_slow_link(struct cluster *c, const struct run_spec *spec, bool *lull, char *why, size_t size) {
     if (!catch_up_all(c, spec, why, size)) return false;
+    struct progress_mark begun = mark_now(c);
     int64_t rate = slow_rate(c, spec);
+    struct progress_mark measured = mark_now(c);
     uint16_t late = (uint16_t)(c->class->leader(c->runtime) % (spec->nodes - spec->witnesses) + 1);
     direct(c, (struct directive){.verb = FAULT_CRASH, .target = FAULT_NODE, .node = late});
     run_for(c, DOWN_UNITS * spec->election_timeout);
@@ -111,10 +130,18 @@ bool catch_up_slowly(struct cluster *c, const struct run_spec *spec, char *why, 
     uint64_t lag = 0;
     bool caught_up = gains(c, spec, late, cluster_now(c) + patience, &lag);
     direct(c, (struct directive){.verb = FAULT_HEAL});
+    *lull = entries_a_second(measured, mark_now(c)) > LULL * entries_a_second(begun, measured);
     if (!caught_up)
         text_format(why, size,
                     "n%u does not catch up: it lags by %llu entries after %.4g s, although its links carry %lld bytes "
                     "a second, twice what the load needs",
                     late, (unsigned long long)lag, (double)patience / 1e9, (long long)rate);
     return caught_up;
+}
+
+/* Right after the faults, clients may still wait for their timeouts. Then the load is measured once more. */
+bool catch_up_slowly(struct cluster *c, const struct run_spec *spec, char *why, size_t size) {
+    bool lull = false;
+    if (spec->nodes < 3 || spec->nodes - spec->witnesses < 2 || spec->nodes > FAULT_NODES_MAX) return true;
+    return try_slow_link(c, spec, &lull, why, size) || (lull && try_slow_link(c, spec, &lull, why, size));
 }

@@ -1,4 +1,4 @@
-"""The judge of progress, where clients fill a window of one proposal."""
+"""The judge of progress, where the load is the obstacle."""
 
 import quorate as q
 
@@ -13,3 +13,9 @@ def test_a_window_that_stays_full_without_clients_is_stuck():
     lost = q.Plan().at(0.5, "loss", probability=1, from_=1, to=2, for_=0.5)
     found = q.campaign("chain-replication", 1, nodes=3, max_pending=1, plan=lost)
     assert len(found.stuck) == 1
+
+
+def test_a_slow_link_is_not_sized_for_a_lull_in_the_load():
+    """While the load is measured, half of the clients still wait for nodes that were paused."""
+    found = q.campaign("primary-backup", range(13493, 13494), nodes=7, draws="0.4")
+    assert found.ok, found
