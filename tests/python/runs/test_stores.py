@@ -1,8 +1,7 @@
-"""No seed of a store is violated or stuck. The long form is a hundredth of bench/stores.py."""
+"""No seed of a store is violated or stuck. This is a hundredth of bench/stores.py."""
 
 import pytest
 import quorate as q
-from sizes import sized
 
 
 @pytest.mark.parametrize("nodes", [3, 5, 7])
@@ -11,5 +10,5 @@ from sizes import sized
 )
 def test_seeds_with_corner_cases(protocol, nodes):
     first = 200 * nodes
-    found = q.campaign(protocol, range(first, first + sized(8, 67)), nodes=nodes, jobs=1)
+    found = q.campaign(protocol, range(first, first + 67), nodes=nodes, jobs=1)
     assert not found.violations and not found.stuck, found
