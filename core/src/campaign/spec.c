@@ -102,6 +102,8 @@ void spec_print(const struct run_spec *spec, uint64_t hash, json_t *violated, st
     if (*spec->code) json_object_set_new(root, "code", text_to_json(spec->code, strlen(spec->code), 0, NULL));
     json_t *program = program_value(protocol_find(spec->protocol));
     if (program) json_object_set_new(root, "program", program);
+    text_format(hex, sizeof hex, "%d", RPC_REVISION);
+    if (program && !spec_get(spec, "revision")) put_text(options, "revision", hex);
     print_value(root, JSON_INDENT(1), out);
     buffer_free(&part);
 }
@@ -253,6 +255,8 @@ qrt_status spec_parse(struct run_spec *spec, struct bytes text, struct error *e)
     if (!s) drop_notes(root);
     if (!s) s = option_read_json(&run_file_table, spec, root, e);
     if (!s) s = spec_parse_code(spec->code, json_object_get(root, "code"), e);
+    if (!s && json_is_object(json_object_get(root, "program")) && !spec_get(spec, "revision"))
+        spec_replace(spec, "revision", "1");
     if (!s) parse_violated(spec, json_object_get(root, "violated"));
     json_decref(root);
     if (s) spec_free(spec);

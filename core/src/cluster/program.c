@@ -30,7 +30,7 @@ struct defined {
 static void *start(const struct program_class *class, const struct program_start *how, struct error *e) {
     const struct defined *d = (const struct defined *)class;
     const struct program_options *o = how->options;
-    char *log = *o->logs ? mem_format("%s/n%u.log", o->logs, how->node - 1u) : NULL;
+    char *log = *o->logs ? mem_format("%s/%s.log", o->logs, rpc_node_name(o->rpc.node_names, how->node).text) : NULL;
     struct child_config config = {.path = d->arguments[0],
                                   .arguments = d->arguments,
                                   .environment = d->environment,
@@ -61,7 +61,7 @@ static void stop(void *child) {
 static qrt_status fits(const void *options, uint16_t members, struct error *e) {
     const struct program_options *o = options;
     const char *faults = o->rpc.nemesis;
-    (void)members;
+    if (rpc_check_names(o->rpc.node_names, members, e)) return e->status;
     if (!o->real_time && child_lacks_tracing())
         return error_set(e, QRT_EUNSUPPORTED, "%s: leave out real_time=false", child_lacks_tracing());
     for (char fault[RPC_LIST_MAX]; o->real_time && rpc_word(&faults, fault);)

@@ -13,6 +13,7 @@
 #include "runtime/program/child.h"
 
 #define FOLDER_MAX 4096
+#define HEAD_BYTES 256 /* that the kernel reads to learn how a file starts */
 #define USUAL_PATH "/usr/local/bin:/usr/bin:/bin"
 
 /* Even the length of a variable can change a program's run. So it inherits only what runtimes need to find their
@@ -75,8 +76,33 @@ static qrt_status check_program(const char *given, const char *path, struct erro
     return QRT_OK;
 }
 
-/* Hashes every word of the command that is a file. *script: the program begins with #!. */
-static uint64_t hash_files(const json_t *command, const char *folder, const char **file, bool *script) {
+/* ---- how it starts ---- */
+
+enum start { START_BINARY, START_SCRIPT /* it begins with #! */, START_SHELL /* other text, for the shell */ };
+
+static enum start start_of(struct bytes content) {
+    if (content.size > 2 && !memcmp(content.data, "#!", 2)) return START_SCRIPT;
+    bool text = content.size && !memchr(content.data, 0, content.size < HEAD_BYTES ? content.size : HEAD_BYTES);
+    return text ? START_SHELL : START_BINARY;
+}
+
+static qrt_status check_start(const char *path, enum start *start, struct error *e) {
+    struct buffer content = {0};
+    const char *ending = strrchr(path, '.');
+    qrt_status s = QRT_OK;
+    if (file_read(path, FILE_SIZE_MAX, &content, &(struct error){0})) buffer_clear(&content);
+    *start = start_of(bytes_of(content.data, content.size));
+    if (*start == START_SHELL && ending && text_lists(".py .js .mjs .ts .rb .pl .lua .clj .exs .php", ending))
+        s = error_set(
+            e, QRT_EINVAL,
+            "the nodes' program %.300s names no interpreter: it needs a first line such as #!/usr/bin/env python3",
+            path);
+    buffer_free(&content);
+    return s;
+}
+
+/* Hashes every word of the command that is a file. script: the first of them names the program best. */
+static uint64_t hash_files(const json_t *command, const char *folder, const char **file, bool script) {
     uint64_t hash = 0;
     size_t files = 0;
     *file = json_string_value(json_array_get(command, 0));
@@ -86,8 +112,7 @@ static uint64_t hash_files(const json_t *command, const char *folder, const char
         struct buffer content = {0};
         if (is_file(path) && !file_read(path, FILE_SIZE_MAX, &content, &(struct error){0})) {
             hash = hash_bytes(content.data, content.size, hash);
-            if (!i) *script = content.size > 2 && !memcmp(content.data, "#!", 2);
-            if (++files == 2 && !*script) *file = word;
+            if (++files == 2 && !script) *file = word;
         }
         buffer_free(&content);
         free(path);
@@ -157,7 +182,7 @@ static json_t *usual_environment(bool script) {
 json_t *command_complete(json_t *given, bool saved, const char **file, struct error *e) {
     char here[FOLDER_MAX], *folder = NULL, *path = NULL;
     json_t *command = NULL, *result = NULL;
-    bool script = false;
+    enum start start;
     if (child_refused(e)) return NULL;
     if (!os_folder_current(here, sizeof here)) strcpy(here, "/");
     if (option_read_json(&program_table, NULL, given, e) ||
@@ -170,8 +195,10 @@ json_t *command_complete(json_t *given, bool saved, const char **file, struct er
         error_set(e, QRT_EINVAL, "a saved run cannot hold the program's path, which is not UTF-8: rename it");
         goto out;
     }
-    uint64_t hash = hash_files(command, folder, file, &script);
-    json_t *environment = saved ? json_object() : usual_environment(script);
+    if (check_start(path, &start, e)) goto out;
+    if (start == START_SHELL) json_array_insert_new(command, 0, json_string("/bin/sh")); /* as Java and shells do */
+    uint64_t hash = hash_files(command, folder, file, start == START_SCRIPT);
+    json_t *environment = saved ? json_object() : usual_environment(start != START_BINARY);
     json_object_update(environment, json_object_get(given, "environment"));
     result = json_pack("{s:O, s:o, s:s, s:o}", "command", command, "environment", environment, "folder", folder, "hash",
                        hash_value(hash));

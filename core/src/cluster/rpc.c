@@ -17,17 +17,17 @@
 
 qrt_status rpc_check_options(const struct cluster *c, struct error *e) {
     const struct rpc_options *o = cluster_workload(c);
-    const char *levels = o->consistency_models, *remark;
+    const char *levels = o->consistency_models;
     struct rpc_numbers numbers;
     struct plan plan = {0};
-    enum isolation level = ISOLATION_NONE;
+    const struct level_name *level = NULL;
     if (o->workload == RPC_MODEL && !c->config.protocol->user->requests)
         return error_set(e, QRT_EINVAL, "workload=model needs a class that declares a model; %s has none",
                          c->config.protocol->name);
     if (o->latency && c->config.network)
         return error_set(e, QRT_EINVAL, "latency= and network= both set the delays: leave out one of them");
     for (char word[RPC_LIST_MAX]; rpc_word(&levels, word);)
-        if (isolation_find(word, &level, &remark, e)) return e->status;
+        if (!(level = isolation_find(word, e))) return e->status;
     if (!level) return error_set(e, QRT_EINVAL, "consistency_models needs an isolation level, such as read-committed");
     qrt_status s = rpc_numbers(o, (uint16_t)c->config.options.nodes, &numbers, e);
     if (!s) s = nemesis_plan(&plan, o, (uint16_t)c->config.options.nodes, 1, e);
@@ -186,6 +186,7 @@ static void judge_availability(struct cluster *c, const struct rpc_summary *s, s
     struct kind kinds[KINDS_MAX], all = {0};
     struct rpc_numbers numbers;
     size_t count = count_kinds(cluster_history(c), kinds, &all), changes = 0;
+    all.answered -= s->commits - s->commits_ok; /* as in Maelstrom, a poll succeeds only with its commit */
     double share = all.ended ? (double)all.answered / (double)all.ended : 0;
     rpc_numbers(cluster_workload(c), (uint16_t)c->config.options.nodes, &numbers, &(struct error){0});
     json_object_set_new(v->figures, "availability", all.ended ? json_real(share) : json_null());
@@ -200,15 +201,24 @@ static void judge_availability(struct cluster *c, const struct rpc_summary *s, s
         text_format(p->text, sizeof p->text, "no %.*s succeeded, of %zu, so these are not judged", (int)k->name.size,
                     (const char *)k->name.data, k->ended);
     }
+    if (s->commits && !s->commits_ok) { /* the final polls commit too, so faults do not excuse this */
+        p->verdict = VERDICT_UNKNOWN;
+        text_format(p->text, sizeof p->text, "no commit_offsets succeeded, of %zu, so these are not judged",
+                    s->commits);
+    }
     if (!all.ended) property_set(p, VERDICT_UNKNOWN, "no operation has ended");
     if (!all.ended || share >= numbers.availability || (!s->done && numbers.availability < 1)) return;
     const struct history *h = cluster_history(c);
-    p->operation = 0;
-    while (is_answered(&h->operations[p->operation]) || !h->operations[p->operation].outcome) p->operation++;
+    for (size_t i = h->count; i-- > 0;)
+        if (h->operations[i].outcome && !is_answered(&h->operations[i])) p->operation = i;
     p->verdict = VERDICT_VIOLATED;
-    text_format(p->text, sizeof p->text, "%zu of %zu operations succeeded%s (%.4g %%), but %.4g %% must", all.answered,
-                all.ended, all.ok < all.answered ? " or were a read or cas that found no key or another value" : "",
-                100 * share, 100 * numbers.availability);
+    size_t used = text_format(p->text, sizeof p->text, "%zu of %zu operations succeeded%s (%.4g %%), but %.4g %% must",
+                              all.answered, all.ended,
+                              all.ok < all.answered ? " or were a read or cas that found no key or another value" : "",
+                              100 * share, 100 * numbers.availability);
+    if (s->commits_ok < s->commits)
+        text_format(p->text + used, sizeof p->text - used, "; polls whose commit_offsets did not succeed: %zu",
+                    s->commits - s->commits_ok);
 }
 
 static void judge_progress(struct cluster *c, const struct rpc_summary *s, struct rpc_verdicts *v) {
@@ -227,8 +237,8 @@ static void judge_progress(struct cluster *c, const struct rpc_summary *s, struc
     p->verdict = VERDICT_VIOLATED;
     const char *although = s->faults ? "although all faults were healed" : "although there was no fault";
     if (each)
-        text_format(p->text, sizeof p->text, "n%u did not answer its final read, %s",
-                    rpc_node_number(c->config.protocol, s->silent), although);
+        text_format(p->text, sizeof p->text, "%s did not answer its final read, %s",
+                    rpc_node_name(rpc_node_names(c->config.protocol, o), s->silent).text, although);
     else
         text_format(p->text, sizeof p->text, "no node answered a final request, %s", although);
 }
@@ -252,7 +262,10 @@ static void add_messages(struct cluster *c, const struct rpc_summary *s, json_t 
     json_int_t clients = (json_int_t)(s->requests + counts.to_clients);
     json_int_t servers = (json_int_t)s->served - (json_int_t)counts.to_clients;
     double operations = (double)cluster_history(c)->count;
-    for (uint16_t i = 1; i <= c->config.options.nodes; i++) servers += (json_int_t)cluster_view(c, i).counts.sent;
+    for (uint16_t i = 1; i <= c->config.options.nodes; i++) {
+        struct host_counts of_node = cluster_view(c, i).counts;
+        servers += (json_int_t)(of_node.sent + of_node.local);
+    }
     bool watched = cluster_options_watch(&c->config.options), kept = !trace_first(cluster_trace(c));
     if (watched && kept) servers -= heartbeats_in(cluster_trace(c));
     if (watched && !kept) put_bool(figures, "with_heartbeats", true);

@@ -2,6 +2,7 @@
 #include "history/record.h"
 
 #include "base/check.h"
+#include "history/callers.h"
 #include "history/edn.h"
 #include "history/text.h"
 
@@ -58,6 +59,13 @@ static struct bytes sent_print(struct bytes request, struct bytes offset, struct
     part_print(offset, out);
     buffer_printf(out, " %.*s]]]", (int)three[2].text.size, (const char *)three[2].text.data);
     return bytes_of(out->data, out->size);
+}
+
+uint32_t history_node(struct history *h, const char *name) {
+    struct callers known = {0};
+    uint32_t node = callers_node(&known, h, bytes_text(name));
+    callers_free(&known);
+    return node;
 }
 
 size_t history_invoke_json(struct history *h, const struct history_request *r) {

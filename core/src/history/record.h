@@ -23,6 +23,7 @@ struct history_request {
     struct bytes key, value, expected;
 };
 
+uint32_t history_node(struct history *h, const char *name); /* the number of a node, for a request */
 /* As history_invoke and history_return. A failure with the status QRT_ENOTFOUND (no such key) or QRT_ECAS (it has
  * another value) is an observation to the model lin-kv. */
 size_t history_invoke_json(struct history *h, const struct history_request *r);

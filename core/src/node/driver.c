@@ -52,6 +52,7 @@ static inline void persist(struct host *h, struct instance *in, const struct eff
 }
 
 static void local_message(struct host *h, struct instance *in, const struct effect *e, struct bytes data) {
+    h->counts.local++;
     for (uint16_t i = 0; i < h->instance_count; i++) {
         if (h->instances[i].group != (uint16_t)e->a) continue;
         struct event event = {.kind = EVENT_LOCAL, .mono = h->mono, .wall = h->wall};

@@ -111,6 +111,63 @@ bool rpc_are_neighbors(int32_t topology, uint16_t nodes, uint16_t one, uint16_t 
     return false;
 }
 
+/* ---- names of nodes ---- */
+
+static const char *next_name(const char *at) {
+    at += strcspn(at, ", ");
+    return at + strspn(at, ", ");
+}
+
+struct rpc_name rpc_node_name(const char *names, uint16_t id) {
+    struct rpc_name name;
+    const char *at = names ? names + strspn(names, ", ") : "";
+    for (uint16_t i = 1; *at && i < id; i++) at = next_name(at);
+    if (id >= QRT_CLIENT)
+        rpc_name(id, name.text);
+    else if (*at)
+        text_format(name.text, sizeof name.text, "%.*s", (int)strcspn(at, ", "), at);
+    else
+        text_format(name.text, sizeof name.text, "n%d", id - (names != NULL));
+    return name;
+}
+
+uint16_t rpc_node_named(const char *names, uint16_t nodes, const char *name) {
+    int64_t number;
+    if (!*names) {
+        bool numbered = *name == 'n' && !*read_whole(name + 1, &number) && (name[1] != '0' || !name[2]);
+        return numbered && number < nodes ? (uint16_t)(number + 1) : 0;
+    }
+    const char *at = names + strspn(names, ", ");
+    for (uint16_t node = 1; *at && node <= nodes; node++, at = next_name(at))
+        if (strcspn(at, ", ") == strlen(name) && !strncmp(at, name, strlen(name))) return node;
+    return 0;
+}
+
+/* A name is also that of a log file, and stands in JSON without escapes. */
+static bool is_plain(const char *name) {
+    for (const char *c = name; *c; c++)
+        if (!text_is_letter(*c) && !text_is_digit(*c) && (c == name || !strchr("-_.", *c))) return false;
+    return strlen(name) < RPC_NAME_MAX;
+}
+
+qrt_status rpc_check_names(const char *names, uint16_t nodes, struct error *e) {
+    const char *rest = names;
+    uint16_t count = 0;
+    int64_t number;
+    for (char name[RPC_LIST_MAX]; rpc_word(&rest, name);) {
+        if (!is_plain(name))
+            return error_set(e, QRT_EINVAL, "node_names has '%s'; a name has up to %d letters, digits and - _ .", name,
+                             RPC_NAME_MAX - 1);
+        if (rpc_address(name) || (*name == 'c' && name[1] && !*read_whole(name + 1, &number)))
+            return error_set(e, QRT_EINVAL, "node_names has '%s', the name of a client or a service: change it", name);
+        if (rpc_node_named(names, UINT16_MAX - 1, name) != ++count)
+            return error_set(e, QRT_EINVAL, "node_names has '%s' twice: give each node its own name", name);
+    }
+    if (!*names || count >= nodes) return QRT_OK;
+    return error_set(e, QRT_EINVAL, "node_names names %u of the %u nodes: add names, or give nodes=%u", count, nodes,
+                     count);
+}
+
 /* ---- messages ---- */
 
 const char *rpc_name(uint16_t id, char name[RPC_NAME_MAX]) {
@@ -139,6 +196,12 @@ bool rpc_error_is_definite(int64_t code) {
     for (size_t i = 0; i < ERRORS; i++)
         if (errors[i].code == code) return errors[i].definite;
     return false;
+}
+
+const char *rpc_error_name(int64_t code) {
+    for (size_t i = 0; i < ERRORS; i++)
+        if (errors[i].code == code) return errors[i].name;
+    return NULL;
 }
 
 qrt_status rpc_error_code(const char *name, int64_t *code, struct error *e) {

@@ -17,6 +17,9 @@ enum rpc_latency { RPC_CONSTANT = 0, RPC_UNIFORM, RPC_EXPONENTIAL };
 #define RPC_KEYS_MAX 1000 /* in use at one time */
 #define RPC_WORD_MAX 32
 #define RPC_LIST_MAX 64
+#define RPC_NAME_MAX 32
+#define RPC_NAMES_MAX 1024
+#define RPC_REVISION 2 /* the default of that option */
 
 struct rpc_options {
     int32_t workload, latency_dist, topology;
@@ -25,6 +28,9 @@ struct rpc_options {
     double rate;
     char concurrency[RPC_WORD_MAX], availability[RPC_WORD_MAX], replies[RPC_WORD_MAX];
     char nemesis[RPC_LIST_MAX], consistency_models[2 * RPC_LIST_MAX];
+    /* Only programs have these options. A class has revision 0, so its runs are those of revision 1. */
+    int64_t revision;
+    char node_names[RPC_NAMES_MAX];
 };
 
 /* The rows of an option table, for a struct that begins with a struct rpc_options. */
@@ -50,7 +56,9 @@ struct rpc_options {
     {"replies", OPTION_TEXT, RPC_AT(replies), 0, RPC_WORD_MAX, "1", NULL, "a client waits for equal replies of so many nodes; f+1: of (n-1)/3 + 1", "workload"}, \
     {"resend_after", OPTION_DURATION, RPC_AT(resend_after), 0, 3600, "0", NULL, "a client sends its request to all nodes whenever it has waited this long; 0: it sends once", "workload"}
 /* A program has Maelstrom's defaults. A class has shorter runs, and its campaigns draw from its fault model. */
-#define RPC_OPTIONS_PROGRAM RPC_OPTIONS("60", "5", "none", "10", "0", "10")
+#define RPC_OPTIONS_PROGRAM RPC_OPTIONS("60", "5", "none", "10", "0", "10"), \
+    {"node_names", OPTION_TEXT, RPC_AT(node_names), 0, RPC_NAMES_MAX, "", NULL, "the names that the programs get, with commas; default: n0, n1, and so on"}, \
+    {"revision", OPTION_INTEGER, RPC_AT(revision), 1, RPC_REVISION, "2", NULL, "1: start times, services and virtual time are those of Quorate 0.4, whose saved runs need that"}
 #define RPC_OPTIONS_CLASS RPC_OPTIONS("5", "40", "", "500ms", "1", "5")
 /* clang-format on */
 
@@ -73,12 +81,24 @@ bool rpc_word(const char **list, char word[RPC_LIST_MAX]);
 
 bool rpc_are_neighbors(int32_t topology, uint16_t nodes, uint16_t one, uint16_t other);
 
+/* ---- names of nodes ---- */
+
+/* The names by which the user knows the nodes. NULL: n1, n2, and so on. "": n0, n1, and so on. Else a list with commas. */
+static inline const char *rpc_node_names(const struct protocol *p, const void *options) {
+    return protocol_is_program(p) ? ((const struct rpc_options *)options)->node_names : NULL;
+}
+struct rpc_name {
+    char text[RPC_NAME_MAX];
+};
+struct rpc_name rpc_node_name(const char *names, uint16_t id);                /* also of a client or a service */
+uint16_t rpc_node_named(const char *names, uint16_t nodes, const char *name); /* the reverse; 0: no node has it */
+qrt_status rpc_check_names(const char *names, uint16_t nodes, struct error *e);
+
 /* ---- messages ---- */
 
 enum rpc_service { RPC_LIN_KV_SERVICE = 0xfffc, RPC_SEQ_KV_SERVICE, RPC_LWW_KV_SERVICE, RPC_LIN_TSO_SERVICE };
 #define RPC_SERVICES RPC_LIN_KV_SERVICE /* the first id of a service */
 #define RPC_BODY_MAX (WIRE_FRAME_MAX - 1024)
-#define RPC_NAME_MAX 16
 
 /* "c3" or "lin-kv", for an id above QRT_CLIENT. Returns `name`. */
 const char *rpc_name(uint16_t id, char name[RPC_NAME_MAX]);
@@ -104,5 +124,6 @@ enum rpc_error {
 };
 /* Whether a request with that error has certainly had no effect. */
 bool rpc_error_is_definite(int64_t code);
+const char *rpc_error_name(int64_t code); /* "txn-conflict"; NULL: the code has no name */
 /* The code of an error, given as its name, such as "txn-conflict", or as a number. */
 qrt_status rpc_error_code(const char *name, int64_t *code, struct error *e);

@@ -53,7 +53,10 @@ def test_arguments(sub: Parser) -> None:
     workloads = [name for name in offered if name not in ("none", "model")]  # only a class has a model
     listed = f"{', '.join(workloads)} (default: lin-kv)"
     sub.add_argument("-w", "--workload", metavar="W", default="lin-kv", choices=workloads, help=listed)
-    sub.add_argument("--node-count", metavar="N", type=int, default=5, help="nodes, from n0 (default: 5)")
+    sub.add_argument("--node-count", metavar="N", type=int, help="nodes, from n0 (default: 5)")
+    sub.add_argument(
+        "--nodes", "--node", "-n", metavar="NAMES", action="append", help="the nodes' names, with commas"
+    )
     for name, (metavar, text) in OPTIONS.items():
         sub.add_argument(f"--{name}", metavar=metavar, action="append", help=text)
     sub.add_argument("--log-stderr", action="store_true", help="also print the nodes' logs, after the run")
@@ -73,6 +76,16 @@ def test_arguments(sub: Parser) -> None:
     flags.add_option(sub, "any other option of the cluster")
 
 
+def _names(arguments: argparse.Namespace) -> list[str]:
+    """The names of --nodes. As in Maelstrom, --node-count replaces them."""
+    if not arguments.nodes or arguments.node_count is not None:
+        return []
+    names = ",".join(arguments.nodes).replace(",", " ").split()
+    if not names or (len(names) == 1 and names[0].isdigit()):
+        raise ArgumentError("--nodes takes names, such as n1,n2,n3; for a number of nodes, use --node-count")
+    return names
+
+
 def _options(arguments: argparse.Namespace) -> dict[str, str]:
     options = {"workload": arguments.workload}
     for name in (flag.replace("-", "_") for flag in OPTIONS):
@@ -80,6 +93,8 @@ def _options(arguments: argparse.Namespace) -> dict[str, str]:
             options[name] = ",".join(given) if name in ("nemesis", "consistency_models") else given[-1]
     if not options.get("latency", "s")[-1:].isalpha():
         options["latency"] += "ms"
+    if names := _names(arguments):
+        options["node_names"] = ",".join(names)
     if arguments.real_time:
         options["real_time"] = "true"
     if arguments.plan and "nemesis" in options:
@@ -101,10 +116,11 @@ def _program(arguments: argparse.Namespace) -> q.Program:
 
 def test(arguments: argparse.Namespace) -> int:
     """Runs the seeds. Then shows and saves the first one that fails, or else the first."""
-    if arguments.node_count < 1:
-        raise RangeError(f"--node-count takes a number from 1 on, not {arguments.node_count}")
+    nodes = len(_names(arguments)) or 5 if arguments.node_count is None else arguments.node_count
+    if nodes < 1:
+        raise RangeError(f"--node-count takes a number from 1 on, not {nodes}")
     folder = Path(arguments.save or f"store/{arguments.workload}")
-    fields = {"nodes": arguments.node_count, "first": arguments.seed, "jobs": arguments.jobs}
+    fields = {"nodes": nodes, "first": arguments.seed, "jobs": arguments.jobs}
     fields |= {"options": _options(arguments), "plan": arguments.plan and Plan.load(arguments.plan)}
     spec = campaigns.campaign_spec(_program(arguments), arguments.seeds, fields)
     run = campaigns.run_file(spec, arguments.seed)  # refuses wrong flags before anything is written
@@ -180,10 +196,12 @@ def _one_seed(
         broken = [p.name for p in result.violations]
         hashed = "0" if real_time or differs else result.hash
         files = _save(cluster, {**run, "hash": hashed, "violated": broken}, folder)
+    count = int(run["options"]["nodes"])
     if arguments.log_stderr:
-        _print_logs(folder, arguments.node_count)
+        given = run["options"].get("node_names", "").replace(",", " ").split()
+        _print_logs(folder, given[:count] or [f"n{number}" for number in range(count)])
     seed, kind = int(run["seed"]), "real" if real_time else "virtual"
-    nodes = f"{arguments.node_count} node{'s' * (arguments.node_count > 1)}"
+    nodes = f"{count} node{'s' * (count > 1)}"
     lines = [f"{run['protocol']}: {arguments.workload} on {nodes}, seed {seed}, in {kind} time", str(result)]
     lines.append(f"logs, history, plot and view are in {typed(folder)}")
     lines.append(f"check the history: quorate check --model {arguments.workload} {typed(files['history'])}")
@@ -234,8 +252,8 @@ def _save(cluster: q.Cluster, run: q.Run, folder: Path) -> dict[str, str]:
     return {"logs": str(folder), **{kind: str(folder / name) for kind, name in names.items()}}
 
 
-def _print_logs(folder: Path, nodes: int) -> None:
-    for log in (folder / f"n{number}.log" for number in range(nodes)):
+def _print_logs(folder: Path, names: list[str]) -> None:
+    for log in (folder / f"{name}.log" for name in names):
         if log.is_file():
             with log.open(encoding="utf-8", errors="replace") as lines:
                 for line in lines:

@@ -133,7 +133,8 @@ def test_a_program_that_cannot_run_is_refused() -> None:
         q.Program("./node")
     with pytest.raises(q.WrongTypeError):
         q.Program([])
-    assert "needs a first line" in run(q.Program(script("print(1)")))[0]["no-exception"].text
+    with pytest.raises(q.ArgumentError, match="needs a first line"):
+        q.Program(script("print(1)", "node.py"))
     assert "missing interpreter" in run(q.Program(script("#!/no/such\n")))[0]["no-exception"].text
 
 

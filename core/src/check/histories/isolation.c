@@ -45,16 +45,32 @@ static qrt_status mixed_check(const struct history *h, const struct transactions
     return error_set(e, QRT_EPARSE, "%.380s. The model kv can judge this history", first.text);
 }
 
+/* The result is that of a weaker level than the model. A violation counts only if the model implies that level. */
+static void inexact_tell(const struct level_name *model, enum isolation judged, struct transactions_result *r) {
+    if (r->verdict == VERDICT_UNKNOWN || (r->verdict == VERDICT_VIOLATED && model->level)) return;
+    struct transactions_result open = {VERDICT_UNKNOWN, .judged = r->judged, .keys = r->keys, .seconds = r->seconds};
+    open.note = mem_format("%s is not judged exactly: %s %s%s. For a verdict, ask for %s, which is stronger",
+                           model->name, isolation_name(judged), r->verdict == VERDICT_OK ? "holds" : "is violated",
+                           model->level ? ", which it implies" : ", but it does not imply that",
+                           isolation_name(model->stronger));
+    transactions_free(r);
+    *r = open;
+}
+
 static qrt_status level_judge(const struct history *h, const struct model_choice *c, const char *level,
                               struct judgement *j, struct error *e) {
     struct transactions_options options = {.registers = j->model->traits & REGISTERS, .initial = c->initial};
     if (!c->initial && j->workload) options.initial = "nil";
     if (c->initial && !strcmp(c->initial, "'any'")) options.initial = "\"any\"";
     transactions_free(&j->transactions);
-    qrt_status status = isolation_find(level, &options.isolation, &j->remark, e);
-    if (status == QRT_OK) status = choice_allows(c, h, TRANSACTIONS_COPIES, NULL, e);
+    const struct level_name *named = isolation_find(level, e);
+    if (!named) return QRT_ENOTFOUND;
+    options.isolation = named->level ? named->level : READ_UNCOMMITTED;
+    j->remark = named->remark;
+    qrt_status status = choice_allows(c, h, TRANSACTIONS_COPIES, NULL, e);
     if (status == QRT_OK) status = mixed_check(h, &options, &j->transactions, e);
     if (status != QRT_OK) return status;
+    if (named->stronger) inexact_tell(named, options.isolation, &j->transactions);
     transactions_take(h, level, j);
     judgement_doubt(j, h, c->initial);
     return QRT_OK;

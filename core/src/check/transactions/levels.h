@@ -39,5 +39,12 @@ static inline bool isolation_implies(enum isolation level, enum isolation weaker
 }
 
 const char *isolation_name(enum isolation level);
-/* Also takes Elle's and Adya's other names. *remark: what a user of this name should know, or NULL. */
-qrt_status isolation_find(const char *name, enum isolation *level, const char **remark, struct error *e);
+
+/* A name of Elle or Adya for a level, or for another consistency model. Such a model lies between two levels. */
+struct level_name {
+    const char *name;
+    enum isolation level;    /* the strongest level that it implies; ISOLATION_NONE: it implies no level */
+    enum isolation stronger; /* the weakest level that implies it; ISOLATION_NONE: it is `level` itself */
+    const char *remark;      /* what a user of this name should know, or NULL */
+};
+const struct level_name *isolation_find(const char *name, struct error *e); /* NULL: there is no such name */

@@ -65,6 +65,10 @@ static bool is_byzantine(const struct rpc_clients *w, uint16_t node) {
     return node_list_has(protocol_byzantine(w->protocol), node);
 }
 
+static struct rpc_name name_of(const struct rpc_clients *w, uint16_t node) {
+    return rpc_node_name(rpc_node_names(w->protocol, w->options), node);
+}
+
 /* ---- complaints ---- */
 
 static void show(struct buffer *out, struct bytes body) {
@@ -77,7 +81,7 @@ static void complain(struct rpc_clients *w, const struct rpc_io *io, uint16_t no
     struct rpc_summary *s = &w->summary;
     struct buffer text = {0};
     if (*s->complaint || is_byzantine(w, node)) return;
-    buffer_printf(&text, "n%u %s", rpc_node_number(w->protocol, node), what);
+    buffer_printf(&text, "%s %s", name_of(w, node).text, what);
     if (body.size) buffer_printf(&text, ": ");
     if (body.size) show(&text, body);
     if (c) buffer_printf(&text, "; the request was ");
@@ -127,7 +131,7 @@ static void record(struct rpc_clients *w, const struct rpc_io *io, struct rpc_cl
     struct buffer key = {0}, value = {0}, expected = {0};
     struct history_request r = {
         .process = c->process,
-        .node = HISTORY_NODE(rpc_node_number(w->protocol, c->asked)),
+        .node = history_node(io->history, name_of(w, c->asked).text),
         .function = t->function,
         .flags = w->phase == FINAL ? HISTORY_FINAL : 0,
         .time_ns = io->now,
@@ -256,14 +260,19 @@ static void end_final(struct rpc_clients *w, const struct rpc_io *io, struct rpc
     c->next = io->now + (advanced ? 0 : w->numbers.timeout / 10);
 }
 
+static void end_commit(struct rpc_clients *w, const json_t *request, bool ok) {
+    w->summary.commits++;
+    w->summary.commits_ok += ok;
+    if (ok && w->phase < FINAL) w->summary.committed |= has_advanced(json_object_get(request, "offsets"));
+}
+
 static void finish(struct rpc_clients *w, const struct rpc_io *io, struct rpc_client *c, const json_t *request,
                    struct ending end) {
     const struct request_type *t = request_type_of(w->options->workload, text_at(request, "type"));
     struct buffer answer = {0};
     c->busy = false;
     w->busy--;
-    if (end.outcome == HISTORY_OK && w->phase < FINAL && !strcmp(t->name, "commit_offsets"))
-        w->summary.committed |= has_advanced(json_object_get(request, "offsets"));
+    if (!strcmp(t->name, "commit_offsets")) end_commit(w, request, end.outcome == HISTORY_OK);
     if (t->function == HISTORY_ASSIGN) w->summary.listed |= has_advanced(end.answer);
     if (c->operation == NO_OPERATION) return;
     if (end.outcome == HISTORY_UNKNOWN && t->harmless) end = (struct ending){HISTORY_FAILED, QRT_EFAILED, NULL};
@@ -418,7 +427,7 @@ static void on_call(struct rpc_clients *w, const struct rpc_io *io, const struct
     json_t *answer = services_answer(&w->services, m->to, call->asker ? call->asker : m->from, body);
     json_t *number = json_object_get(body, "msg_id");
     w->summary.checked++;
-    if (number) json_object_set(answer, "in_reply_to", number);
+    if (number || w->services.exact) json_object_set(answer, "in_reply_to", number ? number : json_null());
     rpc_print(answer, &text);
     reply.as.rpc_reply = (struct wire_rpc_reply){.body = rpc_bytes(&text), .context = call->context};
     if (call->asker > QRT_CLIENT && call->asker - QRT_CLIENT <= w->count) {
@@ -520,7 +529,7 @@ void rpc_clients_message(struct rpc_clients *w, const struct rpc_io *io, const s
                     call || c ? "sent %s a body that is not a JSON object" : "sent to %s, which does not exist",
                     rpc_name(m->to, name));
         complain(w, io, m->from, NULL, why, text);
-    } else if (call && !json_object_get(body, "in_reply_to")) { /* a service does not answer a reply */
+    } else if (call && services_take(&w->services, body)) {
         on_call(w, io, m, body);
     } else if (c) {
         on_late_reply(w, io, m, body);
@@ -566,6 +575,7 @@ struct rpc_clients *rpc_clients_new(const struct protocol *p, const struct rpc_o
     w->requests = (struct requests){o, p->user->requests, nodes, w->numbers.clients};
     requests_begin(&w->requests, seed);
     w->services.random = random_stream(seed, 2, RANDOM_WORKLOAD);
+    w->services.exact = o->revision > 1;
     return w;
 }
 

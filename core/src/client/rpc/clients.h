@@ -50,6 +50,7 @@ struct rpc_summary {
     uint16_t silent;      /* the first node that gave no final read; 0: none */
     /* kafka: an offset above 0 was committed before the final reads; one was listed. */
     bool committed, listed;
+    size_t commits, commits_ok; /* kafka: the requests commit_offsets that have ended, which no history has */
     /* The first message that was malformed; "": none. */
     char complaint[RPC_COMPLAINT_MAX];
     int64_t complaint_ns;
@@ -72,8 +73,3 @@ void rpc_clients_message(struct rpc_clients *w, const struct rpc_io *io, const s
 void rpc_clients_restarted(struct rpc_clients *w, const struct rpc_io *io, uint16_t node);
 void rpc_clients_stop(struct rpc_clients *w, int64_t now); /* the time limit is now */
 const struct rpc_summary *rpc_clients_summary(const struct rpc_clients *w);
-
-/* The number by which the user knows a node: programs count from 0. */
-static inline unsigned rpc_node_number(const struct protocol *p, uint16_t node) {
-    return node - (p->user->serves == RPC_PROGRAM ? 1u : 0u);
-}

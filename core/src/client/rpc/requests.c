@@ -165,13 +165,11 @@ json_t *requests_next(struct requests *r, uint16_t client, bool last, json_t *of
 json_t *requests_topology(const struct requests *r) {
     json_t *topology = json_object();
     for (uint16_t node = 1; node <= r->nodes; node++) {
-        char name[RPC_NAME_MAX];
         json_t *list = json_array();
         for (uint16_t i = 1; i <= r->nodes; i++)
             if (rpc_are_neighbors(r->options->topology, r->nodes, node, i))
-                json_array_append_new(list, rpc_numbered("n", i - 1));
-        text_format(name, sizeof name, "n%d", node - 1);
-        json_object_set_new(topology, name, list);
+                json_array_append_new(list, json_string(rpc_node_name(r->options->node_names, i).text));
+        json_object_set_new(topology, rpc_node_name(r->options->node_names, node).text, list);
     }
     return json_pack("{s:s, s:o}", "type", "topology", "topology", topology);
 }

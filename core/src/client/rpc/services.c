@@ -6,13 +6,15 @@
 #include "base/hash.h"
 #include "protocol/rpc.h"
 
-#define MERGE_ONE_IN 8 /* requests, in each direction */
+#define MERGE_ONE_IN 8      /* requests, in each direction */
+#define MISMATCH_MAX 100000 /* bytes of that error's text, so that the reply fits a message */
 #define TREES (SEQ_KV_STATES + 8)
 
 struct kv_request {
     enum { KV_READ, KV_WRITE, KV_CAS } type;
     struct buffer key, from, to;
     bool creates;
+    uint16_t service; /* whose text a mismatch has; 0: a text without values */
 };
 
 static json_t *error_body(int code, const char *text) {
@@ -24,6 +26,44 @@ static uint64_t number_at(const struct tree *t, struct bytes key) {
     uint64_t number = 0;
     if (tree_get(t, key, &value)) memcpy(&number, value.data, sizeof number);
     return number;
+}
+
+/* ---- the text of a failed cas ---- */
+
+/* Prints a value as Clojure does, in which Maelstrom is written: nil, [1 2], {"a" 1, "b" 2}. */
+static void print_clojure(struct bytes json, struct buffer *out) {
+    struct buffer outer = {0}; /* the brackets that are open */
+    for (size_t i = 0, size; i < json.size; i += size) {
+        const char *at = (const char *)json.data + i;
+        for (size = 1; *at == '"' && at[size] != '"';) size += at[size] == '\\' ? 2 : 1;
+        size = *at == '"' ? size + 1 : *at == 'n' ? strlen("null") : 1;
+        if (*at == '[' || *at == '{') buffer_append(&outer, at, 1);
+        if (*at == ']' || *at == '}') outer.size--;
+        if (*at == ':' || *at == ',')
+            buffer_printf(out, *at == ',' && outer.data[outer.size - 1] == '{' ? ", " : " ");
+        else
+            buffer_append(out, *at == 'n' ? "nil" : at, *at == 'n' ? strlen("nil") : size);
+    }
+    buffer_free(&outer);
+}
+
+/* Programs read the current value from this text. lww-kv gives an expected string without quotes, and null as nothing. */
+static json_t *mismatch_body(const struct kv_request *r, struct bytes current) {
+    struct buffer text = {0};
+    json_t *from = r->service == RPC_LWW_KV_SERVICE ? rpc_parse(rpc_bytes(&r->from)) : NULL;
+    buffer_printf(&text, "current value ");
+    print_clojure(current, &text);
+    buffer_printf(&text, " is not ");
+    if (json_is_null(from) || (json_is_string(from) && *r->from.data == '"'))
+        buffer_printf(&text, "%s", text_of(from));
+    else
+        print_clojure(rpc_bytes(&r->from), &text);
+    bool plain = !r->service || text.size > MISMATCH_MAX;
+    json_t *body =
+        error_body(RPC_PRECONDITION, plain ? "the current value is not the expected one" : buffer_text(&text));
+    json_decref(from);
+    buffer_free(&text);
+    return body;
 }
 
 /* ---- one state ---- */
@@ -47,7 +87,7 @@ static json_t *kv_execute(struct tree *t, const struct kv_request *r) {
         return json_pack("{s:s}", "type", r->type == KV_CAS ? "cas_ok" : "write_ok");
     }
     if (!tree_get(t, rpc_bytes(&r->key), &value)) return error_body(RPC_NO_KEY, "key does not exist");
-    if (r->type == KV_CAS) return error_body(RPC_PRECONDITION, "the current value is not the expected one");
+    if (r->type == KV_CAS) return mismatch_body(r, value);
     return json_pack("{s:s, s:o}", "type", "read_ok", "value", rpc_parse(value));
 }
 
@@ -99,6 +139,12 @@ static json_t *lww_execute(struct services *s, struct kv_request *r) {
 
 /* ---- all ---- */
 
+/* Many programs write in_reply_to into every body, as null or 0. */
+bool services_take(const struct services *s, const json_t *body) {
+    return !json_object_get(body, "in_reply_to") ||
+           (s->exact && text_lists("read write cas ts", text_at(body, "type")));
+}
+
 json_t *services_answer(struct services *s, uint16_t service, uint16_t sender, const json_t *request) {
     const char *type = text_at(request, "type");
     if (service == RPC_LIN_TSO_SERVICE)
@@ -107,7 +153,9 @@ json_t *services_answer(struct services *s, uint16_t service, uint16_t sender, c
     if (!text_lists("read write cas", type))
         return error_body(RPC_NOT_SUPPORTED, "this service takes only the requests read, write and cas");
     struct kv_request r = {.type = *type == 'r' ? KV_READ : *type == 'w' ? KV_WRITE : KV_CAS};
-    r.creates = json_is_true(json_object_get(request, "create_if_not_exists"));
+    const json_t *creates = json_object_get(request, "create_if_not_exists");
+    r.creates = json_is_true(creates) || (s->exact && creates && !json_is_false(creates) && !json_is_null(creates));
+    r.service = s->exact ? service : 0;
     rpc_print(json_object_get(request, "key"), &r.key);
     rpc_print(json_object_get(request, "from"), &r.from);
     rpc_print(json_object_get(request, r.type == KV_CAS ? "to" : "value"), &r.to);

@@ -4,6 +4,7 @@
 #include <inttypes.h>
 #include <stdlib.h>
 
+#include "base/hash.h"
 #include "base/text.h"
 #include "base/unicode.h"
 #include "protocol/program/line.h"
@@ -13,7 +14,9 @@
 #define INIT_CLIENT "c0"
 #define LINE_MAX_BYTES RPC_BODY_MAX
 #define SELF_DELAY_NS 250000 /* of a message to the node itself, if no latency is set */
-#define SHOWN_MAX 140        /* characters of a line */
+#define START_MAX_NS 10000000
+#define NO_GROUP UINT16_MAX
+#define SHOWN_MAX 140 /* characters of a line */
 
 enum { TIMER_STEP = 1, TIMER_INIT = 2, TIMER_SELF = 3 };
 
@@ -22,7 +25,9 @@ struct program {
     struct program_start how;
     void *process; /* NULL: not started yet */
     uint16_t nodes;
-    bool ready; /* it has answered `init` */
+    struct rpc_name name;
+    bool starting; /* its process starts with the first timer, and messages wait for that */
+    bool ready;    /* it has answered `init` */
     bool raised;
     unsigned seconds;     /* without that answer; a pause counts as one */
     uint64_t lines;       /* given to it so far */
@@ -35,20 +40,17 @@ struct program {
 
 /* ---- names ---- */
 
-static const char *name_of(uint16_t id, char name[RPC_NAME_MAX]) {
-    if (id > QRT_CLIENT) return rpc_name(id, name);
-    text_format(name, RPC_NAME_MAX, "n%u", id - 1u);
-    return name;
+static struct rpc_name name_of(const struct program *p, uint16_t id) {
+    return rpc_node_name(p->how.options->rpc.node_names, id);
 }
 
 /* 0: no node, client or service has that name. */
 static uint16_t id_of(const struct program *p, struct bytes given) {
-    char name[RPC_NAME_MAX] = "", proper[RPC_NAME_MAX];
+    char name[RPC_NAME_MAX] = "";
     if (given.size >= sizeof name) return 0;
     memcpy(name, given.data, given.size);
-    if (*name != 'n') return rpc_address(name);
-    unsigned long long number = strtoull(name + 1, NULL, 10);
-    return number < p->nodes && !strcmp(name, name_of((uint16_t)(number + 1), proper)) ? (uint16_t)(number + 1) : 0;
+    uint16_t node = rpc_node_named(p->how.options->rpc.node_names, p->nodes, name);
+    return node ? node : rpc_address(name);
 }
 
 /* ---- errors ---- */
@@ -58,7 +60,7 @@ static void fail(struct program *p, struct outbox *out, const char *what, struct
     size_t offset = out->arena.size;
     if (p->raised) return;
     p->raised = true;
-    buffer_printf(&out->arena, "n%u %s%s", p->how.node - 1u, what, shown.size ? ": " : "");
+    buffer_printf(&out->arena, "%s %s%s", p->name.text, what, shown.size ? ": " : "");
     if (unicode_show(&out->arena, shown, SHOWN_MAX, 0) < shown.size) buffer_printf(&out->arena, "...");
     struct effect *e = outbox_add(out, FX_RAISE);
     e->offset = (uint32_t)offset;
@@ -105,16 +107,15 @@ static void fail_with_log(struct program *p, struct outbox *out, const char *wha
 /* ---- lines to the program ---- */
 
 static void write_line(struct program *p, struct buffer *to, const char *src, struct bytes body) {
-    buffer_printf(to, "{\"id\":%" PRIu64 ",\"src\":\"%s\",\"dest\":\"n%u\",\"body\":", p->lines++, src,
-                  p->how.node - 1u);
+    buffer_printf(to, "{\"id\":%" PRIu64 ",\"src\":\"%s\",\"dest\":\"%s\",\"body\":", p->lines++, src, p->name.text);
     buffer_append(to, body.data, body.size);
     buffer_append(to, "}\n", 2);
 }
 
 static void write_init(struct program *p) {
     struct buffer body = {0};
-    buffer_printf(&body, "{\"type\":\"init\",\"node_id\":\"n%u\",\"node_ids\":[", p->how.node - 1u);
-    for (unsigned i = 0; i < p->nodes; i++) buffer_printf(&body, "%s\"n%u\"", i ? "," : "", i);
+    buffer_printf(&body, "{\"type\":\"init\",\"node_id\":\"%s\",\"node_ids\":[", p->name.text);
+    for (uint16_t i = 1; i <= p->nodes; i++) buffer_printf(&body, "%s\"%s\"", i > 1 ? "," : "", name_of(p, i).text);
     buffer_printf(&body, "],\"msg_id\":1}");
     write_line(p, &p->input, INIT_CLIENT, bytes_of(body.data, body.size));
     buffer_free(&body);
@@ -135,6 +136,7 @@ static void on_init_reply(struct program *p, const struct line *line, struct byt
 static void send_to_itself(struct program *p, uint16_t src, struct bytes body, int64_t now, struct outbox *out) {
     int64_t delay = p->how.options->rpc.latency ? p->how.options->rpc.latency : SELF_DELAY_NS, due = now + delay;
     if (!p->own.size) outbox_timer(out, TIMER_SELF, delay);
+    if (p->how.options->rpc.revision > 1) outbox_add(out, FX_LOCAL)->a = NO_GROUP; /* the host only counts it */
     buffer_append(&p->own, &due, sizeof due);
     buffer_append(&p->own, &src, sizeof src);
     buffer_append(&p->own, &body.size, sizeof body.size);
@@ -143,7 +145,8 @@ static void send_to_itself(struct program *p, uint16_t src, struct bytes body, i
 
 static void refuse_name(struct program *p, const char *field, struct bytes text, struct outbox *out) {
     char what[200];
-    text_format(what, sizeof what, "printed a message with an unknown %s (nodes are n0 to n%u)", field, p->nodes - 1u);
+    text_format(what, sizeof what, "printed a message with an unknown %s (nodes are %s to %s)", field,
+                name_of(p, 1).text, name_of(p, p->nodes).text);
     fail(p, out, what, text);
 }
 
@@ -207,27 +210,32 @@ static bool begin(struct program *p, struct outbox *out) {
     return p->process;
 }
 
+/* Real processes never start in the same nanosecond, and programs that take a seed or an id from the clock rely on it. */
+static int64_t start_delay(const struct program *p, int64_t now) {
+    return (int64_t)(hash_fold(hash_fold(p->how.seed, p->how.node), (uint64_t)now) % START_MAX_NS);
+}
+
 static void on_start(struct program *p, const struct event *e, struct outbox *out) {
     p->how.again = e->mono > 0;
+    p->starting = p->how.options->rpc.revision > 1;
     outbox_note(out, QRT_KIND_START, e->as.start.how, 0, 0, 0, 0, 0);
     write_init(p);
-    outbox_timer(out, TIMER_STEP, 0);
+    outbox_timer(out, TIMER_STEP, p->starting ? start_delay(p, e->mono) : 0);
 }
 
 static void on_message(struct program *p, const struct event *e, struct outbox *out) {
     const struct message *m = e->as.message;
-    char name[RPC_NAME_MAX];
     if (outbox_rejects(out, m, QRT_DROP_FOREIGN, m->kind != WIRE_PROGRAM && !rpc_is(m))) return;
     if (m->kind == WIRE_PROGRAM)
-        write_line(p, &p->input, name_of(m->as.program.source, name), m->as.program.body);
+        write_line(p, &p->input, name_of(p, m->as.program.source).text, m->as.program.body);
     else
-        write_line(p, p->ready || m->from >= RPC_SERVICES ? &p->input : &p->held, name_of(m->from, name), rpc_body(m));
-    if (p->input.size && begin(p, out)) run(p, e, out);
+        write_line(p, p->ready || m->from >= RPC_SERVICES ? &p->input : &p->held, name_of(p, m->from).text,
+                   rpc_body(m));
+    if (p->input.size && !p->starting && begin(p, out)) run(p, e, out);
 }
 
 static void deliver_own(struct program *p, int64_t now, struct outbox *out) {
     struct reader r = reader_of(bytes_of(p->own.data, p->own.size));
-    char name[RPC_NAME_MAX];
     while (reader_left(&r)) {
         struct reader next = r;
         int64_t due = read_i64(&next);
@@ -235,8 +243,8 @@ static void deliver_own(struct program *p, int64_t now, struct outbox *out) {
             outbox_timer(out, TIMER_SELF, due - now);
             break;
         }
-        name_of(read_u16(&next), name);
-        write_line(p, &p->input, name, read_bytes(&next));
+        struct rpc_name src = name_of(p, read_u16(&next));
+        write_line(p, &p->input, src.text, read_bytes(&next));
         r = next;
     }
     p->own.size = reader_left(&r);
@@ -244,6 +252,7 @@ static void deliver_own(struct program *p, int64_t now, struct outbox *out) {
 }
 
 static void on_timer(struct program *p, const struct event *e, struct outbox *out) {
+    p->starting = false;
     if (e->as.timer.id == TIMER_STEP) p->due = PROGRAM_NEVER;
     if (e->as.timer.id == TIMER_SELF) deliver_own(p, e->mono, out);
     if (begin(p, out)) run(p, e, out);
@@ -271,6 +280,7 @@ static void *program_create(const struct protocol_config *c) {
     p->class = c->context;
     p->how = (struct program_start){.node = c->node, .seed = c->seed, .options = c->options};
     p->nodes = c->member_count;
+    p->name = name_of(p, c->node);
     p->due = PROGRAM_NEVER;
     return p;
 }
@@ -292,8 +302,7 @@ static void program_status(const void *state, struct protocol_status *status) {
 
 static void program_inspect(const void *state, inspect_fn *field, void *context) {
     const struct program *p = state;
-    char name[RPC_NAME_MAX];
-    field(context, "name", name_of(p->how.node, name));
+    field(context, "name", p->name.text);
 }
 
 #define AT(field) offsetof(struct program_options, field)

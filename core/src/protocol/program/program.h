@@ -5,7 +5,7 @@
  *   event --> line --> class->step --> lines --> sends
  *                           +--------> its earliest deadline --> one timer
  *
- * Programs count their nodes from n0, so node 1 is "n0" in every line and in every text of this folder.
+ * Lines and texts name the nodes as the programs do: node 1 is "n0", unless the option node_names says otherwise.
  *
  * Invariants
  *  1. Each incarnation is a new process, whose first line is `init`. Clients' requests wait for its `init_ok`.

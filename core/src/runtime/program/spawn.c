@@ -66,7 +66,7 @@ static void tie(struct spawned *s) {
 
 static qrt_status refuse(const struct child_config *c, int number, struct error *e) {
     if (!c) return error_set(e, QRT_EIO, "%s", strerror(number));
-    const char *advice = number == ENOEXEC  ? "; a script needs a first line such as #!/usr/bin/env python3"
+    const char *advice = number == ENOEXEC  ? "; build it for this system and processor"
                          : number == ENOENT ? "; if the file exists, its first line names a missing interpreter"
                                             : "";
     return error_set(e, QRT_EIO, "cannot start %.300s: %s%s", c->path, strerror(number), advice);
