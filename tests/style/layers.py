@@ -28,7 +28,7 @@ TABLE: dict[str, str] = {
     "protocol/versions": "base protocol protocol/shared machine placement",
     "shard": "base protocol machine history placement",
     "report": "base trace check",
-    "plot": "base trace history fault report",
+    "plot": "base protocol trace history fault report",
     "client": "base protocol history machine shard",
     "check": "base trace",
     "check/linear": "base history check",
@@ -46,7 +46,7 @@ TABLE: dict[str, str] = {
     "runtime/live": "and runtime: runtime/live/net",
     "runtime/live/process": "and runtime/live:",
     "cluster": "and runtime: check check/linear check/transactions check/workloads check/histories"
-    " explain protocol/shared runtime/program protocol/program",
+    " explain plot protocol/shared runtime/program protocol/program",
     "campaign": "and cluster:",
     "explore": "and campaign: protocol/script report",
     "replay": "and cluster: report",

@@ -5,6 +5,7 @@
 
 #include "abi/cluster.h"
 #include "cluster/json/values.h"
+#include "protocol/rpc.h"
 
 const char *abi_plot(const struct plot_source *source, int64_t from, int64_t to, struct buffer *out, struct error *e) {
     json_t *plot = plot_value(source, from, to, e);
@@ -32,6 +33,7 @@ QRT_API const char *qrt_cluster_plot(qrt_cluster *c, int64_t from_ns, int64_t to
     abi_title(k, title, sizeof title);
     struct fault_log log = k->class->fault_log(k->runtime);
     struct plot_source source = {title, cluster_history(k), cluster_trace(k), &log, cluster_now(k)};
+    source.names = rpc_node_names(k->config.protocol, k->protocol_options);
     if (!source.now) source.now = 1;
     if (k->remote)
         source.missing = "faults and leaders are missing: a client does not see the events of nodes that run elsewhere";

@@ -2,12 +2,14 @@
 #include <inttypes.h>
 
 #include "abi/cluster.h"
+#include "protocol/rpc.h"
 #include "view/rerun.h"
 #include "view/view.h"
 
 struct view_run cluster_words(const struct cluster *c) {
     const struct protocol *p = c->config.protocol;
     return (struct view_run){.nodes = (uint16_t)c->config.options.nodes,
+                             .names = rpc_node_names(p, c->protocol_options),
                              .words = p->pictures ? p->pictures->words : NULL,
                              .elections = p->pictures ? p->pictures->elections : NULL,
                              .elects = p->elects,

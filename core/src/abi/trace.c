@@ -33,7 +33,7 @@ struct qrt_trace {
     bool mistaken;                /* a published mistake is switched on */
     struct act_found act;         /* the act of that mistake that mattered; if unknown, all its acts */
     struct explanation unordered; /* why no order of the clients' operations is legal */
-    struct history history;       /* of the clients, if it is not linearizable */
+    struct history history;       /* of the clients, if it is not linearizable, or they ask programs */
     struct view_history unfit;
     const struct runtime_class *class;
     struct sim_rerun *rerun; /* to repeat the run; NULL: it cannot be repeated */
@@ -94,7 +94,7 @@ static void trace_end(struct handle *h) {
     buffer_free(&t->page);
     buffer_free(&t->touches);
     verdicts_free(&t->verdicts);
-    if (t->run.history) history_free(&t->history);
+    if (t->run.history || t->run.clients) history_free(&t->history);
     free((void *)t->unfit.order);
     if (t->rerun) t->class->forget_rerun(t->rerun);
     free(t->folder);
@@ -113,11 +113,10 @@ static void describe(qrt_trace *t, const struct cluster *c) {
     size_t used = text_format(t->title, sizeof t->title, "%s, %lld %s, seed %llu", p->name, (long long)o->nodes,
                               o->nodes == 1 ? "node" : "nodes", (unsigned long long)o->seed);
     if (o->runtime == RUNTIME_LIVE) used += text_format(t->title + used, sizeof t->title - used, ", live");
-    if (protocol_is_program(p))
-        used += text_format(t->title + used, sizeof t->title - used, "; n1 is its n0, and so on");
     if (*o->bug) text_format(t->title + used, sizeof t->title - used, ", with the bug %s", o->bug);
     t->run = cluster_words(c);
     t->run.title = t->title;
+    if (t->run.names) t->run.names = property_kept_name(t->run.names); /* the trace outlives the cluster */
     t->run.hash = trace_hash(&t->trace);
     t->run.standstill = t->standstill;
     t->run.properties = t->verdicts.all;
@@ -126,8 +125,10 @@ static void describe(qrt_trace *t, const struct cluster *c) {
     t->unordered = c->judged.unordered;
     t->mistaken = *o->bug;
     t->act = c->act.property ? c->act : (struct act_found){.until = UINT64_MAX};
+    bool answers = protocol_is_program(p) && c->runtime; /* the view shows with which errors programs answer */
+    if (answers || (order->prefix && c->runtime)) history_clone(&t->history, cluster_history(c));
+    if (answers) t->run.clients = &t->history;
     if (order->prefix && c->runtime) {
-        history_clone(&t->history, cluster_history(c));
         size_t *prefix = mem_copy(order->prefix, order->count * sizeof *prefix);
         t->unfit = (struct view_history){&t->history, prefix, order->count, order->unfit};
         t->run.history = &t->unfit;

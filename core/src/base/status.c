@@ -72,7 +72,7 @@ static _Thread_local struct error warning; /* its status says whether a warning 
 void warning_set(const char *format, ...) {
     va_list args;
     va_start(args, format);
-    text_print(warning.text, sizeof warning.text, format, args);
+    text_fit_list(warning.text, sizeof warning.text, format, args);
     va_end(args);
     unicode_clean(warning.text, sizeof warning.text);
     warning.status = QRT_MORE;
@@ -89,7 +89,7 @@ qrt_status error_set(struct error *e, qrt_status status, const char *format, ...
     e->status = status;
     va_list args;
     va_start(args, format);
-    text_print(e->text, sizeof e->text, format, args);
+    text_fit_list(e->text, sizeof e->text, format, args);
     va_end(args);
     unicode_clean(e->text, sizeof e->text); /* users' names and texts are in it */
     return status;

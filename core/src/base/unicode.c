@@ -1,5 +1,6 @@
 /* UTF-8 and UTF-16, and text that is shown. See unicode.h. */
 #include "base/unicode.h"
+#include "base/text.h"
 
 size_t unicode_length(const uint8_t *p, size_t left) {
     if (p[0] < 0x80) return 1;
@@ -135,6 +136,48 @@ void unicode_trim(char *text) {
     if (start < size && !unicode_length((const uint8_t *)text + start, size - start)) text[start] = 0;
 }
 
+static bool is_in_word(uint8_t c) {
+    return c >= 0x80 || text_is_letter((char)c) || text_is_digit((char)c) || c == '_' || c == '-' || c == '.' ||
+           c == '\'';
+}
+
+size_t unicode_cut(struct bytes text, size_t most) {
+    if (text.size <= most) return text.size;
+    const uint8_t *t = text.data;
+    for (size_t at = most; at > most / 2; at--)
+        if (t[at] == '\n') return at;
+    for (size_t at = most; at > most / 2; at--)
+        if (t[at] == ' ' && t[at - 1] != ' ') return at;
+    for (size_t at = most; at > most / 2; at--)
+        if (is_in_word(t[at - 1]) && !is_in_word(t[at])) return at; /* JSON may have no spaces */
+    for (int i = 0; i < 3 && most && (t[most] & 0xc0) == 0x80; i++) most--;
+    return most;
+}
+
+size_t text_fit_list(char *out, size_t size, const char *format, va_list args) {
+    int length = text_print(out, size, format, args);
+    if (length < 0 || !size) return 0;
+    if ((size_t)length < size) return (size_t)length;
+    size_t kept = size > sizeof "..." ? unicode_cut(bytes_of(out, size - 1), size - sizeof "...") : 0;
+    return kept + text_format(out + kept, size - kept, "...");
+}
+
+size_t text_fit(char *out, size_t size, const char *format, ...) {
+    va_list args;
+    va_start(args, format);
+    size_t length = text_fit_list(out, size, format, args);
+    va_end(args);
+    return length;
+}
+
+void unicode_brief(struct buffer *out, struct bytes text, size_t most, char quote) {
+    size_t room = 0;
+    for (size_t length; room < text.size && most--; room += length ? length : 1)
+        length = unicode_length(text.data + room, text.size - room);
+    unicode_show(out, bytes_of(text.data, unicode_cut(text, room)), SIZE_MAX, quote);
+    if (room < text.size) buffer_printf(out, "...");
+}
+
 void unicode_show_lines(struct buffer *out, struct bytes text) {
     for (uint32_t at = 0; at < text.size; at++) {
         uint32_t begin = at;
@@ -170,10 +213,7 @@ void unicode_clean(char *text, size_t size) {
     if (length + 1 == size) unicode_trim(text);
     drop_beginnings(text);
     unicode_show_lines(&out, bytes_of(text, strlen(text)));
-    size_t kept = out.size < size ? out.size : size - 1;
-    memcpy(text, buffer_text(&out), kept);
-    text[kept] = 0;
-    if (kept < out.size) unicode_trim(text);
+    text_fit(text, size, "%s", buffer_text(&out));
     buffer_free(&out);
 }
 

@@ -1,6 +1,8 @@
 /* Users' text: its encoding, its character boundaries, and how to display it safely. */
 #pragma once
 
+#include <stdarg.h>
+
 #include "base/bytes.h"
 #include "base/memory.h"
 #include "base/status.h"
@@ -31,3 +33,12 @@ void unicode_clean(char *text, size_t size);
 void unicode_show_xml(struct buffer *out, const char *text);
 /* Removes an incomplete last character from a text that was truncated to fit its buffer. */
 void unicode_trim(char *text);
+
+/* Where to cut a text so that at most `most` bytes stay: at the end of a line, or else of a word. It gives up at most half
+ * of them for that, so a very long word is cut between two characters. The next two functions cut there, and add "...". */
+size_t unicode_cut(struct bytes text, size_t most);
+/* text_format for a text that may not fit. */
+size_t text_fit(char *out, size_t size, const char *format, ...) __attribute__((format(printf, 3, 4)));
+size_t text_fit_list(char *out, size_t size, const char *format, va_list args) __attribute__((format(printf, 3, 0)));
+/* unicode_show for a text that may have more than `most` characters. */
+void unicode_brief(struct buffer *out, struct bytes text, size_t most, char quote);

@@ -55,6 +55,7 @@ struct campaign {
     uint64_t
         sometimes[COVERAGE_COUNT + TALLY_SIZE]; /* seeds, by condition of coverage and then as a tally of the claims */
     uint64_t unjudged;                          /* see run_result */
+    uint64_t differed;                          /* seeds whose second run was different, if that is only a warning */
     struct counted *properties;
     size_t property_count, property_capacity;
     char error[ERROR_TEXT_MAX]; /* why a seed could not be set up */
@@ -102,7 +103,7 @@ struct campaign *campaign_new_apart(struct bytes text, const struct protocol *ow
 /* Whether a seed runs a second time, which must give the same hash. */
 static bool runs_twice(const struct campaign *c, uint64_t seed, const struct run_result *r) {
     if (!protocol_is_program(c->asked.request.protocol)) return seed % TWICE_EVERY == 0;
-    return !r->real_time && (seed == c->first || seed % TWICE_PROGRAMS == 0);
+    return !r->real_time && r->determinism != DETERMINISM_SKIP && (seed == c->first || seed % TWICE_PROGRAMS == 0);
 }
 
 /* result: zeroed, or NULL if only the hash is wanted. */
@@ -121,11 +122,13 @@ static uint64_t run_once(struct campaign *c, uint64_t seed, struct run_result *r
 
 static void note_difference(const struct campaign *c, struct run_result *first) {
     bool program = protocol_is_program(c->asked.request.protocol); /* then this is what its failure is listed with */
+    first->differed = first->determinism != DETERMINISM_REQUIRE && !c->asked.grade;
+    if (first->differed) return;
     struct property p = {DETERMINISM, .time = program ? 0 : result_time(first), .evidence = {1, EVIDENCE_RUNS},
                          .judge = BY_CALLER};
     property_set(&p, VERDICT_VIOLATED,
                  program
-                     ? PROGRAM_DIFFERS
+                     ? program_differs(c->asked.request.protocol)
                      : "two runs of this seed differ. Look for input that the seed does not decide, such as a clock");
     result_put(first, &p);
 }
@@ -188,9 +191,10 @@ static void enter_seed(struct campaign *c, uint64_t i, const struct run_result *
     for (size_t k = 0; k < COVERAGE_COUNT; k++) c->sometimes[k] += r->sometimes >> k & 1;
     returned_tally(protocol_specification(c->own), &r->heard, c->sometimes + COVERAGE_COUNT);
     c->unjudged |= r->unjudged;
+    c->differed += r->differed;
     reached_wire(&c->asked.reach, r->received);
     if (!c->asked.grade && (row->verdict == RUN_VIOLATED || row->verdict == RUN_STUCK))
-        note_failure(c, row, failure_value(row->seed, r, text), !r->real_time);
+        note_failure(c, row, failure_value(row->seed, r, text), !r->real_time && !r->differed);
 }
 
 static void work(void *context, uint64_t i) {
@@ -302,7 +306,9 @@ qrt_status campaign_enter(struct campaign *c, const struct runner *r, struct err
     c->again = !second && repeats(c, &r->result);
     if (c->again) return QRT_OK;
     struct run_result *result = &c->first_run;
-    if (c->asked.grade && second) grade_compare(c->asked.grade, place, result, &r->result);
+    const char *why =
+        protocol_is_program(c->asked.request.protocol) ? program_differs(c->asked.request.protocol) : NULL;
+    if (c->asked.grade && second) grade_compare(c->asked.grade, place, result, &r->result, why);
     if (result->hash != r->result.hash) note_difference(c, result);
     enter_seed(c, c->pool.done++, result, result_text(result), (double)(stopwatch_ns() - r->began) / 1e9);
     return QRT_OK;
@@ -378,6 +384,7 @@ const char *campaign_part(struct campaign *c) {
                              failures, "properties", names, "hits", hits, "sometimes", sometimes, "error", c->error);
     json_object_set_new(root, "totals", totals);
     put_int(root, "unjudged", c->unjudged);
+    put_int(root, "differed", c->differed);
     json_object_set_new(root, "unreached", reached_value(&c->asked.reach));
     if (c->asked.grade) json_object_set_new(root, "grade", grade_part(c->asked.grade));
     return dump_value(root, &c->report, 17);
@@ -431,6 +438,7 @@ static bool add_part(struct campaign *c, json_t *root) {
     json_array_foreach(failures, i, one) if (!add_failure(c, one)) return false;
     if (c->asked.grade && !grade_add(c->asked.grade, json_object_get(root, "grade"))) return false;
     c->unjudged |= (uint64_t)json_integer_value(json_object_get(root, "unjudged"));
+    c->differed += (uint64_t)json_integer_value(json_object_get(root, "differed"));
     reached_add(&c->asked.reach, json_object_get(root, "unreached"));
     if (*error) text_format(c->error, sizeof c->error, "%s", error);
     c->pool.done += json_array_size(rows);
@@ -459,6 +467,14 @@ static json_t *failure_listed(const struct campaign *c, const struct failure *f)
     return root;
 }
 
+static void warn_of_differences(const struct campaign *c, json_t *root) {
+    if (!c->differed || !protocol_is_program(c->asked.request.protocol)) return;
+    put_int(root, "differed", c->differed);
+    if (!json_object_get(root, "warnings")) json_object_set_new(root, "warnings", json_array());
+    json_array_append_new(json_object_get(root, "warnings"),
+                          json_sprintf("warning: %s", program_differs(c->asked.request.protocol)));
+}
+
 /* Returns the number of events of all seeds. */
 static uint64_t add_counts(const struct campaign *c, json_t *root) {
     json_t *properties = json_object(), *sometimes = json_object();
@@ -480,6 +496,7 @@ static uint64_t add_counts(const struct campaign *c, json_t *root) {
     json_object_set_new(root, "sometimes", sometimes);
     returned_report(protocol_specification(c->own), c->sometimes + COVERAGE_COUNT, "in any seed", root);
     unjudged_warn(c->unjudged, root);
+    warn_of_differences(c, root);
     put_int(root, "events", events);
     put_int(root, "events_least", events_least);
     put_int(root, "faults_least", faults_least);

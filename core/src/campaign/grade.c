@@ -378,7 +378,8 @@ void grade_enter(struct grade *g, uint64_t place, const struct runner *r) {
     result_free(s);
 }
 
-void grade_compare(struct grade *g, uint64_t place, const struct run_result *first, const struct run_result *second) {
+void grade_compare(struct grade *g, uint64_t place, const struct run_result *first, const struct run_result *second,
+                   const char *why) {
     struct row *row = row_named(g, DETERMINISM);
     char text[PROPERTY_TEXT_MAX];
     total_count(&row->total, (struct evidence){1, EVIDENCE_RUNS});
@@ -387,7 +388,7 @@ void grade_compare(struct grade *g, uint64_t place, const struct run_result *fir
                     "two runs of the seed hash %016" PRIx64 " and %016" PRIx64 "; twice() names the first event that "
                     "differs",
                     first->hash, second->hash);
-        violate(row, place, text);
+        violate(row, place, why ? why : text);
     } else if (has_worked(g, first)) {
         row->held++;
         row->seeds++;

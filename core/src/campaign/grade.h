@@ -38,7 +38,8 @@ int64_t grade_time(const struct grade *g); /* ns that the caller's code may take
 
 void grade_enter(struct grade *g, uint64_t place, const struct runner *r);
 /* Compares two runs of a seed. The first has been entered. */
-void grade_compare(struct grade *g, uint64_t place, const struct run_result *first, const struct run_result *second);
+void grade_compare(struct grade *g, uint64_t place, const struct run_result *first, const struct run_result *second,
+                   const char *why /* if they differ; NULL: the usual text */);
 bool grade_ended(const struct grade *g); /* no more seeds are to run */
 
 /* The results so far, for grade_add on a grade of the same protocol that includes those places. */

@@ -9,6 +9,7 @@
 #include "check/unjudged.h"
 #include "check/versioned.h"
 #include "cluster/own_machine.h"
+#include "cluster/program.h"
 #include "cluster/rpc.h"
 #include "protocol/shard_bugs.h"
 
@@ -87,7 +88,8 @@ static void tell_progress(struct runner *r) {
 static void tell_raised(struct runner *r, struct runtime_counts *n) {
     n->why_raised[strcspn(n->why_raised, "\n")] = 0; /* where a traceback begins */
     bool raised = cluster_machine_raised(r->cluster, n->why_raised, sizeof n->why_raised) || n->raised;
-    memcpy(r->result.raisers, n->raisers, sizeof n->raisers);
+    if (!protocol_is_program(r->cluster->config.protocol)) /* its text names the node, as the program does */
+        memcpy(r->result.raisers, n->raisers, sizeof n->raisers);
     text_format(r->result.why_raised, sizeof r->result.why_raised, "%s", n->why_raised);
     tell(r, NO_EXCEPTION, raised ? n->why_raised : NULL, (struct evidence){1, EVIDENCE_RUNS});
 }
@@ -184,6 +186,10 @@ qrt_status runner_judge(struct runner *r, const char *property, const char *text
     if (runner_spent(r, e)) return QRT_ENOMEM;
     if (!*property || strlen(property) >= PROPERTY_NAME_MAX)
         return error_set(e, QRT_ERANGE, "a property's name has 1 to %d bytes", PROPERTY_NAME_MAX - 1);
+    if (text && !strcmp(property, DETERMINISM) && protocol_is_program(r->cluster->config.protocol)) {
+        text = program_differs(r->cluster->config.protocol);
+        if (r->result.determinism != DETERMINISM_REQUIRE) return r->cluster->differs = text, QRT_OK;
+    }
     amend(r, BY_CALLER, property_kept_name(property), text && !*text ? "it does not hold" : text, silent);
     return QRT_OK;
 }

@@ -76,6 +76,7 @@ struct runner *runner_new_with(struct run_spec *spec, const struct protocol *own
     if (acts) acts->events = &trace_of(r)->count;
     r->phase = RUN_FAULTS;
     r->result.real_time = program_in_real_time(r->cluster);
+    r->result.determinism = (uint8_t)cluster_determinism(r->cluster);
     r->end = plan_end(&r->spec.plan, 10 * r->spec.election_timeout) + r->spec.election_timeout;
     r->result.nodes = (uint16_t)r->cluster->config.options.nodes;
     r->result.clients = (uint16_t)r->spec.workload.clients;

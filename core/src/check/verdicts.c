@@ -77,7 +77,7 @@ void verdicts_free(struct verdicts *v) {
 
 void property_set(struct property *p, enum verdict verdict, const char *text) {
     p->verdict = verdict;
-    if (text_format(p->text, sizeof p->text, "%s", text) < strlen(text)) unicode_trim(p->text);
+    text_fit(p->text, sizeof p->text, "%s", text);
 }
 
 const char *property_kept_name(const char *name) {

@@ -20,7 +20,8 @@ struct defined {
     struct protocol_link link;
     struct option_spec *options;
     char name[NAME_MAX_BYTES + 16];
-    char *text; /* as program_value gives it */
+    char *text;    /* as program_value gives it */
+    char *differs; /* as program_differs gives it */
     char **arguments, **environment, *folder;
     struct defined *next;
 };
@@ -96,6 +97,23 @@ static void copy_command(struct defined *d, json_t *value) {
     json_object_foreach(environment, name, one) d->environment[i++] = mem_format("%s=%s", name, json_string_value(one));
 }
 
+/* What the seed does not decide, by the names in the program's file. A runtime's own code has "/proc/" anyway. */
+static const char *likely_cause(const char *folder, const char *file) {
+    struct buffer code = {0};
+    char *path = *file == '/' ? mem_string(file) : mem_format("%s/%s", folder, file);
+    const char *cause =
+        "a file that the program writes, since all runs share your folder; or else /proc, or the ids of threads";
+    if (!file_read(path, FILE_SIZE_MAX, &code, &(struct error){0}) && code.size) {
+        if (mem_find(code.data, code.size, "random_device", strlen("random_device")))
+            cause = "std::random_device, which asks the processor; give it the argument \"/dev/urandom\"";
+        else if (!memchr(code.data, 0, code.size) && mem_find(code.data, code.size, "/proc/", strlen("/proc/")))
+            cause = "what the program reads in /proc";
+    }
+    buffer_free(&code);
+    free(path);
+    return cause;
+}
+
 /* Where there is no virtual time, real time is the default. */
 static void choose_options(struct defined *d) {
     size_t count = 0;
@@ -115,6 +133,10 @@ static struct defined *define(json_t *value, const char *text, const char *file)
     d->protocol.fits = fits;
     d->text = mem_string(text);
     copy_command(d, value);
+    d->differs =
+        mem_format("the program is not deterministic: two runs of one seed differ, so a failure may not repeat. "
+                   "The likely cause is %s",
+                   likely_cause(d->folder, file));
     choose_name(d, file);
     choose_options(d);
     d->link.protocol = &d->protocol;
@@ -154,6 +176,10 @@ const struct protocol *program_recall(json_t *saved, bool *changed, struct error
     json_t *value = command_complete(saved, true, &file, e);
     *changed = !json_equal(json_object_get(value, "hash"), json_object_get(saved, "hash"));
     return value ? find_or_define(value, file) : NULL;
+}
+
+const char *program_differs(const struct protocol *p) {
+    return ((const struct defined *)p->user->class)->differs;
 }
 
 json_t *program_value(const struct protocol *p) {

@@ -8,11 +8,6 @@
 #include "cluster/cluster.h"
 #include "protocol/program/program.h"
 
-#define PROGRAM_DIFFERS                                                                                            \
-    "the program is not deterministic: two runs of this seed differ, so a failure may not repeat. Look for input " \
-    "that "                                                                                                        \
-    "the seed does not decide, such as files, /proc, or the ids of threads"
-
 /* given: {"command": [path, arguments...], "environment": {name: text}, "folder"}; only the command is required, and
  * may be one text. The environment is added to a small fixed one. An equal program gets the same protocol again. */
 const struct protocol *program_define(json_t *given, struct error *e);
@@ -20,6 +15,12 @@ const struct protocol *program_define(json_t *given, struct error *e);
 const struct protocol *program_recall(json_t *saved, bool *changed, struct error *e);
 /* A new reference to {"command", "environment", "folder", "hash"}; NULL if p is NULL or not a program. */
 json_t *program_value(const struct protocol *p);
+/* Says that two runs of a seed differ, and the likely cause. p is a program. The text lives as long as the process. */
+const char *program_differs(const struct protocol *p);
+static inline enum determinism cluster_determinism(const struct cluster *c) {
+    const struct program_options *o = protocol_is_program(c->config.protocol) ? c->protocol_options : NULL;
+    return o ? (enum determinism)o->determinism : DETERMINISM_REQUIRE;
+}
 /* Whether its nodes are programs that run by the wall clock. */
 static inline bool program_in_real_time(const struct cluster *c) {
     return protocol_is_program(c->config.protocol) && ((const struct program_options *)c->protocol_options)->real_time;

@@ -8,6 +8,7 @@
 #include "base/file.h"
 #include "base/hash.h"
 #include "base/option_json.h"
+#include "base/text.h"
 #include "base/unicode.h"
 #include "cluster/json/values.h"
 #include "runtime/program/child.h"
@@ -37,19 +38,22 @@ static char *path_in(const char *folder, const char *path) {
 
 /* ---- the program's file ---- */
 
-/* A name without a slash is a file of the folder, as in Maelstrom, or else a command of the PATH. */
-static char *find_program(const char *folder, const char *name) {
-    char *path = path_in(folder, name);
-    if (strchr(name, '/') || is_file(path)) return path;
-    for (const char *at = getenv("PATH"); at && *at; at += strcspn(at, ":"), at += *at == ':') {
+/* NULL: no folder of that PATH has the command. */
+static char *find_command(const char *folders, const char *name) {
+    for (const char *at = folders; at && *at; at += strcspn(at, ":"), at += *at == ':') {
         char *listed = mem_format("%.*s/%s", (int)strcspn(at, ":"), at, name);
-        if (*listed == '/' && is_file(listed) && os_may(listed, OS_MAY_RUN)) {
-            free(path);
-            return listed;
-        }
+        if (*listed == '/' && is_file(listed) && os_may(listed, OS_MAY_RUN)) return listed;
         free(listed);
     }
-    return path;
+    return NULL;
+}
+
+/* A name without a slash is a file of the folder, as in Maelstrom, or else a command of the PATH. */
+static char *find_program(const char *folder, const char *name) {
+    char *path = path_in(folder, name),
+         *listed = strchr(name, '/') || is_file(path) ? NULL : find_command(getenv("PATH"), name);
+    if (listed) free(path);
+    return listed ? listed : path;
 }
 
 static qrt_status check_program(const char *given, const char *path, struct error *e) {
@@ -86,7 +90,51 @@ static enum start start_of(struct bytes content) {
     return text ? START_SHELL : START_BINARY;
 }
 
-static qrt_status check_start(const char *path, enum start *start, struct error *e) {
+static uint64_t number_in(struct bytes content, uint64_t at, size_t size) {
+    uint64_t number = 0;
+    while (at < content.size && size <= content.size - at && size--) number = number << 8 | content.data[at + size];
+    return number;
+}
+
+/* The loader that an executable in the format ELF names, if it has 64 bits and is little-endian. */
+static void find_loader(struct bytes content, char out[HEAD_BYTES]) {
+    enum { HEADERS = 32, HEADER_SIZE = 54, HEADER_COUNT = 56, OFFSET = 8, INTERPRETER = 3 };
+    if (content.size < 64 || memcmp(content.data, "\177ELF\2\1", 6)) return;
+    for (uint64_t i = 0; i < number_in(content, HEADER_COUNT, 2); i++) {
+        uint64_t header = number_in(content, HEADERS, 8) + i * number_in(content, HEADER_SIZE, 2);
+        uint64_t at = number_in(content, header + OFFSET, 8);
+        if (number_in(content, header, 4) == INTERPRETER && at < content.size)
+            text_format(out, HEAD_BYTES, "%.*s", (int)(content.size - at), (const char *)content.data + at);
+    }
+}
+
+/* line: what follows #!. Linux passes all that follows the interpreter as one argument. env looks for that in the PATH. */
+static qrt_status check_interpreter(const char *path, char *line, const char *folder, const char *folders,
+                                    struct error *e) {
+    char *name = line + strspn(line, " \t"), *rest = name + strcspn(name, " \t");
+    const char *advice = strchr(line, '\r') ? "the file has the line ends of Windows; convert it with dos2unix"
+                                            : "install it, or correct the first line";
+    if (*rest) *rest++ = 0;
+    rest += strspn(rest, " \t");
+    for (size_t size = strlen(rest); size && strchr(" \t", rest[size - 1]);) rest[--size] = 0;
+    char *found = path_in(folder, name);
+    bool there = is_file(found), asks = there && !strcmp(strrchr(found, '/'), "/env");
+    if (asks && text_skip((const char **)&rest, "-S ")) rest[strcspn(rest, " \t")] = 0;
+    free(found);
+    if (asks && *rest && *rest != '-' && !strpbrk(rest, "/=$'\"")) {
+        there = (found = find_command(folders, name = rest));
+        if (strchr(name, ' ')) advice = "env takes arguments only after -S";
+        free(found);
+    }
+    return there ? QRT_OK
+                 : error_set(e, QRT_ENOTFOUND, "there is no interpreter '%s' for the nodes' program %.300s: %s", name,
+                             path, advice);
+}
+
+/* folders: the PATH that it gets. */
+static qrt_status check_start(const char *path, const char *folder, const char *folders, enum start *start,
+                              struct error *e) {
+    char named[HEAD_BYTES] = "";
     struct buffer content = {0};
     const char *ending = strrchr(path, '.');
     qrt_status s = QRT_OK;
@@ -97,6 +145,16 @@ static qrt_status check_start(const char *path, enum start *start, struct error 
             e, QRT_EINVAL,
             "the nodes' program %.300s names no interpreter: it needs a first line such as #!/usr/bin/env python3",
             path);
+    if (*start == START_BINARY) find_loader(bytes_of(content.data, content.size), named);
+    if (*named == '/' && !is_file(named))
+        s = error_set(e, QRT_ENOTFOUND,
+                      "there is no interpreter '%s' for the nodes' program %.300s: build it on this system", named,
+                      path);
+    if (*start == START_SCRIPT) {
+        text_format(named, sizeof named, "%.*s", (int)strcspn(buffer_text(&content) + 2, "\n"),
+                    buffer_text(&content) + 2);
+        s = check_interpreter(path, named, folder, folders, e);
+    }
     buffer_free(&content);
     return s;
 }
@@ -195,7 +253,8 @@ json_t *command_complete(json_t *given, bool saved, const char **file, struct er
         error_set(e, QRT_EINVAL, "a saved run cannot hold the program's path, which is not UTF-8: rename it");
         goto out;
     }
-    if (check_start(path, &start, e)) goto out;
+    const char *folders = json_string_value(json_object_get(json_object_get(given, "environment"), "PATH"));
+    if (check_start(path, folder, folders ? folders : getenv("PATH"), &start, e)) goto out;
     if (start == START_SHELL) json_array_insert_new(command, 0, json_string("/bin/sh")); /* as Java and shells do */
     uint64_t hash = hash_files(command, folder, file, start == START_SCRIPT);
     json_t *environment = saved ? json_object() : usual_environment(start != START_BINARY);

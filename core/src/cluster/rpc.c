@@ -4,12 +4,14 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/unicode.h"
 #include "check/histories/judge.h"
 #include "client/rpc/clients.h"
 #include "cluster/json/check.h"
 #include "cluster/json/values.h"
 #include "cluster/json/workloads.h"
 #include "history/record.h"
+#include "plot/plot.h"
 #include "runtime/nemesis.h"
 
 #define KINDS_MAX 64 /* of operations that are told apart */
@@ -236,9 +238,14 @@ static void judge_progress(struct cluster *c, const struct rpc_summary *s, struc
         return property_set(p, VERDICT_UNKNOWN, "no operation succeeded, so nothing was judged: read the nodes' logs");
     p->verdict = VERDICT_VIOLATED;
     const char *although = s->faults ? "although all faults were healed" : "although there was no fault";
-    if (each)
+    const char *names = rpc_node_names(c->config.protocol, o);
+    if (s->refuser)
+        text_fit(p->text, sizeof p->text, "%s%s answered its final %s with an error, %s: %s",
+                 each ? "" : "no final request succeeded; ", rpc_node_name(names, s->refuser).text,
+                 each ? "read" : "request", although, s->refusal);
+    else if (each)
         text_format(p->text, sizeof p->text, "%s did not answer its final read, %s",
-                    rpc_node_name(rpc_node_names(c->config.protocol, o), s->silent).text, although);
+                    rpc_node_name(names, s->silent).text, although);
     else
         text_format(p->text, sizeof p->text, "no node answered a final request, %s", although);
 }
@@ -277,13 +284,36 @@ static void add_messages(struct cluster *c, const struct rpc_summary *s, json_t 
                                       (double)clients / operations, "all", (double)(servers + clients) / operations));
 }
 
+static json_t *errors_value(const struct rpc_summary *s) {
+    json_t *list = json_array();
+    for (const struct rpc_errors *e = s->errors; e < s->errors + s->error_count; e++)
+        json_array_append_new(list, json_pack("{s:I, s:s?, s:I, s:o}", "code", (json_int_t)e->code, "name",
+                                              rpc_error_name(e->code), "count", (json_int_t)e->count, "text",
+                                              words_value(e->text)));
+    return list;
+}
+
+/* The faults that hit the programs. A program that fails crashes too, which ends the run and is no fault of ours. */
+static json_t *faults_value(struct cluster *c, bool failed) {
+    struct fault_log log = c->class->fault_log(c->runtime);
+    json_t *rows = plot_faults(&(struct plot_source){"", cluster_history(c), cluster_trace(c), &log, cluster_now(c),
+                                                     .names = cluster_workload(c)->node_names});
+    for (size_t i = json_array_size(rows); failed && i-- > 0;)
+        if (!strcmp(text_at(json_array_get(rows, i), "fault"), "crash")) failed = json_array_remove(rows, i) != 0;
+    free(log.records);
+    return rows;
+}
+
 json_t *rpc_judge(struct cluster *c, double seconds, struct verdicts *out, const char **note) {
     struct rpc_verdicts v = {out, outcomes_value(cluster_history(c)), .now = cluster_now(c)};
     struct rpc_summary s;
     c->class->workload(c->runtime, &s);
     put_text(v.figures, "name", rpc_workload_name(cluster_workload(c)->workload));
     put_bool(v.figures, "done", s.done);
-    if (!protocol_is_program(c->config.protocol) || judge_program(c, &v)) {
+    bool program = protocol_is_program(c->config.protocol), failed = program && !judge_program(c, &v);
+    if (program) json_object_set_new(v.figures, "faults", faults_value(c, failed));
+    json_object_set_new(v.figures, "errors", errors_value(&s));
+    if (!failed) {
         judge_replies(&s, &v); /* first, because a malformed reply is the cause of what follows */
         judge_workload(c, &s, seconds, &v);
         judge_availability(c, &s, &v);

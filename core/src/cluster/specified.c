@@ -95,12 +95,11 @@ static void look(struct cluster *c) {
         else if (!(s->unmet & claim_bit(i)))
             excuse(c, claim_bit(i));
         else if (is_disturbed(s))
-            text_format(p->text, sizeof p->text, "it is false while a fault lasts; heal, resume and run on: %s",
-                        s->claims[i].why);
+            text_fit(p->text, sizeof p->text, "it is false while a fault lasts; heal, resume and run on: %s",
+                     s->claims[i].why);
         else
-            text_format(p->text, sizeof p->text, "it is not true yet, and has %.4g s more to settle; run on: %s",
-                        (double)(s->disturbed + s->settle - cluster_now(c)) / 1e9, s->claims[i].why);
-        unicode_trim(p->text);
+            text_fit(p->text, sizeof p->text, "it is not true yet, and has %.4g s more to settle; run on: %s",
+                     (double)(s->disturbed + s->settle - cluster_now(c)) / 1e9, s->claims[i].why);
     }
 }
 

@@ -436,7 +436,7 @@ bool own_say(struct own *o, struct buffer *text) {
         buffer_clear(&state);
         class->describe(class->context, input_logs_node(&o->logs, o->last.of[i] - 1, 0), &state);
         buffer_printf(text, "\n  n%u: ", i + 1u);
-        if (unicode_show(text, bytes_of(state.data, state.size), SHOWN_MAX, 0) < state.size) buffer_printf(text, "...");
+        unicode_brief(text, bytes_of(state.data, state.size), SHOWN_MAX, 0);
     }
     buffer_free(&state);
     return true;

@@ -55,7 +55,7 @@ static const char *handler_of(const struct nodes *n, struct input input) {
 static void say_step(const struct nodes *n, uint32_t reaction, struct buffer *out) {
     struct buffer step = {0};
     nodes_say(n, n->reactions[reaction].from, n->reactions[reaction].input, &step);
-    if (unicode_show(out, bytes_of(step.data, step.size), 70, 0) < step.size) buffer_printf(out, "...");
+    unicode_brief(out, bytes_of(step.data, step.size), 70, 0);
     buffer_free(&step);
 }
 

@@ -324,6 +324,18 @@ static qrt_status failure_of(const struct edn_reader *r, struct edn_form error) 
     return text_is_word(name_of(&error), "precondition-failed") ? QRT_ECAS : QRT_EFAILED;
 }
 
+/* Keeps the text of such a pair. */
+static void error_text_take(struct events *s, const struct edn_reader *r, const struct edn_form *error,
+                            struct history_operation *op) {
+    if (error->kind != EDN_SEQUENCE || op->outcome == HISTORY_OK) return;
+    struct edn_reader inside = edn_inside(r, error);
+    struct edn_form name, words;
+    struct bytes text;
+    if (edn_next(&inside, &name, NULL) || edn_next(&inside, &words, NULL) || words.kind != EDN_STRING) return;
+    buffer_clear(&s->scratch);
+    if (!edn_decode(r, &words, &s->scratch, &text, &(struct error){0})) history_keep_error(s->history, op, text);
+}
+
 /* How the operation ended. :error names a status in our own files; in other files it is free text, which tells no more
  * than the type does. */
 static void outcome_take(const struct event *v, enum event_type type, struct history_operation *op) {
@@ -426,6 +438,7 @@ static qrt_status completion_take(struct events *s, const struct edn_reader *r, 
     op->line = at->line;
     outcome_take(v, type, op);
     if (type == TYPE_FAIL && op->status == QRT_EFAILED) op->status = failure_of(r, v->error);
+    error_text_take(s, r, &v->error, op);
     int64_t time;
     bool tells = op->outcome == HISTORY_OK || (op->outcome == HISTORY_UNKNOWN && op->function == HISTORY_TRANSACTION);
     qrt_status status = tells ? answer_take(s, r, v, op, e) : QRT_OK;

@@ -180,6 +180,14 @@ void history_return(struct history *h, size_t number, enum history_outcome outco
     if (h->sink.returned) h->sink.returned(h->sink.context, number, op, time_ns);
 }
 
+void history_keep_error(struct history *h, struct history_operation *op, struct bytes text) {
+    struct buffer ended = {0};
+    buffer_append(&ended, text.data, text.size);
+    buffer_append(&ended, "", 1);
+    op->error = (const char *)history_copy(h, bytes_of(ended.data, ended.size)).data;
+    buffer_free(&ended);
+}
+
 void history_outcomes(const struct history *h, size_t of[4]) {
     memset(of, 0, 4 * sizeof *of);
     for (size_t i = 0; i < h->count; i++) of[h->operations[i].outcome]++;

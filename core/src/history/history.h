@@ -79,8 +79,9 @@ struct history_operation {
                              a token; an empty value has data, nil says that nothing was told or found */
     int32_t status;                      /* qrt_status of the answer */
     uint32_t event,
-        line;      /* the event and line of its end, or of its invocation if it is open; line 0: not from a file */
-    uint32_t node; /* that was asked; see HISTORY_NODE. 0: not known */
+        line;          /* the event and line of its end, or of its invocation if it is open; line 0: not from a file */
+    uint32_t node;     /* that was asked; see HISTORY_NODE. 0: not known */
+    const char *error; /* the error that was its answer, in words; NULL: it got no such answer */
 };
 
 /* Only for an operation that has returned. */
@@ -159,6 +160,7 @@ bool history_digest_read(struct bytes text, struct rolling *roll);
 size_t history_invoke(struct history *h, const struct history_operation *op);
 void history_return(struct history *h, size_t number, enum history_outcome outcome, qrt_status status,
                     struct bytes result, int64_t time_ns);
+void history_keep_error(struct history *h, struct history_operation *op, struct bytes text); /* copies it */
 /* Parsers append to h; after an error h is as it was. The format is recognised: events as EDN, as JSON, as Jepsen's log
  * lines and its history.txt (events.h says what each key means), and our own JSON. Errors name line and column. */
 qrt_status history_parse(struct history *h, struct bytes text, struct error *e);

@@ -15,7 +15,8 @@
  * What came out of another tool's file has more: a process with a name, and "says", words with spaces between them: the
  * fields whose text is not a string but another EDN form, "blind", "after", "stale", "uninvoked" and "final" (enum
  * history_flag). After "order", the list "nemesis" has that file's entries of the nemesis: f, value, invoke_ns and, for
- * a whole operation, return_ns. "late_ns" and "waited_ns" of an operation are left out where they are 0, and so is "node", the name of the node that was asked. */
+ * a whole operation, return_ns. "late_ns" and "waited_ns" of an operation are left out where they are 0, and so is "node", the name of the node that was asked.
+ * "error_text" is the error with which the node answered. */
 #include "base/memory.h"
 #include "history/callers.h"
 #include "history/edn.h"
@@ -38,11 +39,12 @@ enum field {
     LATE_NS,
     WAITED_NS,
     NODE,
+    ERROR_TEXT,
     FIELDS
 };
 static const char *const field_names[FIELDS] = {
-    "process", "f",     "outcome",  "status", "invoke_order", "return_order", "invoke_ns", "return_ns",
-    "key",     "value", "expected", "result", "says",         "late_ns",      "waited_ns", "node"};
+    "process", "f",        "outcome", "status", "invoke_order", "return_order", "invoke_ns", "return_ns", "key",
+    "value",   "expected", "result",  "says",   "late_ns",      "waited_ns",    "node",      "error_text"};
 
 struct parse {
     struct history *history;
@@ -180,7 +182,10 @@ static qrt_status operation_take(struct parse *p, struct error *e) {
     if (status == QRT_OK) status = text_read(p, VALUE, &to.value, e);
     if (status == QRT_OK) status = text_read(p, EXPECTED, &to.expected, e);
     if (status == QRT_OK) status = text_read(p, RESULT, &to.result, e);
+    struct bytes error = {0};
+    if (status == QRT_OK) status = text_read(p, ERROR_TEXT, &error, e);
     if (status != QRT_OK) return status;
+    if (error.data) history_keep_error(p->history, &to, error);
     bool returned = to.outcome == HISTORY_OK || to.outcome == HISTORY_FAILED;
     if (returned != (to.return_order != UINT64_MAX))
         return field_error(p, RETURN_ORDER,

@@ -69,6 +69,18 @@ static void event_end(struct print *p, const struct history_operation *op) {
     buffer_append(p->out, "}\n", 2);
 }
 
+/* An error with a text is a pair, as in Maelstrom. */
+static void error_print(struct buffer *out, const struct history_operation *op) {
+    bool failed = op->outcome == HISTORY_FAILED;
+    const char *name = failed && op->status == QRT_ECAS                     ? "precondition-failed"
+                       : failed && op->status == QRT_ENOTFOUND && op->error ? "key-does-not-exist"
+                                                                            : status_name((qrt_status)op->status);
+    buffer_printf(out, op->error ? ", :error [:%s " : ", :error :%s", name);
+    if (!op->error) return;
+    value_print(out, bytes_text(op->error), false);
+    buffer_append(out, "]", 1);
+}
+
 static void return_print(struct print *p, const struct history_operation *op) {
     bool ok = op->outcome == HISTORY_OK, mismatch = ok && op->status == QRT_ECAS;
     event_begin(p, op, mismatch || op->outcome == HISTORY_FAILED ? "fail" : ok ? "ok" : "info", op->return_ns);
@@ -79,10 +91,7 @@ static void return_print(struct print *p, const struct history_operation *op) {
     } else {
         argument_print(p->out, op);
     }
-    if (op->outcome == HISTORY_FAILED && op->status == QRT_ECAS)
-        buffer_printf(p->out, ", :error :precondition-failed");
-    else if (!ok || op->status != QRT_OK)
-        buffer_printf(p->out, ", :error :%s", status_name((qrt_status)op->status));
+    if (!ok || op->status != QRT_OK) error_print(p->out, op);
     if (ok && !returns_value(op))
         field_print(p->out, mismatch ? "found" : "result", op->result, op->flags & HISTORY_RESULT);
     if (op->flags & HISTORY_BLIND) buffer_printf(p->out, ", :blind true");

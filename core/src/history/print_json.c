@@ -53,6 +53,7 @@ static void operation_print(struct buffer *out, const struct history *h, const s
     else if (op->status != QRT_OK)
         buffer_printf(out, ", \"status\": \"%s\"", status);
     field_print(out, "result", op->result);
+    if (op->error) field_print(out, "error_text", bytes_text(op->error));
     buffer_printf(out, ", \"invoke_order\": %" PRIu64 ", \"invoke_ns\": %" PRId64, op->invoke_order, op->invoke_ns);
     if (op->return_order != UINT64_MAX) buffer_printf(out, ", \"return_order\": %" PRIu64, op->return_order);
     if (op->return_ns != INT64_MAX) buffer_printf(out, ", \"return_ns\": %" PRId64, op->return_ns);

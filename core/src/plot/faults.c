@@ -3,14 +3,16 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/unicode.h"
 #include "fault/faults.h"
 #include "fault/verbs.h"
 #include "plot/plot.h"
+#include "protocol/rpc.h"
 #include "report/words.h"
 
 #define SIDE_NAMES 4 /* a larger side of a partition is only counted */
 
-#define SAY(v, ...) text_format((v)->says + strlen((v)->says), sizeof(v)->says - strlen((v)->says), __VA_ARGS__)
+#define SAY(v, ...) text_fit((v)->says + strlen((v)->says), sizeof(v)->says - strlen((v)->says), __VA_ARGS__)
 
 /* ---- crashes and pauses ---- */
 
@@ -112,9 +114,15 @@ static void add_node_fault(const struct fault_log *log, const struct fault_recor
     }
 }
 
+static struct words end_words(const struct intervals *list, uint16_t id) {
+    struct words w = node_words(id);
+    if (id && id < QRT_CLIENT) text_format(w.text, sizeof w.text, "%s", rpc_node_name(list->names, id).text);
+    return w;
+}
+
 static void add_link_fault(const struct fault_log *log, const struct fault_record *r, struct intervals *out) {
     struct interval *v = intervals_add(out, r->since, fault_verb_name(r->verb), 0);
-    struct words from = node_words(r->from), to = node_words(r->to);
+    struct words from = end_words(out, r->from), to = end_words(out, r->to);
     bool both = r->verb == FAULT_CUT ? !r->one_way : r->both;
     v->end = end_of(log, r, 0);
     if (r->verb == FAULT_DELAY || r->verb == FAULT_POSTPONE)
@@ -132,7 +140,7 @@ static void add_link_fault(const struct fault_log *log, const struct fault_recor
 }
 
 /* Names the sides, "n1 n2 | n3 n4 n5". The interval's nodes become those of the smallest side. */
-static void say_sides(struct interval *v, const uint8_t *group_of, uint16_t nodes, uint16_t bridge) {
+static void say_sides(struct interval *v, const char *names, const uint8_t *group_of, uint16_t nodes, uint16_t bridge) {
     const char *before = " ";
     uint16_t least = INTERVAL_NODES + 1;
     for (uint16_t turn = 1; turn <= FAULT_GROUPS_MAX + 1; turn++) {
@@ -142,13 +150,13 @@ static void say_sides(struct interval *v, const uint8_t *group_of, uint16_t node
         if (!count) continue;
         if (count > SIDE_NAMES) SAY(v, "%s%u nodes%s", before, count, group ? "" : " alone");
         for (uint16_t i = 0; i < count && count <= SIDE_NAMES; i++)
-            SAY(v, "%sn%u", !i ? before : group ? " " : " | ", side[i]);
+            SAY(v, "%s%s", !i ? before : group ? " " : " | ", rpc_node_name(names, side[i]).text);
         before = " | ";
         if (count >= least) continue;
         v->node_count = least = count;
         memcpy(v->nodes, side, count * sizeof *side);
     }
-    if (bridge) SAY(v, ", bridge n%u", bridge);
+    if (bridge) SAY(v, ", bridge %s", rpc_node_name(names, bridge).text);
 }
 
 static void add_partition(const struct fault_log *log, const struct fault_record *r, struct intervals *out) {
@@ -159,9 +167,9 @@ static void add_partition(const struct fault_log *log, const struct fault_record
     if (r->shape == FAULT_RING)
         SAY(v, " in a ring");
     else if (r->shape != FAULT_GROUPS)
-        say_sides(v, group_of, r->nodes, fault_sides(&d, r->random, r->leader, r->nodes, group_of));
+        say_sides(v, out->names, group_of, r->nodes, fault_sides(&d, r->random, r->leader, r->nodes, group_of));
     else if (r->nodes <= FAULT_LOG_NODES)
-        say_sides(v, r->group_of, r->nodes, 0);
+        say_sides(v, out->names, r->group_of, r->nodes, 0);
     if (r->one_way) SAY(v, ", one way");
     v->end = end_of(log, r, v->node_count == 1 ? v->nodes[0] : 0);
 }

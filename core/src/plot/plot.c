@@ -7,6 +7,7 @@
 #include "base/json.h"
 #include "base/order.h"
 #include "base/unicode.h"
+#include "protocol/rpc.h"
 
 struct interval *intervals_add(struct intervals *list, int64_t start, const char *kind, uint16_t node) {
     list->items = mem_grow(list->items, &list->capacity, list->count + 1, sizeof *list->items);
@@ -14,7 +15,7 @@ struct interval *intervals_add(struct intervals *list, int64_t start, const char
     *v = (struct interval){
         .start = start, .end = ONGOING, .number = list->count++, .nodes = {node}, .node_count = node != 0};
     text_format(v->kind, sizeof v->kind, "%s", kind);
-    text_format(v->says, sizeof v->says, node ? "%s n%u" : "%s", kind, node);
+    text_format(v->says, sizeof v->says, node ? "%s %s" : "%s", kind, rpc_node_name(list->names, node).text);
     return v;
 }
 
@@ -109,7 +110,7 @@ static json_t *title_value(const struct plot_source *s) {
     size_t of[4];
     struct buffer text = {0};
     history_outcomes(s->history, of);
-    unicode_show(&text, bytes_text(s->title), 60, 0);
+    unicode_brief(&text, bytes_text(s->title), 60, 0);
     buffer_printf(&text, "%s%zu operation%s", text.size ? ": " : "", s->history->count,
                   s->history->count == 1 ? "" : "s");
     if (s->history->count)
@@ -146,6 +147,25 @@ static json_t *labels_value(const struct plot_source *s, const struct axis *a) {
                      a->untimed ? "latency (events)" : "latency (ms)", "empty", empty);
 }
 
+static struct intervals faults_of(const struct plot_source *s, const qrt_event *landmarks, size_t count) {
+    struct intervals faults = {.names = s->names};
+    faults_of_nodes(landmarks, count, &faults);
+    if (s->faults) faults_of_log(s->faults, &faults);
+    faults_of_nemesis(s->history, &faults);
+    return faults;
+}
+
+json_t *plot_faults(const struct plot_source *s) {
+    size_t count = 0;
+    qrt_event *landmarks = trace_landmarks(s->trace, &count);
+    struct axis a = axis_of(s, landmarks, count);
+    struct intervals faults = faults_of(s, landmarks, count);
+    json_t *rows = rows_value(&faults, &a, false);
+    free(landmarks);
+    free(faults.items);
+    return rows;
+}
+
 json_t *plot_value(const struct plot_source *s, int64_t from, int64_t to, struct error *e) {
     size_t count = 0;
     qrt_event *landmarks = s->trace ? trace_landmarks(s->trace, &count) : NULL;
@@ -153,9 +173,7 @@ json_t *plot_value(const struct plot_source *s, int64_t from, int64_t to, struct
     struct intervals faults = {0}, leaders = {0};
     json_t *plot = NULL;
     if (axis_narrow(&a, from, to, e)) goto out;
-    faults_of_nodes(landmarks, count, &faults);
-    if (s->faults) faults_of_log(s->faults, &faults);
-    faults_of_nemesis(s->history, &faults);
+    faults = faults_of(s, landmarks, count);
     leaders_of(landmarks, count, &leaders);
     plot = json_pack("{s:o, s:o, s:o, s:f, s:f, s:o, s:o}", "title", title_value(s), "labels", labels_value(s, &a),
                      "missing", missing_value(s, &a, landmarks, count), "from", a.from, "to", a.to, "faults",

@@ -27,10 +27,12 @@ struct plot_source {
     const struct fault_log *faults; /* NULL: not known */
     int64_t now;                    /* the run lasted from 0 to this time; 0: its events say how long it lasted */
     const char *missing;            /* what the source cannot show, and why; NULL: it is complete */
+    const char *names;              /* of the nodes: see rpc_node_names */
 };
 
 /* The JSON of qrt_cluster_plot. from and to are both 0 for the whole run. NULL: they are no part of the run. */
 json_t *plot_value(const struct plot_source *source, int64_t from, int64_t to, struct error *e);
+json_t *plot_faults(const struct plot_source *source); /* only its field "faults" */
 qrt_status plot_svg(const char *json, struct buffer *out, struct error *e);
 /* The JSON of qrt_history_summary. */
 json_t *plot_summary(const struct history *h);
@@ -65,6 +67,7 @@ struct interval {
 struct intervals {
     struct interval *items;
     size_t count, capacity;
+    const char *names; /* as in plot_source */
 };
 
 /* Appends an interval without an end. node 0: it is about no single node. */

@@ -127,7 +127,7 @@ struct rpc_name rpc_node_name(const char *names, uint16_t id) {
     else if (*at)
         text_format(name.text, sizeof name.text, "%.*s", (int)strcspn(at, ", "), at);
     else
-        text_format(name.text, sizeof name.text, "n%d", id - (names != NULL));
+        text_format(name.text, sizeof name.text, "n%d", names && id ? id - 1 : id);
     return name;
 }
 

@@ -1,6 +1,7 @@
 /* What a campaign has found. */
 #include <jansson.h>
 #include <stdlib.h>
+#include <string.h>
 
 #include "report/report.h"
 #include "report/words.h"
@@ -26,6 +27,7 @@ void write_violation(struct sheet *s, const json_t *r) {
         buffer_printf(&how, "%s%s", i ? ", " : "violates ", text_of(name));
     write_failure(s, r, buffer_text(&how));
     write_raised(s, r);
+    if (!has(r, "raised") && strstr(buffer_text(&how), "no-exception")) sheet_line(s, "%s", text_at(r, "text"));
     buffer_free(&how);
 }
 

@@ -6,7 +6,7 @@
 #include "report/report.h"
 #include "report/words.h"
 
-enum { RAISED_NAMED = 10 }; /* nodes; more are counted */
+enum { RAISED_NAMED = 10, FAULTS_LISTED = 10 }; /* more are counted */
 
 void write_property(struct sheet *s, const json_t *r) {
     const char *text = has(r, "text") ? text_at(r, "text") : text_at(r, "says"), *evidence = text_at(r, "evidence");
@@ -66,8 +66,34 @@ void write_properties(struct sheet *s, const json_t *r) {
     }
 }
 
+static void write_faults_met(struct sheet *s, const json_t *faults) {
+    json_t *counts = json_object(), *f;
+    struct buffer kinds = {0};
+    const char *kind;
+    size_t i;
+    json_array_foreach(faults, i, f) put_int(counts, text_at(f, "fault"), whole_at(counts, text_at(f, "fault")) + 1);
+    json_object_foreach(counts, kind, f)
+        buffer_printf(&kinds, "%s%s (%lld)", kinds.size ? ", " : "", kind, json_integer_value(f));
+    sheet_line(s, "faults: %s", kinds.size ? buffer_text(&kinds) : "none");
+    json_array_foreach(faults, i, f) if (i < FAULTS_LISTED)
+        sheet_line(s, "  %.3f s to %.3f s: %s", real_at(f, "start"), real_at(f, "end"), text_at(f, "says"));
+    if (i > FAULTS_LISTED) sheet_line(s, "  and %zu more, which the plot shows", i - FAULTS_LISTED);
+    json_decref(counts);
+    buffer_free(&kinds);
+}
+
+static void write_errors(struct sheet *s, const json_t *errors) {
+    size_t i;
+    json_t *e;
+    json_array_foreach(errors, i, e) sheet_line(s, "answers with error %lld%s%s: %lld%s%s", whole_at(e, "code"),
+                                                has(e, "name") ? ", " : "", text_at(e, "name"), whole_at(e, "count"),
+                                                has(e, "text") ? "; the first says: " : "", text_at(e, "text"));
+}
+
 static void write_workload(struct sheet *s, const json_t *w) {
     const json_t *each = json_object_get(w, "messages_per_operation"), *stable = json_object_get(w, "stable_latencies");
+    write_errors(s, json_object_get(w, "errors"));
+    if (json_object_get(w, "faults")) write_faults_met(s, json_object_get(w, "faults"));
     if (each)
         sheet_line(s, "messages per operation: %.4g between servers, %.4g with those of clients%s",
                    real_at(each, "servers"), real_at(each, "all"),

@@ -2,6 +2,7 @@
 
 #include <stdio.h>
 
+#include "base/unicode.h"
 #include "node/opening.h"
 
 struct host_config life_config(const struct runtime_config *c, const uint16_t *members, uint16_t node) {
@@ -58,7 +59,7 @@ void life_died(struct life *n, qrt_status why, const char *text) {
     uint16_t node = n->host->config.node;
     if (why == QRT_ESCRIPT) n->counts->raisers[(node - 1) / 64] |= UINT64_C(1) << (node - 1) % 64;
     if (why == QRT_ESCRIPT && !*n->counts->why_raised)
-        text_format(n->counts->why_raised, sizeof n->counts->why_raised, "%s", text);
+        text_fit(n->counts->why_raised, sizeof n->counts->why_raised, "%s", text);
     snprintf(n->death_text, sizeof n->death_text, "%s", text);
     driver_die(n->host);
 }

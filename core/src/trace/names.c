@@ -38,14 +38,6 @@ const char *trace_repair_name(uint8_t act) {
     return act < sizeof names / sizeof *names ? names[act] : "";
 }
 
-void trace_print_node(char *out, size_t size, uint16_t node) {
-    char name[RPC_NAME_MAX];
-    if (node >= QRT_CLIENT)
-        text_format(out, size, "%s", rpc_name(node, name));
-    else
-        text_format(out, size, "n%u", node);
-}
-
 size_t trace_print_term(char *out, size_t size, uint64_t term, bool ballots) {
     if (ballots && term >> ROUND_BITS)
         return text_format(out, size, "%" PRIu64 ".n%u", term >> ROUND_BITS, (unsigned)(term & UINT16_MAX));
@@ -101,9 +93,12 @@ const char *trace_detail_name(const qrt_event *e) {
 }
 
 size_t trace_print(const qrt_event *e, char *out, size_t size) {
-    char node[16], peer[16] = "";
-    trace_print_node(node, sizeof node, e->node);
-    if (e->peer) trace_print_node(peer, sizeof peer, e->peer);
+    return trace_print_naming(e, NULL, out, size);
+}
+
+size_t trace_print_naming(const qrt_event *e, const char *names, char *out, size_t size) {
+    struct rpc_name here = rpc_node_name(names, e->node), other = rpc_node_name(names, e->peer);
+    const char *node = here.text, *peer = e->peer ? other.text : "";
     char own[NAME_TEXT_MAX];
     bool named = trace_own_name(e, own);
     const char *detail = named ? own : trace_detail_name(e);

@@ -81,7 +81,7 @@ static void bar_draw(struct picture *p, size_t i) {
     text_draw(p, "head", TEXT, b->y + 4, buffer_text(&text));
     int from = TEXT + 2 * LETTER + (int)text.size * LETTER;
     buffer_clear(&text);
-    if (unicode_show(&text, bytes_of(value.data, value.size), SHOWN, 0) < value.size) buffer_printf(&text, "...");
+    unicode_brief(&text, bytes_of(value.data, value.size), SHOWN, 0);
     buffer_free(&value);
     text_draw(p, "text", from, b->y + 4, buffer_text(&text));
     buffer_free(&text);

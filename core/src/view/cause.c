@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "base/text.h"
+#include "protocol/rpc.h"
 #include "view/rerun.h"
 
 #define NONE EXPLAIN_NONE
@@ -23,6 +24,10 @@ struct cause {
 
 static const qrt_event *at(const struct cause *c, uint64_t number) {
     return trace_at(c->trace, number);
+}
+
+static struct rpc_name name_of(const struct cause *c, uint16_t node) {
+    return rpc_node_name(c->run->names, node);
 }
 
 static double seconds_at(const struct cause *c, uint64_t number) {
@@ -61,8 +66,8 @@ static const char *message_words(const struct cause *c, uint64_t number, char ou
     const struct rerun_message *m = message_at(c, number);
     char all[VIEW_SAYS_MAX] = "";
     if (m) texts_copy(&c->run->rerun->texts, m->all, all, sizeof all);
-    text_format(out, MESSAGE_SAYS_MAX, "%s%s%s from n%u", m ? "the message " : "a message", all,
-                strlen(all) + 4 < sizeof all ? "" : "...", at(c, number)->peer);
+    text_format(out, MESSAGE_SAYS_MAX, "%s%s from %s", m ? "the message " : "a message", all,
+                name_of(c, at(c, number)->peer).text);
     return out;
 }
 
@@ -83,8 +88,8 @@ static bool say_raised(struct cause *c, const struct property *p) {
     if (is_kind(c, input, QRT_KIND_TIMER)) text_format(words, sizeof words, "a timer");
     if (input == NONE || is_kind(c, input, QRT_KIND_START))
         text_format(words, sizeof words, "its %s", at(c, i)->time ? "restart" : "first start");
-    text_format(c->text, sizeof c->text, "n%u raised an exception at %.3f s, while it handled %s.", at(c, i)->node,
-                seconds_at(c, i), words);
+    text_format(c->text, sizeof c->text, "%s raised an exception at %.3f s, while it handled %s.",
+                name_of(c, at(c, i)->node).text, seconds_at(c, i), words);
     c->focus = i;
     return true;
 }
@@ -165,9 +170,9 @@ static bool say_twice(struct cause *c, bool of_nodes) {
         while (k != NONE && at(c, k)->link != e->link && e->time - at(c, k)->time < QRT_SECOND);
         if (k == NONE || at(c, k)->link != e->link) continue;
         text_format(c->text, sizeof c->text,
-                    "n%u got %s twice, at %.3f s and at %.3f s; a copy must not have a second effect.", e->node,
-                    between_nodes(e) ? message_words(c, i, words) : "a client's request", seconds_at(c, k),
-                    seconds_at(c, i));
+                    "%s got %s twice, at %.3f s and at %.3f s; a copy must not have a second effect.",
+                    name_of(c, e->node).text, between_nodes(e) ? message_words(c, i, words) : "a client's request",
+                    seconds_at(c, k), seconds_at(c, i));
         if (c->bad == NONE) c->focus = i;
         return true;
     }
@@ -217,8 +222,8 @@ static bool say_forgotten(struct cause *c, bool surely) {
         if (write == NONE && last_of(c, node, KIND(SEND), crash) == NONE) continue;
         if (write == NONE)
             text_format(c->text, sizeof c->text,
-                        "n%u crashed at %.3f s and had persisted nothing, so it restarted without all that it knew.",
-                        node, seconds_at(c, crash));
+                        "%s crashed at %.3f s and had persisted nothing, so it restarted without all that it knew.",
+                        name_of(c, node).text, seconds_at(c, crash));
         else if (binds && input != NONE && write < input && !repeats(c, told))
             text_format(c->text, sizeof c->text,
                         "n%u %s at %.3f s without persisting that, crashed, and restarted without its %s.", node,
@@ -227,9 +232,9 @@ static bool say_forgotten(struct cause *c, bool surely) {
             continue;
         else
             text_format(c->text, sizeof c->text,
-                        "n%u crashed at %.3f s and restarted with what it had persisted at %.3f s; the rest of its "
+                        "%s crashed at %.3f s and restarted with what it had persisted at %.3f s; the rest of its "
                         "state was lost.",
-                        node, seconds_at(c, crash), seconds_at(c, write));
+                        name_of(c, node).text, seconds_at(c, crash), seconds_at(c, write));
         if (c->bad == NONE) c->focus = i;
         return true;
     }
@@ -284,12 +289,12 @@ static bool say_lost(struct cause *c, uint64_t kinds) {
         if (crash == NONE || (tried++, is_resent(c, i))) continue;
         if (crash == i)
             text_format(c->text, sizeof c->text,
-                        "n%u never got %s, which was lost at %.3f s, and nothing sends it again.", e->node,
-                        message_words(c, i, words), seconds_at(c, i));
+                        "%s never got %s, which was lost at %.3f s, and nothing sends it again.",
+                        name_of(c, e->node).text, message_words(c, i, words), seconds_at(c, i));
         else
             text_format(c->text, sizeof c->text,
-                        "n%u got %s, but forgot it in its crash at %.3f s, and nothing sends it again.", e->node,
-                        message_words(c, i, words), seconds_at(c, crash));
+                        "%s got %s, but forgot it in its crash at %.3f s, and nothing sends it again.",
+                        name_of(c, e->node).text, message_words(c, i, words), seconds_at(c, crash));
         if (c->bad == NONE) c->focus = crash;
         return true;
     }
@@ -357,16 +362,19 @@ static bool follows_raise(const struct cause *c, uint64_t crash) {
 static bool fault_words(const struct cause *c, uint64_t i, uint64_t healed, char *out, size_t size) {
     const qrt_event *e = at(c, i);
     const char *verb = fault_verb_name(e->detail);
-    if (e->kind == QRT_KIND_CRASH) return !follows_raise(c, i) && text_format(out, size, "n%u crashes", e->node);
-    if (crash_before(c, i) != NONE) return text_format(out, size, "n%u restarts", e->node);
+    if (e->kind == QRT_KIND_CRASH)
+        return !follows_raise(c, i) && text_format(out, size, "%s crashes", name_of(c, e->node).text);
+    if (crash_before(c, i) != NONE) return text_format(out, size, "%s restarts", name_of(c, e->node).text);
     if (e->kind == QRT_KIND_PAUSE)
-        return text_format(out, size, "n%u is paused%s", e->node, i > healed ? ", to test progress without it" : "");
-    if (e->kind == QRT_KIND_RESUME) return text_format(out, size, "n%u resumes", e->node);
+        return text_format(out, size, "%s is paused%s", name_of(c, e->node).text,
+                           i > healed ? ", to test progress without it" : "");
+    if (e->kind == QRT_KIND_RESUME) return text_format(out, size, "%s resumes", name_of(c, e->node).text);
     if (e->kind != QRT_KIND_FAULT || text_lists("crash restart pause resume propose", verb)) return false;
     if (e->detail == FAULT_HEAL) return text_format(out, size, "the network is healed");
     size_t used = text_format(out, size, "%s", verb);
-    if (e->node && e->node < QRT_CLIENT) used += text_format(out + used, size - used, " of n%u", e->node);
-    if (e->peer && e->peer < QRT_CLIENT) text_format(out + used, size - used, " and n%u", e->peer);
+    if (e->node && e->node < QRT_CLIENT)
+        used += text_format(out + used, size - used, " of %s", name_of(c, e->node).text);
+    if (e->peer && e->peer < QRT_CLIENT) text_format(out + used, size - used, " and %s", name_of(c, e->peer).text);
     return true;
 }
 

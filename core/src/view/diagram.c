@@ -6,6 +6,8 @@
 #include <string.h>
 
 #include "base/unicode.h"
+#include "protocol/rpc.h"
+#include "trace/named.h"
 #include "view/layout.h"
 
 struct box { /* of a text */
@@ -174,7 +176,7 @@ static void draw_title(struct diagram *d, size_t step, bool arrivals) {
         uint8_t part = d->l.labels[i].part;
         char line[256];
         if (d->l.step[i] != (int)step || part == PART_SENDS || scene_arrives(part) != arrivals) continue;
-        trace_print(&d->l.events[i], line, sizeof line);
+        trace_print_naming(&d->l.events[i], d->l.of.run->names, line, sizeof line);
         buffer_printf(d->out, "%s", gap);
         unicode_show_xml(d->out, line);
         gap = "\n";
@@ -287,10 +289,9 @@ static void draw_clock(struct diagram *d) {
 
 static void draw_columns(struct diagram *d) {
     for (size_t i = 0; i < d->l.of.node_count; i++) {
-        char name[16];
-        trace_print_node(name, sizeof name, d->l.of.nodes[i]);
         buffer_printf(d->out, "<text class=\"qrt-head\" x=\"%d\" y=\"%d\" text-anchor=\"middle\">%s</text>\n",
-                      LAYOUT_FIRST + (int)i * d->l.gap, LAYOUT_TOP - 14, name);
+                      LAYOUT_FIRST + (int)i * d->l.gap, LAYOUT_TOP - 14,
+                      rpc_node_name(d->l.of.run->names, d->l.of.nodes[i]).text);
         draw_lifeline(d, (int)i);
     }
 }

@@ -3,6 +3,7 @@
  * they happen at one instant and their texts do not overlap. On a slide, where rows are few, it is enough that neither
  * can have caused the other, and that they are close in time. */
 #include "view/layout.h"
+#include "base/unicode.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -39,7 +40,7 @@ static void cut(char *text, int room) {
     size_t size = strlen(text);
     if (layout_text(text) <= room) return;
     while (size && layout_text(text) > room - 18) {
-        while (size && (text[--size] & 0xC0) == 0x80) continue;
+        size = unicode_cut(bytes_of(text, size), size - 1);
         text[size] = 0;
     }
     memcpy(text + size, "...", 4); /* fits: more than that was cut off */

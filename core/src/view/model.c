@@ -2,6 +2,7 @@
  *
  *   run, hash, total   what ran, and its number of events; origin: what times count from, if not from its start
  *   nodes, kinds, topics, fields, parts, lives, looks   ids and names
+ *   names              of the nodes, if they are programs
  *   whole              events in each of PARTS parts of the time; marks: [part, node, 1 a crash | 2 a leader]
  *   first, events      the first event's number, and columns with an entry per event; `from`: distance to its send
  *   steps              the number of events in each step (scene.h)
@@ -22,6 +23,7 @@
 
 #include "base/bytes.h"
 #include "base/unicode.h"
+#include "protocol/rpc.h"
 #include "view/scene.h"
 
 #define PARTS 240
@@ -356,6 +358,9 @@ static void write_names(struct model *m) {
     const char *kinds[QRT_KIND_REPLICA + 1] = {""};
     for (uint8_t i = 1; i <= QRT_KIND_REPLICA; i++) kinds[i] = trace_kind_name(i);
     buffer_printf(m->out, "\"nodes\":%u,", m->run->nodes);
+    for (uint16_t node = 1; m->run->names && node <= m->run->nodes; node++)
+        buffer_printf(m->out, "%s\"%s\"%s", node == 1 ? "\"names\":[" : ",", rpc_node_name(m->run->names, node).text,
+                      node == m->run->nodes ? "]," : "");
     write_list(m->out, "kinds", kinds, QRT_KIND_REPLICA + 1);
     write_list(m->out, "topics", view_topics, VIEW_TOPICS);
     write_list(m->out, "fields", view_field_names, VIEW_FIELDS);

@@ -84,20 +84,15 @@ static void say_script(struct sentence *s, struct bytes data) {
     cbor_print(data, s->all, sizeof s->all);
     struct bytes label;
     if (!cbor_type(data, &label)) label = bytes_text(s->all);
-    text_format(s->name, sizeof s->name - 3, "%.*s", (int)label.size, (const char *)label.data);
-    if (label.size < sizeof s->name - 3) return;
-    unicode_trim(s->name);
-    text_format(s->name + strlen(s->name), 4, "...");
+    text_fit(s->name, sizeof s->name, "%.*s", (int)label.size, (const char *)label.data);
 }
 
 /* A JSON body is named by its type. */
 static void say_body(struct sentence *s, struct bytes text, const char *otherwise) {
     json_t *body = text.size ? text_to_json(text.data, text.size, 0, NULL) : NULL;
     const char *type = json_string_value(json_object_get(body, "type"));
-    text_format(s->name, sizeof s->name, "%s", type ? type : otherwise);
-    text_format(s->all, sizeof s->all, "%.*s", (int)text.size, (const char *)text.data);
-    unicode_trim(s->name);
-    unicode_trim(s->all);
+    text_fit(s->name, sizeof s->name, "%s", type ? type : otherwise);
+    text_fit(s->all, sizeof s->all, "%.*s", (int)text.size, (const char *)text.data);
     json_decref(body);
 }
 
@@ -258,9 +253,9 @@ static void say_change(const struct rerun *t, const struct rerun_change *c, stru
     struct bytes name = catalog_at(&t->texts, c->field), value = catalog_at(&t->texts, c->value);
     if (name.size > 6 && !memcmp(name.data, "state.", 6)) name = bytes_of(name.data + 6, name.size - 6);
     if (out->size) buffer_printf(out, ", ");
-    unicode_show(out, name, CHANGE_MAX, 0);
+    unicode_brief(out, name, CHANGE_MAX, 0);
     buffer_printf(out, has_grown(catalog_at(&t->texts, c->before), &value) ? " += " : " = ");
-    if (unicode_show(out, value, CHANGE_MAX, 0) < value.size) buffer_printf(out, "...");
+    unicode_brief(out, value, CHANGE_MAX, 0);
 }
 
 void rerun_say_changes(const struct rerun *t, uint64_t step, uint16_t node, char *out, size_t size) {
@@ -269,13 +264,7 @@ void rerun_say_changes(const struct rerun *t, uint64_t step, uint16_t node, char
         const struct rerun_change *c = &t->changes[i];
         if (c->event == step && c->node == node && c->value && !c->first) say_change(t, c, &text);
     }
-    if (text.size >= size) {
-        text_format(out, size - 3, "%s", buffer_text(&text));
-        unicode_trim(out);
-        text_format(out + strlen(out), 4, "...");
-    } else {
-        text_format(out, size, "%s", buffer_text(&text));
-    }
+    text_fit(out, size, "%s", buffer_text(&text));
     buffer_free(&text);
 }
 

@@ -2,6 +2,7 @@
 #pragma once
 
 #include "base/catalog.h"
+#include "base/unicode.h"
 
 static inline uint32_t texts_number(struct catalog *t, const char *text) {
     if (!t->count) catalog_number(t, bytes_text(""));
@@ -10,5 +11,5 @@ static inline uint32_t texts_number(struct catalog *t, const char *text) {
 
 static inline void texts_copy(const struct catalog *t, uint32_t number, char *out, size_t size) {
     struct bytes text = catalog_at(t, number);
-    text_format(out, size, "%.*s", (int)text.size, (const char *)text.data);
+    text_fit(out, size, "%.*s", (int)text.size, (const char *)text.data);
 }

@@ -57,6 +57,7 @@ struct view_play { /* the page of `quorate play`, to continue from any step */
 struct view_run { /* what the events do not say */
     const char *title;
     uint16_t nodes;
+    const char *names;             /* of the nodes: see rpc_node_names */
     json_t *values;                /* proposed or decided values, as texts by their hashes; NULL: unknown */
     const struct word *words;      /* of its protocol, like the next two; NULL: it has no words of its own */
     const char *elections;         /* the names of election messages */

@@ -9,7 +9,10 @@ const SHARD = 256; /* a node's state in a shard is kept at node + shard * SHARD 
 const number = n => n.toLocaleString('en-US');
 const ms = ns => (ns / 1e6).toFixed(3);
 const when = ns => ns < 1e9 ? `${ms(ns)} ms` : `${(ns / 1e9).toFixed(3)} s`;
-const name = node => node === 0 ? 'faults' : node > 32768 ? 'c' + (node - 32768) : 'n' + node;
+const SERVICES = ['lin-kv', 'seq-kv', 'lww-kv', 'lin-tso']; /* their ids are the last ones */
+let names = []; /* of the nodes of the run that is shown, if it has its own */
+const name = node => node === 0 ? 'faults'
+  : node > 32768 ? SERVICES[node - 65532] ?? 'c' + (node - 32768) : names[node - 1] ?? 'n' + node;
 
 /* ---- the run: events by position, steps, messages, states ---- */
 class Run {
@@ -168,6 +171,7 @@ function parts(run, other, bad, jump, leave) {
 /* ---- the view ---- */
 function view(element, model, from, back) {
   const run = model instanceof Run ? model : new Run(model), e = run.events;
+  names = run.names ?? [];
   const violated = run.properties.filter(p => p.verdict === 'violated');
   /* By event. */
   const points = violated.flatMap(p => p.points.length ? p.points : [['2', p.event, '']]), marks = new Map();

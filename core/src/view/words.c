@@ -5,6 +5,7 @@
 #include "base/unicode.h"
 #include "fault/plan.h"
 #include "protocol/message.h"
+#include "protocol/rpc.h"
 #include "trace/named.h"
 #include "view/view.h"
 
@@ -12,13 +13,13 @@
 
 static void say(struct event_words *w, uint8_t look, const char *verb, const char *what) {
     w->look = look;
-    text_format(w->says, sizeof w->says, *what ? "%s %s" : "%s", verb, what);
+    text_fit(w->says, sizeof w->says, *what ? "%s %s" : "%s", verb, what);
 }
 
 void words_quote(struct bytes value, char *out, size_t size) {
     struct buffer shown = {0};
-    bool cut = unicode_show(&shown, value, VALUE_MAX, '"') < value.size;
-    text_format(out, size, "\"%.*s%s\"", (int)shown.size, shown.data ? (const char *)shown.data : "", cut ? "..." : "");
+    unicode_brief(&shown, value, VALUE_MAX, '"');
+    text_fit(out, size, "\"%s\"", buffer_text(&shown));
     buffer_free(&shown);
 }
 
@@ -108,9 +109,9 @@ static void say_operation(const struct history_operation *op, bool told, struct 
         return;
     }
     if (told) return say(w, LOOK_PLAIN, op->status == QRT_ENOTFOUND ? "nothing" : "done", "");
-    if (op->key.size) unicode_show(&text, op->key, VALUE_MAX, 0);
+    if (op->key.size) unicode_brief(&text, op->key, VALUE_MAX, 0);
     if (op->value.size) buffer_printf(&text, op->key.size ? " = " : "");
-    if (op->value.size) unicode_show(&text, op->value, VALUE_MAX, 0);
+    if (op->value.size) unicode_brief(&text, op->value, VALUE_MAX, 0);
     say(w, LOOK_PLAIN, history_function_name(op->function), buffer_text(&text));
     buffer_free(&text);
 }
@@ -118,16 +119,19 @@ static void say_operation(const struct history_operation *op, bool told, struct 
 static void say_client(const struct view_run *run, const qrt_event *e, struct event_words *w) {
     static const char *const outcomes[] = {"is answered", "is refused", "gets no answer"};
     bool told = e->kind == QRT_KIND_RETURN;
-    if (run->clients && e->link < run->clients->count && !e->detail)
-        say_operation(&run->clients->operations[e->link], told, w);
+    const struct history *h = run->clients;
+    const struct history_operation *op = h && e->link < h->count ? &h->operations[e->link] : NULL;
+    if (op && told && op->error)
+        say(w, LOOK_BAD, "gets the error", op->error);
+    else if (op && !e->detail)
+        say_operation(op, told, w);
     else
         say(w, e->detail ? LOOK_BAD : LOOK_PLAIN, told ? outcomes[e->detail % 3] : "begins an operation", "");
     if (!e->index) return;
     char what[VIEW_SAYS_MAX];
     text_format(what, sizeof what, "%s", w->says);
-    text_format(w->says, sizeof w->says, "c%u.%" PRIu64 " try %" PRIu64 ": %s", e->node - QRT_CLIENT, e->index, e->term,
-                what);
-    unicode_trim(w->says);
+    text_fit(w->says, sizeof w->says, "c%u.%" PRIu64 " try %" PRIu64 ": %s", e->node - QRT_CLIENT, e->index, e->term,
+             what);
 }
 
 static void say_fault(const qrt_event *e, const char *peer, struct event_words *w) {
@@ -210,11 +214,12 @@ static void say_all(const qrt_event *e, const char *term, const char *index, str
 
 void words_of(const struct view_run *run, const struct trace *t, uint64_t number, uint8_t role, struct event_words *w) {
     const qrt_event *e = trace_at(t, number);
-    char term[40], index[40], peer[16] = "";
+    char term[40], index[40];
     *w = (struct event_words){0};
     trace_print_term(term, sizeof term, e->term, run->ballots);
     trace_print_index(index, sizeof index, e->index);
-    if (e->peer) trace_print_node(peer, sizeof peer, e->peer);
+    struct rpc_name other = rpc_node_name(run->names, e->peer);
+    const char *peer = e->peer ? other.text : "";
     say_all(e, term, index, w);
     char name[NAME_TEXT_MAX];
     if (trace_own_name(e, name))

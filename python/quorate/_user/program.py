@@ -23,7 +23,7 @@ class Program(str):
     small fixed environment, to which `env` adds, and runs in the folder `cwd` (default: the current one). It
     is not sandboxed. As text, a Program is its name in reports. ``q.options(program)`` lists its options.
 
-    Raises NotFoundError if the file is missing, and ArgumentError if it is not executable.
+    Raises NotFoundError if the file or its interpreter is missing, and ArgumentError if it is not executable.
     """
 
     _given: tuple[list[str], dict[str, str], str]

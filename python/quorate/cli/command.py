@@ -3,6 +3,8 @@
 from __future__ import annotations
 
 import argparse
+import itertools
+import re
 import sys
 from collections.abc import Iterable, Sequence
 from typing import Any, NamedTuple, NoReturn
@@ -31,11 +33,23 @@ class Parser(argparse.ArgumentParser):
             and any(w.split("=")[0] == "--seed" for w in args or ())
         ):
             print("quorate: warning: --seed is short for --seeds, the number of seeds", file=sys.stderr)
+        for word in itertools.takewhile(lambda word: word != "--", args or ()):
+            if meant := _pasted_flag(word, flags):
+                self.error(f"{word} has a typographic dash, as text that is pasted may have: type {meant}")
         given, rest = super().parse_known_args(args, namespace)
         if rest:
             word = next((one for one in rest if one.startswith("--")), rest[0]).split("=")[0]
             self.error(f"unrecognized arguments: {' '.join(rest)}{_flag_hint(word, flags)}")
         return given, rest
+
+
+def _pasted_flag(word: str, flags: list[str]) -> str | None:
+    """The flag that a word would be with plain hyphens, if it has other dashes."""
+    name = word.partition("=")[0]
+    plain = re.sub("[\u2010-\u2015\u2212\ufe58\ufe63\uff0d]", "-", name)
+    if plain == name or not plain.startswith("-"):
+        return None
+    return next((flag for flag in flags if flag.lstrip("-") == plain.lstrip("-")), None)
 
 
 def _flag_hint(word: str, flags: list[str]) -> str:

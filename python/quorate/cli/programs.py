@@ -37,12 +37,9 @@ OPTIONS = {
     "key-count": ("N", "keys in use at one time (default: 10)"),
     "max-txn-length": ("N", "most reads and writes in a transaction (default: 4)"),
     "max-writes-per-key": ("N", "a new key replaces a key after this many writes (default: 16)"),
+    "determinism": ("D", "if a second run differs: require fails, warn says so; skip (default: warn)"),
     "watchdog": ("S", "processor time that the program may use without waiting (default: 3)"),
 }
-DIFFERS = (
-    "the program is not deterministic: two runs of this seed differ, so a failure may not repeat. Look for "
-    "input that the seed does not decide, such as files, /proc, or the ids of threads"
-)
 LISTED = 10  # failing seeds that the verdict names
 
 
@@ -131,9 +128,10 @@ def test(arguments: argparse.Namespace) -> int:
         run = campaigns.run_file(spec, failures[0]["seed"])
     data, lines = _one_seed(arguments, run, folder, twice=many is None)
     if many:
+        differed = many.report.get("differed") or any("determinism" in f["properties"] for f in failures)
         data["verdict"] = worst([data["verdict"], "violated" if failures else "ok"])
         data["verdict"] = worst([data["verdict"], "unknown" if many.unknown else "ok"])
-        data["deterministic"] = data["deterministic"] and not any(map(_differed, failures))
+        data["deterministic"] = data["deterministic"] and not differed
         data["campaign_hash"], data["unknown"] = many.hash, many.unknown
         lines += _campaign_lines(many, failures, data["seed"])
     data["seeds"] = arguments.seeds
@@ -152,10 +150,6 @@ def _campaign(spec: dict[str, Any]) -> campaigns.CampaignResult:
         raise
 
 
-def _differed(failure: dict[str, Any]) -> bool:
-    return "determinism" in failure["properties"]
-
-
 def _campaign_lines(many: campaigns.CampaignResult, failures: list[dict[str, Any]], shown: int) -> list[str]:
     lines = [
         f"{many.seeds} seeds: {len(failures)} violated, {many.unknown} unknown; seed {shown} is shown above"
@@ -163,7 +157,9 @@ def _campaign_lines(many: campaigns.CampaignResult, failures: list[dict[str, Any
     for failure in failures[:LISTED]:
         first_line = failure["text"].partition("\n")[0]
         lines.append(f"  seed {failure['seed']} violates {', '.join(failure['properties'])}: {first_line}")
-    return lines + [f"  {name} is unknown {why}" for name, why in many.why_unknown.items()]
+    return (
+        lines + [f"  {name} is unknown {why}" for name, why in many.why_unknown.items()] + list(many.warnings)
+    )
 
 
 def _summary(data: dict[str, Any]) -> str:
@@ -184,14 +180,16 @@ def _one_seed(
     directions = {"log_sent": arguments.log_net_send, "log_received": arguments.log_net_recv}
     logged = {"logs": str(folder), **{name: "true" for name, wanted in directions.items() if wanted}}
     handle, _ = replay_begun({**run, "options": {**run["options"], **logged}})
-    real_time = handle.json(lib.qrt_cluster_status)["options"]["real_time"] == "true"
+    options = handle.json(lib.qrt_cluster_status)["options"]
+    real_time = options["real_time"] == "true"
+    twice = twice and not real_time and options["determinism"] != "skip"
     with closing(handle):
-        cluster, other = _run_beside(handle, run if twice and not real_time else None)
+        cluster, other = _run_beside(handle, run if twice else None)
         result = cluster.check()
         # When the watchdog ends a program, the last lines of that program depend on real time.
         differs = other not in (None, cluster.hash) and result.verdicts["no-exception"] == "ok"
-        if differs:
-            handle.call(lib.qrt_cluster_judge, b"determinism", DIFFERS.encode())
+        if differs:  # the core words it, and decides whether it is a violation
+            handle.call(lib.qrt_cluster_judge, b"determinism", b"two runs differ")
             result = cluster.check()
         broken = [p.name for p in result.violations]
         hashed = "0" if real_time or differs else result.hash

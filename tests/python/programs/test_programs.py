@@ -135,7 +135,6 @@ def test_a_program_that_cannot_run_is_refused() -> None:
         q.Program([])
     with pytest.raises(q.ArgumentError, match="needs a first line"):
         q.Program(script("print(1)", "node.py"))
-    assert "missing interpreter" in run(q.Program(script("#!/no/such\n")))[0]["no-exception"].text
 
 
 @virtual
@@ -209,9 +208,9 @@ def test_a_sweep_measures_a_program() -> None:
 
 @virtual
 def test_a_program_that_differs_is_not_deterministic(capsys: pytest.CaptureFixture[str]) -> None:
-    result = q.campaign(program("odd.py", "differs"), 1, **SHORT)
+    result = q.campaign(program("odd.py", "differs"), 1, determinism="require", **SHORT)
     assert result.violations[0].properties == ("determinism",)
-    assert main([*FLAGS, *words("odd.py", "differs")]) == 1
+    assert main([*FLAGS, "--determinism", "require", *words("odd.py", "differs")]) == 1
     assert "the program is not deterministic" in capsys.readouterr().out
 
 

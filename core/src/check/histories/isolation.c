@@ -124,7 +124,5 @@ void store_tell(const struct history *h, const struct transactions_result *r, st
         transactions_print(h, r, &told);
     }
     property_set(p, VERDICT_VIOLATED, buffer_text(&told));
-    char *cut = told.size >= sizeof p->text ? strrchr(p->text, '\n') : NULL; /* after the last whole line */
-    if (cut) text_format(cut, sizeof p->text - (size_t)(cut - p->text), " ...");
     buffer_free(&told);
 }

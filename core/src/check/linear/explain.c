@@ -28,12 +28,12 @@ static void operation_print(const struct history *h, const struct history_operat
     buffer_printf(out, ") by client ");
     struct buffer name = {0};
     history_print_client(h, op->process, &name);
-    unicode_show(out, bytes_of(name.data, name.size), NAME_MAX, 0);
+    unicode_brief(out, bytes_of(name.data, name.size), NAME_MAX, 0);
     if (op->node) {
         buffer_clear(&name);
         history_print_node(h, op->node, &name);
         buffer_printf(out, op->node < HISTORY_NAMED ? " at " : " at node ");
-        unicode_show(out, bytes_of(name.data, name.size), NAME_MAX, 0);
+        unicode_brief(out, bytes_of(name.data, name.size), NAME_MAX, 0);
     }
     buffer_free(&name);
 }
@@ -184,7 +184,6 @@ void partition_explain(const struct partition *p, size_t number, bool complete, 
     }
     if (op->function == HISTORY_ACQUIRE && op->result.size)
         buffer_printf(&text, ", and a token is greater than all before it");
-    snprintf(out, size, "%s", buffer_text(&text));
-    unicode_trim(out);
+    text_fit(out, size, "%s", buffer_text(&text));
     buffer_free(&text);
 }

@@ -171,8 +171,7 @@ static bool take_unknown(struct linear *l, const char *why) {
     if (!first && l->parts[l->next].count <= l->prefix_part) return false;
     l->result.verdict = VERDICT_UNKNOWN;
     prefix_take(l);
-    snprintf(l->result.explanation, sizeof l->result.explanation, "%s", why);
-    unicode_trim(l->result.explanation);
+    text_fit(l->result.explanation, sizeof l->result.explanation, "%s", why);
     return true;
 }
 

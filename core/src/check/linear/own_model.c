@@ -177,7 +177,7 @@ static void expand(struct search *s, size_t pair) {
 }
 
 static void show(struct buffer *out, struct bytes text) {
-    if (unicode_show(out, text.data ? text : bytes_text("nil"), SHOWN_MAX, 0) < text.size) buffer_printf(out, "...");
+    unicode_brief(out, text.data ? text : bytes_text("nil"), SHOWN_MAX, 0);
 }
 
 static void say_violation(const struct search *s, struct own_model_result *out) {

@@ -19,9 +19,9 @@ static bool is_given(struct bytes text, struct bytes given) {
 static qrt_status rewritten_refuse(const struct transactions *t, const struct version *v, struct error *e) {
     struct buffer why = {0};
     buffer_printf(&why, "the value ");
-    unicode_show(&why, v->text, SHOWN_MAX, 0);
+    unicode_brief(&why, v->text, SHOWN_MAX, 0);
     buffer_printf(&why, " is written to ");
-    unicode_show(&why, t->keys[v->key].text, SHOWN_MAX, 0);
+    unicode_brief(&why, t->keys[v->key].text, SHOWN_MAX, 0);
     buffer_printf(&why, ", which had it at first. Write a new value each time: else a read does not show which write "
                         "it has seen");
     return transaction_refuse(t, v->writer, &why, e);
@@ -88,9 +88,9 @@ static qrt_status unwritten_refuse(const struct transactions *t, struct error *e
         struct buffer why = {0};
         if (v->writer != NONE) continue;
         buffer_printf(&why, "the element ");
-        unicode_show(&why, v->text, SHOWN_MAX, 0);
+        unicode_brief(&why, v->text, SHOWN_MAX, 0);
         buffer_printf(&why, " was read in ");
-        unicode_show(&why, t->keys[v->key].text, SHOWN_MAX, 0);
+        unicode_brief(&why, t->keys[v->key].text, SHOWN_MAX, 0);
         buffer_printf(&why, ", but no transaction appends it: either the history is not complete, or the element came "
                             "from nowhere. Say with `initial` what the lists held at first: nil, a list, or any");
         return transaction_refuse(t, v->reader, &why, e);

@@ -80,9 +80,9 @@ static qrt_status version_write(const struct reading *s, struct action *a, struc
     if (is_possible(t, v->writer)) {
         struct buffer why = {0};
         buffer_printf(&why, "the value ");
-        unicode_show(&why, text, SHOWN_MAX, 0);
+        unicode_brief(&why, text, SHOWN_MAX, 0);
         buffer_printf(&why, " was written to ");
-        unicode_show(&why, t->keys[a->key].text, SHOWN_MAX, 0);
+        unicode_brief(&why, t->keys[a->key].text, SHOWN_MAX, 0);
         buffer_printf(&why, " before, on ");
         transaction_place(t, v->writer, &why);
         buffer_printf(&why, ". Write a new value each time: else a read does not show which write it has seen");
@@ -110,7 +110,7 @@ static qrt_status malformed(const struct reading *s, struct bytes text) {
     struct buffer why = {0};
     buffer_printf(&why, "an operation of a transaction is [function key value], such as %s; this is ",
                   s->t->registers ? "[:w :x 1] or [:r :x nil]" : "[:append :x 1] or [:r :x nil]");
-    unicode_show(&why, text, SHOWN_MAX, 0);
+    unicode_brief(&why, text, SHOWN_MAX, 0);
     return wrong(s, &why);
 }
 
@@ -120,7 +120,7 @@ static qrt_status strange(const struct reading *s, struct bytes function) {
     bool other = s->t->registers ? is_called(function, "append", "append") : is_called(function, "w", "write");
     buffer_printf(&why, "%s has the functions %s, not ", s->t->registers ? "rw-register" : "list-append",
                   s->t->registers ? ":r and :w" : ":r and :append");
-    unicode_show(&why, function, SHOWN_MAX, 0);
+    unicode_brief(&why, function, SHOWN_MAX, 0);
     if (other) buffer_printf(&why, "; %s has it", s->t->registers ? "list-append" : "rw-register");
     return wrong(s, &why);
 }
@@ -171,7 +171,7 @@ static qrt_status list_take(const struct reading *s, const struct edn_reader *r,
     if (list->kind == EDN_SEQUENCE) elements_take(s, edn_inside(r, list), a);
     if (list->kind == EDN_SEQUENCE || list->kind == EDN_NIL) return QRT_OK;
     buffer_printf(&why, "a read of a list returns a list, not ");
-    unicode_show(&why, list->text, SHOWN_MAX, 0);
+    unicode_brief(&why, list->text, SHOWN_MAX, 0);
     buffer_printf(&why, "; rw-register judges registers");
     return wrong(s, &why);
 }
@@ -265,9 +265,9 @@ static qrt_status transaction_take(const struct reading *s) {
         if (other != QRT_OK && other != QRT_MORE) return other;
         if (ok && (status != other || !is_answer(asked, answered))) {
             buffer_printf(&why, "this transaction ended with other operations than it began with: it began as ");
-            unicode_show(&why, op->value, 2 * SHOWN_MAX, 0);
+            unicode_brief(&why, op->value, 2 * SHOWN_MAX, 0);
             buffer_printf(&why, " and ended as ");
-            unicode_show(&why, op->result, 2 * SHOWN_MAX, 0);
+            unicode_brief(&why, op->result, 2 * SHOWN_MAX, 0);
             return wrong(s, &why);
         }
         status = action_take(s, ok ? &answer : &question, ok ? answered : asked);

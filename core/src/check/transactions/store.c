@@ -74,7 +74,7 @@ static char *shared_key_note(const struct history *h) {
             bool counts = op->outcome == HISTORY_OK || !edn_is(&action[0], ":r");
             if (!counts || catalog_find(&keys, action[1].text) == NO_TEXT) continue;
             buffer_printf(&note, "the key ");
-            unicode_show(&note, action[1].text, 40, 0);
+            unicode_brief(&note, action[1].text, 40, 0);
             buffer_printf(&note, " is used as a list and as a single value, which cannot be judged; use other keys");
         }
     }

@@ -82,14 +82,14 @@ static void proof_print(const struct transactions *t, const struct step *s, size
     buffer_printf(out, " (");
     transaction_place(t, i, out);
     buffer_printf(out, " read ");
-    unicode_show(out, t->versions[s->version].text, SHOWN_MAX, 0);
+    unicode_brief(out, t->versions[s->version].text, SHOWN_MAX, 0);
     buffer_printf(out, late ? " after the writer of the earlier value had ended)"
                             : " and had seen the writer of the earlier value)");
 }
 
 static void value_print(const struct transactions *t, uint32_t key, uint32_t version, struct buffer *out) {
     if (version == NONE) version = t->keys[key].initial;
-    unicode_show(out, version == NONE ? bytes_text("nil") : t->versions[version].text, SHOWN_MAX, 0);
+    unicode_brief(out, version == NONE ? bytes_text("nil") : t->versions[version].text, SHOWN_MAX, 0);
 }
 
 /* Fills in a pattern; the caller frees the text. one, two: positions among the transactions of the finding. */
@@ -152,9 +152,9 @@ void initial_tell(const struct transactions *t, struct buffer *out) {
         if (v->writer != NONE || t->keys[v->key].initial != i) continue;
         transaction_place(t, v->reader, out);
         buffer_printf(out, ": ");
-        unicode_show(out, t->keys[v->key].text, SHOWN_MAX, 0);
+        unicode_brief(out, t->keys[v->key].text, SHOWN_MAX, 0);
         buffer_printf(out, " = ");
-        unicode_show(out, v->text, SHOWN_MAX, 0);
+        unicode_brief(out, v->text, SHOWN_MAX, 0);
         buffer_printf(out, " was read, but no transaction wrote it: it was taken for the key's initial value\n");
         return;
     }
@@ -186,14 +186,14 @@ static void transaction_print(const struct history *h, size_t number, size_t nam
     if (op->node) {
         history_print_node(h, op->node, &text);
         buffer_printf(out, op->node < HISTORY_NAMED ? " at " : " at node ");
-        unicode_show(out, bytes_of(text.data, text.size), SHOWN_MAX, 0);
+        unicode_brief(out, bytes_of(text.data, text.size), SHOWN_MAX, 0);
         buffer_clear(&text);
     }
     buffer_printf(out, op->outcome == HISTORY_FAILED ? ", which failed: "
                        : answered                    ? ": "
                                                      : ", whose end is not known: ");
     history_print_transaction(op, &text);
-    if (unicode_show(out, bytes_of(text.data, text.size), 4 * SHOWN_MAX, 0) < text.size) buffer_printf(out, "...");
+    unicode_brief(out, bytes_of(text.data, text.size), 4 * SHOWN_MAX, 0);
     buffer_free(&text);
 }
 

@@ -72,13 +72,12 @@ bool form_names(const struct edn_form *form, const char *name) {
 /* ---- Findings ---- */
 
 static void show(struct buffer *out, struct bytes text) {
-    if (unicode_show(out, text, SHOWN_MAX, 0) < text.size) buffer_printf(out, "...");
+    unicode_brief(out, text, SHOWN_MAX, 0);
 }
 
 static struct phrase phrase_of(struct buffer *text) {
     struct phrase p;
-    text_format(p.text, sizeof p.text, "%s", buffer_text(text));
-    unicode_trim(p.text);
+    text_fit(p.text, sizeof p.text, "%s", buffer_text(text));
     buffer_free(text);
     return p;
 }
@@ -169,9 +168,8 @@ void trial_tell(struct trial *t, size_t bad, size_t other, const char *format, .
     char text[2048];
     va_list args;
     va_start(args, format);
-    text_print(text, sizeof text, format, args);
+    text_fit_list(text, sizeof text, format, args);
     va_end(args);
-    unicode_trim(text);
     CHECK(!a->text);
     a->text = mem_string(text);
     a->operations[0] = bad;

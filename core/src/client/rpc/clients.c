@@ -14,6 +14,7 @@
 #define FINAL_TRIES 3     /* of a final read; of kafka's: polls in a row that fail or bring nothing */
 #define FINAL_POLLS 10000 /* of one client, so that a log without an end does not hold the run */
 #define SHOWN_MAX 110     /* characters of a body in a complaint */
+#define ERROR_MAX 1000    /* characters of an error's text in the history */
 #define REWIND_ONE_IN 8   /* assignments of kafka that begin at offset 0, as after a crash of the client */
 
 enum phase { SETUP, LOAD, RECOVERY, FINAL, DONE };
@@ -36,6 +37,7 @@ struct rpc_client {
     uint32_t polls;       /* of kafka's final read */
     int64_t next;         /* when it tries again */
     bool owes, has_final; /* it is to make a final read; one was answered */
+    const char *refusal;  /* the last error with which one was answered; it belongs to the history */
 };
 
 struct rpc_clients {
@@ -71,10 +73,6 @@ static struct rpc_name name_of(const struct rpc_clients *w, uint16_t node) {
 
 /* ---- complaints ---- */
 
-static void show(struct buffer *out, struct bytes body) {
-    if (unicode_show(out, body, SHOWN_MAX, 0) < body.size) buffer_printf(out, "...");
-}
-
 /* Records that a node has broken the protocol. c: the client whose request it answers, or NULL. */
 static void complain(struct rpc_clients *w, const struct rpc_io *io, uint16_t node, const struct rpc_client *c,
                      const char *what, struct bytes body) {
@@ -83,11 +81,10 @@ static void complain(struct rpc_clients *w, const struct rpc_io *io, uint16_t no
     if (*s->complaint || is_byzantine(w, node)) return;
     buffer_printf(&text, "%s %s", name_of(w, node).text, what);
     if (body.size) buffer_printf(&text, ": ");
-    if (body.size) show(&text, body);
+    if (body.size) unicode_brief(&text, body, SHOWN_MAX, 0);
     if (c) buffer_printf(&text, "; the request was ");
-    if (c) show(&text, rpc_bytes(&c->request));
-    text_format(s->complaint, sizeof s->complaint, "%s", buffer_text(&text));
-    unicode_trim(s->complaint);
+    if (c) unicode_brief(&text, rpc_bytes(&c->request), SHOWN_MAX, 0);
+    text_fit(s->complaint, sizeof s->complaint, "%s", buffer_text(&text));
     s->complaint_ns = io->now;
     s->complaint_node = node;
     s->complaint_operation = c ? c->operation : NO_OPERATION;
@@ -234,7 +231,8 @@ static bool has_advanced(json_t *offsets) {
 struct ending {
     enum history_outcome outcome;
     qrt_status status;
-    json_t *answer; /* NULL: none */
+    json_t *answer;      /* NULL: none */
+    const json_t *error; /* the reply, if it is an error */
 };
 static const struct ending UNANSWERED = {HISTORY_UNKNOWN, QRT_EUNKNOWN, NULL};
 
@@ -260,6 +258,30 @@ static void end_final(struct rpc_clients *w, const struct rpc_io *io, struct rpc
     c->next = io->now + (advanced ? 0 : w->numbers.timeout / 10);
 }
 
+static void count_error(struct rpc_summary *s, int64_t code, const char *text) {
+    struct rpc_errors *e = s->errors;
+    while (e < s->errors + s->error_count && e->code != code) e++;
+    if (e == s->errors + RPC_ERRORS_MAX) return;
+    s->error_count += !e->count;
+    e->code = code;
+    if (!e->count++) text_fit(e->text, sizeof e->text, "%s", text);
+}
+
+/* The history gets its code and its text: "abort (14): no leader". */
+static void keep_error(struct rpc_clients *w, const struct rpc_io *io, struct rpc_client *c, const json_t *body) {
+    int64_t code = json_integer_value(json_object_get(body, "code"));
+    const char *text = text_at(body, "text"), *name = rpc_error_name(code);
+    struct buffer words = {0};
+    count_error(&w->summary, code, text);
+    if (c->operation == NO_OPERATION) return;
+    struct history_operation *op = &io->history->operations[c->operation];
+    buffer_printf(&words, "%s (%lld)%s", name ? name : "error", (long long)code, *text ? ": " : "");
+    unicode_brief(&words, bytes_text(text), ERROR_MAX, 0);
+    history_keep_error(io->history, op, rpc_bytes(&words));
+    if (op->flags & HISTORY_FINAL) c->refusal = op->error;
+    buffer_free(&words);
+}
+
 static void end_commit(struct rpc_clients *w, const json_t *request, bool ok) {
     w->summary.commits++;
     w->summary.commits_ok += ok;
@@ -272,6 +294,7 @@ static void finish(struct rpc_clients *w, const struct rpc_io *io, struct rpc_cl
     struct buffer answer = {0};
     c->busy = false;
     w->busy--;
+    if (end.error) keep_error(w, io, c, end.error);
     if (!strcmp(t->name, "commit_offsets")) end_commit(w, request, end.outcome == HISTORY_OK);
     if (t->function == HISTORY_ASSIGN) w->summary.listed |= has_advanced(end.answer);
     if (c->operation == NO_OPERATION) return;
@@ -358,9 +381,12 @@ static bool read_reply(struct rpc_clients *w, const struct rpc_io *io, struct rp
     w->summary.checked++;
     if (!bare && !sets_up && !strcmp(text_at(body, "type"), "error")) {
         *end = ending_of_error(w, c, t->function, body);
+        end->error = body;
         return true;
     }
-    if (bare || !has_wrong_fields(body, t, asked, why, sizeof why)) {
+    if (!bare && !strcmp(text_at(body, "type"), "error")) {
+        text_format(why, sizeof why, "answered %s with an error", asked);
+    } else if (bare || !has_wrong_fields(body, t, asked, why, sizeof why)) {
         json_t *answer = json_incref(bare        ? answer_of_class(body, t)
                                      : t->answer ? json_object_get(body, t->answer)
                                                  : NULL);
@@ -468,8 +494,12 @@ static void in_final(struct rpc_clients *w, const struct rpc_io *io) {
     w->phase = DONE;
     w->summary.done = true;
     w->summary.disturbed = io->port->faults(io->runtime) != w->faults;
-    for (uint16_t i = w->nodes; i-- > 0;)
-        if (w->all[i].owes && !w->all[i].has_final) w->summary.silent = w->all[i].home;
+    for (uint16_t i = w->nodes; i-- > 0;) {
+        const struct rpc_client *c = &w->all[i];
+        if (!c->owes || c->has_final) continue;
+        w->summary.silent = c->home;
+        if (c->refusal) w->summary.refuser = c->asked, w->summary.refusal = c->refusal;
+    }
 }
 
 static void end_load(struct rpc_clients *w, const struct rpc_io *io) {

@@ -37,6 +37,14 @@ struct rpc_late {
     struct buffer result;
 };
 
+#define RPC_ERRORS_MAX 16 /* codes that are counted */
+
+struct rpc_errors { /* the answers with one code */
+    int64_t code;
+    uint64_t count;
+    char text[160]; /* of the first */
+};
+
 struct rpc_summary {
     struct rpc_late *late; /* belongs to the clients */
     size_t late_count;
@@ -48,6 +56,10 @@ struct rpc_summary {
     uint64_t checked;     /* replies whose form was checked */
     uint16_t owed, given; /* final reads */
     uint16_t silent;      /* the first node that gave no final read; 0: none */
+    uint16_t refuser;     /* the first of these that answered with an error; 0: none */
+    const char *refusal;  /* that error; it belongs to the history */
+    struct rpc_errors errors[RPC_ERRORS_MAX];
+    size_t error_count;
     /* kafka: an offset above 0 was committed before the final reads; one was listed. */
     bool committed, listed;
     size_t commits, commits_ok; /* kafka: the requests commit_offsets that have ended, which no history has */

@@ -61,7 +61,7 @@ static void fail(struct program *p, struct outbox *out, const char *what, struct
     if (p->raised) return;
     p->raised = true;
     buffer_printf(&out->arena, "%s %s%s", p->name.text, what, shown.size ? ": " : "");
-    if (unicode_show(&out->arena, shown, SHOWN_MAX, 0) < shown.size) buffer_printf(&out->arena, "...");
+    unicode_brief(&out->arena, shown, SHOWN_MAX, 0);
     struct effect *e = outbox_add(out, FX_RAISE);
     e->offset = (uint32_t)offset;
     e->size = (uint32_t)(out->arena.size - offset);
@@ -310,6 +310,7 @@ static void program_inspect(const void *state, inspect_fn *field, void *context)
 static const struct option_spec option_specs[] = {
     RPC_OPTIONS_PROGRAM,
     {"real_time", OPTION_BOOL, AT(real_time), 0, 0, "false", NULL, "the programs run by the wall clock and on all processors; such a run cannot be repeated"},
+    {"determinism", OPTION_CHOICE, AT(determinism), 0, 0, "warn", "require|warn|skip", "what a second run of a seed that differs means: a violation, or a warning; skip: no seed runs twice"},
     {"watchdog", OPTION_DURATION, AT(watchdog), 0.05, 3600, "3", NULL, "virtual time: the processor time that a program may use without waiting"},
     {"logs", OPTION_TEXT, AT(logs), 0, sizeof((struct program_options *)0)->logs, "", NULL, "folder that takes each node's standard error, as n0.log and so on"},
     {"log_sent", OPTION_BOOL, AT(log_sent), 0, 0, "false", NULL, "a node's log also has the messages that it sends", "logs"},

@@ -17,9 +17,12 @@
 
 #define PROGRAM_NEVER INT64_MAX
 
+enum determinism { DETERMINISM_REQUIRE = 0, DETERMINISM_WARN, DETERMINISM_SKIP };
+
 struct program_options {
     struct rpc_options rpc;
     bool real_time, log_sent, log_received;
+    int32_t determinism;
     int64_t watchdog;
     char logs[1024];
 };

@@ -151,7 +151,7 @@ static qrt_status endless_log(const struct pipes *p, struct error *e) {
     end = end ? end - 1 : p->tail.size;
     size_t start = end;
     while (start && p->tail.data[start - 1] != '\n') start--;
-    unicode_show(&shown, bytes_of(p->tail.data + start, end - start), SHOWN_MAX, 0);
+    unicode_brief(&shown, bytes_of(p->tail.data + start, end - start), SHOWN_MAX, 0);
     error_set(e, QRT_ETOOLARGE, "writes a log without end to standard error; look for a loop that prints: %s",
               buffer_text(&shown));
     buffer_free(&shown);

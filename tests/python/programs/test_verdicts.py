@@ -1,0 +1,131 @@
+"""The verdict on a program says what happened: faults, errors, names, and runs that differ."""
+
+from __future__ import annotations
+
+import base64
+import gzip
+import json
+import re
+import sys
+from pathlib import Path
+from typing import Any
+
+import pytest
+import quorate as q
+from program_support import PYTHON, program, run, virtual
+from quorate.cli import main
+
+pytestmark = pytest.mark.skipif(sys.platform != "linux", reason="programs run only on Linux")
+SHORT: dict[str, Any] = {"workload": "unique-ids", "nodes": 1, "time_limit": 0.5, "recovery": 0}
+COUNTER = """import json, sys
+for line in sys.stdin:
+    m = json.loads(line)
+    body = {"type": m["body"]["type"] + "_ok", "in_reply_to": m["body"]["msg_id"]}
+    if body["type"] == "read_ok":
+        error = {"type": "error", "code": int(sys.argv[1]), "text": 'no "such" shelf'}
+        body |= error if m["dest"] == "west" else {"value": 0}
+    print(json.dumps({"src": m["dest"], "dest": m["src"], "body": body}), flush=True)
+"""
+
+
+@pytest.fixture(autouse=True)
+def _in_a_folder(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.chdir(tmp_path)
+
+
+@virtual
+@pytest.mark.parametrize(("code", "name"), [(20, "key-does-not-exist"), (1000, None)])
+def test_errors_and_faults_are_told_with_the_programs_names(code: int, name: str | None) -> None:
+    options = {
+        "workload": "g-counter",
+        "nodes": 2,
+        "node_names": "east,west",
+        "time_limit": 1,
+        "recovery": 0.1,
+    }
+    with q.Cluster(q.Program(PYTHON, "-c", COUNTER, str(code)), rate=20, **options) as c:
+        c.pause(1, at=0.25, for_=0.125)
+        c.partition([1], [2], at=0.5, for_=0.25)
+        c.load()
+        result, history, trace, plot = c.check(), c.history(), c.trace, c.plot_svg()
+        refused = [op["error_text"] for op in history.operations if "error_text" in op]
+        for text in (history.edn(), history.json()):
+            assert [
+                op["error_text"] for op in q.History.parse(text).operations if "error_text" in op
+            ] == refused
+        packed = re.search(r'id="model">(.*?)<', trace.html())
+        model, svg = json.loads(gzip.decompress(base64.b64decode(packed[1]))), trace.svg()
+    assert set(refused) == {f'{name or "error"} ({code}): no "such" shelf'}
+    assert result.workload["errors"] == [
+        {"code": code, "name": name, "count": len(refused), "text": 'no "such" shelf'}
+    ]
+    assert result["progress"].text.startswith("west ") and refused[0] in result["progress"].text
+    faults = [(one["says"], one["start"], one["end"]) for one in result.workload["faults"]]
+    assert faults == [("pause east", 0.25, 0.375), ("partition east | west", 0.5, 0.75)]
+    assert model["names"] == ["east", "west"] and "gets no answer" not in model["texts"]
+    for shown in (str(result), plot, svg, json.dumps(model)):
+        assert "west" in shown and not re.findall(r"\bn\d\b", shown)
+
+
+@virtual
+def test_a_program_that_exits_has_met_no_fault() -> None:
+    ends = q.Program("/bin/sh", "-c", "exit 3")
+    assert run(ends)[0].workload["faults"] == []
+    assert set(re.findall(r"\bn\d\b", str(q.campaign(ends, 1, **SHORT)))) == {"n0"}
+
+
+@virtual
+@pytest.mark.parametrize("word", ["several", "größer", '{"key":123456},'])
+def test_a_long_text_is_cut_after_a_word(word: str) -> None:
+    for shift in range(3):
+        line = "a" * shift + " " + (word + " " * word.isalpha()) * 100
+        text = run(q.Program("/bin/sh", "-c", 'printf "%s\\n" "$0"', line))[0]["no-exception"].text
+        assert text.endswith("...") and re.findall(r"\w+", text)[-1] in re.findall(r"\w+", word), text
+
+
+@pytest.mark.parametrize(
+    "line",
+    ["/no/such", "/usr/bin/env no-such", "/usr/bin/env -S no-such -u", "/usr/bin/env sh -u", "/bin/sh\r"],
+)
+def test_a_missing_interpreter_is_a_mistake_of_usage(line: str) -> None:
+    Path("node").write_text(f"#!{line}\n")
+    Path("node").chmod(0o755)
+    with pytest.raises(q.NotFoundError, match="interpreter"):
+        q.Program("./node")
+    assert main(["test", "--bin", "./node"]) == 2
+    for right in (" /bin/sh -u", "/usr/bin/env sh ", "/usr/bin/env -S sh -u"):
+        Path("node").write_text(f"#!{right}\n")
+        q.Program("./node")
+
+
+def test_a_missing_loader_is_a_missing_interpreter() -> None:
+    Path("node").write_bytes(Path("/bin/sh").read_bytes().replace(b"/ld-", b"/no-", 1))
+    Path("node").chmod(0o755)
+    with pytest.raises(q.NotFoundError, match="/no-"):
+        q.Program("./node")
+
+
+@pytest.mark.parametrize("word", ["\u2013-nemesis", "\u2014nemesis=kill", "--time\u2011limit", "\u2212w"])
+def test_a_flag_with_a_typographic_dash_is_refused(word: str, capsys: pytest.CaptureFixture[str]) -> None:
+    with pytest.raises(SystemExit, match="2"):
+        sys.exit(main(["test", "--bin", "/bin/sh", word, "1"]))
+    assert "dash" in capsys.readouterr().err
+
+
+@virtual
+@pytest.mark.parametrize(("more", "warns"), [({}, True), ({"determinism": "skip"}, False)])
+def test_runs_that_differ_are_a_warning(
+    more: dict[str, str], warns: bool, capsys: pytest.CaptureFixture[str]
+) -> None:
+    differs = program("odd.py", "differs")
+    result = q.campaign(differs, 1, rate=20, **SHORT | more)
+    assert result.ok and ["/proc" in line for line in result.warnings] == [True] * warns
+    flags = ["test", "-w", "unique-ids", "--node-count=1", "--time-limit=0.5", "--rate=20"]
+    first, *rest = differs._given[0]
+    assert (
+        main([*flags, *(f"--{name}={value}" for name, value in more.items()), "--bin", first, "--", *rest])
+        == 0
+    )
+    assert [line for line in capsys.readouterr().out.splitlines() if "warning" in line] == list(
+        result.warnings
+    )
