@@ -19,7 +19,10 @@ jobs:
     runs-on: ubuntu-latest
     container:
       image: debian:12
-      options: --init # reaps the nodes that tests kill
+      # --init reaps the nodes that tests kill. Docker's seccomp profile would leave the addresses of programs random.
+      options: --init --security-opt seccomp=unconfined
+    env:
+      QUORATE_NEEDS_VIRTUAL_TIME: 1 # else the tests of programs are skipped where tracing is refused
     timeout-minutes: 45
     strategy:
       fail-fast: false

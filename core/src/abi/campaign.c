@@ -7,6 +7,7 @@
 #include "campaign/marks.h"
 #include "campaign/run.h"
 #include "cluster/json/values.h"
+#include "cluster/program.h"
 #include "cluster/returned.h"
 
 struct qrt_campaign {
@@ -261,8 +262,8 @@ qrt_status abi_run_step(qrt_cluster *c, int64_t slice_ns) {
         return error_set(
             &c->handle.error, QRT_EFAILED,
             "the replay's trace hash is %016llx, the run's was %016llx: the program is not deterministic, or "
-            "its interpreter, its libraries or Quorate have changed",
-            (unsigned long long)hash, (unsigned long long)recorded);
+            "its interpreter, its libraries or Quorate have changed%s",
+            (unsigned long long)hash, (unsigned long long)recorded, program_replay_advice());
     return error_set(&c->handle.error, QRT_EFAILED,
                      "the replay's trace hash is %016llx, the run's was %016llx: the run comes from another version of "
                      "Quorate or of the state machine. Or it comes from another system, and code of your own uses "

@@ -8,6 +8,7 @@
 #include "base/text.h"
 #include "campaign/rpc_run.h"
 #include "campaign/unused_options.h"
+#include "cluster/program.h"
 #include "cluster/rpc.h"
 
 #define UNUSED_OPTIONS_RUNS 1000 /* seeds in which a fixed option must have an effect, or there is a warning */
@@ -100,6 +101,8 @@ static qrt_status begin_grade(struct campaign_arguments *c, json_t *given, struc
     const struct protocol *p = c->request.protocol ? c->request.protocol : protocol_find(c->protocol); /* a program */
     struct rpc_options served;
     if (!p || !p->user) return error_set(e, QRT_EINVAL, "a grade needs a protocol of your own");
+    bool chosen = json_object_get(c->request.options, "real_time"); /* the exam wants real time */
+    if (protocol_is_program(p) && !chosen && program_markable(false, e)) return e->status;
     c->request.protocol = p;
     c->grade = grade_new(given, p, request_workload(&c->request, &served) ? &served : NULL, c->request.events_min, e);
     return c->grade ? QRT_OK : e->status;

@@ -264,7 +264,7 @@ static uint64_t next_seed(const struct campaign *c) {
 static bool repeats(const struct campaign *c, const struct run_result *r) {
     uint64_t place = c->first + c->pool.done;
     if (!c->asked.grade) return runs_twice(c, place, r);
-    return grade_repeats(place) && !verdicts_find(&r->verdicts, DETERMINISM) && !r->late;
+    return grade_repeats(place) && !r->real_time && !verdicts_find(&r->verdicts, DETERMINISM) && !r->late;
 }
 
 static bool is_over(const struct campaign *c) {
@@ -308,6 +308,8 @@ qrt_status campaign_enter(struct campaign *c, const struct runner *r, struct err
     struct run_result *result = &c->first_run;
     const char *why =
         protocol_is_program(c->asked.request.protocol) ? program_differs(c->asked.request.protocol) : NULL;
+    if (c->asked.grade && why && !result->real_time && program_markable(result->hash != r->result.hash, e))
+        return e->status;
     if (c->asked.grade && second) grade_compare(c->asked.grade, place, result, &r->result, why);
     if (result->hash != r->result.hash) note_difference(c, result);
     enter_seed(c, c->pool.done++, result, result_text(result), (double)(stopwatch_ns() - r->began) / 1e9);

@@ -12,6 +12,8 @@
 #include "runtime/program/child.h"
 
 #define NAME_MAX_BYTES 48
+#define RANDOM_ADDRESSES \
+    "its addresses, which are random because this system refuses the call personality; " CHILD_DOCKER_ADVICE
 
 struct defined {
     struct program_class class; /* first: its callbacks find the rest by it */
@@ -100,6 +102,7 @@ static void copy_command(struct defined *d, json_t *value) {
 /* What the seed does not decide, by the names in the program's file. A runtime's own code has "/proc/" anyway. */
 static const char *likely_cause(const char *folder, const char *file) {
     struct buffer code = {0};
+    if (child_has_random_addresses()) return RANDOM_ADDRESSES;
     char *path = *file == '/' ? mem_string(file) : mem_format("%s/%s", folder, file);
     const char *cause =
         "a file that the program writes, since all runs share your folder; or else /proc, or the ids of threads";
@@ -180,6 +183,19 @@ const struct protocol *program_recall(json_t *saved, bool *changed, struct error
 
 const char *program_differs(const struct protocol *p) {
     return ((const struct defined *)p->user->class)->differs;
+}
+
+qrt_status program_markable(bool differed, struct error *e) {
+    if (child_lacks_tracing())
+        return error_set(e, QRT_EUNSUPPORTED, "programs cannot be marked here, because that needs virtual time: %s",
+                         child_lacks_tracing());
+    if (!differed || !child_has_random_addresses()) return QRT_OK;
+    return error_set(e, QRT_EUNSUPPORTED,
+                     "a program cannot be marked here: two runs of one seed differ, perhaps through " RANDOM_ADDRESSES);
+}
+
+const char *program_replay_advice(void) {
+    return child_has_random_addresses() ? ". Another cause is " RANDOM_ADDRESSES : "";
 }
 
 json_t *program_value(const struct protocol *p) {

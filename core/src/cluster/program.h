@@ -17,6 +17,10 @@ const struct protocol *program_recall(json_t *saved, bool *changed, struct error
 json_t *program_value(const struct protocol *p);
 /* Says that two runs of a seed differ, and the likely cause. p is a program. The text lives as long as the process. */
 const char *program_differs(const struct protocol *p);
+/* An error if this system, and not the program, could cost it points. differed: two runs of a seed were different. */
+qrt_status program_markable(bool differed, struct error *e);
+const char *
+program_replay_advice(void); /* why this system may replay a run differently, as a further sentence; or "" */
 static inline enum determinism cluster_determinism(const struct cluster *c) {
     const struct program_options *o = protocol_is_program(c->config.protocol) ? c->protocol_options : NULL;
     return o ? (enum determinism)o->determinism : DETERMINISM_REQUIRE;

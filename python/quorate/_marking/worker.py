@@ -14,6 +14,7 @@ import threading
 import traceback
 import warnings
 from collections.abc import Generator, Iterator, Mapping
+from contextlib import contextmanager
 from pathlib import Path
 from typing import Any
 
@@ -35,7 +36,7 @@ from quorate._user.callbacks import place_in_code
 from quorate._user.locate import find
 from quorate._user.node import Node
 from quorate._user.unheard import unheard
-from quorate.errors import ArgumentError, OutOfMemory, QuorateError, ScriptError
+from quorate.errors import ArgumentError, OutOfMemory, QuorateError, ScriptError, UnsupportedError
 
 FILE_BYTES_MAX = 256 << 20  # of each file that a hand-in writes
 SHARING_SEEDS = 8  # that are tested for sharing if the nodes change a common variable
@@ -158,12 +159,26 @@ def _exam(given: Mapping[str, Any]) -> Exam:
     return read_exam({**given, "properties": properties, "claims": pickle.loads(given["claims"])})
 
 
+@contextmanager
+def _refusing(program: bool) -> Iterator[None]:
+    """Ends the marking if this system cannot run a program as it must. That is not the hand-in's fault."""
+    try:
+        yield
+    except UnsupportedError as error:
+        if not program:
+            raise
+        raise ExamMistake(str(error)) from None
+
+
 def _load(hand_in: HandIn, exam: Exam, tell: Reporter) -> tuple[Path, Any]:
     main = hand_ins.main_file(hand_in, exam.file)
     tell(files=sorted({str(file) for file, _, _ in hand_ins.sources_of(main)} | exams.FILES))
     if hand_ins.is_program(main):
         hand_ins.refuse_forbidden(main, exam.forbidden)
-        return main, hand_ins.program(main, exam)
+        with _refusing(True):
+            program = hand_ins.program(main, exam)
+            Campaign(exam.spec(hand_in.name, program), HandInRuns(program)).close()
+        return main, program
     kind = hand_ins.load(main, hand_in.chosen, exam.declared(), exam.forbidden)
     own = kind.time_limit
     if exam.checks or not isinstance(own, int | float) or own >= Node.time_limit:
@@ -187,7 +202,8 @@ def _mark(request: Mapping[str, Any], exam: Exam, tell: Reporter) -> None:
         hand_in.name, kind, unheard=unheard(kind, exam.workload), scenarios=[one.result for one in played]
     )
     try:
-        grade = Campaign(spec, runs).run().report["grade"]
+        with _refusing(hand_ins.is_program(main)):
+            grade = Campaign(spec, runs).run().report["grade"]
     except ArgumentError as error:
         if not str(error).startswith("there are points for"):
             raise

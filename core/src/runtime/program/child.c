@@ -69,6 +69,14 @@ const char *child_lacks_tracing(void) {
 #endif
 }
 
+bool child_has_random_addresses(void) {
+#ifdef PROGRAM_TRACING
+    return virtual_time_has_random_addresses();
+#else
+    return false;
+#endif
+}
+
 struct child *child_start(const struct child_config *config, struct error *e) {
     struct child *c = mem_zero(1, sizeof *c);
     c->config = config;
@@ -125,6 +133,10 @@ qrt_status child_refused(struct error *e) {
 
 const char *child_lacks_tracing(void) {
     return "virtual time needs Linux on x86-64";
+}
+
+bool child_has_random_addresses(void) {
+    return false;
 }
 
 struct child *child_start(const struct child_config *config, struct error *e) {

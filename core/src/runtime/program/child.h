@@ -16,6 +16,7 @@
 #include "base/status.h"
 
 #define CHILD_NEVER INT64_MAX
+#define CHILD_DOCKER_ADVICE "in Docker, run with --security-opt seccomp=unconfined"
 
 struct child_log {
     const char *path;    /* the file for its standard error; NULL: it has no file */
@@ -40,6 +41,8 @@ struct child;
 qrt_status child_refused(struct error *e);
 /* NULL if this host can run programs in virtual time; otherwise why it cannot. */
 const char *child_lacks_tracing(void);
+/* Whether virtual time works here, but cannot give a program the same addresses in each run. */
+bool child_has_random_addresses(void);
 /* NULL with an error if the program cannot be started. The configuration is not used afterwards. */
 struct child *child_start(const struct child_config *config, struct error *e);
 /* Runs the program at these times of its node (ns) with more input, and appends what it prints to `output`. *due: the

@@ -24,3 +24,4 @@ struct driver {
 
 extern const struct driver real_time_driver, virtual_time_driver;
 const char *virtual_time_lacks(void); /* as child_lacks_tracing */
+bool virtual_time_has_random_addresses(void);

@@ -56,7 +56,7 @@ static void give_chance(struct tracer *p, struct thread *t, uint64_t at, uint64_
 }
 
 static void on_read(struct tracer *p, struct thread *t) {
-    const struct file *f = file_of(t->process, (int)argument(t, 0));
+    const struct file *f = file_of(t->process, t, (int)argument(t, 0));
     long call = call_of(t);
     if (f && f->random && call == SYS_read) return give_chance(p, t, argument(t, 1), argument(t, 2));
     if (!f || f->copy < 0) return;

@@ -9,22 +9,41 @@
 #include <sys/sysmacros.h>
 #include <unistd.h>
 
-const struct file *file_of(struct process *process, int number) {
+static bool is_random(const struct stat *s) {
+    return S_ISCHR(s->st_mode) && (s->st_rdev == makedev(1, 8) || s->st_rdev == makedev(1, 9));
+}
+
+/* Some kernels call the files of epoll, eventfd and timerfd regular. But they have no size. */
+static bool is_always_ready(const struct stat *s) {
+    return is_random(s) || (S_ISREG(s->st_mode) && s->st_size > 0);
+}
+
+static bool copy_directly(const struct process *process, struct file *f) {
+    struct stat s = {0};
+    if ((f->copy = (int)syscall(SYS_pidfd_getfd, process->handle, f->number, 0)) < 0) return false;
+    fstat(f->copy, &s);
+    f->random = is_random(&s);
+    if (is_always_ready(&s)) close(f->copy), f->copy = -1;
+    return true;
+}
+
+/* Passing takes ten stops, so it is left out where no copy is needed. */
+static bool copy_by_passing(const struct thread *t, struct file *f) {
+    struct stat s;
+    char path[64];
+    text_format(path, sizeof path, "/proc/%d/fd/%d", t->id, f->number);
+    if (stat(path, &s)) return false;
+    f->random = is_random(&s);
+    return is_always_ready(&s) || (f->copy = file_passed(t, f->number)) >= 0;
+}
+
+const struct file *file_of(struct process *process, const struct thread *t, int number) {
     for (size_t i = 0; i < process->file_count; i++)
         if (process->files[i].number == number) return &process->files[i];
-    struct stat s = {0};
-    int copy = (int)syscall(SYS_pidfd_getfd, process->handle, number, 0);
-    if (copy < 0) return NULL;
-    fstat(copy, &s);
-    bool random = S_ISCHR(s.st_mode) && (s.st_rdev == makedev(1, 8) || s.st_rdev == makedev(1, 9));
-    /* Some kernels call the files of epoll, eventfd and timerfd regular. But they have no size. */
-    bool stored = S_ISREG(s.st_mode) && s.st_size > 0;
-    if (random || stored) {
-        close(copy);
-        copy = -1;
-    }
+    struct file f = {number, -1};
+    if (!(system_copies_files() ? copy_directly(process, &f) : t && copy_by_passing(t, &f))) return NULL;
     process->files = mem_grow(process->files, &process->file_capacity, process->file_count + 1, sizeof *process->files);
-    process->files[process->file_count] = (struct file){number, copy, random};
+    process->files[process->file_count] = f;
     return &process->files[process->file_count++];
 }
 

@@ -63,7 +63,7 @@ static int64_t exchange(struct tracer *p, const struct thread *t, struct timer *
 
 /* NULL: the descriptor is not a timer's. resets: it forgets the expirations that were not read. */
 static struct timer *file_timer(struct tracer *p, struct thread *t, bool resets) {
-    const struct file *f = file_of(t->process, (int)argument(t, 0));
+    const struct file *f = file_of(t->process, t, (int)argument(t, 0));
     char name[32], info[512];
     if (!f || (resets ? timerfd_settime(f->copy, 0, &(struct itimerspec){0}, NULL)
                       : timerfd_gettime(f->copy, &(struct itimerspec){0})))
@@ -129,7 +129,7 @@ void on_timer_call(struct tracer *p, struct thread *t) {
 /* ---- firing ---- */
 
 static void tick(const struct timer *m, uint64_t ticks) {
-    const struct file *f = file_of(m->process, m->id);
+    const struct file *f = file_of(m->process, NULL, m->id);
     uint64_t unread = 0;
     if (!f || f->copy < 0) return;
     struct pollfd ready = {f->copy, POLLIN, 0};

@@ -22,31 +22,46 @@
 
 /* ---- starting ---- */
 
-/* Without fixed addresses, programs that hash or order pointers differ from run to run. */
+/* What this system allows. Docker's default seccomp profile allows ptrace, but neither of the other two. */
+static struct {
+    char lacks[ERROR_TEXT_MAX]; /* why it has no virtual time; "": it has */
+    bool fixes_addresses;       /* else programs that hash or order pointers differ from run to run */
+    bool copies_files;
+} allowed;
+
 static bool prepare(const void *filter) {
-    return personality(ADDR_NO_RANDOMIZE) >= 0 && !ptrace(PTRACE_TRACEME, 0, 0, 0) &&
+    return (!allowed.fixes_addresses || personality(ADDR_NO_RANDOMIZE) >= 0) && !ptrace(PTRACE_TRACEME, 0, 0, 0) &&
            !prctl(PR_SET_NO_NEW_PRIVS, 1, 0, 0, 0) && !prctl(PR_SET_SECCOMP, SECCOMP_MODE_FILTER, filter) &&
            !prctl(PR_SET_TSC, PR_TSC_SIGSEGV);
 }
 
-static char lacks[ERROR_TEXT_MAX];
-
-static void try_tracing(void) {
+static bool can_trace(struct error *e) {
     struct sock_filter allow = BPF_STMT(BPF_RET, SECCOMP_RET_ALLOW);
     struct spawn how = {.extra = -1, .prepare = prepare, .context = &(struct sock_fprog){1, &allow}};
     struct spawned child;
-    struct error e;
     sigset_t before;
     int status = 0;
+    *e = (struct error){0};
     signals_hold(&before);
-    if (spawn(&how, &child, &e))
-        text_format(lacks, sizeof lacks, "this system does not let a process trace its child (%.200s)", e.text);
-    else if (waitpid(child.pid, &status, __WALL) > 0 && status)
-        text_format(lacks, sizeof lacks, "this system kills a process that is to be traced");
+    if (!spawn(&how, &child, e) && waitpid(child.pid, &status, __WALL) > 0 && status)
+        error_set(e, QRT_EIO, "it kills the child");
     signals_release(&before);
+    return !e->status;
+}
+
+static void try_tracing(void) {
+    struct error e;
+    int word = 0, read;
+    allowed.fixes_addresses = true;
+    if (!can_trace(&e)) allowed.fixes_addresses = false;
+    if (!allowed.fixes_addresses && !can_trace(&e))
+        text_format(allowed.lacks, sizeof allowed.lacks,
+                    "this system does not let a process trace its child (%.200s); %s", e.text, CHILD_DOCKER_ADVICE);
+    else if (!thread_read(&(struct thread){.id = getpid()}, (uint64_t)&word, &read, sizeof read))
+        text_format(allowed.lacks, sizeof allowed.lacks, "this system refuses process_vm_readv; %s",
+                    CHILD_DOCKER_ADVICE);
     int self = (int)syscall(SYS_pidfd_open, getpid(), 0), copy = (int)syscall(SYS_pidfd_getfd, self, self, 0);
-    if (copy < 0 && !*lacks)
-        text_format(lacks, sizeof lacks, "this system has no pidfd_getfd, or forbids it (%s)", strerror(errno));
+    allowed.copies_files = copy >= 0;
     if (self >= 0) close(self);
     if (copy >= 0) close(copy);
 }
@@ -54,7 +69,15 @@ static void try_tracing(void) {
 const char *virtual_time_lacks(void) {
     static pthread_once_t once = PTHREAD_ONCE_INIT;
     pthread_once(&once, try_tracing);
-    return *lacks ? lacks : NULL;
+    return *allowed.lacks ? allowed.lacks : NULL;
+}
+
+bool virtual_time_has_random_addresses(void) {
+    return !virtual_time_lacks() && !allowed.fixes_addresses;
+}
+
+bool system_copies_files(void) {
+    return allowed.copies_files;
 }
 
 static void stop(void *tracer) {

@@ -8,6 +8,7 @@
  *   calls.c     the filter, and what each stopped call does
  *   waits.c     threads that wait, and what ends their wait
  *   files.c     our copies of the program's descriptors
+ *   passing.c   how such a copy is made in a container
  *   signals.c   signals that end a wait
  *   timers.c    the kernel's timers: timerfd, setitimer, alarm, timer_create
  *   clock.c     the clock in a shared page, and what else a new program is told about time and chance
@@ -153,6 +154,9 @@ static inline long call_of(const struct thread *t) {
     return (long)t->registers.orig_rax;
 }
 
+/* tracer.c */
+bool system_copies_files(void); /* pidfd_getfd works */
+
 /* threads.c */
 struct thread *threads_begin(struct tracer *p, pid_t pid, pid_t parent);
 void thread_run(struct tracer *p, struct thread *t); /* to its next stop; it may be gone afterwards */
@@ -178,8 +182,12 @@ void wait_interrupt(struct tracer *p, struct thread *t);
 int64_t waits_due(const struct tracer *p);
 
 /* files.c */
-const struct file *file_of(struct process *process, int number); /* NULL: it is not open */
+/* NULL: it is not open. t: a thread of the process that is stopped before a call; may be NULL. */
+const struct file *file_of(struct process *process, const struct thread *t, int number);
 void files_forget(struct process *process, unsigned first, unsigned last);
+
+/* passing.c */
+int file_passed(const struct thread *t, int number); /* our copy of its descriptor, or -1 */
 
 /* signals.c */
 void on_kill(struct tracer *p, struct thread *t);

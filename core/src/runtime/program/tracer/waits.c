@@ -80,7 +80,7 @@ static void look_at_files(struct tracer *p) {
     for (size_t i = 0; i < p->thread_count; i++) {
         struct thread *t = p->threads[i];
         for (size_t k = 0; t->wait == WAIT_FILES && k < t->wanted_count; k++) {
-            const struct file *f = file_of(t->process, t->wanted[k].fd);
+            const struct file *f = file_of(t->process, t, t->wanted[k].fd);
             p->polled = mem_grow(p->polled, &p->polled_capacity, count + 1, sizeof *p->polled);
             p->polled[count++] = (struct pollfd){f ? f->copy : -1, t->wanted[k].events, 0};
         }

@@ -1,0 +1,101 @@
+"""Programs under a seccomp filter that refuses what Docker's default profile does."""
+
+from __future__ import annotations
+
+import json
+import os
+import subprocess
+import sys
+from pathlib import Path
+
+import pytest
+import quorate as q
+from program_support import command, lacks_virtual_time, run, virtual
+
+# Each rule is a call's number, and its first argument if that matters.
+DOCKER = [(135, 0x40000), (438, None)]  # personality(ADDR_NO_RANDOMIZE), pidfd_getfd
+NO_TRACING = [(101, None)]  # ptrace
+FILTER = """
+import ctypes, json, struct, sys
+LOAD, EQUALS, RETURN = 0x20, 0x15, 6
+steps = []
+for call, first in {rules}:
+    test = [] if first is None else [(LOAD, 0, 0, 16), (EQUALS, 0, 1, first)]
+    steps += [(LOAD, 0, 0, 0), (EQUALS, 0, len(test) + 1, call), *test, (RETURN, 0, 0, 0x50001)]
+steps.append((RETURN, 0, 0, 0x7FFF0000))
+code = ctypes.create_string_buffer(b"".join(struct.pack("HBBI", *step) for step in steps))
+prctl, zero = ctypes.CDLL(None).prctl, ctypes.c_long(0)
+assert prctl(38, 1, zero, zero, zero) == 0
+assert prctl(22, 2, struct.pack("HP", len(steps), ctypes.addressof(code))) == 0
+import quorate as q
+"""
+# unique-ids on one node. An id is the number of its request, and the variable mark.
+IDS = r"""#!/bin/sh
+while read -r line; do
+    number=${line##*msg_id\":} client=${line#*src\":\"} type=generate
+    number=${number%%[,\}]*} client=${client%%\"*}
+    case $line in *init*) type=init ;; esac
+    printf '{"src":"n0","dest":"%s","body":{"type":"%s_ok",' "$client" $type
+    printf '"in_reply_to":%s,"id":"%s"}}\n' "$number" "$number$mark"
+done
+"""
+
+
+def contained(rules: list[tuple[int, int | None]], source: str, folder: Path) -> str:
+    line = [sys.executable, "-c", FILTER.format(rules=rules) + source]
+    done = subprocess.run(line, capture_output=True, text=True, cwd=folder, timeout=300)
+    assert done.returncode == 0, done.stderr
+    return done.stdout
+
+
+@pytest.mark.skipif(
+    not os.environ.get("QUORATE_NEEDS_VIRTUAL_TIME"), reason="with QUORATE_NEEDS_VIRTUAL_TIME=1"
+)
+def test_this_host_has_virtual_time() -> None:
+    assert not lacks_virtual_time()
+
+
+@virtual
+def test_a_run_in_a_container_is_the_same_run(tmp_path: Path) -> None:
+    ways = ["select", "epoll", "timerfd", "child", "interrupted", "thread-socket", "thread-signal"]
+    commands = [[*command("waits.c"), way] for way in ways]
+    commands.append(["/bin/sh", "-c", 'cat | "$0" poll | cat', *command("waits.c")])
+    source = f"""
+for words in {commands}:
+    with q.Cluster(q.Program(words), workload="unique-ids", nodes=1, time_limit=1, rate=5, recovery=0) as c:
+        c.load()
+        print(c.check().verdict, c.hash, len(c.history().operations))
+"""
+    here = [run(q.Program(words, cwd=tmp_path))[0] for words in commands]
+    passed, docker = (
+        contained(DOCKER[1:], source, tmp_path).split(),
+        contained(DOCKER, source, tmp_path).split(),
+    )
+    assert passed[1::3] == [result.hash for result in here]  # only with fixed addresses, which the ids have
+    assert docker[::3] == ["ok"] * len(commands) and docker[2::3] == passed[2::3]
+
+
+MARK = """
+try:
+    grade = q.mark([{name!r}], "exam.py")[{name!r}]
+    print(json.dumps([grade.points, grade.of]))
+except q.ArgumentError as error:
+    print(json.dumps(str(error)))
+"""
+
+
+@virtual
+@pytest.mark.slow
+def test_marking_gives_full_points_or_refuses(tmp_path: Path) -> None:
+    for name, first in (
+        ("plain", ""),
+        ("addresses", "{ read -r clock; read -r mark rest; } </proc/self/maps\n"),
+    ):
+        (tmp_path / name).write_text(IDS.replace("while", first + "while", 1))
+        (tmp_path / name).chmod(0o755)
+    exam = "nodes, seeds, workload, clients = 1, 1, 'unique-ids', {'time_limit': 0.2, 'nemesis': 'none'}"
+    (tmp_path / "exam.py").write_text(exam)
+    plain, addresses = (MARK.format(name=name) for name in ("plain", "addresses"))
+    (points, of), refusal = map(json.loads, contained(DOCKER, plain + addresses, tmp_path).splitlines())
+    assert points == of > 0 and "seccomp=unconfined" in refusal
+    assert "seccomp=unconfined" in contained(NO_TRACING, plain, tmp_path)
