@@ -12,6 +12,7 @@
 #include <string.h>
 #include <sys/auxv.h>
 #include <sys/epoll.h>
+#include <sys/file.h>
 #include <sys/random.h>
 #include <sys/socket.h>
 #include <sys/time.h>
@@ -129,7 +130,7 @@ static long long wait_and_measure(const char *way) {
     wait_alone(way);
     wait_for_timer(way);
     wait_for_thread(way);
-    WAY("blocked") while (write(ends[0], way, 1) > 0) continue;
+    WAY("blocked") for (int i = 0; i < 2; i++) flock(open("/proc/self/exe", O_RDONLY), LOCK_EX);
     close(ends[0]);
     close(ends[1]);
     return (now(CLOCK_MONOTONIC) - began) / MS;

@@ -40,6 +40,7 @@ static void *start(const struct program_class *class, const struct program_start
                                   .folder = d->folder,
                                   .log = {log, how->again, o->log_sent, o->log_received},
                                   .real_time = o->real_time,
+                                  .first_revision = o->rpc.revision == 1,
                                   .node = how->node,
                                   .seed = how->seed,
                                   .spin_ns = o->watchdog};

@@ -4,31 +4,12 @@ from __future__ import annotations
 
 import json
 import os
-import subprocess
-import sys
 from pathlib import Path
 
 import pytest
 import quorate as q
-from program_support import command, lacks_virtual_time, run, virtual
+from program_support import DOCKER, NO_TRACING, command, contained, lacks_virtual_time, run, virtual
 
-# Each rule is a call's number, and its first argument if that matters.
-DOCKER = [(135, 0x40000), (438, None)]  # personality(ADDR_NO_RANDOMIZE), pidfd_getfd
-NO_TRACING = [(101, None)]  # ptrace
-FILTER = """
-import ctypes, json, struct, sys
-LOAD, EQUALS, RETURN = 0x20, 0x15, 6
-steps = []
-for call, first in {rules}:
-    test = [] if first is None else [(LOAD, 0, 0, 16), (EQUALS, 0, 1, first)]
-    steps += [(LOAD, 0, 0, 0), (EQUALS, 0, len(test) + 1, call), *test, (RETURN, 0, 0, 0x50001)]
-steps.append((RETURN, 0, 0, 0x7FFF0000))
-code = ctypes.create_string_buffer(b"".join(struct.pack("HBBI", *step) for step in steps))
-prctl, zero = ctypes.CDLL(None).prctl, ctypes.c_long(0)
-assert prctl(38, 1, zero, zero, zero) == 0
-assert prctl(22, 2, struct.pack("HP", len(steps), ctypes.addressof(code))) == 0
-import quorate as q
-"""
 # unique-ids on one node. An id is the number of its request, and the variable mark.
 IDS = r"""#!/bin/sh
 while read -r line; do
@@ -39,13 +20,6 @@ while read -r line; do
     printf '"in_reply_to":%s,"id":"%s"}}\n' "$number" "$number$mark"
 done
 """
-
-
-def contained(rules: list[tuple[int, int | None]], source: str, folder: Path) -> str:
-    line = [sys.executable, "-c", FILTER.format(rules=rules) + source]
-    done = subprocess.run(line, capture_output=True, text=True, cwd=folder, timeout=300)
-    assert done.returncode == 0, done.stderr
-    return done.stdout
 
 
 @pytest.mark.skipif(

@@ -10,6 +10,7 @@ import subprocess
 import sys
 import tempfile
 import warnings
+from pathlib import Path
 from typing import Any
 
 import pytest
@@ -72,3 +73,30 @@ def run(protocol: q.Program, **options: Any) -> tuple[q.CheckResult, list[Any]]:
     with q.Cluster(protocol, **usual | options) as c:
         c.load()
         return c.check(), answers(c)
+
+
+# Each rule is a call's number, and its first argument if that matters.
+DOCKER = [(135, 0x40000), (438, None)]  # personality(ADDR_NO_RANDOMIZE), pidfd_getfd
+NO_TRACING = [(101, None)]  # ptrace
+FILTER = """
+import ctypes, json, struct, sys
+LOAD, EQUALS, RETURN = 0x20, 0x15, 6
+steps = []
+for call, first in {rules}:
+    test = [] if first is None else [(LOAD, 0, 0, 16), (EQUALS, 0, 1, first)]
+    steps += [(LOAD, 0, 0, 0), (EQUALS, 0, len(test) + 1, call), *test, (RETURN, 0, 0, 0x50001)]
+steps.append((RETURN, 0, 0, 0x7FFF0000))
+code = ctypes.create_string_buffer(b"".join(struct.pack("HBBI", *step) for step in steps))
+prctl, zero = ctypes.CDLL(None).prctl, ctypes.c_long(0)
+assert prctl(38, 1, zero, zero, zero) == 0
+assert prctl(22, 2, struct.pack("HP", len(steps), ctypes.addressof(code))) == 0
+import quorate as q
+"""
+
+
+def contained(rules: list[tuple[int, int | None]], source: str, folder: Path) -> str:
+    """What Python code prints under a seccomp filter that refuses these calls."""
+    line = [sys.executable, "-c", FILTER.format(rules=rules) + source]
+    done = subprocess.run(line, capture_output=True, text=True, cwd=folder, timeout=300)
+    assert done.returncode == 0, done.stderr
+    return done.stdout

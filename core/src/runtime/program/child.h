@@ -30,6 +30,7 @@ struct child_config {
     const char *folder;                          /* its working directory */
     struct child_log log;
     bool real_time;
+    bool first_revision; /* virtual time is that of Quorate 0.4, whose saved runs need it */
     uint16_t node;
     uint64_t seed;
     int64_t spin_ns; /* the processor time that one step may take in virtual time */

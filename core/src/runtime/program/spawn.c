@@ -12,8 +12,6 @@
 #include "base/file.h"
 #include "base/os/linux.h"
 
-#define CLOSE_ON_EXEC 4 /* CLOSE_RANGE_CLOEXEC, which old headers lack */
-
 /* The kernel's own calls, because a sanitizer's wrappers would change the memory that we share with the child. */
 static void reset_signals(void) {
     const uint64_t standard[4] = {0}, none = 0;
@@ -23,7 +21,7 @@ static void reset_signals(void) {
 
 static bool pass_files(const struct spawn *how) {
 #ifdef SYS_close_range
-    syscall(SYS_close_range, 3, ~0u, CLOSE_ON_EXEC);
+    syscall(SYS_close_range, 3, ~0u, SPAWN_CLOSE_ON_EXEC);
 #endif
     for (int i = 0; i < 3; i++)
         if (dup2(how->files[i], i) < 0) return false;

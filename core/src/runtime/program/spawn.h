@@ -5,7 +5,8 @@
 
 #include "runtime/program/child.h"
 
-#define SPAWN_EXTRA 99 /* the descriptor under which the program gets spawn.extra */
+#define SPAWN_CLOSE_ON_EXEC 4 /* CLOSE_RANGE_CLOEXEC, which old headers lack */
+#define SPAWN_EXTRA 99        /* the descriptor under which the program gets spawn.extra */
 
 struct spawn {
     const struct child_config *config; /* NULL: the child only calls `prepare`, and exits */

@@ -4,14 +4,17 @@
 #ifdef PROGRAM_TRACING
 #include <errno.h>
 #include <fcntl.h>
+#include <limits.h>
 #include <linux/audit.h>
 #include <linux/futex.h>
 #include <linux/seccomp.h>
 #include <stddef.h>
 #include <sys/ptrace.h>
+#include <sys/resource.h>
 #include <sys/select.h>
 #include <sys/socket.h>
 #include <sys/syscall.h>
+#include <sys/times.h>
 #include <sys/wait.h>
 #include <time.h>
 
@@ -21,17 +24,12 @@
 #define CALL_EPOLL_PWAIT2 441
 #define CALL_FUTEX_WAITV 449
 #define POLLED_MAX 4096
-#define RANDOM_MAX (1u << 20) /* bytes of one call */
-#define PROCESSORS 3          /* a mask: every program sees two, on every host */
+#define RANDOM_MAX (1u << 20)              /* bytes of one call */
+#define USED_READING_NS (50 * MICROSECOND) /* so that a loop that watches its processor time ends soon */
+#define TICK_NS (10 * MILLISECOND)         /* the unit of times() */
+#define PROCESSORS 3                       /* a mask: every program sees two, on every host */
 
 /* ---- waiting for time ---- */
-
-static void on_futex(struct tracer *p, struct thread *t) {
-    int operation = (int)argument(t, 1);
-    int64_t time = time_read(t, argument(t, 3), 1);
-    bool relative = (operation & FUTEX_CMD_MASK) == FUTEX_WAIT;
-    wait_begin(p, t, WAIT_FUTEX, relative ? time_after(p, time) : time_of(p, time, operation & FUTEX_CLOCK_REALTIME));
-}
 
 static void on_sleep(struct tracer *p, struct thread *t) {
     wait_begin(p, t, WAIT_SLEEP, time_after(p, time_read(t, argument(t, 0), 1)));
@@ -40,7 +38,7 @@ static void on_sleep(struct tracer *p, struct thread *t) {
 static void on_clock_sleep(struct tracer *p, struct thread *t) {
     int64_t time = time_read(t, argument(t, 2), 1);
     bool absolute = argument(t, 1) & TIMER_ABSTIME;
-    wait_begin(p, t, WAIT_SLEEP, absolute ? time_of(p, time, clock_is_wall(argument(t, 0))) : time_after(p, time));
+    wait_begin(p, t, WAIT_SLEEP, absolute ? time_of(p, time, clock_is_wall(p, argument(t, 0))) : time_after(p, time));
 }
 
 /* ---- waiting for descriptors ---- */
@@ -60,10 +58,12 @@ static void on_read(struct tracer *p, struct thread *t) {
     long call = call_of(t);
     if (f && f->random && call == SYS_read) return give_chance(p, t, argument(t, 1), argument(t, 2));
     if (!f || f->copy < 0) return;
+    if (!p->first_revision && !argument(t, 2) && (call == SYS_read || call == SYS_readv)) return; /* it wants nothing */
     uint64_t flags = call == SYS_recvfrom ? argument(t, 3) : call == SYS_recvmsg ? argument(t, 2) : 0;
     bool polls = flags & MSG_DONTWAIT || fcntl(f->copy, F_GETFL) & O_NONBLOCK;
+    int64_t timeout = p->first_revision ? NEVER : file_timeout(f, SO_RCVTIMEO);
     wait_for_file(t, f->number, POLLIN);
-    wait_begin(p, t, WAIT_FILES, polls ? p->clock->now : NEVER);
+    wait_begin(p, t, WAIT_FILES, polls ? p->clock->now : time_after(p, timeout));
 }
 
 static void on_epoll(struct tracer *p, struct thread *t) {
@@ -83,6 +83,7 @@ static void on_poll(struct tracer *p, struct thread *t) {
         if (one.fd >= 0) wait_for_file(t, one.fd, one.events);
     }
     if (exact) signal_mask_at(t, argument(t, 3));
+    t->tells_left = exact && timeout && !p->first_revision;
     wait_begin(p, t, WAIT_FILES, exact ? time_after(p, time_read(t, timeout, 1)) : after_milliseconds(p, timeout));
 }
 
@@ -98,14 +99,18 @@ static void on_select(struct tracer *p, struct thread *t) {
             if (bits[fd / 8] >> fd % 8 & 1) wait_for_file(t, (int)fd, events[set]);
     }
     if (exact && thread_read(t, argument(t, 5), &mask, sizeof mask)) signal_mask_at(t, mask);
+    t->tells_left = argument(t, 4) && !p->first_revision;
     wait_begin(p, t, WAIT_FILES, time_after(p, time_read(t, argument(t, 4), exact ? 1 : MICROSECOND)));
 }
 
 /* Our copy must close with the program's descriptor, or the other end of a pipe would never see its end. */
 static void on_close(struct tracer *p, struct thread *t) {
     unsigned first = (unsigned)argument(t, call_of(t) == SYS_dup2 || call_of(t) == SYS_dup3);
-    files_forget(t->process, first, call_of(t) == CALL_CLOSE_RANGE ? (unsigned)argument(t, 1) : first);
-    if (call_of(t) == SYS_close && (int)first >= 0) timers_forget(p, t->process, (int)first);
+    unsigned last = call_of(t) == CALL_CLOSE_RANGE ? (unsigned)argument(t, 1) : first;
+    bool stays =
+        call_of(t) == CALL_CLOSE_RANGE ? argument(t, 2) & SPAWN_CLOSE_ON_EXEC : first == (unsigned)argument(t, 0);
+    if (call_of(t) == SYS_close || (!p->first_revision && !stays)) timers_close(p, t->process, first, last);
+    files_forget(t->process, first, last);
 }
 
 /* ---- waiting for processes and signals ---- */
@@ -125,6 +130,11 @@ static void on_pause(struct tracer *p, struct thread *t) {
     wait_begin(p, t, WAIT_SIGNAL, takes ? time_after(p, time_read(t, argument(t, 2), 1)) : NEVER);
 }
 
+static void on_signal_file(struct tracer *p, struct thread *t) {
+    (void)t;
+    p->signal_files = true;
+}
+
 static void on_exit_call(struct tracer *p, struct thread *t) {
     (void)p;
     t->exits = true;
@@ -132,10 +142,32 @@ static void on_exit_call(struct tracer *p, struct thread *t) {
 
 /* ---- questions ---- */
 
+/* Computing takes no time, so processor time is that of the stopped calls. */
+static int64_t read_used(struct thread *t, bool of_thread) {
+    t->used += USED_READING_NS;
+    t->process->used += USED_READING_NS;
+    return of_thread ? t->used : t->process->used;
+}
+
+static void on_usage(struct tracer *p, struct thread *t) {
+    bool times = call_of(t) == SYS_times;
+    int who = times ? RUSAGE_SELF : (int)argument(t, 0);
+    int64_t used = who == RUSAGE_CHILDREN ? 0 : read_used(t, who == RUSAGE_THREAD);
+    struct rusage usage = {.ru_utime = {used / QRT_SECOND, used % QRT_SECOND / MICROSECOND}};
+    if (times) thread_write(t, argument(t, 0), &(struct tms){used / TICK_NS}, sizeof(struct tms));
+    if (!times) thread_write(t, argument(t, 1), &usage, sizeof usage);
+    thread_answer(t, times ? p->clock->now / TICK_NS : 0);
+}
+
 static void on_time(struct tracer *p, struct thread *t) {
     int64_t wall = p->clock->now + p->clock->ahead, seconds = wall / QRT_SECOND;
-    if (call_of(t) == SYS_clock_gettime)
-        time_write(t, argument(t, 1), clock_is_wall(argument(t, 0)) ? wall : p->clock->now, 1);
+    int id = call_of(t) == SYS_clock_gettime && !p->first_revision ? (int)argument(t, 0) : CLOCK_REALTIME;
+    if (id > CLOCK_TAI) return thread_answer(t, -EINVAL);
+    if (id < 0 || id == CLOCK_PROCESS_CPUTIME_ID ||
+        id == CLOCK_THREAD_CPUTIME_ID) /* below 0, bit 2 says: of a thread */
+        time_write(t, argument(t, 1), read_used(t, id < 0 ? id & 4 : id == CLOCK_THREAD_CPUTIME_ID), 1);
+    else if (call_of(t) == SYS_clock_gettime)
+        time_write(t, argument(t, 1), clock_is_wall(p, argument(t, 0)) ? wall : p->clock->now, 1);
     else if (call_of(t) == SYS_gettimeofday)
         time_write(t, argument(t, 0), wall, MICROSECOND);
     else
@@ -170,6 +202,7 @@ static void on_pid(struct tracer *p, struct thread *t) {
 static const struct {
     uint32_t number;
     void (*handle)(struct tracer *p, struct thread *t);
+    bool later; /* it does not stop in the first revision */
 } STOPPED[] = {
     {SYS_futex, on_futex}, {SYS_nanosleep, on_sleep}, {SYS_clock_nanosleep, on_clock_sleep}, {SYS_sched_yield, wait_yield},
     {SYS_read, on_read}, {SYS_readv, on_read}, {SYS_recvfrom, on_read}, {SYS_recvmsg, on_read},
@@ -186,6 +219,9 @@ static const struct {
     {SYS_alarm, on_timer_call}, {SYS_setitimer, on_timer_call}, {SYS_getitimer, on_timer_call},
     {SYS_timer_create, on_timer_call}, {SYS_timer_settime, on_timer_call}, {SYS_timer_gettime, on_timer_call},
     {SYS_timer_getoverrun, on_timer_call}, {SYS_timer_delete, on_timer_call},
+    {SYS_write, on_write, true}, {SYS_writev, on_write, true}, {SYS_sendto, on_write, true}, {SYS_sendmsg, on_write, true},
+    {SYS_signalfd, on_signal_file, true}, {SYS_signalfd4, on_signal_file, true}, {SYS_rt_sigaction, on_segv_action, true},
+    {SYS_times, on_usage, true}, {SYS_getrusage, on_usage, true},
 };
 
 /* These would wait, or show the host, in ways that we cannot follow. Runtimes do without them. */
@@ -199,20 +235,46 @@ static const struct {
 #define IF(value, then, otherwise) ((struct sock_filter)BPF_JUMP(BPF_JMP | BPF_JEQ, value, then, otherwise))
 #define RETURN(action) ((struct sock_filter)BPF_STMT(BPF_RET, action))
 
-unsigned short calls_filter(struct sock_filter filter[FILTER_MAX]) {
-    struct sock_filter *at = filter;
-    *at++ = LOAD(arch);
-    *at++ = IF(AUDIT_ARCH_X86_64, 1, 0);
-    *at++ = RETURN(SECCOMP_RET_KILL_PROCESS);
-    *at++ = LOAD(nr);
-    *at++ = IF(SYS_futex, 0, 6); /* only its waits stop: waits.c says why */
+/* Of the calls of futex, only the waits stop. */
+static struct sock_filter *add_first_rules(struct sock_filter *at) {
+    *at++ = IF(SYS_futex, 0, 6);
     *at++ = LOAD(args[1]);
     *at++ = (struct sock_filter)BPF_STMT(BPF_ALU | BPF_AND | BPF_K, (uint32_t)FUTEX_CMD_MASK);
     *at++ = IF(FUTEX_WAIT, 2, 0);
     *at++ = IF(FUTEX_WAIT_BITSET, 1, 0);
     *at++ = RETURN(SECCOMP_RET_ALLOW);
     *at++ = RETURN(SECCOMP_RET_TRACE);
+    return at;
+}
+
+/* A short write to standard output or error does not stop, because each message is one. Nor does the action of a signal,
+ * except that of SIGSEGV. */
+static struct sock_filter *add_rules(struct sock_filter *at) {
+    *at++ = IF(SYS_write, 0, 7);
+    *at++ = LOAD(args[0]);
+    *at++ = IF(1, 1, 0);
+    *at++ = IF(2, 0, 3);
+    *at++ = LOAD(args[2]);
+    *at++ = (struct sock_filter)BPF_JUMP(BPF_JMP | BPF_JGT, PIPE_BUF, 1, 0);
+    *at++ = RETURN(SECCOMP_RET_ALLOW);
+    *at++ = RETURN(SECCOMP_RET_TRACE);
+    *at++ = IF(SYS_rt_sigaction, 0, 4);
+    *at++ = LOAD(args[0]);
+    *at++ = IF(SIGSEGV, 1, 0);
+    *at++ = RETURN(SECCOMP_RET_ALLOW);
+    *at++ = RETURN(SECCOMP_RET_TRACE);
+    return at;
+}
+
+unsigned short calls_filter(struct sock_filter filter[FILTER_MAX], bool first_revision) {
+    struct sock_filter *at = filter;
+    *at++ = LOAD(arch);
+    *at++ = IF(AUDIT_ARCH_X86_64, 1, 0);
+    *at++ = RETURN(SECCOMP_RET_KILL_PROCESS);
+    *at++ = LOAD(nr);
+    at = first_revision ? add_first_rules(at) : add_rules(at);
     for (size_t i = 0; i < COUNT(STOPPED); i++) {
+        if (first_revision && STOPPED[i].later) continue;
         *at++ = IF(STOPPED[i].number, 0, 1);
         *at++ = RETURN(SECCOMP_RET_TRACE);
     }
@@ -231,6 +293,9 @@ void on_call(struct tracer *p, struct thread *t) {
     t->wanted_count = 0;
     t->has_mask = false;
     t->taken = 0;
+    t->data.size = t->written = 0;
+    t->used += CALL_NS;
+    t->process->used += CALL_NS;
     for (size_t i = 0; i < COUNT(STOPPED); i++)
         if (STOPPED[i].number == call_of(t)) return STOPPED[i].handle(p, t);
 }

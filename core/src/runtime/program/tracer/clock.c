@@ -24,6 +24,11 @@
 /* clock_gettime(edi, rsi) */
 /* clang-format off */
 static const uint8_t READ_CLOCK[] = {
+    0x83, 0xff, 0x07,             /*       cmp  edi, 7            ; the clocks after CLOCK_BOOTTIME */
+    0x77, 0x3e,                   /*       ja   stop */
+    0x8d, 0x47, 0xfe,             /*       lea  eax, [rdi - 2]    ; those of processor time */
+    0x83, 0xf8, 0x01,             /*       cmp  eax, 1 */
+    0x76, 0x36,                   /*       jbe  stop */
     0xb9, 0x00, 0x00, 0x10, 0x00, /*       mov  ecx, PAGE_AT */
     0x48, 0x8b, 0x01,             /*       mov  rax, [rcx]        ; now */
     0x48, 0x3b, 0x41, 0x10,       /*       cmp  rax, [rcx + 16]   ; limit */
@@ -53,13 +58,16 @@ static const uint8_t READ_CLOCK[] = {
 #define JUMP_TO(address) (UINT64_C(0xe0ff00000000b8) | (address) << 8)             /* mov eax, address; jmp rax */
 #define NO_SUCH_CALL UINT64_C(0xc3ffffffdac0c748)                                  /* mov rax, -ENOSYS; ret */
 #define CALL_AND_TRAP 0xcc050f                                                     /* syscall; int3 */
+#define RARE_CLOCKS_BYTES 13 /* of the first five instructions of READ_CLOCK */
+#define NO_OPERATION 0x90
 #define RDTSC 0x310f
 #define RDTSCP 0xf9010f
 
 /* ---- times ---- */
 
-bool clock_is_wall(uint64_t id) {
-    return (int)id == CLOCK_REALTIME || (int)id == CLOCK_REALTIME_COARSE;
+bool clock_is_wall(const struct tracer *p, uint64_t id) {
+    bool rare = (int)id == CLOCK_REALTIME_ALARM || (int)id == CLOCK_TAI;
+    return (int)id == CLOCK_REALTIME || (int)id == CLOCK_REALTIME_COARSE || (rare && !p->first_revision);
 }
 
 int64_t time_read(const struct thread *t, uint64_t at, int64_t unit) {
@@ -103,6 +111,7 @@ bool clock_counter(struct tracer *p, struct thread *t) {
     r.rdx = now >> 32;
     if (size == 3) r.rcx = 0;
     ptrace(PTRACE_SETREGS, t->id, 0, &r);
+    segv_restore(t);
     return true;
 }
 
@@ -118,6 +127,7 @@ int clock_open(struct tracer *p) {
     }
     p->clock = page;
     memcpy(p->clock->code, READ_CLOCK, sizeof READ_CLOCK);
+    if (p->first_revision) memset(p->clock->code, NO_OPERATION, RARE_CLOCKS_BYTES);
     return fd;
 }
 

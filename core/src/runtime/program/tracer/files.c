@@ -3,7 +3,9 @@
 #include "runtime/program/tracer/tracer.h"
 
 #ifdef PROGRAM_TRACING
+#include <fcntl.h>
 #include <stdlib.h>
+#include <sys/socket.h>
 #include <sys/stat.h>
 #include <sys/syscall.h>
 #include <sys/sysmacros.h>
@@ -18,11 +20,29 @@ static bool is_always_ready(const struct stat *s) {
     return is_random(s) || (S_ISREG(s->st_mode) && s->st_size > 0);
 }
 
+static void describe(struct file *f, const struct stat *s) {
+    f->random = is_random(s);
+    f->pipe = S_ISFIFO(s->st_mode);
+    f->socket = S_ISSOCK(s->st_mode);
+}
+
+static const struct file *file_known(const struct process *process, int number) {
+    for (size_t i = 0; i < process->file_count; i++)
+        if (process->files[i].number == number) return &process->files[i];
+    return NULL;
+}
+
+static const struct file *file_add(struct process *process, struct file f) {
+    process->files = mem_grow(process->files, &process->file_capacity, process->file_count + 1, sizeof *process->files);
+    process->files[process->file_count] = f;
+    return &process->files[process->file_count++];
+}
+
 static bool copy_directly(const struct process *process, struct file *f) {
     struct stat s = {0};
     if ((f->copy = (int)syscall(SYS_pidfd_getfd, process->handle, f->number, 0)) < 0) return false;
     fstat(f->copy, &s);
-    f->random = is_random(&s);
+    describe(f, &s);
     if (is_always_ready(&s)) close(f->copy), f->copy = -1;
     return true;
 }
@@ -33,18 +53,28 @@ static bool copy_by_passing(const struct thread *t, struct file *f) {
     char path[64];
     text_format(path, sizeof path, "/proc/%d/fd/%d", t->id, f->number);
     if (stat(path, &s)) return false;
-    f->random = is_random(&s);
+    describe(f, &s);
     return is_always_ready(&s) || (f->copy = file_passed(t, f->number)) >= 0;
 }
 
 const struct file *file_of(struct process *process, const struct thread *t, int number) {
-    for (size_t i = 0; i < process->file_count; i++)
-        if (process->files[i].number == number) return &process->files[i];
     struct file f = {number, -1};
-    if (!(system_copies_files() ? copy_directly(process, &f) : t && copy_by_passing(t, &f))) return NULL;
-    process->files = mem_grow(process->files, &process->file_capacity, process->file_count + 1, sizeof *process->files);
-    process->files[process->file_count] = f;
-    return &process->files[process->file_count++];
+    const struct file *known = file_known(process, number);
+    if (known) return known;
+    return (system_copies_files() ? copy_directly(process, &f) : t && copy_by_passing(t, &f)) ? file_add(process, f)
+                                                                                              : NULL;
+}
+
+void file_adopt(struct process *process, int number, int copy) {
+    if (!file_known(process, number)) file_add(process, (struct file){number, fcntl(copy, F_DUPFD_CLOEXEC, 0)});
+}
+
+int64_t file_timeout(const struct file *f, int option) {
+    struct timeval time = {0};
+    if (f->socket) getsockopt(f->copy, SOL_SOCKET, option, &time, &(socklen_t){sizeof time});
+    return (time.tv_sec || time.tv_usec) && time.tv_sec < INT32_MAX
+               ? time.tv_sec * QRT_SECOND + time.tv_usec * MICROSECOND
+               : NEVER;
 }
 
 void files_forget(struct process *process, unsigned first, unsigned last) {

@@ -15,7 +15,6 @@
 #include <unistd.h>
 
 #define CALL_BYTES 2 /* of the instruction syscall */
-#define PAGE_MASK_BITS UINT64_C(4095)
 
 struct parcel { /* in the program's memory */
     struct msghdr message;
@@ -58,7 +57,7 @@ static struct user_regs_struct before_call(const struct thread *t, long number) 
     return r;
 }
 
-static bool make_call(const struct thread *t, long number, uint64_t a, uint64_t b, uint64_t c, uint64_t d) {
+bool thread_make_call(const struct thread *t, long number, uint64_t a, uint64_t b, uint64_t c, uint64_t d) {
     struct user_regs_struct r = before_call(t, number);
     r.rdi = a, r.rsi = b, r.rdx = c, r.r10 = d;
     ptrace(PTRACE_SETREGS, t->id, 0, &r);
@@ -69,9 +68,8 @@ static bool make_call(const struct thread *t, long number, uint64_t a, uint64_t 
 
 /* ---- passing ---- */
 
-/* The parcel borrows the page of the thread's stack pointer, which is certainly writable. No other thread runs. */
 static void send_file(const struct thread *t, int number, const struct sockaddr_un *to, socklen_t to_size) {
-    uint64_t at = t->registers.rsp & ~PAGE_MASK_BITS, ends = at + offsetof(struct parcel, ends);
+    uint64_t at = stack_page(&t->registers), ends = at + offsetof(struct parcel, ends);
     struct parcel parcel = {.to = *to}, before;
     struct cmsghdr head = {.cmsg_len = CMSG_LEN(sizeof number), .cmsg_level = SOL_SOCKET, .cmsg_type = SCM_RIGHTS};
     parcel.message = (struct msghdr){.msg_name = (void *)(at + offsetof(struct parcel, to)),
@@ -82,10 +80,10 @@ static void send_file(const struct thread *t, int number, const struct sockaddr_
     memcpy(parcel.control + CMSG_LEN(0), &number, sizeof number);
     if (!thread_read(t, at, &before, sizeof before)) return;
     thread_write(t, at, &parcel, sizeof parcel);
-    if (make_call(t, SYS_socketpair, AF_UNIX, SOCK_DGRAM, 0, ends)) { /* our filter refuses `socket` */
+    if (thread_make_call(t, SYS_socketpair, AF_UNIX, SOCK_DGRAM, 0, ends)) { /* our filter refuses `socket` */
         thread_read(t, ends, parcel.ends, sizeof parcel.ends);
-        make_call(t, SYS_sendmsg, (uint64_t)parcel.ends[0], at, MSG_DONTWAIT, 0);
-        for (int i = 0; i < 2; i++) make_call(t, SYS_close, (uint64_t)parcel.ends[i], 0, 0, 0);
+        thread_make_call(t, SYS_sendmsg, (uint64_t)parcel.ends[0], at, MSG_DONTWAIT, 0);
+        for (int i = 0; i < 2; i++) thread_make_call(t, SYS_close, (uint64_t)parcel.ends[i], 0, 0, 0);
     }
     thread_write(t, at, &before, sizeof before);
 }

@@ -39,6 +39,56 @@ static bool is_interrupted(const struct thread *t) {
     return pending & (t->taken | ~(blocked | ignored));
 }
 
+/* A signalfd shows the signals of the process that polls it, so our copy tells nothing. We read which signals it takes. */
+static enum signal_file signal_file_alone(const struct thread *t, int fd, char *info, size_t size) {
+    char name[32], status[4096];
+    text_format(name, sizeof name, "fdinfo/%d", fd);
+    if (!thread_report(t->id, name, info, size) || !strstr(info, "\nsigmask:")) return SIGNAL_FILE_NONE;
+    thread_report(t->id, "status", status, sizeof status);
+    uint64_t pending = set_named(status, "\nSigPnd:") | set_named(status, "\nShdPnd:");
+    return pending & set_named(info, "\nsigmask:") ? SIGNAL_FILE_READY : SIGNAL_FILE_IDLE;
+}
+
+/* An epoll lists its descriptors. If its signalfd is ready, to poll our copy would even make it forget that. */
+enum signal_file signal_file(const struct thread *t, int fd) {
+    char info[8192], inner[512];
+    enum signal_file own = signal_file_alone(t, fd, info, sizeof info);
+    for (const char *at = info; (at = strstr(at, "\ntfd:")); at++)
+        if (signal_file_alone(t, atoi(at + strlen("\ntfd:")), inner, sizeof inner) == SIGNAL_FILE_READY)
+            return SIGNAL_FILE_READY;
+    return own;
+}
+
+void on_segv_action(struct tracer *p, struct thread *t) {
+    struct segv_action a = {0};
+    (void)p;
+    if (!thread_read(t, argument(t, 1), a.words, sizeof a.words)) return;
+    if (a.words[0] > (uint64_t)SIG_IGN && !(a.words[1] & SA_RESETHAND)) a.set_at = t->registers.rip;
+    t->process->segv = a;
+}
+
+/* If a thread blocks SIGSEGV and has such a fault, Linux removes the handler and unblocks the signal. We undo both. */
+void segv_restore(struct thread *t) {
+    const struct segv_action *a = &t->process->segv;
+    struct user_regs_struct now;
+    uint64_t mask, before[4];
+    char status[4096];
+    if (!a->set_at || !thread_report(t->id, "status", status, sizeof status) ||
+        set_named(status, "\nSigCgt:") & BIT(SIGSEGV))
+        return;
+    if (ptrace(PTRACE_GETREGS, t->id, 0, &now) || ptrace(PTRACE_GETSIGMASK, t->id, sizeof mask, &mask)) return;
+    uint64_t at = stack_page(&now);
+    t->registers = now;
+    t->registers.rip = a->set_at;
+    ptrace(PTRACE_SETSIGMASK, t->id, sizeof mask, &(uint64_t){UINT64_MAX});
+    thread_read(t, at, before, sizeof before);
+    thread_write(t, at, a->words, sizeof a->words);
+    thread_make_call(t, SYS_rt_sigaction, SIGSEGV, at, 0, sizeof mask);
+    thread_write(t, at, before, sizeof before);
+    ptrace(PTRACE_SETREGS, t->id, 0, &now);
+    ptrace(PTRACE_SETSIGMASK, t->id, sizeof mask, &(uint64_t){mask | BIT(SIGSEGV)});
+}
+
 struct thread *signals_wake(struct tracer *p) {
     p->signals |= p->signalled;
     for (size_t i = 0; p->signalled && i < p->thread_count; i++) {

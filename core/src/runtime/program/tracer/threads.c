@@ -33,6 +33,7 @@ void thread_answer(struct thread *t, int64_t result) {
     r.orig_rax = UINT64_MAX;
     r.rax = (uint64_t)result;
     ptrace(PTRACE_SETREGS, t->id, 0, &r);
+    t->tells_left = false;
     t->wait = WAIT_NONE;
 }
 
@@ -72,6 +73,7 @@ struct thread *threads_begin(struct tracer *p, pid_t pid, pid_t parent) {
 
 static void remove_thread(struct tracer *p, size_t i) {
     free(p->threads[i]->wanted);
+    buffer_free(&p->threads[i]->data);
     free(p->threads[i]);
     memmove(p->threads + i, p->threads + i + 1, (--p->thread_count - i) * sizeof *p->threads);
 }
@@ -82,7 +84,7 @@ static void release_parent(struct tracer *p, pid_t child) {
 }
 
 static void end_process(struct tracer *p, struct process *process, int status) {
-    timers_forget(p, process, -1);
+    timers_forget(p, process);
     files_forget(process, 0, UINT_MAX);
     close(process->handle);
     process->ended = p->signalled = true;
@@ -110,6 +112,7 @@ static pid_t await_any(int *status) {
 
 void threads_end(struct tracer *p) {
     int status;
+    p->timer_count = 0;
     for (size_t i = 0; i < p->process_count; i++)
         if (!p->processes[i]->ended) kill(p->processes[i]->pid, SIGKILL);
     for (pid_t id; (id = await_any(&status)) > 0;)
@@ -136,7 +139,7 @@ static void on_birth(struct tracer *p, struct thread *t, bool vforked) {
     if (!syscall(SYS_tgkill, t->process->pid, id, 0))
         add_thread(p, id, t->process);
     else
-        threads_begin(p, id, t->process->pid);
+        threads_begin(p, id, t->process->pid)->process->segv = t->process->segv;
     t->child = id;
     if (vforked) wait_begin(p, t, WAIT_VFORK, NEVER);
 }
@@ -147,6 +150,7 @@ static void on_exec(struct tracer *p, struct process *process) {
         if (p->threads[i]->process == process) remove_thread(p, i);
     struct thread *t = add_thread(p, process->pid, process);
     files_forget(process, 0, UINT_MAX);
+    process->segv.set_at = 0;
     release_parent(p, process->pid);
     ptrace(PTRACE_SYSCALL, t->id, 0, 0); /* to the end of execve */
     while (waitid(P_PID, (id_t)t->id, &(siginfo_t){0}, WSTOPPED | WEXITED | WNOWAIT | __WALL) && errno == EINTR)
@@ -155,6 +159,7 @@ static void on_exec(struct tracer *p, struct process *process) {
 }
 
 static void on_signal(struct tracer *p, struct thread *t, int number) {
+    if (t->tells_left && number == SIGTRAP) return wait_tell_left(p, t); /* no signal, but the end of its call */
     if (number == SIGSTOP || number == SIGTSTP || number == SIGTTIN || number == SIGTTOU) return;
     if (number != SIGSEGV || !clock_counter(p, t)) t->signal = number;
 }
@@ -211,7 +216,7 @@ void thread_run(struct tracer *p, struct thread *t) {
     p->watchdog.stops++;
     p->watchdog.running_process = t->process->pid;
     p->watchdog.running = t->id;
-    ptrace(PTRACE_CONT, t->id, 0, number);
+    ptrace(t->tells_left ? PTRACE_SYSCALL : PTRACE_CONT, t->id, 0, number);
     await_stop(p, t);
     p->watchdog.running = 0;
 }

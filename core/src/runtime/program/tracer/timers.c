@@ -3,7 +3,9 @@
 #include "runtime/program/tracer/tracer.h"
 
 #ifdef PROGRAM_TRACING
+#include <dirent.h>
 #include <errno.h>
+#include <limits.h>
 #include <stdlib.h>
 #include <sys/ioctl.h>
 #include <sys/syscall.h>
@@ -14,7 +16,8 @@
 
 #define SET_TICKS _IOW('T', 0, uint64_t) /* TFD_IOC_SET_TICKS, whose header clashes with the C library's */
 #define TIMERS_MAX 10000
-#define PAIR 16 /* bytes of a timespec or timeval. A setting is two: the interval, and the time left */
+#define MARKS_FROM 1000000000 /* seconds: an interval that never passes */
+#define PAIR 16               /* bytes of a timespec or timeval. A setting is two: the interval, and the time left */
 
 static struct timer *find(struct tracer *p, const struct process *process, enum timer_kind kind, int id) {
     for (size_t i = 0; i < p->timer_count; i++)
@@ -34,11 +37,57 @@ static void drop(struct tracer *p, struct timer *m) {
     memmove(m, m + 1, (size_t)(p->timers + --p->timer_count - m) * sizeof *m);
 }
 
-void timers_forget(struct tracer *p, const struct process *process, int fd) {
+/* ---- a timerfd belongs to its file, which several descriptors may share ---- */
+
+/* The kernel's timer is never set, but keeps an interval. We put the mark there, and so know the file again. */
+static bool mark_file(int copy, int64_t mark, long due_ns) {
+    return !timerfd_settime(copy, TFD_TIMER_ABSTIME, &(struct itimerspec){{mark}, {0, due_ns}}, NULL);
+}
+
+/* A descriptor of that process for the timer's file, outside a range. -1: it has none. */
+static int find_descriptor(const struct process *process, const struct timer *m, unsigned first, unsigned last) {
+    char path[64], wanted[64], info[512];
+    int found = -1;
+    text_format(path, sizeof path, "/proc/%d/fdinfo", process->pid);
+    text_format(wanted, sizeof wanted, "it_interval: (%lld, 0)", (long long)m->mark);
+    DIR *folder = process->ended ? NULL : opendir(path);
+    for (struct dirent *entry; folder && found < 0 && (entry = readdir(folder));) {
+        unsigned number = (unsigned)atoi(entry->d_name);
+        text_format(path, sizeof path, "fdinfo/%u", number);
+        if (process == m->process && number >= first && number <= last) continue;
+        if (thread_report(process->pid, path, info, sizeof info) && strstr(info, wanted)) found = (int)number;
+    }
+    if (folder) closedir(folder);
+    return found;
+}
+
+/* False: the file ends with these descriptors. */
+static bool move_timer(struct tracer *p, struct timer *m, unsigned first, unsigned last) {
+    const struct file *f = p->first_revision ? NULL : file_of(m->process, NULL, m->id);
+    for (size_t i = 0; f && i < p->process_count; i++) {
+        int number = find_descriptor(p->processes[i], m, first, last);
+        if (number < 0) continue;
+        file_adopt(p->processes[i], number, f->copy);
+        m->process = p->processes[i];
+        m->id = number;
+        return true;
+    }
+    return false;
+}
+
+void timers_close(struct tracer *p, struct process *process, unsigned first, unsigned last) {
     for (size_t i = p->timer_count; i-- > 0;) {
         struct timer *m = &p->timers[i];
-        if (m->process == process && (fd < 0 || (m->kind == TIMER_FILE && m->id == fd))) drop(p, m);
+        bool closes =
+            m->process == process && m->kind == TIMER_FILE && (unsigned)m->id >= first && (unsigned)m->id <= last;
+        if (closes && !move_timer(p, m, first, last)) drop(p, m);
     }
+}
+
+void timers_forget(struct tracer *p, struct process *process) {
+    timers_close(p, process, 0, UINT_MAX);
+    for (size_t i = p->timer_count; i-- > 0;)
+        if (p->timers[i].process == process) drop(p, &p->timers[i]);
 }
 
 /* ---- calls ---- */
@@ -65,15 +114,19 @@ static int64_t exchange(struct tracer *p, const struct thread *t, struct timer *
 static struct timer *file_timer(struct tracer *p, struct thread *t, bool resets) {
     const struct file *f = file_of(t->process, t, (int)argument(t, 0));
     char name[32], info[512];
-    if (!f || (resets ? timerfd_settime(f->copy, 0, &(struct itimerspec){0}, NULL)
-                      : timerfd_gettime(f->copy, &(struct itimerspec){0})))
-        return NULL;
-    struct timer *m = find(p, t->process, TIMER_FILE, f->number);
+    struct itimerspec real;
+    if (!f || timerfd_gettime(f->copy, &real)) return NULL;
+    struct timer *m = p->first_revision ? find(p, t->process, TIMER_FILE, f->number) : NULL;
+    for (size_t i = 0; !p->first_revision && i < p->timer_count; i++)
+        if (p->timers[i].kind == TIMER_FILE && p->timers[i].mark == real.it_interval.tv_sec) m = &p->timers[i];
+    if (m && resets) mark_file(f->copy, m->mark, 0);
     if (m) return m;
     m = find_or_add(p, t->process, TIMER_FILE, f->number);
+    m->mark = MARKS_FROM + p->marks++;
+    if (resets || !p->first_revision) mark_file(f->copy, m->mark, 0);
     text_format(name, sizeof name, "fdinfo/%d", f->number);
     const char *clock = thread_report(t->id, name, info, sizeof info) ? strstr(info, "clockid:") : NULL;
-    m->wall = clock && clock_is_wall(strtoull(clock + strlen("clockid:"), NULL, 10));
+    m->wall = clock && clock_is_wall(p, strtoull(clock + strlen("clockid:"), NULL, 10));
     return m;
 }
 
@@ -92,7 +145,7 @@ static int64_t create(struct tracer *p, struct thread *t) {
     } event; /* the kernel's struct sigevent */
     if (p->timer_count >= TIMERS_MAX) return -EAGAIN;
     struct timer *m = find_or_add(p, t->process, TIMER_POSIX, p->next_timer++);
-    m->wall = clock_is_wall(argument(t, 0));
+    m->wall = clock_is_wall(p, argument(t, 0));
     m->value = (uint64_t)m->id;
     if (thread_read(t, argument(t, 1), &event, sizeof event)) {
         m->value = event.value;
@@ -136,7 +189,7 @@ static void tick(const struct timer *m, uint64_t ticks) {
     if (poll(&ready, 1, 0) > 0 && read(f->copy, &unread, sizeof unread) > 0) ticks += unread;
     if (!ioctl(f->copy, SET_TICKS, &ticks)) return;
     /* This kernel cannot set the count. A time in the past counts once. */
-    if (!timerfd_settime(f->copy, TFD_TIMER_ABSTIME, &(struct itimerspec){.it_value = {0, 1}}, NULL))
+    if (mark_file(f->copy, m->mark, 1))
         while (poll(&ready, 1, -1) < 0 && errno == EINTR) continue;
 }
 

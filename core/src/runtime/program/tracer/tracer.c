@@ -93,8 +93,9 @@ static void stop(void *tracer) {
 static void *start(const struct child_config *config, struct pipes *pipes, struct error *e) {
     struct tracer *p = mem_zero(1, sizeof *p);
     struct sock_filter filter[FILTER_MAX];
-    struct sock_fprog program = {calls_filter(filter), filter};
+    struct sock_fprog program = {calls_filter(filter, config->first_revision), filter};
     p->pipes = pipes;
+    p->first_revision = config->first_revision;
     p->chance = random_stream(config->seed, config->node, RANDOM_SCRIPT);
     p->order = random_stream(config->seed, config->node, RANDOM_PROTOCOL);
     p->next_shown = PIDS_FROM + config->node * 100000 + (pid_t)random_below(&p->chance, 90000);

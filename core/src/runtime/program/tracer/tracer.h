@@ -7,8 +7,10 @@
  *   threads.c   threads and processes that begin and end
  *   calls.c     the filter, and what each stopped call does
  *   waits.c     threads that wait, and what ends their wait
+ *   futex.c     waits for a word of memory, and wakes
+ *   writes.c    writes that wait for a reader
  *   files.c     our copies of the program's descriptors
- *   passing.c   how such a copy is made in a container
+ *   passing.c   how such a copy is made in a container, by calls that a thread makes for us
  *   signals.c   signals that end a wait
  *   timers.c    the kernel's timers: timerfd, setitimer, alarm, timer_create
  *   clock.c     the clock in a shared page, and what else a new program is told about time and chance
@@ -40,12 +42,13 @@
 #define READING_NS 100      /* the time that a look at the clock takes */
 #define CALL_NS MICROSECOND /* the time that a stopped call takes */
 #define THREADS_MAX 1000
-#define FILTER_MAX 160
+#define FILTER_MAX 200
 
 /* What a thread waits for, besides its deadline. */
 enum wait {
     WAIT_NONE = 0,
     WAIT_FUTEX, /* a word of memory to change */
+    WAIT_OWNER, /* a mutex with priority inheritance to be free */
     WAIT_SLEEP,
     WAIT_FILES, /* a descriptor to become ready */
     WAIT_CHILD, /* a process to end */
@@ -57,7 +60,12 @@ enum wait {
 struct file { /* a descriptor of the program */
     int number;
     int copy; /* ours; -1: it is always ready */
-    bool random;
+    bool random, pipe, socket;
+};
+
+struct segv_action {   /* the handler of SIGSEGV */
+    uint64_t words[4]; /* the kernel's struct sigaction */
+    uint64_t set_at;   /* the address after the call that has set it; 0: there is no handler */
 };
 
 struct process {
@@ -67,6 +75,8 @@ struct process {
     bool ended;  /* its parent may not have waited for it yet */
     struct file *files;
     size_t file_count, file_capacity;
+    int64_t used; /* its processor time */
+    struct segv_action segv;
 };
 
 struct thread {
@@ -76,6 +86,11 @@ struct thread {
     int signal;                        /* to deliver when it continues */
     bool signals;                      /* its call sends a signal */
     bool exits;                        /* its call ends this thread alone */
+
+    bool tells_left;    /* its call goes ahead, and must tell the time that was left */
+    int64_t used;       /* its processor time */
+    struct buffer data; /* of a write that waits */
+    size_t written;
 
     enum wait wait;
     int64_t deadline;
@@ -94,7 +109,8 @@ enum timer_kind { TIMER_FILE, TIMER_ALARM, TIMER_POSIX };
 struct timer {
     struct process *process;
     enum timer_kind kind;
-    int id; /* the descriptor, or the id of timer_create */
+    int id;       /* the descriptor, or the id of timer_create */
+    int64_t mark; /* TIMER_FILE: by which timers.c knows its file under any descriptor */
     bool wall;
     int64_t deadline, interval;
     int signal;   /* 0: none */
@@ -126,6 +142,7 @@ struct tracer {
     struct clock_page *clock;
     struct random chance, order; /* for the program; for the choice of threads */
     pid_t next_shown;
+    bool first_revision; /* see child_config */
 
     struct thread **threads; /* in the order of their creation */
     size_t thread_count, thread_capacity;
@@ -135,13 +152,15 @@ struct tracer {
     struct timer *timers;
     size_t timer_count, timer_capacity;
     int next_timer;
+    int64_t marks;
     struct pollfd *polled; /* room for a look */
     size_t polled_capacity;
 
-    bool signalled; /* a signal may be pending for a thread that waits */
-    bool signals;   /* a signal was sent at some time */
-    bool yielded;   /* the last call asked that other threads run */
-    int64_t rest;   /* the pause after a step that used its whole slice */
+    bool signalled;    /* a signal may be pending for a thread that waits */
+    bool signals;      /* a signal was sent at some time */
+    bool signal_files; /* the program has made a signalfd */
+    bool yielded;      /* the last call asked that other threads run */
+    int64_t rest;      /* the pause after a step that used its whole slice */
     struct error ended;
     struct watchdog watchdog;
 };
@@ -149,6 +168,10 @@ struct tracer {
 static inline uint64_t argument(const struct thread *t, int i) {
     const struct user_regs_struct *r = &t->registers;
     return (const uint64_t[]){r->rdi, r->rsi, r->rdx, r->r10, r->r8, r->r9}[i];
+}
+/* Memory that is certainly writable, and that we may borrow for a call while no other thread runs. */
+static inline uint64_t stack_page(const struct user_regs_struct *r) {
+    return r->rsp & ~UINT64_C(4095);
 }
 static inline long call_of(const struct thread *t) {
     return (long)t->registers.orig_rax;
@@ -169,8 +192,16 @@ void thread_answer(struct thread *t, int64_t result); /* its call is skipped, an
 bool thread_report(pid_t id, const char *name, char *text, size_t size);
 
 /* calls.c */
-unsigned short calls_filter(struct sock_filter filter[FILTER_MAX]);
+unsigned short calls_filter(struct sock_filter filter[FILTER_MAX], bool first_revision);
 void on_call(struct tracer *p, struct thread *t);
+
+/* futex.c */
+void on_futex(struct tracer *p, struct thread *t);
+bool futex_has_other_owner(const struct tracer *p, const struct thread *t);
+
+/* writes.c */
+void on_write(struct tracer *p, struct thread *t);
+bool write_on(struct thread *t); /* true: its wait is over */
 
 /* waits.c */
 void wait_begin(struct tracer *p, struct thread *t, enum wait wait, int64_t deadline);
@@ -179,17 +210,26 @@ void wait_yield(struct tracer *p, struct thread *t);
 void waits_look(struct tracer *p);   /* finds the threads whose wait is over */
 void waits_expire(struct tracer *p); /* ends the waits whose deadline has come */
 void wait_interrupt(struct tracer *p, struct thread *t);
+void wait_tell_left(const struct tracer *p, struct thread *t); /* select and ppoll update their timeout */
 int64_t waits_due(const struct tracer *p);
 
 /* files.c */
 /* NULL: it is not open. t: a thread of the process that is stopped before a call; may be NULL. */
 const struct file *file_of(struct process *process, const struct thread *t, int number);
+void file_adopt(struct process *process, int number, int copy); /* that descriptor has the file of `copy` */
+int64_t file_timeout(const struct file *f, int option);         /* SO_RCVTIMEO or SO_SNDTIMEO; NEVER: it has none */
 void files_forget(struct process *process, unsigned first, unsigned last);
 
 /* passing.c */
 int file_passed(const struct thread *t, int number); /* our copy of its descriptor, or -1 */
+/* Lets a thread make the call at the end of which t->registers point. It is stopped, but not before a call. */
+bool thread_make_call(const struct thread *t, long number, uint64_t a, uint64_t b, uint64_t c, uint64_t d);
 
 /* signals.c */
+enum signal_file { SIGNAL_FILE_NONE, SIGNAL_FILE_IDLE, SIGNAL_FILE_READY };
+enum signal_file signal_file(const struct thread *t, int fd); /* whether it is a signalfd that the thread can read */
+void on_segv_action(struct tracer *p, struct thread *t);
+void segv_restore(struct thread *t); /* after a fault that we have caused */
 void on_kill(struct tracer *p, struct thread *t);
 void signal_mask_at(struct thread *t, uint64_t at); /* before wait_begin; address 0: its call has no mask */
 struct thread *signals_wake(struct tracer *p);      /* a thread whose wait a signal has ended; it must run next */
@@ -198,7 +238,8 @@ struct thread *signals_wake(struct tracer *p);      /* a thread whose wait a sig
 void on_timer_call(struct tracer *p, struct thread *t);
 void timers_fire(struct tracer *p);
 int64_t timers_due(const struct tracer *p);
-void timers_forget(struct tracer *p, const struct process *process, int fd); /* fd -1: all its timers */
+void timers_close(struct tracer *p, struct process *process, unsigned first, unsigned last); /* before files_forget */
+void timers_forget(struct tracer *p, struct process *process);                               /* likewise */
 
 /* clock.c */
 int clock_open(struct tracer *p); /* the descriptor of the page, for the program; -1 with errno */
@@ -211,7 +252,7 @@ int64_t time_read(const struct thread *t, uint64_t at, int64_t unit);
 void time_write(const struct thread *t, uint64_t at, int64_t ns, int64_t unit);
 int64_t time_after(const struct tracer *p, int64_t span);
 int64_t time_of(const struct tracer *p, int64_t absolute, bool wall);
-bool clock_is_wall(uint64_t id);
+bool clock_is_wall(const struct tracer *p, uint64_t id);
 
 /* watchdog.c */
 int64_t watchdog_look(void *tracer);

@@ -1,7 +1,4 @@
-/* Threads that wait. Each is stopped before its call, and a look finds those whose call would no longer block.
- *
- * A futex needs no list of waiters, and a wake needs no stop. The waiter has not made its call yet, as if the system
- * had put it aside just before. Correct code allows for that, so it changes the word whenever the waiter must go on. */
+/* Threads that wait. Each is stopped before its call, and a look finds those whose call would no longer block. */
 #include "runtime/program/tracer/tracer.h"
 
 #ifdef PROGRAM_TRACING
@@ -37,6 +34,7 @@ void wait_begin(struct tracer *p, struct thread *t, enum wait wait, int64_t dead
     t->wait = wait;
     t->deadline = polls ? after_vain_call(p, t) : deadline;
     t->can_go = false;
+    t->tells_left &= !polls; /* no time is left, as it says already */
     if (!polls) t->in_vain = 0;
     p->yielded = polls;                        /* the look must come before the deadline is seen */
     p->signalled |= t->has_mask && p->signals; /* the mask may let a pending one through */
@@ -81,8 +79,12 @@ static void look_at_files(struct tracer *p) {
         struct thread *t = p->threads[i];
         for (size_t k = 0; t->wait == WAIT_FILES && k < t->wanted_count; k++) {
             const struct file *f = file_of(t->process, t, t->wanted[k].fd);
+            struct pollfd one = {f ? f->copy : -1, t->data.size ? 0 : t->wanted[k].events, 0};
+            enum signal_file signals =
+                p->signal_files && one.events & POLLIN ? signal_file(t, t->wanted[k].fd) : SIGNAL_FILE_NONE;
+            if (signals) one = (struct pollfd){signals == SIGNAL_FILE_READY ? -1 : one.fd};
             p->polled = mem_grow(p->polled, &p->polled_capacity, count + 1, sizeof *p->polled);
-            p->polled[count++] = (struct pollfd){f ? f->copy : -1, t->wanted[k].events, 0};
+            p->polled[count++] = one;
         }
     }
     while (count && poll(p->polled, count, 0) < 0 && errno == EINTR) continue;
@@ -90,7 +92,7 @@ static void look_at_files(struct tracer *p) {
     for (size_t i = 0; i < p->thread_count; i++) {
         struct thread *t = p->threads[i];
         for (size_t k = 0; t->wait == WAIT_FILES && k < t->wanted_count; k++, at++)
-            t->can_go |= at->fd < 0 || at->revents;
+            t->can_go |= !t->data.size && (at->fd < 0 || at->revents);
     }
 }
 
@@ -121,8 +123,12 @@ static bool has_no_child_to_await(const struct tracer *p, const struct thread *t
 
 void waits_look(struct tracer *p) {
     forget_reaped(p);
-    for (size_t i = 0; i < p->thread_count; i++)
-        p->threads[i]->can_go = p->threads[i]->wait == WAIT_CHILD && has_no_child_to_await(p, p->threads[i]);
+    for (size_t i = 0; i < p->thread_count; i++) {
+        struct thread *t = p->threads[i];
+        if (t->wait == WAIT_FILES && t->data.size) write_on(t);
+        t->can_go =
+            t->wait == WAIT_CHILD ? has_no_child_to_await(p, t) : t->wait == WAIT_OWNER && !futex_has_other_owner(p, t);
+    }
     look_at_words(p);
     look_at_files(p);
 }
@@ -142,7 +148,16 @@ static void clear_events(const struct thread *t) {
                      sizeof(short));
 }
 
-static int64_t time_out(const struct thread *t) {
+void wait_tell_left(const struct tracer *p, struct thread *t) {
+    int64_t left = t->deadline > p->clock->now ? t->deadline - p->clock->now : 0;
+    uint64_t at = argument(t, call_of(t) == SYS_ppoll ? 2 : 4);
+    if (t->deadline != NEVER) time_write(t, at, left, call_of(t) == SYS_select ? MICROSECOND : 1);
+    t->tells_left = false;
+}
+
+static int64_t time_out(const struct tracer *p, struct thread *t) {
+    if (t->data.size) return t->written ? (int64_t)t->written : -EAGAIN;
+    if (t->tells_left) wait_tell_left(p, t);
     switch (call_of(t)) {
     case SYS_futex: return -ETIMEDOUT;
     case SYS_rt_sigtimedwait:
@@ -162,7 +177,7 @@ static int64_t time_out(const struct thread *t) {
 void waits_expire(struct tracer *p) {
     for (size_t i = 0; i < p->thread_count; i++) {
         struct thread *t = p->threads[i];
-        if (t->wait != WAIT_NONE && !t->can_go && t->deadline <= p->clock->now) thread_answer(t, time_out(t));
+        if (t->wait != WAIT_NONE && !t->can_go && t->deadline <= p->clock->now) thread_answer(t, time_out(p, t));
     }
 }
 
@@ -171,7 +186,10 @@ void wait_interrupt(struct tracer *p, struct thread *t) {
     int64_t left = t->deadline > p->clock->now ? t->deadline - p->clock->now : 0;
     if (call_of(t) == SYS_nanosleep) time_write(t, argument(t, 1), left, 1);
     if (call_of(t) == SYS_clock_nanosleep && !(argument(t, 1) & TIMER_ABSTIME)) time_write(t, argument(t, 3), left, 1);
-    if (t->wait == WAIT_SLEEP || t->wait == WAIT_FUTEX) thread_answer(t, call_of(t) == SYS_sched_yield ? 0 : -EINTR);
+    bool restarts = t->wait == WAIT_FUTEX && !argument(t, 3) && !p->first_revision; /* with SA_RESTART */
+    if (t->wait == WAIT_SLEEP || (t->wait == WAIT_FUTEX && !restarts))
+        thread_answer(t, call_of(t) == SYS_sched_yield ? 0 : -EINTR);
+    if (t->written) thread_answer(t, (int64_t)t->written);
     t->wait = WAIT_NONE;
 }
 
