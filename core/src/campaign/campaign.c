@@ -23,6 +23,8 @@
 #define FAILURES_LISTED 1000 /* failures that the report lists with their run files */
 #define ROW_BITS 64          /* properties that qrt_campaign_row.violated has a bit for */
 
+static const uint8_t badness[] = {[RUN_UNKNOWN] = 1, [RUN_STUCK] = 2, [RUN_VIOLATED] = 3};
+
 struct failure {
     uint64_t seed;
     json_t *value; /* as the report lists it, without its run and its file */
@@ -106,7 +108,7 @@ static bool runs_twice(const struct campaign *c, uint64_t seed, const struct run
     return !r->real_time && r->determinism != DETERMINISM_SKIP && (seed == c->first || seed % TWICE_PROGRAMS == 0);
 }
 
-/* result: zeroed, or NULL if only the hash is wanted. */
+/* result: zeroed. Returns its hash. */
 static uint64_t run_once(struct campaign *c, uint64_t seed, struct run_result *result, struct error *e) {
     struct run_spec spec;
     spec_draw(&spec, &c->asked.request, seed);
@@ -114,16 +116,20 @@ static uint64_t run_once(struct campaign *c, uint64_t seed, struct run_result *r
     if (!r) return 0;
     while (!runner_step(r, SLICE_NS) && !c->closing) continue;
     runner_spent(r, e);
-    if (result) result_copy(result, &r->result);
+    result_copy(result, &r->result);
     uint64_t hash = r->result.hash;
     runner_free(r);
     return hash;
 }
 
-static void note_difference(const struct campaign *c, struct run_result *first) {
+/* If the difference is only a warning, the seed counts with the worse of its two runs. */
+static void note_difference(const struct campaign *c, struct run_result *first, const struct run_result *second) {
     bool program = protocol_is_program(c->asked.request.protocol); /* then this is what its failure is listed with */
-    first->differed = first->determinism != DETERMINISM_REQUIRE && !c->asked.grade;
-    if (first->differed) return;
+    if (first->determinism != DETERMINISM_REQUIRE && !c->asked.grade) {
+        if (badness[second->verdict] > badness[first->verdict]) result_copy(first, second);
+        first->differed = true;
+        return;
+    }
     struct property p = {DETERMINISM, .time = program ? 0 : result_time(first), .evidence = {1, EVIDENCE_RUNS},
                          .judge = BY_CALLER};
     property_set(&p, VERDICT_VIOLATED,
@@ -199,11 +205,12 @@ static void enter_seed(struct campaign *c, uint64_t i, const struct run_result *
 
 static void work(void *context, uint64_t i) {
     struct campaign *c = context;
-    struct run_result result = {0};
+    struct run_result result = {0}, second = {0};
     struct error e = {0};
     int64_t begin = stopwatch_ns();
     uint64_t seed = c->first + i, hash = run_once(c, seed, &result, &e);
-    if (runs_twice(c, seed, &result) && run_once(c, seed, NULL, &e) != hash) note_difference(c, &result);
+    if (runs_twice(c, seed, &result) && run_once(c, seed, &second, &e) != hash) note_difference(c, &result, &second);
+    result_free(&second);
     double seconds = (double)(stopwatch_ns() - begin) / 1e9;
     if (c->closing) return result_free(&result);
     os_lock(&c->pool.lock);
@@ -311,7 +318,7 @@ qrt_status campaign_enter(struct campaign *c, const struct runner *r, struct err
     if (c->asked.grade && why && !result->real_time && program_markable(result->hash != r->result.hash, e))
         return e->status;
     if (c->asked.grade && second) grade_compare(c->asked.grade, place, result, &r->result, why);
-    if (result->hash != r->result.hash) note_difference(c, result);
+    if (result->hash != r->result.hash) note_difference(c, result, &r->result);
     enter_seed(c, c->pool.done++, result, result_text(result), (double)(stopwatch_ns() - r->began) / 1e9);
     return QRT_OK;
 }
@@ -568,7 +575,6 @@ const char *campaign_report(struct campaign *c) {
 }
 
 qrt_verdict campaign_verdict(const struct campaign *c) {
-    static const uint8_t badness[] = {[RUN_UNKNOWN] = 1, [RUN_STUCK] = 2, [RUN_VIOLATED] = 3};
     uint8_t worst = RUN_OK;
     for (uint64_t i = 0; i < c->seeds; i++)
         if (badness[c->rows[i].verdict] > badness[worst]) worst = c->rows[i].verdict;

@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "base/json.h"
+#include "base/unicode.h"
 #include "campaign/run.h"
 #include "campaign/together.h"
 #include "check/unjudged.h"
@@ -186,6 +187,11 @@ qrt_status runner_judge(struct runner *r, const char *property, const char *text
     if (runner_spent(r, e)) return QRT_ENOMEM;
     if (!*property || strlen(property) >= PROPERTY_NAME_MAX)
         return error_set(e, QRT_ERANGE, "a property's name has 1 to %d bytes", PROPERTY_NAME_MAX - 1);
+    char other[PROPERTY_TEXT_MAX];
+    if (text && r->cluster->differs) { /* after that warning, the caller tells what the other run has violated */
+        text_fit(other, sizeof other, "in the other run of this seed: %s", text);
+        text = other;
+    }
     if (text && !strcmp(property, DETERMINISM) && protocol_is_program(r->cluster->config.protocol)) {
         text = program_differs(r->cluster->config.protocol);
         if (r->result.determinism != DETERMINISM_REQUIRE) return r->cluster->differs = text, QRT_OK;

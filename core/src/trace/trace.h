@@ -104,8 +104,6 @@ const char *trace_kind_name(uint8_t kind);
 const char *trace_role_name(uint8_t role);
 const char *trace_drop_name(uint8_t why);   /* of a qrt_drop; "" for another number */
 const char *trace_repair_name(uint8_t act); /* the same of a qrt_repair */
-/* "n3"; of a client "c5". */
-void trace_print_node(char *out, size_t size, uint16_t node);
 /* A term, which is a ballot's round and node where there are ballots ("3.n2"); an index, or a transaction's node and
  * number ("n2:7"). Both return the length. */
 size_t trace_print_term(char *out, size_t size, uint64_t term, bool ballots);

@@ -12,7 +12,7 @@ from threading import Event
 from typing import Any
 
 import quorate as q
-from quorate._bridge.ffi import Handle, lib
+from quorate._bridge.ffi import Handle, encode, lib
 from quorate._bridge.progress import Progress
 from quorate._cluster.plan import Plan
 from quorate._runs import campaigns
@@ -187,9 +187,11 @@ def _one_seed(
         cluster, other = _run_beside(handle, run if twice else None)
         result = cluster.check()
         # When the watchdog ends a program, the last lines of that program depend on real time.
-        differs = other not in (None, cluster.hash) and result.verdicts["no-exception"] == "ok"
-        if differs:  # the core words it, and decides whether it is a violation
+        differs = other is not None and other.hash != result.hash and result.verdicts["no-exception"] == "ok"
+        if other is not None and differs:  # the core words it, and decides whether it is a violation
             handle.call(lib.qrt_cluster_judge, b"determinism", b"two runs differ")
+            for one in other.violations if not result.violations else ():
+                handle.call(lib.qrt_cluster_judge, encode(one.name), encode(one.text))
             result = cluster.check()
         broken = [p.name for p in result.violations]
         hashed = "0" if real_time or differs else result.hash
@@ -220,25 +222,25 @@ def _one_seed(
     }, lines
 
 
-def _run_beside(handle: Handle, again: q.Run | None) -> tuple[q.Cluster, Any]:
-    """Runs a replay to its end. Meanwhile another thread runs `again`, and gives its hash."""
+def _run_beside(handle: Handle, again: q.Run | None) -> tuple[q.Cluster, q.CheckResult | None]:
+    """Runs a replay to its end. Meanwhile another thread runs `again`, and gives its verdicts."""
     abandoned = Event()
     with ThreadPoolExecutor(1) as thread:
         try:
-            other = thread.submit(_hash_of, again, abandoned) if again else None
+            other = thread.submit(_result_of, again, abandoned) if again else None
             with handle.held():
                 cluster = Progress("test").through(replay_steps(handle, None))
-            return cluster, other and other.result()
+            return cluster, other.result() if other else None
         finally:
             abandoned.set()
 
 
-def _hash_of(run: q.Run, abandoned: Event) -> Any:
+def _result_of(run: q.Run, abandoned: Event) -> q.CheckResult | None:
     handle, _ = replay_begun({**run, "options": {**run["options"], "record": "none"}})
     with closing(handle):
         while not abandoned.is_set() and handle.more(lib.qrt_cluster_replay_run):
             pass
-        return q.Cluster._from_handle(handle).hash
+        return None if abandoned.is_set() else q.Cluster._from_handle(handle).check()
 
 
 def _save(cluster: q.Cluster, run: q.Run, folder: Path) -> dict[str, str]:

@@ -12,8 +12,8 @@ from typing import Any
 
 import pytest
 import quorate as q
-from program_support import PYTHON, program, run, virtual
-from quorate.cli import main
+from program_support import PYTHON, command, program, run, virtual
+from quorate.cli import main, programs
 
 pytestmark = pytest.mark.skipif(sys.platform != "linux", reason="programs run only on Linux")
 SHORT: dict[str, Any] = {"workload": "unique-ids", "nodes": 1, "time_limit": 0.5, "recovery": 0}
@@ -129,3 +129,26 @@ def test_runs_that_differ_are_a_warning(
     assert [line for line in capsys.readouterr().out.splitlines() if "warning" in line] == list(
         result.warnings
     )
+
+
+@virtual
+def test_a_violation_in_either_run_counts(
+    monkeypatch: pytest.MonkeyPatch, capsys: pytest.CaptureFixture[str]
+) -> None:
+    """Only the second run exits. The command makes its two runs at once, and the second one has no log."""
+    right = [*command("waits.c"), "none"]
+    later = q.Program("/bin/sh", "-c", 'test -e ran && exit 1; : >ran; exec "$@"', "sh", *right)
+    found = q.campaign(later, 1, rate=20, **SHORT)
+    assert not found.ok and found.violations[0].properties == ("no-exception",) and found.warnings
+
+    begun = programs.replay_begun
+
+    def marked(saved: q.Run) -> Any:
+        given = saved["program"]
+        mode = {} if "logs" in saved["options"] else {"OTHER": "1"}
+        return begun({**saved, "program": {**given, "environment": given["environment"] | mode}})
+
+    monkeypatch.setattr(programs, "replay_begun", marked)
+    words = ["--bin", "/bin/sh", "--", "-c", 'test -z "$OTHER" && exec "$@"', "sh", *right]
+    assert main(["test", "-w", "unique-ids", "--node-count=1", "--time-limit=1", "--json", *words]) == 1
+    assert json.loads(capsys.readouterr().out)["verdicts"]["no-exception"] == "violated"
