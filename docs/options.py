@@ -33,7 +33,12 @@ A duration is seconds, or text with a unit. A size is bytes, or text such as `64
 value outside its range, is refused. An option that *needs* others has no effect without them, and gives a
 warning. The fields of [workloads](../guides/workloads.md), [plans](plans.md) and
 [networks](networks.md) are on their own pages. The last table has
-[what does not work together](#what-does-not-work-together)."""
+[what does not work together](#what-does-not-work-together).
+
+A *fixed* option keeps its value once the nodes have data; the guides to
+[live clusters](../guides/live.md#opening-a-folder-again) and
+[nodes by hand](../guides/deploy.md#configuration-changes) have the exceptions. All others may change."""
+CHANGES = {"no": ". *Fixed*", "together": ". *Fixed* for nodes by hand"}
 REFUSALS = """Quorate refuses these combinations; `q.refusals()` returns them. Options have
 [limits](limits.md) too, and [a search](../guides/explore.md) takes only some protocols."""
 
@@ -71,6 +76,7 @@ def table(options: Iterable[Option]) -> str:
         meaning = re.sub(r"([*<|])", r"\\\1", option["help"])
         if needs := option["needs"].replace("|", "\\|").split():
             meaning += f". Needs {' and '.join(f'`{need}`' for need in needs)}"
+        meaning += CHANGES.get(option.get("change", ""), "")
         default = option["default"] and f"`{option['default']}`"
         rows.append(f"| `{option['name']}` | {default} | {values(option)} | {meaning} |")
     return "\n".join(rows)

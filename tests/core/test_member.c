@@ -1,5 +1,5 @@
 /* What a node started by hand stores about itself and its peers (deploy/member.h), and the fixed options of a cluster
- * file (deploy/fixed_options.h). */
+ * file (runtime/fixed_options.h). */
 #include <fcntl.h>
 #include <setjmp.h>
 #include <stdarg.h>
@@ -147,7 +147,7 @@ static void read_terms(const char *more, struct fixed_options *t) {
     struct deploy_file *f = mem_zero(1, sizeof *f);
     snprintf(text, sizeof text, "[cluster]\nname = \"a\"\n%s\n[node.1]\nendpoint = \"tcp://127.0.0.1:1\"\n", more);
     if (deploy_file_parse(f, bytes_text(text), "a.toml", false, &e)) fail_msg("%s", e.text);
-    fixed_options_of(f, t);
+    *t = f->config.terms;
     free(f);
 }
 

@@ -407,6 +407,12 @@ static bool lacks(const struct option_table *tables, void *const *options, size_
     return false;
 }
 
+bool option_applies(const struct option_table *tables, void *const *options, size_t count,
+                    const struct option_spec *s) {
+    char need[128];
+    return !lacks(tables, options, count, s->needs, need);
+}
+
 enum option_use option_used(const struct option_table *tables, void *const *options, size_t count, const char *name,
                             struct error *why) {
     char need[128];
@@ -437,6 +443,7 @@ void option_warning(const struct option_table *tables, void *const *options, siz
 }
 
 void option_json(const struct option_table *tables, size_t count, struct buffer *out) {
+    static const char *const changes[] = {"", "yes", "together", "no"};
     const char *separator = "";
     buffer_printf(out, "[");
     for (size_t i = 0; i < count; i++)
@@ -453,6 +460,7 @@ void option_json(const struct option_table *tables, size_t count, struct buffer 
             unicode_quote(out, bytes_text(s->needs ? s->needs : ""));
             buffer_printf(out, ", \"help\": ");
             unicode_quote(out, bytes_text(s->help));
+            if (s->change) buffer_printf(out, ", \"change\": \"%s\"", changes[s->change]);
             if (s->flag) buffer_printf(out, ", \"flag\": \"%s\"", s->flag);
             if (s->required) buffer_printf(out, ", \"required\": true");
             if (s->internal) buffer_printf(out, ", \"internal\": true");

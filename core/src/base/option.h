@@ -26,6 +26,14 @@ enum option_type {
 
 #define OPTION_TEXT_MAX 256
 
+/* Whether an option of a cluster or a protocol may change once the nodes have data (runtime/fixed_options.h). */
+enum option_change {
+    OPTION_UNSAID = 0,     /* only for tables that no node runs with */
+    OPTION_MAY_CHANGE = 1, /* even node by node */
+    OPTION_TOGETHER = 2,   /* only if all nodes stop first: their values must agree, but no data depends on them */
+    OPTION_FIXED = 3,
+};
+
 struct json_t;
 struct reading;
 
@@ -43,6 +51,7 @@ struct option_spec {
     /* For a duration that may be given as a range, "150ms..155ms": the option of the same table that receives the
      * range's width. */
     const char *spread;
+    enum option_change change;
 
     /* Only in tables of JSON arguments (option_json.h): */
     size_t size; /* of the member at `offset` */
@@ -78,6 +87,9 @@ enum option_use {
  * `why` says what it needs. */
 enum option_use option_used(const struct option_table *tables, void *const *options, size_t count, const char *name,
                             struct error *why);
+/* Whether the other options have the values that this one needs. */
+bool option_applies(const struct option_table *tables, void *const *options, size_t count,
+                    const struct option_spec *spec);
 /* Sets a warning (base/status.h) if a changed option has no effect given the other options. */
 void option_warning(const struct option_table *tables, void *const *options, size_t count);
 /* The value of one option as text, in the form that option_set reads back to the same value. */
@@ -99,5 +111,6 @@ size_t option_edits(const char *a, const char *b); /* how many typos lie between
  * next call. */
 const char *option_hint(const char *name, const char *const *known, size_t count, const char *otherwise);
 /* The tables as JSON: [{"section","name","type","unit","low","high","default","choices","needs","help"}, ...].
- * A row of JSON arguments may also have "flag", "required" and "internal". */
+ * An option of a cluster or a protocol also has "change": "yes", "together" or "no". A row of JSON arguments may
+ * also have "flag", "required" and "internal". */
 void option_json(const struct option_table *tables, size_t count, struct buffer *out);

@@ -4,9 +4,9 @@
 #pragma once
 
 #include "base/option.h"
-#include "deploy/fixed_options.h"
 #include "fault/plan.h"
 #include "protocol/places.h"
+#include "runtime/fixed_options.h"
 
 #define DEPLOY_NAME_MAX 64
 #define DEPLOY_KEY_TEXT 41 /* a CURVE key in Z85, with its terminating zero */

@@ -418,6 +418,29 @@ static qrt_status place_data(struct deploy_file *f, const char *path, struct err
     return error_set(e, QRT_ETOOLARGE, "the data folder's path is too long");
 }
 
+/* The file was checked, so its protocol and its settings are valid. */
+static void list_fixed_options(const struct deploy_file *f, struct fixed_options *t) {
+    const struct protocol *p = protocol_find(f->protocol);
+    struct cluster_options *options = mem_zero(1, sizeof *options);
+    const struct option_table tables[] = {cluster_option_table, p->options};
+    void *const places[] = {options, mem_zero(1, p->options_size)};
+    size_t count = p->options.specs ? 2 : 1;
+    for (size_t i = 0; i < count; i++) option_defaults(&tables[i], places[i]);
+    for (size_t i = 0; i < f->setting_count; i++)
+        (void)!option_set(tables, places, count, f->settings[i].name, f->settings[i].value, &(struct error){0});
+    options->nodes = f->config.node_count;
+    fixed_options_of(t, p, options, places[1], true);
+    fixed_options_remove(t, "seed"); /* it follows from the cluster's name, which may change */
+    for (struct fixed_option *o = t->at; o < t->at + t->count; o++) {
+        const struct deploy_setting *given = deploy_setting_named(f, o->name);
+        if (given) o->line = given->line;
+        if (!strcmp(o->name, FIXED_OPTION_PROTOCOL)) o->line = f->protocol_line;
+        if (!strcmp(o->name, FIXED_OPTION_NODES)) o->line = f->config.nodes[f->config.node_count].line;
+    }
+    free(places[1]);
+    free(options);
+}
+
 qrt_status deploy_file_parse(struct deploy_file *f, struct bytes text, const char *path, bool keys, struct error *e) {
     struct error own = {0};
     *f = (struct deploy_file){0};
@@ -429,7 +452,7 @@ qrt_status deploy_file_parse(struct deploy_file *f, struct bytes text, const cha
     if (!status) status = place_data(f, path, &own);
     if (status) return error_set(e, QRT_EPARSE, "%.128s: %.380s", path, own.text);
     f->config.cluster_id = hash_bytes(f->config.cluster, strlen(f->config.cluster), 0);
-    fixed_options_of(f, &f->config.terms);
+    list_fixed_options(f, &f->config.terms);
     return QRT_OK;
 }
 

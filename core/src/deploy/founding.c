@@ -12,7 +12,6 @@
 
 #include "base/file.h"
 #include "base/os/linux.h"
-#include "machine/machine.h"
 
 #define FLUSH_BYTES (1u << 20)
 
@@ -26,17 +25,11 @@ struct founding {
 
 /* ---- preconditions ---- */
 
-/* The machine's name if it is the user's own, which a cluster file cannot name; else NULL. */
-static const char *own_machine(const struct fixed_options *t) {
-    const char *machine = fixed_options_value(t, "machine");
-    return machine && !machine_find(machine) ? machine : NULL;
-}
-
 static qrt_status check_made_with(const struct fixed_options *old, const struct fixed_options *new, struct error *e) {
     static const char *const same[] = {"protocol", "machine"};
     for (size_t i = 0; i < sizeof same / sizeof *same; i++) {
         const char *was = fixed_options_value(old, same[i]), *is = fixed_options_value(new, same[i]);
-        if (was && is && strcmp(was, is) && was != own_machine(old))
+        if (was && is && strcmp(was, is) && was != fixed_options_own(old))
             return error_set(e, QRT_EINVAL, "the data was created with %s = %.100s, and the cluster file has %.100s",
                              same[i], was, is);
     }
@@ -98,7 +91,7 @@ void founding_pardon(struct founding *f, const struct recall *log) {
 
 /* ---- the folders ---- */
 
-/* Ignores the lock file, which a refused start may have left in the folder. */
+/* Ignores the lock file, which a refused start of an earlier release may have left in the folder. */
 static bool holds_something(const char *path) {
     DIR *folder = opendir(path);
     bool something = false;
@@ -159,7 +152,7 @@ static void found(const struct deploy_config *c, const struct member *old, struc
     *m = (struct member){.store = c->cluster_id, .terms = c->terms};
     text_format(m->cluster, sizeof m->cluster, "%s", c->cluster);
     fixed_options_put(&m->terms, FIXED_OPTION_SESSIONS, fixed_options_value(&old->terms, FIXED_OPTION_SESSIONS));
-    fixed_options_put(&m->terms, "machine", own_machine(&old->terms));
+    if (fixed_options_own(&old->terms)) fixed_options_set_own(&m->terms, fixed_options_own(&old->terms));
     m->standing.founded = m->standing.begun = true;
     draw(&m->standing.life, sizeof m->standing.life);
     m->standing.life = ((old->standing.life >> 48) + 1) << 48 | m->standing.life >> 16;

@@ -58,8 +58,7 @@ static void write_text(const struct member *m, struct buffer *out) {
     for (uint16_t i = 1; i <= FAULT_NODES_MAX && s->founded && s->founders[i]; i++)
         buffer_printf(out, "%s%016llx", i > 1 ? " " : "", (unsigned long long)s->founders[i]);
     buffer_printf(out, "%s\n[terms]\n", s->founded ? "\"\n" : "");
-    for (size_t i = 0; i < m->terms.count && !m->unproven; i++)
-        buffer_printf(out, "%s = \"%s\"\n", m->terms.at[i].name, m->terms.at[i].value);
+    if (!m->unproven) fixed_options_print(&m->terms, out);
 }
 
 static uint64_t hex_in(const char *text) {

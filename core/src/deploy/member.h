@@ -11,7 +11,7 @@
 #pragma once
 
 #include "deploy/config.h"
-#include "deploy/fixed_options.h"
+#include "runtime/fixed_options.h"
 
 #define MEMBER_WHY_MAX 256
 

@@ -55,7 +55,7 @@ static qrt_status read_source(struct source *s, const struct cluster *c, struct 
     qrt_status status = open_source(s, &store, e);
     if (!status && !told)
         status = recall_suits(store, c->config.protocol, &config, c->config.machine,
-                              (uint32_t)c->config.options.sessions, e);
+                              (uint32_t)c->config.options.sessions, RECALL_PROTOCOL | RECALL_KIND | RECALL_MACHINE, e);
     if (!status) status = recall_read(&s->recall, store, c->config.protocol, &config, e);
     store_free(&store);
     lineage_file_load(s->path, &s->lineage);

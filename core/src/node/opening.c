@@ -4,7 +4,7 @@
 
 #include <string.h>
 
-#include "store/record.h"
+#include "store/root.h"
 
 static qrt_status say_why_not(const struct protocol *protocol, uint16_t members, struct error *e) {
     struct error said = *e;
@@ -17,9 +17,27 @@ static qrt_status say_why_not(const struct protocol *protocol, uint16_t members,
                      size, said.text, who, why);
 }
 
+static bool is_repaired(const struct protocol *protocol, uint16_t members) {
+    return members > 1 && protocol->model && protocol->model->crash_wipes;
+}
+
+qrt_status opening_check(struct disk *disk, struct store_identity id, const struct protocol *protocol, uint16_t members,
+                         struct error *e) {
+    if (is_repaired(protocol, members)) { /* then only the owner and the format count */
+        struct error why = {0};
+        qrt_status status = root_read(disk, id, &(struct root){0}, &why);
+        disk->class->free(disk);
+        return status == QRT_EFOREIGN || status == QRT_ENEWER ? error_set(e, status, "%s", why.text) : QRT_OK;
+    }
+    struct store *store;
+    qrt_status status = store_open_unchanged(&store, disk, id, e);
+    store_free(&store);
+    return status == QRT_ECORRUPT ? say_why_not(protocol, members, e) : status;
+}
+
 qrt_status opening_store(struct store **out, struct disk *disk, struct store_identity id,
                          const struct protocol *protocol, uint16_t members, uint8_t *how, struct error *e) {
-    bool repairs = members > 1 && protocol->model && protocol->model->crash_wipes, wiped = false, damaged = false;
+    bool repairs = is_repaired(protocol, members), wiped = false, damaged = false;
     struct error own;
     if (!e) e = &own;
     qrt_status status =

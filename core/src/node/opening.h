@@ -9,3 +9,6 @@
  * is not repaired. */
 qrt_status opening_store(struct store **out, struct disk *disk, struct store_identity id,
                          const struct protocol *protocol, uint16_t members, uint8_t *how, struct error *e);
+/* Finds out beforehand whether opening_store would refuse the disk, and writes nothing. Takes the disk. */
+qrt_status opening_check(struct disk *disk, struct store_identity id, const struct protocol *protocol, uint16_t members,
+                         struct error *e);

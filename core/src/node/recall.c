@@ -5,22 +5,31 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "machine/command.h"
 #include "machine/session.h"
 #include "node/host.h"
 
 struct reading {
     const struct protocol *protocol;
-    uint64_t checkpoint_term;
+    uint64_t checkpoint_index, checkpoint_term;
+    struct blob *snapshot; /* of that checkpoint */
     void *state;
     struct outbox out;
-    struct instance *trial; /* snapshots are loaded into it; NULL: they are not checked */
-    struct error error;     /* why a snapshot could not be loaded */
+    uint64_t records;
+    bool foreign; /* the protocol has rejected the first record */
 };
 
-static void take(struct reading *r, const struct event *e) {
+/* False: the protocol has rejected it. */
+static bool take(struct reading *r, const struct event *e) {
+    bool taken = true;
     r->protocol->step(r->state, e, &r->out);
-    for (size_t i = 0; i < r->out.count; i++) blob_unref(&r->out.effects[i].blob);
+    for (size_t i = 0; i < r->out.count; i++) {
+        struct effect *effect = &r->out.effects[i];
+        if (effect->kind == FX_NOTE && effect->a == QRT_KIND_REJECT) taken = false;
+        blob_unref(&effect->blob);
+    }
     outbox_clear(&r->out);
+    return taken;
 }
 
 static void on_checkpoint(void *context, const struct store_checkpoint *c) {
@@ -31,15 +40,25 @@ static void on_checkpoint(void *context, const struct store_checkpoint *c) {
     e.as.checkpoint.blob = c->blob;
     e.as.checkpoint.recovered = true;
     struct reading *r = context;
+    r->checkpoint_index = c->index;
     r->checkpoint_term = c->term;
+    blob_unref(&r->snapshot);
+    r->snapshot = blob_ref(c->blob);
     take(r, &e);
-    if (r->trial && !r->error.status) (void)!service_load(r->trial, blob_bytes(c->blob), &r->error);
 }
 
 static void on_record(void *context, const struct store_record *record) {
+    struct reading *r = context;
     struct event e = {.kind = EVENT_RECORD};
     e.as.record.data = record->data;
-    take(context, &e);
+    if (!take(r, &e) && !r->records) r->foreign = true;
+    r->records++;
+}
+
+static void reading_end(struct reading *r) {
+    r->protocol->destroy(r->state);
+    blob_unref(&r->snapshot);
+    outbox_free(&r->out);
 }
 
 static void on_field(void *recall, const char *name, const char *value) {
@@ -85,46 +104,98 @@ qrt_status recall_read(struct recall *r, struct store *s, const struct protocol 
     r->behind = status.role == QRT_ROLE_RECOVERING;
     if (status.voters) protocol->inspect(reading.state, on_field, r);
     if (r->behind || status.voters) read_pardon(r, &reading);
-    protocol->destroy(reading.state);
-    outbox_free(&reading.out);
+    reading_end(&reading);
     return read;
 }
 
-/* A machine answers QRT_EINVAL to bytes that are not one of its commands. Uncommitted commands do no harm here. */
-static qrt_status try_commands(const struct reading *r, struct error *e) {
-    const struct machine_class *machine = r->trial->machine;
-    struct buffer reply = {0};
+/* ---- whose data it is ---- */
+
+/* Gives the machine the snapshot, if there is one. The caller ends the trial in any case. */
+static bool trial_begin(struct instance *trial, const struct reading *r, const struct machine_class *machine,
+                        uint32_t sessions, struct error *e) {
+    *trial = (struct instance){
+        .machine = machine, .machine_state = machine->create(machine->context), .sessions = sessions_new(sessions)};
+    return !r->snapshot || service_load(trial, blob_bytes(r->snapshot), e);
+}
+
+/* Finds the next command after entry *index. */
+static bool next_command(const struct reading *r, uint64_t *index, struct bytes *command) {
     struct protocol_status status;
     struct entry entry;
-    bool any = false, known = false;
     r->protocol->status(r->state, &status);
-    for (uint64_t i = status.first; i <= status.last && !known; i++) {
-        if (!r->protocol->log->entry(r->state, i, &entry) || entry.kind != ENTRY_COMMAND) continue;
-        any = true;
-        known = machine->apply(r->trial->machine_state, i, entry.data, &reply, e) != QRT_EINVAL;
-        buffer_clear(&reply);
+    while (++*index <= status.last) {
+        if (!r->protocol->log->entry(r->state, *index, &entry) || entry.kind != ENTRY_COMMAND) continue;
+        *command = entry.data;
+        return true;
+    }
+    return false;
+}
+
+/* Counts the commands after the snapshot. *coded: those in the code of the built-in machines. */
+static uint64_t count_commands(const struct reading *r, uint64_t *coded) {
+    uint64_t all = 0;
+    struct bytes command;
+    for (uint64_t i = r->checkpoint_index; next_command(r, &i, &command); all++)
+        *coded += command_decode(command, &(struct command){0});
+    return all;
+}
+
+/* A built-in machine answers QRT_EINVAL to a command that it does not have. The user's code raises an error. */
+static bool takes_a_command(const struct reading *r, struct instance *trial) {
+    struct buffer reply = {0};
+    struct bytes command;
+    bool taken = false;
+    for (uint64_t i = r->checkpoint_index; !taken && next_command(r, &i, &command); buffer_clear(&reply)) {
+        qrt_status status = trial->machine->apply(trial->machine_state, i, command, &reply, &(struct error){0});
+        taken = status != QRT_EINVAL && status != QRT_ESCRIPT;
     }
     buffer_free(&reply);
-    return any && !known ? error_set(e, QRT_EINVAL, "the log has no command of a %s", machine->name) : QRT_OK;
+    return taken;
+}
+
+static bool has_built_in_snapshot(const struct reading *r) {
+    bool loaded = false;
+    for (size_t i = 0; machine_at(i) && !loaded; i++) {
+        struct instance trial;
+        loaded = trial_begin(&trial, r, machine_at(i), SESSIONS_MAX, &(struct error){0});
+        service_end(&trial);
+    }
+    return loaded;
+}
+
+/* Whether the data is of the other kind of machine. A built-in machine refuses the snapshots of others by itself. */
+static qrt_status check_kind(const struct reading *r, bool own, uint64_t commands, uint64_t coded, struct error *e) {
+    if (own && (r->snapshot ? has_built_in_snapshot(r) : commands && coded == commands))
+        return error_set(e, QRT_EINVAL, "the data is of a built-in machine");
+    if (!own && !r->snapshot && commands && !coded)
+        return error_set(e, QRT_EINVAL, "the log has the commands of a machine of your own");
+    return QRT_OK;
+}
+
+static qrt_status try_machine(const struct reading *r, const struct machine_class *machine, uint32_t sessions,
+                              unsigned doubts, struct error *e) {
+    struct instance trial;
+    bool own = machine_find(machine->name) != machine;
+    uint64_t coded = 0, commands = count_commands(r, &coded);
+    if (doubts & RECALL_KIND && check_kind(r, own, commands, coded, e)) return e->status;
+    qrt_status status = trial_begin(&trial, r, machine, sessions, e) ? QRT_OK : e->status;
+    bool open = doubts & RECALL_MACHINE && (own || !r->snapshot);
+    if (!status && open && commands && !takes_a_command(r, &trial))
+        status = error_set(e, QRT_EINVAL, "the log has no command of a %s", machine->name);
+    service_end(&trial);
+    return status;
 }
 
 qrt_status recall_suits(struct store *s, const struct protocol *protocol, const struct protocol_config *config,
-                        const struct machine_class *machine, uint32_t sessions, struct error *e) {
-    struct instance trial = {
-        .machine = machine, .machine_state = machine->create(machine->context), .sessions = sessions_new(sessions)};
-    struct reading reading = {.protocol = protocol, .state = protocol->create(config), .trial = &trial};
+                        const struct machine_class *machine, uint32_t sessions, unsigned doubts, struct error *e) {
+    struct reading reading = {.protocol = protocol, .state = protocol->create(config)};
     const struct store_visitor visitor = {on_checkpoint, on_record, &reading};
     qrt_status status = store_visit(s, &visitor, e);
-    if (!status && reading.error.status) {
-        *e = reading.error;
-        status = e->status;
-    }
-    if (!status && protocol->log) status = try_commands(&reading, e);
-    machine->destroy(trial.machine_state);
-    sessions_free(trial.sessions);
-    blob_unref(&trial.addresses);
-    protocol->destroy(reading.state);
-    outbox_free(&reading.out);
+    if (!status && doubts & RECALL_PROTOCOL && reading.foreign)
+        status = error_set(e, QRT_EINVAL, "the log has no records of %s", protocol->name);
+    if (!status && protocol->log && !protocol->values && !protocol->versioned)
+        status = try_machine(&reading, machine, sessions, doubts, e);
+    reading_end(&reading);
     return status;
 }
 

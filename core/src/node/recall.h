@@ -21,9 +21,14 @@ struct recall {                 /* zeroed: nothing */
 qrt_status recall_read(struct recall *r, struct store *s, const struct protocol *protocol,
                        const struct protocol_config *config, struct error *e);
 void recall_free(struct recall *r);
-/* Whether that machine, with that limit of sessions, can use the store: it must load the snapshot, and accept at
- * least one command if the log has any. */
+/* What is not known about a store. */
+enum recall_doubt {
+    RECALL_PROTOCOL = 1,
+    RECALL_KIND = 2,    /* whether its machine is built in, or the user's own */
+    RECALL_MACHINE = 4, /* the name of its machine */
+};
+/* Fails if the data shows that it is not of that protocol, or not of that machine with that limit of sessions. */
 qrt_status recall_suits(struct store *s, const struct protocol *protocol, const struct protocol_config *config,
-                        const struct machine_class *machine, uint32_t sessions, struct error *e);
+                        const struct machine_class *machine, uint32_t sessions, unsigned doubts, struct error *e);
 /* Whether the store still has the term and the entry that a peer's proof records. */
 bool recall_holds(const struct recall *r, const struct proof *p);

@@ -391,7 +391,6 @@ struct protocol_reads {
 /* Needed for long-running deployments, where disks fill, members change and data folders get mixed up. Without it the
  * protocol still runs in every runtime, with its initial members. */
 struct protocol_deployment {
-    const char *agreed; /* options that must be equal on all members; names, separated by spaces */
     /* Whether a message would make its receiver write optional data, such as client values or snapshots. A node with a
      * full disk drops such a message, as if the network had lost it. It must still accept votes and the like. NULL: no
      * message would, or no message may be lost. */

@@ -37,24 +37,24 @@ struct rpc_options {
 /* clang-format off */
 #define RPC_AT(field) offsetof(struct rpc_options, field)
 #define RPC_OPTIONS(TIME_LIMIT, RATE, NEMESIS, INTERVAL, TIMEOUT, RECOVERY) \
-    {"workload", OPTION_CHOICE, RPC_AT(workload), 0, 0, "none", RPC_WORKLOADS, "what the clients ask, and how the answers are judged"}, \
-    {"time_limit", OPTION_DURATION, RPC_AT(time_limit), 1e-3, 86400, TIME_LIMIT, NULL, "clients send requests for this time; then all faults are healed", "workload"}, \
-    {"rate", OPTION_REAL, RPC_AT(rate), 0, 1e5, RATE, NULL, "requests a second, of all clients together", "workload"}, \
-    {"concurrency", OPTION_TEXT, RPC_AT(concurrency), 0, RPC_WORD_MAX, "", NULL, "number of clients, or 2n for two at each node; default: 1n, for lin-kv 2n", "workload"}, \
-    {"latency", OPTION_DURATION, RPC_AT(latency), 0, 3600, "0", NULL, "mean delay between nodes, and to services; messages may overtake; 0: the option delay applies", "workload"}, \
-    {"latency_dist", OPTION_CHOICE, RPC_AT(latency_dist), 0, 0, "constant", "constant|uniform|exponential", "how the latency is distributed; uniform: from 0 to twice the mean", "latency"}, \
-    {"nemesis", OPTION_TEXT, RPC_AT(nemesis), 0, RPC_LIST_MAX, NEMESIS, NULL, "faults that come and go, with commas: partition, kill, pause, loss, duplicate, reorder, skew; or none", "workload"}, \
-    {"nemesis_interval", OPTION_DURATION, RPC_AT(nemesis_interval), 1e-3, 86400, INTERVAL, NULL, "mean length of such a fault, and of the gap after it", "workload"}, \
-    {"topology", OPTION_CHOICE, RPC_AT(topology), 0, 0, "grid", "grid|line|total|tree|tree2|tree3|tree4", "the neighbors of each node"}, \
-    {"key_count", OPTION_INTEGER, RPC_AT(key_count), 1, RPC_KEYS_MAX, "10", NULL, "transactions, kafka: keys in use at one time", "workload"}, \
-    {"max_txn_length", OPTION_INTEGER, RPC_AT(max_txn_length), 1, 1000, "4", NULL, "most reads and writes in a transaction", "workload"}, \
-    {"max_writes_per_key", OPTION_INTEGER, RPC_AT(max_writes_per_key), 1, 1e6, "16", NULL, "transactions, kafka: a new key replaces a key after this many writes", "workload"}, \
-    {"consistency_models", OPTION_TEXT, RPC_AT(consistency_models), 0, 2 * RPC_LIST_MAX, "strict-serializable", NULL, "the isolation levels that transactions must have, with commas", "workload"}, \
-    {"availability", OPTION_TEXT, RPC_AT(availability), 0, RPC_WORD_MAX, "", NULL, "the share of operations that must succeed: 0 to 1, or total", "workload"}, \
-    {"request_timeout", OPTION_DURATION, RPC_AT(request_timeout), 0, 3600, TIMEOUT, NULL, "how long a client waits for a reply; 0: 5 s, for lin-kv ten latencies and at least 1 s", "workload"}, \
-    {"recovery", OPTION_DURATION, RPC_AT(recovery), 0, 3600, RECOVERY, NULL, "time between the healing and the final reads", "workload"}, \
-    {"replies", OPTION_TEXT, RPC_AT(replies), 0, RPC_WORD_MAX, "1", NULL, "a client waits for equal replies of so many nodes; f+1: of (n-1)/3 + 1", "workload"}, \
-    {"resend_after", OPTION_DURATION, RPC_AT(resend_after), 0, 3600, "0", NULL, "a client sends its request to all nodes whenever it has waited this long; 0: it sends once", "workload"}
+    {"workload", OPTION_CHOICE, RPC_AT(workload), 0, 0, "none", RPC_WORKLOADS, "what the clients ask, and how the answers are judged", .change = OPTION_MAY_CHANGE}, \
+    {"time_limit", OPTION_DURATION, RPC_AT(time_limit), 1e-3, 86400, TIME_LIMIT, NULL, "clients send requests for this time; then all faults are healed", "workload", .change = OPTION_MAY_CHANGE}, \
+    {"rate", OPTION_REAL, RPC_AT(rate), 0, 1e5, RATE, NULL, "requests a second, of all clients together", "workload", .change = OPTION_MAY_CHANGE}, \
+    {"concurrency", OPTION_TEXT, RPC_AT(concurrency), 0, RPC_WORD_MAX, "", NULL, "number of clients, or 2n for two at each node; default: 1n, for lin-kv 2n", "workload", .change = OPTION_MAY_CHANGE}, \
+    {"latency", OPTION_DURATION, RPC_AT(latency), 0, 3600, "0", NULL, "mean delay between nodes, and to services; messages may overtake; 0: the option delay applies", "workload", .change = OPTION_MAY_CHANGE}, \
+    {"latency_dist", OPTION_CHOICE, RPC_AT(latency_dist), 0, 0, "constant", "constant|uniform|exponential", "how the latency is distributed; uniform: from 0 to twice the mean", "latency", .change = OPTION_MAY_CHANGE}, \
+    {"nemesis", OPTION_TEXT, RPC_AT(nemesis), 0, RPC_LIST_MAX, NEMESIS, NULL, "faults that come and go, with commas: partition, kill, pause, loss, duplicate, reorder, skew; or none", "workload", .change = OPTION_MAY_CHANGE}, \
+    {"nemesis_interval", OPTION_DURATION, RPC_AT(nemesis_interval), 1e-3, 86400, INTERVAL, NULL, "mean length of such a fault, and of the gap after it", "workload", .change = OPTION_MAY_CHANGE}, \
+    {"topology", OPTION_CHOICE, RPC_AT(topology), 0, 0, "grid", "grid|line|total|tree|tree2|tree3|tree4", "the neighbors of each node", .change = OPTION_MAY_CHANGE}, \
+    {"key_count", OPTION_INTEGER, RPC_AT(key_count), 1, RPC_KEYS_MAX, "10", NULL, "transactions, kafka: keys in use at one time", "workload", .change = OPTION_MAY_CHANGE}, \
+    {"max_txn_length", OPTION_INTEGER, RPC_AT(max_txn_length), 1, 1000, "4", NULL, "most reads and writes in a transaction", "workload", .change = OPTION_MAY_CHANGE}, \
+    {"max_writes_per_key", OPTION_INTEGER, RPC_AT(max_writes_per_key), 1, 1e6, "16", NULL, "transactions, kafka: a new key replaces a key after this many writes", "workload", .change = OPTION_MAY_CHANGE}, \
+    {"consistency_models", OPTION_TEXT, RPC_AT(consistency_models), 0, 2 * RPC_LIST_MAX, "strict-serializable", NULL, "the isolation levels that transactions must have, with commas", "workload", .change = OPTION_MAY_CHANGE}, \
+    {"availability", OPTION_TEXT, RPC_AT(availability), 0, RPC_WORD_MAX, "", NULL, "the share of operations that must succeed: 0 to 1, or total", "workload", .change = OPTION_MAY_CHANGE}, \
+    {"request_timeout", OPTION_DURATION, RPC_AT(request_timeout), 0, 3600, TIMEOUT, NULL, "how long a client waits for a reply; 0: 5 s, for lin-kv ten latencies and at least 1 s", "workload", .change = OPTION_MAY_CHANGE}, \
+    {"recovery", OPTION_DURATION, RPC_AT(recovery), 0, 3600, RECOVERY, NULL, "time between the healing and the final reads", "workload", .change = OPTION_MAY_CHANGE}, \
+    {"replies", OPTION_TEXT, RPC_AT(replies), 0, RPC_WORD_MAX, "1", NULL, "a client waits for equal replies of so many nodes; f+1: of (n-1)/3 + 1", "workload", .change = OPTION_MAY_CHANGE}, \
+    {"resend_after", OPTION_DURATION, RPC_AT(resend_after), 0, 3600, "0", NULL, "a client sends its request to all nodes whenever it has waited this long; 0: it sends once", "workload", .change = OPTION_MAY_CHANGE}
 /* A program has Maelstrom's defaults. A class has shorter runs, and its campaigns draw from its fault model. */
 #define RPC_OPTIONS_PROGRAM RPC_OPTIONS("60", "5", "none", "10", "0", "10"), \
     {"node_names", OPTION_TEXT, RPC_AT(node_names), 0, RPC_NAMES_MAX, "", NULL, "the names that the programs get, with commas; default: n0, n1, and so on"}, \

@@ -92,7 +92,12 @@ struct disk_class {
 /* Creates the folder with mode 0700 where it is missing; takes an exclusive lock on it. */
 #ifdef __linux__
 struct disk *disk_posix_new(const char *folder, struct error *e);
+/* Only for reading: it creates and locks nothing. NULL: the folder cannot be opened. */
+struct disk *disk_posix_reader(const char *folder);
 #else
+static inline struct disk *disk_posix_reader(const char *folder) {
+    return (void)folder, NULL;
+}
 static inline struct disk *disk_posix_new(const char *folder, struct error *e) {
     return (void)folder, error_no_live(e), NULL;
 }

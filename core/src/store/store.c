@@ -53,6 +53,7 @@ struct store {
     size_t loaded_count, loaded_capacity;
     struct saving saving;
     bool memory_dirty;
+    bool unchanged;                                                   /* opening writes nothing */
     uint16_t laggard;                                                 /* as of the last checkpoint */
     uint64_t skipped;                                                 /* checkpoints that found no room */
     void (*give)(void *context, const struct store_visitor *visitor); /* a memory store's recovery; NULL: nothing */
@@ -160,7 +161,7 @@ static qrt_status tombstones_load(struct store *s, struct error *e) {
             tombstone = *f;
         } else if (tombstone.group && f->group == tombstone.group) {
             (void)!checkpoint_check(s->disk, s->id, f, &commit, NULL); /* damage is for group_load to judge */
-            if (commit <= tombstone.commit) status = checkpoint_remove(s, i--, e);
+            if (commit <= tombstone.commit && !s->unchanged) status = checkpoint_remove(s, i--, e);
         }
     }
     return status;
@@ -293,6 +294,7 @@ static qrt_status store_load(struct store *s, struct folder *f, bool *wiped, str
     if (!status) status = wal_scan(&s->wal, f->numbers, f->count, e);
     f->scanned = !status;
     if (!status) status = checkpoints_load(s, e);
+    if (s->unchanged) return status;
     if (!status) status = leftovers_remove(s, f, e);
     if (!status) status = wal_settle(&s->wal, e);
     *wiped = s->root.begin == ROOT_WIPED && s->wal.found_count == 0 && s->checkpoint_count == 0;
@@ -307,7 +309,7 @@ static qrt_status store_enter(struct store *s, struct folder *f, bool format, bo
     if (f->root) return store_load(s, f, wiped, e);
     bool empty = false;
     qrt_status status = folder_empty(s, f, &empty, e);
-    if (status) return status;
+    if (status || s->unchanged) return status;
     *wiped = !format;
     return store_begin(s, f, format ? ROOT_FORMATTED : ROOT_WIPED, e);
 }
@@ -331,18 +333,29 @@ static bool store_marked(const struct store *s) {
     return s->root.begin == ROOT_DAMAGED && s->wal.commit <= s->root.commit;
 }
 
-qrt_status store_open(struct store **out, struct disk *disk, struct store_identity identity, bool format, bool *wiped,
-                      struct error *e) {
-    struct store *s = store_new(disk, identity);
+/* Sets *out to s, or frees s. */
+static qrt_status store_open_once(struct store **out, struct store *s, bool format, bool *wiped, struct error *e) {
     struct folder f = {.s = s};
     *wiped = false;
-    qrt_status status = disk->class->list(disk, folder_see, &f, e);
+    qrt_status status = s->disk->class->list(s->disk, folder_see, &f, e);
     if (!status) status = store_enter(s, &f, format, wiped, e);
     if (!status) *wiped = *wiped || store_marked(s); /* this caller cannot be told "damaged"; "wiped" is safe */
     folder_free(&f);
     if (status) store_free(&s);
     *out = s;
     return status;
+}
+
+qrt_status store_open(struct store **out, struct disk *disk, struct store_identity identity, bool format, bool *wiped,
+                      struct error *e) {
+    return store_open_once(out, store_new(disk, identity), format, wiped, e);
+}
+
+qrt_status store_open_unchanged(struct store **out, struct disk *disk, struct store_identity identity,
+                                struct error *e) {
+    struct store *s = store_new(disk, identity);
+    s->unchanged = true;
+    return store_open_once(out, s, false, &(bool){false}, e);
 }
 
 /* One attempt to open. Damage is repaired for the next attempt, and *again is then true. */

@@ -55,6 +55,8 @@ qrt_status store_open(struct store **out, struct disk *disk, struct store_identi
  * new record is durable. The damaged files stay in the folder as damaged-... until the next repair. */
 qrt_status store_open_repaired(struct store **out, struct disk *disk, struct store_identity identity, bool *wiped,
                                bool *damaged, struct error *e);
+/* Opens a store only for store_visit. It fails where store_open would, and writes nothing. */
+qrt_status store_open_unchanged(struct store **out, struct disk *disk, struct store_identity identity, struct error *e);
 /* Describes what the last repair found, or returns "" if there was no repair. The store owns the text. */
 const char *store_damage(const struct store *s);
 /* A store without a disk, that keeps nothing: what is flushed is at once "durable" (benchmarks). */

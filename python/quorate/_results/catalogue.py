@@ -108,7 +108,8 @@ def options(protocol: str = "raft") -> Table:
     """Lists the options of a cluster of that protocol.
 
     Each row has section, name, type, unit, low, high, default, choices, needs (other options, without which
-    it has no effect) and help.
+    it has no effect), help, and change: whether it may change on existing data, as "yes", "no", or "together"
+    (only while all nodes are stopped).
     """
     return _options(lib.qrt_options(c_text(protocol)))
 

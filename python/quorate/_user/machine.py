@@ -56,12 +56,15 @@ class StateMachine:
     field's name. For such data, override `snapshot` and `restore`; the cluster then calls these.
 
     In a deployed cluster, increase `version` whenever the meaning of commands changes; see `migrate`.
+    A data folder opens only with the machine that made it. If you rename the class, set `stored_as` to its
+    old name.
     """
 
     state: Any = None
     _begun: dict[str, bytes | None] | None = None  # the fields beside `state`, as __init__ left them
     time_limit: float = 10.0  # seconds of processor time that a method may take in a live node
     version: int | str | None = None  # of nodes by hand: increase it when the same log means more
+    stored_as: str | None = None  # its name in data folders; None: that of the class
 
     def apply(self, index: int, command: bytes) -> bytes | str | None:
         """Executes the committed command at log index `index`. The client that proposed it gets the
@@ -145,6 +148,7 @@ class Machines(Callbacks):
             raise WrongTypeError(f"machine takes a class, not an instance of it: {factory!r}")
         name = getattr(factory, "__name__", type(factory).__name__)
         first = factory()
+        stored_as = getattr(first, "stored_as", None) or name
         version = getattr(first, "version", None)
         missing = [m for m in _METHODS if not callable(getattr(first, m, None))]
         if missing:
@@ -156,7 +160,7 @@ class Machines(Callbacks):
         self._machines: dict[int, Any] = {}
         self._made = 0
         self._handle = ffi.new_handle(self)
-        self._name = ffi.new("char[]", encode(name if version is None else f"{name} {version}"))
+        self._name = ffi.new("char[]", encode(stored_as if version is None else f"{stored_as} {version}"))
         self.struct = ffi.new("qrt_machine *")
         self.struct.name = self._name
         self.struct.context = self._handle

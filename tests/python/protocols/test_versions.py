@@ -357,7 +357,8 @@ def test_a_folder_is_refused_with_other_nodes_or_copies(tmp_path):
         with pytest.raises(q.ArgumentError, match=r"created with (nodes=3|copies=2), and this cluster has"):
             on_folder(tmp_path, **other)
     assert (tmp_path / "made-with").read_text() == record
-    (tmp_path / "made-with").write_text(record.replace("copies = 2\n", ""))  # as 0.3.0 wrote it
+    assert 'copies = "2"\n' in record
+    (tmp_path / "made-with").write_text(record.replace('copies = "2"\n', ""))  # as 0.3.0 wrote it
     with on_folder(tmp_path, copies=2, read_quorum=1) as c:
         assert c.client().get(KEY).value == "v"
     with pytest.raises(q.ArgumentError, match="created with copies=2"):

@@ -22,6 +22,7 @@
 #include "base/text.h"
 #include "deploy/live/node.h"
 #include "machine/machine.h"
+#include "node/opening.h"
 #include "runtime/live/log.h"
 
 #define MARK "formatted"
@@ -154,60 +155,96 @@ static qrt_status take_fixed_options(const struct deploy_config *c, struct membe
         now = fixed_options_differ(&m->terms, old, &was);
         m->unproven = !old->count;
     }
+    const char *advice = now ? fixed_options_advice(old, &m->terms, now->name) : NULL;
     if (now) fixed_option_text(was, theirs, sizeof theirs);
     free(old);
     if (!now) return QRT_OK;
     fixed_option_text(now, ours, sizeof ours);
     return error_set(e, QRT_EINVAL, "%s %.150s, but the data in %.100s/n%u was created with %.100s; %s",
                      now->line ? "the cluster file says" : "this node has", ours, c->data, deploy_own(c), theirs,
-                     advice_for(now->name));
+                     advice ? advice : advice_for(now->name));
 }
 
 /* ---- opening ---- */
 
-/* A folder of an earlier version has less information: its node has taken part unless the mark is there. */
-static qrt_status read_member(const struct deploy_config *c, const struct found *found, struct folder *f,
-                              struct error *e) {
-    char path[DEPLOY_FOLDER_MAX];
+/* Completes f->member from the folder's files, and refuses a cluster file that contradicts it. A folder of an earlier
+ * version has less information: its node has taken part unless the mark is there. */
+static qrt_status judge(const struct deploy_config *c, const struct found *found, struct folder *f, struct error *e) {
     struct member *m = &f->member;
-    deploy_folder(c, deploy_own(c), "", path);
-    qrt_status status = member_open(&f->file, path, true, m, e);
-    if (status == QRT_EFULL) {
-        error_clear(e);
-        *m = (struct member){0};
-        status = QRT_OK;
-    }
+    bool empty = !found->root && !found->log;
+    if (empty && !may_be_empty(c)) return refuse_empty(c, e);
     if (!m->store) m->store = c->cluster_id;
     if (!m->standing.number) m->standing.number = draw_number();
     f->marked = found->mark;
-    bool empty = !found->root && !found->log;
     f->lost = (c->begin == DEPLOY_LOST && (found->mark || empty)) || (may_be_empty(c) && empty && !found->mark);
     m->standing.begun = !f->marked && !f->lost;
     if (f->lost) m->standing = (struct standing){.number = draw_number()};
-    if (!status) status = check_owner(c, m, e);
-    return status ? status : take_fixed_options(c, m, e);
+    return check_owner(c, m, e) ? e->status : take_fixed_options(c, m, e);
 }
 
-static qrt_status open_disk(struct live *l, struct live_node *n, const struct deploy_config *c, struct disk *disk,
-                            struct folder *f, struct error *e) {
+static qrt_status try_data(const struct live *l, const struct deploy_config *c, const struct fixed_options *recorded,
+                           const char *path, struct store_identity id, struct error *e) {
+    const struct protocol_config config = live_reads(l, c->self);
+    struct error why = {0};
+    if (!fixed_options_try(recorded, path, id, &l->config, &config, &why)) return QRT_OK;
+    return error_set(e, QRT_EINVAL,
+                     "the data in %.160s was created with another cluster file: %.200s; restore the old values of "
+                     "`protocol`, `machine` and `sessions`",
+                     path, why.text);
+}
+
+/* Finds every reason for a refusal while the folder is only read. f is scratch. */
+static qrt_status check_unopened(const struct live *l, const struct deploy_config *c, const char *path,
+                                 struct folder *f, struct error *e) {
+    struct disk *disk = disk_posix_reader(path);
     struct found found = {0};
-    qrt_status status = disk->class->list(disk, see_file, &found, e);
-    if (!status && !found.root && !found.log && !may_be_empty(c)) status = refuse_empty(c, e);
-    if (!status) status = read_member(c, &found, f, e);
+    if (!disk && errno != ENOENT) return QRT_OK; /* opening says what is wrong */
+    (void)member_read(path, &f->member);
+    struct fixed_options recorded = f->member.terms;
+    qrt_status status = disk ? disk->class->list(disk, see_file, &found, e) : QRT_OK;
+    if (!status) status = judge(c, &found, f, e);
+    if (!disk) return status;
     if (status) {
         disk->class->free(disk);
         return status;
     }
+    struct store_identity id = {f->member.store, deploy_own(c)};
+    if (opening_check(disk, id, l->config.protocol, live_there(l), e)) return say_where(c, e);
+    return try_data(l, c, &recorded, path, id, e);
+}
+
+/* Reads the folder again, now under its lock: another process may have written to it until then. */
+static qrt_status read_member(const struct deploy_config *c, const char *path, struct disk *disk, struct folder *f,
+                              struct error *e) {
+    struct found found = {0};
+    if (disk->class->list(disk, see_file, &found, e)) return e->status;
+    qrt_status status = member_open(&f->file, path, true, &f->member, e);
+    if (status == QRT_EFULL) {
+        error_clear(e);
+        f->member = (struct member){0};
+        status = QRT_OK;
+    }
+    return status ? status : judge(c, &found, f, e);
+}
+
+static qrt_status open_disk(struct live *l, struct live_node *n, const struct deploy_config *c, const char *path,
+                            struct folder *f, struct error *e) {
+    struct disk *disk = make_folder(c->data, e) ? NULL : live_disk(l, c->self, e);
+    if (!disk) return e->status;
+    if (read_member(c, path, disk, f, e)) {
+        disk->class->free(disk);
+        return e->status;
+    }
     l->store_id = f->member.store;
-    status = node_store(l, c->self, disk, &n->start, e);
-    return status ? say_where(c, e) : QRT_OK;
+    return node_store(l, c->self, disk, &n->start, e) ? say_where(c, e) : QRT_OK;
 }
 
 qrt_status folder_open(struct live *l, struct live_node *n, const struct deploy_config *c, struct folder *f,
                        struct error *e) {
-    struct disk *disk = make_folder(c->data, e) ? NULL : live_disk(l, c->self, e);
-    if (!disk) return e->status;
-    qrt_status status = open_disk(l, n, c, disk, f, e);
+    char path[DEPLOY_FOLDER_MAX];
+    deploy_folder(c, deploy_own(c), "", path);
+    qrt_status status = check_unopened(l, c, path, f, e);
+    if (!status) status = open_disk(l, n, c, path, f, e);
     if (status) member_close(&f->file);
     return status;
 }

@@ -758,30 +758,8 @@ void join_show(const struct live *l, struct node_view *v) {
 
 /* ---- start and stop ---------------------------------------------------------------------- */
 
-/* Version 0.1.0 did not store its fixed options. So the file's options are tried on the data before anything
- * changes. */
-static qrt_status try_file(const struct live *l, const struct live_node *n, const struct protocol_config *config,
-                           struct error *e) {
-    const struct deploy_config *c = deploy_of(l)->config;
-    struct error why = {0};
-    uint32_t sessions = (uint32_t)l->config.options.sessions;
-    if (!recall_suits(n->host.store, l->config.protocol, config, l->config.machine, sessions, &why)) return QRT_OK;
-    return error_set(e, QRT_EINVAL,
-                     "the data in %.160s/n%u was created with another cluster file: %.200s; restore the old values of "
-                     "`machine` and `sessions`",
-                     c->data, deploy_own(c), why.text);
-}
-
 static qrt_status read_store(struct live *l, struct live_node *n, struct join *j, struct error *e) {
-    const struct protocol_config config = {.node = deploy_own(deploy_of(l)->config),
-                                           .members = l->members,
-                                           .member_count = live_node_count(l),
-                                           .spares = l->config.founders ? (uint16_t)l->config.options.spares : 0,
-                                           .succession = l->config.founders != 0,
-                                           .options = l->config.protocol_options,
-                                           .quorum = &l->config.quorum,
-                                           .context = protocol_class(l->config.protocol)};
-    if (j->folder.member.unproven && try_file(l, n, &config, e)) return e->status;
+    const struct protocol_config config = live_reads(l, deploy_of(l)->self);
     const struct protocol_deployment *d = l->config.protocol->deployment;
     if (!d || !d->proves) return QRT_OK;
     return recall_read(&j->recall, n->host.store, l->config.protocol, &config, e);

@@ -196,7 +196,7 @@ static qrt_status bring_machine(struct deploy_file *f, const struct machine_clas
                          named->value, machine->name);
     f->machine = machine;
     f->config.upgrades = machine->migrate != NULL;
-    fixed_options_put(&f->config.terms, "machine", machine->name);
+    fixed_options_set_own(&f->config.terms, machine->name);
     return QRT_OK;
 }
 

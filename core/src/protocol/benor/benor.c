@@ -612,14 +612,14 @@ static bool benor_invariants(const void *state, struct error *e) {
 #undef HOLDS
 
 /* clang-format off */
-#define OPTION(name, type, low, high, standard, help) \
-    {#name, type, offsetof(struct benor_options, name), low, high, standard, NULL, help}
+#define OPTION(name, how, type, low, high, standard, help) \
+    {#name, type, offsetof(struct benor_options, name), low, high, standard, NULL, help, .change = OPTION_##how}
 static const struct option_spec option_specs[] = {
-    OPTION(repeat, OPTION_DURATION, 0.0001, 3600, "20ms",
+    OPTION(repeat, MAY_CHANGE, OPTION_DURATION, 0.0001, 3600, "20ms",
            "a node that hears no quorum for a random time of one to two times this repeats its message"),
-    OPTION(learn_interval, OPTION_DURATION, 0.001, 3600, "100ms",
+    OPTION(learn_interval, MAY_CHANGE, OPTION_DURATION, 0.001, 3600, "100ms",
            "how often a node asks another for decisions: after a random time of one to two times this"),
-    OPTION(max_waiting, OPTION_INTEGER, 1, 1048576, "65536",
+    OPTION(max_waiting, MAY_CHANGE, OPTION_INTEGER, 1, 1048576, "65536",
            "waiting proposals at one node before it refuses more"),
     {0},
 };

@@ -203,7 +203,8 @@ static const struct protocol_face face = {
 
 static const struct option_spec option_specs[] = {
     {"reply_timeout", OPTION_DURATION, offsetof(struct election_options, timeout), 0.0001, 3600, "50ms", NULL,
-     "longest time for a message and its answer; a node that is silent for longer counts as crashed"},
+     "longest time for a message and its answer; a node that is silent for longer counts as crashed",
+     .change = OPTION_MAY_CHANGE},
     {0},
 };
 

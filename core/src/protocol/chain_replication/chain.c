@@ -550,27 +550,27 @@ static qrt_status chain_fits(const void *options, uint16_t members, struct error
 }
 
 /* clang-format off */
-#define OPTION(name, type, low, high, standard, help) \
-    {#name, type, offsetof(struct chain_options, name), low, high, standard, NULL, help}
+#define OPTION(name, how, type, low, high, standard, help) \
+    {#name, type, offsetof(struct chain_options, name), low, high, standard, NULL, help, .change = OPTION_##how}
 static const struct option_spec option_specs[] = {
-    OPTION(heartbeat_interval, OPTION_DURATION, 0.0001, 3600, "30ms",
+    OPTION(heartbeat_interval, MAY_CHANGE, OPTION_DURATION, 0.0001, 3600, "30ms",
            "how often the master sends every server its position, and gets an answer"),
-    OPTION(failure_timeout, OPTION_DURATION, 0.001, 3600, "150ms",
+    OPTION(failure_timeout, MAY_CHANGE, OPTION_DURATION, 0.001, 3600, "150ms",
            "a server that is silent for longer has stopped"),
-    OPTION(query_time, OPTION_DURATION, 0, 3600, "0",
+    OPTION(query_time, MAY_CHANGE, OPTION_DURATION, 0, 3600, "0",
            "simulated work of the tail for a read"),
-    OPTION(update_time, OPTION_DURATION, 0, 3600, "0",
+    OPTION(update_time, MAY_CHANGE, OPTION_DURATION, 0, 3600, "0",
            "simulated work of the head for a write"),
-    OPTION(forward_time, OPTION_DURATION, 0, 3600, "0",
+    OPTION(forward_time, MAY_CHANGE, OPTION_DURATION, 0, 3600, "0",
            "simulated work of every other server for a write"),
     {"duplicates", OPTION_CHOICE, offsetof(struct chain_options, duplicates), 0, 0, "drop", "drop|work",
      "what a server does with a request that is sent again while it still works on it: nothing, or the same work again",
-     "update_time"},
-    OPTION(max_append_bytes, OPTION_SIZE, 1, 524288, "64KiB",
+     "update_time", .change = OPTION_MAY_CHANGE},
+    OPTION(max_append_bytes, MAY_CHANGE, OPTION_SIZE, 1, 524288, "64KiB",
            "entries in one message to the next server, in bytes (one entry always goes)"),
-    OPTION(max_in_flight, OPTION_INTEGER, 1, 1e9, "65536",
+    OPTION(max_in_flight, MAY_CHANGE, OPTION_INTEGER, 1, 1e9, "65536",
            "entries sent to the next server and not yet acknowledged"),
-    OPTION(max_pending, OPTION_INTEGER, 1, 16777216, "65536",
+    OPTION(max_pending, MAY_CHANGE, OPTION_INTEGER, 1, 16777216, "65536",
            "unanswered writes that a head holds before it refuses more"),
     {0},
 };

@@ -391,17 +391,17 @@ static qrt_status floodset_fits(const void *options, uint16_t members, struct er
 }
 
 /* clang-format off */
-#define OPTION(name, type, low, high, standard, help) \
-    {#name, type, offsetof(struct floodset_options, name), low, high, standard, NULL, help}
+#define OPTION(name, how, type, low, high, standard, help) \
+    {#name, type, offsetof(struct floodset_options, name), low, high, standard, NULL, help, .change = OPTION_##how}
 static const struct option_spec option_specs[] = {
-    OPTION(faults, OPTION_INTEGER, 0, MEMBERS_MAX, "1",
+    OPTION(faults, FIXED, OPTION_INTEGER, 0, MEMBERS_MAX, "1",
            "number of nodes that may fail during an instance; the instance takes one round more"),
-    OPTION(bound, OPTION_DURATION, 0.00001, 3600, "10ms",
+    OPTION(bound, MAY_CHANGE, OPTION_DURATION, 0.00001, 3600, "10ms",
            "longest delay of a message; a round lasts twice as long"),
-    OPTION(max_waiting, OPTION_INTEGER, 1, 1048576, "65536",
+    OPTION(max_waiting, MAY_CHANGE, OPTION_INTEGER, 1, 1048576, "65536",
            "waiting proposals at one node before it refuses more"),
     {"order", OPTION_CHOICE, offsetof(struct floodset_options, order), 0, 0, "bytes", "bytes|numbers",
-     "how values are compared: byte by byte, so that 10 is less than 9; or as numbers, which come before other values"},
+     "how values are compared: byte by byte, so that 10 is less than 9; or as numbers, which come before other values", .change = OPTION_FIXED},
     {0},
 };
 #undef OPTION
@@ -449,7 +449,6 @@ const struct protocol protocol_floodset = {
     .fits = floodset_fits,
     .invariants = floodset_invariants,
     .log = &(const struct protocol_log){.entry = decisions_entry},
-    .deployment = &(const struct protocol_deployment){.agreed = "faults order"},
     .campaign = &campaign,
     .pictures = &(const struct protocol_pictures){.face = &face},
 };

@@ -334,35 +334,35 @@ static qrt_status multi_fits(const void *options, uint16_t members, struct error
 }
 
 /* clang-format off */
-#define OPTION(name, type, low, high, standard, help) \
-    {#name, type, offsetof(struct multi_options, name), low, high, standard, NULL, help}
+#define OPTION(name, how, type, low, high, standard, help) \
+    {#name, type, offsetof(struct multi_options, name), low, high, standard, NULL, help, .change = OPTION_##how}
 static const struct option_spec option_specs[] = {
     TIMING_OPTIONS(struct multi_options,
            "a node without a leader for a random time of one to two times this, or of a range (150ms..155ms), starts a ballot"),
-    OPTION(heartbeat_interval, OPTION_DURATION, 0.0001, 3600, "30ms",
+    OPTION(heartbeat_interval, MAY_CHANGE, OPTION_DURATION, 0.0001, 3600, "30ms",
            "time between two heartbeats, which say which nodes the sender hears; at most half the election timeout is "
            "used"),
-    OPTION(max_append_bytes, OPTION_SIZE, 1, 524288, "64KiB",
+    OPTION(max_append_bytes, MAY_CHANGE, OPTION_SIZE, 1, 524288, "64KiB",
            "entries in one message, in bytes (one entry always goes)"),
-    OPTION(max_in_flight_bytes, OPTION_SIZE, 0, 1073741824, "0",
+    OPTION(max_in_flight_bytes, MAY_CHANGE, OPTION_SIZE, 0, 1073741824, "0",
            "bytes of entries in transit to one acceptor; 0: 1 MiB, and up to 4 MiB on a long link"),
-    OPTION(max_pending, OPTION_INTEGER, 1, 16777216, "65536",
+    OPTION(max_pending, MAY_CHANGE, OPTION_INTEGER, 1, 16777216, "65536",
            "entries not yet chosen that a leader holds before it refuses proposals"),
-    OPTION(max_pending_bytes, OPTION_SIZE, 1, 4294967296.0, "64MiB",
+    OPTION(max_pending_bytes, MAY_CHANGE, OPTION_SIZE, 1, 4294967296.0, "64MiB",
            "bytes not yet chosen that a leader holds before it refuses proposals"),
-    OPTION(max_reads, OPTION_INTEGER, 1, 16777216, "65536",
+    OPTION(max_reads, MAY_CHANGE, OPTION_INTEGER, 1, 16777216, "65536",
            "unconfirmed reads that a leader holds before it refuses more"),
-    OPTION(snapshot_threshold, OPTION_INTEGER, 1, 1e15, "8192",
+    OPTION(snapshot_threshold, MAY_CHANGE, OPTION_INTEGER, 1, 1e15, "8192",
            "entries applied since the last snapshot after which a node takes the next one; if the last one is over 1 "
            "MiB, also half its size"),
-    OPTION(snapshot_bytes, OPTION_SIZE, 4096, 1e15, "32MiB",
+    OPTION(snapshot_bytes, MAY_CHANGE, OPTION_SIZE, 4096, 1e15, "32MiB",
            "bytes of applied entries after which a node takes a snapshot earlier"),
-    OPTION(snapshot_interval, OPTION_DURATION, 0, 31536000, "0s",
+    OPTION(snapshot_interval, MAY_CHANGE, OPTION_DURATION, 0, 31536000, "0s",
            "longest time until applied entries are in a snapshot; 0: only entries and bytes count"),
-    OPTION(snapshot_keep, OPTION_INTEGER, 0, 1e15, "1024",
+    OPTION(snapshot_keep, MAY_CHANGE, OPTION_INTEGER, 0, 1e15, "1024",
            "entries before a snapshot that stay in the log, at most a quarter of snapshot_bytes; a leader keeps more for "
            "an acceptor that catches up"),
-    OPTION(chunk_size, OPTION_SIZE, 64, 524288, "64KiB",
+    OPTION(chunk_size, MAY_CHANGE, OPTION_SIZE, 64, 524288, "64KiB",
            "bytes of a snapshot in one message"),
     {0},
 };

@@ -182,23 +182,23 @@ static qrt_status paxos_fits(const void *options, uint16_t members, struct error
 }
 
 /* clang-format off */
-#define OPTION(name, type, low, high, standard, help) \
-    {#name, type, offsetof(struct paxos_options, name), low, high, standard, NULL, help}
+#define OPTION(name, how, type, low, high, standard, help) \
+    {#name, type, offsetof(struct paxos_options, name), low, high, standard, NULL, help, .change = OPTION_##how}
 static const struct option_spec option_specs[] = {
-    OPTION(acceptors, OPTION_INTEGER, 0, MEMBERS_MAX, "0",
+    OPTION(acceptors, FIXED, OPTION_INTEGER, 0, MEMBERS_MAX, "0",
            "this many nodes, the last ones, only accept; 0: every node has all roles"),
-    OPTION(proposers, OPTION_INTEGER, 0, MEMBERS_MAX, "0",
+    OPTION(proposers, FIXED, OPTION_INTEGER, 0, MEMBERS_MAX, "0",
            "only this many nodes, the first ones, propose; 0: all that may"),
-    OPTION(thrifty, OPTION_BOOL, 0, 1, "false",
+    OPTION(thrifty, MAY_CHANGE, OPTION_BOOL, 0, 1, "false",
            "each phase first asks a random minimal quorum, and the others only after silence"),
-    OPTION(retry, OPTION_DURATION, 0.0001, 3600, "20ms",
+    OPTION(retry, MAY_CHANGE, OPTION_DURATION, 0.0001, 3600, "20ms",
            "a proposer that hears no quorum for a random time of one to two times this asks again"),
-    OPTION(backoff, OPTION_DURATION, 0.00001, 3600, "5ms",
+    OPTION(backoff, MAY_CHANGE, OPTION_DURATION, 0.00001, 3600, "5ms",
            "longest pause of a proposer after a lost ballot; the pause is random, and its limit doubles with each "
            "lost ballot"),
-    OPTION(learn_interval, OPTION_DURATION, 0.001, 3600, "100ms",
+    OPTION(learn_interval, MAY_CHANGE, OPTION_DURATION, 0.001, 3600, "100ms",
            "how often a node asks another for decisions: after a random time of one to two times this"),
-    OPTION(max_waiting, OPTION_INTEGER, 1, 1048576, "65536",
+    OPTION(max_waiting, MAY_CHANGE, OPTION_INTEGER, 1, 1048576, "65536",
            "waiting proposals at one node before it refuses more"),
     {0},
 };
@@ -234,7 +234,6 @@ static const struct protocol_log entries = {
 };
 
 static const struct protocol_deployment deployment = {
-    .agreed = "acceptors proposers",
     .grows = paxos_grows,
 };
 

@@ -313,30 +313,30 @@ static qrt_status primary_fits(const void *options, uint16_t members, struct err
 }
 
 /* clang-format off */
-#define OPTION(name, type, low, high, standard, help) \
-    {#name, type, offsetof(struct primary_options, name), low, high, standard, NULL, help}
+#define OPTION(name, how, type, low, high, standard, help) \
+    {#name, type, offsetof(struct primary_options, name), low, high, standard, NULL, help, .change = OPTION_##how}
 static const struct option_spec option_specs[] = {
     {"mode", OPTION_CHOICE, offsetof(struct primary_options, mode), 0, 0, "sync", "sync|semi-sync|async",
-     "when a write is answered: all backups in sync have it, one backup has it, the primary has it"},
-    OPTION(witnesses, OPTION_INTEGER, 0, 31, "0",
+     "when a write is answered: all backups in sync have it, one backup has it, the primary has it", .change = OPTION_FIXED},
+    OPTION(witnesses, FIXED, OPTION_INTEGER, 0, 31, "0",
            "nodes beside `nodes` that grant epochs and views, and hold no data; with one, two nodes can fail over"),
     TIMING_OPTIONS(struct primary_options,
            "a backup that hears no primary for a random time of one to two times this, or of a range (150ms..155ms), requests an epoch"),
-    OPTION(heartbeat_interval, OPTION_DURATION, 0.0001, 3600, "30ms",
+    OPTION(heartbeat_interval, MAY_CHANGE, OPTION_DURATION, 0.0001, 3600, "30ms",
            "longest time between two messages of a primary to its backups; at most half the election timeout is used"),
-    OPTION(backup_timeout, OPTION_DURATION, 0.001, 3600, "100ms",
+    OPTION(backup_timeout, MAY_CHANGE, OPTION_DURATION, 0.001, 3600, "100ms",
            "a backup that is silent for this long, and for at least two heartbeats, is removed from the view"),
-    OPTION(check_quorum, OPTION_BOOL, 0, 1, "true",
+    OPTION(check_quorum, MAY_CHANGE, OPTION_BOOL, 0, 1, "true",
            "a primary that hears no quorum for an election timeout steps down"),
-    OPTION(max_append_bytes, OPTION_SIZE, 1, 524288, "64KiB",
+    OPTION(max_append_bytes, MAY_CHANGE, OPTION_SIZE, 1, 524288, "64KiB",
            "entries in one message to a backup, in bytes (one entry always goes)"),
-    OPTION(max_in_flight, OPTION_INTEGER, 0, 1e9, "0",
+    OPTION(max_in_flight, MAY_CHANGE, OPTION_INTEGER, 0, 1e9, "0",
            "entries sent to one backup and not yet answered; 0: 1,024, and up to 16,384 on a long link"),
-    OPTION(max_pending, OPTION_INTEGER, 1, 16777216, "65536",
+    OPTION(max_pending, MAY_CHANGE, OPTION_INTEGER, 1, 16777216, "65536",
            "unanswered writes that a primary holds before it refuses more"),
-    OPTION(max_pending_bytes, OPTION_SIZE, 1, 4294967296.0, "64MiB",
+    OPTION(max_pending_bytes, MAY_CHANGE, OPTION_SIZE, 1, 4294967296.0, "64MiB",
            "unanswered bytes that a primary holds before it refuses more"),
-    OPTION(max_reads, OPTION_INTEGER, 1, 16777216, "65536",
+    OPTION(max_reads, MAY_CHANGE, OPTION_INTEGER, 1, 16777216, "65536",
            "unconfirmed reads that a primary holds before it refuses more"),
     {0},
 };
@@ -430,7 +430,7 @@ const struct protocol protocol_primary_backup = {
     .invariants = primary_invariants,
     .members = &members,
     .log = &entries,
-    .deployment = &(const struct protocol_deployment){.agreed = "witnesses", .grows = primary_grows},
+    .deployment = &(const struct protocol_deployment){.grows = primary_grows},
     .campaign = &campaign,
     .pictures = &pictures,
 };

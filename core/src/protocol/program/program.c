@@ -309,12 +309,12 @@ static void program_inspect(const void *state, inspect_fn *field, void *context)
 /* clang-format off */
 static const struct option_spec option_specs[] = {
     RPC_OPTIONS_PROGRAM,
-    {"real_time", OPTION_BOOL, AT(real_time), 0, 0, "false", NULL, "the programs run by the wall clock and on all processors; such a run cannot be repeated"},
-    {"determinism", OPTION_CHOICE, AT(determinism), 0, 0, "warn", "require|warn|skip", "what a second run of a seed that differs means: a violation, or a warning; skip: no seed runs twice"},
-    {"watchdog", OPTION_DURATION, AT(watchdog), 0.05, 3600, "3", NULL, "virtual time: the processor time that a program may use without waiting"},
-    {"logs", OPTION_TEXT, AT(logs), 0, sizeof((struct program_options *)0)->logs, "", NULL, "folder that takes each node's standard error, as n0.log and so on"},
-    {"log_sent", OPTION_BOOL, AT(log_sent), 0, 0, "false", NULL, "a node's log also has the messages that it sends", "logs"},
-    {"log_received", OPTION_BOOL, AT(log_received), 0, 0, "false", NULL, "a node's log also has the messages that it receives", "logs"},
+    {"real_time", OPTION_BOOL, AT(real_time), 0, 0, "false", NULL, "the programs run by the wall clock and on all processors; such a run cannot be repeated", .change = OPTION_MAY_CHANGE},
+    {"determinism", OPTION_CHOICE, AT(determinism), 0, 0, "warn", "require|warn|skip", "what a second run of a seed that differs means: a violation, or a warning; skip: no seed runs twice", .change = OPTION_MAY_CHANGE},
+    {"watchdog", OPTION_DURATION, AT(watchdog), 0.05, 3600, "3", NULL, "virtual time: the processor time that a program may use without waiting", .change = OPTION_MAY_CHANGE},
+    {"logs", OPTION_TEXT, AT(logs), 0, sizeof((struct program_options *)0)->logs, "", NULL, "folder that takes each node's standard error, as n0.log and so on", .change = OPTION_MAY_CHANGE},
+    {"log_sent", OPTION_BOOL, AT(log_sent), 0, 0, "false", NULL, "a node's log also has the messages that it sends", "logs", .change = OPTION_MAY_CHANGE},
+    {"log_received", OPTION_BOOL, AT(log_received), 0, 0, "false", NULL, "a node's log also has the messages that it receives", "logs", .change = OPTION_MAY_CHANGE},
     {0},
 };
 /* clang-format on */

@@ -300,11 +300,12 @@ static const struct protocol_face face = {
 
 static const struct option_spec option_specs[] = {
     {"reply_timeout", OPTION_DURATION, offsetof(struct ring_options, base.timeout), 0.0001, 3600, "50ms", NULL,
-     "longest time for a message and its confirmation; a neighbour that is silent for longer counts as crashed"},
+     "longest time for a message and its confirmation; a neighbour that is silent for longer counts as crashed",
+     .change = OPTION_MAY_CHANGE},
     {"arrangement", OPTION_CHOICE, offsetof(struct ring_options, arrangement), 0, 0, "ascending",
-     "ascending|descending|shuffled", "order of the ids in the ring"},
+     "ascending|descending|shuffled", "order of the ids in the ring", .change = OPTION_TOGETHER},
     {"shuffle", OPTION_INTEGER, offsetof(struct ring_options, shuffle), 0, 1e15, "1", NULL, "seed of a shuffled order",
-     "arrangement=shuffled"},
+     "arrangement=shuffled", .change = OPTION_TOGETHER},
     {0},
 };
 

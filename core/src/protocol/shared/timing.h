@@ -7,9 +7,9 @@
 /* Two rows of a protocol's options. */
 /* clang-format off */
 #define TIMING_OPTIONS(type, help) \
-    {"election_timeout", OPTION_DURATION, offsetof(type, election_timeout), 0.001, 3600, "150ms", NULL, help, NULL, "election_spread"}, \
+    {"election_timeout", OPTION_DURATION, offsetof(type, election_timeout), 0.001, 3600, "150ms", NULL, help, NULL, "election_spread", .change = OPTION_MAY_CHANGE}, \
     {"election_spread", OPTION_DURATION, offsetof(type, election_spread), 0, 3600, "0", NULL, \
-     "the random time that is added to election_timeout is below this; 0: below election_timeout"}
+     "the random time that is added to election_timeout is below this; 0: below election_timeout", .change = OPTION_MAY_CHANGE}
 /* clang-format on */
 
 /* Checks the heartbeat interval against the election timeout, both in ns. An interval of at least the timeout is an

@@ -168,14 +168,14 @@ static void *three_phase_create(const struct protocol_config *c) {
 }
 
 /* clang-format off */
-#define OPTION(name, type, low, high, standard, help) \
-    {#name, type, offsetof(struct three_phase_options, name), low, high, standard, NULL, help}
+#define OPTION(name, how, type, low, high, standard, help) \
+    {#name, type, offsetof(struct three_phase_options, name), low, high, standard, NULL, help, .change = OPTION_##how}
 static const struct option_spec option_specs[] = {
-    OPTION(refuse, OPTION_REAL, 0, 1, "0",
+    OPTION(refuse, MAY_CHANGE, OPTION_REAL, 0, 1, "0",
            "share of opaque proposals that each participant refuses"),
-    OPTION(phase_timeout, OPTION_DURATION, 0.001, 3600, "150ms",
+    OPTION(phase_timeout, MAY_CHANGE, OPTION_DURATION, 0.001, 3600, "150ms",
            "longest duration of a round, including the disk; a node that is silent for longer counts as crashed"),
-    OPTION(max_transactions, OPTION_INTEGER, 1, 1048576, "1024",
+    OPTION(max_transactions, MAY_CHANGE, OPTION_INTEGER, 1, 1048576, "1024",
            "transactions in progress at one node before it refuses more"),
     {0},
 };

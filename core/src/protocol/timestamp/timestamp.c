@@ -268,7 +268,8 @@ static const struct protocol_face face = {
 static const struct option_spec option_specs[] = {
     {"reply_timeout", OPTION_DURATION, offsetof(struct election_options, timeout), 0.0001, 3600, "50ms", NULL,
      "time after which requests and results are repeated; a refused node asks again after a random time, which may be "
-     "several times as long"},
+     "several times as long",
+     .change = OPTION_MAY_CHANGE},
     {0},
 };
 

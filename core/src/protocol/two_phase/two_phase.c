@@ -222,24 +222,24 @@ static qrt_status two_phase_fits(const void *options, uint16_t members, struct e
 }
 
 /* clang-format off */
-#define OPTION(name, type, low, high, standard, choices, ...) \
-    {#name, type, offsetof(struct two_phase_options, name), low, high, standard, choices, __VA_ARGS__}
+#define OPTION(name, how, type, low, high, standard, choices, ...) \
+    {#name, type, offsetof(struct two_phase_options, name), low, high, standard, choices, __VA_ARGS__, .change = OPTION_##how}
 static const struct option_spec option_specs[] = {
-    OPTION(form, OPTION_CHOICE, 0, 0, "presumed-abort", "presumed-nothing|presumed-abort|participant-initiated|presumed-commit",
+    OPTION(form, FIXED, OPTION_CHOICE, 0, 0, "presumed-abort", "presumed-nothing|presumed-abort|participant-initiated|presumed-commit",
            "the variant: what is forced and acknowledged, and which node starts"),
-    OPTION(refuse, OPTION_REAL, 0, 1, "0", NULL,
+    OPTION(refuse, MAY_CHANGE, OPTION_REAL, 0, 1, "0", NULL,
            "share of opaque proposals that each participant refuses"),
-    OPTION(vote_timeout, OPTION_DURATION, 0.001, 3600, "150ms", NULL,
+    OPTION(vote_timeout, MAY_CHANGE, OPTION_DURATION, 0.001, 3600, "150ms", NULL,
            "a manager that has waited this long for a vote aborts"),
-    OPTION(retry_interval, OPTION_DURATION, 0.001, 3600, "50ms", NULL,
+    OPTION(retry_interval, MAY_CHANGE, OPTION_DURATION, 0.001, 3600, "50ms", NULL,
            "how often a blocked participant asks for the decision, and how often an unacknowledged decision is resent"),
-    OPTION(manager, OPTION_INTEGER, 0, MEMBERS_MAX, "0", NULL,
+    OPTION(manager, FIXED, OPTION_INTEGER, 0, MEMBERS_MAX, "0", NULL,
            "participant-initiated: the node that decides; 0: the node that received the transaction"),
-    OPTION(cooperative, OPTION_BOOL, 0, 1, "true", NULL,
+    OPTION(cooperative, MAY_CHANGE, OPTION_BOOL, 0, 1, "true", NULL,
            "a participant that waits for its manager also asks the other participants"),
-    OPTION(max_transactions, OPTION_INTEGER, 1, 1048576, "1024", NULL,
+    OPTION(max_transactions, MAY_CHANGE, OPTION_INTEGER, 1, 1048576, "1024", NULL,
            "transactions in progress at one node before it refuses more"),
-    OPTION(regret, OPTION_INTEGER, 1, 1000000, "8", NULL,
+    OPTION(regret, MAY_CHANGE, OPTION_INTEGER, 1, 1000000, "8", NULL,
            "with the bug refuse-after-yes: a participant refuses one commit in this many", "bug=refuse-after-yes"),
     {0},
 };
@@ -264,7 +264,6 @@ static const struct fault_model model = {
 };
 
 static const struct protocol_deployment deployment = {
-    .agreed = "form manager",
     .grows = two_phase_grows,
 };
 

@@ -329,28 +329,28 @@ static void versions_writes(const void *state, struct buffer *out) {
 }
 
 /* clang-format off */
-#define OPTION(name, type, low, high, standard, choices, help) \
-    {#name, type, offsetof(struct versions_options, name), low, high, standard, choices, help}
+#define OPTION(name, how, type, low, high, standard, choices, help) \
+    {#name, type, offsetof(struct versions_options, name), low, high, standard, choices, help, .change = OPTION_##how}
 static const struct option_spec option_specs[] = {
-    OPTION(copies, OPTION_INTEGER, 1, COPIES_MAX, "3", NULL, "replicas of each key (N)"),
-    OPTION(read_quorum, OPTION_INTEGER, 1, COPIES_MAX, "2", NULL, "answers that a read waits for (R)"),
-    OPTION(write_quorum, OPTION_INTEGER, 1, COPIES_MAX, "2", NULL, "durable copies that a write waits for (W)"),
-    OPTION(merge, OPTION_CHOICE, 0, 0, "siblings", "siblings|last|union",
+    OPTION(copies, FIXED, OPTION_INTEGER, 1, COPIES_MAX, "3", NULL, "replicas of each key (N)"),
+    OPTION(read_quorum, MAY_CHANGE, OPTION_INTEGER, 1, COPIES_MAX, "2", NULL, "answers that a read waits for (R)"),
+    OPTION(write_quorum, MAY_CHANGE, OPTION_INTEGER, 1, COPIES_MAX, "2", NULL, "durable copies that a write waits for (W)"),
+    OPTION(merge, FIXED, OPTION_CHOICE, 0, 0, "siblings", "siblings|last|union",
            "what a read returns of concurrent writes: all, the latest by the clock, or the union of their comma-separated items"),
-    OPTION(dialect, OPTION_CHOICE, 0, 0, "xxh3", "xxh3|xxh3-twice",
+    OPTION(dialect, FIXED, OPTION_CHOICE, 0, 0, "xxh3", "xxh3|xxh3-twice",
            "how the ring places the nodes; with more than 10 nodes only xxh3-twice spreads the keys evenly"),
-    OPTION(sloppy, OPTION_BOOL, 0, 1, "false", NULL,
+    OPTION(sloppy, FIXED, OPTION_BOOL, 0, 1, "false", NULL,
            "other nodes take the writes of silent replicas, and hand them off later"),
-    OPTION(read_repair, OPTION_BOOL, 0, 1, "true", NULL, "a read updates the stale replicas that it finds"),
-    OPTION(anti_entropy, OPTION_DURATION, 0, 3600, "100ms", NULL,
+    OPTION(read_repair, MAY_CHANGE, OPTION_BOOL, 0, 1, "true", NULL, "a read updates the stale replicas that it finds"),
+    OPTION(anti_entropy, MAY_CHANGE, OPTION_DURATION, 0, 3600, "100ms", NULL,
            "how often a node compares hash trees with another node; 0: never"),
-    OPTION(collect, OPTION_BOOL, 0, 1, "true", NULL, "tombstones are removed when that is safe"),
-    OPTION(upkeep, OPTION_DURATION, 0.001, 3600, "100ms", NULL,
+    OPTION(collect, MAY_CHANGE, OPTION_BOOL, 0, 1, "true", NULL, "tombstones are removed when that is safe"),
+    OPTION(upkeep, MAY_CHANGE, OPTION_DURATION, 0.001, 3600, "100ms", NULL,
            "how often a node hands off hints, collects tombstones and probes silent nodes"),
-    OPTION(peer_timeout, OPTION_DURATION, 0.0001, 3600, "50ms", NULL,
+    OPTION(peer_timeout, MAY_CHANGE, OPTION_DURATION, 0.0001, 3600, "50ms", NULL,
            "a coordinator that has no answer after this time asks again, and asks other nodes"),
-    OPTION(ask, OPTION_CHOICE, 0, 0, "all", "all|quorum", "a request goes to all replicas, or to a random quorum only"),
-    OPTION(forward, OPTION_BOOL, 0, 1, "true", NULL,
+    OPTION(ask, MAY_CHANGE, OPTION_CHOICE, 0, 0, "all", "all|quorum", "a request goes to all replicas, or to a random quorum only"),
+    OPTION(forward, FIXED, OPTION_BOOL, 0, 1, "true", NULL,
            "a node that is no replica of a key forwards its writes to one; false: it coordinates them itself"),
     {0},
 };
@@ -421,7 +421,7 @@ const struct protocol protocol_versions = {
     .status = versions_status,
     .inspect = versions_inspect,
     .fits = versions_fits,
-    .deployment = &(const struct protocol_deployment){.agreed = "copies merge sloppy forward", .grows = versions_grows},
+    .deployment = &(const struct protocol_deployment){.grows = versions_grows},
     .campaign = &campaign,
     .pictures = &(const struct protocol_pictures){.words = words, .face = &versions_face},
     .store = &(const struct protocol_store){versions_quorums, versions_writes},

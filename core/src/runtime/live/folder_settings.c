@@ -1,222 +1,345 @@
-/* The settings that a data folder was created with, so that a later cluster on that folder can be checked against them.
- * There are two files beside the nodes' folders:
+/* What the data folder of a live cluster is, so that a later cluster can be checked against it.
  *
- *   made-with  the options that may not change. Another protocol would treat all records as damaged, and
- *              store that. Another machine would save snapshots that the first cannot read. Fewer nodes would
- *              acknowledge writes that the others lack when they return. With other nodes, copies or dialect, a
- *              versioned store would ask nodes that do not have the key. New quorums need not overlap the old ones.
- *              With another limit on sessions, the log would execute other commands when it is applied again. What an
- *              earlier version did not write is added.
- *   founders   the number of initial members, if members may change. The logs hold only the changes, and a node that
- *              assumed other initial members could be elected without the latest entries. Nodes that were added start
- *              with the cluster. */
+ *   made-with     the fixed options (runtime/fixed_options.h), the numbers of nodes and founders, and an identity that
+ *                 was drawn when the folder was made
+ *   n1/made-with  a copy in each node's folder. It shows whose data that is, and replaces a lost original
+ *   founders      the number of initial members, if members may change. The logs hold only the changes, and a node that
+ *                 assumed other initial members could be elected without the latest entries
+ *   added         a line for each node that was added. Such a node starts with the cluster even if its folder is gone:
+ *                 if it were added again, it would not know that it has forgotten its votes
+ *
+ * Invariants
+ *  1. Nothing is written before all checks have passed.
+ *  2. A node's folder gets its copy before it gets data, unless made-with says `adopted`.
+ *  3. Earlier releases find in made-with what they would have written, and ignore the rest. */
 #include <errno.h>
+#include <fcntl.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <sys/random.h>
 #include <unistd.h>
 
 #include "base/file.h"
 #include "base/os/linux.h"
-#include "base/toml.h"
+#include "node/opening.h"
+#include "runtime/fixed_options.h"
 #include "runtime/live/hosting.h"
-#include "shard/owners.h"
 
 #define SETTINGS_FILE "made-with"
-#define FOUNDERS_FILE "founders"
+#define FOUNDERS "founders" /* a file, and a key */
+#define ADDED_FILE "added"
+#define IDENTITY "identity"
+#define ADOPTED "adopted"   /* an earlier release made the folder, so a node's own data may lack the copy */
+#define REPLACES "replaces" /* the cluster has replace_after, so a shard's members may have changed */
 /* Follows the number of shards. 0.3.0 would misread the logs of this format; so it sees another value, and refuses. */
 #define SHARDS_FORMAT ", format 2"
+#define DIALECT_FIRST "xxh3" /* another dialect is also recorded as "placement", the key that 0.3.0 checks */
+#define SETTINGS_SIZE_MAX 4096
 
-struct folder_settings {
-    char protocol[OPTION_TEXT_MAX], machine[OPTION_TEXT_MAX]; /* "": not recorded */
-    unsigned nodes;
-    char shards[16], replicas[16]; /* "0": every node has all data */
-    char placement[16], witnesses[16];
-    char copies[16];                                      /* of a versioned store; "": not recorded */
-    char quorum[OPTION_TEXT_MAX], sessions[16], seed[24]; /* "": not recorded, or it may change */
-    bool marked;                                          /* with SHARDS_FORMAT */
-    bool replaces;                                        /* a shard's members may have changed */
+struct path {
+    char text[OPTION_TEXT_MAX + 32];
 };
 
-static void read_shards(struct folder_settings *m, const char *text) {
-    const char *format = strchr(text, ',');
-    m->marked = format && !strcmp(format, SHARDS_FORMAT);
-    text_format(m->shards, sizeof m->shards, "%.*s", (int)(m->marked ? (size_t)(format - text) : strlen(text)), text);
+struct record {
+    struct fixed_options keys;
+    unsigned source; /* the node whose copy gave the identity; 0: no copy did */
+    unsigned last;   /* the last node that has data; 0: the folder is new, and nothing else counts */
+};
+
+/* ---- files ---- */
+
+/* node 0: a file beside the nodes' folders. */
+static struct path path_of(const struct live *l, unsigned node, const char *name) {
+    struct path p;
+    size_t at = text_format(p.text, sizeof p.text, node ? "%s/n%u" : "%s", l->config.options.data, node);
+    if (*name) text_format(p.text + at, sizeof p.text - at, "/%s", name);
+    return p;
 }
 
-static qrt_status on_item(void *context, const struct toml_item *item, struct error *e) {
-    struct folder_settings *m = context;
+static bool exists(const struct live *l, unsigned node, const char *name) {
+    return !access(path_of(l, node, name).text, F_OK);
+}
+
+/* Empty if the file cannot be read. */
+static struct buffer load(const struct live *l, unsigned node, const char *name) {
+    struct buffer text = {0};
+    if (file_read(path_of(l, node, name).text, SETTINGS_SIZE_MAX, &text, &(struct error){0})) buffer_clear(&text);
+    return text;
+}
+
+/* Gives the file that text, unless it has it already. A crash leaves the old text or the new one. */
+static bool replace(const struct live *l, unsigned node, const char *name, const struct buffer *text) {
+    struct buffer old = load(l, node, name);
+    bool same = old.size == text->size && old.size && !memcmp(old.data, text->data, old.size);
+    buffer_free(&old);
+    if (same) return true;
+    struct path new = path_of(l, node, SETTINGS_FILE ".new");
+    if (file_save(new.text, text->data, text->size) && !rename(new.text, path_of(l, node, name).text))
+        return folder_sync(path_of(l, node, "").text);
+    int number = errno;
+    unlink(new.text);
+    errno = number;
+    return false;
+}
+
+/* The highest number in a file of numbers; 0: it has no number. */
+static unsigned highest_in(const struct live *l, const char *name) {
+    struct buffer text = load(l, 0, name);
+    unsigned highest = 0;
+    for (char *at = buffer_text(&text), *end;; at = end) {
+        unsigned number = (unsigned)strtoul(at, &end, 10);
+        if (end == at) break;
+        if (number > highest) highest = number;
+    }
+    buffer_free(&text);
+    return highest;
+}
+
+/* ---- reading the record ---- */
+
+static void add_missing(struct fixed_options *t, const char *name, const char *value) {
+    if (!fixed_options_value(t, name)) fixed_options_add(t, name, value, 0);
+}
+
+static qrt_status on_item(void *keys, const struct toml_item *item, struct error *e) {
+    char value[OPTION_TEXT_MAX];
     (void)e;
-    if (!strcmp(item->key, "protocol")) text_format(m->protocol, sizeof m->protocol, "%s", item->text);
-    if (!strcmp(item->key, "machine")) text_format(m->machine, sizeof m->machine, "%s", item->text);
-    if (!strcmp(item->key, "nodes")) m->nodes = (unsigned)strtoul(item->text, NULL, 10);
-    if (!strcmp(item->key, "shards")) read_shards(m, item->text);
-    if (!strcmp(item->key, "replicas")) text_format(m->replicas, sizeof m->replicas, "%s", item->text);
-    if (!strcmp(item->key, "placement")) text_format(m->placement, sizeof m->placement, "%s", item->text);
-    if (!strcmp(item->key, "witnesses")) text_format(m->witnesses, sizeof m->witnesses, "%s", item->text);
-    if (!strcmp(item->key, "copies")) text_format(m->copies, sizeof m->copies, "%s", item->text);
-    if (!strcmp(item->key, "quorum")) text_format(m->quorum, sizeof m->quorum, "%s", item->text);
-    if (!strcmp(item->key, "sessions")) text_format(m->sessions, sizeof m->sessions, "%s", item->text);
-    if (!strcmp(item->key, "seed")) text_format(m->seed, sizeof m->seed, "%s", item->text);
-    if (!strcmp(item->key, "replaces")) m->replaces = true;
+    if (item->type == TOML_TABLE) return QRT_OK;
+    text_format(value, sizeof value, "%s", item->text);
+    char *format = strchr(value, ',');
+    if (!strcmp(item->key, "shards") && format && !strcmp(format, SHARDS_FORMAT)) *format = 0;
+    if (!strcmp(item->key, FIXED_OPTION_MACHINE) && !*value) /* earlier releases left out the name of the user's own */
+        add_missing(keys, FIXED_OPTION_OWN, "true");
+    else
+        add_missing(keys, item->key, value);
     return QRT_OK;
 }
 
-/* Without the file, the nodes' folders give the number of nodes; 0: no node has data. */
-static void read_settings(const char *folder, struct folder_settings *m) {
-    struct buffer text = {0};
-    struct error ignored;
-    char path[OPTION_TEXT_MAX + 32];
-    unsigned had = 0;
-    *m = (struct folder_settings){.shards = "0", .replicas = "0", .placement = "modulo", .witnesses = "0"};
-    for (unsigned i = 1; i <= FAULT_NODES_MAX; i++) { /* any node's disk may be lost */
-        snprintf(path, sizeof path, "%s/n%u/root", folder, i);
-        if (!access(path, F_OK)) had = i;
-    }
-    snprintf(path, sizeof path, "%s/" SETTINGS_FILE, folder);
-    if (had && !access(path, F_OK) && !file_read(path, 4096, &text, &ignored))
-        (void)!toml_read(bytes_of(text.data, text.size), on_item, m, &ignored);
-    if (!m->nodes) m->nodes = had;
+/* Adds the keys that `t` lacks. */
+static void read_keys(const struct live *l, unsigned node, struct fixed_options *t) {
+    struct buffer text = load(l, node, SETTINGS_FILE);
+    (void)!toml_read(bytes_of(buffer_text(&text), text.size), on_item, t, &(struct error){0});
     buffer_free(&text);
 }
 
-static struct key_quorums quorums_of(const struct live *l) {
-    struct key_quorums any;
-    l->config.protocol->store->quorums(l->config.protocol_options, live_there(l), bytes_text(""), &any);
-    return any;
-}
-
-static struct folder_settings settings_of(const struct live *l) {
-    const char *machine = l->config.machine ? l->config.machine->name : "";
-    const struct shards *s = &l->config.shards;
-    struct folder_settings m = {.nodes = live_there(l), .replaces = s->change};
-    text_format(m.witnesses, sizeof m.witnesses, "%u", runtime_witnesses(&l->config));
-    text_format(m.shards, sizeof m.shards, "%u", s->count);
-    text_format(m.replicas, sizeof m.replicas, "%u", s->replicas);
-    text_format(m.placement, sizeof m.placement, "%s",
-                owners_name(s->count ? (uint8_t)l->config.options.placement : 0));
-    text_format(m.protocol, sizeof m.protocol, "%s", l->config.protocol->name);
-    if (l->config.protocol->versioned) {
-        struct key_quorums any = quorums_of(l);
-        text_format(m.copies, sizeof m.copies, "%u", any.copies);
-        if (any.dialect) text_format(m.placement, sizeof m.placement, "%s", any.dialect);
+static void read_record(const struct live *l, struct record *r) {
+    r->keys.count = r->source = r->last = 0;
+    for (unsigned i = 1; i <= FAULT_NODES_MAX; i++) /* any node's disk may be lost */
+        if (exists(l, i, "root")) r->last = i;
+    if (!r->last) return;
+    read_keys(l, 0, &r->keys);
+    for (unsigned i = 1; i <= r->last && !fixed_options_value(&r->keys, IDENTITY); i++) {
+        if (exists(l, i, "root")) read_keys(l, i, &r->keys);
+        if (fixed_options_value(&r->keys, IDENTITY)) r->source = i;
     }
-    if (protocol_votes(l->config.protocol)) text_format(m.quorum, sizeof m.quorum, "%s", l->config.options.quorum);
-    if (!s->count && !l->config.protocol->versioned) /* a shard's limit is in its log */
-        text_format(m.sessions, sizeof m.sessions, "%u", (unsigned)l->config.options.sessions);
-    text_format(m.seed, sizeof m.seed, "%llu", (unsigned long long)l->config.options.seed);
-    if (machine_find(machine)) text_format(m.machine, sizeof m.machine, "%s", machine); /* else it is the user's own */
-    return m;
+    const char *placement = fixed_options_value(&r->keys, "placement");
+    if (l->config.protocol->versioned) add_missing(&r->keys, "dialect", placement ? placement : DIALECT_FIRST);
+    add_missing(&r->keys, "shards", "0"); /* earlier releases left these out if they were not used */
+    add_missing(&r->keys, "witnesses", "0");
 }
 
-static qrt_status check(const struct live *l, const char *name, const char *was, const char *is, struct error *e) {
-    if (!*was || !*is || !strcmp(was, is)) return QRT_OK;
-    return error_set(e, QRT_EINVAL,
-                     "the data in %.200s was created with %s=%.60s, and this cluster has %.60s: use the same value, or "
-                     "another folder",
-                     l->config.options.data, name, was, is);
+static unsigned number_at(const struct fixed_options *t, const char *name, unsigned otherwise) {
+    const char *text = fixed_options_value(t, name);
+    unsigned number = text ? (unsigned)strtoul(text, NULL, 10) : 0;
+    return number ? number : otherwise;
 }
 
-/* A versioned store records its ring's dialect as "placement": 0.3.0 checks that key too, and so refuses the folder. */
-static const char *dialect_of(const struct folder_settings *m) {
-    return strcmp(m->placement, "modulo") ? m->placement : "xxh3";
+/* The fixed options of this cluster, without the number of nodes. */
+static void list_own(const struct live *l, struct fixed_options *t) {
+    const struct runtime_config *c = &l->config;
+    fixed_options_of(t, c->protocol, &c->options, c->protocol_options, false);
+    fixed_options_put(t, FIXED_OPTION_MACHINE, c->machine->name);
+    if (machine_find(c->machine->name) != c->machine) fixed_options_set_own(t, c->machine->name);
+    fixed_options_remove(t, FIXED_OPTION_NODES);
+    if (c->shards.count || c->protocol->versioned) /* a shard's limit is in its log, and versions need no sessions */
+        fixed_options_remove(t, FIXED_OPTION_SESSIONS);
 }
 
-qrt_status folder_settings_check(const struct live *l, struct error *e) {
-    struct folder_settings was, is = settings_of(l);
-    read_settings(l->config.options.data, &was);
-    qrt_status status = check(l, "protocol", was.protocol, is.protocol, e);
-    if (!status) status = check(l, "machine", was.machine, is.machine, e);
-    if (!status && was.nodes) status = check(l, "witnesses", was.witnesses, is.witnesses, e);
-    if (!status) status = check(l, "copies", was.copies, is.copies, e);
-    if (!status && was.nodes) status = check(l, "shards", was.shards, is.shards, e);
-    if (!status && was.nodes && *is.copies) status = check(l, "dialect", dialect_of(&was), dialect_of(&is), e);
-    if (!status && was.nodes) status = check(l, "placement", was.placement, is.placement, e);
-    if (!status) status = check(l, "quorum", was.quorum, is.quorum, e);
-    if (!status) status = check(l, "sessions", was.sessions, is.sessions, e);
-    if (!status && check(l, "seed", was.seed, is.seed, e)) return e->status = QRT_EFOREIGN; /* it names the cluster */
-    if (!status && was.nodes && was.replaces != is.replaces)
-        return error_set(e, QRT_EINVAL, "the data in %.200s was created %s replace_after=: %s, or use another folder",
-                         l->config.options.data, was.replaces ? "with" : "without",
-                         was.replaces ? "set it" : "leave it out");
-    return status || !was.nodes ? status : check(l, "replicas", was.replicas, is.replicas, e);
+/* ---- checks ---- */
+
+static qrt_status refuse(const struct live *l, const char *name, const char *was, const char *is, const char *advice,
+                         struct error *e) {
+    return error_set(e, strcmp(name, "seed") ? QRT_EINVAL : QRT_EFOREIGN, /* the seed names the cluster */
+                     "the data in %.200s was created with %s=%.64s, and this cluster has %.64s: %s",
+                     l->config.options.data, name, *was ? was : "\"\"", *is ? is : "\"\"",
+                     advice ? advice : "use the same value, or another folder");
 }
 
-qrt_status folder_settings_check_nodes(const struct live *l, struct error *e) {
-    struct folder_settings was;
+/* A node's data must have the cluster's identity. source: as in struct record. */
+static qrt_status check_identity(const struct live *l, const struct fixed_options *cluster, unsigned source,
+                                 unsigned node, struct error *e) {
+    struct fixed_options copy = {0};
+    const char *ours = fixed_options_value(cluster, IDENTITY);
+    if (!ours || !exists(l, node, "root")) return QRT_OK;
+    read_keys(l, node, &copy);
+    const char *its = fixed_options_value(&copy, IDENTITY);
+    if (its ? !strcmp(its, ours) : fixed_options_value(cluster, ADOPTED) != NULL) return QRT_OK;
+    return error_set(e, QRT_EFOREIGN,
+                     "%.120s has data of another cluster: its identity is %.16s, and %.120s has %.16s; put the right "
+                     "folder there, or move it away%s",
+                     path_of(l, node, "").text, its ? its : "missing", path_of(l, source, SETTINGS_FILE).text, ours,
+                     its ? "" : "; if an earlier release wrote it for this cluster, copy that file into it");
+}
+
+static qrt_status check_options(const struct live *l, const struct fixed_options *was, struct error *e) {
+    struct fixed_options is;
+    const struct fixed_option *old;
+    bool replaced = fixed_options_value(was, REPLACES) != NULL;
+    list_own(l, &is);
+    const char *machine = fixed_options_own(&is), *before = fixed_options_own(was);
+    if (machine && before && machine_succeeds(machine, before)) fixed_options_put(&is, FIXED_OPTION_MACHINE, before);
+    const struct fixed_option *now = fixed_options_differ(&is, was, &old);
+    if (now) return refuse(l, now->name, old->value, now->value, fixed_options_advice(was, &is, now->name), e);
+    if (replaced == l->config.shards.change) return QRT_OK;
+    return error_set(e, QRT_EINVAL, "the data in %.200s was created %s replace_after=: %s, or use another folder",
+                     l->config.options.data, replaced ? "with" : "without", replaced ? "set it" : "leave it out");
+}
+
+/* More nodes are safe if all nodes have the same role and the same data, and the old ones are still a majority. The new
+ * ones start as if they had lost their disks. */
+static bool may_grow(const struct live *l, unsigned was, unsigned is) {
+    const struct runtime_config *c = &l->config;
+    bool alike = !c->shards.count && !runtime_logless(c) && !c->protocol->versioned && c->quorum.nodes == is;
+    return alike && is > was && 2 * was > is;
+}
+
+static qrt_status check_size(const struct live *l, unsigned was, struct error *e) {
     char before[16], now[16];
-    unsigned is = live_there(l);
-    read_settings(l->config.options.data, &was);
-    unsigned witnesses = runtime_witnesses(&l->config); /* the option `nodes` does not count them */
-    snprintf(before, sizeof before, "%u", was.nodes - witnesses);
-    snprintf(now, sizeof now, "%u", is - witnesses);
-    bool grows =
-        is > was.nodes && 2 * was.nodes > is && !l->config.shards.count && !witnesses && !l->config.protocol->versioned;
-    return !was.nodes || grows ? QRT_OK : check(l, "nodes", before, now, e);
+    unsigned is = live_there(l), witnesses = runtime_witnesses(&l->config); /* the option does not count them */
+    if (is == was || may_grow(l, was, is)) return QRT_OK;
+    text_format(before, sizeof before, "%u", was - witnesses);
+    text_format(now, sizeof now, "%u", is - witnesses);
+    return refuse(l, FIXED_OPTION_NODES, before, now, NULL, e);
 }
 
-void folder_settings_save(const struct live *l) {
-    struct folder_settings was, is = settings_of(l);
-    struct buffer text = {0};
-    char path[OPTION_TEXT_MAX + 16];
-    read_settings(l->config.options.data, &was);
-    bool whole = *was.seed && !strcmp(was.copies, is.copies) && (was.marked || !l->config.shards.count);
-    if (!strcmp(was.protocol, is.protocol) && was.nodes == is.nodes && whole) return;
-    snprintf(path, sizeof path, "%s/" SETTINGS_FILE, l->config.options.data);
-    buffer_printf(&text, "protocol = \"%s\"\nmachine = \"%s\"\nnodes = %u\n", is.protocol, is.machine, is.nodes);
-    if (l->config.shards.count)
-        buffer_printf(&text, "shards = \"%s" SHARDS_FORMAT "\"\nreplicas = %s\nplacement = \"%s\"\n", is.shards,
-                      is.replicas, is.placement);
-    if (runtime_witnesses(&l->config)) buffer_printf(&text, "witnesses = %s\n", is.witnesses);
-    if (*is.copies) buffer_printf(&text, "copies = %s\n", is.copies);
-    if (*is.copies && strcmp(dialect_of(&is), "xxh3")) buffer_printf(&text, "placement = \"%s\"\n", is.placement);
-    if (*is.quorum) buffer_printf(&text, "quorum = \"%s\"\n", is.quorum);
-    if (*is.sessions) buffer_printf(&text, "sessions = %s\n", is.sessions);
-    buffer_printf(&text, "seed = \"%s\"\n", is.seed);
-    if (is.replaces) buffer_printf(&text, "replaces = true\n");
-    (void)!file_save(path, text.data, text.size);
-    buffer_free(&text);
-}
-
-static bool holds(const char *folder, unsigned node) {
-    char path[OPTION_TEXT_MAX + 16];
-    snprintf(path, sizeof path, "%s/n%u", folder, node);
-    return access(path, F_OK) == 0;
-}
-
-/* 0: not recorded. */
-static unsigned read_founders(const char *path) {
-    struct buffer text = {0};
-    struct error ignored;
-    unsigned founders = 0;
-    if (!access(path, F_OK) && !file_read(path, 64, &text, &ignored))
-        founders = (unsigned)strtoul(buffer_text(&text), NULL, 10);
-    buffer_free(&text);
-    return founders;
-}
-
-static qrt_status write_founders(const char *path, unsigned founders, struct error *e) {
-    char text[16];
-    int size = snprintf(text, sizeof text, "%u\n", founders);
-    if (file_save(path, text, (uint64_t)size)) return QRT_OK;
-    return error_set(e, QRT_EIO, "%s cannot be written: %s", path, strerror(errno));
-}
-
-qrt_status live_find_added(struct live *l, struct error *e) {
+/* Checks nodes and spares, and makes the cluster start with the nodes that were added. */
+static qrt_status check_members(struct live *l, const struct record *r, struct error *e) {
     const char *folder = l->config.options.data;
-    char path[OPTION_TEXT_MAX + 16];
-    snprintf(path, sizeof path, "%s/" FOUNDERS_FILE, folder);
-    unsigned founders = l->config.founders, began = read_founders(path), there = live_there(l);
-    if (!founders && !began) return folder_settings_check_nodes(l, e);
-    if (!began && l->config.shards.count && folder_settings_check_nodes(l, e)) return e->status;
-    while (holds(folder, there + 1)) there++;
-    if (!began && there > founders)
+    unsigned founders = l->config.founders, began = number_at(&r->keys, FOUNDERS, highest_in(l, FOUNDERS));
+    unsigned had = number_at(&r->keys, FIXED_OPTION_NODES, r->last), added = highest_in(l, ADDED_FILE);
+    if (!began && founders && had > founders)
         return error_set(e, QRT_EINVAL,
-                         "the cluster in %s has %u nodes and started without spares: leave out spares=", folder, there);
-    if ((began && began != founders) || there > live_node_count(l))
+                         "the cluster in %s has %u nodes and started without spares: leave out spares=", folder, had);
+    if (!began) return check_size(l, had, e);
+    if (had < r->last) had = r->last;
+    if (had < added) had = added;
+    if (began != founders || had > live_node_count(l))
         return error_set(
             e, QRT_EINVAL,
             "the cluster in %s started with %u nodes, and has had %u: use nodes=%u, and at least spares=%u", folder,
-            began, there, began, there > began ? there - began : 1);
-    if (there > live_there(l)) live_fault_grow(l, (uint16_t)there);
-    return began ? QRT_OK : write_founders(path, founders, e);
+            began, had, began, had > began ? had - began : 1);
+    if (had > live_there(l)) live_fault_grow(l, (uint16_t)had);
+    return QRT_OK;
+}
+
+static qrt_status check_data(const struct live *l, const struct fixed_options *was, uint16_t node, struct error *e) {
+    const struct protocol_config config = live_reads(l, node);
+    struct path path = path_of(l, node, "");
+    struct disk *disk = disk_posix_reader(path.text);
+    struct error why = {0};
+    if (!disk) return QRT_OK;
+    if (opening_check(disk, live_identity(l, node), l->config.protocol, live_there(l), e)) return e->status;
+    if (!fixed_options_try(was, path.text, live_identity(l, node), &l->config, &config, &why)) return QRT_OK;
+    return error_set(e, QRT_EINVAL,
+                     "the data in %.160s was created with other settings: %.200s; use the protocol, the machine and "
+                     "the sessions that it was created with",
+                     path.text, why.text);
+}
+
+qrt_status folder_settings_check(struct live *l, struct error *e) {
+    struct record r;
+    qrt_status status = QRT_OK;
+    read_record(l, &r);
+    if (!r.last) return QRT_OK;
+    for (unsigned i = 1; i <= r.last && !status; i++) status = check_identity(l, &r.keys, r.source, i, e);
+    if (!status) status = check_options(l, &r.keys, e);
+    if (!status) status = check_members(l, &r, e);
+    for (uint16_t i = 1; i <= live_there(l) && !status; i++) status = check_data(l, &r.keys, i, e);
+    return status;
+}
+
+/* ---- writing the record ---- */
+
+static void add_number(struct fixed_options *t, const char *name, unsigned number) {
+    char text[16];
+    text_format(text, sizeof text, "%u", number);
+    fixed_options_add(t, name, text, 0);
+}
+
+static void add_identity(struct fixed_options *t, const char *known) {
+    char drawn[17];
+    unsigned long long number = 0;
+    while (!known && getrandom(&number, sizeof number, 0) != sizeof number) {}
+    text_format(drawn, sizeof drawn, "%016llx", number);
+    fixed_options_add(t, IDENTITY, known ? known : drawn, 0);
+}
+
+/* The identity comes last, so a file that was cut off has none. */
+static void print_record(const struct live *l, const struct record *r, struct buffer *out) {
+    const struct fixed_options *was = &r->keys;
+    struct fixed_options t;
+    char shards[32];
+    list_own(l, &t);
+    fixed_options_put(&t, "quorum", fixed_options_value(was, "quorum")); /* earlier releases compare its spelling */
+    text_format(shards, sizeof shards, "%u" SHARDS_FORMAT, l->config.shards.count);
+    if (l->config.shards.count) fixed_options_put(&t, "shards", shards);
+    const char *dialect = fixed_options_value(&t, "dialect");
+    if (dialect && strcmp(dialect, DIALECT_FIRST)) fixed_options_add(&t, "placement", dialect, 0);
+    if (l->config.shards.change) fixed_options_add(&t, REPLACES, "true", 0);
+    add_number(&t, FIXED_OPTION_NODES, live_there(l));
+    if (l->config.founders) add_number(&t, FOUNDERS, l->config.founders);
+    if (fixed_options_value(was, ADOPTED) || (r->last && !fixed_options_value(was, IDENTITY)))
+        fixed_options_add(&t, ADOPTED, "true", 0);
+    add_identity(&t, fixed_options_value(was, IDENTITY));
+    fixed_options_print(&t, out);
+}
+
+static qrt_status save_founders(const struct live *l, struct error *e) {
+    struct buffer text = {0};
+    buffer_printf(&text, "%u\n", l->config.founders);
+    bool saved = !l->config.founders || replace(l, 0, FOUNDERS, &text);
+    if (!saved) error_set(e, QRT_EIO, "%s cannot be written: %s", path_of(l, 0, FOUNDERS).text, strerror(errno));
+    buffer_free(&text);
+    return saved ? QRT_OK : QRT_EIO;
+}
+
+qrt_status folder_settings_save(const struct live *l, struct error *e) {
+    struct record r;
+    struct buffer text = {0};
+    read_record(l, &r);
+    if (!r.last) unlink(path_of(l, 0, FOUNDERS).text); /* of a cluster whose data is gone */
+    if (!r.last) unlink(path_of(l, 0, ADDED_FILE).text);
+    if (save_founders(l, e)) return e->status;
+    print_record(l, &r, &text);
+    bool saved = replace(l, 0, SETTINGS_FILE, &text), named = saved || fixed_options_value(&r.keys, IDENTITY);
+    for (unsigned i = 1; i <= live_there(l) && named; i++) saved = replace(l, i, SETTINGS_FILE, &text) && saved;
+    buffer_free(&text);
+    if (saved || r.last) return QRT_OK;
+    return error_set(e, errno == ENOSPC || errno == EDQUOT ? QRT_EFULL : QRT_EIO, "%s cannot be written: %s",
+                     path_of(l, 0, SETTINGS_FILE).text, strerror(errno));
+}
+
+/* ---- while the cluster runs ---- */
+
+/* Several processes may append at once. */
+static void note_added(const struct live *l, uint16_t node) {
+    char line[8];
+    int fd = file_open(path_of(l, 0, ADDED_FILE).text, O_WRONLY | O_CREAT | O_APPEND, 0600);
+    if (fd < 0) return;
+    if (file_write(fd, line, text_format(line, sizeof line, "%u\n", node)) && !fsync(fd))
+        (void)!folder_sync(l->config.options.data);
+    close(fd);
+}
+
+qrt_status folder_settings_enter(const struct live *l, uint16_t node, struct error *e) {
+    struct fixed_options cluster = {0};
+    if (l->net.spread) return QRT_OK; /* a node by hand has its member file */
+    read_keys(l, 0, &cluster);
+    if (exists(l, node, "root") || !fixed_options_value(&cluster, IDENTITY))
+        return check_identity(l, &cluster, 0, node, e);
+    if (node > number_at(&cluster, FIXED_OPTION_NODES, 0) && node > highest_in(l, ADDED_FILE)) note_added(l, node);
+    struct buffer text = load(l, 0, SETTINGS_FILE);
+    (void)replace(l, node, SETTINGS_FILE, &text); /* on a full disk the store fails too, and says so */
+    buffer_free(&text);
+    return QRT_OK;
 }

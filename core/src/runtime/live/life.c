@@ -19,8 +19,19 @@
 
 /* ---- disks ---- */
 
-static struct store_identity live_identity(const struct live *l, uint16_t node) {
+struct store_identity live_identity(const struct live *l, uint16_t node) {
     return (struct store_identity){l->store_id, live_number(l, node)};
+}
+
+struct protocol_config live_reads(const struct live *l, uint16_t node) {
+    return (struct protocol_config){.node = live_number(l, node),
+                                    .members = l->members,
+                                    .member_count = live_node_count(l),
+                                    .spares = l->config.founders ? (uint16_t)l->config.options.spares : 0,
+                                    .succession = l->net.spread && l->config.founders,
+                                    .options = l->config.protocol_options,
+                                    .quorum = &l->config.quorum,
+                                    .context = protocol_class(l->config.protocol)};
 }
 
 struct disk *live_disk(struct live *l, uint16_t node, struct error *e) {
@@ -78,15 +89,15 @@ qrt_status live_disks(struct live *l, struct error *e) {
     qrt_status status = QRT_OK;
     for (uint16_t i = 1; i <= live_node_count(l); i++) l->nodes[i].start = QRT_START_FORMAT;
     if (o->disk == DISK_MEMORY) return QRT_OK;
+    if (o->disk == DISK_FOLDER && folder_settings_check(l, e)) return e->status;
     if (o->disk == DISK_FOLDER && !folder_create(o->data))
         return error_set(e, QRT_EIO, "the folder %s cannot be created: %s", o->data, strerror(errno));
-    if (o->disk == DISK_FOLDER && (folder_settings_check(l, e) || live_find_added(l, e))) return e->status;
     for (uint16_t i = 1; i <= live_there(l) && !status; i++) {
         disks[i] = live_disk(l, i, e);
         status = disks[i] ? disks[i]->class->list(disks[i], see_file, &empty, e) : e->status;
     }
+    if (!status && o->disk == DISK_FOLDER) status = folder_settings_save(l, e);
     if (!status) status = open_stores(l, disks, empty, e);
-    if (!status && o->disk == DISK_FOLDER) folder_settings_save(l);
     for (uint16_t i = 1; i <= live_there(l); i++)
         if (disks[i]) disks[i]->class->free(disks[i]);
     return status;
@@ -198,11 +209,12 @@ static void drop_arrival(void *self, const struct arrival *arrival) {
 /* Reopens the disk from its folder if necessary: in a restarted process, or after the store failed to open. */
 static bool find_disk(struct live_node *n) {
     struct error e = {0};
-    if (n->life.disk || n->actor.live->config.options.disk != DISK_FOLDER) return true;
-    n->life.disk = live_disk(n->actor.live, n->actor.id, &e);
+    if (n->actor.live->config.options.disk != DISK_FOLDER) return true;
+    if (!n->life.disk) n->life.disk = live_disk(n->actor.live, n->actor.id, &e);
+    if (n->life.disk && !folder_settings_enter(n->actor.live, n->actor.id, &e)) return true;
     n->life.death = e.status;
     snprintf(n->life.death_text, sizeof n->life.death_text, "%s", e.text);
-    return n->life.disk != NULL;
+    return false;
 }
 
 bool node_open(struct live_node *n, uint8_t *how) {
@@ -254,7 +266,10 @@ void node_join(struct live_node *n) {
     struct live *l = n->actor.live;
     struct error e = {0};
     struct disk *disk = l->config.options.disk == DISK_MEMORY ? NULL : live_disk(l, n->actor.id, &e);
-    if (disk) store_open(&n->host.store, disk, live_identity(l, n->actor.id), true, &(bool){false}, &e);
+    if (disk && l->config.options.disk == DISK_FOLDER && folder_settings_enter(l, n->actor.id, &e))
+        disk->class->free(disk);
+    else if (disk)
+        store_open(&n->host.store, disk, live_identity(l, n->actor.id), true, &(bool){false}, &e);
     n->life.death = e.status;
     snprintf(n->life.death_text, sizeof n->life.death_text, "%s", e.text);
     if (!e.status) node_begin(n);

@@ -75,18 +75,20 @@ void *node_main(void *node);
 void node_input(struct live_node *n, int64_t after); /* begins an input, later than `after` */
 void node_input_end(struct live_node *n);
 
+/* ---- folder_settings.c ---- */
+
+/* Refuses a folder that this cluster must not open, and writes nothing. Finds the nodes that were added earlier. */
+qrt_status folder_settings_check(struct live *l, struct error *e);
+/* Records this cluster's settings, once the nodes' folders are locked. A full disk puts that off to the next start. */
+qrt_status folder_settings_save(const struct live *l, struct error *e);
+/* Before a node of a running cluster opens its store: refuses the folder of another cluster, and marks an empty one. */
+qrt_status folder_settings_enter(const struct live *l, uint16_t node, struct error *e);
+
 /* ---- life.c ---- */
 
-qrt_status live_find_added(struct live *l,
-                           /* folder_settings.c: finds the nodes that an earlier cluster on this folder added. */
-                           struct error *e);
-/* folder_settings.c. The checks: the folder's data must have been made with this protocol and machine, and with this
- * many nodes, or with fewer nodes that form an election quorum among this many. folder_settings_save records this
- * cluster's settings; on a full disk that may be put off until the next start. */
-qrt_status folder_settings_check(const struct live *l, struct error *e);
-qrt_status folder_settings_check_nodes(const struct live *l, struct error *e);
-void folder_settings_save(const struct live *l);
-qrt_status live_disks(struct live *l, struct error *e); /* opens every node's store */
+struct store_identity live_identity(const struct live *l, uint16_t node);
+struct protocol_config live_reads(const struct live *l, uint16_t node); /* to read its records: node/recall.h */
+qrt_status live_disks(struct live *l, struct error *e);                 /* opens every node's store */
 struct disk *live_disk(struct live *l, uint16_t node, struct error *e);
 /* Opens the node's store, which takes ownership of the disk. how: qrt_start. Damage is logged. */
 qrt_status node_store(struct live *l, uint16_t node, struct disk *disk, uint8_t *how, struct error *e);

@@ -478,12 +478,26 @@ static qrt_status posix_open(struct posix *p, struct error *e) {
     return posix_lock(p, e);
 }
 
-struct disk *disk_posix_new(const char *folder, struct error *e) {
+static struct posix *posix_new(const char *folder) {
     struct posix *p = mem_zero(1, sizeof *p);
     p->base = (struct disk){.class = &posix_class, .block = POSIX_BLOCK, .segment = POSIX_SEGMENT};
     p->path = mem_string(folder);
     p->folder = p->lock = -1;
+    return p;
+}
+
+struct disk *disk_posix_new(const char *folder, struct error *e) {
+    struct posix *p = posix_new(folder);
     if (posix_open(p, e) == QRT_OK) return &p->base;
+    posix_free(&p->base);
+    return NULL;
+}
+
+struct disk *disk_posix_reader(const char *folder) {
+    struct posix *p = posix_new(folder);
+    p->broken = true; /* so every change is refused */
+    p->folder = file_open_in(AT_FDCWD, folder, O_RDONLY | O_DIRECTORY);
+    if (p->folder >= 0) return &p->base;
     posix_free(&p->base);
     return NULL;
 }
