@@ -22,7 +22,7 @@ struct source {
     struct member member; /* zeroed for version 0.1.0, which wrote no member file */
     struct recall recall;
     struct lineage lineage;
-    bool damaged;
+    bool damaged, wiped;
 };
 
 struct rebuild {
@@ -35,7 +35,6 @@ struct rebuild {
 
 static qrt_status open_source(struct source *s, struct store **store, struct error *e) {
     struct stat about;
-    bool wiped;
     if (stat(s->path, &about) || !S_ISDIR(about.st_mode))
         return error_set(e, QRT_ENOTFOUND, "the data folder %.400s does not exist", s->path);
     struct disk *disk = disk_posix_new(s->path, e);
@@ -44,7 +43,7 @@ static qrt_status open_source(struct source *s, struct store **store, struct err
         disk->class->free(disk);
         return error_set(e, QRT_ENOTFOUND, "%.400s is not a node's data folder: it has no intact file root", s->path);
     }
-    return store_open_repaired(store, disk, s->id, &wiped, &s->damaged, e);
+    return store_open_repaired(store, disk, s->id, &s->wiped, &s->damaged, e);
 }
 
 static qrt_status read_source(struct source *s, const struct cluster *c, struct error *e) {
@@ -139,12 +138,19 @@ static qrt_status choose(struct rebuild *r, struct error *e) {
 
 /* ---- the report -------------------------------------------------------------------------- */
 
+/* Whether the folder has never been the node's memory: it was formatted again, or made for lost data. Its empty log
+ * says nothing about what the node had acknowledged. */
+static bool is_blank(const struct source *s) {
+    return s->wiped || (*s->member.cluster && !s->member.standing.begun);
+}
+
 /* Whether the node's folder is among the sources, intact and allowed to vote. */
 static bool has_folder(const struct rebuild *r, uint16_t node) {
     bool has = false;
     for (size_t i = 0; i < r->count; i++) {
         const struct source *s = &r->sources[i];
-        has = has || (s->id.node == node && !s->recall.behind && !s->damaged && !*s->member.contradicted);
+        has =
+            has || (s->id.node == node && !s->recall.behind && !s->damaged && !is_blank(s) && !*s->member.contradicted);
     }
     return has;
 }
@@ -172,11 +178,25 @@ static bool is_quorum(const struct rebuild *r, unsigned *nodes) {
     return quorum_rule_met(&rule, QUORUM_READ, set);
 }
 
+/* A cluster whose majority has lost data goes on with its best log. Its folders look whole afterwards. */
+static void report_earlier_loss(const struct rebuild *r, struct buffer *out) {
+    unsigned long founders = strtoul(fixed_options_value(&r->best->member.terms, FIXED_OPTION_NODES), NULL, 10);
+    for (const struct source *s = r->sources; s < r->sources + r->count; s++) {
+        bool added = s->id.node > founders; /* its first start counts as one without its data */
+        if (!s->member.caught_up || added) continue;
+        buffer_printf(out,
+                      "Node %u has lost data before. If a node logged then that writes are lost, they stay lost.\n",
+                      s->id.node);
+        return;
+    }
+}
+
 static void report_loss(const struct rebuild *r, struct buffer *out) {
     unsigned nodes;
     if (is_quorum(r, &nodes)) {
-        buffer_printf(out,
-                      "No acknowledged write is lost, if each folder is the node's latest one and not an old copy.\n");
+        buffer_printf(out, "No acknowledged write is lost by this rebuild, if each folder is the node's latest one and "
+                           "not an old copy.\n");
+        report_earlier_loss(r, out);
         return;
     }
     if (!nodes)
@@ -198,7 +218,9 @@ static void report(const struct rebuild *r, struct buffer *out) {
         buffer_printf(out, "%s: node %u%s%s, its log goes up to entry %llu of term %llu%s%s%s\n", s->path, s->id.node,
                       *s->member.cluster ? " of " : "", s->member.cluster, (unsigned long long)s->recall.last,
                       (unsigned long long)s->recall.last_term, s->damaged ? ", and was damaged after that" : "",
-                      s->recall.behind ? ", and it was still catching up" : "",
+                      is_blank(s)        ? ", and it has never taken part"
+                      : s->recall.behind ? ", and it was still catching up"
+                                         : "",
                       *s->member.contradicted ? ", and its data differed from the majority" : "");
     }
     buffer_printf(out, "The cluster %s, with %u node%s, starts from the data in %s%s.\n", c->cluster, c->node_count,
