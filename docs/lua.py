@@ -43,7 +43,7 @@ KINDS = {
         answer backup bug by command covariance expected explanation file finish hash headline how initial
         isolation judged_by keep key kind lock machine members model name operation owner path property
         protocol quorums read reason role rule runtime save saved says secret start status text unit unread
-        value verb verdict violates warning what why why_down zone service Transaction.outcome
+        value verb verdict violates warning what why why_down zone service Transaction.outcome q.history
     """,
     "boolean": """
         at_once changes damage detected failed healthy lost_data outside paused play reads_meet removed runs

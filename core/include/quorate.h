@@ -269,8 +269,14 @@ typedef struct qrt_command {
 /* A client with its own id, links and session. It does one operation at a time; wait for the ticket with
  * qrt_cluster_await_for. With client 0, a live cluster takes any that is free: for threads that share the cluster. */
 QRT_API qrt_status qrt_client_new(qrt_cluster *c, uint16_t *client);
+/* Frees the client's place for a later client, which may get its id. An operation that is under way goes on, and its
+ * ticket stays valid. QRT_ENOTFOUND: there is no such client, or it is closed. */
+QRT_API qrt_status qrt_client_close(qrt_cluster *c, uint16_t client);
+/* A client gives an operation up after the option `timeout`. With this call it keeps trying for timeout_ns from now.
+ * Nothing changes if timeout_ns is not above that option, or if the operation has ended. */
+QRT_API qrt_status qrt_cluster_extend(qrt_cluster *c, uint64_t ticket, int64_t timeout_ns);
 /* The client's name as an owner of locks, for the value of QRT_ACQUIRE and QRT_RELEASE: "c1". After qrt_connect it is
- * unique among all connections: "c1@" and 16 random digits. */
+ * unique among all connections: "c1@" and 16 random digits. The second client with that id adds ".2". */
 QRT_API const char *qrt_client_owner(qrt_cluster *c, uint16_t client);
 QRT_API qrt_status qrt_client_submit(qrt_cluster *c, uint16_t client, const qrt_command *command, uint64_t *ticket);
 /* For your own state machine: the bytes of a command, through the log (read false) or as a linearizable query (read
@@ -916,6 +922,8 @@ QRT_API const char *qrt_program(const char *program_json);
  * inspect, propose, clients, loads, conditions, faults. QRT_EDENIED: the key has no right to that. The trace has only
  * the client's own events. */
 QRT_API qrt_status qrt_connect(qrt_cluster **out, const char *file, const char *key);
+/* The history of a connection has only its latest operations, up to 8 MiB. After this call it drops none. */
+QRT_API qrt_status qrt_cluster_keep_history(qrt_cluster *c);
 /* Asks one node: {"ask": "status"} gives {"node"}; {"ask": "trace", "last": 50} gives {"events"}; {"ask": "stop"}
  * stops the node once everything is on its disk, and returns when its process has ended. */
 QRT_API const char *qrt_node_ask(qrt_cluster *c, uint16_t node, const char *question_json);

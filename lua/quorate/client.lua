@@ -50,14 +50,28 @@ local CONVERT <const> = {
    write = done, add = integer, acquire = or_other(integer), release = or_other(found),
 }
 
+--- The id for a call of the core. After `close` it may belong to another client.
+function Client:_open_id()
+   arguments.need(not self._closed, "the client %s is closed: make another one with client()", self.name)
+   return self.id
+end
+
+function Client:close()
+   if not self._closed then
+      pcall(self.cluster._client_close, self.cluster, self.id) -- its cluster may be closed
+   end
+   self._closed, self._dropped = true, false
+end
+
 local asked <const> = {} -- reused by all calls: the core reads it at once
 
 local function submit(client, operation, read, key, value, expected)
    if (operation == "acquire" or operation == "release") and (value or "") == "" then
       value = client.owner
    end
+   local id = client:_open_id()
    asked.operation, asked.key, asked.value, asked.expected = core.operation[operation], key, value, expected
-   return pending.new(client.cluster, CONVERT[operation], client.cluster:_client_read(client.id, read, asked))
+   return pending.new(client.cluster, CONVERT[operation], client.cluster:_client_read(id, read, asked))
 end
 
 local function perform(client, named, operation, key, value, expected)
@@ -121,8 +135,8 @@ local function step(operation, key, value, expected)
 end
 
 local function commit(client, steps, again, timeout)
-   local cluster = client.cluster
-   return pending.wait(timeout, pending.new(cluster, values_of, cluster:_client_transact(client.id, steps, again)))
+   local cluster, id = client.cluster, client:_open_id()
+   return pending.wait(timeout, pending.new(cluster, values_of, cluster:_client_transact(id, steps, again)))
 end
 
 function Client:get_many(keys, named)
@@ -186,18 +200,24 @@ end
 function Client:start_call(command, named)
    local read = arguments.named(named, "start_call", "read").read
    read = read == true and "linearizable" or read or nil
-   return pending.new(self.cluster, answer, self.cluster:_client_read_raw(self.id, read, command))
+   return pending.new(self.cluster, answer, self.cluster:_client_read_raw(self:_open_id(), read, command))
 end
 
 local metatable = {
    __index = setmetatable(arguments.guard(Client, "client"), { __index = arguments.hinting "client" }),
    __name = "quorate.client",
+   __close = Client.close,
+   __gc = function(client) -- the collector may run inside any call of the core
+      if client._dropped then
+         table.insert(client._dropped, client.id)
+      end
+   end,
    __tostring = function(client) return "<Client " .. client.name .. ">" end,
 }
 
---- The client of that id.
-return function(cluster, id)
+--- The client of that id. `dropped` receives the id when the client is collected.
+return function(cluster, id, dropped)
    local name = "c" .. id - 0x8000 -- client ids count from there
-   local owner = cluster:_client_owner(id)
-   return setmetatable({ cluster = cluster, id = id, name = name, owner = owner, _directive_id = name }, metatable)
+   return setmetatable({ cluster = cluster, id = id, name = name, owner = cluster:_client_owner(id),
+      _directive_id = name, _closed = false, _dropped = dropped or false }, metatable)
 end

@@ -23,7 +23,7 @@ local primitives = metatable.__index
 local step = primitives._step
 
 local Cluster = {
-   rollback = primitives._rollback, history = primitives._history,
+   history = primitives._history,
    inspect = primitives._inspect, under_way = primitives._under_way,
    plot = plot.plot, faults = plot.faults, leaders = plot.leaders,
    apply = function(self, given) return self:_plan(plan.text(given)) end,
@@ -99,6 +99,7 @@ local function adopt(cluster)
       timeout = core.to_ns(status.options.timeout),
       live = status.runtime ~= "sim",
       versioned = status.versioned,
+      dropped = {}, -- ids of clients that were collected and are not closed yet
    }
    return cluster
 end
@@ -147,7 +148,15 @@ function Cluster:_deadline(seconds)
    return wait > NEVER - now and NEVER or now + wait
 end
 
---- The same from named arguments that have nothing else.
+--- A client keeps trying for as long as its call waits.
+function Cluster:_prolong(ticket, seconds)
+   local wait = core.to_ns(seconds, "a time to wait")
+   if wait > facts[self].timeout then
+      self:_extend(ticket, wait)
+   end
+end
+
+--- A deadline from named arguments that have nothing else.
 local function deadline_of(cluster, named, call)
    return cluster:_deadline(arguments.named(named, call, "timeout").timeout)
 end
@@ -278,9 +287,35 @@ end
 
 -- Proposals and clients.
 
+local function close_dropped(cluster)
+   local dropped = facts[cluster].dropped
+   while #dropped > 0 do
+      cluster:_client_close(table.remove(dropped))
+   end
+end
+
 function Cluster:client()
-   local made = client(self, self:_client_new())
+   if facts[self].live then
+      close_dropped(self)
+   end
+   local id, message, name = self:_client_new()
+   if name == "full" then -- only now in a simulation, whose events must not depend on the collector
+      close_dropped(self)
+      id, message, name = self:_client_new()
+   end
+   if not id then
+      return nil, message, name
+   end
+   local made = client(self, id, facts[self].dropped)
    return facts[self].versioned and versioned(made, facts[self].merge) or made
+end
+
+function Cluster:rollback(fork)
+   local done, message, name = self:_rollback(fork)
+   if done then
+      facts[self].dropped = {} -- new clients may get the ids of earlier objects
+   end
+   return results.done(done, message, name)
 end
 
 --- Without a node, the leader takes the proposal, as soon as there is one.
@@ -500,7 +535,7 @@ function Cluster:state(node)
 end
 
 local bare_step = Cluster.step
-arguments.guard(Cluster, "cluster", { rollback = 2, history = 1, inspect = 2, under_way = 1 })
+arguments.guard(Cluster, "cluster", { history = 1, inspect = 2, under_way = 1 })
 Cluster.step = bare_step
 
 -- `c.run(1)` for `c:run(1)` is a common slip.

@@ -45,6 +45,8 @@ local primitives = metatable.__index
 function metatable.__index(history, key)
    if key == "operations" then
       return core.json_decode(history:json()).history
+   elseif key == "dropped" then
+      return history:_summary().dropped
    end
    return History[key] or primitives[key]
 end

@@ -15,6 +15,9 @@ local function settle(pending, result, message, name)
 end
 
 function Pending:result(timeout)
+   if timeout and not self.outcome then
+      self.cluster:_prolong(self.ticket, timeout)
+   end
    return self:await_until(self.outcome and not self.reach and 0 or self.cluster:_deadline(timeout))
 end
 

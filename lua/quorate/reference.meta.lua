@@ -9,7 +9,7 @@
 ---@class quorate
 ---@field version string
 ---@field cluster fun(options: quorate.Options?): quorate.Cluster?, string?, string? `q.options()` lists the options. `machine`, `protocol` and `repair` accept your own code
----@field connect fun(file: string, named: { key: string? }?): quorate.Remote?, string?, string? a client of the nodes by hand in a cluster file; `key`: the file of your secret key
+---@field connect fun(file: string, named: { key: string?, history: string? }?): quorate.Remote?, string?, string? a client of the nodes by hand in a cluster file; `key`: the file of your secret key; `history = "all"` keeps every operation, not only the latest
 ---@field serve fun(file: string, node: integer, named: { machine: any?, key: string?, lost_data: boolean? }?): true?, string?, string? runs such a node in this process until it is stopped
 ---@field keygen fun(file: string, name: string?): table[]?, string?, string? new keys, with name, public and file
 ---@field read_backup fun(file: string): table?, string?, string? the checked contents of a backup
@@ -142,6 +142,7 @@
 ---@field call fun(self, command: string, named: { read: any?, timeout: quorate.Seconds? }?): string?, string?, string? the answer of your own state machine
 ---@field start fun(self, operation: string, key: string?, value: string?, expected: string?, named: { read: any? }?): quorate.Pending?, string?, string? any of these operations by name, without waiting
 ---@field start_call fun(self, command: string, named: { read: any? }?): quorate.Pending?, string?, string?
+---@field close fun(self) frees its place for a later client, as `<close>` and the collector do
 
 ---@class quorate.Pending
 ---@field done boolean
@@ -181,6 +182,7 @@
 
 ---@class quorate.History
 ---@field operations table[]
+---@field dropped integer
 ---@field check fun(self, model: string?, named: { initial: string?, isolation: string?, seconds: number?, memory: integer? }?): quorate.HistoryVerdict?, string?, string? whether it is linearizable, or isolated; default: "kv"
 ---@field edn fun(self): string for Jepsen's tools
 ---@field json fun(self): string

@@ -57,9 +57,15 @@ end
 local remote = { keygen = core.keygen, read_backup = core.backup_read, restore = core.restore }
 
 function remote.connect(file, named)
+   named = arguments.named(named, "connect", "history", "key")
+   local history = named.history or "last"
+   arguments.need(history == "last" or history == "all", 'history is "last" or "all", not %s', history)
    return results.through(function(made)
+      if history == "all" then
+         made:_keep_history()
+      end
       return setmetatable({ cluster = made, own = client(made, 0) }, metatable) -- 0: any free client
-   end, cluster.connect(file, arguments.named(named, "connect", "key").key))
+   end, cluster.connect(file, named.key))
 end
 
 function remote.serve(file, node, named)

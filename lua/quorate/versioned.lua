@@ -18,7 +18,7 @@ end
 local function submit(client, operation, key, value, named)
    arguments.need(core.operation[operation], "there is no operation '%s'; there are get, put, delete", operation)
    local asked = { operation = core.operation[operation], key = key, value = value or "", expected = named.context }
-   return pending.new(client.cluster, siblings, client.cluster:_client_read(client.id, named.read, asked))
+   return pending.new(client.cluster, siblings, client.cluster:_client_read(client:_open_id(), named.read, asked))
 end
 
 local function start(self, operation, key, value, named)

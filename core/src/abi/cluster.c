@@ -324,6 +324,14 @@ QRT_API qrt_status qrt_cluster_await_for(qrt_cluster *c, uint64_t ticket, int64_
     return await(c, ticket, until, 0, result);
 }
 
+QRT_API qrt_status qrt_cluster_extend(qrt_cluster *c, uint64_t ticket, int64_t timeout_ns) {
+    ENTER(c);
+    int64_t until;
+    if (deadline(c, timeout_ns, &until)) LEAVE(c, c->handle.error.status);
+    if (timeout_ns <= c->cluster->config.options.timeout) LEAVE(c, QRT_OK);
+    LEAVE(c, cluster_extend(c->cluster, ticket, until, &c->handle.error));
+}
+
 QRT_API qrt_status qrt_cluster_result(qrt_cluster *c, uint64_t ticket, qrt_result *result) {
     ENTER(c);
     if (!result) return missing(c, "result");
@@ -359,13 +367,14 @@ QRT_API qrt_status qrt_client_new(qrt_cluster *c, uint16_t *client) {
     LEAVE(c, cluster_client(c->cluster, client, &c->handle.error));
 }
 
+QRT_API qrt_status qrt_client_close(qrt_cluster *c, uint16_t client) {
+    ENTER(c);
+    LEAVE(c, cluster_client_close(c->cluster, client, &c->handle.error));
+}
+
 QRT_API const char *qrt_client_owner(qrt_cluster *c, uint16_t client) {
     ENTER_OR_NULL(c);
-    char owner[LOCK_OWNER_MAX];
-    uint16_t number = client > QRT_CLIENT ? (uint16_t)(client - QRT_CLIENT) : 0;
-    buffer_clear(&c->cluster->text);
-    buffer_append(&c->cluster->text, owner, lock_owner(number, c->cluster->config.connection, owner));
-    return handle_text(&c->handle, buffer_text(&c->cluster->text));
+    return handle_text(&c->handle, cluster_client_owner(c->cluster, client));
 }
 
 static qrt_status validate(const qrt_command *m, struct error *e) {

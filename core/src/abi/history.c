@@ -79,6 +79,12 @@ QRT_API qrt_status qrt_cluster_history(qrt_cluster *c, qrt_history **out) {
     return handle_leave(&c->handle, QRT_OK);
 }
 
+QRT_API qrt_status qrt_cluster_keep_history(qrt_cluster *c) {
+    ENTER(c);
+    if (c->cluster->class->keep_history) c->cluster->class->keep_history(c->cluster->runtime);
+    return handle_leave(&c->handle, QRT_OK);
+}
+
 QRT_API qrt_status qrt_history_parse(qrt_history **out, const char *text, size_t size) {
     struct error e = {0};
     if (!out || (size && !text)) return last_error_null("out and text");

@@ -52,6 +52,7 @@ enum client_phase { PHASE_REST = 1, PHASE_OPENING = 2, PHASE_WORKING = 3, PHASE_
 
 #define EXTRA (UINT64_C(1) << 63) /* in the numbers of a role's extra requests */
 #define PROCESS_STEP 100000u      /* client 7 continues as process 100007, 200007, ...; no client has such a number */
+#define GENERATIONS 40000u        /* then its numbers begin again, below HISTORY_NAMED */
 
 struct exchange {
     uint64_t number; /* the request counter */
@@ -69,7 +70,7 @@ struct operation {
     uint8_t function; /* enum command_operation; 0: no command */
     bool recorded;
     uint64_t number; /* in the history */
-    int64_t invoked;
+    int64_t invoked, deadline;
     int64_t late; /* how long after its scheduled time it began */
     struct buffer request;
 };
@@ -92,7 +93,7 @@ struct client {
 
     uint8_t phase;       /* enum client_phase */
     uint16_t cursor;     /* round robin: position in nodes */
-    uint32_t generation; /* unknown outcomes so far */
+    uint32_t generation; /* unknown outcomes and closed predecessors so far */
     struct exchange exchange;
     struct operation operation;
 
@@ -299,7 +300,7 @@ static void extras_hear(struct client *c, struct client_io *io, const struct wir
 /* ---- history ---- */
 
 static uint32_t process_of(const struct client *c) {
-    return (uint32_t)(c->id - QRT_CLIENT) + c->generation * PROCESS_STEP;
+    return (uint32_t)(c->id - QRT_CLIENT) + c->generation % GENERATIONS * PROCESS_STEP;
 }
 
 static void history_note(const struct client *c, struct client_io *io, uint8_t kind, uint8_t detail) {
@@ -461,6 +462,7 @@ static void operation_begin(struct client *c, struct client_io *io, uint8_t kind
     op->copies = 0;
     op->kind = kind;
     op->invoked = io->now;
+    op->deadline = deadline;
     c->work.begun++;
     c->result = (struct client_result){.last_leader = c->result.last_leader};
     cache_on_command(c->cache, command);
@@ -602,7 +604,7 @@ static void on_open_reply(struct client *c, struct client_io *io, const struct w
 static bool scan_goes_on(struct client *c, struct client_io *io, struct bytes data) {
     if (c->pages.size + data.size > CLIENT_SCAN_MAX || !scan_next(&c->operation.request, data)) return false;
     buffer_append(&c->pages, data.data, data.size);
-    outbox_timer(io->out, TIMER_DEADLINE, c->work.timeout_ns);
+    client_extend(c, io, io->now + c->work.timeout_ns);
     exchange_begin(c, io, c->operation.kind);
     return true;
 }
@@ -750,7 +752,7 @@ static uint64_t answer_hash(const struct client *c) {
 }
 
 void client_retire(struct client *c) {
-    CHECK(!is_manual(c) && client_idle(c));
+    CHECK(client_idle(c));
     if (c->retired || c->operation.busy) return; /* it may work in the background */
     c->seen_hash = tree_fingerprint(&c->work.seen);
     c->answer_hash = answer_hash(c);
@@ -763,8 +765,9 @@ void client_retire(struct client *c) {
 }
 
 void client_renew(struct client *c, const struct client_config *config) {
-    CHECK(!is_manual(c) && client_idle(c));
-    c->operation.busy = false; /* work in the background ends here */
+    CHECK(client_idle(c));
+    if (is_manual(c)) c->generation++; /* its successor is another process of the history */
+    c->operation.busy = false;         /* work in the background ends here */
     c->exchange.operation = 0;
     c->phase = PHASE_REST;
     client_retire(c);
@@ -926,6 +929,12 @@ qrt_status client_submit(struct client *c, struct client_io *io, uint8_t operati
     operation_begin(c, io, operation, &decoded, deadline_ns);
     operation_send(c, io);
     return QRT_OK;
+}
+
+void client_extend(struct client *c, struct client_io *io, int64_t deadline_ns) {
+    if (!c->operation.busy || deadline_ns <= c->operation.deadline) return;
+    c->operation.deadline = deadline_ns;
+    outbox_timer(io->out, TIMER_DEADLINE, deadline_ns == INT64_MAX ? INT64_MAX : deadline_ns - io->now);
 }
 
 void client_unsent(struct client *c) {

@@ -50,9 +50,9 @@ struct client;
 struct client *client_new(const struct client_config *config);
 void client_free(struct client *c);
 struct client *client_clone(const struct client *c);
-/* Frees what a client remembers, once it has finished its job. Its fingerprint stays the same. */
+/* Frees what a client remembers, once it has finished its job or was closed. Its fingerprint stays the same. */
 void client_retire(struct client *c);
-/* Gives a finished client a new job. It continues the numbers of its requests, values and processes, because late
+/* Gives such a client a new job. It continues the numbers of its requests, values and processes, because late
  * answers and the history have the old ones. */
 void client_renew(struct client *c, const struct client_config *config);
 /* From now on the client asks the first `asked` nodes, except those that have left: bit i - 1 is its ith node. */
@@ -68,6 +68,8 @@ void client_timer(struct client *c, struct client_io *io, uint32_t id);
 /* QRT_EBUSY while an operation is under way. deadline_ns on the client's clock. */
 qrt_status client_submit(struct client *c, struct client_io *io, uint8_t operation, struct bytes command,
                          int64_t deadline_ns);
+/* The operation under way gets a later deadline. An earlier one changes nothing. */
+void client_extend(struct client *c, struct client_io *io, int64_t deadline_ns);
 /* Directly after a call that sent: the request in the outbox has certainly not left. Without this call, the client
  * assumes that it has. */
 void client_unsent(struct client *c);

@@ -278,6 +278,7 @@ void cluster_free(struct cluster *c) {
         if (p) blob_unref(&p->data);
     }
     ledger_free(&c->proposals);
+    free(c->closes);
     buffer_free(&c->report);
     buffer_free(&c->text);
     free(c);
@@ -301,6 +302,7 @@ struct cluster *cluster_fork(struct cluster *c, struct error *e) {
         const struct proposal *p = ledger_at(&f->proposals, i);
         if (p) blob_ref(p->data);
     }
+    f->closes = mem_copy_array(c->closes, c->close_count, &f->close_capacity, sizeof *c->closes);
     f->report = f->text = (struct buffer){0};
     judged_clone(&f->judged, &c->judged);
     f->tally = (struct history_tally){0};

@@ -27,6 +27,7 @@ struct proposal {      /* a ticket of the cluster: a proposal on its way to a le
     int64_t made;
     int64_t tried; /* when it was last handed to a node; a node that refuses at once is not asked twice at one time */
     int64_t pause; /* not retried before this time: it met a full disk */
+    int64_t until; /* a client keeps trying until then; 0: for the option `timeout` */
 };
 
 struct saving {       /* a request for checkpoints */
@@ -60,6 +61,8 @@ struct cluster {
     struct ledger proposals;         /* by ticket */
     uint64_t told[TOLD_KEPT]; /* a ring of the latest tickets whose result was returned: they can be asked again */
     uint64_t told_first, told_next;
+    uint32_t *closes; /* by client number: how many clients with that id were closed */
+    size_t close_count, close_capacity;
     size_t told_bytes;          /* of what they proposed and of their answers */
     uint64_t untold_bytes;      /* of the proposals whose result was not returned yet */
     struct workload workload;   /* of the last load */
@@ -223,6 +226,10 @@ struct proposal *cluster_proposal(struct cluster *c, uint64_t ticket, struct err
 qrt_status cluster_result(struct cluster *c, uint64_t ticket, qrt_result *result, struct error *e);
 /* Adds a manual client, for cluster_submit. */
 qrt_status cluster_client(struct cluster *c, uint16_t *client, struct error *e);
+qrt_status cluster_client_close(struct cluster *c, uint16_t client, struct error *e);
+const char *cluster_client_owner(struct cluster *c, uint16_t client); /* of locks; valid until the next text */
+/* The client of that ticket keeps trying until that time. */
+qrt_status cluster_extend(struct cluster *c, uint64_t ticket, int64_t until, struct error *e);
 qrt_status cluster_submit(struct cluster *c, uint16_t client, uint8_t operation, struct bytes command, uint64_t *ticket,
                           struct error *e);
 /* Whether its machine has the operations of the built-in ones (enum command_operation). */

@@ -118,7 +118,9 @@ void serve_measure(const struct history *h, int64_t from, int64_t now, uint8_t f
 static void measure_clients(struct cluster *c, int64_t from, uint8_t function, double *values) {
     static const double shares[] = {0.5, 0.99, 0.999, 1};
     struct served s;
-    serve_measure(cluster_history(c), from, cluster_now(c), function, &s);
+    const struct history *h = cluster_history(c);
+    if (h->dropped.count && h->count && h->operations[0].invoke_ns > from) from = h->operations[0].invoke_ns;
+    serve_measure(h, from, cluster_now(c), function, &s);
     values[MEASURE_OPERATIONS] = (double)s.operations;
     values[MEASURE_OK] = (double)s.ok;
     values[MEASURE_FAILED] = (double)s.failed;

@@ -143,8 +143,30 @@ qrt_status cluster_client(struct cluster *c, uint16_t *client, struct error *e) 
     if (cluster_refuses(c, FEATURE_CLIENTS, e)) return e->status;
     *client = c->class->client(c->runtime, NULL);
     if (*client) return QRT_OK;
-    return error_set(e, QRT_EFULL, "this cluster already has %d clients, which is the maximum: reuse one of them",
+    return error_set(e, QRT_EFULL, "this cluster already has %d clients, which is the maximum: close some of them",
                      CLIENTS_MAX);
+}
+
+static qrt_status no_client(uint16_t client, struct error *e) {
+    return error_set(e, QRT_ENOTFOUND, "there is no client %u, or it is closed; qrt_client_new makes one", client);
+}
+
+qrt_status cluster_client_close(struct cluster *c, uint16_t client, struct error *e) {
+    if (client <= QRT_CLIENT || !c->class->close_client(c->runtime, client)) return no_client(client, e);
+    size_t number = (size_t)(client - QRT_CLIENT);
+    c->closes = mem_reach(c->closes, &c->close_count, &c->close_capacity, number + 1, sizeof *c->closes);
+    c->closes[number]++;
+    return QRT_OK;
+}
+
+/* A later client with the same id must not own the locks of a closed one. */
+const char *cluster_client_owner(struct cluster *c, uint16_t client) {
+    char owner[LOCK_OWNER_MAX];
+    uint16_t number = client > QRT_CLIENT ? (uint16_t)(client - QRT_CLIENT) : 0;
+    buffer_clear(&c->text);
+    buffer_append(&c->text, owner, lock_owner(number, c->config.connection, owner));
+    if (number < c->close_count && c->closes[number]) buffer_printf(&c->text, ".%u", c->closes[number] + 1);
+    return buffer_text(&c->text);
 }
 
 qrt_status cluster_submit(struct cluster *c, uint16_t client, uint8_t operation, struct bytes command, uint64_t *ticket,
@@ -161,7 +183,7 @@ qrt_status cluster_submit(struct cluster *c, uint16_t client, uint8_t operation,
         return error_set(e, s, "%d operations are under way on this connection, which is the maximum", CLIENTS_MAX);
     if (s == QRT_EBUSY)
         return error_set(e, s, "client %u still waits for its last operation; one at a time", client - QRT_CLIENT);
-    if (s == QRT_ENOTFOUND) return error_set(e, s, "there is no client %u; qrt_client_new makes one", client);
+    if (s == QRT_ENOTFOUND) return no_client(client, e);
     if (s) return error_set(e, s, "client %u cannot send that: %s", client, status_text(s));
     *ticket = add_proposal(c, 0, inner, (struct bytes){0});
     return QRT_OK;
@@ -265,6 +287,22 @@ struct proposal *cluster_proposal(struct cluster *c, uint64_t ticket, struct err
     return p;
 }
 
+/* On a connection, a client also carries each proposal, as soon as there is a leader. */
+static void extend(struct cluster *c, const struct proposal *p) {
+    struct ticket t;
+    struct bytes data;
+    if (p->until && p->inner && c->class->ticket(c->runtime, p->inner, &t, &data) && !t.done && t.node > QRT_CLIENT)
+        c->class->extend(c->runtime, t.node, p->inner, p->until);
+}
+
+qrt_status cluster_extend(struct cluster *c, uint64_t ticket, int64_t until, struct error *e) {
+    struct proposal *p = cluster_proposal(c, ticket, e);
+    if (!p) return QRT_ENOTFOUND;
+    if (until > p->until) p->until = until;
+    extend(c, p);
+    return QRT_OK;
+}
+
 /* A refusal by a node that turned out not to lead, or has no room for it, sends the proposal on its way again. */
 static bool refused(const struct proposal *p, const struct ticket *t) {
     return p->node == 0 && t->node < QRT_CLIENT && t->done &&
@@ -354,8 +392,10 @@ static qrt_status await_until(struct cluster *c, uint64_t ticket, int64_t until,
         uint16_t target = p->inner || waits ? 0 : proposal_target(c);
         bool again = target && p->tried == now;
         p->tried = target ? now : p->tried;
-        if (target && !again && c->class->propose(c->runtime, target, blob_bytes(p->data), &p->inner) == QRT_OK)
+        if (target && !again && c->class->propose(c->runtime, target, blob_bytes(p->data), &p->inner) == QRT_OK) {
+            extend(c, p);
             continue;
+        }
         int64_t left = ran && slice_ns ? deadline - stopwatch_ns() : slice_ns;
         if (slice_ns && left <= 0) {
             if (ran) return QRT_MORE;

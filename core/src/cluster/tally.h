@@ -5,8 +5,9 @@
 #include "history/history.h"
 
 struct history_tally {
-    size_t seen;  /* how many operations have been read */
-    size_t *open; /* those of them that were pending then */
+    size_t seen;                    /* how many operations have been read or dropped */
+    uint64_t dropped, dropped_open; /* by the history; those of them that were pending then */
+    size_t *open;                   /* those of them that were pending then */
     size_t open_count, open_capacity;
     size_t outcomes[4],
         functions[HISTORY_CALL + 1]; /* by enum history_outcome and history_function; pending ones too */
@@ -15,6 +16,6 @@ struct history_tally {
     int64_t last;                    /* when the last operation ended, with any outcome */
 };
 
-/* Always of the same history, which only grows. */
+/* Always of the same history. Dropped operations count, but have no latency. */
 void tally_look(struct history_tally *t, const struct history *h);
 void tally_free(struct history_tally *t);

@@ -123,6 +123,37 @@ void history_clone(struct history *to, const struct history *from) {
     if (shared) __atomic_add_fetch(&shared->references, 1, __ATOMIC_RELAXED);
 }
 
+static uint64_t memory_of(const struct history_operation *op) {
+    return sizeof *op + op->key.size + op->value.size + op->expected.size + op->result.size;
+}
+
+/* Each chunk holds on to the chunks before it, so the text that stays is copied. */
+void history_trim(struct history *h, uint64_t bytes) {
+    struct history_dropped *d = &h->dropped;
+    size_t first = h->count;
+    CHECK(!h->name_count && !h->nemesis_count && !h->unread.size); /* only files have such text */
+    for (uint64_t kept = 0; first && (kept += memory_of(&h->operations[first - 1])) <= bytes;) first--;
+    if (!first) return;
+    if (!d->count) d->first_ns = h->operations[0].invoke_ns - h->operations[0].late_ns;
+    for (size_t i = 0; i < first; i++) {
+        d->outcomes[h->operations[i].outcome]++;
+        d->functions[h->operations[i].function]++;
+    }
+    d->count += first;
+    h->count -= first;
+    memmove(h->operations, h->operations + first, h->count * sizeof *h->operations);
+    struct chunk *old = h->arena;
+    h->arena = NULL;
+    h->text_size = 0;
+    for (struct history_operation *op = h->operations; op < h->operations + h->count; op++) {
+        op->key = history_copy(h, op->key);
+        op->value = history_copy(h, op->value);
+        op->expected = history_copy(h, op->expected);
+        op->result = history_copy(h, op->result);
+    }
+    chunk_release(old);
+}
+
 size_t history_append(struct history *h, const struct history_operation *op) {
     if (h->count == h->capacity) { /* a long history leaves room for its check */
         h->capacity += h->count < DOUBLED_MAX ? h->count + 8 : h->count / 8;
@@ -158,13 +189,19 @@ size_t history_invoke(struct history *h, const struct history_operation *op) {
     };
     size_t number = history_append(h, &copy);
     if (h->sink.invoked) h->sink.invoked(h->sink.context, number, &h->operations[number]);
-    return number;
+    return (size_t)h->dropped.count + number;
 }
 
 /* An unknown outcome takes a position too, as its line in a file does, but its operation stays open to the
  * end. */
 void history_return(struct history *h, size_t number, enum history_outcome outcome, qrt_status status,
                     struct bytes result, int64_t time_ns) {
+    if (number < h->dropped.count) {
+        h->dropped.outcomes[HISTORY_PENDING]--;
+        h->dropped.outcomes[outcome]++;
+        return;
+    }
+    number -= (size_t)h->dropped.count;
     CHECK(number < h->count);
     struct history_operation *op = &h->operations[number];
     CHECK(op->outcome == HISTORY_PENDING);

@@ -121,6 +121,14 @@ struct history_sink {
     void *context;
 };
 
+/* The operations that history_trim has dropped. They began before all others. */
+struct history_dropped {
+    uint64_t count;
+    /* Only of a run, by enum history_outcome and history_function. */
+    uint64_t outcomes[4], functions[HISTORY_CALL + 1];
+    int64_t first_ns; /* when the first was due */
+};
+
 struct history {
     struct history_operation *operations; /* in order of invocation */
     size_t count, capacity;
@@ -140,6 +148,7 @@ struct history {
     int64_t *unsent;
     size_t unsent_count, unsent_capacity;
     int64_t waiting_ns; /* of a run: when a client of a load was last seen to wait for a session */
+    struct history_dropped dropped;
     struct history_sink sink;
 };
 
@@ -151,12 +160,14 @@ static inline uint64_t history_memory(const struct history *h) {
 /* Shares the text and copies the operations; the two may then grow independently, also on two threads. The copy has no
  * sink. */
 void history_clone(struct history *to, const struct history *from);
+/* Drops the oldest operations of a run, also pending ones, until history_memory is at most `bytes`. */
+void history_trim(struct history *h, uint64_t bytes);
 /* Longer values are kept as "<200000 bytes, 0a1b2c3d4e5f6071>", their length and rolling hash: a run may write
  * gigabytes. That is all that a verdict needs, also where something is appended to them. */
 #define HISTORY_VALUE_MAX 4096
 /* False if the text is not such a digest. */
 bool history_digest_read(struct bytes text, struct rolling *roll);
-/* Both copy the given bytes. invoke returns the operation's number. */
+/* Both copy the given bytes. invoke returns the operation's number, which also counts dropped operations. */
 size_t history_invoke(struct history *h, const struct history_operation *op);
 void history_return(struct history *h, size_t number, enum history_outcome outcome, qrt_status status,
                     struct bytes result, int64_t time_ns);

@@ -194,6 +194,15 @@ static qrt_status form_parse(struct history *h, struct bytes text, bool table, s
     return status;
 }
 
+static uint64_t dropped_read(struct bytes text) {
+    uint64_t count = 0;
+    size_t at = strlen(DROPPED_EDN);
+    if (text.size <= at || memcmp(text.data, DROPPED_EDN, at)) return 0;
+    for (; at < text.size && text_is_digit((char)text.data[at]) && count < INT64_MAX / 16; at++)
+        count = count * 10 + (text.data[at] & 15u);
+    return count;
+}
+
 qrt_status history_parse(struct history *h, struct bytes text, struct error *e) {
     struct buffer room = {0}, json = {0}, lines = {0};
     bool table = false;
@@ -210,6 +219,7 @@ qrt_status history_parse(struct history *h, struct bytes text, struct error *e) 
             status = form_parse(h, text, false, e);
         }
     }
+    if (status == QRT_OK) h->dropped.count += dropped_read(source);
     buffer_free(&room);
     buffer_free(&json);
     buffer_free(&lines);

@@ -9,7 +9,8 @@
  *
  * Text is a string; bytes that are not UTF-8 are {"hex": "ff00"}; what is nil is left out (null reads as nil, too). An
  * open operation has no return_order and return_ns. Status is "ok" and the outcome "pending" where left out. Operations
- * are in order of invocation; "order" is the next free position. The list alone, and operations one after another, are
+ * are in order of invocation; "order" is the next free position, and "dropped" counts earlier operations that a
+ * connection has not kept. The list alone, and operations one after another, are
  * read as well.
  *
  * What came out of another tool's file has more: a process with a name, and "says", words with spaces between them: the
@@ -259,6 +260,8 @@ static qrt_status rest_read(struct parse *p, struct edn_reader *r, struct error 
             struct edn_reader entries = edn_inside(r, &value);
             if ((status = objects_read(p, &entries, nemesis_take, e))) return status;
         }
+        if (edn_is(&name, "\"dropped\"") && edn_number(&value, 0, &next) && next > 0)
+            p->history->dropped.count += (uint64_t)next;
         bool order = edn_is(&name, "\"order\"") && edn_number(&value, 0, &next) && next > 0 && next <= INT64_MAX / 4;
         if (order && p->base + (uint64_t)next > p->history->order) p->history->order = p->base + (uint64_t)next;
     }

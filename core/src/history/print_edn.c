@@ -131,6 +131,7 @@ void history_print_edn(const struct history *h, struct buffer *out) {
     for (size_t i = 0; i < h->count; i++)
         if (h->operations[i].return_order != UINT64_MAX) p.returns[p.return_count++] = i;
     sort_stable_with(p.returns, p.return_count, sizeof *p.returns, return_order, h->operations);
+    if (h->dropped.count) buffer_printf(out, DROPPED_EDN "%llu\n", (unsigned long long)h->dropped.count);
     if (h->count == 0) buffer_append(out, "[]\n", 3);
     for (size_t i = 0, j = 0; i < h->count || j < p.return_count;) {
         const struct history_operation *returned = j < p.return_count ? &h->operations[p.returns[j]] : NULL;

@@ -85,6 +85,7 @@ void history_print_json(const struct history *h, struct buffer *out) {
         operation_print(out, h, &h->operations[i]);
     }
     buffer_printf(out, "\n], \"order\": %" PRIu64, h->order);
+    if (h->dropped.count) buffer_printf(out, ", \"dropped\": %" PRIu64, h->dropped.count);
     nemesis_print(out, h);
     buffer_printf(out, "}\n");
 }

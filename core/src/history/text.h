@@ -54,3 +54,6 @@ static inline bool text_is_word(struct bytes text, const char *word) {
 }
 /* The status of that name ("cas-mismatch"); false for an unknown name. */
 bool status_find(struct bytes name, qrt_status *status);
+
+/* Begins a history in EDN that has dropped operations; their number follows. It is a comment to other tools. */
+#define DROPPED_EDN "; dropped: "

@@ -5,7 +5,7 @@
  *  2. Keys ascend in order; a node's prefix is the big-endian number of its first eight bytes, zero-filled.
  *     Where two prefixes differ they order as the keys do; where they agree the keys decide.
  *  3. A node that is changed is referred to once, and so is every node on the way to it (node_own).
- *  4. tree.hash is the sum of the pairs' hashes, tree.count their number. */
+ *  4. tree.hash is the sum of the pairs' hashes, tree.count their number, tree.bytes their size. */
 #include "machine/tree.h"
 
 #include <stdlib.h>
@@ -59,6 +59,16 @@ static inline void pair_hash(struct pair *p) {
 }
 
 /* Room beyond the value lets it be overwritten and appended to without another allocation. */
+static inline void count_in(struct tree *t, const struct pair *p) {
+    t->hash += p->hash;
+    t->bytes += (uint64_t)pair_key(p).size + pair_value(p).size;
+}
+
+static inline void count_out(struct tree *t, const struct pair *p) {
+    t->hash -= p->hash;
+    t->bytes -= (uint64_t)pair_key(p).size + pair_value(p).size;
+}
+
 static struct pair *pair_new(struct bytes key, struct bytes value, uint32_t capacity) {
     struct pair *p = mem_alloc(sizeof *p + key.size + capacity);
     p->references = 1;
@@ -248,7 +258,7 @@ static void tree_insert(struct tree *t, struct tree_node **place, struct path *p
     pair_hash(pair);
     *place = node_new(pair, prefix);
     t->count++;
-    t->hash += pair->hash;
+    count_in(t, pair);
     path_balance(path);
 }
 
@@ -262,7 +272,7 @@ void tree_put(struct tree *t, struct bytes key, struct bytes value) {
     }
     struct tree_node *n = *place;
     struct pair *old = n->pair;
-    t->hash -= old->hash;
+    count_out(t, old);
     if (reference_is_sole(&old->references) && value.size <= old->capacity && old->capacity / 4 <= value.size + 16) {
         if (value.size) memcpy(old->data + old->key_size, value.data, value.size);
         old->value_size = value.size;
@@ -271,7 +281,7 @@ void tree_put(struct tree *t, struct bytes key, struct bytes value) {
         pair_drop(old);
     }
     pair_hash(n->pair);
-    t->hash += n->pair->hash;
+    count_in(t, n->pair);
 }
 
 uint32_t tree_append(struct tree *t, struct bytes key, struct bytes tail) {
@@ -286,7 +296,7 @@ uint32_t tree_append(struct tree *t, struct bytes key, struct bytes tail) {
     struct pair *p = n->pair;
     uint32_t size = p->value_size + tail.size;
     CHECK(size >= tail.size);
-    t->hash -= p->hash;
+    count_out(t, p);
     if (!reference_is_sole(&p->references) || size > p->capacity) {
         n->pair = pair_new(key, pair_value(p), capacity_for(size + size / 2));
         pair_drop(p);
@@ -295,7 +305,7 @@ uint32_t tree_append(struct tree *t, struct bytes key, struct bytes tail) {
     if (tail.size) memcpy(p->data + p->key_size + p->value_size, tail.data, tail.size);
     p->value_size = size;
     pair_hash(p);
-    t->hash += p->hash;
+    count_in(t, p);
     return size;
 }
 
@@ -319,7 +329,7 @@ bool tree_delete(struct tree *t, struct bytes key) {
     if (!node_find(t, key)) return false; /* before anything is copied */
     struct path path;
     struct tree_node **place = path_find(t, key, key_prefix(key), &path);
-    t->hash -= (*place)->pair->hash;
+    count_out(t, (*place)->pair);
     t->count--;
     if ((*place)->left && (*place)->right) place = successor_move(place, &path);
     struct tree_node *n = *place;
@@ -362,6 +372,11 @@ bool tree_next(struct tree_cursor *cursor, struct bytes *key, struct bytes *valu
 void tree_write(const struct tree *t, struct buffer *out) {
     struct tree_cursor cursor;
     struct bytes key, value;
+    size_t need = out->size + (size_t)tree_size(t) + 1;
+    if (need > 2 * out->capacity) { /* doubling could take twice as much */
+        out->data = mem_resize(out->data, need);
+        out->capacity = need;
+    }
     buffer_append(out, &t->count, sizeof t->count);
     tree_seek(t, (struct bytes){0}, &cursor);
     while (tree_next(&cursor, &key, &value)) {
@@ -387,7 +402,7 @@ static struct tree_node *node_build(struct tree *t, struct reader *in, uint64_t 
     *last = key;
     struct tree_node *n = node_new(pair_new(key, value, capacity_for(value.size)), key_prefix(key));
     pair_hash(n->pair);
-    t->hash += n->pair->hash;
+    count_in(t, n->pair);
     t->count++;
     n->left = left;
     n->right = node_build(t, in, count - 1 - count / 2, max, last);

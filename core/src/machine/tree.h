@@ -27,6 +27,7 @@ struct tree_node;
 struct tree { /* zero-initialise, then use; tree_free when done */
     struct tree_node *root;
     uint64_t count;
+    uint64_t bytes; /* of all keys and values */
     uint64_t hash;
 };
 
@@ -51,6 +52,9 @@ bool tree_next(struct tree_cursor *cursor, struct bytes *key, struct bytes *valu
 
 /* u64 count, then the sorted pairs as blobs, then the u64 fingerprint. */
 void tree_write(const struct tree *t, struct buffer *out);
+static inline uint64_t tree_size(const struct tree *t) { /* what tree_write appends */
+    return 16 + 8 * t->count + t->bytes;
+}
 /* Reads what tree_write wrote into an empty tree; false, and the tree stays empty, when the bytes are
  * anything else, hold a key or value over its limit, or do not add up to the fingerprint. */
 bool tree_read(struct tree *t, struct reader *in, uint32_t key_max, uint32_t value_max);

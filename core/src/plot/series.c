@@ -237,7 +237,8 @@ json_t *plot_summary(const struct history *h) {
     faults_of_nemesis(h, &faults);
     free(numbers);
     free(faults.items);
-    return json_pack("{s:I, s:I, s:o, s:I, s:o}", "operations", (json_int_t)h->count, "clients", clients, "seconds",
+    return json_pack("{s:I, s:I, s:I, s:o, s:I, s:o}", "operations", (json_int_t)h->count, "dropped",
+                     (json_int_t)h->dropped.count, "clients", clients, "seconds",
                      h->count && !a.untimed ? json_real((double)latency_of(all) / 1e9) : json_null(), "faults",
                      (json_int_t)faults.count, "functions", functions);
 }

@@ -64,6 +64,7 @@ void write_operations(struct sheet *s, const json_t *r) {
         text_format(more + strlen(more), sizeof more - strlen(more), ", with %lld fault%s", faults, plural(faults));
     sheet_line(s, "a history of %lld operation%s by %lld client%s%s", operations, plural(operations), clients,
                plural(clients), more);
+    if (whole_at(r, "dropped")) sheet_line(s, "%lld earlier operations were dropped", whole_at(r, "dropped"));
     if (!operations) return;
     sheet_table(s, columns);
     write_header(s, header, columns);

@@ -2,13 +2,17 @@
 
 #include <string.h>
 
-size_t clients_place(size_t count, size_t *turn, bool (*done)(const void *runtime, size_t i), const void *runtime) {
-    if (count < CLIENTS_MAX) return count;
-    for (size_t tries = 0; tries < CLIENTS_MAX; tries++) {
-        size_t i = (*turn)++ % CLIENTS_MAX;
-        if (done(runtime, i)) return i;
+size_t clients_place(struct client_places *p, size_t count, bool manual,
+                     enum client_use (*use)(const void *runtime, size_t i), const void *runtime) {
+    bool full = count == CLIENTS_MAX;
+    if (!full && (!manual || p->closed < CLIENTS_CLOSED_KEPT)) return count;
+    for (size_t tries = 0; tries < count; tries++) {
+        size_t i = p->turn++ % count;
+        enum client_use found = use(runtime, i);
+        if (found == CLIENT_CLOSED) p->closed--;
+        if (found == CLIENT_CLOSED || (found == CLIENT_FINISHED && full)) return i;
     }
-    return CLIENTS_MAX;
+    return count;
 }
 
 struct client_config clients_config(const struct runtime_config *c, const uint16_t *members, uint16_t nodes,

@@ -10,9 +10,21 @@ struct client_place { /* a client's surroundings, for one input */
     uint16_t id;
 };
 
-/* The index for a new client: `count`, or, if all ids are taken, the next client from *turn on that has finished.
- * CLIENTS_MAX: no client has finished. */
-size_t clients_place(size_t count, size_t *turn, bool (*done)(const void *runtime, size_t i), const void *runtime);
+/* Closed clients keep their places until there are so many. So in most runs no two clients have the same name. */
+#define CLIENTS_CLOSED_KEPT 1024
+
+struct client_places { /* zeroed at first */
+    size_t turn;       /* where the next search begins */
+    size_t closed;     /* places whose client is closed */
+};
+
+enum client_use { CLIENT_IN_USE, CLIENT_FINISHED, CLIENT_CLOSED }; /* the last two are idle */
+
+/* The index for a new client: `count`, or the place of a closed client, or, if all ids are taken, that of a finished
+ * one. Only a manual client takes a closed one's place early, because loads name their locks' owners by their ids
+ * alone. CLIENTS_MAX: no place is free. */
+size_t clients_place(struct client_places *p, size_t count, bool manual,
+                     enum client_use (*use)(const void *runtime, size_t i), const void *runtime);
 /* nodes: the current number of nodes. job NULL: a manual client. */
 struct client_config clients_config(const struct runtime_config *c, const uint16_t *members, uint16_t nodes,
                                     uint16_t id, const struct client_job *job);

@@ -16,6 +16,7 @@
 #define LOOKS_ALL 256 /* the same for the room of the process, which as many threads may fill */
 #define STEP_MIN MIB
 #define STEP_MAX (64 * MIB)
+#define STATE_COPIES 2 /* of a live node: a snapshot that it writes or receives, and the state that it restores */
 #define TIMED_NS 20000000
 #define TIMED_EVENTS 16 /* between two readings of the clock */
 
@@ -143,7 +144,7 @@ static uint64_t need_of(struct memory_budget *b, const struct memory_use *use, s
     uint64_t arrays = use->of[MEMORY_CALLS] + use->of[MEMORY_HISTORY] + use->of[MEMORY_CHECKERS];
     uint64_t more = arrays - b->promised, all = atomic_fetch_add(&promised, more) + more;
     b->promised = arrays;
-    return reserve_of(room) + all + use->of[MEMORY_DISKS] + use->of[MEMORY_MESSAGES] / 4;
+    return reserve_of(room) + all + use->of[MEMORY_DISKS] + use->of[MEMORY_MESSAGES] / 4 + STATE_COPIES * use->states;
 }
 
 static bool is_due(struct memory_budget *b) {

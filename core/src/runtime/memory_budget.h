@@ -24,7 +24,8 @@ enum memory_part {
 
 struct memory_use {
     uint64_t of[MEMORY_PARTS]; /* bytes */
-    bool crowded;              /* the simulator's queue is nearly full */
+    uint64_t states; /* of live nodes in this process; they copy them for snapshots, on threads of their own */
+    bool crowded;    /* the simulator's queue is nearly full */
 };
 
 typedef void weigh_fn(void *context, struct memory_use *use); /* fills in a zeroed `use` */

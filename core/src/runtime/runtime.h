@@ -202,7 +202,16 @@ typedef void passing_fn(void *context, struct bytes frame, uint16_t from, uint16
 /* struct runtime_class, below, is the one table through which the cluster layer drives both runtimes. */
 /* A struct call records one thing that the user did to a run. */
 #define CALL_BETWEEN UINT64_MAX /* no event was left at that instant */
-enum call_kind { CALL_PROPOSE, CALL_CLIENT, CALL_SUBMIT, CALL_STOP_CLIENTS, CALL_FAULT, CALL_ADVISE };
+enum call_kind {
+    CALL_PROPOSE,
+    CALL_CLIENT,
+    CALL_SUBMIT,
+    CALL_STOP_CLIENTS,
+    CALL_FAULT,
+    CALL_ADVISE,
+    CALL_CLOSE,
+    CALL_EXTEND
+};
 struct call {
     uint64_t events; /* of the simulation, before it */
     int64_t now;
@@ -242,6 +251,8 @@ struct runtime_class {
     void (*forget)(void *runtime, uint64_t ticket); /* its result will not be asked for again */
     /* Adds a client; job NULL: a manual one. 0: all ids are taken by clients that are manual, or not yet done. */
     uint16_t (*client)(void *runtime, const struct client_job *job);
+    /* A manual client takes no more operations, and its place is free once it is idle. False: no such client. */
+    bool (*close_client)(void *runtime, uint16_t client);
     /* How many more clients can be added now; the count may stop at `wanted`. */
     size_t (*client_room)(void *runtime, size_t wanted);
     /* client 0: live, any idle client from the shared pool. */
@@ -249,6 +260,7 @@ struct runtime_class {
     /* The caller no longer waits for a client's operation. If it was not sent yet it fails now; otherwise it
      * continues. NULL if operations are always sent. */
     void (*withdraw)(void *runtime, uint64_t ticket);
+    void (*extend)(void *runtime, uint16_t client, uint64_t ticket, int64_t until); /* see client_extend */
     void (*stop_clients)(void *runtime);
     void (*workload)(void *runtime, struct rpc_summary *out); /* only if it has a named workload */
     /* share: from now on several threads use the runtime. run() and queries of nodes call recess(handle, false)
@@ -263,6 +275,7 @@ struct runtime_class {
     qrt_status (*advise)(void *runtime, uint16_t node, uint8_t act, struct error *e);
     const struct trace *(*trace)(void *runtime);
     const struct history *(*history)(void *runtime);
+    void (*keep_history)(void *runtime);          /* from now on it drops no operations; NULL: it never does */
     struct fault_log (*fault_log)(void *runtime); /* a copy; the caller frees its records */
     void (*counts)(void *runtime, struct runtime_counts *counts);
     uint64_t (*fingerprint)(void *runtime);

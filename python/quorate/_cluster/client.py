@@ -5,6 +5,7 @@ from __future__ import annotations
 
 import struct
 from collections.abc import Callable, Iterable
+from contextlib import suppress
 from typing import TYPE_CHECKING, Any, TypeVar
 
 import quorate
@@ -12,9 +13,11 @@ from quorate._bridge.ffi import Seconds, bytes_at, c_text, encode_value, ffi, li
 from quorate._bridge.hinted import Hinted
 from quorate._cluster.key_transactions import KeyTransaction, start_reads, transact
 from quorate._cluster.pending import Pending
-from quorate.errors import NotFoundError, QuorateError
+from quorate.errors import ClosedError, NotFoundError, QuorateError
 
 if TYPE_CHECKING:
+    from typing_extensions import Self
+
     from quorate._cluster.awaitables import AwaitableClient
     from quorate._cluster.cluster import Cluster
 
@@ -103,13 +106,43 @@ class Client(KeyValue, Hinted):
 
     ``client.start("put", key, value)`` sends without waiting and returns a :class:`quorate.Pending`, so that
     several clients can have operations under way at once.
+
+    `close()`, or the end of a ``with`` block, frees the client's place. So does dropping the client.
     """
 
     _owner = "client"
+    _closed = False
+    _dropped: list[int] | None = None  # receives its id when it is collected; see `Cluster.client`
 
     def __init__(self, cluster: Cluster, id: int) -> None:
         self.cluster = cluster
         self.id = id
+
+    def close(self) -> None:
+        """Frees the client's place for a later client. You can call it again.
+
+        An operation that is under way goes on. Locks stay held. Later calls raise ClosedError.
+        """
+        if not self._closed:
+            with suppress(ClosedError, NotFoundError):  # its cluster was closed, or rolled back
+                self.cluster._call(lib.qrt_client_close, self.id)
+        self._closed, self._dropped = True, None
+
+    def __enter__(self) -> Self:
+        return self
+
+    def __exit__(self, *_: object) -> None:
+        self.close()
+
+    def __del__(self) -> None:
+        if self._dropped is not None:  # the collector may run on any thread, and inside any call of the core
+            self._dropped.append(self.id)
+
+    def _open_id(self) -> int:
+        """The id for a call of the core. After `close` it may belong to another client."""
+        if self._closed:
+            raise ClosedError(f"the client {self.name} is closed: make another one with client()")
+        return self.id
 
     @property
     def name(self) -> str:
@@ -120,7 +153,7 @@ class Client(KeyValue, Hinted):
     def owner(self) -> str:
         """The default owner of its locks: its name. With :func:`quorate.connect` a random part follows, so
         that no other connection has it."""
-        return self.cluster._handle.text(lib.qrt_client_owner, self.id)
+        return self.cluster._handle.text(lib.qrt_client_owner, self._open_id())
 
     def _directive_id(self) -> str:
         return self.name
@@ -174,7 +207,7 @@ class Client(KeyValue, Hinted):
         command.key, command.value, command.expected = held
         command.key_size, command.value_size, command.expected_size = (len(part or b"") for part in parts)
         ticket = ffi.new("uint64_t *")
-        self.cluster._call(lib.qrt_client_read, self.id, _read_mode(read), command, ticket)
+        self.cluster._call(lib.qrt_client_read, self._open_id(), _read_mode(read), command, ticket)
         return Pending(self.cluster, int(ticket[0]), convert)
 
     # --- register, counter, lock ---
@@ -233,7 +266,7 @@ class Client(KeyValue, Hinted):
         data = encode_value(command)
         how = "linearizable" if read is True else read or None
         ticket = ffi.new("uint64_t *")
-        self.cluster._call(lib.qrt_client_read_raw, self.id, _read_mode(how), data, len(data), ticket)
+        self.cluster._call(lib.qrt_client_read_raw, self._open_id(), _read_mode(how), data, len(data), ticket)
         return Pending(self.cluster, int(ticket[0]), _answer)
 
 

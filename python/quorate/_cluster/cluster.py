@@ -53,6 +53,7 @@ from quorate._results.display import report_html
 from quorate._results.plots import Between, Led, plot_of
 from quorate.errors import (
     ArgumentError,
+    FullError,
     NoLeaderError,
     NotFoundError,
     QuorateError,
@@ -207,6 +208,7 @@ class Cluster(Faults, Led, Hinted):
         options, runtime = status["options"], status["runtime"]
         self._title = f"{status['protocol']}, {len(self._nodes)} nodes, seed {options.get('seed')}, {runtime}"
         self._live, self._client = runtime != "sim", client_class(status)
+        self._dropped: list[int] = []  # ids of clients that were collected and are not closed yet
         self._serves = options.get("workload", "none") != "none"
         self._timeout_ns = int(options.get("timeout", "5000000000ns").removesuffix("ns"))
 
@@ -276,6 +278,7 @@ class Cluster(Faults, Led, Hinted):
         """
         with to._handle.held() as there:
             self._call(lib.qrt_cluster_rollback, there)
+        self._dropped = []  # new clients may get the ids of earlier objects
 
     # --- time ---
 
@@ -513,7 +516,21 @@ class Cluster(Faults, Led, Hinted):
 
     def client(self) -> Client:
         """Makes a client with its own id, links and session; see :class:`quorate.Client`."""
-        return self._client(self, self._number(lib.qrt_client_new, "uint16_t"))
+        if self._live:
+            self._close_dropped()
+        try:
+            id = self._number(lib.qrt_client_new, "uint16_t")
+        except FullError:  # only now in a simulation, whose events must not depend on the collector
+            self._close_dropped()
+            id = self._number(lib.qrt_client_new, "uint16_t")
+        made = self._client(self, id)
+        made._dropped = self._dropped
+        return made
+
+    def _close_dropped(self) -> None:
+        with self._handle.held():
+            while self._dropped:
+                Client(self, self._dropped.pop()).close()
 
     def load(
         self, workload: Workload | None = None, *, wait: bool = True, **fields: Unpack[WorkloadFields]

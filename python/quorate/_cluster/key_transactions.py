@@ -150,7 +150,7 @@ def _start(client: Client, steps: list[_Step], again: bool = False) -> Pending[l
         command.key, command.value, command.expected = held[-3:]
         command.key_size, command.value_size, command.expected_size = (len(part or b"") for part in parts)
     ticket = ffi.new("uint64_t *")
-    client.cluster._call(lib.qrt_client_transact, client.id, array, len(steps), again, ticket)
+    client.cluster._call(lib.qrt_client_transact, client._open_id(), array, len(steps), again, ticket)
     return Pending(client.cluster, int(ticket[0]), _values_read)
 
 

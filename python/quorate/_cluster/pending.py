@@ -7,7 +7,7 @@ from contextlib import nullcontext
 from typing import TYPE_CHECKING, Any, Generic, TypeVar
 
 import quorate
-from quorate._bridge.ffi import Seconds, bytes_at, error_of, ffi, lib, status_name
+from quorate._bridge.ffi import Seconds, bytes_at, error_of, ffi, lib, status_name, to_ns
 from quorate._bridge.progress import Progress
 from quorate.errors import QuorateError, UnknownOutcome
 
@@ -63,11 +63,18 @@ class Pending(Generic[T]):
     def result(self, timeout: Seconds | None = None) -> T:
         """Runs the cluster until the request has ended, and returns its result.
 
-        Waits at most `timeout` seconds; the default is the option `timeout`.
+        Waits at most `timeout` seconds; the default is the option `timeout`. A client keeps trying for that
+        time, also if it is above the option.
         """
         if self._value:
             return self._value[0]
-        return self.await_until(self._cluster._deadline(timeout))
+        return self.await_until(self._deadline(timeout))
+
+    def _deadline(self, timeout: Seconds | None) -> int:
+        """The end of a wait. A client gets as much time for its operation."""
+        if timeout is not None and not self._value and (wait := to_ns(timeout)) > self._cluster._timeout_ns:
+            self._cluster._call(lib.qrt_cluster_extend, self.ticket, wait)
+        return self._cluster._deadline(timeout)
 
     def await_until(self, deadline_ns: int) -> T:
         """Like :meth:`result`, with a deadline in nanoseconds of the cluster's time."""
@@ -107,7 +114,7 @@ class AwaitablePending(Generic[T]):
 
     async def result(self, timeout: Seconds | None = None) -> T:
         """Waits until the request has ended, and returns its result."""
-        return await self.await_until(self._pending._cluster._deadline(timeout))
+        return await self.await_until(self._pending._deadline(timeout))
 
     async def await_until(self, deadline_ns: int) -> T:
         """Like :meth:`result`, with a deadline in nanoseconds of the cluster's time."""

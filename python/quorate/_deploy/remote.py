@@ -5,7 +5,7 @@ from __future__ import annotations
 import json
 import os
 from collections.abc import Sequence
-from typing import TYPE_CHECKING, Any
+from typing import TYPE_CHECKING, Any, Literal
 
 import quorate
 from quorate._bridge.convert import NodeName, node_id, whole
@@ -13,6 +13,7 @@ from quorate._bridge.ffi import Handle, c_text, encode, error_of, ffi, lib, libr
 from quorate._bridge.json import written
 from quorate._cluster.client import Client, KeyValue
 from quorate._cluster.cluster import Cluster
+from quorate.errors import ArgumentError
 
 if TYPE_CHECKING:
     from quorate._deploy.backups import Backup
@@ -73,7 +74,7 @@ class Remote(KeyValue, Cluster):
         return self._handle.json(lib.qrt_node_ask, self._id(node), encode(written(question)))
 
 
-def connect(file: Path, key: Path | None = None) -> Remote:
+def connect(file: Path, key: Path | None = None, *, history: Literal["last", "all"] = "last") -> Remote:
     """Connects to the cluster that the file describes. `key` is the file of your secret key (None if the
     cluster has no keys).
 
@@ -81,11 +82,18 @@ def connect(file: Path, key: Path | None = None) -> Remote:
     ...     r.put("x", "1")
     ...     print(r.status())
 
+    The connection keeps only its latest operations, up to 8 MiB. With ``history="all"`` it keeps every one,
+    so that ``r.history()`` can be judged.
+
     Waits at most 1.5 s for every node's first answer. Raises StorageError for a file that cannot be read,
     ParseError for a mistake in it, with the line, and DeniedError for a key that is not in it.
     """
+    if not isinstance(history, str) or history not in ("last", "all"):
+        raise ArgumentError(f'history is "last" or "all", not {history!r}')
     key_text = ffi.NULL if key is None else c_text(os.fspath(key))
     handle = Handle.make("cluster", lib.qrt_cluster_free, lib.qrt_connect, c_text(os.fspath(file)), key_text)
+    if history == "all":
+        handle.call(lib.qrt_cluster_keep_history)
     remote = Remote._from_handle(handle)
     assert isinstance(remote, Remote)
     return remote

@@ -130,6 +130,11 @@ class History(Plotted, Hinted, metaclass=HintedClass):
         with self._handle.held() as pointer:
             return int(lib.qrt_history_count(pointer))
 
+    @property
+    def dropped(self) -> int:
+        """How many earlier operations a connection has not kept. If there are any, a check is "unknown"."""
+        return int(self._handle.json(lib.qrt_history_summary)["dropped"])
+
     def edn(self) -> str:
         """The history as EDN for Jepsen's tools, with one map on each line."""
         return self._handle.text(lib.qrt_history_print, b"edn")

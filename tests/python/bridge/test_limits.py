@@ -50,7 +50,7 @@ def test_clients_that_are_done_make_room_for_others():
             c.load(clients=1000, operations=1000)
         assert c.load(clients=999, operations=999).ok == 40_999
         mine += [c.client() for _ in range(999)]
-        with pytest.raises(q.FullError, match="reuse one of them"):
+        with pytest.raises(q.FullError, match="32767 clients"):
             c.client()
         assert len({client.name for client in mine}) == 32_767
         mine[0].put("k", "v")

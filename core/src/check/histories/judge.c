@@ -84,6 +84,16 @@ static uint64_t choice_hash(const struct model_choice *c) {
     return hash;
 }
 
+/* A dropped write may explain any read, and a dropped read may have been wrong. */
+static void doubt_dropped(const struct history *h, struct judgement *j) {
+    char why[200];
+    text_format(why, sizeof why,
+                "the connection has dropped its first %llu operations, and the later ones cannot be judged without "
+                "them: connect with history=\"all\"",
+                (unsigned long long)h->dropped.count);
+    judgement_set(j, VERDICT_UNKNOWN, SIZE_MAX, 0, why);
+}
+
 /* sliced: the caller can act on Ctrl-C. */
 static qrt_status checker_run(const struct history *h, const struct model_choice *c, struct judgement *j, bool sliced,
                               struct error *e) {
@@ -114,7 +124,7 @@ static void property_add(const struct history *h, const struct judgement *j, str
                          .judge = j->workload || own ? BY_WORKLOAD : BY_HISTORY};
     if (j->unit) p.evidence.unit = j->unit;
     property_set(&p, r->verdict, r->verdict == VERDICT_OK ? "" : r->text);
-    if (m->checker == by_store) store_tell(h, &j->transactions, &p);
+    if (m->checker == by_store && !h->dropped.count) store_tell(h, &j->transactions, &p);
     if (p.operation < h->count) {
         const struct history_operation *op = &h->operations[p.operation];
         p.time = history_ended(op);
@@ -146,7 +156,10 @@ qrt_status history_judge(const struct history *h, const struct model_choice *c, 
         j->asked = choice_hash(c);
         j->of_cluster = c->of_cluster;
         qrt_status status = options_fit(m, c, e);
-        if (status == QRT_OK) status = checker_run(h, c, j, slice_ns > 0, e);
+        if (status == QRT_OK && h->dropped.count)
+            doubt_dropped(h, j);
+        else if (status == QRT_OK)
+            status = checker_run(h, c, j, slice_ns > 0, e);
         if (status != QRT_OK) return status;
     }
     if (j->searching && !linear_step(j->linear, slice_ns ? slice_ns : INT64_MAX)) return QRT_MORE;
@@ -154,7 +167,7 @@ qrt_status history_judge(const struct history *h, const struct model_choice *c, 
     property_add(h, j, &j->verdicts);
     if (j->workload)
         workloads_availability(h, &j->result);
-    else if (j->of_cluster)
+    else if (j->of_cluster && !h->dropped.count)
         judge_beside(h, c && c->inherited, &j->verdicts);
     return QRT_OK;
 }

@@ -48,6 +48,7 @@ json_t *outcomes_value(const struct history *h) {
     put_int(value, "failed", of[HISTORY_FAILED]);
     put_int(value, "unknown", of[HISTORY_UNKNOWN]);
     put_int(value, "pending", of[HISTORY_PENDING]);
+    if (h->dropped.count) put_int(value, "dropped", h->dropped.count);
     return value;
 }
 
@@ -144,6 +145,14 @@ static bool say_forgotten(const struct cluster *c, const struct trace *t, char *
     return true;
 }
 
+static bool say_dropped(const struct history *h, char *text, size_t size) {
+    if (!h->dropped.count) return false;
+    text_format(text, size,
+                "the history keeps the last %zu operations, and has dropped %llu; history=\"all\" keeps every one",
+                h->count, (unsigned long long)h->dropped.count);
+    return true;
+}
+
 static bool say_byzantine(const struct cluster *c, char *text, size_t size) {
     struct node_list byzantine = protocol_byzantine(c->config.protocol);
     size_t at = text_format(text, size, "the verdicts are about the honest nodes; Byzantine:");
@@ -170,6 +179,8 @@ static void add_notes(struct cluster *c, const struct runtime_counts *counts, js
     if (say_missed(counts, note, sizeof note)) json_array_append_new(notes, json_string(note));
     if (say_idle(counts, note, sizeof note)) json_array_append_new(notes, json_string(note));
     if (say_forgotten(c, t, note, sizeof note)) json_array_append_new(notes, json_string(note));
+    if (c->remote && say_dropped(cluster_history(c), note, sizeof note))
+        json_array_append_new(notes, json_string(note));
     if (own_query_raised(c, note, sizeof note)) json_array_append_new(notes, words_value(note));
     if (c->judged.note) json_array_append_new(notes, json_string(c->judged.note));
     if (c->differs) json_array_append_new(notes, json_sprintf("warning: %s", c->differs));

@@ -166,6 +166,8 @@ static bool put_call(void *touches, const struct call *call, struct bytes data, 
     case CALL_CLIENT: put_client(t, call, data); break;
     case CALL_SUBMIT: put_operation(t, call, data); break;
     case CALL_STOP_CLIENTS: put_touch(t, call, "stop", 0, 0, (struct bytes){0}); break;
+    case CALL_CLOSE:
+    case CALL_EXTEND: break; /* an address lacks them: if they had an effect, the page shows another hash */
     case CALL_ADVISE: return !error_set(t->e, QRT_EUNSUPPORTED, "an operator answered its questions about repairs");
     }
     return true;

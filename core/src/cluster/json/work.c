@@ -63,6 +63,7 @@ void add_rates(struct cluster *c, json_t *report) {
     const struct history_tally *t = &c->tally;
     int64_t end = t->open_count ? cluster_now(c) : t->last > h->waiting_ns ? t->last : h->waiting_ns;
     int64_t due = h->count ? h->operations[0].invoke_ns - h->operations[0].late_ns : 0;
+    if (h->dropped.count) due = h->dropped.first_ns;
     double seconds = (double)(end - due) / 1e9;
     bool any = seconds > 0;
     json_object_set_new(report, "goodput", any ? json_real((double)t->outcomes[HISTORY_OK] / seconds) : json_null());

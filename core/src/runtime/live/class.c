@@ -182,6 +182,31 @@ static uint16_t client(void *runtime, const struct client_job *job) {
     return o.client;
 }
 
+/* Whether the user's calls drive that client. */
+static bool is_manual(const struct live *l, uint16_t id) {
+    size_t at = (size_t)(id - QRT_CLIENT - 1);
+    return id > QRT_CLIENT && at < l->manual_count && l->manual[at].ticket;
+}
+
+/* Does not wait for the clients' thread, which takes its orders in turn. */
+static void give_clients(struct live *l, struct order o) {
+    order_give(&l->clients.actor, mem_copy(&o, sizeof o));
+}
+
+static bool close_client(void *runtime, uint16_t id) {
+    struct live *l = runtime;
+    if (!is_manual(l, id) || l->manual[id - QRT_CLIENT - 1].pooled) return false;
+    l->manual[id - QRT_CLIENT - 1].ticket = 0;
+    give_clients(l, (struct order){.kind = ORDER_CALL, .call = clients_close, .client = id});
+    return true;
+}
+
+static void extend(void *runtime, uint16_t id, uint64_t number, int64_t until) {
+    give_clients(
+        runtime,
+        (struct order){.kind = ORDER_CALL, .call = clients_extend, .client = id, .ticket = number, .offset = until});
+}
+
 static size_t client_room(void *runtime, size_t wanted) {
     struct order o = {.kind = ORDER_CALL, .call = clients_count_room, .operations = wanted};
     order_wait(&((struct live *)runtime)->clients.actor, &o);
@@ -220,13 +245,14 @@ static qrt_status submit(void *runtime, uint16_t id, uint8_t operation, struct b
     bool lent = !id;
     if (lent && !(id = borrow_client(l))) return QRT_EFULL;
     size_t at = (size_t)(id - QRT_CLIENT - 1);
-    if (id <= QRT_CLIENT || at >= l->manual_count || !l->manual[at].ticket) return QRT_ENOTFOUND;
+    if (!is_manual(l, id)) return QRT_ENOTFOUND;
     if (wait_for_client(l, at, &thread)) return QRT_EBUSY;
+    if (!is_manual(l, id)) return QRT_ENOTFOUND; /* another thread has closed it meanwhile */
     pthread_mutex_lock(&l->ticket_mutex);
     *number = tickets_add(&l->tickets, id, live_now(l));
     tickets_at(&l->tickets, *number)->lent = lent;
     pthread_mutex_unlock(&l->ticket_mutex);
-    l->manual[at] = (struct manual_client){*number, &thread};
+    l->manual[at] = (struct manual_client){*number, &thread, lent || l->manual[at].pooled};
     struct order order = {.kind = ORDER_SUBMIT, .client = id, .detail = operation, .ticket = *number};
     struct order *o = mem_copy(&order, sizeof order);
     buffer_append(&o->data, command.data, command.size);
@@ -314,6 +340,13 @@ static const struct history *history_of(void *runtime) {
     return &l->history;
 }
 
+static void keep_history(void *runtime) {
+    struct live *l = runtime;
+    pthread_mutex_lock(&l->clients.mutex);
+    l->clients.history_limit = 0;
+    pthread_mutex_unlock(&l->clients.mutex);
+}
+
 static void counts_add(struct runtime_counts *sum, const struct runtime_counts *c) {
     sum->delivered += c->delivered;
     sum->dropped += c->dropped;
@@ -384,9 +417,11 @@ const struct runtime_class live_class = {
     .ticket = ticket,
     .forget = forget,
     .client = client,
+    .close_client = close_client,
     .client_room = client_room,
     .submit = submit,
     .withdraw = withdraw,
+    .extend = extend,
     .stop_clients = stop_clients,
     .share = share,
     .hurry = hurry,
@@ -395,6 +430,7 @@ const struct runtime_class live_class = {
     .advise = advise,
     .trace = trace_of,
     .history = history_of,
+    .keep_history = keep_history,
     .fault_log = fault_log,
     .counts = counts,
     .fingerprint = fingerprint,

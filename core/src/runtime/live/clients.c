@@ -5,11 +5,11 @@
 #include <time.h>
 
 #include "capture/history.h"
-#include "runtime/clients.h"
 #include "runtime/live/hosting.h"
 #include "runtime/live/log.h"
 
 #define CLIENT_TIMERS 4 /* alarms per client; client.c numbers its timers from 1 to 3 */
+#define CONNECTION_HISTORY_BYTES (8u << 20)
 
 static uint16_t id_at(const struct live_clients *all, size_t place) {
     return (uint16_t)(QRT_CLIENT + 1 + (place + CLIENTS_MAX - all->own) % CLIENTS_MAX);
@@ -42,7 +42,7 @@ static struct alarm *alarm_of(struct live_clients *all, const struct live_client
     return &all->actor.alarms.alarms[first + (size_t)(e->a % CLIENT_TIMERS)];
 }
 
-/* Frees the memory of a workload's client that is done, because there may be thousands. */
+/* Frees the memory of a client that is done, because there may be thousands. */
 static void client_done(struct live_client *c) {
     struct outbox fresh = {.node = c->out.node, .large = c->out.large};
     client_retire(c->client);
@@ -65,7 +65,7 @@ static void carry_out(struct live_clients *all, struct live_client *c) {
     bool idle = client_idle(c->client);
     if (idle == c->idle) return;
     c->idle = idle;
-    if (idle && !c->manual) client_done(c);
+    if (idle && (!c->manual || c->closed)) client_done(c);
     if (!idle)
         atomic_fetch_add(&all->busy, 1);
     else if (atomic_fetch_sub(&all->busy, 1) == 1)
@@ -86,6 +86,8 @@ static void look_at_capture(struct live_clients *all) {
 
 static void input_end(struct live_clients *all, struct live_client *c) {
     look_at_capture(all);
+    if (all->history_limit && history_memory(&all->history) > all->history_limit)
+        history_trim(&all->history, all->history_limit / 2);
     all->counts = all->actor.counts;
     pthread_mutex_unlock(&all->mutex);
     if (c) carry_out(all, c);
@@ -118,20 +120,20 @@ static bool ring_timers(struct live_clients *all) {
 
 /* ---- orders ---- */
 
-static bool is_done(const void *clients, size_t i) {
+static enum client_use use_of(const void *clients, size_t i) {
     const struct live_client *c = &((const struct live_clients *)clients)->clients[i];
-    return c->idle && !c->manual;
+    return !c->idle ? CLIENT_IN_USE : c->closed ? CLIENT_CLOSED : c->manual ? CLIENT_IN_USE : CLIENT_FINISHED;
 }
 
 void clients_count_room(struct actor *a, struct order *o) {
     const struct live_clients *all = &a->live->clients;
     o->number = CLIENTS_MAX - all->count;
-    for (size_t i = 0; o->number < o->operations && i < all->count; i++) o->number += is_done(all, i);
+    for (size_t i = 0; o->number < o->operations && i < all->count; i++) o->number += use_of(all, i) != CLIENT_IN_USE;
 }
 
 static void add_client(struct live_clients *all, struct order *o) {
     struct live *l = all->actor.live;
-    size_t place = clients_place(all->count, &all->turn, is_done, all);
+    size_t place = clients_place(&all->places, all->count, !o->job, use_of, all);
     if (place == CLIENTS_MAX) return;
     o->client = id_at(all, place);
     struct client_config config = clients_config(&l->config, l->members, live_there(l), o->client, o->job);
@@ -150,8 +152,26 @@ static void add_client(struct live_clients *all, struct order *o) {
     struct live_client *c = &all->clients[place];
     if (l->hosting->remote) client_meet(c->client, l->members); /* do not start at a removed node */
     c->manual = !job_ends(o->job);
+    c->closed = false;
     struct client_io io = input_begin(all, c, o->time);
     client_start(c->client, &io);
+    input_end(all, c);
+}
+
+void clients_close(struct actor *a, struct order *o) {
+    struct live_clients *all = &a->live->clients;
+    struct live_client *c = client_of(all, o->client);
+    c->closed = true;
+    all->places.closed++;
+    if (c->idle) client_done(c);
+}
+
+void clients_extend(struct actor *a, struct order *o) {
+    struct live_clients *all = &a->live->clients;
+    struct live_client *c = client_of(all, o->client);
+    if (!c || c->ticket != o->ticket) return;
+    struct client_io io = input_begin(all, c, o->time);
+    client_extend(c->client, &io, o->offset);
     input_end(all, c);
 }
 
@@ -272,6 +292,10 @@ qrt_status clients_start(struct live_clients *all, struct error *e) {
         while (getrandom(&all->first, 6, 0) != 6) {}
         clock_gettime(CLOCK_REALTIME, &real);
         all->epoch_us = (int64_t)real.tv_sec * 1000000 + real.tv_nsec / 1000;
+    }
+    if (all->actor.live->hosting->remote) { /* a connection may run for ever */
+        uint64_t share = (uint64_t)o->memory / 4;
+        all->history_limit = share && share < CONNECTION_HISTORY_BYTES ? share : CONNECTION_HISTORY_BYTES;
     }
     if (*o->capture) all->capture = capture_history_open(o->capture, o->capture_size, &all->history);
     memory_budget_init(&all->budget, o, false, live_weigh, all->actor.live);

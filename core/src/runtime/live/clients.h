@@ -3,6 +3,7 @@
 
 #include "client/job.h"
 #include "history/history.h"
+#include "runtime/clients.h"
 #include "runtime/live/actor.h"
 #include "runtime/memory_budget.h"
 
@@ -12,19 +13,21 @@ struct live_client {
     struct client *client;
     struct outbox out;
     uint64_t sends, ticket;
-    bool manual, idle;
+    bool manual, idle, closed;
 };
 
 struct live_clients {
     struct actor actor;
     struct live_client *clients;
-    size_t count, capacity, turn;
+    size_t count, capacity;
+    struct client_places places;
     size_t own; /* how many of the clients the cluster has started for itself: they come first, and have the last ids */
     int64_t epoch_us;      /* see client_config */
     uint64_t first;        /* request numbers start here */
     atomic_size_t busy;    /* clients that are not idle */
     pthread_mutex_t mutex; /* guards history and counts */
     struct history history;
+    uint64_t history_limit;  /* bytes; 0: it keeps all operations */
     struct capture *capture; /* of the history, or NULL */
     bool uncaptured;         /* the capture has stopped, and that was logged */
     struct runtime_counts counts;
@@ -39,6 +42,8 @@ void clients_free(struct live_clients *c);
 /* True once after the loads were stopped at the budget of memory; `why` then has the error. */
 bool clients_halted(struct live_clients *c, struct error *why);
 void clients_count_room(struct actor *a, struct order *o); /* ORDER_CALL: o->number = how many more fit */
+void clients_close(struct actor *a, struct order *o);      /* ORDER_CALL: o->client */
+void clients_extend(struct actor *a, struct order *o); /* ORDER_CALL: o->client, o->ticket; o->offset: the deadline */
 void clients_hear_more(struct actor *a,
                        /* ORDER_CALL: nodes were added or removed; o->operations: a bit for each removed node. */
                        struct order *o);

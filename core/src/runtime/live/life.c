@@ -9,6 +9,7 @@
 
 #include "base/file.h"
 #include "base/os/linux.h"
+#include "machine/tree.h"
 #include "node/opening.h"
 #include "node/replicas.h"
 #include "runtime/live/hosting.h"
@@ -323,6 +324,16 @@ static bool show_shards(const struct live_node *n, struct shown *shown) {
     return news;
 }
 
+static void weigh_state(struct live_node *n) {
+    uint64_t bytes = 0, *counter;
+    for (uint16_t i = 0; i < n->host.instance_count && n->host.up; i++) {
+        const struct instance *in = &n->host.instances[i];
+        if (in->machine_state && in->machine->pairs)
+            bytes += tree_size(in->machine->pairs(in->machine_state, &counter));
+    }
+    if (n->host.up) atomic_store_explicit(&n->state_bytes, bytes, memory_order_relaxed); /* a restart needs as much */
+}
+
 void node_publish(struct live_node *n) {
     struct shown *shown = n->shown;
     bool lags = life_lags(&n->life);
@@ -335,5 +346,6 @@ void node_publish(struct live_node *n) {
     meter(n, &shown->view);
     pthread_mutex_unlock(&shown->mutex);
     log_look(n, &shown->view); /* safe without the mutex: this thread is the only writer */
+    weigh_state(n);
     if (news) live_notify(n->actor.live);
 }

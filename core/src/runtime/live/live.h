@@ -39,6 +39,7 @@ struct waiter { /* a call that runs the cluster until something happens */
 struct manual_client {  /* a client driven by the user's calls, not by a workload */
     uint64_t ticket;    /* of its last operation; 0: no such client; UINT64_MAX: no operation yet */
     const void *thread; /* the thread that submitted it */
+    bool pooled;        /* it is lent for single operations, so no user may close it */
 };
 
 struct live {
@@ -131,7 +132,7 @@ uint64_t live_budget(const struct live *l);
 qrt_status live_give(struct live *l, uint16_t node, const struct order *what, struct bytes data, uint64_t *ticket);
 
 /* run.c */
-void live_weigh(void *live, struct memory_use *use); /* from any thread; nodes are not weighed */
+void live_weigh(void *live, struct memory_use *use); /* from any thread */
 void live_look(void *live, uint16_t group, struct cluster_seen *out);
 uint16_t live_leader(struct live *l);
 qrt_status live_run(void *runtime, int64_t until, const struct condition *condition, int64_t slice_ns);

@@ -48,6 +48,7 @@ struct live_node {
     struct actor actor;
     struct host host;
     struct life life;
+    atomic_uint_fast64_t state_bytes; /* about the size of its snapshots, if its machine has keys */
     bool flush_wanted;
     bool barred;                          /* it is down permanently: no restart brings it back */
     int64_t room_at;                      /* when it next checks for disk space */

@@ -100,6 +100,7 @@ void live_weigh(void *runtime, struct memory_use *use) {
     pthread_mutex_lock(&l->clients.mutex);
     use->of[MEMORY_HISTORY] = history_memory(&l->clients.history);
     pthread_mutex_unlock(&l->clients.mutex);
+    for (uint16_t i = 1; i <= live_node_count(l); i++) use->states += atomic_load(&l->nodes[i].state_bytes);
 }
 
 /* Whether the budget of memory is spent, or was while no call waited. Loads would go on by themselves, so they stop. */

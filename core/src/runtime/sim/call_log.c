@@ -79,6 +79,14 @@ void call_log_submit(struct sim *s, uint16_t client, uint8_t operation, struct b
     if (s->calls) note(s, CALL_SUBMIT, client, command)->operation = operation;
 }
 
+void call_log_close(struct sim *s, uint16_t client) {
+    if (s->calls) note(s, CALL_CLOSE, client, (struct bytes){0});
+}
+
+void call_log_extend(struct sim *s, uint16_t client, int64_t until) {
+    if (s->calls) note(s, CALL_EXTEND, client, (struct bytes){0})->number = (uint64_t)until;
+}
+
 void call_log_stop_clients(struct sim *s) {
     if (s->calls) note(s, CALL_STOP_CLIENTS, 0, (struct bytes){0});
 }
@@ -220,6 +228,8 @@ static void repeat(struct sim *s, const struct call_log *c, const struct call *c
     switch ((enum call_kind)call->kind) {
     case CALL_PROPOSE: class->propose(s, call->who, bytes, &ticket); break;
     case CALL_SUBMIT: class->submit(s, call->who, call->operation, bytes, &ticket); break;
+    case CALL_CLOSE: class->close_client(s, call->who); break;
+    case CALL_EXTEND: class->extend(s, call->who, 0, (int64_t)call->number); break;
     case CALL_STOP_CLIENTS: class->stop_clients(s); break;
     case CALL_FAULT: class->fault(s, &c->plans[call->number], NULL); break;
     case CALL_ADVISE: class->advise(s, call->who, call->operation, &(struct error){0}); break;

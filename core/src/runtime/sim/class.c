@@ -96,6 +96,17 @@ static uint16_t client(void *runtime, const struct client_job *job) {
     return sim_client_add(runtime, job);
 }
 
+static bool close_client(void *runtime, uint16_t id) {
+    call_log_close(runtime, id);
+    return sim_client_close(runtime, id);
+}
+
+static void extend(void *runtime, uint16_t id, uint64_t number, int64_t until) {
+    (void)number; /* no time has passed since the caller saw it under way */
+    call_log_extend(runtime, id, until);
+    sim_client_extend(runtime, id, until);
+}
+
 static size_t client_room(void *runtime, size_t wanted) {
     return sim_client_room(runtime, wanted);
 }
@@ -240,8 +251,10 @@ const struct runtime_class sim_class = {
     .ticket = ticket,
     .forget = forget,
     .client = client,
+    .close_client = close_client,
     .client_room = client_room,
     .submit = submit,
+    .extend = extend,
     .stop_clients = stop_clients,
     .workload = workload,
     .fault = fault,

@@ -12,18 +12,21 @@ static struct client_place place_of(struct sim *s, uint16_t id) {
     return (struct client_place){&s->trace, sim_cluster_id(s), s->now, id};
 }
 
-/* Keeps the count of busy clients. Frees the memory of a workload's client that is done, because there may be
- * thousands. */
+/* Frees the memory of a client that is done, because there may be thousands. */
+static void retire(struct sim_client *c) {
+    uint16_t id = c->out.node;
+    client_retire(c->client);
+    outbox_free(&c->out);
+    c->out.node = id;
+}
+
+/* Keeps the count of busy clients. */
 static void look_at(struct sim *s, struct sim_client *c) {
     bool idle = client_idle(c->client);
     if (idle == c->idle) return;
     c->idle = idle;
     s->clients_busy += idle ? (size_t)-1 : 1;
-    if (!idle || c->manual) return;
-    uint16_t id = c->out.node;
-    client_retire(c->client);
-    outbox_free(&c->out);
-    c->out.node = id;
+    if (idle && (!c->manual || c->closed)) retire(c);
 }
 
 static void carry_out(struct sim *s, struct sim_client *c) {
@@ -51,14 +54,20 @@ static struct client_io io_of(struct sim *s, struct sim_client *c) {
     return (struct client_io){&c->out, &s->history, s->now};
 }
 
-static bool is_done(const void *sim, size_t i) {
+static enum client_use use_of(const void *sim, size_t i) {
     const struct sim_client *c = &((const struct sim *)sim)->clients[i];
-    return c->idle && !c->manual;
+    return !c->idle ? CLIENT_IN_USE : c->closed ? CLIENT_CLOSED : c->manual ? CLIENT_IN_USE : CLIENT_FINISHED;
+}
+
+/* NULL: there is no such client, or it is closed. */
+static struct sim_client *open_client(struct sim *s, uint16_t id) {
+    if (id <= QRT_CLIENT || (size_t)(id - QRT_CLIENT) > s->client_count) return NULL;
+    return client_of(s, id)->closed ? NULL : client_of(s, id);
 }
 
 size_t sim_client_room(const struct sim *s, size_t wanted) {
     size_t room = CLIENTS_MAX - s->client_count;
-    for (size_t i = 0; room < wanted && i < s->client_count; i++) room += is_done(s, i);
+    for (size_t i = 0; room < wanted && i < s->client_count; i++) room += use_of(s, i) != CLIENT_IN_USE;
     return room;
 }
 
@@ -68,7 +77,7 @@ void sim_clients_grow(struct sim *s) {
 }
 
 uint16_t sim_client_add(struct sim *s, const struct client_job *job) {
-    size_t place = clients_place(s->client_count, &s->client_turn, is_done, s);
+    size_t place = clients_place(&s->client_places, s->client_count, !job, use_of, s);
     if (place == CLIENTS_MAX) return 0;
     uint16_t id = (uint16_t)(QRT_CLIENT + 1 + place);
     struct client_config config = clients_config(&s->config, s->members, (uint16_t)s->config.options.nodes, id, job);
@@ -82,6 +91,7 @@ uint16_t sim_client_add(struct sim *s, const struct client_job *job) {
     }
     struct sim_client *c = &s->clients[place];
     c->manual = !job_ends(job);
+    c->closed = false;
     struct client_io io = io_of(s, c);
     client_start(c->client, &io);
     carry_out(s, c);
@@ -89,8 +99,8 @@ uint16_t sim_client_add(struct sim *s, const struct client_job *job) {
 }
 
 qrt_status sim_client_submit(struct sim *s, uint16_t id, uint8_t operation, struct bytes command, uint64_t *ticket) {
-    if (id <= QRT_CLIENT || (size_t)(id - QRT_CLIENT) > s->client_count) return QRT_ENOTFOUND;
-    struct sim_client *c = client_of(s, id);
+    struct sim_client *c = open_client(s, id);
+    if (!c) return QRT_ENOTFOUND;
     if (c->ticket) return QRT_EBUSY;
     struct client_io io = io_of(s, c);
     qrt_status status = client_submit(c->client, &io, operation, command, s->now + s->config.options.timeout);
@@ -98,6 +108,23 @@ qrt_status sim_client_submit(struct sim *s, uint16_t id, uint8_t operation, stru
     *ticket = c->ticket = tickets_add(&s->tickets, id, s->now);
     carry_out(s, c);
     return QRT_OK;
+}
+
+bool sim_client_close(struct sim *s, uint16_t id) {
+    struct sim_client *c = open_client(s, id);
+    if (!c || !c->manual) return false;
+    c->closed = true;
+    s->client_places.closed++;
+    if (c->idle) retire(c);
+    return true;
+}
+
+void sim_client_extend(struct sim *s, uint16_t id, int64_t until) {
+    if ((size_t)(id - QRT_CLIENT) > s->client_count) return; /* a rerun that has diverged may lack it */
+    struct sim_client *c = client_of(s, id);
+    struct client_io io = io_of(s, c);
+    client_extend(c->client, &io, until);
+    carry_out(s, c);
 }
 
 void sim_client_deliver(struct sim *s, uint16_t id, struct bytes frame) {

@@ -8,6 +8,8 @@ uint16_t sim_client_add(struct sim *s, const struct client_job *job);
 size_t sim_client_room(const struct sim *s, size_t wanted); /* as in struct runtime_class */
 /* One operation of a manual client; its ticket ends when the operation does. QRT_EBUSY while one is under way. */
 qrt_status sim_client_submit(struct sim *s, uint16_t id, uint8_t operation, struct bytes command, uint64_t *ticket);
-void sim_clients_grow(struct sim *s); /* tells the clients that the members have changed */
+bool sim_client_close(struct sim *s, uint16_t id);                 /* as in struct runtime_class */
+void sim_client_extend(struct sim *s, uint16_t id, int64_t until); /* of its operation under way */
+void sim_clients_grow(struct sim *s);                              /* tells the clients that the members have changed */
 /* The workload's clients finish what is under way and begin nothing new. */
 void sim_clients_stop(struct sim *s);

@@ -21,6 +21,7 @@
 #include "fault/faults.h"
 #include "node/clock.h"
 #include "protocol/untimed.h"
+#include "runtime/clients.h"
 #include "runtime/condition.h"
 #include "runtime/life.h"
 #include "runtime/link.h"
@@ -90,7 +91,7 @@ struct sim_client {
     struct alarms alarms;
     uint64_t sends;
     uint64_t ticket; /* manual: of the current operation; 0: idle */
-    bool manual, idle;
+    bool manual, idle, closed;
 };
 
 struct heard { /* the frames sent since event `from`: see messages.c */
@@ -120,7 +121,8 @@ struct sim {
     uint64_t fault_order;
     struct sim_node *nodes;     /* [1..n] */
     struct sim_client *clients; /* [0..m) */
-    size_t client_count, client_capacity, client_turn;
+    size_t client_count, client_capacity;
+    struct client_places client_places;
     size_t clients_busy;
     struct rpc_clients *rpc; /* of a named workload (rpc.h); they take the place of all other clients. NULL: none */
     struct alarms rpc_alarms;
