@@ -100,6 +100,9 @@ Nodes = Node | Iterable[Node]
 End = Node | Client  # or "any"
 Claim = Callable[[dict[int, Any]], object]  # a function of the nodes of your protocol, by id
 Claims = Claim | Iterable[Claim] | Mapping[str, Claim]
+Step = Callable[[dict[int, Any], dict[int, Any]], object]  # of the nodes before and after a step
+Steps = Step | Iterable[Step] | Mapping[str, Step]
+LeadsTo = Sequence[Claim] | Iterable[Sequence[Claim]] | Mapping[str, Sequence[Claim]]  # pairs: when, then
 Link = Sequence[End]  # from, to
 Delay = Seconds | Mapping[str, object]  # seconds, or a distribution: {"uniform": [a, b]}
 '''

@@ -483,7 +483,7 @@ local node_metatable = { __tostring = results.kind "node".__tostring, __index = 
 --- Copies of the fields of a user's node, if it is simulated and runs.
 local function own_fields(cluster, node)
    local driver = debug.getuservalue(cluster)
-   local own = driver and driver.latest and driver[cluster:_own(node) or 0]
+   local own = driver and driver.has_nodes and driver[cluster:_own(node) or 0]
    return own and fields.copied(own, driver.known)
 end
 
@@ -524,7 +524,7 @@ end
 
 function Cluster:state(node)
    local driver = debug.getuservalue(self)
-   if not (driver and driver.latest) then
+   if not (driver and driver.has_nodes) then
       return self:_inspect(node)
    end
    local own = own_fields(self, node)

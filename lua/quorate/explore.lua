@@ -28,6 +28,7 @@ local function searched(class)
    local owners, known = driver.known.owners, driver.known
    local changed, size = watch(owners)
    local name
+   driver.claims:searched()
    function driver.look()
       name = name or changed()
       if name then
@@ -77,17 +78,10 @@ local function lines_of(class, claims, constraint)
 end
 
 --- What the constraint returns for these nodes.
-local function answer_of(constraint, driver, numbers, nodes)
-   local function described()
-      local texts = {}
-      for _, number in ipairs(numbers) do
-         texts[#texts + 1] = driver[number] and driver.describe(number)
-      end
-      return table.concat(texts, "\n")
-   end
-   local before = described()
-   local what, text = specification.answer("constraint", constraint, nodes)
-   if before ~= described() then
+local function answer_of(constraint, driver, nodes)
+   local changed = driver.claims:watch(nodes)
+   local what, text = specification.answer("constraint", constraint, arguments.copy(nodes))
+   if changed() then
       error(string.format("the constraint (%s) changes a node; it may only read the nodes", line_of(constraint)), 0)
    end
    return what, text
@@ -106,9 +100,11 @@ local function search(given, progress, affirms, spent)
       spec.symmetric = class.symmetric or nil
       spec.lines = spec.symmetric and lines_of(class, driver.claims.claims, given.constraint)
    else -- the core says why not
-      spec.invariants, spec.sometimes = spec.invariants and true, spec.sometimes and true
-      spec.eventually = type(spec.eventually) == "string" and spec.eventually or spec.eventually and true
+      for _, kind in ipairs(specification.KINDS) do
+         spec[kind] = kind == "eventually" and type(spec[kind]) == "string" and spec[kind] or spec[kind] and true
+      end
    end
+   spec.timeouts = spec.timeouts == math.huge and "any" or spec.timeouts
    spec.properties, spec.constraint = spec.properties and true, spec.constraint and true
    if spent > 0 and spec.seconds and core.to_ns(spec.seconds) > 0 then
       spec.seconds = math.max(core.to_ns(spec.seconds) / 1e9 - spent, 1e-6)
@@ -124,14 +120,17 @@ local function search(given, progress, affirms, spent)
       for id, number in ipairs(numbers) do
          nodes[id] = driver[number]
       end
-      local done, what, text = pcall(answer_of, given.constraint, driver, numbers, nodes)
+      local done, what, text = pcall(answer_of, given.constraint, driver, nodes)
       if told and not done then
          told, answer = false, what
       end
       return done and what or core.returned["false"], text
    end
-   local kept = driver and not progress
-      and watch { { "specification", { given.invariants, given.eventually, given.sometimes } } }
+   local functions = {}
+   for at, kind in ipairs(specification.KINDS) do
+      functions[at] = given[kind]
+   end
+   local kept = driver and not progress and watch { { "specification", functions } }
    local ended, report, message, name = pcall(core.explore_script, driver, spec, watcher)
    if not told or not ended then
       error(told and report or answer, 0)

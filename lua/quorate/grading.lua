@@ -5,6 +5,7 @@ local core = require "quorate.core"
 local node = require "quorate.node"
 local ownruns = require "quorate.ownruns"
 local results = require "quorate.results"
+local specification = require "quorate.specification"
 local workers = require "quorate.workers"
 
 local grading = {}
@@ -63,7 +64,7 @@ end
 --- class: a protocol, or the path of a hand-in. One that cannot be loaded earns no points; `hints` says why.
 function grading.grade(class, named)
    named = arguments.named(named, "grade", "events", "evidence", "nodes", "outside", "plan", "points", "properties",
-      "secret", "seeds", "workload", "invariants", "eventually", "sometimes", "settle")
+      "secret", "seeds", "workload", specification.arguments "settle")
    local wanted = { points = named.points, evidence = named.evidence, secret = named.secret }
    if type(class) == "string" then
       wanted.name, wanted.several = class, true
@@ -78,6 +79,7 @@ function grading.grade(class, named)
       protocol = class, properties = named.properties or {}, seeds = named.seeds or 400, first = 0, grade = wanted,
       events = named.events, nodes = named.nodes, outside = named.outside, plan = named.plan, workload = named.workload,
       invariants = named.invariants, eventually = named.eventually, sometimes = named.sometimes, settle = named.settle,
+      must_reach = named.must_reach, steps = named.steps, leads_to = named.leads_to,
    }
    return results.as("grade", (found or arguments.misuse("%s", message)).grade)
 end

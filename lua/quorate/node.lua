@@ -344,7 +344,8 @@ local function warn_of_unheard(class)
 end
 
 local DECLARED <const> = {
-   "invariants", "eventually", "sometimes", "settle", "deadlock", "judged_by", "fault_model", "symmetric",
+   "invariants", "eventually", "sometimes", "must_reach", "leads_to", "settle", "deadlock", "judged_by", "fault_model",
+   "symmetric",
 }
 
 --- Whether the two differ by at most one letter, or by the order of two neighbours.
@@ -424,8 +425,8 @@ end
 function node.specified(class, named)
    local given = arguments.copy(specification.given[class])
    local any
-   for _, name in ipairs { "invariants", "eventually", "sometimes", "settle", "deadlock", "affirms" } do
-      local is_kind = name == "invariants" or name == "eventually" or name == "sometimes"
+   for _, name in ipairs { specification.arguments("settle", "deadlock", "affirms") } do
+      local is_kind = name ~= "settle" and name ~= "deadlock" and name ~= "affirms"
       if named[name] ~= nil and (name ~= "eventually" or type(named[name]) ~= "string") then
          given[name] = is_kind and specification.named(name, named[name]) or named[name]
          any, named[name] = name, nil
@@ -481,12 +482,11 @@ function node.driver(class, copied)
       fault_model = core.json_encode(model, true),
       opinion = opinion, -- whether the protocol receives the detector's opinions
       tracebacks = {},
-      latest = {}, -- the number of the node made last, by id
+      has_nodes = true, -- unlike the driver of a state machine
    }
 
    function driver.create(id, peers)
       made = made + 1
-      driver.latest[id] = made
       local liar = class.byzantine and class.byzantine[id]
       driver[made] = setmetatable({ id = id, peers = peers, state = decode(encode((liar or class).state, "state")) },
          liars[id] or copied and { __index = copied() } or instance)
@@ -537,7 +537,7 @@ function node.driver(class, copied)
       for id, number in ipairs(running) do
          nodes[id] = driver[number]
       end
-      return claims:judge(claim, nodes)
+      return claims:judge(claim, nodes, #running)
    end
 
    return driver

@@ -165,7 +165,8 @@ function owncode.recall(run, given, beside)
       class = node.mixed(class, liars)
    end
    class = with_claims(class, code, given, beside)
-   same = same and not (given.invariants or given.eventually or given.settle) -- these may change how long a run is
+   -- These may change how long a run is.
+   same = same and not (given.invariants or given.steps or given.eventually or given.leads_to or given.settle)
    run.settle = given.settle and core.to_ns(given.settle, "settle") .. "ns" or run.settle
    drop_replaced(run, code, given)
    if not properties and code.properties and #code.properties > 0 then

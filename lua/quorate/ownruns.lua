@@ -16,8 +16,7 @@ local function run_of(made)
    local driver = debug.getuservalue(made)
    return setmetatable({
       seed = math.tointeger(tonumber(made:status().options.seed)), cluster = made, report = made:_seed_report(),
-      -- `latest` is copied, because a fork creates other nodes.
-      driver = driver or {}, latest = driver and driver.latest and arguments.copy(driver.latest),
+      driver = driver or {},
    }, Run)
 end
 
@@ -25,10 +24,10 @@ end
 function Run:states()
    local states = {}
    for _, n in ipairs(self.cluster:status().nodes) do
-      if n.up and self.latest and n.role ~= "byzantine" then
-         local own = self.driver[self.latest[n.node]]
+      if n.up and self.driver.has_nodes and n.role ~= "byzantine" then
+         local own = self.driver[self.cluster:_own(n.node) or 0]
          states[n.node] = own and own.state
-      elseif n.up and not self.latest then
+      elseif n.up and not self.driver.has_nodes then
          states[n.node] = self.cluster:state(n.node)
       end
    end

@@ -5,6 +5,7 @@ local owncode = require "quorate.owncode"
 local ownruns = require "quorate.ownruns"
 local plot = require "quorate.plot"
 local results = require "quorate.results"
+local specification = require "quorate.specification"
 local system = require "quorate.system"
 
 local captured = { -- the metatable of a replay of a capture
@@ -51,13 +52,15 @@ local function repeated(given, what, own)
       end
       text, beside = found, system.split(given) or "."
    end
-   local called = own.protocol or own.properties or own.machine or own.invariants or own.eventually
-      or own.sometimes or own.settle or text:find('"code"', 1, true)
+   local called = own.protocol or own.properties or own.machine or own.settle or text:find('"code"', 1, true)
+   for _, kind in ipairs(specification.KINDS) do
+      called = called or own[kind]
+   end
    local data, class, properties, machine = called and core.json_decode(text), nil, nil, nil
    if type(data) == "table" then -- else the core says what is wrong with it
       local same
       class, properties, same, machine = owncode.recall(data, own, beside)
-      if not same or own.properties or own.sometimes then
+      if not same or own.properties or own.sometimes or own.must_reach then
          data.hash = same and data.hash or "0"
          text = core.json_encode(data, true)
       end
@@ -84,8 +87,7 @@ function replays.replay(given, bug, record, named)
       return replay_capture(given, bug, record)
    end
    arguments.need(bug == nil and record == nil, "bug and record are for captures: a run file has its own")
-   named = arguments.named(named, "replay", "machine", "properties", "protocol", "invariants", "eventually",
-      "sometimes", "settle")
+   named = arguments.named(named, "replay", "machine", "properties", "protocol", specification.arguments "settle")
    local made, message, name = repeated(given, "replay", named)
    if not made then
       return nil, message, name
@@ -95,8 +97,8 @@ end
 
 --- progress(tries, directives): how many runs were tried, and how many faults are left.
 function replays.shrink(given, progress, named)
-   named = arguments.named(named, "shrink", "keep", "machine", "properties", "protocol", "invariants", "eventually",
-      "sometimes", "settle", "seconds")
+   named = arguments.named(named, "shrink", "keep", "machine", "properties", "protocol", "seconds",
+      specification.arguments "settle")
    arguments.need(not is_capture(given),
       "a capture cannot be shrunk: a live run cannot be repeated with a smaller plan")
    local c <close>, runs, what = repeated(given, "shrink", named)

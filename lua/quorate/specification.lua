@@ -1,13 +1,21 @@
 --- What must hold in a user's protocol: collects the functions, and calls them for the core. A claim is one function of
---- `invariants`, `eventually` or `sometimes` (docs/guides/specification.md).
+--- KINDS; a `leads_to` is two claims of one name (docs/guides/specification.md).
 local arguments = require "quorate.arguments"
 local core = require "quorate.core"
 local fields = require "quorate.fields"
 
-local specification = { KINDS = { "invariants", "eventually", "sometimes" } }
+-- In the order in which the core numbers them.
+local specification = { KINDS = { "invariants", "eventually", "sometimes", "must_reach", "steps", "leads_to" } }
 
--- Bytes of nodes that may be compared to see that claims change nothing: in a run, and more with each call.
-local COMPARED_FIRST <const>, COMPARED_EACH <const> = 1 << 20, 1024
+-- Bytes of nodes that may be compared to see that claims change nothing: at first, and more with each call. A search
+-- compares all its nodes at its end, so it needs fewer looks before.
+local COMPARED_FIRST <const>, COMPARED_EACH <const>, COMPARED_IN_SEARCH <const> = 1 << 20, 1024, 2
+
+--- Those names, and then these.
+function specification.arguments(...)
+   local names = { ... }
+   return table.unpack(table.move(specification.KINDS, 1, #specification.KINDS, #names + 1, names))
+end
 
 --- The arguments that a protocol carries. They are not in its table: a search takes a change in anything that the table
 --- refers to for shared state.
@@ -18,9 +26,37 @@ local function place_of(f)
    return ("%s:%d"):format(info.short_src, info.linedefined)
 end
 
+local function is_pair(value)
+   return type(value) == "table" and #value == 2 and type(value[1]) == "function" and type(value[2]) == "function"
+end
+
+--- A protocol may have other uses for these names.
+local ORDINARY <const> = { must_reach = true, steps = true, leads_to = true }
+
+--- Whether a field with such a name belongs to the specification.
+local function is_claimed(name, value)
+   local firsts, two, any = {}, true, nil
+   for _, one in pairs(type(value) == "table" and value or { value }) do
+      one = is_pair(one) and one[1] or one
+      if type(one) == "function" then
+         firsts[debug.getlocal(one, 1) or ""], any = true, one
+         two = two and debug.getinfo(one, "u").nparams == 2
+      end
+   end
+   if name ~= "steps" or firsts.before or firsts.self then
+      return any and not firsts.self
+   elseif any and two then
+      io.stderr:write(("quorate: warning: steps is not judged; if it should be, name its parameters `before` and "
+         .. "`after` (%s)\n"):format(place_of(any)))
+   end
+end
+
 --- A method is the protocol's own, and no specification.
 local function declared(class, name)
    local value = class[name]
+   if ORDINARY[name] and not is_claimed(name, value) then
+      return nil
+   end
    local method = type(value) == "function" and (name == "settle" or name == "deadlock"
       or debug.getlocal(value, 1) == "self")
    if not method then
@@ -33,7 +69,14 @@ end
 
 --- Functions by their names. One function alone has the name of its kind.
 function specification.named(kind, given)
-   if type(given) == "function" and kind ~= "invariants" then
+   if kind == "leads_to" then
+      for name, one in pairs(is_pair(given) and {} or type(given) == "table" and given or { given }) do
+         arguments.need(type(name) == "string" and is_pair(one),
+            "leads_to has named pairs of functions, { served = { when, after } }, but %s is none",
+            type(name) == "string" and name or "one")
+      end
+      return is_pair(given) and { leads_to = given } or given or {}
+   elseif type(given) == "function" and kind ~= "invariants" then
       return { [kind] = given }
    end
    for name, one in pairs(type(given) == "table" and given or { given }) do
@@ -54,8 +97,10 @@ local function claims_of(class)
       end
       for _, key in ipairs(arguments.names(all)) do
          local name = key:gsub("_", "-")
-         name = taken[name] and kind .. "-" .. name or name
-         claims[#claims + 1], taken[name] = { kind = kind, name = name, call = all[key] }, true
+         name = taken[name] and kind:gsub("_", "-") .. "-" .. name or name
+         for at, call in ipairs(kind == "leads_to" and all[key] or { all[key] }) do
+            claims[#claims + 1], taken[name] = { kind = kind, name = name, call = call, second = at == 2 }, true
+         end
       end
    end
    return claims
@@ -92,8 +137,8 @@ end
 
 --- Calls a user's function. Returns what it has returned, as a number of core.returned and a text. The core decides
 --- what that means (docs/reference/answers.md).
-function specification.answer(name, f, argument)
-   return described(name, f, xpcall(f, caught, argument))
+function specification.answer(name, f, ...)
+   return described(name, f, xpcall(f, caught, ...))
 end
 
 local Specification = {}
@@ -105,7 +150,7 @@ function specification.new(class, known)
    for _, claim in ipairs(self.claims) do
       names.places[claim.name] = place_of(claim.call)
       names[claim.kind] = names[claim.kind] or {}
-      table.insert(names[claim.kind], claim.name)
+      names[claim.kind][#names[claim.kind] + 1] = not claim.second and claim.name or nil
    end
    local given = specification.given[class] or {}
    local settle = given.settle or declared(class, "settle")
@@ -116,8 +161,13 @@ function specification.new(class, known)
    end
    names.affirms = arguments.names(given.affirms or {})
    self.json = core.json_encode(names, true)
+   self.each = COMPARED_EACH
    self:begin()
    return self
+end
+
+function Specification:searched()
+   self.each = COMPARED_IN_SEARCH
 end
 
 --- Prepares for a run. Its verdicts must not depend on earlier runs.
@@ -131,19 +181,38 @@ function Specification:look(node)
    return plain and bytes or fields.whole(node, self.known, true)
 end
 
---- What the claim of that number returns for these nodes, as `answer`. Raises an error if it changes them.
-function Specification:judge(number, nodes)
-   local claim, before = self.claims[number + 1], {}
-   self.credit = self.credit + COMPARED_EACH
-   for id, node in pairs(self.credit > 0 and nodes or {}) do
-      before[id] = self:look(node)
-      self.credit = self.credit - #before[id]
+--- Call it before a user's function. Returns a function that gives the place of a node that has changed since, or nil.
+function Specification:watch(nodes)
+   local before = {}
+   self.credit = self.credit + self.each
+   for at, node in pairs(self.credit > 0 and nodes or before) do
+      before[at] = self:look(node)
+      self.credit = self.credit - #before[at]
    end
-   local what, text = specification.answer(claim.name, claim.call, arguments.copy(nodes))
-   for _, id in ipairs(arguments.names(before)) do
-      if self:look(nodes[id]) ~= before[id] then
-         error(("%s() changes n%d, but may only read the nodes (%s)"):format(claim.name, id, place_of(claim.call)), 0)
+   return function()
+      for _, at in ipairs(next(before) and arguments.names(before) or before) do
+         if self:look(nodes[at]) ~= before[at] then
+            return at
+         end
       end
+   end
+end
+
+--- What the claim of that number returns, as `answer`. nodes: by the `count` places of the core's array. Raises an
+--- error if it changes them.
+function Specification:judge(number, nodes, count)
+   local claim, changed, shown = self.claims[number + 1], self:watch(nodes), { {} }
+   if claim.kind == "steps" then
+      count, shown[2] = count // 2, {}
+   end
+   for at, node in pairs(nodes) do
+      shown[(at - 1) // count + 1][(at - 1) % count + 1] = node
+   end
+   local what, text = specification.answer(claim.name, claim.call, table.unpack(shown))
+   local at = changed()
+   if at then
+      error(("%s() changes n%d, but may only read the nodes (%s)")
+         :format(claim.name, (at - 1) % count + 1, place_of(claim.call)), 0)
    end
    return what, text
 end

@@ -42,13 +42,13 @@ end
 
 --- Runs a simulation again, and the user's code in it, without its output or effects.
 local function again(driver, call, ...)
-   local tracebacks, latest = driver.tracebacks, driver.latest
+   local tracebacks = driver.tracebacks
    local _ <close> = setmetatable({}, {
       __close = function()
-         driver.tracebacks, driver.latest = tracebacks, latest
+         driver.tracebacks = tracebacks
       end,
    })
-   driver.tracebacks, driver.latest = {}, latest and arguments.copy(latest)
+   driver.tracebacks = {}
    return node.quietly(call, ...)
 end
 

@@ -9,7 +9,9 @@ local watch = {}
 
 local FIRST_CALLS <const>, FIRST_MOST <const> = 32, 200000 -- are all watched, up to so many variables in all
 
-local SPECIFICATION <const> = { invariants = true, eventually = true, sometimes = true, model = true }
+local SPECIFICATION <const> = {
+   invariants = true, eventually = true, sometimes = true, must_reach = true, model = true,
+}
 
 --- How a line changes a variable. The name replaces NAME.
 local WRITES <const> = {

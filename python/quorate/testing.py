@@ -43,7 +43,7 @@ def hidden() -> Iterator[None]:
             vars(module).pop("__tracebackhide__", None)  # some modules have two names
 
 
-def _violations(cluster: Cluster, reached: dict[str, int]) -> str:
+def _violations(cluster: Cluster, reached: dict[str, int], required: set[str]) -> str:
     """What a cluster has violated, in words. First it gets the time that its `eventually` needs."""
     result = cluster.check()
     for _ in range(SETTLINGS):
@@ -53,6 +53,7 @@ def _violations(cluster: Cluster, reached: dict[str, int]) -> str:
         result = cluster.check()
     for name, count in result.sometimes.items():
         reached[name] = reached.get(name, 0) + count
+    required.update(result.missed)
     if not result.violations:
         return ""
     first = str(result.explain())
@@ -105,6 +106,7 @@ class Clusters:
 
     def __init__(self, seed: int) -> None:
         self.reached: dict[str, int] = {}  # how many clusters of the test have reached each `sometimes`
+        self.required: set[str] = set()  # those of `must_reach` that some cluster has missed
         self.begin(seed)
 
     def begin(self, seed: int, without: Collection[int] = (), draw: bool = False) -> None:
@@ -138,7 +140,7 @@ class Clusters:
         if self.harm:
             return
         if not cluster.tracebacks:
-            self.harm = _violations(cluster, self.reached)
+            self.harm = _violations(cluster, self.reached, self.required)
         if cluster.tracebacks:
             self.harm = "code of the test's own has failed on a node:\n" + cluster.tracebacks[0].rstrip()
         if self._draw:
@@ -150,8 +152,11 @@ class Clusters:
             cluster.close()
 
     def warn_of_unreached(self) -> None:
-        """Warns of each `sometimes` that no seed of a test has reached."""
+        """Warns of each `sometimes` that no seed of a test has reached. Fails for one of `must_reach`."""
+        __tracebackhide__ = True
         for name in () if self.harm else [name for name, count in self.reached.items() if not count]:
+            if name in self.required:
+                pytest.fail(f"{name} is in must_reach, but was never reached in this test", pytrace=False)
             warnings.warn(f"{name} was never reached in this test", stacklevel=2)
 
     def judge(self) -> None:

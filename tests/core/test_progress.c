@@ -344,7 +344,7 @@ static void test_a_run_that_ends(void **state) {
         assert_int_equal(s.end, ended ? SEARCH_INTERRUPTED : SEARCH_VIOLATED);
         if (!ended) {
             check_run(&s.system.nodes, &stall);
-            eventually_say_rest(&stall, &words);
+            eventually_say_rest(&stall, 0, &words);
             assert_int_equal(stall.stem, stall.count);
             assert_non_null(strstr(buffer_text(&words), "then the run ends"));
         }

@@ -6,12 +6,13 @@
 #include "base/json.h"
 #include "base/option_json.h"
 
-static const char *const KINDS[CLAIM_KINDS] = {"invariants", "eventually", "sometimes"};
+static const char *const KINDS[CLAIM_KINDS] = {"invariants", "eventually", "sometimes",
+                                               "steps",      "leads_to",   "leads_to"};
 
 static qrt_status add_claim(struct specification *s, uint8_t kind, const char *name, struct error *e) {
     if (!name || !*name || strlen(name) >= CLAIM_NAME_MAX)
         return error_set(e, QRT_ERANGE, "a name in %s is a text of 1 to %d bytes", KINDS[kind], CLAIM_NAME_MAX - 1);
-    for (size_t i = 0; i < s->count; i++)
+    for (size_t i = 0; i < s->count && kind != CLAIM_THEN; i++)
         if (!strcmp(s->claims[i].name, name))
             return error_set(e, QRT_EINVAL, "two properties are called %s: give each a name of its own", name);
     if (s->count == CLAIMS_MAX)
@@ -19,7 +20,7 @@ static qrt_status add_claim(struct specification *s, uint8_t kind, const char *n
     s->of[kind] |= claim_bit(s->count);
     s->claims[s->count].kind = kind;
     text_format(s->claims[s->count++].name, CLAIM_NAME_MAX, "%s", name);
-    return QRT_OK;
+    return kind == CLAIM_WHEN ? add_claim(s, CLAIM_THEN, name, e) : QRT_OK;
 }
 
 qrt_status specification_add(struct specification *s, uint8_t kind, const json_t *names, struct error *e) {
@@ -36,6 +37,15 @@ static qrt_status read_names(const struct reading *r, const char *field, json_t 
     return specification_add(specification, kind, names, r->e);
 }
 
+static qrt_status read_required(const struct reading *r, const char *field, json_t *names, void *specification) {
+    struct specification *s = specification;
+    uint64_t before = s->of[CLAIM_SOMETIMES];
+    qrt_status status = specification_add(s, CLAIM_SOMETIMES, names, r->e);
+    (void)field;
+    s->required = s->of[CLAIM_SOMETIMES] & ~before;
+    return status;
+}
+
 /* The claims whose names are in the list. */
 static uint64_t claims_named(const struct specification *s, const json_t *names) {
     uint64_t found = 0;
@@ -50,11 +60,14 @@ static uint64_t claims_named(const struct specification *s, const json_t *names)
 static const struct option_spec fields[] = {
     {"invariants", OPTION_LIST, .read = read_names, .help = "the names of what must hold in every state"},
     {"eventually", OPTION_LIST, .read = read_names, .help = "the names of what must become true and stay true"},
-    {"sometimes", OPTION_LIST, .read = read_names, .help = "the names of what some run must reach"},
+    {"sometimes", OPTION_LIST, .read = read_names, .help = "the names of what some run should reach"},
+    {"must_reach", OPTION_LIST, .read = read_required, .help = "the same, but a test fails that does not reach them"},
+    {"steps", OPTION_LIST, .read = read_names, .help = "the names of what must hold of every step"},
+    {"leads_to", OPTION_LIST, .read = read_names, .help = "the names of pairs: where the first is true, the second must follow"},
     {"places", OPTION_OBJECT, .help = "the file and line of each function, by its name"},
     {"lenient", OPTION_LIST, .help = "the invariants for which nothing is always true"},
     {"affirms", OPTION_LIST, .help = "the functions that are known to return true"},
-    {"settle", OPTION_DURATION, AT(settle), 1e-9, SETTLE_MAX_NS / 1e9, .help = "the time that `eventually` has"},
+    {"settle", OPTION_DURATION, AT(settle), 1e-9, SETTLE_MAX_NS / 1e9, .help = "the time that `eventually` and `leads_to` have"},
     {"deadlock", OPTION_BOOL, AT(deadlock), .help = "a search reports a state in which nothing can happen"},
     {0},
 };

@@ -2,7 +2,7 @@
  * ways:
  *
  *   thread_pool_round   The caller works too, and returns when the round's tasks are done. It never waits for a thread
- *                       that has taken no task. A search runs many short rounds.
+ *                       that has taken no task. Task 0 is always the caller's. A search runs many short rounds.
  *   thread_pool_poll    The threads work in the background, and the caller stays free for Ctrl-C and progress bars.
  *
  * Threads start when there is work for them. If the system gives no thread, the caller runs all tasks. */

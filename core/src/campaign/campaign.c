@@ -562,7 +562,7 @@ const char *campaign_report(struct campaign *c) {
     uint64_t events = add_counts(c, root);
     bool known = add_totals(c, root);
     json_t *left_out = left_out_of(c);
-    put_bool(root, "ok", known && !c->failure_count);
+    put_bool(root, "ok", known && !c->failure_count && !json_object_get(root, "missed"));
     json_object_set_new(root, "not_judged", left_out);
     json_object_set_new(root, "unreached", reached_value(&c->asked.reach));
     add_build(root);

@@ -85,7 +85,7 @@ static void list_checked(struct grade *g, const struct protocol *own) {
     checkers_free(c);
     const struct specification *s = protocol_specification(own);
     for (size_t i = 0; s && i < s->count; i++)
-        if (s->claims[i].kind != CLAIM_SOMETIMES) row_of(g, s->claims[i].name, true);
+        if ((claims_of_safety(s) | claims_of_progress(s)) & claim_bit(i)) row_of(g, s->claims[i].name, true);
     if (protocol_operations(own)) row_of(g, "linearizability", true);
 }
 

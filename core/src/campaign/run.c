@@ -42,7 +42,7 @@ static int64_t plan_end(const struct plan *p, int64_t least) {
 
 int64_t run_settle(const struct protocol *p) {
     const struct specification *s = protocol_specification(p);
-    return s && (s->of[CLAIM_EVENTUALLY] || s->settle > SETTLE_DEFAULT_NS) ? s->settle : 0;
+    return s && (claims_of_progress(s) || s->settle > SETTLE_DEFAULT_NS) ? s->settle : 0;
 }
 
 struct runner *runner_new(struct run_spec *spec, bool keep, struct error *e) {
@@ -67,7 +67,7 @@ struct runner *runner_new_with(struct run_spec *spec, const struct protocol *own
     r->cluster = cluster_new_with(r->spec.protocol, options.all, options.count, machine, &extras, e);
     option_list_free(&options);
     const struct specification *claims = protocol_specification(own);
-    if (!r->spec.settle && claims && claims->of[CLAIM_EVENTUALLY]) r->spec.settle = claims->settle;
+    if (!r->spec.settle && claims && claims_of_progress(claims)) r->spec.settle = claims->settle;
     if (r->cluster) specified_set_settle(r->cluster, r->spec.settle);
     if (!r->cluster || (r->spec.workload.clients && cluster_load(r->cluster, &r->spec.workload, e))) {
         runner_free(r);
@@ -300,7 +300,8 @@ static void await_decisions(struct runner *r) {
     struct buffer text = {0};
     advance(r, r->spec.decided_by);
     if (now_of(r) < r->spec.decided_by) return;
-    if (r->spec.stall == RUN_UNSETTLED) return specified_end(r->cluster, true);
+    if (r->spec.stall == RUN_UNSETTLED) return specified_recur(r->cluster, r->spec.repeats_from);
+    if (r->spec.stall == RUN_OWING) return; /* see awaits_debts */
     const char *name = r->spec.stall == RUN_DEADLOCK ? DEADLOCK : EVENTUALLY_DECIDED;
     const char *lack = r->spec.stall == RUN_DEADLOCK ? "nothing more happens, and no answer has come from "
                                                      : "no decision has reached ";
@@ -548,7 +549,8 @@ static bool awaits_debts(struct runner *r) {
     if (!checkers_owed(r->cluster->checkers)) return false;
     if (!r->debts_due) r->debts_due = now_of(r) + DEBTS_NS;
     if (r->debts_due < r->drained + r->spec.settle) r->debts_due = r->drained + r->spec.settle;
-    bool rests = cluster_rests(r->cluster), waits = r->result.probed && !rests && now_of(r) < r->debts_due;
+    bool rests = cluster_rests(r->cluster) || r->spec.stall == RUN_OWING; /* or it only repeats itself */
+    bool waits = r->result.probed && !rests && now_of(r) < r->debts_due;
     if (waits)
         advance(r, r->debts_due);
     else

@@ -11,8 +11,8 @@
 #include "cluster/json/values.h"
 #include "cluster/program.h"
 
-#define TIME_MAX 9e9                           /* seconds */
-#define STALLS "undecided|deadlock|eventually" /* by enum run_stall */
+#define TIME_MAX 9e9                                 /* seconds */
+#define STALLS "undecided|deadlock|eventually|debts" /* by enum run_stall */
 
 void spec_free(struct run_spec *spec) {
     plan_free(&spec->plan);
@@ -90,6 +90,8 @@ void spec_print(const struct run_spec *spec, uint64_t hash, json_t *violated, st
     if (spec->decided_by) json_object_set_new(root, "decided_by", json_string(hex));
     if (spec->stall)
         json_object_set_new(root, "stall", json_string(option_choice(STALLS, spec->stall, (char[OPTION_WORD_MAX]){0})));
+    snprintf(hex, sizeof hex, "%lldns", (long long)spec->repeats_from);
+    if (spec->repeats_from) json_object_set_new(root, "repeats_from", json_string(hex));
     snprintf(hex, sizeof hex, "%lldns", (long long)spec->settle);
     if (spec->settle) json_object_set_new(root, "settle", json_string(hex));
     snprintf(hex, sizeof hex, "%lldns", (long long)spec->until);
@@ -204,6 +206,7 @@ static const struct option_spec fields[] = {
     {"patience", OPTION_INTEGER, AT(patience), 1, 10000, .help = "units of time within which the healed cluster must answer"},
     {"decided_by", OPTION_DURATION, AT(decided_by), 1e-9, TIME_MAX, .help = "then no running node may wait for a decision"},
     {"stall", OPTION_CHOICE, AT(stall), .choices = STALLS, .help = "what a search has found at that time"},
+    {"repeats_from", OPTION_DURATION, AT(repeats_from), 1e-9, TIME_MAX, .help = "the steps from then until decided_by repeat for ever"},
     {"settle", OPTION_DURATION, AT(settle), 1e-9, SETTLE_MAX_NS / 1e9, .help = "the time that `eventually` has"},
     {"until", OPTION_DURATION, AT(until), 1e-9, TIME_MAX, .help = "then the run is judged, without healing"},
     {"catch_up", OPTION_BOOL, AT(catch_up), .help = "at the end, every member must catch up"},

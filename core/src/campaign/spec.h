@@ -17,7 +17,7 @@
 #define CAMPAIGN_FIELDS "nodes seed bug" /* options of a cluster that a campaign sets from its own fields */
 
 /* What a search has found at run_spec.decided_by. */
-enum run_stall { RUN_UNDECIDED = 0, RUN_DEADLOCK, RUN_UNSETTLED };
+enum run_stall { RUN_UNDECIDED = 0, RUN_DEADLOCK, RUN_UNSETTLED, RUN_OWING };
 
 struct run_spec {
     char protocol[64];
@@ -31,12 +31,13 @@ struct run_spec {
     int64_t election_timeout;          /* ns; the unit in which progress is measured */
     int64_t decided_by; /* ns: then no running node may wait for a decision (EVENTUALLY_DECIDED); 0: it is not judged */
     uint8_t stall;      /* enum run_stall */
-    int64_t settle;     /* ns, for the user's `eventually` and for debts; 0: the usual times */
-    json_t *violated;   /* the names of what the saved run has violated; NULL: it was not saved */
-    int64_t until;      /* ns: then the run is judged, without healing and progress; 0: it has all phases */
-    bool catch_up;      /* at the end, every member must catch up (campaign/catch_up.h) */
-    bool slow_link;     /* before that, one member must catch up over a slow link, under load */
-    uint64_t hash;      /* of the recorded run; 0 unknown */
+    int64_t repeats_from;    /* ns: the steps from then until decided_by repeat for ever; only with `leads_to` */
+    int64_t settle;          /* ns, for the user's `eventually` and for debts; 0: the usual times */
+    json_t *violated;        /* the names of what the saved run has violated; NULL: it was not saved */
+    int64_t until;           /* ns: then the run is judged, without healing and progress; 0: it has all phases */
+    bool catch_up;           /* at the end, every member must catch up (campaign/catch_up.h) */
+    bool slow_link;          /* before that, one member must catch up over a slow link, under load */
+    uint64_t hash;           /* of the recorded run; 0 unknown */
     char code[RUN_CODE_MAX]; /* JSON from the binding that finds the user's code, kept as it is; "": no such code */
     int64_t snapshots;       /* the format of that machine's snapshots; 0: the latest that it has */
     const struct machine_class *machine; /* the user's own, which outlives the run and is not in its file; else NULL */

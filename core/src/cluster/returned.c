@@ -49,7 +49,7 @@ static enum claim_answer read_nothing(const struct specification *s, size_t i, q
                                       struct claims_heard *h, struct buffer *why) {
     const struct claim *c = &s->claims[i];
     uint64_t bit = claim_bit(i);
-    bool goal = c->kind != CLAIM_INVARIANT, unread = what == QRT_RETURNED_NOTHING;
+    bool goal = !(claims_of_safety(s) & bit), unread = what == QRT_RETURNED_NOTHING;
     buffer_clear(why);
     if (what == QRT_RETURNED_NONE_HOLDS || (what == QRT_RETURNED_NONE_GUARDED && !goal)) return CLAIM_TRUE;
     if (what == QRT_RETURNED_NONE_FORGOTTEN && !(s->lenient & bit)) return is_mistake(c->name, FORGETS, c->place, why);
@@ -68,10 +68,10 @@ enum claim_answer returned_claim(const struct specification *s, size_t i, const 
     if (what == QRT_RETURNED_TEXT) h->worded |= bit;
     enum claim_answer answer = what >= QRT_RETURNED_NOTHING
                                    ? read_nothing(s, i, what, h, why)
-                                   : read_value(c->name, c->place, c->kind != CLAIM_INVARIANT, what, why);
-    if (what == QRT_RETURNED_ERROR && c->kind == CLAIM_EVENTUALLY) return CLAIM_FALSE;
+                                   : read_value(c->name, c->place, !(claims_of_safety(s) & bit), what, why);
+    if (what == QRT_RETURNED_ERROR && claims_of_progress(s) & bit) return CLAIM_FALSE;
     if (answer != CLAIM_TRUE) return answer;
-    if (h->silent & h->valued & s->of[CLAIM_INVARIANT] & ~s->lenient & bit)
+    if (h->silent & h->valued & claims_of_safety(s) & ~s->lenient & bit)
         return is_mistake(c->name, WAVERS, c->place, why);
     if (what != QRT_RETURNED_NOTHING) h->reached |= bit;
     return CLAIM_TRUE;
@@ -117,6 +117,11 @@ static void warn(json_t *report, struct buffer *text) {
     buffer_clear(text);
 }
 
+static void add_missed(json_t *report, const char *name) {
+    if (!json_object_get(report, "missed")) json_object_set_new(report, "missed", json_array());
+    json_array_append_new(json_object_get(report, "missed"), words_value(name));
+}
+
 void returned_report(const struct specification *s, const uint64_t tally[TALLY_SIZE], const char *where,
                      json_t *report) {
     struct buffer text = {0};
@@ -130,14 +135,16 @@ void returned_report(const struct specification *s, const uint64_t tally[TALLY_S
         bool sometimes = c->kind == CLAIM_SOMETIMES;
         uint64_t assumed = sometimes && row[TALLY_VALUED] ? 0 : row[TALLY_ASSUMED];
         if (sometimes) put_int(json_object_get(report, "sometimes"), c->name, row[TALLY_REACHED] + assumed);
+        bool required = s->required & claim_bit(i);
+        if (required && !row[TALLY_REACHED] && where) add_missed(report, c->name);
         if (row[TALLY_WAVERED])
             is_mistake(c->name, WAVERS ". Here nothing was taken for true", c->place, &text);
         else if (assumed && where)
             is_mistake(c->name, "only ever returned nothing, which counts as true; let it return true or false",
                        c->place, &text);
         else if (sometimes && !row[TALLY_REACHED] && where)
-            buffer_printf(&text, "%s was never reached %s, so the verdicts say nothing about that case", c->name,
-                          where);
+            buffer_printf(&text, "%s was never reached %s, %s", c->name, where,
+                          required ? "but it is in must_reach" : "so the verdicts say nothing about that case");
         if (text.size) warn(report, &text);
     }
     buffer_free(&text);

@@ -2,10 +2,10 @@
  *
  * Rules
  *  1. True and an empty text hold. False, another text and a failed assertion do not.
- *  2. A number or a container counts by its truth. But it violates an invariant or a campaign's property, which may
- *     return what they have found wrong.
+ *  2. A number or a container counts by its truth. But it violates an invariant, a property of steps or a campaign's
+ *     property, which may return what they have found wrong.
  *  3. A generator, or a pair that begins with false, is a mistake in the function. So is an error, except in
- *     `eventually`, which need not make sense in every state.
+ *     `eventually` and the second function of `leads_to`, which need not make sense in every state.
  *  4. Nothing means what the function's source says. Without a source it counts as true, until the function returns a
  *     truth value. The evidence then says so, and `eventually` and `sometimes` warn.
  *  5. A constraint only counts by its truth, also if it is a text. */
@@ -31,7 +31,8 @@ uint64_t returned_only_nothing(const struct claims_heard *h);
 /* A tally counts runs or searches: for each claim, those in which it was reached, and so on. */
 enum { TALLY_REACHED, TALLY_ASSUMED, TALLY_VALUED, TALLY_WAVERED, TALLY_ROWS, TALLY_SIZE = TALLY_ROWS * CLAIMS_MAX };
 void returned_tally(const struct specification *s, const struct claims_heard *h, uint64_t tally[TALLY_SIZE]);
-/* Adds the table "sometimes" to a report, and lines to its "warnings". where: "in this run"; NULL: the test has ended
- * early, so nothing is said about what it has not seen. s may be NULL in both functions. */
+/* Adds the table "sometimes" to a report, and lines to its "warnings"; also the list "missed", if something in must_reach
+ * was not reached. where: "in this run"; NULL: the test has ended early, so nothing is said about what it has not seen.
+ * s may be NULL in both functions. */
 void returned_report(const struct specification *s, const uint64_t tally[TALLY_SIZE], const char *where,
                      json_t *report);

@@ -12,28 +12,36 @@
 struct watched_node {
     struct user_node user;
     bool paused;
+    void *copy; /* of its state, for the claims of its next step; NULL: there are none, or it is not shown */
 };
 
 struct specified {
     const struct specification *of;
-    struct watched_node *nodes; /* by id - 1, as is `shown` */
-    uint64_t *shown;            /* the numbers of the honest nodes that run */
+    const struct protocol *protocol;
+    struct watched_node *nodes; /* by id - 1, as are the next two */
+    uint64_t *before, *shown;   /* the numbers of the honest nodes that run. `shown` follows `before` in one array */
     uint16_t count, running, paused;
     bool begun, troubled;
     uint64_t faults, events;
     int64_t settle, disturbed; /* the time of the last fault or request */
+    int64_t faulted;           /* that of the last fault */
     uint64_t unmet;            /* the `eventually` that are false now */
+    uint64_t waiting, served;  /* the `leads_to` that wait now; those whose wait has ended since the last fault */
     struct claims_heard heard;
     uint64_t ended; /* the claims that are no longer judged */
     struct claimed {
         struct property property;
-        char why[PROPERTY_TEXT_MAX]; /* an `eventually` is false */
+        char why[PROPERTY_TEXT_MAX]; /* an `eventually` is false, or the second function of a `leads_to` */
+        int64_t since;               /* it waits */
     } claims[];
 };
 
-static const char *const RULES[CLAIM_KINDS] = {"your invariant holds in every state",
-                                               "your function becomes true after the last fault, and stays true",
-                                               "your function is true in some state"};
+static const char *const RULES[CLAIM_KINDS] = {
+    [CLAIM_INVARIANT] = "your invariant holds in every state",
+    [CLAIM_EVENTUALLY] = "your function becomes true after the last fault, and stays true",
+    [CLAIM_SOMETIMES] = "your function is true in some state",
+    [CLAIM_STEP] = "your function holds of the nodes before and after every step",
+    [CLAIM_THEN] = "whenever your first function is true, your second one is true then or later"};
 
 static struct property *property_of(const struct cluster *c, size_t i) {
     return &c->specified->claims[i].property;
@@ -48,17 +56,41 @@ static void violate(struct cluster *c, size_t i, int64_t time, uint16_t node, co
     unicode_trim(p->text); /* the caller may have cut it */
 }
 
-/* ---- eventually ---- */
+/* ---- eventually and leads_to ---- */
 
 static bool is_disturbed(const struct specified *s) {
     return s->troubled || s->paused;
+}
+
+static int64_t wait_ends(const struct specified *s, size_t i) {
+    return (s->claims[i].since > s->faulted ? s->claims[i].since : s->faulted) + s->settle;
+}
+
+static bool is_in_doubt(const struct specified *s, size_t i) {
+    bool routine = s->served & claim_bit(i) && s->claims[i].since > s->disturbed + s->settle;
+    return s->waiting & ~s->ended & claim_bit(i) && !routine;
+}
+
+static void end_late_waits(struct cluster *c, int64_t now) {
+    struct specified *s = c->specified;
+    char text[PROPERTY_TEXT_MAX];
+    for (uint64_t left = s->waiting & ~s->ended; left; left &= left - 1) {
+        size_t i = (size_t)__builtin_ctzll(left);
+        if (now <= wait_ends(s, i) || property_of(c, i)->verdict == VERDICT_VIOLATED) continue;
+        text_format(text, sizeof text,
+                    "its first function was true at %.4g s, and its second one stayed false for %.4g s without a fault "
+                    "(that is settle): %s",
+                    (double)s->claims[i].since / 1e9, (double)s->settle / 1e9, s->claims[i].why);
+        violate(c, i, wait_ends(s, i), 0, text);
+    }
 }
 
 /* The state has not changed since it was judged, and lasts until `now`. */
 static void pass_time(struct cluster *c, int64_t now) {
     struct specified *s = c->specified;
     char text[PROPERTY_TEXT_MAX];
-    if (is_disturbed(s)) s->disturbed = now;
+    if (is_disturbed(s)) s->disturbed = s->faulted = now;
+    end_late_waits(c, now);
     if (now - s->disturbed <= s->settle) return;
     for (uint64_t left = s->unmet & ~s->ended; left; left &= left - 1) {
         size_t i = (size_t)__builtin_ctzll(left);
@@ -76,57 +108,110 @@ static void excuse(struct cluster *c, uint64_t claims) {
     for (; claims; claims &= claims - 1) property_set(property_of(c, (size_t)__builtin_ctzll(claims)), VERDICT_OK, "");
 }
 
-static uint64_t open_eventually(const struct specified *s) {
-    return s ? s->of->of[CLAIM_EVENTUALLY] & ~s->ended : 0;
+static uint64_t open_goals(const struct specified *s) {
+    return s ? claims_of_progress(s->of) & ~s->ended : 0;
 }
 
-/* Brings the verdicts of `eventually` up to the present time. */
+/* Brings the verdicts of `eventually` and `leads_to` up to the present time. */
 static void look(struct cluster *c) {
     struct specified *s = c->specified;
-    if (!open_eventually(s)) return;
+    if (!open_goals(s)) return;
     pass_time(c, cluster_now(c));
-    for (uint64_t left = open_eventually(s); left; left &= left - 1) {
+    for (uint64_t left = open_goals(s); left; left &= left - 1) {
         size_t i = (size_t)__builtin_ctzll(left);
         struct property *p = property_of(c, i);
+        bool waits = is_in_doubt(s, i);
         if (p->verdict == VERDICT_VIOLATED) continue;
         p->verdict = VERDICT_UNKNOWN;
         if (!s->running)
             text_format(p->text, sizeof p->text, "no honest node runs; restart one");
-        else if (!(s->unmet & claim_bit(i)))
+        else if (!(s->unmet & claim_bit(i)) && !waits)
             excuse(c, claim_bit(i));
         else if (is_disturbed(s))
-            text_fit(p->text, sizeof p->text, "it is false while a fault lasts; heal, resume and run on: %s",
-                     s->claims[i].why);
+            text_fit(p->text, sizeof p->text, "it %s while a fault lasts; heal, resume and run on: %s",
+                        waits ? "waits" : "is false", s->claims[i].why);
         else
-            text_fit(p->text, sizeof p->text, "it is not true yet, and has %.4g s more to settle; run on: %s",
-                     (double)(s->disturbed + s->settle - cluster_now(c)) / 1e9, s->claims[i].why);
+            text_fit(p->text, sizeof p->text, "%s is not true yet, and has %.4g s more to settle; run on: %s",
+                        waits ? "its second function" : "it",
+                        (double)((waits ? wait_ends(s, i) : s->disturbed + s->settle) - cluster_now(c)) / 1e9,
+                        s->claims[i].why);
     }
 }
 
 int64_t specified_until(const struct cluster *c) {
     const struct specified *s = c->specified;
-    return open_eventually(s) && !is_disturbed(s) ? s->disturbed + 2 * s->settle : 0;
+    if (!open_goals(s) || is_disturbed(s)) return 0;
+    int64_t until = s->disturbed + 2 * s->settle;
+    for (size_t i = 0; i < s->of->count; i++)
+        if (is_in_doubt(s, i) && wait_ends(s, i) >= until) until = wait_ends(s, i) + QRT_MILLISECOND;
+    return until;
 }
 
-void specified_end(struct cluster *c, bool for_ever) {
+void specified_end(struct cluster *c) {
+    struct specified *s = c->specified;
+    excuse(c, open_goals(s));
+    for (uint64_t left = open_goals(s); left; left &= left - 1)
+        property_of(c, (size_t)__builtin_ctzll(left))->evidence.judged = 0;
+    if (s) s->ended |= open_goals(s);
+}
+
+void specified_recur(struct cluster *c, int64_t since) {
     struct specified *s = c->specified;
     char text[PROPERTY_TEXT_MAX];
-    excuse(c, open_eventually(s));
-    for (uint64_t left = open_eventually(s); left; left &= left - 1) {
+    excuse(c, open_goals(s));
+    for (uint64_t left = open_goals(s); left; left &= left - 1) {
         size_t i = (size_t)__builtin_ctzll(left);
-        text_format(text, sizeof text, "it is false in a state that recurs for ever in a fair run: %s",
+        bool starves = s->waiting & claim_bit(i) && s->claims[i].since <= since;
+        text_format(text, sizeof text, "%s: %s",
+                    starves ? CLAIM_STARVES : "it is false in a state that recurs for ever in a fair run",
                     s->claims[i].why);
-        if (for_ever && s->unmet & claim_bit(i)) violate(c, i, cluster_now(c), 0, text);
-        if (!for_ever) property_of(c, i)->evidence.judged = 0;
+        if (starves || s->unmet & claim_bit(i)) violate(c, i, cluster_now(c), 0, text);
         s->ended |= claim_bit(i);
     }
 }
 
 /* ---- states ---- */
 
+/* Violates the claim for good. */
+static void refute(struct cluster *c, size_t i, int64_t now, uint16_t node, enum claim_answer answer,
+                   const struct buffer *why) {
+    struct buffer shown = {0};
+    unicode_show_lines(&shown, bytes_of(why->data, why->size));
+    violate(c, i, now, node, buffer_text(&shown));
+    property_of(c, i)->failed = answer == CLAIM_FAILED;
+    c->specified->ended |= claim_bit(i);
+    buffer_free(&shown);
+}
+
+static void keep_reason(struct claimed *claim, const struct buffer *why) {
+    struct buffer shown = {0};
+    unicode_show_lines(&shown, bytes_of(why->data, why->size));
+    text_format(claim->why, sizeof claim->why, "%s", buffer_text(&shown));
+    buffer_free(&shown);
+}
+
+/* i: the second function. It is called only if the first one is true or has been. */
+static void judge_wait(struct cluster *c, size_t i, int64_t now, uint16_t node) {
+    struct specified *s = c->specified;
+    struct buffer why = {0};
+    bool waited = s->waiting & claim_bit(i);
+    enum claim_answer answer = returned_claim(s->of, i - 1, s->shown, s->count, &s->heard, &why);
+    property_of(c, i)->evidence.judged += answer == CLAIM_TRUE;
+    if (answer == CLAIM_TRUE || (answer == CLAIM_FALSE && waited)) {
+        buffer_clear(&why);
+        answer = returned_claim(s->of, i, s->shown, s->count, &s->heard, &why);
+        if (answer == CLAIM_TRUE && waited) s->served |= claim_bit(i);
+        if (answer == CLAIM_FALSE && !waited) s->claims[i].since = now;
+        if (answer == CLAIM_FALSE) keep_reason(&s->claims[i], &why);
+        s->waiting = answer == CLAIM_FALSE ? s->waiting | claim_bit(i) : s->waiting & ~claim_bit(i);
+    }
+    if (answer == CLAIM_FAILED) refute(c, i, now, node, answer, &why);
+    buffer_free(&why);
+}
+
 static void judge_claim(struct cluster *c, size_t i, int64_t now, uint16_t node) {
     struct specified *s = c->specified;
-    struct buffer why = {0}, shown = {0};
+    struct buffer why = {0};
     uint64_t assumed = s->heard.silent & ~s->heard.valued & s->of->of[CLAIM_EVENTUALLY] & claim_bit(i);
     enum claim_answer answer = returned_claim(s->of, i, s->shown, s->count, &s->heard, &why);
     uint8_t kind = s->of->claims[i].kind;
@@ -136,29 +221,65 @@ static void judge_claim(struct cluster *c, size_t i, int64_t now, uint16_t node)
         pass_time(c, now);
     }
     if (kind != CLAIM_SOMETIMES) property_of(c, i)->evidence.judged++;
-    if (answer != CLAIM_TRUE) unicode_show_lines(&shown, bytes_of(why.data, why.size));
     if (answer == CLAIM_FAILED || (answer == CLAIM_FALSE && kind == CLAIM_INVARIANT)) {
-        violate(c, i, now, node, buffer_text(&shown));
-        property_of(c, i)->failed = answer == CLAIM_FAILED;
-        s->ended |= claim_bit(i);
+        refute(c, i, now, node, answer, &why);
     } else if (answer == CLAIM_TRUE) {
         s->unmet &= ~claim_bit(i);
     } else if (kind == CLAIM_EVENTUALLY) {
         if (!(s->unmet & claim_bit(i)) && property_of(c, i)->verdict != VERDICT_VIOLATED) property_of(c, i)->time = now;
         s->unmet |= claim_bit(i);
-        text_format(s->claims[i].why, sizeof s->claims[i].why, "%s", buffer_text(&shown));
+        keep_reason(&s->claims[i], &why);
     }
     buffer_free(&why);
-    buffer_free(&shown);
 }
 
 static void judge_state(struct cluster *c, int64_t now, uint16_t node) {
     struct specified *s = c->specified;
     uint64_t reached = s->heard.reached & s->of->of[CLAIM_SOMETIMES];
-    if (!s->running) s->unmet = 0;
+    uint64_t skipped = s->ended | reached | s->of->of[CLAIM_STEP] | s->of->of[CLAIM_WHEN];
+    if (!s->running) s->unmet = s->waiting = 0;
     for (size_t i = 0; i < s->of->count && s->running; i++)
-        if (!((s->ended | reached) & claim_bit(i))) judge_claim(c, i, now, node);
+        if (!(skipped & claim_bit(i)))
+            (s->of->claims[i].kind == CLAIM_THEN ? judge_wait : judge_claim)(c, i, now, node);
 }
+
+/* ---- steps ---- */
+
+static bool is_same(const struct protocol *p, const void *one, const void *other) {
+    struct buffer a = {0}, b = {0};
+    bool same = p->user->save(one, &a) && p->user->save(other, &b) &&
+                bytes_equal(bytes_of(a.data, a.size), bytes_of(b.data, b.size));
+    buffer_free(&a);
+    buffer_free(&b);
+    return same;
+}
+
+/* To compare the states costs more than a claim, so that is done only if a claim is false. */
+static void judge_step(struct cluster *c, const struct step_seen *seen) {
+    struct specified *s = c->specified;
+    const void *copy = s->nodes[seen->node - 1].copy;
+    struct buffer why = {0};
+    memcpy(s->before, s->shown, s->count * sizeof *s->before);
+    s->before[seen->node - 1] = s->protocol->user->node(copy).number;
+    for (uint64_t left = s->of->of[CLAIM_STEP] & ~s->ended; left && s->before[seen->node - 1]; left &= left - 1) {
+        size_t i = (size_t)__builtin_ctzll(left);
+        buffer_clear(&why);
+        enum claim_answer answer = returned_claim(s->of, i, s->before, 2u * s->count, &s->heard, &why);
+        if (answer == CLAIM_FALSE && is_same(s->protocol, copy, seen->state)) break;
+        property_of(c, i)->evidence.judged++;
+        if (answer != CLAIM_TRUE) refute(c, i, seen->now, seen->node, answer, &why);
+    }
+    buffer_free(&why);
+}
+
+/* state NULL: the node is down. */
+static void copy_node(struct specified *s, uint16_t node, const void *state) {
+    struct watched_node *n = &s->nodes[node - 1];
+    if (n->copy) s->protocol->destroy(n->copy);
+    n->copy = state && s->shown[node - 1] && s->of->of[CLAIM_STEP] & ~s->ended ? s->protocol->clone(state) : NULL;
+}
+
+/* ---- watching the run ---- */
 
 static void set_node(struct cluster *c, uint16_t node, const void *state, bool paused) {
     struct specified *s = c->specified;
@@ -166,7 +287,7 @@ static void set_node(struct cluster *c, uint16_t node, const void *state, bool p
     bool byzantine = node_list_has(protocol_byzantine(c->config.protocol), node);
     paused = paused && !byzantine; /* a Byzantine node may be silent for ever anyway */
     s->paused = (uint16_t)(s->paused + paused - n->paused);
-    *n = (struct watched_node){state ? c->config.protocol->user->node(state) : (struct user_node){0}, paused};
+    *n = (struct watched_node){state ? c->config.protocol->user->node(state) : (struct user_node){0}, paused, n->copy};
     if (byzantine) return;
     s->running = (uint16_t)(s->running + (n->user.number != 0) - (s->shown[node - 1] != 0));
     s->shown[node - 1] = n->user.number;
@@ -180,13 +301,16 @@ static void on_step(void *cluster, const struct step_seen *seen) {
     const struct user_node was = s->nodes[seen->node - 1].user, *is = &s->nodes[seen->node - 1].user;
     set_node(c, seen->node, seen->state, seen->paused);
     bool fault = seen->faults != s->faults || is->number != was.number;
-    if (fault) excuse(c, open_eventually(s));
+    if (fault) excuse(c, open_goals(s));
+    if (fault) s->faulted = seen->now, s->served = 0;
     if (fault || is->requests != was.requests) s->disturbed = seen->now;
     s->faults = seen->faults;
     s->events = seen->events;
     s->troubled = seen->troubled;
     if (is->number == was.number && is->steps == was.steps) return;
     judge_state(c, seen->now, seen->node);
+    if (is->number == was.number && s->nodes[seen->node - 1].copy) judge_step(c, seen);
+    copy_node(s, seen->node, seen->state);
     pass_time(c, seen->now);
 }
 
@@ -199,10 +323,12 @@ void specified_attach(struct cluster *c, const struct cluster *from) {
     struct specified *s = c->specified = from ? mem_copy(from->specified, size) : mem_zero(1, size);
     if (!from) s->settle = of->settle;
     s->of = of;
+    s->protocol = c->config.protocol;
     s->count = (uint16_t)c->config.options.nodes;
     s->running = s->paused = 0;
     s->nodes = mem_zero(s->count, sizeof *s->nodes);
-    s->shown = mem_zero(s->count, sizeof *s->shown);
+    s->before = mem_zero(2u * s->count, sizeof *s->before);
+    s->shown = s->before + s->count;
     c->config.watch_step = on_step;
     c->config.watcher = c;
 }
@@ -212,6 +338,7 @@ void specified_begin(struct cluster *c) {
     for (uint16_t node = 1; s && node <= s->count; node++) {
         struct node_view v = cluster_view(c, node);
         set_node(c, node, v.state, v.up && v.paused);
+        copy_node(s, node, v.state);
     }
     if (!s || s->begun) return;
     s->begun = true;
@@ -219,15 +346,16 @@ void specified_begin(struct cluster *c) {
     for (size_t i = 0; i < s->of->count; i++) {
         const struct claim *claim = &s->of->claims[i];
         *property_of(c, i) = (struct property){claim->name, RULES[claim->kind], .judge = BY_CLAIM,
-                                               .at_end = claim->kind == CLAIM_EVENTUALLY};
+                                               .at_end = claims_of_progress(s->of) & claim_bit(i)};
     }
     judge_state(c, 0, 0);
 }
 
 void specified_free(struct specified *s) {
     if (!s) return;
+    for (uint16_t node = 1; node <= s->count; node++) copy_node(s, node, NULL);
     free(s->nodes);
-    free(s->shown);
+    free(s->before);
     free(s);
 }
 
@@ -242,8 +370,12 @@ void specified_put(struct cluster *c, struct verdicts *v) {
     look(c);
     for (size_t i = 0; s && i < s->of->count; i++) {
         struct property *p = property_of(c, i);
-        p->evidence.unit = returned_only_nothing(&s->heard) & claim_bit(i) ? "state(s)" EVIDENCE_SILENT : "state(s)";
-        if (s->of->claims[i].kind != CLAIM_SOMETIMES || p->failed) verdicts_put(v, p);
+        bool silent = returned_only_nothing(&s->heard) & claim_bit(i);
+        if (s->of->claims[i].kind == CLAIM_STEP)
+            p->evidence.unit = silent ? "step(s)" EVIDENCE_SILENT : "step(s)";
+        else
+            p->evidence.unit = silent ? "state(s)" EVIDENCE_SILENT : "state(s)";
+        if ((claims_of_safety(s->of) | claims_of_progress(s->of)) & claim_bit(i) || p->failed) verdicts_put(v, p);
     }
 }
 

@@ -4,7 +4,12 @@
  *  1. The first state that breaks an invariant violates it. The other claims are still judged.
  *  2. An `eventually` is violated if it is false later than `settle` after the last fault or request. A fault of links,
  *     or a pause, lasts until it is undone. A new fault takes the violation back, as it was not after the last one.
- *  3. While it is false and still has time, it is unknown. */
+ *  3. While it is false and still has time, it is unknown.
+ *  4. A `leads_to` waits from a state in which its first function is true, until its second one is. It is violated if a
+ *     wait lasts for longer than `settle` without a fault; requests give it no more time. A new fault takes that back too.
+ *  5. While it waits, it is unknown. But a run that never rests always has some wait. So a wait that begins later than
+ *     `settle` after the last fault or request is not in doubt, if an earlier one has ended in time.
+ *  6. A step is a call of a handler that changes a node which runs before and after it. */
 #pragma once
 
 #include <jansson.h>
@@ -24,11 +29,13 @@ void specified_set_settle(struct cluster *c, int64_t settle);
 
 /* Puts the verdicts as of now into a list. A `sometimes` has one only if its function is wrong. */
 void specified_put(struct cluster *c, struct verdicts *v);
-/* Until when the run must go on to see that every `eventually` becomes true and stays true; 0: it need not. */
+/* Until when the run must go on to see that every `eventually` stays true and every wait ends; 0: it need not. */
 int64_t specified_until(const struct cluster *c);
-/* Ends the judging of `eventually`. for_ever: the present state recurs without end, so it must hold now. Otherwise the
- * run was cut short, and there is nothing to judge. */
-void specified_end(struct cluster *c, bool for_ever);
+/* Ends the judging of `eventually` and `leads_to`: the run was cut short, and there is nothing to judge. */
+void specified_end(struct cluster *c);
+/* The same if the run repeats for ever what it has done since that time. So each `eventually` must hold now, and no wait
+ * may have lasted since then. */
+void specified_recur(struct cluster *c, int64_t since);
 size_t specified_violations(const struct cluster *c); /* that no later event can take back */
 struct claims_heard specified_heard(const struct cluster *c);
 

@@ -50,25 +50,34 @@ static qrt_status read_coins(struct wanted *w) {
     return QRT_OK;
 }
 
-/* A user's bounds serve both passes. The second one needs none on timeouts, unless it only looks for a deadlock. */
+/* A user's bounds serve all passes. In a graph of fair runs, states do not count their timeouts, unless it only looks
+ * for a deadlock. With timeouts 0, the goals of a specification are judged with any number of them. */
 static void begin_pass(struct wanted *w) {
-    w->eventually = w->second;
-    w->fixed_coins = w->fixed_coins && w->second;
-    if (!w->second) return;
+    w->eventually = w->pass != PASS_FIRST;
+    w->fixed_coins = w->fixed_coins && w->pass == PASS_PROGRESS;
+    if (w->pass == PASS_FIRST) return;
+    if (w->pass == PASS_DEBTS) w->goals = (struct goals){.debts = true};
     w->goals.own = w->own;
     w->bounds.symmetry = w->bounds.partial_order = false;
-    if (!w->goals.decided && !w->goals.settles) return;
+    if (!w->goals.decided && !w->goals.settles && !w->goals.debts) return;
     w->goals.timeouts = w->bounds.timeouts;
+    w->goals.limited = w->bounds.timeouts != BOUND_NONE && (w->bounds.timeouts || w->goals.debts);
     w->bounds.timeouts = BOUND_NONE;
+}
+
+/* On links without loss, another bound that ends the graph leaves all copies in it. */
+void eventually_bound_repeats(struct wanted *w) {
+    bool ends = w->goals.limited || w->bounds.timeouts != BOUND_NONE || w->bounds.capacity || w->bounds.depth;
+    w->goals.repeats = w->repeats ? w->repeats : w->bounds.lossless && ends ? BOUND_NONE : 1;
 }
 
 qrt_status eventually_read(struct wanted *w) {
     const json_t *goal = json_object_get(w->root, "eventually");
     const struct specification *own = protocol_specification(w->protocol);
     w->eventually = goal;
-    w->goals = (struct goals){w->eventually, own && own->of[CLAIM_EVENTUALLY], own && own->deadlock};
+    w->goals = (struct goals){w->eventually, own && claims_of_progress(own), own && own->deadlock};
     qrt_status s = read_coins(w);
-    if (own) begin_pass(w);
+    if (own || w->pass != PASS_FIRST) begin_pass(w);
     if (s || !w->goals.decided) return s;
     if (!json_is_string(goal) || strcmp(json_string_value(goal), "decided") != 0)
         return error_set(w->e, json_is_string(goal) ? QRT_EOPTION : QRT_ETYPE,
@@ -110,7 +119,7 @@ void eventually_verdicts(const struct wanted *w, const struct search *s, const s
     bool violated = w->eventually && s->end == SEARCH_VIOLATED;
     bool complete = s->end == SEARCH_COMPLETE;
     struct property p = {EVENTUALLY_DECIDED, .evidence = {s->waiting, "waiting state(s)"}, .judge = BY_CALLER};
-    if (!w->eventually && complete) return; /* the second pass follows */
+    if (!w->eventually && complete) return; /* the pass for progress follows */
     if (violated && stall->kind == STALL_UNDECIDED) say_stall(s, stall, &why);
     if (violated && stall->kind == STALL_DEADLOCK) {
         buffer_printf(&why, "nothing can happen, but ");
@@ -127,7 +136,14 @@ void eventually_verdicts(const struct wanted *w, const struct search *s, const s
 }
 
 const char *eventually_goal(const struct wanted *w, bool met) {
-    if (w->goals.settles && met) return "in every fair run, each eventually becomes true and stays true";
+    const struct specification *s = protocol_specification(w->protocol);
+    if (w->goals.debts)
+        return met ? "no fair run owes something for ever" : "a fair run may still owe something for ever";
+    if (w->goals.settles && met && !s->of[CLAIM_THEN])
+        return "in every fair run, each eventually becomes true and stays true";
+    if (w->goals.settles && met)
+        return s->of[CLAIM_EVENTUALLY] ? "every fair run meets each eventually and each leads_to"
+                                       : "every fair run meets each leads_to";
     if (w->goals.settles) return "a fair run that never settles may still exist; with `timeouts`, the search may end";
     if (w->goals.decided) return met ? "every fair run decides" : "a fair run that never decides may still exist";
     return met ? "no state is a deadlock" : "a deadlock may still exist";
@@ -137,21 +153,21 @@ json_t *eventually_untried(const struct wanted *w, const struct stall *stall, st
     json_t *list = json_array();
     if (stall->cut)
         json_array_append_new(list, json_string("some runs end at a bound, and their progress is not judged"));
-    if (!w->bounds.lossless)
+    if (!w->bounds.lossless && !w->goals.debts)
         json_array_append_new(list, json_string("progress is judged without lost messages; run a campaign for those"));
     for (size_t i = 0; i < json_array_size(list); i++)
         buffer_printf(text, "%s\n- %s", i ? "" : "\nwithin these bounds:", json_string_value(json_array_get(list, i)));
     return list;
 }
 
-void eventually_say_rest(const struct stall *stall, struct buffer *out) {
+void eventually_say_rest(const struct stall *stall, size_t hidden, struct buffer *out) {
     if (stall->kind == STALL_UNSAFE) return;
     if (stall->stem == stall->count)
         buffer_printf(out, "\nthen the run ends: no timer is set, and no message between running nodes is under way");
     else if (stall->stem + 1 == stall->count)
-        buffer_printf(out, "\nstep %zu repeats for ever", stall->count);
+        buffer_printf(out, "\nstep %zu repeats for ever", stall->count - hidden);
     else
-        buffer_printf(out, "\nsteps %zu to %zu repeat for ever", stall->stem + 1, stall->count);
+        buffer_printf(out, "\nsteps %zu to %zu repeat for ever", stall->stem + 1 - hidden, stall->count - hidden);
     if (stall->rounds)
         buffer_printf(out, ", each time %llu round%s higher", (unsigned long long)stall->rounds,
                       stall->rounds == 1 ? "" : "s");

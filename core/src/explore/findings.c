@@ -29,6 +29,20 @@ void findings_of_checkers(struct verdicts *v, const struct judges *j, uint32_t a
     checkers_free(c);
 }
 
+void findings_of_debts(struct verdicts *v, const struct judges *j, uint32_t account, uint64_t states, bool cut) {
+    struct verdicts all = {0};
+    findings_of_checkers(&all, j, account);
+    for (size_t i = 0; i < all.count; i++) {
+        struct property p = all.all[i];
+        if (!p.at_end) continue;
+        p.evidence =
+            (struct evidence){judges_evidence(j, i) || p.evidence.judged ? states : 0, "state(s) of fair runs"};
+        bool open = cut && p.verdict == VERDICT_OK;
+        findings_put(v, p, NULL, open ? "something is still owed where a bound cuts a run off; raise the bound" : NULL);
+    }
+    verdicts_free(&all);
+}
+
 void findings_incomplete(struct verdicts *v) {
     for (size_t i = 0; i < v->count; i++)
         if (v->all[i].verdict == VERDICT_OK) v->all[i].verdict = VERDICT_UNKNOWN;

@@ -12,6 +12,7 @@
 #include "explore/eventually.h"
 #include "explore/findings.h"
 #include "explore/own.h"
+#include "explore/rest.h"
 #include "explore/simulated.h"
 #include "explore/untried.h"
 #include "report/report.h"
@@ -69,13 +70,20 @@ static void say_answers(struct nodes *n, const struct step *step, json_t *then, 
     }
 }
 
+/* A first start is worth a line only if it could have gone another way. */
+static bool is_hidden(struct nodes *n, const struct step *step) {
+    return place_is_unborn(&n->places[step->place]) && !step->input.write &&
+           nodes_step(n, step->place, step->input)->draws.count <= 1;
+}
+
 /* The steps to the violation: [{"says", "then": [..]}], and the same as text. */
 static json_t *steps_of(struct search *s, const struct step *path, size_t count, struct buffer *text) {
     char says[EXPLAIN_SAYS_MAX];
     json_t *out = json_array();
     for (size_t i = 0; i < count; i++) {
+        if (is_hidden(&s->system.nodes, &path[i])) continue;
         json_t *then = json_array();
-        buffer_printf(text, "\n%3zu. ", i + 1);
+        buffer_printf(text, "\n%3zu. ", json_array_size(out) + 1);
         size_t at = text->size;
         nodes_say(&s->system.nodes, path[i].place, path[i].input, text);
         struct draws draws = nodes_step(&s->system.nodes, path[i].place, path[i].input)->draws;
@@ -103,49 +111,13 @@ static void say_reductions(const struct search *s, struct buffer *text) {
                   y->symmetry.broken ? " (the nodes did not act alike)" : "", y->bounds.partial_order ? order : "off");
 }
 
-/* The bounds that cut runs off: ["depth 5", "the constraint"]. */
-static json_t *cuts_of(const struct wanted *w, const struct search *s) {
-    json_t *cuts = json_array();
-    char depth[32], capacity[32], timeouts[32];
-    text_format(timeouts, sizeof timeouts, "timeouts %u", w->goals.timeouts ? w->goals.timeouts : w->bounds.timeouts);
-    text_format(depth, sizeof depth, "depth %u", s->system.bounds.depth);
-    text_format(capacity, sizeof capacity, "capacity %u", s->system.bounds.capacity);
-    if (s->cut & CUT_DEPTH) json_array_append_new(cuts, json_string(depth));
-    if (s->cut & CUT_CONSTRAINT) json_array_append_new(cuts, json_string("the constraint"));
-    if (s->cut & CUT_CAPACITY) json_array_append_new(cuts, json_string(capacity));
-    if (s->cut & CUT_TIMEOUTS) json_array_append_new(cuts, json_string(timeouts));
-    return cuts;
-}
-
-static void say_cut(const struct wanted *w, const struct search *s, bool unknown, struct buffer *text) {
-    json_t *cuts = cuts_of(w, s);
-    buffer_printf(text, "%s within", unknown ? "unknown" : "ok only");
-    for (size_t i = 0; i < json_array_size(cuts); i++)
-        buffer_printf(text, "%s %s", i ? " and" : "", json_string_value(json_array_get(cuts, i)));
-    buffer_printf(text, ": the search cut runs off there, so it is not complete; a run that goes on may %s",
-                  w->eventually ? "make no progress" : "violate a property");
-    json_decref(cuts);
-}
-
-static void say_violated(const struct verdicts *v, struct buffer *text) {
-    size_t begin = text->size;
-    VERDICTS_EACH(p, v) {
-        if (p->verdict == VERDICT_VIOLATED)
-            buffer_printf(text, "%s%s is violated: %s", text->size > begin ? "; " : "", p->name, p->text);
-    }
-}
-
-/* What was tried, and how far it got. */
-static void say_end(const struct wanted *w, const struct search *s, const struct verdicts *v, struct buffer *text) {
-    bool unknown = verdicts_worst(v) == VERDICT_UNKNOWN;
-    static const char *const spent[] = {[SEARCH_MEMORY] = "the memory was used up",
-                                        [SEARCH_TIME] = "the time was up",
-                                        [SEARCH_INTERRUPTED] = "interrupted"};
+/* The protocol and its bounds, as a line. */
+static void say_title(const struct wanted *w, const struct search *s, struct buffer *text) {
     buffer_printf(text, "%s with %llu node%s, %u %s%s, at most %u crash%s", w->protocol->name,
                   (unsigned long long)w->nodes, w->nodes == 1 ? "" : "s", s->system.bounds.proposals,
                   w->clients ? "operation" : "proposal", s->system.bounds.proposals == 1 ? "" : "s",
                   s->system.bounds.crashes, s->system.bounds.crashes == 1 ? "" : "es");
-    if (w->goals.timeouts)
+    if (w->goals.limited)
         buffer_printf(text, " and the states that %u timeout%s can reach", w->goals.timeouts,
                       w->goals.timeouts == 1 ? "" : "s");
     else if (s->system.bounds.timeouts == BOUND_NONE)
@@ -166,19 +138,9 @@ static void say_end(const struct wanted *w, const struct search *s, const struct
                       s->system.bounds.early_timeouts ? "at any time" : "only when no message is under way");
     if (*w->bug) buffer_printf(text, "; bug=%s", w->bug);
     buffer_printf(text, "\n");
-    if (s->end == SEARCH_COMPLETE && unknown && !s->cut)
-        buffer_printf(text, "unknown: every order was tried, but a property could not be judged in all of them");
-    else if (s->end == SEARCH_COMPLETE && s->cut)
-        say_cut(w, s, unknown, text);
-    else if (s->end == SEARCH_COMPLETE)
-        buffer_printf(text, "complete: %s",
-                      w->eventually ? eventually_goal(w, true) : "no order of events violates a property");
-    else if (s->end == SEARCH_VIOLATED)
-        say_violated(v, text);
-    else if (w->eventually)
-        buffer_printf(text, "not complete: %s; %s", spent[s->end], eventually_goal(w, false));
-    else
-        buffer_printf(text, "not complete: %s; no run of up to %u steps violates a property", spent[s->end], s->depth);
+}
+
+static void say_size(const struct search *s, struct buffer *text) {
     buffer_printf(text, "\n%llu states, %zu of them distinct; depth %u", (unsigned long long)s->steps + 1, s->count,
                   s->depth);
     buffer_printf(text, "; probability of a collision: %.0e", seen_collision(s->count));
@@ -189,7 +151,9 @@ static struct verdicts verdicts_of(const struct wanted *w, const struct search *
     struct verdicts v = {0};
     struct register_clients *c = w->eventually ? NULL : w->clients;
     if (!w->eventually) findings_of_checkers(&v, &s->system.judges, s->last_account);
-    if (w->own && w->eventually == w->second) own_verdicts(w->own, s->end == SEARCH_COMPLETE, stall->cut_unmet, &v);
+    if (w->goals.debts) findings_of_debts(&v, &s->system.judges, s->last_account, s->count, stall->cut_waits);
+    if (w->own && (!w->eventually || w->pass != PASS_FIRST))
+        own_verdicts(w->own, s->end == SEARCH_COMPLETE, stall->cut_unmet, &v);
     eventually_verdicts(w, s, stall, &v);
     if (c) {
         struct property p = {"linearizability", .evidence = {c->judged_count, "different outcome(s)"},
@@ -200,70 +164,91 @@ static struct verdicts verdicts_of(const struct wanted *w, const struct search *
     return v;
 }
 
-static void warn_of_unjudged(const struct search *s, json_t *root, struct buffer *text) {
+static void warn_of_unjudged(const struct search *s, json_t *root) {
     struct checkers *c = judges_checkers(&s->system.judges, s->last_account);
     uint64_t kinds = 0;
     for (size_t i = 0; i < s->system.nodes.event_count; i++)
         kinds |= UINT64_C(1) << s->system.nodes.events[i].kind % 64;
     unjudged_warn(checkers_unjudged(c, kinds), root);
     checkers_free(c);
-    if (protocol_specification(s->system.nodes.protocol)) return; /* passes_join prints all warnings */
-    const json_t *warnings = json_object_get(root, "warnings");
-    for (size_t i = 0; i < json_array_size(warnings); i++)
-        buffer_printf(text, "\n%s", json_string_value(json_array_get(warnings, i)));
 }
 
-struct pass found_in_pass(const struct wanted *w, struct search *s, const struct stall *stall, double seconds) {
-    struct buffer text = {0};
-    struct verdicts v = verdicts_of(w, s, stall);
-    json_t *root = json_object();
-    bool complete = s->end == SEARCH_COMPLETE;
-    enum verdict verdict = s->end == SEARCH_VIOLATED ? VERDICT_VIOLATED
-                           : complete                ? verdicts_worst(&v)
-                                                     : VERDICT_UNKNOWN;
-    put_text(root, "protocol", w->protocol->name);
-    put_text(root, "verdict", verdict_name(verdict));
-    put_bool(root, "ok", verdict == VERDICT_OK);
-    put_bool(root, "complete", complete && !s->cut);
+static struct extent extent_of(const struct wanted *w, const struct search *s) {
+    return (struct extent){.end = s->end,
+                           .cut = s->cut | (w->own && own_sampled_orders(w->own) ? CUT_ORDERS : 0u),
+                           .depth = w->bounds.depth,
+                           .capacity = w->bounds.capacity,
+                           .timeouts = w->goals.limited ? w->goals.timeouts : w->bounds.timeouts,
+                           .repeats = w->goals.repeats,
+                           .tried = s->depth,
+                           .shown = w->eventually ? eventually_goal(w, true) : NULL,
+                           .open = w->eventually ? eventually_goal(w, false) : NULL};
+}
+
+static void put_figures(const struct search *s, double seconds, json_t *root) {
     put_int(root, "states", s->steps + 1);
     put_int(root, "distinct", s->count);
+    put_int(root, "within", s->within);
     put_int(root, "depth", s->depth);
     put_int(root, "memory", s->memory);
     put_int(root, "kept", s->kept);
     put_real(root, "collision", seen_collision(s->count));
     put_real(root, "seconds", seconds);
-    findings_report(&v, root);
-    say_end(w, s, &v, &text);
+}
+
+/* Adds the run to the violation, and has the simulator repeat it. */
+static void put_run(const struct wanted *w, struct search *s, const struct stall *stall, const struct verdicts *v,
+                    json_t *root, struct buffer *text) {
+    struct stall run = *stall;
+    if (!run.path) {
+        run.path = search_path(s, s->last, s->by_step ? &s->after : NULL, &run.count);
+        run.stem = run.unrolled = run.count;
+        run.kind = STALL_UNSAFE;
+    }
+    buffer_printf(text, "\n%s run that does this:",
+                  !w->eventually             ? "the shortest"
+                  : run.kind == STALL_UNSAFE ? "a"
+                                             : "a fair");
+    json_t *steps = steps_of(s, run.path, run.count, text);
+    size_t hidden = run.count - json_array_size(steps);
+    json_object_set_new(root, "steps", steps);
+    eventually_say_rest(&run, hidden, text);
+    if (run.kind != STALL_UNSAFE) put_int(root, "repeats_after", run.stem - hidden);
+    if (w->own) own_say(w->own, text);
+    simulated_report(w, &s->system.nodes, &run, v, root, text);
+    free(run.path);
+}
+
+struct pass found_in_pass(const struct wanted *w, struct search *s, const struct stall *stall, double seconds) {
+    struct buffer text = {0};
+    struct pass p = {verdicts_of(w, s, stall), extent_of(w, s), json_object()};
+    json_t *root = p.report;
+    bool ended = s->end == SEARCH_COMPLETE;
+    put_text(root, "protocol", w->protocol->name);
+    say_title(w, s, &text);
+    p.headline = text.size;
+    headline_report(&p.extent, &p.verdicts, root, &text);
+    p.details = text.size;
+    say_size(s, &text);
+    put_figures(s, seconds, root);
+    findings_report(&p.verdicts, root);
     report_append(write_findings, root, &text);
-    json_t *never = !complete   ? json_array()
-                    : w->second ? eventually_untried(w, stall, &text)
-                                : untried_list(w, &s->system, &text);
-    if (s->end == SEARCH_VIOLATED)
-        buffer_printf(&text, "\n%s run that does this:",
-                      !w->eventually                ? "the shortest"
-                      : stall->kind == STALL_UNSAFE ? "a"
-                                                    : "a fair");
-    size_t count = stall->count;
-    struct step *path = s->end == SEARCH_VIOLATED && !stall->path ? search_path(s, s->last, &count) : stall->path;
-    json_object_set_new(root, "steps", steps_of(s, path, count, &text));
-    if (stall->path) eventually_say_rest(stall, &text);
-    json_object_set_new(root, "repeats_after",
-                        stall->path && stall->kind != STALL_UNSAFE ? json_integer((json_int_t)stall->stem)
-                                                                   : json_null());
+    json_t *never = !ended                  ? json_array()
+                    : w->pass == PASS_FIRST ? untried_list(w, &s->system, &text)
+                                            : eventually_untried(w, stall, &text);
+    json_object_set_new(root, "steps", json_array());
+    json_object_set_new(root, "repeats_after", json_null());
     json_object_set_new(root, "violations", json_array());
     json_object_set_new(root, "confirmed", json_null());
     json_object_set_new(root, "bug", *w->bug ? json_string(w->bug) : json_null());
     json_object_set_new(root, "never", never);
-    json_object_set_new(root, "cut", cuts_of(w, s));
-    if (w->own) warn_of_unjudged(s, root, &text);
-    if (w->own) own_say(w->own, &text);
-    if (s->end == SEARCH_VIOLATED)
-        simulated_report(w, &s->system.nodes, path, stall->path ? stall->unrolled : count, stall->kind, &v, root,
-                         &text);
+    if (w->own) warn_of_unjudged(s, root);
+    if (s->end == SEARCH_VIOLATED) put_run(w, s, stall, &p.verdicts, root, &text);
     put_text(root, "text", buffer_text(&text));
-    free(path);
     buffer_free(&text);
-    return (struct pass){v, root, complete && (!s->cut || verdict == VERDICT_OK)};
+    p.finished = ended && (!s->cut || verdicts_worst(&p.verdicts) == VERDICT_OK);
+    p.owes = p.finished && !w->eventually && rest_leaves_debts(s);
+    return p;
 }
 
 void pass_free(struct pass *f) {

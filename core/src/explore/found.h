@@ -2,13 +2,17 @@
 #pragma once
 
 #include "check/verdicts.h"
+#include "explore/headline.h"
 #include "explore/progress.h"
 #include "explore/wanted.h"
 
 struct pass {
     struct verdicts verdicts;
-    json_t *report; /* as qrt_explore returns it */
-    bool finished;  /* it has tried all that its bounds allow, and has found nothing against a property */
+    struct extent extent;
+    json_t *report;           /* as qrt_explore returns it */
+    size_t headline, details; /* where these begin in its text */
+    bool owes;                /* see rest_leaves_debts */
+    bool finished;            /* it has tried all that its bounds allow, and has found nothing against a property */
 };
 
 /* stall: what a search of progress has found. Its path is freed. */

@@ -7,9 +7,7 @@
 #include "base/cbor.h"
 #include "base/check.h"
 #include "base/hash.h"
-
-#define SAMPLES 16         /* runs of a step that draws one of very many outcomes */
-#define LOG_LENGTH_MAX 100 /* inputs that each change the state */
+#include "base/text.h"
 
 #define DIFFERS                                                                                                      \
     "acts differently when the same inputs come again. A search needs handlers that depend on the node's own state " \
@@ -26,8 +24,8 @@ struct outcome { /* of one run of a step; the effects are in input_logs.out */
 void input_logs_free(struct input_logs *l) {
     for (size_t i = 0; i < l->log_count; i++)
         if (l->logs[i].shown) l->protocol->destroy(l->logs[i].shown);
-    for (size_t i = 0; i < EXPLORE_NODES_MAX; i++)
-        if (l->kept[i].node) l->protocol->destroy(l->kept[i].node);
+    for (size_t i = 0; i < 2 * EXPLORE_NODES_MAX; i++)
+        if (l->kept[i / 2][i % 2].node) l->protocol->destroy(l->kept[i / 2][i % 2].node);
     free(l->states);
     free(l->logs);
     free(l->trials);
@@ -113,18 +111,20 @@ uint32_t input_logs_begin(struct input_logs *l, uint16_t node, const struct byte
 
 /* ---- running the user's code ---- */
 
-/* Sends between two writes may leave in any order, so their order is not hashed. */
-static uint64_t hash_effects(const struct outbox *out) {
-    uint64_t ordered = 0, others = 0, writes = 0;
+/* Sends between two writes or notes may leave in any order, except on one FIFO link. So their order is not hashed. */
+static uint64_t hash_effects(const struct input_logs *l) {
+    const struct outbox *out = &l->out;
+    uint64_t ordered = 0, others = 0, marks = 0, sent[EXPLORE_NODES_MAX + 1] = {0};
     for (size_t i = 0; i < out->count; i++) {
         const struct effect *e = &out->effects[i];
         uint64_t hash = hash_bytes(out->arena.data + e->offset, e->size, (uint64_t)e->kind << 8 | e->flags);
         const uint64_t fields[] = {e->peer, e->term, e->index, e->a, e->b, e->c, e->d};
         if (e->kind == FX_NOTE || e->kind == FX_REPLY) hash = hash_fold_all(hash, fields, 7);
         if (e->kind == FX_TIMER) hash = hash_fold(hash_fold(hash, e->a), (int64_t)e->b == INT64_MAX);
-        writes += e->kind == FX_PERSIST;
+        if (e->kind == FX_SEND && l->fifo && e->peer <= EXPLORE_NODES_MAX) hash = hash_fold(hash, sent[e->peer]++);
+        marks += e->kind == FX_PERSIST || e->kind == FX_NOTE;
         if (e->kind == FX_SEND || e->kind == FX_REPLY)
-            others += hash_fold(hash, writes);
+            others += hash_fold(hash, marks);
         else
             ordered = hash_fold(ordered, hash);
     }
@@ -153,18 +153,10 @@ static uint64_t give(struct input_logs *l, void *node, const struct trial *t, ui
         refuse(l, t, "reads the clock. A search has no time, only orders of events; use a timer instead");
     if (l->search.timers.count > 32)
         refuse(l, t, "uses one timer too many. In a search all nodes have 32 names of timers");
-    return hash_effects(&l->out);
+    return hash_effects(l);
 }
 
-static void *rebuild(struct input_logs *l, uint32_t number) {
-    const struct input_log *log = &l->logs[number];
-    if (log->length) {
-        void *node = rebuild(l, log->before);
-        const struct trial *t = &l->trials[log->trial];
-        if (!l->refused.status && give(l, node, t, 0) != t->effects) refuse(l, t, DIFFERS);
-        return node;
-    }
-    const struct own_state *s = &l->states[log->state];
+static void *create(struct input_logs *l, const struct own_state *s) {
     void *node = l->protocol->create(&(struct protocol_config){.node = s->node,
                                                                .members = l->members,
                                                                .member_count = l->member_count,
@@ -174,6 +166,22 @@ static void *rebuild(struct input_logs *l, uint32_t number) {
         l->protocol->step(node, &(struct event){.kind = EVENT_RECORD, .as.record.data = input_logs_bytes(l, s->saved)},
                           &l->out);
     return node;
+}
+
+/* Brings a node to the end of that log. It goes on if it is on the way there; else a new node replaces it. */
+static void rebuild(struct input_logs *l, struct kept_node *k, uint32_t log) {
+    if (k->node && k->log == log) return;
+    uint32_t *trials = mem_alloc((l->logs[log].length + 1u) * sizeof *trials), count = 0, at = log;
+    for (; l->logs[at].length && !(k->node && k->log == at); at = l->logs[at].before)
+        trials[count++] = l->logs[at].trial;
+    if (k->node && k->log != at) l->protocol->destroy(k->node);
+    if (!k->node || k->log != at) k->node = create(l, &l->states[l->logs[at].state]);
+    while (count && !l->refused.status) {
+        const struct trial *t = &l->trials[trials[--count]];
+        if (give(l, k->node, t, 0) != t->effects) refuse(l, t, DIFFERS);
+    }
+    k->log = log;
+    free(trials);
 }
 
 /* Computes the state after a step. If the class cannot save the node, it has noted why. */
@@ -192,18 +200,18 @@ static void look_at(struct input_logs *l, void *node, const struct trial *t, str
     const char *both = buffer_text(&l->scratch);
     o->order = hash_bytes(both + saved, l->scratch.size - saved, 0);
     o->state = state_of(l, id, OWN_RUNS, bytes_of(both, l->ordered ? l->scratch.size : saved));
+    l->states[o->state].canonical = (uint32_t)saved;
 }
 
 /* Runs a trial after that log of its state. Most inputs change nothing, and then the node serves for the next one. */
 static struct outcome run(struct input_logs *l, uint32_t log, const struct trial *t, uint32_t sample) {
     struct outcome o = {0};
-    size_t i = l->states[t->from].node - 1u;
+    struct kept_node *k = &l->kept[l->states[t->from].node - 1][sample != 0];
     if (l->refused.status) return o;
-    if (l->kept[i].node && l->kept[i].log != log) l->protocol->destroy(l->kept[i].node);
-    if (!l->kept[i].node || l->kept[i].log != log) l->kept[i].node = rebuild(l, log);
-    if (!l->refused.status) o.effects = give(l, l->kept[i].node, t, sample);
-    if (!l->refused.status) look_at(l, l->kept[i].node, t, &o);
-    l->kept[i].log = o.state == t->from && o.order == l->logs[log].order ? log : UINT32_MAX;
+    rebuild(l, k, log);
+    if (!l->refused.status) o.effects = give(l, k->node, t, sample);
+    if (!l->refused.status) look_at(l, k->node, t, &o);
+    if (o.state != t->from || o.order != l->logs[log].order) k->log = UINT32_MAX;
     return o;
 }
 
@@ -211,14 +219,26 @@ static bool agrees(const struct trial *t, struct outcome o) {
     return o.state == t->to && o.effects == t->effects;
 }
 
-static void extend_log(struct input_logs *l, uint32_t log, uint32_t trial, struct outcome o) {
+static void refuse_length(struct input_logs *l, uint32_t trial) {
+    char why[ERROR_TEXT_MAX];
+    text_format(
+        why, sizeof why,
+        "reaches yet another new state, after %u of them in a row, so it seems that the search would never end. "
+        "Let a repeated message change nothing, or set duplicates to 0 or 1; and bound what is counted. If it "
+        "does end, raise `inputs`",
+        l->length_max);
+    refuse(l, &l->trials[trial], why);
+}
+
+/* Returns whether the trial has led to a new log, which is then the last. */
+static bool extend_log(struct input_logs *l, uint32_t log, uint32_t trial, struct outcome o) {
+    size_t known = l->log_count;
     uint32_t length = l->logs[log].length + 1;
-    if (length <= LOG_LENGTH_MAX && !add_log(l, (struct input_log){o.state, length, log, trial, .order = o.order}))
+    if (length - 1 > l->length_max && !l->states[o.state].log_count) /* the start is no input */
+        refuse_length(l, trial);
+    else if (!add_log(l, (struct input_log){o.state, length, log, trial, .order = o.order}))
         l->sampled = true;
-    if (!l->states[o.state].log_count)
-        refuse(l, &l->trials[trial],
-               "reaches yet another new state, after 100 of them in a row, so the search would never end. Let a "
-               "repeated message change nothing, or set duplicates to 0 or 1; and bound what is counted");
+    return l->log_count > known;
 }
 
 /* ---- trials ---- */
@@ -252,15 +272,17 @@ static uint32_t add_trial(struct input_logs *l, struct trial t) {
     keep_effects(l, &t);
     bool raised = l->states[o.state].phase == OWN_RAISED;
     if (did.wide && !raised && !sets_timer(&l->out)) refuse(l, &t, TOO_MANY);
-    for (uint32_t sample = 1; !raised && sample < (did.wide ? SAMPLES : 2); sample++)
+    for (uint32_t sample = 1; !raised && sample < (did.wide ? DRAW_SAMPLES : 2); sample++)
         if (!agrees(&t, run(l, log, &t, sample))) refuse(l, &t, did.wide ? TOO_MANY : DIFFERS);
+    l->wide = l->wide || did.wide;
     struct own_state *s = &l->states[t.from];
     t.earlier = s->last_trial;
     s->last_trial = number + 1;
     l->trials = mem_grow(l->trials, &l->trial_capacity, l->trial_count + 1, sizeof *l->trials);
     l->trials[l->trial_count++] = t;
     for (uint32_t at = l->logs[log].other; at; at = l->logs[at].other) add_check(l, at, number);
-    extend_log(l, log, number, o);
+    struct kept_node *kept = l->kept[s->node - 1];
+    if (extend_log(l, log, number, o) && !raised) kept[0].log = kept[1].log = (uint32_t)l->log_count - 1;
     return did.draws.next;
 }
 
@@ -310,8 +332,31 @@ uint32_t input_logs_step(struct input_logs *l, uint32_t state, const struct even
 }
 
 uint64_t input_logs_node(struct input_logs *l, uint32_t state, uint32_t order) {
-    uint32_t at = l->states[state].log;
-    while (order--) at = l->logs[at].other;
-    if (!l->logs[at].shown && !l->refused.status) l->logs[at].shown = rebuild(l, at);
-    return l->refused.status ? 0 : script_own(l->logs[at].shown);
+    uint32_t log = l->states[state].log;
+    while (order--) log = l->logs[log].other;
+    struct kept_node k = {l->logs[log].shown, log};
+    if (!l->refused.status) rebuild(l, &k, log);
+    l->logs[log].shown = k.node;
+    return l->refused.status ? 0 : script_own(k.node);
+}
+
+static struct bytes canonical_of(const struct input_logs *l, uint32_t state) {
+    return input_logs_bytes(l, (struct span){l->states[state].saved.at, l->states[state].canonical});
+}
+
+void input_logs_check_nodes(struct input_logs *l) {
+    for (size_t i = 0; i < l->log_count && !l->refused.status; i++) {
+        if (!l->logs[i].shown) continue;
+        buffer_clear(&l->scratch);
+        l->protocol->user->save(l->logs[i].shown, &l->scratch);
+        if (!bytes_equal(bytes_of(l->scratch.data, l->scratch.size), canonical_of(l, l->logs[i].state)))
+            error_set(&l->refused, QRT_EINVAL,
+                      "%s cannot be explored: a function of its specification or the constraint changes n%u; it may "
+                      "only read the nodes",
+                      l->protocol->name, l->states[l->logs[i].state].node);
+    }
+}
+
+bool input_logs_differ(const struct input_logs *l, uint32_t one, uint32_t other) {
+    return one != other && !bytes_equal(canonical_of(l, one), canonical_of(l, other));
 }

@@ -10,10 +10,10 @@
  * Invariants
  *  1. Each trial ran at least twice, with the same result. Each step of a log is compared again whenever a node is
  *     rebuilt.
- *  2. A state keeps one log for each way in which the class describes it (the order of a dict), up to ORDERS_MAX. Each
- *     trial of the state had the same result after each of these logs.
+ *  2. Nodes that differ only in the order of a dict are in one state, unless `ordered`. That state keeps one log for each
+ *     order, up to ORDERS_MAX, and each of its trials had the same result after each of these logs.
  *  3. No step read a clock. A draw with too many outcomes to try changed the delays of timers and nothing else, in
- *     SAMPLES runs.
+ *     DRAW_SAMPLES runs.
  *  4. If one of these fails, `refused` says why, and no more code of the user runs. */
 #pragma once
 
@@ -21,7 +21,8 @@
 #include "explore/nodes.h"
 #include "protocol/script/script.h"
 
-#define ORDERS_MAX 24 /* those of four keys */
+#define ORDERS_MAX 24   /* those of four keys */
+#define DRAW_SAMPLES 16 /* runs of a step that draws one of very many outcomes */
 
 struct span { /* in input_logs.bytes */
     uint32_t at, size;
@@ -29,6 +30,7 @@ struct span { /* in input_logs.bytes */
 
 struct own_state {
     struct span saved;       /* before the start: what is stored */
+    uint32_t canonical;      /* the bytes of `saved` that do not depend on the order of dicts */
     uint32_t log, log_count; /* its first log; `other` links the rest */
     uint32_t last_trial;     /* its number + 1; 0: it has none */
     uint16_t node;
@@ -57,7 +59,7 @@ struct trial {
     uint32_t earlier;              /* like own_state.last_trial */
     uint32_t draw;                 /* struct draws: `wanted` */
     uint32_t effect, effect_count; /* in input_logs.done */
-    uint64_t effects;              /* their hash, without the delays of timers and the order of sends */
+    uint64_t effects;              /* their hash, without the delays of timers and the order that links do not keep */
     /* Of the first trial of an input: how many trials the input has, and a number above the `draw` of each. outcomes 1:
      * all have the same result. */
     uint32_t count, outcomes;
@@ -75,16 +77,19 @@ struct input_logs {
     size_t state_count, state_capacity, log_count, log_capacity, trial_count, trial_capacity, check_count,
         check_capacity;
     struct lookup states_by, trials_by;
-    struct {
+    struct kept_node {
         void *node;
         uint32_t log;
-    } kept[EXPLORE_NODES_MAX]; /* the last node of each id, for a next step of the same log */
+    } kept[EXPLORE_NODES_MAX][2]; /* the last nodes of each id, for the first and the further runs of a next step */
     struct script_search search;
     struct outbox out, done;
     struct buffer bytes, scratch;
-    bool ordered; /* a node's description is part of its state */
-    bool sampled; /* a state has more than ORDERS_MAX orders */
-    bool unseen;  /* invariant 2 is what has failed */
+    uint32_t length_max; /* of a log */
+    bool fifo;           /* links keep the order of messages */
+    bool ordered;        /* a node's description is part of its state */
+    bool unseen;         /* invariant 2 is what has failed */
+    bool sampled;        /* a state has more than ORDERS_MAX orders */
+    bool wide;           /* a step has drawn one of very many outcomes */
     struct error refused;
 };
 
@@ -95,6 +100,10 @@ uint32_t input_logs_begin(struct input_logs *l, uint16_t node, const struct byte
 uint32_t input_logs_step(struct input_logs *l, uint32_t state, const struct event *event);
 /* The binding's handle of a node in that state, with its order of that number; 0: l->refused is set. */
 uint64_t input_logs_node(struct input_logs *l, uint32_t state, uint32_t order);
+/* Sets l->refused if one of these nodes has changed since. */
+void input_logs_check_nodes(struct input_logs *l);
+/* Whether two states differ in more than the order of dicts. */
+bool input_logs_differ(const struct input_logs *l, uint32_t one, uint32_t other);
 
 static inline struct bytes input_logs_bytes(const struct input_logs *l, struct span s) {
     return bytes_of(s.size ? l->bytes.data + s.at : NULL, s.size);

@@ -1,12 +1,17 @@
-/* A user's claims (protocol/specification.h) in a search. Each combination of the nodes' states is judged once.
+/* A user's claims (protocol/specification.h) and constraint in a search. Each is asked once for each combination of the
+ * nodes' states, or for each pair of them. Nothing is judged while no honest node runs.
  *
- * A search takes states that differ only in the order of a dict for one (input_logs.h), but a claim may tell them
- * apart. So after the search, the claims are shown the other orders. If that changes a verdict, the search begins
- * again with the order as part of the state. */
+ * A search takes states that differ only in the order of a dict for one (input_logs.h), but these functions may tell
+ * them apart. So after the search, they are asked again with the other orders. If all answers stay, they are those for
+ * the orders that runs have. Otherwise none of them counts, and the search begins again with the order as part of the
+ * state. */
 #pragma once
 
+#include "check/verdicts.h"
 #include "explore/input_logs.h"
 #include "protocol/specification.h"
+
+struct wanted;
 
 struct combination {
     uint32_t of[EXPLORE_NODES_MAX]; /* by id - 1: the number of a state + 1; 0: it is down, or Byzantine */
@@ -16,25 +21,39 @@ struct invariants {
     const struct specification *of; /* NULL: nothing is claimed */
     uint64_t wanted;                /* the claims that this search judges, besides `sometimes` */
     struct input_logs *logs;
+    const struct wanted *constraint; /* NULL: there is none */
     struct judged_state {
         struct combination states;
-        uint64_t unmet, violated;
-    } * judged; /* in the order of the search */
-    size_t count, capacity;
-    struct lookup judged_by;
-    uint64_t violated;             /* by the states that were judged last */
+        bool judged;                /* the claims of states were asked, and none is violated */
+        bool constrained, admitted; /* the constraint was asked; it is met */
+        bool counts;                /* a verdict or a `sometimes` rests on this state */
+        uint64_t asked, unmet;      /* claims */
+    } * judged;                     /* in the order of the search */
+    struct judged_step {
+        struct combination before;
+        uint32_t after; /* the state that replaces one of them, + 1 */
+    } * steps;
+    size_t count, capacity, step_count, step_capacity;
+    struct lookup judged_by, steps_by;
+    uint64_t evidence[CLAIMS_MAX]; /* how often each was asked; of a CLAIM_WHEN: how often it was true */
+    uint64_t violated;
+    bool by_step;                  /* the last of `steps` has violated them */
+    bool sampled;                  /* there were too many combinations of orders to show all */
     struct claims_heard heard;     /* also in earlier passes */
     struct buffer why[CLAIMS_MAX]; /* of those that are violated */
-    bool sampled;                  /* there were too many combinations of orders to show all */
 };
 
-/* Returns the wanted claims that are false, and sets v->violated. Nothing is judged while no honest node runs. */
-uint64_t invariants_judge(struct invariants *v, const struct combination *states);
-/* Returns the `eventually` that are false. No verdict and no `sometimes` changes. */
+bool invariants_admit(struct invariants *v, const struct combination *states); /* whether the constraint is met */
+/* Both set v->violated, and return whether something is. */
+bool invariants_violated(struct invariants *v, const struct combination *states);
+bool invariants_step_violated(struct invariants *v, const struct combination *before, const struct combination *after);
+/* Returns the functions of `eventually` and `leads_to` that are false. No verdict and no `sometimes` changes. */
 uint64_t invariants_peek(struct invariants *v, const struct combination *states);
-/* Makes every claim violated that is false in these states, because they recur for ever. */
-void invariants_recur(struct invariants *v, const struct combination *states);
-/* Whether another order of dicts changes a verdict so far. If `goes_on` returns false, the result means nothing. */
+/* Violates those of these claims that are false in these states, because they recur for ever. */
+void invariants_recur(struct invariants *v, const struct combination *states, uint64_t claims);
+/* Whether another order of dicts changes an answer. If `goes_on` returns false, the result means nothing. */
 bool invariants_need_order(struct invariants *v, bool (*goes_on)(void *context), void *context);
+/* Puts the claims that are listed or violated. cut: those that are open where a bound has cut a run off. */
+void invariants_verdicts(const struct invariants *v, uint64_t listed, uint64_t cut, struct verdicts *out);
 uint64_t invariants_memory(const struct invariants *v);
 void invariants_free(struct invariants *v);

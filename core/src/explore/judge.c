@@ -29,6 +29,7 @@ void judges_init(struct judges *j, const struct check_config *config) {
     size_t count;
     const struct property *all = checkers_properties(c, &count);
     for (size_t i = 0; i < count; i++) j->ends = j->ends || all[i].at_end;
+    for (size_t i = 0; i < count; i++) j->kinds |= checkers_acts(all[i].name);
     j->unknown = mem_zero(count + 1, sizeof *j->unknown);
     j->property_count = count;
     j->before = mem_zero(2 * count + 1, sizeof *j->before);

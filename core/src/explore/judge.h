@@ -37,6 +37,7 @@ struct judges {
     size_t event_count, event_capacity, list_count, list_capacity, account_count, account_capacity, made_count,
         made_capacity;
     struct lookup events_by, accounts_by, made_by;
+    uint64_t kinds; /* bit k: nodes can violate a property by events of the kind k */
     bool saves;     /* the checkers can save their state */
     bool ends, due; /* a property is about the end of a run; the search has stopped where it is violated */
     uint64_t rests; /* states in which these properties were judged */

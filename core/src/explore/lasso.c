@@ -31,10 +31,14 @@ struct finder {
     uint32_t orders;
     uint32_t entry; /* the nearest state of a fair component; NONE */
     bool recurs;    /* the components are those of all known states, and the entry must be unmet */
+    bool after;     /* they are those of the known states that `spread` has reached */
 };
 
 static bool is_step(const struct edge *e) {
     return e->to < EDGE_ALSO;
+}
+static bool may_repeat(const struct graph *g, const struct edge *e) {
+    return is_step(e) && (!g->once || e->duty != g->once);
 }
 static const struct edge *edges_begin(const struct graph *g, uint32_t state) {
     return g->edges + g->vertices[state].first;
@@ -43,7 +47,7 @@ static const struct edge *edges_end(const struct graph *g, uint32_t state) {
     return edges_begin(g, state) + g->vertices[state].count;
 }
 static bool takes_part(const struct finder *f, uint32_t state) {
-    return f->recurs ? f->g->vertices[state].known : f->g->vertices[state].waits;
+    return f->recurs || f->after ? f->g->vertices[state].known : f->g->vertices[state].waits;
 }
 static uint32_t entry_distance(const struct finder *f, uint32_t state) {
     return !f->recurs || f->g->vertices[state].unmet ? f->marks[state].distance : NONE;
@@ -64,7 +68,7 @@ static bool is_fair(struct finder *f, const uint32_t *states, size_t count, uint
     for (size_t i = 0; i < count; i++) {
         bool within = false;
         for (const struct edge *e = edges_begin(g, states[i]); e < edges_end(g, states[i]); e++) {
-            if (is_step(e)) within = is_within(f, e->to, root);
+            if (is_step(e)) within = may_repeat(g, e) && is_within(f, e->to, root);
             if (!f->tally[e->duty] || f->tally[e->duty] == NONE) continue;
             if (e->to == EDGE_OWES)
                 f->tally[e->duty]++;
@@ -105,7 +109,7 @@ static void move(struct finder *f) {
     struct mark *m = &f->marks[state];
     if (m->next < f->g->vertices[state].count) {
         const struct edge *e = edges_begin(f->g, state) + m->next++;
-        if (!is_step(e) || !takes_part(f, e->to)) return;
+        if (!may_repeat(f->g, e) || !takes_part(f, e->to)) return;
         if (!f->marks[e->to].order)
             open_state(f, e->to);
         else if (f->marks[e->to].order < m->low)
@@ -195,7 +199,7 @@ static uint32_t go_on(struct finder *f, uint32_t from, uint32_t *duties, size_t 
         CHECK(i < f->stack_count);
         uint32_t state = f->stack[i];
         for (const struct edge *e = edges_begin(f->g, state); e < edges_end(f->g, state); e++) {
-            if (!is_step(e) || !is_within(f, e->to, f->marks[f->entry].low)) continue;
+            if (!may_repeat(f->g, e) || !is_within(f, e->to, f->marks[f->entry].low)) continue;
             size_t left = settle(f->g, state, e, duties, *count);
             if (*count ? left == *count : e->to != f->entry) {
                 reach(f, state, e);
@@ -252,6 +256,57 @@ bool lasso_find(const struct graph *g, bool (*goes_on)(void *context), void *con
 
 bool lasso_find_unmet(const struct graph *g, bool (*goes_on)(void *context), void *context, struct lasso *found) {
     return find(finder_of(g, true), goes_on, context, found);
+}
+
+/* Walks from the unmet states through waiting states. All other states get a component that no root has. Returns whether
+ * the walk has met a cut. */
+static bool spread(struct finder *f) {
+    const struct graph *g = f->g;
+    bool open = false;
+    for (uint32_t state = 0; state < g->vertex_count; state++) {
+        bool begins = g->vertices[state].unmet && g->vertices[state].waits && f->marks[state].distance != NONE;
+        f->marks[state].from = begins ? state : NONE;
+        if (begins) f->stack[f->stack_count++] = state;
+    }
+    for (size_t i = 0; i < f->stack_count; i++) {
+        uint32_t state = f->stack[i];
+        open = open || g->vertices[state].cut;
+        for (const struct edge *e = edges_begin(g, state); e < edges_end(g, state); e++)
+            if (is_step(e) && g->vertices[e->to].waits) reach(f, state, e);
+    }
+    for (struct mark *m = f->marks; m < f->marks + g->vertex_count; m++)
+        if (m->from == NONE) m->order = m->low = NONE;
+    f->stack_count = 0;
+    return open;
+}
+
+/* Appends the steps to the state in which the wait began, and from there to the entry. */
+static void append_wait(struct finder *f, struct lasso *l) {
+    struct lasso wait = {0};
+    uint32_t begin = f->entry;
+    while (f->marks[begin].from != begin) begin = f->marks[begin].from;
+    append_walk(f, f->entry, &wait);
+    measure(f);
+    append_walk(f, begin, l);
+    l->edges = mem_grow(l->edges, &l->capacity, l->count + wait.count + 1, sizeof *l->edges);
+    for (size_t i = 0; i < wait.count; i++) l->edges[l->count++] = wait.edges[i];
+    free(wait.edges);
+}
+
+bool lasso_find_after(const struct graph *g, bool (*goes_on)(void *context), void *context, struct lasso *found,
+                      bool *open) {
+    struct finder f = finder_of(g, false);
+    f.after = true;
+    *found = (struct lasso){.depth = measure(&f)};
+    *open = spread(&f);
+    bool fair = find_components(&f, goes_on, context) && f.entry != NONE;
+    if (fair) {
+        append_wait(&f, found);
+        found->stem = found->count;
+        append_cycle(&f, found);
+    }
+    finder_free(&f);
+    return fair;
 }
 
 void lasso_to(const struct graph *g, uint32_t state, struct lasso *found) {

@@ -25,6 +25,7 @@ struct vertex {
     bool waits;            /* no run should stay in such states. False while its entries are not known */
     bool known;            /* its entries are known, with all that it owes */
     bool unmet;            /* no run should pass such states again and again, or end in one */
+    bool cut;              /* some of its steps are left out, or all */
 };
 
 struct graph {
@@ -32,6 +33,7 @@ struct graph {
     struct edge *edges;
     size_t vertex_count, vertex_capacity, edge_count, edge_capacity;
     uint32_t duties; /* all are below this */
+    uint32_t once;   /* not 0: a step with this duty is in no cycle */
 };
 
 struct lasso {
@@ -46,5 +48,9 @@ struct lasso {
 bool lasso_find(const struct graph *g, bool (*goes_on)(void *context), void *context, struct lasso *found);
 /* The same for a fair run that passes an unmet state again and again. Its cycle begins in that state. */
 bool lasso_find_unmet(const struct graph *g, bool (*goes_on)(void *context), void *context, struct lasso *found);
+/* The same for a fair run that passes an unmet state, and stays in waiting states from there on. A state that is cut may
+ * wait here. *open: a run could do that, as far as it goes before it is cut. */
+bool lasso_find_after(const struct graph *g, bool (*goes_on)(void *context), void *context, struct lasso *found,
+                      bool *open);
 /* The fewest steps to that state, without a cycle. */
 void lasso_to(const struct graph *g, uint32_t state, struct lasso *found);

@@ -8,7 +8,6 @@
 #include "base/hash.h"
 #include "explore/register.h"
 #include "protocol/message.h"
-#include "trace/trace.h"
 
 #define STATE_BYTES 4096u                     /* what a state of a node takes, unless its protocol says otherwise */
 #define INDEX_BYTES 32u                       /* for each reaction, at most, in the index of its place */
@@ -25,6 +24,7 @@ void nodes_free(struct nodes *n) {
     free(n->reactions);
     free(n->sent);
     free(n->events);
+    free(n->cuts);
     lookup_free(&n->places_by);
     lookup_free(&n->parcels_by);
     lookup_free(&n->disks_by);
@@ -38,7 +38,8 @@ uint64_t nodes_memory(const struct nodes *n) {
     uint64_t each = n->protocol && n->protocol->untimed->state_bytes ? n->protocol->untimed->state_bytes : STATE_BYTES;
     return (n->place_count + n->disks_by.count) * each + n->place_capacity * sizeof *n->places +
            n->reaction_capacity * sizeof *n->reactions + n->reaction_count * INDEX_BYTES + n->bytes.capacity +
-           n->event_capacity * sizeof *n->events + n->sent_capacity * sizeof *n->sent;
+           n->event_capacity * sizeof *n->events + n->sent_capacity * sizeof *n->sent +
+           n->cut_capacity * sizeof *n->cuts;
 }
 
 /* Stores the bytes, and returns their offset in n->bytes. */
@@ -89,7 +90,7 @@ static uint32_t place_of(struct nodes *n, struct place *p) {
     buffer_append(&n->scratch, &p->timers, sizeof p->timers);
     buffer_append(&n->scratch, &p->down, sizeof p->down);
     buffer_append(&n->scratch, &p->damaged, sizeof p->damaged);
-    buffer_append(&n->scratch, &p->how, sizeof p->how);
+    buffer_append(&n->scratch, (uint8_t[]){p->how, p->flushes, p->stalled}, 3);
     n->protocol->untimed->save(p->live, &n->scratch);
     size_t before_disk = n->scratch.size;
     n->protocol->untimed->save(p->disk, &n->scratch);
@@ -138,46 +139,98 @@ static void write_record(struct nodes *n, struct place *p, const struct effect *
 }
 
 /* Whether the step's records so far become durable. */
-static bool is_durable(const struct nodes *n) {
-    return !n->now.input.crash || n->now.written < n->now.input.crash;
+static bool is_durable(const struct nodes *n, const struct place *p) {
+    uint8_t crash = n->now.input.crash;
+    return !p->stalled && (!crash || crash == CRASH_WHEN_DURABLE || n->now.written < crash);
 }
 
-/* Whether a send or a note happens: the driver holds some of them until the records before them are durable. */
-static bool leaves(struct nodes *n, const struct effect *e) {
-    if (e->kind == FX_NOTE && !(BINDING_NOTES >> e->a & 1)) return true;
-    bool early = !n->now.written || (e->flags & FX_BEFORE_DURABLE);
-    n->now.early = n->now.early || early;
-    return early || is_durable(n);
+/* Returns whether the record becomes durable. flushes: those before the step. */
+static bool persist(struct nodes *n, struct place *p, const struct effect *e, uint8_t flushes) {
+    n->now.written++;
+    n->met.write = true;
+    if (n->now.input.write == WRITE_LOST) p->stalled = true;
+    if (!p->stalled && (flushes || n->now.input.write == WRITE_LATE)) p->flushes = flushes ? 2 : 1;
+    if (is_durable(n, p) && !p->damaged) write_record(n, p, e);
+    return is_durable(n, p);
+}
+
+/* Whether it is a promise to others, which waits for the records before it unless it is FX_BEFORE_DURABLE. */
+static bool binds(const struct effect *e) {
+    return e->kind == FX_SEND || (e->kind == FX_NOTE && BINDING_NOTES >> e->a & 1);
+}
+
+static bool waits_for_disk(const struct effect *e) {
+    return binds(e) && !(e->flags & FX_BEFORE_DURABLE);
+}
+
+static bool is_noted(const struct nodes *n, const struct effect *e) {
+    return e->kind == FX_NOTE && e->a != QRT_KIND_START && n->noted >> e->a & 1;
+}
+
+/* flushes: those that a message waits for. */
+static void act(struct nodes *n, struct place *p, const struct effect *e, uint32_t flushes) {
+    if (e->kind == FX_SEND) {
+        n->sent = mem_grow(n->sent, &n->sent_capacity, n->sent_count + 1, sizeof *n->sent);
+        n->sent[n->sent_count++] = parcel_of(n, e) | (waits_for_disk(e) ? flushes << WAITS_SHIFT : 0);
+        n->met.at_once = n->met.at_once || !waits_for_disk(e);
+    } else if (e->kind == FX_TIMER) {
+        uint32_t bit = UINT32_C(1) << e->a & n->protocol->untimed->timers;
+        p->timers = (int64_t)e->b == INT64_MAX ? p->timers & ~bit : p->timers | bit;
+        n->now.armed |= p->timers & bit;
+    } else if (e->kind == FX_NOTE) {
+        note(n, e);
+        n->met.note = n->met.note || (is_noted(n, e) && !waits_for_disk(e));
+    }
+}
+
+/* A crash before a message equals the loss of that message, but a crash before a note is a case of its own. */
+static void add_cut(struct nodes *n, const struct effect *e, uint8_t crash, size_t index) {
+    if (!is_noted(n, e) || n->now.input.crash || n->clients) return;
+    n->cuts = mem_grow(n->cuts, &n->cut_capacity, n->cut_count + 1, sizeof *n->cuts);
+    n->cuts[n->cut_count++] = (struct cut){(uint16_t)(index + 1), crash};
+}
+
+/* An answer waits for all records of its step. */
+static void reply(struct nodes *n, const struct place *p, const struct effect *e) {
+    if (n->clients && e->a) {
+        uint8_t answer = register_answer(n->clients, (uint32_t)e->a - 1, e, n->out.arena.data);
+        n->now.refused = n->now.refused || !answer;
+        if (is_durable(n, p)) n->now.answers[e->a - 1] = answer;
+    } else if (e->b != QRT_OK) {
+        n->now.refused = true;
+        if (nodes_retry(n) && !n->now.input.crash && !p->stalled) n->now.retried |= (uint8_t)(1u << (e->a - 1));
+    }
 }
 
 /* Returns how many records have become durable. No machine runs, so nothing is applied. */
 static size_t carry_out(struct nodes *n, struct place *p) {
-    size_t durable = 0;
-    for (size_t i = 0; i < n->out.count; i++) {
-        const struct effect *e = &n->out.effects[i];
+    const struct effect *all = n->out.effects;
+    size_t count = n->out.count, durable = 0;
+    size_t first = is_durable(n, p) ? count : 0, lost = first; /* the first record, and the first that is not durable */
+    uint8_t flushes = p->flushes;
+    bool shows = false; /* others can tell that the step has begun */
+    for (size_t i = 0; i < count && input_reaches(n->now.input, false, i); i++) {
+        const struct effect *e = &all[i];
         CHECK(e->kind <= FX_REPLY || e->kind == FX_NOTE);
-        if (e->kind == FX_SEND && leaves(n, e)) {
-            n->sent = mem_grow(n->sent, &n->sent_capacity, n->sent_count + 1, sizeof *n->sent);
-            n->sent[n->sent_count++] = parcel_of(n, e);
-        } else if (e->kind == FX_TIMER) {
-            uint32_t bit = UINT32_C(1) << e->a & n->protocol->untimed->timers;
-            p->timers = (int64_t)e->b == INT64_MAX ? p->timers & ~bit : p->timers | bit;
-            n->now.armed |= p->timers & bit;
-        } else if (e->kind == FX_PERSIST) {
-            n->now.written++;
-            if (is_durable(n) && !p->damaged) write_record(n, p, e);
-            durable += is_durable(n);
-        } else if (e->kind == FX_REPLY && n->clients) {
-            uint8_t answer = register_answer(n->clients, (uint32_t)e->a - 1, e, n->out.arena.data);
-            n->now.refused = n->now.refused || !answer;
-            if (!n->now.written || is_durable(n)) n->now.answers[e->a - 1] = answer;
-        } else if (e->kind == FX_REPLY) {
-            n->now.refused = n->now.refused || e->b != QRT_OK;
-            if (e->b != QRT_OK && nodes_retry(n) && !n->now.input.crash) n->now.retried |= (uint8_t)(1u << (e->a - 1));
-        } else if (e->kind == FX_NOTE && leaves(n, e)) {
-            note(n, e);
+        if (e->kind == FX_PERSIST) {
+            bool kept = persist(n, p, e, flushes);
+            durable += kept;
+            if (i < first) first = i;
+            if (i < lost && !kept) lost = i;
+        } else if (i < first || !waits_for_disk(e)) {
+            if (shows) add_cut(n, e, 1, i);
+            shows = shows || e->kind == FX_SEND || is_noted(n, e);
+            n->now.early = n->now.early || (binds(e) && (!n->now.written || !waits_for_disk(e)));
+            act(n, p, e, flushes);
         }
     }
+    for (size_t i = first, waited = 0; i < lost && input_reaches(n->now.input, true, waited); i++) {
+        if (!waits_for_disk(&all[i])) continue;
+        add_cut(n, &all[i], CRASH_WHEN_DURABLE, waited++);
+        act(n, p, &all[i], p->flushes);
+    }
+    for (size_t i = 0; i < count; i++)
+        if (all[i].kind == FX_REPLY) reply(n, p, &all[i]);
     outbox_clear(&n->out);
     return durable;
 }
@@ -226,14 +279,16 @@ static void time_out(struct nodes *n, struct place *p, uint32_t timer) {
     step(n, p, (struct event){.kind = EVENT_TIMER, .as.timer.id = timer});
 }
 
-static void start(struct nodes *n, struct place *p, uint8_t how) {
+static void start(struct nodes *n, struct place *p) {
+    uint8_t how = p->how;
+    if (place_is_unborn(p)) p->how = QRT_START_RECOVERED;
     p->down = false;
     step(n, p, (struct event){.kind = EVENT_START, .as.start.how = how});
 }
 
 static void restart(struct nodes *n, struct place *p) {
     n->now.before_restart = (uint16_t)(n->now.draws.count ? n->now.draws.count : 1);
-    start(n, p, p->how);
+    start(n, p);
 }
 
 /* After the loss of a disk the clock restarts at 0, so that the node's state does not depend on the path to the
@@ -246,7 +301,7 @@ static void crash(struct nodes *n, struct place *p, enum disk_fault fault) {
         p->disk = n->protocol->create(&n->config);
     }
     if (start_forgot(p->how)) p->clock = 0;
-    p->damaged = false;
+    p->damaged = p->stalled = false;
     void *next = n->protocol->clone(p->disk);
     if (n->protocol->untimed->survives) n->protocol->untimed->survives(next, p->live);
     n->protocol->destroy(p->live);
@@ -266,6 +321,7 @@ static void take(struct nodes *n, struct place *p, struct input input) {
     case INPUT_TIMER: time_out(n, p, input.what); break;
     case INPUT_PROPOSE: propose(n, p, input); break;
     case INPUT_RESTART: restart(n, p); break;
+    case INPUT_FLUSH: p->flushes--; break;
     case INPUT_CRASH:
     case INPUT_LOSS: break;
     }
@@ -276,8 +332,9 @@ static void begin(struct nodes *n, uint16_t node) {
     n->config.node = n->out.node = node;
     struct place p = {.live = n->protocol->create(&n->config), .disk = n->protocol->create(&n->config), .node = node};
     n->now = (struct reaction){0};
-    p.how = QRT_START_RECOVERED;
-    start(n, &p, QRT_START_FORMAT);
+    p.how = QRT_START_FORMAT;
+    p.down = true;
+    if (!nodes_starts(n)) start(n, &p);
     n->begun_sent = n->sent_count;
     n->begun = n->event_count;
     place_of(n, &p);
@@ -293,7 +350,7 @@ void nodes_init(struct nodes *n, const struct protocol *protocol, const struct p
 /* Only a proposal has a sequence number, and its `what` is small. */
 static uint64_t input_number(struct input i) {
     return (uint64_t)i.sequence << 56 | (uint64_t)i.what << 32 | (uint64_t)i.draw << 24 | (uint64_t)i.refusers << 16 |
-           (uint64_t)i.crash << 8 | (uint64_t)i.disk << 6 | i.kind;
+           (uint64_t)i.crash << 8 | (uint64_t)i.disk << 6 | (uint64_t)i.write << 4 | i.kind;
 }
 
 /* The upper half, which depends on all bits. */
@@ -312,14 +369,18 @@ static __attribute__((noinline)) const struct reaction *compute(struct nodes *n,
     struct place p = n->places[place];
     p.live = n->protocol->clone(p.live);
     p.disk = n->protocol->clone(p.disk);
-    *r = (struct reaction){
-        .input = input, .from = place, .sent = (uint32_t)n->sent_count, .event = (uint32_t)n->event_count};
+    *r = (struct reaction){.input = input,
+                           .from = place,
+                           .sent = (uint32_t)n->sent_count,
+                           .event = (uint32_t)n->event_count,
+                           .cut = (uint32_t)n->cut_count};
     n->config.node = n->out.node = p.node;
     r->draws = (struct draws){.wanted = input.draw, .fixed = n->fixed_coins ? p.node : 0};
     take(n, &p, input);
     r->input = input;
     r->sent_count = (uint32_t)n->sent_count - r->sent;
     r->event_count = (uint32_t)n->event_count - r->event;
+    r->cut_count = (uint32_t)n->cut_count - r->cut;
     r->to = place_of(n, &p);
     n->reactions = mem_grow(n->reactions, &n->reaction_capacity, n->reaction_count + 1, sizeof *n->reactions);
     lookup_add(&n->places[place].reactions_by, input_hash(input), n->reaction_count);
@@ -328,85 +389,9 @@ static __attribute__((noinline)) const struct reaction *compute(struct nodes *n,
 }
 
 const struct reaction *nodes_step(struct nodes *n, uint32_t place, struct input input) {
-    for (struct probe at = lookup_probe(&n->places[place].reactions_by, input_hash(input)); lookup_next(&at);)
-        if (input_number(n->reactions[at.place].input) == input_number(input)) return &n->reactions[at.place];
+    for (struct probe at = lookup_probe(&n->places[place].reactions_by, input_hash(input)); lookup_next(&at);) {
+        const struct reaction *r = &n->reactions[at.place];
+        if (input_number(r->input) == input_number(input) && r->input.effects == input.effects) return r;
+    }
     return compute(n, place, input);
-}
-
-/* ---- for people ---- */
-
-/* "prepare 1.n1 from n1". */
-static void say_message(const struct nodes *n, const struct parcel *p, struct buffer *out) {
-    char term[40];
-    bool ballots = n->protocol->pictures && n->protocol->pictures->ballots;
-    trace_print_term(term, sizeof term, p->term, ballots);
-    if (n->protocol->untimed->say_message) {
-        n->protocol->untimed->say_message(bytes_of(n->bytes.data + p->at, p->size), out);
-    } else {
-        buffer_printf(out, "%s", wire_kind_label(n->bytes.data[p->at + 9]));
-        if (p->term) buffer_printf(out, ballots ? " %s" : " of term %s", term);
-    }
-    buffer_printf(out, " from n%u", p->from);
-}
-
-static void say_proposal(const struct nodes *n, struct input input, struct buffer *out) {
-    struct bytes value = n->proposals[input.what];
-    const char *before = ", to be refused by";
-    if (n->clients)
-        return buffer_printf(out, "\"%.*s\" from c%u", (int)value.size, (const char *)value.data,
-                             n->clients->operations[input.what].client);
-    buffer_printf(out, "the proposal \"%.*s\"", (int)value.size, (const char *)value.data);
-    for (uint16_t i = 0; i < n->config.member_count; i++) {
-        if (!(input.refusers >> i & 1)) continue;
-        buffer_printf(out, "%s n%u", before, n->config.members[i]);
-        before = " and";
-    }
-}
-
-static const char *disk_words(uint8_t how) {
-    if (how == QRT_START_DAMAGED) return "what it wrote before the bad sector";
-    return how == QRT_START_WIPED ? "a wiped disk" : "its disk";
-}
-
-/* What follows "crashes". */
-static void say_restart(const struct nodes *n, const struct place *p, struct input input, struct buffer *out) {
-    uint8_t how = input.disk == DISK_WIPED ? QRT_START_WIPED : p->damaged ? QRT_START_DAMAGED : p->how;
-    if (input.disk == DISK_UNREADABLE)
-        buffer_printf(out, ", and a bad sector hides all that it wrote%s",
-                      nodes_restart_at_once(n) ? "; it restarts" : "");
-    else if (nodes_restart_at_once(n))
-        buffer_printf(out, ", and restarts with %s", disk_words(how));
-    else if (input.disk == DISK_WIPED)
-        buffer_printf(out, ", and its disk is wiped");
-}
-
-void nodes_say(const struct nodes *n, uint32_t place, struct input input, struct buffer *out) {
-    const struct place *p = &n->places[place];
-    buffer_printf(out, "n%u ", p->node);
-    switch ((enum input_kind)input.kind) {
-    case INPUT_MESSAGE:
-    case INPUT_LOSS:
-        buffer_printf(out, "%s ",
-                      input.kind == INPUT_LOSS ? "never receives"
-                      : p->down                ? "is down, and misses"
-                                               : "receives");
-        say_message(n, &n->parcels[input.what], out);
-        if (input.stays) buffer_printf(out, "; a copy stays under way");
-        break;
-    case INPUT_TIMER:
-        buffer_printf(out, "times out");
-        if (n->protocol->untimed->timer_name)
-            buffer_printf(out, ": \"%s\"", n->protocol->untimed->timer_name(p->live, input.what));
-        break;
-    case INPUT_PROPOSE:
-        buffer_printf(out, "receives ");
-        say_proposal(n, input, out);
-        break;
-    case INPUT_CRASH: buffer_printf(out, "crashes"); break;
-    case INPUT_RESTART: buffer_printf(out, "restarts with %s", disk_words(p->how)); break;
-    }
-    if (input.disk == DISK_BAD_SECTOR) buffer_printf(out, "; it writes to a bad sector");
-    if (input.crash == 1) buffer_printf(out, "; it crashes before its write is durable");
-    if (input.crash > 1) buffer_printf(out, "; it crashes before its write number %u is durable", input.crash);
-    if (input.crash || input.kind == INPUT_CRASH) say_restart(n, p, input, out);
 }

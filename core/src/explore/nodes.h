@@ -4,8 +4,8 @@
  *
  *   place (a node's state, its disk, its timers) + input --nodes_step--> place + messages + events
  *
- * Two states of a node are one place if the protocol saves them as the same bytes (protocol_untimed). A step ends when
- * its writes are durable, or with a crash that loses some of them, and all effects that waited for them. */
+ * Two states of a node are one place if the protocol saves them as the same bytes (protocol_untimed). Effects happen in
+ * the order of node/driver.c. docs/reference/searches.md says what a step, a write and a crash mean. */
 #pragma once
 
 #include "base/lookup.h"
@@ -13,14 +13,23 @@
 
 #define EXPLORE_NODES_MAX 7
 #define EXPLORE_PROPOSALS_MAX 8
+#define CRASH_WHEN_DURABLE 255 /* input.crash: the disk keeps all records of the step */
+#define WAITS_SHIFT 30         /* from this bit on, the number of a message says for how many flushes it waits */
 
 enum input_kind {
     INPUT_MESSAGE = 1,
     INPUT_TIMER = 2,
     INPUT_PROPOSE = 3,
     INPUT_CRASH = 4,   /* between two steps */
-    INPUT_RESTART = 5, /* only where nodes_tracked; otherwise it is part of the crash */
-    INPUT_LOSS = 6,    /* of a message; likewise */
+    INPUT_RESTART = 5, /* unless nodes_restart_at_once; also the first start of a user's node */
+    INPUT_LOSS = 6,    /* of a message; only where nodes_tracked */
+    INPUT_FLUSH = 7,   /* the oldest of place.flushes ends */
+};
+
+enum write_fate {
+    WRITE_PROMPT, /* the step's records are durable before the node's next step, unless a flush is under way */
+    WRITE_LATE,   /* they begin a flush: see place.flushes */
+    WRITE_LOST,   /* they never become durable: see place.stalled */
 };
 
 enum disk_fault {
@@ -39,7 +48,11 @@ struct input {
     bool newest;      /* of a loss on a FIFO link: it hits the last message, and not the first */
     uint8_t draw;     /* the outcomes of the step's random draws: struct draws */
     uint8_t disk;     /* enum disk_fault */
-    uint32_t what;    /* the number of the message, timer or proposal */
+    uint8_t write;    /* enum write_fate */
+    /* Not 0: the crash comes after effects - 1 of the step's effects. With CRASH_WHEN_DURABLE, only those count that
+     * have waited for the disk. */
+    uint16_t effects;
+    uint32_t what; /* the number of the message, timer or proposal */
 };
 
 struct place { /* a local state of one node */
@@ -57,12 +70,17 @@ struct place { /* a local state of one node */
     struct lookup reactions_by; /* one index for each place: a state uses few places, so these stay in the cache */
     bool damaged; /* `disk` has stopped growing: the next start finds only what was written before the bad sector */
     uint8_t how;  /* qrt_start of the next start. As in the store, a lost disk shows until a record is durable again */
+    /* 1: a flush is under way; 2: more records wait for the next one. All will become durable, so `disk` has them
+     * already, and only messages wait. The node does not crash meanwhile. */
+    uint8_t flushes;
+    bool stalled; /* its latest records will be lost in a crash, and with them all that waits for them */
 };
 
 struct parcel { /* a message that was ever sent */
     uint64_t term;
     uint32_t at, size; /* the frame, in `bytes` */
     uint16_t from, to;
+    bool endless; /* a run can pile up any number of its copies (repeats.h) */
 };
 
 struct reaction {
@@ -70,6 +88,7 @@ struct reaction {
     uint32_t from, to;           /* places */
     uint32_t sent, sent_count;   /* messages by number, in `sent` */
     uint32_t event, event_count; /* in `events` */
+    uint32_t cut, cut_count;     /* in `cuts` */
     uint32_t armed;              /* bit i: it has set the timer i */
     struct draws draws;
     uint16_t before_restart; /* the combinations of the draws before a restart, at least 1; 0: there is no restart */
@@ -93,22 +112,32 @@ struct nodes {
     struct reaction *reactions;
     uint32_t *sent;
     qrt_event *events;
+    struct cut { /* a crash before a note that checkers read, as in struct input */
+        uint16_t effects;
+        uint8_t crash;
+    } * cuts;
     size_t place_count, place_capacity, parcel_count, parcel_capacity, reaction_count, reaction_capacity, sent_count,
-        sent_capacity, event_count, event_capacity;
-    size_t begun, begun_sent; /* how many of `events` and `sent` come from the members' first starts */
+        sent_capacity, event_count, event_capacity, cut_count, cut_capacity;
+    size_t begun, begun_sent; /* how many of `events` and `sent` come from the first starts of a built-in protocol */
     struct lookup places_by, disks_by, parcels_by;
     struct buffer bytes, scratch;
     struct outbox out, ignored;
     struct reaction now; /* the step under way */
     bool eventually;     /* progress is searched (progress.h) */
+    bool debts;          /* that search judges what the checkers say is owed, and links have their faults in it */
     bool fifo;           /* links keep the order of messages */
-    bool retries;        /* see nodes_retry */
-    bool fixed_coins;    /* struct draws: `fixed` is the node's id */
+    bool uses_up;        /* a message that has arrived is gone, also if it has changed nothing */
+    uint64_t noted;      /* bit k: checkers read a user's notes of the kind k */
+    struct {
+        bool write, at_once, note; /* note: one of `noted` that does not wait for the disk */
+    } met;                         /* in some step of a user's node */
+    bool retries;                  /* see nodes_retry */
+    bool fixed_coins;              /* struct draws: `fixed` is the node's id */
     bool frozen, missed; /* a frozen copy computes no step: it sets `missed`, and answers that nothing happens */
 };
 
-/* The first places are those in which the members begin, in their order. What config and proposals point to outlives
- * it. */
+/* The first places are those in which the members begin, in their order. A user's nodes are unborn there. What config
+ * and proposals point to outlives it. */
 void nodes_init(struct nodes *n, const struct protocol *protocol, const struct protocol_config *config,
                 const struct bytes *proposals);
 void nodes_free(struct nodes *n);
@@ -119,12 +148,31 @@ const struct reaction *nodes_step(struct nodes *n, uint32_t place, struct input 
 static inline bool nodes_synchronous(const struct nodes *n) {
     return n->protocol->model->synchrony;
 }
-/* Whether a message leaves the network when it arrives, and a restart is a step of its own. */
+/* Whether a message leaves the network when it arrives. */
 static inline bool nodes_tracked(const struct nodes *n) {
-    return nodes_synchronous(n) || n->eventually || n->fifo;
+    return nodes_synchronous(n) || n->eventually || n->fifo || n->uses_up;
 }
+/* Whether a restart is part of the crash. A user's functions must see the states in between. */
 static inline bool nodes_restart_at_once(const struct nodes *n) {
-    return !nodes_tracked(n) && n->protocol->model->crash_recovers;
+    return !n->protocol->user && !nodes_tracked(n) && n->protocol->model->crash_recovers;
+}
+/* How many steps come before the first state of a run: the first starts of a user's nodes. */
+static inline uint16_t nodes_starts(const struct nodes *n) {
+    return n->protocol && n->protocol->user ? n->config.member_count : 0;
+}
+static inline bool place_is_unborn(const struct place *p) {
+    return p->how == QRT_START_FORMAT;
+}
+static inline bool place_is_writing(const struct place *p) {
+    return p->flushes || p->stalled;
+}
+/* Whether the effect with that index happens before the input's crash. waited: it is counted among those that have
+ * waited for the disk. */
+static inline bool input_reaches(struct input input, bool waited, size_t index) {
+    return !input.effects || waited != (input.crash == CRASH_WHEN_DURABLE) || index + 1 < input.effects;
+}
+static inline uint32_t parcel_in(uint32_t message) {
+    return message & ((UINT32_C(1) << WAITS_SHIFT) - 1);
 }
 /* Whether a proposal that is refused or fails is made again. A user's protocol needs this for "decided". */
 static inline bool nodes_retry(const struct nodes *n) {
@@ -135,5 +183,5 @@ static inline uint8_t nodes_kind(const struct nodes *n, uint32_t message) {
 }
 /* An estimate of the memory in use, in bytes. */
 uint64_t nodes_memory(const struct nodes *n);
-/* "n2 receives prepare 1.n1 from n1". */
+/* "n2 receives prepare 1.n1 from n1" (step_words.c). */
 void nodes_say(const struct nodes *n, uint32_t place, struct input input, struct buffer *out);

@@ -4,196 +4,24 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "base/cbor.h"
 #include "base/unicode.h"
-#include "cluster/returned.h"
 #include "explore/invariants.h"
-#include "explore/tickets.h"
+#include "explore/proxy.h"
 #include "protocol/rpc.h"
 
-#define SHOWN_MAX 400 /* characters of a node's state */
+#define SHOWN_MAX 400      /* characters of a node's state */
+#define INPUTS_DEFAULT 100 /* beside those of a bound on timeouts */
 
 struct own {
     struct protocol protocol;
     struct protocol_user user;
     struct protocol_untimed untimed;
-    const struct register_clients *clients;
-    struct input_logs logs;
+    struct proxies proxies;
     struct invariants invariants;
     struct combination last; /* the states that were judged last */
-    uint64_t unmet;          /* see own_unmet */
-    bool eventually;         /* refused proposals are made again */
-    bool second;             /* see struct wanted */
-    struct buffer why;       /* of no-exception; empty: it is not violated */
+    enum pass_kind pass;
+    struct buffer why; /* of no-exception; empty: it is not violated */
 };
-
-/* ---- the proxy protocol ---- */
-
-struct proxy {
-    struct own *own;
-    struct draws *draws;
-    uint32_t state;
-    struct ticket_table tickets;
-};
-
-static void *own_create(const struct protocol_config *c) {
-    struct own *o = (struct own *)(uintptr_t)c->context;
-    struct proxy s = {.own = o, .draws = c->draws, .state = input_logs_begin(&o->logs, c->node, NULL)};
-    ticket_table_init(&s.tickets);
-    return mem_copy(&s, sizeof s);
-}
-
-static void *own_clone(const void *state) {
-    return mem_copy(state, sizeof(struct proxy));
-}
-
-static void own_save(const void *state, struct buffer *out) {
-    const struct proxy *s = state;
-    buffer_append(out, &s->state, sizeof s->state);
-    buffer_append(out, &s->tickets, sizeof s->tickets);
-}
-
-static void own_survives(void *next, const void *crashed) {
-    struct proxy *s = next;
-    s->tickets = ((const struct proxy *)crashed)->tickets;
-    ticket_table_crash(&s->tickets);
-}
-
-static void check_answer(struct proxy *s, uint32_t operation, const struct effect *reply) {
-    struct input_logs *l = &s->own->logs;
-    const char *wrong = register_misanswers(s->own->clients, operation, reply);
-    if (wrong)
-        error_set(&l->refused, QRT_EUNSUPPORTED, "%s cannot be explored: n%u: %s", l->protocol->name,
-                  l->states[s->state].node, wrong);
-}
-
-/* The search knows a proposal by its number + 1, and the user's node by its ticket. With `eventually`, a proposal may
- * be refused for ever. Its ticket is then used again, or there would be no end of states. False: no proposal waits for
- * this reply. */
-static bool translate_reply(struct proxy *s, struct effect *reply) {
-    uint32_t proposal = ticket_table_close(&s->tickets, reply->a, s->own->eventually && reply->b != QRT_OK);
-    reply->a = proposal + 1u;
-    if (s->own->clients && proposal != TICKETS_NONE) check_answer(s, proposal, reply);
-    return proposal != TICKETS_NONE;
-}
-
-static void copy_effects(struct proxy *s, const struct trial *t, struct outbox *out) {
-    const struct input_logs *l = &s->own->logs;
-    for (uint32_t i = 0; i < t->effect_count; i++) {
-        struct effect e = l->done.effects[t->effect + i];
-        if (e.kind == FX_RAISE || (e.kind == FX_REPLY && !translate_reply(s, &e))) continue;
-        struct effect *copy = outbox_add(out, e.kind);
-        *copy = e;
-        copy->offset = (uint32_t)out->arena.size;
-        buffer_append(&out->arena, l->bytes.data + e.offset, e.size);
-    }
-}
-
-/* All draws of a step are one draw for the search, and no draw if all outcomes have the same result. */
-static const struct trial *draw(struct proxy *s, const struct trial *t) {
-    struct input_logs *l = &s->own->logs;
-    if (t->outcomes == 1) return t;
-    bool first = t->input.kind == EVENT_START && t->input.what == QRT_START_FORMAT;
-    uint64_t outcome = first ? 0 : draws_below(s->draws, NULL, t->outcomes);
-    if (first || s->draws->missed)
-        error_set(&l->refused, QRT_EUNSUPPORTED, "%s cannot be explored: n%u %s", l->protocol->name,
-                  l->states[t->from].node,
-                  first ? "draws a random number when it first starts, but a search has one first state; draw it when "
-                          "the first message, proposal or timeout comes"
-                        : "draws in a step and in the restart after it, with more than 256 combinations; draw fewer");
-    for (uint32_t i = 0; i < t->count; i++)
-        if (t[i].draw == outcome) return &t[i];
-    return t; /* after its first draw, the step drew less than another outcome does */
-}
-
-/* A search of progress judges nothing else, so an exception would pass for a node that waits, or for one that does
- * not. */
-static void refuse_exception(struct input_logs *l, const struct trial *t) {
-    struct bytes error = input_logs_bytes(l, l->states[t->to].saved);
-    if (l->states[t->to].phase == OWN_RAISED)
-        error_set(&l->refused, QRT_EUNSUPPORTED,
-                  "eventually cannot be checked for %s: a handler fails; search with timeouts instead of eventually to "
-                  "see the steps. n%u: %.*s",
-                  l->protocol->name, l->states[t->to].node, (int)error.size, (const char *)error.data);
-}
-
-static bool own_waits(const void *state) {
-    return ((const struct proxy *)state)->tickets.open;
-}
-
-/* Whether two trials have the same kinds of effects, and the same outcomes of proposals. */
-static bool answer_alike(const struct input_logs *l, const struct trial *a, const struct trial *b) {
-    bool alike = a->effect_count == b->effect_count;
-    for (uint32_t i = 0; alike && i < a->effect_count; i++) {
-        const struct effect *x = &l->done.effects[a->effect + i], *y = &l->done.effects[b->effect + i];
-        alike = x->kind == y->kind && (x->kind != FX_REPLY || x->b == y->b);
-    }
-    return alike;
-}
-
-/* A retry has the ticket and the sequence number of an earlier attempt, but in a cluster it has new ones. */
-static void check_retry(struct input_logs *l, uint32_t state, struct event proposal, uint32_t trial) {
-    proposal.as.propose.token += UINT64_C(1) << 48;
-    proposal.as.propose.asker.number += 1u << 16;
-    uint32_t fresh = input_logs_step(l, state, &proposal);
-    if (l->refused.status || answer_alike(l, &l->trials[trial], &l->trials[fresh])) return;
-    error_set(
-        &l->refused, QRT_EUNSUPPORTED,
-        "eventually cannot be checked for %s: n%u remembers the ticket or the sequence number of a proposal that it "
-        "has refused, so retries would have no end of states; forget them with the refusal",
-        l->protocol->name, l->states[state].node);
-}
-
-/* Returns the first trial. Only retries and clients need to know which proposal has a ticket. */
-static uint32_t propose(struct proxy *s, struct event e) {
-    struct input_logs *l = &s->own->logs;
-    e.as.propose.token =
-        ticket_table_open(&s->tickets, s->own->eventually || s->own->clients ? (uint32_t)e.as.propose.token - 1 : 0);
-    uint32_t first = input_logs_step(l, s->state, &e);
-    if (!l->refused.status && !s->own->clients && e.as.propose.asker.number > EXPLORE_PROPOSALS_MAX)
-        check_retry(l, s->state, e, first);
-    return first;
-}
-
-static void own_step(void *state, const struct event *e, struct outbox *out) {
-    struct proxy *s = state;
-    struct input_logs *l = &s->own->logs;
-    if (e->kind == EVENT_RECORD) s->state = input_logs_begin(l, l->states[s->state].node, &e->as.record.data);
-    if (e->kind == EVENT_RECORD || e->kind == EVENT_STORED) return;
-    if (l->refused.status || l->states[s->state].phase == OWN_RAISED) return;
-    uint32_t first = e->kind == EVENT_PROPOSE ? propose(s, *e) : input_logs_step(l, s->state, e);
-    if (l->refused.status) return;
-    const struct trial *t = draw(s, &l->trials[first]);
-    copy_effects(s, t, out);
-    if (s->own->eventually && !s->own->second) refuse_exception(l, t);
-    s->state = t->to;
-}
-
-static void own_status(const void *state, struct protocol_status *status) {
-    (void)state;
-    *status = (struct protocol_status){0};
-}
-
-static void own_say_message(struct bytes frame, struct buffer *out) {
-    struct message m;
-    if (wire_decode_unsealed(frame, &m)) cbor_print_brief(m.as.script.data, out);
-}
-
-static const char *own_timer_name(const void *state, uint32_t timer) {
-    const struct proxy *s = state;
-    return s->own->logs.search.timers.names[timer];
-}
-
-static const struct protocol_untimed untimed = {.save = own_save,
-                                                .timers = UINT32_MAX,
-                                                .options = "",
-                                                .timer_name = own_timer_name,
-                                                .role = untimed_one_role,
-                                                .draws = true,
-                                                .disk_loss = true,
-                                                .survives = own_survives,
-                                                .say_message = own_say_message,
-                                                .waits = own_waits};
 
 /* ---- what cannot be searched ---- */
 
@@ -214,7 +42,7 @@ static bool can_judge(const struct wanted *w) {
 }
 
 static qrt_status check_class(const struct wanted *w) {
-    const struct protocol *p = w->own->logs.protocol;
+    const struct protocol *p = w->own->proxies.logs.protocol;
     const struct script_class *class = protocol_class(p);
     if (rpc_options_of(p, w->options))
         return refuse(w, "it serves a workload, and a search has only proposals and the clients of a register; run a "
@@ -244,7 +72,7 @@ static qrt_status check_class(const struct wanted *w) {
 
 /* Starts each node, and gives it the first proposal. */
 static qrt_status check_beginning(const struct wanted *w) {
-    struct input_logs *l = &w->own->logs;
+    struct input_logs *l = &w->own->proxies.logs;
     bool acts = false, no_handler = true;
     if (w->clients) return QRT_OK;
     for (uint16_t node = 1; node <= w->nodes && !l->refused.status; node++) {
@@ -253,9 +81,11 @@ static qrt_status check_beginning(const struct wanted *w) {
         if (l->refused.status) break;
         const struct trial *t = &l->trials[first];
         if (l->states[t->to].phase == OWN_RAISED) return QRT_OK;
+        acts = acts || t->outcomes > 1; /* there are several first states to judge */
         for (uint32_t i = 0; i < t->effect_count; i++) {
             uint8_t kind = l->done.effects[t->effect + i].kind;
-            acts = acts || kind == FX_SEND || (kind == FX_TIMER && (w->bounds.timeouts || w->goals.settles));
+            acts = acts || kind == FX_SEND || (kind == FX_TIMER && (w->bounds.timeouts || w->goals.settles)) ||
+                   (kind == FX_PERSIST && w->bounds.crashes);
         }
         if (!w->bounds.proposals) continue;
         e = (struct event){.kind = EVENT_PROPOSE,
@@ -274,75 +104,91 @@ static qrt_status check_beginning(const struct wanted *w) {
                      w->protocol->name);
 }
 
+/* The claims that a pass judges. The pass for debts has no state that the first one lacks. */
+static uint64_t claims_in(const struct specification *s, enum pass_kind pass) {
+    if (!s || pass == PASS_DEBTS) return 0;
+    return claims_of_safety(s) | (pass == PASS_PROGRESS ? claims_of_progress(s) | s->of[CLAIM_WHEN] : 0);
+}
+
 qrt_status own_read(struct wanted *w) {
-    const struct explore_caller *caller = w->caller;
+    const struct protocol *user = w->caller->own;
     struct own *o = w->own = mem_zero(1, sizeof *o);
-    o->logs.protocol = caller->own;
-    o->user = (struct protocol_user){.class = o,
-                                     .operations = protocol_operations(caller->own),
-                                     .byzantine = protocol_byzantine(caller->own),
-                                     .specification = protocol_specification(caller->own)};
-    o->protocol = *caller->own;
-    o->protocol.create = own_create;
-    o->protocol.destroy = free;
-    o->protocol.clone = own_clone;
-    o->protocol.step = own_step;
-    o->protocol.status = own_status;
-    o->protocol.fingerprint = NULL;
-    o->protocol.inspect = NULL;
-    o->untimed = untimed;
-    o->protocol.untimed = &o->untimed;
+    o->proxies.logs.protocol = user;
+    o->proxies.logs.ordered = w->ordered || json_is_true(json_object_get(w->root, "ordered"));
+    o->user = (struct protocol_user){.class = &o->proxies,
+                                     .operations = protocol_operations(user),
+                                     .byzantine = protocol_byzantine(user),
+                                     .specification = protocol_specification(user)};
+    o->protocol = *user;
     o->protocol.user = &o->user;
-    o->logs.ordered = w->ordered || json_is_true(json_object_get(w->root, "ordered"));
+    proxy_replace(&o->protocol, &o->untimed);
     w->protocol = &o->protocol;
-    const struct specification *of = o->invariants.of = o->user.specification;
-    o->invariants.logs = &o->logs;
-    if (of) o->invariants.wanted = of->of[CLAIM_INVARIANT] | (w->second ? of->of[CLAIM_EVENTUALLY] : 0);
+    o->invariants.of = o->user.specification;
+    o->invariants.logs = &o->proxies.logs;
+    o->invariants.wanted = claims_in(o->user.specification, w->pass);
     o->invariants.heard = w->heard;
-    o->second = w->second;
+    o->pass = w->pass;
     return QRT_OK;
 }
 
 qrt_status own_fits(struct wanted *w) {
-    struct input_logs *l = &w->own->logs;
-    w->own->eventually = w->eventually && w->goals.decided;
-    w->own->clients = w->clients;
-    /* A pool may be a state that no run has, and the user's functions must not see such states. */
-    w->own->untimed.pools = w->clients && !w->constrained && !*w->protocol->judged_by &&
-                            !(w->own->invariants.of && w->own->invariants.of->count);
-    if (w->second) w->bounds.copies = w->bounds.lossless; /* to merge equal messages loses one */
+    struct own *o = w->own;
+    struct input_logs *l = &o->proxies.logs;
+    uint32_t timeouts = w->goals.limited ? w->goals.timeouts : w->bounds.timeouts;
+    o->proxies.retries = w->eventually && w->goals.decided;
+    o->proxies.unjudged = w->eventually && w->pass == PASS_FIRST;
+    o->proxies.clients = w->clients;
+    o->invariants.constraint = w->constrained ? w : NULL;
+    l->fifo = w->bounds.fifo;
+    l->length_max = w->inputs ? w->inputs : INPUTS_DEFAULT + (timeouts == BOUND_NONE ? 0 : timeouts);
     l->member_count = (uint16_t)w->nodes;
     memcpy(l->members, w->members, sizeof l->members);
+    /* A pool may be a state that no run has, and the user's functions must not see such states. */
+    o->untimed.pools =
+        w->clients && !w->constrained && !*w->protocol->judged_by && !(o->invariants.of && o->invariants.of->count);
+    if (w->pass == PASS_DEBTS) return QRT_OK;
     qrt_status s = check_class(w);
     return s ? s : check_beginning(w);
 }
 
+void own_attach(struct own *o, const struct nodes *n) {
+    o->proxies.input = &n->now.input;
+}
+
 void own_free(struct own *o) {
     if (!o) return;
-    input_logs_free(&o->logs);
+    input_logs_free(&o->proxies.logs);
     buffer_free(&o->why);
     invariants_free(&o->invariants);
     free(o);
 }
 
 const struct error *own_refused(const struct own *o) {
-    return &o->logs.refused;
+    return &o->proxies.logs.refused;
 }
 
 bool own_needs_order(const struct own *o) {
-    return o->logs.unseen && !o->logs.ordered;
+    return o->proxies.logs.unseen && !o->proxies.logs.ordered;
 }
 
 void own_show_orders(struct own *o, bool (*goes_on)(void *context), void *context) {
-    if (invariants_need_order(&o->invariants, goes_on, context)) o->logs.unseen = true;
+    if (invariants_need_order(&o->invariants, goes_on, context)) o->proxies.logs.unseen = true;
 }
 
 bool own_sampled_orders(const struct own *o) {
-    return o->logs.sampled || o->invariants.sampled;
+    return o->proxies.logs.sampled || o->invariants.sampled;
+}
+
+bool own_sampled_draws(const struct own *o) {
+    return o->proxies.logs.wide;
+}
+
+void own_check_nodes(struct own *o) {
+    input_logs_check_nodes(&o->proxies.logs);
 }
 
 uint64_t own_memory(const struct own *o) {
-    const struct input_logs *l = &o->logs;
+    const struct input_logs *l = &o->proxies.logs;
     return invariants_memory(&o->invariants) + l->bytes.capacity + l->state_capacity * sizeof *l->states +
            l->log_capacity * sizeof *l->logs + l->trial_capacity * sizeof *l->trials +
            l->done.capacity * sizeof *l->done.effects +
@@ -351,46 +197,64 @@ uint64_t own_memory(const struct own *o) {
 
 /* ---- properties ---- */
 
+static bool is_shown(const struct own *o, const struct place *p) {
+    return o->proxies.logs.states[proxy_state(p)].phase == OWN_RUNS && !node_list_has(o->user.byzantine, p->node);
+}
+
+static struct combination combination_of(const struct own *o, const struct nodes *n, const uint32_t *places) {
+    struct combination states = {0};
+    for (uint16_t i = 0; i < o->proxies.logs.member_count; i++)
+        if (is_shown(o, &n->places[places[i]])) states.of[i] = proxy_state(&n->places[places[i]]) + 1;
+    return states;
+}
+
 uint64_t own_node(struct own *o, const struct place *p) {
-    uint32_t state = ((const struct proxy *)p->live)->state;
-    bool shown = o->logs.states[state].phase == OWN_RUNS && !node_list_has(o->user.byzantine, p->node);
-    return shown ? input_logs_node(&o->logs, state, 0) : 0;
+    return is_shown(o, p) ? input_logs_node(&o->proxies.logs, proxy_state(p), 0) : 0;
+}
+
+uint16_t own_raised(const struct own *o, const struct nodes *n, const uint32_t *places) {
+    for (uint16_t node = 1; node <= o->proxies.logs.member_count; node++)
+        if (o->proxies.logs.states[proxy_state(&n->places[places[node - 1]])].phase == OWN_RAISED) return node;
+    return 0;
 }
 
 bool own_violates(struct own *o, const struct nodes *n, const uint32_t *places) {
-    struct input_logs *l = &o->logs;
-    o->last = (struct combination){0};
+    struct input_logs *l = &o->proxies.logs;
+    uint16_t raised = own_raised(o, n, places);
     buffer_clear(&o->why);
-    for (uint16_t i = 0; i < l->member_count; i++) {
-        uint32_t state = ((const struct proxy *)n->places[places[i]].live)->state;
-        if (l->states[state].phase == OWN_RUNS && !node_list_has(o->user.byzantine, i + 1u)) o->last.of[i] = state + 1;
-        if (l->states[state].phase != OWN_RAISED) continue;
-        struct bytes error = input_logs_bytes(l, l->states[state].saved);
-        buffer_printf(&o->why, "n%u: %.*s", i + 1u, (int)error.size, (const char *)error.data);
+    if (raised) {
+        struct bytes error = input_logs_bytes(l, l->states[proxy_state(&n->places[places[raised - 1]])].saved);
+        buffer_printf(&o->why, "n%u: %.*s", raised, (int)error.size, (const char *)error.data);
         o->why.size = strcspn(buffer_text(&o->why), "\n");
-        return true;
     }
-    if (l->refused.status) return true;
-    o->unmet = invariants_judge(&o->invariants, &o->last);
-    return o->invariants.violated;
+    if (raised || l->refused.status) return true;
+    o->last = combination_of(o, n, places);
+    return invariants_violated(&o->invariants, &o->last);
 }
 
-uint64_t own_unmet(const struct own *o) {
-    return o->unmet;
+bool own_admits(struct own *o, const struct nodes *n, const uint32_t *places) {
+    struct combination states = combination_of(o, n, places);
+    return invariants_admit(&o->invariants, &states);
+}
+
+bool own_step_violates(struct own *o, const struct nodes *n, const uint32_t *before, const uint32_t *after) {
+    for (uint16_t i = 0; i < o->proxies.logs.member_count; i++)
+        if (place_is_unborn(&n->places[before[i]])) return false;
+    struct combination first = combination_of(o, n, before);
+    o->last = combination_of(o, n, after);
+    return invariants_step_violated(&o->invariants, &first, &o->last);
 }
 
 uint64_t own_peek(struct own *o, const struct nodes *n, const uint32_t *places) {
-    struct combination states = {0};
-    for (uint16_t i = 0; i < o->logs.member_count; i++) {
-        uint32_t state = ((const struct proxy *)n->places[places[i]].live)->state;
-        if (o->logs.states[state].phase == OWN_RAISED) return UINT64_MAX;
-        if (own_node(o, &n->places[places[i]])) states.of[i] = state + 1;
-    }
+    if (!o->invariants.of) return 0;
+    if (own_raised(o, n, places)) return claims_of_progress(o->invariants.of);
+    struct combination states = combination_of(o, n, places);
     return invariants_peek(&o->invariants, &states);
 }
 
-void own_recurs(struct own *o) {
-    invariants_recur(&o->invariants, &o->last);
+void own_recurs(struct own *o, const struct nodes *n, const uint32_t *places, uint64_t claims) {
+    o->last = combination_of(o, n, places);
+    invariants_recur(&o->invariants, &o->last, claims);
 }
 
 struct claims_heard own_heard(const struct own *o) {
@@ -398,43 +262,29 @@ struct claims_heard own_heard(const struct own *o) {
 }
 
 /* Each pass lists its own claims, and what it has found violated. A first pass that is the last lists all. */
-static bool is_listed(const struct own *o, size_t claim, bool complete) {
-    uint8_t kind = o->invariants.of->claims[claim].kind;
-    if (o->invariants.violated & claim_bit(claim)) return true;
-    return kind == CLAIM_EVENTUALLY ? o->second || !complete : kind == CLAIM_INVARIANT && !o->second;
-}
-
 void own_verdicts(const struct own *o, bool complete, uint64_t cut, struct verdicts *v) {
-    const struct invariants *all = &o->invariants;
+    const struct specification *s = o->invariants.of;
     struct buffer why = {0};
     unicode_show_lines(&why, bytes_of(o->why.data, o->why.size));
-    struct property p = {NO_EXCEPTION, .evidence = {o->logs.trial_count, "different step(s)"}, .judge = BY_RUN};
-    if (why.size || !o->second) findings_put(v, p, why.size ? buffer_text(&why) : NULL, NULL);
-    for (size_t i = 0; all->of && i < all->of->count; i++) {
-        if (!is_listed(o, i, complete)) continue;
-        p = (struct property){all->of->claims[i].name, .judge = BY_CLAIM,
-                              .evidence = {all->wanted & claim_bit(i) ? all->count : 0, "different state(s)"}};
-        if (returned_only_nothing(&all->heard) & claim_bit(i)) p.evidence.unit = "different state(s)" EVIDENCE_SILENT;
-        const char *unknown = NULL;
-        if (complete && cut & claim_bit(i)) unknown = "it is false where a bound cuts a run off; raise the bound";
-        if (returned_wavering(all->of, &all->heard) & ~all->of->lenient & claim_bit(i))
-            unknown = "it returns nothing, and true or false for other states; let it return true or false";
-        buffer_clear(&why);
-        buffer_append(&why, all->why[i].data, all->why[i].size);
-        findings_put(v, p, all->violated & claim_bit(i) ? buffer_text(&why) : NULL, unknown);
-    }
+    struct property p = {NO_EXCEPTION, .evidence = {o->proxies.logs.trial_count, "different step(s)"}, .judge = BY_RUN};
+    if (why.size || o->pass == PASS_FIRST) findings_put(v, p, why.size ? buffer_text(&why) : NULL, NULL);
     buffer_free(&why);
+    if (!s) return;
+    uint64_t listed = o->pass == PASS_FIRST ? claims_of_safety(s) : 0;
+    if (o->pass == PASS_PROGRESS || (o->pass == PASS_FIRST && !complete)) listed |= claims_of_progress(s);
+    invariants_verdicts(&o->invariants, listed, complete ? cut : 0, v);
 }
 
 bool own_say(struct own *o, struct buffer *text) {
-    const struct script_class *class = protocol_class(o->logs.protocol);
+    struct input_logs *l = &o->proxies.logs;
+    const struct script_class *class = protocol_class(l->protocol);
     struct buffer state = {0};
     if (!o->invariants.violated) return false;
     buffer_printf(text, "\nthen the nodes have:");
-    for (uint16_t i = 0; i < o->logs.member_count; i++) {
+    for (uint16_t i = 0; i < l->member_count; i++) {
         if (!o->last.of[i]) continue;
         buffer_clear(&state);
-        class->describe(class->context, input_logs_node(&o->logs, o->last.of[i] - 1, 0), &state);
+        class->describe(class->context, input_logs_node(l, o->last.of[i] - 1, 0), &state);
         buffer_printf(text, "\n  n%u: ", i + 1u);
         unicode_brief(text, bytes_of(state.data, state.size), SHOWN_MAX, 0);
     }

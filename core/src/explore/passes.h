@@ -1,9 +1,11 @@
-/* One result for the two passes of a search with a user's specification (wanted.h). */
+/* One result for the passes of a search of a user's protocol (wanted.h). */
 #pragma once
 
 #include "explore/found.h"
 #include "protocol/specification.h"
 
-/* Adds the second pass, which may be zeroed, and what was heard of the claims to the first. */
-void passes_join(const struct specification *s, const struct claims_heard *h, struct pass *first,
-                 const struct pass *second);
+#define PASSES (PASS_PROGRESS + 1)
+
+/* Adds the later passes, and what was heard of the claims, to the first. A pass that was not made is zeroed. s may be
+ * NULL. */
+void passes_join(const struct specification *s, const struct claims_heard *h, struct pass passes[PASSES]);

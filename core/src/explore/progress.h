@@ -1,18 +1,12 @@
 /* Whether every fair run of a cluster (system.h) decides: no running node waits for a decision for ever
  * (protocol_untimed.waits).
  *
- * A fair run does these duties in the end (lasso.h):
+ * docs/reference/searches.md says which runs are fair. No run ends because it has used up a bound: a state beyond one
+ * stays open. In a user's protocol, a proposal that was refused or has failed waits too, and is made again (system.h).
  *
- *   - A message between two running nodes arrives.
- *   - A timer that stays set fires. A timer that is set again has not stayed.
- *   - A running node receives its proposals.
- *
- * In a user's protocol, a proposal that was refused or has failed waits too, and is made again (system.h).
- *
- * No crash and no restart is owed. No run ends because it has used up a bound: a state beyond one stays open.
- *
- * The same graph serves a user's specification: no fair run passes a state again and again in which an `eventually` is
- * false, and no state is a deadlock. */
+ * The same graph (fair.h) serves the other goals. No fair run passes a state again and again in which an `eventually` is
+ * false. None waits for ever for the second function of a `leads_to`, or for what the checkers say is owed. No state is
+ * a deadlock. */
 #pragma once
 
 #include "explore/search.h"
@@ -22,19 +16,21 @@
 struct own;
 
 struct goals {
-    bool decided, settles, deadlock; /* which of the three is judged; settles: the user's `eventually` */
-    uint32_t timeouts;               /* a state is not expanded if every way to it needs more; 0: no bound */
-    struct own *own;                 /* judges the user's claims in each state; NULL: nothing is claimed */
+    bool decided, settles, deadlock, debts; /* which are judged; settles: the user's `eventually` and `leads_to` */
+    bool limited;                           /* a state is not expanded if every way to it needs more timeouts */
+    uint32_t timeouts;                      /* than these */
+    uint32_t repeats;                       /* see repeats.h */
+    struct own *own;                        /* judges the user's claims in each state; NULL: nothing is claimed */
 };
 
-enum stall_kind { STALL_UNDECIDED = 0, STALL_DEADLOCK, STALL_UNSETTLED, STALL_UNSAFE };
+enum stall_kind { STALL_UNDECIDED = 0, STALL_DEADLOCK, STALL_UNSETTLED, STALL_UNSAFE, STALL_OWING };
 
 struct stall { /* a fair run that never decides, or the run to another violation */
     enum stall_kind kind;
     uint64_t cut;           /* states that were not expanded because of a bound; also without a violation */
-    uint64_t cut_unmet;     /* the user's `eventually` that are false in one of those states, as a set of claims */
-    bool cut_waits;         /* a node or a proposal waits in one of them */
-    struct step *path;      /* free() it */
+    uint64_t cut_unmet;     /* the user's goals that are open in one of those states, as a set of claims */
+    bool cut_waits;         /* a node or a proposal waits in one of them, or something is owed */
+    struct step *path;      /* from the first starts on (nodes_starts); free() it */
     size_t count, unrolled; /* steps up to the end of the first lap, and of all */
     size_t stem;            /* the steps before the cycle. If it equals `count`, the run ends, and nothing is owed */
     uint64_t rounds;        /* by how many the rounds are higher in each repetition */

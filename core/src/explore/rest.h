@@ -1,11 +1,14 @@
-/* The properties that are about the end of a run (check/check.h: debts), in a search.
+/* The properties that are about the end of a run (check/check.h: debts), in the search for safety.
  *
- * A state is at rest if a run may end there although it is fair: no timer is set, and no message has to arrive that
- * would change anything. A message need not arrive if links may lose it, or if its sender or its receiver is down.
- * Clients need not propose, and nodes need not restart. */
+ * A state is at rest if a run may end there although it is fair: no timer is set, no write is under way, and no message
+ * has to arrive. A message need not arrive if links may lose it, or if its sender or its receiver is down. Clients need
+ * not propose, and nodes need not restart. */
 #pragma once
 
-#include "explore/system.h"
+#include "explore/search.h"
 
 /* Whether the state is at rest, and the nodes owe something in it. Counts the states at rest. On the calling thread. */
 bool rest_violates(struct system *s, const uint32_t *state, size_t count);
+/* After a search: whether a run may owe something and never reach a state at rest. Then fair runs must be judged
+ * (progress.h). */
+bool rest_leaves_debts(const struct search *s);

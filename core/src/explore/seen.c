@@ -17,7 +17,7 @@ static uint64_t slots_for(uint64_t count) {
 static void put(struct seen *t, struct fingerprint print, uint32_t state) {
     uint32_t at = (uint32_t)print.low;
     while (t->index[at & t->mask]) at++;
-    t->index[at & t->mask] = ((uint32_t)print.high & ~t->mask) | (state + 1);
+    __atomic_store_n(&t->index[at & t->mask], ((uint32_t)print.high & ~t->mask) | (state + 1), __ATOMIC_RELEASE);
 }
 
 static void grow(struct seen *t) {
@@ -25,6 +25,7 @@ static void grow(struct seen *t) {
     free(t->index);
     t->index = mem_zero(slots, sizeof *t->index);
     t->mask = (uint32_t)(slots - 1);
+    t->pages = mem_grow(t->pages, &t->page_capacity, slots / SEEN_PAGE, sizeof(struct seen_page *));
     for (uint32_t i = 0; i < t->count; i++) {
         if (i + AHEAD < t->count) seen_expect(t, seen_print(t, i + AHEAD));
         put(t, seen_print(t, i), i);
@@ -35,14 +36,15 @@ uint32_t seen_add(struct seen *t, struct fingerprint print, uint32_t before) {
     uint32_t state = t->count, page = state / SEEN_PAGE;
     CHECK(state < SEEN_MAX);
     if (state == (t->mask + 1) / 4 * 3) grow(t);
-    if (state % SEEN_PAGE == 0) {
-        t->pages = mem_grow(t->pages, &t->page_capacity, page + 1u, sizeof(struct seen_page *));
-        t->pages[page] = mem_alloc(sizeof(struct seen_page));
-    }
+    if (state % SEEN_PAGE == 0) t->pages[page] = mem_alloc(sizeof(struct seen_page));
     t->pages[page]->prints[state % SEEN_PAGE] = print;
     t->pages[page]->befores[state % SEEN_PAGE] = before;
     put(t, print, state);
     return t->count++;
+}
+
+bool seen_has_room(const struct seen *t, uint64_t more) {
+    return t->count + more <= (t->mask + 1) / 4 * 3;
 }
 
 uint64_t seen_memory(uint64_t count) {

@@ -7,7 +7,8 @@
  * one is built from the pages. The bits of a slot that the number does not need hold bits of the fingerprint, so most
  * probes read no page.
  *
- * Zero-initialise, then use. Several threads may call seen_find while nothing is added. */
+ * Zero-initialise, then use. Other threads may call seen_find on a copy of the struct while one thread adds states, as
+ * long as seen_has_room for them. They may then miss a new state. */
 #pragma once
 
 #include "explore/judge.h"
@@ -30,6 +31,8 @@ struct seen {
 
 /* Adds a state that seen_find does not find, and returns its number. */
 uint32_t seen_add(struct seen *t, struct fingerprint print, uint32_t before);
+/* Whether that many states can be added without moving any memory. */
+bool seen_has_room(const struct seen *t, uint64_t more);
 /* Bytes that the table takes with that many states. */
 uint64_t seen_memory(uint64_t count);
 /* The probability that two of that many different states have the same fingerprint. */
@@ -52,7 +55,8 @@ static inline void seen_expect(const struct seen *t, struct fingerprint print) {
 /* The number of that state, or SEEN_NONE. */
 static inline uint32_t seen_find(const struct seen *t, struct fingerprint print) {
     if (!t->index) return SEEN_NONE;
-    for (uint32_t at = (uint32_t)print.low, slot; (slot = t->index[at & t->mask]); at++) {
+    for (uint32_t at = (uint32_t)print.low, slot; (slot = __atomic_load_n(&t->index[at & t->mask], __ATOMIC_ACQUIRE));
+         at++) {
         uint32_t state = (slot & t->mask) - 1;
         if (!((slot ^ (uint32_t)print.high) & ~t->mask) && fingerprint_same(seen_print(t, state), print)) return state;
     }

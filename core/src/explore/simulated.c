@@ -1,7 +1,9 @@
 /* See simulated.h. The plan holds all messages and timers, and lets one through for each step (runtime/sim/order.c).
  *
  * A plan names a message by its id, which only the simulator knows. So a first cluster takes the steps while the plan
- * is written. Then a second one runs the finished file, as `quorate replay` does, and is judged. */
+ * is written. Then a second one runs the finished file, as `quorate replay` does, and is judged.
+ *
+ * A write that is to stay under way does so because its node is paused between its steps. */
 #include "explore/simulated.h"
 
 #include <stdlib.h>
@@ -24,12 +26,16 @@ struct follower {
     struct nodes *nodes;
     const struct step *path;
     size_t count, taken;
-    int32_t draw;                          /* of the step under way, as in a directive */
-    bool damages;                          /* the path has a crash with a bad sector */
-    bool rests;                            /* the path ends in a state at rest, in which the nodes owe something */
-    bool retried;                          /* a proposal was refused, and is made again */
-    uint64_t sends[EXPLORE_NODES_MAX + 1]; /* by node */
-    uint64_t *ids;                         /* by parcel: the simulator's id of its latest copy */
+    size_t lap;                             /* the last steps of the path, which repeat for ever */
+    bool counts;                            /* the search knows which copies of a message are under way */
+    bool paused[EXPLORE_NODES_MAX + 1];     /* by node */
+    int32_t draw;                           /* of the step under way, as in a directive */
+    bool damages;                           /* the path has a crash with a bad sector */
+    bool rests;                             /* the path ends in a state at rest, in which the nodes owe something */
+    bool retried;                           /* a proposal was refused, and is made again */
+    uint32_t places[EXPLORE_NODES_MAX + 1]; /* by node, of a user's protocol */
+    uint64_t sends[EXPLORE_NODES_MAX + 1];  /* by node */
+    uint64_t *ids;                          /* by parcel: the simulator's id of its latest copy */
     struct run_spec spec;
     struct cluster *cluster;
     bool raised;           /* a handler raised before the hold ended. A run's result does not say when */
@@ -41,15 +47,21 @@ static void wait_for(struct follower *f, int64_t ns) {
     f->cluster->class->run(f->cluster->runtime, cluster_now(f->cluster) + ns, NULL, 0);
 }
 
-/* Applies the directive now, and adds it to the plan. */
+/* Applies the directive now, and adds it to the plan. Its `effect` is as in struct input: 0 means none. */
 static void direct(struct follower *f, struct directive d) {
     d.timing = FAULT_AT;
     d.target = d.node ? FAULT_NODE : 0;
-    d.effect = -1;
+    d.effect--;
     d.draw = f->draw;
     cluster_direct(f->cluster, &d, &f->error);
     d.at = cluster_now(f->cluster);
     plan_add(&f->spec.plan, &d);
+}
+
+static void set_paused(struct follower *f, uint16_t node, bool paused) {
+    if (f->paused[node] != paused)
+        direct(f, (struct directive){.verb = paused ? FAULT_PAUSE : FAULT_RESUME, .node = node});
+    f->paused[node] = paused;
 }
 
 /* ---- steps ---- */
@@ -105,8 +117,8 @@ static bool is_needed_again(const struct follower *f, uint32_t parcel) {
 /* A message's id is made of its sender and the number of that node's sends (node/host.h). */
 static void count_sends(struct follower *f, const uint32_t *parcels, size_t count) {
     for (size_t i = 0; i < count; i++) {
-        uint16_t from = f->nodes->parcels[parcels[i]].from;
-        f->ids[parcels[i]] = (uint64_t)from << 40 | ++f->sends[from];
+        uint16_t from = f->nodes->parcels[parcel_in(parcels[i])].from;
+        f->ids[parcel_in(parcels[i])] = (uint64_t)from << 40 | ++f->sends[from];
     }
 }
 
@@ -125,7 +137,7 @@ static void pass_message(struct follower *f, struct input input) {
     if (f->nodes->fifo) s.id = input.newest ? s.newest : s.oldest;
     if (!s.copies && f->retried) s.id = f->ids[input.what];
     if (f->nodes->fifo && s.copies && !input.newest) lose_before(f, p, s.id);
-    bool copy = f->nodes->fifo ? input.stays : s.copies == 1 && is_needed_again(f, input.what);
+    bool copy = f->nodes->fifo || f->counts ? input.stays : s.copies == 1 && is_needed_again(f, input.what);
     if (!s.id)
         error_set(&f->error, QRT_EFAILED, "the message of step %zu was never sent there", f->taken + 1);
     else if (input.kind == INPUT_LOSS)
@@ -143,7 +155,10 @@ static void ask(struct follower *f, struct directive d, uint32_t operation) {
         uint64_t request = on_link(f, d.from, d.node).newest;
         if (!request) error_set(&f->error, QRT_EFAILED, "the client of step %zu sent no request there", f->taken + 1);
         if (request) direct(f, (struct directive){.verb = FAULT_DELIVER, .message = request});
-        if (left > 1) wait_for(f, STEP_NS);
+        if (left == 1) break;
+        set_paused(f, d.node, place_is_writing(&f->nodes->places[f->path[f->taken].place]));
+        wait_for(f, STEP_NS);
+        set_paused(f, d.node, false);
     }
 }
 
@@ -175,17 +190,29 @@ static void restart(struct follower *f, uint16_t node, const struct reaction *r)
     direct(f, (struct directive){.verb = FAULT_RESTART, .node = node});
 }
 
-static void crash(struct follower *f, const struct step *step, const struct reaction *r) {
+static void direct_crash(struct follower *f, const struct step *step) {
     const struct place *p = &f->nodes->places[step->place];
-    uint16_t node = p->node;
     uint8_t disk = p->damaged || step->input.disk == DISK_UNREADABLE ? QRT_DISK_DAMAGED : QRT_DISK_LOST;
     if (step->input.disk == DISK_WIPED) disk = QRT_DISK_WIPED;
     f->damages = f->damages || disk == QRT_DISK_DAMAGED;
+    direct(f, (struct directive){.verb = FAULT_CRASH, .node = p->node, .disk = disk, .effect = step->input.effects});
+    f->paused[p->node] = false;
+}
+
+static void crash(struct follower *f, const struct step *step, const struct reaction *r) {
+    if (step->input.crash) await_writes(f, step->input.crash - 1u);
     wait_for(f, 1000);
-    direct(f, (struct directive){.verb = FAULT_CRASH, .node = node, .disk = disk});
-    if (!r->before_restart) return;
+    direct_crash(f, step);
+    if (!nodes_restart_at_once(f->nodes)) return;
     wait_for(f, STEP_NS);
-    restart(f, node, r);
+    restart(f, f->nodes->places[step->place].node, r);
+}
+
+/* The node's oldest flush ends. */
+static void flush(struct follower *f, uint16_t node) {
+    set_paused(f, node, false);
+    await_writes(f, 1);
+    wait_for(f, 1000);
 }
 
 struct named_timer {
@@ -216,6 +243,8 @@ static void take(struct follower *f, const struct step *step) {
     uint32_t outcomes = r.before_restart ? r.before_restart : r.draws.count; /* of the step itself */
     f->draw = r.draws.count ? (int32_t)(r.draws.drawn % outcomes) : -1;
     wait_for(f, input.kind == INPUT_TIMER ? TIMEOUT_NS : STEP_NS - cluster_now(f->cluster) % STEP_NS);
+    if (input.kind != INPUT_CRASH && input.kind != INPUT_LOSS) set_paused(f, node, false);
+    if (input.effects && input.crash != CRASH_WHEN_DURABLE) direct_crash(f, step);
     switch ((enum input_kind)input.kind) {
     case INPUT_MESSAGE:
     case INPUT_LOSS: pass_message(f, input); break;
@@ -224,10 +253,13 @@ static void take(struct follower *f, const struct step *step) {
         break;
     case INPUT_PROPOSE: propose(f, node, input); break;
     case INPUT_RESTART: restart(f, node, &r); break;
+    case INPUT_FLUSH: flush(f, node); break;
     case INPUT_CRASH: break;
     }
-    if (input.crash) await_writes(f, input.crash - 1u);
-    if (input.crash || input.kind == INPUT_CRASH) crash(f, step, &r);
+    if (input.crash == CRASH_WHEN_DURABLE) direct_crash(f, step);
+    if (!input.effects && (input.crash || input.kind == INPUT_CRASH)) crash(f, step, &r);
+    set_paused(f, node, place_is_writing(&f->nodes->places[r.to]));
+    f->places[node] = r.to;
     if (r.sent_count) count_sends(f, f->nodes->sent + r.sent, r.sent_count);
     f->retried = f->retried || r.retried;
 }
@@ -285,19 +317,62 @@ static struct runner *start(struct follower *f) {
     return runner_new_with(&copy, f->own, true, NULL, &f->error);
 }
 
+/* The first starts come before any step of a plan, so the holds at its beginning name their draws. */
+static void plan_starts(struct follower *f) {
+    struct directive hold = {.verb = FAULT_HOLD, .timing = FAULT_AT, .effect = -1, .draw = -1};
+    plan_add(&f->spec.plan, &hold);
+    hold.target = FAULT_NODE;
+    for (size_t i = 0; i < nodes_starts(f->nodes); i++) {
+        const struct reaction *r = nodes_step(f->nodes, f->path[i].place, f->path[i].input);
+        hold.node = f->nodes->places[r->to].node;
+        hold.draw = (int32_t)r->draws.drawn;
+        if (r->draws.count) plan_add(&f->spec.plan, &hold);
+    }
+}
+
+static void take_starts(struct follower *f) {
+    wait_for(f, 0);
+    count_sends(f, f->nodes->sent, f->nodes->begun_sent);
+    for (; f->taken < nodes_starts(f->nodes); f->taken++) {
+        const struct reaction *r = nodes_step(f->nodes, f->path[f->taken].place, f->path[f->taken].input);
+        const struct place *p = &f->nodes->places[r->to];
+        if (r->sent_count) count_sends(f, f->nodes->sent + r->sent, r->sent_count);
+        set_paused(f, p->node, place_is_writing(p));
+        f->places[p->node] = r->to;
+    }
+}
+
+static void take_steps(struct follower *f, const struct wanted *w) {
+    const struct specification *claims = protocol_specification(w->protocol);
+    int64_t last_lap = 0;
+    for (; f->taken < f->count && !f->error.status; f->taken++) {
+        if (f->taken == f->count - f->lap) last_lap = cluster_now(f->cluster);
+        take(f, &f->path[f->taken]);
+    }
+    wait_for(f, STEP_NS);
+    /* Decisions and answers that the search has seen may still wait for these. */
+    for (uint16_t node = 1; node <= nodes_starts(f->nodes) && f->stall == STALL_UNSAFE; node++) {
+        const struct place *p = &f->nodes->places[f->places[node]];
+        for (unsigned left = p->flushes; left; left--) flush(f, node);
+        set_paused(f, node, p->stalled);
+    }
+    if (f->stall == STALL_UNSETTLED && claims->of[CLAIM_THEN])
+        f->spec.repeats_from = f->lap ? last_lap + 1 : cluster_now(f->cluster);
+}
+
 static void write_plan(struct follower *f, const struct wanted *w) {
+    plan_starts(f);
     struct runner *r = start(f);
     if (!r) return;
     f->cluster = r->cluster;
     f->ids = mem_zero(f->nodes->parcel_count + 1, sizeof *f->ids);
-    count_sends(f, f->nodes->sent, f->nodes->begun_sent);
-    direct(f, (struct directive){.verb = FAULT_HOLD});
-    for (; f->taken < f->count && !f->error.status; f->taken++) take(f, &f->path[f->taken]);
-    wait_for(f, STEP_NS);
+    take_starts(f);
+    take_steps(f, w);
     if (f->rests && checkers_owed(f->cluster->checkers)) lose_rest(f);
-    if (w->eventually && f->stall != STALL_UNSAFE) f->spec.decided_by = cluster_now(f->cluster);
+    if (f->stall != STALL_UNSAFE) f->spec.decided_by = cluster_now(f->cluster);
     if (f->stall == STALL_DEADLOCK) f->spec.stall = RUN_DEADLOCK;
     if (f->stall == STALL_UNSETTLED) f->spec.stall = RUN_UNSETTLED;
+    if (f->stall == STALL_OWING) f->spec.stall = RUN_OWING;
     /* Without the hold, a user's protocol may send without end, and so outgrow any budget. */
     if (f->own) f->spec.until = cluster_now(f->cluster) + STEP_NS / 2;
     wait_for(f, STEP_NS);
@@ -345,13 +420,39 @@ static json_t *violation_of(const struct wanted *w, const struct runner *r, stru
     return violation;
 }
 
-/* Returns the finished run, or NULL. f->error says whether it confirms the search. */
-static struct runner *follow(struct follower *f, const struct wanted *w, unsigned seed, const struct verdicts *found) {
-    VERDICTS_EACH(p, found) f->rests = f->rests || (p->at_end && p->verdict == VERDICT_VIOLATED);
+static struct follower follower_of(const struct wanted *w, struct nodes *n, const struct stall *run) {
+    return (struct follower){.own = w->own ? w->caller->own : NULL,
+                             .nodes = n,
+                             .path = run->path,
+                             .count = run->unrolled,
+                             .lap = run->count - run->stem,
+                             .counts = w->own && (nodes_tracked(n) || w->bounds.copies),
+                             .draw = -1,
+                             .stall = run->kind};
+}
+
+static void write_run(struct follower *f, const struct wanted *w, unsigned seed) {
     describe(w, seed, &f->spec);
     describe_options(w, &f->spec);
     spec_parse_code(f->spec.code, json_object_get(w->root, "code"), &f->error);
     write_plan(f, w);
+}
+
+json_t *simulated_run(const struct wanted *w, struct nodes *n, const struct stall *run) {
+    struct follower f = follower_of(w, n, run);
+    struct buffer file = {0};
+    write_run(&f, w, 1);
+    spec_print(&f.spec, 0, NULL, &file);
+    json_t *value = f.error.status ? words_value(f.error.text) : text_to_json(file.data, file.size, 0, NULL);
+    buffer_free(&file);
+    spec_free(&f.spec);
+    return value;
+}
+
+/* Returns the finished run, or NULL. f->error says whether it confirms the search. */
+static struct runner *follow(struct follower *f, const struct wanted *w, unsigned seed, const struct verdicts *found) {
+    VERDICTS_EACH(p, found) f->rests = f->rests || (p->at_end && p->verdict == VERDICT_VIOLATED && !w->eventually);
+    write_run(f, w, seed);
     struct runner *r = f->error.status ? NULL : start(f);
     if (!r) return NULL;
     runner_step(r, 0);
@@ -370,22 +471,17 @@ static void follower_free(struct follower *f, struct runner *r) {
 }
 
 /* The seed decides which sector the simulator damages, so a path that needs a certain sector may need several. */
-void simulated_report(const struct wanted *w, struct nodes *n, const struct step *path, size_t count,
-                      enum stall_kind stall, const struct verdicts *found, json_t *report, struct buffer *text) {
+void simulated_report(const struct wanted *w, struct nodes *n, const struct stall *run, const struct verdicts *found,
+                      json_t *report, struct buffer *text) {
     struct follower f;
     struct runner *r;
     for (unsigned seed = 1;; seed++) {
-        f = (struct follower){.own = w->own ? w->caller->own : NULL,
-                              .nodes = n,
-                              .path = path,
-                              .count = count,
-                              .draw = -1,
-                              .stall = stall};
+        f = follower_of(w, n, run);
         r = follow(&f, w, seed, found);
         if (!f.error.status || !f.damages || seed == SEEDS_MAX || is_late(w)) break;
         follower_free(&f, r);
     }
-    bool fails_at_once = !count && f.error.status == QRT_ESCRIPT;
+    bool fails_at_once = f.count == nodes_starts(n) && f.error.status == QRT_ESCRIPT;
     if (fails_at_once) {
         buffer_printf(text, "\nthe simulator cannot start this cluster either, so there is no run");
     } else if (f.error.status) {

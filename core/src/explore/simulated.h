@@ -8,5 +8,7 @@
 #include "explore/wanted.h"
 
 /* Adds "violations" and "confirmed" to the report, and a line to its text. found: what must be violated. */
-void simulated_report(const struct wanted *w, struct nodes *n, const struct step *path, size_t count,
-                      enum stall_kind stall, const struct verdicts *found, json_t *report, struct buffer *text);
+void simulated_report(const struct wanted *w, struct nodes *n, const struct stall *run, const struct verdicts *found,
+                      json_t *report, struct buffer *text);
+/* Only the file of the run; or a text that says why the simulator cannot follow it. */
+json_t *simulated_run(const struct wanted *w, struct nodes *n, const struct stall *run);

@@ -62,8 +62,8 @@ static struct input renamed_input(const struct system *s, uint32_t renaming, str
 static bool look_alike(const struct nodes *n, const struct reaction *a, const struct reaction *b) {
     const struct place *p = &n->places[a->to], *q = &n->places[b->to];
     return a->sent_count == b->sent_count && a->event_count == b->event_count && a->written == b->written &&
-           a->early == b->early && a->refused == b->refused && a->ignored == b->ignored && p->timers == q->timers &&
-           !memcmp(a->answers, b->answers, sizeof a->answers) &&
+           a->cut_count == b->cut_count && a->early == b->early && a->refused == b->refused &&
+           a->ignored == b->ignored && p->timers == q->timers && !memcmp(a->answers, b->answers, sizeof a->answers) &&
            (!n->protocol->user || a->draws.next == b->draws.next) && p->decided == q->decided && p->down == q->down &&
            (!n->protocol->untimed->rounds || p->round == q->round);
 }

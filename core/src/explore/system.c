@@ -5,9 +5,9 @@
 
 #include "base/check.h"
 
-/* The word `used` of a state: one byte for each bound. Proposals have one bit each. The highest bit is the lost
- * disk. */
-enum { USED_CRASHES = 0, USED_TIMEOUTS = 8, USED_PROPOSALS = 16, USED_DUPLICATES = 24, USED_DISK = 31 };
+/* The word `used` of a state: the lowest bit of each count. Proposals have one bit each. */
+enum { USED_CRASHES = 0, USED_DUPLICATES = 4, USED_PROPOSALS = 8, USED_DISK = 16, USED_TIMEOUTS = 17 };
+_Static_assert(BOUND_MAX < 16 && TIMEOUTS_MAX < 1 << (32 - USED_TIMEOUTS), "each count fits into its bits");
 
 /* A byte of `retries` is 0 until its proposal is first refused. Then it has this bit, and bit i - 1 if the client has
  * asked node i since it began to go round. */
@@ -15,7 +15,8 @@ enum { USED_CRASHES = 0, USED_TIMEOUTS = 8, USED_PROPOSALS = 16, USED_DUPLICATES
 _Static_assert(EXPLORE_NODES_MAX < 8, "a byte of `retries` has a bit for each node");
 
 static uint32_t used(const struct system *s, const uint32_t *state, unsigned what) {
-    return state[s->node_count + 1] >> what & 0xff;
+    uint32_t mask = what == USED_TIMEOUTS ? UINT32_MAX : what == USED_PROPOSALS ? 0xff : what == USED_DISK ? 1 : 0xf;
+    return state[s->node_count + 1] >> what & mask;
 }
 
 static void add(struct actions *a, uint16_t node, struct input input) {
@@ -92,11 +93,12 @@ static void list_proposals(const struct system *s, const uint32_t *state, uint16
 }
 
 static void list_messages(const struct system *s, const uint32_t *state, size_t count, struct actions *a) {
-    uint32_t duplicates = used(s, state, USED_DUPLICATES) & 0x7f;
+    bool calm = s->nodes.eventually && !s->nodes.debts; /* links between running nodes have no faults */
     bool stays =
-        s->bounds.copies ? duplicates + 1 < s->bounds.copies : nodes_tracked(&s->nodes) && !s->nodes.eventually;
-    bool lossy = !s->bounds.lossless && !s->nodes.eventually;
+        s->bounds.copies ? used(s, state, USED_DUPLICATES) + 1 < s->bounds.copies : nodes_tracked(&s->nodes) && !calm;
+    bool lossy = !s->bounds.lossless && !calm;
     for (size_t i = system_header(s); i < count; i++) {
+        if (state[i] >> WAITS_SHIFT) continue;
         const struct parcel *p = &s->nodes.parcels[state[i]];
         uint32_t rank = system_rank(s, state[i]);
         bool orphan = nodes_tracked(&s->nodes) && place_in(s, state, p->from)->down, cut = s->bounds.fifo && !lossy;
@@ -104,25 +106,58 @@ static void list_messages(const struct system *s, const uint32_t *state, size_t 
             add(a, p->to, (struct input){.kind = INPUT_LOSS, .newest = true, .what = state[i]});
         if (i > system_header(s) && system_rank(s, state[i - 1]) == rank) continue;
         add(a, p->to, (struct input){.kind = INPUT_MESSAGE, .what = state[i]});
-        if (stays) add(a, p->to, (struct input){.kind = INPUT_MESSAGE, .stays = true, .what = state[i]});
+        if (stays || system_is_many(s, state[i]))
+            add(a, p->to, (struct input){.kind = INPUT_MESSAGE, .stays = true, .what = state[i]});
         if ((orphan && !cut) || (nodes_tracked(&s->nodes) && lossy && !place_in(s, state, p->to)->down))
             add(a, p->to, (struct input){.kind = INPUT_LOSS, .what = state[i]});
     }
 }
 
-/* Adds a variant of each listed step for each record that it writes: a crash loses that record and the later ones. If
- * nothing has left the node and nothing is durable, the variant equals a crash before the step, and is left out.
+static bool has_crashes(const struct system *s, const uint32_t *state) {
+    return used(s, state, USED_CRASHES) < s->bounds.crashes;
+}
+
+/* The crash of a stalled node was counted when its write stalled. */
+static bool may_crash(const struct system *s, const uint32_t *state, uint16_t node) {
+    const struct place *p = place_in(s, state, node);
+    return !p->flushes && (p->stalled || has_crashes(s, state));
+}
+
+/* Adds a variant of each of the first `count` steps for each record that it writes: a crash loses that record and the
+ * later ones. If nothing has left the node and nothing is durable, the variant equals a crash before the step, and is
+ * left out.
  *
- * A user's step has exactly one variant. Its records are one group commit, so they are lost together. And it may have
- * reported a role or used up a ticket before they are lost. */
-static void list_lost_writes(struct system *s, const uint32_t *state, struct actions *a) {
+ * A user's step has one such variant. Its records are one group commit, so they are lost together. And it may have
+ * reported a role or used up a ticket before they are lost. It also has a variant for each of its cuts. */
+static void list_torn_steps(struct system *s, const uint32_t *state, size_t count, struct actions *a) {
     bool user = s->nodes.protocol->user;
-    for (size_t i = 0, count = a->count; i < count; i++) {
+    for (size_t i = 0; i < count; i++) {
         struct action torn = a->at[i];
+        if (!may_crash(s, state, torn.node)) continue;
         const struct reaction *r = nodes_step(&s->nodes, state[torn.node - 1], torn.input);
-        unsigned last = user ? r->written > 0 : r->written;
+        unsigned last = user ? r->written && !place_in(s, state, torn.node)->stalled : r->written;
         for (torn.input.crash = r->early || user ? 1 : 2; torn.input.crash <= last; torn.input.crash++)
             add(a, torn.node, torn.input);
+        for (uint32_t k = 0; k < r->cut_count && torn.input.kind != INPUT_RESTART; k++) {
+            torn.input.crash = s->nodes.cuts[r->cut + k].crash;
+            torn.input.effects = s->nodes.cuts[r->cut + k].effects;
+            add(a, torn.node, torn.input);
+        }
+    }
+}
+
+/* Adds the variants of the first `count` steps in which a write is still under way at the node's next step. No crash
+ * can tear a first start, so its write may always stall. */
+static void list_slow_writes(struct system *s, const uint32_t *state, size_t count, struct actions *a) {
+    for (size_t i = 0; i < count; i++) {
+        struct action slow = a->at[i];
+        if (!nodes_step(&s->nodes, state[slow.node - 1], slow.input)->written) continue;
+        const struct place *p = place_in(s, state, slow.node);
+        bool stalls = s->stalls || (place_is_unborn(p) && s->nodes.protocol->model->crash_recovers);
+        slow.input.write = WRITE_LATE;
+        if (s->late && !place_is_writing(p)) add(a, slow.node, slow.input);
+        slow.input.write = WRITE_LOST;
+        if (stalls && !p->stalled && p->flushes < 2 && has_crashes(s, state)) add(a, slow.node, slow.input);
     }
 }
 
@@ -138,7 +173,8 @@ static void list_bad_sectors(struct system *s, const uint32_t *state, size_t cou
 
 static void list_crashes(const struct system *s, const uint32_t *state, enum disk_fault disk, struct actions *a) {
     for (uint16_t node = 1; node <= s->node_count; node++)
-        if (!place_in(s, state, node)->down) add(a, node, (struct input){.kind = INPUT_CRASH, .disk = (uint8_t)disk});
+        if (!place_in(s, state, node)->down && may_crash(s, state, node))
+            add(a, node, (struct input){.kind = INPUT_CRASH, .disk = (uint8_t)disk});
 }
 
 /* Adds a variant of each step from `first` on for each other outcome of its random draws. */
@@ -150,40 +186,58 @@ static void list_draws(struct system *s, const uint32_t *state, size_t first, st
     }
 }
 
+static void list_first_start(struct system *s, const uint32_t *state, struct actions *a) {
+    uint16_t node = 1;
+    while (!place_is_unborn(place_in(s, state, node))) node++;
+    add(a, node, (struct input){.kind = INPUT_RESTART});
+    list_draws(s, state, 0, a);
+    list_slow_writes(s, state, a->count, a);
+}
+
+static bool has_stalled(const struct system *s, const uint32_t *state) {
+    for (uint16_t node = 1; node <= nodes_starts(&s->nodes); node++)
+        if (place_in(s, state, node)->stalled) return true;
+    return false;
+}
+
 void system_actions(struct system *s, const uint32_t *state, size_t count, struct actions *a) {
-    bool waits = nodes_synchronous(&s->nodes) && !s->bounds.early_timeouts && count > system_header(s);
-    bool fires = !waits && used(s, state, USED_TIMEOUTS) < s->bounds.timeouts;
-    bool crashes = used(s, state, USED_CRASHES) < s->bounds.crashes;
-    uint16_t nodes = s->node_count;
     a->count = 0;
+    if (system_is_unborn(s, state)) return list_first_start(s, state, a);
+    bool stalled = has_stalled(s, state), user = s->nodes.protocol->user;
+    bool waits = nodes_synchronous(&s->nodes) && !s->bounds.early_timeouts && (count > system_header(s) || stalled);
+    bool fires = !waits && used(s, state, USED_TIMEOUTS) < s->bounds.timeouts;
+    uint16_t nodes = s->node_count;
     for (uint16_t node = 1; node <= nodes; node++)
         if (!place_in(s, state, node)->down) list_proposals(s, state, node, a);
     list_messages(s, state, count, a);
     for (uint16_t node = 1; node <= nodes; node++) {
-        for (uint32_t id = 0, timers = place_in(s, state, node)->timers; fires && timers; id++, timers >>= 1)
+        const struct place *p = place_in(s, state, node);
+        for (uint32_t id = 0, timers = p->timers; fires && timers; id++, timers >>= 1)
             if (timers & 1) add(a, node, (struct input){.kind = INPUT_TIMER, .what = id});
-        if (place_in(s, state, node)->down && s->nodes.protocol->model->crash_recovers)
-            add(a, node, (struct input){.kind = INPUT_RESTART});
+        if (p->down && s->nodes.protocol->model->crash_recovers) add(a, node, (struct input){.kind = INPUT_RESTART});
+        if (p->flushes) add(a, node, (struct input){.kind = INPUT_FLUSH});
     }
     list_draws(s, state, 0, a);
     size_t whole = a->count;
-    if (!crashes) return;
+    if (s->late || s->stalls) list_slow_writes(s, state, whole, a);
+    if (!has_crashes(s, state) && !stalled) return;
     bool loses_disk = s->bounds.disk_loss && !used(s, state, USED_DISK), damages = loses_disk && system_repairs(s);
-    list_lost_writes(s, state, a);
+    list_torn_steps(s, state, whole, a);
     list_crashes(s, state, DISK_SOUND, a);
     if (loses_disk) list_crashes(s, state, DISK_WIPED, a);
     /* A built-in protocol treats an unreadable disk like a wiped one. */
-    if (damages && s->nodes.protocol->user) list_crashes(s, state, DISK_UNREADABLE, a);
-    list_draws(s, state, whole, a); /* a node may draw when it restarts */
+    if (damages && user) list_crashes(s, state, DISK_UNREADABLE, a);
+    if (!user) list_draws(s, state, whole, a); /* a node may draw when it restarts */
     if (damages) list_bad_sectors(s, state, whole, a);
 }
 
-static uint32_t use(const struct system *s, const struct action *a) {
+static uint32_t use(const struct system *s, const uint32_t *state, const struct action *a) {
     uint32_t more = 0;
-    if (a->input.kind == INPUT_CRASH || a->input.crash) more += 1u << USED_CRASHES;
+    bool crashes = (a->input.kind == INPUT_CRASH || a->input.crash) && !place_in(s, state, a->node)->stalled;
+    if (crashes || a->input.write == WRITE_LOST) more += 1u << USED_CRASHES;
     if (a->input.kind == INPUT_TIMER && s->bounds.timeouts != BOUND_NONE) more += 1u << USED_TIMEOUTS;
     if (a->input.kind == INPUT_PROPOSE) more += 1u << (USED_PROPOSALS + a->input.what);
-    if (a->input.stays && s->bounds.copies) more += 1u << USED_DUPLICATES;
+    if (a->input.stays && s->bounds.copies && !system_is_many(s, a->input.what)) more += 1u << USED_DUPLICATES;
     if (a->input.disk) more += 1u << USED_DISK;
     return more;
 }
@@ -208,24 +262,41 @@ static bool is_ignored(struct system *s, const uint32_t *state, uint32_t message
     return nodes_step(&s->nodes, place, (struct input){.kind = INPUT_MESSAGE, .what = message})->ignored;
 }
 
+/* Two equal messages count as one if one message may arrive twice. On a FIFO link they must be neighbours, and the link
+ * must be able to lose one of them. */
+static bool merges(const struct system *s, uint32_t message) {
+    if (system_counts_copies(s)) return system_is_many(s, message);
+    return !s->bounds.copies && !(s->bounds.fifo && s->bounds.lossless);
+}
+
 /* Whether the step leaves the node and the messages as they were. */
 static bool is_idle(const struct system *s, const uint32_t *state, size_t count, const struct reaction *r) {
-    bool idle = r->from == r->to && !r->retried && !((s->bounds.copies || s->bounds.fifo) && r->sent_count);
-    for (uint32_t i = 0; idle && i < r->sent_count; i++) idle = was_sent(s, state, count, s->nodes.sent[r->sent + i]);
+    bool idle = r->from == r->to && !r->retried && !(s->bounds.fifo && r->sent_count);
+    for (uint32_t i = 0; idle && i < r->sent_count; i++)
+        idle = merges(s, s->nodes.sent[r->sent + i]) && was_sent(s, state, count, s->nodes.sent[r->sent + i]);
     return idle;
 }
 
-/* Two equal messages count as one if one message may arrive twice. On a FIFO link they must be neighbours, and the link
- * must be able to lose one of them. */
 static void send(struct system *s, struct words *to, uint32_t message) {
-    bool merges = !s->bounds.copies && !(s->bounds.fifo && s->bounds.lossless);
     uint32_t rank = system_rank(s, message);
     size_t at = to->count;
     while (at > system_header(s) && system_rank(s, to->at[at - 1]) > rank) at--;
-    if ((merges && at > system_header(s) && to->at[at - 1] == message) || is_ignored(s, to->at, message)) return;
+    if ((at > system_header(s) && to->at[at - 1] == message && merges(s, message)) || is_ignored(s, to->at, message))
+        return;
     words_put(to, message);
     memmove(to->at + at + 1, to->at + at, (to->count - 1 - at) * sizeof *to->at);
     to->at[at] = message;
+}
+
+/* A flush of that node has ended: each of its messages that waits has one less to wait for. */
+static void release(struct system *s, uint16_t node, struct words *to) {
+    size_t count = to->count;
+    to->count = system_header(s);
+    for (size_t i = to->count; i < count; i++) {
+        uint32_t message = to->at[i];
+        bool waits = message >> WAITS_SHIFT && s->nodes.parcels[parcel_in(message)].from == node;
+        send(s, to, waits ? message - (UINT32_C(1) << WAITS_SHIFT) : message);
+    }
 }
 
 bool system_overflows(const struct system *s, const uint32_t *state, size_t count) {
@@ -244,14 +315,14 @@ static void forget(struct system *s, const struct action *a, bool gone, struct w
         bool newest = i + 1 == to->count || system_rank(s, to->at[i + 1]) != system_rank(s, message);
         if (gone && message == a->input.what && (newest || !a->input.newest))
             gone = false;
-        else if (s->nodes.parcels[message].to != a->node || !is_ignored(s, to->at, message))
+        else if (s->nodes.parcels[parcel_in(message)].to != a->node || !is_ignored(s, to->at, message))
             to->at[kept++] = message;
     }
     to->count = kept;
 }
 
 uint32_t system_judge(struct system *s, uint32_t account, const struct reaction *r) {
-    for (uint32_t i = 0; i < r->event_count && !s->nodes.eventually; i++)
+    for (uint32_t i = 0; i < r->event_count && (!s->nodes.eventually || s->nodes.debts); i++)
         account = judges_enter(&s->judges, account, s->nodes.events, r->event + i);
     return account;
 }
@@ -266,8 +337,7 @@ static bool take(struct system *s, const uint32_t *state, size_t count, const st
     bool gone = arrives && (nodes_tracked(&s->nodes) || s->bounds.copies) && !a->input.stays;
     bool idle = !(gone && nodes_tracked(&s->nodes)) && is_idle(s, state, count, &r);
     idle = idle && !(s->nodes.clients && a->input.kind == INPUT_PROPOSE);
-    bool quiet = a->input.kind == INPUT_CRASH && !s->nodes.protocol->user; /* a user's may decide when it restarts */
-    if (idle && (quiet || r.refused)) return false;
+    if (idle && (a->input.kind == INPUT_CRASH || r.refused)) return false;
     if (s->bounds.rounds && s->nodes.places[r.to].round > s->bounds.rounds) return false;
     uint32_t account = system_judge(s, state[s->node_count], &r);
     symmetry_note(s, state[s->node_count], number, account);
@@ -278,10 +348,11 @@ static bool take(struct system *s, const uint32_t *state, size_t count, const st
     memcpy(to->at, state, count * sizeof *state);
     to->at[a->node - 1] = r.to;
     to->at[s->node_count] = account;
-    to->at[s->node_count + 1] += use(s, a);
+    to->at[s->node_count + 1] += use(s, state, a);
     if (r.retried) retry(s, r.retried, a->node, to->at);
     if (s->nodes.clients) register_record((struct register_history *)(to->at + s->node_count + 2), &r);
     forget(s, a, gone, to);
+    if (a->input.kind == INPUT_FLUSH) release(s, a->node, to);
     for (uint32_t i = 0; i < r.sent_count; i++) send(s, to, s->nodes.sent[r.sent + i]);
     return true;
 }
@@ -312,6 +383,32 @@ static void begin_symmetry(struct system *s, uint32_t account) {
     symmetry_begin(s, fixed, account);
 }
 
+/* A message at once may overtake those that wait for a write. */
+static bool needs_late(const struct system *s) {
+    return s->nodes.protocol->user && s->nodes.met.write && s->nodes.met.at_once && s->bounds.fifo;
+}
+
+/* Others may hear of several steps whose writes are then lost. */
+static bool needs_stalls(const struct system *s) {
+    const struct nodes *n = &s->nodes;
+    return n->protocol->user && n->met.write && (n->met.at_once || n->met.note) && s->bounds.crashes;
+}
+
+bool system_lacks_writes(const struct system *s) {
+    return nodes_starts(&s->nodes) && (needs_late(s) != s->late || needs_stalls(s) != s->stalls);
+}
+
+bool system_learns(struct system *s) {
+    if (!system_lacks_writes(s)) return false;
+    s->late = needs_late(s);
+    s->stalls = needs_stalls(s);
+    if (s->late) { /* messages that wait have no images */
+        s->bounds.symmetry = false;
+        symmetry_free(&s->symmetry);
+    }
+    return true;
+}
+
 bool system_pools(const struct system *s) {
     return s->bounds.partial_order && s->nodes.protocol->untimed->pools && !nodes_tracked(&s->nodes) &&
            !s->bounds.copies;
@@ -326,6 +423,8 @@ static bool is_proposer(struct system *s, uint16_t node) {
 void system_begin(struct system *s, struct words *first) {
     uint32_t account = 0;
     s->proposer_count = 0;
+    s->nodes.uses_up = s->judges.ends && s->bounds.lossless;
+    s->nodes.noted = s->nodes.protocol->user ? s->judges.kinds : 0;
     s->retry_words = nodes_retry(&s->nodes) ? EXPLORE_PROPOSALS_MAX / sizeof(uint32_t) : 0;
     for (uint16_t node = 1; node <= s->node_count && s->bounds.proposals; node++)
         if (is_proposer(s, node)) s->proposers[s->proposer_count++] = node;

@@ -6,24 +6,16 @@
  * A state is the place of each node (nodes.h), the account of the checkers (judge.h), what is used up of the bounds,
  * and all messages that were sent.
  *
- * A message stays in the state: it may arrive at any time, again, or never. So loss needs no step of its own, nor does
- * a node that stays down.
+ * docs/reference/searches.md says what a run is. This is how states represent it:
  *
- * With a bound on duplicates, a message leaves the state when it arrives, unless a copy stays. It is there as often as
- * it was sent.
- *
- * A synchronous protocol is another exception, as its timers wait until no message is under way. There a message leaves
- * the state when it arrives, unless a copy stays; it is lost if its sender or its receiver is down, or if the fault
- * model has loss.
- *
- * So are FIFO links. Their messages are sorted by link, and those of a link are in the order of their sending. Only the
- * first one can arrive, leave a copy, or be lost. If the link is reliable, the last ones are lost in a crash of their
- * sender.
- *
- * With clients of a register, each of their operations is a proposal, and the state has their history (register.h).
- *
- * Each proposal is made once. With nodes_retry, its client makes it again after a refusal or a failure. The client asks
- * every running honest node before it asks one of them again. `retries` has a byte for each proposal to track this. */
+ *   - A message stays in the state: it may arrive at any time, again, or never. So loss needs no step of its own.
+ *   - With a bound on duplicates, or where nodes_tracked, a message leaves the state when it arrives, unless a copy
+ *     stays. Where nodes_tracked, a loss is a step.
+ *   - On FIFO links, messages are sorted by link, and those of a link are in the order in which they leave their sender.
+ *   - A user's nodes start one after another. Until the last one has, a state is unborn: no run has it.
+ *   - With clients of a register, each of their operations is a proposal, and the state has their history (register.h).
+ *   - With nodes_retry, a client makes its proposal again after a refusal or a failure. It asks every running honest
+ *     node before it asks one of them again. `retries` has a byte for each proposal to track this. */
 #pragma once
 
 #include "explore/judge.h"
@@ -32,7 +24,8 @@
 #include "explore/symmetry.h"
 
 #define BOUND_MAX 9
-#define BOUND_NONE 255 /* of timeouts, where the protocol has few states without a bound */
+#define TIMEOUTS_MAX 30000
+#define BOUND_NONE UINT32_MAX /* of timeouts: states do not count them */
 
 struct bounds {
     uint32_t proposals, crashes, timeouts; /* the most of each in one run */
@@ -78,6 +71,8 @@ struct system {
     struct symmetry symmetry;
     struct bounds bounds;
     bool values_alike; /* symmetry of values is on */
+    bool late, stalls; /* steps have the variants WRITE_LATE and WRITE_LOST: see system_learns */
+    bool generous;     /* an endless message stands for any number of its copies (repeats.h) */
     uint16_t node_count, retry_words;
     uint16_t proposers[EXPLORE_NODES_MAX], proposer_count; /* the nodes that take proposals */
 };
@@ -99,7 +94,24 @@ static inline const struct register_history *system_history(const struct system 
 /* The messages of a state are sorted by this number. */
 static inline uint32_t system_rank(const struct system *s, uint32_t message) {
     if (!s->bounds.fifo) return message;
-    return (uint32_t)s->nodes.parcels[message].from << 16 | s->nodes.parcels[message].to;
+    const struct parcel *p = &s->nodes.parcels[parcel_in(message)];
+    return (uint32_t)p->from << 16 | (uint32_t)p->to << 2 | message >> WAITS_SHIFT;
+}
+
+static inline bool system_is_unborn(const struct system *s, const uint32_t *state) {
+    for (uint16_t i = 0; i < nodes_starts(&s->nodes); i++)
+        if (place_is_unborn(&s->nodes.places[state[i]])) return true;
+    return false;
+}
+
+/* Whether equal messages are counted, whatever the links may lose. */
+static inline bool system_counts_copies(const struct system *s) {
+    return s->nodes.eventually && s->nodes.protocol->user;
+}
+
+/* Whether the message stands for one or more copies. */
+static inline bool system_is_many(const struct system *s, uint32_t message) {
+    return s->generous && s->nodes.parcels[parcel_in(message)].endless;
 }
 
 /* Whether states forget the messages that their receivers ignore for ever. A node that loses its disk may react to them
@@ -114,6 +126,11 @@ static inline bool system_repairs(const struct system *s) {
     return s->node_count > 1 && (s->nodes.protocol->model->crash_wipes || !s->nodes.protocol->user);
 }
 
+/* At first, each write is durable before its node's next step, or is lost in a crash of its own step. That leaves out
+ * no state while all that leaves a node waits for its writes. Whether a step has shown that this is not so. */
+bool system_lacks_writes(const struct system *s);
+/* Then adds the missing steps, and returns true: the search must begin again. */
+bool system_learns(struct system *s);
 /* Whether the search may begin with pools (pools.h). */
 bool system_pools(const struct system *s);
 /* The account after the events of that reaction. */

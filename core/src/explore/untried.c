@@ -1,6 +1,7 @@
 /* See untried.h. */
 #include "explore/untried.h"
 
+#include "base/text.h"
 #include "cluster/json/values.h"
 #include "explore/own.h"
 #include "protocol/acts.h"
@@ -63,8 +64,8 @@ json_t *untried_list(const struct wanted *w, const struct system *s, struct buff
     list_timers(s, list);
     list_proposals(s, list);
     list_faults(s, list);
-    if (w->own && own_sampled_orders(w->own))
-        add(list, "dicts have so many orders that only some were tried; set `ordered`");
+    if (w->own && own_sampled_draws(w->own))
+        add(list, "a draw with many outcomes was taken to set only the delay of a timer, as it did in all samples");
     for (size_t i = 0; i < json_array_size(list); i++)
         buffer_printf(text, "%s\n- %s", i ? "" : "\nwithin these bounds:", json_string_value(json_array_get(list, i)));
     return list;

@@ -17,7 +17,8 @@
 
 #define VALUE_MAX 64
 #define OPTIONS_HINTED 16 /* of a protocol, that a hint chooses from */
-#define OWN_FIELDS "invariants code ordered clients constraint symmetric lines" /* only for a user's protocol */
+/* Only for a user's protocol. */
+#define OWN_FIELDS "invariants code ordered inputs repeats clients constraint symmetric lines plans"
 
 /* The error lists the protocols that can be explored. */
 static qrt_status refuse_protocol(struct wanted *w) {
@@ -87,6 +88,15 @@ static qrt_status read_proposals(const struct reading *r, const char *name, json
     return QRT_OK;
 }
 
+static qrt_status read_timeout_bound(const struct reading *r, const char *name, json_t *value, void *wanted) {
+    int64_t bound = BOUND_NONE;
+    if (json_is_string(value) && strcmp(json_string_value(value), "any"))
+        return refuse_value(r, QRT_ETYPE, name, "a whole number, or \"any\"", value);
+    if (!json_is_string(value) && read_integer(r, name, value, 0, TIMEOUTS_MAX, &bound)) return r->e->status;
+    ((struct wanted *)wanted)->bounds.timeouts = (uint32_t)bound;
+    return QRT_OK;
+}
+
 /* False saves nothing. */
 static qrt_status read_save(const struct reading *r, const char *name, json_t *folder, void *wanted) {
     (void)wanted;
@@ -107,7 +117,7 @@ static const struct option_spec fields[] = {
     {"proposals", OPTION_LIST, .read = read_proposals, .help = "the values that are proposed"},
     {"nodes", OPTION_INTEGER, AT(nodes), 1, EXPLORE_NODES_MAX, "3", .flag = "N", .help = "members"},
     {"crashes", OPTION_INTEGER, AT(bounds.crashes), 0, BOUND_MAX, "0", .flag = "K", .help = "at most"},
-    {"timeouts", OPTION_INTEGER, AT(bounds.timeouts), 0, BOUND_MAX, "0", .flag = "K", .help = "at most"},
+    {"timeouts", OPTION_ANY, .read = read_timeout_bound, .flag = "K", .help = "at most, or any (default: 0)"},
     {"duplicates", OPTION_INTEGER, .high = BOUND_MAX, .flag = "K", .help = "at most (default: no limit)"},
     {"anywhere", OPTION_BOOL, AT(bounds.anywhere), .flag = "", .help = "any node may get any proposal (default: if any node may become the leader, and for your class)"},
     {"links", OPTION_DOCUMENT, .flag = "KIND", .help = "fifo, reliable, reliable,fifo or any"},
@@ -121,6 +131,8 @@ static const struct option_spec fields[] = {
     {"eventually", OPTION_ANY, .flag = "GOAL", .help = "check progress instead of safety: decided"},
     {"fixed_coins", OPTION_BOOL, AT(fixed_coins), 0, 0, "false", .flag = "", .help = "with eventually: no coin changes"},
     {"ordered", OPTION_BOOL, .standard = "false", .flag = "", .help = "of your class: try every order of its dicts"},
+    {"inputs", OPTION_INTEGER, AT(inputs), 1, 1e6, .flag = "K", .help = "of your class: the most inputs in a row that each lead a node to a new state (default: 100, and the timeouts)"},
+    {"repeats", OPTION_INTEGER, AT(repeats), 1, 1000, .flag = "K", .help = "of your class: the most copies under way of a message that a fair run sends again and again (default: 1)"},
     {"bug", OPTION_DOCUMENT, AT(bug), .standard = "", .flag = "B", .help = "switch on a published bug; see `quorate bugs`"},
     {"jobs", OPTION_INTEGER, AT(bounds.jobs), 0, THREAD_POOL_MAX, .flag = "J", .help = "threads (default: all cores)"},
     {"seconds", OPTION_DURATION, AT(bounds.time_ns), 0, 1e6, "0", .flag = "S", .help = "time budget (default: no limit)"},
@@ -131,6 +143,7 @@ static const struct option_spec fields[] = {
     {"constraint", OPTION_BOOL, AT(constrained), .help = "of your class: the watcher judges a constraint"},
     {"symmetric", OPTION_ANY, .internal = true, .help = "true, or the nodes of your class that are alike"},
     {"lines", OPTION_OBJECT, .internal = true, .help = "where the functions of your class are, for errors"},
+    {"plans", OPTION_BOOL, AT(plans), .internal = true, .help = "report runs that pass all states of the nodes"},
     {"code", OPTION_ANY, .read = check_code, .internal = true, .help = "copied into the file of a run"},
     {0},
 };
@@ -186,8 +199,8 @@ static qrt_status read_faults(struct wanted *w) {
                          "%s cannot be explored with disk_loss: its untimed mode assumes that synced writes survive; "
                          "leave the option out",
                          w->protocol->name);
-    if (w->second) w->bounds.disk_loss = false;
-    if (w->eventually && !w->second && (w->bounds.disk_loss || w->bounds.copies))
+    if (w->pass == PASS_PROGRESS) w->bounds.disk_loss = false;
+    if (w->eventually && w->pass == PASS_FIRST && (w->bounds.disk_loss || w->bounds.copies))
         return error_set(w->e, QRT_EOPTION,
                          "%s cannot be used with eventually: it is a bound of the search for safety; leave it out",
                          w->bounds.disk_loss ? "disk_loss" : "duplicates");
@@ -204,7 +217,9 @@ static qrt_status read_links(struct wanted *w) {
     if (given && assumption_links(json_string_value(given), &model, w->e)) return w->e->status;
     w->bounds.fifo = assumed && !model.tolerates_reorder;
     w->bounds.lossless = !model.tolerates_loss;
-    if (assumed && !model.tolerates_duplicates && !w->bounds.copies && !w->eventually) w->bounds.copies = 1;
+    bool duplicates = !w->eventually || w->pass == PASS_DEBTS; /* may happen, if the links have them */
+    if (assumed && !model.tolerates_duplicates && !w->bounds.copies && duplicates) w->bounds.copies = 1;
+    if (w->pass == PASS_PROGRESS) w->bounds.copies = w->bounds.lossless;
     if (w->bounds.fifo || !w->bounds.capacity) return QRT_OK;
     return error_set(
         w->e, QRT_EOPTION,
@@ -238,8 +253,9 @@ static qrt_status refuse_known(struct wanted *w, const char *name) {
                  {"properties", "a property judges a finished run, and a search has only states; for a protocol of "
                                 "your own, pass invariants, which must hold in every state"},
                  {"ordered", "it is about the dicts in a protocol of your own; leave it out"},
+                 {"inputs repeats", "it bounds the search of a protocol of your own; leave it out"},
                  {"clients", "they use a register of your own; a built-in protocol takes proposals"},
-                 {"invariants sometimes deadlock constraint",
+                 {"invariants sometimes must_reach steps leads_to deadlock constraint",
                   "they judge the nodes of a protocol of your own; a built-in protocol is judged by its checkers"}};
     for (size_t i = 0; i < sizeof known / sizeof *known; i++)
         if (text_lists(known[i].names, name))
@@ -299,6 +315,7 @@ qrt_status wanted_read(struct wanted *w, struct bytes text) {
         read_links(w))
         return w->e->status;
     if (!w->own) return QRT_OK;
+    eventually_bound_repeats(w);
     return register_read(w) || constraint_read(w) || symmetric_read(w) ? w->e->status : own_fits(w);
 }
 

@@ -7,6 +7,10 @@
 #include "explore/progress.h"
 #include "protocol/specification.h"
 
+/* A user's protocol may take several passes: for safety; for what the checkers say is owed, if a run may never come to
+ * rest (rest.h); and for the goals of its specification. */
+enum pass_kind { PASS_FIRST, PASS_DEBTS, PASS_PROGRESS };
+
 struct wanted {
     struct error *e;
     const struct explore_caller *caller;
@@ -23,10 +27,11 @@ struct wanted {
     struct bytes proposals[EXPLORE_PROPOSALS_MAX];
     struct bounds bounds;
     bool eventually, fixed_coins; /* see struct nodes */
-    /* A user's specification with goals takes two passes: one for safety, and then one for progress. */
     struct goals goals;
-    bool second;
-    struct claims_heard heard; /* in the first pass */
+    enum pass_kind pass;
+    struct claims_heard heard; /* in earlier passes */
+    uint32_t inputs, repeats;  /* 0: the default */
+    bool plans;                /* see witnesses.h */
     uint16_t members[EXPLORE_NODES_MAX];
 };
 

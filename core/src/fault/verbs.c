@@ -133,7 +133,7 @@ static const struct verb verbs[] = {
     {FAULT_POSTPONE, 0, 0, "postpone", "postpone",
      "Delays one message that is under way in a simulated cluster. Later ones may overtake it.",
      {NEEDS(MESSAGE), NEEDS(LATER)}, SCOPE_MESSAGE, ASSUMES_NO_REORDER | ASSUMES_SYNCHRONY},
-    {FAULT_HOLD, 0, 0, "hold", NULL, "Holds all messages and timers of simulated nodes, until a heal.", {NAMED(DRAW, NULL)},
+    {FAULT_HOLD, 0, 0, "hold", NULL, "Holds all messages and timers of simulated nodes, until a heal.", {NAMED(DRAW, NULL), NAMED(NUMBER, NULL)},
      SCOPE_ORDER, ASSUMES_SYNCHRONY},
     {FAULT_DELIVER, 0, 0, "deliver", NULL, "Delivers one message that is under way, now.", {NEEDS(MESSAGE), NAMED(COPY, "false"), NAMED(DRAW, NULL)},
      SCOPE_ORDER},

@@ -57,8 +57,8 @@ struct rpc_options {
     {"resend_after", OPTION_DURATION, RPC_AT(resend_after), 0, 3600, "0", NULL, "a client sends its request to all nodes whenever it has waited this long; 0: it sends once", "workload", .change = OPTION_MAY_CHANGE}
 /* A program has Maelstrom's defaults. A class has shorter runs, and its campaigns draw from its fault model. */
 #define RPC_OPTIONS_PROGRAM RPC_OPTIONS("60", "5", "none", "10", "0", "10"), \
-    {"node_names", OPTION_TEXT, RPC_AT(node_names), 0, RPC_NAMES_MAX, "", NULL, "the names that the programs get, with commas; default: n0, n1, and so on"}, \
-    {"revision", OPTION_INTEGER, RPC_AT(revision), 1, RPC_REVISION, "2", NULL, "1: start times, services and virtual time are those of Quorate 0.4, whose saved runs need that"}
+    {"node_names", OPTION_TEXT, RPC_AT(node_names), 0, RPC_NAMES_MAX, "", NULL, "the names that the programs get, with commas; default: n0, n1, and so on", .change = OPTION_MAY_CHANGE}, \
+    {"revision", OPTION_INTEGER, RPC_AT(revision), 1, RPC_REVISION, "2", NULL, "1: start times, services and virtual time are those of Quorate 0.4, whose saved runs need that", .change = OPTION_MAY_CHANGE}
 #define RPC_OPTIONS_CLASS RPC_OPTIONS("5", "40", "", "500ms", "1", "5")
 /* clang-format on */
 

@@ -11,8 +11,10 @@
 #define SETTLE_DEFAULT_NS INT64_C(5000000000)
 #define SETTLE_MAX_NS (86400 * INT64_C(1000000000))
 #define DEADLOCK "no-deadlock" /* the name of that property */
+#define CLAIM_STARVES "its first function is true in a fair run, and its second one is never true from there on"
 
-enum claim_kind { CLAIM_INVARIANT, CLAIM_EVENTUALLY, CLAIM_SOMETIMES, CLAIM_KINDS };
+/* A `leads_to` is two claims with one name: a CLAIM_WHEN, and right after it a CLAIM_THEN, which has the verdict. */
+enum claim_kind { CLAIM_INVARIANT, CLAIM_EVENTUALLY, CLAIM_SOMETIMES, CLAIM_STEP, CLAIM_WHEN, CLAIM_THEN, CLAIM_KINDS };
 /* FAILED: the function itself is wrong, for example it changes a node. That violates a claim of any kind. */
 enum claim_answer { CLAIM_TRUE, CLAIM_FALSE, CLAIM_FAILED };
 
@@ -23,12 +25,14 @@ struct specification {
     } claims[CLAIMS_MAX];
     size_t count;
     uint64_t of[CLAIM_KINDS]; /* the claims of each kind */
+    uint64_t required;        /* the `sometimes` that a test must reach: must_reach */
     uint64_t lenient;         /* invariants for which nothing is always true */
     uint64_t affirms;         /* claims that are known to return truth values */
     int64_t settle;           /* ns */
     bool deadlock;            /* a search looks for one */
     void *context;
-    /* nodes: the binding's numbers, by id - 1; 0: down or Byzantine. Appends the text of the answer. */
+    /* nodes: the binding's numbers, by id - 1; 0: down or Byzantine. For a step: all before it, and then all after it.
+     * Appends the text of the answer. */
     qrt_returned (*judge)(void *context, uint32_t claim, const uint64_t *nodes, size_t count, struct buffer *text);
 };
 
@@ -42,4 +46,14 @@ struct claims_heard {
 
 static inline uint64_t claim_bit(size_t claim) {
     return UINT64_C(1) << claim;
+}
+
+/* The claims that are violated as soon as they are false. */
+static inline uint64_t claims_of_safety(const struct specification *s) {
+    return s->of[CLAIM_INVARIANT] | s->of[CLAIM_STEP];
+}
+
+/* The claims that are judged after the last fault, or in fair runs. */
+static inline uint64_t claims_of_progress(const struct specification *s) {
+    return s->of[CLAIM_EVENTUALLY] | s->of[CLAIM_THEN];
 }

@@ -13,7 +13,7 @@ if TYPE_CHECKING:
     from quorate._runs.seed_run import PropertyFunction
     from quorate._user.machine import MachineFactory
     from quorate._user.node import Node
-    from quorate.types import Claims
+    from quorate.types import Claims, LeadsTo, Steps
 
 F = TypeVar("F", bound=Callable[..., Any])
 
@@ -24,6 +24,9 @@ class Specification(TypedDict, total=False):
     invariants: Claims | None
     eventually: Claims | None
     sometimes: Claims | None
+    must_reach: Claims | None
+    steps: Steps | None
+    leads_to: LeadsTo | None
     settle: Seconds | None
 
 

@@ -81,7 +81,7 @@ if TYPE_CHECKING:
     from quorate._user.node import Node
     from quorate._user.program import Program
     from quorate._user.scripts import Scripts
-    from quorate.types import Claims, ClusterOptions, ProtocolName, WorkloadFields
+    from quorate.types import Claims, ClusterOptions, LeadsTo, ProtocolName, Steps, WorkloadFields
 
 Nodes = NodeName | Iterable[NodeName]
 Work = Mapping[Any, Value] | Nodes  # the participants of a transaction, with their tasks
@@ -123,7 +123,8 @@ class Cluster(Faults, Led, Hinted):
 
     `machine` is the replicated state machine: "kv", "register", "counter", "lock", or your own class (see
     :class:`quorate.StateMachine`). `protocol` may also be your own class (see :class:`quorate.Node`).
-    `invariants`, `eventually`, `sometimes` and `settle` add to its specification, which ``check()`` judges.
+    `invariants`, `eventually`, `sometimes`, `must_reach`, `steps`, `leads_to` and `settle` add to its
+    specification, which ``check()`` judges.
     `repair` may be a function that takes a :class:`quorate.RepairRequest` and returns "restart", "replace",
     "hand-over" or None. Every other keyword is an option; ``q.options("raft")`` lists them. Times are
     seconds, or text with a unit: ``delay="2ms"``.
@@ -165,12 +166,16 @@ class Cluster(Faults, Led, Hinted):
         invariants: Claims | None = None,
         eventually: Claims | None = None,
         sometimes: Claims | None = None,
+        must_reach: Claims | None = None,
+        steps: Steps | None = None,
+        leads_to: LeadsTo | None = None,
         settle: Seconds | None = None,
         **options: Unpack[ClusterOptions],
     ) -> None:
         protocol = with_byzantine(protocol, byzantine)
+        claims = {"invariants": invariants, "eventually": eventually, "steps": steps, "leads_to": leads_to}
         protocol = with_specification(
-            protocol, invariants=invariants, eventually=eventually, sometimes=sometimes, settle=settle
+            protocol, **claims, sometimes=sometimes, must_reach=must_reach, settle=settle
         )
         given: dict[str, Any] = {"nodes": nodes, "seed": seed, "runtime": runtime, **options}
         if callable(repair):
@@ -821,17 +826,21 @@ class Cluster(Faults, Led, Hinted):
         own = {name: value for name, value in own.items() if name not in ("state", "node", "up", "paused")}
         return quorate.NodeStatus.from_report({**report, **own, "_report": report} if own else report)
 
-    def _own_values(self, node: NodeName, only: str = "") -> dict[str, Any]:
-        """Copies of the attributes of a user's node, if it is simulated and runs."""
-        from quorate._user.attributes import own_attributes, shown
+    def _own_node(self, node: NodeName) -> Node | None:
+        """A user's node itself, if it is simulated and runs."""
         from quorate._user.scripts import node_of
 
         number = ffi.new("uint64_t *")
+        self._call(lib.qrt_cluster_own, self._id(node), number)
+        return node_of(number[0]) if number[0] else None
+
+    def _own_values(self, node: NodeName, only: str = "") -> dict[str, Any]:
+        """Copies of the attributes of such a node."""
+        from quorate._user.attributes import own_attributes, shown
+
         with self._handle.held():
-            self._call(lib.qrt_cluster_own, self._id(node), number)
-            if not number[0]:
+            if (own := self._own_node(node)) is None:
                 return {}
-            own = node_of(number[0])
             return {name: shown(own, one) for name, one in own_attributes(own).items() if only in ("", name)}
 
     def inspect(self, node: NodeName) -> dict[str, str]:
@@ -851,7 +860,7 @@ class Cluster(Faults, Led, Hinted):
     @property
     def _has_user_protocol(self) -> bool:
         """Whether the protocol is a user's class."""
-        return self._user_code is not None and hasattr(self._user_code, "nodes")
+        return self._user_code is not None and hasattr(self._user_code, "specification")
 
     def _call(self, function: Any, *args: Any) -> int:
         """Calls the core. Raises what interrupted a user's callback, and answers a pending repair request."""

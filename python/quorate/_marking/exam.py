@@ -20,7 +20,7 @@ from quorate._runs.grading import grade_spec
 from quorate._runs.seed_run import PropertyFunction, name_of
 from quorate._user.locate import is_beside, load_file
 from quorate._user.node import Node
-from quorate._user.specification import KINDS
+from quorate._user.specification import KINDS, functions_in, is_claimed
 from quorate._user.unheard import names_in
 from quorate.errors import ArgumentError, RangeError, WrongTypeError
 
@@ -84,6 +84,9 @@ class Exam:
     invariants: Any = None
     eventually: Any = None
     sometimes: Any = None
+    must_reach: Any = None
+    steps: Any = None
+    leads_to: Any = None
     settle: Any = None
     properties: Sequence[PropertyFunction] = ()
     scenarios: Sequence[Callable[..., Any]] = ()
@@ -213,13 +216,15 @@ def _settings(path: str, pointed: Mapping[str, float]) -> dict[str, Any]:
     FILES.update(files)
     found = {name: names[name] for name in SETTINGS if name in names and not _is_code(names[name])}
     found |= {"model": names["model"]} if inspect.isclass(names.get("model")) else {}
-    found |= {name: names[name] for name in KINDS if name in names}
+    found |= {name: names[name] if is_claimed(name, names[name]) else None for name in KINDS if name in names}
     claims = [one for name in KINDS for one in _functions(found.get(name))]
+    claims += functions_in(found.get("leads_to"))
     own = [f for f in names.values() if inspect.isfunction(f) and f.__code__.co_filename in files]
     own = list(dict.fromkeys(own))
     used = {name for f in own for name in names_in(f.__code__) if name != f.__name__}
     for name, value in names.items():
-        near = "" if name in SETTINGS or name in used or name[0] == "_" else hint(name, SETTINGS)
+        unused = name not in SETTINGS and name not in used and name[0] != "_"
+        near = hint(name, [one for one in SETTINGS if one != "steps"]) if unused else ""
         if near and name.islower() and not _is_code(value):
             raise ArgumentError(f"{path}: an exam has no setting {name!r}{near}")
     found.setdefault("scenarios", [f for f in own if hasattr(f, "scenario")])

@@ -12,6 +12,7 @@ from dataclasses import dataclass
 from pathlib import Path
 from typing import Any
 
+from quorate._bridge.convert import with_specification
 from quorate._bridge.ffi import checked_path
 from quorate._marking.exam import CLAIMED, SERVED, Exam
 from quorate._marking.guards import FileGuard, Stopped, forbid
@@ -264,15 +265,18 @@ def load(main: Path, chosen: str, declared: Mapping[str, Any], forbidden: Collec
         with files.loading():
             files.kind = kind = _python_class(main, chosen)
     serves = any(declared.get(name) for name in SERVED) or _declares_clients(kind)
+    given = {}
     for name, value in declared.items():
         own = getattr(kind, name, None)
         if name in SERVED:
             replaced = serves and (value or own)
         else:  # a method with the name of a claim is the class's own
             replaced = name not in CLAIMED or value is not None or _declared(kind, name) is not None
-        if replaced:
+        if name == "steps" and own is not None and _declared(kind, name) is None:  # the class needs its own
+            given[name] = value
+        elif replaced:
             setattr(kind, name, value)
-    return kind
+    return with_specification(kind, **given)
 
 
 def choice(kind: Any) -> list[str]:
@@ -290,7 +294,8 @@ def program(main: Path, exam: Exam) -> Any:
     """The protocol of a hand-in that is a program."""
     from quorate._user.program import Program
 
-    if not isinstance(exam.workload, str) or exam.judged_by or exam.invariants or exam.eventually:
+    claims = (exam.invariants, exam.eventually, exam.steps, exam.leads_to)
+    if not isinstance(exam.workload, str) or exam.judged_by or any(claims):
         raise ArgumentError(f"{main} is a program: that needs an exam with a named workload, and no checkers")
     return Program([sys.executable, "-B", main] if ending(main) == ".py" else main)
 

@@ -12,6 +12,7 @@ from quorate._marking import hand_ins
 from quorate._marking.exam import CLAIMED, DECLARED, SERVED, apart
 from quorate._user.locate import Place, file_name, find
 from quorate._user.node import Node
+from quorate._user.specification import regrouped
 from quorate.errors import NotFoundError, ParseError
 
 
@@ -55,6 +56,5 @@ def recall_hand_in(
         for name, value in dict(place["declared"]).items()
         if name in (*DECLARED, *SERVED, *CLAIMED)
     }
-    for kind in {one["kind"] for one, _ in claims} & {*CLAIMED}:
-        declared[kind] = {one["as"]: function for one, function in claims if one["kind"] == kind}
+    declared |= regrouped((one["kind"], one["as"], f) for one, f in claims if one["kind"] in CLAIMED)
     return hand_ins.load(main, place.get("class", ""), declared), same, judges

@@ -55,7 +55,8 @@ class CheckResult(Report, kind="check"):
     with the reason. `raised` has the nodes that died of an exception, and `why_raised` one such exception.
     `workload` has the figures of a named workload: messages per operation, stable latencies, availability.
     `sometimes` has 1 for each such function of yours that was reached, else 0, and `warnings` a line for each
-    0. `settles_in`: the seconds that the cluster must still run to show that your `eventually` stays true.
+    0. `missed` names those of `must_reach` with a 0. `settles_in`: the seconds that the cluster must still
+    run to show that your `eventually` stays true, and that no `leads_to` waits too long.
     """
 
     verdict: str
@@ -79,6 +80,7 @@ class CheckResult(Report, kind="check"):
     sometimes: Mapping[str, int] = field(default_factory=dict)
     warnings: Sequence[str] = ()
     settles_in: float = 0.0
+    missed: Sequence[str] = ()
 
     @classmethod
     def from_report(cls, report: Mapping[str, Any]) -> CheckResult:

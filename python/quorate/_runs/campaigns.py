@@ -36,7 +36,7 @@ if TYPE_CHECKING:
     from quorate._user.machine import MachineFactory
     from quorate._user.node import Node
     from quorate._user.program import Program
-    from quorate.types import CampaignOptions, Claims, ProtocolName
+    from quorate.types import CampaignOptions, Claims, LeadsTo, ProtocolName, Steps
 
 Run = dict[str, Any]  # a failing run's file: versions, options, profile, workload, plan, seed, hash
 
@@ -97,7 +97,8 @@ class CampaignResult(Report, kind="campaign"):
     met each condition; a condition with 0 was never exercised. `unknown` counts the seeds in which a
     property is unknown, and `why_unknown` has the reason for each such property. `hash` covers all trace
     hashes, in the order of the seeds, and does not depend on `jobs`. `version` and `commit` are Quorate's.
-    `unreached` lists the "handlers" and the kinds of "messages" that no seed reached."""
+    `unreached` lists the "handlers" and the kinds of "messages" that no seed reached, and `missed` such
+    functions of your `must_reach`."""
 
     seeds: int
     violations: tuple[Violation, ...]
@@ -118,6 +119,7 @@ class CampaignResult(Report, kind="campaign"):
     not_judged: Mapping[str, str] = field(default_factory=dict)
     warnings: Sequence[str] = ()  # a line for each `sometimes` of yours that no seed has reached
     unreached: Mapping[str, Sequence[str]] = field(default_factory=dict)
+    missed: Sequence[str] = ()
 
     @classmethod
     def from_report(cls, report: Mapping[str, Any]) -> CampaignResult:
@@ -139,7 +141,8 @@ class CampaignResult(Report, kind="campaign"):
 
     @property
     def ok(self) -> bool:
-        """Whether no seed violated a property or got stuck, and the checkers could judge every event."""
+        """Whether no seed violated a property or got stuck, the checkers could judge every event, and nothing
+        is `missed`."""
         return not self.violations and not self.stuck and bool(self.report.get("ok", True))
 
     @property
@@ -358,6 +361,9 @@ def campaign(
     invariants: Claims | None = None,
     eventually: Claims | None = None,
     sometimes: Claims | None = None,
+    must_reach: Claims | None = None,
+    steps: Steps | None = None,
+    leads_to: LeadsTo | None = None,
     settle: Seconds | None = None,
     **options: Unpack[CampaignOptions],
 ) -> CampaignResult:
@@ -380,8 +386,8 @@ def campaign(
     With `jobs` above 1 they run in that many copies of this process, so what they change stays there. The
     workers of an `executor` must be able to import them. `byzantine` gives some nodes classes
     of their own: ``{4: Liar}``. The option `machine` may be your own class too; the workload's `commands` say
-    what clients send to it. `invariants`, `eventually`, `sometimes` and `settle` add to the specification of
-    your class (docs/guides/specification.md).
+    what clients send to it. `invariants`, `eventually`, `sometimes`, `must_reach`, `steps`, `leads_to` and
+    `settle` add to the specification of your class (docs/guides/specification.md).
 
     Raises NotFoundError, ArgumentError, RangeError; StorageError if no file can be written to `save`.
     """

@@ -8,13 +8,14 @@ for shared variables, and tracebacks.
 from __future__ import annotations
 
 import json
+import math
 import os
 import traceback
 from collections.abc import Callable, Iterable, Mapping
 from dataclasses import dataclass, field
 from pathlib import Path
 from types import FunctionType
-from typing import TYPE_CHECKING, Any, TypeVar
+from typing import TYPE_CHECKING, Any, Literal, TypeVar
 
 from quorate._bridge.convert import several, with_byzantine, with_specification
 from quorate._bridge.ffi import Seconds, encode, ffi, lib, library_text, shown
@@ -32,13 +33,14 @@ from quorate._user.node import Node
 from quorate._user.returns import answer_of, place_of, unwrapped
 from quorate._user.scripts import Scripts, node_of, tell
 from quorate._user.shared_watch import SharedWatch
+from quorate._user.specification import changed
 from quorate._user.state import attributes
 from quorate.errors import ArgumentError, UnsupportedError, WrongTypeError
 
 if TYPE_CHECKING:
     from typing_extensions import Unpack
 
-    from quorate.types import Claims, ExploreOptions, ProtocolName
+    from quorate.types import Claims, ExploreOptions, LeadsTo, ProtocolName, Steps
 
 
 @dataclass(frozen=True)
@@ -54,8 +56,9 @@ class Exploration(Report, kind="exploration"):
     `confirmed`: whether the simulator has repeated it with the same violation; if not, there is no run.
     `evidence` and `judged`: what each property had to judge, in words and as a count. `bug`: the one that
     was on. `never`: what never happened in a complete search, and which bound would allow it.
-    `cut`: the bounds that have cut runs off, such as "depth 5" or "the constraint". Then "ok" holds only
-    within them, and `complete` is false. An `eventually` that is false where they cut is "unknown".
+    `cut`: all that has left runs out, such as "depth 5" or "the constraint". Then "ok" holds only within
+    these, and `complete` is false. A goal that is still open where they cut is "unknown".
+    `within`: the states that meet the constraint; `distinct` also counts those that are cut off.
     `traceback`: of the exception that violates ``no-exception``. `sometimes` has 1 for each such function
     that was reached, else 0, and `warnings` a line for each 0.
     """
@@ -81,6 +84,7 @@ class Exploration(Report, kind="exploration"):
     cut: list[str] = field(default_factory=list)
     sometimes: dict[str, int] = field(default_factory=dict, repr=False)
     warnings: list[str] = field(default_factory=list, repr=False)
+    within: int = field(default=0, repr=False)
 
     @classmethod
     def from_report(cls, report: Mapping[str, Any]) -> Exploration:
@@ -101,7 +105,7 @@ def explore(
     anywhere: bool | None = None,
     nodes: int = 3,
     crashes: int = 0,
-    timeouts: int = 0,
+    timeouts: int | Literal["any"] = 0,
     duplicates: int | None = None,
     disk_loss: bool = False,
     early_timeouts: bool = False,
@@ -117,9 +121,14 @@ def explore(
     save: str | Path | None = None,
     invariants: Claims = (),
     sometimes: Claims | None = None,
+    must_reach: Claims | None = None,
+    steps: Steps | None = None,
+    leads_to: LeadsTo | None = None,
     settle: Seconds | None = None,
     deadlock: bool | None = None,
     ordered: bool = False,
+    inputs: int | None = None,
+    repeats: int | None = None,
     byzantine: Mapping[int, type[Node]] | None = None,
     links: str | None = None,
     capacity: int | None = None,
@@ -134,8 +143,8 @@ def explore(
 
     With `anywhere`, any node may receive any proposal; that is the default for raft and for your own class.
     Otherwise the first proposal is made at n1, the second at n2, and so on. At most `crashes`
-    nodes crash and restart, and at most `timeouts` timers fire. `memory` (bytes) and `seconds` (0: no limit)
-    are budgets. `save`: a folder for the run file of a violation.
+    nodes crash and restart, and at most `timeouts` timers fire, or "any" number. `memory` (bytes) and
+    `seconds` (0: no limit) are budgets. `save`: a folder for the run file of a violation.
     `options`: those of the protocol that decide an outcome. Raises UnsupportedError for a
     protocol that cannot be explored or a bug that no search can reach, OptionError, RangeError.
 
@@ -153,14 +162,18 @@ def explore(
     tried).
 
     `protocol` may be a class derived from Node, with `byzantine` as in a cluster;
-    see docs/guides/explore-own.md.
+    see docs/reference/searches.md.
     `invariants` are functions of its nodes, by id, that must hold in every state. `eventually` may be such
     functions too, which must become true and stay true in every fair run, and `sometimes` those that must be
     reached. With `deadlock`, a state violates ``no-deadlock`` if nothing can happen while a request is open.
+    `must_reach` is violated if no run reaches it. `steps` are functions of the nodes before and after each
+    step. `leads_to` has pairs: after the first function is true, the second becomes true in every fair run.
     All add to what the class declares (docs/guides/specification.md). A search ignores `settle`.
     `clients`: for a register, the operations of each client: ``[["write a"], ["read", "read"]]``, which is
     the default.
     `ordered`: the order of a dict is part of a state, even if no test has shown that it matters.
+    `inputs`: how many inputs in a row may each lead a node to a new state; None: 100, and the timeouts.
+    `repeats`: how many copies of a message that is sent again and again are under way in a fair run.
     A long search shows its progress. Ctrl-C ends it; the KeyboardInterrupt's ``result`` says how far it got.
     """
     spec = {
@@ -172,7 +185,7 @@ def explore(
         "anywhere": anywhere,
         "nodes": nodes,
         "crashes": crashes,
-        "timeouts": timeouts,
+        "timeouts": "any" if isinstance(timeouts, float) and timeouts == math.inf else timeouts,
         "duplicates": duplicates,
         "disk_loss": disk_loss,
         "early_timeouts": early_timeouts,
@@ -187,6 +200,7 @@ def explore(
         "jobs": jobs,
         "save": os.fspath(save) if isinstance(save, os.PathLike) else save or None,
         **({"ordered": ordered} if ordered else {}),
+        **{name: one for name, one in (("inputs", inputs), ("repeats", repeats)) if one is not None},
         "links": links,
         "capacity": capacity,
         "depth": depth,
@@ -196,6 +210,7 @@ def explore(
     }
     functions = None if isinstance(eventually, str) else eventually
     claims = {"invariants": invariants, "eventually": functions, "sometimes": sometimes, "deadlock": deadlock}
+    claims |= {"must_reach": must_reach, "steps": steps, "leads_to": leads_to}
     own = {} if isinstance(protocol, str) else {"settle": settle}
     return _search(with_byzantine(protocol, byzantine), {**claims, **own}, spec)
 
@@ -229,7 +244,7 @@ class Watcher:
         self._handle = ffi.new_handle(self)
         self.struct = ffi.new("qrt_watcher *", [self._handle, lib.watcher_progress, lib.watcher_judge])
 
-    def judge(self, numbers: list[int]) -> tuple[int, str]:
+    def judge(self, numbers: Iterable[int]) -> tuple[int, str]:
         """What the constraint returns for these nodes. Only a user's protocol has one."""
         raise NotImplementedError
 
@@ -269,7 +284,9 @@ def watcher_progress(context: Any, distinct: int, depth: int) -> bool:
 def watcher_judge(context: Any, invariant: int, nodes: Any, count: int, reply: Any) -> None:
     watcher = ffi.from_handle(context)
     if watcher.callbacks.interrupted is None:
-        tell(reply, *watcher.judge(list(nodes[0:count])))
+        what, text = watcher.judge(nodes[0:count])
+        if what:  # an empty reply is true
+            tell(reply, what, text)
 
 
 # Large shared data is compared after each of the first 500 steps, and then after every 500th.
@@ -287,7 +304,7 @@ def _is_usual(name: str, value: object) -> bool:
 class Searched(Scripts):
     """The nodes of a search of a user's class."""
 
-    lenient = True
+    searched = True
 
     def __init__(self, kind: type[Node]) -> None:
         super().__init__(kind)
@@ -347,14 +364,14 @@ class OwnWatcher(Watcher):
             raise UnsupportedError(f"{self._nodes.kind.__name__} cannot be explored: {why}")
         return result
 
-    def judge(self, numbers: list[int]) -> tuple[int, str]:
+    def judge(self, numbers: Iterable[int]) -> tuple[int, str]:
         nodes = {at: node_of(number) for at, number in enumerate(numbers, 1) if number}
-        before = [self._nodes.describe(node) for node in nodes.values()]
+        seen = self._nodes.specification.look(nodes)
         try:
-            what, text = answer_of(self._constraint, dict(nodes), lib.QRT_RETURNED_NOTHING, shown=False)
+            what, text = answer_of(self._constraint, nodes, lib.QRT_RETURNED_NOTHING, shown=False)
         except Exception as error:
             return lib.QRT_RETURNED_ERROR, explain(name_of(self._constraint), error)
-        if before != [self._nodes.describe(node) for node in nodes.values()]:
+        if seen and changed(seen):
             line = lines_of(self._nodes.kind, {"constraint": self._constraint}).get(
                 "constraint", "in no file"
             )

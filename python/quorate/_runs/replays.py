@@ -58,7 +58,7 @@ def replay(
 
     If a protocol, state machine or properties are your own, the run file names their files. They are loaded
     from there, with a warning if a file has changed since; or pass `protocol`, `machine` and `properties`.
-    The run keeps its `invariants`, `eventually`, `sometimes` and `settle`; each that you pass replaces them.
+    The run keeps its specification, such as `invariants` and `settle`; what you pass replaces that part.
 
     For the folder of a capture (option ``capture``), feeds the captured inputs to the nodes again, with the
     mistake `bug` switched on if given, and returns a :class:`CaptureReplay`, which says what differs. Its

@@ -90,8 +90,6 @@ class SeedRun:
     def _end(self, handle: Handle, code: Scripts | Machines | None) -> None:
         self._code = code
         self.cluster = Cluster._from_handle(handle, code)
-        # A copy: a fork would replace these nodes.
-        self._nodes = dict(self._scripts.nodes) if self._scripts else {}
         self.report: dict[str, Any] = handle.json(lib.qrt_cluster_seed_report)
 
     def _forget(self) -> None:
@@ -120,7 +118,7 @@ class SeedRun:
         up = [n.node for n in self.cluster.status().nodes if n.up and n.role != "byzantine"]
         if self._scripts is None:
             return {node: self.cluster.state(node) for node in up}
-        return {node: self._nodes[node].state for node in up if node in self._nodes}
+        return {node: own.state for node in up if (own := self.cluster._own_node(node)) is not None}
 
     def events(self, kind: str) -> list[dict[str, int]]:
         """The events of a kind ("crash", "decide", "state", ...) as dicts of the trace's columns, with their

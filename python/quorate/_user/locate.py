@@ -21,7 +21,7 @@ from quorate._system import split_place
 from quorate._user.byzantine import mixed
 from quorate._user.derived import as_written, given_to
 from quorate._user.node import Node
-from quorate._user.specification import KINDS, claims_of, specified
+from quorate._user.specification import KINDS, claims_of, regrouped, specified
 from quorate.errors import ArgumentError, NotFoundError, ParseError
 
 _AS_LOADED = "__quorate_hash__"  # an attribute of a module loaded here: the hash of its file at that time
@@ -58,7 +58,11 @@ def code_of(
     if machine is not None:
         code["machine"] = place_of(machine)
     if kind is not None and given_to(kind).keys() & KINDS:
-        code["specification"] = [_place_of_claim(*claim[:3]) for claim in claims_of(kind) if claim.given]
+        given = [claim for claim in claims_of(kind) if claim.given]
+        code["specification"] = [
+            _place_of_claim(*claim[:3], second=at > 0 and given[at - 1].name == claim.name)
+            for at, claim in enumerate(given)
+        ]
     if "byzantine" not in given_to(kind):
         return code
     byzantine: dict[type, list[str]] = {}
@@ -72,11 +76,13 @@ def code_of(
     }
 
 
-def _place_of_claim(kind: str, name: str, function: Callable[..., Any]) -> dict[str, str]:
+def _place_of_claim(kind: str, name: str, function: Callable[..., Any], second: bool) -> dict[str, str]:
+    """`second`: it ends a pair, whose functions may be in one line."""
     place = {**place_of(function), "kind": kind, "as": name}
     if "file" not in place:
         code = getattr(function, "__code__", None)
         place["at"] = f"{code.co_filename}:{code.co_firstlineno}" if code else ""
+        place["at"] += ":then" if second else ""
         _met[place["name"], place["at"], name] = function
     return place
 
@@ -87,12 +93,12 @@ def _with_claims(kind: type, places: Any, beside: Path | None, given: Mapping[st
         _is_place(place) and place.get("kind") in KINDS and "as" in place for place in places
     ):
         raise ParseError('the run file\'s "code" does not say where its specification is found')
-    claims: dict[str, dict[str, Any]] = {}
+    claims = []
     for place in places:
         if given.get(place["kind"]) is None:
             known = _met.get((place["name"], place.get("at", ""), place["as"]))
-            claims.setdefault(place["kind"], {})[place["as"]] = known or find(place, beside)[0]
-    named = {**claims, **{name: one for name, one in given.items() if one is not None}}
+            claims.append((place["kind"], place["as"], known or find(place, beside)[0]))
+    named = {**regrouped(claims), **{name: one for name, one in given.items() if one is not None}}
     return specified(kind, **named) if named else kind
 
 

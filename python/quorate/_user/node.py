@@ -86,8 +86,8 @@ class Node:
     `workload` names what its clients ask, such as "broadcast";
     or `model` is a class whose methods are operations of your own. `clients` gives options of the workload
     other defaults (docs/guides/requests.md).
-    `invariants`, `eventually`, `sometimes`, `settle` and `deadlock` say what must hold
-    (docs/guides/specification.md).
+    `invariants`, `steps`, `eventually`, `leads_to`, `sometimes`, `must_reach`, `settle` and `deadlock` say
+    what must hold (docs/guides/specification.md).
     """
 
     __slots__ = {

@@ -41,7 +41,7 @@ def is_script(protocol: object) -> bool:
 class Scripts(Callbacks):
     """The nodes of one cluster and its forks."""
 
-    lenient = False  # see Specification
+    searched = False  # see Specification
     stored: Any = None  # of the node that is starting
 
     def __init__(self, kind: type[Node]) -> None:
@@ -49,7 +49,6 @@ class Scripts(Callbacks):
         if not is_script(kind):
             raise WrongTypeError(f"a protocol is a name, or a class derived from quorate.Node, not {kind!r}")
         self.kind = kind
-        self.nodes: dict[int, Node] = {}  # the latest instance for each id
         self.values: dict[int, Any] = {}  # what was decided, by its hash
         self._handle = ffi.new_handle(self)
         self.byzantine = classes_of(kind.byzantine)
@@ -75,7 +74,7 @@ class Scripts(Callbacks):
             setattr(self.struct, name, getattr(lib, f"script_{name}"))
         if any(_overrides(one, "on_opinion") for one in (kind, *self.byzantine.values())):
             self.struct.opinion = lib.script_opinion
-        self.specification = Specification(kind, self.lenient)
+        self.specification = Specification(kind, self.searched)
         self._texts.append(ffi.new("char[]", encode(json.dumps(self.specification.fields, default=repr))))
         callbacks = [lib.extension_judge, lib.extension_copy, lib.extension_attributes, lib.extension_model]
         self._extension = ffi.new("qrt_extension *", [self._texts[-1], *callbacks])
@@ -95,7 +94,7 @@ class Scripts(Callbacks):
 
     def forget(self) -> None:
         """Clears what one run has left, before another run of the same class."""
-        for known in (self.nodes, self.values, self.tracebacks):
+        for known in (self.values, self.tracebacks):
             known.clear()
         self.specification.begin()
 
@@ -116,7 +115,7 @@ class Scripts(Callbacks):
             self.raised("__init__", error)
             return 0
         number = next(_numbers)
-        _nodes[number] = self.nodes[node] = made
+        _nodes[number] = made
         return number
 
     def save(self, node: Node) -> bytes:

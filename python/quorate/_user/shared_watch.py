@@ -20,7 +20,8 @@ from quorate._user.lines import line_of_attribute
 from quorate._user.shared_code import Key, Shared, path_of, source_of
 from quorate._user.state import CACHE, HOLDERS, SCALARS
 
-JUDGES = ("invariants", "eventually", "sometimes", "model")  # attributes of a class that no node runs
+# Attributes of a class that no node runs.
+JUDGES = ("invariants", "eventually", "sometimes", "must_reach", "model")
 _FROZEN = (*HOLDERS, property, MemberDescriptorType, type(vars(namedtuple("Any", "field"))["field"]))
 _DEFAULTS = operator.attrgetter("__defaults__", "__kwdefaults__")
 

@@ -1,7 +1,7 @@
 """What must hold in a user's protocol: collects the functions, and calls them for the core.
 
-A claim is one function of `invariants`, `eventually` or `sometimes`. The core decides when to call it, and
-what its answers mean (docs/guides/specification.md).
+A claim is one function of `KINDS`. The core decides when to call it, and what its answers mean
+(docs/guides/specification.md).
 """
 
 from __future__ import annotations
@@ -26,16 +26,19 @@ from quorate._user.returns import answer_of, may_be_guarded, meaning_of_none, pl
 from quorate._user.watchdog import EndlessLoop
 from quorate.errors import ArgumentError, OptionError, UsageError, WrongTypeError
 
-KINDS = ("invariants", "eventually", "sometimes")
-_DECLARED = (*KINDS, "settle", "deadlock", "judged_by", "fault_model", "symmetric")
-# Bytes of nodes that may be compared to see that claims change nothing: in a run, and more with each call.
-_COMPARED_FIRST, _COMPARED_EACH = 1 << 20, 1024
+# A class or an exam may have other uses for these names: see `is_claimed`.
+_ORDINARY = ("must_reach", "steps", "leads_to")
+KINDS = ("invariants", "eventually", "sometimes", *_ORDINARY)  # in the order in which the core numbers them
+_DECLARED = (*(set(KINDS) - {"steps"}), "settle", "deadlock", "judged_by", "fault_model", "symmetric")
+# Bytes of nodes that may be compared to see that claims change nothing: at first, and more with each call.
+# A search compares all its nodes at its end, so it needs fewer looks before.
+_COMPARED_FIRST, _COMPARED_EACH, _COMPARED_IN_SEARCH = 1 << 20, 1024, 2
 
-Function = Callable[[dict[int, Any]], object]
+Function = Callable[..., object]
 
 
 class Claim(NamedTuple):
-    """One function of a specification."""
+    """One function of a specification. A `leads_to` is two claims of one name."""
 
     kind: str
     name: str
@@ -61,40 +64,93 @@ def specified(protocol: Any, **given: Any) -> Any:
     return derive(protocol, {**given, **listed})
 
 
-def _listed(kind: str, given: Any, place: Callable[[], str]) -> list[tuple[str, Function]]:
-    """Functions with their names. A lambda in a list has the name ""."""
-    pairs: list[tuple[Any, Any]]
+def _listed(kind: str, given: Any, place: Callable[[], str]) -> list[tuple[str, Any]]:
+    """Functions, or pairs of them, with their names. A lambda in a list has the name ""."""
+    named: list[tuple[Any, Any]]
     if isinstance(given, Mapping):
-        pairs = list(given.items())
+        named = list(given.items())
     else:
         several = isinstance(given, Iterable) and not isinstance(given, str | bytes)
-        pairs = [(None, one) for one in (given if several else [given])]
-    if isinstance(given, Iterator) and not pairs:
+        several = several and not (kind == "leads_to" and _is_pair(given))
+        named = [(None, one) for one in (given if several else [given])]
+    if isinstance(given, Iterator) and not named:
         raise ArgumentError(f"{kind} is an iterator that is empty or used up; pass a list ({place()})")
     found = []
-    for name, one in pairs:
-        function = one.__func__ if isinstance(one, staticmethod) else one
-        if not callable(function):
+    for name, one in named:
+        if kind == "leads_to" and not _is_pair(one):
             raise WrongTypeError(
-                f"{kind} takes functions of the nodes, but {one!r:.80} is no function ({place()})"
+                f"leads_to takes pairs of functions of the nodes, (when, then), not {one!r:.80} ({place()})"
             )
-        own = str(name or getattr(function, "__name__", "<lambda>"))
-        if not _takes_nodes(function):
-            raise WrongTypeError(
-                f"{own} of {kind} must take one argument, the nodes ({place_of(function) or place()})"
-            )
-        found.append(("" if own == "<lambda>" else own.replace("_", "-"), function))
+        functions = [_checked(kind, name, f, place) for f in (one if kind == "leads_to" else [one])]
+        own = str(name or getattr(functions[-1], "__name__", "<lambda>"))
+        claimed = tuple(functions) if kind == "leads_to" else functions[0]
+        found.append(("" if own == "<lambda>" else own.replace("_", "-"), claimed))
     return found
 
 
-def _takes_nodes(function: Any) -> bool:
+def _is_pair(value: Any) -> bool:
+    return isinstance(value, tuple | list) and len(value) == 2 and all(map(callable, value))
+
+
+def _checked(kind: str, name: Any, given: Any, place: Callable[[], str]) -> Any:
+    function = given.__func__ if isinstance(given, staticmethod) else given
+    if not callable(function):
+        raise WrongTypeError(
+            f"{kind} takes functions of the nodes, but {given!r:.80} is no function ({place()})"
+        )
+    if not _takes(function, 2 if kind == "steps" else 1):
+        wanted = "two arguments, the nodes before and after" if kind == "steps" else "one argument, the nodes"
+        own = name or getattr(function, "__name__", "<lambda>")
+        raise WrongTypeError(f"{own} of {kind} must take {wanted} ({place_of(function) or place()})")
+    return function
+
+
+def _takes(function: Any, count: int) -> bool:
     try:
-        inspect.signature(function).bind({})
+        inspect.signature(function).bind(*[{}] * count)
     except TypeError:
         return False
     except ValueError:  # a function in C without a signature
         pass
     return True
+
+
+def functions_in(value: Any) -> list[Any]:
+    """The functions in a function, or in dicts, lists and pairs of them."""
+    if isinstance(value, Mapping | list | tuple | set | frozenset):
+        parts = value.values() if isinstance(value, Mapping) else value
+        return [f for one in parts for f in (one if _is_pair(one) else [one]) if callable(f)]
+    return [value] if callable(value) else []
+
+
+def _first_parameter(function: Any) -> str:
+    try:
+        return next(iter(inspect.signature(function).parameters), "")
+    except (TypeError, ValueError):
+        return ""
+
+
+def is_claimed(name: str, value: Any) -> bool:
+    """Whether the value of an attribute with one of the names of `KINDS` belongs to a specification."""
+    if name not in _ORDINARY:
+        return True
+    functions = functions_in(value)
+    firsts = {_first_parameter(function) for function in functions}
+    if name != "steps" or "before" in firsts or "self" in firsts:
+        return bool(functions) and "self" not in firsts
+    if functions and all(inspect.isfunction(one) and _takes(one, 2) for one in functions):
+        where = place_of(functions[0])
+        warn(f"steps is not judged; if it should be, name its parameters `before` and `after` ({where})")
+    return False
+
+
+def regrouped(claims: Iterable[tuple[str, str, Function]]) -> dict[str, dict[str, Any]]:
+    """Claims, each as its kind, name and function, in the form of arguments."""
+    named: dict[str, dict[str, Any]] = {}
+    for kind, name, function in claims:
+        same = named.setdefault(kind, {})
+        same[name] = (*same.get(name, ()), function) if kind == "leads_to" else function
+    return named
 
 
 def _place_in(kind: type, name: str) -> str:
@@ -104,6 +160,8 @@ def _place_in(kind: type, name: str) -> str:
 def _declared(kind: type, name: str) -> Any:
     """A class's attribute. A method or property of that name is the class's own, and no specification."""
     value = getattr(kind, name, None)
+    if not is_claimed(name, value):
+        return None
     if name in KINDS and isinstance(value, Iterator):  # it can be read only once
         value = list(value)
         setattr(next(base for base in kind.__mro__ if name in vars(base)), name, value)
@@ -126,7 +184,8 @@ def claims_of(protocol: type[Node]) -> list[Claim]:
         names, functions = [name for name, _ in given if name], [function for _, function in given]
         declared = [(name, one) for name, one in declared if name not in names and one not in functions]
         for at, (name, function) in enumerate([*declared, *given]):
-            claims.append(Claim(kind, _free_name(kind, name, claims), function, at >= len(declared)))
+            free, parts = _free_name(kind, name, claims), function if kind == "leads_to" else [function]
+            claims += [Claim(kind, free, one, at >= len(declared)) for one in parts]
     return claims
 
 
@@ -134,6 +193,7 @@ def _free_name(kind: str, name: str, claims: list[Claim]) -> str:
     taken = {claim.name: claim.kind for claim in claims}
     if name and taken.get(name) == kind:
         raise ArgumentError(f"two properties are called {name}: give each a name of its own")
+    kind = kind.replace("_", "-")
     if name:
         return f"{kind}-{name}" if name in taken else name
     name = "<lambda>" if kind == "invariants" else kind
@@ -161,49 +221,65 @@ def warn_of_misspelt(kind: type[Node]) -> None:
 class Specification:
     """The claims of a class, for the runs or the search of one call."""
 
-    def __init__(self, kind: type[Node], lenient: bool) -> None:
-        """`lenient`: None is true for all invariants that are arguments, as in `explore`."""
+    def __init__(self, kind: type[Node], searched: bool) -> None:
+        """In a search, None is true for all invariants that are arguments."""
         self.claims = claims_of(kind)
-        self.fields: dict[str, Any] = {one: [c.name for c in self.claims if c.kind == one] for one in KINDS}
+        self.fields: dict[str, Any] = {
+            one: [*dict.fromkeys(c.name for c in self.claims if c.kind == one)] for one in KINDS
+        }
         for name in ("settle", "deadlock"):
             value = given_to(kind).get(name, _declared(kind, name))
             if value is not None:
                 self.fields[name] = f"{to_ns(value)}ns" if name == "settle" else value
         self.fields["places"] = {claim.name: place_of(claim.function) for claim in self.claims}
         invariants = [c for c in self.claims if c.kind == KINDS[0]]
-        excused = [c for c in invariants if (lenient and c.given) or may_be_guarded(c.function)]
+        excused = [c for c in invariants if (searched and c.given) or may_be_guarded(c.function)]
         self.fields["lenient"] = [c.name for c in excused]
         self._none_means = [meaning_of_none(claim.function, kind) for claim in self.claims]
+        self._each = _COMPARED_IN_SEARCH if searched else _COMPARED_EACH
         self.begin()
 
     def begin(self) -> None:
         """Prepares for a run. What is compared in it must not depend on earlier runs."""
         self._credit = _COMPARED_FIRST
 
-    def judge(self, number: int, nodes: dict[int, Node], count: int) -> tuple[int, str]:
-        """What a claim returns: a qrt_returned, and its text."""
-        claim = self.claims[number]
-        self._credit += _COMPARED_EACH
-        before = [*map(look_at, nodes.values())] if self._credit > 0 else None
-        answer = self._call(number, dict(nodes), count)
-        if before is None:
-            return answer
-        self._credit -= sum(map(len, before))
-        after = [*map(look_at, nodes.values())]
-        if after == before:
-            return answer
-        changed = next(at for at, a, b in zip(nodes, before, after, strict=True) if a != b)
-        why = f"{claim.name}() changes n{changed}, but may only read the nodes ({place_of(claim.function)})"
-        return lib.QRT_RETURNED_MISUSE, why
+    def look(self, nodes: Mapping[int, Node]) -> list[tuple[int, Node, bytes]]:
+        """Call it before a user's function, and `changed` after it. It is empty if no look is due."""
+        self._credit += self._each
+        if self._credit <= 0:
+            return []
+        seen = [(at, node, look_at(node)) for at, node in nodes.items()]
+        self._credit -= sum(len(data) for *_, data in seen)
+        return seen
 
-    def _call(self, number: int, nodes: dict[int, Node], count: int) -> tuple[int, str]:
-        claim, none = self.claims[number], self._none_means[number]
+    def judge(self, number: int, nodes: dict[int, Node], count: int) -> tuple[int, str]:
+        """What a claim returns: a qrt_returned, and its text. `nodes`: as in the core's array."""
+        kind, name, function, _ = self.claims[number]
+        seen, shown = self.look(nodes), kind in ("invariants", "steps")
+        call = function
+        if kind == "steps":
+            count //= 2
+            call = partial(function, {at: node for at, node in nodes.items() if at <= count})
+            nodes = {at - count: node for at, node in nodes.items() if at > count}
         try:
-            return answer_of(claim.function, nodes, none, shown=claim.kind == "invariants")
+            answer = answer_of(call, nodes, self._none_means[number], shown=shown)
         except (Exception, EndlessLoop) as error:
-            text = explain(claim.name, error)
-            missing = error.args[0] if isinstance(error, KeyError) and error.args else None
-            if missing in range(1, count + 1) and missing not in nodes:
-                text += f"; n{missing} is down or Byzantine, and so not among the nodes"
-            misuse = isinstance(error, EndlessLoop | UsageError)
-            return lib.QRT_RETURNED_MISUSE if misuse else lib.QRT_RETURNED_ERROR, text
+            answer = _failure(name, error, nodes, count)
+        if seen and (at := changed(seen)):
+            why = f"{name}() changes n{(at - 1) % count + 1}, but may only read the nodes"
+            return lib.QRT_RETURNED_MISUSE, f"{why} ({place_of(function)})"
+        return answer
+
+
+def changed(seen: Iterable[tuple[int, Node, bytes]]) -> int:
+    """The first of these nodes that has changed since `Specification.look`, or 0."""
+    return next((at for at, node, data in seen if look_at(node) != data), 0)
+
+
+def _failure(name: str, error: BaseException, nodes: Mapping[int, Node], count: int) -> tuple[int, str]:
+    text = explain(name, error)
+    missing = error.args[0] if isinstance(error, KeyError) and error.args else None
+    if missing in range(1, count + 1) and missing not in nodes:
+        text += f"; n{missing} is down or Byzantine, and so not among the nodes"
+    misuse = isinstance(error, EndlessLoop | UsageError)
+    return lib.QRT_RETURNED_MISUSE if misuse else lib.QRT_RETURNED_ERROR, text

@@ -88,7 +88,11 @@ def _campaign_code(result: campaigns.CampaignResult) -> int:
     missed = [name for name, seeds in result.sometimes.items() if not seeds]
     if missed:
         tell(f"never exercised: {', '.join(missed)}")
-    return EXIT["unknown"] if result.unknown or (missed and result.seeds >= LARGE) else EXIT["ok"]
+    return (
+        EXIT["unknown"]
+        if result.unknown or result.missed or (missed and result.seeds >= LARGE)
+        else EXIT["ok"]
+    )
 
 
 def _replay_line(path: object) -> str:

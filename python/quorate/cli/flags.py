@@ -38,6 +38,7 @@ def _flagged(section: str) -> list[dict[str, Any]]:
 def add_fields(sub: Parser, section: str, *only: str, **defaults: int) -> None:
     """Adds the flags of a table of arguments, or `only` those. `defaults` replace the core's."""
     types: dict[str, Callable[[str], object]] = {"integer": int, "real": float, "duration": seconds}
+    types["any"] = lambda text: int(text) if text.isdecimal() else text
     for row in _flagged(section):
         name, text = row["name"], row["help"]
         flag, shown = name.replace("_", "-"), defaults.get(name, row["default"])

@@ -1,6 +1,6 @@
 """Links, bounds that cut runs off, symmetry and clients of a register, against brute force.
 
-The oracles follow the definitions of docs/guides/explore.md and explore-own.md. They merge no messages,
+The oracles follow the definitions of docs/reference/searches.md. They merge no messages,
 know no symmetry, and keep whole histories. QUORATE_ORACLE_PROTOCOLS
 sets the number of random protocols.
 """
@@ -160,8 +160,7 @@ class Network:
             if state and not w.proposed:
                 yield self.step(w._replace(proposed=True), node, "proposal")
             if state and w.crashes < case.crashes:
-                after = (0, 2) if case.recovers and not case.fifo else None
-                yield w._replace(nodes=put(w.nodes, node - 1, after), crashes=w.crashes + 1)
+                yield w._replace(nodes=put(w.nodes, node - 1, None), crashes=w.crashes + 1)
             if not state and case.recovers:
                 yield w._replace(nodes=put(w.nodes, node - 1, (0, 2)))
 

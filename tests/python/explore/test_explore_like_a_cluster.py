@@ -211,8 +211,9 @@ def test_too_many_orders_are_named():
             self.send(1, key)
 
     kind = handlers(on_start=on_start, on_message=lambda self, _, key: self.state.update({key: 1}))
-    assert "only some were tried; set `ordered`" in str(q.explore(kind, nodes=2))
-    assert "only some" not in str(q.explore(kind, nodes=2, ordered=True))
+    result = q.explore(kind, nodes=2)
+    assert result.ok and not result.complete and "`ordered`" in str(result).splitlines()[1]
+    assert q.explore(kind, nodes=2, ordered=True).complete
 
 
 # --- shared variables ---
@@ -360,10 +361,14 @@ def test_a_damaged_disk_starts_only_where_it_is_repaired():
 def test_a_wiped_disk_shows_until_the_next_write():
     def on_start(self):
         self.state = [self.how, self.stored]
-        if self.how == "format":
-            self.persist("member")
+        self.send_all(self.how)
 
-    assert not reaches(handlers(on_start=on_start), ["recovered", None], crashes=2, disk_loss=True)
+    def on_message(self, sender, how):
+        self.state = [self.state[-1], how]
+
+    kind = handlers(on_start=on_start, on_message=on_message, fault_model={"links": "reliable fifo"})
+    assert reaches(kind, ["wiped", "wiped"], crashes=2, disk_loss=True)
+    assert not reaches(kind, ["wiped", "recovered"], crashes=2, disk_loss=True)
 
 
 def test_the_writes_of_a_step_are_lost_together():

@@ -1,7 +1,7 @@
 """The search against a brute-force oracle, on random small protocols.
 
-The oracle follows the definitions of docs/guides/explore.md, explore-own.md and progress.md. It shares only
-the protocol's rules with the search. QUORATE_ORACLE_PROTOCOLS sets the number of protocols.
+The oracle follows the definitions of docs/reference/searches.md. It shares only the protocol's rules with
+the search. QUORATE_ORACLE_PROTOCOLS sets the number of protocols.
 """
 
 import collections
@@ -34,7 +34,7 @@ class Case(NamedTuple):
 
 def draw_case(seed: int, eventually: bool) -> Case:
     r = random.Random(seed)
-    crashes, recovers = r.choice([0, 1, 1, 1, 2]), r.random() < 0.8
+    crashes, recovers = r.choice([0, 0, 1, 1, 2]), r.random() < 0.8
     return Case(
         seed,
         nodes=r.choice([2, 2, 2, 3]),
@@ -120,11 +120,12 @@ class Local(NamedTuple):
     stored: int | None = None
     how: str = "format"  # of its next start
     bad_sector: bool = False
+    stalled: bool = False  # its latest writes will be lost in a crash, which is counted already
 
 
 class World(NamedTuple):
     nodes: tuple[Local, ...]
-    messages: frozenset = frozenset()  # of (sender, receiver, text)
+    messages: tuple = ()  # of (sender, receiver, text), sorted; only progress counts equal ones
     made: frozenset = frozenset()
     refusals: frozenset = frozenset()  # of (proposal, node), in the client's current round
     decisions: frozenset = frozenset()
@@ -139,6 +140,10 @@ class World(NamedTuple):
     def where(self, i: int, **changes) -> "World":
         return self._replace(nodes=(*self.nodes[: i - 1], self.node(i)._replace(**changes), *self.nodes[i:]))
 
+    def without(self, message: tuple) -> "World":
+        at = self.messages.index(message)
+        return self._replace(messages=self.messages[:at] + self.messages[at + 1 :])
+
     def running(self) -> set[int]:
         return {i for i, node in enumerate(self.nodes, 1) if node.state is not None}
 
@@ -150,11 +155,13 @@ class Oracle:
         self.case, self.values = case, "ab"[: case.proposals]
         self.rule = functools.cache(functools.partial(rule, case))
         self.tracked = case.eventually or case.synchrony  # it matters which messages are under way
-        first = World((Local(),) * case.nodes)
+        firsts = [World((Local(how="recovered"),) * case.nodes)]
         for i in range(1, case.nodes + 1):
-            first = self.apply(first.where(i, how="recovered"), i, *self.rule(i, None, "format")[0])
-        self.distance, self.steps, self.shortest = {first: 0}, {}, None
-        queue = collections.deque([first])
+            firsts = [
+                after for w in firsts for after in self.outcomes(w, i, *self.rule(i, None, "format")[0])
+            ]
+        self.distance, self.steps, self.shortest = dict.fromkeys(firsts, 0), {}, None
+        queue = collections.deque(self.distance)
         while queue and len(self.distance) <= STATES_MAX:
             world = queue.popleft()
             if self.violates(world):
@@ -174,14 +181,15 @@ class Oracle:
 
     def apply(self, w: World, i: int, state: int, effects: list[tuple], durable: bool = True) -> World:
         """Unless the step's writes become durable, what waits for them does not happen."""
-        w, held = w.where(i, state=state), False
+        w, held = w.where(i, state=state), w.node(i).stalled
         for kind, *what in effects:
             node = w.node(i)
             if kind == "persist":
-                held = not durable
+                held = held or not durable
                 w = w if held or node.bad_sector else w.where(i, stored=what[0], how="recovered")
             elif kind == "send" and (what[2] or not held):
-                w = w._replace(messages=w.messages | {(i, what[0], what[1])})
+                sent = [*w.messages, (i, what[0], what[1])]
+                w = w._replace(messages=tuple(sorted(sent if self.case.eventually else set(sent))))
             elif kind == "timer":
                 w = w.where(i, timer=what[0])
             elif kind == "decide" and not held:
@@ -191,7 +199,7 @@ class Oracle:
                 )
             elif kind == "answer" and node.open:
                 w = w.where(i, open=node.open[1:])
-                if what[0] != "reply" and durable:
+                if what[0] != "reply" and durable and not node.stalled:
                     w = self.refuse(w, node.open[0], i)
         return w
 
@@ -199,14 +207,19 @@ class Oracle:
         kept = {one for one in w.refusals if one[0] != value} if (value, i) in w.refusals else w.refusals
         return w._replace(made=w.made - {value}, refusals=frozenset({*kept, (value, i)}))
 
-    def starts(self, w: World, i: int) -> list[World]:
-        return [self.apply(w, i, *outcome) for outcome in self.rule(i, w.node(i).stored, w.node(i).how)]
+    def outcomes(self, w: World, i: int, state: int, effects: list[tuple]) -> list[World]:
+        """The step's writes become durable; or they do not, and the node goes on until it crashes."""
+        whole, writes = self.apply(w, i, state, effects), any(effect[0] == "persist" for effect in effects)
+        if not writes or w.node(i).stalled or w.crashes == self.case.crashes:
+            return [whole]
+        slow = self.apply(w, i, state, effects, False).where(i, stalled=True)
+        return [whole, slow._replace(crashes=w.crashes + 1)]
 
     def crashes(self, w: World, i: int, **disk) -> list[World]:
+        w = w._replace(crashes=w.crashes + (not w.node(i).stalled))
         w = w.where(i, how="damaged") if w.node(i).bad_sector else w
-        w = w.where(i, state=None, timer=False, open=(), decided=False, bad_sector=False, **disk)
-        w = w._replace(crashes=w.crashes + 1)
-        return self.starts(w, i) if self.case.recovers and not self.tracked else [w]
+        w = w.where(i, state=None, timer=False, open=(), decided=False, bad_sector=False, stalled=False)
+        return [w.where(i, **disk)]
 
     def askable(self, w: World, value: str) -> set[int]:
         if value in w.made:
@@ -225,11 +238,12 @@ class Oracle:
                 yield asked._replace(made=w.made | {value}), i, f"proposal {value}", value
         for message in w.messages:
             sender, i, text = message
-            gone = w._replace(messages=w.messages - {message})
+            gone = w.without(message)
             for network in [gone] if case.eventually else [gone, w] if case.synchrony else [w]:
                 if i in w.running():
                     yield network, i, f"message {text} {sender}", message
-        if case.eventually or (w.timeouts < case.timeouts and not (case.synchrony and w.messages)):
+        waits = case.synchrony and (w.messages or any(node.stalled for node in w.nodes))
+        if case.eventually or (w.timeouts < case.timeouts and not waits):
             for i in w.running():
                 if w.node(i).timer:
                     yield (
@@ -242,19 +256,17 @@ class Oracle:
     def successors(self, w: World):
         case = self.case
         may_crash = w.crashes < case.crashes
-        may_lose = may_crash and case.disk_loss and not w.disk_lost
+        may_lose = case.disk_loss and not w.disk_lost
         for taken, i, event, duty in self.inputs(w):
             for state, effects in self.rule(i, taken.node(i).state, event):
-                yield (
-                    self.apply(taken, i, state, effects),
-                    {duty, *([i] if ("timer", True) in effects else [])},
-                )
+                duties = {duty, *([i] if ("timer", True) in effects else [])}
+                yield from ((after, duties) for after in self.outcomes(taken, i, state, effects))
                 writes = any(effect[0] == "persist" for effect in effects)
                 if writes and may_crash:
                     yield from (
                         (one, set()) for one in self.crashes(self.apply(taken, i, state, effects, False), i)
                     )
-                if writes and may_lose and case.repairs:
+                if writes and may_lose and case.repairs and (may_crash or any(n.stalled for n in w.nodes)):
                     yield (
                         self.apply(
                             taken.where(i, bad_sector=True)._replace(disk_lost=True), i, state, effects
@@ -265,17 +277,18 @@ class Oracle:
 
     def faults(self, w: World, may_crash: bool, may_lose: bool):
         case, lost = self.case, w._replace(disk_lost=True)
-        for i in w.running() if may_crash else ():
+        for i in (i for i in w.running() if may_crash or w.node(i).stalled):
             yield from self.crashes(w, i)
             for how in ["wiped", "damaged"][: may_lose * (1 + case.repairs)]:
                 yield from self.crashes(lost, i, stored=None, how=how)
         for message in w.messages if self.tracked else ():
             if not {*message[:2]} <= w.running() or (case.synchrony and case.loss):
-                yield w._replace(messages=w.messages - {message})
+                yield w.without(message)
 
     def owed(self, w: World) -> set:
-        """Proposals, timers by their nodes, and messages."""
+        """Proposals, timers by their nodes, messages, and crashes after a write that is lost."""
         return {
+            *(("crash", i) for i in w.running() if w.node(i).stalled),
             *(value for value in self.values if self.askable(w, value)),
             *(i for i in w.running() if w.node(i).timer),
             *(message for message in w.messages if {*message[:2]} <= w.running()),
@@ -333,7 +346,8 @@ def compare(case: Case, oracle: Oracle) -> str:
     assert result.verdict == ("violated" if violated else "ok"), f"{case}\n{result}"
     assert result.confirmed is (True if violated else None), f"{case}\n{result}"
     if violated and not case.eventually:
-        assert len(result.steps) == oracle.shortest, f"{case}\n{result}"
+        steps = [step for step in result.steps if " starts" not in step["says"]]
+        assert len(steps) == oracle.shortest, f"{case}\n{result}"
     elif not case.eventually:
         assert seen == {tuple(node.state for node in w.nodes) for w in oracle.distance if w.running()}, case
     return result.verdict

@@ -359,10 +359,6 @@ def greets(self):
         (proposes(lambda self: self.set_timer("t", 1) or self.random.random() < 1e-9), "too many outcomes"),
         (proposes(lambda _: (i for i in "ab")), "self.x of n1 holds a generator"),
         (proposes(lambda self: [self.set_timer(f"t{i}", 1) for i in range(33)]), "32 names of timers"),
-        (
-            handlers(on_start=lambda self: self.send_all(self.random.choice("xy")), on_propose=print),
-            "first starts",
-        ),
         (handlers(on_start=greets, on_message=counts_messages, on_propose=print), "would never end"),
         (handlers(on_opinion=print), "no failure detector"),
         (handlers(judged_by="consensus election"), "cannot judge by 'consensus election'"),

@@ -238,11 +238,9 @@ def test_limits_and_mistakes_in_a_handler():
 
 
 def _nodes_of(kind):
-    from quorate._user.scripts import Scripts
+    from quorate._user.scripts import Scripts, node_of
 
-    scripts = Scripts(kind)
-    scripts.create(1, 3)
-    return scripts.nodes.values()
+    return [node_of(Scripts(kind).create(1, 3))]
 
 
 def test_forks_copy_the_state_and_nothing_else():

@@ -151,6 +151,7 @@ qrt_status sim_node_boot(struct sim *s, uint16_t node, struct error *e) {
     const struct host_port *port = s->rerun ? &s->rerun->port : s->heard ? &sim_heard_port : &sim_port;
     host_init(&n->host, &config, store, port, s, &s->trace);
     n->host.capture = sim_capture_of(s, node);
+    if (s->held && !s->counts.faults) sim_steer_start(s, node);
     sim_clock(s, n);
     qrt_status status = life_begin(&n->life, QRT_START_FORMAT);
     sim_node_after(n);

@@ -71,6 +71,18 @@ static void steer_draws(struct sim *s, int32_t outcome) {
         s->nodes[i].host.instances->out.draws = outcome < 0 ? NULL : &s->draws;
 }
 
+/* The holds with which a plan begins may each name a node, and the outcome of the draws in its first start. */
+void sim_steer_start(struct sim *s, uint16_t node) {
+    const struct plan *plan = s->config.plan;
+    for (size_t i = 0; i < plan->count; i++) {
+        const struct directive *d = &plan->directives[i];
+        if (d->verb != FAULT_HOLD || d->at) return;
+        if (d->node != node || d->draw < 0) continue;
+        s->draws = (struct draws){.wanted = (uint32_t)d->draw};
+        s->nodes[node].host.instances->out.draws = &s->draws;
+    }
+}
+
 void sim_order(struct sim *s, const struct directive *d) {
     struct sim_node *n = &s->nodes[d->node];
     bool runs = n->host.up && !n->life.paused;

@@ -243,6 +243,7 @@ void sim_move(struct sim *s, const struct directive *d);                    /* c
  * counted. */
 uint32_t sim_catch(struct sim *s, uint64_t message);
 void sim_order(struct sim *s, const struct directive *d); /* order.c: a hold, or a step */
+void sim_steer_start(struct sim *s, uint16_t node);       /* before its first start */
 void sim_release(struct sim *s);
 void sim_take_over(struct sim *s);                                     /* before a call from outside */
 uint64_t sim_propose(struct sim *s, uint16_t node, struct bytes data); /* at a node that runs; returns the ticket */
