@@ -481,7 +481,7 @@ static void warn_of_differences(const struct campaign *c, json_t *root) {
     put_int(root, "differed", c->differed);
     if (!json_object_get(root, "warnings")) json_object_set_new(root, "warnings", json_array());
     json_array_append_new(json_object_get(root, "warnings"),
-                          json_sprintf("warning: %s", program_differs(c->asked.request.protocol)));
+                          json_pack("s+", "warning: ", program_differs(c->asked.request.protocol)));
 }
 
 /* Returns the number of events of all seeds. */

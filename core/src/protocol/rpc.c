@@ -143,7 +143,7 @@ uint16_t rpc_node_named(const char *names, uint16_t nodes, const char *name) {
     return 0;
 }
 
-/* A name is also that of a log file, and stands in JSON without escapes. */
+/* A name is also that of a log file, and needs no escapes in JSON. */
 static bool is_plain(const char *name) {
     for (const char *c = name; *c; c++)
         if (!text_is_letter(*c) && !text_is_digit(*c) && (c == name || !strchr("-_.", *c))) return false;

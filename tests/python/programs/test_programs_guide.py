@@ -1,4 +1,4 @@
-"""The commands of the guide on programs give the verdicts that it says."""
+"""The commands of the page on the challenges give the verdicts that it says."""
 
 import runpy
 import shutil

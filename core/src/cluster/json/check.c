@@ -183,7 +183,7 @@ static void add_notes(struct cluster *c, const struct runtime_counts *counts, js
         json_array_append_new(notes, json_string(note));
     if (own_query_raised(c, note, sizeof note)) json_array_append_new(notes, words_value(note));
     if (c->judged.note) json_array_append_new(notes, json_string(c->judged.note));
-    if (c->differs) json_array_append_new(notes, json_sprintf("warning: %s", c->differs));
+    if (c->differs) json_array_append_new(notes, json_pack("s+", "warning: ", c->differs));
     if (program_in_real_time(c))
         json_array_append_new(notes, json_string("the programs ran in real time, so this run cannot be repeated"));
     json_object_set_new(root, "notes", notes);
