@@ -129,12 +129,12 @@ static void look(struct cluster *c) {
             excuse(c, claim_bit(i));
         else if (is_disturbed(s))
             text_fit(p->text, sizeof p->text, "it %s while a fault lasts; heal, resume and run on: %s",
-                        waits ? "waits" : "is false", s->claims[i].why);
+                     waits ? "waits" : "is false", s->claims[i].why);
         else
             text_fit(p->text, sizeof p->text, "%s is not true yet, and has %.4g s more to settle; run on: %s",
-                        waits ? "its second function" : "it",
-                        (double)((waits ? wait_ends(s, i) : s->disturbed + s->settle) - cluster_now(c)) / 1e9,
-                        s->claims[i].why);
+                     waits ? "its second function" : "it",
+                     (double)((waits ? wait_ends(s, i) : s->disturbed + s->settle) - cluster_now(c)) / 1e9,
+                     s->claims[i].why);
     }
 }
 
