@@ -32,7 +32,7 @@ KINDS = {
         low matched memory memory_budget metrics_port mistakes node nodes number operations other_than
         other_version outcome peer persisted pid prefix received record refused rejected restarts rows seed
         seeds sender sent shared shut size steps stop term ticket to unaccepted uncompared Trace.start
-        Quorum.crashes
+        Quorum.crashes since
     """,
     "number": """
         accuracy begin crash delay delay_mean delay_variance detection deviation duration elapsed interval

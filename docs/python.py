@@ -35,7 +35,7 @@ makes results from the core's JSON with their class method `from_report`; you do
 # Every public name is in one section. Errors are found by their class.
 SECTIONS = {
     "Clusters": "Cluster Pending Plan Workload Topology aio",
-    "Clients": "Client KeyTransaction VersionedClient Siblings Merge",
+    "Clients": "Client Change KeyTransaction VersionedClient Siblings Merge",
     "Results of a cluster": """
         Committed Elected Transaction LoadReport CheckResult Property Explanation Moment Status NodeStatus
         Diagnosis Finding RepairRequest Ill ShardBalance
@@ -126,7 +126,7 @@ def members(cls: type) -> Iterator[str]:
     fields: dict[str, Any] = {}
     found: dict[str, Any] = {}
     for base in reversed(own_classes(cls)):
-        fields |= inspect.get_annotations(base)
+        fields |= {k: getattr(v, "__forward_arg__", v) for k, v in inspect.get_annotations(base).items()}
         found |= vars(base)
     described = {name: member for name, member in found.items() if has_text(member)}
     names = [name for name in {**fields, **found} if name[0] != "_" and name not in described]

@@ -296,6 +296,14 @@ QRT_API qrt_status qrt_client_read_raw(qrt_cluster *c, uint16_t client, const ch
 QRT_API qrt_status qrt_client_transact(qrt_cluster *c, uint16_t client, const qrt_command *steps, size_t count,
                                        bool again, uint64_t *ticket);
 
+/* Waits until the key changes after the log index `since` (docs/guides/locks.md); 0: does not wait. The result is that
+ * of QRT_GET, and its index is the `since` of the next call. It may also end without a change. QRT_ETIMEOUT: the key
+ * has not changed within timeout_ns; INT64_MAX: no limit, or an hour of virtual time. */
+QRT_API qrt_status qrt_client_wait(qrt_cluster *c, uint16_t client, const uint8_t *key, size_t key_size, uint64_t since,
+                                   int64_t timeout_ns, uint64_t *ticket);
+/* Ends such an operation now, with QRT_EFAILED, so that its client is free. Any other ticket stays as it is. */
+QRT_API qrt_status qrt_client_cancel(qrt_cluster *c, uint64_t ticket);
+
 /* Starts the clients of a workload (docs/guides/workloads.md). They run while the cluster runs; the condition "idle"
  * means that they are done. */
 QRT_API qrt_status qrt_cluster_load(qrt_cluster *c, const char *workload_json);
@@ -468,7 +476,15 @@ typedef enum qrt_kind {
     QRT_KIND_DELIVER = 39,   /* the node delivers that message to its application */
     QRT_KIND_CRITICAL = 40,  /* detail: qrt_critical */
     QRT_KIND_REPLICA = 41,   /* value: hash of the node's value; link: hash of the updates that it has seen, or 0 */
+    /* What a client has learnt of a key, once any client has waited. detail: qrt_wait_note; value: hash of the key. It
+     * is about the log entries after `link`, up to `index`. */
+    QRT_KIND_WAIT = 42,
 } qrt_kind;
+
+typedef enum qrt_wait_note {
+    QRT_WAIT_UNCHANGED = 1, /* a node says that these entries have not changed the key */
+    QRT_WAIT_WRITTEN = 2,   /* one of them is the client's own write */
+} qrt_wait_note;
 
 typedef enum qrt_critical {
     QRT_CRITICAL_ENTER = 1, /* the node enters the critical section */

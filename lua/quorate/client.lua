@@ -1,5 +1,6 @@
 --- A client: its own id, links and session. It runs one operation at a time, exactly once however often it is resent.
 local arguments = require "quorate.arguments"
+local blocking = require "quorate.blocking"
 local core = require "quorate.core"
 local pending = require "quorate.pending"
 local results = require "quorate.results"
@@ -106,6 +107,12 @@ end
 function Client:scan(start, finish, limit, named)
    return perform(self, named, "scan", start or "", limit and string.format("%d", limit) or "", finish or "")
 end
+
+function Client:wait(key, since, named)
+   return blocking.block(blocking.start_wait(self, key, since, named))
+end
+
+Client.start_wait = blocking.start_wait
 
 function Client:read(named)
    return perform(self, named, "read", "", "")

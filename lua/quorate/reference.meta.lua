@@ -132,6 +132,8 @@
 ---@field append fun(self, key: string, value: string, named: { timeout: quorate.Seconds? }?): integer?, string?, string? the new length
 ---@field cas fun(self, key: string, expected: string?, value: string, named: { timeout: quorate.Seconds? }?): boolean?, string?, string? false: the value found follows. Expected `nil`: the key is absent. A register has the key ""
 ---@field scan fun(self, start: string?, finish: string?, limit: integer?, named: { read: any?, timeout: quorate.Seconds? }?): string[][]?, string?, string? keys and values from `start` to before `finish`
+---@field wait fun(self, key: string, since: integer?, named: { timeout: quorate.Seconds? }?): string|false?, string?, string? and the next `since`: waits until the key changes after that log index; false: it is absent. `timeout` has no limit by default
+---@field start_wait fun(self, key: string, since: integer?, named: { timeout: quorate.Seconds? }?): quorate.Pending?, string?, string?
 ---@field read fun(self, named: { read: any?, timeout: quorate.Seconds? }?): string?, string?, string? of a register or counter
 ---@field write fun(self, value: string, named: { timeout: quorate.Seconds? }?): true?, string?, string? sets a register
 ---@field add fun(self, delta: integer?, named: { timeout: quorate.Seconds? }?): integer?, string?, string? the counter's new value

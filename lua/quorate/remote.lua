@@ -10,7 +10,7 @@ local results = require "quorate.results"
 
 local Remote = {}
 
-for _, verb in ipairs { "get", "put", "delete", "append", "cas", "scan" } do
+for _, verb in ipairs { "get", "put", "delete", "append", "cas", "scan", "wait", "start_wait" } do
    Remote[verb] = function(remote, ...) return remote.own[verb](remote.own, ...) end
 end
 

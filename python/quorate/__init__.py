@@ -23,6 +23,7 @@ _OFFERED = {
     "_bench.benchmarks": "bench",
     "_bench.fitting": "Fit Work fit",
     "_cluster.awaitables": "AwaitableCampaign AwaitableClient AwaitableCluster",
+    "_cluster.blocking": "Change",
     "_cluster.client": "Client",
     "_cluster.cluster": "Cluster",
     "_cluster.key_transactions": "KeyTransaction",
@@ -87,6 +88,7 @@ if TYPE_CHECKING:
     from quorate import aio as aio
     from quorate._bench.benchmarks import bench as bench
     from quorate._bench.fitting import Fit as Fit, Work as Work, fit as fit
+    from quorate._cluster.blocking import Change as Change
     from quorate._cluster.client import Client as Client
     from quorate._cluster.cluster import Cluster as Cluster
     from quorate._cluster.key_transactions import KeyTransaction as KeyTransaction

@@ -153,6 +153,7 @@ class WorkloadFields(TypedDict, total=False):
     commands: Sequence[str] | None
     queries: Sequence[str] | None
     duration: Seconds | None
+    waiters: int | None
 
 
 class RingOptions(TypedDict, total=False):

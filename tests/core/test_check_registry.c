@@ -36,6 +36,8 @@ struct row {
 #define GOT(by, hash) EVENT(DELIVER, by, .value = hash)
 #define ENTER(by) EVENT(CRITICAL, by, .detail = QRT_CRITICAL_ENTER)
 #define HAS(by, hash, seen) EVENT(REPLICA, by, .value = hash, .link = seen)
+#define KEY(what, after, last) EVENT(WAIT, QRT_CLIENT + 1, .detail = QRT_WAIT_##what, .link = after, .index = last)
+#define MISSED "no-missed-change"
 #define RELIABLE "reliable-broadcast"
 #define LOG "replicated-log"
 #define PRIMARY "acknowledged-log"
@@ -97,6 +99,8 @@ static const struct row violations[] = {
     {"causal-order", "causal-order", {CAST(1, 7), GOT(2, 7), CAST(2, 8), GOT(3, 8)}, "which n2 had delivered"},
     {"total-order", "total-order", {GOT(1, 7), GOT(2, 8), GOT(1, 8), GOT(2, 7)}, "opposite order"},
     {"mutual-exclusion", "mutual-exclusion", {ENTER(1), EVENT(PAUSE, 1, .detail = 0), ENTER(2)}, "while n1 is in it"},
+    {MISSED, MISSED, {KEY(UNCHANGED, 3, 9), KEY(WRITTEN, 2, 5), KEY(WRITTEN, 8, 10), KEY(WRITTEN, 3, 9)}, "at index 9"},
+    {MISSED, MISSED, {KEY(WRITTEN, 3, 8), KEY(UNCHANGED, 6, 9), KEY(UNCHANGED, 2, 5), KEY(UNCHANGED, 5, 6)}, "up to 9"},
     {"convergence", "strong-convergence", {HAS(1, 7, 5), HAS(1, 8, 6), HAS(2, 8, 5)}, "the same updates as n1"},
     {"convergence",
      "convergence",

@@ -832,6 +832,8 @@ static void draw_once(struct run_spec *spec, const struct draw_request *request,
     bool caches = draw_cache_load(spec, bug_wanted(request).caches, duration);
     if (number_of(spec, "shards", 0) > 0 && !strcmp(spec->workload.machine, "kv")) draw_transactions(spec, request);
     struct error ignored; /* the campaign has validated the workload */
+    const char *needed = bug_wanted(request).workload;
+    if (needed) workload_parse(&spec->workload, bytes_text(needed), &ignored);
     if (request->workload) workload_parse(&spec->workload, bytes_text(request->workload), &ignored);
     bool changes = request->changes || bug_wanted(request).changes;
     if (request->plan) {

@@ -14,9 +14,9 @@
 #include "check/uptime.h"
 
 static const struct checker *const registry[] = {
-    &replicated_log_checker, &atomic_checker,    &consensus_checker,  &primary_checker, &election_checker,
-    &leaders_checker,        &versioned_checker, &reliable_checker,   &fifo_checker,    &causal_checker,
-    &total_checker,          &exclusion_checker, &convergence_checker};
+    &replicated_log_checker, &atomic_checker,    &consensus_checker,   &primary_checker, &election_checker,
+    &leaders_checker,        &versioned_checker, &reliable_checker,    &fifo_checker,    &causal_checker,
+    &total_checker,          &exclusion_checker, &convergence_checker, &waits_checker};
 enum { CHECKERS = sizeof registry / sizeof *registry };
 _Static_assert(CHECKERS <= 16, "16 bits hold the readers of an event");
 #define MEMORY_DEFAULT ((uint64_t)1 << 30)
@@ -95,6 +95,7 @@ static void properties_list(struct checkers *c) {
 
 /* No built-in protocol notes what an application does, so those checkers judge only where they are named. */
 bool checker_active(const struct check_config *config, const struct checker *checker) {
+    if (checker->on_use && (config->coordinates || !config->judged_by)) return config->coordinates;
     return config->judged_by ? text_lists(config->judged_by, checker->name) : !(checker->kinds & KINDS_OF_APPLICATIONS);
 }
 
@@ -252,9 +253,11 @@ const struct property *checkers_properties(const struct checkers *c, size_t *cou
     *count = 0;
     for (size_t i = 0; i < CHECKERS; i++)
         for (size_t k = 0; c->states[i] && k < registry[i]->property_count; k++) {
-            if (!c->judges[i].properties[k].name) continue;
+            const struct property *own = &c->judges[i].properties[k];
+            bool unused = registry[i]->on_use && !own->evidence.judged && own->verdict == VERDICT_OK;
+            if (!own->name || (unused && c->shared->config.coordinates)) continue;
             struct property *p = &c->reported[(*count)++];
-            *p = c->judges[i].properties[k];
+            *p = *own;
             if (owes(c, i, k, &d)) debt_report(c, &d, p);
         }
     return c->reported;

@@ -63,6 +63,7 @@ struct check_config {
     const void *rule;
     size_t rule_size;
     const char *judged_by; /* names of the checkers that judge, separated by spaces; NULL: all */
+    bool coordinates;      /* its clients may use what checkers `on_use` judge */
 };
 
 static inline const uint16_t *check_members(const struct check_config *c, uint16_t group) {

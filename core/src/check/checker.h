@@ -69,6 +69,8 @@ struct checker {
     void (*save)(const void *state, struct buffer *out); /* see checkers_save; may be NULL */
     /* For a property that is about the end: whether it would be violated if the run ended now. */
     bool (*owes)(const void *state, size_t property, struct debt *d);
+    /* It judges where check_config.coordinates is set. There, reports have a property only if it has had evidence. */
+    bool on_use;
 };
 
 /* Whether that checker judges runs of this configuration. */
@@ -97,3 +99,6 @@ extern const struct checker leaders_checker;
 extern const struct checker reliable_checker, fifo_checker, causal_checker, total_checker;
 extern const struct checker exclusion_checker;
 extern const struct checker convergence_checker;
+
+/* For what the clients of a store note when they coordinate. */
+extern const struct checker waits_checker;

@@ -37,6 +37,7 @@
 #include "base/check.h"
 #include "base/hash.h"
 #include "base/real.h"
+#include "client/blocking.h"
 #include "client/cache.h"
 #include "client/reading.h"
 #include "client/reply.h"
@@ -73,6 +74,7 @@ struct operation {
     int64_t invoked, deadline;
     int64_t late; /* how long after its scheduled time it began */
     struct buffer request;
+    struct blocking blocking;
 };
 
 struct client {
@@ -406,8 +408,10 @@ static void operation_end(struct client *c, struct client_io *io, enum history_o
 static void operation_expire(struct client *c, struct client_io *io) {
     struct wire_client_reply known = {0};
     bool open = c->operation.copies && (c->operation.kind == CLIENT_WRITE || c->operation.kind == CLIENT_RAW);
-    if (txn_client_transacts(c->txn_client) &&
-        c->txn_client->result <= QRT_OK) /* decided; other clients free the remaining locks */
+    if (blocking_gives_up(&c->operation.blocking, io->now, &known))
+        operation_end(c, io, HISTORY_FAILED, QRT_ETIMEOUT, &known);
+    else if (txn_client_transacts(c->txn_client) &&
+             c->txn_client->result <= QRT_OK) /* decided; other clients free the remaining locks */
         operation_end(c, io, c->txn_client->result ? HISTORY_FAILED : HISTORY_OK, c->txn_client->result, &known);
     else if (open && txn_client_decides(c->txn_client))
         operation_end(c, io, HISTORY_UNKNOWN, QRT_EUNKNOWN, NULL);
@@ -458,6 +462,12 @@ static void operation_begin(struct client *c, struct client_io *io, uint8_t kind
         whole.value = txn_client_tell(c->txn_client, request_of(c));
         command = &whole;
     }
+    int64_t limit = deadline - io->now;
+    op->blocking = (struct blocking){.after = io->history ? io->history->committed : 0};
+    if (kind == CLIENT_COORDINATE) {
+        kind = blocking_begin(&op->blocking, io, &op->request, c->work.retry_ns, &whole, &limit);
+        command = &whole;
+    }
     op->busy = true;
     op->copies = 0;
     op->kind = kind;
@@ -467,7 +477,7 @@ static void operation_begin(struct client *c, struct client_io *io, uint8_t kind
     c->result = (struct client_result){.last_leader = c->result.last_leader};
     cache_on_command(c->cache, command);
     history_begin(c, io, command);
-    outbox_timer(io->out, TIMER_DEADLINE, deadline - io->now);
+    outbox_timer(io->out, TIMER_DEADLINE, limit);
 }
 
 /* ---- the operations of a job ---- */
@@ -636,6 +646,18 @@ static bool txn_client_goes_on(struct client *c, struct client_io *io, qrt_statu
     return true;
 }
 
+/* Whether an operation that blocks needs another request. Otherwise *r is its answer. */
+static bool blocking_goes_on(struct client *c, struct client_io *io, struct wire_client_reply *r) {
+    struct operation *op = &c->operation;
+    enum blocking_turn turn = blocking_hear(&op->blocking, io, &op->request, r);
+    c->exchange.target = c->seat.leader;
+    c->exchange.pausing = turn == BLOCKING_SLEEPS;
+    c->exchange.redirects = 0;
+    if (turn == BLOCKING_SLEEPS) outbox_timer(io->out, TIMER_RESEND, op->blocking.period_ns);
+    if (turn == BLOCKING_ASKS) exchange_send(c, io);
+    return turn != BLOCKING_ENDS;
+}
+
 static void on_operation_reply(struct client *c, struct client_io *io, const struct wire_client_reply *r) {
     qrt_status status = (qrt_status)(int32_t)r->status;
     struct shard_slot where;
@@ -653,6 +675,7 @@ static void on_operation_reply(struct client *c, struct client_io *io, const str
         status = (qrt_status)(int32_t)r->status;
     }
     if (c->operation.kind == CLIENT_CACHED) cache_keep(c->cache, &c->operation.request, c->operation.invoked, r);
+    blocking_note(&c->operation.blocking, io, request_of(c), r);
     bool command = c->operation.kind == CLIENT_WRITE;
     bool known = status == QRT_OK || status == QRT_ECAS || status == QRT_ENOTFOUND;
     c->result.expired = command && status == QRT_ESESSION;
@@ -882,10 +905,11 @@ void client_message(struct client *c, struct client_io *io, const struct message
         uint16_t known = c->apart && node_is_known(c, r->leader) ? r->leader : m->from;
         *target_of(c, c->exchange.operation) = c->result.last_leader = known;
     }
+    struct wire_client_reply answer = *r;
     if (c->exchange.operation == CLIENT_OPEN)
         on_open_reply(c, io, r);
-    else
-        on_operation_reply(c, io, r);
+    else if (!c->operation.blocking.kind || !blocking_goes_on(c, io, &answer))
+        on_operation_reply(c, io, &answer);
 }
 
 void client_timer(struct client *c, struct client_io *io, uint32_t id) {
@@ -917,7 +941,8 @@ void client_timer(struct client *c, struct client_io *io, uint32_t id) {
 qrt_status client_submit(struct client *c, struct client_io *io, uint8_t operation, struct bytes command,
                          int64_t deadline_ns) {
     struct command decoded;
-    if (!is_manual(c) || operation < CLIENT_WRITE || (operation > CLIENT_CACHED && operation != CLIENT_CONFIRM))
+    if (!is_manual(c) || operation < CLIENT_WRITE || (operation > CLIENT_CACHED && operation < CLIENT_CONFIRM) ||
+        operation > CLIENT_COORDINATE)
         return QRT_EINVAL;
     if (c->operation.busy) return QRT_EBUSY;
     if (command.size > COMMAND_SIZE_MAX) return QRT_ETOOLARGE;
@@ -944,6 +969,15 @@ void client_unsent(struct client *c) {
 
 void client_withdraw(struct client *c, struct client_io *io) {
     if (c->operation.busy && !c->operation.copies) operation_expire(c, io);
+}
+
+bool client_is_called(const struct client *c, uint64_t ticket, const struct client_call *call) {
+    return c && ticket == call->number && c->operation.busy && c->operation.blocking.kind;
+}
+
+void client_call(struct client *c, struct client_io *io, struct client_call *call) {
+    (void)call;
+    operation_end(c, io, HISTORY_FAILED, QRT_EFAILED, NULL);
 }
 
 const struct client_result *client_result(const struct client *c) {

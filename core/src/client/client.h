@@ -46,6 +46,12 @@ struct client_result { /* of the last manual operation */
     bool expired;         /* it is unknown, as the nodes no longer knew its session */
 };
 
+enum client_verb { CLIENT_CANCELS = 1 }; /* number: the ticket of an operation that blocks, which ends now */
+
+struct client_call { /* from the user to whichever clients it concerns; plain data */
+    uint64_t verb, number;
+};
+
 struct client;
 struct client *client_new(const struct client_config *config);
 void client_free(struct client *c);
@@ -75,6 +81,9 @@ void client_extend(struct client *c, struct client_io *io, int64_t deadline_ns);
 void client_unsent(struct client *c);
 /* The caller no longer waits. An operation that was never sent fails now; any other continues. */
 void client_withdraw(struct client *c, struct client_io *io);
+/* ticket: of the client's operation under way. */
+bool client_is_called(const struct client *c, uint64_t ticket, const struct client_call *call);
+void client_call(struct client *c, struct client_io *io, struct client_call *call); /* only if it is called */
 const struct client_result *client_result(const struct client *c);
 void client_stop(struct client *c); /* finishes what is under way, begins nothing new */
 bool client_idle(

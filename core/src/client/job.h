@@ -17,6 +17,7 @@ struct client_job { /* plain data */
     enum job_kind kind;
     struct workload workload; /* JOB_LOAD */
     uint64_t operations;      /* JOB_LOAD: this client's share; 0: until it is stopped */
+    bool waits;               /* JOB_LOAD: this client is one of the waiters */
     uint16_t slot, shard;     /* JOB_MOVE */
     int64_t retry_ns;         /* JOB_SWEEP: the time after which other clients resend */
 };

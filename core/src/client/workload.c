@@ -224,6 +224,7 @@ static const struct option_spec fields[] = {
     {"read", OPTION_ANY, .read = read_reads, .help = "a read mode, or the weights of several"},
     {"rate", OPTION_REAL, AT(rate), 0, 1e9, .help = "operations that all clients together begin in a second"},
     {"transactions", OPTION_CHOICE, AT(transactions), .choices = TRANSACTIONS, .help = "with shards, instead of the mix"},
+    {"waiters", OPTION_INTEGER, AT(waiters), 0, 1000, .help = "this many of the clients wait for changes of a key instead"},
     {0},
 };
 /* clang-format on */
@@ -347,6 +348,7 @@ void workload_print(const struct workload *w, struct buffer *out) {
     if (w->transactions)
         buffer_printf(out, ", \"transactions\": \"%s\"",
                       option_choice(TRANSACTIONS, w->transactions, (char[OPTION_WORD_MAX]){0}));
+    if (w->waiters) buffer_printf(out, ", \"waiters\": %" PRIu32, w->waiters);
     buffer_printf(out, "}");
 }
 

@@ -8,6 +8,7 @@
 #include "cluster/calls.h"
 #include "cluster/rpc.h"
 #include "cluster/specified.h"
+#include "protocol/coordination.h"
 #include "runtime/nemesis.h"
 
 #define LIVE_RECORD_LAST 500000 /* events that a live cluster keeps when nothing is said */
@@ -54,6 +55,7 @@ struct check_config cluster_judges(const struct cluster *c, uint16_t members[JUD
                                  .quorum = n <= QUORUM_NODES_MAX ? quorum_rule_writes : NULL,
                                  .rule = &c->config.quorum,
                                  .rule_size = sizeof c->config.quorum,
+                                 .coordinates = protocol_coordinates(c->config.protocol),
                                  .judged_by = judged_by(c)};
 }
 

@@ -335,6 +335,7 @@ qrt_status cluster_result(struct cluster *c, uint64_t ticket, qrt_result *result
         error_set(e, t.status, "machine=%s refuses this: it has no such operation, or does not accept this value%s",
                   c->config.machine->name, strcmp(c->config.machine->name, "kv") ? "" : "; keys take put and get");
     bool says_why = t.status == QRT_EDENIED || t.status == QRT_ETOOLARGE || t.status == QRT_ESCRIPT ||
+                    t.status == QRT_ETIMEOUT || t.status == QRT_EUNSUPPORTED ||
                     (t.status == QRT_EFAILED && t.node < QRT_CLIENT);
     if (says_why && data.size) error_set(e, t.status, "%.*s", (int)data.size, (const char *)data.data);
     if (t.unsent && c->remote) say_unsent(c, &t, e);
@@ -493,6 +494,7 @@ qrt_status cluster_load(struct cluster *c, const struct workload *w, struct erro
                                 : "%s decides values and runs no state machine: give the workload machine=\"values\"",
                          c->config.protocol->name);
     if (cluster_reads_of(c, w, e)) return e->status;
+    if (w->waiters && cluster_refuses(c, FEATURE_WAITS, e)) return e->status;
     for (uint32_t i = 0; i < w->mix_count; i++)
         if (w->mix[i].operation == COMMAND_SCAN && w->mix[i].weight > 0 && cluster_refuses(c, FEATURE_SCANS, e))
             return e->status;
@@ -515,7 +517,8 @@ qrt_status cluster_load(struct cluster *c, const struct workload *w, struct erro
     for (uint32_t i = 0; i < w->clients; i++) {
         uint64_t share = w->operations / w->clients + (i < w->operations % w->clients);
         if (w->operations && !share) continue;
-        c->class->client(c->runtime, &(struct client_job){.kind = JOB_LOAD, .workload = *w, .operations = share});
+        struct client_job job = {.kind = JOB_LOAD, .workload = *w, .operations = share, .waits = i < w->waiters};
+        c->class->client(c->runtime, &job);
     }
     return QRT_OK;
 }

@@ -6,6 +6,7 @@
 #include "base/text.h"
 #include "cluster/program.h"
 #include "cluster/versioned.h"
+#include "protocol/coordination.h"
 #include "protocol/shard_bugs.h"
 
 /* ---- what protocols have ---- */
@@ -123,6 +124,9 @@ static const struct refusal REFUSALS[] = {
     WITH(CACHED_READS, BY_HAND, CACHES_NOT_BY_HAND),
     ONLY(CACHED_READS, protocol_caches, WITHOUT_CACHES),
     WITH(CACHED_READS, NO_CACHES, "cached reads need a cluster with caches, such as cache_lease=\"500ms\""),
+    ONLY(WAITS, protocol_coordinates, "clients of {protocol} cannot wait for a change; those of {others} can"),
+    WITH(WAITS, SHARDS, NO "waits for a change: a log index does not follow its key to another shard; read the key again"),
+    WITH(WAITS, NOT_KV, "machine={machine} has no keys whose changes a client could wait for: use kv"),
     WITH(CLIENTS, WORKLOAD,
          "this cluster has the clients of its workload, and no others: load() runs them; options such as rate= change them"),
     WITH(LOAD, OWN_MACHINE,

@@ -56,6 +56,7 @@
     X(FOLLOWER_READS, "follower reads")                                       \
     X(LEASED_READS, "leased reads")                                           \
     X(CACHED_READS, "cached reads")                                           \
+    X(WAITS, "`wait`")                                                        \
     X(LOAD, "a workload of built-in operations")                              \
     X(CLIENTS, "`client`, and `load` with fields")                            \
     X(OWN_LOAD, "a workload with `commands`")                                 \

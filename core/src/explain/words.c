@@ -135,6 +135,10 @@ static void say_kind(const qrt_event *e, char *out, size_t size) {
     case QRT_KIND_CRITICAL:
         text_format(out, size, "%s the critical section", e->detail == QRT_CRITICAL_ENTER ? "enters" : "leaves");
         break;
+    case QRT_KIND_WAIT:
+        text_format(out, size, "learns that a key is %s after index %" PRIu64 ", up to %" PRIu64, trace_detail_name(e),
+                    e->link, e->index);
+        break;
     case QRT_KIND_BALLOT: say_ballot(e, out, size); break;
     case QRT_KIND_DECIDE: say_decision(e, out, size); break;
     case QRT_KIND_STATE:

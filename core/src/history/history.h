@@ -149,6 +149,9 @@ struct history {
     size_t unsent_count, unsent_capacity;
     int64_t waiting_ns; /* of a run: when a client of a load was last seen to wait for a session */
     struct history_dropped dropped;
+    /* Of a run: the highest log index that a client was told, and whether a client has waited for a change. */
+    uint64_t committed;
+    bool waited;
     struct history_sink sink;
 };
 

@@ -174,6 +174,7 @@ const struct machine_class machine_kv = {
     .restore = kv_restore,
     .clones_apart = true,
     .pairs = kv_pairs,
+    .coordinates = true,
 };
 
 const struct machine_class machine_register = {

@@ -52,6 +52,7 @@ struct machine_class {
     /* Returns the machine's key-value pairs, which the caller may change, or move to a machine of another group.
      * *counter: set to the machine's token counter, if it has one. NULL: the machine has no keys. */
     struct tree *(*pairs)(void *state, uint64_t **counter);
+    bool coordinates; /* nodes take the commands of machine/coordination.h beside its own */
 };
 
 /* Whether `name` is a later version of the user's own machine `earlier`: "bank 3" of "bank 1" and of "bank". */

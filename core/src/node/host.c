@@ -11,6 +11,7 @@
 #include "node/lineage.h"
 #include "node/replicas.h"
 #include "node/skip.h"
+#include "node/waits.h"
 #include "protocol/codec.h"
 #include "protocol/rpc.h"
 
@@ -115,6 +116,7 @@ static void instance_clone(struct instance *to, const struct instance *from) {
     blob_ref(to->addresses);
     to->shard = shard_state_clone(from->shard, to->machine_state);
     to->leases = leases_clone(&from->leases);
+    to->waits = waits_clone(from->waits);
     to->checkpoint_meta = buffer_clone(&from->checkpoint_meta);
     to->checkpoint.meta = bytes_of(to->checkpoint_meta.data, to->checkpoint_meta.size);
     blob_ref(to->checkpoint.blob);
@@ -146,6 +148,7 @@ uint64_t host_state_fingerprint(const struct host *h) {
         if (in->addresses) f = hash_bytes(in->addresses->data, in->addresses->size, f);
         f = shard_state_fingerprint(in->shard, f);
         if (in->leases.term) f = hash_fold(f, leases_fingerprint(&in->leases));
+        f = waits_fold(f, in->waits);
         f = hash_fold(f, in->applied);
         f = hash_fold(f, in->issued - in->durable);
         for (size_t k = in->held_head; k < in->held_count; k++) {

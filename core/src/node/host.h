@@ -32,6 +32,7 @@ struct host;
 struct capture;
 struct shard_news;
 struct skipping;
+struct waits;
 
 /* How a proposal or read that came from the API ends. */
 struct answer {
@@ -105,6 +106,7 @@ struct instance {
     struct shard_state
         *shard; /* NULL: there are no shards; otherwise it has the sessions, and `sessions` stays empty */
     struct leases leases;
+    struct waits *waits; /* waits.h */
     uint64_t applied;
     struct buffer reply;       /* scratch */
     struct skipping *skipping; /* skip.h; NULL: a command that fails ends the node */
@@ -295,6 +297,7 @@ void service_end(struct instance *in);                         /* frees them */
 bool service_execute(struct host *h, struct instance *in, const struct entry *entry, struct answer *a);
 HOT void service_apply(struct host *h, struct instance *in, uint64_t from, uint64_t to);
 void service_reply(struct host *h, struct instance *in, const struct effect *e, struct bytes decided);
+void service_answer(struct instance *in, struct asker who, const struct answer *a); /* into in->service */
 void service_read_ready(struct host *h, struct instance *in, uint64_t token);
 void service_checkpoint(struct host *h, struct instance *in, const struct effect *e, struct bytes meta);
 void service_restore(struct host *h, struct instance *in, const struct effect *e, struct bytes meta);

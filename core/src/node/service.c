@@ -16,6 +16,7 @@
 #include "node/lineage.h"
 #include "node/operations.h"
 #include "node/replicas.h"
+#include "node/waits.h"
 #include "protocol/codec.h"
 
 #define PENDING_MAX 65536u /* requests that wait in one instance; beyond: QRT_EFULL */
@@ -113,7 +114,7 @@ static void answer_api(struct instance *in, uint64_t ticket, const struct answer
     e->size = a->data.size;
 }
 
-static void answer_asker(struct instance *in, struct asker who, const struct answer *a) {
+void service_answer(struct instance *in, struct asker who, const struct answer *a) {
     if (who.client)
         reply_to_client(in, who.client, who.number, a);
     else
@@ -124,7 +125,7 @@ static void answer_asker(struct instance *in, struct asker who, const struct ans
 HOT static void finish(struct instance *in, uint64_t token, const struct answer *a) {
     struct pending *p = pending_find(in, token);
     if (!p) return;
-    if (a->status != QRT_MORE) answer_asker(in, (struct asker){p->client, p->number}, a);
+    if (a->status != QRT_MORE) service_answer(in, (struct asker){p->client, p->number}, a);
     pending_done(in, p);
 }
 
@@ -133,7 +134,7 @@ static void finish_elsewhere(struct instance *in, const struct entry *entry, str
     struct protocol_status st;
     in->protocol->status(in->state, &st);
     a->leader = st.leader;
-    answer_asker(in, entry->asker, a);
+    service_answer(in, entry->asker, a);
 }
 
 /* Whether a built-in machine would take a proposed value for a command. */
@@ -291,9 +292,12 @@ void service_read_ready(struct host *h, struct instance *in, uint64_t token) {
     if (!p) return;
     struct answer a = {.index = in->applied, .leader = h->config.node};
     buffer_clear(&in->reply);
-    if (p->operation != CLIENT_CONFIRM) a.status = query(in, bytes_of(p->command.data, p->command.size), false);
+    struct bytes command = bytes_of(p->command.data, p->command.size);
+    bool waits = __builtin_expect(coordination_begins(command), 0) &&
+                 waits_answer(h, in, (struct asker){p->client, p->number}, command, &a.status);
+    if (!waits && p->operation != CLIENT_CONFIRM) a.status = query(in, command, false);
     if (p->operation == CLIENT_CACHED && (a.status == QRT_OK || a.status == QRT_ENOTFOUND))
-        a.term = leases_grant(h, in, p->client, p->number, bytes_of(p->command.data, p->command.size));
+        a.term = leases_grant(h, in, p->client, p->number, command);
     a.data = bytes_of(in->reply.data, in->reply.size);
     finish(in, token, &a);
 }
@@ -306,6 +310,7 @@ static bool execute(struct host *h, struct instance *in, const struct entry *ent
     a->status =
         skipped ? QRT_ESCRIPT : in->machine->apply(in->machine_state, entry->index, entry->data, &in->reply, &e);
     a->data = bytes_of(in->reply.data, in->reply.size);
+    if (__builtin_expect(in->waits != NULL, 0) && a->status == QRT_OK) waits_applied(h, in, entry);
     if (a->status != QRT_ESCRIPT || skipped) return true;
     if (in->skipping)
         text_format(in->skipping->why, sizeof in->skipping->why, "%s", e.text);
@@ -519,6 +524,7 @@ bool service_load(struct instance *in, struct bytes snapshot, struct error *e) {
     struct bytes sessions = read_bytes(&r);
     struct bytes machine = {r.at, (uint32_t)reader_left(&r)};
     struct reader s = reader_of(sessions);
+    waits_free(&in->waits);
     if (r.failed || !sessions_restore(in->sessions, &s)) {
         error_set(e, QRT_ECORRUPT, "the snapshot's session table is malformed, or has more sessions");
         return false;
@@ -655,6 +661,7 @@ void service_end(struct instance *in) {
     blob_unref(&in->addresses);
     shard_state_free(in->shard);
     in->shard = NULL;
+    waits_free(&in->waits);
 }
 
 void service_clear(struct instance *in) {

@@ -1,5 +1,5 @@
 /* Client caches with leases: definitions shared by the leader (node/leases.h) and the client (client/cache.h). A
- * protocol needs no code for caches. It sets protocol_reads.caches and ends its list of bugs with CACHE_BUGS. */
+ * protocol needs no code for caches. It sets protocol_reads.caches and lists CACHE_BUGS among its bugs. */
 #pragma once
 
 #include "protocol/protocol.h"

@@ -323,8 +323,9 @@ struct fault_model {
 
 struct bug { /* a published mistake that can be switched on */
     const char *name, *mistake, *property, *source;
-    bool changes; /* it shows only during membership changes, so campaigns draw such changes */
-    bool caches;  /* it is one of CACHE_BUGS (protocol/caches.h): campaigns draw a lease */
+    bool changes;         /* it shows only during membership changes, so campaigns draw such changes */
+    bool caches;          /* it is one of CACHE_BUGS (protocol/caches.h): campaigns draw a lease */
+    const char *workload; /* JSON: the fields of a workload that it needs to show; NULL: any workload shows it */
 };
 
 typedef void inspect_fn(void *context, const char *name, const char *value);

@@ -210,7 +210,8 @@ enum call_kind {
     CALL_FAULT,
     CALL_ADVISE,
     CALL_CLOSE,
-    CALL_EXTEND
+    CALL_EXTEND,
+    CALL_CLIENTS
 };
 struct call {
     uint64_t events; /* of the simulation, before it */
@@ -261,6 +262,7 @@ struct runtime_class {
      * continues. NULL if operations are always sent. */
     void (*withdraw)(void *runtime, uint64_t ticket);
     void (*extend)(void *runtime, uint16_t client, uint64_t ticket, int64_t until); /* see client_extend */
+    void (*call_clients)(void *runtime, struct client_call *call); /* returns when they have taken it */
     void (*stop_clients)(void *runtime);
     void (*workload)(void *runtime, struct rpc_summary *out); /* only if it has a named workload */
     /* share: from now on several threads use the runtime. run() and queries of nodes call recess(handle, false)

@@ -9,6 +9,7 @@ from typing import TYPE_CHECKING, Any, TypeVar
 
 from quorate._bridge.convert import NodeName, whole
 from quorate._bridge.ffi import NEVER, Seconds, c_text, ffi, lib, to_ns, to_seconds
+from quorate._cluster.blocking import Change, block_later
 from quorate._cluster.event_loop import Turns, close, until_done
 from quorate._cluster.key_transactions import AwaitableKeyTransaction, start_reads, transact_later
 from quorate._cluster.pending import all_committed
@@ -247,6 +248,10 @@ class AwaitableClient:
             timeout
         )
         return found
+
+    async def wait(self, key: Value, since: int | None = None, timeout: Seconds | None = None) -> Change:
+        """Waits until a key changes after the log index `since`. Returns its value, and the next index."""
+        return await block_later(self._client.start_wait(key, since, timeout))
 
     async def read(self, timeout: Seconds | None = None, *, read: str | None = None) -> str | None:
         """The value of a register or counter as text."""

@@ -11,6 +11,7 @@ from typing import TYPE_CHECKING, Any, TypeVar
 import quorate
 from quorate._bridge.ffi import Seconds, bytes_at, c_text, encode_value, ffi, lib
 from quorate._bridge.hinted import Hinted
+from quorate._cluster.blocking import Change, block, start_wait
 from quorate._cluster.key_transactions import KeyTransaction, start_reads, transact
 from quorate._cluster.pending import Pending
 from quorate.errors import ClosedError, NotFoundError, QuorateError
@@ -37,6 +38,9 @@ class KeyValue:
         expected: Value | None = None,
         read: str | None = None,
     ) -> Pending[T]:
+        raise NotImplementedError
+
+    def _as_client(self) -> Client:
         raise NotImplementedError
 
     def get(self, key: Value, timeout: Seconds | None = None, *, read: str | None = None) -> str | None:
@@ -92,6 +96,21 @@ class KeyValue:
     ) -> Pending[list[tuple[str, str]]]:
         limit_text = "" if limit is None else str(int(limit))
         return self._submit("scan", _pairs, start, limit_text, end, read)
+
+    def wait(self, key: Value, since: int | None = None, timeout: Seconds | None = None) -> Change:
+        """Waits until a key is written or deleted after the log index `since`. Returns its value, and the
+        index for the next call (docs/guides/locks.md). Without `since` it returns at once.
+
+        It may return without a change, but never misses one. Raises WaitTimeout after `timeout` seconds; by
+        default it has no limit.
+        """
+        return block(self.start_wait(key, since, timeout))
+
+    def start_wait(
+        self, key: Value, since: int | None = None, timeout: Seconds | None = None
+    ) -> Pending[Change]:
+        """Like :meth:`wait`, but returns a :class:`quorate.Pending` at once."""
+        return start_wait(self._as_client(), key, since, timeout)
 
 
 class Client(KeyValue, Hinted):
@@ -154,6 +173,9 @@ class Client(KeyValue, Hinted):
         """The default owner of its locks: its name. With :func:`quorate.connect` a random part follows, so
         that no other connection has it."""
         return self.cluster._handle.text(lib.qrt_client_owner, self._open_id())
+
+    def _as_client(self) -> Client:
+        return self
 
     def _directive_id(self) -> str:
         return self.name

@@ -33,6 +33,8 @@ class Workload:
     `transactions`, in a cluster with shards, instead of the mix: "bank" (transfers between `keys` accounts,
     and reads of all) or "list-append" (reads of and appends to `keys` lists).
 
+    `waiters`: this many of the clients wait for changes of a key instead (docs/guides/locks.md).
+
     `commands` and `queries` are the texts that clients send to a state machine of your own, such as
     ``["pay {key} {number}"]``; they fill in {key}, {value}, {number} and {client}.
 
@@ -58,6 +60,7 @@ class Workload:
     commands: Sequence[str] | None = None
     queries: Sequence[str] | None = None
     duration: Seconds | None = None
+    waiters: int | None = None
 
     @classmethod
     def _with(cls, workload: Workload | None, fields: Mapping[str, Any]) -> Workload:

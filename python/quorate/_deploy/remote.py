@@ -38,8 +38,11 @@ class Remote(KeyValue, Cluster):
     def __enter__(self) -> Remote:
         return self
 
+    def _as_client(self) -> Client:
+        return Client(self, 0)
+
     def _submit(self, *operation: Any, **more: Any) -> Any:
-        return Client(self, 0)._submit(*operation, **more)
+        return self._as_client()._submit(*operation, **more)
 
     def fault(self, verb: str, /, **fields: Any) -> None:
         """Applies one directive of a plan now: ``r.fault("pause", node=2)``; see :class:`quorate.Plan`."""

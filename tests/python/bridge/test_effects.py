@@ -312,6 +312,7 @@ WORKLOAD = {
     "rate": 100,
     "read": "stale",
     "transactions": "bank",
+    "waiters": 2,
     "commands": ["x"],
     "queries": ["x"],
 }

@@ -164,7 +164,12 @@ static bool put_call(void *touches, const struct call *call, struct bytes data, 
     case CALL_PROPOSE: put_proposal(t, call, data); break;
     case CALL_FAULT: put_plan(t, call, plan); break;
     case CALL_CLIENT: put_client(t, call, data); break;
-    case CALL_SUBMIT: put_operation(t, call, data); break;
+    case CALL_SUBMIT:
+    case CALL_CLIENTS:
+        if (call->kind == CALL_CLIENTS || call->operation == CLIENT_COORDINATE)
+            return !error_set(t->e, QRT_EUNSUPPORTED, "a client has waited for a change");
+        put_operation(t, call, data);
+        break;
     case CALL_STOP_CLIENTS: put_touch(t, call, "stop", 0, 0, (struct bytes){0}); break;
     case CALL_CLOSE:
     case CALL_EXTEND: break; /* an address lacks them: if they had an effect, the page shows another hash */

@@ -12,7 +12,7 @@
 
 #include <stdlib.h>
 
-#include "protocol/caches.h"
+#include "protocol/coordination.h"
 #include "protocol/draw.h"
 #include "protocol/shared/models.h"
 #include "protocol/shared/timing.h"
@@ -390,6 +390,7 @@ static const struct bug bugs[] = {
     [MULTI_SNAPSHOT_WITHOUT_CONFIG] = {"snapshot-without-config", "a snapshot does not contain the membership",
         "state-machine-safety", "canonical/raft#250", .changes = true},
     CACHE_BUGS,
+    COORDINATION_BUGS,
     {0},
 };
 /* clang-format on */

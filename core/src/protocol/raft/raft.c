@@ -20,7 +20,7 @@
 #include <stdlib.h>
 
 #include "base/check.h"
-#include "protocol/caches.h"
+#include "protocol/coordination.h"
 #include "protocol/draw.h"
 #include "protocol/shared/models.h"
 #include "protocol/shared/timing.h"
@@ -471,6 +471,7 @@ static const struct bug bugs[] = {
         "a new leader commits while its predecessor may still answer reads alone",
         "linearizability", "sofastack/sofa-jraft#25", .changes = true},
     CACHE_BUGS,
+    COORDINATION_BUGS,
     {0},
 };
 /* clang-format on */

@@ -269,6 +269,14 @@ static void withdraw(void *runtime, uint64_t number) {
     order_wait(&l->clients.actor, &o);
 }
 
+static void call_clients(void *runtime, struct client_call *call) {
+    struct order o = {.kind = ORDER_CALL, .call = clients_call};
+    buffer_append(&o.data, call, sizeof *call);
+    order_wait(&((struct live *)runtime)->clients.actor, &o);
+    memcpy(call, o.data.data, sizeof *call);
+    buffer_free(&o.data);
+}
+
 static void stop_clients(void *runtime) {
     struct order o = {.kind = ORDER_STOP};
     order_wait(&((struct live *)runtime)->clients.actor, &o);
@@ -422,6 +430,7 @@ const struct runtime_class live_class = {
     .submit = submit,
     .withdraw = withdraw,
     .extend = extend,
+    .call_clients = call_clients,
     .stop_clients = stop_clients,
     .share = share,
     .hurry = hurry,

@@ -204,6 +204,18 @@ static void withdraw(struct live_clients *all, const struct order *o) {
     input_end(all, c);
 }
 
+void clients_call(struct actor *a, struct order *o) {
+    struct live_clients *all = &a->live->clients;
+    struct client_call *call = (void *)o->data.data;
+    for (size_t i = 0; i < all->count; i++) {
+        struct live_client *c = &all->clients[i];
+        if (!client_is_called(c->client, c->ticket, call)) continue;
+        struct client_io io = input_begin(all, c, o->time);
+        client_call(c->client, &io, call);
+        input_end(all, c);
+    }
+}
+
 static void stop(struct live_clients *all, const struct order *o) {
     for (size_t i = 0; i < all->count; i++) {
         struct live_client *c = &all->clients[i];

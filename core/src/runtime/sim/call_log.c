@@ -87,6 +87,10 @@ void call_log_extend(struct sim *s, uint16_t client, int64_t until) {
     if (s->calls) note(s, CALL_EXTEND, client, (struct bytes){0})->number = (uint64_t)until;
 }
 
+void call_log_clients(struct sim *s, const struct client_call *call) {
+    if (s->calls) note(s, CALL_CLIENTS, 0, bytes_of(call, sizeof *call));
+}
+
 void call_log_stop_clients(struct sim *s) {
     if (s->calls) note(s, CALL_STOP_CLIENTS, 0, (struct bytes){0});
 }
@@ -223,6 +227,7 @@ static void repeat(struct sim *s, const struct call_log *c, const struct call *c
     const struct runtime_class *class = &sim_class;
     struct bytes bytes = bytes_of(data, call->size);
     struct client_job job;
+    struct client_call called;
     uint64_t ticket;
     s->now = call->now;
     switch ((enum call_kind)call->kind) {
@@ -233,6 +238,10 @@ static void repeat(struct sim *s, const struct call_log *c, const struct call *c
     case CALL_STOP_CLIENTS: class->stop_clients(s); break;
     case CALL_FAULT: class->fault(s, &c->plans[call->number], NULL); break;
     case CALL_ADVISE: class->advise(s, call->who, call->operation, &(struct error){0}); break;
+    case CALL_CLIENTS:
+        memcpy(&called, data, sizeof called);
+        class->call_clients(s, &called);
+        break;
     case CALL_CLIENT:
         if (call->size) memcpy(&job, data, sizeof job);
         class->client(s, call->size ? &job : NULL);

@@ -36,6 +36,7 @@ void call_log_client(struct sim *s, const struct client_job *job);
 void call_log_submit(struct sim *s, uint16_t client, uint8_t operation, struct bytes command);
 void call_log_close(struct sim *s, uint16_t client);
 void call_log_extend(struct sim *s, uint16_t client, int64_t until);
+void call_log_clients(struct sim *s, const struct client_call *call);
 void call_log_stop_clients(struct sim *s);
 void call_log_advise(struct sim *s, uint16_t node, uint8_t act);
 void call_log_fault(struct sim *s, const struct plan *plan);

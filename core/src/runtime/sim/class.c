@@ -117,6 +117,11 @@ static qrt_status submit(void *runtime, uint16_t id, uint8_t operation, struct b
     return sim_client_submit(runtime, id, operation, command, number);
 }
 
+static void call_clients(void *runtime, struct client_call *call) {
+    call_log_clients(runtime, call);
+    sim_clients_call(runtime, call);
+}
+
 static void stop_clients(void *runtime) {
     call_log_stop_clients(runtime);
     sim_clients_stop(runtime);
@@ -255,6 +260,7 @@ const struct runtime_class sim_class = {
     .client_room = client_room,
     .submit = submit,
     .extend = extend,
+    .call_clients = call_clients,
     .stop_clients = stop_clients,
     .workload = workload,
     .fault = fault,

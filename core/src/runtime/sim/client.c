@@ -144,6 +144,16 @@ void sim_client_timer(struct sim *s, uint16_t id, uint32_t timer) {
     carry_out(s, c);
 }
 
+void sim_clients_call(struct sim *s, struct client_call *call) {
+    for (size_t i = 0; i < s->client_count; i++) {
+        struct sim_client *c = &s->clients[i];
+        if (!client_is_called(c->client, c->ticket, call)) continue;
+        struct client_io io = io_of(s, c);
+        client_call(c->client, &io, call);
+        carry_out(s, c);
+    }
+}
+
 void sim_clients_stop(struct sim *s) {
     if (s->rpc) sim_rpc_stop(s);
     for (size_t i = 0; i < s->client_count; i++) {

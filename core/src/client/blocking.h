@@ -1,0 +1,36 @@
+/* Operations that block: those of machine/coordination.h. This file says which request follows an answer; client.c
+ * sends it, and finds the node.
+ *
+ * A parked request is sent again every few retry_ns. That needs a confirmed read, so the client leaves a node that is
+ * down or cut off as it does with any other request. */
+#pragma once
+
+#include "client/client.h"
+#include "machine/coordination.h"
+
+struct blocking {      /* of one operation; plain data */
+    uint8_t kind;      /* enum coordination_kind; 0: it is an ordinary operation */
+    bool once;         /* it ends where it would wait */
+    int64_t period_ns; /* after which a parked request is sent again */
+    int64_t parked;    /* when a node last said that it must wait; INT64_MIN: never */
+    uint64_t after;    /* of any operation: history.committed when it began */
+};
+
+enum blocking_turn {
+    BLOCKING_ENDS,   /* the reply is the operation's answer */
+    BLOCKING_SLEEPS, /* send the request again after period_ns */
+    BLOCKING_ASKS,   /* send it again now */
+};
+
+/* Turns the submitted request into the first that is sent, and returns its enum client_operation. recorded: set to what
+ * the history records. limit_ns: the operation's time, which the request may replace; INT64_MAX: no limit. */
+uint8_t blocking_begin(struct blocking *b, struct client_io *io, struct buffer *request, int64_t retry_ns,
+                       struct command *recorded, int64_t *limit_ns);
+/* May change the request and the reply. */
+enum blocking_turn blocking_hear(struct blocking *b, struct client_io *io, struct buffer *request,
+                                 struct wire_client_reply *reply);
+/* The operation's time is over. True: it was still told to wait, and *reply says so; else the nodes are at fault. */
+bool blocking_gives_up(const struct blocking *b, int64_t now, struct wire_client_reply *reply);
+/* Call for the answer to any operation: notes what the checkers need to know of it. */
+void blocking_note(const struct blocking *b, struct client_io *io, struct bytes request,
+                   const struct wire_client_reply *reply);

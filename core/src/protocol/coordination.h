@@ -1,0 +1,28 @@
+/* Which protocols let clients coordinate (machine/coordination.h). A protocol needs no code for that. It confirms its
+ * reads as caches need it, and lists COORDINATION_BUGS among its bugs. */
+#pragma once
+
+#include <string.h>
+
+#include "protocol/caches.h"
+
+#define BUG_WAIT_MISSES_DELETE "wait-misses-delete"
+
+/* clang-format off */
+#define COORDINATION_BUGS \
+    {BUG_WAIT_MISSES_DELETE, "a deletion leaves no record, so a client that waits for its key sleeps on", \
+     "no-missed-change", "hashicorp/consul#213", \
+     .workload = "{\"waiters\": 2, \"mix\": {\"put\": 1, \"delete\": 1}}"}
+/* clang-format on */
+
+static inline bool protocol_coordinates(const struct protocol *p) {
+    return protocol_caches(p);
+}
+
+/* Whether the bug of that name acts now. bugs, acts: as in protocol_config. */
+static inline bool coordination_errs(const struct protocol *p, uint64_t bugs, struct acts *acts, const char *name) {
+    const struct bug *all = protocol_bugs(p);
+    for (unsigned i = 0; bugs && all && all[i].name; i++)
+        if (!strcmp(all[i].name, name)) return errs(bugs, i, acts);
+    return false;
+}

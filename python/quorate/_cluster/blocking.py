@@ -1,0 +1,77 @@
+"""Operations that block until something happens in the store."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+from contextlib import contextmanager, suppress
+from typing import TYPE_CHECKING, Any, NamedTuple, TypeVar
+
+from quorate._bridge.convert import whole
+from quorate._bridge.ffi import NEVER, Seconds, bytes_at, encode_value, ffi, lib, to_ns
+from quorate._cluster.pending import Convert, Pending
+from quorate.errors import QuorateError, RangeError
+
+if TYPE_CHECKING:
+    from quorate._cluster.client import Client, Value
+
+T = TypeVar("T")
+_ITS_OWN_END = NEVER - 1  # as a deadline: the operation has its time limit in the core
+
+
+class Change(NamedTuple):
+    """What :meth:`quorate.Client.wait` returns: the key's `value` (None: it is absent), and the log `index`
+    to pass as `since` to the next call."""
+
+    value: str | None
+    index: int  # type: ignore[assignment]
+
+
+def start(client: Client, convert: Convert[T], function: Any, *arguments: Any) -> Pending[T]:
+    ticket = ffi.new("uint64_t *")
+    client.cluster._call(function, client.id, *arguments, ticket)
+    return Pending(client.cluster, int(ticket[0]), convert)
+
+
+def limit_ns(timeout: Seconds | None) -> int:
+    return NEVER if timeout is None else to_ns(timeout)
+
+
+def unsigned(what: str, number: int) -> int:
+    if whole(what, number) < 0:
+        raise RangeError(f"{what}, not {number}")
+    return int(number)
+
+
+@contextmanager
+def _cancelling(pending: Pending[Any]) -> Iterator[None]:
+    """Frees the client after Ctrl-C, or when its task is cancelled."""
+    try:
+        yield
+    except BaseException:
+        with suppress(QuorateError):
+            pending._cluster._call(lib.qrt_client_cancel, pending.ticket)
+        raise
+
+
+def block(pending: Pending[T]) -> T:
+    with _cancelling(pending):
+        return pending.await_until(_ITS_OWN_END)
+
+
+async def block_later(pending: Pending[T]) -> T:
+    with _cancelling(pending):
+        return await pending.aio.await_until(_ITS_OWN_END)
+
+
+def _change(result: Any, error: QuorateError | None) -> Change:
+    if result.status == lib.QRT_ENOTFOUND:
+        return Change(None, result.index)
+    if error is not None:
+        raise error
+    return Change(bytes_at(result.data, result.size).decode("utf-8", "surrogateescape"), result.index)
+
+
+def start_wait(client: Client, key: Value, since: int | None, timeout: Seconds | None) -> Pending[Change]:
+    data = encode_value(key)
+    index = 0 if since is None else unsigned("`since` is the index that the last wait returned", since)
+    return start(client, _change, lib.qrt_client_wait, data, len(data), index, limit_ns(timeout))
