@@ -32,7 +32,7 @@ KINDS = {
         low matched memory memory_budget metrics_port mistakes node nodes number operations other_than
         other_version outcome peer persisted pid prefix received record refused rejected restarts rows seed
         seeds sender sent shared shut size steps stop term ticket to unaccepted uncompared Trace.start
-        Quorum.crashes since
+        Quorum.crashes since token
     """,
     "number": """
         accuracy begin crash delay delay_mean delay_variance detection deviation duration elapsed interval
@@ -47,7 +47,7 @@ KINDS = {
     """,
     "boolean": """
         at_once changes damage detected failed healthy lost_data outside paused play reads_meet removed runs
-        tried up wait wide writes_meet ScriptNode.suspected
+        tried up wait wide writes_meet ScriptNode.suspected renewed
     """,
     "string[]": "axes Cluster.values",
     "number[]": "times weights crashes numbers",
@@ -64,7 +64,7 @@ KINDS = {
     "Node": "Cluster.node Cluster.to Cluster.at Cluster.other_than Cluster.coordinator",
     "table<integer, any>": "blocked states votes",
     "table<string, string>": "verdicts",
-    "Seconds": "every period timeout Plan.time Plan.begin Plan.finish Cluster.time SweepSpec.time",
+    "Seconds": "every period timeout ttl Plan.time Plan.begin Plan.finish Cluster.time SweepSpec.time",
     "Seconds[]": "between",
     "Plan|string|table": "plan",
     "Workload|table": "workload",

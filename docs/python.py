@@ -35,7 +35,7 @@ makes results from the core's JSON with their class method `from_report`; you do
 # Every public name is in one section. Errors are found by their class.
 SECTIONS = {
     "Clusters": "Cluster Pending Plan Workload Topology aio",
-    "Clients": "Client Change KeyTransaction VersionedClient Siblings Merge",
+    "Clients": "Client Change Lock KeyTransaction VersionedClient Siblings Merge",
     "Results of a cluster": """
         Committed Elected Transaction LoadReport CheckResult Property Explanation Moment Status NodeStatus
         Diagnosis Finding RepairRequest Ill ShardBalance
@@ -64,7 +64,7 @@ SECTIONS = {
     """,
 }
 # Other calls return these classes; their constructors are for the library.
-RETURNED = "Client History KeyTransaction Pending Play Remote SeedRun SweepResult Trace VersionedClient"
+RETURNED = "Client History KeyTransaction Lock Pending Play Remote SeedRun SweepResult Trace VersionedClient"
 
 
 def wrapped(text: str, indent: str = "") -> str:

@@ -91,6 +91,7 @@ typedef enum qrt_status {
     QRT_ECAS = -28,       /* compare-and-set found another value and changed nothing */
     QRT_ESESSION = -29,   /* the client session has expired or is unknown */
     QRT_ECONFLICT = -30,  /* a key no longer has the value that the transaction has read; nothing was written */
+    QRT_EFENCED = -31,    /* the lock of that token has expired or was released; nothing was written */
     /* data: bytes from a peer, a disk or a file */
     QRT_ECORRUPT = -40, /* a checksum or structure is wrong */
     QRT_EFOREIGN = -41, /* the data belongs to another cluster or node */
@@ -301,8 +302,24 @@ QRT_API qrt_status qrt_client_transact(qrt_cluster *c, uint16_t client, const qr
  * has not changed within timeout_ns; INT64_MAX: no limit, or an hour of virtual time. */
 QRT_API qrt_status qrt_client_wait(qrt_cluster *c, uint16_t client, const uint8_t *key, size_t key_size, uint64_t since,
                                    int64_t timeout_ns, uint64_t *ticket);
-/* Ends such an operation now, with QRT_EFAILED, so that its client is free. Any other ticket stays as it is. */
+/* Takes a lock that expires ttl_ns after its last renewal. While another client has it, this waits as qrt_client_wait
+ * does. The answer is the lock's token, in decimal: it is greater than all earlier tokens. */
+QRT_API qrt_status qrt_client_lock(qrt_cluster *c, uint16_t client, const uint8_t *name, size_t name_size,
+                                   int64_t ttl_ns, int64_t timeout_ns, uint64_t *ticket);
+/* Ends one of these two operations now, with QRT_EFAILED, so that its client is free. A lock that it may have taken
+ * expires. Any other ticket stays as it is. */
 QRT_API qrt_status qrt_client_cancel(qrt_cluster *c, uint64_t ticket);
+/* Begins the lock's ttl again. QRT_EFENCED: it has expired or was released. */
+QRT_API qrt_status qrt_client_renew(qrt_cluster *c, uint16_t client, uint64_t token, uint64_t *ticket);
+/* Releases the lock. QRT_ENOTFOUND: it had expired or was released. */
+QRT_API qrt_status qrt_client_unlock(qrt_cluster *c, uint16_t client, uint64_t token, uint64_t *ticket);
+/* As qrt_client_submit, for a write that is executed only if the token's lock is still held; else QRT_EFENCED. */
+QRT_API qrt_status qrt_client_fenced(qrt_cluster *c, uint16_t client, uint64_t token, const qrt_command *command,
+                                     uint64_t *ticket);
+/* Whether the client that took the lock renews it by itself from now on, beside its operations. */
+QRT_API qrt_status qrt_lock_keep(qrt_cluster *c, uint64_t token, bool keep);
+/* For how long the lock is certainly still held, by this program's clock; 0: it may be lost. Asks no node. */
+QRT_API qrt_status qrt_lock_left(qrt_cluster *c, uint64_t token, int64_t *left_ns);
 
 /* Starts the clients of a workload (docs/guides/workloads.md). They run while the cluster runs; the condition "idle"
  * means that they are done. */
@@ -479,7 +496,15 @@ typedef enum qrt_kind {
     /* What a client has learnt of a key, once any client has waited. detail: qrt_wait_note; value: hash of the key. It
      * is about the log entries after `link`, up to `index`. */
     QRT_KIND_WAIT = 42,
+    QRT_KIND_LOCK = 43, /* what a client has learnt of a lock that expires; detail: qrt_lock_note; term: the token */
 } qrt_kind;
+
+typedef enum qrt_lock_note {
+    QRT_LOCK_GRANTED = 1,  /* value: hash of the lock's name; link: the time until which the client relies on it */
+    QRT_LOCK_RENEWED = 2,  /* the same */
+    QRT_LOCK_RELEASED = 3, /* the client no longer relies on it */
+    QRT_LOCK_WROTE = 4,    /* a write with the token was executed; link: the time at which the client began it */
+} qrt_lock_note;
 
 typedef enum qrt_wait_note {
     QRT_WAIT_UNCHANGED = 1, /* a node says that these entries have not changed the key */

@@ -5,7 +5,7 @@ local pending = require "quorate.pending"
 
 local blocking = {}
 
-local function limit_ns(timeout)
+function blocking.limit_ns(timeout)
    return timeout == nil and math.maxinteger or core.to_ns(timeout, "a time to wait")
 end
 
@@ -35,7 +35,7 @@ local function change(r)
 end
 
 function blocking.start_wait(client, key, since, named)
-   local limit = limit_ns(arguments.named(named, "wait", "timeout").timeout)
+   local limit = blocking.limit_ns(arguments.named(named, "wait", "timeout").timeout)
    return pending.new(client.cluster, change, client.cluster:_client_wait(client.id, key, since or 0, limit))
 end
 

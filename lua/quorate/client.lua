@@ -4,6 +4,7 @@ local blocking = require "quorate.blocking"
 local core = require "quorate.core"
 local pending = require "quorate.pending"
 local results = require "quorate.results"
+local start_lock = require "quorate.lock"
 
 local Client = {}
 
@@ -66,26 +67,31 @@ end
 
 local asked <const> = {} -- reused by all calls: the core reads it at once
 
-local function submit(client, operation, read, key, value, expected)
+local function submit(client, operation, named, key, value, expected)
    if (operation == "acquire" or operation == "release") and (value or "") == "" then
       value = client.owner
    end
    local id = client:_open_id()
    asked.operation, asked.key, asked.value, asked.expected = core.operation[operation], key, value, expected
-   return pending.new(client.cluster, CONVERT[operation], client.cluster:_client_read(id, read, asked))
+   local cluster = client.cluster
+   if named.token ~= nil then
+      return pending.new(cluster, CONVERT[operation], cluster:_client_fenced(id, named.token, asked))
+   end
+   return pending.new(cluster, CONVERT[operation], cluster:_client_read(id, named.read, asked))
 end
 
 local function perform(client, named, operation, key, value, expected)
    local reads = operation == "get" or operation == "scan" or operation == "read"
-   named = arguments.named(named, operation, reads and "read, timeout" or "timeout")
-   return pending.wait(named.timeout, submit(client, operation, named.read, key, value, expected))
+   local fenced = operation == "put" or operation == "delete" or operation == "append" or operation == "cas"
+   named = arguments.named(named, operation, reads and "read, timeout" or fenced and "timeout, token" or "timeout")
+   return pending.wait(named.timeout, submit(client, operation, named, key, value, expected))
 end
 
 function Client:start(operation, key, value, expected, named)
-   local read = arguments.named(named, "start", "read").read
+   named = arguments.named(named, "start", "read", "token")
    arguments.need(CONVERT[operation], "there is no operation '%s'; there are get, put, delete, append, cas, scan, "
       .. "read, write, add, acquire, release", operation)
-   return submit(self, operation, read, key or "", value or "", expected)
+   return submit(self, operation, named, key or "", value or "", expected)
 end
 
 for _, operation in ipairs { "get", "delete" } do
@@ -113,6 +119,12 @@ function Client:wait(key, since, named)
 end
 
 Client.start_wait = blocking.start_wait
+
+function Client:lock(name, named)
+   return blocking.block(start_lock(self, name, named))
+end
+
+Client.start_lock = start_lock
 
 function Client:read(named)
    return perform(self, named, "read", "", "")

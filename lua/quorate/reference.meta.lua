@@ -127,13 +127,15 @@
 ---@field name string
 ---@field owner string
 ---@field get fun(self, key: string, named: { read: any?, timeout: quorate.Seconds? }?): string?, string?, string?
----@field put fun(self, key: string, value: string, named: { timeout: quorate.Seconds? }?): true?, string?, string?
----@field delete fun(self, key: string, named: { timeout: quorate.Seconds? }?): boolean?, string?, string? whether the key existed
----@field append fun(self, key: string, value: string, named: { timeout: quorate.Seconds? }?): integer?, string?, string? the new length
----@field cas fun(self, key: string, expected: string?, value: string, named: { timeout: quorate.Seconds? }?): boolean?, string?, string? false: the value found follows. Expected `nil`: the key is absent. A register has the key ""
+---@field put fun(self, key: string, value: string, named: { timeout: quorate.Seconds?, token: integer? }?): true?, string?, string?
+---@field delete fun(self, key: string, named: { timeout: quorate.Seconds?, token: integer? }?): boolean?, string?, string? whether the key existed
+---@field append fun(self, key: string, value: string, named: { timeout: quorate.Seconds?, token: integer? }?): integer?, string?, string? the new length
+---@field cas fun(self, key: string, expected: string?, value: string, named: { timeout: quorate.Seconds?, token: integer? }?): boolean?, string?, string? false: the value found follows. Expected `nil`: the key is absent. A register has the key ""
 ---@field scan fun(self, start: string?, finish: string?, limit: integer?, named: { read: any?, timeout: quorate.Seconds? }?): string[][]?, string?, string? keys and values from `start` to before `finish`
 ---@field wait fun(self, key: string, since: integer?, named: { timeout: quorate.Seconds? }?): string|false?, string?, string? and the next `since`: waits until the key changes after that log index; false: it is absent. `timeout` has no limit by default
 ---@field start_wait fun(self, key: string, since: integer?, named: { timeout: quorate.Seconds? }?): quorate.Pending?, string?, string?
+---@field lock fun(self, name: string, named: { ttl: quorate.Seconds?, timeout: quorate.Seconds? }?): quorate.Lock?, string?, string? waits for a lock that expires. Writes with its `token` fail with "fenced" once it has ended
+---@field start_lock fun(self, name: string, named: { ttl: quorate.Seconds?, timeout: quorate.Seconds? }?): quorate.Pending?, string?, string?
 ---@field read fun(self, named: { read: any?, timeout: quorate.Seconds? }?): string?, string?, string? of a register or counter
 ---@field write fun(self, value: string, named: { timeout: quorate.Seconds? }?): true?, string?, string? sets a register
 ---@field add fun(self, delta: integer?, named: { timeout: quorate.Seconds? }?): integer?, string?, string? the counter's new value
@@ -142,9 +144,18 @@
 ---@field get_many fun(self, keys: table, named: { timeout: quorate.Seconds? }?): table?, string?, string? the values of keys of any shards at one moment; false for an absent key
 ---@field transact fun(self, work: function): any what `work(t)` returns, or true. `t.a` reads and `t.a = "1"` writes a key, all in one transaction; after a conflict `work` runs again
 ---@field call fun(self, command: string, named: { read: any?, timeout: quorate.Seconds? }?): string?, string?, string? the answer of your own state machine
----@field start fun(self, operation: string, key: string?, value: string?, expected: string?, named: { read: any? }?): quorate.Pending?, string?, string? any of these operations by name, without waiting
+---@field start fun(self, operation: string, key: string?, value: string?, expected: string?, named: { read: any?, token: integer? }?): quorate.Pending?, string?, string? any of these operations by name, without waiting
 ---@field start_call fun(self, command: string, named: { read: any? }?): quorate.Pending?, string?, string?
 ---@field close fun(self) frees its place for a later client, as `<close>` and the collector do
+
+---@class quorate.Lock
+---@field name string
+---@field token integer
+---@field left number
+---@field held boolean
+---@field keep fun(self, renewed: boolean?): quorate.Lock its client renews it from now on; with false, no longer
+---@field renew fun(self, named: { timeout: quorate.Seconds? }?): true?, string?, string? begins the ttl again
+---@field release fun(self, named: { timeout: quorate.Seconds? }?): boolean?, string?, string? false: it had ended
 
 ---@class quorate.Pending
 ---@field done boolean

@@ -10,7 +10,7 @@ local results = require "quorate.results"
 
 local Remote = {}
 
-for _, verb in ipairs { "get", "put", "delete", "append", "cas", "scan", "wait", "start_wait" } do
+for _, verb in ipairs { "get", "put", "delete", "append", "cas", "scan", "wait", "start_wait", "lock", "start_lock" } do
    Remote[verb] = function(remote, ...) return remote.own[verb](remote.own, ...) end
 end
 

@@ -27,6 +27,7 @@ _OFFERED = {
     "_cluster.client": "Client",
     "_cluster.cluster": "Cluster",
     "_cluster.key_transactions": "KeyTransaction",
+    "_cluster.locks": "Lock",
     "_cluster.pending": "AwaitablePending Pending",
     "_cluster.plan": "Plan",
     "_cluster.repairs": "Ill RepairRequest",
@@ -75,10 +76,10 @@ _OFFERED = {
     "_user.program": "Program",
     "errors": (
         "ArgumentError BusyError CasError ClosedError Conflict CorruptError DataError DeniedError "
-        "FailedError ForeignError ForkedError FullError InternalError NewerError NodeDownError NoLeaderError "
-        "NotFoundError NotLeaderError OperatingError OptionError OutOfMemory ParseError QuorateError "
-        "RangeError ScriptError SessionError StorageError TooLargeError UnknownOutcome UnsupportedError "
-        "UsageError WaitTimeout WrongTypeError"
+        "FailedError FencedError ForeignError ForkedError FullError InternalError NewerError NodeDownError "
+        "NoLeaderError NotFoundError NotLeaderError OperatingError OptionError OutOfMemory ParseError "
+        "QuorateError RangeError ScriptError SessionError StorageError TooLargeError UnknownOutcome "
+        "UnsupportedError UsageError WaitTimeout WrongTypeError"
     ),
     "playing": "Play play",
 }
@@ -92,6 +93,7 @@ if TYPE_CHECKING:
     from quorate._cluster.client import Client as Client
     from quorate._cluster.cluster import Cluster as Cluster
     from quorate._cluster.key_transactions import KeyTransaction as KeyTransaction
+    from quorate._cluster.locks import Lock as Lock
     from quorate._cluster.pending import Pending as Pending
     from quorate._cluster.plan import Plan as Plan
     from quorate._cluster.repairs import Ill as Ill, RepairRequest as RepairRequest
@@ -208,6 +210,7 @@ if TYPE_CHECKING:
         DataError as DataError,
         DeniedError as DeniedError,
         FailedError as FailedError,
+        FencedError as FencedError,
         ForeignError as ForeignError,
         ForkedError as ForkedError,
         FullError as FullError,

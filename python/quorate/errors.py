@@ -123,6 +123,10 @@ class Conflict(OperatingError, status=-30, name="conflict"):  # noqa: N818 - exp
     """A key no longer has the value that the transaction has read; nothing was written."""
 
 
+class FencedError(OperatingError, status=-31, name="fenced"):
+    """The lock of that token has expired or was released; nothing was written."""
+
+
 class SessionError(OperatingError, status=-29, name="session"):
     """The client's session has expired or is unknown."""
 

@@ -154,6 +154,7 @@ class WorkloadFields(TypedDict, total=False):
     queries: Sequence[str] | None
     duration: Seconds | None
     waiters: int | None
+    ttl: Seconds | None
 
 
 class RingOptions(TypedDict, total=False):

@@ -38,6 +38,9 @@ struct row {
 #define HAS(by, hash, seen) EVENT(REPLICA, by, .value = hash, .link = seen)
 #define KEY(what, after, last) EVENT(WAIT, QRT_CLIENT + 1, .detail = QRT_WAIT_##what, .link = after, .index = last)
 #define MISSED "no-missed-change"
+#define LOCK(what, at, token, until) \
+    EVENT(LOCK, QRT_CLIENT + 1, .detail = QRT_LOCK_##what, .time = at, .term = token, .link = until)
+#define LOCKS "lock-exclusion"
 #define RELIABLE "reliable-broadcast"
 #define LOG "replicated-log"
 #define PRIMARY "acknowledged-log"
@@ -101,6 +104,19 @@ static const struct row violations[] = {
     {"mutual-exclusion", "mutual-exclusion", {ENTER(1), EVENT(PAUSE, 1, .detail = 0), ENTER(2)}, "while n1 is in it"},
     {MISSED, MISSED, {KEY(UNCHANGED, 3, 9), KEY(WRITTEN, 2, 5), KEY(WRITTEN, 8, 10), KEY(WRITTEN, 3, 9)}, "at index 9"},
     {MISSED, MISSED, {KEY(WRITTEN, 3, 8), KEY(UNCHANGED, 6, 9), KEY(UNCHANGED, 2, 5), KEY(UNCHANGED, 5, 6)}, "up to 9"},
+    {LOCKS,
+     LOCKS,
+     {LOCK(GRANTED, 1, 1, 5), LOCK(GRANTED, 5, 2, 9), LOCK(RENEWED, 6, 2, 11), LOCK(GRANTED, 10, 3, 15)},
+     "while c1 holds"},
+    {LOCKS,
+     LOCKS,
+     {LOCK(GRANTED, 1, 1, 9), LOCK(RELEASED, 2, 1, 0), LOCK(GRANTED, 3, 2, 9), LOCK(RENEWED, 4, 1, 10)},
+     "although c1"},
+    {LOCKS, LOCKS, {LOCK(GRANTED, 5, 2, 9), LOCK(GRANTED, 6, 1, 4), LOCK(GRANTED, 10, 2, 15)}, "given out before"},
+    {LOCKS,
+     "lock-fencing",
+     {LOCK(GRANTED, 1, 1, 5), LOCK(GRANTED, 6, 2, 9), LOCK(WROTE, 7, 1, 4), LOCK(WROTE, 8, 1, 7)},
+     "a higher token"},
     {"convergence", "strong-convergence", {HAS(1, 7, 5), HAS(1, 8, 6), HAS(2, 8, 5)}, "the same updates as n1"},
     {"convergence",
      "convergence",
@@ -136,6 +152,7 @@ static const struct row unknowns[] = {
     {RELIABLE, "no-duplication", {CAST(1, 7), CAST(2, 7)}, "make each message different"},
     {"fifo-order", "fifo-order", {GOT(1, 7)}, "was not noted"},
     {"total-order", "total-order", {GOT(4, 7)}, "not a member"},
+    {LOCKS, "lock-fencing", {LOCK(WROTE, 7, 1, 4)}, "the token 1"},
     {"convergence", "strong-convergence", {HAS(4, 7, 1)}, "not a member"},
 };
 

@@ -66,6 +66,7 @@ static const struct feature_draw {
     {"quorum", "{'options': {'quorum': 'two-thirds'}}", 0},
     {"caches", "{'options': {'cache_lease': '80ms'}, 'workload': {'read': 'cached'}}", 0},
     {"waits", "{'workload': {'waiters': 1}}", 0},
+    {"locks that expire", "{'workload': {'ttl': '100ms'}}", 0},
     {"leases", "{'options': {'lease': '50ms'}, 'workload': {'read': 'leased'}}", 0},
     {"follower reads", "{'workload': {'read': 'follower'}}", 0},
     {"stale reads", "{'workload': {'read': 'stale'}}", 0},

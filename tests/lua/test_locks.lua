@@ -19,4 +19,22 @@ function TestLocks:test_a_wait_wakes_for_a_write_and_a_deletion()
    lu.assertTrue(c:check().ok)
 end
 
+function TestLocks:test_a_lock_is_kept_released_and_fenced()
+   local c <close> = q.cluster { protocol = "raft", nodes = 3, seed = 1 }
+   local first, second = c:client(), c:client()
+   local token
+   do
+      local lock <close> = first:lock("door", { ttl = "300ms" }):keep()
+      token = lock.token
+      lu.assertEquals(select(3, second:lock("door", { timeout = "2s" })), "timeout")
+      lu.assertTrue(lock.held and lock:renew() and first:put("x", "1", { token = token }))
+   end
+   local lock = second:lock("door", { ttl = "300ms", timeout = 0 })
+   lu.assertTrue(lock.token > token)
+   lu.assertEquals(select(3, first:put("x", "2", { token = token })), "fenced")
+   c:run("1s")
+   lu.assertEquals({ lock.held, lock.left, (lock:release()) }, { false, 0, false })
+   lu.assertTrue(c:check().ok)
+end
+
 os.exit(lu.LuaUnit.run())

@@ -377,7 +377,7 @@ QRT_API const char *qrt_client_owner(qrt_cluster *c, uint16_t client) {
     return handle_text(&c->handle, cluster_client_owner(c->cluster, client));
 }
 
-static qrt_status validate(const qrt_command *m, struct error *e) {
+qrt_status abi_validate(const qrt_command *m, struct error *e) {
     if ((m->key_size && !m->key) || (m->value_size && !m->value) || (m->expected_size && !m->expected))
         return error_set(e, QRT_EINVAL, "a command's key, value or expected value has a size but is NULL");
     if (!command_name(m->operation)) return error_set(e, QRT_EINVAL, "there is no operation number %u", m->operation);
@@ -392,7 +392,7 @@ static qrt_status validate(const qrt_command *m, struct error *e) {
 /* read: as in qrt_client_read. */
 static qrt_status submit(qrt_cluster *c, uint16_t client, const char *read, const qrt_command *m, uint64_t *ticket) {
     uint8_t kind = CLIENT_WRITE;
-    qrt_status s = validate(m, &c->handle.error);
+    qrt_status s = abi_validate(m, &c->handle.error);
     if (s || cluster_commands(c->cluster, m->operation, &c->handle.error)) return c->handle.error.status;
     if (read && !command_is_read(m->operation))
         return error_set(&c->handle.error, QRT_EINVAL, "%s is not a read, so it cannot have read=\"%.32s\"",
@@ -421,7 +421,7 @@ static qrt_status transact(qrt_cluster *c, uint16_t client, const qrt_command *s
         const qrt_command *m = &steps[i];
         struct transaction_step step = {.key = bytes_of(m->key, m->key_size),
                                         .value = bytes_of(m->value, m->value_size)};
-        s = validate(m, e);
+        s = abi_validate(m, e);
         if (m->operation == QRT_GET) step.value = bytes_of(m->expected, m->expected_size);
         step.kind = m->operation == QRT_PUT      ? STEP_PUT
                     : m->operation == QRT_DELETE ? STEP_DELETE

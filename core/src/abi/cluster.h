@@ -80,6 +80,7 @@ struct qrt_reply {
 };
 /* What a callback `judge` has answered; its text is in r->out, which was empty. specification.c */
 qrt_returned reply_returned(const struct qrt_reply *r);
+qrt_status abi_validate(const qrt_command *m, struct error *e); /* its pointers, its operation and its sizes */
 /* Takes the cluster and the caller's share of the code. */
 qrt_cluster *abi_cluster_wrap(struct cluster *c, struct own_code own);
 /* The same for a run that the caller drives to its end. */

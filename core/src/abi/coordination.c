@@ -1,4 +1,4 @@
-/* Operations that block, across the ABI (machine/coordination.h). */
+/* Waits and locks across the ABI (machine/coordination.h). */
 #include "machine/coordination.h"
 
 #include "abi/cluster.h"
@@ -43,5 +43,76 @@ QRT_API qrt_status qrt_client_cancel(qrt_cluster *c, uint64_t ticket) {
     if (!p) return handle_leave(&c->handle, QRT_ENOTFOUND);
     cluster_judge_reset(c->cluster);
     c->cluster->class->call_clients(c->cluster->runtime, &(struct client_call){CLIENT_CANCELS, p->inner});
+    return handle_leave(&c->handle, QRT_OK);
+}
+
+/* ---- locks ---- */
+
+QRT_API qrt_status qrt_client_lock(qrt_cluster *c, uint16_t client, const uint8_t *name, size_t name_size,
+                                   int64_t ttl_ns, int64_t timeout_ns, uint64_t *ticket) {
+    ENTER(c);
+    qrt_status status = check_name(c, "name", name, name_size);
+    struct coordination what = {.kind = COORDINATION_LOCK, .ttl_ns = ttl_ns, .wait_ns = timeout_ns};
+    if (!status && (ttl_ns < LOCK_TTL_MIN_NS || ttl_ns > LOCK_TTL_MAX_NS))
+        status = error_set(&c->handle.error, QRT_ERANGE, "the ttl of a lock is from 1 ms to 1,000,000 s, not %lld ns",
+                           (long long)ttl_ns);
+    if (!status) what.rest = bytes_of(name, name_size);
+    return handle_leave(&c->handle, status ? status : submit(c, client, FEATURE_LOCKS, &what, ticket));
+}
+
+/* Returns the time until which a client holds the lock; 0: none does. */
+static int64_t call_holders(qrt_cluster *c, enum client_verb verb, uint64_t token) {
+    struct client_call call = {verb, token, 0};
+    if (verb != CLIENT_LOOKS) cluster_judge_reset(c->cluster);
+    c->cluster->class->call_clients(c->cluster->runtime, &call);
+    return call.until;
+}
+
+QRT_API qrt_status qrt_client_renew(qrt_cluster *c, uint16_t client, uint64_t token, uint64_t *ticket) {
+    ENTER(c);
+    struct coordination what = {.kind = COORDINATION_RENEW, .token = token};
+    return handle_leave(&c->handle, submit(c, client, FEATURE_LOCKS, &what, ticket));
+}
+
+/* Another client than the sender may hold it, as threads share the clients of a connection. */
+QRT_API qrt_status qrt_client_unlock(qrt_cluster *c, uint16_t client, uint64_t token, uint64_t *ticket) {
+    ENTER(c);
+    struct coordination what = {.kind = COORDINATION_UNLOCK, .token = token};
+    call_holders(c, CLIENT_FORGETS, token);
+    return handle_leave(&c->handle, submit(c, client, FEATURE_LOCKS, &what, ticket));
+}
+
+static qrt_status check_write(const qrt_command *m, struct error *e) {
+    if (!m) return error_set(e, QRT_EINVAL, "command must not be NULL");
+    if (abi_validate(m, e)) return e->status;
+    if (m->operation >= QRT_PUT && m->operation <= QRT_CAS) return QRT_OK;
+    return error_set(e, QRT_EINVAL, "%s takes no token; put, delete, append and cas do", command_name(m->operation));
+}
+
+QRT_API qrt_status qrt_client_fenced(qrt_cluster *c, uint16_t client, uint64_t token, const qrt_command *m,
+                                     uint64_t *ticket) {
+    ENTER(c);
+    if (check_write(m, &c->handle.error)) return handle_leave(&c->handle, c->handle.error.status);
+    struct buffer write = {0};
+    command_encode(&(struct command){m->operation, m->expected != NULL, bytes_of(m->key, m->key_size),
+                                     bytes_of(m->value, m->value_size), bytes_of(m->expected, m->expected_size)},
+                   &write);
+    struct coordination what = {.kind = COORDINATION_FENCED, .token = token, .rest = bytes_of(write.data, write.size)};
+    qrt_status status = submit(c, client, FEATURE_LOCKS, &what, ticket);
+    buffer_free(&write);
+    return handle_leave(&c->handle, status);
+}
+
+QRT_API qrt_status qrt_lock_keep(qrt_cluster *c, uint64_t token, bool keep) {
+    ENTER(c);
+    call_holders(c, keep ? CLIENT_KEEPS : CLIENT_LETS_EXPIRE, token);
+    return handle_leave(&c->handle, QRT_OK);
+}
+
+QRT_API qrt_status qrt_lock_left(qrt_cluster *c, uint64_t token, int64_t *left_ns) {
+    if (!left_ns) return handle_null(c, "left_ns");
+    ENTER(c);
+    int64_t until = call_holders(c, CLIENT_LOOKS, token), now = cluster_now(c->cluster);
+    *left_ns = until > now ? until - now : 0;
     return handle_leave(&c->handle, QRT_OK);
 }

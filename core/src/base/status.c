@@ -29,6 +29,7 @@
     X(QRT_ECAS,         "cas-mismatch", "compare-and-set found another value") \
     X(QRT_ESESSION,     "session",      "the client session has expired or is unknown") \
     X(QRT_ECONFLICT,    "conflict",     "a key no longer has the value that the transaction has read; nothing was written") \
+    X(QRT_EFENCED,      "fenced",       "the lock of this token has expired or was released; nothing was written: take the lock again") \
     X(QRT_ECORRUPT,     "corrupt",      "a checksum or structure is wrong") \
     X(QRT_EFOREIGN,     "foreign",      "the data belongs to another cluster or node") \
     X(QRT_ENEWER,       "newer",        "the data was written by a newer version") \

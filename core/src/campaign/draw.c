@@ -848,7 +848,7 @@ static void draw_once(struct run_spec *spec, const struct draw_request *request,
             aim_draw(spec, request, duration);
         else
             draw_plan(spec, &faults, &r, duration, temper);
-        if (caches) draw_cache_faults(spec, request, duration);
+        if (caches || spec->workload.ttl_ns) draw_cache_faults(spec, request, duration);
     }
     bool reads_given = spec->workload.read_count;
     finish_protocol(spec, request->protocol, &r, temper, duration, !request->plan);

@@ -3,6 +3,7 @@
 #include "base/stopwatch.h"
 #include "campaign/catch_up.h"
 #include "campaign/culprit.h"
+#include "campaign/locks.h"
 #include "check/atomic.h"
 #include "check/versioned.h"
 #include "client/own_commands.h"
@@ -517,6 +518,7 @@ static void in_drain(struct runner *r) {
     await_moves(r);
     if (r->cluster->config.shards.change || r->spec.witnesses) await_replicas(r);
     if (r->spec.catch_up) demand(r, catch_up_all);
+    if (r->spec.workload.ttl_ns) demand(r, locks_come_free);
     if (r->spec.workload.transactions && !*r->stuck) await_transactions(r);
     if (now_of(r) < r->deadline && versioned_counts_of(r->cluster->checkers, &copies) && copies.differing) {
         advance(r, r->deadline);

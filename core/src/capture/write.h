@@ -56,9 +56,10 @@ enum capture_kind {
     CAPTURE_SESSIONS = 19, /* number: the proposed limit on sessions */
     CAPTURE_CHANGE = 20,   /* data: struct wish */
     CAPTURE_SAMPLE = 21,   /* data: struct vitals */
+    CAPTURE_LOCKS = 22,    /* data: the proposal of a new epoch of locks */
 };
 
-#define CAPTURE_LAST CAPTURE_SAMPLE
+#define CAPTURE_LAST CAPTURE_LOCKS
 
 #define CAPTURE_NEW_HOST 0x10 /* no earlier incarnation was in this process */
 #define CAPTURE_UNARMED UINT64_MAX

@@ -16,7 +16,7 @@
 static const struct checker *const registry[] = {
     &replicated_log_checker, &atomic_checker,    &consensus_checker,   &primary_checker, &election_checker,
     &leaders_checker,        &versioned_checker, &reliable_checker,    &fifo_checker,    &causal_checker,
-    &total_checker,          &exclusion_checker, &convergence_checker, &waits_checker};
+    &total_checker,          &exclusion_checker, &convergence_checker, &waits_checker,   &locks_checker};
 enum { CHECKERS = sizeof registry / sizeof *registry };
 _Static_assert(CHECKERS <= 16, "16 bits hold the readers of an event");
 #define MEMORY_DEFAULT ((uint64_t)1 << 30)

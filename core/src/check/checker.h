@@ -101,4 +101,4 @@ extern const struct checker exclusion_checker;
 extern const struct checker convergence_checker;
 
 /* For what the clients of a store note when they coordinate. */
-extern const struct checker waits_checker;
+extern const struct checker waits_checker, locks_checker;

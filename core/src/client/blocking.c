@@ -1,70 +1,121 @@
-/* See blocking.h. node/waits.c has the other side. */
+/* See blocking.h. node/waits.c and node/expiry.c have the other side. */
 #include "client/blocking.h"
+
+#include <inttypes.h>
 
 #include "base/hash.h"
 
 #define PERIOD_RETRIES 5
 #define LIMIT_MAX_NS (INT64_C(1) << 60) /* a longer time is no limit */
+#define LATE_RENEWALS 3                 /* if all are late, the ttl is too short for this cluster */
 
 static void say(struct wire_client_reply *reply, qrt_status status, const char *text) {
     reply->status = (uint32_t)(int32_t)status;
     reply->data = bytes_text(text);
 }
 
-static void say_timeout(struct wire_client_reply *reply) {
-    say(reply, QRT_ETIMEOUT, "the key has not changed in time; wait again with the same `since`");
+static enum blocking_turn say_timeout(const struct blocking *b, struct wire_client_reply *reply) {
+    say(reply, QRT_ETIMEOUT,
+        b->kind == COORDINATION_WAIT ? "the key has not changed in time; wait again with the same `since`"
+                                     : "the lock was not free in time, as it has another holder; try again");
+    return BLOCKING_ENDS;
 }
 
 static void note_key(struct client_io *io, uint8_t what, struct bytes key, uint64_t after, uint64_t index) {
     outbox_note(io->out, QRT_KIND_WAIT, what, 0, 0, index, after, hash_bytes(key.data, key.size, 0));
 }
 
-uint8_t blocking_begin(struct blocking *b, struct client_io *io, struct buffer *request, int64_t retry_ns,
-                       struct command *recorded, int64_t *limit_ns) {
+/* Kind 0: it is malformed, and the node refuses it. */
+static struct coordination asked(const struct buffer *request) {
     struct coordination c;
-    *recorded = (struct command){0};
-    if (!coordination_decode(bytes_of(request->data, request->size), &c)) return CLIENT_READ; /* the node refuses it */
+    return coordination_decode(bytes_of(request->data, request->size), &c) ? c : (struct coordination){0};
+}
+
+uint8_t blocking_operation(const struct buffer *request) {
+    return asked(request).kind <= COORDINATION_WAIT_FREE ? CLIENT_READ : CLIENT_WRITE;
+}
+
+void blocking_begin(struct blocking *b, struct blocking_place p, int64_t retry_ns, struct command *recorded,
+                    int64_t *limit_ns) {
+    struct coordination c = asked(p.request);
     b->kind = c.kind;
     b->once = !c.wait_ns;
     b->period_ns = PERIOD_RETRIES * retry_ns;
+    if (c.ttl_ns > 0 && c.ttl_ns / 2 < b->period_ns) /* it must have found a new leader when the lock expires there */
+        b->period_ns = c.ttl_ns / 2 > retry_ns ? c.ttl_ns / 2 : retry_ns;
     b->parked = INT64_MIN;
+    b->sent = p.io->now;
     if (c.wait_ns) *limit_ns = c.wait_ns < LIMIT_MAX_NS ? c.wait_ns : INT64_MAX;
     c.wait_ns = 2 * b->period_ns;
-    coordination_encode(&c, request);
-    coordination_decode(bytes_of(request->data, request->size), &c);
-    *recorded = (struct command){.operation = COMMAND_GET, .key = c.rest};
-    if (io->history) io->history->waited = true;
-    return CLIENT_READ;
+    if (blocking_may_end(b)) coordination_encode(&c, p.request);
+    if (c.kind == COORDINATION_UNLOCK) holds_forget(p.holds, p.io, c.token);
+    if (c.kind == COORDINATION_WAIT && p.io->history) p.io->history->waited = true;
+    if (c.kind == COORDINATION_WAIT)
+        *recorded = (struct command){.operation = COMMAND_GET, .key = asked(p.request).rest};
+    else if (c.kind != COORDINATION_FENCED || !command_decode(c.rest, recorded))
+        *recorded = (struct command){0};
 }
 
-/* The request moves on to the answer's index, so that the node's memory of changes need not reach far back. */
-static enum blocking_turn on_parked(struct blocking *b, struct client_io *io, struct buffer *request,
-                                    struct coordination *c, struct wire_client_reply *reply) {
-    if (reply->index > c->index) {
-        note_key(io, QRT_WAIT_UNCHANGED, c->rest, c->index, reply->index);
+static enum blocking_turn go_on(struct blocking *b, struct blocking_place p, struct coordination *c, uint8_t kind) {
+    c->kind = kind;
+    coordination_encode(c, p.request);
+    b->sent = p.io->now;
+    return BLOCKING_SENDS;
+}
+
+/* A wait moves on to the answer's index, so that the node's memory of changes need not reach far back. */
+static enum blocking_turn on_parked(struct blocking *b, struct blocking_place p, struct coordination *c,
+                                    struct wire_client_reply *reply) {
+    if (c->kind == COORDINATION_WAIT && reply->index > c->index) {
+        note_key(p.io, QRT_WAIT_UNCHANGED, c->rest, c->index, reply->index);
         c->index = reply->index;
-        coordination_encode(c, request);
+        coordination_encode(c, p.request);
     }
-    b->parked = io->now;
-    if (b->once) say_timeout(reply);
-    return b->once ? BLOCKING_ENDS : BLOCKING_SLEEPS;
+    b->parked = p.io->now;
+    return b->once ? say_timeout(b, reply) : BLOCKING_SLEEPS;
 }
 
-enum blocking_turn blocking_hear(struct blocking *b, struct client_io *io, struct buffer *request,
-                                 struct wire_client_reply *reply) {
+/* A fail-over may have taken most of the ttl. Then the lock is renewed before its user gets it. */
+static enum blocking_turn on_grant(struct blocking *b, struct blocking_place p, struct coordination *c,
+                                   struct wire_client_reply *reply) {
+    struct lock_grant grant;
+    if (reply->data.size != sizeof grant) return BLOCKING_SLEEPS; /* as if it were lost */
+    memcpy(&grant, reply->data.data, sizeof grant);
+    holds_grant(p.holds, p.io, c->kind == COORDINATION_LOCK ? QRT_LOCK_GRANTED : QRT_LOCK_RENEWED, &grant, b->sent);
+    c->token = grant.token;
+    if (b->kind == COORDINATION_LOCK && p.io->now - b->sent > grant.ttl_ns / 2 && b->renewals++ < LATE_RENEWALS)
+        return go_on(b, p, c, COORDINATION_RENEW);
+    reply->data = bytes_of(b->token, text_format(b->token, sizeof b->token, "%" PRIu64, grant.token));
+    return BLOCKING_ENDS;
+}
+
+static enum blocking_turn on_lock_reply(struct blocking *b, struct blocking_place p, struct coordination *c,
+                                        struct wire_client_reply *reply) {
     qrt_status status = (qrt_status)(int32_t)reply->status;
-    struct coordination c;
-    coordination_decode(bytes_of(request->data, request->size), &c);
+    if (status == QRT_ESESSION) return go_on(b, p, c, c->kind); /* a lock that the first try has taken expires */
+    if (status == QRT_ECAS) b->parked = p.io->now;
+    if (status == QRT_ECAS) return b->once ? say_timeout(b, reply) : go_on(b, p, c, COORDINATION_WAIT_FREE);
+    if (status == QRT_EFENCED && b->kind == COORDINATION_LOCK) return go_on(b, p, c, COORDINATION_LOCK);
+    if (status != QRT_OK || c->kind == COORDINATION_UNLOCK) return BLOCKING_ENDS;
+    return c->kind == COORDINATION_WAIT_FREE ? go_on(b, p, c, COORDINATION_LOCK) : on_grant(b, p, c, reply);
+}
+
+enum blocking_turn blocking_hear(struct blocking *b, struct blocking_place p, struct wire_client_reply *reply) {
+    qrt_status status = (qrt_status)(int32_t)reply->status;
+    struct coordination c = asked(p.request);
     if (status == COORDINATION_WOKEN) return BLOCKING_ASKS;
-    if (status == COORDINATION_PARKED) return on_parked(b, io, request, &c, reply);
+    if (status == COORDINATION_PARKED) return on_parked(b, p, &c, reply);
     if (status == QRT_EINVAL)
         say(reply, QRT_EUNSUPPORTED, "the leader runs an earlier release, which does not know this call: upgrade it");
-    return BLOCKING_ENDS;
+    if (c.kind == COORDINATION_FENCED && (status == QRT_OK || status == QRT_ECAS || status == QRT_ENOTFOUND))
+        outbox_note(p.io->out, QRT_KIND_LOCK, QRT_LOCK_WROTE, 0, c.token, 0, (uint64_t)b->sent, 0);
+    return c.kind == COORDINATION_WAIT || c.kind == COORDINATION_FENCED ? BLOCKING_ENDS
+                                                                        : on_lock_reply(b, p, &c, reply);
 }
 
 bool blocking_gives_up(const struct blocking *b, int64_t now, struct wire_client_reply *reply) {
     if (!b->kind || b->parked < now - 2 * b->period_ns) return false;
-    say_timeout(reply);
+    say_timeout(b, reply);
     return true;
 }
 
@@ -75,6 +126,7 @@ void blocking_note(const struct blocking *b, struct client_io *io, struct bytes 
     struct command c;
     if (!h) return;
     if (reply->index > h->committed) h->committed = reply->index;
-    if (h->waited && reply->status == QRT_OK && command_decode(request, &c) && !command_is_read(c.operation))
+    if (!h->waited || reply->status != QRT_OK) return;
+    if (command_decode(coordination_unfenced(request), &c) && !command_is_read(c.operation))
         note_key(io, QRT_WAIT_WRITTEN, c.key, b->after, reply->index);
 }

@@ -1,36 +1,52 @@
-/* Operations that block: those of machine/coordination.h. This file says which request follows an answer; client.c
+/* Operations that may block: those of machine/coordination.h. This file says which request follows an answer; client.c
  * sends it, and finds the node.
+ *
+ *   wait:  WAIT --parked--> WAIT ...
+ *   lock:  LOCK --held--> WAIT_FREE --parked--> WAIT_FREE ... --free--> LOCK --granted late--> RENEW
  *
  * A parked request is sent again every few retry_ns. That needs a confirmed read, so the client leaves a node that is
  * down or cut off as it does with any other request. */
 #pragma once
 
-#include "client/client.h"
-#include "machine/coordination.h"
+#include "client/holds.h"
 
 struct blocking {      /* of one operation; plain data */
     uint8_t kind;      /* enum coordination_kind; 0: it is an ordinary operation */
+    uint8_t renewals;  /* of a lock that was granted late */
     bool once;         /* it ends where it would wait */
     int64_t period_ns; /* after which a parked request is sent again */
     int64_t parked;    /* when a node last said that it must wait; INT64_MIN: never */
+    int64_t sent;      /* no copy of the current request has left before this time */
     uint64_t after;    /* of any operation: history.committed when it began */
+    char token[24];    /* the answer to a lock */
+};
+
+struct blocking_place { /* the client's parts that such an operation works with */
+    struct client_io *io;
+    struct buffer *request;
+    struct holds *holds;
 };
 
 enum blocking_turn {
     BLOCKING_ENDS,   /* the reply is the operation's answer */
     BLOCKING_SLEEPS, /* send the request again after period_ns */
     BLOCKING_ASKS,   /* send it again now */
+    BLOCKING_SENDS,  /* the request is a new one */
 };
 
-/* Turns the submitted request into the first that is sent, and returns its enum client_operation. recorded: set to what
- * the history records. limit_ns: the operation's time, which the request may replace; INT64_MAX: no limit. */
-uint8_t blocking_begin(struct blocking *b, struct client_io *io, struct buffer *request, int64_t retry_ns,
-                       struct command *recorded, int64_t *limit_ns);
+/* Turns the submitted request into the first that is sent. recorded: set to what the history records. limit_ns: the
+ * operation's time, which the request may replace; INT64_MAX: no limit. */
+void blocking_begin(struct blocking *b, struct blocking_place p, int64_t retry_ns, struct command *recorded,
+                    int64_t *limit_ns);
+uint8_t blocking_operation(const struct buffer *request); /* the enum client_operation that carries it */
 /* May change the request and the reply. */
-enum blocking_turn blocking_hear(struct blocking *b, struct client_io *io, struct buffer *request,
-                                 struct wire_client_reply *reply);
+enum blocking_turn blocking_hear(struct blocking *b, struct blocking_place p, struct wire_client_reply *reply);
 /* The operation's time is over. True: it was still told to wait, and *reply says so; else the nodes are at fault. */
 bool blocking_gives_up(const struct blocking *b, int64_t now, struct wire_client_reply *reply);
+/* Whether it may end at any time, as it leaves nothing that lasts. */
+static inline bool blocking_may_end(const struct blocking *b) {
+    return b->kind == COORDINATION_WAIT || b->kind == COORDINATION_LOCK;
+}
 /* Call for the answer to any operation: notes what the checkers need to know of it. */
 void blocking_note(const struct blocking *b, struct client_io *io, struct bytes request,
                    const struct wire_client_reply *reply);

@@ -47,7 +47,7 @@
 #include "shard/routes.h"
 #include "shard/txn_client.h"
 
-enum client_timer { TIMER_RESEND = 1, TIMER_DEADLINE = 2, TIMER_THINK = 3 };
+enum client_timer { TIMER_RESEND = 1, TIMER_DEADLINE = 2, TIMER_THINK = 3, TIMER_HOLDS = HOLDS_TIMER };
 
 enum client_phase { PHASE_REST = 1, PHASE_OPENING = 2, PHASE_WORKING = 3, PHASE_THINKING = 4 };
 
@@ -299,6 +299,28 @@ static void extras_hear(struct client *c, struct client_io *io, const struct wir
     extras_send(c, io);
 }
 
+/* ---- renewals of locks ---- */
+
+static uint16_t node_other_than(struct client *c, uint16_t node) {
+    uint16_t next = node_next(c);
+    return next == node ? node_next(c) : next;
+}
+
+static void renewals_send(struct client *c, struct client_io *io) {
+    if (!c->seat.leader || holds_unanswered(&c->work.holds, io->now))
+        c->seat.leader = node_other_than(c, c->seat.leader);
+    holds_renew(&c->work.holds, io, c->seat.leader, c->work.retry_ns);
+}
+
+static void renewals_hear(struct client *c, struct client_io *io, const struct message *m) {
+    const struct wire_client_reply *r = &m->as.client_reply;
+    if (!reply_refuses(r))
+        c->seat.leader = m->from;
+    else if (m->from == c->seat.leader)
+        c->seat.leader = node_is_known(c, r->leader) ? r->leader : node_other_than(c, m->from);
+    holds_hear(&c->work.holds, io, r, c->work.retry_ns);
+}
+
 /* ---- history ---- */
 
 static uint32_t process_of(const struct client *c) {
@@ -450,6 +472,10 @@ static void operation_send(struct client *c, struct client_io *io) {
     exchange_begin(c, io, kind);
 }
 
+static struct blocking_place blocking_place_of(struct client *c, struct client_io *io) {
+    return (struct blocking_place){io, &c->operation.request, &c->work.holds};
+}
+
 /* The request is in c->operation.request. */
 static void operation_begin(struct client *c, struct client_io *io, uint8_t kind, const struct command *command,
                             int64_t deadline) {
@@ -465,7 +491,8 @@ static void operation_begin(struct client *c, struct client_io *io, uint8_t kind
     int64_t limit = deadline - io->now;
     op->blocking = (struct blocking){.after = io->history ? io->history->committed : 0};
     if (kind == CLIENT_COORDINATE) {
-        kind = blocking_begin(&op->blocking, io, &op->request, c->work.retry_ns, &whole, &limit);
+        blocking_begin(&op->blocking, blocking_place_of(c, io), c->work.retry_ns, &whole, &limit);
+        kind = blocking_operation(&op->request);
         command = &whole;
     }
     op->busy = true;
@@ -578,7 +605,7 @@ static bool reply_is_sound(const struct client *c, const struct wire_client_repl
         return session != 0;
     }
     if (slot_moved(status, r->data, &where) || transaction_holds(status, r->data, &holder)) return is_sharded(c);
-    if (status == QRT_EUNSUPPORTED) return r->data.size == 0;
+    if (status == QRT_EUNSUPPORTED) return r->data.size == 0 || c->operation.blocking.kind;
     if (status == QRT_EDENIED) return true;
     return !c->role->checks_answers || runs_txn_client(c) || status == QRT_ESESSION ||
            reply_fits(c->operation.function, (qrt_status)status, r->data);
@@ -649,12 +676,19 @@ static bool txn_client_goes_on(struct client *c, struct client_io *io, qrt_statu
 /* Whether an operation that blocks needs another request. Otherwise *r is its answer. */
 static bool blocking_goes_on(struct client *c, struct client_io *io, struct wire_client_reply *r) {
     struct operation *op = &c->operation;
-    enum blocking_turn turn = blocking_hear(&op->blocking, io, &op->request, r);
+    enum blocking_turn turn = blocking_hear(&op->blocking, blocking_place_of(c, io), r);
     c->exchange.target = c->seat.leader;
     c->exchange.pausing = turn == BLOCKING_SLEEPS;
     c->exchange.redirects = 0;
     if (turn == BLOCKING_SLEEPS) outbox_timer(io->out, TIMER_RESEND, op->blocking.period_ns);
     if (turn == BLOCKING_ASKS) exchange_send(c, io);
+    if (turn == BLOCKING_SENDS) {
+        if ((int32_t)r->status == QRT_ESESSION) c->seat.session = 0;
+        op->kind = blocking_operation(&op->request);
+        op->copies = 0;
+        exchange_end(c, io);
+        operation_send(c, io);
+    }
     return turn != BLOCKING_ENDS;
 }
 
@@ -690,6 +724,7 @@ static void on_operation_reply(struct client *c, struct client_io *io, const str
 static void role_end(struct client *c) {
     if (c->work.own) c->role->free(c->work.own);
     c->work.own = NULL;
+    holds_free(&c->work.holds);
 }
 
 static void role_begin(struct client *c, const struct client_config *config) {
@@ -780,6 +815,7 @@ void client_retire(struct client *c) {
     c->seen_hash = tree_fingerprint(&c->work.seen);
     c->answer_hash = answer_hash(c);
     c->retired = true;
+    holds_free(&c->work.holds);
     cache_clear(c->cache);
     tree_free(&c->work.seen);
     buffer_free(&c->operation.request);
@@ -809,6 +845,7 @@ struct client *client_clone(const struct client *c) {
     if (c->work.own) to->work.own = c->role->clone(c->work.own);
     to->txn_client = txn_client_clone(c->txn_client);
     to->cache = cache_clone(c->cache);
+    to->work.holds = holds_clone(&c->work.holds);
     tree_clone(&to->work.seen, &c->work.seen);
     to->operation.request = buffer_copy(&c->operation.request);
     to->answer = buffer_copy(&c->answer);
@@ -854,7 +891,7 @@ uint64_t client_fingerprint(const struct client *c) {
     uint64_t hash = c->retired ? c->seen_hash : tree_fingerprint(&c->work.seen);
     if (c->apart) hash = hash_fold(hash, c->seat.reader);
     if (c->left) hash = hash_fold(hash, c->left);
-    hash = routes_fingerprint(&c->routes, hash);
+    hash = holds_fold(routes_fingerprint(&c->routes, hash), &c->work.holds);
     if (c->work.own) hash = hash_fold(hash, c->role->fingerprint(c->work.own));
     if (c->txn_client) hash = hash_fold(hash, txn_client_fingerprint(c->txn_client));
     hash = routes_seats_fingerprint(&c->routes, hash);
@@ -882,6 +919,10 @@ void client_message(struct client *c, struct client_io *io, const struct message
     }
     if (c->role->heard && r->number & EXTRA) {
         extras_hear(c, io, r);
+        return;
+    }
+    if (r->number & HOLDS_NUMBER && c->work.holds.count) {
+        renewals_hear(c, io, m);
         return;
     }
     if (is_sharded(c) && m->group != c->routes.group) { /* late, or an answer to routes_ask */
@@ -930,6 +971,9 @@ void client_timer(struct client *c, struct client_io *io, uint32_t id) {
     case TIMER_DEADLINE:
         if (c->operation.busy) operation_expire(c, io);
         break;
+    case TIMER_HOLDS:
+        if (c->work.holds.count) renewals_send(c, io);
+        break;
     case TIMER_THINK:
         if (c->phase != PHASE_THINKING) break;
         c->phase = PHASE_REST;
@@ -972,12 +1016,19 @@ void client_withdraw(struct client *c, struct client_io *io) {
 }
 
 bool client_is_called(const struct client *c, uint64_t ticket, const struct client_call *call) {
-    return c && ticket == call->number && c->operation.busy && c->operation.blocking.kind;
+    if (call->verb != CLIENT_CANCELS) return holds_until(&c->work.holds, call->number) != INT64_MIN;
+    return ticket == call->number && c->operation.busy && blocking_may_end(&c->operation.blocking);
 }
 
 void client_call(struct client *c, struct client_io *io, struct client_call *call) {
-    (void)call;
-    operation_end(c, io, HISTORY_FAILED, QRT_EFAILED, NULL);
+    int64_t until = holds_until(&c->work.holds, call->number);
+    switch ((enum client_verb)call->verb) {
+    case CLIENT_CANCELS: operation_end(c, io, HISTORY_FAILED, QRT_EFAILED, NULL); break;
+    case CLIENT_LOOKS: call->until = until > call->until ? until : call->until; break;
+    case CLIENT_KEEPS:
+    case CLIENT_LETS_EXPIRE: holds_keep(&c->work.holds, io, call->number, call->verb == CLIENT_KEEPS); break;
+    case CLIENT_FORGETS: holds_forget(&c->work.holds, io, call->number); break;
+    }
 }
 
 const struct client_result *client_result(const struct client *c) {

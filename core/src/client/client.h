@@ -46,10 +46,18 @@ struct client_result { /* of the last manual operation */
     bool expired;         /* it is unknown, as the nodes no longer knew its session */
 };
 
-enum client_verb { CLIENT_CANCELS = 1 }; /* number: the ticket of an operation that blocks, which ends now */
+enum client_verb {
+    CLIENT_CANCELS = 1, /* number: the ticket of an operation that blocks, which ends now */
+    /* number: the token of a lock */
+    CLIENT_LOOKS = 2, /* changes nothing in the client */
+    CLIENT_KEEPS = 3,
+    CLIENT_LETS_EXPIRE = 4,
+    CLIENT_FORGETS = 5,
+};
 
 struct client_call { /* from the user to whichever clients it concerns; plain data */
     uint64_t verb, number;
+    int64_t until; /* CLIENT_LOOKS raises it to the time until which the lock is held */
 };
 
 struct client;

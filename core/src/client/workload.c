@@ -225,6 +225,7 @@ static const struct option_spec fields[] = {
     {"rate", OPTION_REAL, AT(rate), 0, 1e9, .help = "operations that all clients together begin in a second"},
     {"transactions", OPTION_CHOICE, AT(transactions), .choices = TRANSACTIONS, .help = "with shards, instead of the mix"},
     {"waiters", OPTION_INTEGER, AT(waiters), 0, 1000, .help = "this many of the clients wait for changes of a key instead"},
+    {"ttl", OPTION_DURATION, AT(ttl_ns), 1e-3, TIME_MAX, .help = "clients take locks with this ttl, and write with their tokens"},
     {0},
 };
 /* clang-format on */
@@ -349,6 +350,10 @@ void workload_print(const struct workload *w, struct buffer *out) {
         buffer_printf(out, ", \"transactions\": \"%s\"",
                       option_choice(TRANSACTIONS, w->transactions, (char[OPTION_WORD_MAX]){0}));
     if (w->waiters) buffer_printf(out, ", \"waiters\": %" PRIu32, w->waiters);
+    if (w->ttl_ns) {
+        buffer_printf(out, ", \"ttl\": ");
+        print_seconds(out, w->ttl_ns);
+    }
     buffer_printf(out, "}");
 }
 

@@ -47,8 +47,9 @@ struct workload {
     bool retry;       /* false: resent after a refusal only, never after silence */
     int64_t think_ns; /* mean pause between operations, exponential */
     double rate;      /* operations that all clients together are to begin in a second; 0: whenever they can */
-    uint8_t transactions;       /* enum workload_transactions: instead of the mix (client/roles/txn_workload.h) */
-    uint32_t waiters;           /* this many of the clients wait for changes, instead of the mix */
+    uint8_t transactions; /* enum workload_transactions: instead of the mix (client/roles/txn_workload.h) */
+    uint32_t waiters;     /* this many of the clients wait for changes, instead of the mix */
+    int64_t ttl_ns;       /* the other clients take locks with this ttl, and write with their tokens; 0: they do not */
     uint16_t commands, queries; /* for the user's own machine: how many texts there are of each */
     char texts[WORKLOAD_TEXTS_MAX];
 };

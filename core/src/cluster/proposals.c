@@ -495,6 +495,7 @@ qrt_status cluster_load(struct cluster *c, const struct workload *w, struct erro
                          c->config.protocol->name);
     if (cluster_reads_of(c, w, e)) return e->status;
     if (w->waiters && cluster_refuses(c, FEATURE_WAITS, e)) return e->status;
+    if (w->ttl_ns && cluster_refuses(c, FEATURE_LOCKS, e)) return e->status;
     for (uint32_t i = 0; i < w->mix_count; i++)
         if (w->mix[i].operation == COMMAND_SCAN && w->mix[i].weight > 0 && cluster_refuses(c, FEATURE_SCANS, e))
             return e->status;

@@ -139,6 +139,7 @@ static void say_kind(const qrt_event *e, char *out, size_t size) {
         text_format(out, size, "learns that a key is %s after index %" PRIu64 ", up to %" PRIu64, trace_detail_name(e),
                     e->link, e->index);
         break;
+    case QRT_KIND_LOCK: text_format(out, size, "notes token %" PRIu64 ": %s", e->term, trace_detail_name(e)); break;
     case QRT_KIND_BALLOT: say_ballot(e, out, size); break;
     case QRT_KIND_DECIDE: say_decision(e, out, size); break;
     case QRT_KIND_STATE:

@@ -49,7 +49,7 @@ static const char *bug_needs(const struct wanted *w) {
     const struct bug *b = protocol_bugs(w->protocol);
     while (strcmp(b->name, w->bug) != 0) b++;
     if (b->caches) return "clients with caches";
-    if (b->workload) return "clients that wait";
+    if (b->workload) return "clients that wait or take locks";
     if (!checkers_acts(b->property)) return "clients that read";
     return b->changes ? "changes of membership" : NULL;
 }

@@ -1,31 +1,44 @@
 /* The key-value store: get, put, delete, append, cas and scan over an ordered copy-on-write tree, so that a clone costs
  * one reference and the fingerprint is free. Values are at most COMMAND_VALUE_MAX bytes; an append that would go beyond
- * is refused and changes nothing.
+ * is refused and changes nothing. Beside the keys it keeps locks (lock_table.h), whose commands the node executes.
  *
  * And the register: read, write, cas. It is a store of one pair, under the empty key. */
 #include <stdlib.h>
 
+#include "machine/lock_table.h"
 #include "machine/machines.h"
-#include "machine/tree.h"
+
+struct kv {
+    struct tree pairs; /* first, so that a state is also its pairs */
+    struct lock_table locks;
+};
 
 static void *kv_create(void *context) {
     (void)context;
-    return mem_zero(1, sizeof(struct tree));
+    return mem_zero(1, sizeof(struct kv));
+}
+
+static void kv_clear(struct kv *kv) {
+    tree_free(&kv->pairs);
+    lock_table_free(&kv->locks);
 }
 
 static void kv_destroy(void *state) {
-    if (state) tree_free(state);
+    if (state) kv_clear(state);
     free(state);
 }
 
 static void *kv_clone(const void *state) {
-    struct tree *to = mem_alloc(sizeof *to);
-    tree_clone(to, state);
+    const struct kv *from = state;
+    struct kv *to = mem_alloc(sizeof *to);
+    tree_clone(&to->pairs, &from->pairs);
+    lock_table_clone(&to->locks, &from->locks);
     return to;
 }
 
 static uint64_t kv_fingerprint(const void *state) {
-    return tree_fingerprint(state);
+    const struct kv *kv = state;
+    return lock_table_fold(tree_fingerprint(&kv->pairs), &kv->locks);
 }
 
 /* ---- commands ---- */
@@ -119,21 +132,27 @@ static qrt_status register_query(const void *state, struct bytes command, struct
 
 /* ---- snapshots ---- */
 
-static qrt_status write_as(uint8_t machine, const struct tree *kv, struct buffer *out) {
-    snapshot_head(out, machine);
-    tree_write(kv, out);
+static qrt_status write_as(uint8_t machine, const struct kv *kv, struct buffer *out) {
+    uint8_t head[2] = {machine, kv->locks.open ? SNAPSHOT_WITH_LOCKS : SNAPSHOT_VERSION};
+    buffer_append(out, head, sizeof head);
+    tree_write(&kv->pairs, out);
+    if (kv->locks.open) lock_table_write(&kv->locks, out);
     return QRT_OK;
 }
 
-static qrt_status read_as(uint8_t machine, struct tree *kv, struct bytes snapshot, uint32_t key_max, struct error *e) {
+static qrt_status read_as(uint8_t machine, struct kv *kv, struct bytes snapshot, uint32_t key_max, struct error *e) {
     struct reader in = reader_of(snapshot);
-    struct tree fresh = {0};
-    if (!snapshot_is(&in, machine) || !tree_read(&fresh, &in, key_max, COMMAND_VALUE_MAX) || reader_left(&in)) {
-        tree_free(&fresh);
+    struct kv fresh = {0};
+    bool sound = read_u8(&in) == machine;
+    uint8_t version = read_u8(&in);
+    bool locks = version == SNAPSHOT_WITH_LOCKS && machine == SNAPSHOT_KV;
+    sound = sound && (locks || version == SNAPSHOT_VERSION) && tree_read(&fresh.pairs, &in, key_max, COMMAND_VALUE_MAX);
+    if (!sound || (locks && !lock_table_read(&fresh.locks, &in)) || reader_left(&in)) {
+        kv_clear(&fresh);
         return error_set(e, QRT_ECORRUPT, "the snapshot does not belong to a %s, or it is damaged",
                          machine == SNAPSHOT_KV ? "key-value store" : "register");
     }
-    tree_free(kv);
+    kv_clear(kv);
     *kv = fresh;
     return QRT_OK;
 }
@@ -161,6 +180,10 @@ static struct tree *kv_pairs(void *state, uint64_t **counter) {
     return state;
 }
 
+static struct lock_table *kv_locks(void *state) {
+    return &((struct kv *)state)->locks;
+}
+
 const struct machine_class machine_kv = {
     .name = "kv",
     .summary = "a key-value store: get, put, delete, append, cas, scan",
@@ -174,7 +197,7 @@ const struct machine_class machine_kv = {
     .restore = kv_restore,
     .clones_apart = true,
     .pairs = kv_pairs,
-    .coordinates = true,
+    .locks = kv_locks,
 };
 
 const struct machine_class machine_register = {

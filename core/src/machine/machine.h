@@ -12,6 +12,7 @@
 #include "base/memory.h"
 #include "base/status.h"
 
+struct lock_table;
 struct tree;
 
 #define MACHINE_NAME_MAX 64
@@ -52,7 +53,8 @@ struct machine_class {
     /* Returns the machine's key-value pairs, which the caller may change, or move to a machine of another group.
      * *counter: set to the machine's token counter, if it has one. NULL: the machine has no keys. */
     struct tree *(*pairs)(void *state, uint64_t **counter);
-    bool coordinates; /* nodes take the commands of machine/coordination.h beside its own */
+    /* Returns the locks beside its keys. NULL: nodes take no commands of machine/coordination.h for this machine. */
+    struct lock_table *(*locks)(void *state);
 };
 
 /* Whether `name` is a later version of the user's own machine `earlier`: "bank 3" of "bank 1" and of "bank". */

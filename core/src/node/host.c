@@ -8,6 +8,7 @@
 #include "base/hash.h"
 #include "capture/write.h"
 #include "machine/command.h"
+#include "node/expiry.h"
 #include "node/lineage.h"
 #include "node/replicas.h"
 #include "node/skip.h"
@@ -117,6 +118,7 @@ static void instance_clone(struct instance *to, const struct instance *from) {
     to->shard = shard_state_clone(from->shard, to->machine_state);
     to->leases = leases_clone(&from->leases);
     to->waits = waits_clone(from->waits);
+    to->expiry = expiry_clone(from->expiry);
     to->checkpoint_meta = buffer_clone(&from->checkpoint_meta);
     to->checkpoint.meta = bytes_of(to->checkpoint_meta.data, to->checkpoint_meta.size);
     blob_ref(to->checkpoint.blob);
@@ -148,7 +150,7 @@ uint64_t host_state_fingerprint(const struct host *h) {
         if (in->addresses) f = hash_bytes(in->addresses->data, in->addresses->size, f);
         f = shard_state_fingerprint(in->shard, f);
         if (in->leases.term) f = hash_fold(f, leases_fingerprint(&in->leases));
-        f = waits_fold(f, in->waits);
+        f = expiry_fold(waits_fold(f, in->waits), in->expiry);
         f = hash_fold(f, in->applied);
         f = hash_fold(f, in->issued - in->durable);
         for (size_t k = in->held_head; k < in->held_count; k++) {
@@ -249,6 +251,7 @@ static void note_start(struct host *h, uint8_t how) {
 /* After every input: a step that met its armed crash is the last of this incarnation. */
 static inline void input_end(struct host *h) {
     if (__builtin_expect(h->config.cache.lease_ns != 0, 0)) leases_follow(h, h->instances);
+    if (__builtin_expect(h->instances->expiry != NULL, 0)) expiry_follow(h, h->instances);
     /* A crash armed after the last effect of a step happens here: the step's writes are not yet synced. */
     if (__builtin_expect(h->effects_done >= h->crash_after, 0) && h->effects_done) driver_die(h);
     if (__builtin_expect(h->capture != NULL, 0)) note_outcome(h);
@@ -433,6 +436,8 @@ void host_timer(struct host *h, uint16_t group, uint32_t id) {
     event.as.timer.id = id;
     if (id == LEASES_TIMER && in && h->config.cache.lease_ns)
         leases_on_timer(h, in);
+    else if (id == EXPIRY_TIMER && in && in->expiry)
+        expiry_on_timer(h, in);
     else if (in)
         driver_step(h, in, &event);
     else
@@ -500,6 +505,13 @@ void host_upgrade(struct host *h, const char *from, bool exact, bool unsaved) {
     service_propose(h, in, ENTRY_MACHINE, 0, unsaved, bytes_of(names.data, names.size), 0);
     input_end(h);
     buffer_free(&names);
+}
+
+void host_open_locks(struct host *h, struct bytes opening) {
+    capture(h, CAPTURE_LOCKS, 0, 0, 0, opening);
+    input_begin(h);
+    service_propose(h, h->instances, ENTRY_MACHINE, 0, 0, opening, 0);
+    input_end(h);
 }
 
 void host_fail(struct host *h, const char *why) {

@@ -30,6 +30,7 @@
 
 struct host;
 struct capture;
+struct expiry;
 struct shard_news;
 struct skipping;
 struct waits;
@@ -106,7 +107,8 @@ struct instance {
     struct shard_state
         *shard; /* NULL: there are no shards; otherwise it has the sessions, and `sessions` stays empty */
     struct leases leases;
-    struct waits *waits; /* waits.h */
+    struct waits *waits;   /* waits.h */
+    struct expiry *expiry; /* expiry.h */
     uint64_t applied;
     struct buffer reply;       /* scratch */
     struct skipping *skipping; /* skip.h; NULL: a command that fails ends the node */
@@ -239,6 +241,8 @@ void host_skip(struct host *h, uint64_t command, struct bytes why);
 /* Proposes to upgrade the state from the machine version `from` to the version that this node runs, and if `exact`
  * to exact snapshots. unsaved: no member has a snapshot. */
 void host_upgrade(struct host *h, const char *from, bool exact, bool unsaved);
+/* Proposes a new epoch of locks. opening: from expiry_opening. */
+void host_open_locks(struct host *h, struct bytes opening);
 /* Ends the incarnation, as the user's own code has failed. */
 void host_fail(struct host *h, const char *why);
 /* A flush has two halves: the runtime calls host_flush_begin, and later host_flush_end. */

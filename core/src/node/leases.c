@@ -29,7 +29,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "machine/command.h"
+#include "machine/coordination.h"
 #include "node/host.h"
 
 #define LEASED_KEYS_MAX 100000 /* beyond them, reads are answered without a lease */
@@ -125,7 +125,7 @@ static void sweep(struct leases *l, int64_t now) {
 /* False: the bytes change no key. */
 static bool key_written(struct bytes data, struct bytes *key) {
     struct command command;
-    if (!command_decode(data, &command) || command_is_read(command.operation)) return false;
+    if (!command_decode(coordination_unfenced(data), &command) || command_is_read(command.operation)) return false;
     *key = command.key;
     return true;
 }

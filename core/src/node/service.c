@@ -13,6 +13,7 @@
 #include "base/check.h"
 #include "base/hash.h"
 #include "machine/command.h"
+#include "node/expiry.h"
 #include "node/lineage.h"
 #include "node/operations.h"
 #include "node/replicas.h"
@@ -248,6 +249,10 @@ void service_request(struct host *h, struct instance *in, const struct message *
         refuse(h, in, m, QRT_EFULL, 0);
         return;
     }
+    if (__builtin_expect(coordination_begins(r->data), 0) && r->operation == CLIENT_WRITE) {
+        if (!expiry_admits(h, in, r->data)) return refuse(h, in, m, QRT_EINVAL, 0);
+        if (h->dying) return;
+    }
     bool cached = r->operation == CLIENT_READ && r->sequence == READ_CACHED;
     uint64_t token =
         service_pend(in, cached ? CLIENT_CACHED : r->operation, m->from, r->number, read ? r->data : (struct bytes){0});
@@ -319,6 +324,12 @@ static bool execute(struct host *h, struct instance *in, const struct entry *ent
     return false;
 }
 
+static bool execute_with_locks(struct host *h, struct instance *in, struct entry entry, struct answer *a) {
+    a->status = expiry_execute(h, in, &entry);
+    a->data = bytes_of(in->reply.data, in->reply.size);
+    return a->status != QRT_MORE || execute(h, in, &entry, a);
+}
+
 /* A session's command: applied once, answered as often as it is asked. */
 static bool apply_command(struct host *h, struct instance *in, const struct entry *entry, struct answer *a) {
     if (__builtin_expect(in->shard != NULL, 0)) {
@@ -326,9 +337,11 @@ static bool apply_command(struct host *h, struct instance *in, const struct entr
         a->data = bytes_of(in->reply.data, in->reply.size);
         return true;
     }
+    bool locks = __builtin_expect(in->expiry != NULL, 0) && coordination_begins(entry->data);
+    if (locks && !entry->session) return execute_with_locks(h, in, *entry, a); /* a renewal or an expiry */
     switch (sessions_check(in->sessions, entry->session, entry->sequence, &a->status, &a->data)) {
     case SESSION_FRESH:
-        if (!execute(h, in, entry, a)) return false;
+        if (!(locks ? execute_with_locks(h, in, *entry, a) : execute(h, in, entry, a))) return false;
         sessions_record(in->sessions, entry->session, entry->sequence, a->status, a->data);
         break;
     case SESSION_REPEATED: break;
@@ -404,7 +417,7 @@ bool service_execute(struct host *h, struct instance *in, const struct entry *en
         break;
     case ENTRY_MEMBER: place_member(h, in, entry); break;
     case ENTRY_SKIP: return skipping_decided(h, in, entry);
-    case ENTRY_MACHINE: return upgrade(h, in, entry);
+    case ENTRY_MACHINE: return expiry_opens(in, entry) || upgrade(h, in, entry);
     case ENTRY_COMMAND: return apply_command(h, in, entry, a);
     case ENTRY_OPAQUE:
         if (!execute(h, in, entry, a)) return false;
@@ -537,8 +550,9 @@ bool service_load(struct instance *in, struct bytes snapshot, struct error *e) {
         error_set(e, QRT_ECORRUPT, "the snapshot's table of slots, locked keys or sessions is malformed");
         return false;
     }
-    return fits_machine(in, e) && in->machine->restore(in->machine_state, machine, e) == QRT_OK &&
-           follow_format(in, false, e);
+    if (!fits_machine(in, e) || in->machine->restore(in->machine_state, machine, e)) return false;
+    expiry_load(in);
+    return follow_format(in, false, e);
 }
 
 void service_taken(struct instance *in, struct blob *snapshot) {
@@ -662,6 +676,7 @@ void service_end(struct instance *in) {
     shard_state_free(in->shard);
     in->shard = NULL;
     waits_free(&in->waits);
+    expiry_free(&in->expiry);
 }
 
 void service_clear(struct instance *in) {

@@ -18,6 +18,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "machine/lock_table.h"
 #include "protocol/coordination.h"
 
 #define CHANGES_MAX 8192u
@@ -121,7 +122,7 @@ static qrt_status park(const struct host *h, struct waits *w, struct asker who, 
     return COORDINATION_PARKED;
 }
 
-static void wake(const struct host *h, struct instance *in, uint8_t kind, struct bytes key, uint64_t index) {
+void waits_wake(const struct host *h, struct instance *in, uint8_t kind, struct bytes key, uint64_t index) {
     if (!in->waits->parked.count) return;
     struct answer a = {.status = COORDINATION_WOKEN, .leader = h->config.node, .index = index};
     struct buffer place = place_of(kind, key, 0);
@@ -146,7 +147,7 @@ static void wake(const struct host *h, struct instance *in, uint8_t kind, struct
 /* ---- the interface ---- */
 
 bool waits_served(const struct instance *in) {
-    return protocol_coordinates(in->protocol) && !in->shard && in->machine->coordinates;
+    return protocol_coordinates(in->protocol) && !in->shard && in->machine->locks;
 }
 
 static qrt_status get(struct instance *in, struct bytes key) {
@@ -159,10 +160,14 @@ static qrt_status get(struct instance *in, struct bytes key) {
 
 bool waits_answer(struct host *h, struct instance *in, struct asker who, struct bytes request, qrt_status *status) {
     struct coordination c;
-    if (!coordination_decode(request, &c) || !waits_served(in)) return false;
+    if (!coordination_decode(request, &c) || c.kind > COORDINATION_WAIT_FREE || !waits_served(in)) return false;
     if (!in->waits)
         in->waits = mem_copy(&(struct waits){.known_after = in->applied, .swept = h->mono}, sizeof *in->waits);
-    *status = may_have_changed(in, c.rest, c.index) ? get(in, c.rest) : park(h, in->waits, who, &c);
+    if (c.kind == COORDINATION_WAIT)
+        *status = may_have_changed(in, c.rest, c.index) ? get(in, c.rest) : park(h, in->waits, who, &c);
+    else
+        *status =
+            lock_table_holds(in->machine->locks(in->machine_state), c.rest) ? park(h, in->waits, who, &c) : QRT_OK;
     return true;
 }
 
@@ -173,5 +178,5 @@ void waits_applied(struct host *h, struct instance *in, const struct entry *entr
         coordination_errs(in->protocol, h->config.bugs, h->config.acts, BUG_WAIT_MISSES_DELETE))
         return;
     remember(in->waits, c.key, entry->index);
-    wake(h, in, COORDINATION_WAIT, c.key, entry->index);
+    waits_wake(h, in, COORDINATION_WAIT, c.key, entry->index);
 }

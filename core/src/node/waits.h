@@ -1,5 +1,4 @@
-/* Requests that a node has parked until a key changes, and its memory of the latest changes. See waits.c. An instance
- * that no client has asked to wait has NULL, which waits_free, waits_clone and waits_fold take. */
+/* Requests that a node has parked until a key changes or a lock is free, and its memory of the latest changes. See waits.c. An instance that no client has asked to wait has NULL, which waits_free, waits_clone and waits_fold take. */
 #pragma once
 
 #include "machine/coordination.h"
@@ -15,3 +14,5 @@ bool waits_served(const struct instance *in);
 bool waits_answer(struct host *h, struct instance *in, struct asker who, struct bytes request, qrt_status *status);
 /* The machine has executed that entry without an error. */
 void waits_applied(struct host *h, struct instance *in, const struct entry *entry);
+/* Tells the clients whose parked requests have that kind and that key or name to ask again. Needs in->waits. */
+void waits_wake(const struct host *h, struct instance *in, uint8_t kind, struct bytes key, uint64_t index);

@@ -7,12 +7,15 @@
 #include "protocol/caches.h"
 
 #define BUG_WAIT_MISSES_DELETE "wait-misses-delete"
+#define BUG_EXPIRY_IGNORES_RENEWAL "lock-expiry-ignores-renewal"
 
 /* clang-format off */
 #define COORDINATION_BUGS \
     {BUG_WAIT_MISSES_DELETE, "a deletion leaves no record, so a client that waits for its key sleeps on", \
      "no-missed-change", "hashicorp/consul#213", \
-     .workload = "{\"waiters\": 2, \"mix\": {\"put\": 1, \"delete\": 1}}"}
+     .workload = "{\"waiters\": 2, \"mix\": {\"put\": 1, \"delete\": 1}}"}, \
+    {BUG_EXPIRY_IGNORES_RENEWAL, "an expiry that is under way frees a lock although its renewal is acknowledged", \
+     "lock-exclusion", "etcd#20590", .workload = "{\"ttl\": 0.1}"}
 /* clang-format on */
 
 static inline bool protocol_coordinates(const struct protocol *p) {

@@ -44,7 +44,8 @@ enum entry_kind {
      * Proposed once all members support this kind. */
     ENTRY_SKIP = 8,
     /* Changes the version of the user's state machine. Holds two byte strings: the old name and the new name, which
-     * may end in ADDRESSES_EXACT. `sequence` is 1 if no member had a snapshot. Proposed once all members support it. */
+     * may end in ADDRESSES_EXACT. `sequence` is 1 if no member had a snapshot. Proposed once all members support it.
+     * It also opens the locks of the key-value store (node/expiry.h). */
     ENTRY_MACHINE = 9,
 };
 #define ENTRY_LAST ENTRY_MACHINE

@@ -157,6 +157,7 @@ static void describe_input(const struct capture_record *record, char *out, size_
     case CAPTURE_SAVED: snprintf(out, size, "a checkpoint that is saved"); break;
     case CAPTURE_SAMPLE: snprintf(out, size, "a sample of its machine"); break;
     case CAPTURE_CHANGE: snprintf(out, size, "a change of the cluster itself"); break;
+    case CAPTURE_LOCKS: snprintf(out, size, "a proposal of a new epoch of locks"); break;
     case CAPTURE_SESSIONS: snprintf(out, size, "a proposal of %llu sessions", (unsigned long long)in.number); break;
     default:
         if (!codec_decode(in.data, &m)) {
@@ -387,6 +388,7 @@ static void carry_out(struct replay_node *n, const struct capture_record *record
             host_propose(h, in->group, in->data, in->number);
         break;
     case CAPTURE_ROOM: host_room(h, record->flags & 1); break;
+    case CAPTURE_LOCKS: host_open_locks(h, in->data); break;
     case CAPTURE_SESSIONS: host_limit_sessions(h, (uint32_t)in->number); break;
     case CAPTURE_CHANGE: change(h, in->data); break;
     case CAPTURE_SAMPLE: sample(h, in->data); break;

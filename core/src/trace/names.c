@@ -15,7 +15,7 @@ static const char *const kind_names[] = {
     "fault", "term", "role", "vote", "append", "truncate", "ack", "commit", "apply", "checkpoint", "restore",
     "caught-up", "invoke", "return", "reject", "note", "raise",
     "ballot",    "decide", "state", "opinion", "lie", "room", "members", "repair", "version",
-    "app-broadcast", "app-delivery", "critical-section", "replica-value", "wait",
+    "app-broadcast", "app-delivery", "critical-section", "replica-value", "wait", "lock",
 };
 static const char *const role_names[] = {"none", "follower", "pre-candidate", "candidate", "leader", "recovering"};
 /* clang-format on */
@@ -70,6 +70,7 @@ const char *trace_detail_name(const qrt_event *e) {
     static const char *const versions[] = {"",          "written", "deleted",    "knew",    "acknowledged", "discarded",
                                            "held",      "dropped", "handed-off", "copy",    "hint",         "collected",
                                            "recovered", "read",    "shown",      "carried", "repaired"};
+    static const char *const locks[] = {"", "granted", "renewed", "released", "wrote"};
     uint8_t d = e->detail;
     switch (e->kind) {
     case QRT_KIND_SEND:
@@ -85,6 +86,7 @@ const char *trace_detail_name(const qrt_event *e) {
     case QRT_KIND_VERSION: return d < sizeof versions / sizeof *versions ? versions[d] : "";
     case QRT_KIND_CRITICAL: return d == QRT_CRITICAL_ENTER ? "enter" : d == QRT_CRITICAL_LEAVE ? "leave" : "";
     case QRT_KIND_WAIT: return d == QRT_WAIT_UNCHANGED ? "unchanged" : d == QRT_WAIT_WRITTEN ? "written" : "";
+    case QRT_KIND_LOCK: return d < 5 ? locks[d] : "";
     case QRT_KIND_VOTE: return d < 4 ? votes[d] : "";
     case QRT_KIND_BALLOT: return d < 6 ? ballots[d] : "";
     case QRT_KIND_DECIDE: return d < 3 ? decisions[d] : "";

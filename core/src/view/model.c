@@ -355,13 +355,13 @@ static void write_list(struct buffer *out, const char *name, const char *const *
 }
 
 static void write_names(struct model *m) {
-    const char *kinds[QRT_KIND_WAIT + 1] = {""};
-    for (uint8_t i = 1; i <= QRT_KIND_WAIT; i++) kinds[i] = trace_kind_name(i);
+    const char *kinds[QRT_KIND_LOCK + 1] = {""};
+    for (uint8_t i = 1; i <= QRT_KIND_LOCK; i++) kinds[i] = trace_kind_name(i);
     buffer_printf(m->out, "\"nodes\":%u,", m->run->nodes);
     for (uint16_t node = 1; m->run->names && node <= m->run->nodes; node++)
         buffer_printf(m->out, "%s\"%s\"%s", node == 1 ? "\"names\":[" : ",", rpc_node_name(m->run->names, node).text,
                       node == m->run->nodes ? "]," : "");
-    write_list(m->out, "kinds", kinds, QRT_KIND_WAIT + 1);
+    write_list(m->out, "kinds", kinds, QRT_KIND_LOCK + 1);
     write_list(m->out, "topics", view_topics, VIEW_TOPICS);
     write_list(m->out, "fields", view_field_names, VIEW_FIELDS);
     write_list(m->out, "parts", scene_parts, SCENE_PARTS);

@@ -164,6 +164,7 @@ static void say_other(const struct view_run *run, const qrt_event *e, const char
         say(w, LOOK_PLAIN, e->detail == QRT_CRITICAL_ENTER ? "enters" : "leaves", "the critical section");
         break;
     case QRT_KIND_WAIT: say(w, LOOK_PLAIN, "key is", trace_detail_name(e)); break;
+    case QRT_KIND_LOCK: say(w, LOOK_PLAIN, "lock:", trace_detail_name(e)); break;
     case QRT_KIND_CHECKPOINT: say(w, LOOK_PLAIN, "has a snapshot to", index); break;
     case QRT_KIND_RESTORE: say(w, LOOK_PLAIN, "takes a snapshot to", index); break;
     case QRT_KIND_CAUGHT_UP: say(w, LOOK_GOOD, "has caught up", ""); break;
@@ -259,6 +260,7 @@ uint8_t topic_of(const struct view_run *run, const qrt_event *e) {
     case QRT_KIND_INVOKE:
     case QRT_KIND_RETURN:
     case QRT_KIND_WAIT:
+    case QRT_KIND_LOCK:
     case QRT_KIND_PROPOSE: return TOPIC_CLIENTS;
     case QRT_KIND_ROLE:
     case QRT_KIND_TERM: return TOPIC_ELECTIONS;

@@ -21,6 +21,7 @@ if TYPE_CHECKING:
 
     from quorate._cluster.client import Client, Value
     from quorate._cluster.cluster import Cluster, Nodes, Work
+    from quorate._cluster.locks import Lock
     from quorate._results.results import CheckResult, Committed, Elected, LoadReport, Transaction
     from quorate._runs.campaigns import Campaign, CampaignResult
     from quorate.types import WorkloadFields
@@ -216,23 +217,33 @@ class AwaitableClient:
         found: bytes | None = await self._client._start_get_bytes(key, read).aio.result(timeout)
         return found
 
-    async def put(self, key: Value, value: Value, timeout: Seconds | None = None) -> None:
+    async def put(
+        self, key: Value, value: Value, timeout: Seconds | None = None, *, token: int | None = None
+    ) -> None:
         """Sets a key to a value."""
-        await self._client.start("put", key, value).aio.result(timeout)
+        await self._client.start("put", key, value, token=token).aio.result(timeout)
 
-    async def delete(self, key: Value, timeout: Seconds | None = None) -> bool:
+    async def delete(self, key: Value, timeout: Seconds | None = None, *, token: int | None = None) -> bool:
         """Removes a key. Returns whether it existed."""
-        return bool(await self._client.start("delete", key).aio.result(timeout))
+        return bool(await self._client.start("delete", key, token=token).aio.result(timeout))
 
-    async def append(self, key: Value, value: Value, timeout: Seconds | None = None) -> int:
+    async def append(
+        self, key: Value, value: Value, timeout: Seconds | None = None, *, token: int | None = None
+    ) -> int:
         """Appends to a key's value. Returns the new length in bytes."""
-        return int(await self._client.start("append", key, value).aio.result(timeout))
+        return int(await self._client.start("append", key, value, token=token).aio.result(timeout))
 
     async def cas(
-        self, key: Value, expected: Value | None, value: Value, timeout: Seconds | None = None
+        self,
+        key: Value,
+        expected: Value | None,
+        value: Value,
+        timeout: Seconds | None = None,
+        *,
+        token: int | None = None,
     ) -> bool:
         """Compare and set. Returns whether it has set the value."""
-        return bool(await self._client.start("cas", key, value, expected).aio.result(timeout))
+        return bool(await self._client.start("cas", key, value, expected, token=token).aio.result(timeout))
 
     async def scan(
         self,
@@ -252,6 +263,10 @@ class AwaitableClient:
     async def wait(self, key: Value, since: int | None = None, timeout: Seconds | None = None) -> Change:
         """Waits until a key changes after the log index `since`. Returns its value, and the next index."""
         return await block_later(self._client.start_wait(key, since, timeout))
+
+    async def lock(self, name: Value, ttl: Seconds = 10, timeout: Seconds | None = None) -> Lock:
+        """Takes a lock that expires: ``async with await client.aio.lock("leader") as lock``."""
+        return await block_later(self._client.start_lock(name, ttl, timeout))
 
     async def read(self, timeout: Seconds | None = None, *, read: str | None = None) -> str | None:
         """The value of a register or counter as text."""

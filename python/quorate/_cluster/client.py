@@ -11,8 +11,9 @@ from typing import TYPE_CHECKING, Any, TypeVar
 import quorate
 from quorate._bridge.ffi import Seconds, bytes_at, c_text, encode_value, ffi, lib
 from quorate._bridge.hinted import Hinted
-from quorate._cluster.blocking import Change, block, start_wait
+from quorate._cluster.blocking import Change, block, start_wait, unsigned
 from quorate._cluster.key_transactions import KeyTransaction, start_reads, transact
+from quorate._cluster.locks import Lock, start_lock
 from quorate._cluster.pending import Pending
 from quorate.errors import ClosedError, NotFoundError, QuorateError
 
@@ -37,6 +38,7 @@ class KeyValue:
         value: Value = b"",
         expected: Value | None = None,
         read: str | None = None,
+        token: int | None = None,
     ) -> Pending[T]:
         raise NotImplementedError
 
@@ -56,25 +58,41 @@ class KeyValue:
     def _start_get_bytes(self, key: Value, read: str | None) -> Pending[bytes | None]:
         return self._submit("get", _bytes, key, read=read)
 
-    def put(self, key: Value, value: Value, timeout: Seconds | None = None) -> None:
-        """Sets a key to a value."""
-        self._submit("put", _done, key, value).result(timeout)
+    def put(
+        self, key: Value, value: Value, timeout: Seconds | None = None, *, token: int | None = None
+    ) -> None:
+        """Sets a key to a value.
 
-    def delete(self, key: Value, timeout: Seconds | None = None) -> bool:
+        With the `token` of a :meth:`lock`, this and every other write is executed only if that lock is still
+        held, and otherwise raises FencedError.
+        """
+        self._submit("put", _done, key, value, token=token).result(timeout)
+
+    def delete(self, key: Value, timeout: Seconds | None = None, *, token: int | None = None) -> bool:
         """Removes a key. Returns whether it existed."""
-        return self._submit("delete", _found, key).result(timeout)
+        return self._submit("delete", _found, key, token=token).result(timeout)
 
-    def append(self, key: Value, value: Value, timeout: Seconds | None = None) -> int:
+    def append(
+        self, key: Value, value: Value, timeout: Seconds | None = None, *, token: int | None = None
+    ) -> int:
         """Appends to a key's value; an absent key counts as empty. Returns the new length in bytes."""
-        return self._submit("append", _integer, key, value).result(timeout)
+        return self._submit("append", _integer, key, value, token=token).result(timeout)
 
-    def cas(self, key: Value, expected: Value | None, value: Value, timeout: Seconds | None = None) -> bool:
+    def cas(
+        self,
+        key: Value,
+        expected: Value | None,
+        value: Value,
+        timeout: Seconds | None = None,
+        *,
+        token: int | None = None,
+    ) -> bool:
         """Compare and set: puts `value` if the key holds `expected` (None: if the key is absent). Returns
         whether it did.
 
         A register has the empty key: ``cas("", "1", "2")``.
         """
-        return self._submit("cas", _swapped, key, value, expected).result(timeout)
+        return self._submit("cas", _swapped, key, value, expected, token=token).result(timeout)
 
     def scan(
         self,
@@ -111,6 +129,20 @@ class KeyValue:
     ) -> Pending[Change]:
         """Like :meth:`wait`, but returns a :class:`quorate.Pending` at once."""
         return start_wait(self._as_client(), key, since, timeout)
+
+    def lock(self, name: Value, ttl: Seconds = 10, timeout: Seconds | None = None) -> Lock:
+        """Takes a lock that expires `ttl` seconds after its last renewal (docs/guides/locks.md)::
+
+            with client.lock("leader", ttl=10) as lock:
+                client.put("plan", "a", token=lock.token)
+
+        Waits while the lock is held. Raises WaitTimeout after `timeout` seconds; by default it has no limit.
+        """
+        return block(self.start_lock(name, ttl, timeout))
+
+    def start_lock(self, name: Value, ttl: Seconds = 10, timeout: Seconds | None = None) -> Pending[Lock]:
+        """Like :meth:`lock`, but returns a :class:`quorate.Pending` at once."""
+        return start_lock(self._as_client(), name, ttl, timeout)
 
 
 class Client(KeyValue, Hinted):
@@ -200,6 +232,7 @@ class Client(KeyValue, Hinted):
         expected: Value | None = None,
         *,
         read: str | None = None,
+        token: int | None = None,
     ) -> Pending[Any]:
         """Sends an operation of a built-in machine without waiting. `result()` returns what the method of
         that name returns."""
@@ -207,7 +240,7 @@ class Client(KeyValue, Hinted):
             raise NotFoundError(f"there is no operation {operation!r}; there are {', '.join(_CONVERT)}")
         if operation in ("acquire", "release") and not value:
             value = self.owner
-        return self._submit(operation, _CONVERT[operation], key, value, expected, read)
+        return self._submit(operation, _CONVERT[operation], key, value, expected, read, token)
 
     def _submit(
         self,
@@ -217,6 +250,7 @@ class Client(KeyValue, Hinted):
         value: Value = b"",
         expected: Value | None = None,
         read: str | None = None,
+        token: int | None = None,
     ) -> Pending[T]:
         parts = [
             encode_value(key),
@@ -229,7 +263,11 @@ class Client(KeyValue, Hinted):
         command.key, command.value, command.expected = held
         command.key_size, command.value_size, command.expected_size = (len(part or b"") for part in parts)
         ticket = ffi.new("uint64_t *")
-        self.cluster._call(lib.qrt_client_read, self._open_id(), _read_mode(read), command, ticket)
+        if token is None:
+            self.cluster._call(lib.qrt_client_read, self._open_id(), _read_mode(read), command, ticket)
+        else:
+            fence = unsigned("`token` is the number lock.token", token)
+            self.cluster._call(lib.qrt_client_fenced, self._open_id(), fence, command, ticket)
         return Pending(self.cluster, int(ticket[0]), convert)
 
     # --- register, counter, lock ---

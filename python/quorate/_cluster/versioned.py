@@ -77,13 +77,14 @@ class VersionedClient(Client):
         expected: Value | None = None,
         *,
         read: str | None = None,
+        token: int | None = None,
         context: str | None = None,
     ) -> Pending[Any]:
         """Sends "get", "put" or "delete" without waiting. It neither merges nor reads first."""
         if operation in ("get", "put", "delete"):
-            return self._submit(operation, _siblings, key, value, context, read)
+            return self._submit(operation, _siblings, key, value, context, read, token)
         # The cluster refuses it, and says why.
-        return super().start(operation, key, value, expected, read=read)
+        return super().start(operation, key, value, expected, read=read, token=token)
 
     def _start_get_bytes(self, key: Value, read: str | None) -> Pending[bytes | None]:
         def only(result: Any, error: QuorateError | None) -> bytes | None:

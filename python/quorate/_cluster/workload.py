@@ -33,7 +33,8 @@ class Workload:
     `transactions`, in a cluster with shards, instead of the mix: "bank" (transfers between `keys` accounts,
     and reads of all) or "list-append" (reads of and appends to `keys` lists).
 
-    `waiters`: this many of the clients wait for changes of a key instead (docs/guides/locks.md).
+    `waiters`: this many of the clients wait for changes of a key instead (docs/guides/locks.md). With a
+    `ttl`, the others take locks that expire, and their writes carry the tokens.
 
     `commands` and `queries` are the texts that clients send to a state machine of your own, such as
     ``["pay {key} {number}"]``; they fill in {key}, {value}, {number} and {client}.
@@ -61,6 +62,7 @@ class Workload:
     queries: Sequence[str] | None = None
     duration: Seconds | None = None
     waiters: int | None = None
+    ttl: Seconds | None = None
 
     @classmethod
     def _with(cls, workload: Workload | None, fields: Mapping[str, Any]) -> Workload:

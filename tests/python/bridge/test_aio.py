@@ -23,7 +23,7 @@ WAITING = {
 }  # fmt: skip
 OPERATIONS = {
     "get", "get_bytes", "put", "delete", "append", "cas", "scan", "read", "write", "add", "acquire",
-    "release", "call", "get_many", "transact", "wait",
+    "release", "call", "get_many", "transact", "wait", "lock",
 }  # fmt: skip
 LIVE = {"runtime": "live", "timeout": 1000}
 

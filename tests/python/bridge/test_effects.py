@@ -313,6 +313,7 @@ WORKLOAD = {
     "read": "stale",
     "transactions": "bank",
     "waiters": 2,
+    "ttl": "50ms",
     "commands": ["x"],
     "queries": ["x"],
 }

@@ -11,6 +11,7 @@ const struct role *role_for(const struct client_job *job, bool versioned) {
     if (job->kind == JOB_SWEEP) return &role_sweeper;
     if (workload_is_own(&job->workload)) return &role_own_load;
     if (job->waits) return &role_waiter;
+    if (job->workload.ttl_ns) return &role_locker;
     if (job->workload.transactions) return &role_txn_workload;
     return versioned ? &role_versioned_load : &role_load;
 }

@@ -6,13 +6,14 @@
  *   own_load.c      draws commands for a state machine of the user's own
  *   txn_workload.c  draws transactions
  *   waiter.c        waits for the changes of a key
+ *   locker.c        takes locks, and writes with their tokens
  *   versioned.c     a client of the versioned store, manual or with a workload
  *   mover.c         moves one slot to another shard
  *   resumer.c       ends the moves that an earlier cluster has left
  *   sweeper.c       ends the transactions of clients that are gone */
 #pragma once
 
-#include "client/job.h"
+#include "client/holds.h"
 #include "history/history.h"
 #include "shard/layout.h"
 
@@ -38,6 +39,7 @@ struct role_state {
     uint64_t written;    /* values drawn; each value contains this number */
     struct random draws; /* for the choice of operations */
     struct tree seen;    /* what the role remembers of answers */
+    struct holds holds;  /* the locks that the client holds */
     void *own;           /* further state, of a role that has `clone`, `fingerprint` and `free` */
 };
 
@@ -84,9 +86,16 @@ struct role { /* any function may be NULL */
 };
 
 extern const struct role role_manual, role_load, role_own_load, role_txn_workload, role_versioned_manual,
-    role_versioned_load, role_mover, role_resumer, role_sweeper, role_waiter;
+    role_versioned_load, role_mover, role_resumer, role_sweeper, role_waiter, role_locker;
 
 /* job NULL: a manual client. versioned: the cluster is a versioned store. */
 const struct role *role_for(const struct client_job *job, bool versioned);
 /* The `begin` of every role with a workload: it takes the times from there. */
 void role_load_begin(struct role_state *s);
+
+/* The locks of a workload with a ttl: their number, and their names. */
+#define LOCKER_NAME_MAX 16
+static inline uint32_t locker_locks(const struct workload *w) {
+    return 1 + w->clients / 3;
+}
+size_t locker_name(uint32_t number, char name[LOCKER_NAME_MAX]);

@@ -167,7 +167,7 @@ static bool put_call(void *touches, const struct call *call, struct bytes data, 
     case CALL_SUBMIT:
     case CALL_CLIENTS:
         if (call->kind == CALL_CLIENTS || call->operation == CLIENT_COORDINATE)
-            return !error_set(t->e, QRT_EUNSUPPORTED, "a client has waited for a change");
+            return !error_set(t->e, QRT_EUNSUPPORTED, "a client has waited for a change, or has taken a lock");
         put_operation(t, call, data);
         break;
     case CALL_STOP_CLIENTS: put_touch(t, call, "stop", 0, 0, (struct bytes){0}); break;

@@ -19,6 +19,7 @@
 
 #include "base/hash.h"
 #include "deploy/live/join.h"
+#include "deploy/live/locks.h"
 #include "protocol/message.h"
 #include "runtime/live/net/auth.h"
 #include "runtime/live/net/guard.h"
@@ -288,12 +289,13 @@ static bool take_request(struct live *l, const struct caller *c, struct bytes te
     return deploy_queue(deploy_of(l), r);
 }
 
-/* Whether leases are in use. If so, the clock is never advanced to a sender's time, which would end a lease early. It
+/* Whether leases or locks are in use. If so, the clock is never advanced to a sender's time, which would end a lease early. It
  * is also read for each message, not once per burst: the machine may have been suspended, and the lease expired. */
 static bool leases(const struct live *l) {
     const struct runtime_config *c = &l->config;
     const struct protocol_reads *reads = c->protocol->reads;
-    return reads && reads->lease && reads->lease(c->protocol_options) > 0;
+    const struct host *h = &l->nodes[deploy_of(l)->self].host;
+    return (h->up && h->instances->expiry) || (reads && reads->lease && reads->lease(c->protocol_options) > 0);
 }
 
 /* Takes the next message for the host; false if there is no such message. Its bytes stay valid until the next call. */
@@ -384,12 +386,13 @@ size_t deploy_arrivals(struct actor *a, void (*each)(void *self, const struct ar
     size_t seen = 0;
     if (!a->sockets.inbox) return 0;
     for (struct parked *p; (p = unpark(deploy_of(a->live))); seen++) {
-        each(self, &p->arrival);
+        if (lock_gate_admits(&a->live->nodes[a->id], &p->arrival)) each(self, &p->arrival);
         free(p);
     }
     zmq_msg_init(&route);
     zmq_msg_init(&m);
-    while (next_arrival(a, &route, &m, &in, &seen)) each(self, &in);
+    while (next_arrival(a, &route, &m, &in, &seen))
+        if (lock_gate_admits(&a->live->nodes[a->id], &in)) each(self, &in);
     zmq_msg_close(&route);
     zmq_msg_close(&m);
     return seen;

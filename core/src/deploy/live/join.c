@@ -30,6 +30,7 @@
 #include "deploy/holder.h"
 #include "deploy/join_rules.h"
 #include "deploy/live/folder.h"
+#include "deploy/live/locks.h"
 #include "deploy/live/members.h"
 #include "deploy/live/sessions.h"
 #include "deploy/live/skips.h"
@@ -116,6 +117,7 @@ static json_t *say(const struct live *l, bool whole) {
     json_object_set_new(o, "endpoint", json_string(c->nodes[c->self].endpoint));
     sessions_say(l, o);
     upgrade_say(l, o);
+    lock_gate_say(o);
     skips_say(l, o);
     members_say(l, o);
     if (!whole) return o;
@@ -367,6 +369,7 @@ static void hear_answer(struct live *l, uint16_t node, const json_t *o) {
         j->known[node] = hash_at(you, "incarnation");
         sessions_hear(l, node, o);
         upgrade_hear(l, node, o);
+        lock_gate_hear(l, node, o);
         verify_hear(l, node, o);
         skips_hear(l, node, o);
         members_hear(l, node, o);
@@ -407,6 +410,7 @@ static void hear_question(struct live *l, const struct request *r, const json_t 
     if (incarnation) hear_start(l, r->node, o, incarnation);
     if (ours) sessions_hear(l, r->node, o);
     if (ours) upgrade_hear(l, r->node, o);
+    if (ours) lock_gate_hear(l, r->node, o);
     if (ours) skips_hear(l, r->node, o);
     if (ours) members_hear(l, r->node, o);
     pthread_mutex_lock(&deploy_of(l)->mutex);
@@ -690,6 +694,7 @@ static qrt_status take_part(struct live *l, struct error *e) {
     *j->why = 0;
     join_tell(l);
     upgrade_begin(l, fixed_options_value(&j->folder.member.terms, FIXED_OPTION_MACHINE));
+    lock_gate_begin(l, j->folder.member.standing.life);
     deploy_call(l, begin);
     return QRT_OK;
 }

@@ -83,6 +83,11 @@ struct deploy_upgrade {                  /* upgrade.h */
     char began[MACHINE_NAME_MAX];        /* the machine that the log began with; set before the node starts */
 };
 
+struct deploy_locks { /* locks.h */
+    atomic_bool known_to[FAULT_NODES_MAX + 1];
+    uint64_t life; /* of the cluster: see struct standing */
+};
+
 struct deploy {
     uint16_t self;
     struct deploy_config *config; /* replaced by a reload on the main thread; other threads must hold `mutex` */
@@ -98,6 +103,7 @@ struct deploy {
     struct deploy_sessions sessions;
     struct deploy_skips skips;
     struct deploy_upgrade upgrade;
+    struct deploy_locks locks;
     struct members *members; /* members.h */
     struct copy copy;
     char injected[INJECTED_MAX]; /* injected.c: the active faults, as text */

@@ -118,7 +118,7 @@ static qrt_status submit(void *runtime, uint16_t id, uint8_t operation, struct b
 }
 
 static void call_clients(void *runtime, struct client_call *call) {
-    call_log_clients(runtime, call);
+    if (call->verb != CLIENT_LOOKS) call_log_clients(runtime, call);
     sim_clients_call(runtime, call);
 }
 

@@ -1,0 +1,156 @@
+/* See holds.h. */
+#include "client/holds.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+#include "base/hash.h"
+#include "client/reply.h"
+
+#define RENEWALS 3 /* in a ttl */
+#define RESENDS 8  /* in a ttl, at least */
+#define NOT_ASKED INT64_MIN
+
+struct hold {
+    struct lock_grant grant;
+    int64_t until;
+    int64_t next;  /* when to renew it, or to forget it */
+    int64_t asked; /* when the renewal left that has no answer yet */
+    bool kept;
+    bool redirected; /* a refusal was followed at once, so the next is not: two stale hints must not spin */
+};
+
+static struct hold *find(const struct holds *h, uint64_t token) {
+    for (size_t i = 0; i < h->count; i++)
+        if (h->all[i].grant.token == token) return &h->all[i];
+    return NULL;
+}
+
+static void set_timer(const struct holds *h, struct client_io *io) {
+    int64_t next = INT64_MAX;
+    for (size_t i = 0; i < h->count; i++)
+        if (h->all[i].next < next) next = h->all[i].next;
+    outbox_timer(io->out, HOLDS_TIMER, next == INT64_MAX ? next : next > io->now ? next - io->now : 0);
+}
+
+static int64_t renewal_due(const struct hold *hold) {
+    return hold->until - hold->grant.ttl_ns + hold->grant.ttl_ns / RENEWALS;
+}
+
+static int64_t resend_after(const struct hold *hold, int64_t retry_ns) {
+    return hold->grant.ttl_ns / RESENDS < retry_ns ? hold->grant.ttl_ns / RESENDS : retry_ns;
+}
+
+void holds_grant(struct holds *h, struct client_io *io, uint8_t how, const struct lock_grant *grant, int64_t sent) {
+    struct hold *hold = find(h, grant->token);
+    int64_t until = sent + grant->ttl_ns; /* invariant 1 */
+    if (hold && hold->until >= until) return;
+    if (!hold) {
+        h->all = mem_grow(h->all, &h->capacity, h->count + 1, sizeof *h->all);
+        hold = &h->all[h->count++];
+        hold->kept = false;
+    }
+    *hold = (struct hold){.grant = *grant, .until = until, .asked = NOT_ASKED, .kept = hold->kept};
+    hold->next = renewal_due(hold);
+    outbox_note(io->out, QRT_KIND_LOCK, how, 0, grant->token, 0, (uint64_t)until, grant->name);
+    set_timer(h, io);
+}
+
+void holds_forget(struct holds *h, struct client_io *io, uint64_t token) {
+    struct hold *hold = find(h, token);
+    if (!hold) return;
+    *hold = h->all[--h->count];
+    outbox_note(io->out, QRT_KIND_LOCK, QRT_LOCK_RELEASED, 0, token, 0, 0, 0);
+    set_timer(h, io);
+}
+
+int64_t holds_until(const struct holds *h, uint64_t token) {
+    const struct hold *hold = find(h, token);
+    return hold ? hold->until : INT64_MIN;
+}
+
+void holds_keep(struct holds *h, struct client_io *io, uint64_t token, bool keep) {
+    struct hold *hold = find(h, token);
+    if (!hold) return;
+    hold->kept = keep;
+    hold->asked = NOT_ASKED;
+    hold->next = renewal_due(hold);
+    if (io) set_timer(h, io);
+}
+
+/* ---- renewals ---- */
+
+bool holds_unanswered(const struct holds *h, int64_t now) {
+    for (size_t i = 0; i < h->count; i++)
+        if (h->all[i].asked != NOT_ASKED && h->all[i].next <= now) return true;
+    return false;
+}
+
+static void send_renewal(struct client_io *io, uint16_t node, uint64_t token) {
+    struct message m = {.kind = WIRE_CLIENT_REQUEST};
+    struct buffer command = {0};
+    coordination_encode(&(struct coordination){.kind = COORDINATION_RENEW, .token = token}, &command);
+    m.as.client_request.number = HOLDS_NUMBER | (uint64_t)io->now; /* invariant 2 */
+    m.as.client_request.operation = CLIENT_WRITE;
+    m.as.client_request.data = bytes_of(command.data, command.size);
+    outbox_send(io->out, node, &m, 0, 0, 0);
+    buffer_free(&command);
+}
+
+void holds_renew(struct holds *h, struct client_io *io, uint16_t node, int64_t retry_ns) {
+    for (size_t i = h->count; i-- > 0;) {
+        struct hold *hold = &h->all[i];
+        if (hold->next > io->now) continue;
+        if (hold->kept) {
+            send_renewal(io, node, hold->grant.token);
+            hold->asked = io->now;
+            hold->next = io->now + resend_after(hold, retry_ns);
+        } else if (hold->until > io->now) {
+            hold->next = hold->until;
+        } else {
+            *hold = h->all[--h->count];
+        }
+    }
+    set_timer(h, io);
+}
+
+static void on_refusal(struct holds *h, struct client_io *io, int64_t sent, bool hinted, int64_t retry_ns) {
+    for (size_t i = 0; i < h->count; i++) {
+        struct hold *hold = &h->all[i];
+        if (hold->asked != sent) continue;
+        hold->asked = NOT_ASKED;
+        hold->redirected = hinted && !hold->redirected;
+        hold->next = io->now + (hold->redirected ? 0 : resend_after(hold, retry_ns) / 4);
+    }
+    set_timer(h, io);
+}
+
+void holds_hear(struct holds *h, struct client_io *io, const struct wire_client_reply *reply, int64_t retry_ns) {
+    qrt_status status = (qrt_status)(int32_t)reply->status;
+    int64_t sent = (int64_t)(reply->number & ~HOLDS_NUMBER);
+    struct lock_grant grant = {0};
+    if (reply_refuses(reply)) return on_refusal(h, io, sent, reply->leader != 0, retry_ns);
+    if (!reply->data.size || reply->data.size > sizeof grant || sent > io->now) return;
+    memcpy(&grant, reply->data.data, reply->data.size);
+    const struct hold *hold = find(h, grant.token);
+    if (hold && status == QRT_OK) holds_grant(h, io, QRT_LOCK_RENEWED, &hold->grant, sent);
+    if (status == QRT_EFENCED) holds_forget(h, io, grant.token);
+}
+
+/* ---- copies ---- */
+
+void holds_free(struct holds *h) {
+    free(h->all);
+    *h = (struct holds){0};
+}
+
+struct holds holds_clone(const struct holds *h) {
+    struct holds to = {.count = h->count};
+    if (h->count) to.all = mem_copy_array(h->all, h->count, &to.capacity, sizeof *h->all);
+    return to;
+}
+
+uint64_t holds_fold(uint64_t hash, const struct holds *h) {
+    for (size_t i = 0; i < h->count; i++) hash = hash_fold(hash_fold(hash, h->all[i].grant.token), h->all[i].kept);
+    return hash;
+}

@@ -1,0 +1,199 @@
+/* Locks that expire, the nodes' side. The locks are replicated (machine/lock_table.h); only the leader counts time.
+ *
+ *   log     ... 7: lock -> token 3 ... 12: renew 3 ... 20: renew 3   21: expire 3, renewed at 12  <- void
+ *   leader      counts from here       counts again    the time was over before 20 was applied
+ *
+ * Invariants
+ *  1. A lock ends at its holder before it ends in the log. The holder counts from before it sent its request
+ *     (client/holds.h). A leader counts from when it applied that request, or from when it began to lead, whichever is
+ *     later. It adds the clock drift that the protocol's model allows.
+ *  2. An expiry names the renewal from which its leader has counted. So it is safe whenever it is applied, and under
+ *     whichever leader.
+ *  3. The table opens with an entry, before the first command that needs it. Until then the machine refuses these
+ *     commands, as releases without locks do. Such a release stops at that entry, which names another machine. */
+#include "node/expiry.h"
+
+#include <stdlib.h>
+
+#include "node/waits.h"
+#include "protocol/coordination.h"
+
+#define WITH_LOCKS "kv with locks"
+#define DUE_KEY_SIZE 16
+#define TIMER_UNKNOWN INT64_MIN
+
+struct expiry {         /* all times are of the node's monotonic clock */
+    uint64_t term;      /* in which this node leads; 0: it does not, and the trees are empty */
+    struct tree due_of; /* u64 token -> its key in `due` */
+    struct tree due;    /* the time, in the order of bytes, and the token */
+    int64_t timer;      /* for which EXPIRY_TIMER is set */
+};
+
+static struct lock_table *table_of(const struct instance *in) {
+    return in->machine->locks(in->machine_state);
+}
+
+static uint64_t term_led(const struct instance *in) {
+    struct protocol_status st;
+    in->protocol->status(in->state, &st);
+    return st.role == QRT_ROLE_LEADER ? st.term : 0;
+}
+
+/* ---- when locks are due ---- */
+
+static void forget(struct expiry *x, uint64_t token) {
+    struct bytes key;
+    if (!tree_get(&x->due_of, bytes_of(&token, sizeof token), &key)) return;
+    tree_delete(&x->due, key);
+    tree_delete(&x->due_of, bytes_of(&token, sizeof token));
+}
+
+/* Invariant 1. */
+static void count_from_now(const struct host *h, struct expiry *x, const struct held_lock *lock) {
+    int64_t drift = (int64_t)((double)lock->ttl_ns * h->config.protocol->model->drift_ppm / 1e6) + 1;
+    uint64_t due = (uint64_t)(h->mono + lock->ttl_ns + drift) ^ UINT64_C(1) << 63;
+    uint64_t key[2] = {__builtin_bswap64(due), lock->token};
+    forget(x, lock->token);
+    tree_put(&x->due, bytes_of(key, DUE_KEY_SIZE), (struct bytes){0});
+    tree_put(&x->due_of, bytes_of(&lock->token, sizeof lock->token), bytes_of(key, DUE_KEY_SIZE));
+}
+
+/* INT64_MAX: there is no lock. */
+static int64_t first_due(const struct expiry *x, uint64_t *token) {
+    struct tree_cursor cursor;
+    struct bytes found, nothing;
+    uint64_t key[2];
+    tree_seek(&x->due, (struct bytes){0}, &cursor);
+    if (!tree_next(&cursor, &found, &nothing)) return INT64_MAX;
+    memcpy(key, found.data, DUE_KEY_SIZE);
+    *token = key[1];
+    return (int64_t)(__builtin_bswap64(key[0]) ^ UINT64_C(1) << 63);
+}
+
+static void begin_term(const struct host *h, struct instance *in, uint64_t term) {
+    struct expiry *x = in->expiry;
+    struct tree_cursor cursor;
+    struct held_lock lock;
+    tree_free(&x->due);
+    tree_free(&x->due_of);
+    *x = (struct expiry){.term = term, .timer = x->timer};
+    tree_seek(&table_of(in)->by_token, (struct bytes){0}, &cursor);
+    while (term && lock_table_next(&cursor, &lock)) count_from_now(h, x, &lock);
+}
+
+void expiry_follow(struct host *h, struct instance *in) {
+    struct expiry *x = in->expiry;
+    uint64_t token;
+    if (!h->up || h->dying) return;
+    uint64_t term = term_led(in);
+    if (term != x->term) begin_term(h, in, term);
+    int64_t due = first_due(x, &token);
+    if (due == x->timer) return;
+    x->timer = due;
+    outbox_timer(&in->service, EXPIRY_TIMER, due == INT64_MAX ? due : due > h->mono ? due - h->mono : 0);
+    driver_carry_out(h, in, &in->service);
+}
+
+/* The lock gets another ttl here, so that the expiry is proposed again if the protocol refuses it. */
+void expiry_on_timer(struct host *h, struct instance *in) {
+    struct buffer command = {0};
+    struct held_lock lock;
+    uint64_t token = 0;
+    in->expiry->timer = TIMER_UNKNOWN;
+    while (!h->dying && first_due(in->expiry, &token) <= h->mono && lock_table_find(table_of(in), token, &lock)) {
+        struct coordination c = {.kind = COORDINATION_EXPIRE, .token = token, .index = lock.renewed};
+        if (coordination_errs(in->protocol, h->config.bugs, h->config.acts, BUG_EXPIRY_IGNORES_RENEWAL))
+            c.index = UINT64_MAX;
+        count_from_now(h, in->expiry, &lock);
+        coordination_encode(&c, &command);
+        if (service_has_room(h, in))
+            service_propose(h, in, ENTRY_COMMAND, 0, 0, bytes_of(command.data, command.size), 0);
+    }
+    buffer_free(&command);
+}
+
+/* ---- commands ---- */
+
+static qrt_status pass_fence(const struct lock_table *t, const struct coordination *c, struct entry *entry) {
+    struct held_lock lock;
+    entry->data = c->rest;
+    return lock_table_find(t, c->token, &lock) ? QRT_MORE : QRT_EFENCED;
+}
+
+qrt_status expiry_execute(struct host *h, struct instance *in, struct entry *entry) {
+    struct lock_table *t = table_of(in);
+    struct coordination c;
+    struct held_lock lock;
+    if (!coordination_decode(entry->data, &c)) return QRT_EINVAL;
+    if (c.kind == COORDINATION_FENCED) return pass_fence(t, &c, entry);
+    bool ends = c.kind == COORDINATION_UNLOCK || c.kind == COORDINATION_EXPIRE;
+    if (ends && in->waits && lock_table_find(t, c.token, &lock))
+        waits_wake(h, in, COORDINATION_WAIT_FREE, lock.name, entry->index);
+    qrt_status status = lock_table_apply(t, entry->index, &c, &in->reply);
+    if (status != QRT_OK || !in->expiry->term) return status;
+    if (ends)
+        forget(in->expiry, c.token);
+    else if (lock_table_find(t, c.kind == COORDINATION_LOCK ? t->last_token : c.token, &lock))
+        count_from_now(h, in->expiry, &lock);
+    return status;
+}
+
+/* ---- opening the table: invariant 3 ---- */
+
+void expiry_opening(uint64_t life, uint64_t epoch, struct buffer *out) {
+    append_string(out, bytes_text("kv"));
+    append_string(out, bytes_text(WITH_LOCKS));
+    buffer_append(out, &life, sizeof life);
+    buffer_append(out, &epoch, sizeof epoch);
+}
+
+bool expiry_opens(struct instance *in, const struct entry *entry) {
+    struct reader r = reader_of(entry->data);
+    read_bytes(&r);
+    bool ours = bytes_equal(read_bytes(&r), bytes_text(WITH_LOCKS));
+    uint64_t life = read_u64(&r), epoch = read_u64(&r);
+    if (!ours || r.failed || !in->machine->locks) return false;
+    lock_table_open(table_of(in), life, epoch);
+    expiry_load(in);
+    return true;
+}
+
+bool expiry_admits(struct host *h, struct instance *in, struct bytes command) {
+    struct buffer opening = {0};
+    if (!waits_served(in)) return true;
+    if (command.data[0] == COORDINATION_EXPIRE) return false;
+    if (in->expiry || !term_led(in)) return true;
+    expiry_opening(0, 0, &opening);
+    service_propose(h, in, ENTRY_MACHINE, 0, 0, bytes_of(opening.data, opening.size), 0);
+    buffer_free(&opening);
+    return true;
+}
+
+/* ---- copies ---- */
+
+/* A leader counts again for all locks, after this input. */
+void expiry_load(struct instance *in) {
+    expiry_free(&in->expiry);
+    if (in->machine->locks && table_of(in)->open)
+        in->expiry = mem_copy(&(struct expiry){.timer = TIMER_UNKNOWN}, sizeof *in->expiry);
+}
+
+void expiry_free(struct expiry **x) {
+    if (!*x) return;
+    tree_free(&(*x)->due);
+    tree_free(&(*x)->due_of);
+    free(*x);
+    *x = NULL;
+}
+
+struct expiry *expiry_clone(const struct expiry *x) {
+    if (!x) return NULL;
+    struct expiry *to = mem_copy(x, sizeof *x);
+    tree_clone(&to->due, &x->due);
+    tree_clone(&to->due_of, &x->due_of);
+    return to;
+}
+
+uint64_t expiry_fold(uint64_t hash, const struct expiry *x) {
+    return x ? hash_fold(hash_fold(hash, x->term), tree_fingerprint(&x->due)) : hash;
+}

@@ -1,0 +1,27 @@
+/* Locks that expire, the nodes' side. See expiry.c. An instance whose lock table is closed has NULL, which expiry_free,
+ * expiry_clone and expiry_fold take. */
+#pragma once
+
+#include "machine/lock_table.h"
+#include "node/host.h"
+
+#define EXPIRY_TIMER (LEASES_TIMER + 1)
+
+void expiry_free(struct expiry **x);
+struct expiry *expiry_clone(const struct expiry *x);
+uint64_t expiry_fold(uint64_t hash, const struct expiry *x);
+
+/* Appends the data of the ENTRY_MACHINE that calls lock_table_open. */
+void expiry_opening(uint64_t life, uint64_t epoch, struct buffer *out);
+/* Applies an ENTRY_MACHINE if it is such an entry. */
+bool expiry_opens(struct instance *in, const struct entry *entry);
+void expiry_load(struct instance *in); /* the machine's state was replaced */
+
+/* A client's write is a command of machine/coordination.h, and is about to be proposed. False: no client may send it. */
+bool expiry_admits(struct host *h, struct instance *in, struct bytes command);
+
+/* These need an open table. Executes such a command into in->reply. QRT_MORE: it is a write that has passed its fence,
+ * and is now entry->data. */
+qrt_status expiry_execute(struct host *h, struct instance *in, struct entry *entry);
+void expiry_follow(struct host *h, struct instance *in); /* call after every input */
+void expiry_on_timer(struct host *h, struct instance *in);

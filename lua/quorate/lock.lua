@@ -1,0 +1,63 @@
+--- Locks that expire. The core counts their time and renews them.
+local arguments = require "quorate.arguments"
+local blocking = require "quorate.blocking"
+local core = require "quorate.core"
+local pending = require "quorate.pending"
+
+local Lock = {}
+
+local function done(r)
+   if r.status ~= "ok" then
+      return nil, r.message, r.status
+   end
+   return true
+end
+
+local function released(r)
+   if r.status == "not-found" then
+      return false
+   end
+   return done(r)
+end
+
+function Lock:keep(renewed)
+   self.client.cluster:_lock_keep(self.token, renewed ~= false)
+   return self
+end
+
+function Lock:renew(named)
+   local cluster, timeout = self.client.cluster, arguments.named(named, "renew", "timeout").timeout
+   return pending.wait(timeout, pending.new(cluster, done, cluster:_client_renew(self.client.id, self.token)))
+end
+
+function Lock:release(named)
+   local cluster, timeout = self.client.cluster, arguments.named(named, "release", "timeout").timeout
+   return pending.wait(timeout, pending.new(cluster, released, cluster:_client_unlock(self.client.id, self.token)))
+end
+
+arguments.guard(Lock)
+
+local metatable = {
+   __name = "quorate.lock",
+   __index = function(lock, key)
+      if key ~= "left" and key ~= "held" then
+         return Lock[key]
+      end
+      local left = lock.client.cluster:_lock_left(lock.token)
+      return key == "left" and left / 1e9 or key == "held" and left > 0
+   end,
+   __close = function(lock) pcall(Lock.release, lock) end, -- if that fails, it expires
+   __tostring = function(lock) return string.format("<Lock '%s', token %d>", lock.name, lock.token) end,
+}
+
+--- Begins to take a lock.
+return function(client, name, named)
+   named = arguments.named(named, "lock", "ttl", "timeout")
+   local ttl, limit = core.to_ns(named.ttl or 10, "a ttl"), blocking.limit_ns(named.timeout)
+   return pending.new(client.cluster, function(r)
+      if r.status ~= "ok" then
+         return done(r)
+      end
+      return setmetatable({ client = client, name = name, token = math.tointeger(tonumber(r.answer)) }, metatable)
+   end, client.cluster:_client_lock(client.id, name, ttl, limit))
+end

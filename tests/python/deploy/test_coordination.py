@@ -1,0 +1,96 @@
+"""Locks and waits over connections to nodes by hand."""
+
+from __future__ import annotations
+
+import os
+from collections.abc import Iterator, Sequence
+from pathlib import Path
+
+import pytest
+import quorate as q
+from live_support import PATIENCE, ByHand, by_hand, eventually
+
+EARLIER = os.environ.get("QUORATE_EARLIER_NODE")
+
+
+@pytest.fixture
+def hand(tmp_path: Path) -> Iterator[ByHand]:
+    yield from by_hand(tmp_path)
+
+
+def test_a_connection_renews_and_waits_through_a_fail_over(hand: ByHand) -> None:
+    with hand.connect("bob") as bob, hand.connect("carol") as carol:
+        with pytest.raises(q.DeniedError):
+            carol.lock("door", timeout=0)
+        change = carol.wait("x")
+        waiting = carol.client().start_wait("x", change.index)
+        with bob.lock("door", ttl=PATIENCE) as lock:
+            hand.kill(bob.wait_leader(PATIENCE))
+            bob.put("x", "1", token=lock.token)
+        change = waiting.result(PATIENCE)
+        while change.value is None:
+            change = carol.wait("x", change.index, timeout=PATIENCE)
+        with pytest.raises(q.FencedError):
+            bob.put("x", "2", token=lock.token)
+        with bob.lock("door", ttl=0.6, timeout=PATIENCE) as short:
+            seen = [short.left]
+            assert eventually(lambda: seen.append(short.left) or seen[-1] > seen[-2])
+
+
+def test_tokens_grow_each_time_that_a_backup_is_restored(hand: ByHand) -> None:
+    backup, text = hand.folder / "orders.backup", hand.file.read_text(encoding="utf-8")
+    with hand.connect() as r:
+        saved = r.lock("door", ttl=3600, timeout=PATIENCE)
+        r.backup(backup)
+        tokens = [saved.token, r.lock("window").token]
+    for name in ("second", "third"):
+        hand.close()
+        hand.file = hand.folder / f"{name}.toml"
+        hand.file.write_text(text.replace('"orders"', f'"{name}"\ndata = "{name}"'), encoding="utf-8")
+        q.restore(hand.file, backup)
+        for node in (1, 2, 3):
+            hand.start(node)
+        with hand.connect() as r:
+            with pytest.raises(q.FencedError):
+                r.put("x", "1", token=saved.token)
+            lock = r.lock("door", ttl=3600, timeout=PATIENCE)
+            hand.kill(r.wait_leader(PATIENCE))  # the next leader is of the same epoch
+            r.put("x", "1", token=lock.token)
+            tokens += [lock.token, r.lock("window").token]
+    assert tokens == sorted(set(tokens)) and tokens[-1] < 2**63
+
+
+class OneEarlier(ByHand):
+    earlier = True
+
+    def command(self, verb: str, node: int, *options: str) -> Sequence[str]:
+        program, *words = super().command(verb, node, *options)
+        return [str(EARLIER) if node == 3 and self.earlier else program, *words]
+
+
+@pytest.mark.skipif(
+    not EARLIER, reason="QUORATE_EARLIER_NODE names no quorate-node of a release without locks"
+)
+def test_locks_begin_when_the_last_node_is_upgraded(tmp_path: Path) -> None:
+    hand = OneEarlier(tmp_path)
+    try:
+        with hand.connect() as r:
+            for leader in (1, 3):
+                r.wait_leader(PATIENCE)
+                r.transfer(leader)
+                with pytest.raises(q.UnsupportedError):
+                    r.lock("door", timeout=0)
+                r.put("x", leader)
+            with pytest.raises(q.UnsupportedError):
+                r.wait("x")
+            r.transfer(1)
+            assert r.wait("x").value == "3" and hand.running[3].poll() is None
+            hand.kill(3)
+            hand.earlier = False
+            hand.start(3)
+            assert eventually(lambda: r.status().nodes[2].pid == hand.running[3].pid)
+            r.transfer(3)
+            with r.lock("door", timeout=PATIENCE) as lock:
+                r.put("x", "locked", token=lock.token)
+    finally:
+        hand.close()
