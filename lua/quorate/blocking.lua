@@ -36,7 +36,8 @@ end
 
 function blocking.start_wait(client, key, since, named)
    local limit = blocking.limit_ns(arguments.named(named, "wait", "timeout").timeout)
-   return pending.new(client.cluster, change, client.cluster:_client_wait(client.id, key, since or 0, limit))
+   local id = client:_open_id()
+   return pending.new(client.cluster, change, client.cluster:_client_wait(id, key, since or 0, limit))
 end
 
 return blocking

@@ -27,12 +27,14 @@ end
 
 function Lock:renew(named)
    local cluster, timeout = self.client.cluster, arguments.named(named, "renew", "timeout").timeout
-   return pending.wait(timeout, pending.new(cluster, done, cluster:_client_renew(self.client.id, self.token)))
+   local id = self.client:_open_id()
+   return pending.wait(timeout, pending.new(cluster, done, cluster:_client_renew(id, self.token)))
 end
 
 function Lock:release(named)
    local cluster, timeout = self.client.cluster, arguments.named(named, "release", "timeout").timeout
-   return pending.wait(timeout, pending.new(cluster, released, cluster:_client_unlock(self.client.id, self.token)))
+   local id = self.client:_open_id()
+   return pending.wait(timeout, pending.new(cluster, released, cluster:_client_unlock(id, self.token)))
 end
 
 arguments.guard(Lock)
@@ -59,5 +61,5 @@ return function(client, name, named)
          return done(r)
       end
       return setmetatable({ client = client, name = name, token = math.tointeger(tonumber(r.answer)) }, metatable)
-   end, client.cluster:_client_lock(client.id, name, ttl, limit))
+   end, client.cluster:_client_lock(client:_open_id(), name, ttl, limit))
 end

@@ -499,7 +499,7 @@ static void operation_begin(struct client *c, struct client_io *io, uint8_t kind
     op->copies = 0;
     op->kind = kind;
     op->invoked = io->now;
-    op->deadline = deadline;
+    op->deadline = blocking_may_end(&op->blocking) ? INT64_MAX : deadline; /* its own limit is never extended */
     c->work.begun++;
     c->result = (struct client_result){.last_leader = c->result.last_leader};
     cache_on_command(c->cache, command);

@@ -217,3 +217,24 @@ def test_campaigns(protocol):
 def test_an_expiry_that_ignores_a_renewal_is_caught(protocol):
     [proof] = prove(["lock-expiry-ignores-renewal"], protocol=protocol, seeds=50)
     assert proof.caught
+
+
+def test_a_closed_client_renews_its_lock_no_more_and_takes_no_other():
+    with q.Cluster("raft") as c:
+        with c.client() as first:
+            lock = first.lock("leader", ttl=1).keep()
+        assert not lock.held
+        with pytest.raises(q.ClosedError):
+            first.lock("other")
+        assert c.client().lock("leader", timeout=2).token > lock.token
+
+
+def test_the_timeout_of_a_result_does_not_change_the_limit_of_a_wait():
+    with q.Cluster("raft") as c:
+        reader, writer = c.client(), c.client()
+        waiting = reader.start_wait("k", since=reader.wait("k").index)
+        with pytest.raises(q.WaitTimeout):
+            waiting.result(timeout=30)
+        c.run(1)
+        writer.put("k", "late")
+        assert waiting.result().value == "late"
