@@ -72,7 +72,7 @@ function specification.named(kind, given)
    if kind == "leads_to" then
       for name, one in pairs(is_pair(given) and {} or type(given) == "table" and given or { given }) do
          arguments.need(type(name) == "string" and is_pair(one),
-            "leads_to has named pairs of functions, { served = { when, after } }, but %s is none",
+            "leads_to has named pairs of functions, { served = { when, after } }, but %s is not a pair",
             type(name) == "string" and name or "one")
       end
       return is_pair(given) and { leads_to = given } or given or {}

@@ -12,7 +12,7 @@
 struct watched_node {
     struct user_node user;
     bool paused;
-    void *copy; /* of its state, for the claims of its next step; NULL: there are none, or it is not shown */
+    void *copy; /* of its state, for the claims of its next step; NULL: no such claims, or it is not shown */
 };
 
 struct specified {

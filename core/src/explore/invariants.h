@@ -21,10 +21,10 @@ struct invariants {
     const struct specification *of; /* NULL: nothing is claimed */
     uint64_t wanted;                /* the claims that this search judges, besides `sometimes` */
     struct input_logs *logs;
-    const struct wanted *constraint; /* NULL: there is none */
+    const struct wanted *constraint; /* NULL: no constraint */
     struct judged_state {
         struct combination states;
-        bool judged;                /* the claims of states were asked, and none is violated */
+        bool judged;                /* the claims of states were asked, and no claim is violated */
         bool constrained, admitted; /* the constraint was asked; it is met */
         bool counts;                /* a verdict or a `sometimes` rests on this state */
         uint64_t asked, unmet;      /* claims */

@@ -1,4 +1,4 @@
-/* The protocol that stands in for a user's protocol in a search, with an untimed mode. The state of a proxy is the
+/* The protocol that replaces a user's protocol in a search, with an untimed mode. The state of a proxy is the
  * number of a state of input_logs.h, and the tickets of its node. */
 #pragma once
 

@@ -2,7 +2,7 @@
  *
  * A node that sends the same message again and again can pile up any number of copies, so there is no end of states.
  * Such a message is endless. A run shows it when it comes back to the same nodes, with all the messages that it had
- * there and with more copies of this one (Karp and Miller 1969). Two graphs then stand in for the endless one:
+ * there and with more copies of this one (Karp and Miller 1969). Two graphs then replace the endless one:
  *
  *   1. The real graph has only the runs with at most goals.repeats copies of an endless message. A violation in it is
  *      real.

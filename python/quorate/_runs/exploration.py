@@ -209,8 +209,8 @@ def explore(
         **options,
     }
     functions = None if isinstance(eventually, str) else eventually
-    claims = {"invariants": invariants, "eventually": functions, "sometimes": sometimes, "deadlock": deadlock}
-    claims |= {"must_reach": must_reach, "steps": steps, "leads_to": leads_to}
+    claims: dict[str, Any] = {"invariants": invariants, "eventually": functions, "sometimes": sometimes}
+    claims |= {"deadlock": deadlock, "must_reach": must_reach, "steps": steps, "leads_to": leads_to}
     own = {} if isinstance(protocol, str) else {"settle": settle}
     return _search(with_byzantine(protocol, byzantine), {**claims, **own}, spec)
 

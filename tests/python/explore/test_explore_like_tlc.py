@@ -78,8 +78,9 @@ def test_runs_judge_steps():
         with c.fork() as other:
             other.run(0.5)
             assert other.check()["rises"].verdict == "violated"
-    found = q.campaign(Wraps, seeds=1, events=100, steps=[rises]).violations[0]
-    assert "rises" in found.properties and replays(q.shrink(found.run), "rises") == "violated"
+    low = {"low": lambda before, after: after.get(1) is None or after[1].count < 3}
+    found = q.campaign(Counter, nodes=1, seeds=1, events=100, steps=low).violations[0]
+    assert "low" in found.properties and replays(q.shrink(found.run), "low") == "violated"
 
 
 @pytest.mark.parametrize("own", [0, ["prepare"], {"tick": Counter.on_timer}, lambda self: 1])
@@ -123,7 +124,7 @@ def test_runs_give_leads_to_a_deadline():
 
 def test_marks_have_the_new_properties():
     grade = q.grade(
-        Wraps, seeds=1, events=100, nodes=1, settle=1, steps=[rises], leads_to={"back": (at(3), at(2))}
+        Counter, seeds=1, events=100, nodes=1, settle=1, steps=[rises], leads_to={"back": (at(3), at(2))}
     )
     assert "rises" in str(grade) and "back" in str(grade)
 
