@@ -44,7 +44,7 @@ bool clients_halted(struct live_clients *c, struct error *why);
 void clients_count_room(struct actor *a, struct order *o); /* ORDER_CALL: o->number = how many more fit */
 void clients_close(struct actor *a, struct order *o);      /* ORDER_CALL: o->client */
 void clients_extend(struct actor *a, struct order *o); /* ORDER_CALL: o->client, o->ticket; o->offset: the deadline */
-void clients_call(struct actor *a, struct order *o);       /* ORDER_CALL: o->data is a struct client_call */
+void clients_call(struct actor *a, struct order *o);   /* ORDER_CALL: o->data is a struct client_call */
 void clients_hear_more(struct actor *a,
                        /* ORDER_CALL: nodes were added or removed; o->operations: a bit for each removed node. */
                        struct order *o);
