@@ -165,6 +165,14 @@ static void try_least_values(struct corners *c, const struct option_table *table
     }
 }
 
+/* A slow disk and a small window together carry less than the clients write, and a log then only grows. So a seed has
+ * one of them, as it has one temper (protocol/draw.h). */
+static bool has_slow_disk(const struct run_spec *spec) {
+    const char *sync = spec_get(spec, "sync");
+    int64_t ns;
+    return sync && !option_parse_duration(sync, &ns, NULL) && ns >= spec->election_timeout / 40;
+}
+
 /* With few sessions or a small window, many outcomes stay unknown. Appends then have too many orders to be judged. */
 static void leave_out_appends(struct workload *w) {
     for (uint32_t i = 0; i < w->mix_count; i++)
@@ -188,14 +196,14 @@ static void wipe_witnesses(struct corners *c) {
 
 void corners_draw(struct run_spec *spec, const struct draw_request *request, uint64_t seed) {
     struct corners c = {request_copy(request), spec, seed, random_stream(seed, STREAM + 1, RANDOM_CONFIG)};
-    bool open = is_open(request);
+    bool open = is_open(request), slow = has_slow_disk(spec);
     if ((takes_regions(request) || (open && protocol_shards(request->protocol))) && is_drawn(&c)) {
         try_regions(&c);
     } else if (open) {
         if (!request->nodes && is_drawn(&c)) try_fewest_nodes(&c);
         if (is_drawn(&c)) try_least_time(&c);
     }
-    try_least_values(&c, &request->protocol->options, request->options);
+    if (!slow) try_least_values(&c, &request->protocol->options, request->options);
     try_least_values(&c, &cluster_option_table, request->options);
     if (!request->workload) leave_out_appends(&spec->workload);
     if (spec->witnesses && !request->plan) wipe_witnesses(&c);

@@ -46,6 +46,11 @@ def test_shards_are_spread_over_regions():
         assert all(len(json.loads(o["network"])["regions"]) == 3 for o in spread)
 
 
+@pytest.mark.parametrize(("seed", "nodes"), [(10790, 5), (17643, 7)])
+def test_a_slow_disk_gets_no_window_that_is_too_small_for_the_load(seed, nodes):
+    assert q.campaign("chain-replication", range(seed, seed + 1), nodes=nodes).ok
+
+
 def test_what_is_given_stays():
     runs = drawn("raft", range(101, 201), options={"max_pending": 7}, plan=q.Plan().at(1, "crash", node=3))
     assert values(runs, "max_pending") == {"7"} and values(runs, "shards") == {None}
