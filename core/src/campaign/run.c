@@ -430,7 +430,21 @@ static bool probe_found_no_room(struct runner *r, qrt_status awaited, const qrt_
     return (awaited == QRT_OK && result->status == QRT_EFULL) || (p && p->pause);
 }
 
-/* Clients can keep a small window full at all times. They stop, and the probe gets its time once more. */
+/* Whether the probe waits in the log of a leader that works off the entries before it, and has done so for long. */
+static bool probe_moves_up(struct runner *r, const qrt_result *result) {
+    struct cluster *c = r->cluster;
+    const struct proposal *p = r->probe ? cluster_proposal(c, r->probe, &(struct error){0}) : NULL;
+    uint16_t leader = c->class->leader(c->runtime);
+    if (!p || !leader || r->own || c->config.shards.count) return false;
+    uint64_t commit = cluster_view(c, leader).status.commit;
+    if (commit > r->commit) r->committed_at = now_of(r);
+    r->commit = commit;
+    int64_t unit = r->spec.election_timeout;
+    return result->status == QRT_EUNKNOWN && result->node == leader && now_of(r) - r->committed_at < unit &&
+           now_of(r) - p->made > r->spec.patience * unit / 2;
+}
+
+/* Clients can ask for more than a small window carries. They stop, and the probe gets its time once more. */
 static void make_room(struct runner *r) {
     r->cluster->class->stop_clients(r->cluster->runtime);
     r->probe_deadline += r->spec.workload.timeout_ns + r->spec.patience * r->spec.election_timeout;
@@ -452,7 +466,8 @@ static void in_progress(struct runner *r) {
         return;
     }
     if (now_of(r) == begun) r->cluster->class->run(r->cluster->runtime, step, NULL, 0); /* it failed on the spot */
-    if (now_of(r) >= r->probe_deadline && r->room == ROOM_LACKED) make_room(r);
+    bool queued = s == QRT_OK && probe_moves_up(r, &result);
+    if (now_of(r) >= r->probe_deadline && (queued || r->room == ROOM_LACKED)) make_room(r);
     if (now_of(r) >= r->probe_deadline) {
         r->answered = clients_were_served(r);
         if (!r->answered && !only_learners_lag(r)) say_stuck(r);

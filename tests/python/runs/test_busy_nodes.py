@@ -19,3 +19,9 @@ def test_a_slow_link_is_not_sized_for_a_lull_in_the_load():
     """While the load is measured, half of the clients still wait for nodes that were paused."""
     found = q.campaign("primary-backup", range(13493, 13494), nodes=7, draws="0.4")
     assert found.ok, found
+
+
+def test_a_probe_may_wait_while_the_entries_before_it_are_committed():
+    """Six servers with a window of one entry carry less than the clients write."""
+    found = q.campaign("chain-replication", range(9, 10), nodes=7, max_in_flight=1, max_append_bytes=1)
+    assert found.ok, found
