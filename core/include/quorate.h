@@ -921,11 +921,11 @@ QRT_API const char *qrt_returned_violation(const char *property, qrt_returned wh
 /* What a protocol may have besides. Its callbacks get the script's context, and each may be NULL. */
 typedef struct qrt_extension {
     /* What must hold (docs/guides/specification.md), or NULL: {"invariants": [names], "eventually": [names],
-     * "sometimes": [names], "settle": "5s", "deadlock": false}. For qrt_reply_returned also "places": {name: file and
-     * line}, "lenient": [invariants for which nothing is always true], "affirms": [those known to return true]. */
+     * "sometimes": [names], and so for "must_reach", "steps" and "leads_to"; "settle": "5s", "deadlock": false}.
+     * qrt_arguments also lists "places", "lenient" and "affirms", which qrt_reply_returned uses. */
     const char *specification;
-    /* Judges one of these names; they are numbered from 0, in that order. nodes: by id - 1, 0 if down or Byzantine.
-     * Any text in reply says why it is false. qrt_reply_raise: the function itself is wrong, which violates it. */
+    /* Judges a name. They count from 0 in that order, each "leads_to" twice. nodes: by id - 1, 0 if down or Byzantine;
+     * for "steps" those before, then after. A text in reply says why it is false. qrt_reply_raise violates it. */
     void (*judge)(void *context, uint32_t claim, const uint64_t *nodes, size_t count, qrt_reply *reply);
     /* Gives a new node the state of another one. Then `load` is never called, and `save` only compares states. */
     void (*copy)(void *context, uint64_t node, uint64_t from, qrt_reply *reply);
@@ -1075,9 +1075,9 @@ typedef struct qrt_campaign qrt_campaign; /* many seeds; each runs a cluster und
 /* spec: {"protocol": "raft", "seeds": 1000, "first": 1, "nodes": 0, "bug": "", "plan": {..}, "jobs": 0,
  *        "outside": false, "damage": false, "changes": false, "events": 10000, "save": null,
  *        "options": {name: text, or [texts] to draw from}, "workload": {..}, "code": {..}, "grade": {..}}
- *   nodes 0: drawn from 3 to 7; jobs 0: all cores; changes: members join and leave during a run; workload: its fields
+ *   nodes 0: drawn, mostly 3 to 7; jobs 0: all cores; changes: members join and leave during a run; workload: its fields
  *   replace those of the clients' drawn workload; code: for programs that run their own code, copied into the file of
- *   every run.
+ *   every run. "draws": "0.4": each seed draws what it drew in that release.
  *   grade: see qrt_campaign_new_script. "aim": true: every seed aims its faults; false: none; by default some do.
  *   "reach": {"handlers": ["on_timer"], "messages": ["vote"]} of a script; the report's "unreached" has those that no
  *   seed reached.
@@ -1276,11 +1276,11 @@ QRT_API const char *qrt_compare_machine(const qrt_machine *machine, const char *
  * See docs/guides/explore.md. Thread-local. The first violation ends the search. The report has:
  *   verdict: "ok" (every order within the bounds), "violated", or "unknown": the memory or time was used up, SIGINT came, or a
  *     checker could not judge some run
- *   ok, complete, states, distinct, depth (no shorter run violates a property), collision, memory, kept, seconds,
+ *   ok, complete, states, distinct, within, depth (no shorter run violates a property), collision, memory, kept, seconds,
  *     properties: {name: verdict}
  *   evidence: {name: text}, judged: {name: count}: what each property has judged; bug: its name, or null
  *   wavering, if there are any: functions for which nothing has counted as true, but which return true too
- *   cut: the bounds that have cut runs off ("depth", "capacity", "constraint"), in words; then `complete` is false
+ *   cut: all that the search has left out, such as "depth 8" or "the constraint", in words; then `complete` is false
  *   never: texts that say what never happened in a complete search, and which bound would allow it
  *   repeats_after: with "eventually": "decided" (docs/guides/progress.md), the number of steps after which the
  *     remaining steps repeat forever; else null
