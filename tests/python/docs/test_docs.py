@@ -24,6 +24,7 @@ from quorate.cli import main, parser
 from quorate.remote import node_command
 
 DEPLOY = ROOT / "docs/guides/deploy.md"
+OPERATE = ROOT / "docs/reference/operate.md"
 LUA = ROOT / "docs/reference/lua.md"
 SHELL = r"^```(?:sh)?\n(.*?)^```$"
 
@@ -185,7 +186,7 @@ def test_nodes_by_hand_as_the_page_uses_them(
     hand.start(3)
     with hand.connect() as r:
         assert eventually(lambda: all(n.up for n in r.status().nodes) and r.leader)
-    programs = [p for p in blocks(DEPLOY, "python") if "q.connect(" in p]
+    programs = [p for page in (DEPLOY, OPERATE) for p in blocks(page, "python") if "q.connect(" in p]
     assert len(programs) == 2
     for program in programs:
         done = subprocess.run([sys.executable, "-c", program], capture_output=True, text=True)
@@ -227,7 +228,8 @@ def plain(value: str) -> str | float:
 def test_the_table_of_live_options_says_what_holds() -> None:
     """Each option exists, and has the default that the table gives."""
     known = {o["name"]: o["default"] for o in q.options("raft")}
-    rows = re.findall(r"^\| option \| default (?:.*\|\n)+", text(ROOT / "docs/guides/live.md"), re.M)
+    page = ROOT / "docs/reference/live.md"
+    rows = re.findall(r"^\| option \| default (?:.*\|\n)+", text(page), re.M)
     for line in rows[-1].splitlines()[2:]:
         cells = [cell.strip() for cell in line.strip("|").split("|")]
         names = re.findall(r"`(\w+)`", cells[0])
