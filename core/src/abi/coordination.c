@@ -43,6 +43,7 @@ QRT_API qrt_status qrt_client_cancel(qrt_cluster *c, uint64_t ticket) {
     if (!p) return handle_leave(&c->handle, QRT_ENOTFOUND);
     cluster_judge_reset(c->cluster);
     c->cluster->class->call_clients(c->cluster->runtime, &(struct client_call){CLIENT_CANCELS, p->inner});
+    (void)cluster_result(c->cluster, ticket, &(qrt_result){0}, &(struct error){0}); /* so that it can be forgotten */
     return handle_leave(&c->handle, QRT_OK);
 }
 
@@ -60,18 +61,20 @@ QRT_API qrt_status qrt_client_lock(qrt_cluster *c, uint16_t client, const uint8_
     return handle_leave(&c->handle, status ? status : submit(c, client, FEATURE_LOCKS, &what, ticket));
 }
 
-/* Returns the time until which a client holds the lock; 0: none does. */
-static int64_t call_holders(qrt_cluster *c, enum client_verb verb, uint64_t token) {
-    struct client_call call = {verb, token, 0};
+static struct client_call call_holders(qrt_cluster *c, enum client_verb verb, uint64_t token) {
+    struct client_call call = {.verb = verb, .number = token};
     if (verb != CLIENT_LOOKS) cluster_judge_reset(c->cluster);
     c->cluster->class->call_clients(c->cluster->runtime, &call);
-    return call.until;
+    return call;
 }
 
 QRT_API qrt_status qrt_client_renew(qrt_cluster *c, uint16_t client, uint64_t token, uint64_t *ticket) {
     ENTER(c);
     struct coordination what = {.kind = COORDINATION_RENEW, .token = token};
-    return handle_leave(&c->handle, submit(c, client, FEATURE_LOCKS, &what, ticket));
+    bool releasing = call_holders(c, CLIENT_LOOKS, token).releasing;
+    qrt_status status = submit(c, client, FEATURE_LOCKS, &what, ticket);
+    if (releasing) call_holders(c, CLIENT_FORGETS, token); /* it may overtake the release, and succeed */
+    return handle_leave(&c->handle, status);
 }
 
 /* Another client than the sender may hold it, as threads share the clients of a connection. */
@@ -112,7 +115,7 @@ QRT_API qrt_status qrt_lock_keep(qrt_cluster *c, uint64_t token, bool keep) {
 QRT_API qrt_status qrt_lock_left(qrt_cluster *c, uint64_t token, int64_t *left_ns) {
     if (!left_ns) return handle_null(c, "left_ns");
     ENTER(c);
-    int64_t until = call_holders(c, CLIENT_LOOKS, token), now = cluster_now(c->cluster);
+    int64_t until = call_holders(c, CLIENT_LOOKS, token).until, now = cluster_now(c->cluster);
     *left_ns = until > now ? until - now : 0;
     return handle_leave(&c->handle, QRT_OK);
 }

@@ -81,7 +81,8 @@ static enum blocking_turn on_grant(struct blocking *b, struct blocking_place p, 
     struct lock_grant grant;
     if (reply->data.size != sizeof grant) return BLOCKING_SLEEPS; /* as if it were lost */
     memcpy(&grant, reply->data.data, sizeof grant);
-    holds_grant(p.holds, p.io, c->kind == COORDINATION_LOCK ? QRT_LOCK_GRANTED : QRT_LOCK_RENEWED, &grant, b->sent);
+    if (!b->released)
+        holds_grant(p.holds, p.io, c->kind == COORDINATION_LOCK ? QRT_LOCK_GRANTED : QRT_LOCK_RENEWED, &grant, b->sent);
     c->token = grant.token;
     if (b->kind == COORDINATION_LOCK && p.io->now - b->sent > grant.ttl_ns / 2 && b->renewals++ < LATE_RENEWALS)
         return go_on(b, p, c, COORDINATION_RENEW);
@@ -113,8 +114,25 @@ enum blocking_turn blocking_hear(struct blocking *b, struct blocking_place p, st
                                                                         : on_lock_reply(b, p, &c, reply);
 }
 
+static bool is_told_to_wait(const struct blocking *b, int64_t now) {
+    return b->kind && b->parked >= now - 2 * b->period_ns;
+}
+
+bool blocking_overruns(struct blocking *b, const struct buffer *request, int64_t now, int64_t *more_ns) {
+    if (b->kind != COORDINATION_LOCK || asked(request).kind == COORDINATION_WAIT_FREE || !is_told_to_wait(b, now))
+        return false;
+    b->once = true;
+    b->parked = INT64_MIN;
+    *more_ns = 2 * b->period_ns;
+    return true;
+}
+
+bool blocking_is(const struct blocking *b, const struct buffer *request, uint8_t kind, uint64_t token) {
+    return b->kind == kind && asked(request).token == token;
+}
+
 bool blocking_gives_up(const struct blocking *b, int64_t now, struct wire_client_reply *reply) {
-    if (!b->kind || b->parked < now - 2 * b->period_ns) return false;
+    if (!is_told_to_wait(b, now)) return false;
     say_timeout(b, reply);
     return true;
 }

@@ -14,6 +14,7 @@ struct blocking {      /* of one operation; plain data */
     uint8_t kind;      /* enum coordination_kind; 0: it is an ordinary operation */
     uint8_t renewals;  /* of a lock that was granted late */
     bool once;         /* it ends where it would wait */
+    bool released;     /* another client has released the lock that it renews */
     int64_t period_ns; /* after which a parked request is sent again */
     int64_t parked;    /* when a node last said that it must wait; INT64_MIN: never */
     int64_t sent;      /* no copy of the current request has left before this time */
@@ -41,6 +42,10 @@ void blocking_begin(struct blocking *b, struct blocking_place p, int64_t retry_n
 uint8_t blocking_operation(const struct buffer *request); /* the enum client_operation that carries it */
 /* May change the request and the reply. */
 enum blocking_turn blocking_hear(struct blocking *b, struct blocking_place p, struct wire_client_reply *reply);
+/* The operation's time is over. True: it goes on for *more_ns, as the request under way may have taken the lock. */
+bool blocking_overruns(struct blocking *b, const struct buffer *request, int64_t now, int64_t *more_ns);
+/* Whether the operation is of this kind and about this token. */
+bool blocking_is(const struct blocking *b, const struct buffer *request, uint8_t kind, uint64_t token);
 /* The operation's time is over. True: it was still told to wait, and *reply says so; else the nodes are at fault. */
 bool blocking_gives_up(const struct blocking *b, int64_t now, struct wire_client_reply *reply);
 /* Whether it may end at any time, as it leaves nothing that lasts. */

@@ -430,7 +430,10 @@ static void operation_end(struct client *c, struct client_io *io, enum history_o
 static void operation_expire(struct client *c, struct client_io *io) {
     struct wire_client_reply known = {0};
     bool open = c->operation.copies && (c->operation.kind == CLIENT_WRITE || c->operation.kind == CLIENT_RAW);
-    if (blocking_gives_up(&c->operation.blocking, io->now, &known))
+    int64_t more_ns;
+    if (open && blocking_overruns(&c->operation.blocking, &c->operation.request, io->now, &more_ns))
+        outbox_timer(io->out, TIMER_DEADLINE, more_ns);
+    else if (blocking_gives_up(&c->operation.blocking, io->now, &known))
         operation_end(c, io, HISTORY_FAILED, QRT_ETIMEOUT, &known);
     else if (txn_client_transacts(c->txn_client) &&
              c->txn_client->result <= QRT_OK) /* decided; other clients free the remaining locks */
@@ -1015,7 +1018,13 @@ void client_withdraw(struct client *c, struct client_io *io) {
     if (c->operation.busy && !c->operation.copies) operation_expire(c, io);
 }
 
+static bool is_busy_with(const struct client *c, enum coordination_kind kind, uint64_t token) {
+    return c->operation.busy && blocking_is(&c->operation.blocking, &c->operation.request, kind, token);
+}
+
 bool client_is_called(const struct client *c, uint64_t ticket, const struct client_call *call) {
+    if (call->verb == CLIENT_FORGETS && is_busy_with(c, COORDINATION_RENEW, call->number)) return true;
+    if (call->verb == CLIENT_LOOKS && is_busy_with(c, COORDINATION_UNLOCK, call->number)) return true;
     if (call->verb != CLIENT_CANCELS) return holds_until(&c->work.holds, call->number) != INT64_MIN;
     return ticket == call->number && c->operation.busy && blocking_may_end(&c->operation.blocking);
 }
@@ -1024,10 +1033,16 @@ void client_call(struct client *c, struct client_io *io, struct client_call *cal
     int64_t until = holds_until(&c->work.holds, call->number);
     switch ((enum client_verb)call->verb) {
     case CLIENT_CANCELS: operation_end(c, io, HISTORY_FAILED, QRT_EFAILED, NULL); break;
-    case CLIENT_LOOKS: call->until = until > call->until ? until : call->until; break;
+    case CLIENT_LOOKS:
+        call->until = until > call->until ? until : call->until;
+        call->releasing |= is_busy_with(c, COORDINATION_UNLOCK, call->number);
+        break;
     case CLIENT_KEEPS:
     case CLIENT_LETS_EXPIRE: holds_keep(&c->work.holds, io, call->number, call->verb == CLIENT_KEEPS); break;
-    case CLIENT_FORGETS: holds_forget(&c->work.holds, io, call->number); break;
+    case CLIENT_FORGETS:
+        holds_forget(&c->work.holds, io, call->number);
+        c->operation.blocking.released |= is_busy_with(c, COORDINATION_RENEW, call->number);
+        break;
     }
 }
 

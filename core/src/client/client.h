@@ -57,7 +57,8 @@ enum client_verb {
 
 struct client_call { /* from the user to whichever clients it concerns; plain data */
     uint64_t verb, number;
-    int64_t until; /* CLIENT_LOOKS raises it to the time until which the lock is held */
+    int64_t until;      /* CLIENT_LOOKS raises it to the time until which the lock is held */
+    uint64_t releasing; /* CLIENT_LOOKS sets it if a release of the lock is under way */
 };
 
 struct client;

@@ -6,6 +6,7 @@
 #include "base/hash.h"
 #include "client/reply.h"
 #include "machine/command.h"
+#include "machine/coordination.h"
 
 #define NONE UINT64_MAX /* an answer completes no operation: it has already ended, or is ambiguous */
 
@@ -84,7 +85,9 @@ void replay_history_request(struct replay_history *h, uint16_t node, uint32_t li
     struct command c;
     bool write = r->operation == CLIENT_WRITE && r->session, read = r->operation == CLIENT_READ;
     if (!write && !read && r->operation != CLIENT_RAW) return;
-    if (!command_decode(r->data, &c) || c.operation == COMMAND_SCAN || !history_function_name(c.operation)) return;
+    if (!command_decode(coordination_unfenced(r->data), &c) || c.operation == COMMAND_SCAN ||
+        !history_function_name(c.operation))
+        return;
     struct replay_request key = request_of(node, life, m->from, r->number);
     if (write) {
         key.number = write_number(h, m, &c, time);
@@ -110,7 +113,7 @@ void replay_history_reply(struct replay_history *h, uint16_t node, uint32_t life
     qrt_status status = (qrt_status)(int32_t)r->status;
     if (status == QRT_OK || status == QRT_ECAS || status == QRT_ENOTFOUND)
         history_return(&h->history, known->number, HISTORY_OK, status, reply_told(op->function, status, r->data), time);
-    else if (command_is_read(op->function))
+    else if (command_is_read(op->function) || status == QRT_EFENCED)
         history_return(&h->history, known->number, HISTORY_FAILED, status, (struct bytes){0}, time);
 }
 

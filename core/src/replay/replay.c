@@ -9,6 +9,7 @@
 
 #include "base/option_list.h"
 #include "base/text.h"
+#include "check/checker.h"
 #include "cluster/json/check.h"
 #include "cluster/json/values.h"
 #include "report/report.h"
@@ -138,6 +139,17 @@ static bool judge_history(struct capture_replay *r, int64_t slice_ns) {
                                  (struct check_budget){CHECK_SECONDS}, slice_ns, &(struct error){0}) != QRT_MORE;
 }
 
+/* These checkers read what clients note, and a capture has only the steps of nodes. */
+static void doubt_checker(struct verdicts *v, const struct checker *checker) {
+    for (size_t i = 0; i < checker->property_count; i++) {
+        struct property p = {checker->properties[i].name, checker->properties[i].says};
+        property_set(
+            &p, VERDICT_UNKNOWN,
+            "a capture does not say what clients knew of their waits and locks; check() of the cluster judges this");
+        verdicts_put(v, &p);
+    }
+}
+
 /* What the capture lacks makes verdicts unknown. If frames were replayed before their sends, a violation may be an
  * artifact. If the history ends early, only a violation is certain. */
 static void doubt(struct capture_replay *r) {
@@ -155,6 +167,8 @@ static void doubt(struct capture_replay *r) {
         if (p->judge == BY_HISTORY && p->verdict == VERDICT_OK && (why || end))
             property_set(p, VERDICT_UNKNOWN, why ? why : early);
     }
+    if (r->replay->waits) doubt_checker(v, &waits_checker);
+    if (r->replay->locks) doubt_checker(v, &locks_checker);
 }
 
 void capture_replay_judge(struct capture_replay *r) {

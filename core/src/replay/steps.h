@@ -87,9 +87,10 @@ struct replay {
     size_t note_count, gaps;
     int64_t blind_from; /* the trace ends here; INT64_MAX: it is complete */
     uint64_t events, hash;
-    int64_t last;    /* the time of the last event that was judged */
-    uint64_t unsent; /* frames received before their send was found */
-    bool inherited;  /* a node began with an earlier cluster's data */
+    int64_t last;      /* the time of the last event that was judged */
+    uint64_t unsent;   /* frames received before their send was found */
+    bool waits, locks; /* a client has asked for one */
+    bool inherited;    /* a node began with an earlier cluster's data */
     /* The current step. */
     struct replay_node *at;
     uint64_t step_events, step_hash;

@@ -172,8 +172,8 @@ class Client(KeyValue, Hinted):
     def close(self) -> None:
         """Frees the client's place for a later client. You can call it again.
 
-        An operation that is under way goes on. No lock is released, and none is renewed any more. Later calls
-        raise ClosedError.
+        An operation that is under way goes on, unless it waits for a key or a lock. The client neither
+        releases nor renews its locks. Later calls raise ClosedError.
         """
         if not self._closed:
             with suppress(ClosedError, NotFoundError):  # its cluster was closed, or rolled back

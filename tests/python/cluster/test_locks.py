@@ -2,10 +2,12 @@
 
 import asyncio
 import random
+from contextlib import suppress
 
 import pytest
 import quorate as q
 from live_support import PatientCluster, eventually
+from quorate._bridge.ffi import ffi, lib
 from quorate.prove import prove
 from sizes import sized
 
@@ -233,8 +235,57 @@ def test_the_timeout_of_a_result_does_not_change_the_limit_of_a_wait():
     with q.Cluster("raft") as c:
         reader, writer = c.client(), c.client()
         waiting = reader.start_wait("k", since=reader.wait("k").index)
-        with pytest.raises(q.WaitTimeout):
+        with pytest.raises(q.UnknownOutcome):
             waiting.result(timeout=30)
         c.run(1)
         writer.put("k", "late")
         assert waiting.result().value == "late"
+
+
+def test_a_closed_client_stops_waiting_for_a_lock():
+    with q.Cluster("raft", seed=1) as c:
+        lock, closed = c.client().lock("x"), c.client()
+        closed.start_lock("x", ttl=600)
+        c.run(1)
+        closed.close()
+        lock.release()
+        c.run(1)
+        assert c.client().lock("x", timeout=0).held
+
+
+@pytest.mark.parametrize("step", range(12))
+def test_a_client_that_is_told_of_a_timeout_has_not_taken_the_lock(step):
+    with q.Cluster("raft", seed=1, profile="wan", election_timeout=1) as c:
+        late = c.client()
+        late.put("a", "1", timeout=20)
+        lock, asking = c.client().lock("x", ttl=600), late.start_lock("x", ttl=600, timeout=2)
+        c.run(1.3 + step * 0.05)
+        lock.release()
+        with suppress(q.WaitTimeout):
+            asking.result(10).release()
+        assert c.client().lock("x", timeout=20).held
+
+
+@pytest.mark.parametrize("first", ["renew", "unlock"])
+def test_a_renewal_beside_the_release_does_not_bring_the_lock_back(first):
+    """Threads that share a connection send the two through different clients."""
+    calls = {"renew": lib.qrt_client_renew, "unlock": lib.qrt_client_unlock}
+    for seed in range(8):  # in some, the second overtakes the first
+        with q.Cluster("raft", seed=seed) as c:
+            clients = [c.client(), c.client()]
+            for client in clients:
+                client.put("a", "1")
+            lock = clients[0].lock("x", ttl=60)
+            for client, name in zip(clients, sorted(calls, key=lambda name: name != first), strict=True):
+                c._call(calls[name], client.id, lock.token, ffi.new("uint64_t *"))
+            c.run(1)
+            assert c.client().lock("x", timeout=0).held and not lock.held
+
+
+def test_the_replay_of_a_capture_does_not_vouch_for_waits_and_locks(tmp_path):
+    with q.Cluster("raft", seed=1, capture=str(tmp_path / "c")) as c:
+        c.client().lock("x")
+        c.client().wait("k")
+    replayed = q.replay(str(tmp_path / "c"))
+    unknown = {p.name for p in replayed.properties if p.verdict == "unknown"}
+    assert unknown == {"no-missed-change", "lock-exclusion", "lock-fencing"} and replayed.verdict == "unknown"

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import asyncio
 import os
 from collections.abc import Iterator, Sequence
 from pathlib import Path
@@ -92,5 +93,43 @@ def test_locks_begin_when_the_last_node_is_upgraded(tmp_path: Path) -> None:
             r.transfer(3)
             with r.lock("door", timeout=PATIENCE) as lock:
                 r.put("x", "locked", token=lock.token)
+    finally:
+        hand.close()
+
+
+def test_the_replay_of_nodes_knows_writes_with_a_token(tmp_path: Path) -> None:
+    hand = ByHand(tmp_path, 1, (f'capture = "{tmp_path}/capture"',))
+    try:
+        with hand.connect() as r:
+            r.put("k", "0")
+            lock = r.lock("door", ttl=3600, timeout=PATIENCE)
+            r.put("k", "1", token=lock.token)
+            lock.release()
+            with pytest.raises(q.FencedError):
+                r.put("k", "2", token=lock.token)
+            assert r.get("k") == "1"
+            r.stop(1)
+        hand.running[1].wait(PATIENCE)
+    finally:
+        hand.close()
+    verdicts = {p.name: p.verdict for p in q.replay(str(tmp_path / "capture")).properties}
+    assert verdicts["linearizability"] == "ok"
+
+
+def test_cancelled_waits_do_not_use_up_a_connection(tmp_path: Path) -> None:
+    async def cancel_many(r: q.Remote) -> None:
+        index, clients = r.wait("w").index, [r.client() for _ in range(100)]
+        for _ in range(90):
+            tasks = [asyncio.ensure_future(client.aio.wait("w", index)) for client in clients]
+            await asyncio.sleep(0)
+            for task in tasks:
+                task.cancel()
+            ends = await asyncio.gather(*tasks, return_exceptions=True)
+            assert {type(end) for end in ends} == {asyncio.CancelledError}
+
+    hand = ByHand(tmp_path, 1, ('memory = "1MiB"',))
+    try:
+        with hand.connect() as r:
+            asyncio.run(cancel_many(r))
     finally:
         hand.close()

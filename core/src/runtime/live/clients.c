@@ -161,6 +161,12 @@ static void add_client(struct live_clients *all, struct order *o) {
 void clients_close(struct actor *a, struct order *o) {
     struct live_clients *all = &a->live->clients;
     struct live_client *c = client_of(all, o->client);
+    struct client_call cancel = {CLIENT_CANCELS, c->ticket};
+    if (client_is_called(c->client, c->ticket, &cancel)) {
+        struct client_io io = input_begin(all, c, o->time);
+        client_call(c->client, &io, &cancel);
+        input_end(all, c);
+    }
     c->closed = true;
     all->places.closed++;
     if (c->idle) client_done(c);
