@@ -363,3 +363,48 @@ def test_a_rebuild_does_not_count_a_folder_that_was_formatted_again(tmp_path):
 
     assert "WRITES ARE LOST" in rebuild(2, 3)
     assert "No acknowledged write is lost" in rebuild(1, 3)
+
+
+# --- more nodes, copies and lost files ---
+
+
+def made(folder, value, protocol="raft", **options):
+    with opened(folder, protocol, **options) as c:
+        c.client().put("a", value)
+
+
+@pytest.mark.parametrize(
+    ("protocol", "options", "lost"),
+    [("raft", {"quorum": "two-thirds"}, None), ("raft", {}, "n3"), ("primary-backup", {}, None)],
+)
+def test_more_nodes_are_refused_if_they_could_not_get_the_data(tmp_path, protocol, options, lost):
+    made(tmp_path, "1", protocol, **options)
+    if lost:
+        shutil.rmtree(tmp_path / lost)
+    assert "nodes=3" in refusal(tmp_path, q.ArgumentError, protocol, nodes=5, **options)
+
+
+def test_a_node_of_a_copy_that_has_run_apart_is_refused(tmp_path):
+    ours, copy = tmp_path / "ours", tmp_path / "copy"
+    made(ours, "1")
+    shutil.copytree(ours, copy)
+    made(ours, "2")
+    (ours / "n1").rename(tmp_path / "n1")
+    for _ in range(2):  # as many starts as ours, and then more
+        opened(copy).close()
+        shutil.copytree(copy / "n1", ours / "n1")
+        assert "copies" in refusal(ours, q.ForeignError)
+        shutil.rmtree(ours / "n1")
+    (tmp_path / "n1").rename(ours / "n1")
+    shutil.copy(ours / "made-with", tmp_path / "earlier")
+    opened(ours).close()
+    shutil.copy(tmp_path / "earlier", ours / "n2" / "made-with")  # a kill came before this copy
+    with opened(ours) as c:
+        assert c.client().get("a") == "2"
+
+
+def test_a_folder_without_root_files_keeps_its_record(tmp_path):
+    made(tmp_path, "1")
+    for root in tmp_path.glob("n*/root"):
+        root.unlink()
+    assert "machine" in refusal(tmp_path, q.ArgumentError, machine="counter")

@@ -1,7 +1,8 @@
 /* What the data folder of a live cluster is, so that a later cluster can be checked against it.
  *
- *   made-with     the fixed options (runtime/fixed_options.h), the numbers of nodes and founders, and an identity that
- *                 was drawn when the folder was made
+ *   made-with     the fixed options (runtime/fixed_options.h), the numbers of nodes and founders, an identity that
+ *                 was drawn when the folder was made, and a mark that was drawn at each of its last starts. Two copies
+ *                 of a folder have the same identity; their marks show that each has gone its own way
  *   n1/made-with  a copy in each node's folder. It shows whose data that is, and replaces a lost original
  *   founders      the number of initial members, if members may change. The logs hold only the changes, and a node that
  *                 assumed other initial members could be elected without the latest entries
@@ -12,6 +13,7 @@
  *  1. Nothing is written before all checks have passed.
  *  2. A node's folder gets its copy before it gets data, unless made-with says `adopted`.
  *  3. Earlier releases find in made-with what they would have written, and ignore the rest. */
+#include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
 #include <stdio.h>
@@ -29,6 +31,10 @@
 #define FOUNDERS "founders" /* a file, and a key */
 #define ADDED_FILE "added"
 #define IDENTITY "identity"
+#define STARTS "starts" /* how many there were */
+#define MARKS "marks"   /* the newest first */
+#define MARK_DIGITS 6
+#define MARKS_KEPT 32
 #define ADOPTED "adopted"   /* an earlier release made the folder, so a node's own data may lack the copy */
 #define REPLACES "replaces" /* the cluster has replace_after, so a shard's members may have changed */
 /* Follows the number of shards. 0.3.0 would misread the logs of this format; so it sees another value, and refuses. */
@@ -56,8 +62,18 @@ static struct path path_of(const struct live *l, unsigned node, const char *name
     return p;
 }
 
-static bool exists(const struct live *l, unsigned node, const char *name) {
-    return !access(path_of(l, node, name).text, F_OK);
+/* Whether the node's folder has a file of the store, other than a temporary one. The store replaces a lost root. */
+static bool has_data(const struct live *l, unsigned node) {
+    DIR *folder = opendir(path_of(l, node, "").text);
+    bool found = false;
+    if (!folder) return false;
+    for (struct dirent *file; !found && (file = readdir(folder));) {
+        const char *name = file->d_name;
+        found = !strchr(name, '.') &&
+                (!strcmp(name, "root") || !strncmp(name, "wal-", 4) || !strncmp(name, "checkpoint", 10));
+    }
+    closedir(folder);
+    return found;
 }
 
 /* Empty if the file cannot be read. */
@@ -125,11 +141,11 @@ static void read_keys(const struct live *l, unsigned node, struct fixed_options 
 static void read_record(const struct live *l, struct record *r) {
     r->keys.count = r->source = r->last = 0;
     for (unsigned i = 1; i <= FAULT_NODES_MAX; i++) /* any node's disk may be lost */
-        if (exists(l, i, "root")) r->last = i;
+        if (has_data(l, i)) r->last = i;
     if (!r->last) return;
     read_keys(l, 0, &r->keys);
     for (unsigned i = 1; i <= r->last && !fixed_options_value(&r->keys, IDENTITY); i++) {
-        if (exists(l, i, "root")) read_keys(l, i, &r->keys);
+        if (has_data(l, i)) read_keys(l, i, &r->keys);
         if (fixed_options_value(&r->keys, IDENTITY)) r->source = i;
     }
     const char *placement = fixed_options_value(&r->keys, "placement");
@@ -165,14 +181,28 @@ static qrt_status refuse(const struct live *l, const char *name, const char *was
                      advice ? advice : "use the same value, or another folder");
 }
 
-/* A node's data must have the cluster's identity. source: as in struct record. */
+/* Whether two records have different marks for the last start that both have seen. */
+static bool ran_apart(const struct fixed_options *a, const struct fixed_options *b) {
+    unsigned more = number_at(a, STARTS, 0), fewer = number_at(b, STARTS, 0);
+    if (more < fewer) return ran_apart(b, a);
+    const char *longer = fixed_options_value(a, MARKS), *shorter = fixed_options_value(b, MARKS);
+    size_t at = (size_t)(more - fewer) * MARK_DIGITS;
+    return longer && shorter && at < strlen(longer) && strncmp(longer + at, shorter, MARK_DIGITS);
+}
+
+/* A node's data must have the cluster's identity and past. source: as in struct record. */
 static qrt_status check_identity(const struct live *l, const struct fixed_options *cluster, unsigned source,
                                  unsigned node, struct error *e) {
     struct fixed_options copy = {0};
     const char *ours = fixed_options_value(cluster, IDENTITY);
-    if (!ours || !exists(l, node, "root")) return QRT_OK;
+    if (!ours || !has_data(l, node)) return QRT_OK;
     read_keys(l, node, &copy);
     const char *its = fixed_options_value(&copy, IDENTITY);
+    if (its && !strcmp(its, ours) && ran_apart(cluster, &copy))
+        return error_set(e, QRT_EFOREIGN,
+                         "%.120s and %.120s come from two copies of this cluster, and each copy has run since: put the "
+                         "right folder there, or move it away",
+                         path_of(l, node, "").text, path_of(l, source, SETTINGS_FILE).text);
     if (its ? !strcmp(its, ours) : fixed_options_value(cluster, ADOPTED) != NULL) return QRT_OK;
     return error_set(e, QRT_EFOREIGN,
                      "%.120s has data of another cluster: its identity is %.16s, and %.120s has %.16s; put the right "
@@ -195,12 +225,21 @@ static qrt_status check_options(const struct live *l, const struct fixed_options
                      l->config.options.data, replaced ? "with" : "without", replaced ? "set it" : "leave it out");
 }
 
-/* More nodes are safe if all nodes have the same role and the same data, and the old ones are still a majority. The new
- * ones start as if they had lost their disks. */
+/* The new nodes start as if they had lost their disks. So the protocol must let such nodes catch up, all nodes must
+ * have the same role and the same data, and those with data must be a majority and a quorum. */
 static bool may_grow(const struct live *l, unsigned was, unsigned is) {
     const struct runtime_config *c = &l->config;
     bool alike = !c->shards.count && !runtime_logless(c) && !c->protocol->versioned && c->quorum.nodes == is;
-    return alike && is > was && 2 * was > is;
+    if (!alike || is < was || !c->protocol->model->crash_wipes) return false;
+    uint64_t old[QUORUM_WORDS] = {0};
+    unsigned count = 0;
+    for (unsigned i = 0; i < was; i++) {
+        if (!has_data(l, i + 1)) continue;
+        old[i / 64] |= UINT64_C(1) << i % 64;
+        count++;
+    }
+    return 2 * count > is && quorum_rule_met(&c->quorum, QUORUM_READ, old) &&
+           quorum_rule_met(&c->quorum, QUORUM_WRITE, old);
 }
 
 static qrt_status check_size(const struct live *l, unsigned was, struct error *e) {
@@ -266,11 +305,24 @@ static void add_number(struct fixed_options *t, const char *name, unsigned numbe
     fixed_options_add(t, name, text, 0);
 }
 
+static unsigned long long draw(void) {
+    unsigned long long number = 0;
+    while (getrandom(&number, sizeof number, 0) != sizeof number) {}
+    return number;
+}
+
+static void add_start(struct fixed_options *t, const struct fixed_options *was) {
+    char marks[MARKS_KEPT * MARK_DIGITS + 1];
+    const char *earlier = fixed_options_value(was, MARKS);
+    text_format(marks, sizeof marks, "m%05llx%.*s", draw() & 0xfffff, (MARKS_KEPT - 1) * MARK_DIGITS,
+                earlier ? earlier : "");
+    add_number(t, STARTS, number_at(was, STARTS, 0) + 1);
+    fixed_options_add(t, MARKS, marks, 0);
+}
+
 static void add_identity(struct fixed_options *t, const char *known) {
     char drawn[17];
-    unsigned long long number = 0;
-    while (!known && getrandom(&number, sizeof number, 0) != sizeof number) {}
-    text_format(drawn, sizeof drawn, "%016llx", number);
+    text_format(drawn, sizeof drawn, "%016llx", draw());
     fixed_options_add(t, IDENTITY, known ? known : drawn, 0);
 }
 
@@ -290,6 +342,7 @@ static void print_record(const struct live *l, const struct record *r, struct bu
     if (l->config.founders) add_number(&t, FOUNDERS, l->config.founders);
     if (fixed_options_value(was, ADOPTED) || (r->last && !fixed_options_value(was, IDENTITY)))
         fixed_options_add(&t, ADOPTED, "true", 0);
+    add_start(&t, was);
     add_identity(&t, fixed_options_value(was, IDENTITY));
     fixed_options_print(&t, out);
 }
@@ -312,6 +365,13 @@ qrt_status folder_settings_save(const struct live *l, struct error *e) {
     if (save_founders(l, e)) return e->status;
     print_record(l, &r, &text);
     bool saved = replace(l, 0, SETTINGS_FILE, &text), named = saved || fixed_options_value(&r.keys, IDENTITY);
+    if (!saved && named && !r.source) { /* a copy must not have a mark that the original lacks */
+        int number = errno;
+        buffer_free(&text);
+        text = load(l, 0, SETTINGS_FILE);
+        named = text.size != 0;
+        errno = number;
+    }
     for (unsigned i = 1; i <= live_there(l) && named; i++) saved = replace(l, i, SETTINGS_FILE, &text) && saved;
     buffer_free(&text);
     if (saved || r.last) return QRT_OK;
@@ -335,8 +395,7 @@ qrt_status folder_settings_enter(const struct live *l, uint16_t node, struct err
     struct fixed_options cluster = {0};
     if (l->net.spread) return QRT_OK; /* a node by hand has its member file */
     read_keys(l, 0, &cluster);
-    if (exists(l, node, "root") || !fixed_options_value(&cluster, IDENTITY))
-        return check_identity(l, &cluster, 0, node, e);
+    if (has_data(l, node) || !fixed_options_value(&cluster, IDENTITY)) return check_identity(l, &cluster, 0, node, e);
     if (node > number_at(&cluster, FIXED_OPTION_NODES, 0) && node > highest_in(l, ADDED_FILE)) note_added(l, node);
     struct buffer text = load(l, 0, SETTINGS_FILE);
     (void)replace(l, node, SETTINGS_FILE, &text); /* on a full disk the store fails too, and says so */
