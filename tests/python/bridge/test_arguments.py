@@ -122,6 +122,7 @@ CALLS = {
     "program": ({"command": [sys.executable]}, lambda given: library_text(lib.qrt_program(text(given)))),
 }
 OF_A_CLASS = {"ordered", "clients", "invariants", "constraint", "symmetric", "lines", "code"}
+OF_A_CLASS |= {"inputs", "repeats", "plans"}
 
 
 def call(row, value, name=None):

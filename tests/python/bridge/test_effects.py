@@ -451,6 +451,9 @@ SPECIFICATION = {
     "invariants": [lambda nodes: False],
     "eventually": lambda nodes: False,
     "sometimes": lambda nodes: False,
+    "must_reach": lambda nodes: False,
+    "steps": [lambda before, after: False],
+    "leads_to": [(lambda nodes: True, lambda nodes: False)],
     "settle": 1,
 }
 LARGER = {

@@ -85,6 +85,7 @@ SOUND: dict[str, Any] = {
 SMALL: dict[str, dict[str, Any]] = {} if LONG_FORM else {"sweep": {"seeds": 1, "time": 0.1}}
 SMALL |= {f"{client}.wait": {"timeout": 0.01} for client in ("Client", "Client.aio")}
 SMALL |= {f"{client}.lock": {"ttl": 0.01} for client in ("Client", "Client.aio")}
+SMALL["explore"] = {"seconds": 0.2}  # timeouts=inf is no mistake
 # Calls that are long by design, or about something else. Each has its own test elsewhere.
 LEFT = {"bench", "soak", "compare", "grade", "campaign", "twice", "close", "from_report", "aio", "load"}
 LEFT |= {"curve", "fit"}
