@@ -369,8 +369,8 @@ def campaign(
 ) -> CampaignResult:
     """Runs that many seeds (or a range of them) and judges every run. Each has at least `events` events, and
     faults drawn inside the protocol's fault model (with `outside`, beyond it). Some seeds aim their faults at
-    what nodes do (docs/reference/campaigns.md); with `aim` True all do, with False none. Some seeds of a built-in
-    protocol take the least values of options; with ``draws="0.4"`` each seed draws as in that release.
+    what nodes do (docs/reference/campaigns.md); with `aim` True all do, with False none. Some seeds of a
+    built-in protocol take the least values of options; with ``draws="0.4"`` each draws as in that release.
 
     `nodes`: None draws mostly 3 to 7. `bug` switches on a published mistake; see :func:`bugs`. `damage` also
     draws damaged disks, if the fault model tolerates a lost disk. `changes` also draws changes of members,

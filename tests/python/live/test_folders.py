@@ -368,7 +368,7 @@ def test_a_rebuild_does_not_count_a_folder_that_was_formatted_again(tmp_path):
 # --- more nodes, copies and lost files ---
 
 
-def made(folder, value, protocol="raft", **options):
+def fill(folder, value, protocol="raft", **options):
     with opened(folder, protocol, **options) as c:
         c.client().put("a", value)
 
@@ -378,7 +378,7 @@ def made(folder, value, protocol="raft", **options):
     [("raft", {"quorum": "two-thirds"}, None), ("raft", {}, "n3"), ("primary-backup", {}, None)],
 )
 def test_more_nodes_are_refused_if_they_could_not_get_the_data(tmp_path, protocol, options, lost):
-    made(tmp_path, "1", protocol, **options)
+    fill(tmp_path, "1", protocol, **options)
     if lost:
         shutil.rmtree(tmp_path / lost)
     assert "nodes=3" in refusal(tmp_path, q.ArgumentError, protocol, nodes=5, **options)
@@ -386,9 +386,9 @@ def test_more_nodes_are_refused_if_they_could_not_get_the_data(tmp_path, protoco
 
 def test_a_node_of_a_copy_that_has_run_apart_is_refused(tmp_path):
     ours, copy = tmp_path / "ours", tmp_path / "copy"
-    made(ours, "1")
+    fill(ours, "1")
     shutil.copytree(ours, copy)
-    made(ours, "2")
+    fill(ours, "2")
     (ours / "n1").rename(tmp_path / "n1")
     for _ in range(2):  # as many starts as ours, and then more
         opened(copy).close()
@@ -404,7 +404,7 @@ def test_a_node_of_a_copy_that_has_run_apart_is_refused(tmp_path):
 
 
 def test_a_folder_without_root_files_keeps_its_record(tmp_path):
-    made(tmp_path, "1")
+    fill(tmp_path, "1")
     for root in tmp_path.glob("n*/root"):
         root.unlink()
     assert "machine" in refusal(tmp_path, q.ArgumentError, machine="counter")
