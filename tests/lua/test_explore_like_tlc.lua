@@ -40,6 +40,28 @@ assert(search { leads_to = { back = { at(3), at(2) } } }.complete)
 local starved = search { leads_to = { never = { at(1), at(0) } } }
 assert(starved.confirmed and replayed(starved, "never") == "violated")
 
+local function never(nodes)
+   if nodes[1].count == 9 then return true end
+end
+assert(search { leads_to = { idle = { never, at(9) } } }.ok)
+assert(search { leads_to = { unsure = { at(1), never } } }.verdict == "unknown")
+
+local function holding(make, step)
+   local Holds = setmetatable({ steps = { step = step } }, { __index = Wraps })
+   function Holds:on_start()
+      Wraps.on_start(self)
+      self.held = make()
+   end
+   local c <close> = assert(q.cluster { protocol = Holds, nodes = 1 })
+   c:run(1.2)
+   return c:check().verdicts.step
+end
+assert(holding(function() return coroutine.create(print) end, rises) == "unknown")
+local function same_table(before, after)
+   return before[1].held == after[1].held
+end
+assert(holding(function() return {} end, same_table) == "unknown")
+
 local Declared = setmetatable({ steps = { rises = rises } }, { __index = Wraps })
 assert(search { protocol = Declared, timeouts = 5 }.properties.rises == "violated")
 assert(search { protocol = setmetatable({ steps = 0 }, { __index = Wraps }), timeouts = 5 }.ok)

@@ -207,13 +207,14 @@ static void own_describe(void *context, uint64_t own, struct buffer *out) {
     if (r.raised) buffer_append(out, r.text, strlen(r.text));
 }
 
-static void own_copy(void *context, uint64_t own, uint64_t from) {
+static void own_copy(void *context, uint64_t own, uint64_t from, struct error *why) {
     struct own_script *s = context;
     struct buffer ignored = {0};
     struct qrt_reply r = {.out = &ignored};
     s->extension.copy(s->user.context, own, from, &r);
     buffer_free(&ignored);
-    settle(s, &r);
+    if (!why) settle(s, &r);
+    if (why && r.raised) error_set(why, QRT_EUNSUPPORTED, "%s", r.text);
 }
 
 static void own_attributes(void *context, uint64_t own, struct buffer *out) {
@@ -458,6 +459,7 @@ QRT_API void qrt_script_extend(qrt_script *script, qrt_extension *extension) {
 static void show_specification(struct own_script *s) {
     s->specification.context = s;
     s->specification.judge = own_judge;
+    s->specification.copy = script_copy;
     if (s->specification.count || s->specification.deadlock || s->specification.settle > SETTLE_DEFAULT_NS)
         s->code.specification = &s->specification;
 }

@@ -566,6 +566,7 @@ const char *campaign_report(struct campaign *c) {
     json_object_set_new(root, "not_judged", left_out);
     json_object_set_new(root, "unreached", reached_value(&c->asked.reach));
     add_build(root);
+    if (c->asked.grade) grade_reached(c->asked.grade, root);
     if (c->asked.grade)
         json_object_set_new(
             root, "grade",

@@ -34,6 +34,7 @@ struct row {
     bool absent;        /* only its points are known: this protocol is not judged by it */
     bool acted;         /* some seed had events of its checker */
     bool scenario;
+    bool required; /* it is in must_reach, and `held` counts the seeds that reached it */
 };
 
 struct grade {
@@ -87,6 +88,12 @@ static void list_checked(struct grade *g, const struct protocol *own) {
     for (size_t i = 0; s && i < s->count; i++)
         if ((claims_of_safety(s) | claims_of_progress(s)) & claim_bit(i)) row_of(g, s->claims[i].name, true);
     if (protocol_operations(own)) row_of(g, "linearizability", true);
+}
+
+static void list_required(struct grade *g, const struct specification *s) {
+    for (size_t i = 0; s && i < s->count; i++)
+        if (s->required & claim_bit(i) && !row_named(g, s->claims[i].name))
+            row_of(g, s->claims[i].name, true)->required = true;
 }
 
 static void list_served(struct grade *g, const struct rpc_options *served) {
@@ -252,6 +259,7 @@ struct grade *grade_new(json_t *given, const struct protocol *own, const struct 
     if (!s) s = list_own(g, json_object_get(given, "properties"), e);
     row_of(g, DETERMINISM, true);
     row_of(g, NO_SHARING, false); /* no points for sharing nothing */
+    if (!*g->unloaded || g->exam) list_required(g, protocol_specification(own));
     if (!s) s = list_scenarios(g, json_object_get(given, "scenarios"), e);
     if (!s) s = read_evidence(g, json_object_get(given, "evidence"), e);
     if (!s) s = read_points(g, json_object_get(given, "points"), e);
@@ -395,6 +403,19 @@ void grade_compare(struct grade *g, uint64_t place, const struct run_result *fir
     }
 }
 
+void grade_reached(struct grade *g, const json_t *report) {
+    const json_t *missed = json_object_get(report, "missed");
+    for (struct row *r = g->rows; r < g->rows + g->count; r++) {
+        if (!r->required) continue;
+        r->seeds = (uint64_t)real_at(report, "seeds");
+        r->held = (uint64_t)real_at(json_object_get(report, "sometimes"), r->name);
+        for (size_t i = 0; i < json_array_size(missed); i++)
+            if (!strcmp(text_of(json_array_get(missed, i)), r->name)) r->held = 0;
+        r->total = (struct total){0};
+        for (uint64_t i = 0; i < r->held; i++) total_count(&r->total, (struct evidence){1, EVIDENCE_RUNS});
+    }
+}
+
 /* ---- parts ---- */
 
 json_t *grade_part(const struct grade *g) {
@@ -468,6 +489,8 @@ static bool earns_nothing(const struct grade *g, const struct row *r, const char
         text = *g->unloaded ? "nothing has run" : "not every seed has run";
     else if (shares(g))
         text = "nodes share variables, so these runs prove nothing";
+    else if (r->required && !r->held)
+        text = "no seed reached it, but it is in must_reach";
     else if (g->alone && (checkers_acts(r->name) ? !r->seeds : !g->worked))
         text =
             "no seed had anything to judge: the nodes exchange no messages, or no two of them decide the same instance";
@@ -478,7 +501,7 @@ static bool earns_nothing(const struct grade *g, const struct row *r, const char
         text = "no seed had anything to judge: no node decided, led or committed";
     else if (checkers_acts(r->name) && !r->seeds)
         text = "no seed had anything to judge: the nodes note no events that this property is about";
-    else if (!r->seeds || (r->scenario && !g->worked))
+    else if (!r->seeds || ((r->scenario || r->required) && !g->worked))
         text = g->worked ? "no seed had anything to judge: a node died of an exception in each"
                          : "no seed had anything to judge: no request was answered";
     if (text) {
@@ -532,6 +555,7 @@ json_t *grade_value(const struct grade *g, uint64_t seeds, uint64_t events, doub
     bool ok = !grade_ended(g);
     for (size_t i = 0; i < g->count; i++) {
         const struct row *r = &g->rows[i];
+        ok = ok && (!r->required || r->held);
         if (!is_listed(g, r)) continue;
         json_t *row = row_value(g, r, json_string_value(json_object_get(left_out, r->name)));
         bool lost = json_real_value(json_object_get(row, "points")) < r->of;

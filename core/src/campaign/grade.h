@@ -6,6 +6,8 @@
  *   progress               progress was demanded, which happens unless a property was violated before
  *   any other property     a request was answered; if the protocol takes no requests, a message was sent
  *
+ * A function of `must_reach` earns its points if some seed reaches it.
+ *
  * So code that does nothing earns nothing. Other seeds count neither as held nor as judged. The spec may ask for more
  * evidence. Nodes that share variables forfeit all points, unless no-sharing has points of its own.
  *
@@ -40,6 +42,8 @@ void grade_enter(struct grade *g, uint64_t place, const struct runner *r);
 /* Compares two runs of a seed. The first has been entered. */
 void grade_compare(struct grade *g, uint64_t place, const struct run_result *first, const struct run_result *second,
                    const char *why /* if they differ; NULL: the usual text */);
+/* Reads from the report of the whole campaign what the seeds have reached of `must_reach`. */
+void grade_reached(struct grade *g, const json_t *report);
 bool grade_ended(const struct grade *g); /* no more seeds are to run */
 
 /* The results so far, for grade_add on a grade of the same protocol that includes those places. */

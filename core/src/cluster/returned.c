@@ -56,7 +56,7 @@ static enum claim_answer read_nothing(const struct specification *s, size_t i, q
     if (goal && (!unread || h->valued & bit)) return is_false(why, RETURNED_NOTHING);
     h->silent |= bit;
     if (goal || (!unread && what != QRT_RETURNED_NONE_PASSED)) h->doubted |= bit;
-    return CLAIM_TRUE;
+    return c->kind == CLAIM_WHEN ? is_false(why, RETURNED_NOTHING) : CLAIM_TRUE;
 }
 
 enum claim_answer returned_claim(const struct specification *s, size_t i, const uint64_t *nodes, size_t count,
@@ -93,11 +93,15 @@ enum claim_answer returned_constraint(qrt_returned what, struct buffer *why) {
 /* ---- evidence and warnings ---- */
 
 uint64_t returned_wavering(const struct specification *s, const struct claims_heard *h) {
-    return h->silent & h->valued & ~s->of[CLAIM_SOMETIMES];
+    return h->silent & h->valued & ~s->of[CLAIM_SOMETIMES] & ~s->of[CLAIM_WHEN];
 }
 
 uint64_t returned_only_nothing(const struct claims_heard *h) {
     return h->silent & ~h->valued & ~h->worded;
+}
+
+uint64_t returned_unsure(const struct specification *s, const struct claims_heard *h) {
+    return (returned_wavering(s, h) | returned_only_nothing(h)) & s->of[CLAIM_THEN];
 }
 
 void returned_tally(const struct specification *s, const struct claims_heard *h, uint64_t tally[TALLY_SIZE]) {
@@ -132,13 +136,15 @@ void returned_report(const struct specification *s, const uint64_t tally[TALLY_S
     for (size_t i = 0; s && i < s->count; i++) {
         const struct claim *c = &s->claims[i];
         const uint64_t *row = &tally[i * TALLY_ROWS];
-        bool sometimes = c->kind == CLAIM_SOMETIMES;
-        uint64_t assumed = sometimes && row[TALLY_VALUED] ? 0 : row[TALLY_ASSUMED];
+        bool sometimes = c->kind == CLAIM_SOMETIMES, when = c->kind == CLAIM_WHEN;
+        uint64_t assumed = (sometimes || when) && row[TALLY_VALUED] ? 0 : row[TALLY_ASSUMED];
         if (sometimes) put_int(json_object_get(report, "sometimes"), c->name, row[TALLY_REACHED] + assumed);
         bool required = s->required & claim_bit(i);
         if (required && !row[TALLY_REACHED] && where) add_missed(report, c->name);
         if (row[TALLY_WAVERED])
             is_mistake(c->name, WAVERS ". Here nothing was taken for true", c->place, &text);
+        else if (assumed && where && when)
+            buffer_printf(&text, "the first function of %s only ever returned nothing, which counts as false", c->name);
         else if (assumed && where)
             is_mistake(c->name, "only ever returned nothing, which counts as true; let it return true or false",
                        c->place, &text);

@@ -12,7 +12,7 @@
 struct watched_node {
     struct user_node user;
     bool paused;
-    void *copy; /* of its state, for the claims of its next step; NULL: no such claims, or it is not shown */
+    void *copy; /* of its state, for the claims of its next step; NULL: not needed, or not possible */
 };
 
 struct specified {
@@ -26,13 +26,14 @@ struct specified {
     int64_t settle, disturbed; /* the time of the last fault or request */
     int64_t faulted;           /* that of the last fault */
     uint64_t unmet;            /* the `eventually` that are false now */
-    uint64_t waiting, served;  /* the `leads_to` that wait now; those whose wait has ended since the last fault */
+    uint64_t waiting;          /* the `leads_to` that wait now */
     struct claims_heard heard;
     uint64_t ended; /* the claims that are no longer judged */
     struct claimed {
         struct property property;
         char why[PROPERTY_TEXT_MAX]; /* an `eventually` is false, or the second function of a `leads_to` */
         int64_t since;               /* it waits */
+        int64_t served, longest;     /* of the waits that have ended: when the last began; the longest in calm */
     } claims[];
 };
 
@@ -66,15 +67,26 @@ static int64_t wait_ends(const struct specified *s, size_t i) {
     return (s->claims[i].since > s->faulted ? s->claims[i].since : s->faulted) + s->settle;
 }
 
-static bool is_in_doubt(const struct specified *s, size_t i) {
-    bool routine = s->served & claim_bit(i) && s->claims[i].since > s->disturbed + s->settle;
+/* Whether the faults and requests had settled at that time. */
+static bool is_calm(const struct specified *s, int64_t time) {
+    return time > s->disturbed + s->settle;
+}
+
+static void end_wait(struct specified *s, size_t i, int64_t now) {
+    struct claimed *w = &s->claims[i];
+    if (!is_calm(s, w->served) || now - w->since > w->longest) w->longest = now - w->since;
+    w->served = w->since;
+}
+
+static bool is_in_doubt(const struct specified *s, size_t i, int64_t now) {
+    bool routine = is_calm(s, s->claims[i].served) && now - s->claims[i].since <= s->claims[i].longest;
     return s->waiting & ~s->ended & claim_bit(i) && !routine;
 }
 
 static void end_late_waits(struct cluster *c, int64_t now) {
     struct specified *s = c->specified;
     char text[PROPERTY_TEXT_MAX];
-    for (uint64_t left = s->waiting & ~s->ended; left; left &= left - 1) {
+    for (uint64_t left = s->running ? s->waiting & ~s->ended : 0; left; left &= left - 1) {
         size_t i = (size_t)__builtin_ctzll(left);
         if (now <= wait_ends(s, i) || property_of(c, i)->verdict == VERDICT_VIOLATED) continue;
         text_format(text, sizeof text,
@@ -91,7 +103,7 @@ static void pass_time(struct cluster *c, int64_t now) {
     char text[PROPERTY_TEXT_MAX];
     if (is_disturbed(s)) s->disturbed = s->faulted = now;
     end_late_waits(c, now);
-    if (now - s->disturbed <= s->settle) return;
+    if (!is_calm(s, now)) return;
     for (uint64_t left = s->unmet & ~s->ended; left; left &= left - 1) {
         size_t i = (size_t)__builtin_ctzll(left);
         if (property_of(c, i)->verdict == VERDICT_VIOLATED) continue;
@@ -120,11 +132,13 @@ static void look(struct cluster *c) {
     for (uint64_t left = open_goals(s); left; left &= left - 1) {
         size_t i = (size_t)__builtin_ctzll(left);
         struct property *p = property_of(c, i);
-        bool waits = is_in_doubt(s, i);
+        bool waits = is_in_doubt(s, i, cluster_now(c));
         if (p->verdict == VERDICT_VIOLATED) continue;
         p->verdict = VERDICT_UNKNOWN;
         if (!s->running)
             text_format(p->text, sizeof p->text, "no honest node runs; restart one");
+        else if (returned_unsure(s->of, &s->heard) & claim_bit(i))
+            text_format(p->text, sizeof p->text, RETURNED_UNSURE);
         else if (!(s->unmet & claim_bit(i)) && !waits)
             excuse(c, claim_bit(i));
         else if (is_disturbed(s))
@@ -141,9 +155,12 @@ static void look(struct cluster *c) {
 int64_t specified_until(const struct cluster *c) {
     const struct specified *s = c->specified;
     if (!open_goals(s) || is_disturbed(s)) return 0;
-    int64_t until = s->disturbed + 2 * s->settle;
-    for (size_t i = 0; i < s->of->count; i++)
-        if (is_in_doubt(s, i) && wait_ends(s, i) >= until) until = wait_ends(s, i) + QRT_MILLISECOND;
+    int64_t watched = s->disturbed + 2 * s->settle, until = watched;
+    for (uint64_t left = s->waiting & ~s->ended; left; left &= left - 1) {
+        size_t i = (size_t)__builtin_ctzll(left);
+        bool followed = s->claims[i].since <= watched || is_in_doubt(s, i, cluster_now(c));
+        if (followed && wait_ends(s, i) >= until) until = wait_ends(s, i) + QRT_MILLISECOND;
+    }
     return until;
 }
 
@@ -195,12 +212,13 @@ static void judge_wait(struct cluster *c, size_t i, int64_t now, uint16_t node) 
     struct specified *s = c->specified;
     struct buffer why = {0};
     bool waited = s->waiting & claim_bit(i);
-    enum claim_answer answer = returned_claim(s->of, i - 1, s->shown, s->count, &s->heard, &why);
+    enum claim_answer answer =
+        s->running ? returned_claim(s->of, i - 1, s->shown, s->count, &s->heard, &why) : CLAIM_FALSE;
     property_of(c, i)->evidence.judged += answer == CLAIM_TRUE;
     if (answer == CLAIM_TRUE || (answer == CLAIM_FALSE && waited)) {
         buffer_clear(&why);
         answer = returned_claim(s->of, i, s->shown, s->count, &s->heard, &why);
-        if (answer == CLAIM_TRUE && waited) s->served |= claim_bit(i);
+        if (answer == CLAIM_TRUE && waited) end_wait(s, i, now);
         if (answer == CLAIM_FALSE && !waited) s->claims[i].since = now;
         if (answer == CLAIM_FALSE) keep_reason(&s->claims[i], &why);
         s->waiting = answer == CLAIM_FALSE ? s->waiting | claim_bit(i) : s->waiting & ~claim_bit(i);
@@ -237,8 +255,8 @@ static void judge_state(struct cluster *c, int64_t now, uint16_t node) {
     struct specified *s = c->specified;
     uint64_t reached = s->heard.reached & s->of->of[CLAIM_SOMETIMES];
     uint64_t skipped = s->ended | reached | s->of->of[CLAIM_STEP] | s->of->of[CLAIM_WHEN];
-    if (!s->running) s->unmet = s->waiting = 0;
-    for (size_t i = 0; i < s->of->count && s->running; i++)
+    if (!s->running) s->unmet = 0, skipped |= ~s->waiting;
+    for (size_t i = 0; i < s->of->count; i++)
         if (!(skipped & claim_bit(i)))
             (s->of->claims[i].kind == CLAIM_THEN ? judge_wait : judge_claim)(c, i, now, node);
 }
@@ -254,29 +272,53 @@ static bool is_same(const struct protocol *p, const void *one, const void *other
     return same;
 }
 
-/* To compare the states costs more than a claim, so that is done only if a claim is false. */
-static void judge_step(struct cluster *c, const struct step_seen *seen) {
-    struct specified *s = c->specified;
-    const void *copy = s->nodes[seen->node - 1].copy;
-    struct buffer why = {0};
+/* Asks about a step of that node from `before` to its present state. why may be NULL. */
+static enum claim_answer ask_step(struct specified *s, size_t i, uint16_t node, const void *before,
+                                  struct buffer *why) {
+    struct buffer ignored = {0};
     memcpy(s->before, s->shown, s->count * sizeof *s->before);
-    s->before[seen->node - 1] = s->protocol->user->node(copy).number;
-    for (uint64_t left = s->of->of[CLAIM_STEP] & ~s->ended; left && s->before[seen->node - 1]; left &= left - 1) {
+    s->before[node - 1] = s->protocol->user->node(before).number;
+    enum claim_answer answer = returned_claim(s->of, i, s->before, 2u * s->count, &s->heard, why ? why : &ignored);
+    buffer_free(&ignored);
+    return answer;
+}
+
+/* The node's copy is already that of its new state. Only a claim that is false costs more than one call: it is asked
+ * about a step that changes nothing, and if that is false too, the states are compared. */
+static void judge_step(struct cluster *c, const struct step_seen *seen, const void *before) {
+    struct specified *s = c->specified;
+    struct buffer why = {0};
+    for (uint64_t left = s->of->of[CLAIM_STEP] & ~s->ended; left; left &= left - 1) {
         size_t i = (size_t)__builtin_ctzll(left);
         buffer_clear(&why);
-        enum claim_answer answer = returned_claim(s->of, i, s->before, 2u * s->count, &s->heard, &why);
-        if (answer == CLAIM_FALSE && is_same(s->protocol, copy, seen->state)) break;
+        enum claim_answer answer = ask_step(s, i, seen->node, before, &why);
+        if (answer == CLAIM_FALSE && ask_step(s, i, seen->node, s->nodes[seen->node - 1].copy, NULL) != CLAIM_TRUE) {
+            if (is_same(s->protocol, before, seen->state)) continue;
+            if (ask_step(s, i, seen->node, seen->state, NULL) == CLAIM_TRUE) {
+                property_set(property_of(c, i), VERDICT_UNKNOWN, RETURNED_BY_IDENTITY);
+                s->ended |= claim_bit(i);
+                continue;
+            }
+        }
         property_of(c, i)->evidence.judged++;
         if (answer != CLAIM_TRUE) refute(c, i, seen->now, seen->node, answer, &why);
     }
     buffer_free(&why);
 }
 
-/* state NULL: the node is down. */
-static void copy_node(struct specified *s, uint16_t node, const void *state) {
-    struct watched_node *n = &s->nodes[node - 1];
-    if (n->copy) s->protocol->destroy(n->copy);
-    n->copy = state && s->shown[node - 1] && s->of->of[CLAIM_STEP] & ~s->ended ? s->protocol->clone(state) : NULL;
+/* The caller destroys the earlier copy. state NULL: the node is down. */
+static void copy_node(struct cluster *c, uint16_t node, const void *state) {
+    struct specified *s = c->specified;
+    uint64_t claims = state && s->shown[node - 1] ? s->of->of[CLAIM_STEP] & ~s->ended : 0;
+    s->nodes[node - 1].copy = NULL;
+    if (!claims) return;
+    struct error why = {0};
+    s->nodes[node - 1].copy = s->of->copy(state, &why);
+    for (; why.status && claims; claims &= claims - 1) {
+        struct property *p = property_of(c, (size_t)__builtin_ctzll(claims));
+        p->verdict = VERDICT_UNKNOWN;
+        text_fit(p->text, sizeof p->text, "`before` needs a copy of the node, but %s", why.text);
+    }
 }
 
 /* ---- watching the run ---- */
@@ -302,15 +344,17 @@ static void on_step(void *cluster, const struct step_seen *seen) {
     set_node(c, seen->node, seen->state, seen->paused);
     bool fault = seen->faults != s->faults || is->number != was.number;
     if (fault) excuse(c, open_goals(s));
-    if (fault) s->faulted = seen->now, s->served = 0;
+    if (fault) s->faulted = seen->now;
     if (fault || is->requests != was.requests) s->disturbed = seen->now;
     s->faults = seen->faults;
     s->events = seen->events;
     s->troubled = seen->troubled;
     if (is->number == was.number && is->steps == was.steps) return;
     judge_state(c, seen->now, seen->node);
-    if (is->number == was.number && s->nodes[seen->node - 1].copy) judge_step(c, seen);
-    copy_node(s, seen->node, seen->state);
+    void *before = s->nodes[seen->node - 1].copy;
+    copy_node(c, seen->node, seen->state);
+    if (is->number == was.number && before && s->nodes[seen->node - 1].copy) judge_step(c, seen, before);
+    if (before) s->protocol->destroy(before);
     pass_time(c, seen->now);
 }
 
@@ -335,25 +379,27 @@ void specified_attach(struct cluster *c, const struct cluster *from) {
 
 void specified_begin(struct cluster *c) {
     struct specified *s = c->specified;
-    for (uint16_t node = 1; s && node <= s->count; node++) {
-        struct node_view v = cluster_view(c, node);
-        set_node(c, node, v.state, v.up && v.paused);
-        copy_node(s, node, v.state);
-    }
-    if (!s || s->begun) return;
-    s->begun = true;
-    s->events = cluster_trace(c)->count;
-    for (size_t i = 0; i < s->of->count; i++) {
+    if (!s) return;
+    for (size_t i = 0; i < s->of->count && !s->begun; i++) {
         const struct claim *claim = &s->of->claims[i];
         *property_of(c, i) = (struct property){claim->name, RULES[claim->kind], .judge = BY_CLAIM,
                                                .at_end = claims_of_progress(s->of) & claim_bit(i)};
     }
+    for (uint16_t node = 1; node <= s->count; node++) {
+        struct node_view v = cluster_view(c, node);
+        set_node(c, node, v.state, v.up && v.paused);
+        copy_node(c, node, v.state);
+    }
+    if (s->begun) return;
+    s->begun = true;
+    s->events = cluster_trace(c)->count;
     judge_state(c, 0, 0);
 }
 
 void specified_free(struct specified *s) {
     if (!s) return;
-    for (uint16_t node = 1; node <= s->count; node++) copy_node(s, node, NULL);
+    for (size_t i = 0; i < s->count; i++)
+        if (s->nodes[i].copy) s->protocol->destroy(s->nodes[i].copy);
     free(s->nodes);
     free(s->before);
     free(s);

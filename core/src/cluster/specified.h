@@ -7,9 +7,12 @@
  *  3. While it is false and still has time, it is unknown.
  *  4. A `leads_to` waits from a state in which its first function is true, until its second one is. It is violated if a
  *     wait lasts for longer than `settle` without a fault; requests give it no more time. A new fault takes that back too.
- *  5. While it waits, it is unknown. But a run that never rests always has some wait. So a wait that begins later than
- *     `settle` after the last fault or request is not in doubt, if an earlier one has ended in time.
- *  6. A step is a call of a handler that changes a node which runs before and after it. */
+ *  5. While it waits, it is unknown. But a run that never rests always has some wait. So a wait is not in doubt while it
+ *     is no longer than one that has ended, and that began later than `settle` after the last fault or request.
+ *  6. While no honest node runs, only the second function of a `leads_to` that waits is called, and no time is up.
+ *  7. A step is a call of a handler that changes a node which runs before and after it. A new order of a dict is a
+ *     change for the claims that hold if nothing changes.
+ *  8. A claim of steps is unknown if a node cannot be copied, or if the claim tells a node from its copy. */
 #pragma once
 
 #include <jansson.h>

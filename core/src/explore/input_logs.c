@@ -212,6 +212,7 @@ static struct outcome run(struct input_logs *l, uint32_t log, const struct trial
     if (!l->refused.status) o.effects = give(l, k->node, t, sample);
     if (!l->refused.status) look_at(l, k->node, t, &o);
     if (o.state != t->from || o.order != l->logs[log].order) k->log = UINT32_MAX;
+    l->reordered = l->reordered || (o.state == t->from && o.order != l->logs[log].order);
     return o;
 }
 
@@ -338,6 +339,12 @@ uint64_t input_logs_node(struct input_logs *l, uint32_t state, uint32_t order) {
     if (!l->refused.status) rebuild(l, &k, log);
     l->logs[log].shown = k.node;
     return l->refused.status ? 0 : script_own(k.node);
+}
+
+void *input_logs_twin(struct input_logs *l, uint32_t state) {
+    struct kept_node k = {0};
+    rebuild(l, &k, l->states[state].log);
+    return k.node;
 }
 
 static struct bytes canonical_of(const struct input_logs *l, uint32_t state) {

@@ -88,6 +88,7 @@ struct input_logs {
     bool fifo;           /* links keep the order of messages */
     bool ordered;        /* a node's description is part of its state */
     bool unseen;         /* invariant 2 is what has failed */
+    bool reordered;      /* a step has changed nothing but the order of a dict */
     bool sampled;        /* a state has more than ORDERS_MAX orders */
     bool wide;           /* a step has drawn one of very many outcomes */
     struct error refused;
@@ -100,6 +101,8 @@ uint32_t input_logs_begin(struct input_logs *l, uint16_t node, const struct byte
 uint32_t input_logs_step(struct input_logs *l, uint32_t state, const struct event *event);
 /* The binding's handle of a node in that state, with its order of that number; 0: l->refused is set. */
 uint64_t input_logs_node(struct input_logs *l, uint32_t state, uint32_t order);
+/* Another node in that state, which the caller destroys. Not valid if l->refused is set afterwards. */
+void *input_logs_twin(struct input_logs *l, uint32_t state);
 /* Sets l->refused if one of these nodes has changed since. */
 void input_logs_check_nodes(struct input_logs *l);
 /* Whether two states differ in more than the order of dicts. */

@@ -62,9 +62,11 @@ static uint64_t goals_of(const struct invariants *v) {
     return v->wanted ? v->wanted & ~claims_of_safety(v->of) : 0;
 }
 
-/* NULL: there is nothing to judge. */
+static bool has_nodes(const struct combination *states) {
+    return memcmp(states, &(struct combination){0}, sizeof *states) != 0;
+}
+
 static struct judged_state *entry_of(struct invariants *v, const struct combination *states) {
-    if (!memcmp(states, &(struct combination){0}, sizeof *states)) return NULL;
     uint64_t hash = hash_bytes(states, sizeof *states, 0);
     for (struct probe p = lookup_probe(&v->judged_by, hash); lookup_next(&p);)
         if (!memcmp(&v->judged[p.place].states, states, sizeof *states)) return &v->judged[p.place];
@@ -75,7 +77,7 @@ static struct judged_state *entry_of(struct invariants *v, const struct combinat
 }
 
 bool invariants_admit(struct invariants *v, const struct combination *states) {
-    struct judged_state *s = entry_of(v, states);
+    struct judged_state *s = has_nodes(states) ? entry_of(v, states) : NULL;
     struct question q = {0};
     if (!s || s->constrained) return !s || s->admitted;
     add_nodes(v->logs, states, &q);
@@ -84,7 +86,7 @@ bool invariants_admit(struct invariants *v, const struct combination *states) {
 }
 
 bool invariants_violated(struct invariants *v, const struct combination *states) {
-    struct judged_state *s = v->of && v->of->count ? entry_of(v, states) : NULL;
+    struct judged_state *s = v->of && v->of->count && has_nodes(states) ? entry_of(v, states) : NULL;
     struct question q = {0};
     v->violated = 0;
     if (!s || s->judged) return false;
@@ -102,8 +104,8 @@ uint64_t invariants_peek(struct invariants *v, const struct combination *states)
     struct question q = {0};
     if (s && !s->asked) {
         add_nodes(v->logs, states, &q);
-        s->asked = goals_of(v);
-        s->unmet = ask(v, &q, s->asked, 0, true);
+        s->asked = goals_of(v) & (has_nodes(states) ? UINT64_MAX : v->of->of[CLAIM_THEN]);
+        s->unmet = ask(v, &q, s->asked, 0, true) | (has_nodes(states) ? 0 : v->of->of[CLAIM_WHEN]);
     }
     return s ? s->unmet & goals_of(v) : 0;
 }
@@ -116,13 +118,32 @@ void invariants_recur(struct invariants *v, const struct combination *states, ui
 
 /* ---- steps ---- */
 
+static uint64_t steps_of(const struct invariants *v) {
+    return v->of ? v->of->of[CLAIM_STEP] & ~v->by_identity : 0;
+}
+
 /* The state that the step leads to, + 1; 0: no node that is shown before and after it has changed. */
 static uint32_t change_of(const struct invariants *v, const struct combination *before,
                           const struct combination *after) {
     for (size_t i = 0; i < v->logs->member_count; i++)
-        if (before->of[i] && after->of[i] && input_logs_differ(v->logs, before->of[i] - 1, after->of[i] - 1))
-            return after->of[i];
+        if (before->of[i] && after->of[i] && before->of[i] != after->of[i]) return after->of[i];
     return 0;
+}
+
+/* Takes back the violations that the step is not to blame for: see 7 and 8 in cluster/specified.h. */
+static void excuse_step(struct invariants *v, const struct judged_step *step, const struct combination *after) {
+    struct input_logs *l = v->logs;
+    struct question q = {0};
+    size_t at = l->states[step->after - 1].node - 1u;
+    add_nodes(l, after, &q);
+    add_nodes(l, after, &q);
+    uint64_t need_change = ask(v, &q, v->violated, 0, true);
+    void *twin = input_logs_twin(l, step->after - 1);
+    q.nodes[at] = script_own(twin);
+    v->by_identity |= ask(v, &q, v->violated & ~need_change, 0, true);
+    l->protocol->destroy(twin);
+    v->violated &= ~v->by_identity;
+    if (!input_logs_differ(l, step->before.of[at] - 1, step->after - 1)) v->violated &= ~need_change;
 }
 
 bool invariants_step_violated(struct invariants *v, const struct combination *before, const struct combination *after) {
@@ -135,7 +156,8 @@ bool invariants_step_violated(struct invariants *v, const struct combination *be
         if (!memcmp(&v->steps[p.place], &step, sizeof step)) return false;
     add_nodes(v->logs, before, &q);
     add_nodes(v->logs, after, &q);
-    ask(v, &q, v->of->of[CLAIM_STEP], v->of->of[CLAIM_STEP], false);
+    ask(v, &q, steps_of(v), steps_of(v), false);
+    if (v->violated && !v->logs->refused.status) excuse_step(v, &step, after);
     v->steps = mem_grow(v->steps, &v->step_capacity, v->step_count + 1, sizeof *v->steps);
     if (!v->violated) lookup_add(&v->steps_by, hash, v->step_count);
     v->steps[v->step_count++] = step;
@@ -169,12 +191,12 @@ static bool step_differs(struct invariants *v, size_t i, uint64_t orders) {
     q.nodes[count + v->logs->states[step->after - 1].node - 1] =
         input_logs_node(v->logs, step->after - 1, (uint32_t)q.orders);
     q.count += count;
-    return ask(v, &q, v->of->of[CLAIM_STEP], 0, true) != (v->by_step && i + 1 == v->step_count ? v->violated : 0);
+    return ask(v, &q, steps_of(v), 0, true) != (v->by_step && i + 1 == v->step_count ? v->violated : 0);
 }
 
 bool invariants_need_order(struct invariants *v, bool (*goes_on)(void *context), void *context) {
     uint64_t left = SHOWN_MAX;
-    bool differs = false;
+    bool differs = v->logs->reordered && steps_of(v);
     for (size_t i = 0; i < v->count + v->step_count && !differs; i++) {
         const struct judged_step *step = i < v->count ? NULL : &v->steps[i - v->count];
         uint64_t others = step ? orders_of(v->logs, &step->before) * v->logs->states[step->after - 1].log_count - 1
@@ -206,13 +228,15 @@ static struct evidence evidence_of(const struct invariants *v, size_t i) {
 static const char *why_unknown(const struct invariants *v, size_t i, uint64_t cut) {
     if (returned_wavering(v->of, &v->heard) & ~v->of->lenient & claim_bit(i))
         return "it returns nothing, and true or false for other states; let it return true or false";
+    if (returned_unsure(v->of, &v->heard) & claim_bit(i)) return RETURNED_UNSURE;
+    if (v->by_identity & claim_bit(i)) return RETURNED_BY_IDENTITY;
     if (!(cut & claim_bit(i))) return NULL;
     return v->of->claims[i].kind == CLAIM_THEN ? "it still waits where a bound cuts a run off; raise the bound"
                                                : "it is false where a bound cuts a run off; raise the bound";
 }
 
 void invariants_verdicts(const struct invariants *v, uint64_t listed, uint64_t cut, struct verdicts *out) {
-    for (uint64_t left = listed | v->violated; left; left &= left - 1) {
+    for (uint64_t left = listed | v->violated | v->by_identity; left; left &= left - 1) {
         size_t i = (size_t)__builtin_ctzll(left);
         struct buffer why = buffer_copy(&v->why[i]);
         struct property p = {v->of->claims[i].name, .judge = BY_CLAIM, .evidence = evidence_of(v, i)};

@@ -1,10 +1,11 @@
 /* A user's claims (protocol/specification.h) and constraint in a search. Each is asked once for each combination of the
- * nodes' states, or for each pair of them. Nothing is judged while no honest node runs.
+ * nodes' states, or for each pair of them. While no honest node runs, only the second functions of `leads_to` are
+ * asked.
  *
  * A search takes states that differ only in the order of a dict for one (input_logs.h), but these functions may tell
  * them apart. So after the search, they are asked again with the other orders. If all answers stay, they are those for
  * the orders that runs have. Otherwise none of them counts, and the search begins again with the order as part of the
- * state. */
+ * state. It also does so for claims of steps, if a step changes nothing but an order. */
 #pragma once
 
 #include "check/verdicts.h"
@@ -37,6 +38,7 @@ struct invariants {
     struct lookup judged_by, steps_by;
     uint64_t evidence[CLAIMS_MAX]; /* how often each was asked; of a CLAIM_WHEN: how often it was true */
     uint64_t violated;
+    uint64_t by_identity;          /* claims of steps that tell a node from its copy; they are asked no more */
     bool by_step;                  /* the last of `steps` has violated them */
     bool sampled;                  /* there were too many combinations of orders to show all */
     struct claims_heard heard;     /* also in earlier passes */

@@ -3,6 +3,7 @@
 #pragma once
 
 #include "base/memory.h"
+#include "base/status.h"
 #include "quorate.h"
 
 #define CLAIMS_MAX 64
@@ -34,6 +35,8 @@ struct specification {
     /* nodes: the binding's numbers, by id - 1; 0: down or Byzantine. For a step: all before it, and then all after it.
      * Appends the text of the answer. */
     qrt_returned (*judge)(void *context, uint32_t claim, const uint64_t *nodes, size_t count, struct buffer *text);
+    /* Copies the state of a node, for `before`. The protocol destroys the copy. NULL: it has failed, and set `why`. */
+    void *(*copy)(const void *state, struct error *why);
 };
 
 /* What the claims have answered so far, in a run or a search (cluster/returned.h). Each is a set of claims. */

@@ -83,6 +83,59 @@ def test_runs_judge_steps():
     assert "low" in found.properties and replays(q.shrink(found.run), "low") == "violated"
 
 
+def after_running(kind, seconds, **claims):
+    with q.Cluster(kind, nodes=1, **claims) as c:
+        c.run(seconds)
+        return c.check()
+
+
+def test_steps_are_unknown_if_a_node_cannot_be_copied():
+    class Borrows(Counter):
+        def on_timer(self, name):
+            super().on_timer(name)
+            self.lent = (i for i in "ab") if self.count == 1 else None
+
+    with q.Cluster(Borrows, nodes=1, steps=[rises]) as c:
+        c.run(2)
+        assert c.check()["rises"].verdict == "unknown" and "self.lent" in str(c.check())
+        c.fork().close()  # the generator is gone
+
+
+class Rotates(Counter):
+    def on_start(self):
+        super().on_start()
+        self.queue = {"a": 1, "b": 1}
+
+    def on_timer(self, name):
+        self.queue["a"] = self.queue.pop("a")
+
+
+@pytest.mark.parametrize("ordered", [False, True])
+def test_a_new_order_of_a_dict_is_a_step_for_functions_that_see_it(ordered):
+    same = {"same": lambda before, after: list(before[1].queue) == list(after[1].queue)}
+    result = q.explore(Rotates, nodes=1, timeouts=1, ordered=ordered, steps=same)
+    assert result.confirmed and replays(result.violations[0].run, "same") == "violated"
+    assert q.explore(Rotates, nodes=1, timeouts=1, ordered=ordered, steps=[rises]).ok
+    assert after_running(Rotates, 1, steps=[rises])["rises"].verdict == "ok"
+
+
+def test_steps_that_compare_objects_by_identity_are_unknown():
+    class Entry:
+        pass
+
+    class Logs(Counter):
+        log = ()
+
+        def on_timer(self, name):
+            super().on_timer(name)
+            self.log += (Entry(),)
+
+    grows = {"grows": lambda before, after: after[1].log[: len(before[1].log)] == before[1].log}
+    searched, ran = q.explore(Logs, nodes=1, timeouts=3, steps=grows), after_running(Logs, 2, steps=grows)
+    assert searched.verdict == ran["grows"].verdict == "unknown"
+    assert "__eq__" in str(searched) and "__eq__" in str(ran)
+
+
 @pytest.mark.parametrize("own", [0, ["prepare"], {"tick": Counter.on_timer}, lambda self: 1])
 def test_a_class_may_have_steps_of_its_own(own):
     kind = type("Own", (Counter,), {"steps": own, "leads_to": {"a": "b"}})
@@ -120,6 +173,53 @@ def test_runs_give_leads_to_a_deadline():
     result = q.campaign(Wraps, seeds=1, events=100, leads_to=pairs, settle=2)
     assert list(result.violations[0].properties) == ["never"] and result.judged["back"]
     assert replays(result.violations[0].run, "never") == "violated"
+
+
+@pytest.mark.parametrize("top", [13, 19])
+def test_a_late_wait_that_never_ends_is_not_ok(top):
+    def parity(rest):
+        return lambda nodes: any(node.count % 2 == rest for node in nodes.values())
+
+    stops, even = type("Stops", (Counter,), {"top": top}), {"even": (parity(1), parity(0))}
+    assert after_running(stops, 10.2, leads_to=even)["even"].verdict == "unknown"
+    assert after_running(Wraps, 9.7, leads_to=even)["even"].verdict == "ok"  # it waits too
+
+
+def test_a_crash_of_the_only_node_does_not_end_a_wait():
+    class Asked(Counter):
+        def on_start(self):
+            self.count = 0
+
+        def on_propose(self, value, ticket):
+            self.count = self.count or 1
+            self.set_timer("tick", 0.5)
+            self.reply(ticket)
+
+    strict, lenient = (at(1), at(2)), (at(1), lambda nodes: not nodes or nodes[1].count == 2)
+    bounds = {"nodes": 1, "proposals": ["a"], "crashes": 1}
+    assert q.explore(Asked, **bounds, leads_to={"up": strict}).confirmed
+    assert q.explore(Asked, **bounds, leads_to={"up": lenient}).ok
+    with q.Cluster(Asked, nodes=1, leads_to={"strict": strict, "lenient": lenient}, settle=1) as c:
+        c.propose("a", node=1)
+        c.crash(1), c.run(2)
+        assert c.check()["strict"].verdict == "unknown"
+        c.restart(1), c.run(2)
+        assert (c.check()["strict"].verdict, c.check()["lenient"].verdict) == ("violated", "ok")
+
+
+def test_none_from_a_function_without_a_source_begins_no_wait_and_proves_no_end():
+    made = {}
+    exec("def never(nodes):\n    if nodes[1].count == 9:\n        return True", made)
+    pairs = {"first": (made["never"], at(9)), "second": (at(1), made["never"])}
+    searched, ran = q.explore(Counter, nodes=1, leads_to=pairs), after_running(Counter, 11, leads_to=pairs)
+    assert [searched.properties[name] for name in pairs] == ["ok", "unknown"]
+    assert [ran[name].verdict for name in pairs] == ["ok", "unknown"]
+    assert any("first" in line for line in searched.warnings)
+
+
+def test_a_grade_counts_what_must_be_reached():
+    grade = q.grade(Counter, seeds=1, events=50, nodes=1, must_reach={"one": at(1), "beyond": at(4)})
+    assert not grade.ok and (grade.points, grade.of) == (4, 5)
 
 
 def test_marks_have_the_new_properties():

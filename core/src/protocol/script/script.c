@@ -66,25 +66,38 @@ static void script_destroy(void *state) {
     free(s);
 }
 
-/* On failure the class has recorded why, and the caller discards the clone. */
-static uint64_t clone_own(const struct script *s) {
+/* On failure the caller discards the clone. why NULL: only the class records the reason. */
+static uint64_t clone_own(const struct script *s, struct error *why) {
     struct buffer saved = {0};
     uint64_t own = s->own ? s->class->create(s->class->context, s->node, s->member_count) : 0;
+    bool made = own;
     if (own && s->class->copy)
-        s->class->copy(s->class->context, own, s->own);
-    else if (own && s->class->save(s->class->context, s->own, &saved))
-        s->class->load(s->class->context, own, bytes_of(saved.data, saved.size));
+        s->class->copy(s->class->context, own, s->own, why);
+    else if (own)
+        made = s->class->save(s->class->context, s->own, &saved) &&
+               s->class->load(s->class->context, own, bytes_of(saved.data, saved.size));
+    if (!made && why) error_set(why, QRT_EUNSUPPORTED, "n%u cannot be created, saved or loaded", s->node);
     buffer_free(&saved);
     return own;
 }
 
-static void *script_clone(const void *state) {
-    const struct script *from = state;
+static struct script *clone_script(const struct script *from, struct error *why) {
     struct script *s = mem_copy(from, sizeof *from);
     s->timers.names = mem_copy(from->timers.names, from->timers.count * sizeof *from->timers.names);
     s->stored = buffer_copy(&from->stored);
-    s->own = clone_own(from);
+    s->own = clone_own(from, why);
     return s;
+}
+
+static void *script_clone(const void *state) {
+    return clone_script(state, NULL);
+}
+
+void *script_copy(const void *state, struct error *why) {
+    struct script *s = clone_script(state, why);
+    if (!why->status) return s;
+    script_destroy(s);
+    return NULL;
 }
 
 static uint64_t script_fingerprint(const void *state) {

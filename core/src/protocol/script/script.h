@@ -42,8 +42,8 @@ struct script_class {
     void (*propose)(void *context, uint64_t own, struct script *x, uint64_t ticket, struct bytes value);
     /* NULL: the class ignores opinions. */
     void (*opinion)(void *context, uint64_t own, struct script *x, uint16_t peer, bool suspected, double suspicion);
-    /* NULL: save and load copy a node. */
-    void (*copy)(void *context, uint64_t own, uint64_t from);
+    /* NULL: save and load copy a node. On failure it sets `why`; if that is NULL, the class records it. */
+    void (*copy)(void *context, uint64_t own, uint64_t from, struct error *why);
     /* Appends names and texts, each with a NUL. NULL: `describe` says all. */
     void (*attributes)(void *context, uint64_t own, struct buffer *out);
     struct node_list byzantine; /* their notes do not reach the trace, so that checkers see honest nodes only */
@@ -71,6 +71,8 @@ struct script_search {
 /* From now on that search decides the node's draws, and the ids of its timers. It outlives the node. */
 void script_searched(void *state, struct script_search *search);
 uint64_t script_own(const void *state); /* the user's node */
+/* A clone, or NULL and the reason. why: no error yet. */
+void *script_copy(const void *state, struct error *why);
 
 /* ---- for callbacks, on the node whose step is under way ---- */
 
