@@ -19,15 +19,17 @@ static bool tell(void *context, uint64_t distinct, uint32_t depth) {
 }
 
 /* Asks for the constraint. After a failure no state meets it, so the search ends soon. */
-static void judge(void *context, uint32_t number, const uint64_t *nodes, size_t count, struct buffer *why) {
+static enum claim_answer judge(void *context, uint32_t number, const uint64_t *nodes, size_t count, bool may_fail) {
     struct watching *w = context;
-    struct qrt_reply r = {.out = why};
+    struct buffer why = {0};
+    struct qrt_reply r = {.out = &why};
     if (!w->failed.status) w->user.judge(w->user.context, number, nodes, count, &r);
-    enum claim_answer answer = why->size || r.raised ? CLAIM_FALSE : CLAIM_TRUE;
-    if (r.told) answer = returned_constraint(reply_returned(&r), why);
-    if (answer == CLAIM_FAILED) error_set(&w->failed, QRT_EINVAL, "the constraint failed: %s", buffer_text(why));
-    buffer_clear(why);
-    if (answer != CLAIM_TRUE || w->failed.status) buffer_printf(why, "it is not met");
+    enum claim_answer answer = why.size || r.raised ? CLAIM_FALSE : CLAIM_TRUE;
+    if (r.told) answer = returned_constraint(reply_returned(&r), &why);
+    if (answer == CLAIM_FAILED && !may_fail)
+        error_set(&w->failed, QRT_EINVAL, "the constraint failed: %s", buffer_text(&why));
+    buffer_free(&why);
+    return w->failed.status ? CLAIM_FALSE : answer;
 }
 
 QRT_API const char *qrt_explore(const char *spec_json) {

@@ -6,13 +6,9 @@ qrt_status constraint_read(struct wanted *w) {
     return error_set(w->e, QRT_ETYPE, "constraint is true if the watcher's `judge` judges one, or else false");
 }
 
-bool constraint_admits(const struct wanted *w, const uint64_t *nodes) {
-    struct buffer why = {0};
+enum claim_answer constraint_ask(const struct wanted *w, const uint64_t *nodes, bool may_fail) {
     uint32_t number = (uint32_t)json_array_size(json_object_get(w->root, "invariants"));
-    w->caller->judge(w->caller->context, number, nodes, (size_t)w->nodes, &why);
-    bool admitted = !why.size;
-    buffer_free(&why);
-    return admitted;
+    return w->caller->judge(w->caller->context, number, nodes, (size_t)w->nodes, may_fail);
 }
 
 qrt_status constraint_check(const struct wanted *w, const struct search *s) {

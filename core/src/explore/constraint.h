@@ -7,6 +7,6 @@
 
 qrt_status constraint_read(struct wanted *w);
 /* Asks the caller's `judge`, with the number after the spec's invariants. nodes: the binding's handles, by id - 1. */
-bool constraint_admits(const struct wanted *w, const uint64_t *nodes);
+enum claim_answer constraint_ask(const struct wanted *w, const uint64_t *nodes, bool may_fail);
 /* After a search: an error if the constraint has left nothing to search. */
 qrt_status constraint_check(const struct wanted *w, const struct search *s);

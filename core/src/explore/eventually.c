@@ -61,6 +61,7 @@ static void begin_pass(struct wanted *w) {
     w->bounds.symmetry = w->bounds.partial_order = false;
     if (!w->goals.decided && !w->goals.settles && !w->goals.debts) return;
     w->goals.timeouts = w->bounds.timeouts;
+    w->goals.strict = w->strict;
     w->goals.limited = w->bounds.timeouts != BOUND_NONE && (w->bounds.timeouts || w->goals.debts);
     w->bounds.timeouts = BOUND_NONE;
 }

@@ -100,6 +100,7 @@ static qrt_status run(const struct wanted *w, struct pass *found) {
     s.system.nodes.clients = w->clients;
     s.system.nodes.retries = w->eventually && w->goals.decided;
     s.system.nodes.fixed_coins = w->fixed_coins;
+    s.system.untorn = w->pass == PASS_PROGRESS && claims && claims->of[CLAIM_THEN];
     if (w->own) own_attach(w->own, &s.system.nodes);
     struct stall stall = {0};
     interrupt_watch();
@@ -129,14 +130,18 @@ qrt_status explore(struct bytes spec_json, struct buffer *report, struct error *
     return explore_for(&(struct explore_caller){0}, spec_json, report, e);
 }
 
-/* A user's protocol is searched again if the order of its dicts turns out to matter. Afterwards `pass` has what the next
+/* A user's protocol is searched again if the order of its dicts turns out to matter, or if a timeout beyond the bound may be what is refused. Afterwards `pass` has what the next
  * one needs: ordered, heard and goals. */
 static qrt_status run_pass(struct wanted *pass, struct bytes spec_json, struct pass *found) {
-    for (;; pass->ordered = true) {
+    for (pass->strict = false;;) {
         struct wanted w = *pass;
         qrt_status status = wanted_read(&w, spec_json);
         if (!status) status = run(&w, found);
         bool again = !status && w.own && own_needs_order(w.own);
+        if (again)
+            pass->ordered = true;
+        else if (!status && w.goals.limited && !w.strict && own_refused(w.own)->status == QRT_EUNSUPPORTED)
+            again = pass->strict = true;
         if (!status && !again && w.own && own_refused(w.own)->status) status = (*w.e = *own_refused(w.own)).status;
         if (!status && !again && w.own) pass->heard = own_heard(w.own);
         if (w.pass == PASS_FIRST) pass->goals = w.goals;

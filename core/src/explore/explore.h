@@ -5,6 +5,7 @@
 #include "base/bytes.h"
 #include "base/memory.h"
 #include "base/status.h"
+#include "protocol/specification.h"
 
 struct protocol;
 
@@ -12,8 +13,9 @@ struct explore_caller {         /* arguments that JSON cannot carry; each may be
     const struct protocol *own; /* a user's protocol; it replaces the one that the spec names */
     void *context;
     bool (*progress)(void *context, uint64_t distinct, uint32_t depth);
-    /* Appends why the nodes violate that invariant, or nothing if it holds. nodes: the binding's handles, by id - 1. */
-    void (*judge)(void *context, uint32_t invariant, const uint64_t *nodes, size_t count, struct buffer *why);
+    /* Asks the constraint, which has that number. nodes: the binding's handles, by id - 1. A failure ends the search,
+     * unless `may_fail`. */
+    enum claim_answer (*judge)(void *context, uint32_t number, const uint64_t *nodes, size_t count, bool may_fail);
 };
 
 /* JSON in, JSON out: see qrt_explore in quorate.h. */

@@ -217,6 +217,11 @@ static void add_sent_again(struct fair *f, const struct reaction *r) {
     }
 }
 
+void fair_list(struct fair *f, bool skips_timers) {
+    f->system->skips_timers = skips_timers;
+    system_actions(f->system, f->now.at, f->now.count, &f->actions);
+}
+
 /* A step that changes nothing counts too, because it does its duty. */
 void fair_take(struct fair *f, const struct action *a) {
     if (!system_take(f->system, f->now.at, f->now.count, a, &f->to)) copy(&f->to, f->now.at, f->now.count);
@@ -266,7 +271,8 @@ void fair_rewind(struct fair *f) {
  * the step is known by its duty and by where it leads. */
 struct step fair_follow(struct fair *f, const struct edge *e) {
     uint64_t base = lowest_round(f, &f->now);
-    system_actions(f->system, f->now.at, f->now.count, &f->actions);
+    bool fires = e->duty >= DUTY_NODE && e->duty < DUTY_MESSAGES && e->duty % DUTY_NODE < DUTY_PROPOSALS;
+    fair_list(f, !fires);
     for (size_t i = 0;; i++) {
         CHECK(i < f->actions.count);
         const struct action *a = &f->actions.at[i];

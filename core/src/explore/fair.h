@@ -49,6 +49,8 @@ uint64_t fair_memory(const struct fair *f);
 bool fair_next(struct fair *f);
 /* The same for the states that no way reaches within the bound on timeouts. *at begins at 0. */
 bool fair_next_late(struct fair *f, size_t *at);
+/* Makes the steps of f->now f->actions. */
+void fair_list(struct fair *f, bool skips_timers);
 /* Adds a step of f->now for each of f->actions. owes: also its duties. */
 void fair_expand(struct fair *f, bool owes);
 /* Makes f->to the state after that step of f->now. */

@@ -4,6 +4,10 @@
 #include "base/text.h"
 #include "cluster/json/values.h"
 
+#define STILL_OWED                                                                                                    \
+    "something is still owed where a bound cuts a run off; raise the bound. If a timer counts for ever, no bound is " \
+    "enough: let it stop counting"
+
 void findings_put(struct verdicts *v, struct property p, const char *violated, const char *unknown) {
     if (violated)
         property_set(&p, VERDICT_VIOLATED, violated);
@@ -38,7 +42,7 @@ void findings_of_debts(struct verdicts *v, const struct judges *j, uint32_t acco
         p.evidence =
             (struct evidence){judges_evidence(j, i) || p.evidence.judged ? states : 0, "state(s) of fair runs"};
         bool open = cut && p.verdict == VERDICT_OK;
-        findings_put(v, p, NULL, open ? "something is still owed where a bound cuts a run off; raise the bound" : NULL);
+        findings_put(v, p, NULL, open ? STILL_OWED : NULL);
     }
     verdicts_free(&all);
 }
@@ -46,6 +50,11 @@ void findings_of_debts(struct verdicts *v, const struct judges *j, uint32_t acco
 void findings_incomplete(struct verdicts *v) {
     for (size_t i = 0; i < v->count; i++)
         if (v->all[i].verdict == VERDICT_OK) v->all[i].verdict = VERDICT_UNKNOWN;
+}
+
+void findings_doubt(struct verdicts *v, const char *why) {
+    for (size_t i = 0; i < v->count; i++)
+        if (v->all[i].verdict == VERDICT_OK) property_set(&v->all[i], VERDICT_UNKNOWN, why);
 }
 
 void findings_report(const struct verdicts *v, json_t *report) {

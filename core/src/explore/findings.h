@@ -16,5 +16,7 @@ void findings_of_checkers(struct verdicts *v, const struct judges *j, uint32_t a
 void findings_of_debts(struct verdicts *v, const struct judges *j, uint32_t account, uint64_t states, bool cut);
 /* A search that has not tried every order has shown no property to hold. These become unknown, without a text. */
 void findings_incomplete(struct verdicts *v);
+/* Makes each verdict that is ok unknown, for that reason. */
+void findings_doubt(struct verdicts *v, const char *why);
 /* Sets the fields "properties", "evidence" and "judged" of a report. */
 void findings_report(const struct verdicts *v, json_t *report);

@@ -161,6 +161,13 @@ static struct verdicts verdicts_of(const struct wanted *w, const struct search *
         findings_put(&v, p, c->why.size ? buffer_text(&c->why) : NULL, NULL);
     }
     if (s->end != SEARCH_COMPLETE) findings_incomplete(&v);
+    if (stall->owes_again)
+        findings_doubt(&v,
+                       "in a fair run the nodes agree and differ again for ever, so it has no end to judge; let the "
+                       "updates stop");
+    if ((w->goals.decided || w->goals.settles || w->goals.debts) && w->eventually && rest_holds_timers(&s->system))
+        findings_doubt(&v,
+                       "messages may hold a timer back for ever, and such runs are not judged; set `early_timeouts`");
     return v;
 }
 
@@ -173,9 +180,16 @@ static void warn_of_unjudged(const struct search *s, json_t *root) {
     checkers_free(c);
 }
 
+static unsigned cuts_of(const struct wanted *w, const struct search *s) {
+    if (!w->own) return s->cut;
+    return s->cut | (own_sampled_orders(w->own) ? CUT_ORDERS : 0u) | (own_sampled_range(w->own) ? CUT_DRAWS : 0u) |
+           (rest_holds_timers(&s->system) ? CUT_HELD : 0u);
+}
+
 static struct extent extent_of(const struct wanted *w, const struct search *s) {
     return (struct extent){.end = s->end,
-                           .cut = s->cut | (w->own && own_sampled_orders(w->own) ? CUT_ORDERS : 0u),
+                           .cut = cuts_of(w, s),
+                           .floats = w->own && own_sampled_draws(w->own),
                            .depth = w->bounds.depth,
                            .capacity = w->bounds.capacity,
                            .timeouts = w->goals.limited ? w->goals.timeouts : w->bounds.timeouts,

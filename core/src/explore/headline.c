@@ -5,7 +5,7 @@
 #include "base/text.h"
 #include "cluster/json/values.h"
 
-#define CUTS 6
+#define CUTS 8
 
 struct left_out {
     char what[64];
@@ -23,9 +23,11 @@ static size_t list_left_out(const struct extent *e, struct left_out list[CUTS]) 
         {CUT_DEPTH, "depth %u", e->depth, "raise `depth`"},
         {CUT_CONSTRAINT, "the constraint", 0, "widen `constraint`"},
         {CUT_CAPACITY, "capacity %u", e->capacity, "raise `capacity`"},
-        {CUT_TIMEOUTS, "timeouts %u", e->timeouts, "raise `timeouts` or set it to \"any\""},
+        {CUT_TIMEOUTS, "timeouts %u", e->timeouts, "raise `timeouts`"},
         {CUT_REPEATS, "repeats %u", e->repeats, "raise `repeats`"},
         {CUT_ORDERS, "some orders of dicts", 0, "set `ordered`"},
+        {CUT_DRAWS, "some outcomes of a draw", 0, "let a step draw from at most 256 outcomes"},
+        {CUT_HELD, "timers that wait for endless messages", 0, "set `early_timeouts`"},
     };
     size_t count = 0;
     for (size_t i = 0; i < CUTS; i++) {
@@ -40,6 +42,7 @@ void extent_add(struct extent *e, const struct extent *later) {
     if (later->cut & CUT_TIMEOUTS) e->timeouts = later->timeouts;
     if (later->cut & CUT_REPEATS) e->repeats = later->repeats;
     e->cut |= later->cut;
+    e->floats = e->floats || later->floats;
     if (later->end == SEARCH_COMPLETE || e->end == SEARCH_VIOLATED) return;
     e->end = later->end;
     e->open = later->open;
@@ -94,5 +97,6 @@ void headline_report(const struct extent *e, const struct verdicts *v, json_t *r
     else if (verdict == VERDICT_UNKNOWN)
         buffer_printf(text, "unknown: every order was tried, but a property could not be judged in all of them");
     else
-        buffer_printf(text, "complete: %s", e->shown ? e->shown : "no order of events violates a property");
+        buffer_printf(text, "complete: %s%s", e->shown ? e->shown : "no order of events violates a property",
+                      e->floats ? ", if drawn floats only set the delays of timers, as they did in all samples" : "");
 }

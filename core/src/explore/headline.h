@@ -12,6 +12,7 @@ struct extent {
     uint32_t depth, capacity, timeouts, repeats; /* the bounds that may be in `cut` */
     uint32_t tried;                              /* no run of up to that many steps violates a property */
     const char *shown, *open;                    /* of a search of progress: eventually_goal; else NULL */
+    bool floats;                                 /* a step has drawn a float, which no search can try whole */
 };
 
 static inline bool extent_is_complete(const struct extent *e) {

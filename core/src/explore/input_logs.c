@@ -276,6 +276,7 @@ static uint32_t add_trial(struct input_logs *l, struct trial t) {
     for (uint32_t sample = 1; !raised && sample < (did.wide ? DRAW_SAMPLES : 2); sample++)
         if (!agrees(&t, run(l, log, &t, sample))) refuse(l, &t, did.wide ? TOO_MANY : DIFFERS);
     l->wide = l->wide || did.wide;
+    l->wide_range = l->wide_range || did.draws.missed;
     struct own_state *s = &l->states[t.from];
     t.earlier = s->last_trial;
     s->last_trial = number + 1;

@@ -91,6 +91,7 @@ struct input_logs {
     bool reordered;      /* a step has changed nothing but the order of a dict */
     bool sampled;        /* a state has more than ORDERS_MAX orders */
     bool wide;           /* a step has drawn one of very many outcomes */
+    bool wide_range;     /* one of these draws was from a range of whole numbers */
     struct error refused;
 };
 

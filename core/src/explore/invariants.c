@@ -76,13 +76,15 @@ static struct judged_state *entry_of(struct invariants *v, const struct combinat
     return &v->judged[v->count++];
 }
 
-bool invariants_admit(struct invariants *v, const struct combination *states) {
+enum claim_answer invariants_admit(struct invariants *v, const struct combination *states, bool may_fail) {
     struct judged_state *s = has_nodes(states) ? entry_of(v, states) : NULL;
     struct question q = {0};
-    if (!s || s->constrained) return !s || s->admitted;
+    if (!s) return CLAIM_TRUE;
+    if (s->constrained && (may_fail || s->admitted != CLAIM_FAILED)) return (enum claim_answer)s->admitted;
     add_nodes(v->logs, states, &q);
     s->constrained = true;
-    return s->admitted = v->logs->refused.status || constraint_admits(v->constraint, q.nodes);
+    s->admitted = (uint8_t)(v->logs->refused.status ? CLAIM_TRUE : constraint_ask(v->constraint, q.nodes, may_fail));
+    return (enum claim_answer)s->admitted;
 }
 
 bool invariants_violated(struct invariants *v, const struct combination *states) {
@@ -177,7 +179,7 @@ static bool state_differs(struct invariants *v, const struct judged_state *s, ui
     struct question q = {.orders = orders};
     add_nodes(v->logs, &s->states, &q);
     if (v->logs->refused.status) return false;
-    if (s->constrained && constraint_admits(v->constraint, q.nodes) != s->admitted) return true;
+    if (s->constrained && constraint_ask(v->constraint, q.nodes, true) != s->admitted) return true;
     return ask(v, &q, s->asked, 0, true) != s->unmet;
 }
 

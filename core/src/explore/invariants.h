@@ -25,11 +25,12 @@ struct invariants {
     const struct wanted *constraint; /* NULL: no constraint */
     struct judged_state {
         struct combination states;
-        bool judged;                /* the claims of states were asked, and no claim is violated */
-        bool constrained, admitted; /* the constraint was asked; it is met */
-        bool counts;                /* a verdict or a `sometimes` rests on this state */
-        uint64_t asked, unmet;      /* claims */
-    } * judged;                     /* in the order of the search */
+        bool judged;           /* the claims of states were asked, and no claim is violated */
+        bool constrained;      /* the constraint was asked */
+        uint8_t admitted;      /* its enum claim_answer */
+        bool counts;           /* a verdict or a `sometimes` rests on this state */
+        uint64_t asked, unmet; /* claims */
+    } * judged;                /* in the order of the search */
     struct judged_step {
         struct combination before;
         uint32_t after; /* the state that replaces one of them, + 1 */
@@ -45,7 +46,8 @@ struct invariants {
     struct buffer why[CLAIMS_MAX]; /* of those that are violated */
 };
 
-bool invariants_admit(struct invariants *v, const struct combination *states); /* whether the constraint is met */
+/* The answer of the constraint. It is CLAIM_FAILED only with may_fail. */
+enum claim_answer invariants_admit(struct invariants *v, const struct combination *states, bool may_fail);
 /* Both set v->violated, and return whether something is. */
 bool invariants_violated(struct invariants *v, const struct combination *states);
 bool invariants_step_violated(struct invariants *v, const struct combination *before, const struct combination *after);

@@ -375,7 +375,7 @@ static __attribute__((noinline)) const struct reaction *compute(struct nodes *n,
                            .event = (uint32_t)n->event_count,
                            .cut = (uint32_t)n->cut_count};
     n->config.node = n->out.node = p.node;
-    r->draws = (struct draws){.wanted = input.draw, .fixed = n->fixed_coins ? p.node : 0};
+    r->draws = (struct draws){.wanted = input.draw, .fixed = n->fixed_coins && !place_is_unborn(&p) ? p.node : 0};
     take(n, &p, input);
     r->input = input;
     r->sent_count = (uint32_t)n->sent_count - r->sent;

@@ -132,7 +132,7 @@ struct nodes {
         bool write, at_once, note; /* note: one of `noted` that does not wait for the disk */
     } met;                         /* in some step of a user's node */
     bool retries;                  /* see nodes_retry */
-    bool fixed_coins;              /* struct draws: `fixed` is the node's id */
+    bool fixed_coins;              /* struct draws: `fixed` is the node's id, except in a user's first start */
     bool frozen, missed; /* a frozen copy computes no step: it sets `missed`, and answers that nothing happens */
 };
 

@@ -183,6 +183,10 @@ bool own_sampled_draws(const struct own *o) {
     return o->proxies.logs.wide;
 }
 
+bool own_sampled_range(const struct own *o) {
+    return o->proxies.logs.wide_range;
+}
+
 void own_check_nodes(struct own *o) {
     input_logs_check_nodes(&o->proxies.logs);
 }
@@ -232,9 +236,26 @@ bool own_violates(struct own *o, const struct nodes *n, const uint32_t *places) 
     return invariants_violated(&o->invariants, &o->last);
 }
 
+/* Adds the nodes that are down, as they would restart. False: one of them would not. */
+static bool add_restarted(struct own *o, const struct nodes *n, const uint32_t *places, struct combination *states) {
+    struct input_logs *l = &o->proxies.logs;
+    for (uint16_t i = 0; i < l->member_count; i++) {
+        const struct place *p = &n->places[places[i]];
+        if (!p->down || node_list_has(o->user.byzantine, p->node)) continue;
+        uint32_t first =
+            input_logs_step(l, proxy_state(p), &(struct event){.kind = EVENT_START, .as.start.how = p->how});
+        if (l->refused.status || l->states[l->trials[first].to].phase == OWN_RAISED) return false;
+        states->of[i] = l->trials[first].to + 1;
+    }
+    return true;
+}
+
+/* A constraint may name a node that is down. A restart that fails is admitted, so that the search finds it. */
 bool own_admits(struct own *o, const struct nodes *n, const uint32_t *places) {
     struct combination states = combination_of(o, n, places);
-    return invariants_admit(&o->invariants, &states);
+    enum claim_answer answer = invariants_admit(&o->invariants, &states, n->protocol->model->crash_recovers);
+    if (answer != CLAIM_FAILED) return answer == CLAIM_TRUE;
+    return !add_restarted(o, n, places, &states) || invariants_admit(&o->invariants, &states, false) == CLAIM_TRUE;
 }
 
 bool own_step_violates(struct own *o, const struct nodes *n, const uint32_t *before, const uint32_t *after) {

@@ -22,6 +22,7 @@ void own_show_orders(struct own *o, bool (*goes_on)(void *context), void *contex
 bool own_sampled_orders(const struct own *o);
 /* Whether a draw had too many outcomes to try them all. */
 bool own_sampled_draws(const struct own *o);
+bool own_sampled_range(const struct own *o); /* and it was of a whole number */
 /* After a search: it is refused if the user's functions have changed a node. A binding may look for that only at times. */
 void own_check_nodes(struct own *o);
 uint64_t own_memory(const struct own *o); /* bytes, roughly */

@@ -181,6 +181,16 @@ static bool finds_wait(struct progress *p, struct lasso *l) {
     return true;
 }
 
+/* That is no violation: under endless updates, right replicas also differ again and again. */
+static bool owes_again(struct progress *p) {
+    struct graph *g = &p->fair.graph;
+    struct lasso l;
+    for (size_t i = 0; i < g->vertex_count; i++) g->vertices[i].unmet = p->fair.met[i].waits;
+    bool found = lasso_find_unmet(g, goes_on, p, &l);
+    free(l.edges);
+    return found;
+}
+
 static bool finds_unsettled(struct progress *p, struct lasso *l) {
     struct graph *g = &p->fair.graph;
     uint64_t claims = claims_of(p, CLAIM_EVENTUALLY);
@@ -250,7 +260,7 @@ static void judge_steps(struct progress *p) {
 static void visit(struct progress *p) {
     struct fair *f = &p->fair;
     if (system_is_unborn(p->system, f->now.at)) {
-        system_actions(p->system, f->now.at, f->now.count, &f->actions);
+        fair_list(f, false);
         fair_expand(f, false);
         p->search->steps += f->actions.count - 1;
         p->unborn++;
@@ -258,19 +268,18 @@ static void visit(struct progress *p) {
     }
     if (!judge_state(p)) return (void)end_here(p, STALL_UNSAFE);
     if (is_settled(f)) return (void)p->search->within++;
-    system_actions(p->system, f->now.at, f->now.count, &f->actions);
+    bool skips = p->goals->strict && f->met[f->number].upsets >= p->goals->timeouts && has_timers(f);
+    fair_list(f, skips);
     if (!is_within_bounds(p)) {
         if (!rests(f)) return cut_off(p);
         f->actions.count = 0; /* a run may end here, so the state is judged like any other end */
     }
-    if (lacks_timeouts(f)) p->search->cut |= CUT_TIMEOUTS;
-    fair_expand(f, f->met[f->number].waits || p->goals->settles);
+    if (skips || lacks_timeouts(f)) p->search->cut |= CUT_TIMEOUTS;
+    fair_expand(f, f->met[f->number].waits || p->goals->settles || p->goals->debts);
     p->search->steps += f->actions.count;
     p->search->waiting += f->met[f->number].waits;
-    if (f->graph.vertices[f->number].cut) {
-        p->search->cut |= CUT_REPEATS;
-        cut_off(p);
-    }
+    if (f->graph.vertices[f->number].cut) p->search->cut |= CUT_REPEATS;
+    if (f->graph.vertices[f->number].cut || skips) cut_off(p);
     if (p->goals->deadlock && is_deadlock(f)) return (void)end_here(p, STALL_DEADLOCK);
     judge_steps(p);
 }
@@ -300,6 +309,7 @@ static void build(struct progress *p) {
     if (s->end == SEARCH_COMPLETE && is_outdated(p)) return;
     if (s->end == SEARCH_COMPLETE) cut_late(p);
     if (s->end == SEARCH_COMPLETE || s->end == SEARCH_MEMORY) find_lasso(p);
+    if (s->end == SEARCH_COMPLETE && p->goals->debts) p->found->owes_again = owes_again(p);
     s->depth -= s->depth < nodes_starts(&p->system->nodes) ? s->depth : nodes_starts(&p->system->nodes);
 }
 
@@ -329,7 +339,7 @@ static void search_generously(struct progress *p) {
     s->system.generous = true;
     search_graph(p);
     s->system.generous = false;
-    if (s->end == SEARCH_COMPLETE) {
+    if (s->end == SEARCH_COMPLETE && !generous.owes_again) {
         found->cut = generous.cut;
         found->cut_unmet &= generous.cut_unmet;
         found->cut_waits = found->cut_waits && generous.cut_waits;

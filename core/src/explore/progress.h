@@ -19,6 +19,7 @@ struct goals {
     bool decided, settles, deadlock, debts; /* which are judged; settles: the user's `eventually` and `leads_to` */
     bool limited;                           /* a state is not expanded if every way to it needs more timeouts */
     uint32_t timeouts;                      /* than these */
+    bool strict;                            /* no timer fires beyond them, not even to close a cycle */
     uint32_t repeats;                       /* see repeats.h */
     struct own *own;                        /* judges the user's claims in each state; NULL: nothing is claimed */
 };
@@ -30,6 +31,7 @@ struct stall { /* a fair run that never decides, or the run to another violation
     uint64_t cut;           /* states that were not expanded because of a bound; also without a violation */
     uint64_t cut_unmet;     /* the user's goals that are open in one of those states, as a set of claims */
     bool cut_waits;         /* a node or a proposal waits in one of them, or something is owed */
+    bool owes_again;        /* a fair run owes something again and again, although not all the time */
     struct step *path;      /* from the first starts on (nodes_starts); free() it */
     size_t count, unrolled; /* steps up to the end of the first lap, and of all */
     size_t stem;            /* the steps before the cycle. If it equals `count`, the run ends, and nothing is owed */

@@ -19,40 +19,47 @@ bool rest_violates(struct system *s, const uint32_t *state, size_t count) {
     return s->judges.due = s->judges.accounts[state[s->node_count]].owes;
 }
 
-/* Whether an endless run could take the step again and again, and would not come to rest. */
-static bool may_repeat(const struct reaction *r) {
-    return r->input.kind == INPUT_MESSAGE && (r->from != r->to || r->sent_count);
+/* Whether messages may cause each other for ever. A delivery can happen again and again only if other such deliveries
+ * send its message, and bring its node back to its place. This removes all others, until none is left to remove. */
+static bool messages_may_go_on(const struct nodes *n) {
+    struct words left = {0};
+    for (uint32_t i = 0; i < n->reaction_count; i++)
+        if (n->reactions[i].input.kind == INPUT_MESSAGE) words_put(&left, i);
+    for (size_t before = 0; left.count && left.count != before;) {
+        bool *sent = mem_zero(n->parcel_count, sizeof *sent), *entered = mem_zero(n->place_count, sizeof *entered);
+        for (size_t i = 0; i < left.count; i++) {
+            const struct reaction *r = &n->reactions[left.at[i]];
+            entered[r->to] = entered[r->to] || r->from != r->to;
+            for (uint32_t k = 0; k < r->sent_count; k++) sent[parcel_in(n->sent[r->sent + k])] = true;
+        }
+        before = left.count;
+        left.count = 0;
+        for (size_t i = 0; i < before; i++) {
+            const struct reaction *r = &n->reactions[left.at[i]];
+            if (sent[r->input.what] && (r->from == r->to || entered[r->from])) left.at[left.count++] = left.at[i];
+        }
+        free(sent);
+        free(entered);
+    }
+    free(left.at);
+    return left.count;
 }
 
-/* Whether messages can lead a node round a cycle of its places. Removes the places that no such step leads to, and then
- * their steps (Kahn 1962). */
-static bool has_cycle(const struct nodes *n) {
-    uint32_t *entries = mem_zero(n->place_count, sizeof *entries), *last = mem_zero(n->place_count, sizeof *last);
-    uint32_t *earlier = mem_zero(n->reaction_count + 1, sizeof *earlier); /* a list for each place: reactions + 1 */
-    struct words removed = {0};
-    for (uint32_t i = 0; i < n->reaction_count; i++) {
-        const struct reaction *r = &n->reactions[i];
-        if (!may_repeat(r)) continue;
-        entries[r->to]++;
-        earlier[i + 1] = last[r->from];
-        last[r->from] = i + 1;
-    }
-    for (uint32_t place = 0; place < n->place_count; place++)
-        if (!entries[place]) words_put(&removed, place);
-    for (size_t i = 0; i < removed.count; i++)
-        for (uint32_t r = last[removed.at[i]]; r; r = earlier[r])
-            if (!--entries[n->reactions[r - 1].to]) words_put(&removed, n->reactions[r - 1].to);
-    free(entries);
-    free(last);
-    free(earlier);
-    free(removed.at);
-    return removed.count < n->place_count;
+static bool sets_timers(const struct nodes *n) {
+    for (size_t i = 0; i < n->place_count; i++)
+        if (n->places[i].timers) return true;
+    return false;
 }
 
 bool rest_leaves_debts(const struct search *s) {
     const struct system *y = &s->system;
-    bool owes = false, timers = false;
+    bool owes = false;
     for (size_t i = 0; i < y->judges.account_count; i++) owes = owes || y->judges.accounts[i].owes;
-    for (size_t i = 0; i < y->nodes.place_count; i++) timers = timers || y->nodes.places[i].timers;
-    return owes && (timers || (y->bounds.lossless && (s->cut || has_cycle(&y->nodes))));
+    return owes && (sets_timers(&y->nodes) || (y->bounds.lossless && (s->cut || messages_may_go_on(&y->nodes))));
+}
+
+bool rest_holds_timers(const struct system *s) {
+    const struct nodes *n = &s->nodes;
+    bool waits = n->protocol->user && nodes_synchronous(n) && !s->bounds.early_timeouts;
+    return waits && s->bounds.timeouts && sets_timers(n) && messages_may_go_on(n);
 }

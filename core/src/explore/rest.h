@@ -12,3 +12,5 @@ bool rest_violates(struct system *s, const uint32_t *state, size_t count);
 /* After a search: whether a run may owe something and never reach a state at rest. Then fair runs must be judged
  * (progress.h). */
 bool rest_leaves_debts(const struct search *s);
+/* After a search: whether a user's timers wait for messages that may never stop. In a run they would fire anyway. */
+bool rest_holds_timers(const struct system *s);

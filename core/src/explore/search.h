@@ -30,6 +30,8 @@ enum search_cut { /* what a search has left out; headline.c has the words */
                   CUT_TIMEOUTS = 8,
                   CUT_REPEATS = 16,
                   CUT_ORDERS = 32,
+                  CUT_DRAWS = 64,
+                  CUT_HELD = 128,
 };
 
 enum space_step { SPACE_IDLE, SPACE_MOVED, SPACE_VIOLATED };

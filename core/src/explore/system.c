@@ -205,7 +205,7 @@ void system_actions(struct system *s, const uint32_t *state, size_t count, struc
     if (system_is_unborn(s, state)) return list_first_start(s, state, a);
     bool stalled = has_stalled(s, state), user = s->nodes.protocol->user;
     bool waits = nodes_synchronous(&s->nodes) && !s->bounds.early_timeouts && (count > system_header(s) || stalled);
-    bool fires = !waits && used(s, state, USED_TIMEOUTS) < s->bounds.timeouts;
+    bool fires = !waits && !s->skips_timers && used(s, state, USED_TIMEOUTS) < s->bounds.timeouts;
     uint16_t nodes = s->node_count;
     for (uint16_t node = 1; node <= nodes; node++)
         if (!place_in(s, state, node)->down) list_proposals(s, state, node, a);
@@ -222,7 +222,7 @@ void system_actions(struct system *s, const uint32_t *state, size_t count, struc
     if (s->late || s->stalls) list_slow_writes(s, state, whole, a);
     if (!has_crashes(s, state) && !stalled) return;
     bool loses_disk = s->bounds.disk_loss && !used(s, state, USED_DISK), damages = loses_disk && system_repairs(s);
-    list_torn_steps(s, state, whole, a);
+    if (!s->untorn) list_torn_steps(s, state, whole, a);
     list_crashes(s, state, DISK_SOUND, a);
     if (loses_disk) list_crashes(s, state, DISK_WIPED, a);
     /* A built-in protocol treats an unreadable disk like a wiped one. */
@@ -391,7 +391,7 @@ static bool needs_late(const struct system *s) {
 /* Others may hear of several steps whose writes are then lost. */
 static bool needs_stalls(const struct system *s) {
     const struct nodes *n = &s->nodes;
-    return n->protocol->user && n->met.write && (n->met.at_once || n->met.note) && s->bounds.crashes;
+    return n->protocol->user && n->met.write && (n->met.at_once || n->met.note || s->untorn) && s->bounds.crashes;
 }
 
 bool system_lacks_writes(const struct system *s) {

@@ -72,6 +72,8 @@ struct system {
     struct bounds bounds;
     bool values_alike; /* symmetry of values is on */
     bool late, stalls; /* steps have the variants WRITE_LATE and WRITE_LOST: see system_learns */
+    bool untorn;       /* a write stalls instead of a crash within its step, so `leads_to` sees the node after it */
+    bool skips_timers; /* system_actions lists no timeout: see goals.strict */
     bool generous;     /* an endless message stands for any number of its copies (repeats.h) */
     uint16_t node_count, retry_words;
     uint16_t proposers[EXPLORE_NODES_MAX], proposer_count; /* the nodes that take proposals */

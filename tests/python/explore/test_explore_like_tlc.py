@@ -252,3 +252,78 @@ def test_a_counter_that_stops_at_120():
 def test_bad_input(name, value):
     with pytest.raises(q.UsageError, match=name):
         q.explore(Counter, **{"timeouts": 1, name: value})
+
+
+def test_leads_to_sees_a_wait_begin_in_a_step_whose_write_is_lost():
+    class Asks(q.Node):
+        """If n1 restarts with an empty disk, it tells n2 so, and n2 waits for ever."""
+
+        judged_by, fault_model = "", {"links": "reliable fifo"}
+
+        def on_start(self):
+            self.asked = self.served = False
+            if self.id == 2:
+                self.send(1, "ask")
+                self.set_timer("give up", 1)
+            elif self.how != "format":
+                self.send(2, "answer" if self.stored else "nothing")
+
+        def on_message(self, sender, message):
+            self.asked, self.served = message == "ask", self.served or message == "answer"
+            if self.asked:
+                self.persist(True)
+                self.send(2, "answer")
+            self.clear_timer("give up")
+
+        def on_timer(self, name):
+            self.served = True
+
+    served = (lambda n: 1 in n and n[1].asked, lambda n: 2 not in n or n[2].served)
+    assert q.explore(Asks, nodes=2, crashes=1, timeouts="any", leads_to={"served": served}).confirmed
+
+
+def test_leads_to_sees_a_wait_end_in_a_step_whose_write_is_lost():
+    class Backed(q.Node):
+        judged_by, fault_model = "", {"links": "reliable", "crash_recovers": False}
+
+        def on_start(self):
+            self.state = "waits"
+            self.set_timer("work", self.id)
+
+        def on_timer(self, name):
+            self.state = "worked"
+            if self.id == 1:
+                self.send(2, "relax")
+                self.persist(True)
+
+        def on_message(self, sender, message):
+            self.state = "relaxed"
+            self.clear_timer("work")
+
+    def states(nodes):
+        return [node.state for node in nodes.values()]
+
+    pair = (lambda n: states(n) == ["waits"] * 2, lambda n: 2 not in n or "worked" in states(n))
+    result = q.explore(Backed, nodes=2, crashes=1, timeouts="any", leads_to={"works": pair})
+    assert result.ok and result.complete, result
+
+
+def test_fixed_coins_leave_all_first_states():
+    class Picks(q.Node):
+        judged_by = ""
+
+        def on_start(self):
+            self.state = self.random.randrange(3)
+
+    assert q.explore(Picks, nodes=1, fixed_coins=True, eventually=lambda n: n[1].state != 2).confirmed
+
+
+def test_a_constraint_may_name_a_node_that_is_down():
+    def low(nodes):
+        return nodes[1].count + nodes[2].count < 3
+
+    endless = type("Endless", (Counter,), {"top": math.inf})
+    result = q.explore(endless, nodes=2, crashes=1, timeouts="any", constraint=low)
+    assert result.ok and result.cut == ["the constraint"]
+    with pytest.raises(q.ArgumentError, match="KeyError"):
+        q.explore(endless, nodes=2, crashes=1, timeouts=1, constraint=lambda nodes: nodes[3])

@@ -166,3 +166,121 @@ def test_the_headline_speaks_for_all_passes():
     result = q.explore(kind, nodes=1, timeouts=2, eventually=lambda nodes: True)
     assert not result.complete and "timeouts 2" in str(result).splitlines()[1]
     assert "`timeouts`" in str(result).splitlines()[1]
+
+
+# ---- what a search cannot judge ----
+
+
+class Bounces(q.Node):
+    """A ball goes back and forth while a timer is set."""
+
+    judged_by, fault_model = "", {"links": "reliable", "synchrony": True}
+    rang = False
+
+    def on_start(self):
+        self.set_timer("ring", 0.01)
+        if self.id == 1:
+            self.send(2, 0)
+
+    def on_message(self, sender, ball):
+        self.send(sender, ball)
+
+    def on_timer(self, name):
+        self.rang = True
+
+
+@pytest.mark.parametrize(
+    ("claim", "verdict"),
+    [
+        ({"invariants": [lambda nodes: not nodes[1].rang]}, "ok"),
+        ({"eventually": lambda nodes: False}, "unknown"),
+        ({"leads_to": {"never": (lambda nodes: True, lambda nodes: False)}}, "unknown"),
+    ],
+)
+def test_messages_that_hold_a_timer_back_for_ever_are_a_cut(claim, verdict):
+    result = q.explore(Bounces, nodes=2, timeouts="any", **claim)
+    assert (result.verdict, result.complete) == (verdict, False)
+    assert "`early_timeouts`" in str(result).splitlines()[1]
+    assert q.explore(Bounces, nodes=2, timeouts="any", early_timeouts=True, **claim).confirmed
+
+
+def test_messages_that_stop_hold_no_timer_back():
+    def on_message(self, sender, ball):
+        if ball < 3:
+            self.send(sender, ball + 1)
+
+    kind = type("Tires", (Bounces,), {"on_message": on_message})
+    result = q.explore(kind, nodes=2, timeouts="any", eventually=lambda nodes: nodes[1].rang)
+    assert result.ok and result.complete
+
+
+def test_replicas_that_differ_again_and_again_are_not_judged():
+    def on_start(self):
+        self.note_replica(0)
+        if self.id == 1:
+            self.set_timer("flip", 1)
+
+    def on_timer(self, name):
+        self.state = 1 - self.state
+        self.note_replica(self.state)
+        self.set_timer(name, 1)
+
+    kind = handlers(judged_by="convergence", state=0, on_start=on_start, on_timer=on_timer)
+    result = q.explore(kind, nodes=2, timeouts="any")
+    assert result.verdict == result.properties["convergence"] == "unknown"
+
+
+def test_the_headline_names_a_draw_that_was_sampled():
+    def search(draw):
+        kind = handlers(
+            on_start=lambda self: self.set_timer("t", draw(self.random)), on_timer=lambda *_: None
+        )
+        result = q.explore(kind, nodes=1, timeouts=1)
+        assert result.ok
+        return result.complete, str(result).splitlines()[1]
+
+    assert search(lambda r: r.randint(1, 20)) == (True, "complete: no order of events violates a property")
+    complete, headline = search(lambda r: r.randint(1, 257))
+    assert not complete and "256" in headline
+    assert "floats" in search(lambda r: r.random())[1]
+
+
+class Ticks(q.Node):
+    """A right broadcast between two nodes, with a timer that has nothing to do with it."""
+
+    judged_by, fault_model = "reliable-broadcast", {"links": "reliable"}
+    ticks, most = 0, 10**9
+
+    def on_start(self):
+        self.set_timer("tick", 1)
+
+    def on_propose(self, value, ticket):
+        self.note_broadcast(value)
+        self.note_delivery(value)
+        self.send_all(value)
+
+    def on_message(self, sender, value):
+        self.note_delivery(value)
+
+    def on_timer(self, name):
+        self.ticks = min(self.ticks + 1, self.most)
+        self.set_timer("tick", 1)
+
+
+def test_a_timeout_beyond_the_bound_is_not_refused():
+    reads = {"on_timer": lambda self, name: self.now}
+    result = q.explore(type("Reads", (Ticks,), reads), **ONE)
+    assert result.verdict == "unknown" and result.cut == ["timeouts 0"]
+    with pytest.raises(q.UnsupportedError, match="clock"):
+        q.explore(type("Reads", (Ticks,), reads), **ONE, timeouts=1)
+
+
+def test_a_timer_that_counts_must_stop_counting():
+    assert "stop counting" in q.explore(Ticks, **ONE, timeouts=2).evidence["broadcast-agreement"]
+    result = q.explore(type("Stops", (Ticks,), {"most": 1}), **ONE, timeouts=2)
+    assert result.ok and result.complete
+
+
+def test_the_headline_does_not_advise_any_number_of_timeouts():
+    headline = str(q.explore(Ticks, **ONE)).splitlines()[1]
+    assert "raise `timeouts`" in headline and '"any"' not in headline

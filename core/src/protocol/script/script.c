@@ -347,8 +347,9 @@ uint64_t script_random(struct script *x) {
 
 uint64_t script_below(struct script *x, uint64_t count) {
     struct draws *d = x->search ? &x->search->draws : x->out->draws; /* a plan may name the outcome */
+    if (d && count && count <= DRAWS_MAX / (d->count ? d->count : 1)) return draws_below(d, NULL, count);
+    if (x->search) d->missed = true;
     if (!count) return script_random(x);
-    if (d && count <= DRAWS_MAX / (d->count ? d->count : 1)) return draws_below(d, NULL, count);
     return (uint64_t)((unsigned __int128)script_random(x) * count >> 64);
 }
 
