@@ -270,8 +270,8 @@ typedef struct qrt_command {
 /* A client with its own id, links and session. It does one operation at a time; wait for the ticket with
  * qrt_cluster_await_for. With client 0, a live cluster takes any that is free: for threads that share the cluster. */
 QRT_API qrt_status qrt_client_new(qrt_cluster *c, uint16_t *client);
-/* Frees the client's place for a later client, which may get its id. An operation that is under way goes on, and its
- * ticket stays valid. QRT_ENOTFOUND: there is no such client, or it is closed. */
+/* Frees the client's place for a later client, which may get its id. An operation that is under way goes on, unless
+ * it blocks, and its ticket stays valid. QRT_ENOTFOUND: there is no such client, or it is closed. */
 QRT_API qrt_status qrt_client_close(qrt_cluster *c, uint16_t client);
 /* A client gives an operation up after the option `timeout`. With this call it keeps trying for timeout_ns from now.
  * Nothing changes if timeout_ns is not above that option, or if the operation has ended. */

@@ -4,6 +4,7 @@
 #include "base/text.h"
 #include "cluster/json/values.h"
 #include "explore/own.h"
+#include "explore/rest.h"
 #include "protocol/acts.h"
 
 static void add(json_t *list, const char *text) {
@@ -20,6 +21,7 @@ static void list_timers(const struct system *s, json_t *list) {
         char text[PROPERTY_TEXT_MAX];
         if (!silent || n->eventually) continue;
         if (!s->bounds.timeouts) return add(list, "no timer fired; set `timeouts`");
+        if (rest_holds_timers(s)) return add(list, "a timer never fired; set `early_timeouts`");
         if (!n->protocol->untimed->timer_name) return add(list, "one kind of timer never fired; raise `timeouts`");
         text_format(text, sizeof text, "the timer \"%s\" never fired; raise `timeouts`",
                     n->protocol->untimed->timer_name(n->places[i].live, (uint32_t)__builtin_ctz(silent)));
