@@ -10,7 +10,7 @@
 #include "base/option.h"
 #include "base/toml.h"
 
-enum { FIXED_OPTIONS_MAX = 26 };
+enum { FIXED_OPTIONS_MAX = 24 };
 
 #define FIXED_OPTION_NODES "nodes"
 #define FIXED_OPTION_PROTOCOL "protocol"
