@@ -1018,7 +1018,7 @@ void client_withdraw(struct client *c, struct client_io *io) {
     if (c->operation.busy && !c->operation.copies) operation_expire(c, io);
 }
 
-static bool is_busy_with(const struct client *c, enum coordination_kind kind, uint64_t token) {
+static bool is_busy_with(const struct client *c, uint8_t kind, uint64_t token) {
     return c->operation.busy && blocking_is(&c->operation.blocking, &c->operation.request, kind, token);
 }
 
