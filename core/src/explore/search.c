@@ -351,7 +351,8 @@ static void walk_begin(struct walk *w, struct search *s, int64_t since) {
     else
         system_begin(&s->system, &first);
     if (!s->space) s->last_account = first.at[s->system.node_count];
-    enter(w, first.at, &(struct successor){.print = print_of(s, &s->system, &first), .count = (uint32_t)first.count});
+    struct fingerprint print = print_of(s, &s->system, &first); /* may move first.at */
+    enter(w, first.at, &(struct successor){.print = print, .count = (uint32_t)first.count});
     s->count = s->seen.count - w->unborn;
     pools_flush(&w->pools, &w->frontier);
     frontier_close(&w->frontier);
