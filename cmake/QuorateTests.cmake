@@ -35,7 +35,7 @@ foreach(source IN LISTS test_sources)
   get_filename_component(name ${source} NAME_WE)
   add_executable(${name} ${source})
   target_link_libraries(${name} PRIVATE quorate_test_objects quorate_warnings)
-  if(NOT name MATCHES "oracle$") # only an oracle does much work itself
+  if(NOT name MATCHES "oracle$|^test_wire$") # only these do much work themselves
     target_compile_options(${name} PRIVATE $<$<CONFIG:Dev>:-O0>)
   endif()
   set_target_properties(${name} PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR}/tests)
