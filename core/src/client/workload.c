@@ -13,6 +13,7 @@
 #include "client/own_commands.h"
 #include "client/reading.h"
 #include "client/roles/txn_workload.h"
+#include "machine/coordination.h"
 #include "protocol/message.h"
 
 #define RETRY_STANDARD_NS 200000000 /* 0.2 s, but at most a quarter of the timeout */
@@ -225,7 +226,7 @@ static const struct option_spec fields[] = {
     {"rate", OPTION_REAL, AT(rate), 0, 1e9, .help = "operations that all clients together begin in a second"},
     {"transactions", OPTION_CHOICE, AT(transactions), .choices = TRANSACTIONS, .help = "with shards, instead of the mix"},
     {"waiters", OPTION_INTEGER, AT(waiters), 0, 1000, .help = "this many of the clients wait for changes of a key instead"},
-    {"ttl", OPTION_DURATION, AT(ttl_ns), 1e-3, TIME_MAX, .help = "clients take locks with this ttl, and write with their tokens"},
+    {"ttl", OPTION_DURATION, AT(ttl_ns), 0, TIME_MAX, .help = "clients take locks with this ttl, and write with their tokens"},
     {0},
 };
 /* clang-format on */
@@ -244,6 +245,8 @@ static qrt_status finish(struct workload *w, const json_t *root, const struct re
         if (w->mix[i].operation == COMMAND_READ && w->mix[i].weight > 0)
             return refuse(r, QRT_EINVAL,
                           "the mix has reads, but there is nothing to read with: give the workload queries");
+    if (w->ttl_ns && w->ttl_ns < LOCK_TTL_MIN_NS)
+        return refuse(r, QRT_ERANGE, "a lock's ttl is at least 1 ms: raise ttl, or pass 0 for no locks");
     if (w->rate > 0 && w->think_ns > 0)
         return refuse(r, QRT_EINVAL, "clients with a rate do not pause: leave out one of rate and think");
     if (w->transactions == WORKLOAD_BANK && (w->keys < 2 || w->keys > TXN_WORKLOAD_ACCOUNTS_MAX))

@@ -87,6 +87,7 @@ static const struct example {
     {CLIENT, "delete(\"x\")"},
     {CLIENT, "scan(\"a\", \"z\")"},
     {CLIENT, "get_many([\"x\", \"y\"])"},
+    {CLIENT, "lock(\"door\", ttl=10)", "lock(\"door\", { ttl = 10 })"},
     {CLIENT, "acquire(\"door\")"},
     {CLIENT, "release(\"door\")"},
     {MODULE, "Cluster(\"$\", nodes=5)", "cluster { protocol = \"$\", nodes = 5 }"},
@@ -129,6 +130,7 @@ static const struct {
     {CLUSTER, "step", FEATURE_STEP},
     {CLUSTER, "lose postpone", FEATURE_MESSAGE_FAULTS},
     {CLIENT, "cas append scan acquire release", FEATURE_ORDERED_OPERATIONS},
+    {CLIENT, "lock", FEATURE_LOCKS},
     {CLIENT, "scan", FEATURE_SCANS},
     {CLIENT, "get_many", FEATURE_TRANSACTIONS},
 };

@@ -49,7 +49,10 @@ class Lock:
 
     def renew(self, timeout: Seconds | None = None) -> None:
         """Begins the ttl again. Raises FencedError if the lock has expired or was released."""
-        start(self._client, _renewed, lib.qrt_client_renew, self.token).result(timeout)
+        self._start_renew().result(timeout)
+
+    def _start_renew(self) -> Pending[None]:
+        return start(self._client, _renewed, lib.qrt_client_renew, self.token)
 
     def release(self, timeout: Seconds | None = None) -> bool:
         """Frees the lock for other clients. Returns False if it had expired or was released."""
@@ -59,6 +62,8 @@ class Lock:
         return start(self._client, _released, lib.qrt_client_unlock, self.token)
 
     def __enter__(self) -> Lock:
+        if not self.held:
+            self.renew()
         return self.keep()
 
     def __exit__(self, *_: object) -> None:
@@ -66,6 +71,8 @@ class Lock:
             self.release()
 
     async def __aenter__(self) -> Lock:
+        if not self.held:
+            await self._start_renew()
         return self.keep()
 
     async def __aexit__(self, *_: object) -> None:

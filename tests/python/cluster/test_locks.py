@@ -308,3 +308,28 @@ def test_an_expiry_that_met_full_disks_is_soon_repeated(c):
     c.run(21 - c.now)
     c.free_disk("all")
     assert c.client().lock("door", timeout=5).held
+
+
+def test_with_refuses_a_lock_that_is_gone():
+    async def enter(lock):
+        async with lock:
+            pass
+
+    with q.Cluster("raft", seed=1) as c:
+        released, expired = c.client().lock("a"), c.client().lock("b", ttl=0.1)
+        released.release()
+        c.run(1)
+        for lock in released, expired:
+            with pytest.raises(q.FencedError), lock:
+                pass
+            with pytest.raises(q.FencedError):
+                asyncio.run(enter(lock))
+
+
+def test_a_ttl_of_nothing():
+    with q.Cluster("raft", seed=1) as c:
+        assert c.load(ttl=0, operations=10).ok and not judged(c, "lock-exclusion")
+        with pytest.raises(q.RangeError, match="at least 1 ms"):
+            c.load(ttl=1e-4)
+        with pytest.raises(q.WrongTypeError, match="a correct call: lock"):
+            c.client().lock("door", ttl=None)
