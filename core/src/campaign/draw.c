@@ -799,6 +799,7 @@ static void draw_served(struct run_spec *spec, const struct draw_request *reques
 static void draw_once(struct run_spec *spec, const struct draw_request *request, uint64_t seed, uint64_t source) {
     *spec = (struct run_spec){.seed = source,
                               .events_min = request->events_min,
+                              .whole_plan = request->plan != NULL,
                               .patience = RUN_PATIENCE,
                               .grace = request->draws == DRAWS_0_4 ? 0 : RUN_GRACE,
                               .election_timeout = RUN_TIME_SCALE_NS,
@@ -852,7 +853,6 @@ static void draw_once(struct run_spec *spec, const struct draw_request *request,
     if (request->plan) {
         plan_clone(&spec->plan, request->plan);
         plan_end_random(&spec->plan);
-        spec->whole_plan = true;
     } else if (aimed && changes && !caches && !spec_get(spec, "shards") && focus_draw(spec, request, duration)) {
         changes = false; /* it has drawn its own */
     } else {

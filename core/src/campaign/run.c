@@ -278,13 +278,22 @@ static void probe(struct runner *r) {
     if (s) r->probe = 0;
 }
 
+/* Runs of 0.4 count their times from the healing, even if messages are still held up. Their hashes depend on that. */
+static bool counts_from_healing(const struct runner *r) {
+    return !r->spec.whole_plan && !r->spec.grace;
+}
+
+/* When a time for recovery begins that would begin at `time` if the faults had held up no message. */
+static int64_t after_arrivals(const struct runner *r, int64_t time) {
+    return time > r->last_arrival ? time : r->last_arrival;
+}
+
 static void begin_progress(struct runner *r) {
     struct runtime_counts counts;
     heal_core(r);
     r->cluster->class->counts(r->cluster->runtime, &counts);
-    r->last_arrival = counts.last_arrival;
-    r->calm = r->spec.settle > SETTLE_DEFAULT_NS ? now_of(r) + r->spec.settle : 0;
-    if (r->calm < r->last_arrival) r->calm = r->last_arrival;
+    r->last_arrival = counts_from_healing(r) ? 0 : counts.last_arrival;
+    r->calm = time_add(after_arrivals(r, now_of(r)), r->spec.settle > SETTLE_DEFAULT_NS ? r->spec.settle : 0);
     r->phase = RUN_PROGRESS;
     r->result.probed = true;
     r->probe_began = now_of(r);
@@ -313,7 +322,8 @@ static void begin_drain(struct runner *r) {
     if (r->spec.slow_link) demand(r, catch_up_slowly);
     r->cluster->class->stop_clients(r->cluster->runtime);
     r->phase = RUN_DRAIN;
-    r->deadline = now_of(r) + r->spec.workload.timeout_ns + 20 * r->spec.election_timeout;
+    r->drains = r->spec.whole_plan ? after_arrivals(r, now_of(r)) : now_of(r); /* drawn delays fit into the drain */
+    r->deadline = time_add(r->drains, r->spec.workload.timeout_ns + 20 * r->spec.election_timeout);
 }
 
 /* Without clients there may be no more events, so the run does not wait for any after its plan. */
@@ -600,6 +610,7 @@ static void in_drain(struct runner *r) {
     struct condition idle = {CONDITION_IDLE, 0, 0};
     struct atomic_counts n;
     struct versioned_counts copies;
+    if (now_of(r) < r->drains) return advance(r, r->drains);
     r->cluster->class->run(r->cluster->runtime, r->deadline, &idle, 0);
     r->phase = RUN_CHECK;
     await_moves(r);
@@ -625,8 +636,8 @@ static void in_drain(struct runner *r) {
 
 /* Runs on, without faults and clients, for the user's `eventually`. False: that is over. */
 static bool settles(struct runner *r) {
-    int64_t since = r->drained > r->last_arrival ? r->drained : r->last_arrival;
-    int64_t until = specified_until(r->cluster), latest = time_add(since, SETTLES_MAX * r->spec.settle);
+    int64_t until = specified_until(r->cluster, counts_from_healing(r));
+    int64_t latest = time_add(r->drained, SETTLES_MAX * r->spec.settle);
     if (until > latest) until = latest;
     if (!r->result.probed || now_of(r) >= until) return false;
     advance(r, until);
@@ -637,9 +648,8 @@ static bool settles(struct runner *r) {
  * that is over. */
 static bool awaits_debts(struct runner *r) {
     if (!checkers_owed(r->cluster->checkers)) return false;
-    if (!r->debts_due) r->debts_due = now_of(r) + DEBTS_NS;
+    if (!r->debts_due) r->debts_due = time_add(after_arrivals(r, now_of(r)), DEBTS_NS);
     if (r->debts_due < r->drained + r->spec.settle) r->debts_due = r->drained + r->spec.settle;
-    if (r->debts_due <= r->last_arrival) r->debts_due = time_add(r->last_arrival, DEBTS_NS);
     bool rests = cluster_rests(r->cluster) || r->spec.stall == RUN_OWING; /* or it only repeats itself */
     bool waits = r->result.probed && !rests && now_of(r) < r->debts_due;
     if (waits)
@@ -650,7 +660,7 @@ static bool awaits_debts(struct runner *r) {
 }
 
 static void in_check(struct runner *r) {
-    if (!r->drained) r->drained = now_of(r);
+    if (!r->drained) r->drained = after_arrivals(r, now_of(r));
     if (settles(r) || awaits_debts(r)) return;
     runner_end(r);
     r->phase = r->explains && run_harm(r) && spec_get(&r->spec, "bug") && !r->own ? RUN_CULPRIT : RUN_DONE;

@@ -49,7 +49,8 @@ struct runner {
     int64_t probe_began, probe_deadline;
     int64_t graces;    /* how often that deadline has moved: see run_spec.grace */
     int64_t debts_due; /* until when the nodes may still do what they owe; 0: that wait has not begun */
-    int64_t drained;   /* when CHECK began, in which `settle` counts; 0: it has not */
+    int64_t drains;    /* the times of DRAIN count from then on */
+    int64_t drained;   /* those of CHECK, such as `settle`; 0: it has not begun */
     uint64_t probes;   /* so far */
     uint16_t reader;   /* the client that probes with a read; 0: not created yet */
     uint16_t asked;    /* the node that gets the next probe; 0: the cluster chooses */

@@ -588,7 +588,8 @@ static void end_load(struct rpc_clients *w, const struct rpc_io *io) {
     if (w->summary.unchanged) requests_retire_keys(&w->requests); /* a trial's write must not cover a lost one */
     w->next = io->now + (healed || workload_row(w->options->workload)->converges ? w->options->recovery : 0);
     int64_t last = io->port->last_arrival(io->runtime);
-    if (last > w->next) w->next = last + w->options->recovery;
+    int64_t in_time = w->options->revision == 1 ? w->next : io->now; /* the hashes of saved runs depend on it */
+    if (last > in_time) w->next = last + w->options->recovery;
 }
 
 static void end_recovery(struct rpc_clients *w, const struct rpc_io *io) {
