@@ -23,6 +23,10 @@ static qrt_status read_options(const struct reading *r, const char *field, json_
     json_object_foreach(options, name, value) {
         if (json_is_array(value) && !json_array_size(value))
             return refuse(r, QRT_ETYPE, "the option '%.60s' needs at least one value to draw from", name);
+        if (!strcmp(name, "seed"))
+            return error_set(r->e, QRT_EINVAL,
+                             "a campaign has no option 'seed', because it runs many: choose them with 'seeds' and "
+                             "'first', or in Python with seeds=range(31, 32)");
         if (text_lists(CAMPAIGN_FIELDS, name))
             return error_set(r->e, QRT_EINVAL, "'%s' is a field of the campaign, not one of its %s", name, field);
     }
@@ -179,6 +183,7 @@ static void warn_of_fields(const struct draw_request *r) {
                     r->protocol->name);
     if (r->changes && r->protocol->values && !protocol_changes(r->protocol))
         warning_set("'changes' has no effect: %s cannot change its members, and has no read modes", r->protocol->name);
+    if (r->plan && request_workload(r, &served)) warn_of_late_directive(r->plan, &served);
 }
 
 /* More seeds than can run in that time. Each needs room for its row. */

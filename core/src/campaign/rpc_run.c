@@ -4,6 +4,8 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "campaign/compare.h"
+
 #define RECOVERY_MAX_NS (3600 * QRT_SECOND) /* the limit of that option */
 
 bool is_workload_option(const char *name) {
@@ -56,6 +58,14 @@ void spec_serve(struct run_spec *spec, const struct draw_request *request, const
                 (long long)(spec->settle < RECOVERY_MAX_NS ? spec->settle : RECOVERY_MAX_NS));
     bool longer = spec->settle > SETTLE_DEFAULT_NS && spec->settle > o->recovery;
     if (longer && !json_object_get(request->options, "recovery")) spec_replace(spec, "recovery", text);
+}
+
+void warn_of_late_directive(const struct plan *plan, const struct rpc_options *o) {
+    int64_t first = first_missed_directive(plan, o->time_limit);
+    if (first == INT64_MAX) return;
+    warning_set("the plan's directive at %.4g s has no effect: the workload ends all faults at %.4g s; give a longer "
+                "time_limit",
+                (double)first / 1e9, (double)o->time_limit / 1e9);
 }
 
 void workload_to_options(json_t *root, const struct protocol *p) {

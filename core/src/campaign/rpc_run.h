@@ -15,3 +15,5 @@ void spec_serve(struct run_spec *spec, const struct draw_request *request, const
 bool is_workload_option(const char *name);
 /* A campaign's or a sweep's field "workload" may be a name: this moves it into the field "options". */
 void workload_to_options(json_t *root, const struct protocol *p);
+/* Sets a warning (base/status.h) if the workload cancels a directive of the plan before its time. */
+void warn_of_late_directive(const struct plan *plan, const struct rpc_options *o);

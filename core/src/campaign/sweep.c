@@ -483,7 +483,9 @@ static void inspect_plans(struct sweep *s, uint64_t point, const struct cluster 
         const json_t *given = plan_at(s, point, i);
         struct plan plan = {0};
         bool read = given && !is_drawn(given) && !plan_read(&plan, given, nodes, &(struct error){0});
-        int64_t first = read ? first_missed_directive(&plan, s->length_ns) : INT64_MAX;
+        const struct rpc_options *served = runtime_workload(&c->config);
+        if (read && served) warn_of_late_directive(&plan, served);
+        int64_t first = read && !served ? first_missed_directive(&plan, s->length_ns) : INT64_MAX;
         if (first != INT64_MAX && !s->missed_ns) s->missed_ns = first;
         if (read && plan_hits_first_sends(&plan)) s->recounted = true; /* in 0.4.0 it missed them */
         for (size_t k = 0; read && k < plan.count; k++) {
@@ -523,7 +525,7 @@ static qrt_status try_points(struct sweep *s, struct error *e) {
             name_point(s, point, e);
             return e->status;
         }
-        if (!runtime_workload(&c->config)) inspect_plans(s, point, c);
+        inspect_plans(s, point, c);
         s->recounted = s->recounted || is_recounted(s, c);
         cluster_free(c);
     }

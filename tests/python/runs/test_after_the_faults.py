@@ -270,3 +270,99 @@ def test_a_stuck_seed_names_the_time_that_it_had():
     with q.replay(q.campaign(mute, 1, settle=20, **SMALL).stuck[0]["run"], protocol=mute) as c:
         text = c.check()["progress"].text
     assert float(text.split("a proposal within ")[1].split()[0]) > 20
+
+
+class Relay(q.Node):
+    """A right set, which passes its elements around a ring. Three nodes need up to 1 s to agree."""
+
+    def on_start(self):
+        self.state = set()
+        self.set_timer("pass", 0.5)
+
+    def on_timer(self, name):
+        self.send(self.id % 3 + 1, sorted(self.state))
+        self.set_timer("pass", 0.5)
+
+    def on_message(self, sender, message):
+        self.state |= set(message)
+
+    def on_add(self, request):
+        self.state.add(request["element"])
+        self.reply(request)
+
+    def on_read(self, request):
+        self.reply(request, self.state)
+
+
+class RelaysOne(Answers):
+    """A right broadcast, which rests for 2 s at each node."""
+
+    judged_by, fault_model = "reliable-broadcast", {"links": "reliable", "crashes": "0"}
+
+    def on_start(self):
+        if self.id == 1:
+            self.note_broadcast("news")
+            self.note_delivery("news")
+            self.send(2, "news")
+
+    def on_message(self, sender, message):
+        self.note_delivery(message)
+        if self.id == 2:
+            self.set_timer("pass", 2)
+
+    def on_timer(self, name):
+        self.send(3, "news")
+
+
+SET = {"workload": "g-set", "time_limit": 1, "recovery": 1.5, "rate": 20}
+
+
+@pytest.mark.parametrize(
+    ("protocol", "verb", "step", "options"),
+    [
+        (Relay, "delay", 0.15, SET),
+        (Relay, "slow", 0.02, SET),
+        (RelaysOne, "delay", 1, {}),
+        ("2pc", "delay", 1, {}),
+        ("versions", "delay", 1, {}),
+        ("raft", "delay", 10, {}),
+    ],
+)
+def test_no_length_of_a_delay_accuses_a_right_protocol(protocol, verb, step, options):
+    where = {"to": 2} if verb == "delay" else {"node": "all"}
+    for k in range(1, 16):
+        plan = q.Plan().at(0, verb, delay=f"{k * step:g}s", **where)
+        assert q.campaign(protocol, 1, nodes=3, events=50, jobs=1, plan=plan, **options).ok, k * step
+
+
+def test_no_length_of_a_delay_hides_a_relapse():
+    class Relapses(Beats):
+        leads_to = {}
+
+        def on_timer(self, name):
+            self.send_all("beat")
+            self.state = round(self.now * 10) % 9 != 0
+            self.set_timer("beat", 0.1)
+
+        def on_message(self, sender, message):
+            pass
+
+    for tenths in range(1, 16):
+        with q.Cluster(Relapses, nodes=2) as c:
+            c.delay(tenths / 10, for_=1.05)
+            c.run(1.1)
+            c.run(c.check().settles_in)
+            assert c.check()["informed"].verdict == "violated", tenths
+
+
+def test_a_named_workload_heals_slow_nodes():
+    plan = q.Plan().at(0.5, "slow", node="all", delay=2)
+    assert q.campaign(Relay, 1, nodes=3, workload="g-set", plan=plan).ok
+
+
+def test_a_directive_after_the_time_limit_is_named():
+    plan = q.Plan().at(0.5, "heal").after(1, "crash", node=1)
+    with pytest.warns(match="directive at 1.5 s has no effect.*time_limit"):
+        q.campaign(Relay, 1, nodes=3, plan=plan, **SET)
+    with pytest.warns(match="directive at 1.5 s has no effect.*time_limit"):
+        q.sweep(Relay, nodes=3, seeds=1, plan=plan, **SET)
