@@ -207,7 +207,7 @@ function Cluster:reconnect(link, named)
 end
 
 --- Ends all partitions and link faults. Crashed nodes stay down, and paused nodes stay paused. Faults that repeat
---- begin again; cancel prevents that.
+--- begin again, and those with `on` still wait for their moments or messages; cancel prevents that.
 ---@param named? quorate.When
 function Cluster:heal(named)
 end

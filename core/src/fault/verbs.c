@@ -116,7 +116,7 @@ static const struct verb verbs[] = {
      {NEEDS(LINK), NAMED(ONE_WAY, "false"), END(FROM), END(TO)}, SCOPE_REACH},
     {FAULT_HEAL, 0, 0, "heal", "heal",
      "Ends all partitions and link faults. Crashed nodes stay down, and paused nodes stay paused. Faults that repeat "
-     "begin again; cancel prevents that.", {{0}}, SCOPE_PLAN},
+     "begin again, and those with `on` still wait for their moments or messages; cancel prevents that.", {{0}}, SCOPE_PLAN},
     {FAULT_LOSS, FAULT_HEAL, 0, "loss", "loss", "Loses messages.", {NEEDS(PROBABILITY), TAKES(LINK, NULL), ENDS},
      SCOPE_LINK, ASSUMES_NO_LOSS, .by_chance = true},
     {FAULT_DELAY, FAULT_HEAL, 0, "delay", "delay", "Adds to the delay of links.", {NEEDS(DELAY), TAKES(LINK, NULL), ENDS},

@@ -310,8 +310,9 @@ def own_runs(
     machine: MachineFactory | None = None,
 ) -> OwnRuns | None:
     """The object that runs a user's protocol, properties or state machine. None if there is no such code."""
+    given = properties
     if callable(properties) or not all(map(callable, properties := tuple(properties))):
-        raise WrongTypeError(f"properties are a list of functions, not {properties!r:.80}")
+        raise WrongTypeError(f"properties are a list of functions, not {given!r:.80}")
     if not properties and machine is None and (protocol is None or isinstance(protocol, str)):
         return None
     from quorate._runs.user_runs import OwnRuns
