@@ -6,9 +6,11 @@ import enum
 import functools
 import gc
 import io
+import sys
 from collections.abc import Callable, Iterable
 from contextlib import suppress
 from contextvars import ContextVar
+from pathlib import Path
 from typing import Any
 
 from quorate._user.state import (
@@ -29,6 +31,13 @@ def is_bookkeeping(name: str) -> bool:
     return name == "_abc_impl" or (name.startswith("_") and name.endswith("_"))
 
 
+@functools.cache
+def is_installed(file: str) -> bool:
+    """Whether the file of a top-level module or package is in a folder that an installer has written."""
+    folder = Path(file).parent.parent if Path(file).stem == "__init__" else Path(file).parent
+    return folder.name.endswith("-packages") or any(folder.glob("*.dist-info"))
+
+
 def _can_change(result: Any) -> bool:
     """Whether a result in a cache can carry news from one node to another."""
     try:
@@ -38,9 +47,22 @@ def _can_change(result: Any) -> bool:
 
 
 @functools.lru_cache(maxsize=512)
-def _cached_properties(kind: type) -> list[str]:
-    members = [member for base in kind.__mro__ for member in vars(base).items()]
-    return [name for name, one in members if isinstance(one, functools.cached_property)]
+def _cached_properties(kind: type) -> dict[str, bool]:
+    """For each name: whether a library has defined it."""
+    return {
+        name: bool(file := getattr(sys.modules.get(base.__module__.partition(".")[0]), "__file__", ""))
+        and is_installed(file)
+        for base in reversed(kind.__mro__)
+        for name, one in vars(base).items()
+        if isinstance(one, functools.cached_property)
+    }
+
+
+def _drop_cached(kind: Any, named: dict[str, Any]) -> None:
+    """Removes the results of cached properties that carry no news. A library's objects there are views."""
+    for name, of_library in _cached_properties(kind).items():
+        if (of_library and type(named.get(name)) not in CONTAINERS) or not _can_change(named.get(name)):
+            named.pop(name, None)
 
 
 def _inside(value: Any) -> Iterable[Any]:
@@ -50,7 +72,8 @@ def _inside(value: Any) -> Iterable[Any]:
         items = [*value, *value.values()] if kind is dict else value
         return sorted(items, key=repr) if kind in (set, frozenset) else items
     if issubclass(kind, enum.Enum):
-        return [kind, value.value, *(one for name, one in vars(value).items() if not is_bookkeeping(name))]
+        _drop_cached(kind, named := attributes(value))
+        return [kind, value.value, *(one for name, one in named.items() if not is_bookkeeping(name))]
     if kind is CACHE:
         held = [one for one in gc.get_referents(value) if one is not vars(value)]
         table = [{}, *(one for one in held if type(one) is dict)][-1]
@@ -63,10 +86,9 @@ def _inside(value: Any) -> Iterable[Any]:
     with suppress(NotStateError):
         if isinstance(parts := parts_of(value), str):
             return []
-        for name in _cached_properties(kind):  # type: ignore[arg-type]
+        if _cached_properties(kind):  # type: ignore[arg-type]
             for named in parts.state[:1] if parts.make is blank else parts.state[4:]:
-                if not _can_change(named.get(name)):
-                    named.pop(name, None)
+                _drop_cached(kind, named)
         return [kind, *parts.args, parts.state]
     if hasattr(kind, "hexdigest"):  # a running hash
         return [value.digest()]

@@ -11,14 +11,13 @@ import linecache
 import sys
 from collections.abc import Collection, Iterable, Iterator
 from contextlib import suppress
-from pathlib import Path
 from types import (
     CodeType,
     FunctionType,
 )
 from typing import Any, NamedTuple
 
-from quorate._user.contents import contents, is_bookkeeping
+from quorate._user.contents import contents, is_bookkeeping, is_installed
 from quorate._user.state import CONTAINERS, HOLDERS, SCALARS, Parts, parts_of, public_name
 
 Key = tuple[str, str]  # of a variable: "attribute", "global", "cell", "default" or "import"; and its name
@@ -73,13 +72,6 @@ def _variable(space: Any, name: str) -> Any:
         with suppress(Exception):  # the handler will raise it
             space[name] = space[name].resolve()
     return space[name]
-
-
-@functools.cache
-def _is_installed(file: str) -> bool:
-    """Whether the file of a top-level module or package is in a folder that an installer has written."""
-    folder = Path(file).parent.parent if Path(file).stem == "__init__" else Path(file).parent
-    return folder.name.endswith("-packages") or any(folder.glob("*.dist-info"))
 
 
 class Shared:
@@ -166,7 +158,7 @@ class Shared:
         if package == "quorate" or package in sys.stdlib_module_names:
             return False
         file = getattr(sys.modules.get(package), "__file__", None)
-        return not file or not _is_installed(file)
+        return not file or not is_installed(file)
 
     def _add(self, holder: Any) -> None:
         self.holders[id(holder)] = holder, {}
@@ -186,7 +178,7 @@ class Shared:
             with suppress(Exception):  # the handler will raise it
                 modules.append(importlib.util.resolve_name(name, variables.get("__package__")))
                 top = importlib.util.find_spec(modules[-1].partition(".")[0])
-                if top and self.is_own(top.name) and not _is_installed(top.origin or "."):
+                if top and self.is_own(top.name) and not is_installed(top.origin or "."):
                     modules.append(__import__(modules[-1], fromlist=taken).__name__)
         self._uses[id(holder)] = (
             names,
@@ -206,6 +198,7 @@ class Shared:
                 for name, value in members.items()
                 if name not in self._without
                 and (name in self.words or not is_bookkeeping(name) or _is_method(name, value))
+                and not _is_inherited_init(holder, name)
             }
         if own and "__path__" in named and "__getattr__" not in named:
             for name in sorted(self.words - named.keys()):
@@ -248,6 +241,11 @@ def is_dispatch(function: FunctionType) -> bool:
 
 def _is_method(name: str, value: Any) -> bool:
     return isinstance(value, FunctionType | classmethod | staticmethod) and not name.startswith("__annotate")
+
+
+def _is_inherited_init(kind: type, name: str) -> bool:
+    """typing.Protocol puts the ``__init__`` of a base into a class when its first object is made."""
+    return name == "__init__" and any(vars(base).get(name) is vars(kind)[name] for base in kind.__mro__[1:])
 
 
 def _is_library_data(value: Any) -> bool:
