@@ -7,12 +7,13 @@ from functools import singledispatch
 from typing import Any
 
 from quorate import plain
-from quorate._user.canonical import Form, copied, glance
+from quorate._user.canonical import Form, copied, data_of_class, glance
 from quorate._user.node import Node
 from quorate._user.randomness import NodeRandom
-from quorate._user.state import NotStateError, attributes, fill_object
+from quorate._user.shared_code import Shared
+from quorate._user.state import NotStateError, Parts, attributes, fill_object
 
-_LIBRARY = {"_scripts", "_x"}  # the library's own, which are not part of a node's state
+_LIBRARY = {"__made_as__", "_scripts", "_x"}  # the library's own, which are not part of a node's state
 
 
 def own_attributes(node: Node) -> dict[str, Any]:
@@ -20,10 +21,15 @@ def own_attributes(node: Node) -> dict[str, Any]:
     return {name: value for name, value in attributes(node).items() if name not in Node.__slots__}
 
 
+def new_class(node: Node) -> dict[str, Any]:
+    """The node's class as one more attribute, if the node has changed it."""
+    return {} if type(node) is node.__made_as__ else {"__class__": type(node)}
+
+
 def form_of(node: Node) -> bytes:
     """The node's whole state, canonical. Raises TypeError, naming the attribute, if that hides its state."""
     form, parts = Form([node], node._scripts.shared), []
-    for name, value in sorted(attributes(node).items()):
+    for name, value in sorted((attributes(node) | new_class(node)).items()):
         try:
             parts += [] if name in _LIBRARY else [name, form.of(value)]
         except NotStateError as error:
@@ -43,23 +49,33 @@ def plain_state(node: Node) -> bytes:
 
 def save(node: Node) -> bytes:
     """What a fingerprint hashes. A node with only a plain ``self.state`` has the same bytes in Lua."""
+    named = own_attributes(node) | new_class(node)
     try:
-        return plain_state(node) if own_attributes(node).keys() == {"state"} else form_of(node)
+        return plain_state(node) if named.keys() == {"state"} else form_of(node)
     except (TypeError, ValueError):
         return form_of(node)
 
 
 def _copy(value: Any, original: Node, node: Node) -> Any:
-    replaced = {id(original): node, id(original._scripts): node._scripts}
+    shared: Shared = node._scripts.shared
+
+    def describe(one: Any) -> str | Parts | None:
+        for name, data in data_of_class(one, shared) if isinstance(one, type) else ():
+            if type(data).__hash__ is None and not shared.knows(data):
+                raise NotStateError(f"a copy would share {one.__name__}.{name}, as it shares all classes")
+        return shared.describe(one)
+
+    replaced = {id(original): node, id(vars(original)): vars(node), id(original._scripts): node._scripts}
     if isinstance(original.random, NodeRandom):  # else the user has put other data there
         replaced[id(original.random)] = node.random
-    return copied(value, node._scripts.shared.describe, replaced)
+    return copied(value, describe, replaced)
 
 
 @singledispatch
 def copy_node(node: Node, original: Node) -> None:
     """Gives a new node a copy of the attributes of another. Raises TypeError as `form_of` does."""
-    named = attributes(original)
+    named = attributes(original) | new_class(original)
+    del named["__made_as__"]
     try:
         copies = _copy(named, original, node)
     except Exception as error:  # a user's class may raise anything
@@ -70,6 +86,7 @@ def copy_node(node: Node, original: Node) -> None:
                 continue
             raise TypeError(f"self.{name} of n{node.id} cannot be copied: {error}; keep data there") from None
         raise
+    object.__setattr__(node, "__class__", copies.pop("__class__", node.__made_as__))
     vars(node).clear()
     fill_object(node, (copies,))
 
@@ -86,7 +103,7 @@ def look_at(node: Node) -> bytes:
     """Bytes that differ if the node has changed."""
     named = vars(node) if type(node).__slots__ is Node.__slots__ else own_attributes(node)
     try:
-        return glance((named, node.id, node.peers))
+        return glance((named, node.id, node.peers, id(type(node))))
     except RecursionError:
         return b""
 
@@ -103,7 +120,7 @@ def _text(value: Any) -> str:
 
 def described(node: Node) -> bytes:
     """The attributes as `qrt_extension.attributes` gives them."""
-    named = own_attributes(node)
+    named = own_attributes(node) | new_class(node)
     state = named.pop("state", None)
     if type(state) is dict:
         named.update((f"state.{key}", value) for key, value in state.items())

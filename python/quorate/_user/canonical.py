@@ -16,9 +16,10 @@ from collections.abc import Callable, Iterable, Mapping
 from types import CodeType, FunctionType
 from typing import Any
 
+from quorate._user.contents import is_bookkeeping
 from quorate._user.randomness import NodeRandom
 from quorate._user.shared_code import Shared
-from quorate._user.state import SCALARS, NotStateError, Parts, attributes, blank, is_lock
+from quorate._user.state import SCALARS, NotStateError, Parts, attributes, blank, fill_object, is_lock
 
 NOTHING_SHARED = Shared([])
 _CODE = (type, enum.Enum)
@@ -49,6 +50,18 @@ def _frozen_contents(value: Any, parts: Parts) -> tuple[Any, ...] | None:
     return (
         (kind, *parts.args) if is_tuple or kind.__module__ in ("datetime", "decimal", "fractions") else None
     )
+
+
+def data_of_class(kind: type, shared: Shared) -> list[tuple[str, Any]]:
+    """The variables of a class that a handler has made, and of such bases."""
+    made = [] if shared is NOTHING_SHARED or shared.knows(kind) else kind.__mro__
+    return [
+        (name, one)
+        for base in made
+        if shared.is_own(base.__module__) and not shared.knows(base)
+        for name, one in vars(base).items()
+        if not (is_bookkeeping(name) or name == "_field_defaults" or hasattr(type(one), "__get__"))
+    ]
 
 
 class Form:
@@ -136,6 +149,7 @@ class Form:
             self._seen[id(value)] = len(self._seen), value
             kinds = {*SCALARS, tuple, FunctionType}
             members = [one for one in vars(value).items() if type(one[1]) in kinds and "annot" not in one[0]]
+            members += [one for one in data_of_class(value, self._shared) if type(one[1]) not in kinds]
             name += self.of((value.__bases__, members))
         return f"<{name}>"
 
@@ -170,6 +184,12 @@ class Form:
         return form.of(value)
 
 
+def _fill_with_dict(made: Any, state: tuple[Any, ...]) -> None:
+    """The dict of an object's attributes is copied as an object too, since others may hold it."""
+    object.__setattr__(made, "__dict__", state[0])
+    fill_object(made, state[1])
+
+
 def copied(value: Any, describe: Callable[[Any], str | Parts | None], replaced: Mapping[int, Any]) -> Any:
     """A copy that shares the constants. `replaced`: what takes the place of some objects, by their id."""
     kept: list[Any] = []
@@ -191,6 +211,8 @@ def copied(value: Any, describe: Callable[[Any], str | Parts | None], replaced: 
 
         def reducer_override(self, one: Any) -> Any:
             parts = taken.get(id(one), (one, None))[1]
+            if parts and parts.make is blank and type(one).__dictoffset__:
+                return blank, parts.args, (vars(one), parts.state), None, None, _fill_with_dict
             return (parts.make, parts.args, parts.state, None, None, parts.fill) if parts else NotImplemented
 
     class Reader(pickle.Unpickler):

@@ -91,6 +91,7 @@ class Node:
     """
 
     __slots__ = {
+        "__made_as__": "",
         "_scripts": "",
         "_x": "",
         "how": 'In `on_start`: "format" (the first start), "recovered", "wiped" or "damaged".',
@@ -119,6 +120,7 @@ class Node:
     peers: list[int]
     random: NodeRandom
     how: str
+    __made_as__: type[Node]
     _scripts: Any  # the cluster's Scripts; and below, this node's C context while a handler runs
     _x: Any
 

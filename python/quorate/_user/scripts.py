@@ -105,7 +105,7 @@ class Scripts(Callbacks):
         kind, peers = self.byzantine.get(node, self.kind), self._ids[: node - 1] + self._ids[node:]
         made = kind.__new__(kind)
         made._scripts, made._x, made.id, made.peers, made.how = self, None, node, peers, ""
-        made.random = NodeRandom()
+        made.__made_as__, made.random = type(made), NodeRandom()
         made.random._node = made
         made.state = plain.decode(plain.encode(getattr(kind, "state", None), "state"))
         try:

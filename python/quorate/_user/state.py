@@ -36,6 +36,7 @@ from types import (
     ModuleType,
 )
 from typing import Any, Generic, NamedTuple
+from weakref import ProxyTypes
 
 from quorate._user.callbacks import Callbacks
 
@@ -206,6 +207,8 @@ def parts_of(value: Any) -> Parts | str:
         return Parts(cached, (value.__wrapped__, *value.cache_parameters().values()))
     if is_lock(value) and repr(value).startswith("<unlocked"):  # an RLock has no locked() before 3.14
         return Parts(kind if kind.__name__ == "RLock" else threading.Lock, ())
+    if kind in ProxyTypes:  # it would give the parts of its target
+        raise NotStateError("a weak proxy, which hides its state")
     try:
         if kind is itertools.count:  # newer versions of Python do not pickle it
             return Parts(kind, ast.literal_eval(repr(value)[len("count") : -1] + ",)"))

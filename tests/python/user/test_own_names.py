@@ -54,7 +54,7 @@ def test_every_name_works_or_is_refused(where):
     names = [name for name in NAMES if where != "class" or name not in SETTINGS]
     refused = {name: why for name in names if (why := refusal(name, where))}
     assert all(name in why for name, why in refused.items()), refused
-    assert set(refused) == (set(q.Node.__slots__) if where == "class" else {"_scripts", "_x"})
+    assert set(refused) == (q.Node.__slots__.keys() & NAMES if where == "class" else {"_scripts", "_x"})
 
 
 class Keeps(q.Node):
