@@ -5,11 +5,15 @@
 --- A snapshot is MARK, then "t" and a table as plain data, or "g" and that table as carry.rows gives it; then VALUES.
 --- The table has `fields`, `upvalues` and `meta`; each variable in it is a list of its value, empty for nil. A variable
 --- beside `state` is left out while it has its first value, and shares no table with a saved one.
+---
+--- A machine that format 1 can save is never refused, because 0.4.0 ran it. A variable of it that cannot be kept
+--- exactly is left out, with a warning.
 local carry = require "quorate.carry"
 local core = require "quorate.core"
 local shared = require "quorate.shared"
 local state = require "quorate.state"
 local values = require "quorate.values"
+local watch = require "quorate.watch"
 
 local snapshot = {}
 
@@ -183,9 +187,13 @@ function Keeper:add_sharing(variables, others, tables)
    return added
 end
 
-local function refuse(path, what)
-   error(("%s is %s, which a snapshot cannot keep; keep data there, or write snapshot() and restore()")
-      :format(path, what), 0)
+local LEFT_OUT <const> = "%s holds %s; snapshots leave all of it out, so no answer may depend on it"
+
+function Keeper:refuse_unless_format_1(path, what)
+   if not pcall(self.machine.snapshot, self.machine) then
+      error(("%s is %s, which a snapshot cannot keep; keep data there, or write snapshot() and restore()")
+         :format(path, what), 0)
+   end
 end
 
 --- The first entry that a snapshot cannot keep, and what it is.
@@ -201,23 +209,31 @@ local function unfit(graph)
    end
 end
 
---- Raises the error about a variable that cannot be kept, with the same path on every node.
-function Keeper:refuse_one_of(variables)
+--- Removes the variables that cannot be kept exactly. An error has the same path on every node.
+function Keeper:leave_out_unfit(variables)
    local found = {}
-   local function try(variable, place)
-      local entry, what = unfit(self:walk(variable[1], place))
-      found[#found + 1] = entry and { state.path(entry), what }
+   local function try(group, key, place)
+      local entry, what = unfit(self:walk(key, "a key in self"))
+      if not entry then
+         entry, what = unfit(self:walk(group[key][1], place))
+      end
+      found[#found + 1] = entry and { path = state.path(entry), what = what, group = group, key = key, place = place }
    end
-   for key, variable in next, variables.fields do
-      try(variable, "self" .. state.step(key))
-      try({ key }, "a key in self")
+   for key in next, variables.fields do
+      try(variables.fields, key, "self" .. state.step(key))
    end
-   for name, variable in next, variables.upvalues do
-      try(variable, name:match "[^&]*$")
+   for name in next, variables.upvalues do
+      try(variables.upvalues, name, name:match "[^&]*$")
    end
-   try(variables.meta[1] or {}, "getmetatable(self)")
-   table.sort(found, function(a, b) return a[1] < b[1] end)
-   refuse(table.unpack(found[1]))
+   if variables.meta[1] then
+      try(variables.meta, 1, "getmetatable(self)")
+   end
+   table.sort(found, function(a, b) return a.path < b.path end)
+   self:refuse_unless_format_1(found[1].path, found[1].what)
+   for _, one in ipairs(found) do
+      one.group[one.key] = nil
+      watch.warn(LEFT_OUT:format(one.place, one.what))
+   end
 end
 
 --- What a value is, if it hides a position that may have changed since it was made; else nil.
@@ -246,7 +262,8 @@ function Keeper:write(variables)
    end
    local graph = self:walk(variables)
    if unfit(graph) then
-      self:refuse_one_of(variables)
+      self:leave_out_unfit(variables)
+      return self:write(variables)
    end
    tables = {}
    for _, entry in ipairs(graph) do
@@ -264,7 +281,8 @@ function Keeper:save()
    for _, entry in ipairs(self.born.hidden and self.born or {}) do
       local what = may_have_moved(self.first[entry])
       if what and not entry.name and not entry.index then
-         refuse(state.path(entry), what)
+         self:refuse_unless_format_1(state.path(entry), what)
+         watch.warn(LEFT_OUT:format(state.path(entry), what))
       end
    end
    local variables, others = self:changed()

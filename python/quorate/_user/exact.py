@@ -6,11 +6,15 @@ the loading machine. So nodes may differ in such a field, it may be a lock, and 
 Where it holds the object of another field, it gets the loaded one. It is saved if it shares any other object
 with a saved field. The key "" has the fields of ``__init__`` that were deleted; the key "=" has those that
 have their first value, but no longer hold the same other fields.
+
+A machine that format 1 can save is never refused, because 0.4.0 ran it. A field of it that cannot be kept
+exactly is kept as plain data, or else left out, with a warning.
 """
 
 from __future__ import annotations
 
 import io
+import json
 import pickle
 import warnings
 from collections import OrderedDict
@@ -37,7 +41,8 @@ MARK = b"#Quorate snapshot, format 2\n"
 VALUES = b"\n#values "
 _ITEMS = "[]"  # the field for the items of a machine that is a container itself
 _ADVICE = "a snapshot cannot keep that: store other data, or write snapshot() and restore()"
-_TOOLS = {"threading", "_thread", "queue", "_queue", "concurrent", "asyncio", "socket", "_io"}
+_LEFT_OUT = "snapshots leave all of it out, so no answer may depend on it"
+_AS_PLAIN = "snapshots keep it only as plain data, so no answer may depend on more"
 
 
 class _Pickler(pickle.Pickler):
@@ -54,6 +59,13 @@ def pickled(value: Any) -> bytes | None:
     except Exception:  # a user's class may raise anything
         return None
     return file.getvalue()
+
+
+def _is_plain(value: Any) -> bool:
+    with suppress(TypeError, RecursionError):
+        values.check_plain(value, "")
+        return True
+    return False
 
 
 def _outline(value: Any) -> tuple[type, Any] | int | None:
@@ -110,9 +122,11 @@ class Form(NamedTuple):
 class Fields:
     """Saves and loads the fields of a machine that has just been made."""
 
-    def __init__(self, code: Code, machine: Any, live: bool = False, by_hand: bool = False) -> None:
-        self._code, self._machine, self._live, self._by_hand = code, machine, live, by_hand
+    def __init__(self, code: Code, machine: Any, by_hand: bool = False) -> None:
+        self._code, self._machine, self._by_hand = code, machine, by_hand
         now = self._now()
+        self._pickles = {name: pickled(one) for name, one in now.items() if name != "state"}
+        self._warned: set[str] = set()
         owners = _owners(now)
         self._kept: list[str] = []
         self._first = {name: self._linked(name, now, owners) for name in now if name != "state"}
@@ -185,14 +199,17 @@ class Fields:
 
     def _save(self) -> tuple[Written, Written, dict[str, Any]]:
         """All that is saved, and the fields that have changed: written, and as they are."""
-        if self._closed and self._beside_fields() != self._beside:
-            self._lose("the machine has changed a variable of its factory", None)
         now = self._now()
         names = sorted(now, key=lambda name: (0, name) if name in self._first or name == "state" else (1, ""))
         same, alone = self._unchanged(now)
         deleted = sorted(self._first.keys() - now.keys())
         fields = {name: now[name] for name in names if name not in same} | ({"": deleted} if deleted else {})
-        written = changed = self._write(fields)
+        if self._closed and self._beside_fields() != self._beside:
+            what = "the machine has changed a variable of its factory"
+            if not self._fits_format_1(fields):
+                raise NotStateError(f"{what}; {_ADVICE}")
+            self._warn(f"{what}; {_LEFT_OUT}")
+        written = changed = self._write(fields, fields)
         changed_fields = dict(fields)
         more = {name: now[name] for name in sorted(self._parted(same, alone))} | (
             {"=": alone} if alone else {}
@@ -200,7 +217,7 @@ class Fields:
         while True:
             if more:
                 fields |= more
-                written = self._write(fields)
+                written = self._write(fields, changed_fields)
             left = {name: form for name, form in same.items() if name not in more}
             shares = {name: form.ids & written.ids for name, form in left.items()}
             same, more = (
@@ -231,30 +248,48 @@ class Fields:
             raise NotStateError(f"the state cannot be restored ({error!r}); {_ADVICE}") from error
         return len(written.data) + sum(len(form.data) for form in self._first.values())
 
-    def _write(self, fields: dict[str, Any]) -> Written:
-        """Removes the fields that may be lost."""
+    def _write(self, fields: dict[str, Any], changed: dict[str, Any]) -> Written:
+        """Replaces or removes the fields that cannot be kept exactly."""
         try:
             return self._code.write(fields, self._machine)
         except (NotStateError, RecursionError) as error:
-            name = next((name for name, one in fields.items() if not self._form(one).is_exact), None)
-            found = {name: fields[name]} if name else fields
-            path = _path(found, getattr(error, "value", error), self._machine) or f"self.{name}"
-            what = f"{path} is {'nested too deeply' if isinstance(error, RecursionError) else error}"
-        if name is None or name == "state" or pickled(fields[name]):
-            raise NotStateError(f"{what}; {_ADVICE}")
-        self._lose(what, fields.pop(name))
-        return self._write(fields)
+            what = "nested too deeply" if isinstance(error, RecursionError) else str(error)
+            culprit = getattr(error, "value", error)
+        unfit = {name: one for name, one in fields.items() if not self._form(one).is_exact} or dict(fields)
+        paths = {name: path for name in unfit if (path := _path({name: unfit[name]}, culprit, self._machine))}
+        name = min(paths or unfit, key=lambda name: _is_plain(unfit[name]))
+        if not self._fits_format_1(changed):
+            raise NotStateError(f"{paths.get(name, f'self.{name}')} is {what}; {_ADVICE}")
+        if _is_plain(fields[name]):
+            fields[name] = self._plain_copy(fields[name])
+        else:
+            del fields[name]
+        self._warn(f"self.{name} holds {what}; {_AS_PLAIN if name in fields else _LEFT_OUT}")
+        return self._write(fields, changed)
 
-    def _lose(self, what: str, value: Any) -> None:
-        """Refuses, unless format 1 has left the same out: then a live node must go on, as it did with 0.4.0.
-        The simulator allows only what belongs to a process, such as an event or a file."""
-        allowed = False
-        if self._live or type(value).__module__.partition(".")[0] in _TOOLS:
-            with suppress(TypeError, RecursionError):
-                allowed = bool(self._machine.snapshot())
-        if not allowed:
-            raise NotStateError(f"{what}; {_ADVICE}")
-        warnings.warn(f"{what}; snapshots leave all of it out, so no answer may depend on it", stacklevel=1)
+    def _fits_format_1(self, changed: dict[str, Any]) -> bool:
+        """Format 1 takes plain data, and leaves out a field in which pickling shows no change."""
+        return all(
+            _is_plain(one) or (name != "state" and pickled(one) == self._pickles.get(name))
+            for name, one in changed.items()
+        )
+
+    def _plain_copy(self, value: Any) -> Any:
+        """Only a text or number that cannot be kept loses its class. So a node that has loaded the copy goes
+        on to write the same values as one that has not."""
+        if type(value) is dict:
+            return dict(zip(map(self._plain_copy, value), map(self._plain_copy, value.values()), strict=True))
+        if type(value) is list:
+            return list(map(self._plain_copy, value))
+        with suppress(NotStateError):
+            if type(value) in SCALARS or self._code.write(value, self._machine):
+                return value
+        return json.loads(json.dumps(value))
+
+    def _warn(self, text: str) -> None:
+        if text not in self._warned:
+            self._warned.add(text)
+            warnings.warn(text, stacklevel=1)
 
     def load(self, data: bytes) -> None:
         """Loads either format. After an error the fields are as before."""

@@ -36,7 +36,7 @@ _MAKERS = """builtins.bytearray builtins.complex builtins.range builtins.slice a
     datetime.date datetime.datetime datetime.time datetime.timedelta datetime.timezone decimal.Decimal
     fractions.Fraction functools.partial itertools.count logging.getLogger operator.attrgetter
     operator.itemgetter pathlib.PosixPath pathlib.PurePosixPath pathlib.WindowsPath random.Random re._compile
-    types.SimpleNamespace uuid.UUID zoneinfo.ZoneInfo"""
+    types.SimpleNamespace uuid.UUID zoneinfo.ZoneInfo builtins.frozendict"""
 _VALUES = """array.array collections.Counter collections.OrderedDict collections.defaultdict collections.deque
     collections.ChainMap collections.UserDict collections.UserList collections.UserString
     builtins.bool builtins.bytes builtins.dict builtins.float builtins.frozenset builtins.int builtins.list
@@ -56,6 +56,7 @@ _FILLS: dict[Any, Any] = {state.blank: state.fill_object, CellType: state.fill_n
 _BINDABLE = {list, dict, set, deque, defaultdict, Counter, OrderedDict}
 _TEXTS = {type(None), bool, str}
 _JSON = {*_TEXTS, int, float, list, dict}
+_UNNAMED = "has no variable in the machine's code (`from MODULE import NAME` makes one)"
 TREE_DEPTH = 30
 dumps = json.JSONEncoder(
     ensure_ascii=False, check_circular=False, allow_nan=False, separators=(",", ":")
@@ -117,7 +118,7 @@ class Code:
     def may_call(self, make: Any, args: Any) -> bool:
         """Whether reading may call it. Of the user's code, that is only what a class has for being copied."""
         if make is state.blank or make is state.exception:
-            return self.shared.is_own(args[0].__module__) or not hasattr(args[0], "__del__")
+            return not hasattr(args[0], "__del__")  # a copy would free what the original owns
         kind = args[0] if make is _NEW else make
         if isinstance(kind, enum.EnumMeta):
             return make is kind and len(args) == 1
@@ -246,10 +247,13 @@ class _Writer:
         except NotStateError as error:
             raise _refusal(value, str(error)) from None
         if isinstance(parts, str):
-            raise _refusal(value, f"{value!r}, which the machine's code does not name")
+            raise _refusal(value, f"{value!r}, which {_UNNAMED}")
         setter = parts.fill is state.fill_reduced and parts.state[3]
         if setter or not self.code.may_call(parts.make, parts.args):
-            raise _refusal(value, f"a {kind.__name__}, which could be restored only by calling other code")
+            why = (
+                "has __del__" if hasattr(kind, "__del__") else "could be restored only by calling other code"
+            )
+            raise _refusal(value, f"a {kind.__name__}, which {why}")
         if parts.make is state.blank and "__orig_class__" not in self.code.shared.words:
             parts.state[0].pop("__orig_class__", None)  # the hint that Box[int]() leaves
             if isinstance(value, defaultdict) and (factory := get_origin(value.default_factory)):

@@ -26,7 +26,6 @@ traceback. A method must not call the cluster: that raises an error.
 from __future__ import annotations
 
 import json
-import math
 import os
 import warnings
 from collections.abc import Callable
@@ -42,6 +41,7 @@ from quorate._user.graph import Code
 from quorate._user.live_node import Launch
 from quorate._user.shared_watch import SharedWatch
 from quorate._user.state import SCALARS
+from quorate._user.values import check_plain
 from quorate.errors import WrongTypeError
 
 if TYPE_CHECKING:
@@ -124,30 +124,6 @@ def _json(value: Any, place: str) -> bytes:
     return json.dumps(value, sort_keys=True, separators=(",", ":"), ensure_ascii=True).encode()
 
 
-def check_plain(value: Any, place: str) -> None:
-    """Raises TypeError, with the place, if a value would come back from JSON changed."""
-    if value is None or isinstance(value, bool | int | str):
-        return
-    if isinstance(value, float):
-        if not math.isfinite(value):
-            raise TypeError(f"{place} is {value}, which a snapshot cannot hold")
-    elif type(value) is list:
-        for i, item in enumerate(value):
-            check_plain(item, f"{place}[{i}]")
-    elif type(value) is dict:
-        for key, item in value.items():
-            if not isinstance(key, str):
-                raise TypeError(
-                    f"{place} has the key {key!r}; keys must be text, or write snapshot() and restore()"
-                )
-            check_plain(item, f"{place}[{key!r}]")
-    else:
-        kind = type(value).__name__
-        raise TypeError(
-            f"{place} is of type {kind}, not plain data; use lists, dicts, or write snapshot() and restore()"
-        )
-
-
 class Machines(Callbacks):
     """The instances of a user's machine in one cluster and its forks, which C calls back."""
 
@@ -177,7 +153,7 @@ class Machines(Callbacks):
             setattr(self.struct, method, getattr(lib, f"machine_{method}"))
         self._fields: dict[int, Fields] = {}
         self._code = None
-        self._live = self._by_hand = False
+        self._by_hand = False
         if _inherits(first, "snapshot") and _inherits(first, "restore"):
             self._code = Code([factory, type(first)])
             self._exact = ffi.new("qrt_exact *", [lib.machine_save, lib.machine_load, lib.machine_check])
@@ -199,7 +175,7 @@ class Machines(Callbacks):
         saving = machine_snapshot, machine_restore
         watchdog.HANDLERS |= {f.__code__ for f in (machine_apply, machine_query, machine_migrate, *saving)}
         watchdog.watch(self)
-        self._live, self._by_hand = True, by_hand
+        self._by_hand = by_hand
 
     def create(self) -> int:
         """Makes a machine and returns its id. If the constructor raises an error, every method of the machine
@@ -211,7 +187,7 @@ class Machines(Callbacks):
                 _own_state(made)  # a base such as dict does not call our __new__
                 made._begun = fields_beside(made)
             if self._code:
-                self._fields[self._made] = Fields(self._code, made, self._live, self._by_hand)
+                self._fields[self._made] = Fields(self._code, made, self._by_hand)
         except BaseException as error:
             self._machines[self._made] = _Broken(error)
         return self._made

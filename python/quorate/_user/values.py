@@ -11,7 +11,7 @@ import hashlib
 import json
 from collections.abc import Callable
 from contextlib import suppress
-from math import inf
+from math import inf, isfinite
 from typing import Any
 
 from quorate._user.graph import TREE_DEPTH, dumps
@@ -62,6 +62,30 @@ def of_rows(data: bytes) -> bytes:
             marks = [digest(ascii(_text(row, marks.__getitem__, inf)).encode()).decode() for row in rows]
         text = "".join(sorted(set(marks)))
     return digest(text.encode("utf-8", "surrogatepass"))
+
+
+def check_plain(value: Any, place: str) -> None:
+    """Raises TypeError, with the place, if a value would come back from JSON changed."""
+    if value is None or isinstance(value, bool | int | str):
+        return
+    if isinstance(value, float):
+        if not isfinite(value):
+            raise TypeError(f"{place} is {value}, which a snapshot cannot hold")
+    elif type(value) is list:
+        for i, item in enumerate(value):
+            check_plain(item, f"{place}[{i}]")
+    elif type(value) is dict:
+        for key, item in value.items():
+            if not isinstance(key, str):
+                raise TypeError(
+                    f"{place} has the key {key!r}; keys must be text, or write snapshot() and restore()"
+                )
+            check_plain(item, f"{place}[{key!r}]")
+    else:
+        kind = type(value).__name__
+        raise TypeError(
+            f"{place} is of type {kind}, not plain data; use lists, dicts, or write snapshot() and restore()"
+        )
 
 
 def _plain_size(value: Any, sizes: dict[tuple[int, int], int], depth: int) -> int:

@@ -2,12 +2,16 @@
 
 import collections
 import dataclasses
+import enum
 import functools
 import hashlib
 import http
+import importlib
 import threading
 import types
+import typing
 import warnings
+import weakref
 
 import pytest
 import quorate as q
@@ -72,18 +76,19 @@ def test_a_snapshot_refuses_a_changed_field_that_it_cannot_keep(field, change):
     fields = Fields(Code([Helped]), machine)
     fields.save()
     change(machine)
+    machine.state = {1}  # format 1 refuses this too
     with pytest.raises(NotStateError, match=rf"self\.{field}"):
         fields.save()
 
 
-def test_a_snapshot_refuses_a_view_that_would_show_the_state_from_before_loading():
-    with pytest.raises(NotStateError, match=r"self\.view"):
+def test_a_snapshot_warns_of_a_view_that_would_show_the_state_from_before_loading():
+    with pytest.warns(match=r"self\.view"):
         Fields(Code([Viewed]), Viewed()).save()
 
 
-def test_a_live_node_goes_on_without_a_field_that_format_1_left_out():
+def test_a_node_goes_on_without_a_field_that_format_1_left_out():
     machine = Helped()
-    fields, store = Fields(Code([Helped]), machine, live=True), machine.store
+    fields, store = Fields(Code([Helped]), machine), machine.store
     store.items.append(1)
     with pytest.warns(match=r"self\.store"):
         fields.load(fields.save())
@@ -265,3 +270,118 @@ def test_looking_at_a_machine_creates_no_key_in_it():
 
     with q.Cluster("raft", nodes=1, machine=Grows) as c:
         assert c.client().call("a") == b"[]"
+
+
+class Ticks(q.Node):
+    judged_by = ""
+
+    def on_start(self):
+        self.prepare()
+        self.set_timer("tick", 0.1)
+
+    def on_timer(self, name):
+        self.tick()
+        self.set_timer("tick", 0.1)
+
+    def prepare(self):
+        self.state = 0
+
+
+class Follower(Ticks):
+    def tick(self):
+        self.__class__ = Leader
+
+
+class Leader(Ticks):
+    def tick(self):
+        self.state = 2
+
+
+class HoldsVars(Ticks):
+    def prepare(self):
+        self.state, self.named = 0, vars(self)
+
+    def tick(self):
+        self.named["state"] += 1
+
+
+class SharesVars(Ticks):
+    def prepare(self):
+        self.state, self.role = 0, Store()
+        self.role.__dict__ = self.__dict__
+
+    def tick(self):
+        self.role.state += 1
+
+
+class MakesClass(Ticks):
+    def prepare(self):
+        self.state, self.role = 0, type("Role", (), {"seen": []})
+
+    def tick(self):
+        self.role.seen.append(1)
+        self.state = 2 * (len(self.role.seen) == 2)
+
+
+class HoldsProxy(Ticks):
+    def prepare(self):
+        self.role = Store(weakref.proxy(self))
+
+
+@pytest.mark.parametrize("kind", [Follower, HoldsVars, SharesVars, MakesClass])
+def test_a_search_sees_state_beside_the_attributes(kind):
+    found = q.explore(kind, nodes=1, timeouts=2, jobs=1, invariants=[lambda nodes: nodes[1].state != 2])
+    assert found.verdict == "violated"
+
+
+@pytest.mark.parametrize("kind", [Follower, HoldsVars, SharesVars])
+def test_a_fork_copies_state_beside_the_attributes(kind):
+    with q.Cluster(kind, nodes=1) as c:
+        c.run(0.15)
+        with c.fork() as fork:
+            assert fork.fingerprint == c.fingerprint
+            for one in (fork, c):
+                one.run(0.1)
+                assert one.state(1) == 2
+
+
+@pytest.mark.parametrize("kind", [MakesClass, HoldsProxy])
+def test_a_fork_refuses_what_it_cannot_copy(kind):
+    with q.Cluster(kind, nodes=1) as c, pytest.raises(q.UnsupportedError, match=r"self\.role"):
+        c.fork()
+
+
+GRAPHS = """import functools
+class Graph:
+    def __init__(self):
+        self.edges = []
+    @functools.cached_property
+    def view(self):
+        return Graph()
+"""
+
+
+def test_what_python_or_a_library_caches_is_no_change(tmp_path, monkeypatch):
+    class Rule(typing.Protocol):
+        pass
+
+    class Majority(Rule):
+        pass
+
+    class Role(enum.Enum):
+        LEADER = 1
+        label = functools.cached_property(lambda self: self.name.lower())
+
+    (tmp_path / "graphs.dist-info").mkdir()
+    (tmp_path / "cached_graphs.py").write_text(GRAPHS)
+    monkeypatch.syspath_prepend(tmp_path)
+    graph = importlib.import_module("cached_graphs").Graph()
+
+    def read():
+        return Majority().__init__, Role.LEADER.label, graph.view
+
+    watch = shared_watch.SharedWatch([read])
+    read()
+    assert watch.changed() == ""
+    graph.edges.append(1)
+    assert watch.changed() == "graph"

@@ -173,13 +173,16 @@ def test_data_outside_the_fields_is_refused():
         class Closed(q.StateMachine):
             def apply(self, index, command):
                 items.extend(command.split()[1:])
+                self.state = {1} if b"set" in items else None
 
         return Closed()
 
     with q.Cluster("raft", nodes=1, machine=factory) as c:
         c.propose("add")
-        with pytest.raises(q.UnknownOutcome, match="variable of its factory"):
+        with pytest.warns(match="variable of its factory"):
             c.propose("add one")
+        with pytest.raises(q.UnknownOutcome, match="variable of its factory"):
+            c.propose("add set")
     with pytest.raises(NotStateError, match="__dict__"):
         Version(PLAN, step="s.state = P(1); s.named = vars(s.state)").saved()
 
@@ -240,3 +243,37 @@ def test_nodes_by_hand_compare_only_plain_values(one, other, same):
         return version.saved().rpartition(VALUES)[2]
 
     assert (hashed(one) == hashed(other)) == same
+
+
+@pytest.mark.parametrize("by_hand", [False, True])
+@pytest.mark.parametrize(
+    ("top", "field", "stored", "named"),
+    [
+        ("import email.headerregistry as h", "0", "h.HeaderRegistry()('subject', 'a')", "state"),
+        ("import signal", "0", "signal.SIGTERM", "state"),
+        ("import argparse", "argparse.Namespace(dns=['a'])", "s.x.dns", "x"),
+        ("import hashlib", "hashlib.sha256()", "s.x.update(b'a')", "x"),
+        ("import functools, json", "functools.cache(json.loads)", "s.x('[1]')", "x"),
+        (PLAN, "P([])", "vars(s.x)", "state"),
+    ],
+)
+def test_what_format_1_saved_is_saved_with_one_warning(top, field, stored, named, by_hand):
+    one, other = (Version(top, f"s.x = {field}", f"s.state = dict(b={stored}, a=0)") for _ in range(2))
+    for version in (one, other):
+        version.fields = Fields(Code([version.names["M"]]), version.machine, by_hand=by_hand)
+    with pytest.warns(match=f"self.{named} holds") as warned:
+        data = one.saved()
+    assert [warning.category for warning in warned].count(UserWarning) == 1
+    assert other.reads(data, "[*s.state.items()]") == [*one.machine.state.items()]
+    assert other.fields.save().split(VALUES)[1] == data.split(VALUES)[1]
+
+
+def test_an_object_that_frees_something_is_never_copied():
+    one = Version(f"freed = []\n{PLAN} def __del__(s): freed.append(s.n)", "s.x = [P(1)]")
+    assert one.reads(one.saved(), "freed, s.x[0].n") == ([], 1)
+
+
+@pytest.mark.skipif(sys.version_info < (3, 15), reason="frozendict is new in Python 3.15")
+def test_a_frozendict_is_kept():
+    one, other = (Version(step="s.x = []; s.state = frozendict(b=s.x, a=1)") for _ in range(2))
+    assert other.reads(one.saved(), "repr(s.state), s.state['b'] is s.x") == (repr(one.machine.state), True)
