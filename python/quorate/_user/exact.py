@@ -34,6 +34,7 @@ from quorate._user.state import (
     fill_object,
     is_lock,
     items_of,
+    parts_of,
     public_name,
 )
 
@@ -48,8 +49,10 @@ _AS_PLAIN = "snapshots keep it only as plain data, so no answer may depend on mo
 class _Pickler(pickle.Pickler):
     def reducer_override(self, one: Any) -> Any:
         """Pickle may ask an object for hooks, and a ``__getattr__`` may create what it is asked for."""
-        asks = hasattr(type(one), "__getattr__") and not isinstance(one, type)
-        return (bytes, (glance(one),)) if asks else NotImplemented
+        if not hasattr(type(one), "__getattr__") or isinstance(one, type):
+            return NotImplemented
+        inside = getattr(parts_of(one), "state", None)  # so that a wrapped file cannot be pickled either
+        return bytes, (glance(one),), inside
 
 
 def pickled(value: Any) -> bytes | None:

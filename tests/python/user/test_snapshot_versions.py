@@ -252,6 +252,7 @@ def test_nodes_by_hand_compare_only_plain_values(one, other, same):
         ("import email.headerregistry as h", "0", "h.HeaderRegistry()('subject', 'a')", "state"),
         ("import signal", "0", "signal.SIGTERM", "state"),
         ("import argparse", "argparse.Namespace(dns=['a'])", "s.x.dns", "x"),
+        ("import tempfile", "tempfile.NamedTemporaryFile()", "s.x.write(b'a')", "x"),
         ("import hashlib", "hashlib.sha256()", "s.x.update(b'a')", "x"),
         ("import functools, json", "functools.cache(json.loads)", "s.x('[1]')", "x"),
         (PLAN, "P([])", "vars(s.x)", "state"),
