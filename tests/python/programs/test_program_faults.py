@@ -91,7 +91,8 @@ def test_the_final_reads_wait_for_delayed_messages() -> None:
 def test_the_healing_ends_slow() -> None:
     plan = q.Plan().at(0.2, "slow", node="all", delay="6s")
     result = checked(FLOOD, plan)
-    assert result.verdict == "ok" and [one["end"] for one in result.workload["faults"]] == [1, 1]
+    ends = [one["end"] for one in result.workload["faults"]]
+    assert result.verdict == "ok" and ends == pytest.approx([1, 1], abs=0.02)  # the start takes some ms
 
 
 def test_a_node_that_is_gone_owes_no_final_read() -> None:
@@ -111,3 +112,9 @@ def test_a_node_that_is_gone_owes_no_final_read() -> None:
 )
 def test_a_node_owes_topology_ok_once_it_can_answer(first: str, plan: q.Plan | None, verdict: str) -> None:
     assert checked(first + FLOOD, plan, nodes=1, time_limit=10, rate=2)["valid-replies"].verdict == verdict
+
+
+def test_the_nemesis_and_the_time_limit_begin_with_the_load() -> None:
+    result = checked("time.sleep(4)" + FLOOD, nemesis="partition")
+    (fault,) = result.workload["faults"]
+    assert 4 < fault["start"] < 5 < fault["end"] < 5.02 and result.verdicts["broadcast"] == "violated"

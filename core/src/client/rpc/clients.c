@@ -598,20 +598,30 @@ static void end_recovery(struct rpc_clients *w, const struct rpc_io *io) {
     w->next = io->now + w->numbers.timeout / 10;
 }
 
-/* As in Maelstrom, the load and its time limit begin when all programs have answered init, which may prepare shared keys. */
+static bool is_set_up(const struct rpc_clients *w, const struct rpc_io *io) {
+    for (uint16_t node = 1; node <= w->nodes; node++)
+        if (io->port->held_until(io->runtime, node) == io->now) return false;
+    return !w->busy;
+}
+
+static bool looks_at_setup(const struct rpc_clients *w) {
+    return w->phase == SETUP && (!w->busy || w->options->revision > 1);
+}
+
+/* As in Maelstrom, the load, its time limit and its faults begin when all programs have answered init and topology. */
 static void in_setup(struct rpc_clients *w, const struct rpc_io *io) {
-    bool may_wait = w->options->revision > 1 && io->now < w->end && io->now < INIT_WAIT_NS;
-    for (uint16_t node = 1; may_wait && node <= w->nodes; node++) {
-        if (io->port->held_until(io->runtime, node) != io->now) continue;
+    if (io->now >= w->end) return;
+    if (w->options->revision > 1 && io->now < INIT_WAIT_NS + w->numbers.timeout && !is_set_up(w, io)) {
         w->look = io->now + INIT_LOOK_NS;
         w->end += INIT_LOOK_NS;
         return;
     }
     w->phase = LOAD;
+    io->port->begin_plan(io->runtime);
 }
 
 static void go_on(struct rpc_clients *w, const struct rpc_io *io) {
-    if (w->phase == SETUP && !w->busy && io->now >= w->look) in_setup(w, io);
+    if (looks_at_setup(w) && io->now >= w->look) in_setup(w, io);
     if (w->phase <= LOAD && io->now >= w->end) end_load(w, io);
     if (w->phase == LOAD && io->now >= w->next) begin_at_free_client(w, io);
     if (w->phase == RECOVERY && io->now >= w->next && !w->busy) end_recovery(w, io);
@@ -623,13 +633,13 @@ static void go_on(struct rpc_clients *w, const struct rpc_io *io) {
 
 int64_t rpc_clients_due(const struct rpc_clients *w) {
     int64_t due = w->phase <= LOAD ? w->end : NEVER;
-    bool starts = w->phase == SETUP || w->phase == RECOVERY ? !w->busy : false;
+    bool starts = w->phase == RECOVERY && !w->busy;
     for (const struct rpc_client *c = w->all; c < w->all + w->count; c++) {
         int64_t own = c->busy ? (c->resend < c->deadline ? c->resend : c->deadline) : c->tries ? c->next : NEVER;
         if (own < due) due = own;
         if (w->phase == LOAD && !c->busy && c - w->all < w->numbers.clients) starts = true;
     }
-    return w->phase == SETUP && starts ? w->look : starts && w->next < due ? w->next : due;
+    return looks_at_setup(w) ? w->look : starts && w->next < due ? w->next : due;
 }
 
 void rpc_clients_restarted(struct rpc_clients *w, const struct rpc_io *io, uint16_t node) {

@@ -22,6 +22,7 @@ struct rpc_port {                                   /* what a runtime does for t
     bool (*is_gone)(void *runtime, uint16_t node);          /* its host is lost, so it cannot restart */
     int64_t (*held_until)(void *runtime, uint16_t node);    /* as program_held_until; -1: no program runs */
     bool (*may_miss_reply)(void *runtime, uint16_t client); /* a fault has hit a message to it */
+    void (*begin_plan)(void *runtime);                      /* the load begins */
 };
 
 struct rpc_io {

@@ -126,8 +126,17 @@ static bool port_may_miss_reply(void *sim, uint16_t client) {
     return log->count == FAULT_LOG_MAX;
 }
 
-static const struct rpc_port port = {port_send,         port_note,    port_heal,       port_is_up,         port_faults,
-                                     port_last_arrival, port_is_gone, port_held_until, port_may_miss_reply};
+void sim_rpc_begin_plan(void *sim) {
+    struct sim *s = sim;
+    if (!s->waiting_plan.count) return;
+    faults_add(s->faults, &s->waiting_plan, s->now);
+    plan_free(&s->waiting_plan);
+    sim_faults_changed(s);
+}
+
+static const struct rpc_port port = {port_send,           port_note,         port_heal,    port_is_up,
+                                     port_faults,         port_last_arrival, port_is_gone, port_held_until,
+                                     port_may_miss_reply, sim_rpc_begin_plan};
 
 /* ---- inputs ---- */
 

@@ -17,7 +17,6 @@ struct sim_servers {
     struct computer **all; /* the nodes from 0, then the clients; NULL: not needed yet */
     size_t count, capacity;
     struct alarms alarms;
-    struct plan plan;
     bool begun;            /* all nodes have been ready */
     int64_t awaited_since; /* ALARM_NEVER: the run does not wait */
     uint64_t lines;
@@ -239,10 +238,8 @@ static void look_at_readiness(struct sim *s) {
         return set_alarm(s, ALARM_READY, 0, s->now + LOOK_NS); /* faults have stopped all nodes in their start */
     v->awaited_since = ALARM_NEVER;
     if (s->rpc) sim_rpc_go_on(s, waited);
-    if (v->begun) return;
     v->begun = true;
-    faults_add(s->faults, &v->plan, s->now);
-    sim_faults_changed(s);
+    sim_rpc_begin_plan(s);
 }
 
 bool sim_servers_timer(struct sim *s, uint32_t event_id, uint64_t order) {
@@ -263,9 +260,8 @@ bool sim_servers_timer(struct sim *s, uint32_t event_id, uint64_t order) {
 
 /* ---- making them ---- */
 
-void sim_servers_begin(struct sim *s, const struct plan *plan) {
+void sim_servers_begin(struct sim *s) {
     s->servers = mem_zero(1, sizeof *s->servers);
-    if (plan) plan_clone(&s->servers->plan, plan);
     sim_servers_await(s);
 }
 
@@ -279,7 +275,6 @@ void sim_servers_free(struct sim *s) {
         free(c);
     }
     alarms_free(&v->alarms);
-    plan_free(&v->plan);
     free(v->all);
     free(v);
 }

@@ -11,9 +11,9 @@
 
 #include "runtime/sim/sim.h"
 
-void sim_servers_begin(struct sim *s, const struct plan *plan); /* before the nodes; the plan may be NULL */
-void sim_servers_free(struct sim *s);                           /* before the nodes' disks */
-void sim_servers_wake(struct sim *s, uint16_t node);            /* it has started, or resumed */
+void sim_servers_begin(struct sim *s);               /* before the nodes */
+void sim_servers_free(struct sim *s);                /* before the nodes' disks */
+void sim_servers_wake(struct sim *s, uint16_t node); /* it has started, or resumed */
 void sim_servers_ended(struct sim *s, uint16_t node);
 /* Each returns false if the event is not for a computer. */
 bool sim_servers_timer(struct sim *s, uint32_t event_id, uint64_t order);

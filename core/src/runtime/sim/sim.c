@@ -206,9 +206,12 @@ struct sim *sim_new(const struct runtime_config *config, struct trace_sink sink,
     s->members = mem_alloc(s->room * sizeof *s->members);
     for (uint16_t i = 0; i < s->room; i++) s->members[i] = (uint16_t)(i + 1);
     sim_links_begin(s);
-    if (protocol_server(config->protocol)) sim_servers_begin(s, config->plan);
-    s->faults = faults_new(s->servers ? NULL : config->plan, (uint64_t)o->seed, (uint16_t)o->nodes);
-    const struct directive *first = config->plan && config->plan->count ? config->plan->directives : NULL;
+    if (protocol_server(config->protocol)) sim_servers_begin(s);
+    bool plan_waits = s->servers || (runtime_workload(config) && runtime_workload(config)->revision > 1);
+    if (plan_waits && config->plan) plan_clone(&s->waiting_plan, config->plan);
+    s->faults = faults_new(plan_waits ? NULL : config->plan, (uint64_t)o->seed, (uint16_t)o->nodes);
+    const struct directive *first =
+        !plan_waits && config->plan && config->plan->count ? config->plan->directives : NULL;
     s->held = first && first->verb == FAULT_HOLD && !first->at; /* also holds timers that the first start sets to 0 */
     faults_single_requests(s->faults, protocol_operations(config->protocol));
     if (s->calls && protocol_is_program(config->protocol)) s->heard = mem_zero(1, sizeof *s->heard); /* for the view */
@@ -272,6 +275,7 @@ void sim_free(struct sim *s) {
     }
     if (s->rpc) rpc_clients_free(s->rpc);
     alarms_free(&s->rpc_alarms);
+    plan_free(&s->waiting_plan);
     queued_events_free(s);
     free(s->nodes);
     free(s->clients);

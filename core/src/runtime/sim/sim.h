@@ -136,6 +136,7 @@ struct sim {
     struct rpc_clients *rpc; /* of a named workload (rpc.h); they take the place of all other clients. NULL: none */
     struct alarms rpc_alarms;
     uint64_t rpc_sends;
+    struct plan waiting_plan;    /* of programs and servers, until they are ready */
     struct sim_servers *servers; /* servers.h; NULL: the nodes are no servers */
     uint64_t harms;              /* faults so far, without their ends */
     bool overtakes;              /* links do not keep the order of messages */
