@@ -118,3 +118,14 @@ def test_the_nemesis_and_the_time_limit_begin_with_the_load() -> None:
     result = checked("time.sleep(4)" + FLOOD, nemesis="partition")
     (fault,) = result.workload["faults"]
     assert 4 < fault["start"] < 5 < fault["end"] < 5.02 and result.verdicts["broadcast"] == "violated"
+
+
+@pytest.mark.parametrize("start", [0, 1.5])
+def test_no_request_comes_before_topology_ok_after_a_restart(start: float) -> None:
+    source = f"""import select; time.sleep({start})
+for m in map(json.loads, sys.stdin.buffer.raw):
+    if m["body"]["type"] == "topology": assert not select.select([0], [], [], 0.3)[0]
+    reply(m, **({{"messages": []}} if m["body"]["type"] == "read" else {{}}))
+"""
+    result = checked(source, q.Plan().at(start + 0.5, "crash", node=1, for_=0.001), nodes=1)
+    assert [result.verdicts[name] for name in ("no-exception", "progress")] == ["ok", "ok"], result

@@ -26,9 +26,10 @@ struct program {
     void *process; /* NULL: not started yet */
     uint16_t nodes;
     struct rpc_name name;
-    bool starting; /* its process starts with the first timer, and messages wait for that */
-    bool ready;    /* it has answered `init` */
-    bool defers;   /* see end_deferral */
+    bool starting;       /* its process starts with the first timer, and messages wait for that */
+    bool ready;          /* it has answered `init` */
+    bool defers;         /* see end_deferral */
+    bool lacks_topology; /* after a restart: until topology_ok, or a second after init_ok */
     int64_t ready_at;
     bool raised;
     unsigned seconds;     /* without that answer; a pause counts as one */
@@ -36,6 +37,7 @@ struct program {
     int64_t due;          /* TIMER_STEP */
     struct buffer input;  /* for the next step */
     struct buffer held;   /* requests that wait for `init_ok` */
+    struct buffer work;   /* requests that wait while it lacks the topology */
     struct buffer early;  /* messages of other nodes, while it defers */
     struct buffer own;    /* messages to itself: for each its time, its src, and its body with a size */
     struct buffer output; /* a line that has not ended yet */
@@ -128,6 +130,27 @@ static void end_deferral(struct program *p) {
     buffer_free(&p->early);
 }
 
+static void release_work(struct program *p) {
+    if (!p->ready) return;
+    p->lacks_topology = false;
+    buffer_append(&p->input, p->work.data, p->work.size);
+    buffer_free(&p->work);
+}
+
+/* Our clients write the body, and no other request of broadcast has that word. */
+static bool is_topology(struct bytes body) {
+    char *text = mem_format("%.*s", (int)body.size, (const char *)body.data);
+    bool found = strstr(text, "\"topology\"");
+    free(text);
+    return found;
+}
+
+static struct buffer *queue_for(struct program *p, const struct message *m) {
+    if (m->from >= RPC_SERVICES) return &p->input;
+    if (p->lacks_topology && !is_topology(rpc_body(m))) return &p->work;
+    return p->ready ? &p->input : &p->held;
+}
+
 /* ---- lines from the program ---- */
 
 static void on_init_reply(struct program *p, const struct line *line, struct bytes text, int64_t now,
@@ -139,8 +162,8 @@ static void on_init_reply(struct program *p, const struct line *line, struct byt
     p->ready_at = now;
     buffer_append(&p->input, p->held.data, p->held.size);
     buffer_free(&p->held);
-    if (!p->how.again || p->how.options->rpc.workload != RPC_BROADCAST) end_deferral(p);
-    if (!p->defers) outbox_timer(out, TIMER_INIT, PROGRAM_NEVER);
+    if (!p->lacks_topology) end_deferral(p);
+    outbox_timer(out, TIMER_INIT, p->lacks_topology ? QRT_SECOND : PROGRAM_NEVER);
 }
 
 static void send_to_itself(struct program *p, uint16_t src, struct bytes body, int64_t now, struct outbox *out) {
@@ -169,7 +192,10 @@ static void on_line(struct program *p, struct bytes text, int64_t now, struct ou
         return fail(p, out, what, text);
     }
     if (bytes_equal(line.dest, bytes_text(INIT_CLIENT))) return on_init_reply(p, &line, text, now, out);
-    if (p->defers && bytes_equal(line.type, bytes_text("\"topology_ok\""))) end_deferral(p);
+    if (p->lacks_topology && bytes_equal(line.type, bytes_text("\"topology_ok\""))) {
+        end_deferral(p);
+        release_work(p);
+    }
     uint16_t src = id_of(p, line.src), dest = id_of(p, line.dest);
     if (!dest) return refuse_name(p, "destination", text, out);
     if (!src) return refuse_name(p, "source", text, out);
@@ -230,6 +256,7 @@ static void on_start(struct program *p, const struct event *e, struct outbox *ou
     p->how.again = e->mono > 0;
     p->starting = p->how.options->rpc.revision > 1;
     p->defers = p->starting;
+    p->lacks_topology = p->starting && p->how.again && p->how.options->rpc.workload == RPC_BROADCAST;
     outbox_note(out, QRT_KIND_START, e->as.start.how, 0, 0, 0, 0, 0);
     write_init(p);
     outbox_timer(out, TIMER_STEP, p->starting ? start_delay(p, e->mono) : 0);
@@ -249,8 +276,7 @@ static void on_message(struct program *p, const struct event *e, struct outbox *
     if (m->kind == WIRE_PROGRAM)
         write_line(p, p->defers ? &p->early : &p->input, name_of(p, m->as.program.source).text, m->as.program.body);
     else
-        write_line(p, p->ready || m->from >= RPC_SERVICES ? &p->input : &p->held, name_of(p, m->from).text,
-                   rpc_body(m));
+        write_line(p, queue_for(p, m), name_of(p, m->from).text, rpc_body(m));
     bool batches = p->how.options->batch && p->how.options->rpc.revision > 1 && !out->aimed_at;
     if (m->kind == WIRE_PROGRAM && p->ready && batches) return await_batch(p, e->mono, out);
     if (p->input.size && !p->starting && begin(p, out)) run(p, e, out);
@@ -276,7 +302,10 @@ static void deliver_own(struct program *p, int64_t now, struct outbox *out) {
 static void on_timer(struct program *p, const struct event *e, struct outbox *out) {
     p->starting = false;
     if (e->as.timer.id == TIMER_STEP) p->due = PROGRAM_NEVER;
-    if (e->as.timer.id == TIMER_INIT) end_deferral(p);
+    if (e->as.timer.id == TIMER_INIT) {
+        end_deferral(p);
+        release_work(p);
+    }
     if (e->as.timer.id == TIMER_SELF) deliver_own(p, e->mono, out);
     if (begin(p, out)) run(p, e, out);
     if (e->as.timer.id != TIMER_INIT || p->ready) return;
@@ -323,6 +352,7 @@ static void program_destroy(void *state) {
     if (p->process) p->class->stop(p->process);
     buffer_free(&p->input);
     buffer_free(&p->held);
+    buffer_free(&p->work);
     buffer_free(&p->early);
     buffer_free(&p->own);
     buffer_free(&p->output);
