@@ -281,8 +281,9 @@ static void judge_progress(struct cluster *c, const struct rpc_summary *s, struc
                  each ? "" : "no final request succeeded; ", rpc_node_name(names, s->refuser).text,
                  each ? "read" : "request", although, s->refusal);
     else if (each)
-        text_format(p->text, sizeof p->text, "%s did not answer its final read, %s",
-                    rpc_node_name(names, s->silent).text, although);
+        text_format(p->text, sizeof p->text, "%s did not answer its final read, %s%s",
+                    rpc_node_name(names, s->silent).text, although,
+                    o->workload == RPC_KAFKA ? "; if it needs longer for all keys, raise request_timeout" : "");
     else
         text_format(p->text, sizeof p->text, "no node answered a final request, %s", although);
 }

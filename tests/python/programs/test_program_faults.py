@@ -129,3 +129,12 @@ for m in map(json.loads, sys.stdin.buffer.raw):
 """
     result = checked(source, q.Plan().at(start + 0.5, "crash", node=1, for_=0.001), nodes=1)
     assert [result.verdicts[name] for name in ("no-exception", "progress")] == ["ok", "ok"], result
+
+
+def test_a_final_poll_has_time_for_each_key() -> None:
+    source = """
+for m in map(json.loads, sys.stdin):
+    time.sleep(len(m["body"].get("offsets", ())))
+    reply(m, **{"poll": {"msgs": {}}, "list_committed_offsets": {"offsets": {}}}.get(m["body"]["type"], {}))
+"""
+    assert checked(source, workload="kafka", nodes=1, rate=0).verdicts["progress"] == "ok"

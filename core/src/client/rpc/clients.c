@@ -16,6 +16,7 @@
 #define UNREAD_MAX 10     /* keys that no node answers for, after which the audit ends */
 #define TRIALS_MAX 100    /* requests after the recovery of servers */
 #define FINAL_POLLS 10000 /* of one client, so that a log without an end does not hold the run */
+#define FINAL_TIMEOUTS 20 /* that a final request of kafka may take at most */
 #define SHOWN_MAX 110     /* characters of a body in a complaint */
 #define ERROR_MAX 1000    /* characters of an error's text in the history */
 #define REWIND_ONE_IN 8   /* assignments of kafka that begin at offset 0, as after a crash of the client */
@@ -156,6 +157,13 @@ static void record(struct rpc_clients *w, const struct rpc_io *io, struct rpc_cl
     buffer_free(&expected);
 }
 
+/* A final request of kafka names all keys, so a program gets the timeout for each. */
+static int64_t time_to_answer(const struct rpc_clients *w) {
+    bool all_keys = w->phase == FINAL && w->options->workload == RPC_KAFKA && w->options->revision > 1;
+    int64_t keys = all_keys ? w->requests.keys : 1;
+    return w->numbers.timeout * (keys < FINAL_TIMEOUTS ? keys : FINAL_TIMEOUTS);
+}
+
 /* Takes the body. */
 static void begin(struct rpc_clients *w, const struct rpc_io *io, struct rpc_client *c, json_t *body) {
     const struct request_type *t = request_type_of(w->options->workload, text_at(body, "type"));
@@ -165,7 +173,7 @@ static void begin(struct rpc_clients *w, const struct rpc_io *io, struct rpc_cli
     c->resent = c->overdue = false;
     c->asked = c->hint && !pinned ? c->hint : c->home;
     c->operation = NO_OPERATION;
-    c->deadline = io->now + w->numbers.timeout;
+    c->deadline = io->now + time_to_answer(w);
     c->resend = w->options->resend_after && !pinned ? io->now + w->options->resend_after : NEVER;
     if (c->votes) memset(c->votes, 0, (w->nodes + 1u) * sizeof *c->votes);
     if (t->function) record(w, io, c, t, body);
