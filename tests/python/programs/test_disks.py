@@ -469,3 +469,14 @@ def test_damage_hits_a_file_of_the_server(home: Path) -> None:
         for _ in range(4):
             reboot(c, disk="damaged")
     assert len(set(log(home))) == 5
+
+
+def test_neither_a_mapping_nor_a_sync_in_memory_saves_a_name(home: Path) -> None:
+    source = """import mmap
+say(read('name')); create('name')
+for path in 'mapped', '/dev/shm/mapped': os.write(f := create(path), b'x'); mmap.mmap(f, 1)
+os.fsync(f)"""
+    with cluster(home, source) as c:
+        reboot(c, disk="lost")
+        assert "creation of name" in str(c.check()) and "/dev/shm" not in str(c.check())
+    assert said(home) == [None, None]

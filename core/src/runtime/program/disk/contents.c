@@ -195,13 +195,15 @@ int contents_allocate(struct node_disk *d, struct inode *file, int mode, int64_t
     return error;
 }
 
-/* An undo of an earlier change could take the writes that we do not see, so the mapping counts as a sync. */
+/* An undo of an earlier change could take the writes that we do not see, so a mapping saves the contents. It saves
+ * no name. */
 void contents_map(struct node_disk *d, struct inode *file) {
     char path[DISK_PATH_MAX];
     inode_path(file, path);
     if (!d->account.mapped && file->links && !inode_is_in_memory(file)) d->account.mapped = mem_string(path);
     file->mapped = true;
-    sync_end(d, sync_begin(d, file));
+    contents_notice(d, file);
+    contents_sync(d, file, UINT64_MAX);
 }
 
 /* ---- a power cut ---- */

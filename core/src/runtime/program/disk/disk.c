@@ -112,7 +112,7 @@ struct sync sync_begin(struct node_disk *d, struct inode *inode) {
 void sync_end(struct node_disk *d, struct sync sync) {
     if (sync.inode) contents_sync(d, sync.inode, sync.tick);
     for (size_t i = 0; !sync.inode && i < d->inode_count; i++) contents_sync(d, d->inodes[i], sync.tick);
-    names_sync(d, sync);
+    if (!inode_is_in_memory(sync.inode)) names_sync(d, sync);
 }
 
 int64_t sync_duration(struct node_disk *d) {
@@ -132,6 +132,7 @@ void undo_limit(struct node_disk *d) {
 
 void cut_note(struct node_disk *d, const struct cut *cut, const struct inode *of, uint64_t bytes, const char *change) {
     char path[DISK_PATH_MAX];
+    if (inode_is_in_memory(of)) return; /* no sync could have saved it */
     d->account.loss_count++;
     if (d->account.listed >= (change ? DISK_LOSSES_MAX / 2 : DISK_LOSSES_MAX)) return;
     inode_path(of, path);
