@@ -277,3 +277,9 @@ def test_a_tool_of_the_client_may_print():
     store.write_text(store.read_text().replace("self.socket = ", 'os.system("echo OK"); self.socket = '))
     assert checked(q.Server("store.toml"), logs="logs").verdict == "ok"
     assert Path("logs/c1.log").read_text() == "OK\n"
+
+
+def test_a_server_may_signal_its_group():
+    command = """sh -c 'trap "echo caught" HUP TERM; sleep 0.1; kill -HUP 0; kill 0; sleep 9'"""
+    server = q.Server(command=command, processes={"other": "sleep 0.5; echo lives; sleep 9"})
+    assert log_of(server, nodes=1) == "caught\ncaught\nlives\n" * 2

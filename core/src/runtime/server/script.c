@@ -96,10 +96,12 @@ static void print_probe(const struct server_node *at, struct buffer *out) {
                  " 3>&- </dev/null >&2; do :; done; echo ready >&3; }\n", out);
 }
 
+/* A server may signal its process group. So each command has a session of its own, and its shell survives that. */
 void script_of_node(const struct server_node *at, struct buffer *out) {
     const struct server *s = at->server;
     buffer_printf(out, "exec 3>&1 >&2 </dev/null\n"
-                       "run() { /bin/sh -ec \"$1\" 3>&- </dev/null >&2; }\n"
+                       "run() { /usr/bin/setsid /bin/sh -ec \"trap : HUP INT QUIT TERM USR1 USR2; $1\""
+                       " 3>&- </dev/null >&2; }\n"
                        "ended() { echo \"ended $? $1\" >&3; exit; }\n");
     if (s->setup)
         print_filled(at, "[ -e " PREPARED " ] || { echo preparing >&3; run ", s->setup,
