@@ -252,6 +252,14 @@ static void judge_availability(struct cluster *c, const struct rpc_summary *s, s
                     s->commits - s->commits_ok);
 }
 
+/* Whether any operation of the same kind as the last one has succeeded. */
+static bool last_kind_has_succeeded(const struct history *h) {
+    for (size_t i = 0; i < h->count; i++)
+        if (h->operations[i].outcome == HISTORY_OK && h->operations[i].function == h->operations[h->count - 1].function)
+            return true;
+    return false;
+}
+
 static void judge_progress(struct cluster *c, const struct rpc_summary *s, struct rpc_verdicts *v) {
     const struct rpc_options *o = cluster_workload(c);
     bool each = workload_row(o->workload)->converges;
@@ -273,6 +281,9 @@ static void judge_progress(struct cluster *c, const struct rpc_summary *s, struc
                             "no node answered, but so many hosts are gone that no majority is left");
     if (protocol_is_program(c->config.protocol) && json_real_value(json_object_get(v->figures, "availability")) <= 0)
         return property_set(p, VERDICT_UNKNOWN, "no operation succeeded, so nothing was judged: read the nodes' logs");
+    if (protocol_server(c->config.protocol) && s->refuser && !last_kind_has_succeeded(cluster_history(c)))
+        return property_set(p, VERDICT_UNKNOWN,
+                            "no request like the final one ever succeeded, so the client may be wrong: read its log");
     p->verdict = VERDICT_VIOLATED;
     const char *although = s->faults ? "although all faults were healed" : "although there was no fault";
     const char *names = rpc_node_names(c->config.protocol, o);

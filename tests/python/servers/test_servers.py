@@ -283,3 +283,18 @@ def test_a_server_may_signal_its_group():
     command = """sh -c 'trap "echo caught" HUP TERM; sleep 0.1; kill -HUP 0; kill 0; sleep 9'"""
     server = q.Server(command=command, processes={"other": "sleep 0.5; echo lives; sleep 9"})
     assert log_of(server, nodes=1) == "caught\ncaught\nlives\n" * 2
+
+
+@pytest.mark.parametrize(("read", "refused"), [('{}["value"]', True), ("self.socket.recv(1)", False)])
+def test_a_client_that_can_never_read_accuses_nobody(read, refused):
+    store = Path("tcp_store.py")
+    store.write_text(store.read_text().replace('self.call("read", key)', read))
+    result = checked(q.Server("store.toml"), request_timeout=0.1)
+    assert result.verdict == "unknown" and "the client may be wrong" in result["progress"].text
+    assert ("refused" in str(result)) == refused
+
+
+def test_our_notes_do_not_hide_the_last_line_of_a_server():
+    command = "[ ! -e {folder}/log ] || { echo opening; echo quorate: a note; exit 1; }\n"
+    server = q.Server("store.toml", command=command + "python3 -S tcp_store.py {folder}")
+    assert checked(server, nemesis="kill", rate=0)["no-exception"].text.endswith("Its log ends: opening")

@@ -337,6 +337,13 @@ static void end_trials(struct rpc_clients *w, const struct rpc_io *io) {
     if (workload_row(w->options->workload)->converges) w->next = io->now + w->options->recovery;
 }
 
+/* The client of a server says by an error that it has stopped waiting. */
+static bool has_timed_out(const struct rpc_clients *w, struct rpc_end end) {
+    const json_t *code = json_object_get(end.error, "code");
+    return !end.error ||
+           (protocol_server(w->protocol) && json_is_integer(code) && json_integer_value(code) == RPC_TIMEOUT);
+}
+
 static void finish(struct rpc_clients *w, const struct rpc_io *io, struct rpc_client *c, const json_t *request,
                    struct rpc_end end) {
     const struct request_type *t = request_type_of(w->options->workload, text_at(request, "type"));
@@ -348,7 +355,7 @@ static void finish(struct rpc_clients *w, const struct rpc_io *io, struct rpc_cl
     if (t->function == HISTORY_ASSIGN) w->summary.listed |= has_advanced(end.answer);
     if (c->operation == NO_OPERATION) return;
     if (end.outcome == HISTORY_UNKNOWN && t->harmless)
-        end = (struct rpc_end){HISTORY_FAILED, end.error ? QRT_EFAILED : QRT_ETIMEOUT, NULL};
+        end = (struct rpc_end){HISTORY_FAILED, has_timed_out(w, end) ? QRT_ETIMEOUT : QRT_EFAILED, NULL};
     if (end.answer && t->answer && !json_is_null(end.answer)) rpc_print(end.answer, &answer);
     (t->function == HISTORY_CALL ? history_return : history_return_json)(io->history, c->operation, end.outcome,
                                                                          end.status, rpc_bytes(&answer), io->now);

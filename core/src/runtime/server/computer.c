@@ -125,12 +125,18 @@ static bool take_line(struct reader *r, bool last, struct bytes *line) {
     return true;
 }
 
+static bool is_our_note(struct bytes line) {
+    struct bytes start = bytes_text("quorate: ");
+    return line.size >= start.size && bytes_equal(bytes_of(line.data, start.size), start);
+}
+
 static void read_log(struct computer *c, int64_t now, bool last, const struct computer_port *port) {
     struct reader r = reader_of(bytes_of(c->log.data, c->log.size));
     if (now - c->error_time > QRT_SECOND) *c->last_error = 0; /* it has survived that error */
     for (struct bytes line; take_line(&r, last, &line);) {
         if (!line.size) continue;
         port->log(port->context, c->id, line);
+        if (c->was_ready && is_our_note(line)) continue; /* the server has run in spite of such limits */
         text_fit(c->last_line, sizeof c->last_line, "%.*s", (int)line.size, (const char *)line.data);
         if (!line_names_error(line)) continue;
         strcpy(c->last_error, c->last_line);
