@@ -502,6 +502,14 @@ def shutdown_before_a_close_with_unread_data():
     return found
 
 
+@probe
+def segment_size_and_original_destination():
+    a, _ = pair()
+    (size,) = struct.unpack_from("I", a.getsockopt(IPPROTO_TCP, socket.TCP_INFO, 20), 16)
+    original = outcome(socket.socket().getsockopt, socket.IPPROTO_IP, 80, 16)
+    return size > 0, original in {"ENOENT", "ENOPROTOOPT"}
+
+
 if __name__ == "__main__":
     os.chdir(sys.argv[1])
     for one in PROBES:

@@ -298,3 +298,8 @@ def test_our_notes_do_not_hide_the_last_line_of_a_server():
     command = "[ ! -e {folder}/log ] || { echo opening; echo quorate: a note; exit 1; }\n"
     server = q.Server("store.toml", command=command + "python3 -S tcp_store.py {folder}")
     assert checked(server, nemesis="kill", rate=0)["no-exception"].text.endswith("Its log ends: opening")
+
+
+def test_modes_that_a_server_with_several_users_needs():
+    command = "mkdir -p g; chmod 2775 g; mkdir -p g/h; [ -g g/h ]; stat -Lc %a /dev/stderr; sleep 9"
+    assert log_of(q.Server(command=command), nodes=1) == "666\n" * 2

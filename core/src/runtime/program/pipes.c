@@ -4,6 +4,7 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <sys/resource.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 #include "base/file.h"
@@ -42,6 +43,7 @@ qrt_status pipes_open(struct pipes *p, const struct child_log *log, struct error
         p->theirs[i] = file_high(ends[i != 0]);
         fcntl(p->ours[i], F_SETFL, O_NONBLOCK);
     }
+    fchmod(p->theirs[2], 0666); /* a server may change its user, and then open /dev/stderr */
     allow_more_files();
     p->copy = log->copy;
     if (!log->path) return QRT_OK;

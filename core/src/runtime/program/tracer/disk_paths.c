@@ -89,7 +89,8 @@ int call_make(const struct file_call *c, struct place *at, mode_t mode, const ch
     int error = names_make(c->disk, at, target ? mode : mode & ~who.mask, target);
     if (error) return error;
     at->inode->user = who.user;
-    at->inode->group = who.group;
+    at->inode->group = at->folder->mode & S_ISGID ? at->folder->group : who.group;
+    if (S_ISDIR(mode)) at->inode->mode |= at->folder->mode & S_ISGID;
     return 0;
 }
 

@@ -10,6 +10,7 @@
 #include <stddef.h>
 
 #define ETHERNET_SEGMENT 1448
+#define ORIGINAL_DESTINATION 80 /* netfilter's SO_ORIGINAL_DST */
 
 struct kept_option {
     int level, name;
@@ -81,6 +82,7 @@ static void give_number(struct thread *t, int value) {
 static void give_info(struct thread *t, const struct tcp_socket *s) {
     static const uint8_t states[] = {TCP_CLOSE, TCP_LISTEN, TCP_SYN_SENT, TCP_SYN_RECV, TCP_ESTABLISHED, TCP_CLOSE};
     struct tcp_info info = {s->state == SOCKET_OPEN && s->read_all ? TCP_CLOSE_WAIT : states[s->state]};
+    info.tcpi_snd_mss = info.tcpi_rcv_mss = ETHERNET_SEGMENT;
     give_option(t, &info, sizeof info);
 }
 
@@ -97,6 +99,7 @@ void on_get_option(struct tracer *p, struct thread *t) {
     if (is_named(t, IPPROTO_TCP, TCP_MAXSEG)) return give_number(t, ETHERNET_SEGMENT);
     if (is_named(t, IPPROTO_TCP, TCP_INFO)) return give_info(t, b->socket);
     if (is_named(t, IPPROTO_IP, IP_OPTIONS)) return give_option(t, "", 0);
+    if (is_named(t, IPPROTO_IP, ORIGINAL_DESTINATION)) return thread_answer(t, -ENOENT);
     if (is_tuning(t)) give_number(t, 0);
 }
 #endif
