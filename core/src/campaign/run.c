@@ -64,10 +64,10 @@ int64_t run_settle(const struct protocol *p) {
 }
 
 /* Only a plan that a call adds hits the messages of the first starts. Drawn plans and those of earlier releases' files
- * keep their hashes, and so does a plan that names steps or messages. The plan of servers begins when they are ready. */
+ * keep their hashes, and so does a plan that names steps or messages. That of programs begins with their load. */
 static bool adds_plan_by_call(const struct run_spec *spec, const struct protocol *own) {
     const struct protocol *p = own ? own : protocol_find(spec->protocol);
-    if (!spec->whole_plan || !p || protocol_server(p)) return false;
+    if (!spec->whole_plan || !p || protocol_is_program(p)) return false;
     for (size_t i = 0; i < spec->plan.count; i++)
         if (spec->plan.directives[i].message || verb_scope(spec->plan.directives[i].verb) == SCOPE_ORDER) return false;
     return plan_hits_first_sends(&spec->plan);

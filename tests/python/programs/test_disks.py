@@ -283,6 +283,7 @@ say(read('/dev/shm/of a test')); create('/dev/shm/of a test'); os.sync()
 def test_power_cuts_within_each_sync_of_a_save(home: Path) -> None:
     source = """
 say(-1)
+print('{"src": "n0", "dest": "c0", "body": {"type": "init_ok", "in_reply_to": 1}}', flush=True)
 while not time.sleep(0.05):
     for step in range(2): say(step); os.sync()
     say(2)
