@@ -291,7 +291,7 @@ def test_a_client_that_can_never_read_accuses_nobody(read, refused):
     store.write_text(store.read_text().replace('self.call("read", key)', read))
     result = checked(q.Server("store.toml"), request_timeout=0.1)
     assert result.verdict == "unknown" and "the client may be wrong" in result["progress"].text
-    assert ("refused" in str(result)) == refused
+    assert bool(re.search(r"\d+ timed out", str(result))) != refused
 
 
 def test_our_notes_do_not_hide_the_last_line_of_a_server():
