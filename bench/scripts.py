@@ -1,6 +1,6 @@
 """How many messages a second a script's nodes handle and send on: tokens that go round a ring of three.
 
-``python bench/scripts.py [--json]`` measures Python, and Lua where lua5.4 and the built module are there;
+``python bench/scripts.py [--json]`` measures Python, and Lua where `quorate run` works;
 simulated, and live over ipc and tcp, with one token and with 64. (Threads run no script: there is no inproc.)
 Medians of five runs; each message is decoded, handled, and sent on with one number less. The simulator's rate
 is of processor time; a live one is of real time and of all three processes together, over two seconds.
@@ -12,8 +12,6 @@ change, in ten seeds of a campaign on one core. Names after the command select c
 from __future__ import annotations
 
 import json
-import os
-import shutil
 import statistics
 import subprocess
 import sys
@@ -21,12 +19,11 @@ import time
 from collections.abc import Callable
 from functools import partial
 from itertools import product
-from pathlib import Path
 
 import quorate as q
+from quorate._bridge.lua import interpreter
 from quorate.museum.raft import ElectedByLog
 
-ROOT = Path(__file__).resolve().parents[1]
 ROUNDS, TOKENS, HOPS = 5, 4, 100_000
 WANTED = {"python": 400_000, "lua": 2_000_000}
 TRANSPORTS, FLIGHTS, SECONDS = ("ipc", "tcp"), (1, 64), 2.0
@@ -111,16 +108,11 @@ def python_live(transport: str, tokens: int) -> float:
 
 
 def lua_rate(program: str, **given: object) -> float | None:
-    """The same in Lua; None where it cannot run."""
-    module = Path(os.environ.get("QUORATE_BUILD", ROOT / "build/dev")) / "lua"
-    lua = shutil.which("lua5.4")
-    if not lua or not (module / "quorate/core.so").exists():
+    """The same in the Lua of `quorate run`; None where it cannot run."""
+    try:
+        lua, environment = interpreter()
+    except q.QuorateError:
         return None
-    environment = {
-        **os.environ,
-        "LUA_PATH": f"{ROOT}/lua/?.lua;{ROOT}/lua/?/init.lua;;",
-        "LUA_CPATH": f"{module}/?.so;;",
-    }
     program = LUA + program
     for name, value in given.items():
         program = program.replace(name, str(value))
