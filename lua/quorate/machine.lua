@@ -125,7 +125,7 @@ function machine.driver(given, by_hand)
       count = count + 1
       driver[count] = done and made or UNMADE
       begun[driver[count]] = fields_beside(driver[count])
-      keepers[count] = plain and done and snapshot.keeper(made, constants, by_hand) or UNMADE
+      keepers[count] = plain and done and snapshot.keeper(made, constants, by_hand, by_hand or driver.apart) or UNMADE
       return count
    end
 

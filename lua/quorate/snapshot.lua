@@ -6,8 +6,8 @@
 --- The table has `fields`, `upvalues` and `meta`; each variable in it is a list of its value, empty for nil. A variable
 --- beside `state` is left out while it has its first value, and shares no table with a saved one.
 ---
---- A machine that format 1 can save is never refused, because 0.4.0 ran it. A variable of it that cannot be kept
---- exactly is left out, with a warning.
+--- A live node never refuses a machine that format 1 can save, because 0.4.0 ran it. A variable that cannot be kept
+--- exactly is left out, with a warning. The simulator allows that only for a file, so that a test finds the rest.
 local carry = require "quorate.carry"
 local core = require "quorate.core"
 local shared = require "quorate.shared"
@@ -58,8 +58,8 @@ local Keeper = {}
 Keeper.__index = Keeper
 
 --- Saves and restores a machine that has just been made. constants: from shared.constants.
-function snapshot.keeper(machine, constants, by_hand)
-   local self = setmetatable({ machine = machine, constants = constants, first = {}, cells = {} }, Keeper)
+function snapshot.keeper(machine, constants, by_hand, live)
+   local self = setmetatable({ machine = machine, constants = constants, first = {}, cells = {}, live = live }, Keeper)
    self.by_hand = by_hand
    self.born = state.walk(machine, "self", {
       name_of = function(value) return not rawequal(value, machine) and constants.name_of(value) or nil end,
@@ -189,8 +189,8 @@ end
 
 local LEFT_OUT <const> = "%s holds %s; snapshots leave all of it out, so no answer may depend on it"
 
-function Keeper:refuse_unless_format_1(path, what)
-   if not pcall(self.machine.snapshot, self.machine) then
+function Keeper:refuse_unless_format_1(path, what, value)
+   if not (self.live or io.type(value)) or not pcall(self.machine.snapshot, self.machine) then
       error(("%s is %s, which a snapshot cannot keep; keep data there, or write snapshot() and restore()")
          :format(path, what), 0)
    end
@@ -229,8 +229,8 @@ function Keeper:leave_out_unfit(variables)
       try(variables.meta, 1, "getmetatable(self)")
    end
    table.sort(found, function(a, b) return a.path < b.path end)
-   self:refuse_unless_format_1(found[1].path, found[1].what)
    for _, one in ipairs(found) do
+      self:refuse_unless_format_1(one.path, one.what, one.group[one.key][1])
       one.group[one.key] = nil
       watch.warn(LEFT_OUT:format(one.place, one.what))
    end

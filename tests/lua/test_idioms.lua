@@ -269,9 +269,7 @@ for tool, use in pairs(TOOLS) do
    local takes_long = tool == "campaign" or tool == "marking" or tool == "live"
    for name, idiom in pairs(takes_long and { all = TOGETHER } or IDIOMS) do
       TestIdioms["test_" .. name .. "_in_" .. tool] = function()
-         if idiom.refused and tool == "snapshot" then -- format 1 left it out too
-            lu.assertStrContains(warnings_of(pcall, use, idiom)[1], "self.it")
-         elseif idiom.refused and idiom.refused[tool] then
+         if idiom.refused and idiom.refused[tool] then
             lu.assertErrorMsgContains("self.it", use, idiom)
          else
             lu.assertEquals(warnings_of(use, idiom), {})
@@ -343,8 +341,9 @@ end
 
 TestSnapshots = {}
 
-local function pair_of(given)
+local function pair_of(given, live)
    local driver = machine.driver(given)
+   driver.apart = live
    return driver, driver.create(), driver.create()
 end
 
@@ -358,14 +357,12 @@ function TestSnapshots.test_an_iterator_that_hides_its_position_is_refused()
    for _, make in ipairs(makers) do
       local driver, a = pair_of(function() return { apply = nothing, query = nothing, ids = make() } end)
       driver[a].ids()
-      lu.assertStrContains(warnings_of(driver.save, a)[1], "self.ids")
-      driver[a].state = { nothing } -- format 1 refuses this too
       lu.assertErrorMsgContains("self.ids", driver.save, a)
    end
 end
 
-function TestSnapshots.test_what_format_1_saved_is_saved_with_one_warning()
-   local driver, a, b = pair_of { apply = nothing, query = nothing }
+function TestSnapshots.test_a_live_node_saves_what_format_1_saved_with_one_warning()
+   local driver, a, b = pair_of({ apply = nothing, query = nothing }, true)
    driver[a].audit, driver[a].ops = io.tmpfile(), { add = function() return a end }
    driver[a].state = { n = 1 }
    local warnings = warnings_of(function()
@@ -563,10 +560,10 @@ end
 function TestSnapshots.test_refusals()
    local driver, a, b = pair_of { apply = nothing, query = nothing }
    for _, value in ipairs { function() return a end, coroutine.create(nothing), io.tmpfile() } do
-      driver[a].state = { first = { 1, value } }
-      lu.assertErrorMsgContains("self.state.first[2]", driver.save, a)
+      driver[a].jobs = { first = { 1, value } }
+      lu.assertErrorMsgContains("self.jobs.first[2]", driver.save, a)
    end
-   driver[a].state = NIL
+   driver[a].jobs = NIL
    local mark = driver.save(a):sub(1, 3)
    for _, row in ipairs { { "function", string.dump(nothing) }, { "constant", "missing" }, { "table", { 9 } } } do
       lu.assertError(driver.load, b, mark .. core.plain_encode { { 1 }, row } .. driver.save(a):sub(-25))

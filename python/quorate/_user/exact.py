@@ -7,8 +7,9 @@ Where it holds the object of another field, it gets the loaded one. It is saved 
 with a saved field. The key "" has the fields of ``__init__`` that were deleted; the key "=" has those that
 have their first value, but no longer hold the same other fields.
 
-A machine that format 1 can save is never refused, because 0.4.0 ran it. A field of it that cannot be kept
-exactly is kept as plain data, or else left out, with a warning.
+A live node never refuses a machine that format 1 can save, because 0.4.0 ran it. A field that cannot be kept
+exactly is kept as plain data, or else left out, with a warning. The simulator refuses to leave out a changed
+field that may hold data, so that a test finds it.
 """
 
 from __future__ import annotations
@@ -18,9 +19,9 @@ import json
 import pickle
 import warnings
 from collections import OrderedDict
-from collections.abc import Iterable, Mapping, Set
+from collections.abc import Iterable, Mapping, MappingView, Set
 from contextlib import suppress
-from types import FunctionType
+from types import FunctionType, GeneratorType
 from typing import Any, NamedTuple
 
 from quorate._user import values
@@ -28,6 +29,7 @@ from quorate._user.canonical import glance
 from quorate._user.contents import contents, is_bookkeeping
 from quorate._user.graph import Code, Written, hashed_by_value
 from quorate._user.state import (
+    CACHE,
     SCALARS,
     NotStateError,
     attributes,
@@ -42,6 +44,8 @@ MARK = b"#Quorate snapshot, format 2\n"
 VALUES = b"\n#values "
 _ITEMS = "[]"  # the field for the items of a machine that is a container itself
 _ADVICE = "a snapshot cannot keep that: store other data, or write snapshot() and restore()"
+_CONCURRENCY = {"threading", "_thread", "queue", "_queue", "concurrent", "asyncio"}
+_VIEWS = (MappingView, MappingProxyType, memoryview)  # after a load, they would show the old state
 _LEFT_OUT = "snapshots leave all of it out, so no answer may depend on it"
 _AS_PLAIN = "snapshots keep it only as plain data, so no answer may depend on more"
 
@@ -69,6 +73,13 @@ def _is_plain(value: Any) -> bool:
         values.check_plain(value, "")
         return True
     return False
+
+
+def _is_tool(value: Any) -> bool:
+    """Whether it belongs to a process, as an event, a cache, a file or a connection does."""
+    kind = type(value)
+    closes = hasattr(kind, "close") and kind is not GeneratorType
+    return closes or kind is CACHE or kind.__module__.partition(".")[0] in _CONCURRENCY
 
 
 def _outline(value: Any) -> tuple[type, Any] | int | None:
@@ -125,8 +136,8 @@ class Form(NamedTuple):
 class Fields:
     """Saves and loads the fields of a machine that has just been made."""
 
-    def __init__(self, code: Code, machine: Any, by_hand: bool = False) -> None:
-        self._code, self._machine, self._by_hand = code, machine, by_hand
+    def __init__(self, code: Code, machine: Any, live: bool = False, by_hand: bool = False) -> None:
+        self._code, self._machine, self._live, self._by_hand = code, machine, live, by_hand
         now = self._now()
         self._pickles = {name: pickled(one) for name, one in now.items() if name != "state"}
         self._warned: set[str] = set()
@@ -209,7 +220,7 @@ class Fields:
         fields = {name: now[name] for name in names if name not in same} | ({"": deleted} if deleted else {})
         if self._closed and self._beside_fields() != self._beside:
             what = "the machine has changed a variable of its factory"
-            if not self._fits_format_1(fields):
+            if not self._live or not self._fits_format_1(fields):
                 raise NotStateError(f"{what}; {_ADVICE}")
             self._warn(f"{what}; {_LEFT_OUT}")
         written = changed = self._write(fields, fields)
@@ -261,7 +272,10 @@ class Fields:
         unfit = {name: one for name, one in fields.items() if not self._form(one).is_exact} or dict(fields)
         paths = {name: path for name in unfit if (path := _path({name: unfit[name]}, culprit, self._machine))}
         name = min(paths or unfit, key=lambda name: _is_plain(unfit[name]))
-        if not self._fits_format_1(changed):
+        loses_data = not _is_plain(fields[name]) and (
+            isinstance(culprit, _VIEWS) or (name in changed and not _is_tool(fields[name]))
+        )
+        if (loses_data and not self._live) or not self._fits_format_1(changed):
             raise NotStateError(f"{paths.get(name, f'self.{name}')} is {what}; {_ADVICE}")
         if _is_plain(fields[name]):
             fields[name] = self._plain_copy(fields[name])

@@ -153,7 +153,7 @@ class Machines(Callbacks):
             setattr(self.struct, method, getattr(lib, f"machine_{method}"))
         self._fields: dict[int, Fields] = {}
         self._code = None
-        self._by_hand = False
+        self._live = self._by_hand = False
         if _inherits(first, "snapshot") and _inherits(first, "restore"):
             self._code = Code([factory, type(first)])
             self._exact = ffi.new("qrt_exact *", [lib.machine_save, lib.machine_load, lib.machine_check])
@@ -175,7 +175,7 @@ class Machines(Callbacks):
         saving = machine_snapshot, machine_restore
         watchdog.HANDLERS |= {f.__code__ for f in (machine_apply, machine_query, machine_migrate, *saving)}
         watchdog.watch(self)
-        self._by_hand = by_hand
+        self._live, self._by_hand = True, by_hand
 
     def create(self) -> int:
         """Makes a machine and returns its id. If the constructor raises an error, every method of the machine
@@ -187,7 +187,7 @@ class Machines(Callbacks):
                 _own_state(made)  # a base such as dict does not call our __new__
                 made._begun = fields_beside(made)
             if self._code:
-                self._fields[self._made] = Fields(self._code, made, self._by_hand)
+                self._fields[self._made] = Fields(self._code, made, self._live, self._by_hand)
         except BaseException as error:
             self._machines[self._made] = _Broken(error)
         return self._made

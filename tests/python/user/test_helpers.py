@@ -76,19 +76,18 @@ def test_a_snapshot_refuses_a_changed_field_that_it_cannot_keep(field, change):
     fields = Fields(Code([Helped]), machine)
     fields.save()
     change(machine)
-    machine.state = {1}  # format 1 refuses this too
     with pytest.raises(NotStateError, match=rf"self\.{field}"):
         fields.save()
 
 
-def test_a_snapshot_warns_of_a_view_that_would_show_the_state_from_before_loading():
-    with pytest.warns(match=r"self\.view"):
+def test_a_snapshot_refuses_a_view_that_would_show_the_state_from_before_loading():
+    with pytest.raises(NotStateError, match=r"self\.view"):
         Fields(Code([Viewed]), Viewed()).save()
 
 
-def test_a_node_goes_on_without_a_field_that_format_1_left_out():
+def test_a_live_node_goes_on_without_a_field_that_format_1_left_out():
     machine = Helped()
-    fields, store = Fields(Code([Helped]), machine), machine.store
+    fields, store = Fields(Code([Helped]), machine, live=True), machine.store
     store.items.append(1)
     with pytest.warns(match=r"self\.store"):
         fields.load(fields.save())

@@ -143,10 +143,7 @@ pytestmark = pytest.mark.filterwarnings("error:.*nodes share")
 @pytest.mark.parametrize("tool", EACH)
 @pytest.mark.parametrize("name", IDIOMS)
 def test_an_idiom(name, tool):
-    if (name, tool) == ("generator", snapshot):  # format 1 left it out too
-        with pytest.warns(match=r"self\.my_generator"), pytest.raises(AssertionError):
-            tool([name])
-    elif (name, tool.__name__) in REFUSED:
+    if (name, tool.__name__) in REFUSED:
         with pytest.raises(q.QuorateError, match=rf"self\.my_{name}\b"):
             tool([name])
     else:

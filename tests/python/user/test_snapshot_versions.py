@@ -173,16 +173,13 @@ def test_data_outside_the_fields_is_refused():
         class Closed(q.StateMachine):
             def apply(self, index, command):
                 items.extend(command.split()[1:])
-                self.state = {1} if b"set" in items else None
 
         return Closed()
 
     with q.Cluster("raft", nodes=1, machine=factory) as c:
         c.propose("add")
-        with pytest.warns(match="variable of its factory"):
-            c.propose("add one")
         with pytest.raises(q.UnknownOutcome, match="variable of its factory"):
-            c.propose("add set")
+            c.propose("add one")
     with pytest.raises(NotStateError, match="__dict__"):
         Version(PLAN, step="s.state = P(1); s.named = vars(s.state)").saved()
 
@@ -259,9 +256,10 @@ def test_nodes_by_hand_compare_only_plain_values(one, other, same):
     ],
 )
 def test_what_format_1_saved_is_saved_with_one_warning(top, field, stored, named, by_hand):
+    live = by_hand or "hashlib" in top  # a running hash is data, which the simulator refuses to lose
     one, other = (Version(top, f"s.x = {field}", f"s.state = dict(b={stored}, a=0)") for _ in range(2))
     for version in (one, other):
-        version.fields = Fields(Code([version.names["M"]]), version.machine, by_hand=by_hand)
+        version.fields = Fields(Code([version.names["M"]]), version.machine, live, by_hand)
     with pytest.warns(match=f"self.{named} holds") as warned:
         data = one.saved()
     assert [warning.category for warning in warned].count(UserWarning) == 1
