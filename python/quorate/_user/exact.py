@@ -21,7 +21,7 @@ import warnings
 from collections import OrderedDict
 from collections.abc import Iterable, Mapping, MappingView, Set
 from contextlib import suppress
-from types import FunctionType, GeneratorType
+from types import FunctionType, GeneratorType, MappingProxyType
 from typing import Any, NamedTuple
 
 from quorate._user import values
