@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+import ast
+import dis
 import inspect
 import os
 import re
@@ -10,7 +12,7 @@ from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from contextlib import contextmanager
 from dataclasses import dataclass, field, fields
 from pathlib import Path
-from types import ModuleType
+from types import CodeType, ModuleType
 from typing import Any, TypeVar, overload
 
 from quorate._bridge.ffi import checked_path, hint
@@ -269,13 +271,46 @@ def _settings(path: str, pointed: Mapping[str, float]) -> dict[str, Any]:
             raise ArgumentError(f"{path}: an exam has no setting {name!r}{near}")
     found.setdefault("scenarios", [f for f in own if hasattr(f, "scenario")])
     points = {*pointed, *found.get("points", ())}
-    helpers = {name for name in used if name.replace("_", "-") not in points}
-    found.setdefault(
-        "properties", [f for f in own if _is_property(f) and f.__name__ not in helpers and f not in claims]
-    )
+    called = {name for file in files if file.endswith(".py") for name in _used_in(Path(file), names)}
+    helpers = [f for name, f in names.items() if inspect.isfunction(f) and {name, f.__name__} & called]
+    others = [*claims, *(f for f in helpers if name_of(f) not in points)]
+    found.setdefault("properties", [f for f in own if _is_property(f) and f not in others])
     judges = [*_functions(found["properties"]), *_functions(found["scenarios"]), *claims]
     refuse_twins(Path(path), [f.__name__ for f in own if f in judges])
     return found
+
+
+def _used_in(file: Path, exam: Mapping[str, Any]) -> Iterator[str]:
+    """The global names that a file of an exam calls, or reads inside of a function. Attributes and local
+    variables are other things, whatever their names.
+    """
+    for statement in ast.parse(file.read_bytes()).body:
+        match statement:
+            case ast.If(test=ast.Compare(left=ast.Name("__name__"))):
+                continue
+            case ast.FunctionDef(name) if name[0] != "_" and name not in exam:  # the exam has left it out
+                continue
+        code = compile(ast.Module([statement], []), file, "exec")
+        used = set(_globals_in(code))
+        for node in ast.walk(statement):
+            for callee in [node.func] if isinstance(node, ast.Call) else getattr(node, "decorator_list", ()):
+                match callee:
+                    case ast.Name(name) if name in code.co_names:
+                        used.add(name)
+                    case ast.Attribute(ast.Name(module), name):
+                        if inspect.ismodule(exam.get(module)) and vars(exam[module]).get(name) is exam.get(
+                            name
+                        ):
+                            used.add(name)
+        yield from used - {getattr(statement, "name", "")}
+
+
+def _globals_in(code: CodeType) -> Iterator[str]:
+    for inner in code.co_consts:
+        if isinstance(inner, CodeType):
+            steps = dis.get_instructions(inner)
+            yield from (one.argval for one in steps if one.opname in ("LOAD_GLOBAL", "LOAD_NAME"))
+            yield from _globals_in(inner)
 
 
 def _functions(claims: Any) -> list[Any]:

@@ -318,3 +318,24 @@ def test_a_secret_hides_claims_of_every_form(tmp_path):
     text += "invariants = {'by_key': a}\neventually = [lambda nodes: True]"
     exam = read_exam({"checks": str(write(tmp_path, {"exam.py": text})[0])})
     assert set(exam.visibilities(["b", "by-key", "eventually"]).values()) == {"after_published"}
+
+
+@pytest.mark.parametrize(
+    ("use", "is_property"),
+    [
+        ("def other(run): return run.total()", True),
+        ("def other(run):\n    total = len\n    return [total(s) for s in run.states]", True),
+        ("ALL = [total]", True),
+        ("if __name__ == '__main__': total(1)", True),
+        ("N, points = total(3), {'total': 2}", True),
+        ("N = total(3)", False),
+        ("@total\ndef other(run): pass", False),
+        ("invariants = [lambda nodes: total(nodes)]", False),
+        ("class A:\n    def all(self): return map(total, [])", False),
+        ("import public\ndef other(run): public.total(1)", False),
+    ],
+)
+def test_which_functions_are_properties(tmp_path, use, is_property):
+    public = "def total(x): return x or total(1)\ndef left_out(run): total(run)"
+    exam, _ = write(tmp_path, {"exam.py": "from public import total\n" + use, "public.py": public})
+    assert ("total" in [f.__name__ for f in read_exam({"checks": str(exam)}).properties]) == is_property
