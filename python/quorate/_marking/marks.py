@@ -23,6 +23,7 @@ from quorate._bridge.progress import Progress
 from quorate._marking import exam as exams, hand_ins
 from quorate._marking.exam import Exam, read_exam
 from quorate._marking.hand_ins import HandIn, HandInRuns
+from quorate._marking.mistakes import confirm
 from quorate._marking.processes import run_all
 from quorate._marking.uploads import Uploads
 from quorate._results.catalogue import version
@@ -227,6 +228,8 @@ class Marking:
         seeds if all have run.
         """
         for i, told in run_all([{**self._request(one), "ends_at": self._rows} for one in found], jobs):
+            if "mistake" in told:
+                confirm(told["mistake"], [found[i].name], len(found))
             lost = told.get("lost", "")
             if not lost:
                 grade = self._grade(found[i], told)
@@ -248,10 +251,14 @@ class Marking:
         results = [self._recall(one) for one in found]
         todo = [i for i, result in enumerate(results) if result is None]
         states = {i: _hashes(found[i].files()) for i in todo}  # a file may change while it is marked
+        witnesses: dict[str, list[str]] = {}
         with Progress("mark", 0 if progress else len(todo), " hand-ins") as bar:
             reports = run_all([self._request(found[i]) for i in todo], jobs)
             for done, (number, told) in enumerate(reports, 1):
                 i = todo[number]
+                if mistake := told.get("mistake"):
+                    witnesses.setdefault(mistake, []).append(found[i].name)
+                    confirm(mistake, witnesses[mistake], len(found))
                 results[i] = grade = self._grade(found[i], told)
                 grade["hints"] += found[i].notes if found[i].main else ()
                 grade["hints"] += told.get("notes", ())
@@ -268,8 +275,6 @@ class Marking:
         return {**request, "folder": os.getcwd(), "explains": "feedback" in self._files}
 
     def _grade(self, hand_in: HandIn, told: Mapping[str, Any]) -> dict[str, Any]:
-        if "mistake" in told:
-            raise ArgumentError(f"{told['mistake']} (while marking {hand_in.name})")
         if "refused" in told:
             raise UnsupportedError(f"another process cannot load the exam: {told['refused']}")
         if "grade" in told and "stopped" in told:
@@ -302,7 +307,7 @@ class Marking:
         missing = "ModuleNotFoundError" in json.dumps(grade) or "cannot load the Lua" in str(told)
         missing = missing and grade["points"] < grade["of"]  # a notebook may do without it
         died = told.get("stopped", {}).get("why") == "died" or "no interpreter" in told.get("unloaded", "")
-        if (place := self._place(hand_in)) and not missing and not died:
+        if (place := self._place(hand_in)) and not missing and not died and "mistake" not in told:
             kept = {"key": self._key, "files": {**_hashes(told.get("files", ())), **state}, "grade": grade}
             _write(place, json.dumps({**kept, "explained": "feedback" in self._files}))
 

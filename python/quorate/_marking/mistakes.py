@@ -1,4 +1,8 @@
-"""Tells the mistakes of an exam from those of a hand-in, so that no student pays for them."""
+"""Tells the mistakes of an exam from those of a hand-in, so that no student pays for them.
+
+An error in a property, a claim or a scenario is a violation. The hand-in's process also reports it if it
+looks like the exam's (`Blame`). That can be wrong, so only a second hand-in ends the marking (`confirm`).
+"""
 
 from __future__ import annotations
 
@@ -7,8 +11,9 @@ import functools
 import re
 import sysconfig
 import traceback
+import warnings
 from collections import Counter
-from collections.abc import Collection
+from collections.abc import Callable, Collection, Iterable
 from pathlib import Path
 from types import ModuleType
 from typing import Any
@@ -18,47 +23,68 @@ from quorate._results.history import History
 from quorate._results.trace import Trace
 from quorate._runs.seed_run import Decision, Entered, PropertyFunction, SeedRun
 from quorate._user.callbacks import explain, is_library, place_in_code
-from quorate.errors import (
-    ArgumentError,
-    NotFoundError,
-    RangeError,
-    UnsupportedError,
-    UsageError,
-    WrongTypeError,
-)
+from quorate.errors import ArgumentError, ClosedError, OptionError, UsageError
 
 _FIXED = (SeedRun, Cluster, Trace, History, Decision, Entered, ModuleType)  # no hand-in adds an attribute
 _INSTALLED = ("<frozen", sysconfig.get_path("stdlib"), sysconfig.get_path("platlib"))
-_REFUSED_VALUE = (ArgumentError, NotFoundError, RangeError, UnsupportedError, WrongTypeError)
-_WRONG_CALL = re.compile(r"\(\) (got an unexpected|got multiple|missing \d|takes .* positional)")
+_WRONG_CALL = re.compile(r"(\w+)\(\) (got an unexpected|got multiple|missing \d|takes .* positional)")
 
 
 class ExamMistake(BaseException):
-    """Ends the marking of all hand-ins."""
+    """A hand-in cannot be marked, through no fault of its own."""
 
 
-def blame(function: Any, error: Exception, certain: bool = False) -> None:
-    """Raises ExamMistake if a function of the exam would raise this error for any hand-in. Other errors may
-    come from a node's state, which can be anything.
+class Blame:
+    """Reports the first error that a function of the exam would raise for any hand-in. Other errors may come
+    from a node's state, which can be anything. `sources` are the files of the hand-in.
     """
+
+    def __init__(self, sources: Iterable[Path], tell: Callable[..., None]) -> None:
+        self._defined = {name for file in sources for name in re.findall(rb"def +(\w+)", file.read_bytes())}
+        self._tell, self._told = tell, False
+
+    def __call__(self, function: Any, error: BaseException) -> None:
+        if self._told or not self._is_slip(error) or not _is_in_exam(function, error):
+            return
+        what = f"{type(error).__name__}: {error} ({place_in_code(error)})"
+        if isinstance(error, ModuleNotFoundError | FileNotFoundError):
+            what += "; import modules and read files at the top of the exam"
+        self._tell(mistake=f"the exam has a mistake: {what}")
+        self._told = True
+
+    def _is_slip(self, error: BaseException) -> bool:
+        """Whether it is a misspelt name, a wrong call or a missing file."""
+        match error:
+            case NameError():  # a local variable may lack its value because a loop had no events
+                return "is not defined" in str(error)
+            case AttributeError():
+                return isinstance(error.obj, _FIXED)
+            case TypeError() if call := _WRONG_CALL.search(str(error)):
+                return call[1].encode() not in self._defined
+            case UsageError():  # a refused value may be a leader that this hand-in lacks
+                return isinstance(error, OptionError | ClosedError) or "kind of event" in str(error)
+        return isinstance(error, ImportError | FileNotFoundError)
+
+
+def _is_in_exam(function: Any, error: BaseException) -> bool:
     from quorate._marking.exam import FILES
 
     files = [frame.filename for frame in traceback.extract_tb(error.__traceback__)]
     if isinstance(error, FileNotFoundError):  # pathlib or NumPy may open it for the exam
         files = [file for file in files if not file.startswith(_INSTALLED)]
     own = {*FILES, getattr(getattr(function, "__code__", None), "co_filename", "")}
-    in_exam = all(file in own for file in [file for file in files if not is_library(file)][-1:])
-    certain |= isinstance(error, NameError | ImportError | FileNotFoundError)
-    certain |= isinstance(error, AttributeError) and isinstance(error.obj, _FIXED)
-    certain |= isinstance(error, TypeError) and bool(_WRONG_CALL.search(str(error)))
-    if certain and in_exam:
-        what = f"{type(error).__name__}: {error} ({place_in_code(error)})"
-        if isinstance(error, ModuleNotFoundError | FileNotFoundError):
-            what += "; import modules and read files at the top of the exam"
-        raise ExamMistake(f"the exam has a mistake, so no marks are written: {what}")
+    return all(file in own for file in [file for file in files if not is_library(file)][-1:])
 
 
-def checked(function: PropertyFunction) -> PropertyFunction:
+def confirm(mistake: str, names: Collection[str], total: int) -> None:
+    """Raises ArgumentError if two hand-ins have reported a mistake, or the only one. Otherwise warns."""
+    text = f"{mistake} (while marking {' and '.join(names)})"
+    if len(names) >= min(2, total):
+        raise ArgumentError(f"{text}; no marks are written")
+    warnings.warn(f"{text}; the marking continues, so check this hand-in's grade", stacklevel=2)
+
+
+def checked(function: PropertyFunction, blame: Blame) -> PropertyFunction:
     """The property, with `blame` for its errors."""
 
     @functools.wraps(function)
@@ -66,9 +92,9 @@ def checked(function: PropertyFunction) -> PropertyFunction:
         try:
             return function(run)
         except Exception as error:
-            if isinstance(error, _REFUSED_VALUE) and "kind of event" not in str(error):
-                return explain(judge.__name__, error)  # such as a leader that this hand-in lacks
-            blame(function, error, isinstance(error, UsageError))
+            blame(function, error)
+            if isinstance(error, UsageError):  # it would end the campaign
+                return explain(judge.__name__, error)
             raise
 
     judge.__name__ = getattr(function, "__name__", repr(function))

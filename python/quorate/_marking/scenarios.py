@@ -11,7 +11,7 @@ from quorate._bridge.ffi import encode, lib, to_ns
 from quorate._cluster.cluster import Cluster
 from quorate._cluster.plan import Plan, typed_directive
 from quorate._marking.exam import Exam
-from quorate._marking.mistakes import blame
+from quorate._marking.mistakes import Blame
 from quorate._runs.seed_run import name_of, violation
 from quorate._user.returns import answer_of
 
@@ -103,12 +103,12 @@ class Played:
     run: dict[str, Any] | None = None
 
 
-def play_all(kind: Any, exam: Exam, tell: Callable[[], None]) -> Iterator[Played]:
+def play_all(kind: Any, exam: Exam, tell: Callable[[], None], blame: Blame) -> Iterator[Played]:
     """Plays each scenario, up to its first seed that fails. Calls `tell` before each run."""
-    return (_play(script, kind, exam, tell) for script in exam.scenarios)
+    return (_play(script, kind, exam, tell, blame) for script in exam.scenarios)
 
 
-def _play(script: Any, kind: Any, exam: Exam, tell: Callable[[], None]) -> Played:
+def _play(script: Any, kind: Any, exam: Exam, tell: Callable[[], None], blame: Blame) -> Played:
     wanted = getattr(script, "scenario", {"nodes": None, "seeds": 1})
     name, nodes = name_of(script), wanted["nodes"] or exam.nodes or 3
     drawn = exam.drawn(kind).get("options", {})
@@ -125,7 +125,7 @@ def _play(script: Any, kind: Any, exam: Exam, tell: Callable[[], None]) -> Playe
         except Exception as error:
             return Played(script, {"name": name, "runs": seed, "violated": {"no-exception": str(error)}})
         cluster.family = [cluster]
-        own = _failure(script, cluster)
+        own = _failure(script, cluster, blame)
         judged = ((one, found) for one in cluster.family if (found := one.violated()))
         shown, violated = next(judged, (cluster, {}))
         if violated or own:
@@ -136,7 +136,7 @@ def _play(script: Any, kind: Any, exam: Exam, tell: Callable[[], None]) -> Playe
     return Played(script, {"name": name, "runs": wanted["seeds"], "violated": {}})
 
 
-def _failure(script: Any, cluster: Cluster) -> dict[str, str]:
+def _failure(script: Any, cluster: Cluster, blame: Blame) -> dict[str, str]:
     """Plays a scenario. If its function fails, returns its name with the reason."""
     try:
         own = violation(name_of(script), *answer_of(script, cluster, lib.QRT_RETURNED_NOTHING))

@@ -24,7 +24,7 @@ from quorate._marking import cells, exam as exams, hand_ins, notebooks
 from quorate._marking.exam import Exam, apart, read_exam
 from quorate._marking.guards import Stopped
 from quorate._marking.hand_ins import HandIn, HandInRuns
-from quorate._marking.mistakes import ExamMistake, checked
+from quorate._marking.mistakes import Blame, ExamMistake, checked
 from quorate._marking.processes import worker_command
 from quorate._marking.scenarios import play_all
 from quorate._runs.campaigns import Campaign
@@ -35,6 +35,7 @@ from quorate._user import watchdog
 from quorate._user.callbacks import UNQUOTED, place_in_code
 from quorate._user.locate import find
 from quorate._user.node import Node
+from quorate._user.specification import ON_ERROR
 from quorate._user.unheard import unheard
 from quorate.errors import (
     ArgumentError,
@@ -80,8 +81,8 @@ class MarkedRuns(HandInRuns):
     property.
     """
 
-    def __init__(self, kind: Any, exam: Exam, tell: Reporter) -> None:
-        super().__init__(kind, map(checked, exam.properties))
+    def __init__(self, kind: Any, exam: Exam, tell: Reporter, blame: Blame) -> None:
+        super().__init__(kind, [checked(function, blame) for function in exam.properties])
         self.seeds: dict[str, int] = {}
         self._secret, self._tell, self._count = bool(exam.secret), tell, 0
         self._shared = ""
@@ -175,7 +176,7 @@ def _exam(given: Mapping[str, Any]) -> Exam:
 
 @contextmanager
 def _refusing(program: bool) -> Iterator[None]:
-    """Ends the marking if this system cannot run a program as it must. That is not the hand-in's fault."""
+    """Raises ExamMistake if this system cannot run a program as it must."""
     try:
         yield
     except UnsupportedError as error:
@@ -209,7 +210,10 @@ def _mark(request: Mapping[str, Any], exam: Exam, tell: Reporter) -> None:
     hand_in: HandIn = request["hand_in"]
     try:
         main, kind = _load(hand_in, exam, tell)
-        runs = MarkedRuns(kind, exam, tell)
+        blame = Blame({file for file, _, _ in hand_ins.sources_of(main) if os.access(file, os.R_OK)}, tell)
+        if exam.checks:  # otherwise the claims are the hand-in's own
+            ON_ERROR.append(blame)
+        runs = MarkedRuns(kind, exam, tell, blame)
         Campaign({"seeds": 1, **exam.drawn(kind)}, runs).close()  # the class may declare nonsense
     except (QuorateError, TypeError) as error:
         if isinstance(error.__cause__, MemoryError):
@@ -217,7 +221,7 @@ def _mark(request: Mapping[str, Any], exam: Exam, tell: Reporter) -> None:
         tell(unloaded=str(error).replace(str(hand_in.folder) + os.sep, ""))
         return
     played = []
-    for one in play_all(kind, exam, tell):
+    for one in play_all(kind, exam, tell, blame):
         played.append(one)
         if one.result["violated"]:
             tell.violated([one.result["name"], *one.result["violated"]])
@@ -230,7 +234,7 @@ def _mark(request: Mapping[str, Any], exam: Exam, tell: Reporter) -> None:
     except ArgumentError as error:
         if not str(error).startswith("there are points for"):
             raise
-        tell(mistake=str(error))
+        tell(mistake=str(error), unloaded=str(error))
         return
     except ScriptError as error:
         tell(unloaded=f"a node cannot start: {error}")
@@ -244,6 +248,7 @@ def _mark(request: Mapping[str, Any], exam: Exam, tell: Reporter) -> None:
     if request["explains"]:
         from quorate._marking.failures import Explainer
 
+        ON_ERROR.clear()  # these runs cost no points
         tell(failure=Explainer(kind, exam, main, hand_in).first(grade, runs.seeds, played))
 
 
@@ -281,7 +286,7 @@ def main() -> None:
             tell(seeds=0)
             _mark(request, exam, tell)
     except ExamMistake as mistake:
-        tell(mistake=str(mistake))
+        tell(mistake=str(mistake), unloaded=str(mistake))
     except Stopped as stopped:
         tell(stopped=stopped.reason)
     except watchdog.EndlessLoop as error:

@@ -43,6 +43,7 @@ _DECLARED = (*KINDS, "settle", "deadlock", "judged_by", "fault_model", "symmetri
 _COMPARED_FIRST, _COMPARED_EACH, _COMPARED_IN_SEARCH = 1 << 20, 1024, 2
 
 Function = Callable[..., object]
+ON_ERROR: list[Callable[[Function, BaseException], None]] = []  # called when a claim raises an error
 
 
 class Claim(NamedTuple):
@@ -291,6 +292,8 @@ class Specification:
         try:
             answer = answer_of(call, nodes, self._none_means[number], shown=shown)
         except (Exception, EndlessLoop) as error:
+            for notify in ON_ERROR:
+                notify(function, error)
             answer = _failure(name, error, nodes, count)
         if seen and (at := changed(seen)):
             why = f"{name}() changes n{(at - 1) % count + 1}, but may only read the nodes"

@@ -169,6 +169,8 @@ def test_every_file_has_a_row_and_a_page_that_is_current(tmp_path):
         "def right(run): assert run.statez",
         "def right(run): run.events('decid')",
         "import quorate as q\n@q.scenario\ndef story(cluster): clutser.run(1)",
+        "import quorate as q\n@q.scenario\ndef story(cluster): cluster.crash(1, dsk='kept')",
+        "invariants = [lambda nodes: zero]",
     ],
 )
 def test_no_student_pays_for_an_error_of_the_exam(tmp_path, code):
@@ -339,3 +341,24 @@ def test_which_functions_are_properties(tmp_path, use, is_property):
     public = "def total(x): return x or total(1)\ndef left_out(run): total(run)"
     exam, _ = write(tmp_path, {"exam.py": "from public import total\n" + use, "public.py": public})
     assert ("total" in [f.__name__ for f in read_exam({"checks": str(exam)}).properties]) == is_property
+
+
+@pytest.mark.slow
+def test_one_hand_in_cannot_end_the_marking(tmp_path):
+    code = """
+def calls(run): run.states[1].total()
+def loops(run):
+    for last in run.events("decide"): pass
+    return last
+def rare(run): return not hasattr(run.states[1], "odd") or misspelt
+"""
+    text = ANSWERS + "    def on_start(self): self.state = Sum()\nclass Sum:\n    def total(): pass\n"
+    exam, a, b = write(tmp_path, {"exam.py": ONE + code, "a.py": text, "b.py": text + "    odd = 1"})
+    with pytest.warns(UserWarning, match=r"misspelt.*b\.py"):
+        marks = q.mark([a, b], exam)
+    assert [[one[name].points for name in ("calls", "loops", "rare")] for one in marks] == [
+        [0, 0, 1],
+        [0, 0, 0],
+    ]
+    with pytest.warns(UserWarning, match="misspelt"), pytest.raises(q.ArgumentError, match="no marks"):
+        q.mark([b, shutil.copy(b, a)], exam)

@@ -17,7 +17,7 @@ class Picky(q.Node):
 
 
 def played(script, kind=Picky, **settings):
-    return next(play_all(kind, Exam(scenarios=[script], **settings), lambda: None))
+    return next(play_all(kind, Exam(scenarios=[script], **settings), lambda: None, lambda *_: None))
 
 
 def test_the_options_of_the_exam():
