@@ -282,4 +282,4 @@ def _python_class(main: Path, chosen: str) -> type[Node]:
         [*standard, str(main.parent), *sys.path]
     )  # a neighbour may be called queue.py
     module = load_file(str(main), "hand_in" if taken else main.stem)
-    return class_in(module, str(main), chosen)
+    return class_in(module, str(main), chosen, handed_in=True)

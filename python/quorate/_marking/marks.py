@@ -183,7 +183,9 @@ class Marking:
         self._given["claims"] = _pickled(claims, "an invariant") if claims else pickle.dumps({})
         if given.get("plan"):
             self._given["plan"] = list_plan(given["plan"])
-        self.needed = sorted(exams.FILES | exams.DATA)
+        beside = Path(self.exam.checks).resolve().parent.glob("skeleton.*") if self.exam.checks else ()
+        self._skeletons = [file for file in beside if hand_ins.is_code(file)]
+        self.needed = sorted({*exams.FILES, *exams.DATA, *map(str, self._skeletons)})
         known = (version(), blank["commit"], self._given, self.exam.spec(""), _hashes(self.needed))
         self._key = _hash(repr(known).encode("utf-8", "replace"))
         marks = files.get("marks")
@@ -217,7 +219,9 @@ class Marking:
         ours += [sent["file"] for sent in self._given["properties"] if isinstance(sent, dict)]
         with self._unpacked() as folder:
             programs = isinstance(self.exam.workload, str)
-            uploads = Uploads(folder, self.exam.file, {Path(one).resolve() for one in ours}, programs)
+            uploads = Uploads(
+                folder, self.exam.file, {Path(one).resolve() for one in ours}, programs, self._skeletons
+            )
             found = uploads.find(paths, layout, likely)
             for note in uploads.notes:
                 warnings.warn(note, stacklevel=3)

@@ -174,7 +174,7 @@ def _indented(statement: ast.stmt, lines: list[str]) -> str:
 
 def _as_python(command: str) -> str:
     """The code of a magic that can define something, or ""."""
-    run = re.fullmatch(r"""%run +(?:-i +)?["']?(?:\./)?([\w/]+)(?:\.py|\.ipynb)?["']?""", command)
+    run = re.fullmatch(r"""%run +(?:-i +)?["']?(?:\./)?([\w/]+)(?:\.py|\.ipynb)?["']?(?: +#.*)?""", command)
     if run and all(map(str.isidentifier, run[1].split("/"))):
         return f"from {run[1].replace('/', '.')} import *"
     timed = re.fullmatch(r"([\w., ]+= *)?%time +(.*)", command)

@@ -60,6 +60,7 @@ class Uploads:
     wanted: str | None = None  # the exam's `file`
     ours: Collection[Path] = ()  # the lecturer's files and folders, resolved
     programs: bool = True  # whether the exam can mark a program
+    skeletons: Collection[Path] = ()  # what the students got to start from
     skipped: list[str] = field(default_factory=list)  # the entries of a class that are not hand-ins
     notes: list[str] = field(default_factory=list)  # for the lecturer
     _of_notebooks: set[Path] = field(default_factory=set)  # the files that were made of notebooks
@@ -205,7 +206,7 @@ class Uploads:
         name counts before a protocol with another name.
         """
         packed = [one for one in found.files() if _needs_copy(one) and one not in opened]
-        if not found.main:
+        if not found.main or self._is_skeleton(found.main):
             return False
         imported = {name.partition(".")[0] for _, name, _ in sources_of(found.main)}
         if imported & {one.stem for one in packed}:
@@ -263,6 +264,9 @@ class Uploads:
     def _is_wanted(self, file: Path) -> bool:
         return self.wanted is not None and file.stem.casefold() == Path(self.wanted).stem.casefold()
 
+    def _is_skeleton(self, file: Path) -> bool:
+        return any(_are_equal(file, one) and not file.samefile(one) for one in self.skeletons)
+
     def _best(self, folder: Path, code: list[Path], protocols: list[Path]) -> list[Path]:
         """Each preference decides among the files that those before it have left."""
         wanted = Path(self.wanted or "")
@@ -270,6 +274,7 @@ class Uploads:
         best = [one for one in code if one in protocols or one in named]
         best = _least(best, lambda one: not self.programs and is_program(one))
         best = _least(best, lambda one: one in self._of_notebooks and one not in protocols)
+        best = _least(best, self._is_skeleton)
         best = _least(best, lambda one: one not in named)
         if best and best[0] in named:
             best = _least(

@@ -226,22 +226,30 @@ def class_of(where: str) -> type[Node]:
     return class_in(loaded(path), path, name)
 
 
-def class_in(module: ModuleType, path: str, name: str) -> type[Node]:
-    """The class of that name in the module of a file; without a name, its only class derived from Node."""
-    found = {
-        n: c
-        for n, c in vars(module).items()
-        if inspect.isclass(c) and issubclass(c, Node) and c.__module__ == module.__name__
-    }
+def class_in(module: ModuleType, path: str, name: str, handed_in: bool = False) -> type[Node]:
+    """The class of that name in the module of a file; without a name, its only class derived from Node.
+
+    A student cannot give a name. So a file that is `handed_in` may import its class from a neighbour, and the
+    file's name decides a tie.
+    """
+    classes = {n: c for n, c in vars(module).items() if inspect.isclass(c) and issubclass(c, Node)}
+    found = {n: c for n, c in classes.items() if c.__module__ == module.__name__}
+    if handed_in and not found:
+        folder = os.path.dirname(path)
+        found = {n: c for n, c in classes.items() if is_beside(sys.modules.get(c.__module__), folder)}
     if name and name not in found:
         raise NotFoundError(f"{path} has no class {name} derived from quorate.Node; it has {list(found)}")
     if not found:
         raise NotFoundError(f"{path} has no class derived from quorate.Node")
     if not name:
         found = _most_derived(found)
+    if not name and handed_in:
+        stem = Path(path).stem.replace("_", "").lower()
+        found = {n: c for n, c in found.items() if n.lower() == stem} or found
     if not name and len(found) != 1:
         raise ArgumentError(
-            f"{path} has the classes {list(found)} derived from quorate.Node; say which: FILE:CLASS"
+            f"{path} has the classes {list(found)} derived from quorate.Node; "
+            "keep one, or say which: FILE:CLASS"
         )
     return found[name or next(iter(found))]
 

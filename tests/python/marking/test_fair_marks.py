@@ -362,3 +362,12 @@ def rare(run): return not hasattr(run.states[1], "odd") or misspelt
     ]
     with pytest.warns(UserWarning, match="misspelt"), pytest.raises(q.ArgumentError, match="no marks"):
         q.mark([b, shutil.copy(b, a)], exam)
+
+
+@pytest.mark.slow
+def test_the_solution_is_found_among_other_code(tmp_path):
+    empty = NODE + "    pass\n"
+    exam, _ = write(tmp_path, {"exam.py": ONE + "file = 'p.py'", "skeleton.py": empty})
+    files = {"a/skeleton.py": empty, "a/mine.py": ANSWERS, "b/p.py": ANSWERS + "class Ping(q.Node): pass"}
+    write(tmp_path / "in", files | {"c/p.py": "from impl import P", "c/impl.py": ANSWERS})
+    assert [grade.ok for grade in q.mark(tmp_path / "in", exam)] == [True] * 3

@@ -167,7 +167,7 @@ def test_a_notebook_is_chosen_like_any_file(tmp_path, files, main):
 
 @pytest.mark.slow
 def test_a_notebook_runs_another_and_defines_its_class_again(tmp_path):
-    own = notebook("%run parts.ipynb", NODE + "    pass", "tried = P", ANSWERS + "    step = STEP")
+    own = notebook("%run parts.ipynb  # STEP", NODE + "    pass", "tried = P", ANSWERS + "    step = STEP")
     files = {"in/p.ipynb": own, "in/parts.ipynb": notebook("STEP = 1"), "exam.py": SMALL}
     alone, _, exam = write(tmp_path, files)
     assert [grade.ok for grade in q.mark([alone, alone.parent], exam, seeds=1)] == [True, True]
