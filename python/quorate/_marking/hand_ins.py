@@ -18,7 +18,7 @@ from quorate._marking.guards import FileGuard, Stopped, forbid
 from quorate._runs.seed_run import PropertyFunction
 from quorate._runs.user_runs import OwnRuns
 from quorate._user import requests
-from quorate._user.derived import as_written
+from quorate._user.derived import as_written, derive
 from quorate._user.locate import class_in, load_file
 from quorate._user.node import Node
 from quorate._user.specification import _declared
@@ -233,7 +233,7 @@ def load(main: Path, chosen: str, declared: Mapping[str, Any], forbidden: Collec
         with files.loading():
             files.kind = kind = _python_class(main, chosen)
     serves = any(declared.get(name) for name in SERVED) or _declares_clients(kind)
-    given = {}
+    given, beside = {}, {}
     for name, value in declared.items():
         own = getattr(kind, name, None)
         if name in SERVED:
@@ -242,9 +242,11 @@ def load(main: Path, chosen: str, declared: Mapping[str, Any], forbidden: Collec
             replaced = name not in CLAIMED or value is not None or _declared(kind, name) is not None
         if name == "steps" and own is not None and _declared(kind, name) is None:  # the class needs its own
             given[name] = value
+        elif name == "settle" and own is not None:  # its handlers may read it
+            beside[name] = value
         elif replaced:
             setattr(kind, name, value)
-    return with_specification(kind, **given)
+    return with_specification(derive(kind, beside) if beside else kind, **given)
 
 
 def choice(kind: Any) -> list[str]:

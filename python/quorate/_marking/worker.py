@@ -35,6 +35,7 @@ from quorate._user import watchdog
 from quorate._user.callbacks import UNQUOTED, place_in_code
 from quorate._user.locate import find
 from quorate._user.node import Node
+from quorate._user.scripts import Scripts
 from quorate._user.specification import ON_ERROR
 from quorate._user.unheard import unheard
 from quorate.errors import (
@@ -201,8 +202,7 @@ def _load(hand_in: HandIn, exam: Exam, tell: Reporter) -> tuple[Path, Any]:
     finally:
         tell(notes=cells.notes())
     own = kind.time_limit
-    if exam.checks or not isinstance(own, int | float) or own >= Node.time_limit:
-        kind.time_limit = float("inf")  # the limits of this process apply
+    Scripts.unlimited = bool(exam.checks) or not isinstance(own, int | float) or own >= Node.time_limit
     return main, with_specification(kind, **exam.claims)
 
 
@@ -256,7 +256,7 @@ def _run_again(request: Mapping[str, Any], exam: Exam, folder: Path, seed: str, 
     """Runs one seed, and writes its events if they differ from those of the first run."""
     hand_in = request["hand_in"]
     kind = hand_ins.load(hand_in.main, hand_in.chosen, exam.declared(), exam.forbidden)
-    kind.time_limit = float("inf")
+    Scripts.unlimited = True
     run = SeedRun(with_specification(kind, **exam.claims), exam.drawn(), int(seed))
     if run.hash != first_hash:
         (folder / "events").write_bytes("".join(line + "\n" for line in run.trace.lines()).encode())

@@ -42,6 +42,7 @@ class Scripts(Callbacks):
     """The nodes of one cluster and its forks."""
 
     searched = False  # see Specification
+    unlimited = False  # another process limits the time of this one
     stored: Any = None  # of the node that is starting
 
     def __init__(self, kind: type[Node]) -> None:
@@ -84,7 +85,7 @@ class Scripts(Callbacks):
     @property
     def time_limit(self) -> float:
         """The class's present limit."""
-        return self.kind.time_limit
+        return float("inf") if self.unlimited else self.kind.time_limit
 
     def launch(self) -> None:
         """Prepares the command and the packed class with which a live cluster starts its nodes."""

@@ -371,3 +371,10 @@ def test_the_solution_is_found_among_other_code(tmp_path):
     files = {"a/skeleton.py": empty, "a/mine.py": ANSWERS, "b/p.py": ANSWERS + "class Ping(q.Node): pass"}
     write(tmp_path / "in", files | {"c/p.py": "from impl import P", "c/impl.py": ANSWERS})
     assert [grade.ok for grade in q.mark(tmp_path / "in", exam)] == [True] * 3
+
+
+@pytest.mark.slow
+def test_handlers_keep_their_own_constants(tmp_path):
+    text = ANSWERS + "        assert self.time_limit == self.settle == 'own'\n    time_limit = settle = 'own'"
+    (grade,) = q.mark(*write(tmp_path, {"p.py": text, "exam.py": ONE}))
+    assert grade.ok, str(grade)
