@@ -105,5 +105,23 @@ def forbid(main: Path, forbidden: Collection[str]) -> None:
         check(sys._getframe(1), [name])
         return by_name(name, package)
 
+    package = vars(sys.modules["quorate"])
+    lazy = package["__getattr__"]
+
+    def forget() -> None:
+        """Makes each use of ``q.textbook`` an import, also after the exam has used it."""
+        for module in forbidden:
+            if module.startswith("quorate."):
+                package.pop(module.removeprefix("quorate."), None)
+
+    def attribute(name: str) -> Any:
+        if name not in package["__all__"]:  # `from quorate import *` asks for these
+            check(sys._getframe(1), [f"quorate.{name}"])
+        found = lazy(name)
+        forget()
+        return found
+
     if forbidden:
+        forget()
+        package["__getattr__"] = attribute
         builtins.__import__, importlib.import_module = guarded, import_module

@@ -378,3 +378,11 @@ def test_handlers_keep_their_own_constants(tmp_path):
     text = ANSWERS + "        assert self.time_limit == self.settle == 'own'\n    time_limit = settle = 'own'"
     (grade,) = q.mark(*write(tmp_path, {"p.py": text, "exam.py": ONE}))
     assert grade.ok, str(grade)
+
+
+@pytest.mark.slow
+def test_a_forbidden_module_as_an_attribute(tmp_path):
+    text = ONE + "import quorate.textbook\nforbidden = ['quorate.textbook', 'quorate.museum']"
+    files = {"a.py": ANSWERS + "q.textbook.ORSet", "b.py": "from quorate import *\n" + ANSWERS}
+    uses, honest = q.mark(write(tmp_path, files), *write(tmp_path, {"exam.py": text}))
+    assert honest.ok and uses.points == 0 and "quorate.textbook (a.py, line 6)" in uses.hints[0]
