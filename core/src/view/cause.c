@@ -325,11 +325,12 @@ static uint64_t last_heal(const struct cause *c) {
 }
 
 static void say_nothing_found(struct cause *c) {
-    uint64_t fault = NONE, sent = 0, healed = last_heal(c);
+    uint64_t fault = NONE, received = NONE, sent = 0, healed = last_heal(c);
     for (uint64_t i = 0; i < c->end; i++) {
         const qrt_event *e = at(c, i);
         bool harmless = e->detail == FAULT_HEAL || e->detail == FAULT_PROPOSE || i >= healed;
         if (e->kind == QRT_KIND_FAULT && !harmless && fault == NONE) fault = i;
+        if (e->kind == QRT_KIND_RECEIVE && between_nodes(e)) received = i;
         sent += e->kind == QRT_KIND_SEND && between_nodes(e);
     }
     bool silent = !sent && c->run->own; /* the workload of a program may need no messages */
@@ -341,7 +342,8 @@ static void say_nothing_found(struct cause *c) {
         text_format(c->text, sizeof c->text, "It follows the fault `%s` at %.3f s.",
                     fault_verb_name(at(c, fault)->detail), seconds_at(c, fault));
     c->crash = !silent && fault != NONE && at(c, fault)->detail == FAULT_CRASH;
-    if (c->bad == NONE && fault != NONE) c->focus = fault;
+    /* A picture shows the causes of its focus, and no message causes a fault. */
+    if (c->bad == NONE && fault != NONE) c->focus = received == NONE || c->crash ? fault : received;
 }
 
 /* ---- the report ---- */

@@ -16,6 +16,7 @@ from quorate._bridge.ffi import encode, hint, lib
 
 _TRACEBACKS_MAX = 100
 _PACKAGE = os.path.dirname(os.path.dirname(__file__))
+_STANDARD = ("<frozen", os.path.dirname(traceback.__file__) + os.sep)
 
 
 class Callbacks:
@@ -99,7 +100,9 @@ UNQUOTED: set[str] = set()  # files whose code no message shows: those of an exa
 def place_in_code(error: BaseException) -> str:
     """The file and the line of the user's code that raised an error, or ""."""
     frames = traceback.extract_tb(error.__traceback__)
-    last = [frame for frame in frames if not is_library(frame.filename)][-1:]
+    outside = [frame for frame in frames if not is_library(frame.filename)]
+    own = [one for one in outside if not one.filename.startswith(_STANDARD) or "-packages" in one.filename]
+    last = (own or outside)[-1:]
     if not last:
         return ""
     place = f"{os.path.basename(last[0].filename)}, line {last[0].lineno}"

@@ -386,3 +386,23 @@ def test_a_forbidden_module_as_an_attribute(tmp_path):
     files = {"a.py": ANSWERS + "q.textbook.ORSet", "b.py": "from quorate import *\n" + ANSWERS}
     uses, honest = q.mark(write(tmp_path, files), *write(tmp_path, {"exam.py": text}))
     assert honest.ok and uses.points == 0 and "quorate.textbook (a.py, line 6)" in uses.hints[0]
+
+
+def test_an_error_in_the_standard_library_names_the_caller(tmp_path, loaded):
+    kind = loaded("import json\n" + NODE + PROPOSE + "json.loads('')")
+    assert "shares.py, line 5" in examined(tmp_path, "seeds = 1", kind)["no-exception"].text
+
+
+@pytest.mark.slow
+def test_the_picture_after_a_fault_has_messages(tmp_path):
+    code = """
+import quorate as q
+@q.scenario
+def slow(c):
+    c.delay("2ms")
+    for _ in range(30): c.propose("x", node=1); c.run(0.1)
+    return False
+"""
+    text = ANSWERS + "        self.send(2, 'hello')\n    def on_message(self, sender, message): pass"
+    (grade,) = q.mark(*write(tmp_path, {"p.py": text, "exam.py": ONE + code}), feedback=tmp_path)
+    assert "follows the fault" in grade.cause and ">hello<" in (tmp_path / "p.html").read_text("utf-8")
