@@ -297,10 +297,8 @@ def _used_in(file: Path, exam: Mapping[str, Any]) -> Iterator[str]:
                 match callee:
                     case ast.Name(name) if name in code.co_names:
                         used.add(name)
-                    case ast.Attribute(ast.Name(module), name):
-                        if inspect.ismodule(exam.get(module)) and vars(exam[module]).get(name) is exam.get(
-                            name
-                        ):
+                    case ast.Attribute(ast.Name(module), name) if inspect.ismodule(exam.get(module)):
+                        if vars(exam[module]).get(name) is exam.get(name):
                             used.add(name)
         yield from used - {getattr(statement, "name", "")}
 
