@@ -8,7 +8,6 @@ from __future__ import annotations
 
 import copy
 import enum
-import hashlib
 import io
 import pickle
 from collections import deque
@@ -119,6 +118,8 @@ class Form:
         """A digest stands wherever the object is held, so blocks that share their ancestors stay short."""
         if id(value) in self._digests:
             return self._digests[id(value)][0]
+        import hashlib  # imported late: it maps all of OpenSSL
+
         seen = len(self._seen)
         text = ", ".join(map(self.of, contents))
         digest = f"<frozen {hashlib.sha256(text.encode('utf-8', 'surrogatepass')).hexdigest()}>"
