@@ -77,8 +77,10 @@ def _interrupt(after: float) -> None:
 
 
 @pytest.mark.parametrize("after", [0.05, 0.13, 0.31])
-def test_ctrl_c_is_no_crash_of_a_node(after: float) -> None:
+def test_ctrl_c_is_no_crash_of_a_node(after: float, request: pytest.FixtureRequest) -> None:
     """Ctrl-C crashes no node, wherever its handler is, and the cluster goes on."""
+    gc.disable()  # a finalizer of another test's garbage could swallow the interrupt
+    request.addfinalizer(gc.enable)
     handler = signal.getsignal(signal.SIGINT)
     with q.Cluster(Busy, nodes=5, seed=1) as c:
         with pytest.raises(KeyboardInterrupt):
@@ -94,7 +96,7 @@ def test_ctrl_c_is_no_crash_of_a_node(after: float) -> None:
         c.wait_leader()
         with pytest.raises(KeyboardInterrupt):
             threading.Thread(target=_interrupt, args=(after,), daemon=True).start()
-            while True:
+            for _ in range(100_000):
                 c.client().call("x")
         assert all(n.up for n in c.status().nodes) and not c.tracebacks
     assert signal.getsignal(signal.SIGINT) is handler

@@ -139,7 +139,8 @@ def test_a_distant_member_is_taken_back_under_load(protocol: str) -> None:
 
 @pytest.mark.parametrize("protocol", ["raft", "multi-paxos", "primary-backup"])
 def test_a_member_that_never_catches_up_makes_a_seed_stuck(protocol: str) -> None:
-    """What waits on the links to n3 takes hours. The other four commit."""
-    plan = {"directives": [{"at": 0, "do": "bandwidth", "to": 3, "rate": 1}]}
-    found = q.campaign(protocol, 1, jobs=1, nodes=5, plan=plan)
+    """A burst of loss cuts n3 off for an hour, and no healing ends it. The other four commit."""
+    burst = {"link": ["near", "far"], "every": "1ms", "lasts": "1h"}
+    network = q.Topology({"near": [1, 2, 4, 5], "far": [3]}, {"near": {"far": "1ms"}}, bursts=burst)
+    found = q.campaign(protocol, 1, jobs=1, nodes=5, plan=q.Plan(), network=network)
     assert [stuck["text"].split(":")[0] for stuck in found.stuck] == ["n3 does not catch up"]
