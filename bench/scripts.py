@@ -49,7 +49,7 @@ for _ = 1, TOKENS do
    c:propose("HOPS")
 end
 local begun = os.clock()
-c:run(10000)
+c:run("10000s")
 print(c.metrics.delivered / (os.clock() - begun))
 """
 
@@ -85,7 +85,7 @@ def python_rate() -> float:
         for _ in range(TOKENS):
             c.propose(str(HOPS))
         begun = time.process_time()
-        c.run(10000)
+        c.run("10000s")
         return c.metrics["delivered"] / (time.process_time() - begun)
 
 
@@ -116,8 +116,7 @@ def lua_rate(program: str, **given: object) -> float | None:
     program = LUA + program
     for name, value in given.items():
         program = program.replace(name, str(value))
-    done = subprocess.run([lua, "-e", program], env=environment, capture_output=True, text=True, check=True)
-    return float(done.stdout)
+    return float(subprocess.check_output([lua, "-"], input=program, env=environment, text=True))
 
 
 def measures() -> dict[str, Callable[[], float | None]]:
