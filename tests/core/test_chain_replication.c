@@ -219,6 +219,23 @@ static void test_chain_restarts_from_any_server_that_has_its_disk(void **unused)
     }
 }
 
+static void test_chain_takes_a_wiped_server_back_under_load(void **unused) {
+    (void)unused;
+    for (int seed = 1; seed <= 60; seed++) {
+        char options[40];
+        text_format(options, sizeof options, "nodes=4 seed=%d", seed);
+        struct cluster *c = chain(options);
+        scenario_load(c, "{\"clients\": 2, \"operations\": 300}");
+        scenario_run(c, seed * MS);
+        scenario_fault(c, "{\"do\": \"crash\", \"node\": %d, \"disk\": \"wiped\"}", seed % 3 + 1);
+        scenario_fault(c, "{\"do\": \"restart\", \"node\": %d}", seed % 3 + 1);
+        scenario_run(c, SECOND);
+        assert_int_equal(scenario_events(c, (uint16_t)(seed % 3 + 1), QRT_KIND_CAUGHT_UP, 0), 1);
+        scenario_expect_sound(c, options);
+        cluster_free(c);
+    }
+}
+
 /* One percent of the campaign that must be clean. */
 static void test_chain_campaigns(void **unused) {
     (void)unused;
@@ -263,6 +280,7 @@ int main(void) {
         cmocka_unit_test(test_chain_takes_servers_back),
         cmocka_unit_test(test_chain_goes_on_after_a_stop_during_a_join),
         cmocka_unit_test(test_chain_restarts_from_any_server_that_has_its_disk),
+        cmocka_unit_test(test_chain_takes_a_wiped_server_back_under_load),
         cmocka_unit_test(test_chain_campaigns),
         cmocka_unit_test(test_chain_assumes_that_the_silent_have_stopped),
     };

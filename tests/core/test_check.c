@@ -571,6 +571,25 @@ static void test_wiped_members_abstain(void **state) {
     expect(&r, "durability");
 }
 
+/* The driver holds an acknowledgement back, and a new role not. An entry that came after that role is not excused. */
+static void test_an_acknowledgement_may_outlast_the_recovery(void **state) {
+    (void)state;
+    for (uint64_t acked = 3; acked <= 4; acked++) {
+        struct run r = run_new();
+        append_all(&r, 2, "aaa", 0);
+        ack(&r, 2, 1, 3);
+        crash(&r, 2);
+        start_at(&r, 2, QRT_START_WIPED, 0, 0, "", 0);
+        role_(&r, 2, QRT_ROLE_RECOVERING, 0);
+        term_(&r, 2, 1);
+        append_all(&r, 2, "aaa", 0);
+        role_(&r, 2, QRT_ROLE_FOLLOWER, 1);
+        append_(&r, 2, "aaaa");
+        ack(&r, 2, 1, acked);
+        expect(&r, acked == 3 ? "" : "durability");
+    }
+}
+
 /* etcd-io/raft 76f1249: the commit index stays within the log. */
 static void test_commit_in_log(void **state) {
     (void)state;
@@ -859,6 +878,7 @@ int main(void) {
         cmocka_unit_test(test_a_truncation_may_be_noted_too_late),
         cmocka_unit_test(test_unknown_entries_raise_no_alarm),
         cmocka_unit_test(test_wiped_members_abstain),
+        cmocka_unit_test(test_an_acknowledgement_may_outlast_the_recovery),
         cmocka_unit_test(test_commit_in_log),
         cmocka_unit_test(test_commit_quorum),
         cmocka_unit_test(test_monotonic),

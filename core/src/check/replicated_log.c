@@ -25,7 +25,8 @@
  *    crash then loses that truncation, the node comes back with more than it promised, which is fine.
  *  - A node that forgot a promise has not yet done harm. It must not vote, acknowledge or lead until it has
  *    caught up; the first such step is the violation. While it shows the role `recovering` its
- *    acknowledgements do not count, and are allowed.
+ *    acknowledgements do not count, and are allowed. They may leave after its role has changed, because the driver
+ *    holds them back until its log is durable.
  *  - A restored snapshot is in the machine before it is in the log: the log may live on until it is durable.
  *  - An entry known by its hash alone (its append was lost with the effects of an interrupted step) has no
  *    known history; a property that needs that history is unknown. */
@@ -86,6 +87,7 @@ struct member {
     uint64_t acked, acked_term;
     uint64_t ever_acked; /* the highest index that it ever acknowledged, even if truncated since */
     uint64_t forgot_term, forgot_index, kept_index; /* with `forgot`: the promise that it broke by restarting */
+    uint64_t recovered; /* with `forgot`: the end of its log when it left the role `recovering` */
     uint32_t incarnation;
     uint16_t vote_peer, forgot_peer;
     uint8_t role, forgot;
@@ -676,6 +678,7 @@ static void on_role(struct step *s) {
     struct member *m = s->member;
     const qrt_event *e = s->event;
     bool led = member_leads(m) && m->led_term == e->term;
+    if (m->forgot && m->role == QRT_ROLE_RECOVERING && e->detail == QRT_ROLE_FOLLOWER) m->recovered = m->tip.index;
     m->role = e->detail;
     if (e->detail == QRT_ROLE_CANDIDATE && m->forgot) promise_broken(s, "became a candidate");
     if (e->detail != QRT_ROLE_LEADER) return;
@@ -717,10 +720,15 @@ static void promise(struct member *m, uint64_t index, uint64_t term) {
     m->acked_term = term;
 }
 
+/* Whether the node was recovering when it got the entry that it acknowledges. */
+static bool abstains(const struct member *m, uint64_t index) {
+    return m->role == QRT_ROLE_RECOVERING || (m->recovered && index <= m->recovered);
+}
+
 static void on_ack(struct step *s) {
     const qrt_event *e = s->event;
     struct member *m = s->member;
-    if (m->forgot && m->role != QRT_ROLE_RECOVERING) promise_broken(s, "acknowledged entries");
+    if (m->forgot && !abstains(m, e->index)) promise_broken(s, "acknowledged entries");
     if (m->ever_acked < e->index) m->ever_acked = e->index;
     if (e->term < m->term) return; /* it is about the log of an older term */
     if (log_reaches_snapshot(m, e->index)) log_settle(s);
@@ -731,6 +739,7 @@ static void on_ack(struct step *s) {
 static void on_caught_up(struct step *s) {
     struct member *m = s->member;
     m->forgot = FORGOT_NOTHING;
+    m->recovered = 0;
     m->vote_term = 0;
     m->vote_peer = 0;
     if (m->role == QRT_ROLE_RECOVERING) m->role = QRT_ROLE_FOLLOWER;
@@ -784,7 +793,7 @@ static void on_start(struct step *s) {
     struct member *m = s->member;
     struct log_place tip;
     if (m->incarnation++ && (has_voted(m) || m->ever_acked)) judge_count(s->judge, DURABILITY);
-    m->voters[0] = m->voters[1] = 0;
+    m->voters[0] = m->voters[1] = m->recovered = 0;
     if (m->role == QRT_ROLE_LEADER) m->role = QRT_ROLE_NONE; /* killed: no crash was noted */
     if (!place_named(s, e->index, e->value, &tip)) return;
     m->snapshot = (struct log_place){0};
@@ -870,7 +879,7 @@ static uint64_t hash_at(const struct group *g, struct log_place place) {
 }
 
 static void member_save(const struct group *g, const struct member *m, struct buffer *out) {
-    const uint64_t log[] = {hash_at(g, m->tip), hash_at(g, m->snapshot), m->term, m->commit, m->applied};
+    const uint64_t log[] = {hash_at(g, m->tip), hash_at(g, m->snapshot), m->term, m->commit, m->applied, m->recovered};
     const uint64_t promises[] = {m->vote_term, m->vote_peer, m->acked, m->acked_term, m->ever_acked, m->forgot};
     const uint64_t part[] = {m->role == QRT_ROLE_LEADER ? m->led_term : 0, m->role == QRT_ROLE_RECOVERING, m->voters[0],
                              m->voters[1]};
