@@ -502,7 +502,7 @@ void host_upgrade(struct host *h, const char *from, bool exact, bool unsaved) {
     append_string(&names, bytes_text(from));
     append_string(&names, bytes_text(to));
     input_begin(h);
-    service_propose(h, in, ENTRY_MACHINE, 0, unsaved, bytes_of(names.data, names.size), 0);
+    service_propose(h, in, ENTRY_MACHINE, 1, unsaved, bytes_of(names.data, names.size), 0);
     input_end(h);
     buffer_free(&names);
 }

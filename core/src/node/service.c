@@ -382,10 +382,23 @@ static bool follow_format(struct instance *in, bool level, struct error *e) {
            !in->machine->make_exact(in->machine_state, level, e);
 }
 
+/* Whether a release up to 0.4.0 has migrated away from this version after that index. It passed over the migration to the
+ * version in a restart with later code. All later answers rest on that state, so a replay must give it again. */
+static bool was_passed_over(const struct instance *in, const char *version, uint64_t index) {
+    struct entry later;
+    while (in->protocol->log->entry(in->state, ++index, &later)) {
+        struct reader r = reader_of(later.data);
+        if (later.kind == ENTRY_MACHINE && !later.session && bytes_equal(read_bytes(&r), bytes_text(version)))
+            return true;
+    }
+    return false;
+}
+
 /* Only the code of version `to` has this migration. */
-static bool migrate(struct instance *in, const char *from, const char *to, struct error *e) {
+static bool migrate(struct instance *in, const char *from, const char *to, uint64_t index, struct error *e) {
     if (!strcmp(from, to)) return true;
     if (strcmp(to, in->machine->name)) {
+        if (was_passed_over(in, to, index)) return true;
         error_set(e, QRT_EINVAL,
                   "the log has a migration from %s to %s, which %s cannot make: run %s on this node until it has "
                   "written a snapshot",
@@ -411,7 +424,8 @@ static bool upgrade(struct host *h, struct instance *in, const struct entry *ent
     struct blob *old = in->addresses;
     in->addresses = addresses_with(old, ADDRESSES_MACHINE, bytes_text(record), h->config.member_count);
     blob_unref(&old);
-    if (fits_machine(in, &e) && follow_format(in, !entry->sequence, &e) && migrate(in, was.name, is.name, &e))
+    if (fits_machine(in, &e) && follow_format(in, !entry->sequence, &e) &&
+        migrate(in, was.name, is.name, entry->index, &e))
         return true;
     driver_raise(h, e.text);
     return false;

@@ -45,6 +45,7 @@ enum entry_kind {
     ENTRY_SKIP = 8,
     /* Changes the version of the user's state machine. Holds two byte strings: the old name and the new name, which
      * may end in ADDRESSES_EXACT. `sequence` is 1 if no member had a snapshot. Proposed once all members support it.
+     * `session` is 1; releases up to 0.4.0 wrote 0.
      * It also opens the locks of the key-value store (node/expiry.h). */
     ENTRY_MACHINE = 9,
 };

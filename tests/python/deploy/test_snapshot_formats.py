@@ -123,6 +123,33 @@ def test_an_upgrade_before_the_first_snapshot_keeps_the_order(tmp_path):
         assert agree(hand, r)
 
 
+@pytest.mark.skipif(not EARLIER, reason="needs release 0.4.0: .ci/release upgrades")
+@pytest.mark.parametrize("together", [False, True])
+def test_two_migrations_of_an_earlier_release_give_the_state_that_it_served(tmp_path, together):
+    class Sums(Mixed):
+        machine = "Sum"
+
+    def total():
+        return r.client().call("", read=True, timeout=PATIENCE)
+
+    with closing(Sums(tmp_path, (1, 2, 3))) as hand, hand.connect() as r:
+        for version, machine in ((2, "NewSum"), (3, "ThirdSum")):
+            add(r, ["5"])
+            hand.machine = machine
+            hand.restart(1, 2, 3)
+            assert eventually(lambda v=version: any(f"state to Sum {v}" in hand.said(n) for n in (1, 2, 3)))
+        add(r, ["1"])
+        served = total()
+        assert agree(hand, r)
+        for nodes in [(1, 2, 3)] if together else [(1,), (2,), (3,)]:
+            hand.old -= set(nodes)
+            hand.restart(*nodes)
+            assert total() == served
+            assert agree(hand, r)
+        hand.restart(1, 2, 3)
+        assert total() == served
+
+
 @pytest.mark.skipif(bool(EARLIER), reason="0.4.0 cannot follow the switch")
 def test_a_machine_may_gain_its_own_snapshots(tmp_path):
     with closing(Mixed(tmp_path, ())) as hand, hand.connect() as r:

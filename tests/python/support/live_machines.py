@@ -51,7 +51,7 @@ class UnsavedSum(NewSum):
 
 
 class ThirdSum(NewSum):
-    version, stored_as = 3, "Sum"
+    version = 3
 
     def migrate(self, version: int) -> None:
         pass
@@ -143,7 +143,7 @@ class EarlierJobs(Jobs):
 
 
 EarlierJobs.__name__ = "Jobs"
-NewSum.__name__ = OtherSum.__name__ = Fragile.__name__ = Typo.__name__ = "Sum"
+NewSum.__name__ = ThirdSum.__name__ = OtherSum.__name__ = Fragile.__name__ = Typo.__name__ = "Sum"
 
 if __name__ == "__main__":
     q.serve(sys.argv[1], int(sys.argv[2]), machine=globals()[sys.argv[3]])
