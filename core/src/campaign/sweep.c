@@ -469,9 +469,10 @@ static bool is_recounted(const struct sweep *s, const struct cluster *c) {
     const struct protocol *p = c->config.protocol;
     bool may_abort = !cluster_refuses(c, FEATURE_ATOMIC_COMMIT, NULL);
     bool disturbed = has_plan(s) || s->warmup_ns;
-    if (disturbed && listed(s, "goodput")) return true;
-    for (size_t i = 0; i < s->columns && (disturbed || c->tally.load.idles); i++)
-        if (s->measures[i].measure == MEASURE_UNAVAILABLE) return true;
+    for (size_t i = 0; i < s->columns; i++) {
+        if (s->measures[i].measure == MEASURE_GOODPUT && disturbed) return true;
+        if (s->measures[i].measure == MEASURE_UNAVAILABLE && (disturbed || c->tally.load.idles)) return true;
+    }
     return versioned_needs_even_ring(p, c->config.options.nodes) || (s->loaded && (may_abort || listed(s, "bytes")));
 }
 

@@ -159,7 +159,7 @@ static void measure_workload(struct cluster *c, double values[MEASURES]) {
 void measure_columns(struct cluster *c, const struct census *t, int64_t from, const struct column *columns,
                      size_t count, double *values) {
     double all[MEASURES];
-    struct history_tally tally = {.from = from, .load = c->tally.load};
+    struct history_tally tally = {.from = from, .steady = from && c->endless, .load = c->tally.load};
     bool judged = false;
     measure_nodes(c, t, all);
     for (size_t i = 0; i < count; i++) {

@@ -112,7 +112,7 @@ void tally_free(struct history_tally *t) {
     free(t->open);
     ranked_free(&t->all.latencies);
     for (size_t i = 0; i <= HISTORY_CALL; i++) ranked_free(&t->of[i].latencies);
-    *t = (struct history_tally){.from = t->from, .load = t->load};
+    *t = (struct history_tally){.from = t->from, .steady = t->steady, .load = t->load};
 }
 
 double served_share(const struct served *s) {
@@ -135,7 +135,7 @@ static int64_t tried_since(const struct history_tally *t, const struct history *
 }
 
 double tally_rate(const struct history_tally *t, uint64_t count, const struct history *h, int64_t now) {
-    int64_t ns = tried_until(t, h, now) - tried_since(t, h);
+    int64_t ns = t->steady ? now - t->from : tried_until(t, h, now) - tried_since(t, h);
     return ns > 0 ? (double)count * 1e9 / (double)ns : -1;
 }
 

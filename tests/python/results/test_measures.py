@@ -93,6 +93,11 @@ def test_goodput_counts_the_time_in_which_a_backlog_built_up():
     assert list(result["goodput"]) == pytest.approx([50] * 3, rel=0.05)
 
 
+def test_goodput_after_a_warmup_counts_the_time_between_rare_operations():
+    result = q.sweep(seeds=5, time=5, warmup=1, workload={"rate": 1}, measure=["ok", "goodput"])
+    assert list(result["goodput"]) == [ok / 4 for ok in result["ok"]]
+
+
 @pytest.mark.parametrize("verb", ["crash", "pause", "partition"])
 def test_a_directive_that_finds_no_leader_is_named(verb: str):
     plan = q.Plan().at(1, verb, **{"shape" if verb == "partition" else "node": "leader"})
