@@ -65,6 +65,7 @@ struct campaign {
         sometimes[COVERAGE_COUNT + TALLY_SIZE]; /* seeds, by condition of coverage and then as a tally of the claims */
     uint64_t unjudged;                          /* see run_result */
     uint64_t differed;                          /* seeds whose second run was different, if that is only a warning */
+    uint64_t idle;                              /* seeds; see run_result */
     struct counted *properties;
     size_t property_count, property_capacity;
     char error[ERROR_TEXT_MAX]; /* why a seed could not be set up */
@@ -267,6 +268,7 @@ static void enter_seed(struct campaign *c, uint64_t i, const struct run_result *
     returned_tally(protocol_specification(c->own), &r->heard, c->sometimes + COVERAGE_COUNT);
     c->unjudged |= r->unjudged;
     c->differed += r->differed;
+    c->idle += r->idle;
     reached_wire(&c->asked.reach, r->received);
     if (!c->asked.grade && (row->verdict == RUN_VIOLATED || row->verdict == RUN_STUCK))
         note_failure(c, row, failure_value(c, row->seed, r, text), !r->real_time && !r->differed);
@@ -482,6 +484,7 @@ const char *campaign_part(struct campaign *c) {
     json_object_set_new(root, "totals", totals);
     put_int(root, "unjudged", c->unjudged);
     put_int(root, "differed", c->differed);
+    put_int(root, "idle", c->idle);
     json_object_set_new(root, "unreached", reached_value(&c->asked.reach));
     if (c->learner) json_object_set_new(root, "situations", learner_reached(c->learner));
     if (c->asked.grade) json_object_set_new(root, "grade", grade_part(c->asked.grade));
@@ -537,6 +540,7 @@ static bool add_part(struct campaign *c, json_t *root) {
     if (c->asked.grade && !grade_add(c->asked.grade, json_object_get(root, "grade"))) return false;
     c->unjudged |= (uint64_t)json_integer_value(json_object_get(root, "unjudged"));
     c->differed += (uint64_t)json_integer_value(json_object_get(root, "differed"));
+    c->idle += (uint64_t)json_integer_value(json_object_get(root, "idle"));
     reached_add(&c->asked.reach, json_object_get(root, "unreached"));
     if (*error) text_format(c->error, sizeof c->error, "%s", error);
     if (c->learner && !learner_add(c->learner, json_object_get(root, "situations"))) return false;
@@ -567,12 +571,23 @@ static json_t *failure_listed(const struct campaign *c, const struct failure *f)
     return root;
 }
 
+static void add_warning(json_t *root, const char *text) {
+    if (!json_object_get(root, "warnings")) json_object_set_new(root, "warnings", json_array());
+    json_array_append_new(json_object_get(root, "warnings"), json_pack("s+", "warning: ", text));
+}
+
+/* A directive may miss its target in some seeds. If it does so in all, the user's plan is probably wrong. */
+static void warn_of_idle_plan(const struct campaign *c, json_t *root) {
+    if (!c->asked.request.plan || c->asked.grade || !c->idle || c->idle < c->seeds) return;
+    add_warning(root,
+                "in every seed, a directive of the plan found no node, such as a leader, or no message of its kind, "
+                "and did nothing; check its time and its names");
+}
+
 static void warn_of_differences(const struct campaign *c, json_t *root) {
     if (!c->differed || !protocol_is_program(c->asked.request.protocol)) return;
     put_int(root, "differed", c->differed);
-    if (!json_object_get(root, "warnings")) json_object_set_new(root, "warnings", json_array());
-    json_array_append_new(json_object_get(root, "warnings"),
-                          json_pack("s+", "warning: ", program_differs(c->asked.request.protocol)));
+    add_warning(root, program_differs(c->asked.request.protocol));
 }
 
 /* Returns the number of events of all seeds. */
@@ -597,6 +612,7 @@ static uint64_t add_counts(const struct campaign *c, json_t *root) {
     returned_report(protocol_specification(c->own), c->sometimes + COVERAGE_COUNT, "in any seed", root);
     unjudged_warn(c->unjudged, root);
     warn_of_differences(c, root);
+    warn_of_idle_plan(c, root);
     put_int(root, "events", events);
     put_int(root, "events_least", events_least);
     put_int(root, "faults_least", faults_least);

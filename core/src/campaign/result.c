@@ -156,6 +156,7 @@ void runner_end(struct runner *r) {
     if (c->config.protocol->user || r->spec.machine) look_at_work(r);
     c->class->counts(c->runtime, &counts);
     s->faults = counts.faults;
+    s->idle = counts.idle > 0;
     s->events = cluster_trace(c)->count;
     s->hash = trace_hash(cluster_trace(c));
     s->sometimes = r->coverage.seen;

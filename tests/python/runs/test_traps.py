@@ -127,3 +127,16 @@ def test_a_postponed_message_is_never_early():
         assert c.state(2) == []
         c.run(0.5)
         assert c.state(2) == ["a"]
+
+
+@pytest.mark.parametrize("jobs", [1, 2])
+@pytest.mark.parametrize(("protocol", "kind"), [(Asker, "ask"), ("raft", "vote_request")])
+def test_a_campaign_names_a_plan_that_misses_in_every_seed(protocol, kind, jobs):
+    def warns(plan):
+        return "did nothing" in str(q.campaign(protocol, seeds=4, nodes=3, jobs=jobs, events=300, plan=plan))
+
+    assert warns(q.Plan().at(0, "lose", on="send:misspelt"))
+    assert warns(q.Plan().at(0, "crash", node="leader"))
+    assert not warns(q.Plan().at(0, "lose", on=f"send:{kind}"))
+    assert not warns(q.Plan().at(0.1, "crash", node=2))
+    assert not warns(None)
