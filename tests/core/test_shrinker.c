@@ -105,7 +105,7 @@ static void test_shrinker_ends_at_a_plan_that_needs_all_it_has(void **state) {
 static void test_shrinker_keeps_the_nodes_of_the_plan(void **state) {
     (void)state;
     struct draw_request request = {
-        .protocol = protocol_find("raft"), .bug = "snapshot-without-config", .events_min = 10000};
+        .protocol = protocol_find("raft"), .bug = "snapshot-without-config", .events_min = 10000, .draws = DRAWS_0_4};
     struct run_spec spec, small;
     struct error e = {0};
     struct buffer file = {0};
