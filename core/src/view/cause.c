@@ -184,12 +184,7 @@ static bool say_twice(struct cause *c, bool of_nodes) {
 
 /* The node's state as text, before that event. */
 static uint32_t state_before(const struct cause *c, uint16_t node, uint64_t before) {
-    struct rerun *r = c->run->rerun;
-    uint32_t field = r ? texts_number(&r->texts, "state") : 0, state = 0;
-    for (size_t i = 0; r && i < r->change_count && r->changes[i].event < before; i++)
-        if (r->changes[i].node == node && r->changes[i].field == field && r->changes[i].value)
-            state = r->changes[i].value;
-    return state;
+    return c->run->rerun ? rerun_state_before(c->run->rerun, node, before) : 0;
 }
 
 /* The node's next input after a start; its state before that is the one that it has recovered. */

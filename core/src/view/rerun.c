@@ -316,6 +316,31 @@ void rerun_state(void *rerun, uint64_t number, uint16_t node, const struct proto
     }
 }
 
+uint32_t rerun_state_before(struct rerun *t, uint16_t node, uint64_t event) {
+    struct rerun_node then = {0};
+    struct buffer text = {0};
+    uint64_t end = 0; /* a crash removes all fields, so the last step that has set one counts */
+    for (size_t i = 0; i < t->change_count; i++) {
+        const struct rerun_change *c = &t->changes[i];
+        if (c->node == node && c->event < event && c->value) end = c->event + 1;
+    }
+    for (size_t i = 0; i < t->change_count; i++) {
+        const struct rerun_change *c = &t->changes[i];
+        if (c->node == node && c->event < end) field_of(&then, c->field)->value = c->value;
+    }
+    for (size_t i = 0; i < then.count; i++) {
+        struct bytes name = catalog_at(&t->texts, then.fields[i].name);
+        struct bytes value = catalog_at(&t->texts, then.fields[i].value);
+        if (!value.size) continue;
+        buffer_printf(&text, "%s%.*s: %.*s", text.size ? "; " : "", (int)name.size, (const char *)name.data,
+                      (int)value.size, (const char *)value.data);
+    }
+    uint32_t state = texts_number(&t->texts, buffer_text(&text));
+    buffer_free(&text);
+    free(then.fields);
+    return state;
+}
+
 /* ---- what a step has changed ---- */
 
 static void say_change(const struct rerun *t, const struct rerun_change *c, struct buffer *out) {

@@ -59,3 +59,5 @@ void rerun_state(void *rerun, uint64_t number, uint16_t node, const struct proto
 const struct rerun_message *rerun_message(const struct rerun *t, uint64_t id);
 /* What the step that begins with that event has changed in a user's node: a line for each field (values.h). */
 void rerun_say_changes(const struct rerun *t, uint64_t step, uint16_t node, char *out, size_t size);
+/* The last state that a node had before that event, with all its fields, as a number in `texts`. 0: it had none. */
+uint32_t rerun_state_before(struct rerun *t, uint16_t node, uint64_t event);

@@ -21,7 +21,7 @@ long = pytest.mark.skipif(not os.environ.get("QUORATE_LONG"), reason="only with 
 # The property that each wrong solution loses, and what its feedback says.
 WRONG = {
     "counter": {
-        "sends_once": ("same-total", "nothing sends it again"),
+        "sends_once": ("same-total", "the rest of its state was lost"),
         "persists_nothing": ("nothing-lost", "had persisted nothing"),
         "counts_copies": ("nothing-invented", '"one more"'),
     },

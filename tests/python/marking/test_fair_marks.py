@@ -406,3 +406,28 @@ def slow(c):
     text = ANSWERS + "        self.send(2, 'hello')\n    def on_message(self, sender, message): pass"
     (grade,) = q.mark(*write(tmp_path, {"p.py": text, "exam.py": ONE + code}), feedback=tmp_path)
     assert "follows the fault" in grade.cause and ">hello<" in (tmp_path / "p.html").read_text("utf-8")
+
+
+@pytest.mark.parametrize(
+    ("down", "first", "place"),
+    [(0, "state = 0", "state"), (0.01, "state = {'a': 1}", "state['b']"), (0, "known = 0", "known")],
+)
+def test_feedback_shows_what_a_restart_loses(tmp_path, down, first, place):
+    code = f"""
+import quorate as q
+@q.scenario
+def remembers(c):
+    c.crash(on="stored", for_={down})
+    c.propose("x", node=1); c.run(1)
+    return False
+"""
+    text = f"""
+import quorate as q
+class P(q.Node):
+    def on_start(self): self.{first}
+    def on_propose(self, value, ticket): self.{place} = "learnt"; self.persist(1); self.reply(ticket)
+"""
+    q.mark(*write(tmp_path, {"p.py": text, "exam.py": ONE + code}), feedback=tmp_path)
+    page = (tmp_path / "p.html").read_text("utf-8")
+    before, after, *_ = page.partition("and after its restart")[2].split("</pre>")
+    assert "learnt" in before and "learnt" not in after

@@ -204,6 +204,10 @@ static void look(struct sim_rerun *r, struct sim *s) {
     r->begun = true;
 }
 
+void sim_rerun_look(struct sim *s) {
+    if (s->rerun->begun) look(s->rerun, s);
+}
+
 /* Clients' frames are shown to the onlooker when they arrive. */
 static void hear_client(const struct sim_rerun *r, const struct sim *s) {
     if (!s->heap.count || !listens(r, s)) return;

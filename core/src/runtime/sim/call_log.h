@@ -44,5 +44,7 @@ void call_log_fault(struct sim *s, const struct plan *plan);
 struct sim_rerun *sim_rerun_new(const struct sim *s);
 void sim_rerun_free(struct sim_rerun *r);
 bool sim_rerun_run(struct sim_rerun *r, const struct onlooker *onlooker);
+/* Shows the onlooker the nodes in the middle of a step, in which a fault may crash one and restart it. */
+void sim_rerun_look(struct sim *s);
 const struct runtime_config *sim_rerun_setup(const struct sim_rerun *r);
 void sim_rerun_calls(const struct sim_rerun *r, call_fn *each, void *context);

@@ -1,5 +1,6 @@
 /* The plan's directives, carried out on simulated nodes. */
 #include "runtime/director.h"
+#include "runtime/sim/call_log.h"
 #include "runtime/sim/client.h"
 
 #include "base/check.h"
@@ -24,6 +25,7 @@ static void hit(void *sim, const struct fault_action *a, uint16_t node) {
     struct sim *s = sim;
     const struct directive *d = &a->directive;
     struct sim_node *n = &s->nodes[node];
+    if (s->rerun) sim_rerun_look(s);
     sim_clock(s, n);
     faults_hit(s->faults, a, node); /* so that the matching restart or resume finds this node */
     switch (d->verb) {
