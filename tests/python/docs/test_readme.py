@@ -160,7 +160,7 @@ def test_links_and_examples():
         text = page.read_text(encoding="utf-8")
         everything += text
         for target in re.findall(r"(?:\]\(|src=\")(?!https?:)([^)#\"]+)", text):
-            assert (page.parent / target).exists(), f"{page.name}: {target}"
+            assert (page.parent / target).is_file(), f"{page.name}: {target}"  # the website has no folders
     for example in (ROOT / "examples").iterdir():
         assert example.name in everything or example.name.startswith((".", "__")), example.name
 
