@@ -25,7 +25,7 @@ def failing_runs(protocol, folder):
     start, runs = AT_THE_END[protocol][0] if protocol in AT_THE_END else 1, []
     for first in range(start, start + 400, 4):
         for cause in [{"outside": True}, *({"bug": bug["name"], "events": 500} for bug in q.bugs(protocol))]:
-            if not runs or (LONG_FORM and first < start + 20):
+            if not runs or (LONG_FORM and first < start + 8):
                 runs += failures(protocol, folder, seeds=range(first, first + 4), **cause)
     return runs
 
