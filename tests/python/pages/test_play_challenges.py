@@ -12,10 +12,10 @@ from playing import (
     ANSWERED,
     FORGETS,
     LEADS,
-    OVERLAPS,
     PREPARED,
     VIOLATED,
     needs_the_page,
+    overlaps,
     press,
     settled,
     show,
@@ -169,6 +169,7 @@ def test_hints(browser: Browser, tmp_path: Path) -> None:
     """Each challenge has its own, and shows it only on request."""
     q.play().save(page := tmp_path / "play.html")
     browser.open(page)
+    browser.page.click("#fold")
     hints = set()
     for name in SOLUTIONS:
         browser.page.select_option("#challenge", name)
@@ -199,7 +200,7 @@ def test_challenges(browser: Browser, tmp_path: Path) -> None:
                 if not browser.run("Boolean(state.menu)"):
                     settled(browser)
         wait(browser, "() => state.run.solved", 0)
-        assert browser.run(OVERLAPS) == []
+        assert overlaps(browser) == []
         assert "Solved" in browser.run("document.getElementById('says').innerText"), name
     assert browser.errors == []
 

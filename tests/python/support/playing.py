@@ -81,6 +81,15 @@ def printed(script: str) -> str:
     return out.getvalue().strip()
 
 
+def overlaps(browser: Browser) -> list[str]:
+    """Words that stay over others. When a part of the page grows, the rest follows a frame later."""
+    if not browser.run(OVERLAPS):
+        return []
+    for _ in range(3):
+        browser.run("new Promise(requestAnimationFrame)")
+    return browser.run(OVERLAPS)
+
+
 def wait(browser: Browser, condition: str, leader: int) -> None:
     """Lets time pass until a node meets the condition."""
     now = "state.run.standingAt(state.s).nodes"
@@ -89,5 +98,5 @@ def wait(browser: Browser, condition: str, leader: int) -> None:
         if browser.run(f"{now}.some((node, i) => i && node.up && ({condition})(node, i))"):
             return
         browser.run("go(state.s + 0.2)")
-        assert browser.run(OVERLAPS) == []
+        assert overlaps(browser) == []
     raise AssertionError(f"{condition}: {browser.run('document.body.innerText')}")
