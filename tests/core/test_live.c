@@ -310,9 +310,14 @@ static void load(struct cluster *c, uint32_t clients, uint64_t operations) {
     assert_int_equal(cluster_load(c, &w, &e), QRT_OK);
 }
 
+static bool had_every_fault(const struct runtime_counts *n) {
+    return n->faults >= 18 && n->crashes >= 2 && n->restarts >= 2 && n->pauses >= 1 && n->duplicated && n->corrupted &&
+           n->reordered && n->dropped;
+}
+
 /* Eight clients work while links lose, delay, reorder, double and corrupt, nodes crash and pause: no property breaks,
  * and the histories are linearizable. The faults target nodes that always exist, because a slow machine may have no
- * leader at that moment. */
+ * leader at that moment. It may also leave out a late crash, so the plan repeats until every fault has happened. */
 static void test_live_workload_under_faults(void **state) {
     (void)state;
     static const char plan_json[] =
@@ -321,8 +326,8 @@ static void test_live_workload_under_faults(void **state) {
         " {\"at\": 0.4, \"for\": 1.5, \"do\": \"duplicate\", \"probability\": 0.1, \"spread\": \"3ms\"},"
         " {\"at\": 0.4, \"for\": 1.0, \"do\": \"reorder\", \"probability\": 0.1, \"spread\": \"3ms\"},"
         " {\"at\": 0.5, \"for\": 1.0, \"do\": \"corrupt\", \"probability\": 0.02},"
-        " {\"at\": 0.6, \"for\": 0.4, \"do\": \"crash\", \"node\": \"random\"},"
-        " {\"at\": 1.3, \"for\": 0.3, \"do\": \"pause\", \"node\": \"random\"},"
+        " {\"at\": 0.6, \"for\": 0.3, \"do\": \"pause\", \"node\": \"random\"},"
+        " {\"at\": 1.1, \"for\": 0.4, \"do\": \"crash\", \"node\": \"random\"},"
         " {\"at\": 1.4, \"for\": 1.0, \"do\": \"skew\", \"node\": 2, \"offset\": \"-80ms\", \"drift\": "
         "20000},"
         " {\"at\": 1.8, \"for\": 0.3, \"do\": \"partition\", \"shape\": \"leader\"},"
@@ -334,15 +339,15 @@ static void test_live_workload_under_faults(void **state) {
     qrt_status s = plan_parse(&plan, bytes_text(plan_json), 5, &e);
     say(&e);
     assert_int_equal(s, QRT_OK);
-    c->class->fault(c->runtime, &plan, NULL);
-    plan_free(&plan);
     load(c, 8, 0);
     struct runtime_counts counts = {0};
-    run_for(c, 5 * SECOND / 2);
-    for (int i = 0; i < PATIENCE_MS / 100 && (counts.faults < 18 || c->class->history(c->runtime)->count <= 200); i++) {
-        run_for(c, SECOND / 10);
+    for (int i = 0; i < PATIENCE_MS / 100 && (!had_every_fault(&counts) || c->class->history(c->runtime)->count <= 200);
+         i++) {
+        if (i % 80 == 0) c->class->fault(c->runtime, &plan, NULL);
+        run_for(c, i % 80 ? SECOND / 10 : 5 * SECOND / 2);
         c->class->counts(c->runtime, &counts);
     }
+    plan_free(&plan);
     c->class->stop_clients(c->runtime);
     wait_for(c, "idle");
     wait_for(c, "leader");
@@ -355,8 +360,7 @@ static void test_live_workload_under_faults(void **state) {
                   (unsigned long long)counts.crashes, (unsigned long long)counts.restarts,
                   (unsigned long long)counts.pauses);
     assert_true(h->count > 200);
-    assert_true(counts.faults >= 18 && counts.crashes >= 2 && counts.restarts >= 2 && counts.pauses >= 1);
-    assert_true(counts.duplicated && counts.corrupted && counts.reordered && counts.dropped);
+    assert_true(had_every_fault(&counts));
     cluster_free(c);
 }
 
