@@ -29,7 +29,7 @@ build = {
    type = "command",
    build_command = "cmake -S . -B build/rock -DCMAKE_BUILD_TYPE=Release -DQUORATE_LUA=ON -DQUORATE_LUA_PROGRAM=$(LUA)"
       .. " -DQUORATE_LUA_CDIR=$(LIBDIR) -DQUORATE_LUA_DIR=$(LUADIR) -DQUORATE_LUA_BINDIR=$(BINDIR)"
-      .. " && cmake --build build/rock --parallel --target quorate_lua quorate-node",
+      .. " && cmake --build build/rock --parallel `nproc` --target quorate_lua quorate-node",
    install_command = "cmake --install build/rock --component lua",
    copy_directories = {},
 }
