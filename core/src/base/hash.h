@@ -2,6 +2,7 @@
  * they define QRT_HASH_ONCE and compile it once, in hash.c, which saves a third of their compile time. */
 #pragma once
 
+#include <limits.h> /* the inlined xxHash includes it, so a name that it takes must fail in every build */
 #include <stddef.h>
 #include <stdint.h>
 

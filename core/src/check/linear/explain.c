@@ -6,7 +6,7 @@
 #include "base/unicode.h"
 #include "check/linear/partition.h"
 
-enum { NAME_MAX = 40 }; /* characters */
+enum { NAME_SHOWN = 40 }; /* characters */
 
 static void operation_print(const struct history *h, const struct history_operation *op, struct buffer *out) {
     buffer_printf(out, "%s(", history_function_name(op->function));
@@ -28,12 +28,12 @@ static void operation_print(const struct history *h, const struct history_operat
     buffer_printf(out, ") by client ");
     struct buffer name = {0};
     history_print_client(h, op->process, &name);
-    unicode_brief(out, bytes_of(name.data, name.size), NAME_MAX, 0);
+    unicode_brief(out, bytes_of(name.data, name.size), NAME_SHOWN, 0);
     if (op->node) {
         buffer_clear(&name);
         history_print_node(h, op->node, &name);
         buffer_printf(out, op->node < HISTORY_NAMED ? " at " : " at node ");
-        unicode_brief(out, bytes_of(name.data, name.size), NAME_MAX, 0);
+        unicode_brief(out, bytes_of(name.data, name.size), NAME_SHOWN, 0);
     }
     buffer_free(&name);
 }
