@@ -191,17 +191,6 @@ static void add_measures(json_t *root, struct cluster *c, const struct tally *t)
     put_int(root, "syncs", values[MEASURE_SYNCS]);
 }
 
-int64_t first_missed_directive(const struct plan *given, int64_t end) {
-    struct plan plan;
-    int64_t first = INT64_MAX;
-    plan_clone(&plan, given);
-    plan_absolute(&plan);
-    for (size_t i = 0; i < plan.count; i++)
-        if (plan.directives[i].at > end && plan.directives[i].at < first) first = plan.directives[i].at;
-    plan_free(&plan);
-    return first;
-}
-
 /* A run ends with its load, which may be before the plan has begun; or at its limit, before the load has ended. */
 static bool say_too_early(const struct wanted *w, int64_t end, char *text, size_t size) {
     int64_t first = first_missed_directive(&w->plan, end);

@@ -12,7 +12,3 @@ extern const struct option_table comparison_table;
 struct machine_class;
 qrt_status compare_protocol(struct bytes spec_json, const struct machine_class *machine, struct buffer *report,
                             struct error *e);
-
-/* The time of the first directive that a run misses if it ends at `end`; INT64_MAX: it misses no directive. */
-struct plan;
-int64_t first_missed_directive(const struct plan *given, int64_t end);

@@ -4,7 +4,6 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "campaign/compare.h"
 
 #define RECOVERY_MAX_NS (3600 * QRT_SECOND) /* the limit of that option */
 

@@ -198,6 +198,8 @@ static inline bool disk_forgets(uint8_t fate) {           /* its member must cat
 }
 bool directive_is_drawn(const struct directive *d); /* its targets are chosen at random */
 void plan_absolute(struct plan *p);                 /* turns every FAULT_AFTER into the FAULT_AT that it means */
+/* The time of the first directive that a run misses if it ends at `end`; INT64_MAX: it misses no directive. */
+int64_t first_missed_directive(const struct plan *given, int64_t end);
 /* Errors name line and column, or the directive and field, and the nearest known word. nodes 0: not known
  * yet. On an error the plan is empty. A directive alone needs no time: it means now. */
 qrt_status plan_parse(struct plan *p, struct bytes json, uint16_t nodes, struct error *e);
