@@ -5,7 +5,7 @@ const fs = require("node:fs");
 const js = require("@eslint/js");
 const globals = require("globals");
 
-const PAGES = ["bindings/play/page", "core/src/view"];
+const PAGES = ["bindings/play/page", "core/src/report/view"];
 
 // The scripts of a page are joined into one, so each sees what the others declare.
 function declaredIn(folder) {

@@ -7,7 +7,7 @@ file(GLOB_RECURSE core_sources CONFIGURE_DEPENDS ${sources}/core/src/*.c)
 if(CMAKE_SYSTEM_NAME STREQUAL Linux)
   set(others "base/os/(macos|windows)")
 else()
-  set(others "(.*/)?live/|deploy/|store/posix/|runtime/program/(tracer|disk)/|base/os/linux")
+  set(others "(.*/)?live/|deploy/|components/store/posix/|guest/(ptrace|disk)/|base/os/linux")
   if(NOT CMAKE_SYSTEM_NAME STREQUAL Darwin)
     string(APPEND others "|base/os/(macos|posix)")
   endif()
@@ -18,9 +18,9 @@ endif()
 list(FILTER core_sources EXCLUDE REGEX "/core/src/(${others})")
 
 # The view of a run is part of the library: its style and its script, as bytes.
-set(viewer ${sources}/core/src/view/viewer)
-set(drawing ${sources}/core/src/view/drawing)
-set(unpack ${sources}/core/src/view/unpack.js)
+set(viewer ${sources}/core/src/report/view/viewer)
+set(drawing ${sources}/core/src/report/view/drawing)
+set(unpack ${sources}/core/src/report/view/unpack.js)
 set(embed ${CMAKE_CURRENT_LIST_DIR}/embed.cmake)
 add_custom_command(
   OUTPUT viewer.c

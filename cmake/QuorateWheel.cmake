@@ -7,8 +7,8 @@
 # What it takes out of core_sources is in the libraries core_parts. bench/install.py times the steps.
 
 set(cold ${core_sources})
-list(FILTER cold INCLUDE REGEX "/core/src/(abi|campaign|cluster|deploy|explain|plot|replay|report|view|runtime/(program|server|tcp)|client/rpc)/")
-list(FILTER cold EXCLUDE REGEX "/(abi/(handle|machine|placement|script)|campaign/coverage|cluster/(cluster|measure))\\.c$")
+list(FILTER cold INCLUDE REGEX "/core/src/(abi|client/rpc|cluster|deploy|guest|report|tools/(campaign|draw|run|shrink|sweep|replay))/")
+list(FILTER cold EXCLUDE REGEX "/(abi/(handle|machine|placement|script)|run/coverage|cluster/(cluster|measure))\\.c$")
 set_property(SOURCE ${cold} APPEND PROPERTY COMPILE_OPTIONS -O1 -ffunction-sections)
 if(on_linux)
   target_link_options(quorate_flags INTERFACE -Wl,--gc-sections)
@@ -17,12 +17,13 @@ endif()
 # -O3 pays only where every message or key passes.
 set(warm ${core_sources})
 list(REMOVE_ITEM warm ${cold})
-list(FILTER warm EXCLUDE REGEX "/core/src/(base/hash|trace|node|runtime/sim|protocol/(shared|raft|[^/]*$)|(abi/)?placement|detect)")
+list(FILTER warm EXCLUDE REGEX "/core/src/(base/hash|record/trace|node/[^/]*$|runtime/sim|protocol/(shared|raft|[^/]*$)|\
+(abi|components)/placement|components/detect)")
 set_property(SOURCE ${warm} APPEND PROPERTY COMPILE_OPTIONS -O2)
 
 # A lookup in a ring is little more than a hash, so only that code has its own copies of xxHash.
 set(calls_hash ${core_sources})
-list(FILTER calls_hash EXCLUDE REGEX "/core/src/(abi/)?placement")
+list(FILTER calls_hash EXCLUDE REGEX "/core/src/(abi|components)/placement")
 set_property(SOURCE ${calls_hash} APPEND PROPERTY COMPILE_DEFINITIONS QRT_HASH_ONCE)
 
 if(QUORATE_PLAY)

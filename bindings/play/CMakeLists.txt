@@ -16,16 +16,16 @@ quorate_fetch(xxhash)
 include(QuorateSources) # core_sources
 
 # Only the simulator, its protocols and checkers: no code for campaigns or live clusters.
-list(FILTER core_sources EXCLUDE REGEX "/core/src/((.*/)?live|campaign|explore|replay|deploy|bench)/")
+list(FILTER core_sources EXCLUDE REGEX "/core/src/((.*/)?live|deploy|tools)/")
 list(FILTER core_sources EXCLUDE REGEX "/base/pool\\.c$") # threads
 list(FILTER core_sources EXCLUDE REGEX "/client/rpc/|/(sim|cluster)/rpc\\.c$|/runtime/nemesis\\.c$") # named workloads
-list(FILTER core_sources EXCLUDE REGEX "/(runtime/program/.*|(abi|cluster)/program(_command|_disks)?\\.c)$") # child processes
-list(FILTER core_sources EXCLUDE REGEX "/(runtime/(server|tcp)/.*|sim/servers\\.c|cluster/server\\.c)$") # servers
+list(FILTER core_sources EXCLUDE REGEX "/(core/src/guest/.*|(abi|cluster)/program(_command|_disks)?\\.c)$") # child processes
+list(FILTER core_sources EXCLUDE REGEX "/(sim/servers\\.c|cluster/server\\.c)$") # servers
 list(FILTER core_sources EXCLUDE REGEX "/memory_budget\\.c$") # the page limits the events of a run itself
 list(FILTER core_sources EXCLUDE REGEX "/view/page\\.c$") # it writes pages
 list(FILTER core_sources EXCLUDE REGEX "/md5\\.c$") # the page's rings have Quorate's own hash
 # The linker would drop these.
-list(FILTER core_sources EXCLUDE REGEX "/core/src/(plot|report)/|/base/(csv|toml)\\.c$|/fault/plan_draw\\.c$")
+list(FILTER core_sources EXCLUDE REGEX "/core/src/report/(plot|text)/|/base/(csv|toml)\\.c$|/fault/plan_draw\\.c$")
 list(FILTER core_sources EXCLUDE REGEX "/abi/(bench|campaign|deploy|detect|explore|history|placement|play|replay|report|sweep|trace)\\.c$")
 list(FILTER core_sources EXCLUDE REGEX "/history/(cells|columns|events|lines|moment|order|pairs|parse|parse_ours|print_.*|table|whole)\\.c$")
 list(FILTER core_sources EXCLUDE REGEX "/view/(anomaly|cause|diagram|history|layout.*|other|standstill|story)\\.c$")
@@ -34,7 +34,7 @@ quorate_unite(core_sources)
 
 # Everything is compiled to be as small as possible, except the code that most events pass through.
 set(hot ${core_sources})
-list(FILTER hot INCLUDE REGEX "/core/src/(base|trace|node|store|runtime/sim|protocol/shared|protocol/raft)/|/core/src/(protocol|runtime|check)/[^/]*$")
+list(FILTER hot INCLUDE REGEX "/core/src/(base|record/trace|components/store|runtime/sim|protocol/(shared|raft))/|/core/src/(node|protocol|runtime|check)/[^/]*$")
 set_source_files_properties(${hot} PROPERTIES COMPILE_OPTIONS -Os)
 
 add_library(core STATIC ${core_sources})
@@ -66,7 +66,7 @@ foreach(name IN LISTS page_libraries)
   list(APPEND licences ${licences_${name}})
 endforeach()
 
-file(GLOB parts CONFIGURE_DEPENDS page/* ${root}/core/src/view/*.js ${root}/core/src/view/*.css)
+file(GLOB parts CONFIGURE_DEPENDS page/* ${root}/core/src/report/view/*.js ${root}/core/src/report/view/*.css)
 add_custom_command(
   OUTPUT ${PAGE}
   COMMAND ${Python_EXECUTABLE} -X utf8 ${CMAKE_CURRENT_SOURCE_DIR}/pack.py $<TARGET_FILE:play> ${PAGE} ${licences}

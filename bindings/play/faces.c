@@ -4,11 +4,11 @@
 
 #include "abi/cluster.h"
 #include "base/text.h"
-#include "machine/command.h"
+#include "components/machine/command.h"
+#include "node/shard/txn_commands.h"
 #include "protocol/face.h"
+#include "report/view/view.h"
 #include "runtime/sim/sim.h"
-#include "shard/txn_commands.h"
-#include "view/view.h"
 
 const char *play_protocols(void);
 const char *play_face(qrt_cluster *c, uint16_t node);

@@ -11,7 +11,7 @@ from pathlib import Path
 
 import zopfli.gzip
 
-VIEW = Path(__file__).parents[2] / "core/src/view"  # files shared with the page of a recorded run
+VIEW = Path(__file__).parents[2] / "core/src/report/view"  # files shared with the page of a recorded run
 SIMULATOR = ["touches", "core", "simulator", "onlooker", "requests"]  # the scripts of the worker thread
 PAGE = [
     *["touches", "setup", "standing", "run", "address", "script", "challenges"],  # a run

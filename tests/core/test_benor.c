@@ -9,9 +9,9 @@
 
 #include <cmocka.h>
 
-#include "campaign/campaign.h"
 #include "support/campaigns.h"
 #include "support/steps.h"
+#include "tools/campaign/campaign.h"
 
 #define MS INT64_C(1000000)
 

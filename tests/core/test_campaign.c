@@ -11,9 +11,9 @@
 
 #include <cmocka.h>
 
-#include "campaign/campaign.h"
 #include "protocol/protocol.h"
 #include "support/campaigns.h"
+#include "tools/campaign/campaign.h"
 
 static struct run_result run_of(struct run_spec *spec) {
     struct error e = {0};

@@ -10,9 +10,9 @@
 
 #include "base/random.h"
 #include "base/real.h"
-#include "detect/configure.h"
-#include "detect/meter.h"
-#include "detect/phi.h"
+#include "components/detect/configure.h"
+#include "components/detect/meter.h"
+#include "components/detect/phi.h"
 
 #define MS INT64_C(1000000)
 #define S INT64_C(1000000000)

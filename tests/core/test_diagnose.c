@@ -8,7 +8,7 @@
 
 #include <cmocka.h>
 
-#include "detect/diagnose.h"
+#include "components/detect/diagnose.h"
 
 #define INTERVAL 20000000
 

@@ -9,8 +9,8 @@
 
 #include <cmocka.h>
 
-#include "trace/explain.h"
-#include "view/diagram.h"
+#include "record/trace/explain.h"
+#include "report/view/diagram.h"
 
 static const uint16_t nodes[] = {1, 2, 3, QRT_CLIENT + 1};
 

@@ -9,10 +9,10 @@
 
 #include <cmocka.h>
 
-#include "campaign/campaign.h"
 #include "protocol/shared/election.h"
 #include "support/campaigns.h"
 #include "support/scenario.h"
+#include "tools/campaign/campaign.h"
 
 static const char *const elections[] = {"timestamp", "bully", "ring"};
 

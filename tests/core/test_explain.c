@@ -10,10 +10,10 @@
 
 #include <cmocka.h>
 
-#include "campaign/culprit.h"
 #include "protocol/protocol.h"
 #include "quorate.h"
 #include "support/campaigns.h"
+#include "tools/run/culprit.h"
 
 #define SEEDS 200
 

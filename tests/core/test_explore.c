@@ -13,10 +13,10 @@
 
 #include "base/hash.h"
 #include "base/text.h"
-#include "explore/explore.h"
-#include "explore/findings.h"
-#include "explore/search.h"
 #include "support/campaigns.h"
+#include "tools/explore/explore.h"
+#include "tools/explore/findings.h"
+#include "tools/explore/search.h"
 
 static json_t *found(const char *spec) {
     struct buffer report = {0};

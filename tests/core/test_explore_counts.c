@@ -1,5 +1,5 @@
 /* The search counts as another explorer does. The models are those of Stateright's examples: `2pc` and `paxos`
- * (bench/models.h), `single-copy-register` and `linearizable-register`. `quorate bench explore` checks the largest
+ * (tools/bench/models.h), `single-copy-register` and `linearizable-register`. `quorate bench explore` checks the largest
  * count, of Paxos with 3 clients. */
 #include <setjmp.h>
 #include <stdarg.h>
@@ -8,7 +8,7 @@
 
 #include <cmocka.h>
 
-#include "bench/models.h"
+#include "tools/bench/models.h"
 
 /* Each server is a register of its own. */
 static void serve_single_copy(struct register_step *s, struct register_message m) {

@@ -1,4 +1,4 @@
-/* The walk of a search (explore/search.h): its threads, its table of states, its frontier, and its budget of memory. */
+/* The walk of a search (tools/explore/search.h): its threads, its table of states, its frontier, and its budget of memory. */
 #include <pthread.h>
 #include <setjmp.h>
 #include <stdarg.h>
@@ -8,9 +8,9 @@
 #include <jansson.h>
 #include <cmocka.h>
 
-#include "bench/models.h"
-#include "explore/explore.h"
-#include "explore/frontier.h"
+#include "tools/bench/models.h"
+#include "tools/explore/explore.h"
+#include "tools/explore/frontier.h"
 
 static json_t *found(const char *fields, unsigned jobs) {
     struct buffer spec = {0}, report = {0};

@@ -9,10 +9,10 @@
 
 #include <cmocka.h>
 
-#include "campaign/campaign.h"
 #include "protocol/floodset/rounds.h"
 #include "support/campaigns.h"
 #include "support/steps.h"
+#include "tools/campaign/campaign.h"
 
 #define MS INT64_C(1000000)
 

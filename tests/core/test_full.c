@@ -11,7 +11,7 @@
 #include <cmocka.h>
 
 #include "base/random.h"
-#include "machine/command.h"
+#include "components/machine/command.h"
 #include "support/campaigns.h"
 #include "support/captures.h"
 #include "support/scenario.h"

@@ -9,8 +9,8 @@
 #include <cmocka.h>
 
 #include "base/random.h"
-#include "history/history.h"
-#include "machine/command.h"
+#include "components/machine/command.h"
+#include "record/history/history.h"
 #include "support/campaigns.h"
 #include "support/data.h"
 

@@ -6,7 +6,7 @@
 #include <stdio.h>
 #include <cmocka.h>
 
-#include "history/history.h"
+#include "record/history/history.h"
 
 /* The operations, one a line, with all that a checker sees: [0,3] 1 write 7 = ok. */
 static void summary_print(const struct history *h, struct buffer *out) {

@@ -8,11 +8,11 @@
 
 #include <cmocka.h>
 
-#include "bench/live/bare.h"
 #include "cluster/cluster.h"
 #include "runtime/live/net/parcel.h"
 #include "support/campaigns.h"
 #include "support/patience.h"
+#include "tools/bench/live/bare.h"
 
 #define SECOND INT64_C(1000000000)
 

@@ -17,8 +17,8 @@
 #include "base/order.h"
 #include "base/stopwatch.h"
 #include "base/text.h"
-#include "campaign/save.h"
 #include "support/folder.h"
+#include "tools/run/save.h"
 
 /* Valid until the next call. */
 static const char *path_of(const char *name) {

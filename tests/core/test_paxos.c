@@ -9,10 +9,10 @@
 
 #include <cmocka.h>
 
-#include "campaign/campaign.h"
 #include "protocol/paxos/paxos.h"
 #include "support/campaigns.h"
 #include "support/steps.h"
+#include "tools/campaign/campaign.h"
 
 #define SECOND INT64_C(1000000000)
 #define BALLOT(round, node) ((uint64_t)(round) << 16 | (node))

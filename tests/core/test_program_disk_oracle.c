@@ -10,7 +10,7 @@
 
 #include <cmocka.h>
 
-#include "runtime/program/disk/inode.h"
+#include "guest/disk/inode.h"
 #include "support/campaigns.h"
 
 #define FILE_MAX (6 * SECTOR_BYTES)

@@ -1,4 +1,4 @@
-/* Progress under weak fairness (explore/progress.h): lassos in small graphs, and those of real protocols. */
+/* Progress under weak fairness (tools/explore/progress.h): lassos in small graphs, and those of real protocols. */
 /* Not in `make quick`: it takes some seconds. */
 #include <setjmp.h>
 #include <stdarg.h>
@@ -10,9 +10,9 @@
 
 #include "base/hash.h"
 #include "base/text.h"
-#include "explore/eventually.h"
-#include "explore/forms.h"
-#include "explore/lasso.h"
+#include "tools/explore/eventually.h"
+#include "tools/explore/forms.h"
+#include "tools/explore/lasso.h"
 
 /* ---- graphs ---- */
 

@@ -8,7 +8,7 @@
 
 #include "base/interrupt.h"
 #include "check/histories/judge.h"
-#include "history/record.h"
+#include "record/history/record.h"
 
 static struct bytes json(const char *text) {
     return text ? bytes_text(text) : (struct bytes){0};

@@ -11,11 +11,11 @@
 
 #include "base/hash.h"
 #include "base/random.h"
-#include "placement/jump.h"
-#include "placement/maglev.h"
-#include "placement/md5.h"
-#include "placement/rendezvous.h"
-#include "placement/ring.h"
+#include "components/placement/jump.h"
+#include "components/placement/maglev.h"
+#include "components/placement/md5.h"
+#include "components/placement/rendezvous.h"
+#include "components/placement/ring.h"
 #include "support/data.h"
 
 static const double ketama_weights[8] = {600, 300, 200, 350, 1000, 800, 950, 100};

@@ -8,7 +8,7 @@
 #include <cmocka.h>
 
 #include "node/host.h"
-#include "shard/routes.h"
+#include "node/shard/routes.h"
 #include "support/store_model.h"
 
 /* In every valid layout each group has its replicas, each node has some data, and no node has much more than

@@ -10,11 +10,11 @@
 
 #include <cmocka.h>
 
-#include "campaign/shrink.h"
-#include "campaign/simplify.h"
 #include "protocol/protocol.h"
 #include "quorate.h"
 #include "support/campaigns.h"
+#include "tools/shrink/shrink.h"
+#include "tools/shrink/simplify.h"
 
 static struct runner *run_of(struct run_spec *spec) {
     struct error e = {0};

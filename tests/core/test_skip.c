@@ -10,9 +10,9 @@
 #include <cmocka.h>
 
 #include "base/random.h"
+#include "components/store/disk.h"
 #include "node/skip.h"
 #include "protocol/list.h"
-#include "store/disk.h"
 
 #define ODD 13
 #define LOG_MAX 1024

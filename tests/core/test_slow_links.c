@@ -6,7 +6,7 @@
 
 #include <cmocka.h>
 
-#include "campaign/run.h"
+#include "tools/run/run.h"
 
 /* Draws the first seed after *seed that has a slow link. */
 static void draw_slow(struct run_spec *spec, const char *protocol, uint64_t *seed) {

@@ -14,7 +14,7 @@
 #include <unistd.h>
 #include <cmocka.h>
 
-#include "store/store.h"
+#include "components/store/store.h"
 #include "support/folder.h"
 
 enum { LARGE = 3 << 20 }; /* bytes: more than one sync's piece, so that the thread can be stopped within */

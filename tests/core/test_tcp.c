@@ -8,7 +8,7 @@
 
 #include "base/random.h"
 #include "base/status.h"
-#include "runtime/tcp/tcp.h"
+#include "guest/tcp/tcp.h"
 
 #define FIRST 0x7f010001u
 #define PORT 80

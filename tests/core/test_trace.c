@@ -10,7 +10,7 @@
 #include <cmocka.h>
 
 #include "base/random.h"
-#include "trace/trace.h"
+#include "record/trace/trace.h"
 
 static qrt_event event_of(uint64_t number) {
     uint64_t x = random_mix(number);

@@ -5,7 +5,7 @@
 
 #include "base/check.h"
 #include "base/hash.h"
-#include "capture/history.h"
+#include "record/capture/history.h"
 
 static void put_record(struct buffer *out, uint64_t seed, uint8_t kind, uint8_t flags, struct bytes body) {
     struct capture_record_head r = {(uint32_t)(sizeof r + body.size), kind, flags, 0, 0};

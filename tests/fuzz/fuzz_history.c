@@ -4,7 +4,7 @@
 
 #include "base/check.h"
 #include "check/transactions/transactions.h"
-#include "history/history.h"
+#include "record/history/history.h"
 
 static void judge(const struct history *h, bool registers) {
     struct transactions_options options = {registers, STRICT_SERIALIZABLE, registers ? NULL : "any"};

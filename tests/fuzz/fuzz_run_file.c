@@ -2,7 +2,7 @@
 #include <string.h>
 
 #include "base/check.h"
-#include "campaign/run.h"
+#include "tools/run/run.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size) {

@@ -15,46 +15,53 @@ PROTOCOL = "protocol/NAME"  # the row of every folder protocol/raft, protocol/pa
 # For each folder of core/src, the folders it may include beside itself; "and x:" adds x and its row.
 TABLE: dict[str, str] = {
     "base": "",
+    "fault": "base",
+    "components/machine": "base",
+    "components/store": "base",
+    "components/detect": "base",
+    "components/placement": "base",
     "protocol": "base",
     "protocol/shared": "base protocol",
     PROTOCOL: "base protocol protocol/shared",
-    "trace": "base protocol",
-    "history": "base",
-    "machine": "base",
-    "store": "base",
-    "fault": "base",
-    "detect": "base",
-    "placement": "base",
-    "protocol/versions": "base protocol protocol/shared machine placement",
-    "shard": "base protocol machine history placement",
-    "report": "base trace check",
-    "plot": "base protocol trace history fault report",
-    "client": "base protocol history machine shard",
-    "check": "base trace",
-    "check/linear": "base history check",
-    "check/transactions": "base history check",
-    "check/workloads": "base history check check/linear check/transactions",
-    "check/histories": "and check/workloads: machine",
-    "explain": "base protocol trace history check check/linear",
-    "view": "base protocol trace history fault shard check check/linear check/transactions explain",
-    "capture": "base trace history store",
-    "node": "base protocol trace machine store detect shard capture",
-    "runtime": "and node: history fault client placement",
-    "runtime/tcp": "base",
-    "runtime/program": "base runtime/tcp",
-    "runtime/server": "and runtime/program: protocol protocol/program",
-    "runtime/sim": "and runtime: runtime/server protocol/program",
+    "protocol/versions": "and protocol/shared: components/machine components/placement",
+    "record/trace": "base protocol",
+    "record/history": "base",
+    "record/capture": "base components/store record/trace record/history",
+    "guest/tcp": "base",
+    "guest/disk": "base guest/process",
+    "guest/process": "base guest/tcp guest/disk",
+    "guest/ptrace": "base guest/tcp guest/disk guest/process",
+    "guest/server": "and guest/process: protocol protocol/program",
+    "node/shard": "base components/machine components/placement protocol record/history",
+    "node": "base components/machine components/store components/detect protocol record/trace record/capture"
+    " node/shard",
+    "client": "base components/machine protocol record/history node/shard",
+    "check": "base record/trace",
+    "check/linear": "base record/history check",
+    "check/transactions": "base record/history check",
+    "check/workloads": "and check/linear: check/transactions",
+    "check/histories": "and check/workloads: components/machine",
+    "report/text": "base record/trace check",
+    "report/plot": "base fault protocol record/trace record/history report/text",
+    "report/explain": "and check/linear: protocol record/trace",
+    "report/view": "and report/explain: fault node/shard check/transactions",
+    "runtime": "and node: fault components/placement record/history client",
+    "runtime/sim": "and runtime: guest/server protocol/program",
     "runtime/live/net": "base protocol runtime",
     "runtime/live": "and runtime: runtime/live/net",
     "runtime/live/process": "and runtime/live:",
-    "cluster": "and runtime: check check/linear check/transactions check/workloads check/histories"
-    " explain plot protocol/shared runtime/program runtime/server protocol/program",
-    "campaign": "and cluster:",
-    "explore": "and campaign: protocol/script report",
-    "replay": "and cluster: report",
+    "cluster": "and runtime: and check/histories: report/explain report/plot protocol/shared protocol/program"
+    " guest/disk guest/process guest/server",
     "deploy": "and cluster:",
     "deploy/live": "and deploy: and runtime/live:",
-    "bench": "all",
+    "tools/run": "and cluster:",
+    "tools/draw": "and tools/run:",
+    "tools/shrink": "and tools/draw:",
+    "tools/campaign": "and tools/shrink:",
+    "tools/sweep": "and tools/campaign:",
+    "tools/explore": "and tools/campaign: protocol/script report/text",
+    "tools/replay": "and cluster: report/text",
+    "tools/bench": "all",
     "abi": "all",
 }
 
@@ -89,11 +96,15 @@ IMPURE = re.compile(
     r"(time|unistd|poll|fcntl|pthread|threads|netdb|signal|dirent|zmq|zmq_utils|sodium)\.h$"
     r"|(sys|arpa|netinet|net|sodium)/"
 )
-PURE_FOLDERS = frozenset({"trace", "protocol", "detect", "machine", "check", "explain", "history", "shard"})
+PURE_FOLDERS = re.compile(
+    r"(components/(detect|machine)|protocol|record/(trace|history)|node/shard|check|report/explain)/"
+)
 
 # What the simulator needs runs on Linux, macOS and Windows. It may include the headers of standard C that
 # reach no system, and those of our libraries. cmake/QuorateSources.cmake names the other folders too.
-LINUX_ONLY = re.compile(r"(.*/)?live/|deploy/|store/posix/|runtime/program/(?!child\.h|disk/disk\.h)")
+LINUX_ONLY = re.compile(
+    r"(.*/)?live/|deploy/|components/store/posix/|guest/(ptrace/|process/(?!child\.h)|disk/(?!disk\.h))"
+)
 SYSTEM = "base/os/"
 LIBRARIES = ("jansson", "sodium", "xxhash", "zlib")
 PORTABLE_HEADERS = PURE_HEADERS | {
@@ -166,8 +177,8 @@ def judge_system(path: str, target: str) -> str | None:
         return "libm differs from machine to machine; base/real.h has log, exp and pow"
     if folder == "protocol" and target not in PURE_HEADERS:
         return "a protocol has no clock, file, socket, thread or stdio"
-    if folder in PURE_FOLDERS and IMPURE.search(target):
-        return f"{folder} has no clock, socket, file or thread"
+    if (pure := PURE_FOLDERS.match(path)) and IMPURE.search(target):
+        return f"{pure[1]} has no clock, socket, file or thread"
     if is_portable(path) and target not in PORTABLE_HEADERS:
         return "the simulator runs on every system; base/os/os.h has what it needs of one"
     return None
@@ -184,7 +195,7 @@ def judge(path: str, text: str, exists: Callable[[str], bool]) -> list[str]:
             fault = "there is no such file below core/src"
         if fault:
             faults.append(f"core/src/{path}:{line}: {target}: {fault}")
-    if PurePosixPath(path).parts[0] in PURE_FOLDERS:
+    if PURE_FOLDERS.match(path):
         for match in IMPURE_CALL.finditer(text):
             line = text.count("\n", 0, match.start()) + 1
             faults.append(f"core/src/{path}:{line}: calls {match[1]}, which no replay repeats")

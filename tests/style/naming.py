@@ -14,7 +14,7 @@ LIST = "core/src/protocol/list.h"
 OWN = "core/src/protocol/"  # and a protocol's folder
 CORE = ("core/src/", "core/program/", "bindings/")
 CHECKERS = "core/src/check/"
-MEASURES = "core/src/bench/"
+MEASURES = "core/src/tools/bench/"
 FRONT_ENDS = ("python/quorate/", "lua/quorate/")
 GENERATED = ("python/quorate/types.py",)  # from the table of protocols
 

@@ -132,7 +132,7 @@ SAMPLE = frozenset(
         "runtime/live/net/socket.h",
         "runtime/runtime.h",
         "runtime/sim/sim.h",
-        "trace/trace.h",
+        "record/trace/trace.h",
     }
 )
 
@@ -140,12 +140,12 @@ SAMPLE = frozenset(
 @pytest.mark.parametrize(
     ("path", "include", "message"),
     [
-        ("base/x.c", '"trace/trace.h"', "base must not include trace"),
+        ("base/x.c", '"record/trace/trace.h"', "base must not include record/trace"),
         ("protocol/x.c", '"protocol/shared/log.h"', "protocol must not include protocol/shared"),
         ("protocol/x.c", '"protocol/raft/raft.h"', "protocol must not include protocol/raft"),
         ("protocol/bully/bully.c", '"protocol/raft/raft.h"', "protocol/bully must not include protocol/raft"),
         ("protocol/shared/log.c", '"protocol/raft/raft.h"', "protocol/shared must not include"),
-        ("protocol/raft/raft.c", '"machine/kv.h"', "protocol/raft must not include machine"),
+        ("protocol/raft/raft.c", '"machine/kv.h"', "raft must not include components/machine"),
         ("protocol/raft/raft.c", '"runtime/sim/sim.h"', "protocol/raft must not include runtime/sim"),
         ("protocol/raft/raft.c", "<stdio.h>", "a protocol has no"),
         ("protocol/raft/raft.c", "<time.h>", "a protocol has no"),
@@ -160,15 +160,15 @@ SAMPLE = frozenset(
         ("runtime/sim/sim.c", "<zmq.h>", "only a folder named live"),
         ("check/log.c", '"protocol/raft/raft.h"', "check must not include protocol/raft"),
         ("check/log.c", '"check/linear/linear.h"', "check must not include check/linear"),
-        ("bench/x.c", '"abi/cluster.h"', "bench must not include abi"),
-        ("detect/phi.c", "<math.h>", "libm"),
-        ("detect/phi.c", "<sys/socket.h>", "no clock"),
-        ("campaign/save.c", "<unistd.h>", "every system"),
+        ("tools/bench/x.c", '"abi/cluster.h"', "bench must not include abi"),
+        ("components/detect/phi.c", "<math.h>", "libm"),
+        ("components/detect/phi.c", "<sys/socket.h>", "no clock"),
+        ("tools/run/save.c", "<unistd.h>", "every system"),
         ("runtime/sim/sim.c", "<pthread.h>", "every system"),
         ("base/file.c", "<sys/stat.h>", "every system"),
         ("abi/handle.c", "<windows.h>", "every system"),
-        ("runtime/program/child.h", "<sys/types.h>", "every system"),
-        ("capture/write.c", '"base/os/linux.h"', "Linux alone"),
+        ("guest/process/child.h", "<sys/types.h>", "every system"),
+        ("record/capture/write.c", '"base/os/linux.h"', "Linux alone"),
         ("base/heap.c", '"heap.h"', "relative to core/src"),
         ("base/heap.c", '"../base/heap.h"', "relative to core/src"),
         ("base/heap.c", '"base/gone.h"', "no such file"),
@@ -188,7 +188,7 @@ def test_layers_refuse(path: str, include: str, message: str) -> None:
 def test_layers_refuse_what_differs_between_systems(code: str) -> None:
     """Standard C that behaves differently elsewhere is refused too, but not in comments or on Linux alone."""
     text = f"/* {code} */\nunsigned long long m = strtoull(t, &end, 10);\n{code}\n"
-    faults = layers.judge("campaign/save.c", text, SAMPLE.__contains__)
+    faults = layers.judge("tools/run/save.c", text, SAMPLE.__contains__)
     assert len(faults) == 1 and "save.c:3:" in faults[0] and "differs between systems" in faults[0]
     assert not layers.judge("runtime/live/log.c", text, SAMPLE.__contains__)
 
@@ -211,13 +211,13 @@ def test_layers_refuse_impure_calls() -> None:
         ("runtime/live/net/socket.c", "<zmq.h>"),
         ("deploy/live/node.c", "<zmq.h>"),
         ("base/os/windows.c", "<windows.h>"),
-        ("store/posix/disk.c", "<unistd.h>"),
+        ("components/store/posix/disk.c", "<unistd.h>"),
         ("runtime/live/x.c", '"runtime/live/net/socket.h"'),
         ("runtime/sim/sim.c", '"protocol/protocol.h"'),
         ("cluster/cluster.c", '"check/linear/linear.h"'),
-        ("campaign/run.c", '"cluster/cluster.h"'),
+        ("tools/run/run.c", '"cluster/cluster.h"'),
         ("deploy/live/client.c", '"runtime/live/live.h"'),
-        ("bench/sim.c", '"protocol/raft/raft.h"'),
+        ("tools/bench/sim.c", '"protocol/raft/raft.h"'),
         ("abi/cluster.c", '"cluster/cluster.h"'),
         ("abi/cluster.c", '"runtime/live/live.h"'),
     ],
@@ -253,7 +253,7 @@ def test_names_of_protocols_are_found(path: str, line: str) -> None:
         ("core/src/protocol/raft/x.c", '.name = "raft",'),
         ("core/src/protocol/list.h", "P(X, raft, RAFT)"),
         ("core/src/check/raft.c", '/* What Raft promises. */ .name = "raft",'),
-        ("core/src/bench/x.c", 'cluster_new("2pc")'),
+        ("core/src/tools/bench/x.c", 'cluster_new("2pc")'),
         ("core/src/base/x.c", '{"a-mistake", "somebody/raft#9"}, draft, raft_'),
         ("python/quorate/x.py", 'def f(protocol="raft"): "As with 2pc."'),
         ("lua/quorate/x.lua", 'local p = given or "raft" -- not "2pc"'),

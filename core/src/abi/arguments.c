@@ -1,12 +1,12 @@
 /* The tables of all JSON arguments (base/option_json.h), for the front ends. */
-#include "campaign/arguments.h"
+#include "tools/campaign/arguments.h"
 #include "abi/cluster.h"
-#include "campaign/compare.h"
-#include "campaign/sweep.h"
 #include "cluster/program_command.h"
 #include "cluster/server.h"
-#include "explore/wanted.h"
 #include "runtime/network.h"
+#include "tools/explore/wanted.h"
+#include "tools/sweep/compare.h"
+#include "tools/sweep/sweep.h"
 
 QRT_API const char *qrt_arguments(void) {
     static _Thread_local struct buffer text;

@@ -1,6 +1,6 @@
 /* Benchmarks across the ABI. */
 
-#include "bench/bench.h"
+#include "tools/bench/bench.h"
 #include "abi/handle.h"
 
 struct qrt_bench {

@@ -2,13 +2,13 @@
 #include <jansson.h>
 
 #include "abi/cluster.h"
-#include "campaign/campaign.h"
-#include "campaign/compare.h"
-#include "campaign/marks.h"
-#include "campaign/run.h"
 #include "cluster/json/values.h"
 #include "cluster/program.h"
 #include "cluster/returned.h"
+#include "tools/campaign/campaign.h"
+#include "tools/campaign/marks.h"
+#include "tools/run/run.h"
+#include "tools/sweep/compare.h"
 
 struct qrt_campaign {
     struct handle handle;

@@ -9,7 +9,7 @@
 #include "cluster/typed.h"
 #include "cluster/versioned.h"
 #include "node/holdings.h"
-#include "shard/txn_commands.h"
+#include "node/shard/txn_commands.h"
 
 static void cluster_end(struct handle *h) {
     qrt_cluster *c = (qrt_cluster *)h;

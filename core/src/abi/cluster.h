@@ -2,9 +2,9 @@
 #pragma once
 
 #include "abi/handle.h"
-#include "campaign/shrink.h"
-#include "campaign/sweep.h"
 #include "cluster/cluster.h"
+#include "tools/shrink/shrink.h"
+#include "tools/sweep/sweep.h"
 
 struct plot_source;
 struct view_run;

@@ -1,5 +1,5 @@
-/* Waits and locks across the ABI (machine/coordination.h). */
-#include "machine/coordination.h"
+/* Waits and locks across the ABI (components/machine/coordination.h). */
+#include "components/machine/coordination.h"
 
 #include "abi/cluster.h"
 

@@ -1,5 +1,5 @@
 /* The search through every order of events, across the ABI. */
-#include "explore/explore.h"
+#include "tools/explore/explore.h"
 #include "abi/cluster.h"
 #include "base/text.h"
 #include "cluster/returned.h"

@@ -9,7 +9,7 @@
 #include "cluster/json/values.h"
 #include "cluster/rpc.h"
 #include "cluster/versioned.h"
-#include "plot/plot.h"
+#include "report/plot/plot.h"
 
 #define PRINT_COPIES 3 /* a buffer that has doubled, for lines that are longer than their operations */
 

@@ -8,14 +8,14 @@
 #include "client/workload.h"
 #include "cluster/json/values.h"
 #include "cluster/refusals.h"
+#include "components/machine/command.h"
+#include "components/machine/machine.h"
 #include "fault/plan.h"
 #include "fault/verbs.h"
-#include "machine/command.h"
-#include "machine/machine.h"
 #include "protocol/script/script.h"
 #include "protocol/shard_bugs.h"
+#include "record/trace/trace.h"
 #include "runtime/options.h"
-#include "trace/trace.h"
 
 static _Thread_local struct buffer text;
 

@@ -5,7 +5,7 @@
 #include "cluster/cluster.h"
 #include "cluster/json/values.h"
 #include "cluster/json/workloads.h"
-#include "view/anomaly.h"
+#include "report/view/anomaly.h"
 
 /* Sets a text, and frees its buffer. */
 static void put_buffer(json_t *object, const char *name, struct buffer *text) {

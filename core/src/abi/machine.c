@@ -11,7 +11,7 @@
 #include "abi/cluster.h"
 #include "base/hash.h"
 #include "base/unicode.h"
-#include "machine/snapshot_hash.h"
+#include "components/machine/snapshot_hash.h"
 #ifdef QRT_HAVE_LIVE
 #include "runtime/live/process/share.h"
 #endif

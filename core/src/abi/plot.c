@@ -1,12 +1,12 @@
 /* Plots across the ABI. Those of histories and captures are with their handles. */
-#include "plot/plot.h"
+#include "report/plot/plot.h"
 
 #include <stdlib.h>
 
 #include "abi/cluster.h"
 #include "cluster/json/values.h"
 #include "protocol/rpc.h"
-#include "view/scene.h"
+#include "report/view/scene.h"
 
 const char *abi_plot(const struct plot_source *source, int64_t from, int64_t to, struct buffer *out, struct error *e) {
     json_t *plot = plot_value(source, from, to, e);

@@ -2,8 +2,8 @@
 #include <stdlib.h>
 
 #include "abi/cluster.h"
-#include "plot/plot.h"
-#include "replay/replay.h"
+#include "report/plot/plot.h"
+#include "tools/replay/replay.h"
 
 struct qrt_replay {
     struct handle handle;

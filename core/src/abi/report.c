@@ -1,5 +1,5 @@
 /* Reports in words. */
-#include "report/report.h"
+#include "report/text/report.h"
 #include "abi/last_error.h"
 
 static const char *written(const char *kind, const char *json, bool html) {

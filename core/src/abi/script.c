@@ -11,13 +11,13 @@
 #include "base/stopwatch.h"
 #include "base/text.h"
 #include "base/unicode.h"
-#include "campaign/campaign.h"
-#include "campaign/reached.h"
 #include "client/rpc/requests.h"
 #include "cluster/json/values.h"
 #include "protocol/script/script.h"
 #include "protocol/shared/models.h"
-#include "trace/named.h"
+#include "record/trace/named.h"
+#include "tools/campaign/campaign.h"
+#include "tools/campaign/reached.h"
 #ifdef QRT_HAVE_LIVE
 #include "runtime/live/process/share.h"
 #endif

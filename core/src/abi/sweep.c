@@ -1,5 +1,5 @@
 /* Sweeps across the ABI. */
-#include "campaign/sweep.h"
+#include "tools/sweep/sweep.h"
 
 #include "abi/cluster.h"
 

@@ -3,8 +3,8 @@
 
 #include "abi/cluster.h"
 #include "protocol/rpc.h"
-#include "view/rerun.h"
-#include "view/view.h"
+#include "report/view/rerun.h"
+#include "report/view/view.h"
 
 struct view_run cluster_words(const struct cluster *c) {
     const struct protocol *p = c->config.protocol;

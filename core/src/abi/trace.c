@@ -5,12 +5,12 @@
 #include "abi/cluster.h"
 #include "check/ballots.h"
 #include "protocol/acts.h"
-#include "replay/replay.h"
-#include "trace/explain.h"
-#include "view/cause.h"
-#include "view/diagram.h"
-#include "view/rerun.h"
-#include "view/view.h"
+#include "record/trace/explain.h"
+#include "report/view/cause.h"
+#include "report/view/diagram.h"
+#include "report/view/rerun.h"
+#include "report/view/view.h"
+#include "tools/replay/replay.h"
 
 #define BEGIN_MAX 60  /* events of a run without a notable event: one slide's height */
 #define DRAWN_MAX 150 /* a diagram holds 300 events, but this many still read well */

@@ -5,7 +5,7 @@
 #include "base/memory.h"
 #include "check/evidence.h"
 #include "check/verdict.h"
-#include "trace/trace.h"
+#include "record/trace/trace.h"
 
 #define PROPERTY_TEXT_MAX 512
 #define PROPERTY_NAME_MAX 64 /* for a property that a caller defines */

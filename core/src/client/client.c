@@ -14,7 +14,7 @@
  * Invariants
  *  1. At most one operation is under way, and at most one exchange.
  *  2. A write is sent with the same session and sequence every time, so that it is applied at most once. With shards
- *     that holds for all groups together (shard/sessions.h): there, opening only tells the lowest sequence.
+ *     that holds for all groups together (node/shard/sessions.h): there, opening only tells the lowest sequence.
  *  3. A write that was ever sent and was not answered ends unknown: it may take effect at any later time, also after
  *     a refusal, because the network may have duplicated it. The client then gives up its session. It continues in
  *     the history as a new process, because a process with an open operation cannot begin another.
@@ -43,9 +43,9 @@
 #include "client/reply.h"
 #include "client/roles/role.h"
 #include "client/scan.h"
-#include "shard/move_commands.h"
-#include "shard/routes.h"
-#include "shard/txn_client.h"
+#include "node/shard/move_commands.h"
+#include "node/shard/routes.h"
+#include "node/shard/txn_client.h"
 
 enum client_timer { TIMER_RESEND = 1, TIMER_DEADLINE = 2, TIMER_THINK = 3, TIMER_HOLDS = HOLDS_TIMER };
 
@@ -363,7 +363,7 @@ static void history_begin(struct client *c, struct client_io *io, const struct c
     history_note(c, io, QRT_KIND_INVOKE, 0);
 }
 
-/* The history says why an operation did not succeed: see history/ending.h. */
+/* The history says why an operation did not succeed: see record/history/ending.h. */
 static qrt_status history_status(const struct operation *op, qrt_status status, bool answered) {
     if (status != QRT_EFAILED && status != QRT_EUNKNOWN) return status;
     if (answered || (op->copies && op->refusals >= op->copies)) return QRT_EDENIED;

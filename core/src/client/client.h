@@ -4,10 +4,10 @@
 #pragma once
 
 #include "client/job.h"
-#include "history/history.h"
+#include "node/shard/layout.h"
 #include "protocol/caches.h"
 #include "protocol/protocol.h"
-#include "shard/layout.h"
+#include "record/history/history.h"
 
 struct client_config {
     uint16_t id; /* QRT_CLIENT + number */

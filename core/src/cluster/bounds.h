@@ -10,7 +10,7 @@
 #pragma once
 
 #include "cluster/assumption.h"
-#include "trace/trace.h"
+#include "record/trace/trace.h"
 
 struct bounds;
 

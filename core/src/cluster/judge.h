@@ -9,7 +9,7 @@
 #include <jansson.h>
 
 #include "check/verdicts.h"
-#include "explain/explain.h"
+#include "report/explain/explain.h"
 
 struct cluster;
 

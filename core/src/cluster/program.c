@@ -12,7 +12,7 @@
 #include "cluster/program_command.h"
 #include "cluster/program_disks.h"
 #include "cluster/server.h"
-#include "runtime/program/child.h"
+#include "guest/process/child.h"
 
 #define NAME_MAX_BYTES 48
 #define RANDOM_ADDRESSES \

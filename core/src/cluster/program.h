@@ -1,6 +1,6 @@
 /* Programs as protocols. A program is defined once, by its command, and gets a name. From then on that name stands
  * wherever the name of a built-in protocol does, on any thread, until this process ends. This file joins the pure part
- * (protocol/program/) to the child processes (runtime/program/). */
+ * (protocol/program/) to the child processes (guest/process/). */
 #pragma once
 
 #include <jansson.h>

@@ -11,7 +11,7 @@
 #include "base/text.h"
 #include "base/unicode.h"
 #include "cluster/json/values.h"
-#include "runtime/program/child.h"
+#include "guest/process/child.h"
 
 #define FOLDER_MAX 4096
 #define HEAD_BYTES 256 /* that the kernel reads to learn how a file starts */

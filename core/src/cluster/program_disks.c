@@ -5,11 +5,11 @@
 
 #include "base/text.h"
 #include "cluster/json/values.h"
+#include "guest/disk/disk.h"
+#include "guest/process/child.h"
+#include "guest/server/server.h"
 #include "runtime/life.h"
 #include "runtime/nemesis.h"
-#include "runtime/program/child.h"
-#include "runtime/program/disk/disk.h"
-#include "runtime/server/server.h"
 
 /* ---- options ---- */
 

@@ -1,4 +1,4 @@
-/* Whether the nodes of a program have their own disks (runtime/program/disk/), and what a verdict says of them. */
+/* Whether the nodes of a program have their own disks (guest/disk/), and what a verdict says of them. */
 #pragma once
 
 #include "cluster/program.h"

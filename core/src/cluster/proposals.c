@@ -8,7 +8,7 @@
 #include "base/text.h"
 #include "cluster/json/work.h"
 #include "cluster/versioned.h"
-#include "shard/txn_commands.h"
+#include "node/shard/txn_commands.h"
 
 #define FULL_PAUSE_NS 50000000 /* before a proposal that met a full disk is made again */
 

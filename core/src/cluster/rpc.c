@@ -11,10 +11,10 @@
 #include "cluster/json/values.h"
 #include "cluster/json/workloads.h"
 #include "cluster/program_disks.h"
-#include "history/record.h"
-#include "plot/plot.h"
+#include "guest/server/server.h"
+#include "record/history/record.h"
+#include "report/plot/plot.h"
 #include "runtime/nemesis.h"
-#include "runtime/server/server.h"
 
 #define KINDS_MAX 64 /* of operations that are told apart */
 #define KIND_TRIES 5 /* after which a kind of operation must have been answered, in a run without faults */

@@ -12,8 +12,8 @@
 #include "base/toml.h"
 #include "base/unicode.h"
 #include "cluster/program_command.h"
-#include "history/moment.h"
-#include "runtime/program/child.h"
+#include "guest/process/child.h"
+#include "record/history/moment.h"
 
 #define BETWEEN_WORDS " \t\r\n;&|()<>'\"\\=:"
 #define ARGUMENTS "{arguments}"

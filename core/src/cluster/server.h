@@ -4,7 +4,7 @@
 
 #include <jansson.h>
 
-#include "runtime/server/server.h"
+#include "guest/server/server.h"
 
 /* given: the fields of server_table. saved: they are a result of this function. Returns them without "file" and
  * "arguments", with the whole environment, an absolute folder, and "hashes" of the files that the commands name; or NULL. */

@@ -3,8 +3,8 @@
 
 #include "cluster/cluster.h"
 #include "cluster/json/values.h"
+#include "node/shard/owners.h"
 #include "protocol/shard_bugs.h"
-#include "shard/owners.h"
 
 static qrt_status check_options(const struct cluster *c, struct error *e) {
     const struct cluster_options *o = &c->config.options;

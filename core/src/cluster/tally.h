@@ -2,7 +2,7 @@
 #pragma once
 
 #include "base/percentile.h"
-#include "history/history.h"
+#include "record/history/history.h"
 
 struct served {
     struct endings endings;

@@ -11,10 +11,10 @@
 #include <string.h>
 #include <sys/stat.h>
 
+#include "components/store/root.h"
 #include "deploy/founding.h"
 #include "deploy/lineage_file.h"
 #include "node/recall.h"
-#include "store/root.h"
 
 struct source {
     const char *path;

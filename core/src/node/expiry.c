@@ -1,4 +1,4 @@
-/* Locks that expire, the nodes' side. The locks are replicated (machine/lock_table.h); only the leader counts time.
+/* Locks that expire, the nodes' side. The locks are replicated (components/machine/lock_table.h); only the leader counts time.
  *
  *   log     ... 7: lock -> token 3 ... 12: renew 3 ... 20: renew 3   21: expire 3, renewed at 12  <- void
  *   leader      counts from here       counts again    the time was over before 20 was applied

@@ -2,7 +2,7 @@
  * expiry_clone and expiry_fold take. */
 #pragma once
 
-#include "machine/lock_table.h"
+#include "components/machine/lock_table.h"
 #include "node/host.h"
 
 #define EXPIRY_TIMER (LEASES_TIMER + 1)
@@ -17,7 +17,7 @@ void expiry_opening(uint64_t life, uint64_t epoch, struct buffer *out);
 bool expiry_opens(struct instance *in, const struct entry *entry);
 void expiry_load(struct instance *in); /* the machine's state was replaced */
 
-/* A client's write is a command of machine/coordination.h, and is about to be proposed. False: no client may send it. */
+/* A client's write is a command of components/machine/coordination.h, and is about to be proposed. False: no client may send it. */
 bool expiry_admits(struct host *h, struct instance *in, struct bytes command);
 
 /* These need an open table. Executes such a command into in->reply. QRT_MORE: it is a write that has passed its fence,

@@ -6,8 +6,7 @@
 
 #include "base/check.h"
 #include "base/hash.h"
-#include "capture/write.h"
-#include "machine/command.h"
+#include "components/machine/command.h"
 #include "node/expiry.h"
 #include "node/lineage.h"
 #include "node/replicas.h"
@@ -15,6 +14,7 @@
 #include "node/waits.h"
 #include "protocol/codec.h"
 #include "protocol/rpc.h"
+#include "record/capture/write.h"
 
 /* If shards change their members, room is reserved for all groups. */
 static struct instance *instances_new(const struct host *h) {

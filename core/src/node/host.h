@@ -16,17 +16,17 @@
 
 #include "base/hash.h"
 #include "base/hot.h"
-#include "machine/machine.h"
-#include "machine/session.h"
+#include "components/machine/machine.h"
+#include "components/machine/session.h"
+#include "components/store/store.h"
 #include "node/addresses.h"
 #include "node/detectors.h"
 #include "node/digest.h"
 #include "node/leases.h"
+#include "node/shard/state.h"
 #include "protocol/caches.h"
 #include "protocol/protocol.h"
-#include "shard/state.h"
-#include "store/store.h"
-#include "trace/trace.h"
+#include "record/trace/trace.h"
 
 struct host;
 struct capture;

@@ -29,7 +29,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "machine/coordination.h"
+#include "components/machine/coordination.h"
 #include "node/host.h"
 
 #define LEASED_KEYS_MAX 100000 /* beyond them, reads are answered without a lease */

@@ -4,7 +4,7 @@
 
 #include <string.h>
 
-#include "store/root.h"
+#include "components/store/root.h"
 
 static qrt_status say_why_not(const struct protocol *protocol, uint16_t members, struct error *e) {
     struct error said = *e;

@@ -1,8 +1,8 @@
 /* The restart of a node: its store is opened, and the store's contents decide how the node starts. */
 #pragma once
 
+#include "components/store/store.h"
 #include "protocol/protocol.h"
-#include "store/store.h"
 
 /* Takes the disk, also when it fails. how: qrt_start. Damage is repaired from peers if there are peers and the
  * protocol tolerates a lost disk. Otherwise the result is QRT_ECORRUPT; the error names the record and says why it

@@ -5,7 +5,7 @@
  * after a refusal (client_config.once), and their links duplicate nothing (faults_single_requests). */
 #pragma once
 
-#include "machine/command.h"
+#include "components/machine/command.h"
 #include "node/host.h"
 
 #define OPERATIONS_CLIENTS_MAX 8 /* that a plan may name */

@@ -2,9 +2,9 @@
  * remember of it. */
 #pragma once
 
-#include "machine/machine.h"
+#include "components/machine/machine.h"
+#include "components/store/store.h"
 #include "protocol/protocol.h"
-#include "store/store.h"
 
 struct recall {                 /* zeroed: nothing */
     uint64_t term, first, last; /* of the log */

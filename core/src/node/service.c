@@ -12,7 +12,7 @@
 
 #include "base/check.h"
 #include "base/hash.h"
-#include "machine/command.h"
+#include "components/machine/command.h"
 #include "node/expiry.h"
 #include "node/lineage.h"
 #include "node/operations.h"

@@ -18,7 +18,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "machine/lock_table.h"
+#include "components/machine/lock_table.h"
 #include "protocol/coordination.h"
 
 #define CHANGES_MAX 8192u

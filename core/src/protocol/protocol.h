@@ -416,7 +416,7 @@ struct protocol_deployment {
 /* Needed when campaigns are to vary its options, to cover certain events, or to find published mistakes. Without it
  * they draw faults and clients only. */
 struct protocol_campaign {
-    /* Events that must occur at least once: names from campaign/coverage.h, separated by spaces. */
+    /* Events that must occur at least once: names from tools/run/coverage.h, separated by spaces. */
     const char *sometimes;
     /* `draw` draws the options. `finish` runs after all other draws and requests fault conditions (protocol/draw.h). */
     void (*draw)(struct draw *d);
@@ -465,13 +465,13 @@ struct specification;
 struct protocol_user {
     const void *class;                                   /* handed to create, as protocol_config.context */
     bool (*save)(const void *state, struct buffer *out); /* the whole state as plain data, appended; false: it cannot */
-    /* Bit i: its nodes execute command i of a register (machine/command.h). Each comes as a proposal of the kind
+    /* Bit i: its nodes execute command i of a register (components/machine/command.h). Each comes as a proposal of the kind
      * ENTRY_COMMAND. */
     uint32_t operations;
     struct node_list byzantine; /* Byzantine nodes, which checkers do not judge */
     /* RPC_CLASS or RPC_PROGRAM: it can serve named workloads, and its options begin with theirs (protocol/rpc.h). */
     uint8_t serves;
-    const struct server *server; /* the program is that server (runtime/server/); may be NULL */
+    const struct server *server; /* the program is that server (guest/server/); may be NULL */
     bool expects;                /* it has handlers for the requests of a named workload, and no others */
     bool usual;                  /* its checkers are only the default, which a named workload replaces */
     const char *requests;        /* JSON: its own operations, with the values of their arguments; NULL: it has none */

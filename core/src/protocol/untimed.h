@@ -1,4 +1,4 @@
-/* What a protocol declares for the exhaustive search (explore/), which tries every order of steps and has no time.
+/* What a protocol declares for the exhaustive search (tools/explore/), which tries every order of steps and has no time.
  *
  * A timer that is set may fire at once, or later, or never. Where the fault model has `synchrony`, it fires only when
  * no message is under way. In the timer's step, the node's clock is so far ahead that every wait has expired. */
@@ -92,7 +92,7 @@ struct protocol_untimed {
     /* Symmetry of values: a node stores and sends proposals, and at most compares them for equality. */
     bool opaque_values;
     /* A step survives any message in any state, so the search may combine messages of several runs
-     * (explore/pools.h). */
+     * (tools/explore/pools.h). */
     bool pools;
     uint8_t unpooled; /* a message kind that tells runs apart: two such messages of different runs conflict */
     /* Appends a proposal on which those members vote no (bit i: the i-th). The search tries every such set. */

@@ -21,8 +21,8 @@
 #pragma once
 
 #include "fault/plan.h"
+#include "node/shard/layout.h"
 #include "protocol/protocol.h"
-#include "shard/layout.h"
 
 enum condition_kind {
     CONDITION_NONE = 0,

@@ -13,7 +13,7 @@ struct life_means {
     bool (*may_forget)(void *runtime, uint16_t node);
 };
 
-struct disk_means { /* the own disks of programs; runtime/program/disk/disk.h describes the functions */
+struct disk_means { /* the own disks of programs; guest/disk/disk.h describes the functions */
     struct node_disk *(*make)(const struct runtime_config *c, uint16_t node); /* NULL: its files are shared */
     void (*crash)(struct node_disk *d, qrt_disk_fate fate, int64_t time);
     void (*fill)(struct node_disk *d, bool full);

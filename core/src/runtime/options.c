@@ -5,7 +5,7 @@
 #include <string.h>
 
 #include "base/os/os.h"
-#include "shard/owners.h"
+#include "node/shard/owners.h"
 
 #define LIMITS "processor=0.9 memory=0.9 disk=100ms"
 #define AT(field) offsetof(struct cluster_options, field)

@@ -17,7 +17,7 @@
  * The repairer of a sharded cluster follows the rules of runtime/replace_replicas.h instead. */
 #pragma once
 
-#include "detect/diagnose.h"
+#include "components/detect/diagnose.h"
 #include "runtime/runtime.h"
 
 struct repair_port {

@@ -3,11 +3,11 @@
 
 #include "base/blob.h"
 #include "base/ledger.h"
-#include "capture/write.h"
 #include "client/client.h"
 #include "fault/log.h"
 #include "node/host.h"
 #include "protocol/rpc.h"
+#include "record/capture/write.h"
 #include "runtime/condition.h"
 #include "runtime/memory_budget.h"
 #include "runtime/network.h"

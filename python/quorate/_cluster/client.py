@@ -336,7 +336,7 @@ def _read_mode(read: str | None) -> Any:
     return ffi.NULL if read is None else c_text(read)
 
 
-# --- conversions of answers; see machine/command.h ---
+# --- conversions of answers; see components/machine/command.h ---
 
 
 def _answer(result: Any, error: QuorateError | None) -> bytes:

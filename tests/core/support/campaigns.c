@@ -8,7 +8,7 @@
 
 #include <cmocka.h>
 
-#include "campaign/campaign.h"
+#include "tools/campaign/campaign.h"
 
 json_t *campaigns_run(const char *format, ...) {
     char spec[256];

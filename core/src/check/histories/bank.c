@@ -1,8 +1,8 @@
 /* The bank of a cluster's clients: every committed read of all accounts has the total of their opening balances. */
 #include "check/histories/models.h"
 
-#include "history/edn.h"
-#include "machine/accounts.h"
+#include "components/machine/accounts.h"
+#include "record/history/edn.h"
 
 static struct bytes unquoted(const struct edn_form *form) {
     return form->kind == EDN_NIL ? (struct bytes){0} : bytes_of(form->text.data + 1, form->text.size - 2);

@@ -8,7 +8,7 @@
 #include "check/histories/models.h"
 #include "check/transactions/store.h"
 #include "check/workloads/trial.h"
-#include "history/callers.h"
+#include "record/history/callers.h"
 
 void judgement_free(struct judgement *j) {
     verdicts_free(&j->verdicts);

@@ -1,7 +1,7 @@
 /* See unread.h. */
 #include "check/histories/unread.h"
 
-#include "history/text.h"
+#include "record/history/text.h"
 
 #define RETRIAL_SECONDS 2 /* for each search, beyond the time that the first one took */
 

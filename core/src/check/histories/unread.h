@@ -3,7 +3,7 @@
 #pragma once
 
 #include "check/histories/judge.h"
-#include "history/columns.h"
+#include "record/history/columns.h"
 
 /* QRT_EPARSE names a column that could explain the violation in j, the complete judgement of h under that choice. */
 qrt_status unread_judge(const struct history *h, const struct columns *unread, const struct model_choice *choice,

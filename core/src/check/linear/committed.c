@@ -5,7 +5,7 @@
 
 #include "base/hash.h"
 #include "check/linear/linear.h"
-#include "history/edn.h"
+#include "record/history/edn.h"
 
 #define NONE SIZE_MAX
 

@@ -3,7 +3,7 @@
 #pragma once
 
 #include "check/verdict.h"
-#include "history/history.h"
+#include "record/history/history.h"
 
 #define READ_COMMITTED "read-committed"
 #define READ_COMMITTED_SAYS "a stale read returns a value that was once committed"

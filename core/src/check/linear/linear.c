@@ -23,7 +23,7 @@
 #include "check/evidence.h"
 #include "check/linear/beginning.h"
 #include "check/linear/zones.h"
-#include "history/answers.h"
+#include "record/history/answers.h"
 
 #define BATCH ((size_t)64)                  /* tries between two looks at the clock */
 #define WORK_FIRST ((size_t)1 << 14)        /* tries for each partition in the first round */

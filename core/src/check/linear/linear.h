@@ -9,7 +9,7 @@
 #pragma once
 
 #include "check/verdict.h"
-#include "history/history.h"
+#include "record/history/history.h"
 
 #define LINEARIZABILITY_SAYS "every client sees one copy of the data that changes in real-time order"
 

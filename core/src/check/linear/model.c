@@ -354,7 +354,7 @@ enum unjudged model_unjudged(const struct history_operation *op) {
     if (op->flags & HISTORY_STALE && is_reading(op)) return UNJUDGED_STALE;
     if (history_refused(op)) return UNJUDGED_REFUSED;
     bool told = op->result.data || op->status != QRT_OK || op->function != HISTORY_READ;
-    return told ? JUDGED : UNJUDGED_NIL; /* as knossos reads nil; see history/events.h */
+    return told ? JUDGED : UNJUDGED_NIL; /* as knossos reads nil; see record/history/events.h */
 }
 
 enum step_use model_step_of(struct model *m, const struct history_operation *op, struct step *step) {

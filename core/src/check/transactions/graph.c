@@ -3,7 +3,7 @@
 
 #include <stdlib.h>
 
-#include "history/callers.h"
+#include "record/history/callers.h"
 
 void graph_add(struct graph *g, uint32_t from, uint32_t to, enum relation relation, uint32_t version) {
     g->edges = mem_grow(g->edges, &g->edge_capacity, g->edge_count + 1, sizeof *g->edges);

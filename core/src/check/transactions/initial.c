@@ -8,7 +8,7 @@
 
 #include "base/unicode.h"
 #include "check/transactions/found.h"
-#include "history/edn.h"
+#include "record/history/edn.h"
 
 /* A shell removes quotes, so the given text also stands for the string with these characters. */
 static bool is_given(struct bytes text, struct bytes given) {

@@ -10,7 +10,7 @@
 #include "base/hash.h"
 #include "base/interrupt.h"
 #include "base/unicode.h"
-#include "history/edn.h"
+#include "record/history/edn.h"
 
 struct reading {
     struct transactions *t;

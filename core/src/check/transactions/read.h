@@ -8,7 +8,7 @@
 #include "base/lookup.h"
 #include "base/memory.h"
 #include "base/status.h"
-#include "history/history.h"
+#include "record/history/history.h"
 
 #define NONE UINT32_MAX
 

@@ -11,7 +11,7 @@
 #include "base/catalog.h"
 #include "base/hash.h"
 #include "base/interrupt.h"
-#include "history/edn.h"
+#include "record/history/edn.h"
 
 #define NONE UINT32_MAX
 

@@ -5,7 +5,7 @@
 #pragma once
 
 #include "check/verdict.h"
-#include "history/history.h"
+#include "record/history/history.h"
 
 #define SEARCH_STATES_MAX 1000000 /* in addition to one per operation; beyond that the verdict is unknown */
 

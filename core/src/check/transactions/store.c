@@ -8,7 +8,7 @@
 #include "base/stopwatch.h"
 #include "base/unicode.h"
 #include "check/transactions/search.h"
-#include "history/edn.h"
+#include "record/history/edn.h"
 
 static bool uses_lists(const struct history_operation *op) {
     if (op->function != HISTORY_TRANSACTION) return false;

@@ -20,7 +20,7 @@
 #include "base/status.h"
 #include "check/transactions/levels.h"
 #include "check/verdict.h"
-#include "history/history.h"
+#include "record/history/history.h"
 
 /* Each with the weakest level that it violates, sorted by that. The names are Elle's, except unwritten-value,
  * reordered-appends and no-order. The level of no-order is that of the search which found it. */

@@ -3,7 +3,7 @@
 
 #include "base/catalog.h"
 #include "check/workloads/workloads.h"
-#include "history/edn.h"
+#include "record/history/edn.h"
 
 #define NO_OPERATION SIZE_MAX
 

@@ -8,7 +8,7 @@
 #include "base/stopwatch.h"
 #include "check/evidence.h"
 #include "check/workloads/trial.h"
-#include "history/answers.h"
+#include "record/history/answers.h"
 
 const char *const workloads_quantiles[WORKLOADS_QUANTILES] = {"0", "0.5", "0.95", "0.99", "1"};
 static const size_t percents[WORKLOADS_QUANTILES] = {0, 50, 95, 99, 100};

@@ -19,7 +19,7 @@
 
 #include "base/status.h"
 #include "check/verdict.h"
-#include "history/history.h"
+#include "record/history/history.h"
 
 #define WORKLOADS_COPIES 3 /* about what a check needs, in sizes of the history */
 enum { WORKLOADS_KINDS_MAX = 16, WORKLOADS_ELEMENTS_MAX = 32, WORKLOADS_QUANTILES = 5 };

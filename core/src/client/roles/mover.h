@@ -1,4 +1,4 @@
-/* Carries the move of one slot, step by step (shard/move_commands.h). The roles of mover.c and resumer.c use it: their
+/* Carries the move of one slot, step by step (node/shard/move_commands.h). The roles of mover.c and resumer.c use it: their
  * `own` state begins with a struct mover. */
 #pragma once
 

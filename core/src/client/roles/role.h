@@ -14,8 +14,8 @@
 #pragma once
 
 #include "client/holds.h"
-#include "history/history.h"
-#include "shard/layout.h"
+#include "node/shard/layout.h"
+#include "record/history/history.h"
 
 /* What a role works with. The client owns it; it outlasts a job, so that the values of the next job are new too. */
 struct role_state {

@@ -9,7 +9,7 @@
 #pragma once
 
 #include "client/roles/role.h"
-#include "shard/move_commands.h"
+#include "node/shard/move_commands.h"
 
 enum copy_side { COPY_SOURCE = 0, COPY_TARGET = 1 };
 

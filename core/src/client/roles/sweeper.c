@@ -2,13 +2,13 @@
  * their keys.
  *
  * It asks one group after another for a transaction that was already open at its last visit. The group answers as if a
- * client had met that transaction's lock. So shard/txn_client.h gives the transaction some time, and then ends it as
+ * client had met that transaction's lock. So node/shard/txn_client.h gives the transaction some time, and then ends it as
  * its coordinator decides.
  *
  * `seen` maps each group to the index that it had applied at the last visit. */
 #include "client/roles/role.h"
+#include "node/shard/txn_commands.h"
 #include "protocol/message.h"
-#include "shard/txn_commands.h"
 
 static void begin(struct role_state *s) {
     s->background = true;

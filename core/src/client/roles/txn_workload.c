@@ -1,13 +1,13 @@
-/* See txn_workload.h. `seen` has the accounts of the next transfer (machine/accounts.h), with their values. A list is
+/* See txn_workload.h. `seen` has the accounts of the next transfer (components/machine/accounts.h), with their values. A list is
  * its elements, each followed by a space. */
 #include "client/roles/txn_workload.h"
 
 #include <inttypes.h>
 
 #include "client/roles/role.h"
-#include "machine/accounts.h"
+#include "components/machine/accounts.h"
+#include "node/shard/txn_commands.h"
 #include "protocol/message.h"
-#include "shard/txn_commands.h"
 
 enum {
     AMOUNT_MAX = 20,

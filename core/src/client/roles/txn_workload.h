@@ -4,7 +4,7 @@
  *                 accounts, and their total must never change.
  *   list-append   A client reads some lists and appends to some. Every element is new, so reads show the order of the appends.
  *
- * A transaction is drawn as a command of shard/txn_commands.h, and shard/txn_client.h executes it. */
+ * A transaction is drawn as a command of node/shard/txn_commands.h, and node/shard/txn_client.h executes it. */
 #pragma once
 
 #include "client/workload.h"

@@ -7,7 +7,7 @@
 #include "base/hash.h"
 #include "base/unicode.h"
 #include "client/rpc/services.h"
-#include "history/record.h"
+#include "record/history/record.h"
 
 #define NEVER INT64_MAX
 #define NO_OPERATION SIZE_MAX

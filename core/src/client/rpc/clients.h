@@ -8,7 +8,7 @@
 #pragma once
 
 #include "client/rpc/requests.h"
-#include "history/history.h"
+#include "record/history/history.h"
 
 #define RPC_COMPLAINT_MAX 512
 

@@ -4,7 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "history/history.h"
+#include "record/history/history.h"
 
 #define REGISTER_VALUES 5
 #define REGISTER_USES 100 /* operations on a key of lin-kv; a check takes long if a key has many more */

@@ -7,8 +7,8 @@
 
 #include "cluster/cluster.h"
 #include "cluster/json/values.h"
-#include "history/edn.h"
 #include "node/holdings.h"
+#include "record/history/edn.h"
 
 #define LOAD_OPERATIONS 10000 /* the latest ones, which count as load */
 #define TOLERANCE 0.05        /* a shard so near to the mean is even */

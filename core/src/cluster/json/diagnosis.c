@@ -5,7 +5,7 @@
 
 #include "cluster/cluster.h"
 #include "cluster/json/values.h"
-#include "detect/diagnose.h"
+#include "components/detect/diagnose.h"
 
 #define FINDINGS_MAX 256
 

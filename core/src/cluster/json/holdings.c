@@ -9,7 +9,7 @@
 #include "check/ballots.h"
 #include "cluster/cluster.h"
 #include "cluster/json/values.h"
-#include "machine/command.h"
+#include "components/machine/command.h"
 #include "node/holdings.h"
 
 static void say_refused(struct cluster *c, uint16_t node, uint8_t kind, qrt_status status, struct error *e) {

@@ -6,8 +6,8 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "components/machine/machine.h"
 #include "deploy/live/join.h"
-#include "machine/machine.h"
 #include "node/skip.h"
 #include "protocol/places.h"
 #include "runtime/live/log.h"

@@ -7,7 +7,7 @@ enum { NOTE_LOG_LINE = 250 }; /* the detail of a QRT_KIND_NOTE whose link is the
 #define PROGRAM_MESSAGES(M) \
     /* body: a JSON object. source: the node, client or service that the line names as its src. */ \
     M(61, program, PROGRAM, "message", F(uint16_t, source) B(body)) \
-    /* TCP between servers and their clients: the fields of struct segment (runtime/tcp/tcp.h). */ \
+    /* TCP between servers and their clients: the fields of struct segment (guest/tcp/tcp.h). */ \
     M(62, segment, SEGMENT, "segment", \
       F(uint64_t, connection) F(uint64_t, offset) F(uint64_t, received) F(uint64_t, limit) \
       F(uint16_t, from_port) F(uint16_t, to_port) F(uint8_t, type) B(data)) \

@@ -58,7 +58,7 @@ struct timer_names {
     uint32_t count;
 };
 
-/* What a search (explore/input_logs.h) sets before a step, and learns from it. */
+/* What a search (tools/explore/input_logs.h) sets before a step, and learns from it. */
 struct script_search {
     struct timer_names timers; /* of all nodes */
     struct draws draws;

@@ -2,7 +2,7 @@
 #include <stdlib.h>
 
 #include "base/order.h"
-#include "machine/command.h"
+#include "components/machine/command.h"
 #include "protocol/versions/versions.h"
 
 struct texts {

@@ -6,7 +6,7 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "machine/coordination.h"
+#include "components/machine/coordination.h"
 #include "runtime/live/hosting.h"
 #include "runtime/live/load.h"
 

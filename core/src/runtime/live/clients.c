@@ -4,7 +4,7 @@
 #include <sys/random.h>
 #include <time.h>
 
-#include "capture/history.h"
+#include "record/capture/history.h"
 #include "runtime/live/hosting.h"
 #include "runtime/live/log.h"
 

@@ -2,7 +2,7 @@
 #pragma once
 
 #include "client/job.h"
-#include "history/history.h"
+#include "record/history/history.h"
 #include "runtime/clients.h"
 #include "runtime/live/actor.h"
 #include "runtime/memory_budget.h"

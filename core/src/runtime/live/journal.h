@@ -4,7 +4,7 @@
 #include <pthread.h>
 #include <stdatomic.h>
 
-#include "trace/trace.h"
+#include "record/trace/trace.h"
 
 struct live;
 

@@ -9,7 +9,7 @@
 
 #include "base/file.h"
 #include "base/os/linux.h"
-#include "machine/tree.h"
+#include "components/machine/tree.h"
 #include "node/opening.h"
 #include "node/replicas.h"
 #include "runtime/live/hosting.h"

@@ -1,7 +1,7 @@
 /* Captures of a simulated cluster. All nodes share one trace, so its events are distributed to their captures here. */
 #include <stdlib.h>
 
-#include "capture/history.h"
+#include "record/capture/history.h"
 #include "runtime/sim/sim.h"
 
 struct sim_capture {

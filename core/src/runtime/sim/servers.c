@@ -2,7 +2,7 @@
 #include "runtime/sim/servers.h"
 
 #include "base/unicode.h"
-#include "runtime/server/computer.h"
+#include "guest/server/computer.h"
 #include "runtime/sim/rpc.h"
 
 #define OWNER 0 /* of our alarms; no node or client has this id */

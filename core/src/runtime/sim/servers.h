@@ -1,4 +1,4 @@
-/* Servers in the simulator (runtime/server/). Each node, and each client of the workload, has a computer.
+/* Servers in the simulator (guest/server/). Each node, and each client of the workload, has a computer.
  *
  *   workload --request--> client's process --> its TCP --segments, over the links--> a node's TCP --> its processes
  *

@@ -21,10 +21,10 @@
 #include <sys/syscall.h>
 #include <unistd.h>
 
+#include "node/shard/owners.h"
 #include "runtime/live/hosting.h"
 #include "runtime/live/log.h"
 #include "runtime/live/process/share.h"
-#include "shard/owners.h"
 
 enum { IPC_SOCKET = 3, MEMORY = 4, LISTENER = 5, PIPE = 6, CARGO = 7 };
 enum { OUT_MAX = 65536 }; /* bytes of IPC messages buffered until the end of a burst */

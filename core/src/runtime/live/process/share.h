@@ -98,7 +98,7 @@ int place_listen(struct live *l, uint16_t id, struct error *e); /* fills l->net.
 void place_remove(const char *folder);
 /* Main functions of the node program; they return its exit code. */
 int janitor_main(const char *folder, int owner);
-int bare_main(const char *endpoint); /* bench/live/bare.c: echoes messages, for quorate bench */
+int bare_main(const char *endpoint); /* tools/bench/live/bare.c: echoes messages, for quorate bench */
 /* protocol, machine: the user's own; NULL: the built-in one that the owner names */
 int process_main(const struct protocol *protocol, const struct machine_class *machine);
 int process_launch(char *const argv[]); /* executes the program of a node that runs user code */

@@ -1,8 +1,0 @@
-/* Most aimed seeds of a campaign with `changes` stress one feature instead, without other faults: changes of members,
- * leases, or reads at followers. Their mistakes show only if the cluster works well until one long fault. */
-#pragma once
-
-#include "campaign/run.h"
-
-/* Draws the plan, the options and the reads of such a seed. False: this seed does not, and nothing was changed. */
-bool focus_draw(struct run_spec *spec, const struct draw_request *request, int64_t end);

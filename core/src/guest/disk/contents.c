@@ -1,0 +1,273 @@
+/* The contents of the node's own files. The kernel makes each write; before it, we save the sectors that it overwrites.
+ * An append overwrites nothing, so it is noticed afterwards, by the size of the file.
+ *
+ * A power cut keeps a prefix of a file's changes of size, and may end the next append at a sector. Each overwritten sector
+ * is old or new. In the strict model a size may arrive without its data, so appended sectors may be zeros. */
+#include <errno.h>
+#include <fcntl.h>
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "base/file.h"
+#include "base/os/linux.h"
+#include "guest/disk/inode.h"
+
+#define SIZE_MAX_BYTES (INT64_C(1) << 40) /* of a file with its holes; a sector's number has 32 bits */
+
+enum undo_kind {
+    UNDO_SECTOR,  /* a write has changed the bytes [from, to) */
+    UNDO_CUT_OFF, /* the next UNDO_RESIZE has removed them */
+    UNDO_RESIZE,  /* the size was `from`, and became `to` */
+    UNDO_APPEND,  /* the same, by a write */
+};
+
+struct undo {
+    enum undo_kind kind;
+    uint64_t tick;
+    int64_t from, to;
+    uint8_t *bytes; /* NULL: zeros */
+};
+
+static const uint8_t ZEROS[SECTOR_BYTES];
+
+static int64_t least(int64_t a, int64_t b) {
+    return a < b ? a : b;
+}
+
+static int64_t sector_start(int64_t offset) {
+    return offset - offset % SECTOR_BYTES;
+}
+
+/* ---- the undo log ---- */
+
+static int64_t cost_of(const struct undo *u) {
+    return (int64_t)sizeof *u + (u->bytes ? u->to - u->from : 0);
+}
+
+static void add_undo(struct node_disk *d, struct inode *file, struct undo u) {
+    u.tick = ++d->ticks;
+    d->undo_bytes += cost_of(&u);
+    file->undos = mem_grow(file->undos, &file->undo_capacity, file->undo_count + 1, sizeof u);
+    file->undos[file->undo_count++] = u;
+}
+
+/* False: it was marked already. */
+static bool mark_saved(struct inode *file, int64_t offset) {
+    size_t sector = (size_t)(offset / SECTOR_BYTES);
+    for (struct probe p = lookup_probe(&file->saved, random_mix(sector)); lookup_next(&p);)
+        if (p.place == sector) return false;
+    lookup_add(&file->saved, random_mix(sector), sector);
+    return true;
+}
+
+/* Saves the sectors that have the bytes [from, to) of the file. */
+static void save(struct node_disk *d, struct inode *file, enum undo_kind kind, int64_t from, int64_t to) {
+    uint8_t block[BLOCK_BYTES];
+    if (from >= to || file->mapped) return;
+    for (int64_t at = sector_start(from); at < to;) {
+        int64_t start = at, end = least(at + BLOCK_BYTES, file->size);
+        if (backing_check(d, pread(backing_file(d, file), block, (size_t)(end - at), at) == end - at)) return;
+        for (; at < least(end, to); at += SECTOR_BYTES) {
+            struct undo u = {kind, 0, at, least(at + SECTOR_BYTES, end)};
+            size_t size = (size_t)(u.to - at);
+            if (kind == UNDO_SECTOR && !mark_saved(file, at)) continue;
+            if (memcmp(block + (at - start), ZEROS, size)) u.bytes = mem_copy(block + (at - start), size);
+            add_undo(d, file, u);
+        }
+    }
+}
+
+/* Finds the next bytes [*from, *to) before `end` that are no hole. The search starts at *to. */
+static bool next_data(int fd, int64_t *from, int64_t *to, int64_t end) {
+    *from = lseek(fd, *to, SEEK_DATA);
+    if (*from < 0 || *from >= end) return false;
+    *to = least(lseek(fd, *from, SEEK_HOLE), end);
+    return *to > *from;
+}
+
+static void set_space(struct node_disk *d, struct inode *file, int64_t space) {
+    space = least(space, file->size);
+    d->used += space - file->space;
+    file->space = space;
+}
+
+static void note_size(struct node_disk *d, struct inode *file, enum undo_kind kind, int64_t size) {
+    int64_t written = kind == UNDO_APPEND ? size - file->size : 0;
+    if (!file->mapped) add_undo(d, file, (struct undo){kind, 0, file->size, size});
+    lookup_free(&file->saved);
+    file->size = size;
+    set_space(d, file, file->space + written);
+}
+
+void contents_notice(struct node_disk *d, struct inode *file) {
+    int64_t size = backing_size(d, file);
+    if (size > file->size) note_size(d, file, UNDO_APPEND, size);
+}
+
+void contents_sync(struct node_disk *d, struct inode *file, uint64_t tick) {
+    size_t left = 0;
+    for (size_t i = 0; i < file->undo_count; i++) {
+        struct undo u = file->undos[i];
+        if (u.tick > tick) {
+            file->undos[left++] = u;
+            continue;
+        }
+        d->undo_bytes -= cost_of(&u);
+        free(u.bytes);
+    }
+    file->undo_count = left;
+    if (left) return;
+    lookup_free(&file->saved);
+    free(file->undos);
+    file->undos = NULL;
+    file->undo_capacity = 0;
+}
+
+/* ---- changes ---- */
+
+static void begin_change(struct node_disk *d, struct inode *file) {
+    if (file->links) undo_limit(d); /* a sync would take a file without a name away */
+    contents_notice(d, file);
+    file->modified = file->changed = d->now;
+}
+
+/* Writes within one sector. NULL: zeros. */
+static void put(struct node_disk *d, const struct inode *file, const uint8_t *bytes, int64_t from, int64_t to) {
+    backing_check(d,
+                  file_write_at(backing_file(d, file), bytes ? bytes : ZEROS, (uint64_t)(to - from), (uint64_t)from));
+}
+
+int contents_own(struct node_disk *d, struct inode *file) {
+    if (file->own) return 0;
+    int host = file_open(file->host, O_RDONLY, 0);
+    if (host < 0) return -errno;
+    int error = backing_make(d, file);
+    if (!error) error = backing_check(d, copy_sparse(host, backing_file(d, file)));
+    close(host);
+    if (!error) contents_notice(d, file);
+    contents_sync(d, file, UINT64_MAX);
+    return error;
+}
+
+int contents_resize(struct node_disk *d, struct inode *file, int64_t size) {
+    if (size < 0 || size > SIZE_MAX_BYTES) return size < 0 ? -EINVAL : -EFBIG;
+    if (backing_file(d, file) < 0) return -ETXTBSY;
+    begin_change(d, file);
+    if (size == file->size) return 0;
+    int64_t from, to = least(sector_start(size) + SECTOR_BYTES, file->size);
+    save(d, file, UNDO_CUT_OFF, size, to); /* also if it is a hole: later writes may change the part that stays */
+    while (next_data(backing_file(d, file), &from, &to, file->size)) save(d, file, UNDO_CUT_OFF, from, to);
+    if (ftruncate(backing_file(d, file), size)) return errno == EFBIG ? -EFBIG : backing_check(d, false);
+    note_size(d, file, UNDO_RESIZE, size);
+    return 0;
+}
+
+int contents_write(struct node_disk *d, struct inode *file, int64_t offset, int64_t size) {
+    if (size <= 0) return 0;
+    begin_change(d, file);
+    if (offset < 0) offset = file->size;
+    if (size > file->size - offset && !space_left(d)) return -ENOSPC;
+    if (offset > file->size) return contents_resize(d, file, offset);
+    save(d, file, UNDO_SECTOR, offset, offset + least(size, file->size - offset));
+    return 0;
+}
+
+static void clear_range(struct node_disk *d, struct inode *file, int64_t start, int64_t end) {
+    for (int64_t from, to = start; next_data(backing_file(d, file), &from, &to, end);) {
+        save(d, file, UNDO_SECTOR, from, to);
+        for (; from < to; from += SECTOR_BYTES) put(d, file, NULL, from, least(from + SECTOR_BYTES, to));
+    }
+}
+
+/* The space is only counted, so a preallocated file takes no memory. */
+int contents_allocate(struct node_disk *d, struct inode *file, int mode, int64_t offset, int64_t size) {
+    bool punches = mode == (FALLOC_FL_PUNCH_HOLE | FALLOC_FL_KEEP_SIZE);
+    if (offset < 0 || size <= 0) return -EINVAL;
+    if (!punches && mode & ~(FALLOC_FL_KEEP_SIZE | FALLOC_FL_ZERO_RANGE)) return -EOPNOTSUPP;
+    if (size > SIZE_MAX_BYTES - offset) return -EFBIG;
+    begin_change(d, file);
+    int64_t end = offset + size, more = least(size, end - file->space);
+    if (!punches && more > space_left(d)) return -ENOSPC;
+    if (punches || mode & FALLOC_FL_ZERO_RANGE) clear_range(d, file, offset, end);
+    int error = end > file->size && !(mode & FALLOC_FL_KEEP_SIZE) ? contents_resize(d, file, end) : 0;
+    if (!punches && more > 0) set_space(d, file, file->space + more);
+    return error;
+}
+
+/* An undo of an earlier change could take the writes that we do not see, so a mapping saves the contents. It saves
+ * no name. */
+void contents_map(struct node_disk *d, struct inode *file) {
+    char path[DISK_PATH_MAX];
+    inode_path(file, path);
+    if (!d->account.mapped && file->links && !inode_is_in_memory(file)) d->account.mapped = mem_string(path);
+    file->mapped = true;
+    contents_notice(d, file);
+    contents_sync(d, file, UINT64_MAX);
+}
+
+/* ---- a power cut ---- */
+
+struct rewind { /* goes through the undo log of a file, from its end */
+    struct node_disk *disk;
+    struct inode *file;
+    double share;
+    uint64_t key;
+    int64_t limit;   /* from here on, a later change that is kept has decided the bytes */
+    bool restores;   /* the last change of size was undone */
+    bool truncation; /* one was undone */
+    uint64_t lost;   /* bytes */
+};
+
+static void restore_if_lost(struct rewind *r, const uint8_t *bytes, int64_t from, int64_t to) {
+    to = least(to, r->limit);
+    if (from >= to || random_unit_of(random_keyed(r->key, (uint64_t)sector_start(from), 0)) >= r->share) return;
+    put(r->disk, r->file, bytes, from, to);
+    r->lost += (uint64_t)(to - from);
+}
+
+static void restore_size(struct rewind *r, const struct undo *u, int64_t size) {
+    backing_check(r->disk, !ftruncate(backing_file(r->disk, r->file), size));
+    r->file->size = size;
+    r->truncation |= u->to < size;
+    if (u->kind == UNDO_APPEND) r->lost += (uint64_t)(u->to - size);
+}
+
+static void keep_size(struct rewind *r, const struct undo *u, int64_t size) {
+    r->limit = least(r->limit, size < u->from ? sector_start(size) : size); /* a truncation writes its last sector */
+    if (u->kind != UNDO_APPEND) return;
+    if (!r->disk->config.strict) r->limit = least(r->limit, sector_start(u->from)); /* its sectors are on the disk */
+    for (int64_t at = u->from; at < r->limit; at = sector_start(at) + SECTOR_BYTES)
+        restore_if_lost(r, NULL, at, sector_start(at) + SECTOR_BYTES);
+}
+
+/* The size that the first lost change leaves. */
+static int64_t torn_size(const struct undo *u, struct cut *cut) {
+    if (u->kind != UNDO_APPEND || cut->share >= 1) return u->from;
+    int64_t size = SECTOR_BYTES * random_between(&cut->random, u->from / SECTOR_BYTES, (u->to - 1) / SECTOR_BYTES);
+    return size > u->from ? size : u->from;
+}
+
+void contents_cut(struct node_disk *d, struct inode *file, struct cut *cut) {
+    struct rewind r = {d, file, cut->share, random_u64(&cut->random), INT64_MAX};
+    size_t resizes = 0;
+    contents_notice(d, file);
+    for (size_t i = 0; i < file->undo_count; i++) resizes += file->undos[i].kind >= UNDO_RESIZE;
+    size_t kept = cut->share < 1 ? random_below(&cut->random, resizes + 1) : 0;
+    for (size_t i = file->undo_count; i-- > 0;) {
+        const struct undo *u = &file->undos[i];
+        if (u->kind == UNDO_SECTOR) restore_if_lost(&r, u->bytes, u->from, u->to);
+        if (u->kind == UNDO_CUT_OFF && r.restores) put(d, file, u->bytes, u->from, u->to);
+        if (u->kind < UNDO_RESIZE) continue;
+        resizes--;
+        int64_t size = resizes < kept ? u->to : resizes == kept ? torn_size(u, cut) : u->from;
+        r.restores = size != u->to;
+        if (r.restores) restore_size(&r, u, size);
+        if (size != u->from) keep_size(&r, u, size);
+    }
+    if (r.lost && file->links) cut_note(d, cut, file, r.lost, NULL);
+    if (r.truncation && file->links) cut_note(d, cut, file, 0, "truncation");
+    set_space(d, file, file->space);
+    contents_sync(d, file, UINT64_MAX);
+    file->mapped = false;
+}

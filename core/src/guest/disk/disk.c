@@ -1,0 +1,188 @@
+/* See disk.h. */
+#include <errno.h>
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "base/file.h"
+#include "guest/disk/inode.h"
+
+struct node_disk *node_disk_new(const struct node_disk_config *config) {
+    struct node_disk *d = mem_zero(1, sizeof *d);
+    d->config = *config;
+    d->backing.owner = getpid();
+    overlay_begin(d);
+    return d;
+}
+
+static void clear(struct node_disk *d) {
+    for (size_t i = 0; i < d->inode_count; i++) contents_sync(d, d->inodes[i], UINT64_MAX);
+    backing_free(d);
+    overlay_free(d);
+    d->renaming_count = 0;
+    d->used = d->undo_bytes = 0;
+}
+
+void node_disk_free(struct node_disk *d) {
+    if (!d) return;
+    if (d->export_prefix && d->backing.owner == getpid()) export_files(d);
+    clear(d);
+    for (size_t i = 0; i < DISK_LOSSES_MAX; i++) free(d->account.losses[i].path);
+    free(d->account.mapped);
+    free(d->account.inherited);
+    free(d->renamings);
+    free(d->export_prefix);
+    free(d->export_home);
+    free(d);
+}
+
+const struct disk_account *node_disk_account(const struct node_disk *d) {
+    return &d->account;
+}
+
+void node_disk_fill(struct node_disk *d, bool full) {
+    d->full = full;
+}
+
+int64_t space_left(const struct node_disk *d) {
+    return d->full || d->used > DISK_CAPACITY ? 0 : DISK_CAPACITY - d->used;
+}
+
+/* ---- files that the owner provides ---- */
+
+static int put_one(struct node_disk *d, const char *path, const struct bytes *content) {
+    struct place at;
+    int error = overlay_find(d, NULL, path, !content, &at);
+    if (error || *at.outside) return error ? error : -EROFS;
+    if (at.inode && !content) return S_ISDIR(at.inode->mode) ? 0 : -ENOTDIR;
+    if (at.inode && S_ISDIR(at.inode->mode)) return -EISDIR;
+    if (at.inode && at.inode->own) return 0;
+    at.inode = NULL;
+    if ((error = names_make(d, &at, content ? S_IFREG | 0644 : S_IFDIR | 0755, NULL))) return error;
+    names_forget_last(d);
+    at.inode->provided = true;
+    if (!content) return 0;
+    error = backing_check(d, file_write_at(backing_file(d, at.inode), content->data, content->size, 0));
+    contents_notice(d, at.inode);
+    contents_sync(d, at.inode, UINT64_MAX);
+    return error;
+}
+
+qrt_status node_disk_put(struct node_disk *d, const char *path, const struct bytes *content, struct error *e) {
+    bool full = d->full;
+    int error = *path == '/' ? 0 : -EINVAL;
+    d->full = false;
+    for (const char *end = path; !error && (end = strchr(end + 1, '/'));) {
+        char *above = mem_format("%.*s", (int)(end - path), path);
+        error = put_one(d, above, NULL);
+        free(above);
+    }
+    if (!error) error = put_one(d, path, content);
+    d->full = full;
+    if (d->failed.status) return (*e = d->failed).status;
+    return error ? error_set(e, QRT_EIO, "cannot have %.300s on its disk: %s", path, strerror(-error)) : QRT_OK;
+}
+
+int node_disk_real(struct node_disk *d, const char *path, char real[DISK_PATH_MAX]) {
+    struct place at;
+    int error = overlay_find(d, NULL, path, true, &at);
+    if (error) return error;
+    if (!*at.outside && !at.inode) return -ENOENT;
+    if (*at.outside)
+        strcpy(real, at.outside);
+    else
+        inode_real(d, at.inode, real);
+    return 0;
+}
+
+/* ---- syncs ---- */
+
+/* What is written while the sync lasts needs an undo of its own. */
+static void begin_file(struct node_disk *d, struct inode *inode) {
+    if (inode_has_contents(inode)) contents_notice(d, inode);
+    lookup_free(&inode->saved);
+}
+
+struct sync sync_begin(struct node_disk *d, struct inode *inode) {
+    if (inode) begin_file(d, inode);
+    for (size_t i = 0; !inode && i < d->inode_count; i++) begin_file(d, d->inodes[i]);
+    return (struct sync){inode, ++d->ticks};
+}
+
+void sync_end(struct node_disk *d, struct sync sync) {
+    if (sync.inode) contents_sync(d, sync.inode, sync.tick);
+    for (size_t i = 0; !sync.inode && i < d->inode_count; i++) contents_sync(d, d->inodes[i], sync.tick);
+    if (!inode_is_in_memory(sync.inode)) names_sync(d, sync);
+}
+
+int64_t sync_duration(struct node_disk *d) {
+    uint64_t bits = random_keyed(d->config.seed, d->config.node, d->account.syncs++);
+    return d->config.sync_ns + (int64_t)random_scale(bits, (uint64_t)d->config.jitter_ns + 1);
+}
+
+uint64_t node_disk_syncing(const struct node_disk *d) {
+    return d->syncing ? random_keyed(d->config.seed, d->config.node, d->account.syncs) | 1 : 0;
+}
+
+void undo_limit(struct node_disk *d) {
+    if (d->undo_bytes > UNDO_MAX) sync_end(d, sync_begin(d, NULL));
+}
+
+/* ---- crashes ---- */
+
+void cut_note(struct node_disk *d, const struct cut *cut, const struct inode *of, uint64_t bytes, const char *change) {
+    char path[DISK_PATH_MAX];
+    if (inode_is_in_memory(of)) return; /* no sync could have saved it */
+    d->account.loss_count++;
+    if (d->account.listed >= (change ? DISK_LOSSES_MAX / 2 : DISK_LOSSES_MAX)) return;
+    inode_path(of, path);
+    d->account.losses[d->account.listed++] = (struct disk_loss){cut->time, mem_string(path), bytes, change};
+}
+
+static void flip_bit(struct node_disk *d, struct cut *cut) {
+    const struct inode *file = NULL;
+    uint64_t seen = 0;
+    uint8_t byte;
+    for (size_t i = 0; i < d->inode_count; i++)
+        if (inode_has_contents(d->inodes[i]) && d->inodes[i]->size && !d->inodes[i]->provided &&
+            !random_below(&cut->random, ++seen))
+            file = d->inodes[i];
+    if (!file) return;
+    int64_t offset = random_between(&cut->random, 0, file->size - 1);
+    if (backing_check(d, pread(backing_file(d, file), &byte, 1, offset) == 1)) return;
+    byte ^= (uint8_t)(1u << random_below(&cut->random, 8));
+    backing_check(d, file_write_at(backing_file(d, file), &byte, 1, (uint64_t)offset));
+}
+
+static struct inode *inode_named(struct node_disk *d, const char *path) {
+    struct place at;
+    return !path || overlay_find(d, NULL, path, true, &at) || *at.outside ? NULL : at.inode;
+}
+
+/* What a server's setup has put into /run stands for what a real system makes at each boot. */
+static void clear_memory(struct node_disk *d) {
+    struct inode *shared = inode_named(d, SHARED_MEMORY), *run = inode_named(d, "/run");
+    const struct inode *prepared = inode_named(d, d->config.prepared);
+    if (shared) names_clear(d, shared, 0);
+    for (size_t i = 0; d->config.prepared && i < d->inode_count; i++)
+        if (inode_is_within(d->inodes[i], run)) names_clear(d, d->inodes[i], prepared ? prepared->index : 0);
+}
+
+void node_disk_crash(struct node_disk *d, qrt_disk_fate fate, int64_t time) {
+    static const double shares[] = {0.1, 0.5, 0.5, 1};
+    d->syncing = false;
+    if (fate == QRT_DISK_KEPT) return;
+    d->account.cuts++;
+    d->last_cut = time;
+    if (fate == QRT_DISK_WIPED) {
+        clear(d);
+        return overlay_begin(d);
+    }
+    struct cut cut = {time, 1, random_stream(d->config.seed ^ random_mix((uint64_t)time), d->config.node, RANDOM_DISK)};
+    if (fate != QRT_DISK_LOST) cut.share = shares[random_below(&cut.random, sizeof shares / sizeof *shares)];
+    for (size_t i = 0; i < d->inode_count; i++)
+        if (inode_has_contents(d->inodes[i])) contents_cut(d, d->inodes[i], &cut);
+    names_cut(d, &cut);
+    clear_memory(d);
+    if (fate == QRT_DISK_DAMAGED) flip_bit(d, &cut);
+}

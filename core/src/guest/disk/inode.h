@@ -1,0 +1,182 @@
+/* The files of a disk (disk.h), for the code that carries out a program's calls. A function that returns an int returns 0,
+ * or minus the errno that Linux gives. Permissions are kept and shown, but they forbid no change. */
+#pragma once
+
+#include <sys/stat.h>
+
+#include "base/lookup.h"
+#include "base/memory.h"
+#include "base/random.h"
+#include "guest/disk/disk.h"
+
+#define SECTOR_BYTES 512
+#define BLOCK_BYTES 4096
+#define DISK_CAPACITY (INT64_C(4) << 30)
+#define UNDO_MAX (INT64_C(128) << 20) /* bytes that the undo logs may hold; then the disk syncs by itself */
+#define SHARED_MEMORY "/dev/shm"
+#define BACKING_PREFIX "quorate-disk-"
+
+struct name { /* in a folder */
+    char *text;
+    struct inode *inode; /* NULL: there is no such file, even if the host has one */
+    uint64_t pinned;     /* see names.c */
+};
+
+struct inode {
+    uint32_t index;  /* in the disk's list; also the name of its own file */
+    uint64_t number; /* what stat shows */
+    mode_t mode;
+    uid_t user;
+    gid_t group;
+    dev_t device;
+    struct timespec accessed, modified, changed;
+
+    char *host;    /* its path on the host; NULL: the node has made it */
+    bool own;      /* the node has made or copied it */
+    bool provided; /* by node_disk_put, so it is not the node's data */
+    bool seen;     /* the node has opened it without emptying it */
+    bool moved;    /* it has had another name than on the host */
+    bool gone;     /* nothing can give it a name again, and its own file is removed */
+    char *target;  /* of a symbolic link */
+
+    uint32_t links, holds; /* its names; its former names in the undo log */
+    struct inode *parent;  /* the folder with its latest name */
+    size_t slot;           /* of that name */
+
+    struct name *names; /* of a folder; a name keeps its slot */
+    size_t name_count, name_capacity;
+    struct lookup name_slots;
+    bool stand_in; /* see backing_stand_in */
+    bool listed;   /* all names of the host's folder are among them */
+
+    int64_t size, space; /* of an own file; space: the size without holes */
+    bool mapped;         /* writes may bypass us, so it has no undo log */
+    struct undo *undos;
+    size_t undo_count, undo_capacity;
+    struct lookup saved; /* the sectors that need no further undo */
+};
+
+struct backing {
+    char *path; /* of the inner folder; NULL: there is no folder yet */
+    int folder; /* the outer one, which is locked while the disk lives */
+    pid_t owner;
+    const struct inode *opened; /* the file that was used last, and its descriptor */
+    int file;
+};
+
+struct node_disk {
+    struct node_disk_config config;
+    struct disk_account account;
+    struct backing backing;
+    struct error failed; /* the host has refused us something, so the run must end */
+    struct timespec now; /* for the times of files; the caller sets it */
+    int64_t last_cut;    /* its time; 0 before the first cut */
+    bool full;
+    bool syncing; /* a thread waits for a sync; the caller sets it */
+    int64_t used, undo_bytes;
+    uint64_t ticks; /* orders changes and syncs */
+
+    struct inode **inodes; /* the first is the root */
+    size_t inode_count, inode_capacity;
+    struct lookup by_host;
+    struct renaming *renamings; /* the undo log of names */
+    size_t renaming_count, renaming_capacity;
+    char *export_prefix, *export_home;
+};
+
+struct place { /* where a path leads */
+    struct inode *folder;
+    struct inode *inode; /* NULL: the folder has no such name */
+    char name[256];      /* may be "." or ".."; of the root: "" */
+    bool slash;          /* the path ends with one */
+    bool as_on_host;     /* the kernel finds the same by the same path */
+    /* If not empty, the path leads below /proc or /sys, which the kernel keeps. The other fields then mean nothing. */
+    char outside[DISK_PATH_MAX];
+};
+
+struct listed {
+    const char *name;
+    const struct inode *inode;
+    int64_t position; /* above 0; it does not depend on the other names */
+};
+
+struct cut { /* a power cut */
+    int64_t time;
+    double share; /* the chance that something unsynced is lost; 1: everything is */
+    struct random random;
+};
+
+struct sync {
+    struct inode *inode; /* NULL: the whole disk */
+    uint64_t tick;       /* it saves what was changed before */
+};
+
+/* disk.c */
+struct sync sync_begin(struct node_disk *d, struct inode *inode);
+void sync_end(struct node_disk *d, struct sync sync);
+int64_t sync_duration(struct node_disk *d); /* of the program's next sync, which it counts */
+void undo_limit(struct node_disk *d);       /* before a change */
+int64_t space_left(const struct node_disk *d);
+void cut_note(struct node_disk *d, const struct cut *cut, const struct inode *of, uint64_t bytes, const char *change);
+
+/* overlay.c */
+void overlay_begin(struct node_disk *d);
+void overlay_free(struct node_disk *d);
+/* from: where a relative path starts. follow: a symbolic link at its end. */
+int overlay_find(struct node_disk *d, struct inode *from, const char *path, bool follow, struct place *out);
+/* The names of a folder after a position, in order, with "." and "..". The caller frees the array. */
+struct listed *overlay_list(struct node_disk *d, struct inode *folder, int64_t after, size_t *count);
+size_t overlay_slot(struct inode *folder, const char *name); /* of a name that was looked for; it adds a missing one */
+struct inode *inode_new(struct node_disk *d, mode_t mode);
+struct inode *inode_at(struct node_disk *d, const char *real); /* the reverse of inode_real; NULL: not of the disk */
+void inode_real(const struct node_disk *d, const struct inode *inode, char real[DISK_PATH_MAX]);
+void inode_path(const struct inode *inode, char path[DISK_PATH_MAX]); /* as the program knows it */
+int inode_stat(struct node_disk *d, struct inode *inode, struct stat *out);
+bool inode_is_within(const struct inode *inode, const struct inode *folder); /* or is that folder */
+bool inode_is_in_memory(const struct inode *inode); /* it is SHARED_MEMORY, or the node has put it there */
+
+/* names.c */
+int names_make(struct node_disk *d, struct place *at, mode_t mode, const char *target); /* sets at->inode */
+int names_link(struct node_disk *d, struct inode *inode, const struct place *at);
+int names_remove(struct node_disk *d, const struct place *at, bool folder);
+int names_rename(struct node_disk *d, const struct place *from, const struct place *to, unsigned flags);
+void names_forget_last(struct node_disk *d); /* makes the latest change durable */
+void names_sync(struct node_disk *d, struct sync sync);
+/* Removes for good what the node has put into the folder, except inodes with an index below `first`. */
+void names_clear(struct node_disk *d, struct inode *folder, uint32_t first);
+void names_cut(struct node_disk *d, struct cut *cut);
+
+/* contents.c. All but the first take an own regular file. */
+int contents_own(struct node_disk *d, struct inode *file); /* copies it if it is the host's */
+/* Announces a write of at most `size` bytes, which the caller then makes. offset -1: at the end. */
+int contents_write(struct node_disk *d, struct inode *file, int64_t offset, int64_t size);
+int contents_resize(struct node_disk *d, struct inode *file, int64_t size);
+int contents_allocate(struct node_disk *d, struct inode *file, int mode, int64_t offset, int64_t size); /* fallocate */
+void contents_map(struct node_disk *d, struct inode *file);    /* for shared writing */
+void contents_notice(struct node_disk *d, struct inode *file); /* looks whether writes have made it longer */
+void contents_sync(struct node_disk *d, struct inode *file, uint64_t tick);
+void contents_cut(struct node_disk *d, struct inode *file, struct cut *cut);
+static inline bool inode_has_contents(const struct inode *inode) {
+    return inode->own && !inode->gone && S_ISREG(inode->mode);
+}
+
+/* backing.c */
+int backing_make(struct node_disk *d, struct inode *inode); /* an empty file of its kind; of a socket, bind makes it */
+/* A descriptor, valid until the next call. -1: the file is being executed, or the disk has failed. */
+int backing_file(struct node_disk *d, const struct inode *file);
+int64_t backing_size(struct node_disk *d, const struct inode *file);
+void backing_close(struct backing *b); /* the descriptor, with which its file cannot be executed */
+void backing_remove(struct node_disk *d, const struct inode *inode);
+/* A file with this text and without a name on the disk. It replaces the previous one. */
+int backing_scratch(struct node_disk *d, struct bytes text, char real[DISK_PATH_MAX]);
+int backing_lend(struct node_disk *d, const char *real, uid_t user); /* lets that user open one of its files */
+/* An empty folder that is opened in place of the host's, so that no other node or run sees a lock on it. */
+int backing_stand_in(struct node_disk *d, struct inode *folder, char real[DISK_PATH_MAX]);
+int backing_check(struct node_disk *d, bool done); /* if not done, errno says why the disk has failed */
+int backing_check_room(struct node_disk *d);       /* we do not see the program's own writes fail */
+void backing_free(struct node_disk *d);
+bool copy_sparse(int from, int to); /* into an empty file; false with errno */
+void remove_tree(const char *path);
+
+/* export.c */
+void export_files(struct node_disk *d);

@@ -1,0 +1,237 @@
+/* Calls that change names. Each is one renaming: it gives one or two names another inode, and a power cut keeps or undoes
+ * it whole. A renaming that is kept also keeps the earlier ones that it needs:
+ *
+ *   ext4    all of them, as its journal does. A sync keeps the renamings of its file, of the folders above that, and, of
+ *           a folder, those in it
+ *   strict  those of the same names; all, if it moves or removes a folder. Only a sync of their folder keeps renamings */
+#include <errno.h>
+#include <linux/fs.h>
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "guest/disk/inode.h"
+
+struct change {
+    struct inode *folder;
+    size_t slot;
+    struct inode *before, *after;
+};
+
+struct renaming {
+    struct change changes[2];
+    size_t count;
+    uint64_t tick;
+    int64_t bytes; /* that it holds, with the file that it has replaced */
+    bool kept;
+};
+
+/* ---- the undo log ---- */
+
+static void release(struct node_disk *d, struct inode *inode) {
+    if (!inode || inode->links || inode->holds || !inode->own || inode->gone) return;
+    contents_sync(d, inode, UINT64_MAX);
+    backing_remove(d, inode);
+    d->used -= inode->space;
+    inode->gone = true;
+}
+
+/* A file with several names has lost the one that gave it its path. */
+static void find_other_name(struct node_disk *d, struct inode *inode) {
+    for (size_t i = d->inode_count; i-- > 0;)
+        for (size_t slot = 0; slot < d->inodes[i]->name_count; slot++) {
+            if (d->inodes[i]->names[slot].inode != inode) continue;
+            inode->parent = d->inodes[i];
+            inode->slot = slot;
+            return;
+        }
+}
+
+static void set_name(struct node_disk *d, const struct change *c, struct inode *inode) {
+    struct inode *former = c->folder->names[c->slot].inode;
+    c->folder->names[c->slot].inode = inode;
+    c->folder->modified = c->folder->changed = d->now;
+    if (former) former->links--;
+    if (former && former->links && former->parent == c->folder && former->slot == c->slot) find_other_name(d, former);
+    if (!inode) return;
+    inode->links++;
+    inode->parent = c->folder;
+    inode->slot = c->slot;
+    inode->moved = true;
+    inode->changed = d->now;
+}
+
+static struct change change_of(const struct place *at, struct inode *after) {
+    size_t slot = overlay_slot(at->folder, at->name);
+    return (struct change){at->folder, slot, at->folder->names[slot].inode, after};
+}
+
+static void carry_out(struct node_disk *d, struct renaming r) {
+    undo_limit(d);
+    for (const struct change *c = r.changes; c < r.changes + r.count; c++) {
+        if (c->before) c->before->holds++;
+        set_name(d, c, c->after);
+    }
+    struct inode *replaced = r.changes[0].before;
+    if (replaced && inode_has_contents(replaced)) contents_notice(d, replaced);
+    r.tick = ++d->ticks;
+    r.bytes = BLOCK_BYTES + (replaced ? replaced->space : 0);
+    d->undo_bytes += r.bytes;
+    d->renamings = mem_grow(d->renamings, &d->renaming_capacity, d->renaming_count + 1, sizeof r);
+    d->renamings[d->renaming_count++] = r;
+}
+
+static void forget(struct node_disk *d, const struct renaming *r) {
+    d->undo_bytes -= r->bytes;
+    for (const struct change *c = r->changes; c < r->changes + r->count; c++) {
+        if (c->before) c->before->holds--;
+        release(d, c->before);
+        release(d, c->after);
+    }
+}
+
+/* Forgets the renamings that are kept, and those that they need. */
+static void forget_kept(struct node_disk *d) {
+    uint64_t pin = ++d->ticks;
+    bool all = false;
+    size_t left = 0;
+    for (size_t i = d->renaming_count; i-- > 0;) {
+        struct renaming *r = &d->renamings[i];
+        for (const struct change *c = r->changes; c < r->changes + r->count; c++)
+            r->kept |= all || c->folder->names[c->slot].pinned == pin;
+        for (const struct change *c = r->changes; r->kept && c < r->changes + r->count; c++) {
+            c->folder->names[c->slot].pinned = pin;
+            all |= !d->config.strict || (c->before && S_ISDIR(c->before->mode));
+        }
+    }
+    for (size_t i = 0; i < d->renaming_count; i++)
+        if (d->renamings[i].kept)
+            forget(d, &d->renamings[i]);
+        else
+            d->renamings[left++] = d->renamings[i];
+    d->renaming_count = left;
+}
+
+void names_forget_last(struct node_disk *d) {
+    d->renamings[d->renaming_count - 1].kept = true;
+    forget_kept(d);
+}
+
+static bool is_saved_by(const struct node_disk *d, const struct change *c, const struct inode *synced) {
+    return !synced || c->folder == synced || (!d->config.strict && inode_is_within(synced, c->after));
+}
+
+void names_sync(struct node_disk *d, struct sync sync) {
+    for (size_t i = 0; i < d->renaming_count && d->renamings[i].tick < sync.tick; i++) {
+        struct renaming *r = &d->renamings[i];
+        for (size_t k = 0; k < r->count; k++) r->kept |= is_saved_by(d, &r->changes[k], sync.inode);
+    }
+    forget_kept(d);
+}
+
+static void undo(struct node_disk *d, const struct renaming *r, const struct cut *cut) {
+    const struct change *first = r->changes;
+    for (size_t k = r->count; k-- > 0;) set_name(d, &r->changes[k], r->changes[k].before);
+    if (first->after)
+        cut_note(d, cut, first->after, 0, r->count > 1 ? "renaming" : "creation");
+    else
+        cut_note(d, cut, first->before, 0, "removal");
+    forget(d, r);
+}
+
+void names_cut(struct node_disk *d, struct cut *cut) {
+    size_t prefix = cut->share < 1 ? random_below(&cut->random, d->renaming_count + 1) : 0;
+    for (size_t i = 0; i < d->renaming_count; i++)
+        d->renamings[i].kept = d->config.strict ? !random_chance(&cut->random, cut->share) : i < prefix;
+    forget_kept(d);
+    while (d->renaming_count) undo(d, &d->renamings[--d->renaming_count], cut);
+}
+
+void names_clear(struct node_disk *d, struct inode *folder, uint32_t first) {
+    for (size_t slot = 0; slot < folder->name_count; slot++) {
+        struct inode *inode = folder->names[slot].inode;
+        if (!inode || inode->host || inode->index < first) continue;
+        names_clear(d, inode, 0);
+        set_name(d, &(struct change){folder, slot}, NULL);
+        release(d, inode);
+    }
+}
+
+/* ---- the calls ---- */
+
+static bool is_folder(const struct inode *inode) {
+    return inode && S_ISDIR(inode->mode);
+}
+
+static bool is_empty(struct node_disk *d, struct inode *folder) {
+    size_t count;
+    free(overlay_list(d, folder, 0, &count));
+    return count == 2;
+}
+
+static bool has_real_name(const struct place *at) {
+    return *at->name && strcmp(at->name, ".") && strcmp(at->name, "..");
+}
+
+static int check_new(const struct node_disk *d, const struct place *at, bool folder) {
+    if (at->inode) return -EEXIST;
+    if (!at->folder->links || (at->slash && !folder)) return -ENOENT;
+    return space_left(d) ? 0 : -ENOSPC;
+}
+
+int names_make(struct node_disk *d, struct place *at, mode_t mode, const char *target) {
+    int error = check_new(d, at, S_ISDIR(mode));
+    if (error) return error;
+    struct inode *inode = inode_new(d, mode);
+    inode->user = geteuid();
+    inode->group = getegid();
+    inode->target = target ? mem_string(target) : NULL;
+    if ((error = backing_make(d, inode))) return error;
+    carry_out(d, (struct renaming){{change_of(at, inode)}, 1});
+    at->inode = inode;
+    return 0;
+}
+
+int names_link(struct node_disk *d, struct inode *inode, const struct place *at) {
+    int error = check_new(d, at, false);
+    if (error) return error;
+    if (inode_is_in_memory(inode) != inode_is_in_memory(at->folder)) return -EXDEV;
+    if (is_folder(inode)) return -EPERM;
+    if (!inode->links) return -ENOENT;
+    carry_out(d, (struct renaming){{change_of(at, inode)}, 1});
+    return 0;
+}
+
+int names_remove(struct node_disk *d, const struct place *at, bool folder) {
+    if (!at->inode) return -ENOENT;
+    if (is_folder(at->inode) && !folder) return -EISDIR;
+    if (!is_folder(at->inode) && (folder || at->slash)) return -ENOTDIR;
+    if (!has_real_name(at)) return !*at->name ? -EBUSY : at->name[1] ? -ENOTEMPTY : -EINVAL;
+    if (folder && !is_empty(d, at->inode)) return -ENOTEMPTY;
+    carry_out(d, (struct renaming){{change_of(at, NULL)}, 1});
+    return 0;
+}
+
+static int check_replacing(struct node_disk *d, const struct inode *inode, struct inode *replaced) {
+    if (is_folder(inode) != is_folder(replaced)) return is_folder(inode) ? -ENOTDIR : -EISDIR;
+    return is_folder(replaced) && !is_empty(d, replaced) ? -ENOTEMPTY : 0;
+}
+
+int names_rename(struct node_disk *d, const struct place *from, const struct place *to, unsigned flags) {
+    bool swaps = flags == RENAME_EXCHANGE;
+    if (flags && !swaps && flags != RENAME_NOREPLACE) return -EINVAL;
+    if (inode_is_in_memory(from->folder) != inode_is_in_memory(to->folder)) return -EXDEV;
+    if (!has_real_name(from)) return -EBUSY;
+    if (!has_real_name(to)) return flags == RENAME_NOREPLACE ? -EEXIST : -EBUSY;
+    if (!from->inode || !to->folder->links || (swaps && !to->inode)) return -ENOENT;
+    if (to->inode && flags == RENAME_NOREPLACE) return -EEXIST;
+    if (from->slash && !is_folder(from->inode)) return -ENOTDIR;
+    if (to->slash && !is_folder(swaps ? to->inode : from->inode)) return -ENOTDIR;
+    if (inode_is_within(to->folder, from->inode)) return -EINVAL;
+    if (inode_is_within(from->folder, to->inode)) return swaps ? -EINVAL : -ENOTEMPTY;
+    if (from->inode == to->inode) return 0;
+    int error = to->inode && !swaps ? check_replacing(d, from->inode, to->inode) : 0;
+    if (error) return error;
+    carry_out(d, (struct renaming){{change_of(to, from->inode), change_of(from, swaps ? to->inode : NULL)}, 2});
+    return 0;
+}

@@ -1,0 +1,79 @@
+/* A program's calls on its own disk (guest/disk/disk.h).
+ *
+ *   disk_calls.c    the calls that stop, and where their arguments are
+ *   disk_paths.c    what a path or a descriptor of the program means, and how a call gets another path
+ *   disk_names.c    calls that open files, or change names and attributes
+ *   disk_status.c   calls that ask about files and folders
+ *   disk_writes.c   writes and syncs
+ *   procfs.c        what /proc and sysinfo say of the machine
+ *
+ * We answer most calls ourselves, in one stop. The kernel opens, reads, writes and maps the files. It also keeps descriptors
+ * and working folders: /proc tells us their real paths, so we follow neither dup nor fork. */
+#pragma once
+
+#include "guest/ptrace/tracer.h"
+
+#ifdef PROGRAM_TRACING
+#define AHEAD INT64_MIN /* in place of a result: the call goes ahead */
+
+/* A stopped call. One with a path has the form of its newest variant: `open` is `openat`. */
+struct file_call {
+    struct tracer *tracer;
+    struct thread *thread;
+    struct node_disk *disk;
+    int folder;   /* where the path starts; without a path, the descriptor that the call is about */
+    int path;     /* which argument it is; -1: it has no path */
+    int rest;     /* the first argument after these */
+    int flags;    /* AT_SYMLINK_NOFOLLOW and the like */
+    pid_t about;  /* the process whose file in /proc the path names; else 0 */
+    char *detour; /* the path in /proc or /sys, if the kernel would not get there by the program's; else NULL */
+};
+
+/* Returns the call's result, minus an errno, or AHEAD. */
+typedef int64_t file_handler(struct file_call *c);
+
+struct opened { /* an open file */
+    int64_t position;
+    int flags;
+};
+
+struct caller {
+    uid_t user;
+    gid_t group;
+    mode_t mask;
+};
+
+static inline uint64_t call_rest(const struct file_call *c, int i) {
+    return argument(c->thread, c->rest + i);
+}
+
+/* disk_paths.c. Those that return an int64_t return 0, or what the handler must return. */
+int64_t call_text(const struct file_call *c, int which, char text[DISK_PATH_MAX]); /* an argument */
+int64_t call_place(struct file_call *c, bool follow, struct place *out);           /* which may have no file */
+int64_t call_file(struct file_call *c, struct place *out);                         /* which has one */
+struct inode *call_inode(const struct file_call *c, int fd); /* AT_FDCWD too. NULL: it is not on the disk */
+bool call_is_in_proc(const struct file_call *c);             /* its descriptor is /proc itself */
+struct caller call_caller(const struct file_call *c);
+/* As names_make, with the caller's user, group and umask. */
+int call_make(const struct file_call *c, struct place *at, mode_t mode, const char *target);
+int call_lend(const struct file_call *c, const char *real); /* the caller may then open it, if it is the node's own */
+struct opened call_opened(const struct file_call *c, int fd);
+int64_t call_give(const struct file_call *c, uint64_t at, const void *data, size_t size);
+uint64_t call_borrow(const struct file_call *c, size_t size); /* memory until the call ends; 0: it has no room */
+/* These return what the handler must return. */
+int64_t call_redirect(const struct file_call *c, const char *real);
+int64_t call_go_to(const struct file_call *c, const struct place *at);
+/* The real path of a Unix socket. binds: it gets its name now. Returns 0, or minus an errno. */
+int disk_socket_path(struct tracer *p, struct thread *t, const char *path, bool binds, char real[DISK_PATH_MAX]);
+
+/* disk_names.c */
+file_handler on_open, on_execute, on_other_path, on_mkdir, on_mknod, on_symlink, on_link, on_unlink, on_rename,
+    on_chmod, on_chown, on_utime, on_set_attribute;
+/* disk_status.c */
+file_handler on_stat, on_statx, on_statfs, on_access, on_readlink, on_getcwd, on_list;
+/* disk_writes.c */
+file_handler on_file_write, on_truncate, on_allocate, on_map, on_sync, on_map_sync;
+/* procfs.c */
+file_handler on_sysinfo;
+int64_t figures_open(const struct file_call *c, const char *path); /* of a file in /proc */
+#endif

@@ -1,0 +1,166 @@
+/* Writes to a node's files, and syncs. A sync takes virtual time. It saves what was written before it began, and only
+ * when it ends. It ends only at the start of a step, so a fault can come between it and all that was sent before. */
+#include "guest/ptrace/disk.h"
+
+#ifdef PROGRAM_TRACING
+#include <errno.h>
+#include <fcntl.h>
+#include <linux/fs.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <sys/mman.h>
+#include <sys/syscall.h>
+#include <sys/uio.h>
+
+#define FILE_WRITE_MAX INT32_MAX /* bytes; Linux writes no more in one call */
+
+/* ---- syncs ---- */
+
+static void await_sync(struct tracer *p, struct thread *t, struct inode *inode) {
+    t->sync = sync_begin(p->disk, inode);
+    wait_begin(p, t, WAIT_DISK,
+               time_after(p, sync_duration(p->disk) + 1)); /* a wait of no time would count as polling */
+}
+
+void syncs_expire(struct tracer *p) {
+    for (size_t i = 0; i < p->thread_count; i++) {
+        struct thread *t = p->threads[i];
+        if (t->wait != WAIT_DISK || t->deadline > p->clock->now) continue;
+        sync_end(p->disk, t->sync);
+        if (!t->returned) thread_answer(t, 0);
+        t->wait = WAIT_NONE;
+    }
+}
+
+bool syncs_are_awaited(const struct tracer *p) {
+    for (size_t i = 0; i < p->thread_count; i++)
+        if (p->threads[i]->wait == WAIT_DISK) return true;
+    return false;
+}
+
+int64_t on_sync(struct file_call *c) {
+    bool all = call_of(c->thread) == SYS_sync || call_of(c->thread) == SYS_syncfs;
+    struct inode *inode = all ? NULL : call_inode(c, c->folder);
+    if (inode && call_opened(c, c->folder).flags & O_PATH) return -EBADF;
+    if (all || (inode && (S_ISREG(inode->mode) || S_ISDIR(inode->mode)))) await_sync(c->tracer, c->thread, inode);
+    return AHEAD;
+}
+
+static int64_t sync_written(struct tracer *p, struct thread *t, int64_t result) {
+    if (result > 0) await_sync(p, t, t->sync.inode);
+    return result;
+}
+
+static int64_t sync_mapped(struct tracer *p, struct thread *t, int64_t result) {
+    char path[64], *line = NULL, sharing;
+    size_t room = 0;
+    text_format(path, sizeof path, "/proc/%d/maps", t->id);
+    FILE *maps = result ? NULL : fopen(path, "re");
+    while (maps && getline(&line, &room, maps) > 0) {
+        unsigned long long from, to;
+        if (sscanf(line, "%llx-%llx %*3c%c", &from, &to, &sharing) < 3 || sharing != 's') continue;
+        bool meant = from <= argument(t, 0) && argument(t, 0) < to && strchr(line, '/');
+        struct inode *file = meant ? inode_at(p->disk, strchr(line, '/')) : NULL;
+        if (file) await_sync(p, t, file);
+    }
+    if (maps) fclose(maps);
+    free(line);
+    return result;
+}
+
+/* It also saves what `write` has written to the mapped file. */
+int64_t on_map_sync(struct file_call *c) {
+    if (call_rest(c, 2) & MS_SYNC) ahead_then(c->thread, sync_mapped);
+    return AHEAD;
+}
+
+/* ---- writes ---- */
+
+/* The node's file that the call's descriptor may write. NULL: the call is the kernel's alone. */
+static struct inode *written_file(const struct file_call *c, struct opened *how) {
+    struct inode *inode = call_inode(c, c->folder);
+    if (!inode || !inode_has_contents(inode)) return NULL;
+    *how = call_opened(c, c->folder);
+    return how->flags & O_ACCMODE ? inode : NULL;
+}
+
+static uint64_t size_of_parts(const struct thread *t) {
+    struct iovec parts[UIO_MAXIOV];
+    uint64_t count = argument(t, 2), size = 0;
+    if (count > UIO_MAXIOV || !thread_read(t, argument(t, 1), parts, count * sizeof *parts)) return 0;
+    while (count--) size += parts[count].iov_len;
+    return size;
+}
+
+/* Returns the most bytes that the call writes. Its own offset and flags replace those of the open file. */
+static uint64_t describe_write(const struct thread *t, struct opened *how) {
+    switch (call_of(t)) {
+    case SYS_write: return argument(t, 2);
+    case SYS_writev: return size_of_parts(t);
+    case SYS_sendfile: return argument(t, 3);
+    case SYS_pwrite64: how->position = (int64_t)argument(t, 3); return argument(t, 2);
+    case SYS_pwritev: how->position = (int64_t)argument(t, 3); return size_of_parts(t);
+    case SYS_pwritev2:
+        if ((int64_t)argument(t, 3) != -1) how->position = (int64_t)argument(t, 3);
+        if (argument(t, 5) & (RWF_DSYNC | RWF_SYNC)) how->flags |= O_DSYNC;
+        if (argument(t, 5) & RWF_APPEND) how->flags |= O_APPEND;
+        return size_of_parts(t);
+    default: /* copy_file_range, splice */
+        if (argument(t, 3)) thread_read(t, argument(t, 3), &how->position, sizeof how->position);
+        return argument(t, 4);
+    }
+}
+
+int64_t on_file_write(struct file_call *c) {
+    struct thread *t = c->thread;
+    const struct file *known = file_of(t->process, t, c->folder);
+    struct opened how;
+    struct inode *file = known && (known->pipe || known->socket) ? NULL : written_file(c, &how);
+    if (!file) return AHEAD;
+    uint64_t size = describe_write(t, &how);
+    if (how.position < 0) return -EINVAL;
+    int error = contents_write(c->disk, file, how.flags & O_APPEND ? -1 : how.position,
+                               size < FILE_WRITE_MAX ? (int64_t)size : FILE_WRITE_MAX);
+    if (error) return error;
+    t->sync.inode = file;
+    c->tracer->worked = true;
+    if (how.flags & O_DSYNC) ahead_then(t, sync_written);
+    c->tracer->next = t; /* no sync may come between the undo and its write */
+    return AHEAD;
+}
+
+int64_t on_truncate(struct file_call *c) {
+    int64_t size = (int64_t)call_rest(c, 0);
+    struct place at;
+    if (c->path < 0) {
+        struct inode *file = written_file(c, &(struct opened){0});
+        return file ? contents_resize(c->disk, file, size) : AHEAD;
+    }
+    int64_t error = call_file(c, &at);
+    if (error) return error;
+    if (!S_ISREG(at.inode->mode)) return S_ISDIR(at.inode->mode) ? -EISDIR : -EINVAL;
+    error = at.inode->gone ? AHEAD : contents_own(c->disk, at.inode);
+    return error ? error : contents_resize(c->disk, at.inode, size);
+}
+
+int64_t on_allocate(struct file_call *c) {
+    struct inode *file = written_file(c, &(struct opened){0});
+    if (!file) return AHEAD;
+    return contents_allocate(c->disk, file, (int)call_rest(c, 0), (int64_t)call_rest(c, 1), (int64_t)call_rest(c, 2));
+}
+
+static int64_t note_mapping(struct tracer *p, struct thread *t, int64_t result) {
+    if (result >= 0) contents_map(p->disk, t->sync.inode);
+    return result;
+}
+
+/* The filter stops only mappings for shared writing. */
+int64_t on_map(struct file_call *c) {
+    struct inode *file = written_file(c, &(struct opened){0});
+    if (!file) return AHEAD;
+    if (argument(c->thread, 3) & MAP_SYNC) return -EOPNOTSUPP; /* the disk is no persistent memory */
+    c->thread->sync.inode = file;
+    ahead_then(c->thread, note_mapping);
+    return AHEAD;
+}
+#endif

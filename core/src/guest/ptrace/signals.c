@@ -1,0 +1,161 @@
+/* Signals. The kernel sends and delivers them as always. But a thread that waits is stopped, so we must notice that a
+ * signal is pending for it, and let it go on. */
+#include "guest/ptrace/tracer.h"
+
+#ifdef PROGRAM_TRACING
+#include <errno.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <sys/ptrace.h>
+#include <sys/syscall.h>
+#include <unistd.h>
+
+/* These do nothing unless the program has a handler. */
+#define HARMLESS                                                                                                   \
+    (SIGNAL_BIT(SIGCHLD) | SIGNAL_BIT(SIGURG) | SIGNAL_BIT(SIGWINCH) | SIGNAL_BIT(SIGCONT) | SIGNAL_BIT(SIGSTOP) | \
+     SIGNAL_BIT(SIGTSTP) | SIGNAL_BIT(SIGTTIN) | SIGNAL_BIT(SIGTTOU))
+
+void signal_mask_at(struct thread *t, uint64_t at) {
+    t->has_mask = thread_read(t, at, &t->mask, sizeof t->mask);
+}
+
+static uint64_t set_named(const char *status, const char *name) {
+    const char *at = strstr(status, name);
+    return at ? strtoull(at + strlen(name), NULL, 16) : 0;
+}
+
+bool signal_is_in(pid_t id, const char *set, int number) {
+    char status[4096], name[16];
+    text_format(name, sizeof name, "\n%s:", set);
+    return thread_report(id, "status", status, sizeof status) && set_named(status, name) & SIGNAL_BIT(number);
+}
+
+static int64_t note_kill(struct tracer *p, struct thread *t, int64_t result) {
+    (void)t;
+    p->killed = true;
+    return result;
+}
+
+/* SIGKILL ends a process although it is stopped. We wait for that, or real time would decide what the others see. */
+static void await_killed(struct tracer *p) {
+    for (size_t i = 0; i < p->process_count; i++)
+        if (!p->processes[i]->ended && signal_is_in(p->processes[i]->pid, "ShdPnd", SIGKILL))
+            process_await_end(p, p->processes[i]);
+    p->killed = false;
+}
+
+/* The real id that the call sends to. 0: its own group, or the kernel must judge the argument. */
+static pid_t receiver_of(const struct tracer *p, const struct thread *t) {
+    char name[32], info[256];
+    pid_t id = id_real(p, (pid_t)argument(t, 0));
+    if (call_of(t) == SYS_pidfd_send_signal) {
+        text_format(name, sizeof name, "fdinfo/%d", (int)argument(t, 0));
+        thread_report(t->id, name, info, sizeof info);
+        const char *line = strstr(info, "\nPid:");
+        id = line ? atoi(line + strlen("\nPid:")) : 0;
+    }
+    return id > 0 || call_of(t) == SYS_kill ? id : 0;
+}
+
+/* A node signals only its own processes. It may ask whether its parent lives, which is we or init. */
+static int refusal_of_signal(const struct tracer *p, const struct thread *t) {
+    pid_t to = receiver_of(p, t);
+    if (to == -1) return EPERM; /* all processes of the user */
+    if (to == 1 || to == getpid()) return (int)argument(t, 1) ? EPERM : 0;
+    return !to || id_is_own(p, to) ? 0 : ESRCH;
+}
+
+void on_kill(struct tracer *p, struct thread *t) {
+    t->signals = true;
+    if (p->first_revision) { /* it has no stop at the end of a call */
+        if ((pid_t)t->registers.rdi > 0) t->registers.rdi = (unsigned)id_real(p, (pid_t)t->registers.rdi);
+        ptrace(PTRACE_SETREGS, t->id, 0, &t->registers);
+        return;
+    }
+    int error = refusal_of_signal(p, t);
+    if (error) return thread_answer(t, -error);
+    on_id_given(p, t);
+    if ((int)argument(t, 1) == SIGKILL) ahead_then(t, note_kill);
+}
+
+static bool is_interrupted(const struct thread *t) {
+    char status[4096];
+    if (!thread_report(t->id, "status", status, sizeof status)) return false;
+    uint64_t pending = set_named(status, "\nSigPnd:") | set_named(status, "\nShdPnd:");
+    uint64_t blocked = t->has_mask ? t->mask : set_named(status, "\nSigBlk:");
+    uint64_t ignored = set_named(status, "\nSigIgn:") | (HARMLESS & ~set_named(status, "\nSigCgt:"));
+    return pending & (t->taken | ~(blocked | ignored));
+}
+
+static uint64_t pending_for(const struct thread *t) {
+    char status[4096];
+    thread_report(t->id, "status", status, sizeof status);
+    return set_named(status, "\nSigPnd:") | set_named(status, "\nShdPnd:");
+}
+
+/* A signalfd shows the signals of the process that polls it, so our copy tells nothing. We read which signals it takes. */
+static enum signal_file signal_file_alone(const struct thread *t, int fd) {
+    char name[32], info[512];
+    text_format(name, sizeof name, "fdinfo/%d", fd);
+    if (!thread_report(t->id, name, info, sizeof info) || !strstr(info, "\nsigmask:")) return SIGNAL_FILE_NONE;
+    return pending_for(t) & set_named(info, "\nsigmask:") ? SIGNAL_FILE_READY : SIGNAL_FILE_IDLE;
+}
+
+/* An epoll lists its descriptors. If its signalfd is ready, to poll our copy would even make it forget that. */
+static bool has_ready_signal_file(const struct thread *t, int epoll) {
+    char line[256];
+    bool ready = false;
+    text_format(line, sizeof line, "/proc/%d/fdinfo/%d", t->id, epoll);
+    FILE *list = pending_for(t) ? fopen(line, "re") : NULL;
+    for (int fd; list && !ready && fgets(line, sizeof line, list);)
+        ready = sscanf(line, "tfd: %d", &fd) == 1 && signal_file_alone(t, fd) == SIGNAL_FILE_READY;
+    if (list) fclose(list);
+    return ready;
+}
+
+enum signal_file signal_file(const struct thread *t, int fd) {
+    return has_ready_signal_file(t, fd) ? SIGNAL_FILE_READY : signal_file_alone(t, fd);
+}
+
+void on_segv_action(struct tracer *p, struct thread *t) {
+    struct segv_action a = {0};
+    (void)p;
+    if (!thread_read(t, argument(t, 1), a.words, sizeof a.words)) return;
+    if (a.words[0] > (uint64_t)SIG_IGN && !(a.words[1] & SA_RESETHAND)) a.set_at = t->registers.rip;
+    t->process->segv = a;
+}
+
+/* If a thread blocks SIGSEGV and has such a fault, Linux removes the handler and unblocks the signal. We undo both. */
+void segv_restore(struct thread *t) {
+    const struct segv_action *a = &t->process->segv;
+    struct user_regs_struct now;
+    uint64_t mask, before[4];
+    if (!a->set_at || signal_is_in(t->id, "SigCgt", SIGSEGV)) return;
+    if (ptrace(PTRACE_GETREGS, t->id, 0, &now) || ptrace(PTRACE_GETSIGMASK, t->id, sizeof mask, &mask)) return;
+    uint64_t at = stack_page(&now);
+    t->registers = now;
+    t->registers.rip = a->set_at;
+    ptrace(PTRACE_SETSIGMASK, t->id, sizeof mask, &(uint64_t){UINT64_MAX});
+    thread_read(t, at, before, sizeof before);
+    thread_write(t, at, a->words, sizeof a->words);
+    thread_make_call(t, SYS_rt_sigaction, SIGSEGV, at, 0, sizeof mask);
+    thread_write(t, at, before, sizeof before);
+    ptrace(PTRACE_SETREGS, t->id, 0, &now);
+    ptrace(PTRACE_SETSIGMASK, t->id, sizeof mask, &(uint64_t){mask | SIGNAL_BIT(SIGSEGV)});
+}
+
+struct thread *signals_wake(struct tracer *p) {
+    if (p->killed) await_killed(p);
+    p->signals |= p->signalled;
+    for (size_t i = 0; p->signalled && i < p->thread_count; i++) {
+        struct thread *t = p->threads[i];
+        if (t->wait == WAIT_NONE || t->wait == WAIT_DISK || t->wait == WAIT_VFORK || t->wait == WAIT_OTHERS ||
+            !is_interrupted(t))
+            continue;
+        wait_interrupt(p, t);
+        return t;
+    }
+    p->signalled = false;
+    return NULL;
+}
+#endif

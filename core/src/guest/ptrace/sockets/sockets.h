@@ -1,0 +1,78 @@
+/* The sockets of a server. What the program takes for a TCP socket is one end of a pair of Unix sockets. So the kernel
+ * does its reads, writes, polls, dups and forks. We hold the far end, and move bytes between it and the simulated TCP.
+ *
+ *   program --- near end | far end --- struct bridge --- struct tcp_socket (guest/tcp/)
+ *
+ *   bridge.c       moves the bytes, and makes the near end as ready as the TCP socket is
+ *   connections.c  the calls that make sockets and connections, or that report their addresses and errors
+ *   options.c      setsockopt and getsockopt
+ *   netlink.c      the list of interfaces
+ *   local.c        Unix sockets, whose names belong to the node
+ *
+ * Invariant: the kernel makes only Unix sockets for the program, and gets no address that the program has chosen. */
+#pragma once
+
+#include "guest/ptrace/tracer.h"
+
+#ifdef PROGRAM_TRACING
+#include "base/lookup.h"
+#include "guest/tcp/tcp.h"
+
+struct bridge {
+    uint64_t inode; /* of the near end */
+    int far;        /* -1: closed; the program may still have the near end */
+    struct tcp_socket *socket;
+    size_t plug;             /* bytes of ours that keep the near end from being writable */
+    size_t tokens;           /* bytes of ours that make a listener readable: one for each connection that waits */
+    bool netlink;            /* the program takes it for a netlink socket */
+    bool blocks;             /* a blocking connect is under way; if it fails, the socket can be used again */
+    bool untold;             /* no call of connect has reported its outcome yet */
+    bool took_all, gave_all; /* the end of the program's stream, and of its peer's, was passed on */
+};
+
+struct bridges {
+    struct tcp *tcp;
+    char *host_name;
+    struct bridge **bridges, **open; /* all; those with a far end */
+    size_t count, capacity, open_count, open_capacity;
+    struct lookup by_inode;
+    struct buffer local_names; /* that were bound: see local.c */
+    uint64_t refused;          /* bit i: the log says that the family i is missing */
+};
+
+/* bridge.c */
+struct bridges *bridges_new(struct tcp *tcp, const char *host_name);
+void bridges_free(struct tracer *p); /* after the processes have ended */
+bool bridges_move(struct tracer *p); /* true: a descriptor may have become ready */
+/* Gives the thread a descriptor for the listener's next connection, or without a listener for a new socket. type: as for
+ * socketpair. NULL: it has too many descriptors. */
+struct bridge *bridge_open(struct tracer *p, struct thread *t, uint64_t type, struct tcp_socket *listener, int *number);
+/* The bridge of the call's first argument, with our copy of its near end; or NULL. */
+struct bridge *bridge_of(struct tracer *p, const struct thread *t, int *near);
+void bridge_plug(struct bridge *b, int near);
+int bridge_take_error(struct bridge *b, int near);
+
+/* connections.c */
+void on_socket(struct tracer *p, struct thread *t);
+void on_bind(struct tracer *p, struct thread *t);
+void on_listen(struct tracer *p, struct thread *t);
+void on_connect(struct tracer *p, struct thread *t);
+void on_socket_accept(struct tracer *p, struct thread *t);
+void on_shutdown(struct tracer *p, struct thread *t);
+void on_socket_name(struct tracer *p, struct thread *t);
+void on_socket_data(struct tracer *p, struct thread *t); /* also for a thread that waits in such a call */
+void on_uname(struct tracer *p, struct thread *t);
+/* Writes a value as far as the program has room, which it has given at `size_at`. Returns how much that is. */
+uint32_t give_sized(const struct thread *t, uint64_t at, uint64_t size_at, const void *value, uint32_t size);
+
+/* options.c */
+void on_set_option(struct tracer *p, struct thread *t);
+void on_get_option(struct tracer *p, struct thread *t);
+
+/* netlink.c */
+void on_netlink(struct tracer *p, struct thread *t, const struct bridge *b);
+
+/* local.c */
+void on_local_address(struct tracer *p, struct thread *t); /* bind, connect, sendto, sendmsg, sendmmsg */
+void on_local_name(struct tracer *p, struct thread *t);    /* getsockname, getpeername */
+#endif

@@ -1,0 +1,463 @@
+/* The system calls at which a thread stops, and what each does in virtual time. */
+#include "guest/ptrace/tracer.h"
+
+#ifdef PROGRAM_TRACING
+#include <errno.h>
+#include <fcntl.h>
+#include <limits.h>
+#include <linux/audit.h>
+#include <linux/futex.h>
+#include <linux/seccomp.h>
+#include <stddef.h>
+#include <sys/mman.h>
+#include <sys/prctl.h>
+#include <sys/ptrace.h>
+#include <sys/resource.h>
+#include <sys/select.h>
+#include <sys/socket.h>
+#include <sys/syscall.h>
+#include <sys/times.h>
+#include <sys/wait.h>
+#include <time.h>
+
+#include "base/check.h"
+#include "guest/ptrace/sockets/sockets.h"
+
+#define CALL_CLOSE_RANGE 436 /* old headers lack these */
+#define CALL_FACCESSAT2 439
+#define CALL_FUTEX_WAITV 449
+#define CALL_FUTEX_WAKE 454
+#define CALL_FUTEX_WAIT 455
+#define CALL_FUTEX_REQUEUE 456
+#define ADDED_MAX 64 /* instructions of a filter that a process gains */
+#define POLLED_MAX 4096
+#define USED_READING_NS (50 * MICROSECOND) /* so that a loop that watches its processor time ends soon */
+#define TICK_NS (10 * MILLISECOND)         /* the unit of times() */
+
+/* ---- waiting for time ---- */
+
+static void on_sleep(struct tracer *p, struct thread *t) {
+    wait_begin(p, t, WAIT_SLEEP, time_after(p, time_read(t, argument(t, 0), 1)));
+}
+
+static void on_clock_sleep(struct tracer *p, struct thread *t) {
+    int64_t time = time_read(t, argument(t, 2), 1);
+    bool absolute = argument(t, 1) & TIMER_ABSTIME;
+    wait_begin(p, t, WAIT_SLEEP, absolute ? time_of(p, time, clock_is_wall(p, argument(t, 0))) : time_after(p, time));
+}
+
+/* ---- waiting for descriptors ---- */
+
+static int64_t after_milliseconds(const struct tracer *p, uint64_t timeout) {
+    return (int)timeout < 0 ? NEVER : time_after(p, (int)timeout * MILLISECOND);
+}
+
+static void on_epoll(struct tracer *p, struct thread *t) {
+    uint64_t timeout = argument(t, 3);
+    bool exact = call_of(t) == CALL_EPOLL_PWAIT2;
+    if (call_of(t) != SYS_epoll_wait) signal_mask_at(t, argument(t, 4));
+    wait_for_file(t, (int)argument(t, 0), POLLIN);
+    wait_begin(p, t, WAIT_FILES, exact ? time_after(p, time_read(t, timeout, 1)) : after_milliseconds(p, timeout));
+}
+
+static void on_poll(struct tracer *p, struct thread *t) {
+    uint64_t timeout = argument(t, 2);
+    bool exact = call_of(t) == SYS_ppoll;
+    for (uint64_t i = 0; i < argument(t, 1) && i < POLLED_MAX; i++) {
+        struct pollfd one;
+        if (!thread_read(t, argument(t, 0) + i * sizeof one, &one, sizeof one)) return;
+        if (one.fd >= 0) wait_for_file(t, one.fd, one.events);
+    }
+    if (exact) signal_mask_at(t, argument(t, 3));
+    wait_begin(p, t, WAIT_FILES, exact ? time_after(p, time_read(t, timeout, 1)) : after_milliseconds(p, timeout));
+}
+
+static void on_select(struct tracer *p, struct thread *t) {
+    static const short events[] = {POLLIN, POLLOUT, POLLPRI};
+    size_t count = (uint32_t)argument(t, 0) < POLLED_MAX ? (uint32_t)argument(t, 0) : POLLED_MAX;
+    bool exact = call_of(t) == SYS_pselect6;
+    uint64_t mask;
+    for (int set = 0; set < (p->first_revision ? 2 : 3); set++) {
+        uint8_t bits[POLLED_MAX / 8];
+        thread_read(t, argument(t, 1 + set), bits, (count + 7) / 8);
+        for (size_t fd = 0; fd < count; fd++)
+            if (bits[fd / 8] >> fd % 8 & 1) wait_for_file(t, (int)fd, events[set]);
+    }
+    if (exact && thread_read(t, argument(t, 5), &mask, sizeof mask)) signal_mask_at(t, mask);
+    wait_begin(p, t, WAIT_FILES, time_after(p, time_read(t, argument(t, 4), exact ? 1 : MICROSECOND)));
+}
+
+/* Our copy must close with the program's descriptor, or the other end of a pipe would never see its end. */
+static void on_close(struct tracer *p, struct thread *t) {
+    unsigned first = (unsigned)argument(t, call_of(t) == SYS_dup2 || call_of(t) == SYS_dup3);
+    unsigned last = call_of(t) == CALL_CLOSE_RANGE ? (unsigned)argument(t, 1) : first;
+    bool stays =
+        call_of(t) == CALL_CLOSE_RANGE ? argument(t, 2) & SPAWN_CLOSE_ON_EXEC : first == (unsigned)argument(t, 0);
+    if (!p->first_revision && (call_of(t) == SYS_close || !stays)) spares_make(p, t, first, last);
+    if (call_of(t) == SYS_close || (!p->first_revision && !stays)) timers_close(p, t->process, first, last);
+    files_forget(t->process, first, last);
+    if (!p->first_revision && first <= 2 && last >= 1) calls_stop_more(t, FEATURE_REDIRECTED);
+}
+
+/* ---- waiting for processes and signals ---- */
+
+static void on_wait(struct tracer *p, struct thread *t) {
+    bool by_kind = call_of(t) == SYS_waitid;
+    if (!p->first_revision) on_id_given(p, t), on_id_result(p, t);
+    if (argument(t, by_kind ? 3 : 2) & WNOHANG || (!p->first_revision && attempt(p, t))) return;
+    t->child = !by_kind ? (pid_t)argument(t, 0) : argument(t, 0) == P_PID ? (pid_t)argument(t, 1) : 0;
+    wait_begin(p, t, WAIT_CHILD, NEVER);
+}
+
+static void on_pause(struct tracer *p, struct thread *t) {
+    bool takes = call_of(t) == SYS_rt_sigtimedwait;
+    if (takes && !p->first_revision) on_id_result(p, t);
+    if (takes) thread_read(t, argument(t, 0), &t->taken, sizeof t->taken);
+    if (call_of(t) == SYS_rt_sigsuspend) signal_mask_at(t, argument(t, 0));
+    p->signalled = true;
+    wait_begin(p, t, WAIT_SIGNAL, takes ? time_after(p, time_read(t, argument(t, 2), 1)) : NEVER);
+}
+
+static void on_signal_file(struct tracer *p, struct thread *t) {
+    (void)t;
+    p->signal_files = true;
+}
+
+static void on_exit_call(struct tracer *p, struct thread *t) {
+    (void)p;
+    t->exits = true;
+}
+
+/* ---- questions ---- */
+
+/* Computing takes no time, so processor time is that of the stopped calls. */
+static int64_t read_used(struct thread *t, bool of_thread) {
+    t->used += USED_READING_NS;
+    t->process->used += USED_READING_NS;
+    return of_thread ? t->used : t->process->used;
+}
+
+static void on_usage(struct tracer *p, struct thread *t) {
+    bool times = call_of(t) == SYS_times;
+    int who = times ? RUSAGE_SELF : (int)argument(t, 0);
+    int64_t used = who == RUSAGE_CHILDREN ? 0 : read_used(t, who == RUSAGE_THREAD);
+    struct rusage usage = {.ru_utime = {used / QRT_SECOND, used % QRT_SECOND / MICROSECOND}};
+    if (times) thread_write(t, argument(t, 0), &(struct tms){used / TICK_NS}, sizeof(struct tms));
+    if (!times) thread_write(t, argument(t, 1), &usage, sizeof usage);
+    thread_answer(t, times ? p->clock->now / TICK_NS : 0);
+}
+
+static void on_time(struct tracer *p, struct thread *t) {
+    int64_t wall = p->clock->now + p->clock->ahead, seconds = wall / QRT_SECOND;
+    int id = call_of(t) == SYS_clock_gettime && !p->first_revision ? (int)argument(t, 0) : CLOCK_REALTIME;
+    if (call_of(t) == SYS_gettimeofday && !p->first_revision)
+        thread_write(t, argument(t, 1), &(uint64_t){0}, sizeof(uint64_t));
+    if (!p->first_revision && call_of(t) == SYS_clock_gettime && p->clock->now > p->clock->limit)
+        calls_stop_more(t, FEATURE_POLLS);
+    if (clock_is_of_work(id)) /* below 0, bit 2 says: of a thread */
+        time_write(t, argument(t, 1), read_used(t, id < 0 ? id & 4 : id == CLOCK_THREAD_CPUTIME_ID), 1);
+    else if (call_of(t) == SYS_clock_gettime)
+        time_write(t, argument(t, 1), clock_is_wall(p, argument(t, 0)) ? wall : p->clock->now, 1);
+    else if (call_of(t) == SYS_gettimeofday)
+        time_write(t, argument(t, 0), wall, MICROSECOND);
+    else
+        thread_write(t, argument(t, 0), &seconds, sizeof seconds);
+    thread_answer(t, call_of(t) == SYS_time ? seconds : 0);
+}
+
+static void on_affinity(struct tracer *p, struct thread *t) {
+    thread_write(t, argument(t, 2), &(uint64_t){(1u << p->processors) - 1}, sizeof(uint64_t));
+    thread_answer(t, sizeof(uint64_t));
+}
+
+static void on_processor(struct tracer *p, struct thread *t) {
+    (void)p;
+    for (int i = 0; i < 2; i++) thread_write(t, argument(t, i), &(uint32_t){0}, sizeof(uint32_t));
+    thread_answer(t, 0);
+}
+
+/* The program stays on the processor that it shares with us. */
+static void on_binding(struct tracer *p, struct thread *t) {
+    uint8_t wanted;
+    thread_answer(t, !thread_read(t, argument(t, 2), &wanted, 1) ? -EFAULT
+                     : wanted % (1 << p->processors)             ? 0
+                                                                 : -EINVAL);
+}
+
+/* ---- calls that would hide the program's memory from us ---- */
+
+static int64_t check_access(struct tracer *p, struct thread *t, int64_t result) {
+    if (!thread_read(t, stack_page(&t->registers), &(char){0}, 1) && errno == EPERM)
+        error_set(&p->ended, QRT_EIO,
+                  "has changed its user or group, so Quorate may no longer read its memory: in Docker, run with "
+                  "--cap-add SYS_PTRACE; or run Quorate as that user");
+    return result;
+}
+
+static void on_user(struct tracer *p, struct thread *t) {
+    (void)p;
+    ahead_then(t, check_access);
+}
+
+static void on_dumpable(struct tracer *p, struct thread *t) {
+    (void)p;
+    if (!argument(t, 1)) thread_answer(t, 0);
+}
+
+/* ---- the table ---- */
+
+/* A call may have several rows. Their handlers are called in this order, until one answers or waits. */
+/* clang-format off */
+static const struct {
+    uint32_t number;
+    void (*handle)(struct tracer *p, struct thread *t);
+    unsigned features; /* the row counts if the node has any of these; 0: always */
+    struct { uint8_t argument; uint32_t value; } only; /* and only if that argument has this value; 0: any */
+} STOPPED[] = {
+    /* sockets of servers */
+    {SYS_socket, on_socket, FEATURE_SOCKETS}, {SYS_bind, on_bind, FEATURE_SOCKETS},
+    {SYS_listen, on_listen, FEATURE_SOCKETS}, {SYS_connect, on_connect, FEATURE_SOCKETS},
+    {SYS_accept, on_socket_accept, FEATURE_SOCKETS}, {SYS_accept4, on_socket_accept, FEATURE_SOCKETS},
+    {SYS_getsockname, on_socket_name, FEATURE_SOCKETS}, {SYS_getpeername, on_socket_name, FEATURE_SOCKETS},
+    {SYS_setsockopt, on_set_option, FEATURE_SOCKETS}, {SYS_getsockopt, on_get_option, FEATURE_SOCKETS},
+    {SYS_shutdown, on_shutdown, FEATURE_SOCKETS}, {SYS_uname, on_uname, FEATURE_SOCKETS},
+    {SYS_read, on_socket_data, FEATURE_SOCKETS}, {SYS_readv, on_socket_data, FEATURE_SOCKETS},
+    {SYS_recvfrom, on_socket_data, FEATURE_SOCKETS}, {SYS_recvmsg, on_socket_data, FEATURE_SOCKETS},
+    {SYS_write, on_socket_data, FEATURE_SOCKETS}, {SYS_writev, on_socket_data, FEATURE_SOCKETS},
+    {SYS_sendto, on_socket_data, FEATURE_SOCKETS}, {SYS_sendmsg, on_socket_data, FEATURE_SOCKETS},
+    {SYS_sendmmsg, on_socket_data, FEATURE_SOCKETS}, {SYS_sendfile, on_socket_data, FEATURE_SOCKETS},
+    /* System V objects */
+    {SYS_shmget, on_ipc_get, FEATURE_REVISED}, {SYS_semget, on_ipc_get, FEATURE_REVISED},
+    {SYS_msgget, on_ipc_get, FEATURE_REVISED}, {SYS_shmctl, on_ipc_control, FEATURE_REVISED},
+    {SYS_semctl, on_ipc_control, FEATURE_REVISED}, {SYS_msgctl, on_ipc_control, FEATURE_REVISED},
+    {SYS_shmat, on_ipc_use, FEATURE_REVISED}, {SYS_semop, on_ipc_use, FEATURE_REVISED},
+    {SYS_semtimedop, on_ipc_use, FEATURE_REVISED}, {SYS_msgsnd, on_ipc_use, FEATURE_REVISED},
+    {SYS_msgrcv, on_ipc_use, FEATURE_REVISED},
+    /* waits, signals and time */
+    {SYS_futex, on_futex}, {SYS_nanosleep, on_sleep}, {SYS_clock_nanosleep, on_clock_sleep}, {SYS_sched_yield, wait_yield},
+    {SYS_read, on_read}, {SYS_readv, on_read}, {SYS_recvfrom, on_read}, {SYS_recvmsg, on_read},
+    {SYS_epoll_wait, on_epoll}, {SYS_epoll_pwait, on_epoll}, {CALL_EPOLL_PWAIT2, on_epoll},
+    {SYS_poll, on_poll}, {SYS_ppoll, on_poll}, {SYS_select, on_select}, {SYS_pselect6, on_select},
+    {SYS_close, on_close}, {SYS_dup2, on_close}, {SYS_dup3, on_close}, {CALL_CLOSE_RANGE, on_close},
+    {SYS_wait4, on_wait}, {SYS_waitid, on_wait}, {SYS_exit, on_exit_call},
+    {SYS_pause, on_pause}, {SYS_rt_sigsuspend, on_pause}, {SYS_rt_sigtimedwait, on_pause},
+    {SYS_kill, on_kill}, {SYS_tkill, on_kill}, {SYS_tgkill, on_kill},
+    {SYS_rt_sigqueueinfo, on_kill}, {SYS_rt_tgsigqueueinfo, on_kill},
+    {SYS_clock_gettime, on_time}, {SYS_gettimeofday, on_time}, {SYS_time, on_time}, {SYS_getrandom, on_random},
+    {SYS_sched_getaffinity, on_affinity}, {SYS_getcpu, on_processor}, {SYS_getpid, on_id_asked},
+    {SYS_timerfd_settime, on_timer_call}, {SYS_timerfd_gettime, on_timer_call},
+    {SYS_alarm, on_timer_call}, {SYS_setitimer, on_timer_call}, {SYS_getitimer, on_timer_call},
+    {SYS_timer_create, on_timer_call}, {SYS_timer_settime, on_timer_call}, {SYS_timer_gettime, on_timer_call},
+    {SYS_timer_getoverrun, on_timer_call}, {SYS_timer_delete, on_timer_call},
+    {SYS_write, on_write, FEATURE_REVISED | FEATURE_REDIRECTED},
+    {SYS_writev, on_write, FEATURE_REVISED}, {SYS_sendto, on_write, FEATURE_REVISED}, {SYS_sendmsg, on_write, FEATURE_REVISED},
+    {SYS_signalfd, on_signal_file, FEATURE_REVISED}, {SYS_signalfd4, on_signal_file, FEATURE_REVISED}, {SYS_rt_sigaction, on_segv_action, FEATURE_REVISED, {0, SIGSEGV}},
+    {SYS_times, on_usage, FEATURE_REVISED}, {SYS_getrusage, on_usage, FEATURE_REVISED},
+    {SYS_sched_setaffinity, on_binding, FEATURE_REVISED},
+    {SYS_pidfd_send_signal, on_kill, FEATURE_REVISED},
+    {SYS_accept, on_read, FEATURE_REVISED}, {SYS_accept4, on_read, FEATURE_REVISED},
+    {SYS_recvmmsg, on_read, FEATURE_REVISED}, {SYS_preadv2, on_read, FEATURE_REVISED},
+    {SYS_sendmmsg, on_write, FEATURE_REVISED}, {SYS_pwritev2, on_write, FEATURE_REVISED},
+    {SYS_splice, on_splice, FEATURE_REVISED}, {SYS_tee, on_splice, FEATURE_REVISED},
+    {SYS_sendfile, on_splice, FEATURE_REVISED},
+    {SYS_flock, on_attempted, FEATURE_REVISED}, {SYS_fcntl, on_attempted, FEATURE_REVISED, {1, F_SETLKW}},
+    {SYS_fcntl, on_attempted, FEATURE_REVISED, {1, F_OFD_SETLKW}}, {SYS_semop, on_attempted, FEATURE_REVISED},
+    {SYS_semtimedop, on_attempted, FEATURE_REVISED}, {SYS_msgsnd, on_attempted, FEATURE_REVISED},
+    {SYS_msgrcv, on_attempted, FEATURE_REVISED}, {SYS_mq_timedsend, on_attempted, FEATURE_REVISED},
+    {SYS_mq_timedreceive, on_attempted, FEATURE_REVISED},
+    {SYS_futex, on_futex, FEATURE_WAKES, {1, FUTEX_WAKE_PRIVATE}},
+    {SYS_epoll_wait, on_epoll, FEATURE_POLLS}, {SYS_epoll_pwait, on_epoll, FEATURE_POLLS},
+    /* users */
+    {SYS_setuid, on_user, FEATURE_REVISED}, {SYS_setgid, on_user, FEATURE_REVISED},
+    {SYS_setreuid, on_user, FEATURE_REVISED}, {SYS_setregid, on_user, FEATURE_REVISED},
+    {SYS_setresuid, on_user, FEATURE_REVISED}, {SYS_setresgid, on_user, FEATURE_REVISED},
+    {SYS_setfsuid, on_user, FEATURE_REVISED}, {SYS_setfsgid, on_user, FEATURE_REVISED},
+    {SYS_prctl, on_dumpable, FEATURE_REVISED, {0, PR_SET_DUMPABLE}},
+    /* ids */
+    {SYS_gettid, on_id_asked, FEATURE_REVISED}, {SYS_getppid, on_id_asked, FEATURE_REVISED},
+    {SYS_getpgid, on_id_given, FEATURE_REVISED}, {SYS_setpgid, on_id_given, FEATURE_REVISED},
+    {SYS_getsid, on_id_given, FEATURE_REVISED}, {SYS_pidfd_open, on_id_given, FEATURE_REVISED},
+    {SYS_getpriority, on_id_given, FEATURE_REVISED}, {SYS_setpriority, on_id_given, FEATURE_REVISED},
+    {SYS_ioprio_get, on_id_given, FEATURE_REVISED}, {SYS_ioprio_set, on_id_given, FEATURE_REVISED},
+    {SYS_sched_getparam, on_id_given, FEATURE_REVISED}, {SYS_sched_setparam, on_id_given, FEATURE_REVISED},
+    {SYS_sched_getscheduler, on_id_given, FEATURE_REVISED}, {SYS_sched_setscheduler, on_id_given, FEATURE_REVISED},
+    {SYS_sched_getattr, on_id_given, FEATURE_REVISED}, {SYS_sched_setattr, on_id_given, FEATURE_REVISED},
+    {SYS_sched_rr_get_interval, on_id_given, FEATURE_REVISED}, {SYS_process_vm_readv, on_id_given, FEATURE_REVISED},
+    {SYS_process_vm_writev, on_id_given, FEATURE_REVISED}, {SYS_get_robust_list, on_id_given, FEATURE_REVISED},
+    {SYS_prlimit64, on_id_given, FEATURE_REVISED}, {SYS_clock_getres, on_id_given, FEATURE_REVISED},
+    {SYS_fcntl, on_id_given, FEATURE_REVISED, {1, F_SETOWN}},
+    {SYS_capget, on_id_in_memory, FEATURE_REVISED}, {SYS_capset, on_id_in_memory, FEATURE_REVISED},
+    {SYS_fcntl, on_id_in_memory, FEATURE_REVISED, {1, F_SETOWN_EX}},
+    {SYS_getpgid, on_id_result, FEATURE_REVISED}, {SYS_getpgrp, on_id_result, FEATURE_REVISED},
+    {SYS_getsid, on_id_result, FEATURE_REVISED}, {SYS_setsid, on_id_result, FEATURE_REVISED},
+    {SYS_set_tid_address, on_id_result, FEATURE_REVISED}, {SYS_fcntl, on_id_result, FEATURE_REVISED, {1, F_GETLK}},
+    {SYS_fcntl, on_id_result, FEATURE_REVISED, {1, F_OFD_GETLK}},
+    {SYS_fcntl, on_id_result, FEATURE_REVISED, {1, F_GETOWN_EX}},
+    {SYS_getsockopt, on_id_result, FEATURE_REVISED, {2, SO_PEERCRED}},
+    {SYS_readlink, on_id_path, FEATURE_REVISED}, {SYS_readlinkat, on_id_path, FEATURE_REVISED},
+    {SYS_open, on_id_path, FEATURE_KNOWS_IDS}, {SYS_openat, on_id_path, FEATURE_KNOWS_IDS},
+    {SYS_stat, on_id_path, FEATURE_KNOWS_IDS}, {SYS_lstat, on_id_path, FEATURE_KNOWS_IDS},
+    {SYS_newfstatat, on_id_path, FEATURE_KNOWS_IDS}, {SYS_statx, on_id_path, FEATURE_KNOWS_IDS},
+    {SYS_access, on_id_path, FEATURE_KNOWS_IDS}, {SYS_faccessat, on_id_path, FEATURE_KNOWS_IDS},
+    {CALL_FACCESSAT2, on_id_path, FEATURE_KNOWS_IDS}, {SYS_chdir, on_id_path, FEATURE_KNOWS_IDS},
+};
+
+/* These would wait, or show the host, in ways that we cannot follow. Runtimes do without them. A row above comes first. */
+static const struct {
+    uint32_t number, error;
+} REFUSED[] = {{SYS_io_uring_setup, ENOSYS}, {SYS_rseq, ENOSYS}, {CALL_FUTEX_WAITV, ENOSYS}, {SYS_socket, EAFNOSUPPORT},
+               {CALL_FUTEX_WAKE, ENOSYS}, {CALL_FUTEX_WAIT, ENOSYS}, {CALL_FUTEX_REQUEUE, ENOSYS}};
+/* clang-format on */
+
+#define COUNT(array) (sizeof(array) / sizeof *(array))
+#define LOAD(field) ((struct sock_filter)BPF_STMT(BPF_LD | BPF_W | BPF_ABS, offsetof(struct seccomp_data, field)))
+#define IF(value, then, otherwise) ((struct sock_filter)BPF_JUMP(BPF_JMP | BPF_JEQ, value, then, otherwise))
+#define RETURN(action) ((struct sock_filter)BPF_STMT(BPF_RET, action))
+
+/* Of the calls of futex, only the waits stop. */
+static struct sock_filter *add_first_rules(struct sock_filter *at) {
+    *at++ = IF(SYS_futex, 0, 6);
+    *at++ = LOAD(args[1]);
+    *at++ = (struct sock_filter)BPF_STMT(BPF_ALU | BPF_AND | BPF_K, (uint32_t)FUTEX_CMD_MASK);
+    *at++ = IF(FUTEX_WAIT, 2, 0);
+    *at++ = IF(FUTEX_WAIT_BITSET, 1, 0);
+    *at++ = RETURN(SECCOMP_RET_ALLOW);
+    *at++ = RETURN(SECCOMP_RET_TRACE);
+    return at;
+}
+
+/* A short write to standard output or error does not stop, because each message is one. Nor do the wake of a private futex and an epoll that only polls: see languages.c. */
+static struct sock_filter *add_rules(struct sock_filter *at) {
+    *at++ = IF(SYS_futex, 0, 4);
+    *at++ = LOAD(args[1]);
+    *at++ = IF(FUTEX_WAKE_PRIVATE, 0, 1);
+    *at++ = RETURN(SECCOMP_RET_ALLOW);
+    *at++ = RETURN(SECCOMP_RET_TRACE);
+    *at++ = IF(SYS_epoll_wait, 1, 0);
+    *at++ = IF(SYS_epoll_pwait, 0, 4);
+    *at++ = LOAD(args[3]);
+    *at++ = IF(0, 0, 1);
+    *at++ = RETURN(SECCOMP_RET_ALLOW);
+    *at++ = RETURN(SECCOMP_RET_TRACE);
+    *at++ = IF(SYS_write, 0, 7);
+    *at++ = LOAD(args[0]);
+    *at++ = IF(1, 1, 0);
+    *at++ = IF(2, 0, 3);
+    *at++ = LOAD(args[2]);
+    *at++ = (struct sock_filter)BPF_JUMP(BPF_JMP | BPF_JGT, PIPE_BUF, 1, 0);
+    *at++ = RETURN(SECCOMP_RET_ALLOW);
+    *at++ = RETURN(SECCOMP_RET_TRACE);
+    return at;
+}
+
+/* Of the calls of mmap, only those for shared writing stop. */
+static struct sock_filter *add_disk_rules(struct sock_filter *at) {
+    uint32_t number;
+    *at++ = IF(SYS_execve, 0, 4);
+    *at++ = LOAD(args[3]);
+    *at++ = IF(SPAWN_MARK, 0, 1);
+    *at++ = RETURN(SECCOMP_RET_ALLOW);
+    *at++ = RETURN(SECCOMP_RET_TRACE);
+    *at++ = IF(SYS_mmap, 0, 6);
+    *at++ = LOAD(args[2]);
+    *at++ = (struct sock_filter)BPF_JUMP(BPF_JMP | BPF_JSET, PROT_WRITE, 0, 2);
+    *at++ = LOAD(args[3]);
+    *at++ = (struct sock_filter)BPF_JUMP(BPF_JMP | BPF_JSET, MAP_SHARED, 1, 0);
+    *at++ = RETURN(SECCOMP_RET_ALLOW);
+    *at++ = RETURN(SECCOMP_RET_TRACE);
+    for (size_t i = 0; disk_call_at(i, &number); i++) {
+        *at++ = IF(number, 0, 1);
+        *at++ = RETURN(SECCOMP_RET_TRACE);
+    }
+    return at;
+}
+
+static bool row_counts(size_t row, unsigned features) {
+    return !STOPPED[row].features || STOPPED[row].features & features;
+}
+
+static struct sock_filter *add_row(struct sock_filter *at, size_t row) {
+    uint32_t value = STOPPED[row].only.value;
+    *at++ = IF(STOPPED[row].number, 0, value ? 4 : 1);
+    if (value) {
+        *at = LOAD(args);
+        at++->k += STOPPED[row].only.argument * (uint32_t)sizeof(uint64_t);
+        *at++ = IF(value, 0, 1);
+    }
+    *at++ = RETURN(SECCOMP_RET_TRACE);
+    if (value) *at++ = LOAD(nr);
+    return at;
+}
+
+unsigned short calls_filter(struct sock_filter filter[FILTER_MAX], unsigned features) {
+    struct sock_filter *at = filter;
+    *at++ = LOAD(arch);
+    *at++ = IF(AUDIT_ARCH_X86_64, 1, 0);
+    *at++ = RETURN(SECCOMP_RET_KILL_PROCESS);
+    *at++ = LOAD(nr);
+    at = features & FEATURE_REVISED ? add_rules(at) : add_first_rules(at);
+    if (features & FEATURE_DISK) at = add_disk_rules(at);
+    for (size_t i = 0; i < COUNT(STOPPED); i++)
+        if (row_counts(i, features)) at = add_row(at, i);
+    for (size_t i = 0; i < COUNT(REFUSED); i++) {
+        *at++ = IF(REFUSED[i].number, 0, 1);
+        *at++ = RETURN(SECCOMP_RET_ERRNO | REFUSED[i].error);
+    }
+    *at++ = RETURN(SECCOMP_RET_ALLOW);
+    CHECK(at - filter <= FILTER_MAX);
+    return (unsigned short)(at - filter);
+}
+
+void calls_stop_more(struct thread *t, unsigned gained) {
+    gained &= ~t->process->features;
+    if (!gained) return;
+    struct added {
+        struct sock_fprog program;
+        struct sock_filter filter[ADDED_MAX];
+    } added = {0}, before;
+    struct sock_filter *at = added.filter;
+    uint64_t place = stack_page(&t->registers);
+    t->process->features |= gained;
+    *at++ = LOAD(nr);
+    for (size_t i = 0; i < COUNT(STOPPED); i++)
+        if (STOPPED[i].features & gained) at = add_row(at, i);
+    *at++ = RETURN(SECCOMP_RET_ALLOW);
+    CHECK(at - added.filter <= ADDED_MAX);
+    added.program =
+        (struct sock_fprog){(unsigned short)(at - added.filter), (void *)(place + offsetof(struct added, filter))};
+    if (!thread_read(t, place, &before, sizeof before)) return;
+    uint64_t mask = aside_begin(t, NULL);
+    thread_write(t, place, &added, sizeof added);
+    thread_make_call(t, SYS_seccomp, SECCOMP_SET_MODE_FILTER, SECCOMP_FILTER_FLAG_TSYNC, place, 0);
+    thread_write(t, place, &before, sizeof before);
+    aside_end(t, mask);
+}
+
+static bool row_applies(size_t row, const struct tracer *p, const struct thread *t) {
+    uint32_t value = STOPPED[row].only.value;
+    return STOPPED[row].number == call_of(t) && row_counts(row, p->features | t->process->features) &&
+           (!value || value == (uint32_t)argument(t, STOPPED[row].only.argument));
+}
+
+void on_call(struct tracer *p, struct thread *t) {
+    if (ptrace(PTRACE_GETREGS, t->id, 0, &t->registers)) return; /* it was killed meanwhile */
+    p->clock->now += CALL_NS;
+    t->has_mask = t->answered = t->returned = t->never_blocks = false;
+    t->taken = 0;
+    t->data.size = t->written = 0;
+    t->used += CALL_NS;
+    t->process->used += CALL_NS;
+    if (!p->first_revision && t->process->runtime == RUNTIME_OTHER) calls_stop_more(t, FEATURE_WAKES | FEATURE_POLLS);
+    spares_close(p, t);
+    if (p->bereaved && !p->first_revision) waits_forget_reaped(p);
+    int error = p->first_revision ? 0 : call_error(p, t);
+    if (error) return thread_answer(t, -error);
+    if (p->disk) on_disk_call(p, t);
+    for (size_t i = 0; i < COUNT(STOPPED) && !t->answered && t->wait == WAIT_NONE; i++)
+        if (row_applies(i, p, t)) STOPPED[i].handle(p, t);
+}
+#undef COUNT
+#undef LOAD
+#undef IF
+#undef RETURN
+#endif

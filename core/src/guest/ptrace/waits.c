@@ -1,0 +1,246 @@
+/* Threads that wait. Each is stopped before its call, and a look finds those whose call would no longer block. */
+#include "guest/ptrace/tracer.h"
+
+#ifdef PROGRAM_TRACING
+#include <errno.h>
+#include <stddef.h>
+#include <stdlib.h>
+#include <sys/syscall.h>
+#include <sys/uio.h>
+#include <time.h>
+
+#define PATIENCE 32 /* calls in vain, after which a thread is made to wait */
+#define NAP_NS (100 * MICROSECOND)
+#define RESTART_ALWAYS 513 /* the kernel's ERESTARTNOINTR */
+#define WORDS_MAX 64       /* of one read */
+
+/* ---- beginning ---- */
+
+void wait_for_file(struct thread *t, int fd, short events) {
+    t->wanted = mem_grow(t->wanted, &t->wanted_capacity, t->wanted_count + 1, sizeof *t->wanted);
+    t->wanted[t->wanted_count++] = (struct pollfd){fd, events, 0};
+}
+
+/* A thread that keeps polling would stop all time, so it waits, longer each time. */
+static int64_t after_vain_call(const struct tracer *p, struct thread *t) {
+    int64_t span = ++t->in_vain < PATIENCE ? 0 : (t->in_vain - PATIENCE + 1) * MILLISECOND;
+    return p->clock->now + (span < IDLE_MAX_NS ? span : IDLE_MAX_NS);
+}
+
+/* The timeout of select and ppoll, which they update. 0: the call has none. */
+static uint64_t updated_timeout(const struct tracer *p, const struct thread *t) {
+    if (p->first_revision) return 0;
+    return call_of(t) == SYS_ppoll                                  ? argument(t, 2)
+           : call_of(t) == SYS_select || call_of(t) == SYS_pselect6 ? argument(t, 4)
+                                                                    : 0;
+}
+
+static int64_t tell_left(struct tracer *p, struct thread *t, int64_t result) {
+    int64_t left = t->deadline > p->clock->now ? t->deadline - p->clock->now : 0;
+    if (t->deadline != NEVER) time_write(t, updated_timeout(p, t), left, call_of(t) == SYS_select ? MICROSECOND : 1);
+    return result;
+}
+
+void wait_begin(struct tracer *p, struct thread *t, enum wait wait, int64_t deadline) {
+    bool polls = deadline <= p->clock->now;
+    /* Go's monitor thread naps for 20 us, fifty times after each message. Such naps may last until the next step. */
+    t->slack = wait == WAIT_SLEEP && !polls && deadline - p->clock->now < NAP_NS ? IDLE_MAX_NS : 0;
+    t->wait = wait;
+    t->deadline = polls ? after_vain_call(p, t) : deadline;
+    if (t->process->runtime == RUNTIME_GO && !polls) go_wait_begins(p, t);
+    t->can_go = false;
+    if (!polls && updated_timeout(p, t)) ahead_then(t, tell_left);
+    if (!polls) t->in_vain = 0;
+    p->yielded = polls;                        /* the look must come before the deadline is seen */
+    p->signalled |= t->has_mask && p->signals; /* the mask may let a pending one through */
+}
+
+void wait_yield(struct tracer *p, struct thread *t) {
+    wait_begin(p, t, WAIT_SLEEP, p->clock->now);
+}
+
+/* ---- looking ---- */
+
+/* Reads the words of several threads of one process. */
+static void read_words(struct thread **threads, size_t count) {
+    struct iovec places[WORDS_MAX] = {{0}};
+    uint32_t words[WORDS_MAX];
+    for (size_t i = 0; i < count; i++) places[i] = (struct iovec){(void *)argument(threads[i], 0), sizeof *words};
+    ssize_t got = process_vm_readv(threads[0]->id, &(struct iovec){words, count * sizeof *words}, 1, places, count, 0);
+    size_t read = got > 0 ? (size_t)got / sizeof *words : 0;
+    for (size_t i = 0; i < read; i++)
+        if (words[i] != (uint32_t)argument(threads[i], 2)) futex_wake(threads[i]);
+    if (read < count) thread_answer(threads[read], -EFAULT);
+}
+
+static void look_at_words(struct tracer *p) {
+    struct thread *batch[WORDS_MAX];
+    size_t count = 0;
+    for (size_t i = 0; i < p->thread_count; i++) {
+        struct thread *t = p->threads[i];
+        if (t->wait != WAIT_FUTEX || !t->watches_word) continue;
+        if (count == WORDS_MAX || (count && batch[0]->process != t->process)) {
+            read_words(batch, count);
+            count = 0;
+        }
+        batch[count++] = t;
+    }
+    if (count) read_words(batch, count);
+}
+
+/* Unlike poll, select counts a hang-up only for reading, and an error not as an exception. */
+static bool ends_wait(const struct tracer *p, const struct thread *t, const struct pollfd *seen) {
+    if (p->first_revision || (call_of(t) != SYS_select && call_of(t) != SYS_pselect6) || seen->events == POLLIN)
+        return seen->revents;
+    return seen->revents & (seen->events == POLLOUT ? POLLOUT | POLLERR : POLLPRI);
+}
+
+static void look_at_files(struct tracer *p) {
+    size_t count = 0;
+    for (size_t i = 0; i < p->thread_count; i++) {
+        struct thread *t = p->threads[i];
+        for (size_t k = 0; t->wait == WAIT_FILES && k < t->wanted_count; k++) {
+            const struct file *f = file_of(t->process, t, t->wanted[k].fd);
+            struct pollfd one = {f ? f->copy : -1, t->data.size ? 0 : t->wanted[k].events, 0};
+            enum signal_file signals =
+                p->signal_files && one.events & POLLIN ? signal_file(t, t->wanted[k].fd) : SIGNAL_FILE_NONE;
+            if (signals) one = (struct pollfd){signals == SIGNAL_FILE_READY ? -1 : one.fd};
+            p->polled = mem_grow(p->polled, &p->polled_capacity, count + 1, sizeof *p->polled);
+            p->polled[count++] = one;
+        }
+    }
+    while (count && poll(p->polled, count, 0) < 0 && errno == EINTR) continue;
+    const struct pollfd *at = p->polled;
+    for (size_t i = 0; i < p->thread_count; i++) {
+        struct thread *t = p->threads[i];
+        for (size_t k = 0; t->wait == WAIT_FILES && k < t->wanted_count; k++, at++)
+            t->can_go |= !t->data.size && (at->fd < 0 || ends_wait(p, t, at));
+    }
+}
+
+/* An orphan counts as reaped at once. The host's init would do that in real time, or never. */
+static bool is_reaped(const struct tracer *p, const struct process *ended) {
+    char status[512];
+    if (p->first_revision) return kill(ended->pid, 0);
+    thread_report(ended->pid, "status", status, sizeof status);
+    const char *parent = strstr(status, "\nPPid:");
+    return !parent || !id_is_own(p, atoi(parent + strlen("\nPPid:")));
+}
+
+void waits_forget_reaped(struct tracer *p) {
+    for (size_t i = p->process_count; i-- > 0;) {
+        if (!p->processes[i]->ended || !is_reaped(p, p->processes[i])) continue;
+        free(p->processes[i]);
+        memmove(p->processes + i, p->processes + i + 1, (--p->process_count - i) * sizeof *p->processes);
+    }
+}
+
+/* Whether a child that the thread waits for has ended, or there is no such child. */
+static bool has_no_child_to_await(const struct tracer *p, const struct thread *t) {
+    bool lives = false;
+    for (size_t i = 0; i < p->process_count; i++) {
+        const struct process *c = p->processes[i];
+        if (c->parent != t->process->pid || (t->child > 0 && c->pid != t->child)) continue;
+        if (c->ended) return true;
+        lives = true;
+    }
+    return !lives;
+}
+
+static void look_at_call(struct tracer *p, struct thread *t) {
+    t->can_go = t->wait == WAIT_CHILD && p->first_revision && has_no_child_to_await(p, t);
+    if (t->wait == WAIT_FILES && t->data.size) write_on(p, t);
+    if (t->wait == WAIT_OWNER) futex_try_lock(p, t);
+    if (t->wait == WAIT_ATTEMPT || (t->wait == WAIT_CHILD && !p->first_revision && p->bereaved)) attempt(p, t);
+}
+
+void waits_look(struct tracer *p) {
+    waits_forget_reaped(p);
+    do {
+        p->moved = false;
+        for (size_t i = 0; i < p->thread_count; i++) look_at_call(p, p->threads[i]);
+    } while (p->moved);
+    if (p->first_revision || p->words_seen != p->watchdog.stops || p->bereaved) look_at_words(p);
+    p->bereaved = false;
+    p->words_seen = p->watchdog.stops;
+    look_at_files(p);
+}
+
+/* ---- ending ---- */
+
+static void clear_sets(const struct thread *t) {
+    static const uint8_t zeros[512];
+    size_t size = ((uint32_t)argument(t, 0) + (size_t)63) / 64 * 8;
+    for (int i = 1; i <= 3; i++) thread_write(t, argument(t, i), zeros, size < sizeof zeros ? size : sizeof zeros);
+    time_write(t, argument(t, 4), 0, 1);
+}
+
+static void clear_events(const struct thread *t) {
+    for (uint64_t i = 0; i < argument(t, 1); i++)
+        thread_write(t, argument(t, 0) + i * sizeof(struct pollfd) + offsetof(struct pollfd, revents), &(short){0},
+                     sizeof(short));
+}
+
+static int64_t time_out(const struct tracer *p, struct thread *t) {
+    if (t->written) return (int64_t)t->written;
+    time_write(t, updated_timeout(p, t), 0, 1);
+    switch (call_of(t)) {
+    case SYS_futex:
+    case SYS_mq_timedsend:
+    case SYS_mq_timedreceive: return -ETIMEDOUT;
+    case SYS_connect: return -EINPROGRESS;
+    case SYS_epoll_wait:
+    case SYS_epoll_pwait:
+    case CALL_EPOLL_PWAIT2: return 0;
+    case SYS_select:
+    case SYS_pselect6: clear_sets(t); return 0;
+    case SYS_poll:
+    case SYS_ppoll: clear_events(t); return 0;
+    default: return t->wait == WAIT_SLEEP ? 0 : -EAGAIN;
+    }
+}
+
+/* A thread whose descriptor was ready at the last look does not time out before the next. */
+void waits_expire(struct tracer *p) {
+    for (size_t i = 0; i < p->thread_count; i++) {
+        struct thread *t = p->threads[i];
+        if (t->wait == WAIT_NONE || t->wait == WAIT_DISK || t->can_go || t->deadline > p->clock->now) continue;
+        if (t->wait != WAIT_SPIN && !t->never_blocks) thread_answer(t, time_out(p, t));
+        t->wait = WAIT_NONE;
+    }
+}
+
+static int64_t restart(struct tracer *p, struct thread *t, int64_t result) {
+    (void)p, (void)t, (void)result;
+    return -RESTART_ALWAYS;
+}
+
+/* Other calls go ahead: the kernel sees the signal, and ends or restarts them by its own rules. */
+void wait_interrupt(struct tracer *p, struct thread *t) {
+    if (t->wait == WAIT_SPIN) {
+        t->wait = WAIT_NONE;
+        return;
+    }
+    if (t->wait == WAIT_OWNER) { /* the kernel would not know the owner */
+        ahead_call(t, SYS_getuid);
+        ahead_then(t, restart);
+    }
+    int64_t left = t->deadline > p->clock->now ? t->deadline - p->clock->now : 0;
+    if (call_of(t) == SYS_nanosleep) time_write(t, argument(t, 1), left, 1);
+    if (call_of(t) == SYS_clock_nanosleep && !(argument(t, 1) & TIMER_ABSTIME)) time_write(t, argument(t, 3), left, 1);
+    bool restarts = t->wait == WAIT_FUTEX && !argument(t, 3) && !p->first_revision; /* with SA_RESTART */
+    if (t->wait == WAIT_SLEEP || (t->wait == WAIT_FUTEX && !restarts))
+        thread_answer(t, call_of(t) == SYS_sched_yield ? 0 : -EINTR);
+    if (t->written) thread_answer(t, (int64_t)t->written);
+    t->wait = WAIT_NONE;
+}
+
+int64_t waits_due(const struct tracer *p) {
+    int64_t due = NEVER;
+    for (size_t i = 0; i < p->thread_count; i++) {
+        const struct thread *t = p->threads[i];
+        if (t->wait != WAIT_NONE && t->deadline != NEVER && t->deadline + t->slack < due) due = t->deadline + t->slack;
+    }
+    return due;
+}
+#endif

@@ -1,0 +1,222 @@
+/* See computer.h. */
+#include "guest/server/computer.h"
+
+#include <stdlib.h>
+
+#include "base/hash.h"
+#include "base/text.h"
+#include "base/unicode.h"
+#include "guest/disk/disk.h"
+#include "protocol/program/line.h"
+
+#define NOT_FOUND 127 /* exit codes of the shell */
+#define NOT_EXECUTABLE 126
+#define SIGNALLED 128
+
+static bool is_client(const struct computer *c) {
+    return c->id > QRT_CLIENT;
+}
+
+void computer_init(struct computer *c, uint16_t id, struct server_node at, const struct program_options *o,
+                   uint64_t seed) {
+    *c = (struct computer){id, at, o, seed, tcp_new(address_of(id), address_of(1), at.nodes)};
+}
+
+void computer_stop(struct computer *c) {
+    child_stop(c->child);
+    c->child = NULL;
+    c->prepared = c->said_ready = false;
+    *c->last_line = *c->last_error = 0;
+    buffer_free(&c->input);
+    buffer_free(&c->output);
+    buffer_free(&c->log);
+}
+
+void computer_free(struct computer *c) {
+    computer_stop(c);
+    tcp_free(c->tcp);
+}
+
+/* ---- starting ---- */
+
+static qrt_status put_files(struct computer *c, const char *name, struct error *e) {
+#ifdef __linux__
+    struct buffer hosts = {0};
+    char host_name[RPC_NAME_MAX + 1];
+    text_format(host_name, sizeof host_name, "%s\n", name);
+    script_hosts(&c->at, c->id, &hosts);
+    const qrt_option files[] = {{"/etc/hosts", buffer_text(&hosts)},
+                                {"/etc/hostname", host_name},
+                                {"/etc/resolv.conf", "# All names are in /etc/hosts.\n"},
+                                {"/etc/nsswitch.conf", "passwd: files\ngroup: files\nhosts: files\n"}};
+    if (c->in_setup) node_disk_crash(c->disk, QRT_DISK_WIPED, 0); /* a setup need not cope with half of its work */
+    qrt_status s = node_disk_put(c->disk, SERVER_FOLDER, NULL, e);
+    for (size_t i = 0; !s && i < sizeof files / sizeof *files; i++) {
+        struct bytes content = bytes_text(files[i].value);
+        s = node_disk_put(c->disk, files[i].name, &content, e);
+    }
+    buffer_free(&hosts);
+    return s;
+#else
+    (void)c, (void)name;
+    return child_refused(e);
+#endif
+}
+
+static void write_script(const struct computer *c, struct buffer *script) {
+    struct rpc_numbers numbers;
+    if (!is_client(c)) return script_of_node(&c->at, script);
+    rpc_numbers(&c->options->rpc, c->at.nodes, &numbers, &(struct error){0});
+    script_of_client(&c->at, numbers.timeout, script);
+}
+
+/* The caller frees the list and its texts. */
+static char **filled_environment(const struct server_node *at) {
+    size_t count = 0;
+    while (at->server->environment[count]) count++;
+    char **all = mem_zero(count + 1, sizeof *all);
+    for (size_t i = 0; i < count; i++) {
+        struct buffer text = {0};
+        script_fill(at, at->server->environment[i], &text, &(struct error){0});
+        all[i] = buffer_text(&text);
+    }
+    return all;
+}
+
+static bool start(struct computer *c, struct error *e) {
+    const struct program_options *o = c->options;
+    struct rpc_name name = rpc_node_name(c->at.names, c->id);
+    struct buffer script = {0};
+    if (put_files(c, name.text, e)) return false;
+    write_script(c, &script);
+    char *log = *o->logs ? mem_format("%s/%s.log", o->logs, name.text) : NULL;
+    char **environment = filled_environment(&c->at);
+    struct child_config config = {
+        .path = "/bin/sh",
+        .arguments = (char *[]){"sh", "-c", buffer_text(&script), NULL},
+        .environment = environment,
+        .folder = c->at.server->folder,
+        .log = {log, c->starts > 0, is_client(c) && o->log_sent, o->log_received, &c->log},
+        .node = is_client(c) ? 0 : c->id,
+        .seed = hash_fold(hash_fold(c->seed, c->id), c->starts), /* a restart draws other random numbers */
+        .spin_ns = o->watchdog,
+        .processors = 1,
+        .disk = c->disk,
+        .tcp = c->tcp,
+        .host_name = name.text,
+    };
+    c->starts++;
+    c->child = child_start(&config, e);
+    buffer_free(&script);
+    for (char **one = environment; *one; one++) free(*one);
+    free(environment);
+    free(log);
+    return c->child;
+}
+
+/* ---- lines ---- */
+
+/* As line_take. A line that is too long comes in parts, and the last one of a process needs no line feed. */
+static bool take_line(struct reader *r, bool last, struct bytes *line) {
+    if (line_take(r, line)) return true;
+    if (!reader_left(r) || (!last && reader_left(r) <= RPC_BODY_MAX)) return false;
+    *line = bytes_of(r->at, reader_left(r));
+    r->at = r->end;
+    return true;
+}
+
+static bool is_our_note(struct bytes line) {
+    struct bytes start = bytes_text("quorate: ");
+    return line.size >= start.size && bytes_equal(bytes_of(line.data, start.size), start);
+}
+
+static void read_log(struct computer *c, int64_t now, bool last, const struct computer_port *port) {
+    struct reader r = reader_of(bytes_of(c->log.data, c->log.size));
+    if (now - c->error_time > QRT_SECOND) *c->last_error = 0; /* it has survived that error */
+    for (struct bytes line; take_line(&r, last, &line);) {
+        if (!line.size) continue;
+        port->log(port->context, c->id, line);
+        if (c->was_ready && is_our_note(line)) continue; /* the server has run in spite of such limits */
+        text_fit(c->last_line, sizeof c->last_line, "%.*s", (int)line.size, (const char *)line.data);
+        if (!line_names_error(line)) continue;
+        strcpy(c->last_error, c->last_line);
+        c->error_time = now;
+    }
+    buffer_drop(&c->log, c->log.size - reader_left(&r));
+}
+
+/* ended: "CODE NAME". */
+static enum computer_trouble tell_end(const char *ended, struct error *e) {
+    char *name;
+    long long code = strtoll(ended, &name, 10);
+    name += *name == ' ';
+    if (code == NOT_FOUND || code == NOT_EXECUTABLE) {
+        error_set(e, QRT_ENOTFOUND, "cannot run its %s: install the program, or correct its path", name);
+        return TROUBLE_OURS;
+    }
+    if (!code) { /* its server may well be running */
+        error_set(e, QRT_ECLOSED, "cannot be watched: its %s exited with code 0, but it must stay in the foreground",
+                  name);
+        return TROUBLE_OURS;
+    }
+    if (code > SIGNALLED && code <= SIGNALLED + 64)
+        error_set(e, QRT_ECLOSED, "has failed: its %s was killed by signal %lld", name, code - SIGNALLED);
+    else
+        error_set(e, QRT_ECLOSED, "has failed: its %s exited with code %lld", name, code);
+    return TROUBLE_ENDED;
+}
+
+static enum computer_trouble on_script_line(struct computer *c, struct bytes line, struct error *e) {
+    char text[100];
+    const char *rest = text;
+    text_format(text, sizeof text, "%.*s", (int)line.size, (const char *)line.data);
+    c->prepared |= !strcmp(text, "prepared");
+    c->in_setup = !c->prepared && (c->in_setup || !strcmp(text, "preparing"));
+    c->said_ready |= !strcmp(text, "ready");
+    return text_skip(&rest, "ended ") ? tell_end(rest, e) : TROUBLE_NONE;
+}
+
+static enum computer_trouble read_output(struct computer *c, const struct computer_port *port, struct error *e) {
+    struct reader r = reader_of(bytes_of(c->output.data, c->output.size));
+    enum computer_trouble trouble = TROUBLE_NONE;
+    for (struct bytes line; !trouble && take_line(&r, false, &line);)
+        if (!is_client(c))
+            trouble = on_script_line(c, line, e);
+        else if (line.size)
+            port->reply(port->context, c->id, line);
+    buffer_drop(&c->output, c->output.size - reader_left(&r));
+    return trouble;
+}
+
+enum computer_trouble computer_step(struct computer *c, int64_t mono, int64_t wall, const struct computer_port *port,
+                                    int64_t *due, struct error *e) {
+    if (!c->child && !start(c, e)) return TROUBLE_OURS;
+    bool lives = child_step(c->child, mono, wall, bytes_of(c->input.data, c->input.size), &c->output, due, e);
+    buffer_clear(&c->input);
+    enum computer_trouble trouble = lives ? TROUBLE_NONE : e->status == QRT_ECLOSED ? TROUBLE_ENDED : TROUBLE_OURS;
+    if (trouble != TROUBLE_OURS) {
+        enum computer_trouble told = read_output(c, port, e);
+        if (told) trouble = told;
+    }
+    c->was_ready = c->was_ready || computer_is_ready(c);
+    read_log(c, mono, trouble, port);
+    return trouble;
+}
+
+bool computer_is_ready(const struct computer *c) {
+    const struct server *s = c->at.server;
+    if (s->ready_command) return c->said_ready;
+    return c->prepared && tcp_listens(c->tcp, s->ready_port);
+}
+
+char *computer_tell(const struct computer *c, const char *what) {
+    struct buffer text = {0};
+    buffer_printf(&text, "%s%s %s. ", is_client(c) ? "the client " : "", rpc_node_name(c->at.names, c->id).text, what);
+    buffer_printf(&text, *c->last_line ? "Its log ends: " : "Its log is empty");
+    if (*c->last_error && strcmp(c->last_error, c->last_line)) {
+        unicode_show(&text, bytes_text(c->last_error), COMPUTER_LINE_MAX, 0);
+        buffer_printf(&text, " [...] ");
+    }
+    unicode_show(&text, bytes_text(c->last_line), COMPUTER_LINE_MAX, 0);
+    return buffer_text(&text);
+}

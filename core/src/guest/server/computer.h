@@ -1,0 +1,50 @@
+/* The computer of one server or one client: its TCP, which outlives its processes; its processes; and their log. */
+#pragma once
+
+#include "guest/process/child.h"
+#include "guest/server/server.h"
+#include "guest/tcp/tcp.h"
+#include "protocol/program/program.h"
+
+#define COMPUTER_LINE_MAX 150 /* bytes of a line that an error quotes */
+
+enum computer_trouble {
+    TROUBLE_NONE = 0,
+    TROUBLE_ENDED, /* a command has failed */
+    TROUBLE_OURS,  /* it cannot be run here, which says nothing about the server */
+};
+
+struct computer_port { /* takes each line of a step, without its line feed */
+    void (*log)(void *context, uint16_t id, struct bytes line);
+    void (*reply)(void *context, uint16_t id, struct bytes line); /* of a client */
+    void *context;
+};
+
+struct computer {
+    uint16_t id;           /* of a node or a client */
+    struct server_node at; /* a client has that of its server */
+    const struct program_options *options;
+    uint64_t seed;
+    struct tcp *tcp;
+    struct node_disk *disk; /* the caller sets it, and frees it after the computer */
+    struct child *child;    /* NULL: nothing runs */
+    unsigned starts;
+    bool in_setup;                    /* its setup has begun and not ended, perhaps before a crash */
+    bool was_ready;                   /* at some time; so its description works */
+    bool prepared, said_ready;        /* what its script has said since the start */
+    struct buffer input, output, log; /* the last two: a line that has not ended */
+    char last_line[COMPUTER_LINE_MAX], last_error[COMPUTER_LINE_MAX];
+    int64_t error_time;
+};
+
+void computer_init(struct computer *c, uint16_t id, struct server_node at, const struct program_options *o,
+                   uint64_t seed);
+void computer_free(struct computer *c);
+/* Runs its processes, after it has started them if none runs. *due: as for child_step. With trouble, the error is the
+ * rest of a sentence about the computer. */
+enum computer_trouble computer_step(struct computer *c, int64_t mono, int64_t wall, const struct computer_port *port,
+                                    int64_t *due, struct error *e);
+void computer_stop(struct computer *c); /* kills its processes */
+bool computer_is_ready(const struct computer *c);
+/* The whole sentence: its name, `what`, and the end of its log. The caller frees it. */
+char *computer_tell(const struct computer *c, const char *what);

@@ -1,0 +1,140 @@
+/* See server.h. */
+#include "guest/server/server.h"
+
+#include <string.h>
+
+#include "protocol/rpc.h"
+
+enum { NAME, ADDRESS, NUMBER, FOLDER, FIRST, COUNT, PEERS, OTHERS, PLACEHOLDERS };
+static const char *const NAMES[PLACEHOLDERS] = {"name",  "address", "number", "folder",
+                                                "first", "count",   "peers",  "others"};
+
+static void print_address(struct buffer *out, uint16_t id) {
+    uint32_t a = address_of(id);
+    buffer_printf(out, "%u.%u.%u.%u", a >> 24, a >> 16 & 255, a >> 8 & 255, a & 255);
+}
+
+static qrt_status print_peers(const struct server_node *at, uint16_t left_out, struct buffer *out, struct error *e) {
+    const char *separator = "";
+    if (!at->server)
+        return error_set(e, QRT_EINVAL, "'peer' describes one node, so it cannot have {peers} or {others}");
+    for (struct server_node peer = {NULL, at->names, at->nodes, 1}; peer.node <= at->nodes; peer.node++) {
+        if (peer.node == left_out) continue;
+        buffer_printf(out, "%s", separator);
+        if (script_fill(&peer, at->server->peer, out, e)) return e->status;
+        separator = at->server->separator;
+    }
+    return QRT_OK;
+}
+
+static qrt_status print_value(const struct server_node *at, const char *word, struct buffer *out, struct error *e) {
+    int which = 0;
+    while (which < PLACEHOLDERS && strcmp(word, NAMES[which])) which++;
+    switch (which) {
+    case NAME: buffer_printf(out, "%s", rpc_node_name(at->names, at->node).text); break;
+    case ADDRESS: print_address(out, at->node); break;
+    case NUMBER: buffer_printf(out, "%u", at->node); break;
+    case FOLDER: buffer_printf(out, SERVER_FOLDER); break;
+    case FIRST: print_address(out, 1); break;
+    case COUNT: buffer_printf(out, "%u", at->nodes); break;
+    case PEERS: return print_peers(at, 0, out, e);
+    case OTHERS: return print_peers(at, at->node, out, e);
+    default:
+        return error_set(e, QRT_EINVAL, "a server has no placeholder {%s} (for that text itself, write {{%s}})%s", word,
+                         word,
+                         option_hint(word, NAMES, PLACEHOLDERS,
+                                     "; it has name, address, number, folder, first, count, peers and others"));
+    }
+    return QRT_OK;
+}
+
+/* The length of the word in braces at which the text begins, with the braces; or 0. */
+static size_t braced_word(const char *text) {
+    size_t letters = *text == '{' ? strspn(text + 1, "abcdefghijklmnopqrstuvwxyz_") : 0;
+    return letters && text[letters + 1] == '}' ? letters + 2 : 0;
+}
+
+qrt_status script_fill(const struct server_node *at, const char *text, struct buffer *out, struct error *e) {
+    for (size_t size; *text; text += size) {
+        char word[RPC_WORD_MAX];
+        if (*text == '{' && (size = braced_word(text + 1)) && text[size + 1] == '}') {
+            buffer_append(out, text + 1, size);
+            size += 2;
+        } else if ((size = braced_word(text))) {
+            text_format(word, sizeof word, "%.*s", (int)size - 2, text + 1);
+            if (print_value(at, word, out, e)) return e->status;
+        } else {
+            size = *text == '$' && text[1] == '{' ? 2 : 1; /* a variable of the shell */
+            buffer_append(out, text, size);
+        }
+    }
+    return QRT_OK;
+}
+
+void script_quote(struct buffer *out, const char *word) {
+    buffer_printf(out, "'");
+    for (; *word; word++) buffer_append(out, *word == '\'' ? "'\\''" : word, *word == '\'' ? 4 : 1);
+    buffer_printf(out, "'");
+}
+
+/* The text was checked when the server was defined. */
+static void print_filled(const struct server_node *at, const char *before, const char *text, const char *after,
+                         struct buffer *out) {
+    struct buffer filled = {0};
+    script_fill(at, text, &filled, &(struct error){0});
+    buffer_printf(out, "%s", before);
+    script_quote(out, buffer_text(&filled));
+    buffer_printf(out, "%s", after);
+    buffer_free(&filled);
+}
+
+/* A try may wait for ever for a peer that has lost power. Its limit leaves time for another try after the healing. */
+static void print_probe(const struct server_node *at, struct buffer *out) {
+    long long ms = at->server->start_timeout / 2 / (QRT_SECOND / 1000);
+    buffer_printf(out, "{ until /bin/sleep 0.5; /usr/bin/timeout -s KILL %lld.%03lld", ms / 1000, ms % 1000);
+    print_filled(at, " /bin/sh -ec ", at->server->ready_command,
+                 " 3>&- </dev/null >&2; do :; done; echo ready >&3; }\n", out);
+}
+
+/* A server may signal its process group. So each command has a session of its own, and its shell survives that. */
+void script_of_node(const struct server_node *at, struct buffer *out) {
+    const struct server *s = at->server;
+    buffer_printf(out, "exec 3>&1 >&2 </dev/null\n"
+                       "run() { /usr/bin/setsid /bin/sh -ec \"trap : HUP INT QUIT TERM USR1 USR2; $1\""
+                       " 3>&- </dev/null >&2; }\n"
+                       "ended() { echo \"ended $? $1\" >&3; exit; }\n");
+    if (s->setup)
+        print_filled(at, "[ -e " PREPARED " ] || { echo preparing >&3; run ", s->setup,
+                     " || ended setup; : >" PREPARED "; /bin/sync; }\n", out);
+    buffer_printf(out, "echo prepared >&3\n");
+    for (size_t i = 0; i < s->process_count; i++) {
+        print_filled(at, "{ run ", s->processes[i].command, "; ended ", out);
+        script_quote(out, s->processes[i].name);
+        buffer_printf(out, "; } |\n"); /* with &, they would ignore SIGINT and SIGQUIT */
+    }
+    if (s->ready_command)
+        print_probe(at, out);
+    else
+        buffer_printf(out, ":\n");
+}
+
+void script_of_client(const struct server_node *at, int64_t timeout, struct buffer *out) {
+    struct server_node listed = {&(struct server){.peer = "{address}", .separator = ","}, at->names, at->nodes,
+                                 at->node};
+    buffer_printf(out, "export QUORATE_TIMEOUT_MS=%lld", (long long)(timeout / (QRT_SECOND / 1000)));
+    print_filled(at, " QUORATE_NODE=", "{name}", "", out);
+    print_filled(at, " QUORATE_ADDRESS=", "{address}", "", out);
+    print_filled(&listed, " QUORATE_ADDRESSES=", "{peers}", "\n", out);
+    script_fill(at, at->server->client, out, &(struct error){0});
+}
+
+static void print_host(const struct server_node *at, uint16_t id, struct buffer *out) {
+    print_address(out, id);
+    buffer_printf(out, " %s\n", rpc_node_name(at->names, id).text);
+}
+
+void script_hosts(const struct server_node *at, uint16_t own, struct buffer *out) {
+    buffer_printf(out, "127.0.0.1 localhost\n");
+    for (uint16_t id = 1; id <= at->nodes; id++) print_host(at, id, out);
+    if (own > QRT_CLIENT) print_host(at, own, out);
+}

@@ -1,0 +1,247 @@
+/* The sockets of a computer: see tcp.h. */
+#include <errno.h>
+#include <stdlib.h>
+
+#include "guest/tcp/stream.h"
+
+#define EPHEMERAL_FIRST 32768u /* ip_local_port_range */
+#define EPHEMERAL_COUNT 28232u
+#define BACKLOG_MAX 4096 /* somaxconn */
+
+static const struct socket_options DEFAULTS = {.keep_idle_s = 7200,
+                                               .keep_interval_s = 75,
+                                               .keep_count = 9,
+                                               .low_water = 1,
+                                               .send_buffer = TCP_BUFFER,
+                                               .receive_buffer = TCP_BUFFER};
+
+static bool is_own(const struct tcp *t, uint32_t address) {
+    return address == t->address || address == TCP_LOOPBACK || address == TCP_ANY_ADDRESS;
+}
+
+/* ---- sockets ---- */
+
+struct tcp *tcp_new(uint32_t address, uint32_t first_peer, uint32_t peers) {
+    return mem_copy(&(struct tcp){address, first_peer, peers}, sizeof(struct tcp));
+}
+
+uint32_t tcp_address(const struct tcp *t) {
+    return t->address;
+}
+
+struct tcp_socket *tcp_open(struct tcp *t) {
+    struct tcp_socket **end = &t->sockets;
+    while (*end) end = &(*end)->next;
+    return *end = mem_copy(&(struct tcp_socket){.options = DEFAULTS, .held = true}, sizeof **end);
+}
+
+static void free_socket(struct tcp_socket *s) {
+    buffer_free(&s->readable);
+    free(s);
+}
+
+static void remove_closed(struct tcp *t) {
+    for (struct tcp_socket **at = &t->sockets, *s; (s = *at);) {
+        if (s->state != SOCKET_CLOSED || s->listener) {
+            at = &s->next;
+            continue;
+        }
+        *at = s->next;
+        if (!s->held) free_socket(s);
+    }
+}
+
+void tcp_close(struct tcp *t, struct tcp_socket *s, bool unread) {
+    bool resets = unread || s->readable.size || (s->options.linger[0] && !s->options.linger[1]);
+    s->orphan = true;
+    s->heard_at = t->now;
+    buffer_free(&s->readable);
+    for (struct tcp_socket *waiting = t->sockets; s->state == SOCKET_LISTENING && waiting; waiting = waiting->next)
+        if (waiting->listener == s) stream_reset(t, waiting);
+    if (s->state != SOCKET_OPEN)
+        stream_end(t, s, s->error);
+    else if (resets)
+        stream_reset(t, s);
+    else
+        tcp_shutdown(t, s);
+}
+
+void tcp_release(struct tcp *t, struct tcp_socket *s) {
+    remove_closed(t);
+    s->held = false;
+    if (s->state == SOCKET_CLOSED) free_socket(s);
+}
+
+void tcp_lose_power(struct tcp *t) {
+    for (struct tcp_socket *s = t->sockets; s; s = s->next) stream_end(t, s, 0);
+    remove_closed(t);
+    buffer_free(&t->outgoing);
+    buffer_free(&t->own);
+}
+
+void tcp_free(struct tcp *t) {
+    tcp_lose_power(t);
+    free(t);
+}
+
+/* ---- ports ---- */
+
+/* The rule of socket(7). A port that we choose ourselves is never shared. */
+static bool is_taken(const struct tcp *t, const struct tcp_socket *s, struct endpoint wanted, bool may_share) {
+    for (const struct tcp_socket *other = t->sockets; other; other = other->next) {
+        if (other == s || other->local.port != wanted.port || other->state == SOCKET_CLOSED) continue;
+        if (!may_share) return true;
+        bool apart = wanted.address && other->local.address && wanted.address != other->local.address;
+        bool reused = s->options.reuse_address && other->options.reuse_address && other->state != SOCKET_LISTENING;
+        if (!other->orphan && !apart && !reused && !(s->options.reuse_port && other->options.reuse_port)) return true;
+    }
+    return false;
+}
+
+int tcp_bind(struct tcp *t, struct tcp_socket *s, struct endpoint local) {
+    if (!is_own(t, local.address)) return EADDRNOTAVAIL;
+    if (s->local.port || s->state != SOCKET_FRESH) return EINVAL;
+    bool chooses = !local.port;
+    for (unsigned tries = chooses ? EPHEMERAL_COUNT : 1; tries; tries--) {
+        if (chooses) local.port = (uint16_t)(EPHEMERAL_FIRST + t->ports++ % EPHEMERAL_COUNT);
+        if (is_taken(t, s, local, !chooses)) continue;
+        s->local = local;
+        return 0;
+    }
+    return EADDRINUSE;
+}
+
+int tcp_listen(struct tcp *t, struct tcp_socket *s, int backlog) {
+    if (s->state > SOCKET_LISTENING) return EINVAL;
+    if (!s->local.port && tcp_bind(t, s, s->local)) return EADDRINUSE;
+    if (s->state == SOCKET_FRESH && is_taken(t, s, s->local, true)) return EADDRINUSE;
+    s->state = SOCKET_LISTENING;
+    s->backlog = backlog < 0 || backlog > BACKLOG_MAX ? BACKLOG_MAX : backlog;
+    return 0;
+}
+
+int tcp_connect(struct tcp *t, struct tcp_socket *s, struct endpoint remote) {
+    if (s->state == SOCKET_CONNECTING) return EALREADY;
+    if (s->state != SOCKET_FRESH) return s->state == SOCKET_CLOSED ? ECONNABORTED : EISCONN;
+    if (!is_own(t, remote.address) && remote.address - t->first_peer >= t->peers) return ENETUNREACH;
+    if (!s->local.port && tcp_bind(t, s, s->local)) return EADDRNOTAVAIL;
+    s->remote = (struct endpoint){remote.address ? remote.address : TCP_LOOPBACK, remote.port};
+    s->local.address = s->remote.address == TCP_LOOPBACK ? TCP_LOOPBACK : t->address;
+    s->connection = (uint64_t)t->address << 32 | ++t->connections;
+    stream_begin(t, s, SOCKET_CONNECTING);
+    return 0;
+}
+
+/* ---- listeners ---- */
+
+/* All addresses of a computer mean the same. They only choose between listeners that have the same port. */
+static struct tcp_socket *listener_at(const struct tcp *t, struct endpoint at) {
+    struct tcp_socket *found = NULL;
+    for (struct tcp_socket *s = t->sockets; s; s = s->next)
+        if (s->state == SOCKET_LISTENING && s->local.port == at.port && (!found || s->local.address == at.address))
+            found = s;
+    return found;
+}
+
+bool tcp_listens(const struct tcp *t, uint16_t port) {
+    for (const struct tcp_socket *s = t->sockets; s; s = s->next)
+        if (s->state == SOCKET_LISTENING && (!port || s->local.port == port)) return true;
+    return false;
+}
+
+size_t tcp_acceptable(const struct tcp *t, const struct tcp_socket *listener) {
+    size_t count = 0;
+    for (const struct tcp_socket *s = t->sockets; s; s = s->next)
+        count += s->listener == listener && s->state >= SOCKET_OPEN;
+    return count;
+}
+
+struct tcp_socket *tcp_accept(struct tcp *t, struct tcp_socket *listener) {
+    for (struct tcp_socket *s = t->sockets; s; s = s->next) {
+        if (s->listener != listener || s->state < SOCKET_OPEN) continue;
+        s->listener = NULL;
+        s->held = true;
+        return s;
+    }
+    return NULL;
+}
+
+static void on_connect(struct tcp *t, struct tcp_socket *listener, const struct segment *in) {
+    if (tcp_acceptable(t, listener) > (size_t)listener->backlog) return; /* the peer will try again */
+    struct tcp_socket *s = tcp_open(t);
+    *s = (struct tcp_socket){.local = in->to,
+                             .remote = in->from,
+                             .options = listener->options,
+                             .listener = listener,
+                             .connection = in->connection};
+    stream_begin(t, s, SOCKET_ACCEPTING);
+}
+
+/* ---- segments ---- */
+
+void tcp_queue(struct tcp *t, const struct segment *s) {
+    struct buffer *queue = is_own(t, s->to.address) ? &t->own : &t->outgoing;
+    buffer_append(queue, s, sizeof *s);
+    buffer_append(queue, s->data.data, s->data.size);
+}
+
+void tcp_receive(struct tcp *t, const struct segment *in) {
+    for (struct tcp_socket *s = t->sockets; s; s = s->next)
+        if (s->connection == in->connection && s->remote.address == in->from.address && s->local.port == in->to.port &&
+            s->state != SOCKET_CLOSED && !(s->state == SOCKET_CONNECTING && in->type == SEGMENT_CONNECT))
+            return stream_receive(t, s, in);
+    struct tcp_socket *listener = in->type == SEGMENT_CONNECT ? listener_at(t, in->to) : NULL;
+    if (listener)
+        on_connect(t, listener, in);
+    else if (in->type != SEGMENT_RESET)
+        tcp_queue(t, &(struct segment){SEGMENT_RESET, in->to, in->from, in->connection});
+}
+
+static void empty(struct buffer *queue, void (*each)(void *context, const struct segment *s), void *context) {
+    struct buffer taken = *queue;
+    struct segment s;
+    *queue = (struct buffer){0};
+    for (size_t at = 0; at < taken.size; at += sizeof s + s.data.size) {
+        memcpy(&s, taken.data + at, sizeof s);
+        s.data.data = taken.data + at + sizeof s;
+        each(context, &s);
+    }
+    buffer_free(&taken);
+}
+
+static void receive_own(void *tcp, const struct segment *s) {
+    tcp_receive(tcp, s);
+}
+
+void tcp_loop_back(struct tcp *t) {
+    while (t->own.size) empty(&t->own, receive_own, t);
+}
+
+void tcp_transmit(struct tcp *t, void (*send)(void *context, const struct segment *s), void *context) {
+    tcp_loop_back(t);
+    empty(&t->outgoing, send, context);
+}
+
+/* ---- time ---- */
+
+void tcp_advance(struct tcp *t, int64_t now) {
+    t->now = now;
+    for (struct tcp_socket *s = t->sockets; s; s = s->next)
+        if (stream_due(s) <= now) stream_fire(t, s);
+    remove_closed(t);
+}
+
+int64_t tcp_due(const struct tcp *t) {
+    int64_t first = TCP_NEVER;
+    for (const struct tcp_socket *s = t->sockets; s; s = s->next) {
+        int64_t due = stream_due(s);
+        if (due < first) first = due;
+    }
+    return first < t->now ? t->now : first;
+}
+
+bool tcp_take_news(struct tcp *t) {
+    bool news = t->news;
+    t->news = false;
+    return news;
+}

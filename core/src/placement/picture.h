@@ -1,6 +1,0 @@
-/* A ring as a picture (SVG). */
-#pragma once
-
-#include "placement/ring.h"
-
-qrt_status ring_picture(const struct ring *r, struct buffer *out, struct error *e);

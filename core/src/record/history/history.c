@@ -1,0 +1,257 @@
+/* Histories in memory: an array of operations, and an arena for their text.
+ *
+ *   history -> operations [ put k1 v1 | get k1 | ... ]
+ *           -> arena -> chunk (filling) -> chunk (full) -> chunk (full)
+ *
+ * Text never moves and never changes, so a clone shares the chunks and copies the array alone. Only the owner of a
+ * chunk with one reference writes into it; a history that shares its last chunk begins a new one. */
+#include "record/history/history.h"
+
+#include <inttypes.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "base/check.h"
+#include "record/history/text.h"
+
+enum { CHUNK_SIZE_MIN = 1 << 10, CHUNK_SIZE_MAX = 1 << 16, DOUBLED_MAX = 1 << 17 };
+
+struct chunk {
+    struct chunk *previous;
+    uint32_t references; /* from a history or from the chunk after it */
+    size_t size, used;
+    uint8_t text[];
+};
+
+static const char *const function_names[] = {
+    [HISTORY_GET] = "get",           [HISTORY_PUT] = "put",
+    [HISTORY_DELETE] = "delete",     [HISTORY_APPEND] = "append",
+    [HISTORY_CAS] = "cas",           [HISTORY_SCAN] = "scan",
+    [HISTORY_READ] = "read",         [HISTORY_WRITE] = "write",
+    [HISTORY_ADD] = "add",           [HISTORY_ACQUIRE] = "acquire",
+    [HISTORY_RELEASE] = "release",   [HISTORY_PROPOSE] = "propose",
+    [HISTORY_TRANSACTION] = "txn",   [HISTORY_ECHO] = "echo",
+    [HISTORY_GENERATE] = "generate", [HISTORY_BROADCAST] = "broadcast",
+    [HISTORY_SEND] = "send",         [HISTORY_POLL] = "poll",
+    [HISTORY_ASSIGN] = "assign",     [HISTORY_CRASH] = "crash",
+    [HISTORY_TRANSFER] = "transfer", [HISTORY_CALL] = "call",
+};
+enum { FUNCTION_COUNT = sizeof function_names / sizeof *function_names };
+
+static void chunk_release(struct chunk *c) {
+    while (c && __atomic_sub_fetch(&c->references, 1, __ATOMIC_ACQ_REL) == 0) {
+        struct chunk *previous = c->previous;
+        free(c);
+        c = previous;
+    }
+}
+
+static struct chunk *chunk_with_room(struct chunk *last, size_t need) {
+    bool own = last && __atomic_load_n(&last->references, __ATOMIC_ACQUIRE) == 1;
+    if (own && last->size - last->used >= need) return last;
+    size_t size = own && last->size * 2 <= CHUNK_SIZE_MAX ? last->size * 2 : CHUNK_SIZE_MIN;
+    if (own && last->size >= CHUNK_SIZE_MAX) size = CHUNK_SIZE_MAX;
+    if (size < need) size = need;
+    struct chunk *c = mem_alloc(sizeof *c + size);
+    *c = (struct chunk){.previous = last, .references = 1, .size = size};
+    return c;
+}
+
+struct bytes history_copy(struct history *h, struct bytes text) {
+    if (!text.data) return (struct bytes){0};
+    if (text.size == 0) return bytes_text("");
+    struct chunk *c = h->arena = chunk_with_room(h->arena, text.size);
+    uint8_t *place = c->text + c->used;
+    memcpy(place, text.data, text.size);
+    c->used += text.size;
+    h->text_size += text.size;
+    return (struct bytes){place, text.size};
+}
+
+struct bytes history_kept(struct bytes value, char room[64]) {
+    if (value.size <= HISTORY_VALUE_MAX) return value;
+    return bytes_of(room,
+                    text_format(room, 64, "<%" PRIu32 " bytes, %016" PRIx64 ">", value.size, rolling_of(value).hash));
+}
+
+/* A value that a client wrote, or was told. A form stays whole, because checkers look into it. */
+static struct bytes value_keep(struct history *h, const struct history_operation *op, enum history_flag form,
+                               struct bytes value) {
+    char room[64];
+    bool whole = op->function == HISTORY_TRANSACTION || op->function == HISTORY_CALL || op->flags & form;
+    return history_copy(h, whole ? value : history_kept(value, room));
+}
+
+bool history_digest_read(struct bytes text, struct rolling *roll) {
+    char copy[64], again[64];
+    uint32_t length;
+    uint64_t hash;
+    if (text.size < 30 || text.size >= sizeof copy || text.data[0] != '<') return false;
+    memcpy(copy, text.data, text.size);
+    copy[text.size] = 0;
+    if (sscanf(copy, "<%" SCNu32 " bytes, %16" SCNx64 ">", &length, &hash) != 2) return false;
+    text_format(again, sizeof again, "<%" PRIu32 " bytes, %016" PRIx64 ">", length, hash);
+    if (strcmp(copy, again) != 0 || length <= HISTORY_VALUE_MAX) return false;
+    *roll = rolling_known(hash, length);
+    return true;
+}
+
+void history_init(struct history *h) {
+    *h = (struct history){0};
+}
+
+void history_free(struct history *h) {
+    free(h->operations);
+    free(h->names);
+    free(h->nemesis);
+    free(h->unsent);
+    chunk_release(h->arena);
+    *h = (struct history){0};
+}
+
+void history_clone(struct history *to, const struct history *from) {
+    *to = *from;
+    to->operations = mem_copy(from->operations, from->count * sizeof *from->operations);
+    to->capacity = from->count;
+    to->names = mem_copy(from->names, from->name_count * sizeof *from->names);
+    to->name_capacity = from->name_count;
+    to->nemesis = mem_copy_array(from->nemesis, from->nemesis_count, &to->nemesis_capacity, sizeof *from->nemesis);
+    to->unsent = mem_copy_array(from->unsent, from->unsent_count, &to->unsent_capacity, sizeof *from->unsent);
+    to->sink = (struct history_sink){0};
+    struct chunk *shared = from->arena;
+    if (shared) __atomic_add_fetch(&shared->references, 1, __ATOMIC_RELAXED);
+}
+
+static uint64_t memory_of(const struct history_operation *op) {
+    return sizeof *op + op->key.size + op->value.size + op->expected.size + op->result.size;
+}
+
+/* Each chunk holds on to the chunks before it, so the text that stays is copied. */
+void history_trim(struct history *h, uint64_t bytes) {
+    struct history_dropped *d = &h->dropped;
+    size_t first = h->count;
+    CHECK(!h->name_count && !h->nemesis_count && !h->unread.size); /* only files have such text */
+    for (uint64_t kept = 0; first && (kept += memory_of(&h->operations[first - 1])) <= bytes;) first--;
+    if (!first) return;
+    if (!d->count) d->first_ns = h->operations[0].invoke_ns - h->operations[0].late_ns;
+    for (size_t i = 0; i < first; i++) {
+        endings_add(&d->endings, &h->operations[i]);
+        d->functions[h->operations[i].function]++;
+    }
+    d->count += first;
+    h->count -= first;
+    memmove(h->operations, h->operations + first, h->count * sizeof *h->operations);
+    struct chunk *old = h->arena;
+    h->arena = NULL;
+    h->text_size = 0;
+    for (struct history_operation *op = h->operations; op < h->operations + h->count; op++) {
+        op->key = history_copy(h, op->key);
+        op->value = history_copy(h, op->value);
+        op->expected = history_copy(h, op->expected);
+        op->result = history_copy(h, op->result);
+    }
+    chunk_release(old);
+}
+
+size_t history_append(struct history *h, const struct history_operation *op) {
+    if (h->count == h->capacity) { /* a long history leaves room for its check */
+        h->capacity += h->count < DOUBLED_MAX ? h->count + 8 : h->count / 8;
+        h->operations = mem_resize(h->operations, h->capacity * sizeof *op);
+    }
+    mem_taken += sizeof *op; /* or the budget of memory would see the array only when it grows */
+    h->operations[h->count] = *op;
+    return h->count++;
+}
+
+void history_add_nemesis(struct history *h, struct nemesis_entry entry) {
+    entry.function = history_copy(h, entry.function);
+    entry.value = history_copy(h, entry.value);
+    h->nemesis = mem_grow(h->nemesis, &h->nemesis_capacity, h->nemesis_count + 1, sizeof *h->nemesis);
+    h->nemesis[h->nemesis_count++] = entry;
+}
+
+size_t history_invoke(struct history *h, const struct history_operation *op) {
+    struct history_operation copy = {
+        .process = op->process,
+        .function = op->function,
+        .outcome = HISTORY_PENDING,
+        .flags = op->flags,
+        .invoke_ns = op->invoke_ns,
+        .late_ns = op->late_ns,
+        .return_ns = INT64_MAX,
+        .invoke_order = h->order++,
+        .return_order = UINT64_MAX,
+        .key = history_copy(h, op->key),
+        .value = value_keep(h, op, HISTORY_VALUE, op->value),
+        .expected = value_keep(h, op, HISTORY_EXPECTED, op->expected),
+        .node = op->node,
+    };
+    size_t number = history_append(h, &copy);
+    if (h->sink.invoked) h->sink.invoked(h->sink.context, number, &h->operations[number]);
+    return (size_t)h->dropped.count + number;
+}
+
+/* An unknown outcome takes a position too, as its line in a file does, but its operation stays open to the
+ * end. */
+void history_return(struct history *h, size_t number, enum history_outcome outcome, qrt_status status,
+                    struct bytes result, int64_t time_ns) {
+    if (number < h->dropped.count) {
+        struct history_operation ended = {.outcome = (uint8_t)outcome, .status = status};
+        h->dropped.endings.of[ENDING_PENDING]--;
+        endings_add(&h->dropped.endings, &ended);
+        return;
+    }
+    number -= (size_t)h->dropped.count;
+    CHECK(number < h->count);
+    struct history_operation *op = &h->operations[number];
+    CHECK(op->outcome == HISTORY_PENDING);
+    uint64_t order = h->order++;
+    op->outcome = (uint8_t)outcome;
+    op->status = status;
+    op->result = value_keep(h, op, HISTORY_RESULT, result);
+    if (outcome == HISTORY_OK || outcome == HISTORY_FAILED) {
+        op->return_ns = time_ns;
+        op->return_order = order;
+    }
+    if (outcome == HISTORY_UNKNOWN) history_gave_up(op, time_ns);
+    if (h->sink.returned) h->sink.returned(h->sink.context, number, op, time_ns);
+}
+
+void history_keep_error(struct history *h, struct history_operation *op, struct bytes text) {
+    struct buffer ended = {0};
+    buffer_append(&ended, text.data, text.size);
+    buffer_append(&ended, "", 1);
+    op->error = (const char *)history_copy(h, bytes_of(ended.data, ended.size)).data;
+    buffer_free(&ended);
+}
+
+void history_outcomes(const struct history *h, size_t of[4]) {
+    memset(of, 0, 4 * sizeof *of);
+    for (size_t i = 0; i < h->count; i++) of[h->operations[i].outcome]++;
+}
+
+const char *history_function_name(uint8_t function) {
+    return function < FUNCTION_COUNT ? function_names[function] : NULL;
+}
+
+uint8_t history_function_find(struct bytes name) {
+    for (uint8_t i = HISTORY_GET; i < FUNCTION_COUNT; i++)
+        if (bytes_equal(name, bytes_text(function_names[i]))) return i;
+    return 0;
+}
+
+void history_print_client(const struct history *h, uint32_t process, struct buffer *out) {
+    size_t number = process - HISTORY_NAMED;
+    if (process >= HISTORY_NAMED && number < h->name_count)
+        buffer_append(out, h->names[number].data, h->names[number].size);
+    else
+        buffer_printf(out, "%" PRIu32, process);
+}
+
+void history_print_node(const struct history *h, uint32_t node, struct buffer *out) {
+    if (node >= HISTORY_NAMED)
+        history_print_client(h, node, out);
+    else
+        buffer_printf(out, "n%" PRIu32, node - HISTORY_NODE(0));
+}

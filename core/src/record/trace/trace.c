@@ -1,0 +1,107 @@
+#include "record/trace/trace.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+#include "base/hash.h"
+#include "base/memory.h"
+
+static struct trace_block *block_new(uint64_t first) {
+    struct trace_block *b = mem_alloc(sizeof *b);
+    b->first = first;
+    b->references = 1;
+    return b;
+}
+
+/* Clones of a cluster may live on several threads, hence the atomic count. */
+static void block_release(struct trace_block *b) {
+    if (__atomic_sub_fetch(&b->references, 1, __ATOMIC_ACQ_REL) == 0) free(b);
+}
+
+void trace_init(struct trace *t, uint64_t keep) {
+    *t = (struct trace){.keep = keep};
+    t->block = block_new(0);
+}
+
+void trace_free(struct trace *t) {
+    for (size_t i = 0; i < t->kept_count; i++) block_release(t->kept[i]);
+    free(t->kept);
+    free(t->landmarks);
+    if (t->block) block_release(t->block);
+    *t = (struct trace){0};
+}
+
+void trace_clone(struct trace *to, const struct trace *from) {
+    *to = *from;
+    to->sink = (struct trace_sink){0};
+    to->block = block_new(from->block->first);
+    memcpy(to->block->events, from->block->events, from->count % TRACE_BLOCK * sizeof(qrt_event));
+    to->landmarks = mem_copy_array(from->landmarks, from->landmark_count, &to->landmark_capacity, sizeof(qrt_event));
+    to->kept = mem_copy_array(from->kept, from->kept_count, &to->kept_capacity, sizeof *from->kept);
+    for (size_t i = 0; i < from->kept_count; i++) __atomic_add_fetch(&from->kept[i]->references, 1, __ATOMIC_RELAXED);
+}
+
+static void forget_oldest(struct trace *t) {
+    size_t blocks = (size_t)(t->keep / TRACE_BLOCK + 1);
+    if (t->kept_count <= blocks + blocks / 8) return; /* in batches, so that the cost per block is small */
+    size_t drop = t->kept_count - blocks;
+    for (size_t i = 0; i < drop; i++) block_release(t->kept[i]);
+    memmove(t->kept, t->kept + drop, blocks * sizeof *t->kept);
+    t->kept_count = blocks;
+}
+
+static void keep_landmarks(struct trace *t, size_t count) {
+    const uint64_t kinds = KIND(START) | KIND(CRASH) | KIND(PAUSE) | KIND(RESUME) | KIND(ROLE);
+    for (const qrt_event *e = t->block->events; count--; e++) {
+        if (__builtin_expect(!(kinds >> e->kind & 1), 1) || t->landmark_count == LANDMARKS_MAX) continue;
+        t->landmarks = mem_grow(t->landmarks, &t->landmark_capacity, t->landmark_count + 1, sizeof *e);
+        t->landmarks[t->landmark_count++] = *e;
+    }
+}
+
+qrt_event *trace_landmarks(const struct trace *t, size_t *count) {
+    struct trace copy = *t;
+    copy.landmarks = mem_copy_array(t->landmarks, t->landmark_count, &copy.landmark_capacity, sizeof(qrt_event));
+    if (!t->passing) keep_landmarks(&copy, t->count % TRACE_BLOCK);
+    *count = copy.landmark_count;
+    return copy.landmarks;
+}
+
+void trace_block_full(struct trace *t) {
+    if (t->passing) return;
+    keep_landmarks(t, TRACE_BLOCK);
+    t->hash = hash_long(t->block->events, sizeof t->block->events, t->hash);
+    if (t->keep == 0) {
+        t->block->first = t->count;
+        return;
+    }
+    t->kept = mem_grow(t->kept, &t->kept_capacity, t->kept_count + 1, sizeof(struct trace_block *));
+    t->kept[t->kept_count++] = t->block;
+    if (t->keep != UINT64_MAX) forget_oldest(t);
+    t->block = block_new(t->count);
+}
+
+uint64_t trace_hash(const struct trace *t) {
+    if (t->passing) return 0;
+    return hash_bytes(t->block->events, t->count % TRACE_BLOCK * sizeof(qrt_event), t->hash);
+}
+
+uint64_t trace_hash_at(const struct trace *t, uint64_t count, struct trace_so_far *so) {
+    for (; so->count + TRACE_BLOCK <= count; so->count += TRACE_BLOCK)
+        so->hash = hash_bytes(trace_at(t, so->count), TRACE_BLOCK * sizeof(qrt_event), so->hash);
+    return hash_bytes(trace_at(t, so->count), (count - so->count) * sizeof(qrt_event), so->hash);
+}
+
+uint64_t trace_first(const struct trace *t) {
+    if (t->keep == 0) return t->count;
+    uint64_t first = t->kept_count ? t->kept[0]->first : t->block->first;
+    if (t->keep != UINT64_MAX && t->count - first > t->keep) first = t->count - t->keep;
+    return first;
+}
+
+const qrt_event *trace_at(const struct trace *t, uint64_t number) {
+    if (number < trace_first(t) || number >= t->count) return NULL;
+    if (number >= t->block->first) return &t->block->events[number - t->block->first];
+    size_t i = (size_t)((number - t->kept[0]->first) / TRACE_BLOCK);
+    return &t->kept[i]->events[number - t->kept[i]->first];
+}

@@ -1,0 +1,91 @@
+/* A history that is not linearizable: the return that no order explains, and what had been shown before it. */
+
+#include "report/explain/explain.h"
+
+/* What an operation shows of its key: what it read, or else wrote. */
+static struct bytes shown(const struct history_operation *op) {
+    bool writes = op->function == HISTORY_PUT || op->function == HISTORY_WRITE ||
+                  (op->function == HISTORY_CAS && op->status == QRT_OK);
+    return writes ? op->value : op->result;
+}
+
+static bool alike(struct bytes a, struct bytes b) {
+    return !a.data == !b.data && bytes_equal(a, b);
+}
+
+static bool is_writing(const struct history_operation *op) {
+    return op->function != HISTORY_GET && op->function != HISTORY_READ && op->status == QRT_OK;
+}
+
+/* Among the operations on that key that ended before `bad` began, the last to end that shows another value. If that is
+ * a read, and the write that it saw had also ended, returns the write. */
+static size_t contradicted(const struct history *h, size_t bad) {
+    const struct history_operation *b = &h->operations[bad];
+    size_t last = SIZE_MAX;
+    for (int pass = 0; pass < 2; pass++) {
+        struct bytes seen = last == SIZE_MAX ? (struct bytes){0} : shown(&h->operations[last]);
+        for (size_t i = 0; i < h->count; i++) {
+            const struct history_operation *op = &h->operations[i];
+            if (op->outcome != HISTORY_OK || op->return_order > b->invoke_order || !alike(op->key, b->key)) continue;
+            if (op->flags & HISTORY_STALE || alike(shown(op), shown(b))) continue;
+            if (pass ? is_writing(op) && alike(shown(op), seen)
+                     : last == SIZE_MAX || op->return_order > h->operations[last].return_order)
+                last = i;
+        }
+        if (last == SIZE_MAX || is_writing(&h->operations[last])) break;
+    }
+    return last;
+}
+
+static void operation_point_fill(const struct history *h, size_t number, struct explain_point *p) {
+    const struct history_operation *op = &h->operations[number];
+    struct buffer text = {0};
+    linear_name(h, number, &text);
+    p->number = number;
+    p->time = history_ended(op) == INT64_MAX ? op->invoke_ns : history_ended(op);
+    p->node = op->process < QRT_CLIENT ? (uint16_t)(QRT_CLIENT + op->process) : 0; /* 0 for another tool's client */
+    text_format(p->says, sizeof p->says, "%s", buffer_text(&text));
+    buffer_free(&text);
+}
+
+void explain_history(const struct history *h, const struct linear_result *r, struct explanation *out) {
+    *out = (struct explanation){0};
+    out->event.number = out->against.number = out->act.number = EXPLAIN_NONE;
+    if (r->verdict != VERDICT_VIOLATED || r->bad >= h->count) return;
+    out->property = "linearizability";
+    out->rule = LINEARIZABILITY_SAYS;
+    out->of_history = true;
+    text_format(out->sentence, sizeof out->sentence, "%s", r->explanation);
+    operation_point_fill(h, r->bad, &out->event);
+    size_t before = contradicted(h, r->bad);
+    if (before != SIZE_MAX) operation_point_fill(h, before, &out->against);
+}
+
+static void place_return(const struct trace *t, struct explain_point *p) {
+    uint64_t operation = p->number;
+    p->number = EXPLAIN_NONE;
+    for (uint64_t i = t->count; operation != EXPLAIN_NONE && i-- > trace_first(t);) {
+        const qrt_event *e = trace_at(t, i);
+        if (e->kind != QRT_KIND_RETURN || e->link != operation) continue;
+        p->number = i;
+        p->node = e->node;
+        return;
+    }
+}
+
+void explain_returns(const struct trace *t, struct explanation *x) {
+    place_return(t, &x->event);
+    place_return(t, &x->against);
+    x->of_history = false;
+}
+
+void explain_operation(const struct trace *t, const struct history *h, size_t operation, const char *property,
+                       const char *rule, const char *sentence, struct explanation *out) {
+    *out = (struct explanation){.property = property, .rule = rule};
+    out->against.number = out->act.number = EXPLAIN_NONE;
+    text_format(out->sentence, sizeof out->sentence, "%s", sentence);
+    for (char *at = out->sentence; *at; at++) /* pictures have it as one line */
+        if (*at == '\n') *at = ' ';
+    operation_point_fill(h, operation, &out->event);
+    explain_returns(t, out);
+}

@@ -1,0 +1,183 @@
+/* Events and explanations in words. */
+#include <inttypes.h>
+#include <stdio.h>
+
+#include "base/version_events.h"
+#include "protocol/message.h"
+#include "record/trace/named.h"
+#include "report/explain/explain.h"
+
+static const char *name_of(uint16_t node, char out[16]) {
+    if (node > QRT_CLIENT)
+        snprintf(out, 16, "client %u", node - QRT_CLIENT);
+    else
+        snprintf(out, 16, "n%u", node);
+    return out;
+}
+
+static void say_role(const qrt_event *e, char *out, size_t size) {
+    static const char *const does[] = {"has no role in",         "follows in",
+                                       "asks for pre-votes for", "stands for election in",
+                                       "becomes the leader of",  "recovers what it has lost in"};
+    const char *does_that = e->detail <= QRT_ROLE_RECOVERING ? does[e->detail] : "changes its role in";
+    text_format(out, size, "%s term %" PRIu64, does_that, e->term);
+}
+
+static void say_vote(const qrt_event *e, char *out, size_t size) {
+    static const char *const votes[] = {"", "yes", "no", "read-only"};
+    char peer[16], index[40];
+    trace_print_index(index, sizeof index, e->index);
+    if (e->detail && e->detail <= QRT_VOTE_READ_ONLY)
+        text_format(out, size, "votes %s on transaction %s", votes[e->detail], index);
+    else
+        text_format(out, size, "votes for %s in term %" PRIu64, name_of(e->peer, peer), e->term);
+}
+
+/* An election decides the leader of an epoch, which is also the index. Atomic commit decides an outcome. All other
+ * decisions are those of consensus. */
+static void say_decision(const qrt_event *e, char *out, size_t size) {
+    char term[40], index[40];
+    trace_print_term(term, sizeof term, e->term, true);
+    trace_print_index(index, sizeof index, e->index);
+    if (e->detail)
+        text_format(out, size, "decides to %s transaction %s", e->detail == 1 ? "commit" : "abort", index);
+    else if (e->index == e->term && e->value && e->value < QRT_CLIENT)
+        text_format(out, size, "takes n%" PRIu64 " for the leader of epoch %" PRIu64, e->value, e->term);
+    else if (e->term >> 16)
+        text_format(out, size, "decides instance %" PRIu64 " by ballot %s: value %08" PRIx64, e->index, term,
+                    e->value >> 32);
+    else
+        text_format(out, size, "decides instance %" PRIu64 ": value %08" PRIx64, e->index, e->value >> 32);
+}
+
+static void say_ballot(const qrt_event *e, char *out, size_t size) {
+    static const char *const does[] = {"speaks of", "prepares", "promises", "asks to accept", "accepts", "refuses"};
+    char term[40];
+    trace_print_term(term, sizeof term, e->term, true);
+    text_format(out, size, "%s ballot %s in instance %" PRIu64, does[e->detail <= QRT_BALLOT_REFUSE ? e->detail : 0],
+                term, e->index);
+}
+
+static void say_index(const char *does, const qrt_event *e, char *out, size_t size) {
+    if (e->term)
+        text_format(out, size, "%s index %" PRIu64 " in term %" PRIu64, does, e->index, e->term);
+    else
+        text_format(out, size, "%s index %" PRIu64, does, e->index);
+}
+
+static void say_start(const qrt_event *e, char *out, size_t size) {
+    static const char *const with[] = {"", "for the first time", "with what was durable", "with an empty disk",
+                                       "with a part of its data"};
+    text_format(out, size, "starts %s: term %" PRIu64 ", log up to index %" PRIu64,
+                e->detail <= QRT_START_DAMAGED ? with[e->detail] : "", e->term, e->index);
+}
+
+/* A leader counts itself. */
+static void say_ack(const qrt_event *e, char *out, size_t size) {
+    char peer[16];
+    if (e->peer == e->node)
+        say_index("has made its own log durable up to", e, out, size);
+    else
+        text_format(out, size, "tells %s in term %" PRIu64 " that it has the log up to index %" PRIu64,
+                    name_of(e->peer, peer), e->term, e->index);
+}
+
+static const char *version_words(uint8_t detail) {
+    switch (detail) {
+    case VERSION_WRITTEN: return "makes a write";
+    case VERSION_DELETED: return "deletes a key";
+    case VERSION_ACKNOWLEDGED: return "acknowledges a write";
+    case VERSION_HELD: return "stores a write";
+    case VERSION_RECOVERED: return "has read its disk";
+    case VERSION_CARRIED: return "answers a read that has a context";
+    case VERSION_DROPPED:
+    case VERSION_HANDED_OFF: return "drops a write";
+    default: return "changes what it knows of a key";
+    }
+}
+
+static void say_kind(const qrt_event *e, char *out, size_t size) {
+    char peer[16], index[40];
+    switch (e->kind) {
+    case QRT_KIND_RECEIVE:
+        text_format(out, size, "receives %s from %s", wire_kind_name(e->detail), name_of(e->peer, peer));
+        break;
+    case QRT_KIND_TIMER: text_format(out, size, "is woken by a timer"); break;
+    case QRT_KIND_STORED: text_format(out, size, "learns that a write is durable"); break;
+    case QRT_KIND_PROPOSE: text_format(out, size, "receives a proposal"); break;
+    case QRT_KIND_OPINION:
+        text_format(out, size, "%s %s", e->detail ? "suspects" : "trusts", name_of(e->peer, peer));
+        break;
+    case QRT_KIND_START: say_start(e, out, size); break;
+    case QRT_KIND_CRASH: text_format(out, size, "crashes"); break;
+    case QRT_KIND_TERM: text_format(out, size, "enters term %" PRIu64, e->term); break;
+    case QRT_KIND_ROLE: say_role(e, out, size); break;
+    case QRT_KIND_VOTE: say_vote(e, out, size); break;
+    case QRT_KIND_APPEND:
+        text_format(out, size, "appends an entry of term %" PRIu64 " at index %" PRIu64, e->term, e->index);
+        break;
+    case QRT_KIND_TRUNCATE: text_format(out, size, "removes its log from index %" PRIu64 " on", e->index); break;
+    case QRT_KIND_ACK: say_ack(e, out, size); break;
+    case QRT_KIND_COMMIT: say_index("commits up to", e, out, size); break;
+    case QRT_KIND_APPLY: text_format(out, size, "applies index %" PRIu64, e->index); break;
+    case QRT_KIND_CHECKPOINT: say_index("takes a snapshot up to", e, out, size); break;
+    case QRT_KIND_RESTORE: say_index("restores a snapshot up to", e, out, size); break;
+    case QRT_KIND_MEMBERS: say_index("counts other voters from", e, out, size); break;
+    case QRT_KIND_REPAIR:
+        text_format(out, size, "is repaired (%s), as index %" PRIu64 " decided", trace_repair_name(e->detail),
+                    e->index);
+        break;
+    case QRT_KIND_RETURN: text_format(out, size, "learns how its operation %" PRIu64 " ended", e->link); break;
+    case QRT_KIND_VERSION: text_format(out, size, "%s", version_words(e->detail)); break;
+    case QRT_KIND_BROADCAST: text_format(out, size, "broadcasts the message %04x", (unsigned)(e->value >> 48)); break;
+    case QRT_KIND_DELIVER: text_format(out, size, "delivers the message %04x", (unsigned)(e->value >> 48)); break;
+    case QRT_KIND_REPLICA: text_format(out, size, "has the value %04x", (unsigned)(e->value >> 48)); break;
+    case QRT_KIND_CRITICAL:
+        text_format(out, size, "%s the critical section", e->detail == QRT_CRITICAL_ENTER ? "enters" : "leaves");
+        break;
+    case QRT_KIND_WAIT:
+        text_format(out, size, "learns that a key is %s after index %" PRIu64 ", up to %" PRIu64, trace_detail_name(e),
+                    e->link, e->index);
+        break;
+    case QRT_KIND_LOCK: text_format(out, size, "notes token %" PRIu64 ": %s", e->term, trace_detail_name(e)); break;
+    case QRT_KIND_BALLOT: say_ballot(e, out, size); break;
+    case QRT_KIND_DECIDE: say_decision(e, out, size); break;
+    case QRT_KIND_STATE:
+        trace_print_index(index, sizeof index, e->index);
+        if (e->detail == QRT_TRANSACTION_BEGUN)
+            text_format(out, size, "begins transaction %s with %" PRIu64 " participants", index, e->term);
+        else
+            text_format(out, size, "changes its state");
+        break;
+    default: text_format(out, size, "%s", trace_kind_name(e->kind)); break;
+    }
+}
+
+void explain_event(const qrt_event *e, char *out, size_t size) {
+    char name[16], does[EXPLAIN_SAYS_MAX];
+    char own[NAME_TEXT_MAX];
+    if (trace_own_name(e, own))
+        text_format(does, sizeof does, e->detail == QRT_NAMED_ROLE ? "becomes %s" : "notes \"%s\"", own);
+    else
+        say_kind(e, does, sizeof does);
+    text_format(out, size, "%s %s", name_of(e->node, name), does);
+}
+
+static void print_point(const char *mark, const struct explain_point *p, bool events, struct buffer *out) {
+    if (p->number == EXPLAIN_NONE) return;
+    buffer_printf(out, "%s ", mark);
+    if (events) buffer_printf(out, "%.6f s: ", (double)p->time / 1e9);
+    buffer_printf(out, "%s", p->says);
+    if (events) buffer_printf(out, " (event %" PRIu64 ")", p->number);
+    buffer_printf(out, "\n");
+}
+
+void explain_print(const struct explanation *x, struct buffer *out) {
+    if (!x->property) return;
+    buffer_printf(out, "%s is violated: %s\n", x->property, x->sentence);
+    buffer_printf(out, "the rule: %s\n", x->rule);
+    print_point("(1)", &x->against, !x->of_history, out);
+    print_point("(2)", &x->event, !x->of_history, out);
+    if (*x->members) buffer_printf(out, "%s\n", x->members);
+    print_point("(*) the bug took effect at", &x->act, !x->of_history, out);
+}

@@ -1,0 +1,202 @@
+/* The faults of a cluster as intervals. Crashes and pauses come from the nodes' own events, so they name the node that
+ * was hit, and include those that no plan caused. All other faults come from the log of the fault engine. */
+#include <stdlib.h>
+#include <string.h>
+
+#include "base/unicode.h"
+#include "fault/faults.h"
+#include "fault/verbs.h"
+#include "protocol/rpc.h"
+#include "report/plot/plot.h"
+#include "report/text/words.h"
+
+#define SIDE_NAMES 4 /* a larger side of a partition is only counted */
+
+#define SAY(v, ...) text_fit((v)->says + strlen((v)->says), sizeof(v)->says - strlen((v)->says), __VA_ARGS__)
+
+/* ---- crashes and pauses ---- */
+
+/* open: 1 + the number of an interval, or 0. */
+static void finish(struct intervals *out, size_t *open, int64_t time) {
+    if (*open) out->items[*open - 1].end = time;
+    *open = 0;
+}
+
+static void say_disk(struct interval *v, uint8_t fate) {
+    if (fate == QRT_DISK_WIPED) SAY(v, ", disk wiped");
+    if (fate == QRT_DISK_DAMAGED) SAY(v, ", disk damaged");
+    if (fate == QRT_DISK_GONE) SAY(v, ", host gone");
+}
+
+void faults_of_nodes(const qrt_event *landmarks, size_t count, struct intervals *out) {
+    size_t *down = mem_zero(2 * QRT_CLIENT, sizeof *down), *paused = down + QRT_CLIENT;
+    for (const qrt_event *e = landmarks; count--; e++) {
+        if (e->node >= QRT_CLIENT) continue;
+        if (e->kind == QRT_KIND_START || (e->kind == QRT_KIND_CRASH && out->own_disks))
+            finish(out, &down[e->node], e->time);
+        if (e->kind == QRT_KIND_RESUME || e->kind == QRT_KIND_CRASH) finish(out, &paused[e->node], e->time);
+        if (e->kind == QRT_KIND_CRASH && !down[e->node]) {
+            bool power = out->own_disks && (e->detail == QRT_DISK_UNSYNCED_LOST || e->detail == QRT_DISK_LOST);
+            say_disk(intervals_add(out, e->time, power ? "power" : "crash", e->node), e->detail);
+            down[e->node] = out->count;
+        }
+        if (e->kind == QRT_KIND_PAUSE && !paused[e->node]) {
+            intervals_add(out, e->time, "pause", e->node);
+            paused[e->node] = out->count;
+        }
+    }
+    free(down);
+}
+
+/* ---- the log ---- */
+
+static struct directive directive_of(const struct fault_record *r) {
+    return (struct directive){.verb = r->verb, .target = r->target, .shape = r->shape, .node = r->node};
+}
+
+static uint16_t targets_of(const struct fault_record *r, uint16_t who[SIM_NODES_MAX]) {
+    struct directive d = directive_of(r);
+    return fault_targets(&d, r->random, r->nodes, 0, NULL, who);
+}
+
+static bool hits(const struct fault_record *r, uint16_t node) {
+    uint16_t who[SIM_NODES_MAX], count = targets_of(r, who);
+    while (count && who[count - 1] != node) count--;
+    return count != 0;
+}
+
+/* A loss of 0 and the like only end an earlier fault. */
+static bool harms(const struct fault_record *r) {
+    if (r->verb == FAULT_SKEW) return r->skews;
+    if (r->verb == FAULT_DELAY || r->verb == FAULT_SLOW) return r->delay.kind != DIST_CONSTANT || r->delay.a;
+    const struct verb *v = verb_of(r->verb);
+    return r->single || (v->by_chance ? r->probability > 0 : v->undo != 0);
+}
+
+/* Whether a reconnection opens these links; 0 stands for any node. */
+static bool opens(const struct fault_record *r, uint16_t from, uint16_t to) {
+    if ((!r->from || r->from == from) && (!r->to || r->to == to)) return true;
+    return !r->one_way && (!r->from || r->from == to) && (!r->to || r->to == from);
+}
+
+/* Whether a later firing ends a condition that the engine keeps. node: the one that the condition is about, or 0. */
+static bool ends(const struct fault_record *later, const struct fault_record *r, uint16_t node) {
+    if (later->verb == FAULT_RECONNECT && r->verb == FAULT_CUT)
+        return opens(later, r->from, r->to) && (r->one_way || opens(later, r->to, r->from));
+    if (later->verb == FAULT_RECONNECT && r->verb == FAULT_PARTITION)
+        return opens(later, node, 0) && opens(later, 0, node);
+    if (later->verb == FAULT_FREE || later->verb == FAULT_RELIEVE)
+        return later->verb == fault_verb_undo(r->verb) && hits(later, node);
+    return verb_of(r->verb)->replaces && later->verb == r->verb && hits(later, node);
+}
+
+static int64_t end_of(const struct fault_log *log, const struct fault_record *r, uint16_t node) {
+    if (r->single) return r->since;
+    for (const struct fault_record *later = r + 1; later < log->records + log->count && later->since < r->until;
+         later++)
+        if (later->until >= r->until && ends(later, r, node)) return later->since;
+    return r->until;
+}
+
+static void say_delay(struct interval *v, const struct distribution *d) {
+    SAY(v, " %s%s", d->kind == DIST_CONSTANT ? "" : "about ",
+        cell_seconds((double)distribution_draw(d, MEDIAN_BITS) / 1e9).text);
+}
+
+static void add_node_fault(const struct fault_log *log, const struct fault_record *r, size_t of_nodes,
+                           struct intervals *out) {
+    uint16_t who[SIM_NODES_MAX], count = targets_of(r, who);
+    for (uint16_t i = 0; i < count; i++) {
+        struct interval *v = intervals_add(out, r->since, fault_verb_name(r->verb), who[i]);
+        v->end = end_of(log, r, who[i]);
+        if (r->verb == FAULT_SLOW) say_delay(v, &r->delay);
+        for (const struct interval *c = out->items; r->verb == FAULT_LEAK && c < out->items + of_nodes; c++)
+            if (c->nodes[0] == who[i] && c->start > v->start && c->start < v->end && !strcmp(c->kind, "crash"))
+                v->end = c->start;
+    }
+}
+
+static struct words end_words(const struct intervals *list, uint16_t id) {
+    struct words w = node_words(id);
+    if (id && id < QRT_CLIENT) text_format(w.text, sizeof w.text, "%s", rpc_node_name(list->names, id).text);
+    return w;
+}
+
+/* When a message that a trap has caught arrives, or its copy. */
+static void say_arrival(struct interval *v, const struct fault_record *r) {
+    if (*r->release) SAY(v, ", released on %s", r->release);
+    if (r->delay.a) SAY(v, ", %s later", cell_seconds((double)r->delay.a / 1e9).text);
+}
+
+static void add_link_fault(const struct fault_log *log, const struct fault_record *r, struct intervals *out) {
+    struct interval *v = intervals_add(out, r->since, fault_verb_name(r->verb), 0);
+    struct words from = end_words(out, r->from), to = end_words(out, r->to);
+    bool both = r->verb == FAULT_CUT ? !r->one_way : r->both;
+    v->end = end_of(log, r, 0);
+    if (*r->kind)
+        SAY(v, " %s", r->kind);
+    else if (r->verb == FAULT_DELAY || r->verb == FAULT_POSTPONE)
+        say_delay(v, &r->delay);
+    else if (r->verb == FAULT_BANDWIDTH)
+        SAY(v, " %s B/s", cell_real((double)r->rate).text);
+    else if (r->probability > 0)
+        SAY(v, " %s", cell_share(r->probability).text);
+    if (r->from && r->to)
+        SAY(v, both ? " between %s and %s" : " from %s to %s", from.text, to.text);
+    else if (r->from || r->to)
+        SAY(v, " %s %s%s", both ? "at" : r->from ? "from" : "to", from.text, to.text);
+    if (*r->kind) say_arrival(v, r);
+    if (r->from && r->from < QRT_CLIENT) v->nodes[v->node_count++] = r->from;
+    if (r->to && r->to < QRT_CLIENT) v->nodes[v->node_count++] = r->to;
+}
+
+/* Names the sides, "n1 n2 | n3 n4 n5". The interval's nodes become those of the smallest side. */
+static void say_sides(struct interval *v, const char *names, const uint8_t *group_of, uint16_t nodes, uint16_t bridge) {
+    const char *before = " ";
+    uint16_t least = INTERVAL_NODES + 1;
+    for (uint16_t turn = 1; turn <= FAULT_GROUPS_MAX + 1; turn++) {
+        uint16_t side[SIM_NODES_MAX], count = 0, group = turn > FAULT_GROUPS_MAX ? 0 : turn; /* 0: each is alone */
+        for (uint16_t n = 1; n <= nodes; n++)
+            if (group_of[n] == group && n != bridge) side[count++] = n;
+        if (!count) continue;
+        if (count > SIDE_NAMES) SAY(v, "%s%u nodes%s", before, count, group ? "" : " alone");
+        for (uint16_t i = 0; i < count && count <= SIDE_NAMES; i++)
+            SAY(v, "%s%s", !i ? before : group ? " " : " | ", rpc_node_name(names, side[i]).text);
+        before = " | ";
+        if (count >= least) continue;
+        v->node_count = least = count;
+        memcpy(v->nodes, side, count * sizeof *side);
+    }
+    if (bridge) SAY(v, ", bridge %s", rpc_node_name(names, bridge).text);
+}
+
+static void add_partition(const struct fault_log *log, const struct fault_record *r, struct intervals *out) {
+    uint8_t group_of[SIM_NODES_MAX + 1] = {0};
+    struct directive d = directive_of(r);
+    if ((r->shape == FAULT_SOLO || r->shape == FAULT_RUNNER) && !r->leader) return; /* it found no node to isolate */
+    struct interval *v = intervals_add(out, r->since, "partition", 0);
+    if (r->shape == FAULT_RING)
+        SAY(v, " in a ring");
+    else if (r->shape != FAULT_GROUPS)
+        say_sides(v, out->names, group_of, r->nodes, fault_sides(&d, r->random, r->leader, r->nodes, group_of));
+    else if (r->nodes <= FAULT_LOG_NODES)
+        say_sides(v, out->names, r->group_of, r->nodes, 0);
+    if (r->one_way) SAY(v, ", one way");
+    v->end = end_of(log, r, v->node_count == 1 ? v->nodes[0] : 0);
+}
+
+void faults_of_log(const struct fault_log *log, struct intervals *out) {
+    size_t of_nodes = out->count;
+    for (size_t i = 0; i < log->count; i++) {
+        const struct fault_record *r = &log->records[i];
+        if (!harms(r)) continue;
+        if (r->verb == FAULT_PARTITION)
+            add_partition(log, r, out);
+        else if (verb_scope(r->verb) == SCOPE_HOST)
+            add_node_fault(log, r, of_nodes, out);
+        else
+            add_link_fault(log, r, out);
+    }
+}
+
+#undef SAY

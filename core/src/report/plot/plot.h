@@ -1,0 +1,96 @@
+/* The plot of a run: throughput and latency over time, with its faults and its leaders. The rate and latency plots of
+ * Jepsen are the model.
+ *
+ *   history ---------------------series.c-----------------------------.
+ *   landmarks of the trace --.                                        +--> plot.c: JSON --> svg.c, or matplotlib
+ *   log of the fault engine -+--faults.c, leaders.c--> intervals --> strip.c
+ *   entries of a nemesis ---------nemesis.c----------'
+ *
+ * Invariants
+ *  1. The JSON has every number, word and colour of the picture. A front end only draws it.
+ *  2. The size of the series does not grow with the number of operations, and no outlier is left out. */
+#pragma once
+
+#include <jansson.h>
+
+#include "fault/log.h"
+#include "record/history/history.h"
+#include "record/trace/trace.h"
+
+#define PLOT_PIXELS 760  /* across the time axis; smaller details are merged */
+#define PLOT_LETTERS 112 /* of labels that fit across it */
+
+struct plot_source {
+    const char *title; /* "": it has no title */
+    const struct history *history;
+    const struct trace *trace;      /* NULL: only the history is known */
+    const struct fault_log *faults; /* NULL: not known */
+    int64_t now;                    /* the run lasted from 0 to this time; 0: its events say how long it lasted */
+    const char *missing;            /* what the source cannot show, and why; NULL: it is complete */
+    const char *names;              /* of the nodes: see rpc_node_names */
+    bool own_disks;                 /* the nodes are programs, for which a power cut is more than a crash */
+};
+
+/* The JSON of qrt_cluster_plot. from and to are both 0 for the whole run. NULL: they are no part of the run. */
+json_t *plot_value(const struct plot_source *source, int64_t from, int64_t to, struct error *e);
+json_t *plot_faults(const struct plot_source *source); /* only its field "faults" */
+qrt_status plot_svg(const char *json, struct buffer *out, struct error *e);
+/* The JSON of qrt_history_summary. */
+json_t *plot_summary(const struct history *h);
+
+/* ---- within this folder ---- */
+
+struct axis {
+    int64_t origin, last; /* the times of the source at which the run begins and ends */
+    double from, to;      /* the part that is shown, in units after the origin */
+    bool untimed;         /* the history has no times: the unit is one event, and not one second */
+};
+
+static inline double axis_length(const struct axis *a, double ns) {
+    return a->untimed ? ns : ns / 1e9;
+}
+static inline double axis_place(const struct axis *a, int64_t time) {
+    return axis_length(a, (double)((__int128)time - a->origin));
+}
+
+#define ONGOING INT64_MAX
+#define INTERVAL_NODES 16
+
+struct interval {
+    int64_t start, end;
+    size_t number; /* orders intervals that start together */
+    uint64_t term; /* of a leader, as is group */
+    uint16_t group;
+    uint16_t nodes[INTERVAL_NODES], node_count;
+    char kind[32], says[96]; /* "crash", "crash n3" */
+};
+
+struct intervals {
+    struct interval *items;
+    size_t count, capacity;
+    const char *names; /* as in plot_source */
+    bool own_disks;    /* likewise */
+};
+
+/* Appends an interval without an end. node 0: it is about no single node. */
+struct interval *intervals_add(struct intervals *list, int64_t start, const char *kind, uint16_t node);
+
+void faults_of_nodes(const qrt_event *landmarks, size_t count, struct intervals *out);
+/* Call it after faults_of_nodes, because a crash ends a leak. */
+void faults_of_log(const struct fault_log *log, struct intervals *out);
+void faults_of_nemesis(const struct history *h, struct intervals *out);
+void leaders_of(const qrt_event *landmarks, size_t count, struct intervals *out);
+
+/* The times of an operation. end: for an unknown outcome, when the client gave up, or its start if that is not
+ * known. */
+struct span {
+    int64_t start, end;
+};
+bool series_untimed(const struct history *h);
+struct span series_span(const struct history_operation *op, bool untimed);
+/* Sets the fields "times", "throughput", "latency" and "percentiles", and the axis of latencies. */
+void series_add(json_t *plot, const struct history *h, const struct axis *a);
+
+/* Both take intervals in the order of their starts, and give {"lanes","bars"}. That of faults also has "bands". */
+json_t *strip_of_faults(const struct intervals *faults, const struct axis *a);
+json_t *strip_of_leaders(const struct intervals *leaders, const struct axis *a);

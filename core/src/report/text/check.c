@@ -1,0 +1,191 @@
+/* Verdicts: of a run, of one property, of a history. */
+#include <jansson.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "report/text/report.h"
+#include "report/text/words.h"
+
+enum { RAISED_NAMED = 10, FAULTS_LISTED = 10 }; /* more are counted */
+
+void write_property(struct sheet *s, const json_t *r) {
+    const char *text = has(r, "text") ? text_at(r, "text") : text_at(r, "says"), *evidence = text_at(r, "evidence");
+    bool earned = *evidence && !strcmp(text_at(r, "verdict"), "ok");
+    sheet_line(s, "%s: %s (%s%s%s)", text_at(r, "name"), verdict_at(r), earned ? evidence : "", earned ? "; " : "",
+               text);
+}
+
+void write_history(struct sheet *s, const json_t *r) {
+    const char *level = text_at(r, "isolation"), *evidence = text_at(r, "evidence"), *verdict = text_at(r, "verdict");
+    bool empty = *evidence && !whole_at(r, "judged") && !strcmp(verdict, "ok");
+    const char *name = *level ? level : *text_at(r, "model") ? text_at(r, "model") : "linearizability";
+    sheet_line(s, "%s: %s (%lld %s, judged in %s)%s%s", name, empty ? "nothing to judge" : verdict,
+               whole_at(r, "operations"), *level ? "transactions" : "operations",
+               seconds_words(real_at(r, "seconds")).text, *evidence ? "; evidence: " : "", evidence);
+    sheet_line(s, "%s", text_at(r, "explanation"));
+    if (*text_at(r, "measured")) sheet_line(s, "%s", text_at(r, "measured"));
+    if (*text_at(r, "unread")) sheet_line(s, "columns that were not read: %s", text_at(r, "unread"));
+}
+
+void write_not_judged(struct sheet *s, const json_t *r) {
+    const json_t *reasons = json_object_get(r, "not_judged");
+    const char **names = names_of(reasons);
+    for (size_t i = 0; names[i]; i++) sheet_line(s, "%s is not judged: %s", names[i], text_at(reasons, names[i]));
+    free(names);
+}
+
+void write_raised(struct sheet *s, const json_t *r) {
+    const json_t *nodes = json_object_get(r, "raised");
+    size_t count = json_array_size(nodes);
+    struct buffer names = {0};
+    if (!count) return;
+    for (size_t i = 0; i < count && i < RAISED_NAMED; i++)
+        buffer_printf(&names, "%sn%lld", i ? ", " : "", json_integer_value(json_array_get(nodes, i)));
+    if (count > RAISED_NAMED) buffer_printf(&names, " and %zu more", count - RAISED_NAMED);
+    sheet_line(s, "%s died of an exception%s %s", buffer_text(&names), count > 1 ? ", such as:" : ":",
+               text_at(r, "why_raised"));
+    buffer_free(&names);
+}
+
+/* A terminal has no room for the rules beside the evidence, so it shows only those that are violated. */
+void write_properties(struct sheet *s, const json_t *r) {
+    const json_t *properties = json_object_get(r, "properties");
+    size_t i;
+    json_t *p;
+    sheet_table(s, s->html ? 4 : 3);
+    json_array_foreach(properties, i, p) {
+        sheet_cell(s, "%s", text_at(p, "name"));
+        sheet_cell(s, "%s", verdict_at(p));
+        sheet_cell(s, "%s", text_at(p, "evidence"));
+        if (s->html) sheet_cell(s, "%s", text_at(p, "says"));
+    }
+    sheet_table_end(s, false);
+    json_array_foreach(properties, i, p) {
+        if (has(p, "text")) sheet_line(s, "%s: %s", text_at(p, "name"), text_at(p, "text"));
+        if (!s->html && !strcmp(text_at(p, "verdict"), "violated")) sheet_line(s, "  the rule: %s", text_at(p, "says"));
+    }
+}
+
+static void write_faults_met(struct sheet *s, const json_t *faults) {
+    json_t *counts = json_object(), *f;
+    struct buffer kinds = {0};
+    const char *kind;
+    size_t i;
+    json_array_foreach(faults, i, f) put_int(counts, text_at(f, "fault"), whole_at(counts, text_at(f, "fault")) + 1);
+    json_object_foreach(counts, kind, f)
+        buffer_printf(&kinds, "%s%s (%lld)", kinds.size ? ", " : "", kind, json_integer_value(f));
+    sheet_line(s, "faults: %s", kinds.size ? buffer_text(&kinds) : "none");
+    json_array_foreach(faults, i, f) if (i < FAULTS_LISTED)
+        sheet_line(s, "  %.3f s to %.3f s: %s", real_at(f, "start"), real_at(f, "end"), text_at(f, "says"));
+    if (i > FAULTS_LISTED) sheet_line(s, "  and %zu more, which the plot shows", i - FAULTS_LISTED);
+    json_decref(counts);
+    buffer_free(&kinds);
+}
+
+static void write_loss(struct sheet *s, const json_t *loss) {
+    char what[64];
+    if (has(loss, "change"))
+        text_format(what, sizeof what, "the unsynced %s", text_at(loss, "change"));
+    else
+        text_format(what, sizeof what, "%lld unsynced byte%s", whole_at(loss, "bytes"),
+                    whole_at(loss, "bytes") == 1 ? "" : "s");
+    sheet_line(s, "  %.3f s: %s lost %s of %s", real_at(loss, "time"), text_at(loss, "node"), what,
+               text_at(loss, "path"));
+}
+
+/* Lost bytes come before changes of names, which are often those of temporary files. */
+static void write_losses(struct sheet *s, const json_t *losses) {
+    size_t i, of_bytes = 0, changes = 0, written = 0;
+    json_t *loss;
+    json_array_foreach(losses, i, loss) of_bytes += !has(loss, "change");
+    json_array_foreach(losses, i, loss) {
+        if (has(loss, "change") && of_bytes + changes++ >= FAULTS_LISTED) continue;
+        if (written++ < FAULTS_LISTED) write_loss(s, loss);
+    }
+}
+
+/* Says nothing of programs that wrote no file and met no crash that could have hit one. */
+static void write_disks(struct sheet *s, const json_t *d) {
+    long long syncs = whole_at(d, "syncs"), cuts = whole_at(d, "cuts"), losses = whole_at(d, "loss_count");
+    if (!has(d, "model") && whole_at(d, "crashes"))
+        sheet_line(s, "disks: the nodes share your folder, so their crashes lost no writes");
+    if (!whole_at(d, "files") && !cuts) return;
+    sheet_line(s, "disks: one for each node, model %s; %lld sync%s, %lld power cut%s", text_at(d, "model"), syncs,
+               syncs == 1 ? "" : "s", cuts, cuts == 1 ? "" : "s");
+    write_losses(s, json_object_get(d, "losses"));
+    if (losses > FAULTS_LISTED) sheet_line(s, "  and %lld more", losses - FAULTS_LISTED);
+    if (has(d, "inherited"))
+        sheet_line(s, "  a node began with the data in your file %s: remove it if an earlier run has left it",
+                   text_at(d, "inherited"));
+    if (has(d, "mapped"))
+        sheet_line(s, "  writes to files with a shared mapping (mmap) were never lost, such as those to %s",
+                   text_at(d, "mapped"));
+}
+
+static void write_errors(struct sheet *s, const json_t *errors) {
+    size_t i;
+    json_t *e;
+    json_array_foreach(errors, i, e) sheet_line(s, "answers with error %lld%s%s: %lld%s%s", whole_at(e, "code"),
+                                                has(e, "name") ? ", " : "", text_at(e, "name"), whole_at(e, "count"),
+                                                has(e, "text") ? "; the first says: " : "", text_at(e, "text"));
+}
+
+static void write_workload(struct sheet *s, const json_t *w) {
+    const json_t *each = json_object_get(w, "messages_per_operation"), *stable = json_object_get(w, "stable_latencies");
+    write_errors(s, json_object_get(w, "errors"));
+    if (json_object_get(w, "faults")) write_faults_met(s, json_object_get(w, "faults"));
+    write_disks(s, json_object_get(w, "disks"));
+    if (each)
+        sheet_line(s, "messages per operation: %.4g between servers, %.4g with those of clients%s",
+                   real_at(each, "servers"), real_at(each, "all"),
+                   has(w, "with_heartbeats") ? "; both include heartbeats, which record=all leaves out" : "");
+    if (json_object_size(stable))
+        sheet_line(s, "stable latency: median %lld ms, 95 %% %lld ms, 99 %% %lld ms, maximum %lld ms",
+                   whole_at(stable, "0.5"), whole_at(stable, "0.95"), whole_at(stable, "0.99"), whole_at(stable, "1"));
+}
+
+static void write_figures(struct sheet *s, const json_t *r) {
+    const json_t *same = json_object_get(r, "consistency"), *t = json_object_get(r, "transactions");
+    const json_t *h = json_object_get(r, "history");
+    if (json_is_number(json_object_get(same, "share")))
+        sheet_line(s, "the nodes' %s agreed %.4g %% of the time", text_at(same, "of"), 100 * real_at(same, "share"));
+    if (json_object_size(t))
+        sheet_line(s,
+                   "%lld transactions: %lld committed, %lld aborted; votes that wait for a decision: %lld; "
+                   "times that a participant was blocked: %lld",
+                   whole_at(t, "begun"), whole_at(t, "committed"), whole_at(t, "aborted"), whole_at(t, "undecided"),
+                   whole_at(t, "times_blocked"));
+    const json_t *w = json_object_get(r, "writes");
+    if (json_object_size(w))
+        sheet_line(s, "%lld acknowledged writes: %lld discarded by merge=last, %lld lost with all their disks",
+                   whole_at(w, "acknowledged"), whole_at(w, "discarded"), whole_at(w, "lost"));
+    if (whole_at(w, "returned"))
+        sheet_line(s,
+                   "a deleted value returned (writes: %lld); the store allows that if a resent write is stored twice, "
+                   "or a deletion is lost with its disks",
+                   whole_at(w, "returned"));
+    if (whole_at(w, "differing"))
+        sheet_line(s, "not converged yet; keys whose replicas differ: %lld; hints: %lld", whole_at(w, "differing"),
+                   whole_at(w, "hints"));
+    if (has(h, "operations"))
+        sheet_line(s, "%lld client operations: %s", whole_at(h, "operations"), endings_words(h).text);
+}
+
+void write_check(struct sheet *s, const json_t *r) {
+    const char *hash = text_at(r, "hash");
+    struct words time = seconds_words(real_at(r, "time"));
+    size_t i;
+    json_t *note;
+    write_properties(s, r);
+    write_not_judged(s, r);
+    write_raised(s, r);
+    json_array_foreach(json_object_get(r, "warnings"), i, note) sheet_line(s, "%s", text_of(note));
+    json_array_foreach(json_object_get(r, "notes"), i, note) sheet_line(s, "%s", text_of(note));
+    sheet_line(s, "%s", text_at(json_object_get(r, "availability"), "text"));
+    write_figures(s, r);
+    write_workload(s, json_object_get(r, "workload"));
+    if (hash[strspn(hash, "0")])
+        sheet_line(s, "%lld events in %s, trace hash %s", whole_at(r, "events"), time.text, hash);
+    else
+        sheet_line(s, "%lld events in %s; no trace was recorded", whole_at(r, "events"), time.text);
+}

@@ -1,0 +1,52 @@
+/* What a search has found. Its `text` has the steps as indented lines; a notebook shows them as a table. */
+#include <string.h>
+
+#include "report/text/report.h"
+#include "report/text/words.h"
+
+static void write_steps(struct sheet *s, const json_t *steps) {
+    size_t i;
+    json_t *step;
+    sheet_table(s, 3);
+    sheet_cell(s, "step");
+    sheet_cell(s, "what happens");
+    sheet_cell(s, "what the node does");
+    json_array_foreach(steps, i, step) {
+        const json_t *then = json_object_get(step, "then");
+        struct buffer does = {0};
+        for (size_t k = 0; k < json_array_size(then); k++)
+            buffer_printf(&does, "%s%s", k ? "; " : "", text_of(json_array_get(then, k)));
+        sheet_cell(s, "%zu", i + 1);
+        sheet_cell(s, "%s", text_at(step, "says"));
+        sheet_cell(s, "%s", buffer_text(&does));
+        buffer_free(&does);
+    }
+    sheet_table_end(s, true);
+}
+
+/* A property that had nothing to judge has no verdict beside it. */
+void write_findings(struct sheet *s, const json_t *r) {
+    json_t *verdicts = json_object_get(r, "properties"), *verdict;
+    const char *name;
+    int names = 0, words = 0;
+    json_object_foreach(verdicts, name, verdict) {
+        if ((int)strlen(name) > names) names = (int)strlen(name);
+        if (strcmp(text_of(verdict), "ok")) words = sizeof "violated" - 1;
+    }
+    json_object_foreach(verdicts, name, verdict) {
+        const char *evidence = text_at(json_object_get(r, "evidence"), name);
+        if (!strcmp(text_of(verdict), "ok") && !whole_at(json_object_get(r, "judged"), name))
+            sheet_line(s, "%-*s  %s", names, name, evidence);
+        else
+            sheet_line(s, "%-*s  %-*s  %s", names, name, words, text_of(verdict), evidence);
+    }
+}
+
+void write_exploration(struct sheet *s, const json_t *r) {
+    const char *text = text_at(r, "text"), *first = s->html ? strstr(text, "\n  1. ") : NULL, *rest = first;
+    if (!first) return sheet_line(s, "%s", text);
+    while (*rest && (rest[1] == ' ' || (rest[1] >= '0' && rest[1] <= '9'))) rest += 1 + strcspn(rest + 1, "\n");
+    sheet_line(s, "%.*s", (int)(first - text), text);
+    write_steps(s, json_object_get(r, "steps"));
+    sheet_line(s, "%s", rest + (*rest != 0));
+}

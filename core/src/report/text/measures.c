@@ -1,0 +1,155 @@
+/* What runs have measured: comparisons and sweeps. */
+#include <jansson.h>
+#include <string.h>
+
+#include "report/text/report.h"
+#include "report/text/words.h"
+
+#define CELL_WIDTH 100 /* characters in a notebook's cell; further measures go into another table */
+
+/* A median with its interval, if it has one that says more: [median, low, high]. Null means that the event never happened. */
+static struct words median_words(const char *name, const json_t *median) {
+    struct words w[3];
+    for (size_t i = 0; i < 3; i++) {
+        const json_t *value = json_array_get(median, i);
+        w[i] = json_is_number(value) ? figure_words(name, value) : (struct words){"never"};
+    }
+    bool sure = json_is_number(json_array_get(median, 1)) || json_is_number(json_array_get(median, 2));
+    if (!sure || (!strcmp(w[0].text, w[1].text) && !strcmp(w[0].text, w[2].text))) return w[0];
+    char *unit = strchr(w[0].text, ' '), *low = strchr(w[1].text, ' '), *high = strchr(w[2].text, ' ');
+    if (unit && low && high && !strcmp(unit, low) && !strcmp(unit, high)) *low = *high = 0; /* one unit for all */
+    struct words all;
+    text_format(all.text, sizeof all.text, "%s (%s to %s)", w[0].text, w[1].text, w[2].text);
+    return all;
+}
+
+/* The width of a sweep's column, with its gap. part: "options" or "medians". */
+static size_t column_width(const json_t *r, const char *part, const char *name) {
+    size_t i, width = strlen(name);
+    json_t *point;
+    json_array_foreach(json_object_get(r, "points"), i, point) {
+        const json_t *value = json_object_get(json_object_get(point, part), name);
+        size_t length = json_is_string(value) ? json_string_length(value) : strlen(median_words(name, value).text);
+        if (length > width) width = length;
+    }
+    return width + 2;
+}
+
+/* The options, and the measures from `first` on that fit beside them. Returns the next measure. */
+static size_t write_medians(struct sheet *s, const json_t *r, size_t first) {
+    const json_t *over = json_object_get(r, "over"), *columns = json_object_get(r, "columns");
+    size_t i, k, width = 0, end = first;
+    json_t *axis, *point;
+    json_array_foreach(over, i, axis) width += column_width(r, "options", text_at(axis, "name"));
+    for (; end < json_array_size(columns); end++) {
+        width += column_width(r, "medians", text_of(json_array_get(columns, end)));
+        if (end > first && width > CELL_WIDTH + 2) break;
+    }
+    sheet_table(s, json_array_size(over) + end - first);
+    json_array_foreach(over, i, axis) sheet_cell(s, "%s", text_at(axis, "name"));
+    for (k = first; k < end; k++) sheet_cell(s, "%s", text_of(json_array_get(columns, k)));
+    json_array_foreach(json_object_get(r, "points"), i, point) {
+        const json_t *options = json_object_get(point, "options"), *medians = json_object_get(point, "medians");
+        json_array_foreach(over, k, axis) sheet_cell(s, "%s", text_at(options, text_at(axis, "name")));
+        for (k = first; k < end; k++) {
+            const char *name = text_of(json_array_get(columns, k));
+            sheet_cell(s, "%s",
+                       has(point, "missing") ? "not run" : median_words(name, json_object_get(medians, name)).text);
+        }
+    }
+    sheet_table_end(s, true);
+    return end;
+}
+
+/* The label of an axis that shows a measure; the report is its name. */
+void write_measure(struct sheet *s, const json_t *name) {
+    const char *unit = figure_unit(text_of(name));
+    sheet_line(s, "%s (%s)", text_of(name), !*unit ? "per run" : !strcmp(unit, "share") ? "share of operations" : unit);
+}
+
+void write_sweep(struct sheet *s, const json_t *r) {
+    long long missing = whole_at(r, "rows") - whole_at(r, "done");
+    size_t next = 0;
+    sheet_line(s, "%s, %lld seeds each: medians, with 95 %% intervals", text_at(r, "protocol"), whole_at(r, "seeds"));
+    if (missing) sheet_line(s, "%lld of %lld runs are missing", missing, whole_at(r, "rows"));
+    do next = write_medians(s, r, next);
+    while (next < json_array_size(json_object_get(r, "columns")));
+    json_t *note;
+    json_array_foreach(json_object_get(r, "notes"), next, note) sheet_line(s, "%s", text_of(note));
+    sheet_line(s, "hash %s", text_at(r, "hash"));
+}
+
+/* The figures of a comparison: the label of each, and its place in a protocol's report. */
+static const struct {
+    const char *says, *of, *name;
+} figures[] = {
+    {"verdict", NULL, "verdict"},
+    {"messages per proposal", "proposal", "messages"},
+    {"message delays per proposal", "proposal", "delays"},
+    {"writes per proposal", "proposal", "writes"},
+    {"messages per transaction over two shards", "transaction", "messages"},
+    {"message delays per transaction", "transaction", "delays"},
+    {"writes per transaction", "transaction", "writes"},
+    {"client operations", NULL, "operations"},
+    {"ok", NULL, "ok"},
+    {"failed", NULL, "failed"},
+    {"unknown", NULL, "unknown"},
+    {"of these, aborted", NULL, "aborted"},
+    {"of these, refused", NULL, "refused"},
+    {"of these, timed out", NULL, "timed_out"},
+    {"pending", NULL, "pending"},
+    {"median latency", NULL, "p50"},
+    {"p99 latency", NULL, "p99"},
+    {"longest time without an ok", NULL, "unavailable"},
+    {"availability", "availability", "time"},
+    {"predicted availability", "availability", "predicted"},
+    {"messages", NULL, "messages"},
+    {"bytes", NULL, "bytes"},
+    {"writes", NULL, "writes"},
+    {"syncs", NULL, "syncs"},
+    {"x/(x+y)", "ratios", "x/(x+y)"},
+    {"x/(x+z)", "ratios", "x/(x+z)"},
+    {"x/(x+w)", "ratios", "x/(x+w)"},
+    {"x/(x+u)", "ratios", "x/(x+u)"},
+    {"x/(x+v)", "ratios", "x/(x+v)"},
+};
+
+static bool any_node_failed(const json_t *reports) {
+    size_t i;
+    json_t *one;
+    json_array_foreach(reports, i, one) if (real_at(json_object_get(one, "availability"), "failures") > 0) return true;
+    return false;
+}
+
+static bool is_shown(const json_t *reports, const char *of, const char *name) {
+    if (of && !strcmp(of, "availability")) return any_node_failed(reports); /* else it is only the first election */
+    if (of && !strcmp(of, "transaction")) return any_has(reports, of);
+    if (of && !strcmp(of, "ratios")) return any_has(reports, "shows_ratios");
+    return !text_lists("aborted refused timed_out pending", name) || any_has(reports, name);
+}
+
+/* Takes an array of reports, one for each protocol, and writes a column for each. */
+void write_comparison(struct sheet *s, const json_t *r) {
+    size_t i, k;
+    json_t *one;
+    sheet_table(s, json_array_size(r) + 1);
+    sheet_cell(s, "%s", "");
+    json_array_foreach(r, k, one) sheet_cell(s, "%s", text_at(one, "protocol"));
+    for (i = 0; i < sizeof figures / sizeof *figures; i++) {
+        if (!is_shown(r, figures[i].of, figures[i].name)) continue;
+        sheet_cell(s, "%s", figures[i].says);
+        json_array_foreach(r, k, one) {
+            const char *of = figures[i].of, *name = figures[i].name;
+            const json_t *value = json_object_get(of ? json_object_get(one, of) : one, name);
+            sheet_cell(s, "%s", !of && json_is_null(value) ? "never" : figure_words(of ? of : name, value).text);
+        }
+    }
+    sheet_table_end(s, true);
+    if (any_has(r, "shows_ratios"))
+        sheet_line(s, "x, y: messages with the coordinator, among the others; z, w: their steps; u, v: their writes");
+    json_array_foreach(r, k, one) {
+        json_t *note;
+        json_array_foreach(json_object_get(one, "notes"), i, note)
+            sheet_line(s, "%s: %s", text_at(one, "protocol"), text_of(note));
+    }
+}

@@ -1,0 +1,87 @@
+/* See report.h. */
+#include "report/text/report.h"
+
+#include <jansson.h>
+#include <string.h>
+
+#include "base/text.h"
+#include "report/text/words.h"
+
+static void write_cell(struct sheet *s, const json_t *cell) {
+    sheet_cell(s, "%s", json_is_string(cell) ? json_string_value(cell) : figure_words("", cell).text);
+}
+
+/* Any table: {"title", "header": [names], "rows": [[cells]]}. */
+static void write_table(struct sheet *s, const json_t *report) {
+    const json_t *header = json_object_get(report, "header"), *rows = json_object_get(report, "rows");
+    size_t i, k;
+    json_t *row, *cell;
+    sheet_line(s, "%s", text_at(report, "title"));
+    sheet_table(s, json_array_size(header) ? json_array_size(header) : json_array_size(json_array_get(rows, 0)));
+    json_array_foreach(header, i, cell) write_cell(s, cell);
+    json_array_foreach(rows, i, row) json_array_foreach(row, k, cell) write_cell(s, cell);
+    sheet_table_end(s, json_array_size(header));
+}
+
+/* For reports that carry their text in a field: diagnoses, explanations and their events, backups, ... */
+static void write_text(struct sheet *s, const json_t *report) {
+    sheet_line(s, "%s", text_at(report, has(report, "text") ? "text" : "says"));
+}
+
+static const struct {
+    const char *kind;
+    report_writer *write;
+} writers[] = {
+    {"balance", write_balance},
+    {"balance-picture", draw_balance},
+    {"ballot", write_ballot},
+    {"campaign", write_campaign},
+    {"check", write_check},
+    {"committed", write_committed},
+    {"comparison", write_comparison},
+    {"elected", write_elected},
+    {"exploration", write_exploration},
+    {"faults", write_faults},
+    {"feedback", draw_feedback},
+    {"grade", write_grade},
+    {"gradescope", print_gradescope},
+    {"history", write_history},
+    {"ill", write_ill},
+    {"leaders", write_leaders},
+    {"marks", write_marks},
+    {"marks-csv", print_marks_csv},
+    {"measure", write_measure},
+    {"mutants", write_mutants},
+    {"network", write_network},
+    {"node", write_node_status},
+    {"load", write_load},
+    {"operations", write_operations},
+    {"property", write_property},
+    {"status", write_status},
+    {"sweep", write_sweep},
+    {"table", write_table},
+    {"text", write_text},
+    {"transaction", write_transaction},
+    {"violation", write_violation},
+};
+
+qrt_status report_write(const char *kind, const char *json, struct sheet *s, struct error *e) {
+    json_error_t wrong;
+    size_t i = 0, count = sizeof writers / sizeof *writers;
+    while (i < count && strcmp(writers[i].kind, kind)) i++;
+    if (i == count) return error_set(e, QRT_ENOTFOUND, "there is no report '%.60s'", kind);
+    json_t *report = text_to_json(json, strlen(json), JSON_DECODE_ANY | JSON_ALLOW_NUL, &wrong);
+    if (!report)
+        return error_set(e, QRT_EPARSE, "the report is not JSON: line %d, column %d: %s", wrong.line, wrong.column,
+                         wrong.text);
+    writers[i].write(s, report);
+    sheet_end(s);
+    json_decref(report);
+    return QRT_OK;
+}
+
+void report_append(report_writer *write, const json_t *report, struct buffer *out) {
+    struct sheet s = {.out = out};
+    write(&s, report);
+    sheet_end(&s);
+}

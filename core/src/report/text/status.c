@@ -1,0 +1,187 @@
+/* The current status of a cluster and its nodes. */
+#include <jansson.h>
+#include <string.h>
+
+#include "report/text/report.h"
+#include "report/text/words.h"
+
+/* The machine's measures that heartbeats carry. Each gets a column if any node reports it. */
+static const struct {
+    const char *name, *unit;
+    double factor;
+} samples[] = {{"processor", " %", 100}, {"memory", " %", 100}, {"queue", "", 1}, {"disk", " ms", 1000}};
+enum { SAMPLES = sizeof samples / sizeof *samples };
+
+/* A node's processor, and its network card in each direction. */
+static const struct {
+    const char *name, *words;
+} resources[] = {
+    {"processor", "processor"}, {"sending", "network card (sending)"}, {"receiving", "network card (receiving)"}};
+
+static const char *const status_columns[] = {"node",   "state",   "term", "leader",  "log",
+                                             "commit", "applied", "sent", "received"};
+enum { COLUMNS = sizeof status_columns / sizeof *status_columns };
+
+struct shape {
+    size_t there; /* nodes that were not removed */
+    bool sampled, watched, costly;
+};
+
+static struct shape shape_of(const json_t *r) {
+    struct shape shape = {0};
+    const char *detector = text_at(json_object_get(r, "options"), "detector");
+    size_t i;
+    json_t *n;
+    json_array_foreach(json_object_get(r, "nodes"), i, n) {
+        shape.there += !has(n, "removed");
+        shape.sampled = shape.sampled || has(n, "sample");
+    }
+    shape.costly = has(r, "busiest");
+    shape.watched = *detector && strcmp(detector, "none") != 0;
+    return shape;
+}
+
+static void write_header(struct sheet *s, const struct shape *shape) {
+    sheet_table(s, COLUMNS + (shape->sampled ? (size_t)SAMPLES : 0) + 2u * shape->costly + shape->watched);
+    for (size_t i = 0; i < COLUMNS; i++) sheet_cell(s, "%s", status_columns[i]);
+    for (size_t i = 0; shape->sampled && i < SAMPLES; i++) sheet_cell(s, "%s", samples[i].name);
+    if (shape->costly) sheet_cell(s, "processor busy");
+    if (shape->costly) sheet_cell(s, "card busy");
+    if (shape->watched) sheet_cell(s, "suspects");
+}
+
+static void write_sample(struct sheet *s, const json_t *sample) {
+    for (size_t i = 0; i < SAMPLES; i++) {
+        const json_t *value = json_object_get(sample, samples[i].name);
+        if (json_is_number(value))
+            sheet_cell(s, "%.3g%s", json_number_value(value) * samples[i].factor, samples[i].unit);
+        else
+            sheet_cell(s, "%s", "");
+    }
+}
+
+/* Writes something only if messages cost the nodes time. */
+void write_busiest(struct sheet *s, const json_t *report) {
+    const json_t *b = json_object_get(report, "busiest");
+    for (size_t i = 0; i < sizeof resources / sizeof *resources; i++)
+        if (!strcmp(text_at(b, "resource"), resources[i].name))
+            sheet_line(s, "%s: the %s of n%lld, busy %.4g %% of the time",
+                       has(b, "bottleneck") ? "bottleneck" : "no bottleneck; busiest", resources[i].words,
+                       whole_at(b, "node"), 100 * real_at(b, "busy"));
+}
+
+static void write_busy(struct sheet *s, const json_t *busy) {
+    double card = real_at(busy, "sending"), other = real_at(busy, "receiving");
+    sheet_cell(s, "%.3g %%", 100 * real_at(busy, "processor"));
+    sheet_cell(s, "%.3g %%", 100 * (card > other ? card : other));
+}
+
+static void write_suspects(struct sheet *s, const json_t *suspects) {
+    struct buffer text = {0};
+    size_t i;
+    json_t *node;
+    json_array_foreach(suspects, i, node) buffer_printf(&text, "%sn%lld", i ? ", " : "", json_integer_value(node));
+    sheet_cell(s, "%s", buffer_text(&text));
+    buffer_free(&text);
+}
+
+static const char *state_of(const json_t *n) {
+    return !has(n, "up") ? "down" : has(n, "paused") ? "paused" : text_at(n, "role");
+}
+
+static void write_node(struct sheet *s, const json_t *n, const struct shape *shape) {
+    static const char *const counts[] = {"commit", "applied", "sent", "received"};
+    sheet_cell(s, "%s", node_words(whole_at(n, "node")).text);
+    sheet_cell(s, "%s", state_of(n));
+    sheet_cell(s, "%lld", whole_at(n, "term"));
+    sheet_cell(s, "%s", node_words(whole_at(n, "leader")).text);
+    sheet_cell(s, "%lld..%lld", whole_at(n, "first"), whole_at(n, "last"));
+    for (size_t i = 0; i < 4; i++) sheet_cell(s, "%lld", whole_at(n, counts[i]));
+    if (shape->sampled) write_sample(s, json_object_get(n, "sample"));
+    if (shape->costly) write_busy(s, json_object_get(n, "busy"));
+    if (shape->watched) write_suspects(s, json_object_get(n, "suspects"));
+}
+
+static void write_troubles(struct sheet *s, const json_t *nodes) {
+    struct buffer removed = {0};
+    size_t i;
+    json_t *n;
+    json_array_foreach(nodes, i, n) {
+        if (has(n, "removed"))
+            buffer_printf(&removed, "%sn%lld", removed.size ? ", " : "", whole_at(n, "node"));
+        else if (has(n, "why_down"))
+            sheet_line(s, "n%lld is down: %s", whole_at(n, "node"), text_at(n, "why_down"));
+    }
+    if (removed.size) sheet_line(s, "removed: %s", buffer_text(&removed));
+    buffer_free(&removed);
+    json_array_foreach(nodes, i, n) if (has(n, "warning"))
+        sheet_line(s, "n%lld: %s", whole_at(n, "node"), text_at(n, "warning"));
+}
+
+/* A fault that all nodes have is written once. */
+static void write_injected(struct sheet *s, const json_t *nodes) {
+    size_t i, k;
+    json_t *n, *other;
+    json_array_foreach(nodes, i, n) {
+        struct buffer who = {0};
+        bool said = !has(n, "injected") || !has(n, "up");
+        json_array_foreach(nodes, k, other) {
+            if (said || !has(other, "up") || strcmp(text_at(n, "injected"), text_at(other, "injected")) != 0) continue;
+            said = k < i;
+            buffer_printf(&who, "%sn%lld", who.size ? ", " : "", whole_at(other, "node"));
+        }
+        if (!said) sheet_line(s, "injected faults on %s: %s", buffer_text(&who), text_at(n, "injected"));
+        buffer_free(&who);
+    }
+}
+
+static void write_shards(struct sheet *s, const json_t *shards) {
+    static const char *const columns[] = {"shard", "nodes", "leader", "term", "commit", "slots"};
+    size_t i, k;
+    json_t *one, *node;
+    sheet_table(s, 6);
+    for (i = 0; i < 6; i++) sheet_cell(s, "%s", columns[i]);
+    json_array_foreach(shards, i, one) {
+        struct buffer on = {0};
+        json_array_foreach(json_object_get(one, "nodes"), k, node)
+            buffer_printf(&on, "%sn%lld", k ? ", " : "", json_integer_value(node));
+        json_array_foreach(json_object_get(one, "learners"), k, node)
+            buffer_printf(&on, ", n%lld (learner)", json_integer_value(node));
+        sheet_cell(s, "%lld", whole_at(one, "shard"));
+        sheet_cell(s, "%s", buffer_text(&on));
+        sheet_cell(s, "%s", node_words(whole_at(one, "leader")).text);
+        for (k = 3; k < 6; k++)
+            if (has(one, "leader"))
+                sheet_cell(s, "%lld", whole_at(one, columns[k]));
+            else
+                sheet_cell(s, "%s", "");
+        buffer_free(&on);
+    }
+    sheet_table_end(s, true);
+}
+
+void write_status(struct sheet *s, const json_t *r) {
+    const json_t *nodes = json_object_get(r, "nodes"), *shards = json_object_get(r, "shards");
+    struct shape shape = shape_of(r);
+    size_t i;
+    json_t *n;
+    sheet_line(s, "%s, %zu nodes, %s, at %s: %s", text_at(r, "protocol"), shape.there, text_at(r, "runtime"),
+               seconds_words(real_at(r, "now")).text, text_at(r, "headline"));
+    if (shards) {
+        write_shards(s, shards);
+    } else {
+        write_header(s, &shape);
+        json_array_foreach(nodes, i, n) if (!has(n, "removed")) write_node(s, n, &shape);
+        sheet_table_end(s, true);
+    }
+    write_busiest(s, r);
+    write_troubles(s, nodes);
+    write_injected(s, nodes);
+}
+
+void write_node_status(struct sheet *s, const json_t *r) {
+    const char *wrong = has(r, "why_down") ? text_at(r, "why_down") : text_at(r, "warning");
+    sheet_line(s, "n%lld: %s, term %lld, log %lld..%lld, commit %lld, applied %lld%s%s", whole_at(r, "node"),
+               state_of(r), whole_at(r, "term"), whole_at(r, "first"), whole_at(r, "last"), whole_at(r, "commit"),
+               whole_at(r, "applied"), *wrong ? "; " : "", wrong);
+}

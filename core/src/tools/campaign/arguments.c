@@ -1,0 +1,218 @@
+#include "tools/campaign/arguments.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+#include "base/option_json.h"
+#include "base/pool.h"
+#include "base/text.h"
+#include "cluster/program.h"
+#include "cluster/rpc.h"
+#include "tools/draw/rpc_run.h"
+#include "tools/run/unused_options.h"
+
+#define SEEDS_MAX 100000000
+#define SEED_NS_LEAST 20000
+#define UNUSED_OPTIONS_RUNS 1000 /* seeds in which a fixed option must have an effect, or there is a warning */
+
+static qrt_status read_options(const struct reading *r, const char *field, json_t *options, void *arguments) {
+    struct campaign_arguments *c = arguments;
+    const char *name;
+    json_t *value;
+    c->request.options = c->options = options;
+    json_object_foreach(options, name, value) {
+        if (json_is_array(value) && !json_array_size(value))
+            return refuse(r, QRT_ETYPE, "the option '%.60s' needs at least one value to draw from", name);
+        if (!strcmp(name, "seed"))
+            return error_set(r->e, QRT_EINVAL,
+                             "a campaign has no option 'seed', because it runs many: choose them with 'seeds' and "
+                             "'first', or in Python with seeds=range(31, 32)");
+        if (text_lists(CAMPAIGN_FIELDS, name))
+            return error_set(r->e, QRT_EINVAL, "'%s' is a field of the campaign, not one of its %s", name, field);
+    }
+    return read_option_texts(r, options, true);
+}
+
+static qrt_status read_code(const struct reading *r, const char *name, json_t *value, void *code) {
+    (void)name;
+    return spec_parse_code(code, value, r->e);
+}
+
+static qrt_status read_workload(const struct reading *r, const char *name, json_t *given, void *arguments) {
+    struct campaign_arguments *c = arguments;
+    struct error *e = r->e;
+    struct workload w;
+    struct rpc_options served;
+    (void)name;
+    if (json_is_string(given))
+        return error_set(e, QRT_ETYPE,
+                         "named workloads are for classes and programs; a built-in protocol takes the fields of a "
+                         "workload, such as clients and mix");
+    if (c->request.protocol && request_workload(&c->request, &served))
+        return error_set(e, QRT_EINVAL,
+                         "%s serves the workload %s, which has no such fields: change it with options such as rate=",
+                         c->request.protocol->name, rpc_workload_name(served.workload));
+    c->request.workload = c->workload = text_of_json(given, JSON_ENCODE_ANY);
+    const char *machine = c->request.machine ? WORKLOAD_OWN : json_string_value(json_object_get(c->options, "machine"));
+    workload_standard_for(&w, machine ? machine : "kv",
+                          c->request.protocol ? protocol_operations(c->request.protocol) : 0);
+    if (workload_read(&w, given, e)) return e->status;
+    workload_warning(&w);
+    return QRT_OK;
+}
+
+static qrt_status read_plan(const struct reading *r, const char *name, json_t *value, void *arguments) {
+    struct campaign_arguments *c = arguments;
+    uint16_t nodes = c->request.nodes ? c->request.nodes : 7; /* the most that are drawn */
+    (void)name;
+    c->request.plan = &c->plan;
+    return plan_read(&c->plan, value, (uint16_t)(nodes + spec_other_nodes(c->options)), r->e);
+}
+
+static qrt_status read_save(const struct reading *r, const char *name, json_t *folder, void *arguments) {
+    struct campaign_arguments *c = arguments;
+    (void)name;
+    return save_begin(&c->save, json_string_value(folder), *c->protocol ? c->protocol : protocol_at(0)->name, c->bug,
+                      r->e);
+}
+
+#define AT(member) OPTION_MEMBER(struct campaign_arguments, member)
+/* clang-format off */
+static const struct option_spec fields[] = {
+    {"protocol", OPTION_TEXT, AT(protocol), .help = "the name of a protocol (default: the first of the list)"},
+    {"nodes", OPTION_INTEGER, AT(request.nodes), 0, SIM_NODES_MAX, .flag = "N", .help = "members (default: drawn, mostly 3 to 7)"},
+    {"seeds", OPTION_INTEGER, AT(seeds), 1, SEEDS_MAX, "100", .flag = "K", .help = "how many seeds"},
+    {"first", OPTION_INTEGER, AT(first), 0, 0x1p62, "1", .flag = "S", .help = "the first seed"},
+    {"seconds", OPTION_DURATION, AT(time_ns), 1e-3, 1e7, .flag = "T", .help = "begin no seed after this time; without seeds, run as many as fit"},
+    {"fail_fast", OPTION_BOOL, AT(fail_fast), 0, 0, "false", .flag = "", .help = "end with the first seed that fails"},
+    {"bug", OPTION_TEXT, AT(bug), .flag = "B", .help = "switch on a published bug; see `quorate bugs`"},
+    {"jobs", OPTION_INTEGER, AT(jobs), 0, THREAD_POOL_MAX, .flag = "J", .help = "cores (default: all; one for your own code)"},
+    {"events", OPTION_INTEGER, AT(request.events_min), 1, 1e9, "10000", .flag = "E", .help = "least number of events for each seed"},
+    {"outside", OPTION_BOOL, AT(request.outside), 0, 0, "false", .flag = "", .help = "draw faults beyond the protocol's fault model"},
+    {"changes", OPTION_BOOL, AT(request.changes), 0, 0, "false", .flag = "", .help = "also draw membership changes, leases and all read modes"},
+    {"damage", OPTION_BOOL, AT(request.damage), 0, 0, "false", .flag = "", .help = "also draw damaged disks, if the protocol tolerates a lost disk"},
+    {"aim", OPTION_BOOL, .flag = "", .help = "all seeds aim their faults at what nodes do, or none (default: some)"},
+    {"learn", OPTION_BOOL, AT(learn), 0, 0, "false", .flag = "", .help = "continue runs of your own protocol that reached something rare"},
+    {"draws", OPTION_CHOICE, AT(request.draws), 0, 0, "latest", "latest|0.4", .flag = "RELEASE", .help = "0.4: each seed draws what it drew in that release"},
+    {"options", OPTION_OBJECT, .read = read_options, .help = "options of the clusters: a value, or a list to draw from"},
+    {"code", OPTION_ANY, AT(code), .read = read_code, .internal = true, .help = "copied into the file of every run"},
+    {"workload", OPTION_ANY, .read = read_workload, .help = "fields that replace those of the drawn workload, or a workload's name"},
+    {"plan", OPTION_ANY, .read = read_plan, .help = "replaces the drawn faults"},
+    {"save", OPTION_DOCUMENT, .read = read_save, .help = "a folder for failing runs"},
+    {"grade", OPTION_OBJECT, .internal = true, .help = "gives points for each property"},
+    {"learned", OPTION_LIST, .internal = true, .help = "of a part: the runs that its campaign has chosen"},
+    {"reach", OPTION_OBJECT, .internal = true, .help = "the handlers and messages of a user's protocol"},
+    {0},
+};
+/* clang-format on */
+const struct option_table campaign_table = {"campaign", fields};
+
+static qrt_status begin_grade(struct campaign_arguments *c, json_t *given, struct error *e) {
+    const struct protocol *p = c->request.protocol ? c->request.protocol : protocol_find(c->protocol); /* a program */
+    struct rpc_options served;
+    if (!p || !p->user) return error_set(e, QRT_EINVAL, "a grade needs a protocol of your own");
+    bool chosen = json_object_get(c->request.options, "real_time"); /* the exam wants real time */
+    if (protocol_is_program(p) && !chosen && program_markable(false, e)) return e->status;
+    c->request.protocol = p;
+    c->grade = grade_new(given, p, request_workload(&c->request, &served) ? &served : NULL, c->request.events_min, e);
+    return c->grade ? QRT_OK : e->status;
+}
+
+struct cluster *arguments_cluster(void *arguments, uint64_t number) {
+    const struct campaign_arguments *c = arguments;
+    struct run_spec spec;
+    struct error e;
+    struct cluster_extras extras = {.protocol = c->request.protocol};
+    spec_draw(&spec, &c->request, c->first + number);
+    struct cluster *out =
+        cluster_configured(spec.protocol, spec.options.all, spec.options.count, spec.machine, &extras, &e);
+    spec_free(&spec);
+    return out;
+}
+
+/* Sets up the first seed to check all names once. So a mistyped bug is an error, not a verdict. */
+static qrt_status try_first(struct campaign_arguments *c, const struct protocol *own, struct error *e) {
+    struct run_spec spec;
+    if (own) return QRT_OK;
+    c->request.protocol = protocol_named(*c->protocol ? c->protocol : protocol_at(0)->name, e);
+    if (!c->request.protocol) return e->status;
+    if (cluster_check_size(c->request.protocol, c->request.nodes, false, e)) return e->status;
+    if (c->request.damage && !c->request.outside && !c->request.protocol->model->crash_wipes)
+        return error_set(e, QRT_ERANGE,
+                         "%s does not tolerate a lost disk (%s): damage=true works only with outside=true",
+                         c->request.protocol->name, c->request.protocol->model->assumes);
+    struct cluster *first = arguments_cluster(c, 0);
+    qrt_status s = first ? cluster_refuses(first, FEATURE_MANY_RUNS, e) : QRT_OK;
+    cluster_free(first);
+    if (s) return s;
+    spec_draw(&spec, &c->request, c->first);
+    struct runner *r = runner_new(&spec, false, e);
+    if (!r) return e->status;
+    s = c->request.plan ? cluster_takes(r->cluster, c->request.plan, e) : QRT_OK;
+    runner_free(r);
+    return s;
+}
+
+/* Refuses fixed options that a campaign cannot use, and warns of those without an effect. */
+static qrt_status judge_options(struct campaign_arguments *c, struct error *e) {
+    if (!json_object_size(c->options)) return QRT_OK;
+    struct cluster *first = arguments_cluster(c, 0);
+    bool unchecked = first && !first->checkers;
+    cluster_free(first);
+    if (unchecked) return error_set(e, QRT_EINVAL, "a campaign checks every run: leave out check=false");
+    struct unused_options d = {"a campaign", "timeout client_retry", arguments_cluster, c,
+                               c->seeds < UNUSED_OPTIONS_RUNS ? c->seeds : UNUSED_OPTIONS_RUNS};
+    unused_options_find(&d, c->options);
+    return QRT_OK;
+}
+
+/* Warns of fields that change how faults or clients are drawn, if these are not drawn. */
+static void warn_of_fields(const struct draw_request *r) {
+    struct rpc_options served;
+    if (r->protocol->user && r->protocol->user->expects)
+        rpc_warning(r->protocol, request_workload(r, &served) ? &served : NULL);
+    const char *faults = r->outside ? "outside" : r->damage ? "damage" : r->aim == AIM_ALWAYS ? "aim" : NULL;
+    if ((r->outside || r->damage) && r->aim == AIM_ALWAYS)
+        warning_set("'aim' has no effect with '%s': aimed faults stay in the model, and damage no disk", faults);
+    if (r->plan && faults) warning_set("'%s' has no effect beside a plan: it changes which faults are drawn", faults);
+    const char *disk = json_string_value(json_object_get(r->options, "disk"));
+    const struct fault_model *m = r->protocol->model;
+    if (disk && !strcmp(disk, "memory") && !r->plan && !r->outside && m->crash_recovers && !m->crash_wipes)
+        warning_set("no crashes are drawn: with disk=memory a crash loses all data, which %s does not tolerate; use "
+                    "disk=sim, or outside=true",
+                    r->protocol->name);
+    if (r->changes && r->protocol->values && !protocol_changes(r->protocol))
+        warning_set("'changes' has no effect: %s cannot change its members, and has no read modes", r->protocol->name);
+    if (r->plan && request_workload(r, &served)) warn_of_late_directive(r->plan, &served);
+}
+
+/* More seeds than can run in that time. Each needs room for its row. */
+static uint64_t seeds_within(int64_t ns) {
+    uint64_t seeds = (uint64_t)ns / SEED_NS_LEAST;
+    return seeds < SEEDS_MAX ? seeds : SEEDS_MAX;
+}
+
+qrt_status arguments_read(struct campaign_arguments *c, struct bytes text, const struct protocol *own,
+                          const struct machine_class *machine, struct error *e) {
+    c->request = (struct draw_request){.protocol = own, .bug = c->bug, .code = c->code, .machine = machine};
+    if (!(c->root = option_parse_json(&campaign_table, text, e))) return e->status;
+    workload_to_options(c->root, own);
+    qrt_status s = option_read_json(&campaign_table, c, c->root, e);
+    json_t *aim = json_object_get(c->root, "aim"), *grade = json_object_get(c->root, "grade");
+    c->request.aim = !aim ? AIM_SOME : json_is_true(aim) ? AIM_ALWAYS : AIM_NEVER;
+    c->request.events_given = json_object_get(c->root, "events");
+    if (c->time_ns && !json_object_get(c->root, "seeds")) c->seeds = seeds_within(c->time_ns);
+    if (!s && grade) s = begin_grade(c, grade, e);
+    if (!s) s = try_first(c, own, e);
+    if (!s) s = reached_begin(&c->reach, c->request.protocol, json_object_get(c->root, "reach"), e);
+    if (!s) warn_of_fields(&c->request);
+    if (!s) s = judge_options(c, e);
+    return s;
+}
+
+void arguments_free(struct campaign_arguments *c) {
+    grade_free(c->grade);
+    plan_free(&c->plan);
+    free(c->workload);
+    json_decref(c->root);
+}

@@ -1,0 +1,719 @@
+#include "tools/campaign/campaign.h"
+
+#include <jansson.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "base/hash.h"
+#include "base/order.h"
+#include "base/pool.h"
+#include "base/stopwatch.h"
+#include "base/text.h"
+#include "check/unjudged.h"
+#include "cluster/json/evidence.h"
+#include "cluster/json/values.h"
+#include "cluster/program.h"
+#include "tools/campaign/arguments.h"
+#include "tools/campaign/totals.h"
+#include "tools/draw/learn.h"
+#include "tools/draw/storm.h"
+
+#define TWICE_EVERY 100   /* every such seed runs twice and must give the same hash */
+#define TWICE_PROGRAMS 10 /* the same for programs, where the first seed does so too */
+#define SLICE_NS 20000000
+#define FAILURES_LISTED 1000 /* failures that the report lists with their run files */
+#define ROW_BITS 64          /* properties that qrt_campaign_row.violated has a bit for */
+
+static const uint8_t badness[] = {[RUN_UNKNOWN] = 1, [RUN_STUCK] = 2, [RUN_VIOLATED] = 3};
+
+struct failure {
+    uint64_t seed;
+    json_t *value; /* as the report lists it, without its run and its file */
+    char *run_file;
+    bool stuck, saved;
+};
+
+struct counted { /* one property, over all seeds */
+    const char *name;
+    uint64_t hits; /* seeds that violate it */
+    struct total total;
+};
+
+struct campaign {
+    struct campaign_arguments asked; /* the lock guards its save and reach */
+    bool apart;                      /* the caller runs the seeds */
+    const struct protocol *own;      /* a script's */
+    const struct runner *given;      /* the run that the caller has; only compared */
+    bool again;                      /* the next run is the second one of its seed */
+    struct run_result first_run;     /* of that seed */
+    uint64_t seeds, first;
+    qrt_campaign_row *rows; /* for all seeds; pages are committed as seeds finish */
+    uint64_t row_count;
+    int64_t started, ended; /* stopwatch_ns */
+    _Atomic bool closing;   /* the workers abandon their seeds */
+
+    struct thread_pool pool; /* its lock guards everything below */
+    struct learner *learner; /* NULL: it does not learn */
+    uint64_t entered;        /* seeds */
+    bool cut_short;          /* by `seconds` or `fail_fast`: no further seed begins */
+    uint64_t turn;           /* with `fail_fast`, seeds are entered in order: the next one */
+    os_condition turned;
+    struct failure *failures;
+    size_t failure_count, failure_capacity, saved_count;
+    uint64_t
+        sometimes[COVERAGE_COUNT + TALLY_SIZE]; /* seeds, by condition of coverage and then as a tally of the claims */
+    uint64_t unjudged;                          /* see run_result */
+    uint64_t differed;                          /* seeds whose second run was different, if that is only a warning */
+    uint64_t idle;                              /* seeds; see run_result */
+    struct counted *properties;
+    size_t property_count, property_capacity;
+    char error[ERROR_TEXT_MAX]; /* why a seed could not be set up */
+    struct error refused;       /* the same, if the given options or a lack of memory are the cause */
+    struct buffer report;
+};
+
+static void work(void *context, uint64_t i);
+
+/* How many seeds can run before the campaign must learn from them. */
+static uint64_t seeds_ready(const struct campaign *c) {
+    uint64_t ready = c->learner ? learner_end(c->learner) - c->first : c->seeds;
+    return ready < c->seeds ? ready : c->seeds;
+}
+
+/* A grade does not learn: every hand-in gets the same faults. */
+static qrt_status begin_learning(struct campaign *c, struct error *e) {
+    const struct draw_request *request = &c->asked.request;
+    if (!c->asked.learn || c->asked.grade) return QRT_OK;
+    if (!request->protocol->user || !storm_may_come(request))
+        return error_set(e, QRT_EINVAL,
+                         "a campaign learns from storms of a protocol of your own, and this one has no such storms: "
+                         "leave out learn");
+    c->learner = learner_new(request, c->asked.first);
+    if (learner_follow(c->learner, json_object_get(c->asked.root, "learned"))) return QRT_OK;
+    return error_set(e, QRT_EPARSE, "'learned' is malformed; pass it as qrt_campaign_generation gives it");
+}
+
+static struct campaign *make(struct bytes text, const struct protocol *own, const struct machine_class *machine,
+                             struct error *e) {
+    struct campaign *c = mem_zero(1, sizeof *c);
+    thread_pool_init(&c->pool, 0, work, c);
+    os_condition_init(&c->turned);
+    if (arguments_read(&c->asked, text, own, machine, e) || begin_learning(c, e)) {
+        campaign_free(c);
+        return NULL;
+    }
+    if (c->asked.jobs) c->pool.jobs = c->asked.jobs;
+    c->own = own;
+    c->first = c->asked.first;
+    c->row_count = c->seeds = c->asked.seeds;
+    c->pool.tasks = seeds_ready(c);
+    c->rows = os_reserve(c->seeds * sizeof *c->rows);
+    c->started = stopwatch_ns();
+    if (c->rows) return c;
+    error_set(e, QRT_ETOOLARGE,
+              "a campaign of %llu seeds needs %.1f GB of memory for its results: run fewer seeds at a time",
+              (unsigned long long)c->seeds, (double)(c->seeds * sizeof *c->rows) / 1e9);
+    campaign_free(c);
+    return NULL;
+}
+
+struct campaign *campaign_new(struct bytes text, struct error *e) {
+    return make(text, NULL, NULL, e);
+}
+
+struct campaign *campaign_new_apart(struct bytes text, const struct protocol *own, const struct machine_class *machine,
+                                    struct error *e) {
+    struct campaign *c = make(text, own, machine, e);
+    if (c) c->apart = true;
+    return c;
+}
+
+/* ---- the work ---- */
+
+/* Whether a seed runs a second time, which must give the same hash. */
+static bool runs_twice(const struct campaign *c, uint64_t seed, const struct run_result *r) {
+    if (!protocol_is_program(c->asked.request.protocol)) return seed % TWICE_EVERY == 0;
+    return !r->real_time && r->determinism != DETERMINISM_SKIP && (seed == c->first || seed % TWICE_PROGRAMS == 0);
+}
+
+/* again: it is the second run of its seed. */
+static struct runner *runner_of(const struct campaign *c, uint64_t seed, bool again, struct error *e) {
+    struct lineage run = learner_lineage(c->learner, seed);
+    struct run_spec spec;
+    lineage_draw(&run, &c->asked.request, &spec);
+    int64_t end = c->learner && !again ? storm_end(&spec) : 0;
+    struct runner *r = runner_new_with(&spec, c->own, c->apart, NULL, e);
+    if (r && end) r->situations = situations_watch(r->cluster, end);
+    return r;
+}
+
+/* A run that has failed is not continued: that would only find its failure again. */
+static void learn_from(struct campaign *c, uint64_t seed, const struct runner *r) {
+    if (!r->situations || r->result.verdict == RUN_VIOLATED) return;
+    os_lock(&c->pool.lock);
+    learner_enter(c->learner, seed, r->situations);
+    os_unlock(&c->pool.lock);
+}
+
+/* result: zeroed. Returns its hash. */
+static uint64_t run_once(struct campaign *c, uint64_t seed, bool again, struct run_result *result, struct error *e) {
+    struct runner *r = runner_of(c, seed, again, e);
+    if (!r) return 0;
+    while (!runner_step(r, SLICE_NS) && !c->closing) continue;
+    runner_spent(r, e);
+    learn_from(c, seed, r);
+    result_copy(result, &r->result);
+    uint64_t hash = r->result.hash;
+    runner_free(r);
+    return hash;
+}
+
+/* If the difference is only a warning, the seed counts with the worse of its two runs. */
+static void note_difference(const struct campaign *c, struct run_result *first, const struct run_result *second) {
+    bool program = protocol_is_program(c->asked.request.protocol); /* then this is what its failure is listed with */
+    if (first->determinism != DETERMINISM_REQUIRE && !c->asked.grade) {
+        if (badness[second->verdict] > badness[first->verdict]) result_copy(first, second);
+        first->differed = true;
+        return;
+    }
+    struct property p = {DETERMINISM, .time = program ? 0 : result_time(first), .evidence = {1, EVIDENCE_RUNS},
+                         .judge = BY_CALLER};
+    property_set(&p, VERDICT_VIOLATED,
+                 program
+                     ? program_differs(c->asked.request.protocol)
+                     : "two runs of this seed differ. Look for input that the seed does not decide, such as a clock");
+    result_put(first, &p);
+}
+
+static json_t *failure_value(const struct campaign *c, uint64_t seed, const struct run_result *r, const char *text) {
+    json_t *value = json_object();
+    struct lineage run = learner_lineage(c->learner, seed);
+    put_int(value, "seed", seed);
+    if (run.count) json_object_set_new(value, "learned", lineage_value(&run));
+    json_object_set_new(value, "properties", result_violated(r));
+    put_seconds(value, "time", result_time(r));
+    put_text(value, "text", text);
+    add_raised(value, r->raisers, r->why_raised);
+    if (r->broken.assumes)
+        json_object_set_new(value, "assumption",
+                            json_pack("{s:s, s:s, s:o}", "assumes", r->broken.assumes, "broken_by",
+                                      fault_verb_name(r->broken.verb), "time", seconds_value(r->broken.at)));
+    return value;
+}
+
+/* Takes the value. repeats: the run has a hash that its replay must give. */
+static void note_failure(struct campaign *c, const qrt_campaign_row *row, json_t *value, bool repeats) {
+    struct run_spec spec;
+    struct buffer file = {0};
+    if (c->failure_count >= FAILURES_LISTED) return json_decref(value);
+    struct lineage run;
+    if (!lineage_read(&run, json_object_get(value, "learned"))) run = (struct lineage){row->seed};
+    lineage_draw(&run, &c->asked.request, &spec);
+    spec_print(&spec, repeats ? row->hash : 0, json_incref(json_object_get(value, "properties")), &file);
+    spec_free(&spec);
+    c->failures = mem_grow(c->failures, &c->failure_capacity, c->failure_count + 1, sizeof *c->failures);
+    struct failure *f = &c->failures[c->failure_count++];
+    *f = (struct failure){row->seed, value, buffer_text(&file), row->verdict == RUN_STUCK};
+    if (*c->asked.save.folder && c->saved_count < SAVED_MAX)
+        f->saved = save_write(&c->asked.save, f->seed, f->run_file);
+    c->saved_count += f->saved;
+}
+
+static size_t property_slot(struct campaign *c, const char *name) {
+    for (size_t i = 0; i < c->property_count; i++)
+        if (!strcmp(c->properties[i].name, name)) return i;
+    c->properties = mem_grow(c->properties, &c->property_capacity, c->property_count + 1, sizeof *c->properties);
+    c->properties[c->property_count] = (struct counted){property_kept_name(name)};
+    return c->property_count++;
+}
+
+static uint64_t slot_bit(size_t slot) {
+    return slot < ROW_BITS ? UINT64_C(1) << slot : 0;
+}
+
+static bool has_failed_fast(const struct campaign *c) {
+    return c->asked.fail_fast && c->failure_count;
+}
+
+/* Counts seeds that were entered, and decides which may begin now. Called with the lock held. */
+static void go_on(struct campaign *c, uint64_t entered) {
+    c->entered += entered;
+    c->cut_short |= has_failed_fast(c) || (c->asked.time_ns && stopwatch_ns() - c->started >= c->asked.time_ns);
+    if (c->cut_short) {
+        c->pool.tasks = c->pool.next > c->entered ? c->pool.next : c->entered;
+        return;
+    }
+    while (c->entered >= c->pool.tasks && c->pool.tasks < c->seeds) {
+        learner_advance(c->learner);
+        c->pool.tasks = seeds_ready(c);
+        os_wake_all(&c->pool.begun);
+    }
+}
+
+/* Records a finished seed. Called with the lock held. text: what its failure is listed with. */
+static void enter_seed(struct campaign *c, uint64_t i, const struct run_result *r, const char *text, double seconds) {
+    qrt_campaign_row *row = &c->rows[i];
+    *row = (qrt_campaign_row){c->first + i, r->hash,  r->events,  r->faults,          0,
+                              seconds,      r->nodes, r->clients, (uint8_t)r->verdict};
+    for (size_t k = 0; !c->asked.grade && k < r->verdicts.count; k++) {
+        const struct property *p = &r->verdicts.all[k];
+        size_t slot = property_slot(c, p->name);
+        total_enter(&c->properties[slot].total, p, row->seed);
+        if (p->verdict != VERDICT_VIOLATED) continue;
+        c->properties[slot].hits++;
+        row->violated |= slot_bit(slot);
+    }
+    for (size_t k = 0; k < COVERAGE_COUNT; k++) c->sometimes[k] += r->sometimes >> k & 1;
+    returned_tally(protocol_specification(c->own), &r->heard, c->sometimes + COVERAGE_COUNT);
+    c->unjudged |= r->unjudged;
+    c->differed += r->differed;
+    c->idle += r->idle;
+    reached_wire(&c->asked.reach, r->received);
+    if (!c->asked.grade && (row->verdict == RUN_VIOLATED || row->verdict == RUN_STUCK))
+        note_failure(c, row, failure_value(c, row->seed, r, text), !r->real_time && !r->differed);
+    go_on(c, 1);
+}
+
+/* e: why the seed could not run, if so. Called with the lock held. */
+static void enter_outcome(struct campaign *c, uint64_t i, struct run_result *result, const struct error *e,
+                          double seconds) {
+    if (e->status == QRT_ENOMEM || (e->status && c->asked.options)) { /* not the protocol's fault */
+        error_set(&c->refused, e->status, "seed %llu: %.400s", (unsigned long long)(c->first + i), e->text);
+        c->pool.stop = true;
+    } else if (e->status) { /* a seed that cannot be set up is our bug, and must not pass */
+        snprintf(c->error, sizeof c->error, "%s", e->text);
+        result->verdict = RUN_VIOLATED;
+        enter_seed(c, i, result, e->text, seconds);
+    } else {
+        enter_seed(c, i, result, result_text(result), seconds);
+    }
+}
+
+static void work(void *context, uint64_t i) {
+    struct campaign *c = context;
+    struct run_result result = {0}, second = {0};
+    struct error e = {0};
+    int64_t begin = stopwatch_ns();
+    uint64_t seed = c->first + i, hash = run_once(c, seed, false, &result, &e);
+    if (runs_twice(c, seed, &result) && run_once(c, seed, true, &second, &e) != hash)
+        note_difference(c, &result, &second);
+    result_free(&second);
+    double seconds = (double)(stopwatch_ns() - begin) / 1e9;
+    os_lock(&c->pool.lock);
+    while (c->asked.fail_fast && c->turn != i) os_wait(&c->turned, &c->pool.lock);
+    if (!c->closing && !has_failed_fast(c)) enter_outcome(c, i, &result, &e, seconds);
+    c->turn++;
+    os_wake_all(&c->turned);
+    os_unlock(&c->pool.lock);
+    result_free(&result);
+}
+
+static int compare_failures(const void *a, const void *b) {
+    uint64_t x = ((const struct failure *)a)->seed, y = ((const struct failure *)b)->seed;
+    return (x > y) - (x < y);
+}
+
+/* Sorts the failures by seed, so that neither the report nor the saved files depend on the number of jobs. Violations
+ * are saved first, then stuck seeds. */
+static void finish(struct campaign *c) {
+    thread_pool_stop(&c->pool);
+    c->seeds = c->pool.tasks = c->pool.done = c->entered; /* seeds start in order, and all started seeds are done */
+    c->ended = stopwatch_ns();
+    if (!c->failure_count) return;
+    sort_stable(c->failures, c->failure_count, sizeof *c->failures, compare_failures);
+    if (!*c->asked.save.folder) return;
+    size_t chosen = 0;
+    for (int stuck = 0; stuck < 2; stuck++)
+        for (size_t i = 0; i < c->failure_count; i++) {
+            struct failure *f = &c->failures[i];
+            if (f->stuck != stuck) continue;
+            bool wanted = chosen++ < SAVED_MAX;
+            if (wanted && !f->saved) f->saved = save_write(&c->asked.save, f->seed, f->run_file);
+            if (!wanted && f->saved) save_remove(&c->asked.save, f->seed);
+            f->saved = wanted && f->saved;
+        }
+}
+
+void campaign_stop(struct campaign *c) {
+    finish(c);
+}
+
+/* ---- seeds that the caller runs ---- */
+
+/* The seed of the next run. */
+static uint64_t next_seed(const struct campaign *c) {
+    uint64_t place = c->first + c->pool.done;
+    return c->asked.grade ? grade_seed(c->asked.grade, place) : place;
+}
+
+/* Whether the seed must run a second time. It need not if the caller has judged determinism in other processes. */
+static bool repeats(const struct campaign *c, const struct run_result *r) {
+    uint64_t place = c->first + c->pool.done;
+    if (!c->asked.grade) return runs_twice(c, place, r);
+    return grade_repeats(place) && !r->real_time && !verdicts_find(&r->verdicts, DETERMINISM) && !r->late;
+}
+
+static bool is_over(const struct campaign *c) {
+    return c->pool.done >= c->seeds || c->cut_short || (c->asked.grade && grade_ended(c->asked.grade));
+}
+
+struct reached *campaign_reach(struct campaign *c) {
+    return &c->asked.reach;
+}
+
+int64_t campaign_time(const struct campaign *c) {
+    return c->asked.grade ? grade_time(c->asked.grade) : 0;
+}
+
+struct runner *campaign_next(struct campaign *c, struct error *e) {
+    if (!c->apart) {
+        error_set(e, QRT_EINVAL, "this campaign runs its seeds itself");
+        return NULL;
+    }
+    if (is_over(c)) return NULL;
+    struct runner *r = runner_of(c, next_seed(c), c->again, e);
+    if (r && c->asked.grade) r->asks = c->again ? 0 : grade_asks(c->first + c->pool.done);
+    c->given = r;
+    return r;
+}
+
+qrt_status campaign_enter(struct campaign *c, const struct runner *r, struct error *e) {
+    uint64_t place = c->first + c->pool.done;
+    if (!r || r != c->given || r->phase != RUN_DONE)
+        return error_set(e, QRT_EINVAL,
+                         "only the last run that the campaign returned can be entered, and only after its end");
+    if (runner_spent(r, e)) return QRT_ENOMEM;
+    if (c->asked.grade && program_host_failed(r->cluster, e)) return e->status;
+    c->given = NULL;
+    learn_from(c, place, r);
+    bool second = c->again;
+    if (c->asked.grade && !second) grade_enter(c->asked.grade, place, r);
+    if (!second) result_copy(&c->first_run, &r->result);
+    c->again = !second && repeats(c, &r->result);
+    if (c->again) return QRT_OK;
+    struct run_result *result = &c->first_run;
+    const char *why =
+        protocol_is_program(c->asked.request.protocol) ? program_differs(c->asked.request.protocol) : NULL;
+    if (c->asked.grade && why && !result->real_time && program_markable(result->hash != r->result.hash, e))
+        return e->status;
+    if (c->asked.grade && second) grade_compare(c->asked.grade, place, result, &r->result, why);
+    if (result->hash != r->result.hash) note_difference(c, result, &r->result);
+    enter_seed(c, c->pool.done++, result, result_text(result), (double)(stopwatch_ns() - r->began) / 1e9);
+    return QRT_OK;
+}
+
+/* ---- running all seeds ---- */
+
+static qrt_status run_apart(struct campaign *c, uint64_t *done, uint64_t *total) {
+    if (done) *done = c->pool.done;
+    if (total) *total = c->seeds;
+    if (!is_over(c)) return QRT_MORE;
+    if (!c->ended) finish(c);
+    return QRT_OK;
+}
+
+qrt_status campaign_run(struct campaign *c, int64_t wait_ns, uint64_t *done, uint64_t *total) {
+    uint64_t now_done;
+    if (c->apart) return run_apart(c, done, total);
+    if (!c->pool.started && !c->pool.done) c->started = stopwatch_ns();
+    qrt_status s = thread_pool_poll(&c->pool, wait_ns, &now_done);
+    if (done) *done = now_done;
+    if (total) *total = c->seeds;
+    os_lock(&c->pool.lock);
+    qrt_status refused = c->refused.status;
+    os_unlock(&c->pool.lock);
+    if (refused) return refused;
+    if (s == QRT_OK && !c->ended) finish(c);
+    return s;
+}
+
+const char *campaign_refused(const struct campaign *c) {
+    return c->refused.text;
+}
+
+void campaign_free(struct campaign *c) {
+    if (!c) return;
+    c->closing = true;
+    thread_pool_free(&c->pool);
+    os_condition_free(&c->turned);
+    learner_free(c->learner);
+    for (size_t i = 0; i < c->failure_count; i++) {
+        json_decref(c->failures[i].value);
+        free(c->failures[i].run_file);
+    }
+    free(c->properties);
+    result_free(&c->first_run);
+    free(c->failures);
+    os_release(c->rows, c->row_count * sizeof *c->rows);
+    arguments_free(&c->asked);
+    buffer_free(&c->report);
+    free(c);
+}
+
+/* ---- parts that run elsewhere ---- */
+
+const char *campaign_generation(struct campaign *c) {
+    uint64_t seeds = is_over(c) ? 0 : seeds_ready(c) - c->entered, most = GENERATION + c->entered / 4;
+    if (c->asked.time_ns && seeds > most) seeds = most; /* the time is looked at only between parts */
+    json_t *root = json_pack("{s:I, s:I}", "first", (json_int_t)(c->first + c->entered), "seeds", (json_int_t)seeds);
+    if (c->learner) json_object_set_new(root, "learned", learner_chosen(c->learner));
+    return dump_value(root, &c->report, 17);
+}
+
+/* A part has no run files: the receiver makes them from its own spec, which says where it finds the code. */
+const char *campaign_part(struct campaign *c) {
+    json_t *rows = json_array(), *failures = json_array(), *names = json_array(), *hits = json_array(),
+           *totals = json_array(), *sometimes = json_array();
+    for (uint64_t i = 0; i < c->pool.done; i++) { /* the finished seeds are the first ones */
+        const qrt_campaign_row *r = &c->rows[i];
+        json_array_append_new(rows, json_pack("[I, I, I, I, I, f, i, i, i]", (json_int_t)r->seed, (json_int_t)r->hash,
+                                              (json_int_t)r->events, (json_int_t)r->faults, (json_int_t)r->violated,
+                                              r->seconds, r->nodes, r->clients, r->verdict));
+    }
+    for (size_t i = 0; i < c->failure_count; i++) json_array_append(failures, c->failures[i].value);
+    for (size_t i = 0; i < c->property_count; i++) {
+        json_array_append_new(names, words_value(c->properties[i].name));
+        json_array_append_new(hits, json_integer((json_int_t)c->properties[i].hits));
+        json_array_append_new(totals, total_part(&c->properties[i].total));
+    }
+    for (size_t i = 0; i < COVERAGE_COUNT + TALLY_SIZE; i++)
+        json_array_append_new(sometimes, json_integer((json_int_t)c->sometimes[i]));
+    json_t *root = json_pack("{s:s, s:o, s:o, s:o, s:o, s:o, s:s}", "version", version_text(), "rows", rows, "failures",
+                             failures, "properties", names, "hits", hits, "sometimes", sometimes, "error", c->error);
+    json_object_set_new(root, "totals", totals);
+    put_int(root, "unjudged", c->unjudged);
+    put_int(root, "differed", c->differed);
+    put_int(root, "idle", c->idle);
+    json_object_set_new(root, "unreached", reached_value(&c->asked.reach));
+    if (c->learner) json_object_set_new(root, "situations", learner_reached(c->learner));
+    if (c->asked.grade) json_object_set_new(root, "grade", grade_part(c->asked.grade));
+    return dump_value(root, &c->report, 17);
+}
+
+/* bits: for each bit of the part's rows, the same property's bit in this campaign. */
+static bool add_row(struct campaign *c, json_t *given, const uint64_t bits[ROW_BITS]) {
+    json_int_t seed, hash, events, faults, violated;
+    int nodes, clients, verdict;
+    double seconds;
+    if (json_unpack(given, "[I, I, I, I, I, F, i, i, i]", &seed, &hash, &events, &faults, &violated, &seconds, &nodes,
+                    &clients, &verdict))
+        return false;
+    uint64_t i = (uint64_t)seed - c->first;
+    if (i >= c->seeds || c->rows[i].events) return false;
+    c->rows[i] = (qrt_campaign_row){(uint64_t)seed, (uint64_t)hash,  (uint64_t)events,  (uint64_t)faults, 0,
+                                    seconds,        (uint16_t)nodes, (uint16_t)clients, (uint8_t)verdict};
+    for (uint64_t left = (uint64_t)violated; left; left &= left - 1) c->rows[i].violated |= bits[__builtin_ctzll(left)];
+    return true;
+}
+
+static bool add_failure(struct campaign *c, json_t *given) {
+    json_int_t seed;
+    const char *text;
+    if (json_unpack(given, "{s:I, s:[*], s:s}", "seed", &seed, "properties", "text", &text) ||
+        (uint64_t)seed - c->first >= c->seeds || c->rows[(uint64_t)seed - c->first].seed != (uint64_t)seed)
+        return false;
+    note_failure(c, &c->rows[(uint64_t)seed - c->first], json_incref(given), true);
+    return true;
+}
+
+static bool add_part(struct campaign *c, json_t *root) {
+    json_t *rows, *failures, *names, *hits, *sometimes, *one;
+    const char *version, *error;
+    uint64_t bits[ROW_BITS] = {0};
+    size_t i;
+    if (json_unpack(root, "{s:s, s:o, s:o, s:o, s:o, s:o, s:s}", "version", &version, "rows", &rows, "failures",
+                    &failures, "properties", &names, "hits", &hits, "sometimes", &sometimes, "error", &error) ||
+        strcmp(version, version_text()))
+        return false;
+    json_array_foreach(names, i, one) {
+        if (!json_is_string(one)) return false;
+        size_t slot = property_slot(c, json_string_value(one));
+        if (i < ROW_BITS) bits[i] = slot_bit(slot);
+        c->properties[slot].hits += (uint64_t)json_integer_value(json_array_get(hits, i));
+        if (!total_add(&c->properties[slot].total, json_array_get(json_object_get(root, "totals"), i))) return false;
+    }
+    for (i = 0; i < COVERAGE_COUNT + TALLY_SIZE; i++)
+        c->sometimes[i] += (uint64_t)json_integer_value(json_array_get(sometimes, i));
+    json_array_foreach(rows, i, one) if (!add_row(c, one, bits)) return false;
+    json_array_foreach(failures, i, one) if (!add_failure(c, one)) return false;
+    if (c->asked.grade && !grade_add(c->asked.grade, json_object_get(root, "grade"))) return false;
+    c->unjudged |= (uint64_t)json_integer_value(json_object_get(root, "unjudged"));
+    c->differed += (uint64_t)json_integer_value(json_object_get(root, "differed"));
+    c->idle += (uint64_t)json_integer_value(json_object_get(root, "idle"));
+    reached_add(&c->asked.reach, json_object_get(root, "unreached"));
+    if (*error) text_format(c->error, sizeof c->error, "%s", error);
+    if (c->learner && !learner_add(c->learner, json_object_get(root, "situations"))) return false;
+    c->pool.done += json_array_size(rows);
+    go_on(c, json_array_size(rows));
+    return true;
+}
+
+qrt_status campaign_add(struct campaign *c, struct bytes part, struct error *e) {
+    json_t *root = text_to_json(part.data, part.size, 0, NULL);
+    bool added = !c->pool.started && root && add_part(c, root);
+    json_decref(root);
+    if (added) return QRT_OK;
+    return error_set(e, QRT_EPARSE,
+                     "this is not a missing part of this campaign, or another version than this one (%s) ran it",
+                     version_text());
+}
+
+/* ---- the report ---- */
+
+static json_t *failure_listed(const struct campaign *c, const struct failure *f) {
+    json_t *root = json_copy(f->value);
+    json_object_set_new(root, "run", text_to_json(f->run_file, strlen(f->run_file), 0, NULL));
+    if (!f->saved) return root;
+    char *path = save_path(&c->asked.save, f->seed);
+    put_text(root, "file", path);
+    free(path);
+    return root;
+}
+
+static void add_warning(json_t *root, const char *text) {
+    if (!json_object_get(root, "warnings")) json_object_set_new(root, "warnings", json_array());
+    json_array_append_new(json_object_get(root, "warnings"), json_pack("s+", "warning: ", text));
+}
+
+/* A directive may miss its target in some seeds. If it does so in all, the user's plan is probably wrong. */
+static void warn_of_idle_plan(const struct campaign *c, json_t *root) {
+    if (!c->asked.request.plan || c->asked.grade || !c->idle || c->idle < c->seeds) return;
+    add_warning(root,
+                "in every seed, a directive of the plan found no node, such as a leader, or no message of its kind, "
+                "and did nothing; check its time and its names");
+}
+
+static void warn_of_differences(const struct campaign *c, json_t *root) {
+    if (!c->differed || !protocol_is_program(c->asked.request.protocol)) return;
+    put_int(root, "differed", c->differed);
+    add_warning(root, program_differs(c->asked.request.protocol));
+}
+
+/* Returns the number of events of all seeds. */
+static uint64_t add_counts(const struct campaign *c, json_t *root) {
+    json_t *properties = json_object(), *sometimes = json_object();
+    const struct protocol_campaign *campaign = c->asked.request.protocol->campaign;
+    const char *wanted = campaign ? campaign->sometimes : NULL;
+    uint64_t events = 0, hash = 0, unknown = 0, faults_least = UINT64_MAX, events_least = UINT64_MAX;
+    for (size_t i = 0; i < c->property_count; i++) put_int(properties, c->properties[i].name, c->properties[i].hits);
+    for (size_t i = 0; i < COVERAGE_COUNT; i++)
+        if (wanted && text_lists(wanted, coverage_name(i))) put_int(sometimes, coverage_name(i), c->sometimes[i]);
+    for (uint64_t i = 0; i < c->seeds; i++) {
+        const qrt_campaign_row *r = &c->rows[i];
+        events += r->events;
+        unknown += r->verdict == RUN_UNKNOWN;
+        if (r->faults < faults_least) faults_least = r->faults;
+        if (r->events < events_least) events_least = r->events;
+        hash = hash_bytes(&r->hash, sizeof r->hash, hash);
+    }
+    json_object_set_new(root, "properties", properties);
+    json_object_set_new(root, "sometimes", sometimes);
+    returned_report(protocol_specification(c->own), c->sometimes + COVERAGE_COUNT, "in any seed", root);
+    unjudged_warn(c->unjudged, root);
+    warn_of_differences(c, root);
+    warn_of_idle_plan(c, root);
+    put_int(root, "events", events);
+    put_int(root, "events_least", events_least);
+    put_int(root, "faults_least", faults_least);
+    put_int(root, "unknown", unknown);
+    json_object_set_new(root, "hash", hash_value(hash));
+    return events;
+}
+
+static bool is_claim(const struct campaign *c, const char *property) {
+    const struct specification *s = protocol_specification(c->own);
+    for (size_t i = 0; s && i < s->count; i++)
+        if (!strcmp(s->claims[i].name, property)) return true;
+    return false;
+}
+
+/* Adds what each property has judged. False: a checker met an event that it could not judge. */
+static bool add_totals(const struct campaign *c, json_t *root) {
+    json_t *judged = json_object(), *evidence = json_object(), *why_unknown = json_object();
+    bool known = true;
+    for (size_t i = 0; i < c->property_count; i++) {
+        const char *name = c->properties[i].name;
+        const struct total *t = &c->properties[i].total;
+        char why[TOTAL_WHY_MAX];
+        put_int(judged, name, t->judged);
+        put_text(evidence, name, evidence_words(total_evidence(t)).text);
+        if (!t->unknown) continue;
+        total_why(t, t->first_unknown, why);
+        put_text(why_unknown, name, why);
+        known = known && !checkers_acts(name) && !is_claim(c, name);
+    }
+    json_object_set_new(root, "judged", judged);
+    json_object_set_new(root, "evidence", evidence);
+    json_object_set_new(root, "why_unknown", why_unknown);
+    return known;
+}
+
+/* The properties that the checkers leave out, by the configuration of the first seed. */
+static json_t *left_out_of(struct campaign *c) {
+    struct cluster *first = arguments_cluster(&c->asked, 0);
+    json_t *left_out = left_out_value(first);
+    cluster_free(first);
+    return left_out;
+}
+
+static bool can_be_searched(const struct campaign *c) {
+    const struct protocol *p = c->asked.request.protocol;
+    return !c->asked.grade && (c->own || p->untimed);
+}
+
+const char *campaign_report(struct campaign *c) {
+    json_t *violations = json_array(), *stuck = json_array();
+    for (size_t i = 0; i < c->failure_count; i++)
+        json_array_append_new(c->failures[i].stuck ? stuck : violations, failure_listed(c, &c->failures[i]));
+    json_t *root =
+        json_pack("{s:I, s:I, s:s, s:s, s:o, s:o, s:f, s:I, s:s, s:o}", "seeds", (json_int_t)c->pool.done, "first",
+                  (json_int_t)c->first, "protocol", c->asked.request.protocol->name, "bug", c->asked.bug, "violations",
+                  violations, "stuck", stuck, "seconds", (double)(c->ended - c->started) / 1e9, "jobs",
+                  (json_int_t)c->pool.jobs, "error", c->error, "unsaved", words_value(c->asked.save.why));
+    uint64_t events = add_counts(c, root);
+    bool known = add_totals(c, root);
+    json_t *left_out = left_out_of(c);
+    put_bool(root, "ok", known && !c->failure_count && !json_object_get(root, "missed"));
+    if (json_is_true(json_object_get(root, "ok")) && can_be_searched(c)) put_bool(root, "searchable", true);
+    json_object_set_new(root, "not_judged", left_out);
+    json_object_set_new(root, "unreached", reached_value(&c->asked.reach));
+    add_build(root);
+    if (c->asked.grade) grade_reached(c->asked.grade, root);
+    if (c->asked.grade)
+        json_object_set_new(
+            root, "grade",
+            grade_value(c->asked.grade, c->pool.done, events, (double)(c->ended - c->started) / 1e9, left_out));
+    json_array_extend(json_object_get(json_object_get(root, "grade"), "hints"), json_object_get(root, "warnings"));
+    return dump_value(root, &c->report, 12);
+}
+
+qrt_verdict campaign_verdict(const struct campaign *c) {
+    uint8_t worst = RUN_OK;
+    for (uint64_t i = 0; i < c->seeds; i++)
+        if (badness[c->rows[i].verdict] > badness[worst]) worst = c->rows[i].verdict;
+    return (qrt_verdict)worst;
+}
+
+const qrt_campaign_row *campaign_rows(const struct campaign *c, size_t *count) {
+    *count = c->seeds;
+    return c->rows;
+}
+
+qrt_status campaign_draw(struct bytes text, const struct protocol *own, uint64_t seed, struct run_spec *spec,
+                         struct error *e) {
+    struct campaign_arguments *asked = mem_zero(1, sizeof *asked);
+    qrt_status s = arguments_read(asked, text, own, NULL, e);
+    if (!s) spec_draw(spec, &asked->request, seed);
+    arguments_free(asked);
+    free(asked);
+    return s;
+}
+
+qrt_status campaign_run_file(struct bytes text, uint64_t seed, struct buffer *out, struct error *e) {
+    struct run_spec spec;
+    if (campaign_draw(text, NULL, seed, &spec, e)) return e->status;
+    spec_print(&spec, 0, NULL, out);
+    spec_free(&spec);
+    return QRT_OK;
+}

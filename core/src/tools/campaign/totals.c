@@ -1,0 +1,56 @@
+/* See totals.h. */
+#include "tools/campaign/totals.h"
+
+#include <inttypes.h>
+#include <string.h>
+
+#include "base/json.h"
+#include "base/text.h"
+
+static void add_judged(struct total *t, uint64_t judged, uint64_t seeds, const char *unit) {
+    t->judged += judged;
+    t->seeds += seeds;
+    bool open = !*t->unit || strstr(t->unit, EVIDENCE_SILENT); /* that is said only if it is true of all seeds */
+    if (open && unit && *unit) text_format(t->unit, sizeof t->unit, "%s", unit);
+}
+
+static void add_unknown(struct total *t, uint64_t seeds, uint64_t first, const char *why) {
+    if (!t->unknown || first < t->first_unknown) {
+        t->first_unknown = first;
+        text_format(t->why, sizeof t->why, "%s", why);
+    }
+    t->unknown += seeds;
+}
+
+void total_count(struct total *t, struct evidence e) {
+    add_judged(t, e.judged, e.judged > 0, e.unit);
+}
+
+void total_enter(struct total *t, const struct property *p, uint64_t seed) {
+    total_count(t, p->evidence);
+    if (p->verdict == VERDICT_UNKNOWN) add_unknown(t, 1, seed, p->text);
+}
+
+json_t *total_part(const struct total *t) {
+    return json_pack("[I, I, s, I, I, o]", (json_int_t)t->judged, (json_int_t)t->seeds, t->unit, (json_int_t)t->unknown,
+                     (json_int_t)t->first_unknown, words_value(t->why));
+}
+
+bool total_add(struct total *t, json_t *part) {
+    json_int_t judged, seeds, unknown, first;
+    const char *unit, *why;
+    if (json_unpack(part, "[I, I, s, I, I, s]", &judged, &seeds, &unit, &unknown, &first, &why)) return false;
+    add_judged(t, (uint64_t)judged, (uint64_t)seeds, unit);
+    if (unknown) add_unknown(t, (uint64_t)unknown, (uint64_t)first, why);
+    return true;
+}
+
+struct evidence total_evidence(const struct total *t) {
+    const char *unit = *t->unit ? t->unit : EVIDENCE_RUNS;
+    return (struct evidence){t->judged, unit, t->seeds, strstr(unit, EVIDENCE_RUNS) == unit ? NULL : "seed(s)"};
+}
+
+void total_why(const struct total *t, uint64_t seed, char why[TOTAL_WHY_MAX]) {
+    text_format(why, TOTAL_WHY_MAX, "in %s; seed %" PRIu64 ": %s",
+                evidence_words((struct evidence){t->unknown, "seed(s)"}).text, seed, t->why);
+}

@@ -1,0 +1,171 @@
+/* See explore.h. */
+#include "tools/explore/explore.h"
+
+#include <stdlib.h>
+
+#include "base/interrupt.h"
+#include "base/json.h"
+#include "base/stopwatch.h"
+#include "protocol/acts.h"
+#include "tools/explore/constraint.h"
+#include "tools/explore/eventually.h"
+#include "tools/explore/found.h"
+#include "tools/explore/own.h"
+#include "tools/explore/passes.h"
+#include "tools/explore/symmetric.h"
+#include "tools/explore/witnesses.h"
+
+#define TELL_EVERY_NS (20 * QRT_MILLISECOND)
+
+struct watcher {
+    const struct wanted *wanted;
+    const struct explore_caller *caller;
+    struct own *own;
+    struct witnesses witnesses;
+    uint64_t budget, *memory; /* bytes for the whole search; what a user's protocol leaves of them */
+    struct search *search;
+    int64_t due; /* stopwatch_ns of the next call of `progress` */
+};
+
+static bool goes_on(void *context, uint64_t distinct, uint32_t depth) {
+    struct watcher *w = context;
+    if (w->own && own_refused(w->own)->status) return false;
+    if (w->own) *w->memory = w->budget > own_memory(w->own) ? w->budget - own_memory(w->own) : 0;
+    if (!w->caller->progress || stopwatch_ns() < w->due) return true;
+    bool more = w->caller->progress(w->caller->context, distinct, depth);
+    w->due = stopwatch_ns() + TELL_EVERY_NS;
+    return more;
+}
+
+static bool violates(void *context, const struct nodes *n, const uint32_t *places) {
+    struct watcher *w = context;
+    if (w->wanted->plans) witnesses_note(&w->witnesses, w->wanted, w->search, places);
+    return own_violates(w->own, n, places);
+}
+
+static bool step_violates(void *context, const struct nodes *n, const uint32_t *before, const uint32_t *after) {
+    const struct watcher *w = context;
+    return own_step_violates(w->own, n, before, after);
+}
+
+static bool admits(void *context, const struct nodes *n, const uint32_t *places) {
+    struct watcher *w = context;
+    return own_admits(w->own, n, places);
+}
+
+/* Like goes_on, between two calls of a user's function after the search has ended. A violation that was found stays. */
+static bool shows_more(void *context) {
+    struct watcher *w = context;
+    struct search *s = w->search;
+    int64_t budget = w->wanted->bounds.time_ns;
+    bool late = budget && stopwatch_ns() - w->wanted->since > budget;
+    bool more = !late && !interrupt_seen() && goes_on(w, s->count, s->depth);
+    if (!more && s->end == SEARCH_COMPLETE) s->end = late ? SEARCH_TIME : SEARCH_INTERRUPTED;
+    return more;
+}
+
+/* Returns an error if the search shows that the caller's symmetry or constraint is wrong. */
+static qrt_status run(const struct wanted *w, struct pass *found) {
+    struct watcher watch = {.wanted = w, .caller = w->caller, .own = w->own};
+    struct search s = {.system = {.bounds = w->bounds, .node_count = (uint16_t)w->nodes}};
+    watch.budget = w->bounds.memory;
+    watch.memory = &s.system.bounds.memory;
+    watch.search = &s;
+    const struct specification *claims = protocol_specification(w->protocol);
+    s.goes_on = goes_on;
+    s.violates = w->own ? violates : NULL;
+    s.step_violates = claims && claims->of[CLAIM_STEP] ? step_violates : NULL;
+    s.admits = w->constrained ? admits : NULL;
+    s.context = &watch;
+    struct acts acts = {0};
+    struct protocol_config config = {.members = w->members,
+                                     .member_count = s.system.node_count,
+                                     .options = w->options,
+                                     .bugs = w->bugs,
+                                     .acts = &acts,
+                                     .context = protocol_class(w->protocol)};
+    struct check_config checks = {.members = w->members,
+                                  .member_count = s.system.node_count,
+                                  .byzantine = protocol_byzantine(w->protocol).count,
+                                  .byzantine_nodes = protocol_byzantine(w->protocol).ids,
+                                  .fixed_members = !protocol_byzantine(w->protocol).count,
+                                  .judged_by = protocol_judged_by(w->protocol, w->options)};
+    int64_t left = w->since + w->bounds.time_ns - stopwatch_ns();
+    if (w->bounds.time_ns) s.system.bounds.time_ns = left > 0 ? left : 1;
+    nodes_init(&s.system.nodes, w->protocol, &config, w->proposals);
+    judges_init(&s.system.judges, &checks);
+    s.system.nodes.eventually = w->eventually;
+    s.system.nodes.debts = w->goals.debts;
+    s.system.nodes.fifo = w->bounds.fifo;
+    s.system.nodes.clients = w->clients;
+    s.system.nodes.retries = w->eventually && w->goals.decided;
+    s.system.nodes.fixed_coins = w->fixed_coins;
+    s.system.untorn = w->pass == PASS_PROGRESS && claims && claims->of[CLAIM_THEN];
+    if (w->own) own_attach(w->own, &s.system.nodes);
+    struct stall stall = {0};
+    interrupt_watch();
+    if (w->eventually)
+        progress_pursue(&s, &w->goals, &stall);
+    else
+        search_run(&s);
+    if (w->own && (s.end == SEARCH_COMPLETE || s.end == SEARCH_VIOLATED)) own_show_orders(w->own, shows_more, &watch);
+    if (w->own && s.end == SEARCH_COMPLETE && !own_needs_order(w->own)) own_check_nodes(w->own);
+    interrupt_leave();
+    bool refused = w->own && (own_refused(w->own)->status || own_needs_order(w->own));
+    qrt_status status = w->own && !refused ? symmetric_check(w, &s.system) : QRT_OK;
+    if (!refused && !status) status = constraint_check(w, &s);
+    if (!refused && !status)
+        *found = found_in_pass(w, &s, &stall, (double)(stopwatch_ns() - w->since) / 1e9);
+    else
+        free(stall.path);
+    if (found->report && w->plans && extent_is_complete(&found->extent))
+        json_object_set_new(found->report, "plans", witnesses_value(&watch.witnesses, w, &s));
+    witnesses_free(&watch.witnesses);
+    search_free(&s);
+    acts_free(&acts);
+    return status;
+}
+
+qrt_status explore(struct bytes spec_json, struct buffer *report, struct error *e) {
+    return explore_for(&(struct explore_caller){0}, spec_json, report, e);
+}
+
+/* A user's protocol is searched again if the order of its dicts turns out to matter, or if a timeout beyond the bound
+ * may be what is refused. Afterwards `pass` has what the next one needs: ordered, heard and goals. */
+static qrt_status run_pass(struct wanted *pass, struct bytes spec_json, struct pass *found) {
+    for (pass->strict = false;;) {
+        struct wanted w = *pass;
+        qrt_status status = wanted_read(&w, spec_json);
+        if (!status) status = run(&w, found);
+        bool again = !status && w.own && own_needs_order(w.own);
+        if (again)
+            pass->ordered = true;
+        else if (!status && w.goals.limited && !w.strict && own_refused(w.own)->status == QRT_EUNSUPPORTED)
+            again = pass->strict = true;
+        if (!status && !again && w.own && own_refused(w.own)->status) status = (*w.e = *own_refused(w.own)).status;
+        if (!status && !again && w.own) pass->heard = own_heard(w.own);
+        if (w.pass == PASS_FIRST) pass->goals = w.goals;
+        wanted_free(&w);
+        if (!again) return status;
+        pass_free(found);
+        *found = (struct pass){0};
+    }
+}
+
+qrt_status explore_for(const struct explore_caller *caller, struct bytes spec_json, struct buffer *report,
+                       struct error *e) {
+    const struct specification *own = protocol_specification(caller->own);
+    struct wanted pass = {.e = e, .caller = caller, .since = stopwatch_ns()};
+    struct pass found[PASSES] = {0};
+    qrt_status status = run_pass(&pass, spec_json, &found[PASS_FIRST]);
+    bool goals = own && eventually_has_goals(&pass) && found[PASS_FIRST].finished;
+    pass.pass = PASS_DEBTS;
+    if (!status && found[PASS_FIRST].owes) status = run_pass(&pass, spec_json, &found[PASS_DEBTS]);
+    pass.pass = PASS_PROGRESS;
+    if (!status && goals && found[PASS_DEBTS].extent.end != SEARCH_INTERRUPTED)
+        status = run_pass(&pass, spec_json, &found[PASS_PROGRESS]);
+    if (!status && caller->own) passes_join(own, &pass.heard, found);
+    if (!status) print_value(json_incref(found[PASS_FIRST].report), JSON_INDENT(1), report);
+    for (size_t i = 0; i < PASSES; i++) pass_free(&found[i]);
+    return status;
+}

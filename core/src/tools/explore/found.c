@@ -1,0 +1,271 @@
+/* See found.h. */
+#include "tools/explore/found.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+#include "base/hash.h"
+#include "base/text.h"
+#include "check/unjudged.h"
+#include "cluster/json/values.h"
+#include "record/trace/named.h"
+#include "report/explain/explain.h"
+#include "report/text/report.h"
+#include "tools/explore/eventually.h"
+#include "tools/explore/findings.h"
+#include "tools/explore/own.h"
+#include "tools/explore/rest.h"
+#include "tools/explore/simulated.h"
+#include "tools/explore/untried.h"
+
+#define TOLD                                                                                                \
+    (KIND(BALLOT) | KIND(DECIDE) | KIND(VOTE) | KIND(ROLE) | KIND(APPEND) | KIND(TRUNCATE) | KIND(COMMIT) | \
+     KINDS_OF_APPLICATIONS)
+
+/* The proposal with that hash; NULL if there is no such proposal. */
+static const struct bytes *proposal_of(const struct search *s, uint64_t hash) {
+    for (size_t i = 0; i < s->system.bounds.proposals; i++)
+        if (hash_bytes(s->system.nodes.proposals[i].data, s->system.nodes.proposals[i].size, 0) == hash)
+            return &s->system.nodes.proposals[i];
+    return NULL;
+}
+
+/* Describes an event of a step. False: the event is not shown. */
+static bool say_event(const struct search *s, const qrt_event *e, char *out, size_t size) {
+    const struct bytes *value = proposal_of(s, e->value);
+    char ballot[40];
+    if (e->kind == QRT_KIND_STATE && e->detail == QRT_TRANSACTION_PRECOMMITTED &&
+        s->system.nodes.protocol->untimed->refused_by) {
+        text_format(out, size, "n%u is precommitted", e->node);
+        return true;
+    }
+    if (!kind_in(e->kind, TOLD) && !trace_own_name(e, (char[NAME_TEXT_MAX]){0})) return false;
+    if (e->kind == QRT_KIND_DECIDE && value && s->system.nodes.protocol->user && !e->detail) {
+        text_format(out, size, "n%u decides \"%.*s\" in instance %llu", e->node, (int)value->size,
+                    (const char *)value->data, (unsigned long long)e->index);
+        return true;
+    }
+    if (e->kind == QRT_KIND_DECIDE && value && !s->system.nodes.protocol->user) {
+        bool rounds = s->system.nodes.protocol->untimed->rounds;
+        trace_print_term(ballot, sizeof ballot, e->term, !rounds);
+        text_format(out, size, "n%u decides \"%.*s\" in instance %llu, %s %s", e->node, (int)value->size,
+                    (const char *)value->data, (unsigned long long)e->index, rounds ? "in round" : "by ballot", ballot);
+        return true;
+    }
+    explain_event(e, out, size);
+    size_t length = strlen(out);
+    if (value) text_format(out + length, size - length, ": \"%.*s\"", (int)value->size, (const char *)value->data);
+    return true;
+}
+
+static void say_answers(struct nodes *n, const struct step *step, json_t *then, struct buffer *text) {
+    const struct reaction *r = nodes_step(n, step->place, step->input);
+    for (uint32_t i = 0; i < n->clients->count; i++) {
+        if (!r->answers[i]) continue;
+        buffer_printf(text, "\n       ");
+        size_t at = text->size;
+        buffer_printf(text, "n%u answers ", n->places[step->place].node);
+        register_say(n->clients, i, r->answers[i], text);
+        json_array_append_new(then, words_value(buffer_text(text) + at));
+    }
+}
+
+/* A first start is worth a line only if it could have gone another way. */
+static bool is_hidden(struct nodes *n, const struct step *step) {
+    return place_is_unborn(&n->places[step->place]) && !step->input.write &&
+           nodes_step(n, step->place, step->input)->draws.count <= 1;
+}
+
+/* The steps to the violation: [{"says", "then": [..]}], and the same as text. */
+static json_t *steps_of(struct search *s, const struct step *path, size_t count, struct buffer *text) {
+    char says[EXPLAIN_SAYS_MAX];
+    json_t *out = json_array();
+    for (size_t i = 0; i < count; i++) {
+        if (is_hidden(&s->system.nodes, &path[i])) continue;
+        json_t *then = json_array();
+        buffer_printf(text, "\n%3zu. ", json_array_size(out) + 1);
+        size_t at = text->size;
+        nodes_say(&s->system.nodes, path[i].place, path[i].input, text);
+        struct draws draws = nodes_step(&s->system.nodes, path[i].place, path[i].input)->draws;
+        if (draws.count > 1) buffer_printf(text, "; it draws outcome %u of %u", draws.drawn + 1, draws.count);
+        json_array_append_new(out, json_pack("{s:o, s:o}", "says", words_value(buffer_text(text) + at), "then", then));
+        for (uint32_t k = 0; k < path[i].event_count; k++) {
+            if (!say_event(s, &s->system.nodes.events[path[i].event + k], says, sizeof says)) continue;
+            buffer_printf(text, "\n       %s", says);
+            json_array_append_new(then, words_value(says));
+        }
+        if (s->system.nodes.clients) say_answers(&s->system.nodes, &path[i], then, text);
+    }
+    return out;
+}
+
+/* Which reductions were on, and how they were used. */
+static void say_reductions(const struct search *s, struct buffer *text) {
+    const struct system *y = &s->system;
+    bool nodes = y->symmetry.count > 1, values = y->values_alike;
+    const char *symmetry = nodes && values ? "on, of nodes and values" : nodes ? "on, of nodes" : "on, of values";
+    const char *order = s->pooled ? "on" : system_forgets(y) ? "on, only for ignored messages" : "not used";
+    if (!s->pooled && system_pools(y)) order = "on at first, then the search began again without it";
+    if (!nodes && !values) symmetry = y->bounds.symmetry ? "none found" : "off";
+    buffer_printf(text, "\nsymmetry: %s%s; partial order: %s", symmetry,
+                  y->symmetry.broken ? " (the nodes did not act alike)" : "", y->bounds.partial_order ? order : "off");
+}
+
+/* The protocol and its bounds, as a line. */
+static void say_title(const struct wanted *w, const struct search *s, struct buffer *text) {
+    buffer_printf(text, "%s with %llu node%s, %u %s%s, at most %u crash%s", w->protocol->name,
+                  (unsigned long long)w->nodes, w->nodes == 1 ? "" : "s", s->system.bounds.proposals,
+                  w->clients ? "operation" : "proposal", s->system.bounds.proposals == 1 ? "" : "s",
+                  s->system.bounds.crashes, s->system.bounds.crashes == 1 ? "" : "es");
+    if (w->goals.limited)
+        buffer_printf(text, " and the states that %u timeout%s can reach", w->goals.timeouts,
+                      w->goals.timeouts == 1 ? "" : "s");
+    else if (s->system.bounds.timeouts == BOUND_NONE)
+        buffer_printf(text, " and any number of timeouts%s", w->fixed_coins ? "; the coins are fixed" : "");
+    else
+        buffer_printf(text, " and %u timeout%s", s->system.bounds.timeouts, s->system.bounds.timeouts == 1 ? "" : "s");
+    if (s->system.bounds.rounds) buffer_printf(text, ", up to round %u", s->system.bounds.rounds);
+    if (s->system.bounds.disk_loss) buffer_printf(text, "; one disk may be wiped or damaged");
+    bool reliable = w->bounds.lossless && w->bounds.copies == 1;
+    if (w->bounds.fifo || reliable)
+        buffer_printf(text, "; %s%slinks%s", reliable ? "reliable " : "", w->bounds.fifo ? "FIFO " : "",
+                      w->bounds.lossless && !reliable ? " without loss" : "");
+    if (s->system.bounds.copies && !reliable)
+        buffer_printf(text, "; at most %u duplicate%s", s->system.bounds.copies - 1,
+                      s->system.bounds.copies == 2 ? "" : "s");
+    if (nodes_synchronous(&s->system.nodes))
+        buffer_printf(text, "; timers fire %s",
+                      s->system.bounds.early_timeouts ? "at any time" : "only when no message is under way");
+    if (*w->bug) buffer_printf(text, "; bug=%s", w->bug);
+    buffer_printf(text, "\n");
+}
+
+static void say_size(const struct search *s, struct buffer *text) {
+    buffer_printf(text, "\n%llu states, %zu of them distinct; depth %u", (unsigned long long)s->steps + 1, s->count,
+                  s->depth);
+    buffer_printf(text, "; probability of a collision: %.0e", seen_collision(s->count));
+    say_reductions(s, text);
+}
+
+static struct verdicts verdicts_of(const struct wanted *w, const struct search *s, const struct stall *stall) {
+    struct verdicts v = {0};
+    struct register_clients *c = w->eventually ? NULL : w->clients;
+    if (!w->eventually) findings_of_checkers(&v, &s->system.judges, s->last_account);
+    if (w->goals.debts) findings_of_debts(&v, &s->system.judges, s->last_account, s->count, stall->cut_waits);
+    if (w->own && (!w->eventually || w->pass != PASS_FIRST))
+        own_verdicts(w->own, s->end == SEARCH_COMPLETE, stall->cut_unmet, &v);
+    eventually_verdicts(w, s, stall, &v);
+    if (c) {
+        struct property p = {"linearizability", .evidence = {c->judged_count, "different outcome(s)"},
+                             .judge = BY_CALLER};
+        findings_put(&v, p, c->why.size ? buffer_text(&c->why) : NULL, NULL);
+    }
+    if (s->end != SEARCH_COMPLETE) findings_incomplete(&v);
+    if (stall->owes_again)
+        findings_doubt(&v,
+                       "in a fair run the nodes agree and differ again for ever, so it has no end to judge; let the "
+                       "updates stop");
+    if ((w->goals.decided || w->goals.settles || w->goals.debts) && w->eventually && rest_holds_timers(&s->system))
+        findings_doubt(&v,
+                       "messages may hold a timer back for ever, and such runs are not judged; set `early_timeouts`");
+    return v;
+}
+
+static void warn_of_unjudged(const struct search *s, json_t *root) {
+    struct checkers *c = judges_checkers(&s->system.judges, s->last_account);
+    uint64_t kinds = 0;
+    for (size_t i = 0; i < s->system.nodes.event_count; i++)
+        kinds |= UINT64_C(1) << s->system.nodes.events[i].kind % 64;
+    unjudged_warn(checkers_unjudged(c, kinds), root);
+    checkers_free(c);
+}
+
+static unsigned cuts_of(const struct wanted *w, const struct search *s) {
+    if (!w->own) return s->cut;
+    return s->cut | (own_sampled_orders(w->own) ? CUT_ORDERS : 0u) | (own_sampled_range(w->own) ? CUT_DRAWS : 0u) |
+           (rest_holds_timers(&s->system) ? CUT_HELD : 0u);
+}
+
+static struct extent extent_of(const struct wanted *w, const struct search *s) {
+    return (struct extent){.end = s->end,
+                           .cut = cuts_of(w, s),
+                           .floats = w->own && own_sampled_draws(w->own),
+                           .depth = w->bounds.depth,
+                           .capacity = w->bounds.capacity,
+                           .timeouts = w->goals.limited ? w->goals.timeouts : w->bounds.timeouts,
+                           .repeats = w->goals.repeats,
+                           .tried = s->depth,
+                           .shown = w->eventually ? eventually_goal(w, true) : NULL,
+                           .open = w->eventually ? eventually_goal(w, false) : NULL};
+}
+
+static void put_figures(const struct search *s, double seconds, json_t *root) {
+    put_int(root, "states", s->steps + 1);
+    put_int(root, "distinct", s->count);
+    put_int(root, "within", s->within);
+    put_int(root, "depth", s->depth);
+    put_int(root, "memory", s->memory);
+    put_int(root, "kept", s->kept);
+    put_real(root, "collision", seen_collision(s->count));
+    put_real(root, "seconds", seconds);
+}
+
+/* Adds the run to the violation, and has the simulator repeat it. */
+static void put_run(const struct wanted *w, struct search *s, const struct stall *stall, const struct verdicts *v,
+                    json_t *root, struct buffer *text) {
+    struct stall run = *stall;
+    if (!run.path) {
+        run.path = search_path(s, s->last, s->by_step ? &s->after : NULL, &run.count);
+        run.stem = run.unrolled = run.count;
+        run.kind = STALL_UNSAFE;
+    }
+    buffer_printf(text, "\n%s run that does this:",
+                  !w->eventually             ? "the shortest"
+                  : run.kind == STALL_UNSAFE ? "a"
+                                             : "a fair");
+    json_t *steps = steps_of(s, run.path, run.count, text);
+    size_t hidden = run.count - json_array_size(steps);
+    json_object_set_new(root, "steps", steps);
+    eventually_say_rest(&run, hidden, text);
+    if (run.kind != STALL_UNSAFE) put_int(root, "repeats_after", run.stem - hidden);
+    if (w->own) own_say(w->own, text);
+    simulated_report(w, &s->system.nodes, &run, v, root, text);
+    free(run.path);
+}
+
+struct pass found_in_pass(const struct wanted *w, struct search *s, const struct stall *stall, double seconds) {
+    struct buffer text = {0};
+    struct pass p = {verdicts_of(w, s, stall), extent_of(w, s), json_object()};
+    json_t *root = p.report;
+    bool ended = s->end == SEARCH_COMPLETE;
+    put_text(root, "protocol", w->protocol->name);
+    say_title(w, s, &text);
+    p.headline = text.size;
+    headline_report(&p.extent, &p.verdicts, root, &text);
+    p.details = text.size;
+    say_size(s, &text);
+    put_figures(s, seconds, root);
+    findings_report(&p.verdicts, root);
+    report_append(write_findings, root, &text);
+    json_t *never = !ended                  ? json_array()
+                    : w->pass == PASS_FIRST ? untried_list(w, &s->system, &text)
+                                            : eventually_untried(w, stall, &text);
+    json_object_set_new(root, "steps", json_array());
+    json_object_set_new(root, "repeats_after", json_null());
+    json_object_set_new(root, "violations", json_array());
+    json_object_set_new(root, "confirmed", json_null());
+    json_object_set_new(root, "bug", *w->bug ? json_string(w->bug) : json_null());
+    json_object_set_new(root, "never", never);
+    if (w->own) warn_of_unjudged(s, root);
+    if (s->end == SEARCH_VIOLATED) put_run(w, s, stall, &p.verdicts, root, &text);
+    put_text(root, "text", buffer_text(&text));
+    buffer_free(&text);
+    p.finished = ended && (!s->cut || verdicts_worst(&p.verdicts) == VERDICT_OK);
+    p.owes = p.finished && !w->eventually && rest_leaves_debts(s);
+    return p;
+}
+
+void pass_free(struct pass *f) {
+    verdicts_free(&f->verdicts);
+    json_decref(f->report);
+}

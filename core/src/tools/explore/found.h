@@ -1,0 +1,20 @@
+/* The result of a search, or of one of its passes. */
+#pragma once
+
+#include "check/verdicts.h"
+#include "tools/explore/headline.h"
+#include "tools/explore/progress.h"
+#include "tools/explore/wanted.h"
+
+struct pass {
+    struct verdicts verdicts;
+    struct extent extent;
+    json_t *report;           /* as qrt_explore returns it */
+    size_t headline, details; /* where these begin in its text */
+    bool owes;                /* see rest_leaves_debts */
+    bool finished;            /* it has tried all that its bounds allow, and has found nothing against a property */
+};
+
+/* stall: what a search of progress has found. Its path is freed. */
+struct pass found_in_pass(const struct wanted *w, struct search *s, const struct stall *stall, double seconds);
+void pass_free(struct pass *f);

@@ -1,0 +1,102 @@
+/* See headline.h. */
+#include "tools/explore/headline.h"
+
+#include "base/json.h"
+#include "base/text.h"
+#include "cluster/json/values.h"
+
+#define CUTS 8
+
+struct left_out {
+    char what[64];
+    const char *remedy;
+};
+
+/* Returns their number. */
+static size_t list_left_out(const struct extent *e, struct left_out list[CUTS]) {
+    const struct {
+        unsigned cut;
+        const char *what; /* a format */
+        uint32_t number;
+        const char *remedy;
+    } all[CUTS] = {
+        {CUT_DEPTH, "depth %u", e->depth, "raise `depth`"},
+        {CUT_CONSTRAINT, "the constraint", 0, "widen `constraint`"},
+        {CUT_CAPACITY, "capacity %u", e->capacity, "raise `capacity`"},
+        {CUT_TIMEOUTS, "timeouts %u", e->timeouts, "raise `timeouts`"},
+        {CUT_REPEATS, "repeats %u", e->repeats, "raise `repeats`"},
+        {CUT_ORDERS, "some orders of dicts", 0, "set `ordered`"},
+        {CUT_DRAWS, "some outcomes of a draw", 0, "let a step draw from at most 256 outcomes"},
+        {CUT_HELD, "timers that wait for endless messages", 0, "set `early_timeouts`"},
+    };
+    size_t count = 0;
+    for (size_t i = 0; i < CUTS; i++) {
+        if (!(e->cut & all[i].cut)) continue;
+        text_format(list[count].what, sizeof list[count].what, all[i].what, all[i].number);
+        list[count++].remedy = all[i].remedy;
+    }
+    return count;
+}
+
+void extent_add(struct extent *e, const struct extent *later) {
+    if (later->cut & CUT_TIMEOUTS) e->timeouts = later->timeouts;
+    if (later->cut & CUT_REPEATS) e->repeats = later->repeats;
+    e->cut |= later->cut;
+    e->floats = e->floats || later->floats;
+    if (later->end == SEARCH_COMPLETE || e->end == SEARCH_VIOLATED) return;
+    e->end = later->end;
+    e->open = later->open;
+}
+
+static void say_violated(const struct verdicts *v, struct buffer *text) {
+    size_t begin = text->size;
+    VERDICTS_EACH(p, v) {
+        if (p->verdict == VERDICT_VIOLATED)
+            buffer_printf(text, "%s%s is violated: %s", text->size > begin ? "; " : "", p->name, p->text);
+    }
+}
+
+static void say_spent(const struct extent *e, struct buffer *text) {
+    static const char *const spent[][2] = {[SEARCH_MEMORY] = {"the memory was used up", "; raise `memory`"},
+                                           [SEARCH_TIME] = {"the time was up", "; raise `seconds`"},
+                                           [SEARCH_INTERRUPTED] = {"interrupted", ""}};
+    buffer_printf(text, "not complete: %s; ", spent[e->end][0]);
+    if (e->open)
+        buffer_printf(text, "%s", e->open);
+    else
+        buffer_printf(text, "no run of up to %u steps violates a property", e->tried);
+    buffer_printf(text, "%s", spent[e->end][1]);
+}
+
+static void say_cut(const struct extent *e, const struct left_out *list, size_t count, bool unknown,
+                    struct buffer *text) {
+    buffer_printf(text, "%s within", unknown ? "unknown" : "ok only");
+    for (size_t i = 0; i < count; i++) buffer_printf(text, "%s %s", i ? " and" : "", list[i].what);
+    buffer_printf(text, ": the search left out other runs, so it is not complete; one of them may %s. To try them",
+                  e->open ? "make no progress" : "violate a property");
+    for (size_t i = 0; i < count; i++) buffer_printf(text, ", %s%s", i ? "and " : "", list[i].remedy);
+}
+
+void headline_report(const struct extent *e, const struct verdicts *v, json_t *report, struct buffer *text) {
+    struct left_out list[CUTS];
+    size_t count = list_left_out(e, list);
+    json_t *cuts = json_array();
+    enum verdict verdict = e->end == SEARCH_VIOLATED ? VERDICT_VIOLATED : verdicts_worst(v);
+    if (verdict == VERDICT_OK && e->end != SEARCH_COMPLETE) verdict = VERDICT_UNKNOWN;
+    for (size_t i = 0; i < count; i++) json_array_append_new(cuts, json_string(list[i].what));
+    put_text(report, "verdict", verdict_name(verdict));
+    put_bool(report, "ok", verdict == VERDICT_OK);
+    put_bool(report, "complete", extent_is_complete(e));
+    json_object_set_new(report, "cut", cuts);
+    if (verdict == VERDICT_VIOLATED)
+        say_violated(v, text);
+    else if (e->end != SEARCH_COMPLETE)
+        say_spent(e, text);
+    else if (count)
+        say_cut(e, list, count, verdict == VERDICT_UNKNOWN, text);
+    else if (verdict == VERDICT_UNKNOWN)
+        buffer_printf(text, "unknown: every order was tried, but a property could not be judged in all of them");
+    else
+        buffer_printf(text, "complete: %s%s", e->shown ? e->shown : "no order of events violates a property",
+                      e->floats ? ", if drawn floats only set the delays of timers, as they did in all samples" : "");
+}

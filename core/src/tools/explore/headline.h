@@ -1,0 +1,24 @@
+/* How far a search has got. This file alone decides whether it is complete, and says so in its headline. */
+#pragma once
+
+#include <jansson.h>
+
+#include "check/verdicts.h"
+#include "tools/explore/search.h"
+
+struct extent {
+    enum search_end end;
+    unsigned cut;                                /* enum search_cut: all that it has left out */
+    uint32_t depth, capacity, timeouts, repeats; /* the bounds that may be in `cut` */
+    uint32_t tried;                              /* no run of up to that many steps violates a property */
+    const char *shown, *open;                    /* of a search of progress: eventually_goal; else NULL */
+    bool floats;                                 /* a step has drawn a float, which no search can try whole */
+};
+
+static inline bool extent_is_complete(const struct extent *e) {
+    return e->end == SEARCH_COMPLETE && !e->cut;
+}
+/* Adds a later pass of the same search. */
+void extent_add(struct extent *e, const struct extent *later);
+/* Sets the fields "verdict", "ok", "complete" and "cut" of a report, and appends the headline. */
+void headline_report(const struct extent *e, const struct verdicts *v, json_t *report, struct buffer *text);

@@ -1,0 +1,370 @@
+/* See input_logs.h. */
+#include "tools/explore/input_logs.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+#include "base/cbor.h"
+#include "base/check.h"
+#include "base/hash.h"
+#include "base/text.h"
+
+#define DIFFERS                                                                                                      \
+    "acts differently when the same inputs come again. A search needs handlers that depend on the node's own state " \
+    "alone: no variables that nodes share, no real time, no order of a set, and no randomness but self.random"
+#define TOO_MANY                                                                                                      \
+    "draws a random number with too many outcomes to try them all. One step may have 256 combinations of draws from " \
+    "a list or a range, such as randrange(2); random() and getrandbits() may only set the delay of a timer"
+
+struct outcome { /* of one run of a step; the effects are in input_logs.out */
+    uint32_t state;
+    uint64_t effects, order;
+};
+
+void input_logs_free(struct input_logs *l) {
+    for (size_t i = 0; i < l->log_count; i++)
+        if (l->logs[i].shown) l->protocol->destroy(l->logs[i].shown);
+    for (size_t i = 0; i < 2 * EXPLORE_NODES_MAX; i++)
+        if (l->kept[i / 2][i % 2].node) l->protocol->destroy(l->kept[i / 2][i % 2].node);
+    free(l->states);
+    free(l->logs);
+    free(l->trials);
+    free(l->checks);
+    free(l->search.timers.names);
+    lookup_free(&l->states_by);
+    lookup_free(&l->trials_by);
+    outbox_free(&l->out);
+    outbox_free(&l->done);
+    buffer_free(&l->bytes);
+    buffer_free(&l->scratch);
+}
+
+/* "Echo cannot be explored: when n2 receives ["ping", "a"] from n1, it ...". The first reason is kept. */
+static void refuse(struct input_logs *l, const struct trial *t, const char *why) {
+    if (l->refused.status) return;
+    struct buffer does = {0};
+    struct bytes data = input_logs_bytes(l, t->input.data);
+    if (t->input.kind == EVENT_START) buffer_printf(&does, "starts");
+    if (t->input.kind == EVENT_PROPOSE)
+        buffer_printf(&does, t->input.client ? "receives an operation" : "receives a proposal");
+    if (t->input.kind == EVENT_TIMER) buffer_printf(&does, "times out (\"%s\")", l->search.timers.names[t->input.what]);
+    if (t->input.kind == EVENT_MESSAGE) {
+        buffer_printf(&does, "receives ");
+        cbor_print_brief(data, &does);
+        buffer_printf(&does, " from n%u", t->input.what);
+    }
+    error_set(&l->refused, QRT_EUNSUPPORTED, "%s cannot be explored: when n%u %s, it %s", l->protocol->name,
+              l->states[t->from].node, buffer_text(&does), why);
+    buffer_free(&does);
+}
+
+/* ---- states and logs ---- */
+
+static struct span keep(struct input_logs *l, struct bytes data) {
+    struct span s = {(uint32_t)l->bytes.size, data.size};
+    CHECK(l->bytes.size + data.size < UINT32_MAX);
+    buffer_append(&l->bytes, data.data, data.size);
+    return s;
+}
+
+static bool is_kept(const struct input_logs *l, struct span s, struct bytes data) {
+    return s.size == data.size && (!s.size || !memcmp(l->bytes.data + s.at, data.data, s.size));
+}
+
+static uint32_t state_of(struct input_logs *l, uint16_t node, enum own_phase phase, struct bytes saved) {
+    uint64_t hash = hash_bytes(saved.data, saved.size, (uint64_t)node << 8 | phase);
+    for (struct probe p = lookup_probe(&l->states_by, hash); lookup_next(&p);) {
+        const struct own_state *s = &l->states[p.place];
+        if (s->node == node && s->phase == phase && is_kept(l, s->saved, saved)) return p.place;
+    }
+    l->states = mem_grow(l->states, &l->state_capacity, l->state_count + 1, sizeof *l->states);
+    lookup_add(&l->states_by, hash, l->state_count);
+    l->states[l->state_count] = (struct own_state){.saved = keep(l, saved), .node = node, .phase = phase};
+    return (uint32_t)l->state_count++;
+}
+
+static void add_check(struct input_logs *l, uint32_t log, uint32_t trial) {
+    l->checks = mem_grow(l->checks, &l->check_capacity, l->check_count + 1, sizeof *l->checks);
+    l->checks[l->check_count++] = (struct check){log, trial};
+}
+
+/* Adds the log, unless its state has one with the same order of dicts. False: the state has too many orders. */
+static bool add_log(struct input_logs *l, struct input_log log) {
+    struct own_state *s = &l->states[log.state];
+    uint32_t last = s->log;
+    for (uint32_t i = 0, at = s->log; i < s->log_count; i++, at = l->logs[last = at].other)
+        if (l->logs[at].order == log.order) return true;
+    if (s->log_count == ORDERS_MAX) return false;
+    l->logs = mem_grow(l->logs, &l->log_capacity, l->log_count + 1, sizeof *l->logs);
+    l->logs[l->log_count] = log;
+    *(s->log_count++ ? &l->logs[last].other : &s->log) = (uint32_t)l->log_count;
+    for (uint32_t t = s->last_trial; t; t = l->trials[t - 1].earlier) add_check(l, (uint32_t)l->log_count, t - 1);
+    l->log_count++;
+    return true;
+}
+
+uint32_t input_logs_begin(struct input_logs *l, uint16_t node, const struct bytes *stored) {
+    uint32_t state = state_of(l, node, stored ? OWN_STORED : OWN_NEW, stored ? *stored : bytes_text(""));
+    add_log(l, (struct input_log){.state = state});
+    return state;
+}
+
+/* ---- running the user's code ---- */
+
+/* Sends between two writes or notes may leave in any order, except on one FIFO link. So their order is not hashed. */
+static uint64_t hash_effects(const struct input_logs *l) {
+    const struct outbox *out = &l->out;
+    uint64_t ordered = 0, others = 0, marks = 0, sent[EXPLORE_NODES_MAX + 1] = {0};
+    for (size_t i = 0; i < out->count; i++) {
+        const struct effect *e = &out->effects[i];
+        uint64_t hash = hash_bytes(out->arena.data + e->offset, e->size, (uint64_t)e->kind << 8 | e->flags);
+        const uint64_t fields[] = {e->peer, e->term, e->index, e->a, e->b, e->c, e->d};
+        if (e->kind == FX_NOTE || e->kind == FX_REPLY) hash = hash_fold_all(hash, fields, 7);
+        if (e->kind == FX_TIMER) hash = hash_fold(hash_fold(hash, e->a), (int64_t)e->b == INT64_MAX);
+        if (e->kind == FX_SEND && l->fifo && e->peer <= EXPLORE_NODES_MAX) hash = hash_fold(hash, sent[e->peer]++);
+        marks += e->kind == FX_PERSIST || e->kind == FX_NOTE;
+        if (e->kind == FX_SEND || e->kind == FX_REPLY)
+            others += hash_fold(hash, marks);
+        else
+            ordered = hash_fold(ordered, hash);
+    }
+    return hash_fold(ordered, others);
+}
+
+/* Returns the hash of the effects. */
+static uint64_t give(struct input_logs *l, void *node, const struct trial *t, uint32_t sample) {
+    struct bytes data = input_logs_bytes(l, t->input.data);
+    struct message m = {.kind = WIRE_SCRIPT, .from = (uint16_t)t->input.what, .as.script = {SCRIPT_FORM, data}};
+    struct event e = {.kind = (uint8_t)t->input.kind};
+    if (e.kind == EVENT_START) e.as.start.how = (uint8_t)t->input.what;
+    if (e.kind == EVENT_MESSAGE) e.as.message = &m;
+    if (e.kind == EVENT_TIMER) e.as.timer.id = t->input.what;
+    if (e.kind == EVENT_PROPOSE) {
+        e.as.propose.token = t->input.ticket;
+        e.as.propose.asker = (struct asker){t->input.client, t->input.what};
+        e.as.propose.kind = t->input.client ? ENTRY_COMMAND : ENTRY_OPAQUE;
+        e.as.propose.data = data;
+    }
+    l->search = (struct script_search){.timers = l->search.timers, .draws.wanted = t->draw, .sample = sample};
+    outbox_clear(&l->out);
+    l->out.node = l->states[t->from].node;
+    l->protocol->step(node, &e, &l->out);
+    if (l->search.clock)
+        refuse(l, t, "reads the clock. A search has no time, only orders of events; use a timer instead");
+    if (l->search.timers.count > 32)
+        refuse(l, t, "uses one timer too many. In a search all nodes have 32 names of timers");
+    return hash_effects(l);
+}
+
+static void *create(struct input_logs *l, const struct own_state *s) {
+    void *node = l->protocol->create(&(struct protocol_config){.node = s->node,
+                                                               .members = l->members,
+                                                               .member_count = l->member_count,
+                                                               .context = protocol_class(l->protocol)});
+    script_searched(node, &l->search);
+    if (s->phase == OWN_STORED)
+        l->protocol->step(node, &(struct event){.kind = EVENT_RECORD, .as.record.data = input_logs_bytes(l, s->saved)},
+                          &l->out);
+    return node;
+}
+
+/* Brings a node to the end of that log. It goes on if it is on the way there; else a new node replaces it. */
+static void rebuild(struct input_logs *l, struct kept_node *k, uint32_t log) {
+    if (k->node && k->log == log) return;
+    uint32_t *trials = mem_alloc((l->logs[log].length + 1u) * sizeof *trials), count = 0, at = log;
+    for (; l->logs[at].length && !(k->node && k->log == at); at = l->logs[at].before)
+        trials[count++] = l->logs[at].trial;
+    if (k->node && k->log != at) l->protocol->destroy(k->node);
+    if (!k->node || k->log != at) k->node = create(l, &l->states[l->logs[at].state]);
+    while (count && !l->refused.status) {
+        const struct trial *t = &l->trials[trials[--count]];
+        if (give(l, k->node, t, 0) != t->effects) refuse(l, t, DIFFERS);
+    }
+    k->log = log;
+    free(trials);
+}
+
+/* Computes the state after a step. If the class cannot save the node, it has noted why. */
+static void look_at(struct input_logs *l, void *node, const struct trial *t, struct outcome *o) {
+    const struct effect *last = l->out.count ? &l->out.effects[l->out.count - 1] : NULL;
+    const struct script_class *class = protocol_class(l->protocol);
+    uint16_t id = l->states[t->from].node;
+    if (last && last->kind == FX_RAISE) {
+        o->state = state_of(l, id, OWN_RAISED, bytes_of(l->out.arena.data + last->offset, last->size));
+        return;
+    }
+    buffer_clear(&l->scratch);
+    if (!l->protocol->user->save(node, &l->scratch)) refuse(l, t, "cannot be saved");
+    size_t saved = l->scratch.size;
+    class->describe(class->context, script_own(node), &l->scratch);
+    const char *both = buffer_text(&l->scratch);
+    o->order = hash_bytes(both + saved, l->scratch.size - saved, 0);
+    o->state = state_of(l, id, OWN_RUNS, bytes_of(both, l->ordered ? l->scratch.size : saved));
+    l->states[o->state].canonical = (uint32_t)saved;
+}
+
+/* Runs a trial after that log of its state. Most inputs change nothing, and then the node serves for the next one. */
+static struct outcome run(struct input_logs *l, uint32_t log, const struct trial *t, uint32_t sample) {
+    struct outcome o = {0};
+    struct kept_node *k = &l->kept[l->states[t->from].node - 1][sample != 0];
+    if (l->refused.status) return o;
+    rebuild(l, k, log);
+    if (!l->refused.status) o.effects = give(l, k->node, t, sample);
+    if (!l->refused.status) look_at(l, k->node, t, &o);
+    if (o.state != t->from || o.order != l->logs[log].order) k->log = UINT32_MAX;
+    l->reordered = l->reordered || (o.state == t->from && o.order != l->logs[log].order);
+    return o;
+}
+
+static bool agrees(const struct trial *t, struct outcome o) {
+    return o.state == t->to && o.effects == t->effects;
+}
+
+static void refuse_length(struct input_logs *l, uint32_t trial) {
+    char why[ERROR_TEXT_MAX];
+    text_format(
+        why, sizeof why,
+        "reaches yet another new state, after %u of them in a row, so it seems that the search would never end. "
+        "Let a repeated message change nothing, or set duplicates to 0 or 1; and bound what is counted. If it "
+        "does end, raise `inputs`",
+        l->length_max);
+    refuse(l, &l->trials[trial], why);
+}
+
+/* Returns whether the trial has led to a new log, which is then the last. */
+static bool extend_log(struct input_logs *l, uint32_t log, uint32_t trial, struct outcome o) {
+    size_t known = l->log_count;
+    uint32_t length = l->logs[log].length + 1;
+    if (length - 1 > l->length_max && !l->states[o.state].log_count) /* the start is no input */
+        refuse_length(l, trial);
+    else if (!add_log(l, (struct input_log){o.state, length, log, trial, .order = o.order}))
+        l->sampled = true;
+    return l->log_count > known;
+}
+
+/* ---- trials ---- */
+
+static bool sets_timer(const struct outbox *out) {
+    for (size_t i = 0; i < out->count; i++)
+        if (out->effects[i].kind == FX_TIMER) return true;
+    return false;
+}
+
+/* Stores the effects of the latest run in the trial. */
+static void keep_effects(struct input_logs *l, struct trial *t) {
+    t->effect = (uint32_t)l->done.count;
+    t->effect_count = (uint32_t)l->out.count;
+    l->done.effects = mem_grow(l->done.effects, &l->done.capacity, l->done.count + l->out.count, sizeof(struct effect));
+    for (size_t i = 0; i < l->out.count; i++) {
+        struct effect e = l->out.effects[i];
+        e.offset = keep(l, bytes_of(l->out.arena.data + e.offset, e.size)).at;
+        l->done.effects[l->done.count++] = e;
+    }
+}
+
+/* Returns the next outcome of the draws; 0: this was the last. */
+static uint32_t add_trial(struct input_logs *l, struct trial t) {
+    uint32_t log = l->states[t.from].log, number = (uint32_t)l->trial_count;
+    struct outcome o = run(l, log, &t, 0);
+    if (l->refused.status) return 0;
+    const struct script_search did = l->search;
+    t.to = o.state;
+    t.effects = o.effects;
+    keep_effects(l, &t);
+    bool raised = l->states[o.state].phase == OWN_RAISED;
+    if (did.wide && !raised && !sets_timer(&l->out)) refuse(l, &t, TOO_MANY);
+    for (uint32_t sample = 1; !raised && sample < (did.wide ? DRAW_SAMPLES : 2); sample++)
+        if (!agrees(&t, run(l, log, &t, sample))) refuse(l, &t, did.wide ? TOO_MANY : DIFFERS);
+    l->wide = l->wide || did.wide;
+    l->wide_range = l->wide_range || did.draws.missed;
+    struct own_state *s = &l->states[t.from];
+    t.earlier = s->last_trial;
+    s->last_trial = number + 1;
+    l->trials = mem_grow(l->trials, &l->trial_capacity, l->trial_count + 1, sizeof *l->trials);
+    l->trials[l->trial_count++] = t;
+    for (uint32_t at = l->logs[log].other; at; at = l->logs[at].other) add_check(l, at, number);
+    struct kept_node *kept = l->kept[s->node - 1];
+    if (extend_log(l, log, number, o) && !raised) kept[0].log = kept[1].log = (uint32_t)l->log_count - 1;
+    return did.draws.next;
+}
+
+static void add_trials(struct input_logs *l, struct trial t) {
+    size_t first = l->trial_count;
+    do t.draw = add_trial(l, t);
+    while (t.draw);
+    if (l->refused.status) return;
+    struct trial *all = &l->trials[first];
+    bool alike = true;
+    all->count = (uint32_t)(l->trial_count - first);
+    for (uint32_t i = 0; i < all->count; i++) {
+        alike = alike && all[i].to == all->to && all[i].effects == all->effects;
+        if (all[i].draw >= all->outcomes) all->outcomes = all[i].draw + 1;
+    }
+    if (alike) all->outcomes = 1;
+    while (l->check_count && !l->refused.status) {
+        struct check c = l->checks[--l->check_count];
+        struct outcome o = run(l, c.log, &l->trials[c.trial], 0);
+        l->unseen = !l->refused.status && !agrees(&l->trials[c.trial], o);
+        if (l->unseen) refuse(l, &l->trials[c.trial], DIFFERS);
+        if (!l->refused.status) extend_log(l, c.log, c.trial, o);
+    }
+}
+
+uint32_t input_logs_step(struct input_logs *l, uint32_t state, const struct event *e) {
+    struct own_input input = {.kind = e->kind};
+    struct bytes data = bytes_text("");
+    if (e->kind == EVENT_START) input.what = e->as.start.how;
+    if (e->kind == EVENT_TIMER) input.what = e->as.timer.id;
+    if (e->kind == EVENT_MESSAGE) input.what = e->as.message->from, data = e->as.message->as.script.data;
+    if (e->kind == EVENT_PROPOSE) input.what = (uint32_t)e->as.propose.asker.number, data = e->as.propose.data;
+    if (e->kind == EVENT_PROPOSE) input.ticket = e->as.propose.token, input.client = e->as.propose.asker.client;
+    uint64_t hash =
+        hash_bytes(data.data, data.size, hash_fold(hash_fold(state, input.kind), input.what + input.ticket));
+    for (struct probe p = lookup_probe(&l->trials_by, hash); lookup_next(&p);) {
+        const struct trial *t = &l->trials[p.place];
+        if (t->from == state && t->input.kind == input.kind && t->input.what == input.what &&
+            t->input.ticket == input.ticket && t->input.client == input.client && is_kept(l, t->input.data, data))
+            return p.place;
+    }
+    uint32_t first = (uint32_t)l->trial_count;
+    input.data = keep(l, data);
+    add_trials(l, (struct trial){.input = input, .from = state});
+    if (!l->refused.status) lookup_add(&l->trials_by, hash, first);
+    return first;
+}
+
+uint64_t input_logs_node(struct input_logs *l, uint32_t state, uint32_t order) {
+    uint32_t log = l->states[state].log;
+    while (order--) log = l->logs[log].other;
+    struct kept_node k = {l->logs[log].shown, log};
+    if (!l->refused.status) rebuild(l, &k, log);
+    l->logs[log].shown = k.node;
+    return l->refused.status ? 0 : script_own(k.node);
+}
+
+void *input_logs_twin(struct input_logs *l, uint32_t state) {
+    struct kept_node k = {0};
+    rebuild(l, &k, l->states[state].log);
+    return k.node;
+}
+
+static struct bytes canonical_of(const struct input_logs *l, uint32_t state) {
+    return input_logs_bytes(l, (struct span){l->states[state].saved.at, l->states[state].canonical});
+}
+
+void input_logs_check_nodes(struct input_logs *l) {
+    for (size_t i = 0; i < l->log_count && !l->refused.status; i++) {
+        if (!l->logs[i].shown) continue;
+        buffer_clear(&l->scratch);
+        l->protocol->user->save(l->logs[i].shown, &l->scratch);
+        if (!bytes_equal(bytes_of(l->scratch.data, l->scratch.size), canonical_of(l, l->logs[i].state)))
+            error_set(&l->refused, QRT_EINVAL,
+                      "%s cannot be explored: a function of its specification or the constraint changes n%u; it may "
+                      "only read the nodes",
+                      l->protocol->name, l->states[l->logs[i].state].node);
+    }
+}
+
+bool input_logs_differ(const struct input_logs *l, uint32_t one, uint32_t other) {
+    return one != other && !bytes_equal(canonical_of(l, one), canonical_of(l, other));
+}

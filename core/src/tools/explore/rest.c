@@ -1,0 +1,65 @@
+/* See rest.h. */
+#include "tools/explore/rest.h"
+
+#include <stdlib.h>
+
+static bool is_down(const struct system *s, const uint32_t *state, uint16_t node) {
+    return s->nodes.places[state[node - 1]].down;
+}
+
+bool rest_violates(struct system *s, const uint32_t *state, size_t count) {
+    if (!s->judges.ends) return false;
+    for (uint16_t i = 0; i < s->node_count; i++)
+        if (s->nodes.places[state[i]].timers || place_is_writing(&s->nodes.places[state[i]])) return false;
+    for (size_t i = system_header(s); i < count && s->bounds.lossless; i++) {
+        const struct parcel *p = &s->nodes.parcels[state[i]];
+        if (!is_down(s, state, p->from) && !is_down(s, state, p->to)) return false;
+    }
+    s->judges.rests++;
+    return s->judges.due = s->judges.accounts[state[s->node_count]].owes;
+}
+
+/* Whether messages may cause each other for ever. A delivery can happen again and again only if other such deliveries
+ * send its message, and bring its node back to its place. This removes all others, round by round. */
+static bool messages_may_go_on(const struct nodes *n) {
+    struct words left = {0};
+    for (uint32_t i = 0; i < n->reaction_count; i++)
+        if (n->reactions[i].input.kind == INPUT_MESSAGE) words_put(&left, i);
+    for (size_t before = 0; left.count && left.count != before;) {
+        bool *sent = mem_zero(n->parcel_count, sizeof *sent), *entered = mem_zero(n->place_count, sizeof *entered);
+        for (size_t i = 0; i < left.count; i++) {
+            const struct reaction *r = &n->reactions[left.at[i]];
+            entered[r->to] = entered[r->to] || r->from != r->to;
+            for (uint32_t k = 0; k < r->sent_count; k++) sent[parcel_in(n->sent[r->sent + k])] = true;
+        }
+        before = left.count;
+        left.count = 0;
+        for (size_t i = 0; i < before; i++) {
+            const struct reaction *r = &n->reactions[left.at[i]];
+            if (sent[r->input.what] && (r->from == r->to || entered[r->from])) left.at[left.count++] = left.at[i];
+        }
+        free(sent);
+        free(entered);
+    }
+    free(left.at);
+    return left.count;
+}
+
+static bool sets_timers(const struct nodes *n) {
+    for (size_t i = 0; i < n->place_count; i++)
+        if (n->places[i].timers) return true;
+    return false;
+}
+
+bool rest_leaves_debts(const struct search *s) {
+    const struct system *y = &s->system;
+    bool owes = false;
+    for (size_t i = 0; i < y->judges.account_count; i++) owes = owes || y->judges.accounts[i].owes;
+    return owes && (sets_timers(&y->nodes) || (y->bounds.lossless && (s->cut || messages_may_go_on(&y->nodes))));
+}
+
+bool rest_holds_timers(const struct system *s) {
+    const struct nodes *n = &s->nodes;
+    bool waits = n->protocol->user && nodes_synchronous(n) && !s->bounds.early_timeouts;
+    return waits && s->bounds.timeouts && sets_timers(n) && messages_may_go_on(n);
+}

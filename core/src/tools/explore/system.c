@@ -1,0 +1,437 @@
+/* See system.h. */
+#include "tools/explore/system.h"
+
+#include <string.h>
+
+#include "base/check.h"
+
+/* The word `used` of a state: the lowest bit of each count. Proposals have one bit each. */
+enum { USED_CRASHES = 0, USED_DUPLICATES = 4, USED_PROPOSALS = 8, USED_DISK = 16, USED_TIMEOUTS = 17 };
+_Static_assert(BOUND_MAX < 16 && TIMEOUTS_MAX < 1 << (32 - USED_TIMEOUTS), "each count fits into its bits");
+
+/* A byte of `retries` is 0 until its proposal is first refused. Then it has this bit, and bit i - 1 if the client has
+ * asked node i since it began to go round. */
+#define RETRIED 0x80u
+_Static_assert(EXPLORE_NODES_MAX < 8, "a byte of `retries` has a bit for each node");
+
+static uint32_t used(const struct system *s, const uint32_t *state, unsigned what) {
+    uint32_t mask = what == USED_TIMEOUTS ? UINT32_MAX : what == USED_PROPOSALS ? 0xff : what == USED_DISK ? 1 : 0xf;
+    return state[s->node_count + 1] >> what & mask;
+}
+
+static void add(struct actions *a, uint16_t node, struct input input) {
+    a->at = mem_grow(a->at, &a->capacity, a->count + 1, sizeof *a->at);
+    a->at[a->count++] = (struct action){node, input};
+}
+
+static const struct place *place_in(const struct system *s, const uint32_t *state, uint16_t node) {
+    return &s->nodes.places[state[node - 1]];
+}
+
+static uint8_t retries_of(const struct system *s, const uint32_t *state, uint32_t proposal) {
+    return s->retry_words ? ((const uint8_t *)(state + s->node_count + 2))[proposal] : 0;
+}
+
+/* A Byzantine node owes no answer, so a search of progress does not ask it. Nor do clients of a register. */
+static bool takes_proposals(const struct system *s, uint16_t node) {
+    return !(s->retry_words || s->nodes.clients) || !node_list_has(protocol_byzantine(s->nodes.protocol), node);
+}
+
+/* Bit i - 1: node i runs and takes proposals. */
+static uint32_t reachable(const struct system *s, const uint32_t *state) {
+    uint32_t nodes = 0;
+    for (uint16_t node = 1; node <= s->node_count; node++)
+        if (!place_in(s, state, node)->down && takes_proposals(s, node)) nodes |= 1u << (node - 1);
+    return nodes;
+}
+
+uint32_t system_refused(const struct system *s, const uint32_t *state) {
+    uint32_t refused = 0;
+    for (uint32_t i = 0; i < s->bounds.proposals; i++) refused |= retries_of(s, state, i) ? 1u << i : 0;
+    return refused && reachable(s, state) ? refused & ~used(s, state, USED_PROPOSALS) : 0;
+}
+
+/* 0: the proposal may go to any node. Else the first proposal is made at the first node that takes any, and so on. */
+static uint16_t proposer_of(const struct system *s, uint32_t proposal) {
+    if (!s->proposer_count || s->bounds.anywhere || s->nodes.protocol->untimed->symmetric) return 0;
+    if (s->nodes.clients) proposal = s->nodes.clients->operations[proposal].client - 1u;
+    return s->proposers[proposal % s->proposer_count];
+}
+
+static bool may_ask(const struct system *s, const uint32_t *state, uint32_t proposal, uint16_t node) {
+    uint32_t asked = retries_of(s, state, proposal);
+    if (s->nodes.clients && !register_is_due(s->nodes.clients, system_history(s, state), proposal)) return false;
+    if (!asked) return !proposer_of(s, proposal) || proposer_of(s, proposal) == node;
+    uint32_t left = reachable(s, state) & ~asked;
+    return !left || left >> (node - 1) & 1;
+}
+
+/* A cluster numbers the proposals of all nodes in their order. Endless retries would make endless states, so all
+ * retries of a proposal share one number, above those of first attempts. */
+static uint8_t sequence_of(const struct system *s, const uint32_t *state, uint32_t proposal) {
+    if (!s->nodes.protocol->user || s->nodes.clients) return 0;
+    if (retries_of(s, state, proposal)) return (uint8_t)(EXPLORE_PROPOSALS_MAX + 1 + proposal);
+    return (uint8_t)(__builtin_popcount(used(s, state, USED_PROPOSALS) | system_refused(s, state)) + 1);
+}
+
+/* Symmetry of values: proposals for the same node are made in their order. Any other run is such a run with the values
+ * exchanged. */
+static bool is_due(const struct system *s, uint32_t made, uint32_t proposal) {
+    for (uint32_t i = 0; s->values_alike && i < proposal; i++)
+        if (!(made >> i & 1) && proposer_of(s, i) == proposer_of(s, proposal)) return false;
+    return !(made >> proposal & 1);
+}
+
+static void list_proposals(const struct system *s, const uint32_t *state, uint16_t node, struct actions *a) {
+    uint32_t made = used(s, state, USED_PROPOSALS);
+    uint32_t sets = s->nodes.protocol->untimed->refused_by ? 1u << s->node_count : 1;
+    for (uint32_t i = 0; i < s->bounds.proposals && !place_in(s, state, node)->decided; i++) {
+        if (!is_due(s, made, i) || !takes_proposals(s, node) || !may_ask(s, state, i, node)) continue;
+        struct input input = {.kind = INPUT_PROPOSE, .sequence = sequence_of(s, state, i), .what = i};
+        for (; input.refusers < sets; input.refusers++) add(a, node, input);
+    }
+}
+
+static void list_messages(const struct system *s, const uint32_t *state, size_t count, struct actions *a) {
+    bool calm = s->nodes.eventually && !s->nodes.debts; /* links between running nodes have no faults */
+    bool stays =
+        s->bounds.copies ? used(s, state, USED_DUPLICATES) + 1 < s->bounds.copies : nodes_tracked(&s->nodes) && !calm;
+    bool lossy = !s->bounds.lossless && !calm;
+    for (size_t i = system_header(s); i < count; i++) {
+        if (state[i] >> WAITS_SHIFT) continue;
+        const struct parcel *p = &s->nodes.parcels[state[i]];
+        uint32_t rank = system_rank(s, state[i]);
+        bool orphan = nodes_tracked(&s->nodes) && place_in(s, state, p->from)->down, cut = s->bounds.fifo && !lossy;
+        if (orphan && cut && (i + 1 == count || system_rank(s, state[i + 1]) != rank))
+            add(a, p->to, (struct input){.kind = INPUT_LOSS, .newest = true, .what = state[i]});
+        if (i > system_header(s) && system_rank(s, state[i - 1]) == rank) continue;
+        add(a, p->to, (struct input){.kind = INPUT_MESSAGE, .what = state[i]});
+        if (stays || system_is_many(s, state[i]))
+            add(a, p->to, (struct input){.kind = INPUT_MESSAGE, .stays = true, .what = state[i]});
+        if ((orphan && !cut) || (nodes_tracked(&s->nodes) && lossy && !place_in(s, state, p->to)->down))
+            add(a, p->to, (struct input){.kind = INPUT_LOSS, .what = state[i]});
+    }
+}
+
+static bool has_crashes(const struct system *s, const uint32_t *state) {
+    return used(s, state, USED_CRASHES) < s->bounds.crashes;
+}
+
+/* The crash of a stalled node was counted when its write stalled. */
+static bool may_crash(const struct system *s, const uint32_t *state, uint16_t node) {
+    const struct place *p = place_in(s, state, node);
+    return !p->flushes && (p->stalled || has_crashes(s, state));
+}
+
+/* Adds a variant of each of the first `count` steps for each record that it writes: a crash loses that record and the
+ * later ones. If nothing has left the node and nothing is durable, the variant equals a crash before the step, and is
+ * left out.
+ *
+ * A user's step has one such variant. Its records are one group commit, so they are lost together. And it may have
+ * reported a role or used up a ticket before they are lost. It also has a variant for each of its cuts. */
+static void list_torn_steps(struct system *s, const uint32_t *state, size_t count, struct actions *a) {
+    bool user = s->nodes.protocol->user;
+    for (size_t i = 0; i < count; i++) {
+        struct action torn = a->at[i];
+        if (!may_crash(s, state, torn.node)) continue;
+        const struct reaction *r = nodes_step(&s->nodes, state[torn.node - 1], torn.input);
+        unsigned last = user ? r->written && !place_in(s, state, torn.node)->stalled : r->written;
+        for (torn.input.crash = r->early || user ? 1 : 2; torn.input.crash <= last; torn.input.crash++)
+            add(a, torn.node, torn.input);
+        for (uint32_t k = 0; k < r->cut_count && torn.input.kind != INPUT_RESTART; k++) {
+            torn.input.crash = s->nodes.cuts[r->cut + k].crash;
+            torn.input.effects = s->nodes.cuts[r->cut + k].effects;
+            add(a, torn.node, torn.input);
+        }
+    }
+}
+
+/* Adds the variants of the first `count` steps in which a write is still under way at the node's next step. No crash
+ * can tear a first start, so its write may always stall. */
+static void list_slow_writes(struct system *s, const uint32_t *state, size_t count, struct actions *a) {
+    for (size_t i = 0; i < count; i++) {
+        struct action slow = a->at[i];
+        if (!nodes_step(&s->nodes, state[slow.node - 1], slow.input)->written) continue;
+        const struct place *p = place_in(s, state, slow.node);
+        bool stalls = s->stalls || (place_is_unborn(p) && s->nodes.protocol->model->crash_recovers);
+        slow.input.write = WRITE_LATE;
+        if (s->late && !place_is_writing(p)) add(a, slow.node, slow.input);
+        slow.input.write = WRITE_LOST;
+        if (stalls && !p->stalled && p->flushes < 2 && has_crashes(s, state)) add(a, slow.node, slow.input);
+    }
+}
+
+/* Adds a variant of each of the first `count` steps that writes, with a bad sector. */
+static void list_bad_sectors(struct system *s, const uint32_t *state, size_t count, struct actions *a) {
+    for (size_t i = 0; i < count; i++) {
+        struct action bad = a->at[i];
+        if (!nodes_step(&s->nodes, state[bad.node - 1], bad.input)->written) continue;
+        bad.input.disk = DISK_BAD_SECTOR;
+        add(a, bad.node, bad.input);
+    }
+}
+
+static void list_crashes(const struct system *s, const uint32_t *state, enum disk_fault disk, struct actions *a) {
+    for (uint16_t node = 1; node <= s->node_count; node++)
+        if (!place_in(s, state, node)->down && may_crash(s, state, node))
+            add(a, node, (struct input){.kind = INPUT_CRASH, .disk = (uint8_t)disk});
+}
+
+/* Adds a variant of each step from `first` on for each other outcome of its random draws. */
+static void list_draws(struct system *s, const uint32_t *state, size_t first, struct actions *a) {
+    for (size_t i = first; s->nodes.protocol->untimed->draws && i < a->count; i++) {
+        struct action other = a->at[i];
+        other.input.draw = (uint8_t)nodes_step(&s->nodes, state[other.node - 1], other.input)->draws.next;
+        if (other.input.draw) add(a, other.node, other.input);
+    }
+}
+
+static void list_first_start(struct system *s, const uint32_t *state, struct actions *a) {
+    uint16_t node = 1;
+    while (!place_is_unborn(place_in(s, state, node))) node++;
+    add(a, node, (struct input){.kind = INPUT_RESTART});
+    list_draws(s, state, 0, a);
+    list_slow_writes(s, state, a->count, a);
+}
+
+static bool has_stalled(const struct system *s, const uint32_t *state) {
+    for (uint16_t node = 1; node <= nodes_starts(&s->nodes); node++)
+        if (place_in(s, state, node)->stalled) return true;
+    return false;
+}
+
+void system_actions(struct system *s, const uint32_t *state, size_t count, struct actions *a) {
+    a->count = 0;
+    if (system_is_unborn(s, state)) return list_first_start(s, state, a);
+    bool stalled = has_stalled(s, state), user = s->nodes.protocol->user;
+    bool waits = nodes_synchronous(&s->nodes) && !s->bounds.early_timeouts && (count > system_header(s) || stalled);
+    bool fires = !waits && !s->skips_timers && used(s, state, USED_TIMEOUTS) < s->bounds.timeouts;
+    uint16_t nodes = s->node_count;
+    for (uint16_t node = 1; node <= nodes; node++)
+        if (!place_in(s, state, node)->down) list_proposals(s, state, node, a);
+    list_messages(s, state, count, a);
+    for (uint16_t node = 1; node <= nodes; node++) {
+        const struct place *p = place_in(s, state, node);
+        for (uint32_t id = 0, timers = p->timers; fires && timers; id++, timers >>= 1)
+            if (timers & 1) add(a, node, (struct input){.kind = INPUT_TIMER, .what = id});
+        if (p->down && s->nodes.protocol->model->crash_recovers) add(a, node, (struct input){.kind = INPUT_RESTART});
+        if (p->flushes) add(a, node, (struct input){.kind = INPUT_FLUSH});
+    }
+    list_draws(s, state, 0, a);
+    size_t whole = a->count;
+    if (s->late || s->stalls) list_slow_writes(s, state, whole, a);
+    if (!has_crashes(s, state) && !stalled) return;
+    bool loses_disk = s->bounds.disk_loss && !used(s, state, USED_DISK), damages = loses_disk && system_repairs(s);
+    if (!s->untorn) list_torn_steps(s, state, whole, a);
+    list_crashes(s, state, DISK_SOUND, a);
+    if (loses_disk) list_crashes(s, state, DISK_WIPED, a);
+    /* A built-in protocol treats an unreadable disk like a wiped one. */
+    if (damages && user) list_crashes(s, state, DISK_UNREADABLE, a);
+    if (!user) list_draws(s, state, whole, a); /* a node may draw when it restarts */
+    if (damages) list_bad_sectors(s, state, whole, a);
+}
+
+static uint32_t use(const struct system *s, const uint32_t *state, const struct action *a) {
+    uint32_t more = 0;
+    bool crashes = (a->input.kind == INPUT_CRASH || a->input.crash) && !place_in(s, state, a->node)->stalled;
+    if (crashes || a->input.write == WRITE_LOST) more += 1u << USED_CRASHES;
+    if (a->input.kind == INPUT_TIMER && s->bounds.timeouts != BOUND_NONE) more += 1u << USED_TIMEOUTS;
+    if (a->input.kind == INPUT_PROPOSE) more += 1u << (USED_PROPOSALS + a->input.what);
+    if (a->input.stays && s->bounds.copies && !system_is_many(s, a->input.what)) more += 1u << USED_DUPLICATES;
+    if (a->input.disk) more += 1u << USED_DISK;
+    return more;
+}
+
+/* That node has refused these proposals, so they are to be made again. */
+static void retry(const struct system *s, uint32_t proposals, uint16_t node, uint32_t *state) {
+    uint8_t *asked = (uint8_t *)(state + s->node_count + 2), bit = (uint8_t)(1u << (node - 1));
+    state[s->node_count + 1] &= ~(proposals << USED_PROPOSALS);
+    for (; proposals; asked++, proposals >>= 1)
+        if (proposals & 1) *asked = (uint8_t)((*asked & bit ? 0u : *asked) | bit | RETRIED);
+}
+
+static bool was_sent(const struct system *s, const uint32_t *state, size_t count, uint32_t message) {
+    size_t i = system_header(s);
+    while (i < count && state[i] < message) i++;
+    return i < count && state[i] == message;
+}
+
+static bool is_ignored(struct system *s, const uint32_t *state, uint32_t message) {
+    if (!system_forgets(s)) return false;
+    uint32_t place = state[s->nodes.parcels[message].to - 1];
+    return nodes_step(&s->nodes, place, (struct input){.kind = INPUT_MESSAGE, .what = message})->ignored;
+}
+
+/* Two equal messages count as one if one message may arrive twice. On a FIFO link they must be neighbours, and the link
+ * must be able to lose one of them. */
+static bool merges(const struct system *s, uint32_t message) {
+    if (system_counts_copies(s)) return system_is_many(s, message);
+    return !s->bounds.copies && !(s->bounds.fifo && s->bounds.lossless);
+}
+
+/* Whether the step leaves the node and the messages as they were. */
+static bool is_idle(const struct system *s, const uint32_t *state, size_t count, const struct reaction *r) {
+    bool idle = r->from == r->to && !r->retried && !(s->bounds.fifo && r->sent_count);
+    for (uint32_t i = 0; idle && i < r->sent_count; i++)
+        idle = merges(s, s->nodes.sent[r->sent + i]) && was_sent(s, state, count, s->nodes.sent[r->sent + i]);
+    return idle;
+}
+
+static void send(struct system *s, struct words *to, uint32_t message) {
+    uint32_t rank = system_rank(s, message);
+    size_t at = to->count;
+    while (at > system_header(s) && system_rank(s, to->at[at - 1]) > rank) at--;
+    if ((at > system_header(s) && to->at[at - 1] == message && merges(s, message)) || is_ignored(s, to->at, message))
+        return;
+    words_put(to, message);
+    memmove(to->at + at + 1, to->at + at, (to->count - 1 - at) * sizeof *to->at);
+    to->at[at] = message;
+}
+
+/* A flush of that node has ended: each of its messages that waits has one less to wait for. */
+static void release(struct system *s, uint16_t node, struct words *to) {
+    size_t count = to->count;
+    to->count = system_header(s);
+    for (size_t i = to->count; i < count; i++) {
+        uint32_t message = to->at[i];
+        bool waits = message >> WAITS_SHIFT && s->nodes.parcels[parcel_in(message)].from == node;
+        send(s, to, waits ? message - (UINT32_C(1) << WAITS_SHIFT) : message);
+    }
+}
+
+bool system_overflows(const struct system *s, const uint32_t *state, size_t count) {
+    for (size_t i = system_header(s) + s->bounds.capacity; s->bounds.capacity && i < count; i++)
+        if (system_rank(s, state[i]) == system_rank(s, state[i - s->bounds.capacity])) return true;
+    return false;
+}
+
+/* Forgets the message that has arrived or is lost, where that matters, and those that their receivers ignore for
+ * ever. */
+static void forget(struct system *s, const struct action *a, bool gone, struct words *to) {
+    size_t kept = system_header(s);
+    if (!gone && !system_forgets(s)) return;
+    for (size_t i = kept; i < to->count; i++) {
+        uint32_t message = to->at[i];
+        bool newest = i + 1 == to->count || system_rank(s, to->at[i + 1]) != system_rank(s, message);
+        if (gone && message == a->input.what && (newest || !a->input.newest))
+            gone = false;
+        else if (s->nodes.parcels[parcel_in(message)].to != a->node || !is_ignored(s, to->at, message))
+            to->at[kept++] = message;
+    }
+    to->count = kept;
+}
+
+uint32_t system_judge(struct system *s, uint32_t account, const struct reaction *r) {
+    for (uint32_t i = 0; i < r->event_count && (!s->nodes.eventually || s->nodes.debts); i++)
+        account = judges_enter(&s->judges, account, s->nodes.events, r->event + i);
+    return account;
+}
+
+/* A crash that changes nothing is not a step. Nor is a message that changes nothing, unless it matters which messages
+ * are under way. */
+static bool take(struct system *s, const uint32_t *state, size_t count, const struct action *a, struct words *to) {
+    const struct reaction *computed = nodes_step(&s->nodes, state[a->node - 1], a->input), r = *computed;
+    if (s->nodes.missed) return false;
+    uint32_t number = (uint32_t)(computed - s->nodes.reactions);
+    bool arrives = a->input.kind == INPUT_MESSAGE || a->input.kind == INPUT_LOSS;
+    bool gone = arrives && (nodes_tracked(&s->nodes) || s->bounds.copies) && !a->input.stays;
+    bool idle = !(gone && nodes_tracked(&s->nodes)) && is_idle(s, state, count, &r);
+    idle = idle && !(s->nodes.clients && a->input.kind == INPUT_PROPOSE);
+    if (idle && (a->input.kind == INPUT_CRASH || r.refused)) return false;
+    if (s->bounds.rounds && s->nodes.places[r.to].round > s->bounds.rounds) return false;
+    uint32_t account = system_judge(s, state[s->node_count], &r);
+    symmetry_note(s, state[s->node_count], number, account);
+    if (r.event_count && s->nodes.protocol->user) symmetry_test_account(s, state[s->node_count], number, account);
+    if (idle && account == state[s->node_count]) return false;
+    to->at = mem_grow(to->at, &to->capacity, count, sizeof *to->at);
+    to->count = count;
+    memcpy(to->at, state, count * sizeof *state);
+    to->at[a->node - 1] = r.to;
+    to->at[s->node_count] = account;
+    to->at[s->node_count + 1] += use(s, state, a);
+    if (r.retried) retry(s, r.retried, a->node, to->at);
+    if (s->nodes.clients) register_record((struct register_history *)(to->at + s->node_count + 2), &r);
+    forget(s, a, gone, to);
+    if (a->input.kind == INPUT_FLUSH) release(s, a->node, to);
+    for (uint32_t i = 0; i < r.sent_count; i++) send(s, to, s->nodes.sent[r.sent + i]);
+    return true;
+}
+
+bool system_take(struct system *s, const uint32_t *state, size_t count, const struct action *a, struct words *to) {
+    bool moved = take(s, state, count, a, to);
+    symmetry_test(s);
+    return moved;
+}
+
+/* Whether some node has several proposals, and no two of all are equal. */
+static bool can_exchange_values(const struct system *s) {
+    bool any = false;
+    for (uint32_t i = 0; i < s->bounds.proposals; i++) {
+        for (uint32_t k = 0; k < i; k++) {
+            if (bytes_equal(s->nodes.proposals[i], s->nodes.proposals[k])) return false;
+            any = any || proposer_of(s, i) == proposer_of(s, k);
+        }
+    }
+    return any;
+}
+
+/* A node that has a proposal of its own keeps its name. */
+static void begin_symmetry(struct system *s, uint32_t account) {
+    uint32_t fixed = s->bounds.unlike;
+    for (uint32_t i = 0; i < s->bounds.proposals; i++) fixed |= 1u << proposer_of(s, i) >> 1;
+    s->values_alike = s->bounds.symmetry && s->nodes.protocol->untimed->opaque_values && can_exchange_values(s);
+    symmetry_begin(s, fixed, account);
+}
+
+/* A message at once may overtake those that wait for a write. */
+static bool needs_late(const struct system *s) {
+    return s->nodes.protocol->user && s->nodes.met.write && s->nodes.met.at_once && s->bounds.fifo;
+}
+
+/* Others may hear of several steps whose writes are then lost. */
+static bool needs_stalls(const struct system *s) {
+    const struct nodes *n = &s->nodes;
+    return n->protocol->user && n->met.write && (n->met.at_once || n->met.note || s->untorn) && s->bounds.crashes;
+}
+
+bool system_lacks_writes(const struct system *s) {
+    return nodes_starts(&s->nodes) && (needs_late(s) != s->late || needs_stalls(s) != s->stalls);
+}
+
+bool system_learns(struct system *s) {
+    if (!system_lacks_writes(s)) return false;
+    s->late = needs_late(s);
+    s->stalls = needs_stalls(s);
+    if (s->late) { /* messages that wait have no images */
+        s->bounds.symmetry = false;
+        symmetry_free(&s->symmetry);
+    }
+    return true;
+}
+
+bool system_pools(const struct system *s) {
+    return s->bounds.partial_order && s->nodes.protocol->untimed->pools && !nodes_tracked(&s->nodes) &&
+           !s->bounds.copies;
+}
+
+/* The roles of a built-in protocol are fixed, so its first state shows them. A user's node may change its mind. */
+static bool is_proposer(struct system *s, uint16_t node) {
+    if (s->nodes.protocol->user) return takes_proposals(s, node);
+    return !nodes_step(&s->nodes, node - 1u, (struct input){.kind = INPUT_PROPOSE})->refused;
+}
+
+void system_begin(struct system *s, struct words *first) {
+    uint32_t account = 0;
+    s->proposer_count = 0;
+    s->nodes.uses_up = s->judges.ends && s->bounds.lossless;
+    s->nodes.noted = s->nodes.protocol->user ? s->judges.kinds : 0;
+    s->retry_words = nodes_retry(&s->nodes) ? EXPLORE_PROPOSALS_MAX / sizeof(uint32_t) : 0;
+    for (uint16_t node = 1; node <= s->node_count && s->bounds.proposals; node++)
+        if (is_proposer(s, node)) s->proposers[s->proposer_count++] = node;
+    for (size_t i = 0; i < s->nodes.begun; i++) account = judges_enter(&s->judges, account, s->nodes.events, i);
+    for (uint16_t i = 0; i < s->node_count; i++) words_put(first, i);
+    words_put(first, account);
+    while (first->count < system_header(s)) words_put(first, 0);
+    for (size_t i = 0; i < s->nodes.begun_sent; i++) send(s, first, s->nodes.sent[i]);
+    begin_symmetry(s, account);
+}

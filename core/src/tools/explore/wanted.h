@@ -1,0 +1,43 @@
+/* The spec of a search: the protocol, its options and the bounds. */
+#pragma once
+
+#include <jansson.h>
+
+#include "protocol/specification.h"
+#include "tools/explore/explore.h"
+#include "tools/explore/progress.h"
+
+/* A user's protocol may take several passes: for safety; for what the checkers say is owed, if a run may never come to
+ * rest (rest.h); and for the goals of its specification. */
+enum pass_kind { PASS_FIRST, PASS_DEBTS, PASS_PROGRESS };
+
+struct wanted {
+    struct error *e;
+    const struct explore_caller *caller;
+    struct own *own;                  /* own.h; NULL: the protocol is a built-in one */
+    struct register_clients *clients; /* register.h; NULL: the protocol is not a register */
+    bool constrained;                 /* the caller judges a constraint (constraint.h) */
+    bool ordered;                     /* the order of its dicts is part of a node's state */
+    bool strict;                      /* see struct goals */
+    int64_t since;                    /* stopwatch_ns of the call; a repeated search shares the budget of time */
+    json_t *root;
+    const struct protocol *protocol;
+    void *options;
+    const char *bug; /* "": no bug is on */
+    uint64_t nodes, bugs;
+    struct bytes proposals[EXPLORE_PROPOSALS_MAX];
+    struct bounds bounds;
+    bool eventually, fixed_coins; /* see struct nodes */
+    struct goals goals;
+    enum pass_kind pass;
+    struct claims_heard heard; /* in earlier passes */
+    uint32_t inputs, repeats;  /* 0: the default */
+    bool plans;                /* see witnesses.h */
+    uint16_t members[EXPLORE_NODES_MAX];
+};
+
+extern const struct option_table exploration_table;
+
+/* Reads the JSON of qrt_explore. Errors go to w->e. Afterwards, in any case: wanted_free. */
+qrt_status wanted_read(struct wanted *w, struct bytes text);
+void wanted_free(struct wanted *w);

@@ -1,0 +1,707 @@
+#include "tools/run/run.h"
+
+#include "base/stopwatch.h"
+#include "check/atomic.h"
+#include "check/versioned.h"
+#include "client/own_commands.h"
+#include "cluster/program.h"
+#include "cluster/rpc.h"
+#include "fault/at_start.h"
+#include "fault/verbs.h"
+#include "protocol/shared/models.h"
+#include "protocol/untimed.h"
+#include "tools/run/catch_up.h"
+#include "tools/run/culprit.h"
+#include "tools/run/locks.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#define CHUNK_EVENTS 512 /* how often a run looks at its verdicts and at the clock */
+#define SILENCE_NS (3600 * QRT_SECOND)
+#define SLICE_NS 20000000
+#define DEBTS_NS INT64_C(10000000000)
+#define MOVES_NS INT64_C(60000000000) /* a mover that has met silence waits seconds before it resends */
+#define SWEEP_ROUNDS 30               /* rounds of the sweeper after which no transaction may be open */
+#define SETTLES_MAX 10 /* times `settle`: nodes that keep crashing end the wait for `eventually` no later */
+#define LAST_TRANSACTIONS 20
+
+static const struct trace *trace_of(const struct runner *r) {
+    return cluster_trace(r->cluster);
+}
+
+static int64_t plan_end(const struct plan *p, int64_t least) {
+    int64_t end = least;
+    for (size_t i = 0; i < p->count; i++) {
+        const struct directive *d = &p->directives[i];
+        if (d->at > end) end = d->at;
+        if (fault_strains(d->verb) && d->at + d->delay.a > end) end = d->at + d->delay.a;
+        if ((d->timing == FAULT_DURING || d->gap.kind) && d->until != INT64_MAX && d->until > end) end = d->until;
+        int64_t last = time_add(directive_has_until(d) ? d->until : d->at, d->hold);
+        if (d->moment_count && last > end) end = last;
+    }
+    return end;
+}
+
+/* The last time that a plan names. The faults of a drawn plan may be cut short, those of a user's may not. */
+static int64_t plan_last_time(const struct plan *given) {
+    struct plan p;
+    int64_t last = 0;
+    plan_clone(&p, given);
+    plan_absolute(&p);
+    for (const struct directive *d = p.directives; d < p.directives + p.count; d++) {
+        int64_t end = time_add(d->timing == FAULT_EVERY && d->until != INT64_MAX ? d->until : d->at, d->hold);
+        if (end > last) last = end;
+    }
+    plan_free(&p);
+    return last;
+}
+
+int64_t run_settle(const struct protocol *p) {
+    const struct specification *s = protocol_specification(p);
+    return s && (claims_of_progress(s) || s->settle > SETTLE_DEFAULT_NS) ? s->settle : 0;
+}
+
+/* Only a plan that a call adds hits the messages of the first starts. Drawn plans and those of earlier releases' files
+ * keep their hashes, and so does a plan that names steps or messages. That of programs begins with their load. */
+static bool adds_plan_by_call(const struct run_spec *spec, const struct protocol *own) {
+    const struct protocol *p = own ? own : protocol_find(spec->protocol);
+    if (!spec->whole_plan || !p || protocol_is_program(p)) return false;
+    for (size_t i = 0; i < spec->plan.count; i++)
+        if (spec->plan.directives[i].message || verb_scope(spec->plan.directives[i].verb) == SCOPE_ORDER) return false;
+    return plan_hits_first_sends(&spec->plan);
+}
+
+struct runner *runner_new(struct run_spec *spec, bool keep, struct error *e) {
+    return runner_new_with(spec, NULL, keep, NULL, e);
+}
+
+struct runner *runner_new_with(struct run_spec *spec, const struct protocol *own, bool keep, struct acts *acts,
+                               struct error *e) {
+    struct runner *r = mem_zero(1, sizeof *r);
+    if (own && (spec->until || spec->decided_by)) spec_replace(spec, "workload", "none"); /* a search has no clients */
+    r->spec = *spec;
+    r->own = own;
+    r->asks = RUN_ASKS_PROPERTIES;
+    r->began = stopwatch_ns();
+    *spec = (struct run_spec){0};
+    struct option_list options = option_list_copy(&r->spec.options);
+    option_list_add(&options, "record", keep ? "all" : "none");
+    bool by_call = adds_plan_by_call(&r->spec, own);
+    struct cluster_extras extras = {.plan = by_call ? &(struct plan){0} : &r->spec.plan,
+                                    .wrap = coverage_wrap,
+                                    .context = &r->coverage,
+                                    .protocol = own,
+                                    .acts = acts,
+                                    .of_run_file = true};
+    const struct machine_class *machine = r->spec.machine;
+    if (machine && machine->inexact && r->spec.snapshots == 1) machine = machine->inexact;
+    r->cluster = cluster_new_with(r->spec.protocol, options.all, options.count, machine, &extras, e);
+    option_list_free(&options);
+    const struct specification *claims = protocol_specification(own);
+    if (!r->spec.settle && claims && claims_of_progress(claims)) r->spec.settle = claims->settle;
+    if (r->cluster) specified_set_settle(r->cluster, r->spec.settle);
+    if (!r->cluster || (by_call && cluster_takes(r->cluster, &r->spec.plan, e)) ||
+        (r->spec.workload.clients && cluster_load(r->cluster, &r->spec.workload, e))) {
+        runner_free(r);
+        return NULL;
+    }
+    struct rpc_options *served = cluster_workload(r->cluster) ? r->cluster->protocol_options : NULL;
+    if (served && !served->revision && !r->spec.whole_plan) served->revision = 1; /* a class then heals as in 0.4 */
+    if (acts) acts->events = &trace_of(r)->count;
+    if (by_call) r->cluster->class->fault(r->cluster->runtime, &r->spec.plan, NULL);
+    r->phase = RUN_FAULTS;
+    r->result.real_time = program_in_real_time(r->cluster);
+    r->result.determinism = (uint8_t)cluster_determinism(r->cluster);
+    r->end = plan_end(&r->spec.plan, 10 * r->spec.election_timeout) + r->spec.election_timeout;
+    int64_t last = r->spec.whole_plan ? plan_last_time(&r->spec.plan) : 0;
+    r->heals = last > r->end ? last : r->end;
+    r->result.nodes = (uint16_t)r->cluster->config.options.nodes;
+    r->result.clients = (uint16_t)r->spec.workload.clients;
+    r->result.broken = assumption_broken(&r->spec.plan, &r->cluster->config);
+    const struct network *network = r->cluster->config.network;
+    const char *lossless =
+        directive_breaks(&(struct directive){.verb = FAULT_LOSS}, r->cluster->config.protocol->model);
+    if (network && network->burst_count && lossless)
+        r->result.broken = (struct broken_assumption){lossless, FAULT_LOSS, 0};
+    return r;
+}
+
+void runner_free(struct runner *r) {
+    cluster_free(r->cluster);
+    culprit_free(r->culprit);
+    free(r->situations);
+    result_free(&r->result);
+    spec_free(&r->spec);
+    free(r);
+}
+
+static int64_t now_of(struct runner *r) {
+    return cluster_now(r->cluster);
+}
+
+/* A chunk of events, but not past `until`. */
+static void advance(struct runner *r, int64_t until) {
+    uint64_t before = trace_of(r)->count;
+    struct condition enough = {CONDITION_EVENTS, 0, before + CHUNK_EVENTS};
+    bool patient = until - now_of(r) >= SILENCE_NS;
+    r->cluster->class->run(r->cluster->runtime, until, &enough, 0);
+    r->silent = patient && trace_of(r)->count == before;
+}
+
+static void do_now(struct runner *r, uint8_t verb, uint16_t node) {
+    struct directive d = {.verb = verb, .timing = FAULT_AT, .target = FAULT_NODE, .node = node, .effect = -1};
+    if (verb == FAULT_SLOW) d.delay.kind = DIST_CONSTANT; /* zero, which ends it */
+    cluster_direct(r->cluster, &d, NULL);
+}
+
+static bool strains(const struct plan *p) {
+    for (size_t i = 0; i < p->count; i++)
+        if (fault_strains(p->directives[i].verb)) return true;
+    return false;
+}
+
+static bool slows(const struct plan *p) {
+    for (size_t i = 0; i < p->count; i++)
+        if (p->directives[i].verb == FAULT_SLOW) return true;
+    return false;
+}
+
+/* Whether a directive may still repeat, or wait for its moment. Those of a drawn plan have ended before the healing. */
+static bool goes_on(const struct plan *p, int64_t now) {
+    for (size_t i = 0; i < p->count; i++)
+        if ((p->directives[i].timing == FAULT_EVERY || p->directives[i].moment_count) && p->directives[i].until > now)
+            return true;
+    return false;
+}
+
+/* The fault that stops a node within the fault model. */
+static uint8_t stopping_verb(const struct runner *r) {
+    return r->cluster->config.protocol->model->tolerates_pause ? FAULT_PAUSE : FAULT_CRASH;
+}
+
+/* Whether the nodes outside `others` hold the protocol's quorums, and have a node that takes proposals. With weights,
+ * grids, or nodes that only accept, their number does not tell. */
+static bool core_suffices(struct runner *r, const uint16_t *others, uint16_t n) {
+    const struct runtime_config *config = &r->cluster->config;
+    uint64_t voters[QUORUM_WORDS] = {0};
+    bool proposes = false;
+    if (!protocol_votes(config->protocol) || n > QUORUM_NODES_MAX) return true;
+    if (config->quorum.nodes != n) return false; /* only some nodes vote: all run */
+    for (uint16_t node = 1; node <= n; node++) {
+        uint16_t at = 0;
+        while (at < n && others[at] != node) at++;
+        if (at < n) continue;
+        voters[(node - 1) / 64] |= UINT64_C(1) << (node - 1) % 64;
+        proposes = proposes || cluster_view(r->cluster, node).status.role != QRT_ROLE_NONE;
+    }
+    return proposes && quorum_rule_met(&config->quorum, QUORUM_READ, voters) &&
+           quorum_rule_met(&config->quorum, QUORUM_WRITE, voters);
+}
+
+/* With witnesses, a quorum is enough only while all nodes are in sync. False: they do not get there under this load. */
+static bool backups_rejoin(struct runner *r) {
+    struct condition replicated = {CONDITION_REPLICATED, 0, 0};
+    int64_t until = now_of(r) + r->spec.patience * r->spec.election_timeout;
+    return !r->spec.witnesses || !r->cluster->class->run(r->cluster->runtime, until, &replicated, 0);
+}
+
+/* Heals all faults, and stops all nodes except the core. The core is a quorum that the seed chooses, if possible from
+ * nodes that restart with their data and so may vote. Progress must not need any other node. */
+static void heal_core(struct runner *r) {
+    cluster_look(r->cluster);
+    r->result.nodes = (uint16_t)r->cluster->config.options.nodes;
+    const struct fault_model *model = r->cluster->config.protocol->model;
+    bool all = !strcmp(model->crashes, "0") || !model->tolerates_pause; /* needs all nodes, or no pauses */
+    struct quorum_report quorum = quorum_rule_report(&r->cluster->config.quorum);
+    uint16_t n = r->result.nodes, core = 0, wanted = quorum.read > quorum.write ? quorum.read : quorum.write;
+    if (r->cluster->config.protocol->user) wanted = (uint16_t)(n - model_down(model->crashes, n));
+    if (all || r->cluster->config.founders) wanted = n;     /* the voters may have changed */
+    if (r->cluster->config.shards.count) wanted = n;        /* each shard needs a quorum of its own */
+    if (r->cluster->config.protocol->versioned) wanted = n; /* and so does each key */
+    struct random random = random_stream(r->spec.seed, 1, RANDOM_PLAN);
+    uint16_t order[SIM_NODES_MAX];
+    if (goes_on(&r->spec.plan, now_of(r))) do_now(r, FAULT_CANCEL, 0);
+    do_now(r, FAULT_HEAL, 0);
+    for (uint16_t i = 1; i <= n; i++) {
+        struct node_view v = cluster_view(r->cluster, i);
+        if (v.filled) do_now(r, FAULT_FREE, i); /* only a user's plan fills disks */
+        if (strains(&r->spec.plan)) do_now(r, FAULT_RELIEVE, i);
+        if (r->spec.whole_plan && slows(&r->spec.plan)) do_now(r, FAULT_SLOW, i);
+        do_now(r, FAULT_RESUME, i);
+        if (model->crash_recovers) do_now(r, FAULT_RESTART, i);
+        order[i - 1] = i;
+    }
+    if (!backups_rejoin(r)) wanted = n;
+    for (uint16_t i = 0; i < n; i++) {
+        uint64_t j = i + random_below(&random, (uint64_t)(n - i));
+        uint16_t node = order[j];
+        order[j] = order[i];
+        order[i] = node;
+    }
+    for (int pass = 0; pass < 2; pass++) /* first nodes that have their data, then others if needed */
+        for (uint16_t i = 0; i < n; i++) {
+            if (!order[i]) continue;
+            struct node_view v = cluster_view(r->cluster, order[i]);
+            bool votes = v.up && v.status.role != QRT_ROLE_RECOVERING;
+            if (node_list_has(protocol_byzantine(r->cluster->config.protocol), order[i])) {
+                order[i] = 0; /* it keeps running, but does not count */
+            } else if (core < wanted && (votes || pass)) {
+                core++;
+                order[i] = 0;
+            }
+        }
+    for (uint16_t i = 0; i < n; i++)
+        if (order[i] && !core_suffices(r, order, n)) order[i] = 0;
+    for (uint16_t i = 0; i < n; i++)
+        if (order[i]) do_now(r, stopping_verb(r), order[i]);
+}
+
+/* A proposal; for a protocol that executes operations, a read. */
+static void probe(struct runner *r) {
+    static const uint8_t read[] = {COMMAND_READ};
+    struct cluster *c = r->cluster;
+    struct error e;
+    qrt_status s = QRT_OK;
+    if (workload_is_own(&r->spec.workload)) {
+        struct buffer command = {0};
+        own_command_probe(&r->spec.workload, r->probes++, &command);
+        s = cluster_propose(c, 0, bytes_of(command.data, command.size), &r->probe, &e);
+        buffer_free(&command);
+    } else if (!protocol_operations(c->config.protocol)) {
+        s = cluster_propose(c, r->asked, bytes_text("progress"), &r->probe, &e);
+    } else {
+        if (!r->reader) s = cluster_client(c, &r->reader, &e);
+        if (!s) s = cluster_submit(c, r->reader, CLIENT_READ, bytes_of(read, sizeof read), &r->probe, &e);
+    }
+    if (s) r->probe = 0;
+}
+
+/* Runs of 0.4 count their times from the healing, even if messages are still held up. Their hashes depend on that. */
+static bool counts_from_healing(const struct runner *r) {
+    return !r->spec.whole_plan && !r->spec.grace;
+}
+
+/* When a time for recovery begins that would begin at `time` if the faults had held up no message. */
+static int64_t after_arrivals(const struct runner *r, int64_t time) {
+    return time > r->last_arrival ? time : r->last_arrival;
+}
+
+static void begin_progress(struct runner *r) {
+    struct runtime_counts counts;
+    heal_core(r);
+    r->cluster->class->counts(r->cluster->runtime, &counts);
+    r->last_arrival = counts_from_healing(r) ? 0 : counts.last_arrival;
+    r->calm = time_add(after_arrivals(r, now_of(r)), r->spec.settle > SETTLE_DEFAULT_NS ? r->spec.settle : 0);
+    r->phase = RUN_PROGRESS;
+    r->result.probed = true;
+    r->probe_began = now_of(r);
+    r->probe_deadline = now_of(r) + r->spec.patience * r->spec.election_timeout;
+    probe(r);
+}
+
+static bool violated(struct runner *r) {
+    return r->undecided || specified_violations(r->cluster) ||
+           (r->cluster->checkers && checkers_violated(r->cluster->checkers));
+}
+
+/* Beyond its fault model, a protocol does not promise that members catch up. */
+static void demand(struct runner *r, bool catches_up(struct cluster *, const struct run_spec *, char *, size_t)) {
+    char why[PROPERTY_TEXT_MAX];
+    if (*r->stuck || r->result.broken.assumes || violated(r) || catches_up(r->cluster, &r->spec, why, sizeof why))
+        return;
+    text_format(r->stuck, sizeof r->stuck, "%s", why);
+    r->probe_deadline = now_of(r);
+}
+
+static void begin_drain(struct runner *r) {
+    uint8_t back = stopping_verb(r) == FAULT_CRASH ? FAULT_RESTART : FAULT_RESUME;
+    bool stay_down = back == FAULT_RESTART && r->own && !r->own->model->crash_recovers;
+    for (uint16_t i = 1; !stay_down && i <= r->result.nodes; i++) do_now(r, back, i);
+    if (r->spec.slow_link) demand(r, catch_up_slowly);
+    r->cluster->class->stop_clients(r->cluster->runtime);
+    r->phase = RUN_DRAIN;
+    r->drains = r->spec.whole_plan ? after_arrivals(r, now_of(r)) : now_of(r); /* drawn delays fit into the drain */
+    r->deadline = time_add(r->drains, r->spec.workload.timeout_ns + 20 * r->spec.election_timeout);
+}
+
+/* Without clients there may be no more events, so the run does not wait for any after its plan. */
+static int64_t horizon(struct runner *r) {
+    return r->spec.workload.clients ? now_of(r) + SILENCE_NS : r->heals;
+}
+
+static bool has_events(const struct runner *r, uint64_t count) {
+    return trace_of(r)->count >= count || r->silent || !r->spec.workload.clients;
+}
+
+/* Whether the plan proposes the value of that ticket again. A search's plan makes all proposals of its run. */
+static bool is_retried(const struct plan *p, uint64_t ticket) {
+    const char *value = NULL;
+    for (size_t i = 0; i < p->count; i++) {
+        const struct directive *d = &p->directives[i];
+        if (d->verb != FAULT_PROPOSE) continue;
+        if (value && !strcmp(value, d->value)) return true;
+        if (--ticket == 0) value = d->value;
+    }
+    return false;
+}
+
+/* Without protocol_untimed.waits, a node waits while it owes an answer to a proposal. A refusal or a failure is not a
+ * decision: the proposal waits until it is made again. A crash ends a proposal with QRT_EUNKNOWN. */
+static bool waits(const struct runner *r, uint16_t node) {
+    const struct cluster *c = r->cluster;
+    const struct protocol_untimed *untimed = c->config.protocol->untimed;
+    const void *state = cluster_view(c, node).state;
+    struct ticket t;
+    struct bytes answer;
+    if (untimed && untimed->waits) return state && untimed->waits(state);
+    for (uint64_t number = 1; c->class->ticket(c->runtime, number, &t, &answer); number++) {
+        bool refused = r->spec.stall == RUN_UNDECIDED && t.done && t.status != QRT_OK && t.status != QRT_EUNKNOWN;
+        if (t.node == node && (!t.done || (refused && !is_retried(&r->spec.plan, number)))) return true;
+    }
+    return false;
+}
+
+/* Runs to the time by which all nodes must have decided. */
+static void await_decisions(struct runner *r) {
+    struct buffer text = {0};
+    advance(r, r->spec.decided_by);
+    if (now_of(r) < r->spec.decided_by) return;
+    if (r->spec.stall == RUN_UNSETTLED) return specified_recur(r->cluster, r->spec.repeats_from);
+    if (r->spec.stall == RUN_OWING) return; /* see awaits_debts */
+    const char *name = r->spec.stall == RUN_DEADLOCK ? DEADLOCK : EVENTUALLY_DECIDED;
+    const char *lack = r->spec.stall == RUN_DEADLOCK ? "nothing more happens, and no answer has come from "
+                                                     : "no decision has reached ";
+    for (uint16_t i = 1; i <= r->result.nodes; i++)
+        if (waits(r, i)) buffer_printf(&text, "%sn%u", text.size ? ", " : lack, i);
+    if (text.size) buffer_printf(&text, " by %.4g s", (double)now_of(r) / 1e9);
+    r->undecided = text.size;
+    struct property p = property_of_run(r->cluster, BY_RUN, name, r->undecided ? buffer_text(&text) : NULL);
+    cluster_tell(r->cluster, &p);
+    buffer_free(&text);
+}
+
+static void run_until(struct runner *r) {
+    advance(r, r->spec.until);
+    if (now_of(r) >= r->spec.until) r->phase = RUN_CHECK;
+}
+
+/* The clients of a named workload heal the faults and demand progress by themselves. */
+static void run_workload(struct runner *r) {
+    struct condition idle = {CONDITION_IDLE, 0, 0};
+    if (r->cluster->class->run(r->cluster->runtime, INT64_MAX, &idle, SLICE_NS) == QRT_MORE) return;
+    r->result.probed = true;
+    r->phase = RUN_CHECK;
+}
+
+static void in_faults(struct runner *r) {
+    if (cluster_workload(r->cluster)) return run_workload(r);
+    if (now_of(r) < r->spec.decided_by && r->spec.decided_by < r->end) return await_decisions(r);
+    if (r->spec.until && r->spec.until < r->end) return run_until(r);
+    advance(r, now_of(r) < r->end ? r->end : horizon(r));
+    if (violated(r)) {
+        r->phase = RUN_AFTERMATH;
+        r->aftermath_end = trace_of(r)->count + RUN_AFTERMATH_EVENTS;
+    } else if (r->give_up && trace_of(r)->count >= r->give_up) {
+        r->phase = RUN_CHECK;
+    } else if (now_of(r) >= r->heals && has_events(r, r->spec.events_min)) {
+        begin_progress(r);
+    }
+}
+
+/* With slow disks the probe may take several checks. It is lost if its node has stepped down or is paused. */
+static bool probe_is_pending(struct runner *r, const qrt_result *result) {
+    qrt_result ended;
+    struct error e;
+    if (cluster_result(r->cluster, r->probe, &ended, &e) != QRT_MORE) return false;
+    if (r->reader) return true; /* a client asks other nodes by itself */
+    if (!r->cluster->config.protocol->leaderless) return r->cluster->class->leader(r->cluster->runtime) == result->node;
+    struct node_view v = cluster_view(r->cluster, result->node);
+    return v.up && !v.paused;
+}
+
+/* A proposal reaches only one log. With shards, each must instead have a leader that has committed an entry of its
+ * own. */
+static qrt_status await_shards(struct runner *r, int64_t until, qrt_result *result) {
+    struct condition settled = {CONDITION_SETTLED, 0, 0};
+    *result = (qrt_result){.status = QRT_OK};
+    return r->cluster->class->run(r->cluster->runtime, until, &settled, 0);
+}
+
+/* A load that takes nearly all that a leader can send makes a learner lag for long. await_replicas judges such
+ * shards. */
+static bool only_learners_lag(struct runner *r) {
+    struct cluster_seen seen;
+    for (uint16_t g = 1; g <= r->cluster->config.shards.count; g++) {
+        r->cluster->class->look(r->cluster->runtime, g, &seen);
+        uint16_t leader = seen_leader(&seen);
+        if (!seen_settled(&seen) && !(leader && seen.node[leader].status.learning)) return false;
+    }
+    return r->cluster->config.shards.change;
+}
+
+/* The run has healed the network and has stopped some nodes itself, so neither is the cause. */
+static void say_stuck(struct runner *r) {
+    struct cluster *c = r->cluster;
+    unsigned running = 0;
+    bool by_majority = !r->own || model_down(r->own->model->crashes, r->result.nodes) <= (r->result.nodes - 1) / 2;
+    if (by_majority && cluster_hindered(c, r->stuck, sizeof r->stuck)) return;
+    for (uint16_t i = 1; i <= r->result.nodes; i++) {
+        struct node_view v = cluster_view(c, i);
+        running += v.up && !v.paused;
+    }
+    const char *what = c->config.shards.count ? "a shard's leader committed nothing"
+                       : r->reader            ? "no node answered a read"
+                                              : "no node answered a proposal";
+    text_format(r->stuck, sizeof r->stuck, "%s within %.4g s, although all faults were healed and %u of %u nodes ran",
+                what, (double)(r->probe_deadline - r->probe_began) / 1e9, running, r->result.nodes);
+}
+
+/* Whether a node of a user's protocol has refused the last proposal that probes. */
+static bool probe_was_refused(struct runner *r) {
+    qrt_result result;
+    struct error e;
+    if (!r->own || r->reader || !r->probe) return false;
+    if (cluster_result(r->cluster, r->probe, &result, &e) == QRT_OK) return result.status == QRT_ENOTLEADER;
+    const struct proposal *p = cluster_proposal(r->cluster, r->probe, &e);
+    return p && !p->inner; /* it was refused, and waits to be made again */
+}
+
+/* The cluster cannot find the leader of a user's protocol that notes no roles, and would ask the same node for ever. */
+static bool asks_in_vain(struct runner *r) {
+    return !(r->coverage.kinds & KIND(ROLE)) && probe_was_refused(r);
+}
+
+static void ask_next_node(struct runner *r) {
+    for (uint16_t i = 0; i < r->result.nodes; i++) {
+        r->asked = (uint16_t)(r->asked % r->result.nodes + 1);
+        struct node_view v = cluster_view(r->cluster, r->asked);
+        if (v.up && !v.paused && !node_list_has(protocol_byzantine(r->own), r->asked)) return probe(r);
+    }
+}
+
+/* A user's node that takes one proposal at a time may refuse every probe, because the clients keep it busy. And a
+ * backup may ignore probes. The protocol makes progress anyway if a client has had a proposal accepted meanwhile. */
+static bool clients_were_served(struct runner *r) {
+    if (!(probe_was_refused(r) || (r->own && !r->reader && r->graces)) || workload_is_own(&r->spec.workload))
+        return false;
+    const struct history *h = cluster_history(r->cluster);
+    int64_t healed = r->probe_deadline - r->spec.patience * r->spec.election_timeout;
+    for (size_t i = h ? h->count : 0; i && h->operations[i - 1].invoke_ns > healed; i--)
+        if (h->operations[i - 1].outcome == HISTORY_OK && h->operations[i - 1].status == QRT_OK) return true;
+    return false;
+}
+
+/* Whether a node had no room for the probe. Some such refusals make the cluster pause, and propose again. */
+static bool probe_found_no_room(struct runner *r, qrt_status awaited, const qrt_result *result) {
+    const struct proposal *p = r->probe ? cluster_proposal(r->cluster, r->probe, &(struct error){0}) : NULL;
+    return (awaited == QRT_OK && result->status == QRT_EFULL) || (p && p->pause);
+}
+
+/* Whether the probe waits in the log of a leader that works off the entries before it, and has done so for long. */
+static bool probe_moves_up(struct runner *r, const qrt_result *result) {
+    struct cluster *c = r->cluster;
+    const struct proposal *p = r->probe ? cluster_proposal(c, r->probe, &(struct error){0}) : NULL;
+    uint16_t leader = c->class->leader(c->runtime);
+    if (!p || !leader || r->own || c->config.shards.count) return false;
+    uint64_t commit = cluster_view(c, leader).status.commit;
+    if (commit > r->commit) r->committed_at = now_of(r);
+    r->commit = commit;
+    int64_t unit = r->spec.election_timeout;
+    return result->status == QRT_EUNKNOWN && result->node == leader && now_of(r) - r->committed_at < unit &&
+           now_of(r) - p->made > r->spec.patience * unit / 2;
+}
+
+/* Clients can ask for more than a small window carries. They stop, and the probe gets its time once more. */
+static void make_room(struct runner *r) {
+    r->cluster->class->stop_clients(r->cluster->runtime);
+    r->probe_deadline += r->spec.workload.timeout_ns + r->spec.patience * r->spec.election_timeout;
+    r->room = ROOM_MADE;
+}
+
+/* A slow recovery is no failure, so the probe gets its time again. False: it has had enough, or more would not help. */
+static bool grants_grace(struct runner *r) {
+    if (r->graces == r->spec.grace || r->passive || violated(r)) return false;
+    r->graces += now_of(r) >= r->calm;
+    /* A node may have forgotten the last probe, as a leader does that steps down and is elected again. */
+    if (r->coverage.kinds & KIND(ROLE)) r->asked = 0; /* the first role may have come since */
+    probe(r);
+    r->probe_deadline += r->spec.patience * r->spec.election_timeout;
+    return true;
+}
+
+static void in_progress(struct runner *r) {
+    qrt_result result;
+    struct error e;
+    bool sharded = r->cluster->config.shards.count;
+    int64_t begun = now_of(r), step = begun + r->spec.election_timeout / 4;
+    if (step > r->probe_deadline) step = r->probe_deadline;
+    qrt_status s = sharded ? await_shards(r, step, &result) : cluster_await(r->cluster, r->probe, step, 0, &result, &e);
+    if (s == QRT_OK && result.status == QRT_EUNSUPPORTED) r->passive = true;
+    if (!r->room && !r->own && probe_found_no_room(r, s, &result)) r->room = ROOM_LACKED;
+    if (s == QRT_OK && (result.status == QRT_OK || (r->reader && result.status == QRT_ENOTFOUND))) {
+        r->answered = true;
+        begin_drain(r);
+        return;
+    }
+    if (now_of(r) == begun) r->cluster->class->run(r->cluster->runtime, step, NULL, 0); /* it failed on the spot */
+    bool queued = s == QRT_OK && probe_moves_up(r, &result);
+    if (now_of(r) >= r->probe_deadline && (queued || r->room == ROOM_LACKED)) make_room(r);
+    if (now_of(r) >= r->probe_deadline) {
+        r->answered = clients_were_served(r);
+        bool stuck = !r->answered && !only_learners_lag(r);
+        if (stuck && grants_grace(r)) return;
+        if (stuck) say_stuck(r);
+        begin_drain(r);
+    } else if (asks_in_vain(r)) {
+        ask_next_node(r);
+    } else if (s == QRT_OK && result.status != QRT_ENOLEADER && !probe_is_pending(r, &result)) { /* propose again */
+        probe(r);
+    }
+}
+
+static void stuck_at(struct runner *r, const char *what) {
+    text_format(r->stuck, sizeof r->stuck, "%s, long after all failures were healed", what);
+}
+
+/* Without faults and load, every shard gets all its replicas. Snapshots in the smallest chunks take long. */
+static void await_replicas(struct runner *r) {
+    struct condition replicated = {CONDITION_REPLICATED, 0, 0};
+    int64_t until = now_of(r) + 10 * r->spec.patience * r->spec.election_timeout;
+    if (*r->stuck || !r->cluster->class->run(r->cluster->runtime, until, &replicated, 0)) return;
+    stuck_at(r, r->spec.witnesses ? "a backup is not in sync" : "a shard lacks a replica");
+}
+
+/* Without faults, every move ends, or is cancelled. */
+static void await_moves(struct runner *r) {
+    struct condition idle = {CONDITION_IDLE, 0, 0};
+    char slots[PROPERTY_TEXT_MAX / 2];
+    if (*r->stuck || !cluster_unserved(r->cluster, NULL, slots, sizeof slots)) return;
+    r->cluster->class->run(r->cluster->runtime, now_of(r) + MOVES_NS + 10 * r->spec.patience * r->spec.election_timeout,
+                           &idle, 0);
+    if (cluster_unserved(r->cluster, NULL, slots, sizeof slots)) stuck_at(r, slots);
+}
+
+/* One more client reads what all faults have left. */
+static void read_last(struct runner *r) {
+    struct workload w = r->spec.workload;
+    struct condition idle = {CONDITION_IDLE, 0, 0};
+    w.clients = 1;
+    w.operations = LAST_TRANSACTIONS;
+    w.think_ns = 0;
+    w.retry = true;
+    w.timeout_ns = r->spec.patience * r->spec.election_timeout;
+    if (cluster_load(r->cluster, &w, &(struct error){0})) return;
+    r->cluster->class->run(r->cluster->runtime, now_of(r) + LAST_TRANSACTIONS * w.timeout_ns, &idle, 0);
+}
+
+/* The clients are done. The sweeper must end what they have left open. */
+static void await_transactions(struct runner *r) {
+    char open[PROPERTY_TEXT_MAX / 2];
+    for (int round = 0; cluster_unfinished(r->cluster, open, sizeof open); round++) {
+        if (round == SWEEP_ROUNDS) return stuck_at(r, open);
+        r->cluster->class->run(r->cluster->runtime, now_of(r) + SWEEPER_ROUND * r->spec.workload.retry_ns, NULL, 0);
+    }
+    read_last(r);
+}
+
+static void in_drain(struct runner *r) {
+    struct condition idle = {CONDITION_IDLE, 0, 0};
+    struct atomic_counts n;
+    struct versioned_counts copies;
+    if (now_of(r) < r->drains) return advance(r, r->drains);
+    r->cluster->class->run(r->cluster->runtime, r->deadline, &idle, 0);
+    r->phase = RUN_CHECK;
+    await_moves(r);
+    if (r->cluster->config.shards.change || r->spec.witnesses) await_replicas(r);
+    if (r->spec.catch_up) demand(r, catch_up_all);
+    if (r->spec.workload.ttl_ns) demand(r, locks_come_free);
+    if (r->spec.workload.transactions && !*r->stuck) await_transactions(r);
+    if (now_of(r) < r->deadline && versioned_counts_of(r->cluster->checkers, &copies) && copies.differing) {
+        advance(r, r->deadline);
+        r->phase = RUN_DRAIN;
+    }
+    if (!atomic_counts_of(r->cluster->checkers, &n) || !n.undecided || *r->stuck) return;
+    int64_t now = now_of(r), next = now + r->spec.election_timeout / 4;
+    if (now < r->deadline) { /* nothing fails any more: every node must learn every decision */
+        advance(r, next < r->deadline ? next : r->deadline);
+        r->phase = RUN_DRAIN;
+        return;
+    }
+    char votes[64];
+    text_format(votes, sizeof votes, "%llu votes still wait for a decision", (unsigned long long)n.undecided);
+    stuck_at(r, votes);
+}
+
+/* Runs on, without faults and clients, for the user's `eventually`. False: that is over. */
+static bool settles(struct runner *r) {
+    int64_t until = specified_until(r->cluster, counts_from_healing(r));
+    int64_t latest = time_add(r->drained, SETTLES_MAX * r->spec.settle);
+    if (until > latest) until = latest;
+    if (!r->result.probed || now_of(r) >= until) return false;
+    advance(r, until);
+    return true;
+}
+
+/* After the faults, the nodes get some time for what they still owe, such as a delivery, and `settle` at least. False:
+ * that is over. */
+static bool awaits_debts(struct runner *r) {
+    if (!checkers_owed(r->cluster->checkers)) return false;
+    if (!r->debts_due) r->debts_due = time_add(after_arrivals(r, now_of(r)), DEBTS_NS);
+    if (r->debts_due < r->drained + r->spec.settle) r->debts_due = r->drained + r->spec.settle;
+    bool rests = cluster_rests(r->cluster) || r->spec.stall == RUN_OWING; /* or it only repeats itself */
+    bool waits = r->result.probed && !rests && now_of(r) < r->debts_due;
+    if (waits)
+        advance(r, r->debts_due);
+    else
+        checkers_end(r->cluster->checkers, r->result.probed || rests ? DEBTS_DUE : DEBTS_WAIVED, now_of(r));
+    return waits;
+}
+
+static void in_check(struct runner *r) {
+    if (!r->drained) r->drained = after_arrivals(r, now_of(r));
+    if (settles(r) || awaits_debts(r)) return;
+    runner_end(r);
+    r->phase = r->explains && run_harm(r) && spec_get(&r->spec, "bug") && !r->own ? RUN_CULPRIT : RUN_DONE;
+}
+
+/* Looks for the act that caused the violation of run_harm's property. */
+static void in_culprit(struct runner *r, int64_t slice_ns) {
+    if (!r->culprit) r->culprit = culprit_new(&r->spec, run_harm(r));
+    if (!culprit_step(r->culprit, slice_ns)) return;
+    r->cluster->act = *culprit_found(r->culprit);
+    r->phase = RUN_DONE;
+}
+
+static void end_spent(struct runner *r) {
+    r->spent = true;
+    r->phase = RUN_DONE;
+    result_free(&r->result);
+    r->result = (struct run_result){.verdict = RUN_UNKNOWN, .nodes = r->result.nodes, .events = trace_of(r)->count};
+}
+
+qrt_status runner_spent(const struct runner *r, struct error *e) {
+    return r->spent ? cluster_spent(r->cluster, e) : QRT_OK;
+}
+
+bool runner_step(struct runner *r, int64_t slice_ns) {
+    int64_t deadline = slice_ns ? stopwatch_ns() + slice_ns : INT64_MAX;
+    while (r->phase != RUN_DONE) {
+        switch (r->phase) {
+        case RUN_FAULTS: in_faults(r); break;
+        case RUN_AFTERMATH:
+            advance(r, horizon(r));
+            if (has_events(r, r->aftermath_end) && now_of(r) >= r->end) r->phase = RUN_CHECK;
+            break;
+        case RUN_PROGRESS: in_progress(r); break;
+        case RUN_DRAIN: in_drain(r); break;
+        case RUN_CHECK: in_check(r); break;
+        case RUN_CULPRIT: in_culprit(r, slice_ns); break;
+        case RUN_DONE: break;
+        }
+        if (cluster_spent(r->cluster, NULL)) end_spent(r);
+        if (slice_ns && stopwatch_ns() >= deadline) break;
+    }
+    return r->phase == RUN_DONE;
+}

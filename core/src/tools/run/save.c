@@ -1,0 +1,61 @@
+#include "tools/run/save.h"
+
+#include <errno.h>
+#include <inttypes.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "base/file.h"
+
+qrt_status save_begin(struct save *s, const char *folder, const char *protocol, const char *bug, struct error *e) {
+    struct os_about about;
+    *s = (struct save){0};
+    if (strlen(folder) >= sizeof s->folder)
+        return error_set(e, QRT_ETOOLARGE, "a folder for failing runs has a path of %zu bytes at most",
+                         sizeof s->folder - 1);
+    snprintf(s->folder, sizeof s->folder, "%s", folder);
+    snprintf(s->name, sizeof s->name, "%s%s%s", protocol, *bug ? "-" : "", bug);
+    for (char *at = s->name; *at; at++) /* a user chooses the name of a script */
+        if (strchr(OS_NOT_IN_NAMES, *at) || (unsigned char)*at < ' ') *at = '-';
+    if (!*folder || !os_about(folder, &about)) return QRT_OK;
+    if (about.kind != OS_FOLDER)
+        return error_set(e, QRT_EIO, "%.300s is not a folder: failing runs are saved in a folder", folder);
+    if (os_may(folder, OS_MAY_WRITE | OS_MAY_RUN)) return QRT_OK;
+    return error_set(e, QRT_EIO, "failing runs cannot be saved in %.300s: %s", folder, strerror(errno));
+}
+
+char *save_path(const struct save *s, uint64_t seed) {
+    struct buffer path = {0};
+    if (strcmp(s->folder, ".")) buffer_printf(&path, "%s/", s->folder);
+    buffer_printf(&path, "%s-%" PRIu64 ".run.json", s->name, seed);
+    return buffer_text(&path);
+}
+
+/* Also creates its parents. */
+static bool make_folder(const char *folder) {
+    char parent[sizeof((struct save *)0)->folder];
+    if (os_folder_make(folder, OS_PUBLIC) || errno == EEXIST) return true;
+    size_t size = strlen(folder);
+    while (size && strchr(OS_SEPARATORS, folder[size - 1])) size--;
+    while (size && !strchr(OS_SEPARATORS, folder[size - 1])) size--;
+    if (errno != ENOENT || !size) return false;
+    snprintf(parent, sizeof parent, "%.*s", (int)size, folder);
+    return make_folder(parent) && (os_folder_make(folder, OS_PUBLIC) || errno == EEXIST);
+}
+
+bool save_write(struct save *s, uint64_t seed, const char *run) {
+    char *path = save_path(s, seed);
+    int fd = make_folder(s->folder) ? os_open(path, OS_REPLACE, OS_PUBLIC) : -1;
+    bool written = fd >= 0 && file_write(fd, run, strlen(run)) && file_write(fd, "\n", 1);
+    if (fd >= 0 && !os_close(fd)) written = false;
+    if (!written && !*s->why) snprintf(s->why, sizeof s->why, "%.300s cannot be written: %s", path, strerror(errno));
+    free(path);
+    return written;
+}
+
+void save_remove(const struct save *s, uint64_t seed) {
+    char *path = save_path(s, seed);
+    os_remove(path);
+    free(path);
+}

@@ -1,0 +1,327 @@
+/* PLAN and MOVES take turns until neither makes the run smaller:
+ *
+ *   SHORT   halve the length; first, and only if the failure shows at the end, or a script's slow code runs
+ *   PLAN    remove or simplify directives (fault/shrink.h)
+ *   MOVES   everything else (simplify.h); a move is kept unless it delays the violation
+ *
+ * PLAN comes last, so that the run needs every directive that is left. */
+#include "tools/shrink/shrink.h"
+
+#include <jansson.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "base/stopwatch.h"
+#include "base/text.h"
+#include "cluster/json/values.h"
+#include "fault/shrink.h"
+#include "tools/shrink/simplify.h"
+
+#define ROUNDS_MAX 4
+#define EVENTS_FEW 20
+#define PROGRAM_SECONDS 60
+#define BUDGET_MAX_SECONDS 1e9
+
+struct shrinker {
+    struct run_spec spec;       /* the smallest so far */
+    struct run_result result;   /* of that run */
+    const struct protocol *own; /* a script's */
+    struct property keep;       /* the violation that stays */
+    bool shortens;              /* SHORT */
+    size_t before;              /* directives of the plan as it was */
+    uint64_t events_before, events;
+    uint32_t tries;
+    struct shrink *shrink; /* PLAN; NULL: MOVES */
+    size_t move;
+    bool moved; /* in this round of MOVES */
+    unsigned rounds;
+    struct run_spec candidate;
+    struct runner *trial;       /* of the candidate; NULL: no trial runs */
+    const struct runner *given; /* the trial that the caller has; only compared */
+    bool done;
+    bool costly;      /* its runs start programs, so few other seeds are tried */
+    int64_t deadline; /* stopwatch_ns; 0: no budget */
+    bool spent;
+};
+
+/* ---- which failure stays ---- */
+
+/* Returns NULL and an error if the run does not violate the wanted property. */
+static const struct property *choose(const struct runner *of, const char *wanted, struct error *e) {
+    const struct verdicts *v = &of->result.verdicts;
+    const struct property *p = wanted ? verdicts_find(v, wanted) : run_harm(of);
+    if (!p || p->verdict != VERDICT_VIOLATED)
+        error_set(e, QRT_EINVAL, "the run does not violate '%.60s'; what it violates first is '%s'", wanted,
+                  verdicts_first(v)->name);
+    else if (!strcmp(p->name, DETERMINISM))
+        error_set(e, QRT_EUNSUPPORTED, "two runs of this seed differ, so it cannot be shrunk; make it deterministic");
+    else
+        return p;
+    return NULL;
+}
+
+/* The bindings describe an error in the user's code as "f() raised KeyError: 5". Returns the part up to ": ", or
+ * nothing if the text is not about such an error. */
+static struct bytes raised_in(const char *text) {
+    const char *begin = strstr(text, "() raised "), *end = begin ? strstr(begin, ": ") : NULL;
+    if (!begin) return bytes_text("");
+    while (begin > text && begin[-1] != ' ') begin--;
+    return bytes_of(begin, end ? (size_t)(end - begin) : strlen(begin));
+}
+
+/* Whether a violation is in that list too, with the same error of the user's code or with none. */
+static bool is_among(const struct property *p, const struct verdicts *v) {
+    const struct property *there = verdicts_find(v, p->name);
+    return there && there->verdict == VERDICT_VIOLATED && there->failed == p->failed &&
+           bytes_equal(raised_in(there->text), raised_in(p->text));
+}
+
+/* A smaller run may lack a node that a function reads. The error that follows is another failure. */
+static bool fails_alike(const struct shrinker *s, const struct verdicts *trial) {
+    VERDICTS_EACH(p, trial) {
+        bool raises = p->verdict == VERDICT_VIOLATED && (p->failed || raised_in(p->text).size);
+        if (raises && !is_among(p, &s->result.verdicts)) return false;
+    }
+    return is_among(&s->keep, trial);
+}
+
+/* ---- the interface ---- */
+
+struct shrinker *shrinker_new(const struct runner *of, const char *keep, struct error *e) {
+    if (of->phase != RUN_DONE) {
+        error_set(e, QRT_EINVAL, "the run is not over, so it cannot be shrunk: run it to its end first");
+        return NULL;
+    }
+    if (runner_spent(of, e)) return NULL;
+    if (of->result.verdict != RUN_VIOLATED && of->result.verdict != RUN_STUCK) {
+        error_set(e, QRT_EINVAL,
+                  "the run violates nothing and is not stuck, so there is no failure to keep while it is shrunk");
+        return NULL;
+    }
+    if (of->spec.decided_by) {
+        error_set(e, QRT_EUNSUPPORTED, "this run of a search cannot be shrunk: with fewer steps it would not be fair");
+        return NULL;
+    }
+    if (of->result.real_time) {
+        error_set(e, QRT_EUNSUPPORTED,
+                  "a run in real time cannot be shrunk, as it does not repeat; find the failure in virtual time");
+        return NULL;
+    }
+    const struct property *kept = choose(of, keep, e);
+    if (!kept) return NULL;
+    struct shrinker *s = mem_zero(1, sizeof *s);
+    spec_clone(&s->spec, &of->spec);
+    s->keep = *kept;
+    s->own = of->own;
+    s->shortens = of->own || of->spec.machine || kept->at_end;
+    result_copy(&s->result, &of->result);
+    s->before = of->spec.plan.count;
+    s->events_before = s->events = run_events_until(of, kept->name);
+    s->shrink = shrink_new(&s->spec.plan);
+    s->costly = protocol_is_program(of->cluster->config.protocol);
+    if (s->costly) shrinker_budget(s, PROGRAM_SECONDS);
+    return s;
+}
+
+void shrinker_budget(struct shrinker *s, double seconds) {
+    s->deadline = seconds > 0 && seconds < BUDGET_MAX_SECONDS ? stopwatch_ns() + (int64_t)(seconds * 1e9) : 0;
+}
+
+void shrinker_free(struct shrinker *s) {
+    if (!s) return;
+    if (s->trial) runner_free(s->trial);
+    shrink_free(s->shrink);
+    spec_free(&s->candidate);
+    spec_free(&s->spec);
+    result_free(&s->result);
+    free(s);
+}
+
+/* ---- what is tried ---- */
+
+static void begin_plan(struct shrinker *s) {
+    shrink_free(s->shrink);
+    s->shrink = shrink_new(&s->spec.plan);
+}
+
+static void end_plan(struct shrinker *s) {
+    shrink_free(s->shrink);
+    s->shrink = NULL;
+    s->move = 0;
+    s->moved = false;
+    s->done = ++s->rounds == ROUNDS_MAX;
+}
+
+static bool next_plan(struct shrinker *s) {
+    struct plan plan = {0};
+    bool more = shrink_next(s->shrink, &plan);
+    if (more) {
+        spec_clone(&s->candidate, &s->spec);
+        plan_free(&s->candidate.plan);
+        s->candidate.plan = plan;
+    } else {
+        plan_free(&plan);
+        end_plan(s);
+    }
+    return more;
+}
+
+/* A protocol that tolerates a fixed number of faulty nodes may fail on fewer nodes without any mistake. */
+static bool scales(const struct protocol *own) {
+    if (!own) return true;
+    const char *crashes = own->model->crashes;
+    return !protocol_byzantine(own).count && (strchr(crashes, 'n') || !strcmp(crashes, "0"));
+}
+
+static bool next_move(struct shrinker *s) {
+    for (; s->move < simplify_moves(&s->spec); s->move++) {
+        if (s->costly && simplify_is_long_shot(s->move)) continue;
+        spec_clone(&s->candidate, &s->spec);
+        if (simplify(&s->candidate, s->move) && (s->candidate.nodes == s->spec.nodes || scales(s->own))) return true;
+        spec_free(&s->candidate);
+    }
+    if (s->moved)
+        begin_plan(s);
+    else
+        s->done = true;
+    return false;
+}
+
+static bool next_short(struct shrinker *s) {
+    if (s->spec.events_min < EVENTS_FEW) s->shortens = false;
+    if (!s->shortens) return false;
+    spec_clone(&s->candidate, &s->spec);
+    s->candidate.events_min /= 2;
+    return true;
+}
+
+/* False: there is nothing left to try. */
+static bool next_candidate(struct shrinker *s) {
+    spec_free(&s->candidate); /* if the caller never entered its trial */
+    s->candidate = (struct run_spec){0};
+    s->given = NULL;
+    s->spent = !s->done && s->deadline && stopwatch_ns() >= s->deadline;
+    if (s->spent) return false;
+    if (next_short(s)) return true;
+    while (!s->done)
+        if (s->shrink ? next_plan(s) : next_move(s)) return true;
+    return false;
+}
+
+/* The number of events within which the violation must occur. The first round only shrinks the plan, and has no
+ * limit. */
+static uint64_t latest(const struct shrinker *s) {
+    return s->rounds ? s->events : UINT64_MAX;
+}
+
+static size_t count_of(const struct plan *p, uint8_t verb) {
+    size_t count = 0;
+    for (size_t i = 0; i < p->count; i++) count += p->directives[i].verb == verb;
+    return count;
+}
+
+/* On reliable links a search loses only messages of crashed nodes. Without the crash, no such run exists. */
+static bool loses_without_cause(const struct shrinker *s, const struct runner *r) {
+    const struct plan *p = &s->candidate.plan;
+    if (r->cluster->config.protocol->model->tolerates_loss || !count_of(p, FAULT_LOSE)) return false;
+    return count_of(p, FAULT_CRASH) < count_of(&s->spec.plan, FAULT_CRASH);
+}
+
+/* r: the finished trial; NULL: the candidate's cluster cannot be created. */
+static void report(struct shrinker *s, const struct runner *r) {
+    uint64_t events = r ? run_events_until(r, s->keep.name) : 0;
+    bool fails = r && fails_alike(s, &r->result.verdicts) && events <= latest(s) && !loses_without_cause(s, r);
+    if (fails) {
+        spec_free(&s->spec);
+        s->spec = s->candidate;
+        s->candidate = (struct run_spec){0};
+        result_copy(&s->result, &r->result);
+        s->events = events;
+    }
+    spec_free(&s->candidate);
+    s->candidate = (struct run_spec){0};
+    if (s->shortens)
+        s->shortens = fails;
+    else if (s->shrink)
+        shrink_report(s->shrink, fails);
+    else if (fails)
+        s->moved = true; /* the same move may go further */
+    else
+        s->move++;
+}
+
+static void begin_trial(struct shrinker *s) {
+    struct run_spec spec;
+    struct error e = {0};
+    s->tries++;
+    spec_clone(&spec, &s->candidate);
+    spec.hash = 0; /* it belongs to the original run */
+    s->trial = runner_new_with(&spec, s->own, true, NULL, &e);
+    if (!s->trial)
+        report(s, NULL); /* the remaining options conflict */
+    else if (s->rounds && !s->keep.at_end)
+        s->trial->give_up = latest(s);
+}
+
+struct runner *shrinker_next(struct shrinker *s) {
+    struct runner *trial = NULL;
+    if (s->trial) runner_free(s->trial); /* of shrinker_step */
+    while (!trial && next_candidate(s)) {
+        begin_trial(s);
+        trial = s->trial;
+    }
+    s->trial = NULL;
+    s->given = trial;
+    return trial;
+}
+
+qrt_status shrinker_enter(struct shrinker *s, const struct runner *trial, struct error *e) {
+    if (!s || !trial || trial != s->given || trial->phase != RUN_DONE)
+        return error_set(e, QRT_EINVAL,
+                         "only the last run that the shrinker returned can be entered, and only after its end");
+    s->given = NULL;
+    report(s, trial);
+    return QRT_OK;
+}
+
+bool shrinker_step(struct shrinker *s, int64_t slice_ns) {
+    int64_t deadline = slice_ns ? stopwatch_ns() + slice_ns : INT64_MAX;
+    do {
+        if (!s->trial && !next_candidate(s)) return true;
+        if (!s->trial) begin_trial(s);
+        if (!s->trial || !runner_step(s->trial, slice_ns)) continue;
+        report(s, s->trial);
+        runner_free(s->trial);
+        s->trial = NULL;
+    } while (!slice_ns || stopwatch_ns() < deadline);
+    return false;
+}
+
+uint32_t shrinker_tries(const struct shrinker *s) {
+    return s->tries;
+}
+
+size_t shrinker_directives(const struct shrinker *s) {
+    return s->spec.plan.count;
+}
+
+uint64_t shrinker_events(const struct shrinker *s) {
+    return s->events;
+}
+
+const char *shrinker_kept(const struct shrinker *s) {
+    return s->keep.name;
+}
+
+void shrinker_print(const struct shrinker *s, struct buffer *out) {
+    struct buffer file = {0};
+    spec_print(&s->spec, s->result.hash, result_violated(&s->result), &file);
+    json_t *root = text_to_json(file.data, file.size, 0, NULL);
+    json_object_set_new(root, "shrunk",
+                        json_pack("{s:I, s:I, s:I, s:s, s:[I, I]}", "from", (json_int_t)s->before, "to",
+                                  (json_int_t)s->spec.plan.count, "tries", (json_int_t)s->tries, "kept", s->keep.name,
+                                  "events", (json_int_t)s->events_before, (json_int_t)s->events));
+    if (s->spent) put_bool(json_object_get(root, "shrunk"), "spent", true);
+    print_value(root, JSON_INDENT(1), out);
+    buffer_free(&file);
+}

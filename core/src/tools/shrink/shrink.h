@@ -1,0 +1,31 @@
+/* Shrinks a failing run. It tries smaller plans (fault/shrink.h), and fewer clients, nodes, operations and options, and
+ * earlier faults (simplify.h). It keeps a change if the run fails in the same way: one property stays violated, and
+ * the user's code raises no error that it did not raise before. */
+#pragma once
+
+#include "tools/run/run.h"
+
+struct shrinker;
+
+/* of: a finished run. It is copied, except for a script's protocol, which must outlive the shrinker. keep: the property
+ * that stays violated; NULL: that of run_harm. Returns NULL and an error if the run did not fail, or not in that
+ * way. */
+struct shrinker *shrinker_new(const struct runner *of, const char *keep, struct error *e);
+/* No trial begins after that many seconds from now; 0: no limit. Default: no limit, but a minute for programs. */
+void shrinker_budget(struct shrinker *s, double seconds);
+void shrinker_free(struct shrinker *s);
+/* The next trial. The caller runs it to its end, judges it, passes it to shrinker_enter, and frees it. NULL: no smaller
+ * run is found. */
+struct runner *shrinker_next(struct shrinker *s);
+/* S may be NULL: an error. */
+qrt_status shrinker_enter(struct shrinker *s, const struct runner *trial, struct error *e);
+/* True when no smaller run is found. Otherwise it returns after about slice_ns of wall time (0: runs to the end). */
+bool shrinker_step(struct shrinker *s, int64_t slice_ns);
+/* The results so far. */
+uint32_t shrinker_tries(const struct shrinker *s);
+size_t shrinker_directives(const struct shrinker *s);
+uint64_t shrinker_events(const struct shrinker *s);  /* up to the violation */
+const char *shrinker_kept(const struct shrinker *s); /* the property; "progress" of a run that is stuck */
+/* The file of the smallest run so far, as spec_print writes it, with "shrunk": {"from", "to", "tries"}: directives, and
+ * runs; "kept": the property; "events": [from, to], up to its violation; "spent", if the budget ended it. */
+void shrinker_print(const struct shrinker *s, struct buffer *out);

@@ -1,0 +1,176 @@
+#include "tools/shrink/simplify.h"
+
+#include <stdio.h>
+#include <string.h>
+
+#include "base/text.h"
+#include "tools/draw/rpc_run.h"
+
+static void set_number(struct run_spec *spec, const char *name, uint64_t number) {
+    char text[24];
+    text_format(text, sizeof text, "%llu", (unsigned long long)number);
+    if (spec_get(spec, name)) spec_replace(spec, name, text);
+}
+
+static bool one_client(struct run_spec *spec) {
+    if (spec->workload.clients < 2) return false;
+    spec->workload.clients = 1;
+    return true;
+}
+
+static bool fewer_clients(struct run_spec *spec) {
+    if (spec->workload.clients < 3) return false;
+    spec->workload.clients /= 2;
+    return true;
+}
+
+/* Fewer would make histories that take seconds to judge. */
+static bool fewer_keys(struct run_spec *spec) {
+    struct workload *w = &spec->workload;
+    uint32_t least = w->transactions == WORKLOAD_BANK && w->clients < 2 ? 2 : w->clients; /* a transfer needs two */
+    if (w->keys <= least) return false;
+    w->keys = least;
+    return true;
+}
+
+static bool fewer_operations(struct run_spec *spec) {
+    if (spec->workload.think_ns < 1 || spec->workload.think_ns > 10 * spec->election_timeout) return false;
+    spec->workload.think_ns *= 4;
+    return true;
+}
+
+/* Of a named workload. Faults after the new limit are healed, or never come. */
+static bool shorter_workload(struct run_spec *spec) {
+    const char *given = spec_get(spec, "time_limit");
+    char text[32];
+    int64_t limit;
+    if (!given || option_parse_duration(given, &limit, NULL) || limit < spec->election_timeout) return false;
+    text_format(text, sizeof text, "%lldns", (long long)(limit / 2));
+    spec_replace(spec, "time_limit", text);
+    return true;
+}
+
+static bool slower_workload(struct run_spec *spec) {
+    const char *given = spec_get(spec, "rate");
+    char text[32];
+    double rate;
+    if (!given || !text_number(given, strlen(given), &rate) || rate < 1) return false;
+    text_format(text, sizeof text, "%.6g", rate / 2);
+    spec_replace(spec, "rate", text);
+    return true;
+}
+
+/* Parses the plan again, because it may name a node that is gone. */
+static bool plan_fits(const struct run_spec *spec, unsigned nodes) {
+    struct buffer text = {0};
+    struct plan plan = {0};
+    struct error e = {0};
+    plan_print(&spec->plan, &text);
+    bool fits = !plan_parse(&plan, bytes_of(text.data, text.size), (uint16_t)nodes, &e);
+    buffer_free(&text);
+    plan_free(&plan);
+    return fits;
+}
+
+static bool fewer_nodes(struct run_spec *spec) {
+    if (spec->nodes < 4) return false;
+    uint16_t nodes = (uint16_t)(spec->nodes - (spec->nodes > 4 ? 2 : 1));
+    if (!plan_fits(spec, (unsigned)nodes + spec->spares)) return false;
+    spec->nodes = nodes;
+    set_number(spec, "nodes", nodes > spec->witnesses ? (uint64_t)(nodes - spec->witnesses) : 0);
+    return true;
+}
+
+/* Resets an option to its default. The options that define the run stay. */
+static bool default_setting(struct run_spec *spec, size_t i) {
+    const char *name = spec->options.all[i].name;
+    if (text_lists("nodes witnesses seed bug election_timeout", name)) return false;
+    if (is_workload_option(name) || text_lists("watchdog batch determinism revision node_names files disk_model", name))
+        return false;
+    if (!strcmp(name, "spares")) {
+        if (!plan_fits(spec, spec->nodes)) return false;
+        spec->spares = 0;
+    }
+    option_list_remove(&spec->options, i);
+    return true;
+}
+
+static void pull(int64_t *time, int64_t from, int64_t by) {
+    if (*time != INT64_MAX && *time >= from) *time -= by;
+}
+
+/* Halves the gap before a directive. All later directives move with it. */
+static bool sooner(struct run_spec *spec, size_t i) {
+    struct plan *p = &spec->plan;
+    int64_t from = p->directives[i].at, before = 0;
+    for (size_t k = 0; k < p->count; k++)
+        if (p->directives[k].at < from && p->directives[k].at > before) before = p->directives[k].at;
+    int64_t by = (from - before) / 2;
+    if (by < spec->election_timeout / 4) return false;
+    for (size_t k = 0; k < p->count; k++) {
+        struct directive *d = &p->directives[k];
+        if (directive_has_until(d)) pull(&d->until, from, by);
+        pull(&d->at, from, by);
+    }
+    return true;
+}
+
+/* All faults in half the time, each as long as before. */
+static bool hasten(struct run_spec *spec) {
+    int64_t first = INT64_MAX;
+    for (size_t i = 0; i < spec->plan.count; i++)
+        if (spec->plan.directives[i].at < first) first = spec->plan.directives[i].at;
+    if (first == INT64_MAX || first < 4 * spec->election_timeout) return false;
+    for (size_t i = 0; i < spec->plan.count; i++) {
+        struct directive *d = &spec->plan.directives[i];
+        if (directive_has_until(d)) d->until -= d->at / 2;
+        d->at -= d->at / 2;
+    }
+    return true;
+}
+
+/* Halves the time before the first fault. */
+static bool begin_sooner(struct run_spec *spec) {
+    size_t first = 0;
+    for (size_t i = 1; i < spec->plan.count; i++)
+        if (spec->plan.directives[i].at < spec->plan.directives[first].at) first = i;
+    return spec->plan.count && sooner(spec, first);
+}
+
+/* With other delays and timeouts the same faults may do harm, or do it sooner. */
+static bool other_seed(struct run_spec *spec, uint64_t seed) {
+    if (spec->seed == seed) return false;
+    spec->seed = seed;
+    set_number(spec, "seed", seed);
+    return true;
+}
+
+static bool (*const steps[])(struct run_spec *spec) = {one_client,   fewer_clients,    fewer_keys,
+                                                       fewer_nodes,  fewer_operations, hasten,
+                                                       begin_sooner, shorter_workload, slower_workload};
+
+/* Moves by number: each step with the run's own seed and with others; other seeds alone; each option; each
+ * directive. */
+enum { STEPS = sizeof steps / sizeof *steps, STEP_SEEDS = 40, SEEDS = 200, FEW_SEEDS = 4 };
+
+size_t simplify_moves(const struct run_spec *spec) {
+    return STEPS * STEP_SEEDS + SEEDS + spec->options.count + spec->plan.count;
+}
+
+bool simplify_is_long_shot(size_t move) {
+    return move < STEPS * STEP_SEEDS ? move % STEP_SEEDS >= FEW_SEEDS : move < STEPS * STEP_SEEDS + SEEDS;
+}
+
+bool simplify(struct run_spec *spec, size_t move) {
+    if (move < STEPS * STEP_SEEDS) {
+        if (!steps[move / STEP_SEEDS](spec)) return false;
+        if (move % STEP_SEEDS) other_seed(spec, move % STEP_SEEDS);
+        return true;
+    }
+    move -= STEPS * STEP_SEEDS;
+    if (move < SEEDS) return other_seed(spec, move + 1);
+    move -= SEEDS;
+    if (move < spec->options.count) return default_setting(spec, move);
+    move -= spec->options.count;
+    return move < spec->plan.count && sooner(spec, move);
+}

@@ -1,0 +1,99 @@
+/* See sweep_caveats.h. */
+#include "tools/sweep/sweep_caveats.h"
+
+#include <string.h>
+
+#include "base/text.h"
+
+static bool shows(const struct column *columns, size_t count, enum measure first, enum measure last) {
+    for (size_t i = 0; i < count; i++)
+        if (columns[i].measure >= first && columns[i].measure <= last) return true;
+    return false;
+}
+
+static void find_raised(struct cluster *c, struct caveat *found) {
+    struct runtime_counts counts;
+    c->class->counts(c->runtime, &counts);
+    if (!counts.raised) return;
+    found->weight = 1;
+    text_format(found->text, sizeof found->text, "an error in your code crashed a node: %.*s",
+                (int)strcspn(counts.why_raised, "\n"), counts.why_raised);
+}
+
+static void find_failures(struct cluster *c, int64_t warmup_ns, struct caveat *found) {
+    struct history_tally tally = {.from = warmup_ns};
+    tally_look(&tally, cluster_history(c));
+    double ok = served_share(&tally.all);
+    tally_free(&tally);
+    if (ok < 0 || 1 - ok < NOTABLE) return;
+    found->weight = 1 - ok;
+    text_format(found->text, sizeof found->text, "up to %.0f %% of operations did not succeed, and latencies omit them",
+                100 * found->weight);
+}
+
+static void find_backlog(struct cluster *c, struct caveat *found) {
+    found->weight = measure_backlog(c);
+    text_format(found->text, sizeof found->text,
+                "up to %.0f %% of operations were due but never began, and are not counted", 100 * found->weight);
+}
+
+static void find_cut_short(struct cluster *c, struct caveat *found) {
+    if (c->workload.duration_ns <= cluster_now(c)) return;
+    found->weight = (double)c->workload.duration_ns / 1e9;
+    text_format(found->text, sizeof found->text,
+                "the run ends at %.4g s, but the workload's duration is %.4g s: give more time",
+                (double)cluster_now(c) / 1e9, found->weight);
+}
+
+static void find_absent(const struct history *h, uint8_t function, struct caveat *found) {
+    bool occurs[HISTORY_CALL + 1] = {0};
+    for (size_t i = 0; i < h->count && !occurs[function]; i++) occurs[h->operations[i].function] = true;
+    if (!h->count || occurs[function]) return;
+    found->weight = (double)h->count;
+    size_t at = text_format(found->text, sizeof found->text, "a run had no operation '%s', only",
+                            history_function_name(function));
+    for (uint8_t f = 1, named = 0; f <= HISTORY_CALL; f++)
+        if (occurs[f])
+            at += text_format(found->text + at, sizeof found->text - at, "%s %s", named++ ? "," : "",
+                              history_function_name(f));
+}
+
+/* Without a warmup, `unavailable` begins at the first success. That hides an outage if clients gave up before. */
+static void find_late_start(const struct history *h, struct caveat *found) {
+    int64_t served = INT64_MAX, gave_up = h->unsent_count ? h->unsent[0] : INT64_MAX;
+    for (size_t i = 0; i < h->count; i++) {
+        const struct history_operation *op = &h->operations[i];
+        if (ending_of(op) == ENDING_OK && op->return_ns < served) served = op->return_ns;
+        bool timed_out = op->outcome == HISTORY_UNKNOWN || op->status == QRT_ETIMEOUT;
+        if (timed_out && history_ended(op) < gave_up) gave_up = history_ended(op);
+    }
+    if (served == INT64_MAX || gave_up >= served) return;
+    found->weight = (double)served / 1e9;
+    text_format(found->text, sizeof found->text,
+                "no operation succeeded in the first %.3g s, and `unavailable` omits that time: give a short warmup",
+                found->weight);
+}
+
+static void find_waits(const struct history *h, struct caveat *found) {
+    found->weight = h->waited;
+    text_format(found->text, sizeof found->text,
+                "a wait for a key counts as a slow get, or as a failed one: measure put.p99 or put.availability");
+}
+
+void caveats_find(struct cluster *c, int64_t warmup_ns, const struct column *columns, size_t count,
+                  struct caveat found[CAVEATS]) {
+    memset(found, 0, CAVEATS * sizeof *found);
+    find_raised(c, &found[CAVEAT_RAISED]);
+    find_cut_short(c, &found[CAVEAT_CUT_SHORT]);
+    for (size_t i = 0; i < count; i++) {
+        if (columns[i].function) find_absent(cluster_history(c), columns[i].function, &found[CAVEAT_ABSENT]);
+        bool has_gets = !columns[i].function || columns[i].function == HISTORY_GET;
+        if (has_gets && shows(&columns[i], 1, MEASURE_AVAILABILITY, MEASURE_UNAVAILABLE))
+            find_waits(cluster_history(c), &found[CAVEAT_WAITS]);
+    }
+    if (!warmup_ns && shows(columns, count, MEASURE_UNAVAILABLE, MEASURE_UNAVAILABLE))
+        find_late_start(cluster_history(c), &found[CAVEAT_LATE_START]);
+    if (shows(columns, count, MEASURE_P50, MEASURE_MAX)) find_failures(c, warmup_ns, &found[CAVEAT_FAILURES]);
+    if (c->loaded && shows(columns, count, MEASURE_OF_CLIENTS, MEASURE_GOODPUT))
+        find_backlog(c, &found[CAVEAT_BACKLOG]);
+}

@@ -1,0 +1,150 @@
+#include "tools/sweep/sweep_file.h"
+
+#include <errno.h>
+#include <inttypes.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "base/file.h"
+#include "base/json.h"
+#include "base/text.h"
+
+#define READ_MOST (UINT64_C(16) << 30)
+#define COLUMNS_MOST 64
+#define FORMAT 1
+/* Earlier versions whose rows this one would repeat, unless the sweep is `recounted`. */
+#define SAME_ROWS "0.4.0"
+
+/* Equal for the same runs, however many seeds or jobs there are. */
+static json_t *heading(json_t *spec) {
+    static const char *const aside[] = {"jobs", "save", "from", "to", "seeds", "first"};
+    json_t *copy = json_copy(spec), *axes = json_array(), *values;
+    const char *name;
+    json_object_foreach(json_object_get(spec, "over"), name, values) json_array_append_new(axes, json_string(name));
+    for (size_t i = 0; i < sizeof aside / sizeof *aside; i++) json_object_del(copy, aside[i]);
+    return json_pack("{s:s, s:i, s:o, s:o}", "quorate", version_text(), "format", FORMAT, "sweep", copy, "axes", axes);
+}
+
+/* False: the line is not a row with that many values. */
+static bool read_row(char *line, size_t columns, sweep_row_fn *row, void *context) {
+    double values[COLUMNS_MOST];
+    char *at = line;
+    uint64_t point = strtoull(at, &at, 10), seed = strtoull(at, &at, 10), hash = strtoull(at, &at, 16);
+    for (size_t i = 0; i < columns; i++) {
+        if (*at++ != ' ') return false;
+        char *from = at;
+        if (*at == '-' && (at[1] == ' ' || !at[1])) {
+            values[i] = __builtin_nan("");
+            at++;
+            continue;
+        }
+        values[i] = text_real(from, &at);
+        if (at == from) return false;
+    }
+    if (*at || !hash) return false;
+    row(context, point, seed, hash, values);
+    return true;
+}
+
+/* Parses the first line of the text; it stays NULL if that is no JSON. Refuses UTF-16: a sweep appends UTF-8. */
+static qrt_status read_head(struct sweep_saved *saved, struct error *e) {
+    char *text = buffer_text(&saved->text), *end = strchr(text, '\n');
+    if (memchr(text, 0, saved->text.size < 4 ? saved->text.size : 4) && memchr(text, '{', saved->text.size))
+        return error_set(e, QRT_EPARSE, "%.300s looks like UTF-16, and a saved sweep is UTF-8: save it as UTF-8",
+                         saved->path);
+    if (!end) return QRT_OK;
+    saved->head = text_to_json(text, (size_t)(end - text), 0, NULL);
+    saved->rows_at = (size_t)(end + 1 - text);
+    return QRT_OK;
+}
+
+qrt_status sweep_saved_read(struct sweep_saved *saved, const char *path, struct error *e) {
+    *saved = (struct sweep_saved){.path = path};
+    if (file_read(path, READ_MOST, &saved->text, e) || read_head(saved, e)) return e->status;
+    json_int_t format = json_integer_value(json_object_get(saved->head, "format"));
+    const char *version = json_string_value(json_object_get(saved->head, "quorate"));
+    if (!version || format < 1 || !json_is_object(json_object_get(saved->head, "sweep")))
+        return error_set(e, QRT_EPARSE, "%.300s is not a saved sweep: give a file that a sweep wrote with save=", path);
+    if (format == FORMAT) return QRT_OK;
+    return error_set(e, QRT_ENEWER, "%.300s has format %lld, and this version (%s) reads format %d: use Quorate %.40s",
+                     path, (long long)format, version_text(), FORMAT, version);
+}
+
+qrt_status sweep_saved_rows(struct sweep_saved *saved, size_t columns, sweep_row_fn *row, void *context,
+                            struct error *e) {
+    for (char *line = buffer_text(&saved->text) + saved->rows_at, *end; (end = strchr(line, '\n')); line = end + 1) {
+        char *stop = end > line && end[-1] == '\r' ? end - 1 : end, ending = *stop;
+        *stop = 0;
+        if (stop > line && !read_row(line, columns, row, context))
+            return error_set(e, QRT_ECORRUPT,
+                             "%.200s: '%.40s' is not a row of this sweep: remove that line, or the file", saved->path,
+                             line);
+        *stop = ending;
+    }
+    return QRT_OK;
+}
+
+void sweep_saved_free(struct sweep_saved *saved) {
+    buffer_free(&saved->text);
+    json_decref(saved->head);
+}
+
+/* Passes the rows of this sweep's file to `row`, and removes a last line that was cut short. The headings' values
+ * count, not their text: versions of jansson write one number in several forms, 0.1 and 0.10000000000000001. */
+static qrt_status resume(struct sweep_saved *saved, const json_t *head, bool recounted, size_t columns,
+                         sweep_row_fn *row, void *context, struct error *e) {
+    if (read_head(saved, e)) return e->status;
+    if (!recounted && has(saved->head, "quorate") && text_lists(SAME_ROWS, text_at(saved->head, "quorate")))
+        put_text(saved->head, "quorate", version_text());
+    if (!json_equal(saved->head, head))
+        return error_set(e, QRT_EFOREIGN,
+                         "%.200s does not belong to this sweep, or another version than this one (%s) wrote it: save "
+                         "to a new file; SweepResult.load reads the rows of the old one",
+                         saved->path, version_text());
+    if (sweep_saved_rows(saved, columns, row, context, e)) return e->status;
+    const char *text = buffer_text(&saved->text);
+    int fd = os_open(saved->path, OS_UPDATE, OS_PUBLIC);
+    bool cut = fd >= 0 && os_resize(fd, (uint64_t)(strrchr(text, '\n') + 1 - text));
+    qrt_status status = cut ? QRT_OK : error_set(e, QRT_EIO, "%.300s: %s", saved->path, strerror(errno));
+    if (fd >= 0) os_close(fd);
+    return status;
+}
+
+qrt_status sweep_file_open(struct sweep_file *f, const char *path, json_t *spec, bool recounted, size_t columns,
+                           sweep_row_fn *row, void *context, struct error *e) {
+    struct sweep_saved saved = {.path = path};
+    json_t *head = heading(spec);
+    char *line = text_of_json(head, JSON_COMPACT | JSON_SORT_KEYS);
+    qrt_status s = !os_may(path, 0) ? QRT_OK : file_read(path, READ_MOST, &saved.text, e);
+    if (!s && saved.text.size) s = resume(&saved, head, recounted, columns, row, context, e);
+    f->fd = s ? -1 : os_open(path, OS_APPEND, OS_PUBLIC);
+    f->open = f->fd >= 0;
+    if (!s && !f->open) s = error_set(e, QRT_EIO, "%.300s cannot be written: %s", path, strerror(errno));
+    if (!s && !saved.text.size && !(file_write(f->fd, line, strlen(line)) && file_write(f->fd, "\n", 1)))
+        s = error_set(e, QRT_EIO, "%.300s cannot be written: %s", path, strerror(errno));
+    sweep_saved_free(&saved);
+    free(line);
+    json_decref(head);
+    return s;
+}
+
+void sweep_file_add(struct sweep_file *f, uint64_t point, uint64_t seed, uint64_t hash, const double *values,
+                    size_t columns) {
+    struct buffer line = {0};
+    if (!f->open || *f->why) return;
+    buffer_printf(&line, "%" PRIu64 " %" PRIu64 " %016" PRIx64, point, seed, hash);
+    for (size_t i = 0; i < columns; i++) {
+        buffer_append(&line, " -", values[i] == values[i] ? 1 : 2);
+        if (values[i] == values[i]) buffer_real(&line, values[i]);
+    }
+    buffer_append(&line, "\n", 1);
+    if (!file_write(f->fd, line.data, line.size))
+        snprintf(f->why, sizeof f->why, "rows were not saved: %s", strerror(errno));
+    buffer_free(&line);
+}
+
+void sweep_file_close(struct sweep_file *f) {
+    if (f->open) os_close(f->fd);
+    f->open = false;
+}
