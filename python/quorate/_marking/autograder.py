@@ -7,12 +7,13 @@ run_autograder in /autograder, and reads results/results.json.
 from __future__ import annotations
 
 import json
+import re
 import shlex
 import stat
 import sysconfig
 import warnings
 import zipfile
-from collections.abc import Mapping, Sequence
+from collections.abc import Iterable, Mapping, Sequence
 from pathlib import Path
 from typing import Any
 
@@ -22,6 +23,7 @@ from quorate._marking.marks import Marking
 from quorate.errors import ArgumentError, UnsupportedError
 
 SECONDS = 540  # of real time; by default, Gradescope ends an autograder after ten minutes
+_IMAGES = {35: "Ubuntu 22.04", 39: "Ubuntu 24.04", 43: "Ubuntu 26.04"}  # by the N of their glibc 2.N
 _UNFINISHED = {
     "score": 0,
     "output": "The marking did not finish, so this is not your mark. Tell your lecturer.",
@@ -49,8 +51,8 @@ exit 0
 """
 
 
-def write_autograder(path: Path, given: Mapping[str, Any], flags: Sequence[str], wheel: str | None) -> None:
-    """`given` has the settings of the exam, and `flags` are the same for the command line."""
+def write_autograder(path: Path, given: Mapping[str, Any], flags: Sequence[str], wheel: str | None) -> str:
+    """Returns the image to choose. `given` has the exam's settings, and `flags` are the same as flags."""
     exam = Path(given["checks"]).resolve()
     own = map(Path, Marking(given, {}).needed)
     files = {f"exam/{file.relative_to(exam.parent).as_posix()}": file.read_bytes() for file in own}
@@ -69,6 +71,20 @@ def write_autograder(path: Path, given: Mapping[str, Any], flags: Sequence[str],
             entry.create_system = 3  # Unix, so that the mode counts
             entry.external_attr = (stat.S_IFREG | (0o755 if name in scripts else 0o644)) << 16
             archive.writestr(entry, data, zipfile.ZIP_DEFLATED, compresslevel=1)
+    return _image_for(files.values())
+
+
+def _image_for(files: Iterable[bytes]) -> str:
+    """A binary names each version of glibc that it needs in its table of strings."""
+    binaries = (data for data in files if data.startswith(b"\x7fELF"))
+    needed = max((int(n) for data in binaries for n in re.findall(rb"\0GLIBC_2\.(\d+)", data)), default=0)
+    image = next((f"{name} or newer" for has, name in _IMAGES.items() if has >= needed), "a recent Ubuntu")
+    if needed <= min(_IMAGES):
+        return f"{image} as its image"
+    return (
+        f"{image} as its image: this build of Quorate needs glibc 2.{needed}. "
+        "For an older image, name a wheel that was built on Debian 12 with --wheel"
+    )
 
 
 def _installed() -> dict[str, bytes]:

@@ -233,12 +233,8 @@ def _autograder(arguments: argparse.Namespace) -> int:
     given, path = _exam_alone(arguments, "--autograder"), arguments.autograder
     words = [f"--{name}={given[name]}" for name in _SETTINGS if given[name] is not None]
     words += [f"--points={one}" for one in arguments.points]
-    write_autograder(Path(path), given, words, arguments.wheel)
-    show(
-        arguments,
-        {"autograder": path},
-        f"upload {path} to Gradescope, with Ubuntu 22.04 or newer as its image",
-    )
+    image = write_autograder(Path(path), given, words, arguments.wheel)
+    show(arguments, {"autograder": path}, f"upload {path} to Gradescope, with {image}")
     return EXIT["ok"]
 
 
