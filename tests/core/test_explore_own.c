@@ -90,7 +90,7 @@ static void third_is_silent(void *context, uint32_t invariant, const uint64_t *n
     if (invariant == 1 && *ipc_of(nodes[2])) qrt_reply_put(reply, (const uint8_t *)"it knows", 8);
 }
 
-static bool stop(void *context, uint64_t distinct, uint32_t depth) {
+static bool stop_search(void *context, uint64_t distinct, uint32_t depth) {
     (void)distinct, (void)depth;
     ++*(int *)context;
     return false;
@@ -106,7 +106,7 @@ static void test_explore_calls_its_watcher(void **state) {
     has(report, "silent is violated: it knows");
     has(report, "n3 receives the proposal \\\"a\\\"");
     report =
-        qrt_explore_script(NULL, "{\"protocol\": \"paxos\", \"proposals\": [\"a\"]}", &(qrt_watcher){&calls, stop});
+        qrt_explore_script(NULL, "{\"protocol\": \"paxos\", \"proposals\": [\"a\"]}", &(qrt_watcher){&calls, stop_search});
     has(report, "not complete: interrupted");
     assert_int_equal(calls, 1);
 }

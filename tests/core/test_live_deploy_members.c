@@ -146,7 +146,7 @@ static void test_one_joins_and_one_leaves(void **state) {
     buffer_free(&out);
 }
 
-static void stop(struct rig *r, int at) {
+static void stop_node(struct rig *r, int at) {
     pthread_mutex_lock(&r->mutex);
     cluster_free(r->nodes[at]);
     r->nodes[at] = NULL;
@@ -175,14 +175,14 @@ static void test_one_has_a_successor(void **state) {
     char endpoint[96];
     snprintf(endpoint, sizeof endpoint, "ipc://%s/n65", folder);
     expect(r, &out, "\"leads\": true");
-    stop(r, 1);
+    stop_node(r, 1);
     if (ask(r, DEPLOY_REMOVE, NULL, 1, &out, &e)) fail_msg("%s", e.text);
     if (ask(r, DEPLOY_ADD, endpoint, 65, &out, &e)) fail_msg("%s", e.text);
     start(r, r->path, 65, 4, false);
     expect(r, &out, "\"node\": 65,\n  \"part\": \"voter\",\n  \"up\": true");
     start(r, r->old, 1, 1, false);
     expect_gone(r, 1);
-    stop(r, 2); /* so that it takes n65 to decide anything */
+    stop_node(r, 2); /* so that it takes n65 to decide anything */
     if (ask(r, DEPLOY_REMOVE, NULL, 2, &out, &e)) fail_msg("%s", e.text);
     assert_null(strstr(buffer_text(&out), "\"node\": 2,"));
     assert_int_equal(ask(r, DEPLOY_ADD, endpoint, 1, &out, &e), QRT_EINVAL);

@@ -11,9 +11,11 @@ import socket
 import struct
 import sys
 import threading
+import warnings
 from select import POLLERR, POLLHUP, POLLIN, POLLOUT, POLLRDHUP
 from socket import IPPROTO_TCP, SOL_SOCKET
 
+warnings.filterwarnings("ignore", "This process .* is multi-threaded")  # some probes fork among threads
 HERE = "127.0.0.1"
 PROBES = []
 probe = PROBES.append

@@ -1,5 +1,6 @@
 /* unique-ids. Before each answer it lets 250 ms pass, in the way that its argument names. An id has the time that it
  * took, and all that must follow the seed: random bytes, clocks, addresses. */
+#define _GNU_SOURCE
 #include <fcntl.h>
 #include <poll.h>
 #include <pthread.h>
