@@ -7,22 +7,17 @@ TestPlacement = {}
 local weights = { 600, 300, 200, 350, 1000, 800, 950, 100 }
 
 local function vectors(name)
-   local roots = { os.getenv "QUORATE_DATA", "../shared/data", "../../shared/data", "../../../shared/data" }
-   for i = 1, 4 do
-      local file = roots[i] and io.open(roots[i] .. "/hashing/" .. name)
-      if file then
-         local rows = {}
-         file:read "l" -- the heading
-         for line in file:lines() do
-            local row = {}
-            for field in line:gmatch "[^\t]+" do row[#row + 1] = field end
-            rows[#rows + 1] = row
-         end
-         file:close()
-         return rows
-      end
+   local folder = os.getenv "QUORATE_DATA"
+   local file <close> = folder and io.open(folder .. "/hashing/" .. name)
+   lu.skipIf(not file, "needs hashing/" .. name .. " in QUORATE_DATA; see CONTRIBUTING.md")
+   local rows = {}
+   file:read "l" -- the heading
+   for line in file:lines() do
+      local row = {}
+      for field in line:gmatch "[^\t]+" do row[#row + 1] = field end
+      rows[#rows + 1] = row
    end
-   lu.skip(name .. " is not here; set QUORATE_DATA")
+   return rows
 end
 
 function TestPlacement:test_libmemcached_vectors()

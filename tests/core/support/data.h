@@ -2,6 +2,5 @@
  * message if the folder is absent. */
 #pragma once
 
-/* The path of a file under $QUORATE_DATA, else under ../shared/data beside the source folder or one of the working
- * folder's parents; NULL, with a line on stderr, if the file does not exist. Valid until the next call. */
+/* The path of a file under $QUORATE_DATA, valid until the next call. NULL, with a line on stderr, if it is missing. */
 const char *data_path(const char *relative);

@@ -6,7 +6,7 @@ import re
 
 import pytest
 import quorate as q
-from checkout import ROOT, data
+from checkout import OWN_DATA, ROOT
 
 pytestmark = pytest.mark.slow
 
@@ -42,7 +42,7 @@ def test_raft_is_without_a_leader_as_long_as_published(elections):
 
 
 def test_the_published_medians_are_quoted_correctly(elections):
-    rows = csv.DictReader(data("raft-election.csv").read_text().splitlines())
+    rows = csv.DictReader((OWN_DATA / "raft-election.csv").read_text().splitlines())
     assert elections.published.to_dict().items() <= {r["timeout_ms"]: int(r["p50"]) for r in rows}.items()
 
 

@@ -2,12 +2,11 @@
 
 import array
 import hashlib
-import os
 import zlib
-from pathlib import Path
 
 import pytest
 import quorate as q
+from checkout import data
 
 np = pytest.importorskip("numpy")
 KETAMA = {f"10.0.1.{i + 1}": w for i, w in enumerate([600, 300, 200, 350, 1000, 800, 950, 100])}
@@ -15,15 +14,7 @@ KETAMA = {f"10.0.1.{i + 1}": w for i, w in enumerate([600, 300, 200, 350, 1000, 
 
 def vectors(name: str) -> list[list[str]]:
     """Rows of a table of published vectors, or a skip."""
-    roots = [
-        os.environ.get("QUORATE_DATA"),
-        *(str(p / "shared/data") for p in Path(__file__).resolve().parents),
-    ]
-    for root in filter(None, roots):
-        path = Path(root) / "hashing" / name
-        if path.exists():
-            return [line.split("\t") for line in path.read_text().splitlines()[1:] if line]
-    pytest.skip(f"{name} is not here; set QUORATE_DATA")
+    return [line.split("\t") for line in data(f"hashing/{name}").read_text().splitlines()[1:] if line]
 
 
 def test_libmemcached_vectors():

@@ -4,12 +4,12 @@ import json
 
 import pytest
 import quorate as q
-from checkout import data
+from checkout import OWN_DATA
 
 
 def replay_of(name):
     """A saved run of release 0.4.0. It was stuck there, so its trace has another hash here."""
-    run = json.loads(data(f"../open/services/{name}.run.json").read_text())
+    run = json.loads((OWN_DATA / f"{name}.run.json").read_text())
     return q.replay({**run, "hash": "0"})
 
 

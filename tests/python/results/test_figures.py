@@ -6,7 +6,7 @@ import random
 import numpy as np
 import pytest
 import quorate as q
-from checkout import data
+from checkout import OWN_DATA
 from sizes import sized
 from timings import NORMAL, flights, silences
 
@@ -57,7 +57,7 @@ def outage(timeout: float, seed: int) -> float:
 @pytest.mark.parametrize("timeouts", ["12-24", "150-300", "25-50", "50-100", "100-200"][: sized(2, 5)])
 def test_elections_take_as_long_as_published(timeouts):
     """The paper's network is not described exactly: one latency fits all rows."""
-    rows = [line.split(",") for line in data("raft-election.csv").read_text().splitlines()]
+    rows = [line.split(",") for line in (OWN_DATA / "raft-election.csv").read_text().splitlines()]
     published = dict(zip(rows[0], next(row for row in rows if row[0] == timeouts), strict=True))
     found = [outage(float(timeouts.partition("-")[0]) / 1e3, seed) for seed in range(1, 301)]
     assert abs(np.median(found) / float(published["p50"]) - 1) < 0.12
@@ -120,7 +120,7 @@ def test_votes_split_as_often_as_three_candidates_stand_at_once(latency):
     raft = {"pre_vote": False, "check_quorum": False, "election_timeout": "1s", "heartbeat_interval": "250ms"}
     with q.Cluster(nodes=5, check=False, disk="memory", delay=latency, delay_kind="constant", **raft) as c:
         c.apply(q.Plan().every(8.013, "crash", node="leader", for_=4))
-        c.run(8000)
+        c.run("8000s")
         t = c.trace
         role = next(number for number, name in t.kinds.items() if name == "role")
         terms = t["term"][(t["kind"] == role) & (t["detail"] == 4)]  # of leaders

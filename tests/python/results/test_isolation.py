@@ -5,10 +5,11 @@ from __future__ import annotations
 import csv
 import json
 import random
+import tarfile
 
 import pytest
 import quorate as q
-from checkout import data
+from checkout import OWN_DATA, data
 from commands import check
 
 LEVELS = ["read-uncommitted", "read-committed", "snapshot-isolation", "serializable", "strict-serializable"]
@@ -196,12 +197,22 @@ def edn(transactions: list[str]) -> str:
     return "\n".join(events[moment] for moment in sorted(events))
 
 
+@pytest.fixture(params=["own", "public"])
+def judged_by_elle(request, tmp_path):
+    if request.param == "public":
+        return data("transactions")
+    with tarfile.open(OWN_DATA / "transactions.tar.xz") as archive:
+        for member in filter(tarfile.TarInfo.isfile, archive):
+            (tmp_path / member.name.partition("/")[2]).write_bytes(archive.extractfile(member).read())
+    return tmp_path
+
+
 @pytest.mark.parametrize("table", ["verdicts.tsv", "sessions.tsv"])
-def test_verdicts_of_elle(table):
+def test_verdicts_of_elle(table, judged_by_elle):
     """All levels of all histories. What is unknown to Elle may be ok. Of registers more is known here than
     Elle assumes: then a cycle shows it, or the search for an order.
     """
-    folder = data("transactions")
+    folder = judged_by_elle
     for row in csv.DictReader((folder / table).read_text().splitlines(), delimiter="\t"):
         with q.History.load(folder / row["file"]) as history:
             for level in list(row)[2:-1]:

@@ -1,4 +1,4 @@
-"""Where the sources, the build and the shared test data are."""
+"""Where the sources, the build and the test data are."""
 
 import os
 from pathlib import Path
@@ -7,14 +7,15 @@ import pytest
 
 SUPPORT = Path(__file__).resolve().parent
 ROOT = SUPPORT.parents[2]
+OWN_DATA = ROOT / "tests/data"
 BUILD = Path(os.environ.get("QUORATE_BUILD", ROOT / "build/dev")).resolve()
 
 
 def data(relative: str) -> Path:
-    """A file or folder of the shared test data, or a skip that says so."""
-    roots = [os.environ.get("QUORATE_DATA"), *(p / "shared/data" for p in Path(__file__).resolve().parents)]
-    for root in filter(None, roots):
-        path = Path(root) / relative
-        if path.exists():
-            return path
-    pytest.skip(f"{relative} is not here; set QUORATE_DATA")
+    """A file or folder of the public test data, or a skip that says so."""
+    folder = os.environ.get("QUORATE_DATA")
+    if not folder:
+        pytest.skip("needs public test data in QUORATE_DATA; see CONTRIBUTING.md")
+    if not Path(folder, relative).exists():
+        pytest.skip(f"QUORATE_DATA has no {relative}; see CONTRIBUTING.md")
+    return Path(folder, relative)
