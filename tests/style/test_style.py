@@ -39,6 +39,15 @@ def test_includes_follow_the_layers() -> None:
     )
 
 
+def test_a_folder_includes_only_those_above_it_in_the_map() -> None:
+    drawn = read("docs/internals/design.md").partition("\ncore/src/\n")[2].partition("\ncore/")[0]
+    order, sources = re.findall(r"(?m)^  (\w+)/", drawn), core()
+    assert set(order) == {path.split("/")[0] for path in sources}
+    for path, text in sources.items():
+        used = {name.split("/")[0] for _, name, quoted in layers.includes(text) if quoted and "/" in name}
+        assert used <= set(order[: order.index(path.split("/")[0]) + 1]), path
+
+
 def test_protocols_are_named_where_they_are() -> None:
     """Other code learns about a protocol from its table, and does not name it."""
     sources = core()
@@ -123,7 +132,7 @@ SAMPLE = frozenset(
         "check/linear/linear.h",
         "cluster/cluster.h",
         "deploy/live/node.h",
-        "machine/kv.h",
+        "components/machine/machine.h",
         "protocol/paxos/messages.h",
         "protocol/protocol.h",
         "protocol/raft/raft.h",
@@ -145,7 +154,7 @@ SAMPLE = frozenset(
         ("protocol/x.c", '"protocol/raft/raft.h"', "protocol must not include protocol/raft"),
         ("protocol/bully/bully.c", '"protocol/raft/raft.h"', "protocol/bully must not include protocol/raft"),
         ("protocol/shared/log.c", '"protocol/raft/raft.h"', "protocol/shared must not include"),
-        ("protocol/raft/raft.c", '"machine/kv.h"', "raft must not include components/machine"),
+        ("protocol/raft/raft.c", '"components/machine/machine.h"', "not include components/machine"),
         ("protocol/raft/raft.c", '"runtime/sim/sim.h"', "protocol/raft must not include runtime/sim"),
         ("protocol/raft/raft.c", "<stdio.h>", "a protocol has no"),
         ("protocol/raft/raft.c", "<time.h>", "a protocol has no"),
