@@ -1,7 +1,7 @@
-"""Which Python tests `make quick` runs, and which need Linux.
+"""Which Python tests each tier runs, and which need Linux.
 
-With ``--quick``, a test is left out if it is marked ``slow``, opens a live cluster or starts a process.
-The last two need no mark: the test is skipped when it tries. A test that is marked ``quick`` may do both.
+`make test` sets QUORATE_QUICK, which deselects the tests that are marked ``slow``. With ``slow(but=[...])``,
+the cases with these ids stay. Tests that are marked ``long`` are deselected unless QUORATE_LONG is set.
 
 On other systems a test is skipped if it is marked ``linux(reason)``. It needs no mark if it runs until
 Quorate refuses a live cluster or a program, or until its own code uses a part of POSIX that is missing.
@@ -9,13 +9,9 @@ Quorate refuses a live cluster or a program, or until its own code uses a part o
 
 from __future__ import annotations
 
-import functools
 import gc
-import multiprocessing.process
 import os
 import re
-import signal
-import subprocess
 import sys
 from collections.abc import Generator
 from pathlib import Path
@@ -37,10 +33,6 @@ REFUSED = re.compile(
 POSIX = re.compile(r"module '(os|signal|time)' has no attribute '(\w+)'|No module named '(resource|termios)'")
 
 
-def pytest_addoption(parser: pytest.Parser) -> None:
-    parser.addoption("--quick", action="store_true", help="run only the short simulated tests")
-
-
 def pytest_configure(config: pytest.Config) -> None:
     config.addinivalue_line("markers", "linux(reason): skipped on other systems")
 
@@ -49,9 +41,16 @@ def pytest_collection_modifyitems(config: pytest.Config, items: list[pytest.Item
     for item in items:
         if not LINUX and (mark := item.get_closest_marker("linux")):
             item.add_marker(pytest.mark.skip(f"needs Linux: {mark.args[0]}"))
-    if config.getoption("--quick"):
-        config.hook.pytest_deselected(items=[item for item in items if item.get_closest_marker("slow")])
-        items[:] = [item for item in items if not item.get_closest_marker("slow")]
+    config.hook.pytest_deselected(items=[item for item in items if not in_this_tier(item)])
+    items[:] = filter(in_this_tier, items)
+
+
+def in_this_tier(item: pytest.Item) -> bool:
+    if item.get_closest_marker("long"):
+        return "QUORATE_LONG" in os.environ
+    if "QUORATE_QUICK" in os.environ and (slow := item.get_closest_marker("slow")):
+        return hasattr(item, "callspec") and item.callspec.id in slow.kwargs.get("but", ())
+    return True
 
 
 @pytest.hookimpl(wrapper=True)
@@ -63,19 +62,6 @@ def pytest_collection() -> Generator[None, Any, Any]:
     finally:
         gc.freeze()
         gc.enable()
-
-
-@pytest.hookimpl(wrapper=True)
-def pytest_runtest_protocol(item: pytest.Item) -> Generator[None, Any, Any]:
-    if not item.config.getoption("--quick") or item.get_closest_marker("quick"):
-        return (yield)
-    handler = signal.getsignal(signal.SIGINT)
-    try:
-        with pytest.MonkeyPatch.context() as patch:
-            allow_only_simulation(patch)
-            return (yield)
-    finally:  # a library that is stopped half way, such as Jupyter's client, may leave Ctrl-C ignored
-        signal.signal(signal.SIGINT, handler)
 
 
 @pytest.hookimpl(wrapper=True)
@@ -99,20 +85,3 @@ def needs_linux(raised: pytest.ExceptionInfo[BaseException]) -> str:
     if re.match(r"FileNotFoundError.*'[/\\]+proc\b", text):
         return "needs Linux: the test reads /proc"
     return ""
-
-
-def allow_only_simulation(patch: pytest.MonkeyPatch) -> None:
-    open_cluster = q.Cluster.__init__
-
-    @functools.wraps(open_cluster)
-    def open_simulated(*args: Any, **options: Any) -> None:
-        if options.get("runtime") == "live":
-            pytest.skip("not quick: it opens a live cluster")
-        open_cluster(*args, **options)
-
-    def start_no_process(*args: Any, **options: Any) -> None:
-        pytest.skip("not quick: it starts a process")
-
-    patch.setattr(q.Cluster, "__init__", open_simulated)
-    patch.setattr(subprocess.Popen, "__init__", start_no_process)
-    patch.setattr(multiprocessing.process.BaseProcess, "start", start_no_process)

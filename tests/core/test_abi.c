@@ -1,5 +1,4 @@
 /* The ABI from a user's side, and the table of bad input: every misuse gives a clear error, and nothing crashes. */
-/* Not in `make quick`: it takes some seconds. */
 #include <jansson.h>
 #include <pthread.h>
 #include <semaphore.h>

@@ -1,6 +1,5 @@
 /* Campaigns: the result does not depend on the number of jobs; a correct protocol is clean, and a mistake is caught by
  * its property; a failing run is a file that replays. */
-/* Not in `make quick`: it takes some seconds. */
 #include <jansson.h>
 #include <setjmp.h>
 #include <stdarg.h>

@@ -2,7 +2,6 @@
  * reproduce every step of the run, under every fault, and must name the first step that differs. Files that are
  * truncated, damaged or from another cluster are detected. Live captures have the same files (test_live.c,
  * tests/python/live/test_capture.py). */
-/* Not in `make quick`: it takes some seconds. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>

@@ -1,7 +1,6 @@
 /* The checkers against a toy Raft, written to be small and wild: messages wait in a bag and come in any order, or
  * never; writes become durable one by one; a crash falls between any two effects of a step. Without a mistake it must
  * raise no alarm, however long; with one of the published mistakes switched on, its property must fire. */
-/* Not in `make quick`: it takes some seconds. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>

@@ -1,6 +1,5 @@
 /* Explanations of runs that mistakes broke. The two events that an explanation shows must contradict each other, as
  * proved from the events themselves and not from the checker's notes. */
-/* Not in `make quick`: it takes some seconds. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>

@@ -1,6 +1,5 @@
 /* Every order of events of a small cluster (explore/): what is complete, what is found, and what a budget leaves
  * open. */
-/* Not in `make quick`: it takes some seconds. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>

@@ -1,6 +1,5 @@
 /* Simulated clusters with some full disks. A full node accepts no entries but still votes, and the others go on. No
  * acknowledged write is lost, and a node that gets space again rejoins automatically. */
-/* Not in `make quick`: it takes some seconds. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>

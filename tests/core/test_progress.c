@@ -1,5 +1,4 @@
 /* Progress under weak fairness (tools/explore/progress.h): lassos in small graphs, and those of real protocols. */
-/* Not in `make quick`: it takes some seconds. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>

@@ -1,5 +1,4 @@
 /* Placement: the vectors of others, the statistics of theory, and what consistent hashing promises. */
-/* Not in `make quick`: it takes some seconds. */
 #include <math.h>
 #include <setjmp.h>
 #include <stdarg.h>

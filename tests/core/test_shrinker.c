@@ -1,6 +1,5 @@
 /* A failing run made small: it fails in the same way, under fewer faults, and is a file that replays; the ABI does the
  * same in slices. */
-/* Not in `make quick`: it takes some seconds. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>

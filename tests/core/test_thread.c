@@ -1,5 +1,4 @@
 /* A mutex that survives a process dying while it holds or unlocks it: every waiter still gets the mutex. */
-/* Not in `make quick`: it takes some seconds. */
 #include <setjmp.h>
 #include <signal.h>
 #include <stdarg.h>

@@ -1,5 +1,4 @@
 -- Nodes started by hand, from Lua: the same calls as from Python, by the same functions of the core.
--- Not in `make quick`: it starts nodes.
 local core = require "quorate.core"
 local lu = require "luaunit"
 local q = require "quorate"

@@ -1,6 +1,5 @@
 -- Every public function and method with invalid arguments, found by introspection: the error names the user's call, and
 -- never a line inside the library.
--- Not in `make quick`: it takes some seconds.
 local lu = require "luaunit"
 local q = require "quorate"
 

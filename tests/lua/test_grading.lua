@@ -1,5 +1,4 @@
 -- Grades: the same cases as in Python (tests/scenarios/grades.json), and hand-ins.
--- Not in `make quick`: it takes some seconds.
 local core = require "quorate.core"
 local lu = require "luaunit"
 local q = require "quorate"

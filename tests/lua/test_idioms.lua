@@ -1,6 +1,5 @@
 -- Lua's idioms in every tool: each behaves as in a plain run, or is refused with the field's name. And the warning
 -- about variables that nodes share.
--- Not in `make quick`: it takes some seconds.
 local core = require "quorate.core"
 local lu = require "luaunit"
 local machine = require "quorate.machine"

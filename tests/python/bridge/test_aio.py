@@ -25,7 +25,7 @@ OPERATIONS = {
     "get", "get_bytes", "put", "delete", "append", "cas", "scan", "read", "write", "add", "acquire",
     "release", "call", "get_many", "transact", "wait", "lock",
 }  # fmt: skip
-LIVE = {"runtime": "live", "timeout": 1000}
+LIVE = {"runtime": "live", "timeout": "1000s"}
 
 
 def awaited(coroutine):
@@ -180,7 +180,7 @@ def test_errors_are_the_same():
     awaited(work())
 
 
-@pytest.mark.parametrize("options", [{"timeout": 1000}, LIVE], ids=["sim", "live"])
+@pytest.mark.parametrize("options", [{"timeout": "1000s"}, LIVE], ids=["sim", "live"])
 def test_cancelling_stops_the_wait_alone(options):
     """A cancelled wait leaves the cluster usable, and the proposal's result can still be fetched."""
 

@@ -117,7 +117,7 @@ def test_a_wait_without_an_end_ends_in_virtual_time():
 
 def test_a_wait_goes_on_as_long_as_something_is_committed():
     with q.Cluster(seed=7, record="none", check=False) as c:
-        c.load(clients=1, operations=0, think=500, mix={"put": 1}, wait=False)
+        c.load(clients=1, operations=0, think="500s", mix={"put": 1}, wait=False)
         c.run_until("commit >= 12", math.inf)
         assert c.now > 3600
 
@@ -193,6 +193,7 @@ def test_a_plan_holds_so_many_directives():
         q.Plan([{"at": 1, "do": "heal"}] * 65_537)
 
 
+@pytest.mark.filterwarnings("ignore:.*the ring is uneven")
 def test_a_ring_that_changed_node_by_node_is_the_same_ring():
     names = [f"n{i}" for i in range(50)]
     for dialect in ("xxh3", "md5-index", "libketama"):

@@ -14,7 +14,6 @@ import pytest
 from checkout import BUILD, ROOT
 
 SCENARIO = ROOT / "tests" / "scenarios" / "same_hash"
-pytestmark = pytest.mark.quick
 
 
 def printed(command: list[str], **environment: str) -> str:

@@ -56,6 +56,7 @@ def test_a_simulated_member_says_what_it_takes_from_its_peers() -> None:
         assert c.check().ok
 
 
+@pytest.mark.filterwarnings("ignore:.*does nothing")
 def test_scripts_hear_that_their_store_is_damaged() -> None:
     """A script whose fault model tolerates a lost disk starts with the intact data. Other scripts stay down,
     with the reason.

@@ -45,6 +45,7 @@ def power_cut(c: q.Cluster, choose: random.Random, nodes: int) -> None:
     c.heal()
 
 
+@pytest.mark.filterwarnings("ignore:.*does nothing")
 @pytest.mark.slow
 def test_nothing_is_lost_that_one_log_has() -> None:
     """The leader's log has all that was acknowledged. An empty log may be a wrong disk's: then the nodes

@@ -141,6 +141,7 @@ def test_three_nodes_serve_and_survive_kill_and_restart(hand: ByHand) -> None:
         assert r.get("y") == "after"
 
 
+@pytest.mark.filterwarnings("ignore:.*ignores the value")
 @pytest.mark.parametrize("protocol", ["floodset", "benor", "2pc", "bully"])
 def test_protocols_without_a_leader(tmp_path: Path, protocol: str) -> None:
     """Formatted nodes start as new members, even if the protocol never writes. The format mark is used only

@@ -204,7 +204,7 @@ class Second(NewSum):
     stored_as = "Sum"
 
 
-@pytest.mark.skipif(not LONG_FORM, reason="it starts two interpreters")
+@pytest.mark.long  # it starts two interpreters
 def test_a_folder_opens_with_a_higher_version_and_not_with_a_lower_one(tmp_path):
     for machine, total in ((Sum, b"5"), (Second, b"10")):
         with opened(tmp_path, machine=machine, **ALONE) as c:
@@ -234,7 +234,7 @@ def test_the_data_of_an_earlier_release_shows_its_machine(tmp_path, checkpoint):
     assert "machine=Sum" in refusal(own, q.ArgumentError, machine=Total, **ALONE)  # it is recorded now
 
 
-@pytest.mark.skipif(not LONG_FORM, reason="it starts three interpreters")
+@pytest.mark.long  # it starts three interpreters
 def test_a_machine_in_lua_is_tried_on_the_data_of_an_earlier_release(tmp_path):
     program = f"""
         local q = require "quorate"

@@ -35,6 +35,7 @@ def ask(c: q.Cluster) -> None:
         pass
 
 
+@pytest.mark.filterwarnings("ignore:.*ignores the value")
 @pytest.mark.parametrize("protocol", BOUND)
 def test_a_process_that_was_stopped_is_named(protocol: str):
     """A SIGSTOP from outside, which no plan knows of, breaks the bound. The report names the late message or
@@ -90,6 +91,7 @@ def test_who_needs_no_bound_has_none_to_break():
         assert result.assumption is None and "assumption" not in str(result)
 
 
+@pytest.mark.filterwarnings("ignore:.*ignores the value")
 def test_a_replay_names_what_was_broken_too(tmp_path: Path):
     """The replay sees from the captured times that a fault delayed a message beyond the bound."""
     folder = str(tmp_path / "run")

@@ -247,7 +247,7 @@ def test_skew() -> None:
         c.run(0.5)
         eventually(c, lambda: least_time_between_rings(c, 0) < math.inf)
         assert least_time_between_rings(c, 0) >= 0.1
-        c.skew(1, offset=-100)
+        c.skew(1, offset="-100s")
         assert_ran(first, clocks(c), 1, -100)
         c.skew(1, drift=500_000)
         first = clocks(c)

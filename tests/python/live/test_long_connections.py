@@ -9,7 +9,6 @@ import pytest
 import quorate as q
 from live_support import PATIENCE, ByHand, PatientCluster
 from lua_support import run_lua
-from sizes import LONG_FORM
 
 KEPT = 1024  # closed clients, before a place is used again
 VALUE = "v" * 4000
@@ -227,7 +226,7 @@ with q.Cluster(sys.argv[3], log="off", **options) as c:
 """
 
 
-@pytest.mark.skipif(not LONG_FORM, reason="it writes hundreds of megabytes")
+@pytest.mark.long  # it writes hundreds of megabytes
 @pytest.mark.parametrize(("limit", "protocol"), [(700, "raft"), (1500, "raft"), (1000, "multi-paxos")])
 def test_a_store_that_outgrows_the_memory_raises_and_closes(tmp_path, limit, protocol):
     command = [sys.executable, "-c", OUTGROWS, tmp_path, str(limit), protocol]

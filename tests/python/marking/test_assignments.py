@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import os
 import runpy
 import shutil
 
@@ -16,7 +15,6 @@ from sizes import sized
 
 ASSIGNMENTS = ROOT / "examples/assignments"
 SEEDS = sized(1, 3)
-long = pytest.mark.skipif(not os.environ.get("QUORATE_LONG"), reason="only with QUORATE_LONG=1")
 
 # The property that each wrong solution loses, and what its feedback says.
 WRONG = {
@@ -38,7 +36,7 @@ WRONG = {
 }
 
 
-@long
+@pytest.mark.long
 @pytest.mark.slow
 @pytest.mark.parametrize("name", WRONG)
 def test_each_wrong_solution_loses_points_and_is_told_why(name, tmp_path):
@@ -80,7 +78,7 @@ def test_a_scenario_finds_figure_8(tmp_path):
     assert "figure 8" in grade.cause and grade["stale-candidate"].points == 2
 
 
-@long
+@pytest.mark.long
 @pytest.mark.slow
 def test_the_benchmark():
     assert runpy.run_path(str(ROOT / "bench/marking.py"))["main"]("counter", "2") == 0

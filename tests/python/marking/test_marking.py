@@ -90,6 +90,7 @@ def test_only_progress_earns_a_share(tmp_path):
     assert (grade["odd"].held, grade["odd"].points) == (7, 0)
 
 
+@pytest.mark.filterwarnings("ignore:.*asserts nothing")
 def test_code_that_does_nothing_earns_nothing_in_an_exam(tmp_path):
     class Chatty(q.Node):
         def on_start(self):

@@ -270,7 +270,6 @@ def test_what_is_no_time():
         d.observe(1700000000000)  # milliseconds since 1970
 
 
-@pytest.mark.quick  # the check for live clusters would come between the caller and the warning
 def test_figures_that_cannot_be_seconds():
     """One warning, at the user's line, if nearly every arrival is suspected or a timeout is implausibly
     long.

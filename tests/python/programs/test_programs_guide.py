@@ -5,7 +5,7 @@ import shutil
 
 import pytest
 from checkout import ROOT
-from program_support import LONG, virtual
+from program_support import virtual
 
 BENCH = runpy.run_path(str(ROOT / "bench/challenges.py"))
 COMMANDS = {
@@ -26,14 +26,18 @@ def test_the_guide_has_a_command_for_each_program():
     assert {name.removesuffix(" fails") for name in COMMANDS} | DURABLE == scripts | built
 
 
+def case(name):
+    flags, fails = COMMANDS[name]
+    short = "echo" in flags or "js/wrong_kafka.js" in flags
+    return pytest.param(flags, fails, id=name, marks=() if short else pytest.mark.long)
+
+
 @virtual
 @pytest.mark.slow
-@pytest.mark.parametrize(("flags", "fails"), COMMANDS.values(), ids=list(COMMANDS))
+@pytest.mark.parametrize(("flags", "fails"), [*map(case, COMMANDS)])
 def test_a_command_of_the_guide(flags, fails, tmp_path):
     if not shutil.which(tool := BENCH["tool_for"](flags)):
         pytest.skip(f"this machine has no {tool}")
-    if not LONG and "echo" not in flags and "js/wrong_kafka.js" not in flags:
-        pytest.skip("runs with QUORATE_LONG=1")
     fewer = (
         ["--seeds", "2" if "--seeds" in flags else "1"] if fails else ["--rate", "20", "--time-limit", "10"]
     )

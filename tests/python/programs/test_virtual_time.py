@@ -17,7 +17,6 @@ from program_support import LONG, PYTHON, answers, command, program, run, virtua
 
 pytestmark = virtual
 RUNS = int(os.environ.get("QUORATE_PROGRAM_RUNS", 3 if LONG else 2))
-long_only = pytest.mark.skipif(not LONG, reason="with QUORATE_LONG=1")
 
 EXACT = [
     "sleep",
@@ -106,7 +105,7 @@ def test_a_cluster_passes_from_thread_to_thread() -> None:
     [
         "gossip_threads.py",
         "gossip_asyncio.py",
-        *(pytest.param(name, marks=long_only) for name in ("gossip.go", "gossip.js", "gossip.rs")),
+        *(pytest.param(name, marks=pytest.mark.long) for name in ("gossip.go", "gossip.js", "gossip.rs")),
     ],
 )
 def test_runs_of_a_seed_are_equal(name: str) -> None:
@@ -169,7 +168,7 @@ def test_a_loop_without_a_wait_ends_alike_in_each_run(loop: str, tmp_path: Path)
     assert first == again != []
 
 
-@long_only
+@pytest.mark.long
 @pytest.mark.parametrize("processors", ["1", "2"])
 def test_go_neither_spins_nor_waits_for_its_monitor(processors: str, tmp_path: Path) -> None:
     habits = q.Program(command("habits.go"), env={"GOMAXPROCS": processors})

@@ -13,7 +13,6 @@ from quorate.textbook.pbft_byzantine import Colluding, Forging
 BENCH = ROOT / "bench"
 SWIM, PBFT, SHELF = (runpy.run_path(str(BENCH / f"{name}.py")) for name in ("swim", "pbft", "textbook"))
 LONG = bool(os.environ.get("QUORATE_LONG"))
-long_only = pytest.mark.skipif(not LONG, reason="needs QUORATE_LONG=1")
 
 
 @pytest.mark.slow
@@ -22,17 +21,19 @@ def test_seeds_violate_nothing(classic):
     assert not q.campaign(classic, seeds=10 if LONG else 1).violations
 
 
-@long_only
+@pytest.mark.long
 @pytest.mark.parametrize("classic", [textbook.Swim, textbook.Pbft])
 def test_seeds_find_the_mistake_and_it_shrinks_and_replays(classic):
     SHELF["mistake_is_found"](textbook.MISTAKES[classic])
 
 
+@pytest.mark.filterwarnings("ignore:.*all nodes share it")
 @pytest.mark.slow
 def test_the_first_suspicion_comes_when_the_paper_expects_it():
     assert SWIM["mean_periods"](100, 100) == pytest.approx(1.58, rel=0.15)
 
 
+@pytest.mark.filterwarnings("ignore:.*all nodes share it")
 def test_the_traffic_of_a_member_does_not_grow():
     assert SWIM["traffic"](200)[0] <= SWIM["traffic"](20)[0] < 3
 

@@ -14,7 +14,6 @@ from quorate import textbook
 BENCH = runpy.run_path(str(ROOT / "bench/textbook.py"))
 LONG = bool(os.environ.get("QUORATE_LONG"))
 SEARCHED = [classic for classic in textbook.MISTAKES if hasattr(classic, "bounds")]
-long_only = pytest.mark.skipif(not LONG, reason="needs QUORATE_LONG=1")
 pytestmark = pytest.mark.slow
 
 
@@ -34,7 +33,7 @@ def test_a_node_that_clients_keep_busy_makes_progress():
     assert result.ok and not result.stuck
 
 
-@long_only
+@pytest.mark.long
 @pytest.mark.parametrize("classic", SEARCHED)
 def test_seeds_find_the_mistake_and_it_shrinks_and_replays(classic):
     BENCH["mistake_is_found"](textbook.MISTAKES[classic])
@@ -71,7 +70,7 @@ def test_a_mistake_overrides_no_part_of_the_specification():
         assert f"`{mistake.__name__}`" in (ROOT / "docs/protocols/classics.md").read_text()
 
 
-@long_only
+@pytest.mark.long
 @pytest.mark.parametrize("name", ["RicartAgrawala", "AlternatingBit"])
 def test_lua_has_the_same_trace_and_as_many_states(name):
     build, lua = Path(os.environ.get("QUORATE_BUILD", ROOT / "build/dev")), shutil.which("lua5.4")

@@ -74,6 +74,7 @@ def test_election_timeouts_lie_in_their_range(protocol, options):
     assert len(found) > 20 and min(found) >= 150 and max(found) < 155
 
 
+@pytest.mark.filterwarnings("ignore:.*is one range")
 @pytest.mark.parametrize("protocol", ["raft", "multi-paxos", "primary-backup"])
 def test_a_range_is_a_time_and_its_spread(protocol):
     def swept(**options):

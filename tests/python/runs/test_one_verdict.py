@@ -149,6 +149,7 @@ class Moody(Counter):
         pass
 
 
+@pytest.mark.filterwarnings("ignore:.*all nodes share it")
 def test_a_seed_whose_two_runs_differ_fails_in_its_replay():
     found = q.campaign(Moody, range(100, 101), events=200)
     assert list(found.violations[0].properties) == ["determinism"]

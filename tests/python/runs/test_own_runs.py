@@ -155,6 +155,7 @@ def agreement(run):
     """Has the name of a checker."""
 
 
+@pytest.mark.filterwarnings("ignore:.*asserts nothing")
 def test_no_verdict_hides_another():
     """Two properties of one name, or one with a checker's name, would hide a verdict, and are refused."""
     for given, text in (([agreement], "judged already"), ([few_events, few_events], "two properties")):

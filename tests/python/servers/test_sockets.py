@@ -160,7 +160,7 @@ def test_skew_sets_a_clock_back(tmp_path):
     code += "say(round(time.time() - a[0]), round(time.monotonic() - a[1]))"
     with cluster(tmp_path, code, nodes=1) as c:
         c.run(1)
-        c.skew(1, -10)
+        c.skew(1, "-10s")
         c.run(2)
     assert said(tmp_path) == ["-8 2"]
 

@@ -119,6 +119,7 @@ def test_an_exception_crashes_the_node_and_is_told():
         assert c.check()["state-machine-safety"].verdict == "ok"
 
 
+@pytest.mark.filterwarnings("ignore:.*all nodes share it")
 def test_calling_the_cluster_from_a_machine_is_refused():
     """Callbacks cannot re-enter."""
     clusters: list[q.Cluster] = []

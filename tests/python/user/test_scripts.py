@@ -70,6 +70,7 @@ def test_a_script_runs_and_answers():
         assert c.load(clients=2, operations=20, machine="values").ok == 20
 
 
+@pytest.mark.filterwarnings("ignore:.*has no on_message")
 def test_python_and_lua_make_the_same_trace():
     """Same script and seed, same trace hash, in either language."""
     build = Path(os.environ.get("QUORATE_BUILD", ROOT / "build/dev"))
@@ -205,6 +206,7 @@ def test_a_busy_machine_makes_no_handler_late(real, work, queued, late):
     assert watchdog._is_late(began, watchdog._Times(7 + real, 5 + work, 3 + queued), 10) == late
 
 
+@pytest.mark.filterwarnings("ignore:.*all nodes share it")
 def test_limits_and_mistakes_in_a_handler():
     """A forbidden request from a handler raises an error or crashes the node, with a message."""
     asked: list[str] = []
@@ -327,6 +329,7 @@ def test_persisted_values_come_back():
             assert json.loads(c.propose("a", node=1).answer) == expected
 
 
+@pytest.mark.filterwarnings("ignore:.*all nodes share it")
 def test_calling_the_cluster_from_a_handler_is_refused():
     """Handlers cannot re-enter; another cluster they may use."""
     clusters: list[q.Cluster] = []
@@ -511,6 +514,7 @@ def test_a_constructor_that_fails_says_why():
         q.Cluster(Wants)
 
 
+@pytest.mark.filterwarnings("ignore:.*Quorate never calls")
 def test_a_handler_that_is_misspelt_is_missed():
     class Deaf(q.Node):
         def on_mesage(self, sender, message):
