@@ -1,8 +1,9 @@
 # make demo       the Python package, then the demo
 # make build      everything that use and tests need; afterwards .venv/bin/quorate works
-# make quick      the tests that find most mistakes: style, recorded hashes, transcripts, short simulated tests
-# make test       the C, Python and Lua tests; also one by one: test-c, test-python, test-lua
-# make test-long  the same tests, with more seeds and larger searches
+# make test       the C, Python and Lua tests, except those marked slow; one by one: test-c, test-python, test-lua
+# make test-all   the slow ones too
+# make test-long  all of them, with more seeds and larger searches
+# make coverage   which of the lines that test-all reaches does `make test` reach?
 # make play       the page of `quorate play`, which that command otherwise builds when it is first used
 # make browser-tools  Playwright, for the tests of pages
 # make site       README.md and docs/ as a website: build/site/index.html
@@ -39,20 +40,26 @@ CMAKE ?= $(BIN)/cmake
 CTEST ?= $(BIN)/ctest
 # Python compiles the few modules that are imported; pip would compile all, which takes most of its time.
 INSTALL := $(BIN)/python -m pip install -q --disable-pip-version-check --no-compile
+# The checkout's path may have spaces, which make cannot take in a target. So targets are relative, and commands quote it.
+absolute = $(if $(filter /%,$(1)),$(1),$(CURDIR)/$(1))
 # The archives of the libraries that the page and the wheels compile themselves.
-export QUORATE_SOURCES ?= $(abspath $(BUILD)/sources)
+export QUORATE_SOURCES ?= $(call absolute,$(BUILD)/sources)
 unexport PYTHONDONTWRITEBYTECODE
+MAKEFLAGS += --no-print-directory
+# Through bash, because some programs that unpack a zip drop the modes of files.
+STAGE := bash .ci/stage
+PACKAGES = PYTHON="$(PYTHON)" bash .ci/install-packages
 
-.PHONY: demo build quick test test-long test-c test-python test-lua play site lessons bench hostile lint format sanitize \
-  tsan fuzz wheel wheels test-wine test-source rock clean system python libraries c browser-tools
+.PHONY: demo build quick test test-all test-long test-c test-python test-lua coverage play site lessons bench hostile lint \
+  format sanitize tsan fuzz wheel wheels test-wine test-source rock clean system python libraries c browser-tools always
 
 # pip uses one processor at most, so it works beside the compiler.
 build: $(configured)
-	@$(MAKE) --no-print-directory -s $(STAMPS)/test-tools & tools=$$!; \
-	$(MAKE) --no-print-directory c || { wait; exit 1; }; wait $$tools
+	@$(MAKE) -s $(STAMPS)/test-tools &>$(BUILD)/test-tools.log & tools=$$!; \
+	failed=0; $(MAKE) c || failed=1; wait $$tools || failed=1; cat $(BUILD)/test-tools.log; exit $$failed
 
 demo: python
-	$(BIN)/quorate demo
+	@echo && $(BIN)/quorate demo
 
 lessons: python $(STAMPS)/test-tools
 	$(BIN)/python examples/course/store_outputs.py
@@ -61,78 +68,79 @@ lessons: python $(STAMPS)/test-tools
 
 system: $(STAMPS)/system
 $(STAMPS)/system: packages.txt .ci/install-packages
-	.ci/install-packages packages.txt
+	@$(PACKAGES) packages.txt
 	@mkdir -p $(@D) && touch $@
 
 # pip installs the package's metadata, its command and a path to python/. It compiles nothing.
 editable = $(INSTALL) --no-build-isolation \
   $(addprefix --config-settings=,wheel.cmake=false wheel.platlib=true editable.mode=inplace) -e
 
-$(STAMPS)/venv: $(STAMPS)/system pyproject.toml
-	@echo "== a virtual environment in $(VENV), with what building needs"
+# A virtual environment and CMake's trees hold absolute paths, so a checkout that was moved or copied makes them again.
+$(STAMPS)/place: always | $(STAMPS)/system
+	@if [[ -e $@ && $$(<$@) != "$$(pwd -P)" ]]; then echo "== this folder was $$(<$@), so make builds it again"; \
+	  rm -rf .venv $@; find $(BUILD) -maxdepth 3 -name CMakeCache.txt -delete; \
+	  find python tests -name '*.pyc' -delete; fi
+	@[[ -e $@ ]] || pwd -P >$@
+
+$(STAMPS)/venv: $(STAMPS)/system $(STAMPS)/place pyproject.toml
 	@$(PYTHON) -c 'import sys; sys.exit(sys.version_info < (3, 10) and "Quorate needs Python 3.10 or newer, \
 	this is " + sys.version.split()[0] + "; name another one: make PYTHON=...")'
-	test -x $(BIN)/python || $(PYTHON) -m venv $(VENV)
-	$(INSTALL) 'scikit-build-core>=0.11' 'cffi>=1.17' 'cmake>=3.26'
-	$(editable) .
+	@test -x $(BIN)/pip || $(STAGE) "a virtual environment in $(VENV)" $(PYTHON) -m venv $(VENV)
+	@$(STAGE) "the Python packages for building" $(INSTALL) 'scikit-build-core>=0.11' 'cffi>=1.17' 'cmake>=3.26'
+	@$(STAGE) "the command quorate" $(editable) .
 	@touch $@
 
 $(STAMPS)/test-tools: $(STAMPS)/venv
-	@echo "== the Python packages that the tests need"
-	$(editable) '.[test]'
+	@$(STAGE) "the Python packages for tests" $(editable) '.[test]'
 	@touch $@
 
 # Tests of pages are skipped without it. It downloads no browser: they use the system's Chromium.
 browser-tools: $(STAMPS)/browser-tools
 $(STAMPS)/browser-tools: $(STAMPS)/test-tools
-	$(editable) '.[browser]'
+	@$(STAGE) Playwright $(editable) '.[browser]'
 	@touch $@
 
 $(STAMPS)/dev-tools: $(STAMPS)/test-tools
-	$(editable) '.[dev]'
+	@$(STAGE) "the linters" $(editable) '.[dev]'
 	@touch $@
 
 # --- The core, its bindings and the C tests ---------------------------------------------------------------------
 
 $(configured): $(STAMPS)/venv Makefile
-	$(CMAKE) -S . -B $(DEV) -G Ninja -DCMAKE_BUILD_TYPE=Dev -DQUORATE_WERROR=$(WERROR) -DQUORATE_TESTS=ON \
-	  -DQUORATE_STATIC=ON -DQUORATE_LUA=ON -DQUORATE_PYTHON=ON -DPython_EXECUTABLE=$(abspath $(BIN)/python) \
-	  -DQUORATE_PLAY=OFF -DQUORATE_PLAY_LATER=ON -DQUORATE_SOURCES=$(QUORATE_SOURCES) >$(STAMPS)/configure.log || { cat $(STAMPS)/configure.log; exit 1; }
+	@$(STAGE) "the compiler and the libraries" $(CMAKE) -S . -B $(DEV) -G Ninja -DCMAKE_BUILD_TYPE=Dev \
+	  -DQUORATE_WERROR=$(WERROR) -DQUORATE_TESTS=ON \
+	  -DQUORATE_STATIC=ON -DQUORATE_LUA=ON -DQUORATE_PYTHON=ON -DPython_EXECUTABLE="$(call absolute,$(BIN)/python)" \
+	  -DQUORATE_PLAY=OFF -DQUORATE_PLAY_LATER=ON -DQUORATE_SOURCES="$$QUORATE_SOURCES"
 	@rm -f $(STAMPS)/configured-*; touch $@
 
 compile = $(CMAKE) --build $(DEV) -j $(JOBS) --target
 
-page := $(abspath $(DEV)/play.html)
+page := $(DEV)/play.html
 page_sources := $(shell find bindings/play core/src core/include -type f -not -name '*.pyc' 2>/dev/null)
 
 # What the commands need, so that the first look does not wait for tests. A page that is older than its sources would
 # give other hashes than the library: it goes, and is built again when it is needed.
 python: $(configured)
-	@echo "== the core, the Python extension and the Lua module"
-	$(compile) _quorate quorate-node quorate_lua
+	@$(STAGE) "the core, the Python extension and the Lua module" $(compile) _quorate quorate-node quorate_lua
 	@$(CMAKE) --install $(DEV) --component python --prefix python >/dev/null
 	@$(CMAKE) --install $(DEV) --component lua --prefix $(VENV) >/dev/null
 	@$(BIN)/python -m compileall -q python/quorate
 	@[[ ! -e $(page) || -z $$(find $(page_sources) -newer $(page)) ]] || rm $(page)
 
 libraries: python
-	@echo "== the C library"
-	$(compile) quorate quorate_static
+	@$(STAGE) "the C library" $(compile) quorate quorate_static
 
 c: libraries
-	@echo "== the C tests"
-	$(compile) all
+	@$(STAGE) "the C tests" $(compile) all
 
 # --- The page of `quorate play` ---------------------------------------------------------------------------------
 
 $(STAMPS)/page-tools: $(STAMPS)/venv
-	@echo "== a compiler for WebAssembly, from PyPI"
-	$(INSTALL) $$(grep -Eo '\<(ziglang|zopfli)>=[^"]*' pyproject.toml)
+	@$(STAGE) "a compiler for WebAssembly, from PyPI" $(INSTALL) $$(grep -Eo '\<(ziglang|zopfli)>=[^"]*' pyproject.toml)
 	@touch $@
 
 $(page): $(page_sources) | $(configured) $(STAMPS)/page-tools
-	@echo "== the core as WebAssembly"
-	CMAKE_BUILD_PARALLEL_LEVEL=$(JOBS) $(compile) play
+	@CMAKE_BUILD_PARALLEL_LEVEL=$(JOBS) $(STAGE) "the core as WebAssembly" $(compile) play
 	@touch $@
 
 play: $(page)
@@ -146,66 +154,43 @@ $(STAMPS)/site-tools: $(STAMPS)/venv
 # Pages of protocols link to runs in the page of `quorate play`. Without that page, the site has no such links.
 site: $(STAMPS)/site-tools
 	@rm -rf $(BUILD)/site
-	@if $(MAKE) --no-print-directory -s $(page); then play='-D html_extra_path=$(page)'; else play=; \
+	@if $(MAKE) -s $(page); then play=(-D "html_extra_path=$(call absolute,$(page))"); else play=(); \
 	  echo "== the site is built without the page of \`quorate play\`, which cannot be built here; see above"; fi; \
-	$(BIN)/sphinx-build -qEW -c docs -d $(BUILD)/doctrees $$play . $(BUILD)/site
+	$(BIN)/sphinx-build -qEW -c docs -d $(BUILD)/doctrees "$${play[@]}" . $(BUILD)/site
 	@cp $(BUILD)/site/README.html $(BUILD)/site/index.html
 	@echo "== the docs as a website: $(BUILD)/site/index.html"
 
 # --- Tests ----------------------------------------------------------------------------------------------------
 
-# $(call run_c,OPTIONS), $(call run_python,OPTIONS), $(call run_lua,FILES)
-run_c = $(CTEST) --test-dir $(DEV) --output-on-failure --no-tests=error $(1)
-run_python = QUORATE_BUILD=$(abspath $(DEV)) $(BIN)/python -m pytest -q --dist worksteal $(1)
-# The Lua files from the source, the module from the build, LuaUnit from Debian.
-run_lua = printf '%s\n' $(1) | LUA_PATH='lua/?.lua;lua/?/init.lua;tests/lua/?.lua;;' LUA_CPATH='$(DEV)/lua/?.so;;' \
-  xargs -P $(JOBS) -I FILE bash -c 'output=$$(lua5.4 FILE 2>&1) && echo "passed: FILE" \
-    || { printf "%s\nFAILED: FILE\n" "$$output"; exit 1; }'
-
-# The first time, each worker would compile the tests and all that they import. The real run reports any error.
-compile_python_tests = [[ -e $(STAMPS)/collected ]] || { $(call run_python,--collect-only) &>$(STAMPS)/collected || true; }
-
-# Runs the three languages' tests at once, so that no processor is idle while a test waits. Fails at the end if any did.
-# Job control keeps Ctrl-C from being ignored in the background, which tests of interrupts need.
-define run_all
-@failed=; set -m; \
-$(call run_c,-j $(JOBS) $(1)) >$(BUILD)/test-c.log 2>&1 </dev/null & c=$$!; \
-($(call run_lua,$(3))) >$(BUILD)/test-lua.log 2>&1 </dev/null & lua=$$!; \
-set +m; trap 'kill -- -$$c -$$lua 2>/dev/null; exit 130' INT TERM HUP; \
-echo "== Python tests, with the C and Lua tests beside them"; $(compile_python_tests); \
-$(call run_python,$(2)) || failed+=" Python"; \
-echo "== C tests"; wait $$c || failed+=" C"; cat $(BUILD)/test-c.log; \
-echo "== Lua tests"; wait $$lua || failed+=" Lua"; cat $(BUILD)/test-lua.log; \
-[[ -z $$failed ]] || { echo "== FAILED:$$failed"; exit 1; }; echo "== all tests have passed"
-endef
-
-c_tests := $(wildcard tests/core/test_*.c)
-lua_tests := $(wildcard tests/lua/test_*.lua)
 # More workers than processors: tests of live clusters spend half of their time waiting.
 WORKERS ?= $(shell echo $$(($(JOBS) * 2)))
+ctest = $(CTEST) --test-dir $(DEV) --output-on-failure --no-tests=error -j $(JOBS)
+pytest = $(BIN)/python -m pytest -q --dist worksteal -n $(WORKERS)
+run_tests = QUORATE_BUILD="$(call absolute,$(DEV))" $(BIN)/python tests/run.py $(BUILD)
 
-test: build
-	$(call run_all,,-n $(WORKERS),$(lua_tests))
-
+test test-c test-python test-lua: export QUORATE_QUICK = 1
 test-long: export QUORATE_LONG = 1
-test-long: test
+quick: test
+
+test test-all test-long: build $(STAMPS)/collected
+	@$(run_tests) "C and Lua" "$(ctest)" Python "$(pytest)"
 
 test-c: c
-	$(call run_c,-j $(WORKERS))
+	@$(run_tests) C "$(ctest) -LE lua"
 
-test-python: build
-	$(call run_python,-n $(WORKERS))
+test-python: build $(STAMPS)/collected
+	@$(run_tests) Python "$(pytest)"
 
 test-lua: libraries
-	@$(call run_lua,$(lua_tests))
+	@$(run_tests) Lua "$(ctest) -L lua"
 
-# A C or Lua file is quick unless it is named test_live* or says "Not in `make quick`". Python: tests/conftest.py.
-quick_of = $(shell grep -L 'Not in `make quick`' $(filter-out $(dir $(firstword $(1)))test_live%,$(1)))
-quick_c = $(basename $(notdir $(call quick_of,$(c_tests))))
+# The first time, each worker would compile the tests and all that they import. The real run reports any error.
+$(STAMPS)/collected: | build
+	@$(STAGE) "the Python tests" bash -c '$(BIN)/python -m pytest -q --collect-only || true'
+	@touch $@
 
-quick: libraries $(STAMPS)/test-tools
-	@$(compile) $(quick_c)
-	$(call run_all,-R '^($(subst $() ,|,$(quick_c)))$$',-n $(JOBS) --quick -rfE,$(call quick_of,$(lua_tests)))
+coverage: system
+	@$(PYTHON) tests/line_coverage.py $(BUILD)/coverage
 
 # A long storm of random frames from a peer with an allowed key; the tests have a short one.
 HOSTILE_FRAMES ?= 10000000
@@ -226,28 +211,28 @@ bench: $(STAMPS)/venv
 c_files = $(shell find core tests bindings bench examples -name '*.[ch]' 2>/dev/null)
 lua_files = $(shell find lua bindings tests examples -name '*.lua' 2>/dev/null)
 # New files count too. A shell file is named *.sh, or names a shell in its first line.
-project_files = git ls-files --cached --others --exclude-standard
+project_files = $(PYTHON) tests/style/project.py
 js_files = $(wildcard $(shell $(project_files) '*.js' '*.[cm]js'))
 shell_files = $(shell awk 'FILENAME ~ /\.(ba)?sh$$/ || /^.!.*[\/ ](ba|da)?sh( |$$)/ { print FILENAME } { nextfile }' \
   $(wildcard $(shell $(project_files))))
 
 # From npm: Debian's ESLint is too old for the pages' JavaScript.
-ESLINT := $(abspath $(BUILD)/eslint)
+ESLINT := $(BUILD)/eslint
 $(STAMPS)/eslint: $(STAMPS)/system
-	command -v npm >/dev/null || echo npm | .ci/install-packages -
+	command -v npm >/dev/null || echo npm | $(PACKAGES) -
 	npm install --silent --no-audit --no-fund --ignore-scripts --prefix $(ESLINT) eslint@9 @eslint/js@9 globals@16
 	@touch $@
 
 # Every linter has its say before the first failure ends it.
 lint: $(STAMPS)/dev-tools $(STAMPS)/eslint
-	.ci/install-packages .ci/packages.txt
+	@$(PACKAGES) .ci/packages.txt
 	@failed=0; try() { echo "== $${1##*/}"; "$$@" || failed=1; }; \
 	try $(BIN)/ruff check -q .; \
 	try $(BIN)/mypy; \
 	try clang-format --dry-run --Werror $(c_files); \
 	[[ -z "$(lua_files)" ]] || try luacheck -q $(lua_files); \
 	try shellcheck -x $(shell_files); \
-	NODE_PATH=$(ESLINT)/node_modules try $(ESLINT)/node_modules/.bin/eslint $(js_files); \
+	NODE_PATH="$(call absolute,$(ESLINT))/node_modules" try $(ESLINT)/node_modules/.bin/eslint $(js_files); \
 	exit $$failed
 
 format: $(STAMPS)/dev-tools
@@ -266,7 +251,7 @@ sanitize: system
 # Debian's libzmq is not built with ThreadSanitizer; without these options it gives false reports.
 tsan: system
 	$(call other_build,clang,tsan,-DQUORATE_TESTS=ON -DQUORATE_SANITIZE=thread)
-	TSAN_OPTIONS='ignore_noninstrumented_modules=1 halt_on_error=1 suppressions=$(CURDIR)/tests/tsan.suppressions' \
+	TSAN_OPTIONS='ignore_noninstrumented_modules=1 halt_on_error=1 suppressions="$(CURDIR)/tests/tsan.suppressions"' \
 	  setarch -R ctest --test-dir $(BUILD)/tsan --output-on-failure --no-tests=ignore -L live
 
 FUZZ_SECONDS ?= 60
@@ -278,9 +263,9 @@ fuzz: system
 SYSTEMS ?= linux windows macos sdist
 wheel: SYSTEMS = linux
 wheel wheels: $(STAMPS)/dev-tools $(page)
-	.ci/install-packages packaging/packages.txt
+	@$(PACKAGES) packaging/packages.txt
 	rm -rf dist
-	CMAKE_BUILD_PARALLEL_LEVEL=$(JOBS) $(BIN)/python packaging/make_wheels.py $(BUILD) $(page) $(SYSTEMS)
+	CMAKE_BUILD_PARALLEL_LEVEL=$(JOBS) $(BIN)/python packaging/make_wheels.py $(BUILD) "$(call absolute,$(page))" $(SYSTEMS)
 	$(BIN)/python bindings/python/check_wheel.py dist/*.whl
 	$(if $(filter linux,$(SYSTEMS)),$(PYTHON) packaging/prove_wheel.py dist/*manylinux*.whl)
 
@@ -290,13 +275,13 @@ test-wine:
 
 # From the last commit; with SDIST=dist/quorate-*.tar.gz from that file.
 test-source:
-	echo debootstrap | .ci/install-packages -
-	@mkdir -p $(QUORATE_SOURCES)
+	echo debootstrap | $(PACKAGES) -
+	@mkdir -p "$$QUORATE_SOURCES"
 	packaging/prove-source $(BUILD)/debian $(SDIST)
 
 # The Lua module as a rock, built by LuaRocks into a tree of its own and run there.
 rock: system
-	.ci/install-packages packaging/packages.txt
+	@$(PACKAGES) packaging/packages.txt
 	JOBS=$(JOBS) packaging/prove-rock $(BUILD)/rocks
 
 clean:

@@ -6,6 +6,8 @@ source .ci/phases.sh
 export CI=true JOBS=${JOBS:-2}
 export CTEST_PARALLEL_LEVEL=$JOBS CMAKE_BUILD_PARALLEL_LEVEL=$JOBS
 export GIT_CONFIG_COUNT=1 GIT_CONFIG_KEY_0=safe.directory GIT_CONFIG_VALUE_0="$PWD"
+# The public test data (CONTRIBUTING.md), where continuous integration has it.
+[[ -n ${QUORATE_DATA:-} || ! -d ../shared/data ]] || export QUORATE_DATA=$PWD/../shared/data
 
 packages() { echo "$@" | .ci/install-packages packages.txt -; } # packages NAME...: Debian's, beside those for building
 
@@ -22,15 +24,15 @@ build_and_test() {
     shift
     names="$*"
     [[ $names != *test_live* ]] || set -- "$@" quorate-node # which those tests start
-    cmake --build "$folder" --target "$@"
+    .ci/stage "$folder" cmake --build "$folder" --target "$@"
     fixed_addresses ctest --test-dir "$folder" --output-on-failure --no-tests=error -R "^(${names// /|})\$"
 }
 
 # More random addresses than clang 14 expects would stop a sanitizer at its start.
 fixed_addresses() { if setarch -R true 2>/dev/null; then setarch -R "$@"; else "$@"; fi; }
 
-# programs FOLDER PATTERN [COSTLY]: the names of the C files that match, but for test_COSTLY, a regular expression.
-programs() { find "$1" -maxdepth 1 -name "$2.c" -printf '%f\n' | sed 's/\.c$//' | grep -Evx "test_(${3:-})" | sort; }
+# programs FOLDER PATTERN: the names of the C files that match.
+programs() { find "$1" -maxdepth 1 -name "$2.c" -printf '%f\n' | sed 's/\.c$//' | sort; }
 
 sanitized() { # sanitized FOLDER OPTION...: configures a build with clang, and with its linker, which is faster
     packages clang libclang-rt-14-dev lld llvm-14
@@ -38,7 +40,7 @@ sanitized() { # sanitized FOLDER OPTION...: configures a build with clang, and w
     configure "$1" clang -DCMAKE_EXE_LINKER_FLAGS=-fuse-ld=lld "${@:2}"
 }
 
-# address_tests SECONDS PATTERN [COSTLY]: under AddressSanitizer and UndefinedBehaviorSanitizer. Each fuzzer runs for SECONDS.
+# address_tests SECONDS PATTERN: under AddressSanitizer and UndefinedBehaviorSanitizer. Each fuzzer runs for SECONDS.
 address_tests() {
     # The fuzzer follows branches alone: following each comparison too would make the tests several times slower.
     sanitized asan -DCMAKE_C_FLAGS=-fno-sanitize-coverage=trace-cmp,stack-depth,indirect-calls \
@@ -48,14 +50,19 @@ address_tests() {
     UBSAN_OPTIONS=print_stacktrace=1 build_and_test asan "${names[@]}"
 }
 
-# thread_tests PATTERN [COSTLY]: under ThreadSanitizer. Debian's libzmq is not built with it, hence the first option.
+# thread_tests PATTERN: under ThreadSanitizer. Debian's libzmq is not built with it, hence the first option.
 thread_tests() {
     sanitized tsan -DQUORATE_SANITIZE=thread -DCMAKE_C_FLAGS_DEV="-O0 -g1 -DQRT_HASH_ONCE" # these tests mostly wait
     export TSAN_OPTIONS="ignore_noninstrumented_modules=1 halt_on_error=1 second_deadlock_stack=1"
-    TSAN_OPTIONS+=" suppressions=$PWD/tests/tsan.suppressions"
+    TSAN_OPTIONS+=" suppressions='$PWD/tests/tsan.suppressions'"
     local names
     mapfile -t names < <(programs tests/core "$@")
     build_and_test tsan "${names[@]}"
+}
+
+recorded_hash() { # recorded_hash FOLDER: of the Lua module that is built there
+    LUA_PATH='lua/?.lua;lua/?/init.lua' LUA_CPATH="$1/lua/?.so" lua5.4 tests/scenarios/same_hash.lua |
+        diff tests/scenarios/same_hash.txt -
 }
 
 # python_tests ARGUMENT...: runs pytest. Each of these tests must run.

@@ -52,3 +52,16 @@ foreach(source IN LISTS test_sources)
     set_tests_properties(${name} PROPERTIES COST 1) # the longest tests start first, so that none runs alone at the end
   endif()
 endforeach()
+
+# One test for each tests/lua/test_*.lua (ctest -L lua): the Lua files from the source, the module from the build.
+if(QUORATE_LUA)
+  file(GLOB lua_tests CONFIGURE_DEPENDS RELATIVE ${PROJECT_SOURCE_DIR} tests/lua/test_*.lua)
+  foreach(file IN LISTS lua_tests)
+    add_test(
+      NAME ${file}
+      COMMAND env "LUA_PATH=lua/?.lua;lua/?/init.lua;tests/lua/?.lua;;" "LUA_CPATH=${CMAKE_BINARY_DIR}/lua/?.so;;"
+              ${QUORATE_LUA_PROGRAM} ${file}
+      WORKING_DIRECTORY ${PROJECT_SOURCE_DIR})
+    set_tests_properties(${file} PROPERTIES LABELS lua TIMEOUT 3600)
+  endforeach()
+endif()

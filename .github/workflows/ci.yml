@@ -27,7 +27,7 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        command: [make quick, .ci/run]
+        command: [make test, .ci/run]
     steps:
       - name: Install git and make
         run: |

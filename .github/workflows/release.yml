@@ -1,4 +1,5 @@
-# Before a release: .ci/release, then its wheels on their own systems.
+# Before a release: .ci/release, then its wheels on their own systems. A maintainer runs two phases by hand: `all` needs the
+# public test data, and `debian_13` needs mounts.
 name: Release
 
 on:

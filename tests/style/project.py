@@ -1,9 +1,9 @@
-"""The files of the project, for the tests of style."""
+"""The files of the project, for the tests of style and the linters."""
 
 from __future__ import annotations
 
-import os
 import subprocess
+import tempfile
 from pathlib import Path
 
 ROOT = Path(__file__).resolve().parents[2]
@@ -11,16 +11,13 @@ ROOT = Path(__file__).resolve().parents[2]
 
 def project_files() -> list[str]:
     """Every file of the project, new ones too, without what is built."""
-    command = ["git", "-C", str(ROOT), "ls-files", "--cached", "--others", "--exclude-standard"]
-    try:
-        listed = subprocess.run(command, check=True, capture_output=True, text=True).stdout.splitlines()
-    except (OSError, subprocess.CalledProcessError):
-        skip = {"build", "dist", "__pycache__"}
-        listed = []
-        for folder, folders, names in os.walk(ROOT):
-            folders[:] = [name for name in folders if name not in skip and not name.startswith(".")]
-            listed += [str((Path(folder) / name).relative_to(ROOT)) for name in names]
-    return sorted({name for name in listed if (ROOT / name).is_file()})
+    with tempfile.TemporaryDirectory() as empty:
+        git = ["git", "-c", f"safe.directory={ROOT}", "-C", str(ROOT)]
+        if not (ROOT / ".git").exists():  # a zip or an sdist: an empty repository still reads .gitignore
+            subprocess.run(["git", "init", "-q", "--bare", empty], check=True)
+            git += ["--git-dir", empty, "--work-tree", "."]
+        listed = subprocess.check_output([*git, "ls-files", "-z", "-co", "--exclude-standard"], text=True)
+    return sorted({name for name in listed.split("\0") if (ROOT / name).is_file()})
 
 
 FILES = project_files()
@@ -32,3 +29,7 @@ def read(path: str) -> str:
 
 def report(faults: list[str]) -> None:
     assert not faults, "\n" + "\n".join(faults)
+
+
+if __name__ == "__main__":
+    print(*FILES, sep="\n")

@@ -30,9 +30,7 @@ def _build() -> None:
     print("quorate: building the page with `make play`, once; it takes a minute or two", file=sys.stderr)
     command = ["make", "-s", "-C", str(CHECKOUT), "play"]
     with subprocess.Popen(command, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True) as make:
-        for line in make.stdout or ():
-            step = line.startswith("[") and "]" in line  # "[12/340] Building ...": the count is enough
-            print(f"\r{line[: line.index(']') + 1]} " if step else line, end="", file=sys.stderr, flush=True)
-    print(file=sys.stderr)
+        while make.stdout and (character := make.stdout.read(1)):  # a stage shows progress within its line
+            print(character, end="", file=sys.stderr, flush=True)
     if make.returncode:
         raise UnsupportedError(f"there is no page to play with: `make play` has failed in {CHECKOUT}")
