@@ -31,8 +31,8 @@ build_and_test() {
 # More random addresses than clang 14 expects would stop a sanitizer at its start.
 fixed_addresses() { if setarch -R true 2>/dev/null; then setarch -R "$@"; else "$@"; fi; }
 
-# programs FOLDER PATTERN: the names of the C files that match.
-programs() { find "$1" -maxdepth 1 -name "$2.c" -printf '%f\n' | sed 's/\.c$//' | sort; }
+# programs FOLDER PATTERN [COSTLY]: the names of the C files that match, except test_COSTLY, a regular expression.
+programs() { find "$1" -maxdepth 1 -name "$2.c" -printf '%f\n' | sed 's/\.c$//' | grep -Evx "test_(${3:-})" | sort; }
 
 sanitized() { # sanitized FOLDER OPTION...: configures a build with clang, and with its linker, which is faster
     packages clang libclang-rt-14-dev lld llvm-14
@@ -50,7 +50,7 @@ address_tests() {
     UBSAN_OPTIONS=print_stacktrace=1 build_and_test asan "${names[@]}"
 }
 
-# thread_tests PATTERN: under ThreadSanitizer. Debian's libzmq is not built with it, hence the first option.
+# thread_tests PATTERN [COSTLY]: under ThreadSanitizer. Debian's libzmq is not built with it, hence the first option.
 thread_tests() {
     sanitized tsan -DQUORATE_SANITIZE=thread -DCMAKE_C_FLAGS_DEV="-O0 -g1 -DQRT_HASH_ONCE" # these tests mostly wait
     export TSAN_OPTIONS="ignore_noninstrumented_modules=1 halt_on_error=1 second_deadlock_stack=1"

@@ -37,9 +37,9 @@ function TestByHand:setUp()
    write(self.file, text)
    lu.assertEquals(#assert(q.keygen(self.file)), 5)
    for i = 1, 3 do
-      assert(os.execute(string.format("%s format %s %d >/dev/null", program, self.file, i)))
+      assert(os.execute(string.format("%q format %s %d >/dev/null", program, self.file, i)))
       -- The timeout ends the nodes, whatever happens to this test.
-      assert(os.execute(string.format("timeout 600 %s run %s %d >>%s/output 2>&1 & echo $! >>%s/pids",
+      assert(os.execute(string.format("timeout 600 %q run %s %d >>%s/output 2>&1 & echo $! >>%s/pids",
          program, self.file, i, self.folder, self.folder)))
    end
 end

@@ -83,7 +83,7 @@ function TestLiveMachine:test_by_hand()
       local out <close> = assert(io.open(path, "w"))
       out:write(text)
    end
-   assert(os.execute(string.format("%s format %s 1 >/dev/null", program, file)))
+   assert(os.execute(string.format("%q format %s 1 >/dev/null", program, file)))
    local function serve(version)
       return assert(io.popen(string.format("timeout 600 lua5.4 %s %s %d 2>&1", script, file, version)))
    end

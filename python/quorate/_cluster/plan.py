@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import json
+import os
 from collections.abc import Iterable, Iterator, Mapping
 from functools import partial
 from typing import TYPE_CHECKING, Any
@@ -255,7 +256,7 @@ class Plan(PlanFaults, Hinted, Finalized):
 
     def save(self, path: str | Path) -> None:
         """Writes the plan to a file as JSON."""
-        with open(path, "w", encoding="utf-8", newline="\n") as file:
+        with open(os.fspath(path), "w", encoding="utf-8", newline="\n") as file:
             file.write(self.to_json() + "\n")
 
     # --- as data ---

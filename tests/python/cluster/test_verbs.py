@@ -172,7 +172,7 @@ def more(tmp_path_factory) -> Path:
         changed.write_text(text.replace(table, table + row), encoding="utf-8")
         united, copy = f"united/{Path(name).parent}/all.c", changed.with_suffix(".all.c")
         copy.write_text((BUILD / united).read_text().replace(name.removeprefix("core/src/"), str(changed)))
-        [step] = [one for one in steps if one.endswith(united)]
+        [step] = [one for one in steps if one.rstrip("'\"").endswith(united)]
         made = f"CMakeFiles/quorate_objects.dir/{united}.o"
         run(step.rpartition(" -c ")[0].replace(made, f"{changed}.o") + f" -O0 -c {copy}")
         link = link.replace(made, f"{changed}.o")

@@ -114,5 +114,5 @@ def test_output_that_nobody_reads() -> None:
 
 def test_streams_that_are_closed() -> None:
     """Sockets and files get other descriptors than 0, 1 and 2."""
-    script = f"exec {sys.executable} -m quorate soak --rounds 1 --nodes 3 <&- >&- 2>&-"
-    assert subprocess.run(["/bin/sh", "-c", script], check=False, timeout=600).returncode == 0
+    script = 'exec "$0" -m quorate soak --rounds 1 --nodes 3 <&- >&- 2>&-'
+    assert subprocess.run(["/bin/sh", "-c", script, sys.executable], timeout=600).returncode == 0

@@ -145,7 +145,7 @@ def test_closing_leaves_nothing(transport: str, monkeypatch: pytest.MonkeyPatch,
     for ending in ("close", "exception", "stopped"):
         with pytest.raises(ZeroDivisionError), cluster(transport, nodes=3) as c:
             mine = pids(c)
-            assert len(children()) > len(before[2]) and list(tmp_path.iterdir())
+            assert {f"child {pid}" for pid in children()} - before and list(tmp_path.iterdir())
             if ending == "stopped":
                 c.pause("all")
             if ending == "close":
@@ -154,7 +154,7 @@ def test_closing_leaves_nothing(transport: str, monkeypatch: pytest.MonkeyPatch,
         assert not any(state(pid) for pid in mine)
     with pytest.raises(q.QuorateError):
         cluster(transport, disk="folder", data="/proc/none/of/this")
-    assert own_things() == before and not list(tmp_path.iterdir())
+    assert own_things() <= before and not list(tmp_path.iterdir())
 
 
 ORPHAN = """

@@ -98,7 +98,7 @@ def test_closing_leaves_nothing_even_of_a_node_that_never_comes_back(
         c.propose_later("late", node=1)
         c.run(0.1)
     assert not any(state(pid) for pid in mine)
-    assert own_things() == before and not list(tmp_path.iterdir())
+    assert own_things() <= before and not list(tmp_path.iterdir())
 
 
 def test_a_detectors_opinion_reaches_the_script():
@@ -205,7 +205,7 @@ def test_what_cannot_be_is_said(monkeypatch: pytest.MonkeyPatch, tmp_path: Path)
     monkeypatch.setattr(sys, "executable", "")
     with pytest.raises(q.UnsupportedError, match=r"sys\.executable is empty"):
         live(Notebook)
-    assert own_things() == before and not list(tmp_path.iterdir())
+    assert own_things() <= before and not list(tmp_path.iterdir())
 
 
 def test_code_that_travels_by_value_keeps_its_place():

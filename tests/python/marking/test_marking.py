@@ -416,7 +416,7 @@ for line in sys.stdin:
 @virtual
 @pytest.mark.slow
 def test_hand_ins_that_are_programs(tmp_path):
-    script = f"#!{sys.executable} -SI\n" + ECHO % 'm["body"]["echo"]'
+    script = f"#!{Path(sys.executable).resolve()} -SI\n" + ECHO % 'm["body"]["echo"]'
     write(tmp_path / "in", {"right/node": script, "wrong.py": ECHO % "1"})[0].chmod(0o755)
     exam = "nodes, seeds, workload, clients = 1, 1, 'echo', {'time_limit': 0.2, 'nemesis': 'none'}"
     marks = q.mark(tmp_path / "in", write(tmp_path, {"exam.py": exam})[0], feedback=tmp_path)

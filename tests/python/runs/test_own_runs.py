@@ -119,6 +119,7 @@ def test_the_states_of_built_in_protocols():
     assert int(q.replay(found.run).check()["terms"].text) > 0
 
 
+@pytest.mark.filterwarnings("default:.*has changed since this run was saved")
 @pytest.mark.slow
 def test_the_commands_take_a_file_and_say_when_it_has_changed_or_is_gone(tmp_path, capsys):
     def command(code: int, *words: object) -> str:

@@ -48,6 +48,8 @@ def children() -> set[int]:
     return found
 
 
-def own_things() -> tuple[int, int, set[int]]:
-    """Descriptors, threads and children of this process."""
-    return len(os.listdir("/proc/self/fd")), len(os.listdir("/proc/self/task")), children()
+def own_things() -> set[str]:
+    """Descriptors, threads and children of this process. Those of an earlier test may go at any time."""
+    descriptors = {f"descriptor {i}" for i, _ in enumerate(os.listdir("/proc/self/fd"))}
+    threads = {f"thread {number}" for number in os.listdir("/proc/self/task")}
+    return descriptors | threads | {f"child {pid}" for pid in children()}
