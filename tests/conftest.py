@@ -25,6 +25,10 @@ os.environ.setdefault("OPENBLAS_NUM_THREADS", "1")  # NumPy's idle threads would
 # "python3" is this Python. A version manager's wrapper would start a dozen processes for each node.
 os.environ["PATH"] = os.pathsep.join([os.path.dirname(sys.executable), os.environ["PATH"]])
 
+# These files need a built page or website as soon as they are imported, so a marker would come too late.
+if "QUORATE_QUICK" in os.environ:
+    collect_ignore_glob = ["python/pages/test_play*.py", "python/pages/test_site.py"]
+
 LINUX = sys.platform == "linux"
 REFUSED = re.compile(
     r"(?:(?:UnsupportedError|quorate|(?:\.lua|\(command line\)):\d+): |Actual message: ')"

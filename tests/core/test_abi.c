@@ -15,6 +15,7 @@
 
 #include "quorate.h"
 #include "support/campaigns.h"
+#include "support/slow.h"
 
 #define SECOND INT64_C(1000000000)
 
@@ -722,7 +723,7 @@ int main(void) {
         cmocka_unit_test(test_abi_a_held_handle_is_one_threads),
         cmocka_unit_test(test_abi_an_error_is_its_threads),
         cmocka_unit_test(test_abi_a_closed_handle_refuses),
-        cmocka_unit_test(test_abi_closing_under_many_threads),
+        slow(cmocka_unit_test(test_abi_closing_under_many_threads)),
         cmocka_unit_test(test_abi_refuses_a_handle_from_before_fork),
         cmocka_unit_test(test_abi_a_trace_outlives_its_cluster),
     };

@@ -10,6 +10,7 @@
 #include <cmocka.h>
 
 #include "support/campaigns.h"
+#include "support/slow.h"
 #include "support/steps.h"
 #include "tools/campaign/campaign.h"
 
@@ -273,9 +274,9 @@ int main(void) {
         cmocka_unit_test(test_benor_repeats_itself_after_a_crash),
         cmocka_unit_test(test_benor_rejects_what_no_peer_can_mean),
         cmocka_unit_test(test_benor_unanimity_takes_one_round),
-        cmocka_unit_test(test_benor_expected_rounds),
+        slow(cmocka_unit_test(test_benor_expected_rounds)),
         cmocka_unit_test(test_benor_clones_are_independent),
-        cmocka_unit_test(test_benor_campaign_is_clean),
+        slow(cmocka_unit_test(test_benor_campaign_is_clean)),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -7,6 +7,7 @@
 
 #include "client/cache.h"
 #include "support/campaigns.h"
+#include "support/slow.h"
 
 #define LEASE 1000
 
@@ -61,7 +62,7 @@ static void test_caches_stay_linearizable_among_changes(void **state) {
 int main(void) {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_caches_keep_only_what_is_leased),
-        cmocka_unit_test(test_caches_stay_linearizable_among_changes),
+        slow(cmocka_unit_test(test_caches_stay_linearizable_among_changes)),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

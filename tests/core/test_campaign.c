@@ -12,6 +12,7 @@
 
 #include "protocol/protocol.h"
 #include "support/campaigns.h"
+#include "support/slow.h"
 #include "tools/campaign/campaign.h"
 
 static struct run_result run_of(struct run_spec *spec) {
@@ -313,15 +314,15 @@ static void test_campaign_breaks_every_protocol_outside_of_its_model(void **unus
 int main(void) {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_campaign_is_the_same_with_one_and_two_jobs),
-        cmocka_unit_test(test_campaign_default_seeds_are_clean_and_exercise_everything),
+        slow(cmocka_unit_test(test_campaign_default_seeds_are_clean_and_exercise_everything)),
         cmocka_unit_test(test_campaign_seeds_differ_in_kind),
-        cmocka_unit_test(test_campaign_machines_give_out_where_that_is_heeded),
+        slow(cmocka_unit_test(test_campaign_machines_give_out_where_that_is_heeded)),
         cmocka_unit_test(test_campaign_a_run_file_replays_to_the_same_hash),
         cmocka_unit_test(test_campaign_catches_mistakes_by_their_property),
-        cmocka_unit_test(test_campaign_report_has_run_files_that_replay),
+        slow(cmocka_unit_test(test_campaign_report_has_run_files_that_replay)),
         cmocka_unit_test(test_campaign_refuses_malformed_specs),
         cmocka_unit_test(test_campaign_refuses_malformed_run_files),
-        cmocka_unit_test(test_campaign_breaks_every_protocol_outside_of_its_model),
+        slow(cmocka_unit_test(test_campaign_breaks_every_protocol_outside_of_its_model)),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

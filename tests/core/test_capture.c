@@ -18,6 +18,7 @@
 #include <cmocka.h>
 
 #include "support/captures.h"
+#include "support/slow.h"
 
 #define SECOND INT64_C(1000000000)
 
@@ -687,22 +688,22 @@ int main(void) {
         cmocka_unit_test_setup_teardown(test_capture_replays_faults, captures_setup, captures_teardown),
         cmocka_unit_test_setup_teardown(test_capture_replays_a_snapshot_that_nobody_was_told_of, captures_setup,
                                         captures_teardown),
-        cmocka_unit_test_setup_teardown(test_capture_holds_the_history, captures_setup, captures_teardown),
+        slow(cmocka_unit_test_setup_teardown(test_capture_holds_the_history, captures_setup, captures_teardown)),
         cmocka_unit_test_setup_teardown(test_capture_judges_the_history, captures_setup, captures_teardown),
-        cmocka_unit_test_setup_teardown(test_capture_nodes_tell_the_history, captures_setup, captures_teardown),
+        slow(cmocka_unit_test_setup_teardown(test_capture_nodes_tell_the_history, captures_setup, captures_teardown)),
         cmocka_unit_test(test_capture_replays_every_protocol),
         cmocka_unit_test_setup_teardown(test_capture_names_what_differs, captures_setup, captures_teardown),
         cmocka_unit_test_setup_teardown(test_capture_differs_and_goes_on, captures_setup, captures_teardown),
         cmocka_unit_test_setup_teardown(test_capture_truncated, captures_setup, captures_teardown),
-        cmocka_unit_test_setup_teardown(test_capture_damaged, captures_setup, captures_teardown),
+        slow(cmocka_unit_test_setup_teardown(test_capture_damaged, captures_setup, captures_teardown)),
         cmocka_unit_test_setup_teardown(test_capture_forged, captures_setup, captures_teardown),
         cmocka_unit_test_setup_teardown(test_capture_foreign, captures_setup, captures_teardown),
         cmocka_unit_test_setup_teardown(test_capture_folders, captures_setup, captures_teardown),
-        cmocka_unit_test_setup_teardown(test_capture_of_clients_damaged, captures_setup, captures_teardown),
+        slow(cmocka_unit_test_setup_teardown(test_capture_of_clients_damaged, captures_setup, captures_teardown)),
         cmocka_unit_test_setup_teardown(test_capture_of_clients_budget, captures_setup, captures_teardown),
-        cmocka_unit_test_setup_teardown(test_capture_disk_full, captures_setup, captures_teardown),
+        slow(cmocka_unit_test_setup_teardown(test_capture_disk_full, captures_setup, captures_teardown)),
         cmocka_unit_test_setup_teardown(test_capture_cut_short, captures_setup, captures_teardown),
-        cmocka_unit_test_setup_teardown(test_capture_budget, captures_setup, captures_teardown),
+        slow(cmocka_unit_test_setup_teardown(test_capture_budget, captures_setup, captures_teardown)),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

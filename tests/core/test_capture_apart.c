@@ -15,6 +15,7 @@
 
 #include "protocol/message.h"
 #include "support/captures.h"
+#include "support/slow.h"
 
 #define MS INT64_C(1000000)
 #define SECOND (1000 * MS)
@@ -338,7 +339,7 @@ static void test_capture_clocks_an_hour_apart(void **state) {
 
 int main(void) {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_capture_clocks_apart),
+        slow(cmocka_unit_test(test_capture_clocks_apart)),
         cmocka_unit_test_setup_teardown(test_capture_clocks_an_hour_apart, captures_setup, captures_teardown),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

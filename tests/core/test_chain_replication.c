@@ -10,6 +10,7 @@
 
 #include "support/campaigns.h"
 #include "support/scenario.h"
+#include "support/slow.h"
 
 /* A message takes 1 ms, and the disk nothing. Three servers and their master. */
 #define QUIET "seed=1 delay=1ms delay_kind=constant write=0 sync=0 disk_jitter=0 "
@@ -281,8 +282,8 @@ int main(void) {
         cmocka_unit_test(test_chain_goes_on_after_a_stop_during_a_join),
         cmocka_unit_test(test_chain_restarts_from_any_server_that_has_its_disk),
         cmocka_unit_test(test_chain_takes_a_wiped_server_back_under_load),
-        cmocka_unit_test(test_chain_campaigns),
-        cmocka_unit_test(test_chain_assumes_that_the_silent_have_stopped),
+        slow(cmocka_unit_test(test_chain_campaigns)),
+        slow(cmocka_unit_test(test_chain_assumes_that_the_silent_have_stopped)),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

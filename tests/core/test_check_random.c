@@ -18,6 +18,7 @@
 #include "base/random.h"
 #include "check/check.h"
 #include "support/campaigns.h"
+#include "support/slow.h"
 
 enum { NODES = 5, LOG = 160, BAG = 32, WRITES = 6, EFFECTS = 64, HELD = 256, EVENTS = 4000 };
 enum { SEEDS = 100 };                  /* the most that may be needed to catch a mistake */
@@ -670,10 +671,10 @@ static void test_cost_is_flat(void **state) {
 
 int main(void) {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_no_false_alarm),
+        slow(cmocka_unit_test(test_no_false_alarm)),
         cmocka_unit_test(test_mistakes_are_caught),
         cmocka_unit_test(test_clones_judge_alike),
-        cmocka_unit_test(test_cost_is_flat),
+        slow(cmocka_unit_test(test_cost_is_flat)),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -11,6 +11,7 @@
 #include "base/bytes.h"
 #include "runtime/sim/sim.h"
 #include "support/scenario.h"
+#include "support/slow.h"
 
 #define LOAD "{\"clients\": 20, \"operations\": 0, \"keys\": 6, \"timeout\": 0.5}"
 #define US INT64_C(1000)
@@ -210,7 +211,7 @@ static void test_cost_forks_of_busy_clusters_stay_equal(void **unused) {
 
 int main(void) {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_cost_messages_wait_as_in_an_md1_queue),
+        slow(cmocka_unit_test(test_cost_messages_wait_as_in_an_md1_queue)),
         cmocka_unit_test(test_cost_a_card_is_shared_by_all_links_each_way),
         cmocka_unit_test(test_cost_a_crash_loses_what_waits),
         cmocka_unit_test(test_cost_a_paused_node_has_everything_still_to_do),

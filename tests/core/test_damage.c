@@ -13,6 +13,7 @@
 #include "runtime/sim/sim.h"
 #include "support/campaigns.h"
 #include "support/scenario.h"
+#include "support/slow.h"
 
 static void expect_text(const char *text, const char *part) {
     if (!strstr(text, part)) fail_msg("'%s' does not say '%s'", text, part);
@@ -187,10 +188,10 @@ static void test_damage_without_a_way_back_halts(void **unused) {
 
 int main(void) {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_damage_is_taken_from_the_peers),
-        cmocka_unit_test(test_damage_outlives_further_crashes),
-        cmocka_unit_test(test_damage_campaign_is_clean),
-        cmocka_unit_test(test_damage_with_amnesia_is_caught),
+        slow(cmocka_unit_test(test_damage_is_taken_from_the_peers)),
+        slow(cmocka_unit_test(test_damage_outlives_further_crashes)),
+        slow(cmocka_unit_test(test_damage_campaign_is_clean)),
+        slow(cmocka_unit_test(test_damage_with_amnesia_is_caught)),
         cmocka_unit_test(test_damage_of_a_majority_waits_for_all),
         cmocka_unit_test(test_damage_without_a_way_back_halts),
     };

@@ -13,6 +13,7 @@
 #include "components/detect/configure.h"
 #include "components/detect/meter.h"
 #include "components/detect/phi.h"
+#include "support/slow.h"
 
 #define MS INT64_C(1000000)
 #define S INT64_C(1000000000)
@@ -544,7 +545,7 @@ int main(void) {
         cmocka_unit_test(test_arrivals_without_numbers),
         cmocka_unit_test(test_heartbeats_are_chosen_for_a_quality),
         cmocka_unit_test(test_chosen_heartbeats_keep_their_promise),
-        cmocka_unit_test(test_nfd_attains_the_closed_form),
+        slow(cmocka_unit_test(test_nfd_attains_the_closed_form)),
         cmocka_unit_test(test_meter_measures_a_crash),
         cmocka_unit_test(test_meter_by_hand),
         cmocka_unit_test(test_detectors_batch_clone_save),

@@ -11,6 +11,7 @@
 
 #include "record/trace/explain.h"
 #include "report/view/diagram.h"
+#include "support/slow.h"
 
 static const uint16_t nodes[] = {1, 2, 3, QRT_CLIENT + 1};
 
@@ -216,7 +217,7 @@ int main(void) {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_explain_follows_the_causes),      cmocka_unit_test(test_explain_is_bounded),
         cmocka_unit_test(test_diagram_shows_what_happened),     cmocka_unit_test(test_diagram_joins_appends),
-        cmocka_unit_test(test_diagram_has_the_protocols_words), cmocka_unit_test(test_diagram_of_anything),
+        cmocka_unit_test(test_diagram_has_the_protocols_words), slow(cmocka_unit_test(test_diagram_of_anything)),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -20,6 +20,7 @@
 #include "base/os/linux.h"
 #include "components/store/store.h"
 #include "support/folder.h"
+#include "support/slow.h"
 
 enum { SECTOR = 512 };
 
@@ -771,7 +772,7 @@ int main(void) {
         POSIX_TEST(test_disk_posix_takes_over_what_it_prepared),
         POSIX_TEST(test_disk_posix_prepares_or_says_nothing),
         POSIX_TEST(test_disk_posix_next_log_file_is_there_in_time),
-        POSIX_TEST(test_disk_posix_keeps_what_others_remove),
+        slow(POSIX_TEST(test_disk_posix_keeps_what_others_remove)),
         POSIX_TEST(test_disk_posix_leaves_the_next_its_folder),
         POSIX_TEST(test_disk_held_really_syncs),
         POSIX_TEST(test_disk_held_loses_what_is_unsynced),

@@ -12,6 +12,7 @@
 #include "protocol/shared/election.h"
 #include "support/campaigns.h"
 #include "support/scenario.h"
+#include "support/slow.h"
 #include "tools/campaign/campaign.h"
 
 static const char *const elections[] = {"timestamp", "bully", "ring"};
@@ -394,7 +395,7 @@ static void test_election_run_files_replay(void **unused) {
 int main(void) {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_election_ring_costs_at_worst_and_at_best),
-        cmocka_unit_test(test_election_ring_costs_on_the_average),
+        slow(cmocka_unit_test(test_election_ring_costs_on_the_average)),
         cmocka_unit_test(test_election_bully_costs_at_worst),
         cmocka_unit_test(test_election_timestamp_costs),
         cmocka_unit_test(test_election_terminates_whoever_is_down),
@@ -404,9 +405,9 @@ int main(void) {
         cmocka_unit_test(test_election_heeds_a_detector),
         cmocka_unit_test(test_election_rejects_what_no_honest_peer_sends),
         cmocka_unit_test(test_election_forks),
-        cmocka_unit_test(test_election_campaigns_are_clean),
-        cmocka_unit_test(test_election_campaigns_outside_find_two_leaders),
-        cmocka_unit_test(test_election_campaigns_catch_every_mistake),
+        slow(cmocka_unit_test(test_election_campaigns_are_clean)),
+        slow(cmocka_unit_test(test_election_campaigns_outside_find_two_leaders)),
+        slow(cmocka_unit_test(test_election_campaigns_catch_every_mistake)),
         cmocka_unit_test(test_election_run_files_replay),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

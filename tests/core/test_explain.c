@@ -12,6 +12,7 @@
 #include "protocol/protocol.h"
 #include "quorate.h"
 #include "support/campaigns.h"
+#include "support/slow.h"
 #include "tools/run/culprit.h"
 
 #define SEEDS 200
@@ -231,8 +232,8 @@ static void test_a_forgotten_event_is_none(void **state) {
 
 int main(void) {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_every_mistake_has_its_pair),
-        cmocka_unit_test(test_the_act_that_mattered_is_found),
+        slow(cmocka_unit_test(test_every_mistake_has_its_pair)),
+        slow(cmocka_unit_test(test_the_act_that_mattered_is_found)),
         cmocka_unit_test(test_a_sound_run_has_nothing_to_explain),
         cmocka_unit_test(test_a_forgotten_event_is_none),
     };

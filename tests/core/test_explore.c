@@ -13,6 +13,7 @@
 #include "base/hash.h"
 #include "base/text.h"
 #include "support/campaigns.h"
+#include "support/slow.h"
 #include "tools/explore/explore.h"
 #include "tools/explore/findings.h"
 #include "tools/explore/search.h"
@@ -418,16 +419,16 @@ static void test_a_wrong_declaration_changes_no_answer(void **state) {
 int main(void) {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_paxos_holds_in_every_order),
-        cmocka_unit_test(test_published_bugs_are_found_by_the_shortest_run),
+        slow(cmocka_unit_test(test_published_bugs_are_found_by_the_shortest_run)),
         cmocka_unit_test(test_two_phase_commit),
         cmocka_unit_test(test_three_phase_commit_needs_its_bound_on_delays),
-        cmocka_unit_test(test_raft),
-        cmocka_unit_test(test_a_lost_disk),
+        slow(cmocka_unit_test(test_raft)),
+        slow(cmocka_unit_test(test_a_lost_disk)),
         cmocka_unit_test(test_duplicates_have_a_bound),
-        cmocka_unit_test(test_states_that_are_written_alike_act_alike),
-        cmocka_unit_test(test_reductions_change_no_answer),
-        cmocka_unit_test(test_pools_miss_no_state_of_the_nodes),
-        cmocka_unit_test(test_a_wrong_declaration_changes_no_answer),
+        slow(cmocka_unit_test(test_states_that_are_written_alike_act_alike)),
+        slow(cmocka_unit_test(test_reductions_change_no_answer)),
+        slow(cmocka_unit_test(test_pools_miss_no_state_of_the_nodes)),
+        slow(cmocka_unit_test(test_a_wrong_declaration_changes_no_answer)),
         cmocka_unit_test(test_a_spent_budget_is_no_verdict),
         cmocka_unit_test(test_a_run_that_cannot_be_judged_is_no_verdict),
     };

@@ -8,6 +8,7 @@
 
 #include <cmocka.h>
 
+#include "support/slow.h"
 #include "tools/bench/models.h"
 
 /* Each server is a register of its own. */
@@ -130,7 +131,7 @@ static void test_two_single_copies_are_not_linearizable(void **state) {
 
 int main(void) {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_two_phase_commit_has_the_states_that_stateright_counts),
+        slow(cmocka_unit_test(test_two_phase_commit_has_the_states_that_stateright_counts)),
         cmocka_unit_test(test_registers_have_the_states_that_stateright_counts),
         cmocka_unit_test(test_two_single_copies_are_not_linearizable),
     };

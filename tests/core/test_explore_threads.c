@@ -8,6 +8,7 @@
 #include <jansson.h>
 #include <cmocka.h>
 
+#include "support/slow.h"
 #include "tools/bench/models.h"
 #include "tools/explore/explore.h"
 #include "tools/explore/frontier.h"
@@ -139,7 +140,7 @@ static void test_a_search_ends_before_its_table_outgrows_the_budget(void **state
 
 int main(void) {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_the_result_is_the_same_for_any_number_of_threads),
+        slow(cmocka_unit_test(test_the_result_is_the_same_for_any_number_of_threads)),
         cmocka_unit_test(test_a_protocol_runs_on_the_calling_thread),
         cmocka_unit_test(test_the_table_takes_at_most_31_bytes_a_state),
         cmocka_unit_test(test_all_bits_of_a_fingerprint_count),

@@ -12,6 +12,7 @@
 
 #include "fault/faults.h"
 #include "runtime/director.h"
+#include "support/slow.h"
 
 #define MS ((int64_t)1000000)
 #define S ((int64_t)1000000000)
@@ -892,7 +893,7 @@ int main(void) {
         cmocka_unit_test(test_distribution_golden),
         cmocka_unit_test(test_faults_clone_and_fingerprint),
         cmocka_unit_test(test_drawn_plan_restarts_everyone),
-        cmocka_unit_test(test_faults_apply_forever),
+        slow(cmocka_unit_test(test_faults_apply_forever)),
         cmocka_unit_test(test_faults_fill_and_free),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

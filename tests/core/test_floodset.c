@@ -11,6 +11,7 @@
 
 #include "protocol/floodset/rounds.h"
 #include "support/campaigns.h"
+#include "support/slow.h"
 #include "support/steps.h"
 #include "tools/campaign/campaign.h"
 
@@ -285,7 +286,7 @@ int main(void) {
         cmocka_unit_test(test_floodset_disagrees_outside_of_its_model),
         cmocka_unit_test(test_floodset_rejects_and_notes),
         cmocka_unit_test(test_floodset_stays_out_of_a_third_instance),
-        cmocka_unit_test(test_floodset_campaign_is_clean),
+        slow(cmocka_unit_test(test_floodset_campaign_is_clean)),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -14,6 +14,7 @@
 #include "support/campaigns.h"
 #include "support/captures.h"
 #include "support/scenario.h"
+#include "support/slow.h"
 
 #define LOAD "{\"clients\": 4, \"operations\": 0, \"keys\": 6, \"timeout\": 0.5, \"think\": 0.002}"
 
@@ -261,7 +262,7 @@ int main(void) {
         cmocka_unit_test(test_full_majority_refuses_and_still_reads),
         cmocka_unit_test(test_full_nodes_elect_a_leader_that_reads),
         cmocka_unit_test(test_full_leader_sends_clients_on),
-        cmocka_unit_test(test_full_disks_lose_nothing),
+        slow(cmocka_unit_test(test_full_disks_lose_nothing)),
         cmocka_unit_test(test_full_disks_break_no_protocol),
         cmocka_unit_test_setup_teardown(test_full_disks_replay, captures_setup, captures_teardown),
     };

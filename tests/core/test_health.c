@@ -9,6 +9,7 @@
 
 #include "fault/faults.h"
 #include "support/scenario.h"
+#include "support/slow.h"
 
 /* Asserts the time, verb and node of the next action. */
 static void next_is(struct faults *f, int64_t seconds, uint8_t verb, uint16_t node) {
@@ -217,7 +218,7 @@ static void test_health_refuses_what_is_no_limit(void **unused) {
 int main(void) {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_health_strains_end_in_death),
-        cmocka_unit_test(test_health_gives_up_before_death),
+        slow(cmocka_unit_test(test_health_gives_up_before_death)),
         cmocka_unit_test(test_health_trusts_who_is_relieved),
         cmocka_unit_test(test_health_judges_by_limit_load_and_what_is_known),
         cmocka_unit_test(test_health_mixture_judges_by_what_is_known),

@@ -13,6 +13,7 @@
 #include "record/history/history.h"
 #include "support/campaigns.h"
 #include "support/data.h"
+#include "support/slow.h"
 
 _Static_assert(HISTORY_GET == (int)COMMAND_GET && HISTORY_PUT == (int)COMMAND_PUT, "numbers agree");
 _Static_assert(HISTORY_DELETE == (int)COMMAND_DELETE && HISTORY_APPEND == (int)COMMAND_APPEND, "numbers agree");
@@ -359,7 +360,7 @@ static void test_history_reads_published_files(void **state) {
 
 int main(void) {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_history_round_trips),
+        slow(cmocka_unit_test(test_history_round_trips)),
         cmocka_unit_test(test_history_clone),
         cmocka_unit_test(test_history_reads_edn),
         cmocka_unit_test(test_history_reads_log),

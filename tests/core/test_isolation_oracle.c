@@ -13,6 +13,7 @@
 #include "base/random.h"
 #include "check/transactions/transactions.h"
 #include "support/oracle.h"
+#include "support/slow.h"
 
 enum { TRANSACTIONS = 5, ACTIONS = 4, KEYS = 2, CLIENTS = 4, LENGTH = TRANSACTIONS * ACTIONS + 4 };
 enum { OLD = 77, STRAY = 99 }; /* values that no transaction writes; 0 is nil */
@@ -459,7 +460,7 @@ static void test_isolation_of_registers_agrees_with_adya(void **state) {
 
 int main(void) {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_isolation_of_lists_agrees_with_adya),
+        slow(cmocka_unit_test(test_isolation_of_lists_agrees_with_adya)),
         cmocka_unit_test(test_isolation_of_registers_agrees_with_adya),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

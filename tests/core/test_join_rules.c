@@ -11,6 +11,7 @@
 
 #include "base/random.h"
 #include "deploy/join_rules.h"
+#include "support/slow.h"
 
 /* ---- one rule at a time ------------------------------------------------------------------ */
 
@@ -451,9 +452,9 @@ int main(void) {
         cmocka_unit_test(test_join_rules_other_terms),
         cmocka_unit_test(test_join_rules_members_that_came_later),
         cmocka_unit_test(test_join_rules_nobody_waits_for_a_peer_that_has_ended),
-        cmocka_unit_test(test_join_rules_never_waits_for_ever),
-        cmocka_unit_test(test_join_rules_after_lost_folders),
-        cmocka_unit_test(test_join_rules_after_old_copies),
+        slow(cmocka_unit_test(test_join_rules_never_waits_for_ever)),
+        slow(cmocka_unit_test(test_join_rules_after_lost_folders)),
+        slow(cmocka_unit_test(test_join_rules_after_old_copies)),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -15,6 +15,7 @@
 #include "base/stopwatch.h"
 #include "check/histories/judge.h"
 #include "support/data.h"
+#include "support/slow.h"
 
 /* One check from beginning to end, in slices of slice_ns. The caller frees it. */
 static struct linear *check_run(const struct history *h, const struct linear_options *options, int64_t slice_ns) {
@@ -475,10 +476,10 @@ int main(void) {
         cmocka_unit_test(test_linear_unknown_operation),
         cmocka_unit_test(test_linear_honours_its_time),
         cmocka_unit_test(test_linear_counts_work_only),
-        cmocka_unit_test(test_linear_honours_its_memory),
+        slow(cmocka_unit_test(test_linear_honours_its_memory)),
         cmocka_unit_test(test_linear_finds_the_easy_violation),
-        cmocka_unit_test(test_linear_goes_on_with_hard_keys),
-        cmocka_unit_test(test_linear_long_history),
+        slow(cmocka_unit_test(test_linear_goes_on_with_hard_keys)),
+        slow(cmocka_unit_test(test_linear_long_history)),
         cmocka_unit_test(test_linear_long_appends),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

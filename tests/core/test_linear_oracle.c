@@ -9,6 +9,7 @@
 #include "base/random.h"
 #include "check/linear/linear.h"
 #include "support/oracle.h"
+#include "support/slow.h"
 
 /* The oracle: an independent, naive reading of what each operation means, over states as text. */
 struct plain {
@@ -422,7 +423,7 @@ static void test_linear_agrees_where_times_are_equal(void **state) {
 
 int main(void) {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_linear_agrees_with_brute_force),
+        slow(cmocka_unit_test(test_linear_agrees_with_brute_force)),
         cmocka_unit_test(test_linear_agrees_where_times_are_equal),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

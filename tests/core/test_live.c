@@ -20,6 +20,7 @@
 #include "fault/faults.h"
 #include "support/campaigns.h"
 #include "support/patience.h"
+#include "support/slow.h"
 #include "support/symbolizer.h"
 
 #define SECOND INT64_C(1000000000)
@@ -571,21 +572,21 @@ static void test_live_verdicts_are_the_simulators(void **state) {
 
 int main(void) {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_live_survives_its_leader),
-        cmocka_unit_test(test_live_partition_and_heal),
-        cmocka_unit_test(test_live_pause_and_resume),
-        cmocka_unit_test(test_live_restart_keeps_data),
-        cmocka_unit_test(test_live_crash_between_effects),
-        cmocka_unit_test(test_live_workload_under_faults),
-        cmocka_unit_test(test_live_large_values_under_faults),
-        cmocka_unit_test(test_live_trace_is_causal),
-        cmocka_unit_test(test_live_folder_outlives_its_cluster),
-        cmocka_unit_test(test_live_leaves_nothing_behind),
-        cmocka_unit_test(test_live_a_crash_ends_what_waits),
-        cmocka_unit_test(test_live_refuses_with_reasons),
+        slow(cmocka_unit_test(test_live_survives_its_leader)),
+        slow(cmocka_unit_test(test_live_partition_and_heal)),
+        slow(cmocka_unit_test(test_live_pause_and_resume)),
+        slow(cmocka_unit_test(test_live_restart_keeps_data)),
+        slow(cmocka_unit_test(test_live_crash_between_effects)),
+        slow(cmocka_unit_test(test_live_workload_under_faults)),
+        slow(cmocka_unit_test(test_live_large_values_under_faults)),
+        slow(cmocka_unit_test(test_live_trace_is_causal)),
+        slow(cmocka_unit_test(test_live_folder_outlives_its_cluster)),
+        slow(cmocka_unit_test(test_live_leaves_nothing_behind)),
+        slow(cmocka_unit_test(test_live_a_crash_ends_what_waits)),
+        slow(cmocka_unit_test(test_live_refuses_with_reasons)),
         cmocka_unit_test(test_live_inspects_nodes),
-        cmocka_unit_test(test_live_targets_by_number_and_role),
-        cmocka_unit_test(test_live_verdicts_are_the_simulators),
+        slow(cmocka_unit_test(test_live_targets_by_number_and_role)),
+        slow(cmocka_unit_test(test_live_verdicts_are_the_simulators)),
     };
     static const char *const transports[] = {"inproc", "tcp", "ipc"};
     int failed = 0;

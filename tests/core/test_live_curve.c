@@ -13,6 +13,7 @@
 #include "cluster/cluster.h"
 #include "runtime/live/process/share.h"
 #include "support/patience.h"
+#include "support/slow.h"
 
 #define SECOND INT64_C(1000000000)
 #define FAR 1000 /* a term that no election here comes to */
@@ -229,9 +230,12 @@ static void test_live_secrets_are_apart(void **state) {
 
 int main(void) {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_live_another_version_is_named),   cmocka_unit_test(test_live_strangers_are_refused),
-        cmocka_unit_test(test_live_nodes_speak_for_themselves), cmocka_unit_test(test_live_the_owner_is_no_node),
-        cmocka_unit_test(test_live_the_right_key_is_heard),     cmocka_unit_test(test_live_envelopes_make_sense),
+        cmocka_unit_test(test_live_another_version_is_named),
+        slow(cmocka_unit_test(test_live_strangers_are_refused)),
+        slow(cmocka_unit_test(test_live_nodes_speak_for_themselves)),
+        cmocka_unit_test(test_live_the_owner_is_no_node),
+        slow(cmocka_unit_test(test_live_the_right_key_is_heard)),
+        slow(cmocka_unit_test(test_live_envelopes_make_sense)),
         cmocka_unit_test(test_live_secrets_are_apart),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

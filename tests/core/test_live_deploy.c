@@ -19,6 +19,7 @@
 #include "runtime/live/net/guard.h"
 #include "support/patience.h"
 #include "support/raw_peer.h"
+#include "support/slow.h"
 
 #define NODES 3
 #define SECOND INT64_C(1000000000)
@@ -856,25 +857,25 @@ static void test_who_reads_no_answers_is_shut(void **state) {
 
 int main(void) {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test_setup_teardown(test_roles, set_up, tear_down),
-        cmocka_unit_test_setup_teardown(test_reload, set_up, tear_down),
-        cmocka_unit_test_setup_teardown(test_the_c_api, set_up, tear_down),
-        cmocka_unit_test_setup_teardown(test_a_refused_key_is_told, set_up, tear_down),
-        cmocka_unit_test_setup_teardown(test_why_a_node_is_not_reached, set_up, tear_down),
-        cmocka_unit_test_setup_teardown(test_an_address_in_use_is_refused, set_up, tear_down),
-        cmocka_unit_test_setup_teardown(test_a_status_is_whole, set_up, tear_down),
-        cmocka_unit_test_setup_teardown(test_a_replica_that_differs_stops, set_up, tear_down),
-        cmocka_unit_test_setup_teardown(test_slow_disks_are_named, set_up, tear_down),
-        cmocka_unit_test_setup_teardown(test_long_reasons, set_up, tear_down),
+        slow(cmocka_unit_test_setup_teardown(test_roles, set_up, tear_down)),
+        slow(cmocka_unit_test_setup_teardown(test_reload, set_up, tear_down)),
+        slow(cmocka_unit_test_setup_teardown(test_the_c_api, set_up, tear_down)),
+        slow(cmocka_unit_test_setup_teardown(test_a_refused_key_is_told, set_up, tear_down)),
+        slow(cmocka_unit_test_setup_teardown(test_why_a_node_is_not_reached, set_up, tear_down)),
+        slow(cmocka_unit_test_setup_teardown(test_an_address_in_use_is_refused, set_up, tear_down)),
+        slow(cmocka_unit_test_setup_teardown(test_a_status_is_whole, set_up, tear_down)),
+        slow(cmocka_unit_test_setup_teardown(test_a_replica_that_differs_stops, set_up, tear_down)),
+        slow(cmocka_unit_test_setup_teardown(test_slow_disks_are_named, set_up, tear_down)),
+        slow(cmocka_unit_test_setup_teardown(test_long_reasons, set_up, tear_down)),
         cmocka_unit_test(test_views_cross),
-        cmocka_unit_test_setup_teardown(test_reload_closes_only_who_went, set_up, tear_down),
-        cmocka_unit_test_setup_teardown(test_reload_closes_the_silent, set_up, tear_down),
-        cmocka_unit_test_setup_teardown(test_reload_with_another_key, set_up, tear_down),
-        cmocka_unit_test_setup_teardown(test_nonsense_from_an_allowed_key, set_up, tear_down),
-        cmocka_unit_test_setup_teardown(test_nodes_speak_for_themselves, set_up, tear_down),
-        cmocka_unit_test_setup_teardown(test_who_reads_no_answers_is_shut, set_up, tear_down),
-        cmocka_unit_test_setup_teardown(test_an_answer_to_nobody_is_counted, set_up, tear_down),
-        cmocka_unit_test_setup_teardown(test_what_waits_for_a_paused_node_has_a_limit, set_up, tear_down),
+        slow(cmocka_unit_test_setup_teardown(test_reload_closes_only_who_went, set_up, tear_down)),
+        slow(cmocka_unit_test_setup_teardown(test_reload_closes_the_silent, set_up, tear_down)),
+        slow(cmocka_unit_test_setup_teardown(test_reload_with_another_key, set_up, tear_down)),
+        slow(cmocka_unit_test_setup_teardown(test_nonsense_from_an_allowed_key, set_up, tear_down)),
+        slow(cmocka_unit_test_setup_teardown(test_nodes_speak_for_themselves, set_up, tear_down)),
+        slow(cmocka_unit_test_setup_teardown(test_who_reads_no_answers_is_shut, set_up, tear_down)),
+        slow(cmocka_unit_test_setup_teardown(test_an_answer_to_nobody_is_counted, set_up, tear_down)),
+        slow(cmocka_unit_test_setup_teardown(test_what_waits_for_a_paused_node_has_a_limit, set_up, tear_down)),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -16,6 +16,7 @@
 #include "deploy/live/members.h"
 #include "support/folder.h"
 #include "support/patience.h"
+#include "support/slow.h"
 
 #define FOUNDERS 3
 #define ALL 4
@@ -194,8 +195,8 @@ static void test_one_has_a_successor(void **state) {
 int main(void) {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test_setup_teardown(test_one_joins_and_one_leaves, set_up, tear_down),
-        cmocka_unit_test_setup_teardown(test_one_has_a_successor, set_up, tear_down),
-        cmocka_unit_test_setup_teardown(test_one_has_a_successor, set_up_keyless, tear_down),
+        slow(cmocka_unit_test_setup_teardown(test_one_has_a_successor, set_up, tear_down)),
+        slow(cmocka_unit_test_setup_teardown(test_one_has_a_successor, set_up_keyless, tear_down)),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -18,6 +18,7 @@
 #include "cluster/cluster.h"
 #include "support/folder.h"
 #include "support/patience.h"
+#include "support/slow.h"
 
 #define SECOND INT64_C(1000000000)
 #define NODES 3
@@ -229,9 +230,9 @@ static void test_live_a_failed_checkpoint_stops_its_node(void **state) {
 
 int main(void) {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test_setup_teardown(test_live_a_failed_sync_stops_its_node, folder_make, folder_remove),
+        slow(cmocka_unit_test_setup_teardown(test_live_a_failed_sync_stops_its_node, folder_make, folder_remove)),
         cmocka_unit_test_setup_teardown(test_live_a_slow_disk_does_not_lead, folder_make, folder_remove),
-        cmocka_unit_test_setup_teardown(test_live_a_checkpoint_holds_up_nobody, folder_make, folder_remove),
+        slow(cmocka_unit_test_setup_teardown(test_live_a_checkpoint_holds_up_nobody, folder_make, folder_remove)),
         cmocka_unit_test_setup_teardown(test_live_a_failed_checkpoint_stops_its_node, folder_make, folder_remove),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

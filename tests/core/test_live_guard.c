@@ -18,6 +18,7 @@
 #include <cmocka.h>
 
 #include "runtime/live/net/guard.h"
+#include "support/slow.h"
 
 #define SECOND INT64_C(1000000000)
 #define PIECE 65536
@@ -570,7 +571,7 @@ int main(void) {
         cmocka_unit_test(test_live_guard_sees_who_was_let_in_between_two_looks),
         cmocka_unit_test(test_live_guard_expels_the_silent),
         cmocka_unit_test(test_live_guard_counts_every_key),
-        cmocka_unit_test(test_live_guard_counts_beyond_two_gigabytes),
+        slow(cmocka_unit_test(test_live_guard_counts_beyond_two_gigabytes)),
         cmocka_unit_test(test_live_guard_ignores_what_is_no_connection),
     };
     int failed = cmocka_run_group_tests_name("tcp", tests, NULL, NULL);

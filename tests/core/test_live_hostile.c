@@ -28,6 +28,7 @@
 #include "support/patience.h"
 #include "support/raw_peer.h"
 #include "support/sanitized.h"
+#include "support/slow.h"
 
 #define SECOND INT64_C(1000000000)
 #define NODES 3
@@ -649,29 +650,29 @@ static void test_live_sockets_are_the_users(void **state) {
 int main(void) {
     cmocka_set_test_filter(getenv("QUORATE_HOSTILE_TEST"));
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_live_endless_message_of_a_stranger),
-        cmocka_unit_test(test_live_giant_headers),
-        cmocka_unit_test(test_live_silent_connections),
-        cmocka_unit_test(test_live_half_handshakes),
-        cmocka_unit_test(test_live_no_descriptor_left),
-        cmocka_unit_test(test_live_strange_keys),
-        cmocka_unit_test(test_live_endless_message_of_a_peer),
-        cmocka_unit_test(test_live_giant_frames),
-        cmocka_unit_test(test_live_claimed_identities),
-        cmocka_unit_test(test_live_random_frames),
-        cmocka_unit_test(test_live_lying_frames),
-        cmocka_unit_test(test_live_heartbeats_of_a_peer_that_goes),
-        cmocka_unit_test(test_live_removed_peers_are_closed),
+        slow(cmocka_unit_test(test_live_endless_message_of_a_stranger)),
+        slow(cmocka_unit_test(test_live_giant_headers)),
+        slow(cmocka_unit_test(test_live_silent_connections)),
+        slow(cmocka_unit_test(test_live_half_handshakes)),
+        slow(cmocka_unit_test(test_live_no_descriptor_left)),
+        slow(cmocka_unit_test(test_live_strange_keys)),
+        slow(cmocka_unit_test(test_live_endless_message_of_a_peer)),
+        slow(cmocka_unit_test(test_live_giant_frames)),
+        slow(cmocka_unit_test(test_live_claimed_identities)),
+        slow(cmocka_unit_test(test_live_random_frames)),
+        slow(cmocka_unit_test(test_live_lying_frames)),
+        slow(cmocka_unit_test(test_live_heartbeats_of_a_peer_that_goes)),
+        slow(cmocka_unit_test(test_live_removed_peers_are_closed)),
     };
     const struct CMUnitTest same_host[] = {
         /* what guard and authentication do by themselves */
-        cmocka_unit_test(test_live_endless_message_of_a_stranger),
-        cmocka_unit_test(test_live_giant_headers),
-        cmocka_unit_test(test_live_silent_connections),
-        cmocka_unit_test(test_live_strange_keys),
-        cmocka_unit_test(test_live_endless_message_of_a_peer),
-        cmocka_unit_test(test_live_giant_frames),
-        cmocka_unit_test(test_live_removed_peers_are_closed),
+        slow(cmocka_unit_test(test_live_endless_message_of_a_stranger)),
+        slow(cmocka_unit_test(test_live_giant_headers)),
+        slow(cmocka_unit_test(test_live_silent_connections)),
+        slow(cmocka_unit_test(test_live_strange_keys)),
+        slow(cmocka_unit_test(test_live_endless_message_of_a_peer)),
+        slow(cmocka_unit_test(test_live_giant_frames)),
+        slow(cmocka_unit_test(test_live_removed_peers_are_closed)),
         cmocka_unit_test(test_live_sockets_are_the_users),
     };
     int failed = cmocka_run_group_tests_name("tcp", tests, NULL, NULL);

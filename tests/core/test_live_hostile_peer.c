@@ -23,6 +23,7 @@
 #include "support/patience.h"
 #include "support/raw_peer.h"
 #include "support/sanitized.h"
+#include "support/slow.h"
 #include "support/symbolizer.h"
 
 #define THIEF 2 /* whose key it has */
@@ -300,11 +301,11 @@ static void test_live_a_flood_stays_in_the_budget(void **state) {
 int main(void) {
     cmocka_set_test_filter(getenv("QUORATE_HOSTILE_TEST"));
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_live_pings_of_a_peer_that_has_gone),
-        cmocka_unit_test(test_live_anything_within_curve),
-        cmocka_unit_test(test_live_half_handshakes),
+        slow(cmocka_unit_test(test_live_pings_of_a_peer_that_has_gone)),
+        slow(cmocka_unit_test(test_live_anything_within_curve)),
+        slow(cmocka_unit_test(test_live_half_handshakes)),
         cmocka_unit_test(test_live_replays),
-        cmocka_unit_test(test_live_a_flood_stays_in_the_budget),
+        slow(cmocka_unit_test(test_live_a_flood_stays_in_the_budget)),
     };
     int failed = cmocka_run_group_tests_name("tcp", tests, NULL, NULL);
     transport = TRANSPORT_IPC;

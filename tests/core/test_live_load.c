@@ -12,6 +12,7 @@
 #include "runtime/live/net/parcel.h"
 #include "support/campaigns.h"
 #include "support/patience.h"
+#include "support/slow.h"
 #include "tools/bench/live/bare.h"
 
 #define SECOND INT64_C(1000000000)
@@ -178,9 +179,12 @@ static void test_live_parcels_share_memory(void **state) {
 
 int main(void) {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_live_load_on_threads),       cmocka_unit_test(test_live_load_on_processes),
-        cmocka_unit_test(test_live_load_on_disk),          cmocka_unit_test(test_live_load_times_and_ends),
-        cmocka_unit_test(test_live_load_refuses_nonsense), cmocka_unit_test(test_live_bare_rounds),
+        cmocka_unit_test(test_live_load_on_threads),
+        slow(cmocka_unit_test(test_live_load_on_processes)),
+        slow(cmocka_unit_test(test_live_load_on_disk)),
+        slow(cmocka_unit_test(test_live_load_times_and_ends)),
+        slow(cmocka_unit_test(test_live_load_refuses_nonsense)),
+        cmocka_unit_test(test_live_bare_rounds),
         cmocka_unit_test(test_live_parcels_share_memory),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -10,6 +10,7 @@
 
 #include "cluster/cluster.h"
 #include "support/patience.h"
+#include "support/slow.h"
 #include "support/symbolizer.h"
 
 #define SECOND INT64_C(1000000000)
@@ -88,7 +89,7 @@ static void test_live_members_are_processes(void **state) {
 int main(void) {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_live_members_are_threads),
-        cmocka_unit_test(test_live_members_are_processes),
+        slow(cmocka_unit_test(test_live_members_are_processes)),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

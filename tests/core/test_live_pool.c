@@ -13,6 +13,7 @@
 
 #include "runtime/live/net/parcel.h"
 #include "runtime/live/net/pool.h"
+#include "support/slow.h"
 
 enum { GIVERS = 3, PLACES = 16, ROUNDS = 200000, MANY = 1000 };
 
@@ -133,7 +134,7 @@ int main(void) {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_live_pool_uses_pieces_again),
         cmocka_unit_test(test_live_pool_after_a_burst),
-        cmocka_unit_test(test_live_pool_between_threads),
+        slow(cmocka_unit_test(test_live_pool_between_threads)),
         cmocka_unit_test(test_live_pool_holds_small_messages),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -10,6 +10,7 @@
 
 #include "cluster/cluster.h"
 #include "support/patience.h"
+#include "support/slow.h"
 #include "support/symbolizer.h"
 
 #define SECOND INT64_C(1000000000)
@@ -84,7 +85,7 @@ static void test_processes_that_others_killed_or_stopped(void **state) {
 int main(void) {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_a_thread_that_crashed),
-        cmocka_unit_test(test_processes_that_others_killed_or_stopped),
+        slow(cmocka_unit_test(test_processes_that_others_killed_or_stopped)),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

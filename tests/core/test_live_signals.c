@@ -18,6 +18,7 @@
 #include "cluster/cluster.h"
 #include "cluster/json/values.h"
 #include "support/patience.h"
+#include "support/slow.h"
 #include "support/symbolizer.h"
 
 #define STUCK 120000 /* after this many signals the test counts as stuck */
@@ -98,7 +99,7 @@ static void test_live_processes_under_signals(void **state) {
 
 int main(void) {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_live_threads_under_signals),
+        slow(cmocka_unit_test(test_live_threads_under_signals)),
         cmocka_unit_test(test_live_processes_under_signals),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -14,6 +14,7 @@
 #include "runtime/live/load.h"
 #include "support/patience.h"
 #include "support/sanitized.h"
+#include "support/slow.h"
 
 #define SECOND INT64_C(1000000000)
 #define US 1000
@@ -116,7 +117,7 @@ int main(void) {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_live_alone_on_a_processor_looks_on),
         cmocka_unit_test(test_live_on_one_processor_sleep_at_once),
-        cmocka_unit_test(test_live_idle_nodes_sleep),
+        slow(cmocka_unit_test(test_live_idle_nodes_sleep)),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

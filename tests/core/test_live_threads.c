@@ -13,6 +13,7 @@
 
 #include "quorate.h"
 #include "support/patience.h"
+#include "support/slow.h"
 
 enum { THREADS = 8, WRITES = 40 };
 
@@ -163,7 +164,7 @@ static void test_live_threads_close_while_others_wait(void **state) {
 
 int main(void) {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_live_threads_write_once),
+        slow(cmocka_unit_test(test_live_threads_write_once)),
         cmocka_unit_test(test_live_threads_wait_for_a_held_cluster),
         cmocka_unit_test(test_live_threads_close_while_others_wait),
     };

@@ -10,6 +10,7 @@
 #include "base/random.h"
 #include "protocol/quorum.h"
 #include "protocol/shared/log.h"
+#include "support/slow.h"
 
 /* A majority is more than half, for odd and even clusters. */
 static void test_quorum_majority(void **state) {
@@ -202,7 +203,7 @@ int main(void) {
         cmocka_unit_test(test_log_clone_is_independent),
         cmocka_unit_test(test_log_runs_and_slices),
         cmocka_unit_test(test_log_finds_terms),
-        cmocka_unit_test(test_log_matches_a_plain_array),
+        slow(cmocka_unit_test(test_log_matches_a_plain_array)),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

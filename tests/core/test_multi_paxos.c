@@ -11,6 +11,7 @@
 #include "components/machine/command.h"
 #include "support/campaigns.h"
 #include "support/scenario.h"
+#include "support/slow.h"
 
 static struct cluster *multi_paxos(const char *options) {
     return scenario_new_of("multi-paxos", options);
@@ -329,9 +330,9 @@ int main(void) {
         cmocka_unit_test(test_multi_states_are_consistent),
         cmocka_unit_test(test_multi_a_candidate_asks_the_voters_that_it_learns_of),
         cmocka_unit_test(test_multi_a_removed_node_does_not_disturb),
-        cmocka_unit_test(test_multi_campaigns),
+        slow(cmocka_unit_test(test_multi_campaigns)),
         cmocka_unit_test(test_multi_takes_over_what_comes_in_many_parts),
-        cmocka_unit_test(test_multi_campaign_catches_every_mistake),
+        slow(cmocka_unit_test(test_multi_campaign_catches_every_mistake)),
         cmocka_unit_test(test_multi_is_named_where_there_is_no_store),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -11,6 +11,7 @@
 
 #include "protocol/paxos/paxos.h"
 #include "support/campaigns.h"
+#include "support/slow.h"
 #include "support/steps.h"
 #include "tools/campaign/campaign.h"
 
@@ -376,7 +377,7 @@ int main(void) {
         cmocka_unit_test(test_paxos_rivals_are_told_one_value),
         cmocka_unit_test(test_paxos_an_acceptor_apart_takes_no_proposals),
         cmocka_unit_test(test_paxos_clones_are_independent),
-        cmocka_unit_test(test_paxos_campaigns_show_the_mistakes),
+        slow(cmocka_unit_test(test_paxos_campaigns_show_the_mistakes)),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -12,6 +12,7 @@
 #include "fault/plan.h"
 #include "fault/verbs.h"
 #include "support/campaigns.h"
+#include "support/slow.h"
 
 #define MS ((int64_t)1000000)
 #define S ((int64_t)1000000000)
@@ -425,11 +426,11 @@ int main(void) {
         cmocka_unit_test(test_directive_parse_without_time),
         cmocka_unit_test(test_plan_absolute_resolves_after),
         cmocka_unit_test(test_plan_times_are_exact),
-        cmocka_unit_test(test_plan_draw_keeps_its_promises),
+        slow(cmocka_unit_test(test_plan_draw_keeps_its_promises)),
         cmocka_unit_test(test_plan_draw_is_deterministic),
         cmocka_unit_test(test_plan_draw_uses_every_verb),
         cmocka_unit_test(test_plan_draw_leaves_other_verbs_alone),
-        cmocka_unit_test(test_plan_parse_survives_fuzz),
+        slow(cmocka_unit_test(test_plan_parse_survives_fuzz)),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

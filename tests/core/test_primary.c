@@ -12,6 +12,7 @@
 #include "protocol/primary_backup/primary.h"
 #include "support/campaigns.h"
 #include "support/scenario.h"
+#include "support/slow.h"
 
 static struct cluster *primary_backup(const char *options) {
     return scenario_new_of("primary-backup", options);
@@ -418,8 +419,8 @@ int main(void) {
         cmocka_unit_test(test_primary_without_its_disk_is_silent),
         cmocka_unit_test(test_primary_heeds_an_opinion),
         cmocka_unit_test(test_primary_forks),
-        cmocka_unit_test(test_primary_campaign_is_clean),
-        cmocka_unit_test(test_primary_campaign_catches_every_mistake),
+        slow(cmocka_unit_test(test_primary_campaign_is_clean)),
+        slow(cmocka_unit_test(test_primary_campaign_catches_every_mistake)),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

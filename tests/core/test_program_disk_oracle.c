@@ -12,6 +12,7 @@
 
 #include "guest/disk/inode.h"
 #include "support/campaigns.h"
+#include "support/slow.h"
 
 #define FILE_MAX (6 * SECTOR_BYTES)
 #define STEPS 8
@@ -249,10 +250,10 @@ static void test_a_cut_leaves_exactly_the_allowed_names(void **state) {
 
 int main(void) {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_a_cut_mixes_the_versions_since_the_sync),
+        slow(cmocka_unit_test(test_a_cut_mixes_the_versions_since_the_sync)),
         cmocka_unit_test(test_every_allowed_mix_happens),
         cmocka_unit_test(test_the_undo_log_is_bounded),
-        cmocka_unit_test(test_a_cut_leaves_exactly_the_allowed_names),
+        slow(cmocka_unit_test(test_a_cut_leaves_exactly_the_allowed_names)),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

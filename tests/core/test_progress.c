@@ -9,6 +9,7 @@
 
 #include "base/hash.h"
 #include "base/text.h"
+#include "support/slow.h"
 #include "tools/explore/eventually.h"
 #include "tools/explore/forms.h"
 #include "tools/explore/lasso.h"
@@ -461,15 +462,15 @@ static void test_safety_with_every_outcome_of_every_coin(void **state) {
 int main(void) {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_a_cycle_counts_only_if_it_is_fair),
-        cmocka_unit_test(test_components_agree_with_the_definition),
+        slow(cmocka_unit_test(test_components_agree_with_the_definition)),
         cmocka_unit_test(test_a_long_ring),
         cmocka_unit_test(test_two_phase_commit_blocks),
-        cmocka_unit_test(test_flp),
-        cmocka_unit_test(test_duelling_proposers),
+        slow(cmocka_unit_test(test_flp)),
+        slow(cmocka_unit_test(test_duelling_proposers)),
         cmocka_unit_test(test_a_run_that_ends),
-        cmocka_unit_test(test_steps_with_one_normal_form_act_alike),
+        slow(cmocka_unit_test(test_steps_with_one_normal_form_act_alike)),
         cmocka_unit_test(test_every_combination_of_outcomes_is_drawn_once),
-        cmocka_unit_test(test_safety_with_every_outcome_of_every_coin),
+        slow(cmocka_unit_test(test_safety_with_every_outcome_of_every_coin)),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

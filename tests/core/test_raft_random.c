@@ -10,6 +10,7 @@
 
 #include "support/campaigns.h"
 #include "support/raft_net.h"
+#include "support/slow.h"
 
 /* The fewest voters in any node's configuration. A change in progress may remove two more. */
 static int count_voters(struct net *n) {
@@ -245,7 +246,7 @@ int main(void) {
         cmocka_unit_test(test_raft_random_schedules_keep_the_promises),
         cmocka_unit_test(test_raft_random_changes_keep_the_promises),
         cmocka_unit_test(test_raft_random_successions_keep_the_promises),
-        cmocka_unit_test(test_raft_random_schedules_show_mistakes),
+        slow(cmocka_unit_test(test_raft_random_schedules_show_mistakes)),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

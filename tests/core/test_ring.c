@@ -16,6 +16,7 @@
 #include "components/placement/rendezvous.h"
 #include "components/placement/ring.h"
 #include "support/data.h"
+#include "support/slow.h"
 
 static const double ketama_weights[8] = {600, 300, 200, 350, 1000, 800, 950, 100};
 
@@ -462,13 +463,13 @@ int main(void) {
         cmocka_unit_test(test_md5),
         cmocka_unit_test(test_ring_md5_index_example),
         cmocka_unit_test(test_ring_libmemcached_vectors),
-        cmocka_unit_test(test_ring_libketama_output),
+        slow(cmocka_unit_test(test_ring_libketama_output)),
         cmocka_unit_test(test_ring_spymemcached_cases),
         cmocka_unit_test(test_ring_libmemcached_unweighted_points),
         cmocka_unit_test(test_ring_lookup_is_the_definition),
-        cmocka_unit_test(test_ring_is_independent_of_insertion_order),
+        slow(cmocka_unit_test(test_ring_is_independent_of_insertion_order)),
         cmocka_unit_test(test_ring_moves_minimally),
-        cmocka_unit_test(test_ring_balance_is_the_theory),
+        slow(cmocka_unit_test(test_ring_balance_is_the_theory)),
         cmocka_unit_test(test_ring_honours_weights),
         cmocka_unit_test(test_ring_replicas_are_distinct),
         cmocka_unit_test(test_ring_refuses_bad_input),

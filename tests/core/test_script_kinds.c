@@ -9,6 +9,7 @@
 #include <cmocka.h>
 
 #include "quorate.h"
+#include "support/slow.h"
 
 #define MS INT64_C(1000000)
 
@@ -170,7 +171,7 @@ static void test_script_kinds_refuse_bad_input(void **unused) {
 int main(void) {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_script_operations_are_judged),
-        cmocka_unit_test(test_script_verdicts_are_about_honest_nodes),
+        slow(cmocka_unit_test(test_script_verdicts_are_about_honest_nodes)),
         cmocka_unit_test(test_script_kinds_refuse_bad_input),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -12,6 +12,7 @@
 #include "protocol/protocol.h"
 #include "quorate.h"
 #include "support/campaigns.h"
+#include "support/slow.h"
 #include "tools/shrink/shrink.h"
 #include "tools/shrink/simplify.h"
 
@@ -228,12 +229,12 @@ static void test_shrinker_is_for_replays(void **state) {
 
 int main(void) {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_shrinker_keeps_the_failure_and_drops_faults),
-        cmocka_unit_test(test_shrinker_ends_at_a_plan_that_needs_all_it_has),
-        cmocka_unit_test(test_shrinker_keeps_the_nodes_of_the_plan),
-        cmocka_unit_test(test_shrinker_keeps_the_harm),
+        slow(cmocka_unit_test(test_shrinker_keeps_the_failure_and_drops_faults)),
+        slow(cmocka_unit_test(test_shrinker_ends_at_a_plan_that_needs_all_it_has)),
+        slow(cmocka_unit_test(test_shrinker_keeps_the_nodes_of_the_plan)),
+        slow(cmocka_unit_test(test_shrinker_keeps_the_harm)),
         cmocka_unit_test(test_shrinker_refuses_a_run_that_does_not_fail),
-        cmocka_unit_test(test_shrinker_in_slices_finds_the_same),
+        slow(cmocka_unit_test(test_shrinker_in_slices_finds_the_same)),
         cmocka_unit_test(test_shrinker_is_for_replays),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -12,6 +12,7 @@
 #include "fault/faults.h"
 #include "runtime/sim/sim.h"
 #include "support/scenario.h"
+#include "support/slow.h"
 
 #define LOAD "{\"clients\": 4, \"operations\": 0, \"keys\": 6, \"timeout\": 0.5, \"think\": 0.002}"
 
@@ -498,13 +499,13 @@ int main(void) {
         cmocka_unit_test(test_sim_a_paused_node_can_crash),
         cmocka_unit_test(test_sim_mono_never_jumps_and_wall_does),
         cmocka_unit_test(test_sim_drift_is_what_the_plan_says),
-        cmocka_unit_test(test_sim_forks_stay_equal_and_go_apart),
+        slow(cmocka_unit_test(test_sim_forks_stay_equal_and_go_apart)),
         cmocka_unit_test(test_sim_hash_does_not_depend_on_how_it_is_run),
         cmocka_unit_test(test_sim_a_whole_cluster_comes_back),
         cmocka_unit_test(test_sim_a_wiped_node_recovers),
         cmocka_unit_test(test_sim_a_wiped_majority_elects_nobody),
         cmocka_unit_test(test_sim_a_node_that_cannot_recover_ends),
-        cmocka_unit_test(test_sim_a_thousand_small_runs),
+        slow(cmocka_unit_test(test_sim_a_thousand_small_runs)),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -6,6 +6,7 @@
 
 #include <cmocka.h>
 
+#include "support/slow.h"
 #include "tools/run/run.h"
 
 /* Draws the first seed after *seed that has a slow link. */
@@ -69,7 +70,7 @@ static void test_slow_links_a_member_that_falls_behind_is_stuck(void **unused) {
 
 int main(void) {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_slow_links_members_catch_up),
+        slow(cmocka_unit_test(test_slow_links_members_catch_up)),
         cmocka_unit_test(test_slow_links_a_member_that_falls_behind_is_stuck),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

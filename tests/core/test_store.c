@@ -10,6 +10,7 @@
 #include "base/hash.h"
 #include "base/random.h"
 #include "components/store/store.h"
+#include "support/slow.h"
 #include "support/store_model.h"
 
 /* ---- opening ----------------------------------------------------------------------------- */
@@ -391,9 +392,9 @@ int main(void) {
         cmocka_unit_test(test_store_refuses_a_newer_version),
         cmocka_unit_test(test_store_knows_that_it_was_wiped),
         cmocka_unit_test(test_store_reports_missing_files),
-        cmocka_unit_test(test_store_never_hides_a_flipped_bit),
+        slow(cmocka_unit_test(test_store_never_hides_a_flipped_bit)),
         cmocka_unit_test(test_store_reports_a_hole),
-        cmocka_unit_test(test_store_stands_any_bytes),
+        slow(cmocka_unit_test(test_store_stands_any_bytes)),
         cmocka_unit_test(test_store_reports_every_truncation),
         cmocka_unit_test(test_store_names_the_damaged_record),
         cmocka_unit_test(test_store_tells_a_torn_tail_from_rot),

@@ -10,6 +10,7 @@
 #include "base/random.h"
 #include "components/store/store.h"
 #include "support/campaigns.h"
+#include "support/slow.h"
 #include "support/store_model.h"
 
 /* ---- checkpoints ------------------------------------------------------------------------- */
@@ -378,7 +379,7 @@ int main(void) {
         cmocka_unit_test(test_store_keeps_what_another_group_needs),
         cmocka_unit_test(test_store_keeps_votes_after_a_checkpoint),
         cmocka_unit_test(test_store_falls_back_on_the_older_checkpoint),
-        cmocka_unit_test(test_store_survives_random_crashes),
+        slow(cmocka_unit_test(test_store_survives_random_crashes)),
         cmocka_unit_test(test_store_survives_a_crash_at_every_step_of_a_save),
         cmocka_unit_test(test_store_survives_a_crash_at_every_step_of_a_format),
         cmocka_unit_test(test_store_never_retries_a_failed_sync),

@@ -10,6 +10,7 @@
 #include "base/random.h"
 #include "components/store/store.h"
 #include "support/campaigns.h"
+#include "support/slow.h"
 #include "support/store_model.h"
 
 enum { RECORDS = 200, DEEP = 40 };
@@ -362,8 +363,8 @@ int main(void) {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_repair_keeps_the_sound_records),
         cmocka_unit_test(test_repair_stands_any_damage),
-        cmocka_unit_test(test_repair_is_marked_at_every_crash_point),
-        cmocka_unit_test(test_repair_stands_damage_that_goes_away),
+        slow(cmocka_unit_test(test_repair_is_marked_at_every_crash_point)),
+        slow(cmocka_unit_test(test_repair_stands_damage_that_goes_away)),
         cmocka_unit_test(test_repair_misses_the_newest_log_file),
         cmocka_unit_test(test_repair_makes_a_lost_root),
         cmocka_unit_test(test_repair_marked_from_outside),

@@ -16,6 +16,7 @@
 
 #include "components/store/store.h"
 #include "support/folder.h"
+#include "support/slow.h"
 
 enum { LARGE = 3 << 20 }; /* bytes: more than one sync's piece, so that the thread can be stopped within */
 
@@ -389,9 +390,12 @@ static void test_save_closing_ends_it(void **state) {
 
 int main(void) {
     const struct CMUnitTest tests[] = {
-        TEST(test_save_the_log_goes_on_behind_it),        TEST(test_save_leaves_what_saving_at_once_leaves),
-        TEST(test_save_a_kill_leaves_the_old_or_the_new), TEST(test_save_a_second_one_waits_for_the_first),
-        TEST(test_save_a_failed_sync_stops_the_store),    TEST(test_save_closing_ends_it),
+        TEST(test_save_the_log_goes_on_behind_it),
+        TEST(test_save_leaves_what_saving_at_once_leaves),
+        slow(TEST(test_save_a_kill_leaves_the_old_or_the_new)),
+        TEST(test_save_a_second_one_waits_for_the_first),
+        TEST(test_save_a_failed_sync_stops_the_store),
+        TEST(test_save_closing_ends_it),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -15,6 +15,7 @@
 
 #include "base/os/linux.h"
 #include "support/patience.h"
+#include "support/slow.h"
 
 enum { KILLS = 300, THREADS = 2 };
 
@@ -72,6 +73,6 @@ static void test_whoever_dies_leaves_nobody_waiting(void **state) {
 }
 
 int main(void) {
-    const struct CMUnitTest tests[] = {cmocka_unit_test(test_whoever_dies_leaves_nobody_waiting)};
+    const struct CMUnitTest tests[] = {slow(cmocka_unit_test(test_whoever_dies_leaves_nobody_waiting))};
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

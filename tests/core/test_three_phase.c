@@ -13,6 +13,7 @@
 #include "protocol/shared/transaction.h"
 #include "support/campaigns.h"
 #include "support/scenario.h"
+#include "support/slow.h"
 
 #define QUIET "delay_kind=constant delay=1ms jitter=0 disk_jitter=0 "
 
@@ -283,11 +284,11 @@ static void test_three_phase_keeps_its_invariants(void **unused) {
 int main(void) {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_three_phase_costs_one_round_more),
-        cmocka_unit_test(test_three_phase_does_not_block_when_its_coordinator_crashes),
+        slow(cmocka_unit_test(test_three_phase_does_not_block_when_its_coordinator_crashes)),
         cmocka_unit_test(test_three_phase_recovers_from_a_crash_between_any_two_effects),
         cmocka_unit_test(test_three_phase_recovers_from_a_total_failure),
         cmocka_unit_test(test_three_phase_is_split_by_a_partition),
-        cmocka_unit_test(test_three_phase_campaigns),
+        slow(cmocka_unit_test(test_three_phase_campaigns)),
         cmocka_unit_test(test_three_phase_rejects_impossible_messages),
         cmocka_unit_test(test_three_phase_forks_alike),
         cmocka_unit_test(test_three_phase_keeps_its_invariants),

@@ -14,6 +14,7 @@
 #include "protocol/shared/transaction.h"
 #include "support/campaigns.h"
 #include "support/scenario.h"
+#include "support/slow.h"
 #include "support/steps.h"
 
 /* What one transaction has cost, read off the trace. */
@@ -608,17 +609,17 @@ int main(void) {
         cmocka_unit_test(test_two_phase_a_read_only_participant_leaves_after_its_vote),
         cmocka_unit_test(test_two_phase_participants_are_blocked_until_their_coordinator_is_back),
         cmocka_unit_test(test_two_phase_a_participant_that_knows_ends_the_blocking_of_others),
-        cmocka_unit_test(test_two_phase_recovers_from_a_crash_between_any_two_effects),
+        slow(cmocka_unit_test(test_two_phase_recovers_from_a_crash_between_any_two_effects)),
         cmocka_unit_test(test_two_phase_recovers_from_a_crash_at_any_time),
         cmocka_unit_test(test_two_phase_refuses_what_it_cannot_begin),
         cmocka_unit_test(test_transaction_lists_read_back),
         cmocka_unit_test(test_two_phase_rejects_impossible_messages),
         cmocka_unit_test(test_two_phase_who_is_asked_before_it_has_voted_never_votes_yes),
         cmocka_unit_test(test_two_phase_presumed_commit_remembers_an_abort_that_came_too_soon),
-        cmocka_unit_test(test_two_phase_campaign_is_clean_and_exercises_everything),
+        slow(cmocka_unit_test(test_two_phase_campaign_is_clean_and_exercises_everything)),
         cmocka_unit_test(test_two_phase_mistakes_are_caught_by_atomicity),
         cmocka_unit_test(test_two_phase_forks_alike),
-        cmocka_unit_test(test_two_phase_keeps_its_invariants),
+        slow(cmocka_unit_test(test_two_phase_keeps_its_invariants)),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -9,6 +9,7 @@
 #include <cmocka.h>
 
 #include "quorate.h"
+#include "support/slow.h"
 
 #define MISTAKEN "{\"protocol\": \"raft\", \"seeds\": 20, \"bug\": \"vote-before-sync\"}"
 #define RIGHT "{\"protocol\": \"raft\", \"seeds\": 4}"
@@ -182,7 +183,7 @@ int main(void) {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_durations),
         cmocka_unit_test(test_verdict_of_a_cluster),
-        cmocka_unit_test(test_verdict_of_a_campaign),
+        slow(cmocka_unit_test(test_verdict_of_a_campaign)),
         cmocka_unit_test(test_verdict_of_a_history),
         cmocka_unit_test(test_verdict_of_a_capture),
     };

@@ -13,6 +13,7 @@
 #include "protocol/version_set.h"
 #include "support/campaigns.h"
 #include "support/scenario.h"
+#include "support/slow.h"
 #include "support/steps.h"
 
 #define A (UINT64_C(1) << VERSION_ACTOR_BITS | 0xa)
@@ -229,8 +230,8 @@ int main(void) {
         cmocka_unit_test(test_versions_checker),
         cmocka_unit_test(test_versions_gate_keeps_late_copies_out),
         cmocka_unit_test(test_versions_forks),
-        cmocka_unit_test(test_versions_campaign_is_clean),
-        cmocka_unit_test(test_versions_campaigns_catch_mistakes),
+        slow(cmocka_unit_test(test_versions_campaign_is_clean)),
+        slow(cmocka_unit_test(test_versions_campaigns_catch_mistakes)),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -12,6 +12,7 @@
 #include "base/memory.h"
 #include "base/random.h"
 #include "protocol/message.h"
+#include "support/slow.h"
 
 #define CLUSTER UINT64_C(0x51554f52)
 
@@ -321,7 +322,7 @@ int main(void) {
         cmocka_unit_test(test_wire_refuses_lengths_that_lie),
         cmocka_unit_test(test_wire_refuses_unknown_kinds_and_versions),
         cmocka_unit_test(test_wire_limits_frames),
-        cmocka_unit_test(test_wire_survives_two_million_random_buffers),
+        slow(cmocka_unit_test(test_wire_survives_two_million_random_buffers)),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

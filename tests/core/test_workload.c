@@ -8,6 +8,7 @@
 #include <cmocka.h>
 
 #include "client/workload.h"
+#include "support/slow.h"
 
 static qrt_status parse(const char *json, struct workload *w, struct error *e) {
     *e = (struct error){0};
@@ -241,7 +242,7 @@ int main(void) {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_workload_parses),
         cmocka_unit_test(test_workload_prints_what_it_parses),
-        cmocka_unit_test(test_workload_survives_its_text_exactly),
+        slow(cmocka_unit_test(test_workload_survives_its_text_exactly)),
         cmocka_unit_test(test_workload_refuses),
         cmocka_unit_test(test_workload_draws_its_mix),
         cmocka_unit_test(test_workload_cas_expects_what_was_seen),

@@ -1,6 +1,7 @@
 -- The verbs of a cluster in Lua: elections, proposals, clients, faults, plans, loads, verdicts, the trace, forks.
 local lu = require "luaunit"
 local q = require "quorate"
+local slow = require "slow"
 
 TestCluster = {}
 
@@ -593,7 +594,7 @@ function TestCluster:test_isolation()
 end
 
 -- Shrinking gives the same failure with fewer faults. A run that does not fail is refused.
-function TestCluster:test_shrink()
+TestCluster.test_shrink = slow(function()
    local tries
    local small = assert(q.shrink(assert(q.run_file({ bug = "vote-before-sync" }, 3)), function(n) tries = n end))
    local from, to = small:match '"shrunk":%s*{%s*"from":%s*(%d+),%s*"to":%s*(%d+)'
@@ -604,7 +605,7 @@ function TestCluster:test_shrink()
    local kept = assert(q.shrink(small, nil, { keep = "durability" }))
    lu.assertStrContains(kept, '"kept": "durability"')
    lu.assertErrorMsgContains("does not violate 'luck'", q.shrink, small, nil, { keep = "luck" })
-end
+end)
 
 -- The lists of what the library offers.
 function TestCluster:test_catalogue()

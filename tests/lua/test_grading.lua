@@ -2,6 +2,7 @@
 local core = require "quorate.core"
 local lu = require "luaunit"
 local q = require "quorate"
+local slow = require "slow"
 
 TestGrading = {}
 
@@ -50,7 +51,7 @@ function TestGrading:test_the_cases_of_every_language()
 end
 
 -- An endless loop, a syntax error, a misspelt handler: each has a grade, and a reason.
-function TestGrading:test_hand_ins()
+TestGrading.test_hand_ins = slow(function()
    local function grade(text)
       local path = os.tmpname()
       local file = assert(io.open(path, "w"))
@@ -76,10 +77,10 @@ function TestGrading:test_hand_ins()
    lu.assertEquals(endless.points, 0)
    lu.assertStrContains(tostring(endless), "an endless loop?")
    lu.assertStrContains(grade "while true do end".hints[1], "while it is loaded")
-end
+end)
 
 -- Each loop is stopped early; together they end the grade long before its last seed.
-function TestGrading:test_loops_end_a_grade()
+TestGrading.test_loops_end_a_grade = slow(function()
    local Loops = { judged_by = "" }
    function Loops:on_propose()
       while true do
@@ -89,6 +90,6 @@ function TestGrading:test_loops_end_a_grade()
    lu.assertEquals(grade.points, 0)
    lu.assertTrue(grade.seeds < 100000)
    lu.assertStrContains(grade.hints[1], "in handlers that failed; at last on_propose() raised")
-end
+end)
 
 os.exit(lu.LuaUnit.run())

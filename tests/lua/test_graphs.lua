@@ -3,6 +3,7 @@
 local lu = require "luaunit"
 local machine = require "quorate.machine"
 local q = require "quorate"
+local slow = require "slow"
 
 local TIMES <const> = (os.getenv "QUORATE_LONG" or "") ~= "" and 20 or 1 -- as many seeds
 local SLOTS <const> = 4
@@ -117,7 +118,7 @@ function TestGraphs.test_forms()
    }, #COMMANDS, 25)
 end
 
-function TestGraphs.test_snapshots()
+TestGraphs.test_snapshots = slow(function()
    local Graph = { apply = function(self, _, command) return apply(self, command) end, query = print }
    local driver = machine.driver(Graph)
    check({
@@ -131,7 +132,7 @@ function TestGraphs.test_snapshots()
       ask = function(number, command) return driver[number]:apply(1, command) end,
       identity = driver.save,
    }, #COMMANDS - 1, 25)
-end
+end)
 
 -- Keys that look alike, and differ only in what they share.
 function TestGraphs.test_keys_that_look_alike()

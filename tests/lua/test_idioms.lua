@@ -4,6 +4,7 @@ local core = require "quorate.core"
 local lu = require "luaunit"
 local machine = require "quorate.machine"
 local q = require "quorate"
+local slow = require "slow"
 
 local NIL, GONE = {}, {}
 
@@ -314,7 +315,7 @@ end
 
 -- An invariant knows the markers of the nodes also in the test for sharing, and a counter for debugging costs nothing.
 -- A variable that nodes use to talk does, even if it ends with its first value.
-function TestIdioms.test_marks_with_an_invariant_about_markers()
+TestIdioms.test_marks_with_an_invariant_about_markers = slow(function()
    local calls, note = 0, nil
    local function graded(talks)
       local Marked = { judged_by = "", invariants = {} }
@@ -336,7 +337,7 @@ function TestIdioms.test_marks_with_an_invariant_about_markers()
    end
    lu.assertNotStrContains(graded(false), "no-sharing")
    lu.assertStrContains(graded(true), "no-sharing")
-end
+end)
 
 TestSnapshots = {}
 
@@ -592,7 +593,7 @@ local RUNS = {
    jobs = function(class) assert(q.campaign { protocol = class, seeds = 2, events = 60, plan = CRASH, jobs = 2 }) end,
 }
 
-function TestSharing.test_one_warning_with_the_line()
+TestSharing.test_one_warning_with_the_line = slow(function()
    for name, body in pairs {
       items = "self.items[value] = true", seen = "table.insert(seen, value)", Leaked = "Leaked = (Leaked or 0) + 1",
    } do
@@ -606,7 +607,7 @@ function TestSharing.test_one_warning_with_the_line()
          lu.assertStrContains(warnings[1], path:sub(-6) .. ":4")
       end
    end
-end
+end)
 
 function TestSharing.test_a_late_change_is_seen()
    local class, path = from_file "self.state = (self.state or 0) + 1; seen[1] = self.state > 100 or nil"

@@ -1,6 +1,7 @@
 -- Ownership and lifetimes: to-be-closed variables, the garbage collector at the worst moments, cycles, views.
 local lu = require "luaunit"
 local q = require "quorate"
+local slow = require "slow"
 
 TestMemory = {}
 
@@ -75,7 +76,7 @@ function TestMemory:test_collector_at_every_step()
 end
 
 -- Clusters that are only dropped are freed; a machine that knows its own cluster is no leak.
-function TestMemory:test_dropped_clusters_are_freed()
+TestMemory.test_dropped_clusters_are_freed = slow(function()
    local alive = setmetatable({}, { __mode = "k" })
    for seed = 1, 20 do
       local c
@@ -99,7 +100,7 @@ function TestMemory:test_dropped_clusters_are_freed()
    collect()
    collect()
    lu.assertNil(next(alive))
-end
+end)
 
 -- What was taken from a cluster outlives it.
 function TestMemory:test_views_outlive_their_cluster()
@@ -118,7 +119,7 @@ function TestMemory:test_views_outlive_their_cluster()
 end
 
 -- Errors in the middle of conversions lose nothing (seen by valgrind and ASan; here: by not growing).
-function TestMemory:test_errors_do_not_grow()
+TestMemory.test_errors_do_not_grow = slow(function()
    local c <close> = q.cluster { nodes = 3 }
    c:wait_leader()
    local bad = { clients = 3, mix = { get = { { { print } } } } }
@@ -134,6 +135,6 @@ function TestMemory:test_errors_do_not_grow()
    end
    local before = fail_often()
    lu.assertTrue(fail_often() < before + 64)
-end
+end)
 
 os.exit(lu.LuaUnit.run(), true) -- closes the state, so that what leaks is seen

@@ -2,6 +2,7 @@
 local core = require "quorate.core"
 local lu = require "luaunit"
 local q = require "quorate"
+local slow = require "slow"
 
 TestOwnRuns = {}
 
@@ -37,7 +38,7 @@ local function write(path, text)
    file:write(text)
 end
 
-function TestOwnRuns:test_a_protocol_of_a_file_is_found_again()
+TestOwnRuns.test_a_protocol_of_a_file_is_found_again = slow(function()
    local path = os.tmpname()
    write(path, SOURCE)
    local own = dofile(path)
@@ -61,7 +62,7 @@ function TestOwnRuns:test_a_protocol_of_a_file_is_found_again()
    lu.assertErrorMsgContains('"code" does not say where', q.replay, small)
    lu.assertEquals(select(3, q.replay '{ "code": '), "parse")
    lu.assertErrorMsgContains("properties are named functions", q.replay, run, nil, nil, { properties = print })
-end
+end)
 
 function TestOwnRuns:test_no_property_hides_a_checker()
    local hiding = { seeds = 1, events = 300, properties = { linearizability = function() end } }
@@ -129,7 +130,7 @@ function TestOwnRuns.test_a_verdict_has_its_evidence()
    lu.assertStrContains(found.why_unknown.atomicity, "outcome=1")
 end
 
-function TestOwnRuns.test_jobs_give_the_result_of_one_process()
+TestOwnRuns.test_jobs_give_the_result_of_one_process = slow(function()
    local own, calls = load(SOURCE)(), 0
    local function even_seed(run)
       calls = calls + 1
@@ -150,9 +151,9 @@ function TestOwnRuns.test_jobs_give_the_result_of_one_process()
    lu.assertErrorMsgContains("a worker process died", q.campaign, {
       protocol = own.FirstWins, seeds = 2, events = 100, jobs = 2, properties = { ends = function() os.exit(0) end },
    })
-end
+end)
 
-function TestOwnRuns.test_a_campaign_learns_the_same_in_workers()
+TestOwnRuns.test_a_campaign_learns_the_same_in_workers = slow(function()
    local Echo = { name = "Echo" }
    function Echo:on_propose(value, ticket)
       self:send_all { "tell", value }
@@ -166,7 +167,7 @@ function TestOwnRuns.test_a_campaign_learns_the_same_in_workers()
    lu.assertEquals(hash(2, true), learned)
    lu.assertNotEquals(hash(1), learned)
    lu.assertEquals(assert(q.campaign { bug = "vote-before-sync", seconds = 600, fail_fast = true }).seeds, 3)
-end
+end)
 
 function TestOwnRuns.test_faults_aim_and_the_result_lists_what_no_seed_reached()
    local Partly = { name = "Partly" }

@@ -2,6 +2,7 @@
 -- Python.
 local lu = require "luaunit"
 local q = require "quorate"
+local slow = require "slow"
 
 TestReturns = {}
 
@@ -84,7 +85,7 @@ local function in_a_campaign(_, f)
    return cell(result.ok, result.ok and "" or result.violations[1].text, result.warnings, result.evidence.it)
 end
 
-function TestReturns.test_the_table()
+TestReturns.test_the_table = slow(function()
    local wrong = {}
    for name, row in pairs(TABLE) do
       local cells = row[2]:gmatch "%a+"
@@ -98,7 +99,7 @@ function TestReturns.test_the_table()
    end
    table.sort(wrong)
    lu.assertEquals(table.concat(wrong, "\n"), "")
-end
+end)
 
 function TestReturns.test_a_run_that_never_affirms_replays_as_a_violation()
    local function both(nodes)
@@ -141,7 +142,7 @@ local function keeper(name, in_class)
    return Keeper
 end
 
-function TestReturns.test_a_field_with_one_of_our_names_works_or_is_refused()
+TestReturns.test_a_field_with_one_of_our_names_works_or_is_refused = slow(function()
    local refused = {}
    for name in pairs(names_of_a_node()) do
       for _, in_class in ipairs { false, true } do
@@ -156,7 +157,7 @@ function TestReturns.test_a_field_with_one_of_our_names_works_or_is_refused()
       end
    end
    lu.assertItemsEquals(refused, { "id", "peers" })
-end
+end)
 
 function TestReturns.test_stored_stays_if_the_node_assigns_it()
    local Keeps = { judged_by = "" }

@@ -2,6 +2,7 @@
 local core = require "quorate.core"
 local lu = require "luaunit"
 local q = require "quorate"
+local slow = require "slow"
 
 TestScript = {}
 
@@ -59,7 +60,7 @@ function TestScript:test_view()
 end
 
 -- Nodes that share a field of their protocol, an upvalue or a global lose points: real machines could not share them.
-function TestScript:test_a_grade_sees_what_is_shared()
+TestScript.test_a_grade_sees_what_is_shared = slow(function()
    local function lazy(memory)
       local Lazy = { name = "Lazy" }
       function Lazy:on_start()
@@ -104,7 +105,7 @@ function TestScript:test_a_grade_sees_what_is_shared()
       self:reply(ticket)
    end
    lu.assertStrMatches(tostring(q.grade(Silent, { seeds = 1, events = 200 })), ".*no%-sharing +violated.*")
-end
+end)
 
 -- An error, an endless loop and an effect beyond the limits each crash their node, with a message.
 function TestScript:test_errors_and_limits()
@@ -145,7 +146,7 @@ end
 
 -- The work of coroutines in earlier steps does not count against the handler that resumes them, however many there are.
 -- An endless coroutine is stopped, and so is a loop that catches the stop.
-function TestScript:test_coroutines()
+TestScript.test_coroutines = slow(function()
    local threads = {}
    local Worker = { name = "Worker" }
    function Worker:on_propose(value, ticket)
@@ -174,7 +175,7 @@ function TestScript:test_coroutines()
       c:propose(value, { node = node, timeout = 1 })
       lu.assertStrContains(c:status().nodes[node].why_down, "more than 10000000 instructions")
    end
-end
+end)
 
 -- A fork is a copy of the state and of the random stream; a field that hides its state is refused.
 function TestScript:test_forks()
@@ -316,7 +317,7 @@ local function write(text)
 end
 
 -- A seed runs alike in fresh processes. A script that depends on the order of pairs does not, and the event is named.
-function TestScript:test_twice()
+TestScript.test_twice = slow(function()
    local body = [[
       local N = { name = "N" }
       function N:on_propose(value, ticket)
@@ -336,7 +337,7 @@ function TestScript:test_twice()
    lu.assertFalse(same)
    lu.assertTrue(event >= 0 and first ~= second)
    lu.assertErrorMsgContains("must return the protocol", q.twice, write "return nil")
-end
+end)
 
 function TestScript.test_a_persisted_false_comes_back()
    local Voter = { judged_by = "" }

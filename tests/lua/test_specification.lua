@@ -1,6 +1,7 @@
 -- One specification, and protocols that are written as any table: fields, inheritance, messages to oneself, names.
 local lu = require "luaunit"
 local q = require "quorate"
+local slow = require "slow"
 
 TestSpecification = {}
 
@@ -72,7 +73,7 @@ function TestSpecification:test_nil_replays_as_a_violation()
    lu.assertEquals(c:check().verdicts.vague, "violated")
 end
 
-function TestSpecification:test_eventually_and_sometimes()
+TestSpecification.test_eventually_and_sometimes = slow(function()
    local good = q.campaign { Gossip, seeds = 4, events = 200, sometimes = { never = function() return false end } }
    lu.assertTrue(good.ok)
    lu.assertEquals(good.sometimes, { differ = 4, never = 0 })
@@ -83,7 +84,7 @@ function TestSpecification:test_eventually_and_sometimes()
    lu.assertTrue(q.explore { Gossip, nodes = 2 }.ok)
    lu.assertEquals(q.explore { Own, proposals = { "a" } }.properties.agreed, "violated")
    lu.assertStrMatches(tostring(q.grade(Own, { seeds = 1, events = 100 })), ".*agreed +violated.*")
-end
+end)
 
 function TestSpecification:test_deadlock()
    local Silent = { judged_by = "", on_propose = function() end }

@@ -1,5 +1,7 @@
 -- The classics in Lua: seeds and a complete search violate nothing, and both find the mistake.
+local lu = require "luaunit"
 local q = require "quorate"
+local slow = require "slow"
 local textbook = require "quorate.textbook"
 
 local function searched(protocol)
@@ -19,10 +21,7 @@ local function replays_as_violation(run, name)
    end
 end
 
-for right, wrong in pairs {
-   RicartAgrawala = "RicartAgrawalaWithoutTieBreak", AlternatingBit = "AlternatingBitWithoutAckBit",
-} do
-   local classic, mistake = textbook[right], textbook[wrong]
+local function only_the_mistake_fails(classic, mistake)
    local result = q.campaign { protocol = classic, seeds = 1 }
    assert(result.ok, tostring(result))
 
@@ -36,8 +35,20 @@ for right, wrong in pairs {
    assert(result.confirmed and replays_as_violation(result.violations[1].run, mistake.violates), tostring(result))
 end
 
+TestTextbook = {}
+
+TestTextbook.test_ricart_agrawala = slow(function()
+   only_the_mistake_fails(textbook.RicartAgrawala, textbook.RicartAgrawalaWithoutTieBreak)
+end)
+
+function TestTextbook:test_alternating_bit()
+   only_the_mistake_fails(textbook.AlternatingBit, textbook.AlternatingBitWithoutAckBit)
+end
+
 if os.getenv "QUORATE_LONG" then
    local mistake = textbook.RicartAgrawalaWithoutTieBreak
    local found = q.campaign { protocol = mistake, seeds = 1 }
    assert(replays_as_violation(q.shrink(found.violations[1].run), mistake.violates))
 end
+
+os.exit(lu.LuaUnit.run())

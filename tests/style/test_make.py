@@ -26,6 +26,7 @@ def test_a_stage_shows_its_log_only_if_it_fails():
     assert run(*stage, "echo why; false") == (1, ["== the core:", "why", "== FAILED: the core"])
 
 
+@pytest.mark.slow
 def test_the_last_lines_name_each_failed_test(tmp_path):
     (tmp_path / "test_x.py").write_text("def test_good(): pass\ndef test_bad(): assert 0\n")
     (tmp_path / "CTestTestfile.cmake").write_text("add_test(good true)\nadd_test(bad false)\n")

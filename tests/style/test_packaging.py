@@ -65,6 +65,7 @@ def found(prefix: Path, name: str) -> Path:
     pytest.skip("built without QUORATE_STATIC")
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("compiler", [["cc", "-std=c11"], ["c++", "-std=c++11", "-xc++"]], ids=["C", "C++"])
 @pytest.mark.parametrize("package", ["quorate", "quorate-static"])
 def test_pkg_config_finds_the_library(
@@ -82,6 +83,7 @@ def test_pkg_config_finds_the_library(
     run(tmp_path / "main", LD_LIBRARY_PATH="" if package == "quorate-static" else str(pc.parent.parent))
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(("target", "library"), [("quorate", "libquorate.so"), ("static", "libquorate.a")])
 def test_find_package_finds_the_library(target: str, library: str, prefix: Path, tmp_path: Path) -> None:
     """find_package(quorate) gives quorate::quorate and quorate::static."""
@@ -127,6 +129,7 @@ def test_extension_keeps_to_the_stable_abi() -> None:
     assert checker.faults_of_library(Path(spec.origin)) == []
 
 
+@pytest.mark.slow
 def test_missing_packages_are_named_at_once(tmp_path: Path) -> None:
     """Without the libraries, configuring fails and names every Debian package to install."""
     done = subprocess.run(
@@ -141,6 +144,7 @@ def test_missing_packages_are_named_at_once(tmp_path: Path) -> None:
     assert {*wanted.split(), "libcmocka-dev"} <= set(line.split()), done.stderr
 
 
+@pytest.mark.slow
 def test_a_free_threaded_python_is_refused(tmp_path: Path) -> None:
     """A free-threaded Python lacks the stable ABI that the extension is built for, and configuring says
     so.

@@ -36,6 +36,7 @@ def run(folder: Path, *names: str, settings: str = "") -> tuple[int, dict[str, s
     return done.returncode, dict(re.findall(r"(?m)^ *\d+ s  (\S+) +(.+)$", summary)), summary
 
 
+@pytest.mark.slow
 def test_all_phases_run_and_failed_tests_are_named_at_the_end(tmp_path):
     code, results, summary = run(tmp_path)
     kinds = [result.partition(":")[0] for result in results.values()]
@@ -56,6 +57,7 @@ def test_a_phase_that_hangs_fails(tmp_path):
     assert code == 1 and results["endless"].startswith("FAILED")
 
 
+@pytest.mark.slow
 def test_a_signal_ends_the_script_with_its_phase(tmp_path):
     shown = "echo begun; until grep -q begun shown; do sleep 0.01; done"  # by then, the script awaits signals
     stops = f"export SCRIPT=$$; exec >shown; phase_stops() {{ {shown}; kill $SCRIPT; sleep 1000; }}"

@@ -112,11 +112,13 @@ def named_commands() -> set[str]:
     return {found for file in files for found in re.findall(r"`quorate ([a-z]+)", file.read_text("utf-8"))}
 
 
+@pytest.mark.slow
 def test_named_commands_exist():
     commands = set(re.findall(r"^ +([a-z]+)", printed("help"), re.MULTILINE))
     assert named_commands() - commands == set()
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("command", ["protocols", "options", "bugs", "help"])
 def test_commands_that_list_something_do(command):
     """Messages say: `quorate bugs` lists them all."""

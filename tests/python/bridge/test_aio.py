@@ -180,6 +180,7 @@ def test_errors_are_the_same():
     awaited(work())
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("options", [{"timeout": "1000s"}, LIVE], ids=["sim", "live"])
 def test_cancelling_stops_the_wait_alone(options):
     """A cancelled wait leaves the cluster usable, and the proposal's result can still be fetched."""
@@ -226,6 +227,7 @@ def test_a_cancelled_campaign_ends_its_threads():
     awaited(work())
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("transport", ["inproc", "tcp"])
 def test_a_close_that_is_waited_for_twice(transport):
     """Two tasks close a cluster, one is cancelled, and the block ends. It is closed once, and a waiting task
@@ -291,6 +293,7 @@ def test_what_is_not_a_cluster():
     awaited(work())
 
 
+@pytest.mark.slow(but=["awaited-shrink", "awaited-grade"])
 @pytest.mark.parametrize("name", ["replay", "shrink", "grade"])
 @pytest.mark.parametrize("module", [q, q.aio], ids=["plain", "awaited"])
 def test_both_forms_take_a_specification(module, name):

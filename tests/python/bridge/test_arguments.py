@@ -169,6 +169,7 @@ def test_every_table_has_a_call():
     assert SECTIONS.keys() == CALLS.keys()
 
 
+@pytest.mark.slow
 @rows(lambda row: (row["section"], row["name"]) != ("run file", "seed"))  # it is only for people
 def test_a_wrong_type_is_refused_by_name(row):
     damaged = row["section"] == "run file" and row.get("required") and row["name"] != "events_min"
@@ -185,6 +186,7 @@ def test_a_value_out_of_range_is_refused_by_name(row):
             call(row, value)
 
 
+@pytest.mark.slow
 @rows(lambda row: not row.get("internal") and row["name"] != "format")  # no hint leads to that word
 def test_a_misspelt_name_is_refused_with_a_hint(row):
     with pytest.raises(q.OptionError, match=f"'{misspelt(row['name'])}'.*'{row['name']}'"):
@@ -197,6 +199,7 @@ def test_a_run_file_with_a_note_replays_with_a_warning():
         assert c.hash == run["hash"]
 
 
+@pytest.mark.slow
 @rows()
 def test_null_means_absent(row):
     least, function = CALLS[row["section"]]
@@ -251,6 +254,7 @@ def test_python_has_a_keyword_with_the_same_default(row):
         assert default == (row["default"] if isinstance(default, str) else json.loads(row["default"]))
 
 
+@pytest.mark.slow
 @rows(lambda row: in_python(row) and row["type"] in ("bool", "integer", "real", "duration"))
 def test_python_passes_a_wrong_value_on(row):
     function, least = FUNCTIONS[row["section"]]
@@ -269,6 +273,7 @@ COMMANDS = {
 }
 
 
+@pytest.mark.slow
 @rows(lambda row: row["section"] in COMMANDS and "flag" in row and beyond(row))
 def test_a_flag_out_of_range_is_refused_by_name(row, capsys, tmp_path, monkeypatch):
     monkeypatch.chdir(tmp_path)
@@ -276,6 +281,7 @@ def test_a_flag_out_of_range_is_refused_by_name(row, capsys, tmp_path, monkeypat
     assert row["name"] in capsys.readouterr().err
 
 
+@pytest.mark.slow
 def test_switches_reach_the_core(capsys, tmp_path, monkeypatch):
     monkeypatch.chdir(tmp_path)
     for switch, field in [
@@ -294,6 +300,7 @@ def test_switches_reach_the_core(capsys, tmp_path, monkeypatch):
     )
 
 
+@pytest.mark.slow
 def test_lua_obeys_or_refuses():
     said = run_lua("""
         local q = require "quorate"

@@ -174,6 +174,7 @@ class Mute(q.Node):
         pass
 
 
+@pytest.mark.slow
 def test_a_protocol_that_never_answers_is_not_excused_by_the_network():
     text = q.grade(Mute, seeds=1, events=200)["progress"].text
     assert "no node answered a proposal" in text and "reach each other" not in text

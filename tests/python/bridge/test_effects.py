@@ -549,6 +549,7 @@ def test_options_without_effect_in_larger_calls(call, options, says):
     assert says in outcome(call, **{**USUALLY[call], **options})
 
 
+@pytest.mark.slow
 def test_an_option_may_have_an_effect_in_some_runs_only():
     seen = [
         outcome(q.sweep, seeds=1, time=1, over={"detector": ["none", "phi"]}, detector_threshold=2),
@@ -557,6 +558,7 @@ def test_an_option_may_have_an_effect_in_some_runs_only():
     assert not any(isinstance(result, str) for result in seen), seen
 
 
+@pytest.mark.slow
 def test_other_languages_warn_too(tmp_path):
     (tmp_path / "sweep.toml").write_text("seeds = 1\ntime = 1\ntimeout = 1\n")
     told = subprocess.run(
@@ -573,6 +575,7 @@ def test_other_languages_warn_too(tmp_path):
     assert told.returncode == 0
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("call", [q.campaign, q.sweep])
 def test_workloads_of_larger_calls_warn_too(call):
     load = {"machine": "counter", "keys": 9}

@@ -316,6 +316,7 @@ def test_a_number_of_events_is_not_negative():
             c.step(-3)
 
 
+@pytest.mark.slow
 def test_handles_are_freed_by_the_collector():
     """Clusters that are never closed do not pile up."""
     clusters = [q.Cluster("raft") for _ in range(50)]

@@ -85,7 +85,7 @@ def _handle_of(name: str) -> str:
     return first if first in {f"qrt_{kind}" for kind in known} else ""
 
 
-@pytest.mark.slow
+@pytest.mark.slow(but=["qrt_bench_free"])
 @pytest.mark.parametrize("name", [name for name in FUNCTIONS if name not in NOT_CALLED])
 def test_null_and_numbers_without_sense_are_refused(name: str) -> None:
     """Zero and the largest number, without a handle and with a valid one."""

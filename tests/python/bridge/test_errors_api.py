@@ -198,8 +198,8 @@ def _own_methods(one: Any) -> list[str]:
     )
 
 
+@pytest.mark.slow(but=["Cluster.aio", "Client.aio", "History", "History.aio", "Ring"])
 @pytest.mark.filterwarnings("ignore:.*only the low 64 bits")
-@pytest.mark.slow
 @pytest.mark.parametrize("shown", OBJECTS)
 def test_every_method_says_what_is_wrong(shown: str) -> None:
     """Each with a fresh object, which it may use up."""
@@ -210,9 +210,9 @@ def test_every_method_says_what_is_wrong(shown: str) -> None:
     assert not found, "\n" + "\n".join(found)
 
 
+@pytest.mark.slow
 @pytest.mark.filterwarnings("ignore:.*only the low 64 bits")
 @pytest.mark.filterwarnings("ignore:.*a number without a unit")
-@pytest.mark.slow
 def test_every_function_says_what_is_wrong() -> None:
     """Also every class that users instantiate. Classes that wrap a handle are made by the library."""
     inner = {"Trace", "Client", "Pending", "History", "Remote", "Node", "StateMachine", "SeedRun"}

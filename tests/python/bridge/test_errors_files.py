@@ -84,6 +84,7 @@ COMMANDS = [  # except check, which reads pipes
 ]
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("command", COMMANDS, ids=" ".join)
 def test_every_command_refuses_a_pipe(tmp_path, command):
     """Exit code 2, one sentence that says which file, at once."""
@@ -122,6 +123,7 @@ def test_plans_that_are_no_text(tmp_path):
             read(path)
 
 
+@pytest.mark.slow
 @pytest.mark.skipif(
     not LUA.exists() or not shutil.which("lua5.4"), reason="the Lua module is not installed here"
 )

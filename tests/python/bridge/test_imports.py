@@ -26,6 +26,7 @@ COUNT = (  # a module that also has its released name in sys.modules counts once
 )
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("name", CODES)
 def test_little_is_loaded(name: str, tmp_path: Path) -> None:
     """Counts the modules in a fresh interpreter, without those of site-packages. The slowest ones are not
@@ -57,6 +58,7 @@ def test_only_public_names_are_shown() -> None:
         assert getattr(q, name) is not None
 
 
+@pytest.mark.slow
 def test_a_module_does_not_hide_its_function() -> None:
     """`compare`, `quorum`, `soak` and `twice` are modules too, in whatever order they are loaded."""
     code = "import quorate.soak, quorate.compare, quorate.twice, quorate.quorum, quorate as q; {}"

@@ -89,6 +89,7 @@ def test_a_large_store_is_not_saved_whole_for_every_few_entries():
         assert saved(c) == before > 0
 
 
+@pytest.mark.slow
 def test_a_live_cluster_uses_clients_again_too():
     with PatientCluster(seed=7, runtime="live", check=False) as c:
         for _ in range(34):
@@ -97,6 +98,7 @@ def test_a_live_cluster_uses_clients_again_too():
         c.client().put("k", "v")
 
 
+@pytest.mark.slow
 def test_a_wait_without_an_end_ends_in_virtual_time():
     with q.Cluster(seed=7, record="none") as c:
         c.wait_leader(math.inf)
@@ -115,6 +117,7 @@ def test_a_wait_without_an_end_ends_in_virtual_time():
             c.run_until(lambda c: False, math.inf, every=60)
 
 
+@pytest.mark.slow
 def test_a_wait_goes_on_as_long_as_something_is_committed():
     with q.Cluster(seed=7, record="none", check=False) as c:
         c.load(clients=1, operations=0, think="500s", mix={"put": 1}, wait=False)
@@ -159,6 +162,7 @@ def test_a_wrong_large_value_is_still_found():
     assert q.History.parse(text.replace(read, wrong)).check().verdict == "violated"
 
 
+@pytest.mark.slow
 def test_a_live_cluster_says_that_it_keeps_the_last_events():
     with PatientCluster(runtime="live", record_last=64) as c:
         c.propose_many(["x = 1"] * 200)
@@ -188,6 +192,7 @@ def test_plans_grow_step_by_step_and_stay_apart():
     assert len(many) == 2000 and list(many)[-1]["id"] == 2000
 
 
+@pytest.mark.slow
 def test_a_plan_holds_so_many_directives():
     with pytest.raises(q.RangeError, match="at most 65536 directives"):
         q.Plan([{"at": 1, "do": "heal"}] * 65_537)

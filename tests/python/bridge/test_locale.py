@@ -113,6 +113,7 @@ def can_set(name: str, environment: dict[str, str]) -> None:
         pytest.skip("this C library takes no locale made for a test: other decimal points are not tested")
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("name", POINTS)
 def test_python_in_its_users_locale(name: str, locales: dict[str, str]) -> None:
     """Hashes, opinions, reports, plans and pages are the same bytes."""

@@ -66,6 +66,7 @@ def generate(tmp_path, new):
     return subprocess.run(command, capture_output=True, text=True)
 
 
+@pytest.mark.slow
 def test_a_new_function_can_be_called(tmp_path):
     """Numbers, lists, texts, bytes, structs, enums and methods, given back or refused as any others."""
     if not (listed := BUILD / "core-objects.txt").exists():

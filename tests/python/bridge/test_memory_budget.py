@@ -38,6 +38,7 @@ def decisions(c):
         c.propose(f"v{i}")
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("protocol", "options", "script", "says"),
     [
@@ -144,7 +145,6 @@ def test_a_replay_at_its_budget_has_no_verdict():
             call(run)
 
 
-@pytest.mark.slow
 def test_a_live_load_stops_at_the_budget_while_the_script_does_something_else():
     with PatientCluster(runtime="live", disk="memory", record="none", check=False, memory="64KiB") as c:
         c.load(operations=0, wait=False)

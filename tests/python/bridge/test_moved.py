@@ -66,6 +66,7 @@ def test_what_never_existed_does_not_import() -> None:
     assert not hasattr(importlib.import_module("quorate.cli.commands"), "nothing")
 
 
+@pytest.mark.slow
 def test_an_old_module_runs_as_a_program(tmp_path: Path) -> None:
     request = {"module": "quorate.museum.paxos", "name": "Synod", "seed": 1, "spec": {"events": 200}}
     text = json.dumps({**request, "out": str(tmp_path / "events")})
@@ -82,6 +83,7 @@ def test_released_pickles_load(name: str) -> None:
     assert b"quorate._" not in again and str(pickle.loads(again)) == str(loaded) != ""
 
 
+@pytest.mark.slow
 def test_released_pickles_load_in_a_fresh_interpreter() -> None:
     code = "import base64, pickle, sys; print(pickle.loads(base64.b64decode(sys.argv[1])).seed)"
     assert python("-c", code, RELEASED["pickles"]["Violation"]).stdout == "1\n"

@@ -93,6 +93,7 @@ def test_the_limits_of_nesting(depth):
                 assert outcome(plain.decode, data) == outcome(plain_oracle.decode, data)
 
 
+@pytest.mark.slow
 def test_no_memory_and_no_reference_is_lost():
     text = "only here \udcff" + str(CASES)
     good = {n: [text, -n, 1.5, b"b" * 300, None] for n in range(40)}

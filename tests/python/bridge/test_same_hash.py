@@ -30,6 +30,7 @@ def hash_in_python(**environment: str) -> str:
     return printed([sys.executable, f"{SCENARIO}.py"], **environment)
 
 
+@pytest.mark.slow
 def test_python_twice() -> None:
     """Another process, with another order of sets, gives the same hash."""
     assert hash_in_python(PYTHONHASHSEED="1") == hash_in_python(PYTHONHASHSEED="2")

@@ -67,7 +67,7 @@ def advised(message, receiver):
     return found and before.get(found[1], "") + found[2]
 
 
-@pytest.mark.slow
+@pytest.mark.slow(but=["{'protocol': 'ring'}"])
 @pytest.mark.parametrize(
     "options", [*({"protocol": p} for p in PROTOCOLS), {"shards": 2}, {"spares": 1}], ids=str
 )

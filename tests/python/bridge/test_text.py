@@ -82,6 +82,7 @@ def test_a_line_that_is_printed_can_be_typed(name: str, tmp_path: Path) -> None:
     assert done.returncode == 0, line
 
 
+@pytest.mark.slow
 def test_what_goes_to_a_terminal(tmp_path: Path) -> None:
     """Standard output and error of a command, on a terminal and not."""
     plan = tmp_path / "plan.json"

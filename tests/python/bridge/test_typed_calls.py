@@ -304,6 +304,7 @@ def test_a_lost_directive_is_reported_and_a_variant_is_not():
             use(plan)
 
 
+@pytest.mark.slow
 def test_lua_takes_the_same_and_warns_of_the_same():
     said = run_lua("""
         local q = require "quorate"
@@ -359,6 +360,7 @@ OBJECTS = {  # by their class in the reference
 }
 
 
+@pytest.mark.slow
 def test_every_lua_function_warns_of_a_surplus_argument():
     """Each function of the reference gets nine values that nothing accepts, so none of them does any work."""
     meta = (ROOT / "lua/quorate/reference.meta.lua").read_text(encoding="utf-8")

@@ -21,6 +21,7 @@ from lua_support import lua_environment
 from sizes import sized
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("runtime", ["sim", "live"])
 def test_a_load_without_a_majority_ends(runtime: str) -> None:
     """Each operation fails unsent after its timeout, which counts from the first attempt."""
@@ -76,6 +77,7 @@ def _interrupt(after: float) -> None:
     signal.raise_signal(signal.SIGINT)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("after", [0.05, 0.13, 0.31])
 def test_ctrl_c_is_no_crash_of_a_node(after: float, request: pytest.FixtureRequest) -> None:
     """Ctrl-C crashes no node, wherever its handler is, and the cluster goes on."""

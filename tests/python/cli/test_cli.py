@@ -32,6 +32,7 @@ def spoken(done: subprocess.CompletedProcess[str], code: int) -> dict:
     return json.loads(done.stdout)
 
 
+@pytest.mark.slow
 def test_demo(tmp_path):
     """The text comes back whole, the verdicts are ok, the picture is there; the same seed gives the same
     hash.
@@ -51,6 +52,7 @@ def test_demo(tmp_path):
     assert live["whole"] and set(live["verdicts"].values()) == {"ok"}
 
 
+@pytest.mark.slow
 def test_run_python(tmp_path):
     """Prints go to standard error under --json; hash and verdicts are those of the last check."""
     script = tmp_path / "script.py"
@@ -70,6 +72,7 @@ def test_run_python(tmp_path):
     assert plain.returncode == 0 and f"hash {data['hash']}" in plain.stdout
 
 
+@pytest.mark.slow
 def test_run_without_check_or_with_a_failure(tmp_path):
     """A closed cluster's hash without verdicts; a violation, an exception, an exit code of its own."""
     script = tmp_path / "script.py"
@@ -94,6 +97,7 @@ def test_run_without_check_or_with_a_failure(tmp_path):
     assert quorate("run", other).returncode == 2
 
 
+@pytest.mark.slow
 def test_a_slip_of_the_finger_gets_a_hint():
     """A misspelt command or flag gets the nearest name. The program without arguments lists its commands."""
     alone = quorate()
@@ -103,6 +107,7 @@ def test_a_slip_of_the_finger_gets_a_hint():
     assert "`quorate help` lists them" in quorate("xyzzy").stderr
 
 
+@pytest.mark.slow
 @pytest.mark.skipif(
     not LUA.exists() or not shutil.which("lua5.4"), reason="the Lua module is not installed here"
 )
@@ -237,6 +242,7 @@ UNLOADED = {
 }
 
 
+@pytest.mark.slow(but=["import sys\\nx = 1 / 0\\n"])
 @pytest.mark.parametrize("text", UNLOADED)
 def test_a_file_that_cannot_be_graded(text: str, tmp_path: Path, capsys: pytest.CaptureFixture[str]):
     """One line, and exit code 2: it is the file that is wrong, and no property is violated."""
@@ -261,6 +267,7 @@ def test_options_show_what_may_be_chosen():
     assert "participant-initiated" in printed
 
 
+@pytest.mark.slow
 def test_bench():
     """Name, value, unit, baseline, ratio."""
     (row,) = spoken(quorate("bench", "schedule/64", "--json"), 0)["results"]

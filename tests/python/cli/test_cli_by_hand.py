@@ -31,6 +31,7 @@ def test_a_missing_key(hand: ByHand) -> None:
     assert said_here(hand, "delete", "none", "--fail") == (1, b"", "quorate: there was no value\n")
 
 
+@pytest.mark.slow
 def test_values_of_any_bytes(hand: ByHand) -> None:
     """Standard input goes in as it is, and comes out so."""
     every = bytes(range(256)) + b"\n"
@@ -63,6 +64,7 @@ def test_scan_and_delete(hand: ByHand) -> None:
     assert said_here(hand, "scan", "a0", "b") == (0, b"", "")
 
 
+@pytest.mark.slow
 def test_the_key_has_a_default(hand: ByHand) -> None:
     """The default key is $QUORATE_KEY, or that of the only client. The cluster file may be elsewhere."""
     elsewhere = hand.folder / "elsewhere"
@@ -85,6 +87,7 @@ def test_the_key_has_a_default(hand: ByHand) -> None:
     assert done.returncode == 2 and b"this folder has keys of alice, bob, carol" in done.stderr
 
 
+@pytest.mark.slow
 def test_health_and_status(hand: ByHand) -> None:
     """`health` is for load balancers. `status --fail` fails if no node answers."""
     assert eventually(lambda: said_here(hand, "health", "--id", "2")[0] == 0)

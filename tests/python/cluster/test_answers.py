@@ -12,6 +12,7 @@ from live_support import PatientCluster
 from quorate._cluster.pending import all_committed
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("machine", ["kv", "register", "counter", "lock"])
 @pytest.mark.parametrize("runtime", ["sim", "live"])
 def test_a_proposed_value_is_no_command(machine: str, runtime: str) -> None:

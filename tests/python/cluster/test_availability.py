@@ -61,6 +61,7 @@ def test_a_failure_of_nothing_is_refused():
         q.Plan.random("90000h", 1)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("rule, nodes", [("two-thirds", 5), ("weighted:2,1,1,1", 4), ("grid:2x3", 6)])
 def test_predictions_count_the_sets_of_nodes_that_decide(rule, nodes):
     with q.Cluster("multi-paxos", nodes=nodes, quorum=rule) as c:

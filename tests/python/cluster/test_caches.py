@@ -108,6 +108,7 @@ def test_a_scan_is_not_kept(leased):
     assert reader.scan("x", read="cached") == [("x", "old"), ("y", "new")]
 
 
+@pytest.mark.slow
 def test_a_full_cache_is_emptied():
     with q.Cluster("raft", nodes=1, disk="memory", cache_lease="4s") as c:
         client = c.client()
@@ -162,6 +163,7 @@ def test_mistakes_are_caught(protocol, bug):
     assert any("linearizability" in v.properties for v in found.violations), found
 
 
+@pytest.mark.slow
 @BOTH
 def test_the_load_follows_its_closed_form(protocol):
     bench = runpy.run_path(str(ROOT / "bench/caches.py"))
@@ -176,6 +178,7 @@ def test_a_comparison_reads_from_caches(capsys):
     assert str(cached["messages"]) in capsys.readouterr().out
 
 
+@pytest.mark.slow(but=["multi-paxos-inproc"])
 @pytest.mark.parametrize(("protocol", "transport"), [("raft", "tcp"), ("multi-paxos", "inproc")])
 def test_live(protocol, transport):
     with PatientCluster(protocol, runtime="live", transport=transport, cache_lease="300ms") as c:

@@ -14,6 +14,7 @@ SAVING = pytest.mark.parametrize("protocol", BENCH["WITH_SNAPSHOTS"])
 OFTEN = {"snapshot_threshold": 100, "snapshot_keep": 10}
 
 
+@pytest.mark.slow
 @SAVING
 @pytest.mark.parametrize("round_trip", [0, 0.2])
 def test_one_snapshot_is_enough(protocol: str, round_trip: float) -> None:
@@ -23,6 +24,7 @@ def test_one_snapshot_is_enough(protocol: str, round_trip: float) -> None:
     assert time is not None and snapshots == 1
 
 
+@pytest.mark.slow
 @SAVING
 @pytest.mark.parametrize("detector", ["none", "timeout"])
 def test_a_chunk_may_take_longer_than_an_election_timeout(protocol: str, detector: str) -> None:
@@ -31,6 +33,7 @@ def test_a_chunk_may_take_longer_than_an_election_timeout(protocol: str, detecto
     assert time is not None and snapshots == 1
 
 
+@pytest.mark.slow
 @SAVING
 def test_lost_chunks_and_entries_are_sent_again(protocol: str) -> None:
     options = {"chunk_size": "4KiB", "max_append_bytes": "4KiB", "loss": 0.005, **OFTEN}
@@ -63,6 +66,7 @@ def test_a_snapshot_arrives_in_spite_of_faults(protocol: str, fault: str) -> Non
             assert c.check().ok
 
 
+@pytest.mark.slow
 @SAVING
 def test_the_log_is_not_kept_for_ever_for_a_member_that_died_on_the_way(protocol: str) -> None:
     c, source, late = begin(protocol, 500_000, snapshot_threshold=4, snapshot_keep=0, snapshot_bytes="1MiB")
@@ -82,8 +86,8 @@ def test_the_log_is_not_kept_for_ever_for_a_member_that_died_on_the_way(protocol
         c.run_until(f"applied >= {c.status().nodes[source - 1].commit}", timeout=4)
 
 
-@pytest.mark.parametrize("protocol", ["raft", "multi-paxos", "primary-backup"])
 @pytest.mark.slow
+@pytest.mark.parametrize("protocol", ["raft", "multi-paxos", "primary-backup"])
 def test_the_window_grows_on_a_long_link(protocol: str) -> None:
     """Each round trip, the writes are more than the usual window."""
     writes, size = (1500, 1000) if protocol == "primary-backup" else (500, 4000)
@@ -137,6 +141,7 @@ def test_a_distant_member_is_taken_back_under_load(protocol: str) -> None:
         assert c.check().ok
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("protocol", ["raft", "multi-paxos", "primary-backup"])
 def test_a_member_that_never_catches_up_makes_a_seed_stuck(protocol: str) -> None:
     """A burst of loss cuts n3 off for an hour, and no healing ends it. The other four commit."""

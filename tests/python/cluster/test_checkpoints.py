@@ -63,6 +63,7 @@ def test_drawn_checkpoints_among_crashes() -> None:
             assert verdict.ok, f"{protocol}, seed {seed}: {verdict}"
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("transport", ["inproc", "ipc"])
 def test_live(transport: str) -> None:
     with PatientCluster("raft", nodes=3, runtime="live", transport=transport) as c:

@@ -6,6 +6,7 @@ import pytest
 import quorate as q
 
 
+@pytest.mark.slow
 def test_the_main_job():
     """The script at the top of the project's description, word for word."""
     with q.Cluster("raft", nodes=5, seed=7) as c:

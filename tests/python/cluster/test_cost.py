@@ -7,6 +7,7 @@ from sizes import cases
 CHAIN = {"nodes": 4, "query_time": "5ms", "update_time": "50ms", "forward_time": "20ms", "check": False}
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("nodes", [3, 5, 9])
 def test_raft_saturates_where_its_leader_has_no_time_left(nodes: int):
     """2n messages a command: the request, n-1 entries, n-1 acknowledgements, the reply."""
@@ -25,6 +26,7 @@ def test_raft_saturates_where_its_leader_has_no_time_left(nodes: int):
     assert f"bottleneck: the processor of n{leader}, busy " in str(report)
 
 
+@pytest.mark.slow
 def test_a_card_limits_large_values():
     """A leader sends each value to two followers."""
     options = {"card": "10MiB", "record": "none", "check": False}
@@ -71,6 +73,7 @@ def test_costs_that_mean_nothing_are_refused():
         q.Cluster("chain-replication", nodes=4, update_time="1ms", duplicates="maybe")
 
 
+@pytest.mark.slow
 def test_a_sweep_over_clients_gives_latency_over_throughput():
     """More clients get no more answers from a leader that is busy: they wait longer."""
     over = {"workload.clients": [1, 32, 64]}

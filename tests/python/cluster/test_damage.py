@@ -89,6 +89,7 @@ def test_scripts_hear_that_their_store_is_damaged() -> None:
                 assert "Plain does not tolerate a lost disk; restore" in c.status().nodes[0].why_down
 
 
+@pytest.mark.slow
 def test_campaigns_draw_damage_when_asked(tmp_path: Path) -> None:
     result = q.campaign("raft", sized(10, 40), damage=True)
     assert not result.violations and not result.stuck
@@ -99,6 +100,7 @@ def test_campaigns_draw_damage_when_asked(tmp_path: Path) -> None:
     assert ended.returncode == 0, ended.stderr
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("transport", ["inproc", "tcp"])
 def test_live_members_catch_up(tmp_path: Path, transport: str) -> None:
     """The damage comes from a plan, and from changed bytes in the folder. Every acknowledged write is there,
@@ -135,6 +137,7 @@ def test_live_members_catch_up(tmp_path: Path, transport: str) -> None:
     whole(folder, 5, 80)
 
 
+@pytest.mark.slow
 def test_by_hand(tmp_path: Path) -> None:
     """The damaged node starts without any flag, and reports its loss until it has caught up. Then it counts
     again.
@@ -167,6 +170,7 @@ def test_by_hand(tmp_path: Path) -> None:
         hand.close()
 
 
+@pytest.mark.slow
 def test_a_single_node_by_hand_halts(tmp_path: Path) -> None:
     """A node without peers halts and names the record. It changes nothing, and an intact copy starts."""
     try:

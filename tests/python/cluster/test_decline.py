@@ -50,6 +50,7 @@ def test_a_mixture_of_the_users_own_is_a_detector():
             assert c.status().nodes[0].suspects == (2,)
 
 
+@pytest.mark.slow
 def test_campaigns_take_these_detectors():
     report = q.campaign("raft", seeds=20, detector=["threshold", "mixture"])
     assert report.ok
@@ -67,6 +68,7 @@ def test_plans_wear_nodes_down():
         assert c.check().ok
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("transport", "strain", "end"), [("inproc", "hog", "paused"), ("tcp", "leak", "down")]
 )

@@ -3,6 +3,7 @@
 import subprocess
 import sys
 
+import pytest
 import quorate as q
 
 
@@ -21,6 +22,7 @@ def story(c: q.Cluster, run=lambda c, seconds: c.run(seconds)) -> str:
     return c.hash
 
 
+@pytest.mark.slow
 def test_same_seed_same_hash_and_another_seed_another():
     """In one process, and in another with another hash seed."""
     with q.Cluster("raft", nodes=5, seed=9) as a, q.Cluster("raft", nodes=5, seed=9) as b:
@@ -73,6 +75,7 @@ def test_recording_and_checking_change_nothing():
     assert len(hashes) == 1
 
 
+@pytest.mark.slow
 def test_campaign_hash_does_not_depend_on_jobs():
     """One thread or two: the same rows."""
     one = q.campaign("raft", seeds=12, jobs=1, events=3000)

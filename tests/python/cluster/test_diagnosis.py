@@ -21,6 +21,7 @@ def test_the_culprit_is_named(kind):
     assert right >= 0.99 * runs, wrong
 
 
+@pytest.mark.slow
 def test_two_culprits_are_named():
     right, wrong = BENCH["tried"](100, lambda r: r.choices(BENCH["KINDS"], k=2), 5)
     assert right >= 95, wrong

@@ -28,6 +28,7 @@ def caught_up(status: q.Status) -> bool:
     return len({(n.last, n.commit) for n in status.nodes}) == 1
 
 
+@pytest.mark.slow(but=["sim"])
 @pytest.mark.parametrize("options", ROUTES, ids=["sim", "live", "tcp"])
 def test_a_full_leader_makes_room(options: dict[str, object]) -> None:
     """Another node leads, writes go on, and with space again the full node catches up."""
@@ -48,6 +49,7 @@ def test_a_full_leader_makes_room(options: dict[str, object]) -> None:
         assert c.check().ok
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("options", ROUTES, ids=["sim", "live", "tcp"])
 def test_a_full_majority_acknowledges_nothing(options: dict[str, object]) -> None:
     """Writes are refused with the reason, and reads are served, also after kill -9."""

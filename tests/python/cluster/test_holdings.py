@@ -103,6 +103,7 @@ def test_a_script_has_a_state_and_no_log():
             c.log(1)
 
 
+@pytest.mark.slow
 def test_live_nodes_are_asked_too():
     options = {"nodes": 3, "runtime": "live", "transport": "ipc"}
     with PatientCluster("raft", **options) as c:

@@ -153,6 +153,7 @@ def test_with_asyncio():
         assert c.client().get("n") == "8" and c.now < 2 and c.check()
 
 
+@pytest.mark.slow
 @BOTH
 def test_a_scheduler_outlives_100_kills(c):
     """examples/scheduler.py in virtual time. A worker stops renewing, and still tries to write."""
@@ -210,11 +211,13 @@ def test_bad_arguments_leave_the_client_free():
         assert client.get("x") is None
 
 
+@pytest.mark.slow(but=["multi-paxos"])
 @BOTH
 def test_campaigns(protocol):
     assert q.campaign(protocol, seeds=sized(8, 1000), workload={"ttl": "150ms"}).ok
 
 
+@pytest.mark.slow
 @BOTH
 def test_an_expiry_that_ignores_a_renewal_is_caught(protocol):
     [proof] = prove(["lock-expiry-ignores-renewal"], protocol=protocol, seeds=50)

@@ -45,8 +45,8 @@ def power_cut(c: q.Cluster, choose: random.Random, nodes: int) -> None:
     c.heal()
 
 
-@pytest.mark.filterwarnings("ignore:.*does nothing")
 @pytest.mark.slow
+@pytest.mark.filterwarnings("ignore:.*does nothing")
 def test_nothing_is_lost_that_one_log_has() -> None:
     """The leader's log has all that was acknowledged. An empty log may be a wrong disk's: then the nodes
     wait.
@@ -84,6 +84,7 @@ def test_only_all_nodes_decide() -> None:
         assert c.wait_leader()
 
 
+@pytest.mark.slow
 def test_disks_that_lied(tmp_path: Path) -> None:
     """Each of three disks loses another part of the last writes, which it had reported as stored."""
     hand = ByHand(tmp_path)

@@ -51,6 +51,7 @@ def test_a_new_majority_decides_without_the_old_one(protocol: str) -> None:
         assert c.check().ok
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("runtime", ["sim", "live"])
 @BOTH
 def test_what_is_refused(protocol: str, runtime: str) -> None:

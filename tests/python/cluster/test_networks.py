@@ -51,6 +51,7 @@ def test_a_matrix_has_several_forms():
     assert pickle.loads(pickle.dumps(WORLD)) == WORLD
 
 
+@pytest.mark.slow
 def test_jitter_is_drawn_from_a_sample(tmp_path):
     (tmp_path / "ping.csv").write_text(
         '\ufeffhost,"late, ms"\r\n"a,b",0.5\r\nc,0.5\r\nlost,\r\nd, 0.5 \r\ne,4000us\r\n', "utf-8", newline=""
@@ -96,6 +97,7 @@ def lost(network, seconds):
         ]
 
 
+@pytest.mark.slow
 def test_bursts_have_their_mean_length_and_share():
     two, three = lost({"bursts": {"every": "40ms", "lasts": "10ms"}}, 40)
     assert np.mean([two, three]) == pytest.approx(0.2, abs=0.02)
@@ -136,6 +138,7 @@ def test_networks_are_an_axis():
     assert 0.0069 < close < 0.0176 and 0.069 < far < 0.176
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("protocol", ["raft", "paxos", "chain-replication"])
 def test_campaigns_take_nodes_and_timeouts_from_the_network(protocol):
     result = q.campaign(protocol, 10, network=WORLD, events=2000, jobs=1)
@@ -154,6 +157,7 @@ def test_a_comparison_has_the_network_for_its_load_alone():
     assert far["p50"] > 0.07 > near["p50"] and far["proposal"] == near["proposal"]
 
 
+@pytest.mark.slow
 def test_a_failing_run_carries_its_network():
     network = q.Topology(REGIONS, MATRIX, jitter=range(50), unit="ms")
     found = q.campaign("raft", 30, bug="vote-before-sync", network=network, events=1000).violations[0]
@@ -217,6 +221,7 @@ def test_a_run_with_a_network_can_be_shrunk():
         assert again.check().verdict == "violated"
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("protocol", ["raft", "multi-paxos", "primary-backup"])
 def test_advice_on_the_election_timeout_agrees_with_a_sweep(protocol):
     """A timeout is too short if runs with it lack a leader for long. The advised one is not."""

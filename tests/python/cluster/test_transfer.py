@@ -88,6 +88,7 @@ def test_a_plan_says_it_as_well() -> None:
         q.Plan().at(1, "transfer", node="all")
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("transport", ["inproc", "ipc"])
 def test_live(transport: str) -> None:
     with PatientCluster("raft", nodes=3, runtime="live", transport=transport, **STEADY) as c:
@@ -131,6 +132,7 @@ def hand(tmp_path: Path) -> Iterator[ByHand]:
     yield from by_hand(tmp_path)
 
 
+@pytest.mark.slow
 def test_by_hand_a_leader_that_is_stopped_hands_over_first(hand: ByHand) -> None:
     """The leader is stopped and started three times while a client writes. No write waits for an election:
     the election timeout is an hour.

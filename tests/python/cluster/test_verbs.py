@@ -186,6 +186,7 @@ def more(tmp_path_factory) -> Path:
     return folder
 
 
+@pytest.mark.slow
 @pytest.mark.linux("it compiles with the commands of build/dev")
 def test_a_new_verb_and_option_work_from_python(more):
     """Added in C alone: as a method, in a plan, in the list, and as an option."""

@@ -193,6 +193,7 @@ def test_campaigns(protocol):
     assert q.campaign(protocol, seeds=sized(10, 1000), workload={"waiters": 2}).ok
 
 
+@pytest.mark.slow(but=["raft"])
 @BOTH
 def test_a_missed_deletion_is_caught(protocol):
     [proof] = prove(["wait-misses-delete"], protocol=protocol, seeds=10)

@@ -34,6 +34,20 @@ def trial(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Trial]:
         yield trial
 
 
+@pytest.mark.slow(
+    but=[
+        "emptied",
+        "put_back",
+        "unlocked",
+        "line_changed",
+        "killed",
+        "replaced",
+        "cloned",
+        "ran_apart",
+        "stopped",
+        "forgotten",
+    ]
+)
 @pytest.mark.parametrize("mistake", MISTAKES)
 def test_a_mistake_is_named_and_mended(trial: Trial, mistake: str) -> None:
     """Nothing that was acknowledged is lost, and all three serve again."""
@@ -53,6 +67,7 @@ def test_what_is_lost_is_seen() -> None:
     assert compare([1, 2], [1, 3, 2, 3]) == "executed twice: 3"
 
 
+@pytest.mark.slow
 def test_two_rounds_from_the_command_line(capfd: pytest.CaptureFixture[str]) -> None:
     """The seed determines what is drawn, and the verdict is printed as for every soak."""
     live()

@@ -77,6 +77,7 @@ def saved(tmp_path_factory: pytest.TempPathFactory) -> Saved:
     return Saved(tmp_path_factory.mktemp("backup"))
 
 
+@pytest.mark.slow
 def test_a_new_cluster_has_all_that_was_acknowledged_before(saved: Saved) -> None:
     file = saved.new("orders-2")
     assert str(q.restore(file, saved.file)).startswith(f"{saved.file}: the cluster orders up to entry ")
@@ -164,6 +165,7 @@ def test_from_the_shell(saved: Saved, tmp_path: Path, capsys: pytest.CaptureFixt
     assert not list(tmp_path.iterdir())
 
 
+@pytest.mark.slow
 def test_a_connection_that_outlives_the_data_takes_no_write_from_a_new_one(tmp_path: Path) -> None:
     hand = ByHand(tmp_path, 1)
     try:

@@ -23,6 +23,7 @@ from live_support import PATIENCE, ByHand, by_hand, eventually, ports, transfer
 from quorate.remote import node_command
 
 
+@pytest.mark.slow
 def test_what_nodes_by_hand_did_is_captured_and_replays(tmp_path: Path) -> None:
     """After kill -9, a restart and a stop, every step replays. Here all nodes capture into one folder."""
     try:
@@ -53,6 +54,7 @@ def test_what_nodes_by_hand_did_is_captured_and_replays(tmp_path: Path) -> None:
     assert not (tmp_path / "cluster.toml").parent.joinpath("capture.json").exists()
 
 
+@pytest.mark.slow
 def test_a_life_without_a_capture_is_seen(tmp_path: Path) -> None:
     """All nodes ran without captures for a while, so the replay gives no verdict on the clients' history."""
     try:
@@ -89,6 +91,7 @@ def hand(tmp_path: Path) -> Iterator[ByHand]:
     yield from by_hand(tmp_path)
 
 
+@pytest.mark.slow
 def test_what_was_never_sent_is_said_to_be_so(hand: ByHand) -> None:
     """If no node could be reached, a write has certainly failed, and is not sent later either."""
     with hand.connect() as r:
@@ -109,6 +112,7 @@ def test_what_was_never_sent_is_said_to_be_so(hand: ByHand) -> None:
             r.put("x", "3", timeout=0.3)  # the paused nodes' kernels have received it
 
 
+@pytest.mark.slow
 def test_three_nodes_serve_and_survive_kill_and_restart(hand: ByHand) -> None:
     """A leader is killed with -9 and the others go on; all are stopped and started, and the data is there."""
     with hand.connect() as r:
@@ -141,6 +145,7 @@ def test_three_nodes_serve_and_survive_kill_and_restart(hand: ByHand) -> None:
         assert r.get("y") == "after"
 
 
+@pytest.mark.slow
 @pytest.mark.filterwarnings("ignore:.*ignores the value")
 @pytest.mark.parametrize("protocol", ["floodset", "benor", "2pc", "bully"])
 def test_protocols_without_a_leader(tmp_path: Path, protocol: str) -> None:
@@ -163,6 +168,7 @@ def test_protocols_without_a_leader(tmp_path: Path, protocol: str) -> None:
         hand.close()
 
 
+@pytest.mark.slow
 def test_its_waits_can_be_awaited(hand: ByHand) -> None:
     """A connection's waiting calls can be awaited, like those of every cluster, with ``aio.`` before their
     names.
@@ -179,6 +185,7 @@ def test_its_waits_can_be_awaited(hand: ByHand) -> None:
     asyncio.run(work())
 
 
+@pytest.mark.slow
 def test_status_says_why_nobody_leads(hand: ByHand) -> None:
     """Two of three nodes are gone: the status and errors say how many nodes answer, and how many are
     needed.
@@ -194,6 +201,7 @@ def test_status_says_why_nobody_leads(hand: ByHand) -> None:
         assert "n1 is down: it does not answer: no process" in str(r.status())
 
 
+@pytest.mark.slow
 def test_roles(hand: ByHand) -> None:
     """A reader may not write, and a writer may not inject faults. The refusal names the missing right."""
     with hand.connect("bob") as bob, hand.connect("carol") as carol:
@@ -209,6 +217,7 @@ def test_roles(hand: ByHand) -> None:
         assert bob.get("x") == "1"
 
 
+@pytest.mark.slow
 def test_faults_and_stop(hand: ByHand) -> None:
     """An admin injects faults into running nodes, and each node carries out its part."""
     with hand.connect() as r:
@@ -243,6 +252,7 @@ def test_faults_and_stop(hand: ByHand) -> None:
         r.heal()  # which names no node
 
 
+@pytest.mark.slow
 def test_wrong_key_is_refused_and_counted(hand: ByHand, tmp_path: Path) -> None:
     """A client with an unknown key fails the handshake, whatever its own file says. The nodes count the
     refusal.
@@ -264,6 +274,7 @@ def test_wrong_key_is_refused_and_counted(hand: ByHand, tmp_path: Path) -> None:
         q.connect(hand.file, key=strange / "keys" / "bob.key")
 
 
+@pytest.mark.slow
 def test_a_removed_key_is_cut_off(hand: ByHand) -> None:
     """A key that is removed from the file is disconnected from running nodes; the others stay."""
     with hand.connect() as alice, hand.connect("bob") as bob:
@@ -287,6 +298,7 @@ def test_a_removed_key_is_cut_off(hand: ByHand) -> None:
         assert alice.get("x", timeout=PATIENCE) == "1"
 
 
+@pytest.mark.slow
 def test_a_key_that_is_added_later_is_let_in(hand: ByHand, tmp_path: Path) -> None:
     """A refused client gets in when the nodes learn its key, without a new call of connect()."""
     before = hand.file.read_text(encoding="utf-8")
@@ -302,6 +314,7 @@ def test_a_key_that_is_added_later_is_let_in(hand: ByHand, tmp_path: Path) -> No
         r.put("x", "1", timeout=PATIENCE)
 
 
+@pytest.mark.slow
 def test_a_node_with_a_stale_key_is_met_calmly(tmp_path: Path) -> None:
     """Peers whose file has another key for a node retry about once a second. With the right key the node
     rejoins.
@@ -340,6 +353,7 @@ def test_a_node_with_a_stale_key_is_met_calmly(tmp_path: Path) -> None:
         hand.close()
 
 
+@pytest.mark.slow
 def test_a_second_start_and_an_empty_folder_are_refused(hand: ByHand) -> None:
     """An address and a data folder take one process each, even if the file "lock" was removed. A node refuses
     to format over data, and to start with an empty folder unless told to.
@@ -374,6 +388,7 @@ def test_a_second_start_and_an_empty_folder_are_refused(hand: ByHand) -> None:
     assert "--lost-data" in ended.stderr
 
 
+@pytest.mark.slow
 def test_a_node_that_lost_its_data_and_one_with_another_key_come_back(hand: ByHand) -> None:
     """A node that is told of its lost data catches up, and then its vote counts. A new key works once all
     nodes have it.
@@ -397,6 +412,7 @@ def test_a_node_that_lost_its_data_and_one_with_another_key_come_back(hand: ByHa
         assert r.get("x") == "3"
 
 
+@pytest.mark.slow
 def test_another_number_of_sessions_counts_for_all_at_once(hand: ByHand) -> None:
     """The nodes' files change one after the other. A log entry then sets the new number of sessions for all
     nodes, permanently.
@@ -425,6 +441,7 @@ def test_another_number_of_sessions_counts_for_all_at_once(hand: ByHand) -> None
         assert r.get("x", timeout=PATIENCE) == "4"
 
 
+@pytest.mark.slow
 def test_a_cluster_is_rebuilt_from_one_node(hand: ByHand) -> None:
     """Two of three nodes are gone for good: the third one's data goes on in a new cluster. The command asks
     for confirmation first; an old folder does not take part any more.
@@ -466,6 +483,7 @@ def test_a_cluster_is_rebuilt_from_one_node(hand: ByHand) -> None:
         assert eventually(lambda: r.status().nodes[1].role == "follower")
 
 
+@pytest.mark.slow
 def test_damage_and_addresses_are_said(hand: ByHand) -> None:
     """A damaged file, an address in use, an address of another host: the error says which, why and what to
     do. The exit code is 4.
@@ -527,6 +545,7 @@ def ballast(place: Path) -> Path:
     return path
 
 
+@pytest.mark.slow
 def test_a_full_disk_refuses_and_votes(hand: ByHand, small: Path) -> None:
     """A leader whose disk is full gives way to another, and goes on voting; the status says why. It survives
     kill -9 and a start without any space, and rejoins automatically when the ballast is deleted. No
@@ -576,6 +595,7 @@ def test_a_full_disk_refuses_and_votes(hand: ByHand, small: Path) -> None:
         assert hand.running[leader].poll() is None
 
 
+@pytest.mark.slow
 def test_a_disk_without_room_for_the_beginning(hand: ByHand) -> None:
     """A full disk is no configuration error, so systemd should retry: the exit code differs from that of a
     wrong file.
@@ -596,6 +616,7 @@ def test_a_disk_without_room_for_the_beginning(hand: ByHand) -> None:
         assert "File too large" in ended.stderr
 
 
+@pytest.mark.slow
 def test_keys_are_kept_secret(hand: ByHand) -> None:
     """A secret key must be readable by its owner only, and belongs to one node."""
     key = hand.folder / "keys" / "alice.key"
@@ -689,6 +710,7 @@ def test_what_is_read_and_written_is_toml(tmp_path: Path) -> None:
         assert len(after["node"]["1"]["key"]) == len(after["client"]["alice"]["key"]) == 40
 
 
+@pytest.mark.slow
 def test_over_namespaces() -> None:
     """Three nodes with an address each; the leader's cable is cut. Where namespaces may be made."""
     script = ROOT / "examples" / "namespaces.sh"
@@ -749,6 +771,7 @@ def test_command_line(hand: ByHand) -> None:
     assert hand.running.pop(3).wait(PATIENCE) == 0
 
 
+@pytest.mark.slow
 def test_what_nodes_by_hand_hold_is_told(tmp_path: Path) -> None:
     """Any client that may read can see each node's own value and log."""
     try:
@@ -773,6 +796,7 @@ def test_what_nodes_by_hand_hold_is_told(tmp_path: Path) -> None:
         hand.close()
 
 
+@pytest.mark.slow
 def test_nodes_by_hand_are_diagnosed(tmp_path: Path) -> None:
     """The nodes' heartbeats reveal a dead node, and a link that loses everything."""
     try:
@@ -818,6 +842,7 @@ def some_nodes(folder: Path, running: int, of: int, more: str = "") -> Iterator[
 LOCKS = 'machine = "lock"'
 
 
+@pytest.mark.slow
 def test_a_connection_cannot_release_the_locks_of_another(tmp_path: Path) -> None:
     with some_nodes(tmp_path, 1, 1, LOCKS) as (file, _), q.connect(file) as a, q.connect(file) as b:
         mine, theirs = a.client(), b.client()
@@ -829,6 +854,7 @@ def test_a_connection_cannot_release_the_locks_of_another(tmp_path: Path) -> Non
         assert c.client().owner == "c1"
 
 
+@pytest.mark.slow
 def test_a_load_cannot_release_the_locks_of_another_connection(tmp_path: Path) -> None:
     load = {"clients": 1, "operations": 1, "keys": 1, "timeout": PATIENCE}
     with some_nodes(tmp_path, 1, 1, LOCKS) as (file, _), q.connect(file) as a, q.connect(file) as b:

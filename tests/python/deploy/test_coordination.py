@@ -19,6 +19,7 @@ def hand(tmp_path: Path) -> Iterator[ByHand]:
     yield from by_hand(tmp_path)
 
 
+@pytest.mark.slow
 def test_a_connection_renews_and_waits_through_a_fail_over(hand: ByHand) -> None:
     with hand.connect("bob") as bob, hand.connect("carol") as carol:
         with pytest.raises(q.DeniedError):
@@ -38,6 +39,7 @@ def test_a_connection_renews_and_waits_through_a_fail_over(hand: ByHand) -> None
             assert eventually(lambda: seen.append(short.left) or seen[-1] > seen[-2])
 
 
+@pytest.mark.slow
 def test_tokens_grow_each_time_that_a_backup_is_restored(hand: ByHand) -> None:
     backup, text = hand.folder / "orders.backup", hand.file.read_text(encoding="utf-8")
     with hand.connect() as r:
@@ -69,6 +71,7 @@ class OneEarlier(ByHand):
         return [str(EARLIER) if node == 3 and self.earlier else program, *words]
 
 
+@pytest.mark.slow
 @pytest.mark.skipif(
     not EARLIER, reason="QUORATE_EARLIER_NODE names no quorate-node of a release without locks"
 )
@@ -116,6 +119,7 @@ def test_the_replay_of_nodes_knows_writes_with_a_token(tmp_path: Path) -> None:
     assert verdicts["linearizability"] == "ok"
 
 
+@pytest.mark.slow
 def test_cancelled_waits_do_not_use_up_a_connection(tmp_path: Path) -> None:
     async def cancel_many(r: q.Remote) -> None:
         index, clients = r.wait("w").index, [r.client() for _ in range(100)]

@@ -8,6 +8,7 @@ import subprocess
 import time
 from pathlib import Path
 
+import pytest
 from live_support import PATIENCE, ByHand, eventually, ports
 from quorate.remote import node_command
 
@@ -25,6 +26,7 @@ class Copied(ByHand):
         self.file.write_text(text, "utf-8")
 
 
+@pytest.mark.slow
 def test_clones_that_nobody_reaches(tmp_path: Path) -> None:
     """Clones contact the cluster's nodes with those nodes' own keys and data, and have to wait."""
     (tmp_path / "hosts").mkdir()
@@ -81,6 +83,7 @@ def rebuild_from_what_agrees(hand: ByHand, tmp_path: Path) -> None:
         assert r.value(3, "x") == "production 9"
 
 
+@pytest.mark.slow
 def test_a_copy_that_ran_apart(tmp_path: Path) -> None:
     """The cluster is copied while it is down, both copies go on, and then one disk of the copy is put into
     the cluster. Both have the same term number from the same entry on, and the copy has the longer log.

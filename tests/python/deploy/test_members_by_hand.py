@@ -68,6 +68,7 @@ class Writer(threading.Thread):
         return eventually(lambda: self.done > before + 20)
 
 
+@pytest.mark.slow
 def test_three_become_five_and_then_others(hand: Growing) -> None:
     """Under load, with a kill -9 in between, and in the end a restart of each."""
     writer = Writer(hand)
@@ -102,6 +103,7 @@ def test_three_become_five_and_then_others(hand: Growing) -> None:
         assert ", 3 nodes, " in str(r.status()) and str(r.status()).endswith("\nremoved: n1, n2")
 
 
+@pytest.mark.slow
 def test_a_cluster_that_has_grown_is_rebuilt(hand: Growing) -> None:
     """A rebuild goes by the cluster's latest members, not by its founders or their earlier roles."""
     with hand.connect() as r:
@@ -158,6 +160,7 @@ def test_what_makes_no_sense_is_refused_with_the_reason(hand: Growing) -> None:
         r.remove(1)
 
 
+@pytest.mark.slow
 def test_numbers_go_on_where_all_places_were_had(hand: Growing) -> None:
     """n300 has the place that n44 would have had, and n65 that of n1: each is as good a member as any."""
 

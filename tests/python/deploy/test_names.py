@@ -88,14 +88,17 @@ def on_a_host(tmp_path: Path, begin: str, flags: str, *names: str) -> None:
     assert done.returncode == 0, done.stderr
 
 
+@pytest.mark.slow
 def test_names_of_either_family(tmp_path: Path) -> None:
     on_a_host(tmp_path, "", "-m", "both-", "six", "own")
 
 
+@pytest.mark.slow
 def test_the_name_of_a_cloud_image(tmp_path: Path) -> None:
     on_a_host(tmp_path, "", "-m", "both", "localhost", "own")
 
 
+@pytest.mark.slow
 def test_localhost_without_ipv6(tmp_path: Path) -> None:
     on_a_host(tmp_path, OFF, "-mn", "localhost", "LOCALHOST", "both-")
 

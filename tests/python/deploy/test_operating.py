@@ -21,6 +21,7 @@ def logging(tmp_path: Path) -> Iterator[ByHand]:
     yield from by_hand(tmp_path, (f'log = "info:{tmp_path}/node.log"',))
 
 
+@pytest.mark.slow
 def test_a_log_that_is_rotated(logging: ByHand) -> None:
     """After a rename and SIGHUP, all nodes of this host write to a new file. After a truncation in place, the
     log starts at the beginning of the file.
@@ -46,6 +47,7 @@ def test_a_log_that_is_rotated(logging: ByHand) -> None:
         assert lines(log.read_text(encoding="utf-8"))
 
 
+@pytest.mark.slow
 def test_a_log_that_is_removed(logging: ByHand) -> None:
     """The log is deleted without a signal, to make room. Later lines go to a new file."""
     log = logging.folder / "node.log"
@@ -71,6 +73,7 @@ def test_a_log_that_cannot_be_opened_again(logging: ByHand) -> None:
     assert logging.kill(1, signal.SIGTERM) == 0
 
 
+@pytest.mark.slow
 def test_a_taken_metrics_port_stops_nobody(tmp_path: Path) -> None:
     """Log and status report the taken port, and the page appears once it is free. Restarts of the process are
     counted.
@@ -122,6 +125,7 @@ def written(folder: Path, value: str) -> tuple[ByHand, int]:
     return hand, term
 
 
+@pytest.mark.slow
 def test_a_folder_of_another_cluster_is_noticed(tmp_path: Path) -> None:
     """Folders of 0.1.0 have no other records, so only the data shows the mix-up. The node that differs
     stops.
@@ -175,6 +179,7 @@ def rebuild(hand: ByHand, *nodes: int) -> str:
     return made.stdout
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("protocol", ["raft", "multi-paxos"])
 def test_two_damaged_disks_of_three(protocol: str, tmp_path: Path) -> None:
     """Two damaged nodes may not vote, and the third missed the last writes. The damaged logs still have
@@ -208,6 +213,7 @@ def test_two_damaged_disks_of_three(protocol: str, tmp_path: Path) -> None:
         hand.close()
 
 
+@pytest.mark.slow
 def test_one_node_becomes_three(tmp_path: Path) -> None:
     """Nodes that were only added to the file cannot join by voting. The start is refused, and the error says
     how to add them.
@@ -241,6 +247,7 @@ def test_one_node_becomes_three(tmp_path: Path) -> None:
         hand.close()
 
 
+@pytest.mark.slow
 def test_files_that_are_removed_while_nodes_run(tmp_path: Path) -> None:
     """Files are deleted on all hosts, say by a cleaner of old files. The next power cut still loses
     nothing.
@@ -268,6 +275,7 @@ def test_files_that_are_removed_while_nodes_run(tmp_path: Path) -> None:
         hand.close()
 
 
+@pytest.mark.slow
 def test_a_restored_folder_is_brought_to_a_running_cluster(tmp_path: Path) -> None:
     """A folder restored from a backup replaces a dead disk. The other nodes go on with their data, and
     following the advice brings the node back.
@@ -307,6 +315,7 @@ class BySocket(ByHand):
         return [f'endpoint = "ipc://{self.folder}/s{node}"']
 
 
+@pytest.mark.slow
 def test_sockets_that_are_removed_while_nodes_run(tmp_path: Path) -> None:
     """Socket files are deleted, as cleaners of /tmp and /run do. Later clients still find the nodes."""
     hand = BySocket(tmp_path)
@@ -322,6 +331,7 @@ def test_sockets_that_are_removed_while_nodes_run(tmp_path: Path) -> None:
         hand.close()
 
 
+@pytest.mark.slow
 def test_two_clusters_of_one_file(tmp_path: Path) -> None:
     """After a typo in `data`, all nodes were formatted in new folders. Nodes started on old and new folders
     do not mix.

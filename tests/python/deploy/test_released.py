@@ -35,6 +35,7 @@ def quorate(*words: object) -> subprocess.CompletedProcess[str]:
     return subprocess.run([sys.executable, "-m", "quorate", *map(str, words)], capture_output=True, text=True)
 
 
+@pytest.mark.slow
 def test_the_data_of_a_node_by_hand(stored: Path) -> None:
     try:
         node_command("run", "x", 1)
@@ -56,6 +57,7 @@ def test_the_data_of_a_node_by_hand(stored: Path) -> None:
         assert process.returncode == 0
 
 
+@pytest.mark.slow
 def test_the_data_of_a_node_is_rebuilt(stored: Path, tmp_path: Path) -> None:
     """The data is rebuilt into a cluster of three. Before that, a file with another machine is refused, and
     leaves no trace.
@@ -103,6 +105,7 @@ def test_a_capture(stored: Path) -> None:
         assert quorate("replay", stored / "capture").returncode == 3
 
 
+@pytest.mark.slow
 def test_a_run_a_plan_and_histories(stored: Path) -> None:
     def replays(path: Path) -> bool:
         """The run file still shows its violation, or the replay says that the protocol has changed since."""
@@ -157,6 +160,7 @@ def mixed(tmp_path: Path) -> Iterator[ByHand]:
     yield from by_hand(tmp_path, kind=Mixed)
 
 
+@pytest.mark.slow
 def test_an_upgrade_node_by_node_and_back(mixed: Mixed) -> None:
     """Under load: no write is lost, all nodes count as up again, and no node reports another version."""
     written: list[int] = []
@@ -195,6 +199,7 @@ def test_an_upgrade_node_by_node_and_back(mixed: Mixed) -> None:
         assert len(r.get("all") or "") >= len(written)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("protocol", ["raft", "multi-paxos"])
 @pytest.mark.parametrize("old", [{1, 2}, {3}], ids=["from-old", "to-old"])
 def test_a_snapshot_goes_from_one_release_to_another(tmp_path: Path, protocol: str, old: set[int]) -> None:
@@ -222,6 +227,7 @@ def test_a_snapshot_goes_from_one_release_to_another(tmp_path: Path, protocol: s
         mixed.close()
 
 
+@pytest.mark.slow
 def test_members_change_only_if_all_nodes_know_how(mixed: Mixed) -> None:
     """A release that does not know the log entry with a new node's address could not follow the change."""
     help_text = subprocess.run([mixed.earlier, "--help"], capture_output=True, text=True).stdout

@@ -33,6 +33,7 @@ def restart(hand: Served, node: int, number: int = system.KILL) -> None:
     hand.start(node)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("command", ["odd", "slow"])
 def test_a_command_that_fails_is_skipped_by_all(tmp_path: Path, command: str):
     """The client is told why. The command's changes are undone, and stay undone after restarts, even with
@@ -74,6 +75,7 @@ def deploy(hand: Served, machine: str, nodes: list[int]) -> None:
 PROTOCOLS = pytest.mark.parametrize("protocol", ["raft", "multi-paxos", "primary-backup"][: sized(1, 3)])
 
 
+@pytest.mark.slow
 @PROTOCOLS
 @pytest.mark.parametrize("updated", [3, 2][: sized(1, 2)])
 def test_faulty_code_loses_no_acknowledged_command(tmp_path: Path, protocol: str, updated: int):
@@ -87,6 +89,7 @@ def test_faulty_code_loses_no_acknowledged_command(tmp_path: Path, protocol: str
         assert r.client().call("6") == b"11"
 
 
+@pytest.mark.slow
 @PROTOCOLS
 def test_a_new_command_is_skipped_while_a_follower_is_down(tmp_path: Path, protocol: str):
     with closing(Served(tmp_path, more=(f'protocol = "{protocol}"',))) as hand, hand.connect() as r:
@@ -122,6 +125,7 @@ def test_keys_are_refused_where_there_are_none(tmp_path: Path):
         hand.close()
 
 
+@pytest.mark.slow
 def test_a_new_version_migrates_the_state(tmp_path: Path):
     """The migration happens at one log index, once the last node runs the new version. Then the old one is
     refused.
@@ -149,6 +153,7 @@ def test_a_new_version_migrates_the_state(tmp_path: Path):
         hand.close()
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("loses_snapshot", [False, True])
 def test_a_third_version_never_passes_over_a_migration(tmp_path: Path, loses_snapshot: bool):
     with closing(Served(tmp_path, nodes=1)) as hand, hand.connect() as r:
@@ -184,6 +189,7 @@ def test_a_large_state_is_saved_apart(tmp_path: Path):
         hand.close()
 
 
+@pytest.mark.slow
 def test_a_machine_that_is_not_deterministic_is_named(tmp_path: Path):
     """The nodes compare their states for the same log, and name the likely cause of a difference."""
     hand = Clock(tmp_path)

@@ -73,6 +73,7 @@ def agree(hand, r):
     return len({r.value(node) for node in (1, 2, 3)}) == 1
 
 
+@pytest.mark.slow
 def test_a_new_cluster_is_exact_from_its_first_command(tmp_path):
     """And an answer that fits no frame is the client's error."""
     with closing(Mixed(tmp_path, (), OFTEN)) as hand, hand.connect() as r:
@@ -85,6 +86,7 @@ def test_a_new_cluster_is_exact_from_its_first_command(tmp_path):
         assert agree(hand, r)
 
 
+@pytest.mark.slow
 def test_an_upgrade_levels_the_states_and_then_keeps_them(tmp_path):
     with closing(Mixed(tmp_path, (1, 2, 3) if EARLIER else (3,), OFTEN)) as hand, hand.connect() as r:
         before = add(r, descending("a", 20))
@@ -113,6 +115,7 @@ def test_an_upgrade_levels_the_states_and_then_keeps_them(tmp_path):
             assert agree(hand, r)
 
 
+@pytest.mark.slow
 def test_an_upgrade_before_the_first_snapshot_keeps_the_order(tmp_path):
     with closing(Mixed(tmp_path, (3,))) as hand, hand.connect() as r:
         jobs = add(r, descending("a", 5))
@@ -123,6 +126,7 @@ def test_an_upgrade_before_the_first_snapshot_keeps_the_order(tmp_path):
         assert agree(hand, r)
 
 
+@pytest.mark.slow
 @pytest.mark.skipif(not EARLIER, reason="needs release 0.4.0: .ci/release upgrades")
 @pytest.mark.parametrize("together", [False, True])
 def test_two_migrations_of_an_earlier_release_give_the_state_that_it_served(tmp_path, together):
@@ -150,6 +154,7 @@ def test_two_migrations_of_an_earlier_release_give_the_state_that_it_served(tmp_
         assert total() == served
 
 
+@pytest.mark.slow
 @pytest.mark.skipif(bool(EARLIER), reason="0.4.0 cannot follow the switch")
 def test_a_machine_may_gain_its_own_snapshots(tmp_path):
     with closing(Mixed(tmp_path, ())) as hand, hand.connect() as r:

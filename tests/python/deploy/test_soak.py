@@ -23,6 +23,7 @@ def live() -> None:
         pytest.skip(str(error))
 
 
+@pytest.mark.slow
 def test_a_short_soak_with_everything_mixed():
     """Kills, every other fault and members that come and go; every acknowledged write is there."""
     live()
@@ -41,6 +42,7 @@ MODES = [("primary-backup", {"mode": mode}) for mode in ("semi-sync", "async")]
 SYNCHRONOUS = {"3pc": ("kill", "duplicate", "skew")}  # the other synchronous protocols tolerate only kills
 
 
+@pytest.mark.slow(but=["timestamp-options9"])
 @pytest.mark.parametrize(("protocol", "options"), cases([*OTHERS, MODES[1]], [*FORMS, MODES[0]]))
 def test_every_protocol_has_its_soak(protocol: str, options: dict[str, str], tmp_path: Path):
     """The soak uses all faults that the protocol's model allows, and no others. Nothing is violated, answers
@@ -101,6 +103,7 @@ def test_the_soak_of_the_command_line(capfd: pytest.CaptureFixture[str]):
         assert why in capfd.readouterr().err
 
 
+@pytest.mark.slow
 def test_the_faults_of_a_soak_are_chosen():
     """Without kills nothing is killed. An unknown fault is refused by name."""
     live()
@@ -159,6 +162,7 @@ def test_growth_is_seen():
     assert Growth(2, (("owner", middle, Amounts(9, 4, (100 << 20) + SPARE)),)).ok
 
 
+@pytest.mark.slow
 def test_what_a_soak_disturbs_is_disturbed(tmp_path: Path):
     """Messages that are late, overtaken and doubled, a link short of bandwidth and a wrong clock: each is
     carried out, nothing is lost, and the capture replays.

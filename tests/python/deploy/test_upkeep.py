@@ -24,6 +24,7 @@ def hand(tmp_path: Path) -> Iterator[ByHand]:
         yield made
 
 
+@pytest.mark.slow
 def test_health_of_full_disks(hand: ByHand) -> None:
     """One full disk does no harm. If all are full, reads are answered and writes are not."""
     with hand.connect() as r:
@@ -41,6 +42,7 @@ def test_health_of_full_disks(hand: ByHand) -> None:
     assert eventually(lambda: said(hand, "health")[0] == 0)
 
 
+@pytest.mark.slow
 def test_a_rolling_restart(hand: ByHand) -> None:
     """`stop` returns when the process has ended, and `wait` when the next node can be stopped."""
     for node in (1, 2, 3):
@@ -57,6 +59,7 @@ def test_a_rolling_restart(hand: ByHand) -> None:
     assert said(hand, "wait", "--timeout", "no")[0] == 2
 
 
+@pytest.mark.slow
 def test_members_without_a_leader(hand: ByHand) -> None:
     """Members can be listed while any node answers. A change fails with exit code 4, because the command
     itself was valid.
@@ -76,6 +79,7 @@ def test_members_without_a_leader(hand: ByHand) -> None:
     assert code == 4 and "0 of 3 nodes answer" in err
 
 
+@pytest.mark.slow
 def test_a_majority_of_those_that_were_added(hand: ByHand) -> None:
     """A client that reaches no node counts the members that the cluster file lists."""
     text = hand.file.read_text(encoding="utf-8")
@@ -88,6 +92,7 @@ def test_a_majority_of_those_that_were_added(hand: ByHand) -> None:
         assert "0 of 5 nodes answer, 3 are needed" in r.status().reason
 
 
+@pytest.mark.slow
 def test_two_admins_add_members_at_once(hand: ByHand) -> None:
     """The admins work in one folder, and then in two. The second waits until the first one's node runs. Each
     new node gets its own number and key.
@@ -127,6 +132,7 @@ def test_two_admins_add_members_at_once(hand: ByHand) -> None:
     assert added[-1] == 30
 
 
+@pytest.mark.slow
 def test_a_removed_member_is_stopped_on_its_host(hand: ByHand) -> None:
     """No client is connected to it any more, and the commands say so."""
     for _ in range(2):

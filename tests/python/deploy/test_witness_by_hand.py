@@ -39,6 +39,7 @@ def lose_data(hand, node):
     shutil.rmtree(hand.folder / "data" / f"n{node}")
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("formatted", [False, True])
 def test_a_witness_returns_without_its_data(trio, formatted):
     with trio.connect() as remote:
@@ -60,6 +61,7 @@ def test_a_backup_without_its_data_is_not_said_to_catch_up(trio):
         assert eventually(lambda: "takes no further part" in wait(trio, 0.5).stderr)
 
 
+@pytest.mark.slow
 def test_a_primary_that_is_alone_in_its_view_skips_a_command_that_fails(tmp_path):
     hand = Served(tmp_path, more=TRIO)
     try:

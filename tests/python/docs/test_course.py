@@ -70,7 +70,7 @@ def test_the_page_lists_every_lesson() -> None:
     assert lessons == sorted(path.stem for path in COURSE.glob("*.ipynb")) == list(SHOWN)
 
 
-@pytest.mark.slow
+@pytest.mark.slow(but=["02-heartbeats-and-timers"])
 @pytest.mark.parametrize("name", SHOWN)
 def test_lesson(name: str, open_lesson: Any) -> None:
     """A lesson shows what it describes, within some seconds of work, and its stored outputs are current."""
@@ -89,7 +89,6 @@ def test_lesson(name: str, open_lesson: Any) -> None:
         assert "q.play(" not in "".join(cell["source"]) or "raises-exception" in cell["metadata"]["tags"]
 
 
-@pytest.mark.slow
 def test_stale_outputs_are_found(tmp_path: Path, open_lesson: Any) -> None:
     """In text and in each kind of picture, also if the code is the same and only its result has changed."""
     sources = [
@@ -129,6 +128,7 @@ def test_challenges() -> None:
     assert sorted(listed) == sorted(challenges)
 
 
+@pytest.mark.slow
 def test_in_a_kernel() -> None:
     """One lesson in a real kernel."""
     nbformat, nbclient = pytest.importorskip("nbformat"), pytest.importorskip("nbclient")

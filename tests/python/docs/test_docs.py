@@ -137,6 +137,7 @@ def test_lines_fit_a_screen() -> None:
         assert not long, f"{page.name}: {long[0]}"
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("page", MANUAL, ids=name_of)
 def test_lua_blocks_run(page: Path, tmp_path: Path) -> None:
     """They print what follows --> in them. The README's are compared elsewhere; connect() needs nodes."""
@@ -166,6 +167,7 @@ def hand(tmp_path: Path) -> Iterator[ByHand]:
     yield from by_hand(tmp_path)
 
 
+@pytest.mark.slow
 def test_nodes_by_hand_as_the_page_uses_them(
     hand: ByHand, monkeypatch: pytest.MonkeyPatch, capsys: pytest.CaptureFixture[str]
 ) -> None:

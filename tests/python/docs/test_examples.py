@@ -12,6 +12,7 @@ from checkout import ROOT
 EXAMPLES = sorted((ROOT / "examples").glob("*.py")) + sorted((ROOT / "examples").glob("*.lua"))
 
 
+@pytest.mark.slow(but=["three_phase_commit.lua"])
 @pytest.mark.parametrize("script", EXAMPLES, ids=lambda p: p.name)
 def test_example(script: Path, tmp_path: Path):
     build = Path(os.environ.get("QUORATE_BUILD", ROOT / "build/dev"))

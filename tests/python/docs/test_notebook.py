@@ -7,7 +7,6 @@ from checkout import ROOT
 from sizes import sized
 
 NOTEBOOK = ROOT / "examples" / "first-hour.ipynb"
-pytestmark = pytest.mark.slow
 
 
 @pytest.fixture
@@ -21,6 +20,7 @@ def nbclient():
     return pytest.importorskip("nbclient")
 
 
+@pytest.mark.slow
 def test_progress_is_one_quiet_line(nbformat, nbclient):
     """Of an exported notebook: no widget that is missing there, no bar a second."""
     source = "import quorate as q, quorate.progress as p\np.PATIENCE = 0\nr = q.campaign('raft', 20)"
@@ -30,6 +30,7 @@ def test_progress_is_one_quiet_line(nbformat, nbclient):
     assert output["data"]["text/plain"].startswith("campaign: 20 seeds, ")
 
 
+@pytest.mark.slow
 def test_first_hour(nbformat, nbclient):
     """No cell fails; tables, diagrams and the plots are there."""
     notebook = nbformat.read(NOTEBOOK, as_version=4)

@@ -18,6 +18,7 @@ OWNERS = {  # in Python and in Lua
 }
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(("owner", "python", "lua"), [row[:3] for row in OTHER_NAMES])
 def test_it_works_and_is_not_completed(owner, python, lua):
     if python:
@@ -28,6 +29,7 @@ def test_it_works_and_is_not_completed(owner, python, lua):
         run_lua(f'local q = require "quorate" assert({OWNERS[owner][1]}.{lua})')
 
 
+@pytest.mark.slow
 def test_the_manual_and_the_examples_use_one_name():
     uses = [
         rf"\b(q|quorate)\.{name}\b" if owner == "q" else rf"[.:`]{name}\(|\bc\.{name}\b"

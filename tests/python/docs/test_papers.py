@@ -8,8 +8,6 @@ import pytest
 import quorate as q
 from checkout import OWN_DATA, ROOT
 
-pytestmark = pytest.mark.slow
-
 PAPERS = ROOT / "examples" / "papers"
 
 
@@ -37,6 +35,7 @@ def elections():
     return run("raft-elections", TRIALS=200)["table"]
 
 
+@pytest.mark.slow
 def test_raft_is_without_a_leader_as_long_as_published(elections):
     assert elections.ratio.tolist() == pytest.approx([1] * 9, abs=0.12)
 
@@ -46,6 +45,7 @@ def test_the_published_medians_are_quoted_correctly(elections):
     assert elections.published.to_dict().items() <= {r["timeout_ms"]: int(r["p50"]) for r in rows}.items()
 
 
+@pytest.mark.slow
 def test_chain_replication_is_ahead_of_primary_backup():
     found = run("chain-replication", SECONDS=60, SEEDS=1)
     table = found["table"]
@@ -55,12 +55,14 @@ def test_chain_replication_is_ahead_of_primary_backup():
     assert (table.chain > table.primary).iloc[1:-1].all()
 
 
+@pytest.mark.slow
 def test_every_node_makes_a_leader_slower():
     table = run("leader-bottleneck", SEEDS=1, CLIENTS=[1, 16])["table"]
     for name in ("raft", "multi-paxos"):
         assert table[name].tolist() == pytest.approx(table.formula.tolist(), rel=0.03)
 
 
+@pytest.mark.slow
 def test_detectors_trade_mistakes_for_time():
     found = run("accrual-detectors", HEARTBEATS=100_000)
     table = found["table"].query("quality != 'duration'")  # rare long mistakes need the whole run

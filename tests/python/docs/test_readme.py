@@ -49,6 +49,7 @@ def test_lua(example: str, page: Path):
     assert re.sub(r"^nil\t(.*)\t[a-z-]+$", r"\1", lua, flags=re.M) == printed
 
 
+@pytest.mark.slow
 def test_commands(tmp_path: Path):
     """The README's commands work in their order, unless their line says what they need."""
     lines = [line for line in blocks(README, "sh")[1].splitlines() if " needs " not in line]
@@ -93,6 +94,7 @@ def built(source: Path, folder: Path) -> str:
     return program
 
 
+@pytest.mark.slow
 def test_c(tmp_path: Path):
     """The C example ends in verdicts, and every property is ok."""
     printed = run([built(ROOT / "examples/first_cluster.c", tmp_path)])
@@ -101,6 +103,7 @@ def test_c(tmp_path: Path):
     assert {p["verdict"] for p in verdicts["properties"]} == {"ok"}
 
 
+@pytest.mark.slow
 def test_c_page(tmp_path: Path):
     """The programs of docs/reference/c-api.md print the output shown below them."""
     page = ROOT / "docs/reference/c-api.md"
@@ -112,6 +115,7 @@ def test_c_page(tmp_path: Path):
         assert run([built(source, tmp_path)]) == printed[number]
 
 
+@pytest.mark.slow
 def test_c_of_ones_own_machine(tmp_path: Path):
     """The example runs its nodes as processes of itself, and kills each in turn. Its machine allows what it
     should, and no more.
@@ -119,7 +123,7 @@ def test_c_of_ones_own_machine(tmp_path: Path):
     assert run([built(ROOT / "examples/rate_limiter.c", tmp_path)]).count(": 5 of 8 requests allowed") == 3
 
 
-@pytest.mark.slow
+@pytest.mark.slow(but=["README.md", "protocols/museum.md", "reference/plans.md"])
 @pytest.mark.filterwarnings("ignore")
 @pytest.mark.parametrize("page", DOCS, ids=name_of)
 def test_pages_run(page: Path, tmp_path: Path, monkeypatch: pytest.MonkeyPatch):

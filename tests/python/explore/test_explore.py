@@ -91,6 +91,7 @@ def test_what_cannot_be_explored_is_refused(error: type[Exception], says: str, f
         q.explore(**{"protocol": "paxos", "proposals": RIVALS, **fields})
 
 
+@pytest.mark.slow
 def test_the_command(capsys: pytest.CaptureFixture[str]):
     assert main(["explore", "paxos", "a", "b", "--bug", "one-ballot-variable"]) == 1
     assert 'n2 decides "b" in instance 1, by ballot 2.n2' in capsys.readouterr().out

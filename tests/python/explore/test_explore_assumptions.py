@@ -54,6 +54,7 @@ def test_each_kind_of_links_allows_its_own_orders():
     assert {"1123", "3333"} <= repeated and all(list(one) == sorted(one) for one in repeated)
 
 
+@pytest.mark.slow
 def test_a_class_declares_its_links_and_an_argument_overrides_them():
     kind = with_model(Counting, links="FIFO, reliable")
     orders, result = arrivals(kind)
@@ -236,7 +237,6 @@ def test_abd_is_linearizable_in_every_order():
     assert result.complete and result.ok and result.judged["linearizability"] > 10
 
 
-@pytest.mark.slow
 def test_abd_without_writing_back_has_a_stale_read_that_replays(tmp_path):
     result = q.explore(Forgetful, save=tmp_path)
     assert result.properties["linearizability"] == "violated" and len(result.steps) == 9
@@ -345,6 +345,7 @@ class Biased(Vote):
             super().on_message(sender, value)
 
 
+@pytest.mark.slow
 def test_a_declared_symmetry_leaves_fewer_states_and_the_same_answer():
     whole, reduced = (q.explore(Vote, proposals=["a", "b"], symmetry=on) for on in (False, None))
     assert whole.complete and reduced.complete and "symmetry: on, of nodes" in str(reduced)

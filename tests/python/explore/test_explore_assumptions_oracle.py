@@ -211,7 +211,6 @@ def compare(case: Case, network: Network, distance: dict, shortest: int | None) 
     return "complete" if result.complete else "cut"
 
 
-@pytest.mark.slow
 def test_links_bounds_and_symmetry_agree_with_the_oracle():
     outcomes, seeds = collections.Counter(), itertools.count(1)
     while outcomes.total() < PROTOCOLS:

@@ -95,6 +95,7 @@ class Numbers(q.Node):
             self.refuse(ticket)
 
 
+@pytest.mark.slow
 def test_tickets_sessions_and_sequence_numbers_are_those_of_a_cluster():
     values, searched, simulated = ["hold", "free", "no"], set(), set()
     q.explore(
@@ -204,6 +205,7 @@ def test_orders_count_only_if_an_invariant_tells_them_apart():
     assert q.explore(kind, ordered=True).distinct == 5**3
 
 
+@pytest.mark.slow
 def test_too_many_orders_are_named():
     def on_start(self):
         self.state = {}
@@ -298,6 +300,7 @@ def test_a_shared_variable_is_refused_wherever_it_is(name: str, monkeypatch: pyt
         q.explore(kind, proposals=["a"])
 
 
+@pytest.mark.slow
 def test_a_late_change_that_is_undone_is_refused():
     class Late(q.Node):
         judged_by = ""
@@ -343,6 +346,7 @@ def writes(self, value, ticket):
     self.persist(value + str(self.random.randrange(2)))
 
 
+@pytest.mark.slow(but=["True"])
 @pytest.mark.parametrize("synchrony", [False, True])
 def test_each_start_with_each_draw(synchrony: bool):
     kind = handlers(

@@ -69,6 +69,7 @@ def test_a_step_is_judged_although_it_leads_to_a_known_state():
     assert q.explore(Wraps, nodes=1, steps=[rises], eventually=lambda nodes: True).confirmed
 
 
+@pytest.mark.slow
 def test_runs_judge_steps():
     with q.Cluster(Wraps, nodes=2, steps=[rises]) as c:
         c.propose("changes nothing", node=1)
@@ -217,11 +218,13 @@ def test_none_from_a_function_without_a_source_begins_no_wait_and_proves_no_end(
     assert any("first" in line for line in searched.warnings)
 
 
+@pytest.mark.slow
 def test_a_grade_counts_what_must_be_reached():
     grade = q.grade(Counter, seeds=1, events=50, nodes=1, must_reach={"one": at(1), "beyond": at(4)})
     assert not grade.ok and (grade.points, grade.of) == (4, 5)
 
 
+@pytest.mark.slow
 def test_marks_have_the_new_properties():
     grade = q.grade(
         Counter, seeds=1, events=100, nodes=1, settle=1, steps=[rises], leads_to={"back": (at(3), at(2))}

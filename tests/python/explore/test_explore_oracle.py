@@ -10,6 +10,7 @@ import os
 import random
 from typing import NamedTuple
 
+import pytest
 import quorate as q
 
 PROTOCOLS = int(os.environ.get("QUORATE_ORACLE_PROTOCOLS", "20"))
@@ -353,6 +354,7 @@ def compare(case: Case, oracle: Oracle) -> str:
     return result.verdict
 
 
+@pytest.mark.slow
 def test_the_search_agrees_with_the_oracle():
     """Two of three protocols are searched for safety, and the third for progress."""
     verdicts = {False: collections.Counter(), True: collections.Counter()}

@@ -71,6 +71,7 @@ def handlers(**named: Any) -> type[q.Node]:
 # --- what is found ---
 
 
+@pytest.mark.slow
 def test_a_correct_class_is_searched_completely():
     result = q.explore(Vote, nodes=3, proposals=RIVALS, crashes=1)
     assert result.ok and result.complete and result.distinct > 1000
@@ -78,6 +79,7 @@ def test_a_correct_class_is_searched_completely():
     assert q.explore(FirstValue, proposals=RIVALS, crashes=1).ok
 
 
+@pytest.mark.slow
 def test_what_is_not_persisted_is_lost_and_the_run_replays():
     assert q.explore(Forgetful, proposals=RIVALS).ok
     result = q.explore(Forgetful, proposals=RIVALS, crashes=1)
@@ -92,6 +94,7 @@ def test_a_message_may_leave_before_a_write_that_is_lost():
     assert result.confirmed and "it crashes before its write is durable" in str(result)
 
 
+@pytest.mark.slow
 def test_a_lost_disk_loses_the_vote():
     result = q.explore(Vote, proposals=RIVALS, crashes=1, disk_loss=True)
     assert result.properties["agreement"] == "violated" and result.confirmed
@@ -139,6 +142,7 @@ def test_timers_have_names_and_invariants_see_all_nodes():
     assert "n2: state={'seen': [258, 0], 'holds': True, 'waiting': []}" in str(result)
 
 
+@pytest.mark.slow
 def test_the_simulator_fires_the_timer_of_that_name():
     def on_start(self):
         for name in ["x", "y"] if self.id == 1 else ["y", "x"]:
@@ -274,6 +278,7 @@ def test_a_search_that_judged_nothing_says_so():
     assert "agreement      ok  3 different decisions" in str(q.explore(Vote, proposals=["a"]))
 
 
+@pytest.mark.slow
 def test_handlers_run_on_the_calling_thread():
     class Here(FirstValue):
         def on_message(self, sender, message):
@@ -297,6 +302,7 @@ def test_a_second_ctrl_c_ends_a_handler_and_violates_nothing():
     assert "violated" not in str(stop.value)
 
 
+@pytest.mark.slow
 def test_the_command(capsys: pytest.CaptureFixture[str], tmp_path: Path):
     assert main(["explore", f"{__file__}:Vote", "a", "b"]) == 0
     assert (

@@ -18,6 +18,7 @@ def test_two_phase_commit_blocks_only_with_a_crash():
     assert "steps 5 to 10 repeat for ever" in str(blocked)
 
 
+@pytest.mark.slow
 def test_fixed_coins_never_change():
     flp = q.explore("benor", proposals=["a", "b"], fixed_coins=True, **DECIDED)
     assert "n1, n2 and n3 wait for ever, although no node is down" in str(flp)

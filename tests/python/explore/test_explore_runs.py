@@ -27,6 +27,7 @@ def kinds(c: q.Cluster, kind: str) -> list[str]:
     return [line for line in c.trace.lines() if f" {kind} " in line]
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("bug", FOUND)
 def test_the_simulator_finds_the_same_violation(bug: str | None):
     """The simulator finds it in the search's last step. Without the bug, the same plan violates nothing."""
@@ -46,6 +47,7 @@ def test_the_simulator_finds_the_same_violation(bug: str | None):
             assert c.check().ok
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     "search",
     [
@@ -202,6 +204,7 @@ def test_a_run_that_the_simulator_does_not_repeat_is_not_hidden():
     assert "NOT CONFIRMED: the simulator did not repeat this run: fickle is not violated there" in str(result)
 
 
+@pytest.mark.slow
 def test_no_longer_than_a_shrunk_run():
     """bench/shortest.py has all six bugs."""
     bench = runpy.run_path(str(ROOT / "bench/shortest.py"))

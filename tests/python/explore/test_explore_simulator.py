@@ -11,6 +11,7 @@ def handlers(links="reliable", **named):
     return type("Mine", (q.Node,), {**quiet, **named})
 
 
+@pytest.mark.slow
 def test_random_protocols_have_the_same_states_in_both():
     had = compare_many(sized(50, 500))
     assert (
@@ -106,6 +107,7 @@ class Resent(q.Node):
 ONE = {"nodes": 2, "proposals": ["a"], "anywhere": False}
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("links", ["any", "reliable", "fifo", "reliable fifo"])
 def test_fair_cycles_are_judged_like_ends(links):
     result = q.explore(Resent, **ONE, links=links, timeouts="any" if "reliable" not in links else 2)

@@ -18,6 +18,7 @@ from live_support import PatientCluster
 from sizes import cases
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("transport", cases(["inproc", "tcp"], ["ipc"]))
 def test_kills_and_pauses_replay(tmp_path: Path, transport: str) -> None:
     folder = tmp_path / "capture"
@@ -49,6 +50,7 @@ def test_kills_and_pauses_replay(tmp_path: Path, transport: str) -> None:
     assert f"the first step that differs: n{other.differs['node']}" in str(other)
 
 
+@pytest.mark.slow
 def test_a_majority_killed_from_outside(tmp_path: Path) -> None:
     """All nodes except one die at once, in the middle of whatever they do."""
     folder = tmp_path / "capture"
@@ -68,6 +70,7 @@ def test_a_majority_killed_from_outside(tmp_path: Path) -> None:
     whole(folder, 9, 150)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("transport", cases(["tcp"], ["inproc"]))
 def test_checkpoints_and_kills_replay(tmp_path: Path, transport: str) -> None:
     """A thread saves checkpoints every few entries, and lagging nodes get snapshots. The replay reproduces
@@ -145,6 +148,7 @@ def test_what_cannot_be_captured(tmp_path: Path) -> None:
         q.replay(tmp_path.parent)
 
 
+@pytest.mark.slow
 def test_a_capture_that_stops_is_said(tmp_path: Path) -> None:
     """When budgets are used up, nodes and clients go on. Log, status and replay say what is missing."""
     folder, log = tmp_path / "capture", tmp_path / "log"
@@ -181,6 +185,7 @@ os.kill(os.getpid(), signal.SIGKILL)
 """
 
 
+@pytest.mark.slow
 def test_a_killed_owner_leaves_a_capture(tmp_path: Path) -> None:
     """Killing the owner kills every node at once, and the files are never closed. Their contents still
     replay.
@@ -191,6 +196,7 @@ def test_a_killed_owner_leaves_a_capture(tmp_path: Path) -> None:
     whole(folder, 3, 100)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("protocol", ["paxos", "2pc", "primary-backup"])
 def test_other_protocols_replay_live(tmp_path: Path, protocol: str) -> None:
     """Timers, detectors, refusals, a crash and a restart of a protocol that is not Raft."""
@@ -208,6 +214,7 @@ def test_other_protocols_replay_live(tmp_path: Path, protocol: str) -> None:
     whole(tmp_path / "it", 4)
 
 
+@pytest.mark.slow
 def test_a_captured_soak_replays(tmp_path: Path) -> None:
     """Kills of one and of a majority, pauses, cuts, loss and corrupt frames, by the users' command."""
     sized = ("--rounds", "4", "--nodes", "3", "--clients", "4")

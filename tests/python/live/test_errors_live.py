@@ -37,6 +37,7 @@ def refused(error: type[q.QuorateError], says: str, **options: str) -> None:
         PatientCluster("raft", runtime="live", log="off", **options)
 
 
+@pytest.mark.slow
 def test_a_folder_with_too_long_a_name(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     """A Unix socket's path holds 107 bytes, and the message says what to do. tcp needs no such path."""
     long = tmp_path / ("x" * 110)
@@ -52,6 +53,7 @@ def test_a_folder_with_too_long_a_name(tmp_path: Path, monkeypatch: pytest.Monke
     assert not list(longer.iterdir())
 
 
+@pytest.mark.slow
 def test_a_folder_with_odd_letters(monkeypatch: pytest.MonkeyPatch, request: pytest.FixtureRequest) -> None:
     """Spaces, quotes and letters beyond ASCII in every path."""
     short = Path(tempfile.mkdtemp(dir="/tmp"))
@@ -83,6 +85,7 @@ def test_another_program_than_the_node(program, error, says, monkeypatch: pytest
     refused(error, says, transport="tcp")
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("transport", ["ipc", "tcp"])
 def test_an_owner_that_is_killed_while_it_starts_leaves_nothing(transport: str, tmp_path: Path) -> None:
     """Whenever kill -9 comes, no process and no folder is left."""
@@ -112,6 +115,7 @@ def test_output_that_nobody_reads() -> None:
     assert done.returncode == 4 and done.stderr == "quorate: No space left on device\n"
 
 
+@pytest.mark.slow
 def test_streams_that_are_closed() -> None:
     """Sockets and files get other descriptors than 0, 1 and 2."""
     script = 'exec "$0" -m quorate soak --rounds 1 --nodes 3 <&- >&- 2>&-'

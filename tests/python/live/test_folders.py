@@ -141,6 +141,7 @@ def pairs():
     return [short] if not LONG_FORM else [[pair for pair in every if pair[0] == p] for p in PROTOCOLS]
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("some", pairs(), ids=lambda some: some[0][0] if LONG_FORM else "sample")
 def test_a_folder_keeps_its_writes_or_refuses_another_value(tmp_path, some):
     """Makes a folder, opens it with another value, and with the first again. Cases share a folder while their
@@ -181,6 +182,7 @@ def test_a_folder_keeps_its_writes_or_refuses_another_value(tmp_path, some):
             assert openings == [option["change"] != "no", True] or (name, protocol) in IGNORED, name
 
 
+@pytest.mark.slow
 def test_a_quorum_is_compared_by_its_rule(tmp_path):
     opened(tmp_path, quorum="two-thirds").close()
     opened(tmp_path, quorum="byzantine").close()
@@ -190,6 +192,7 @@ def test_a_quorum_is_compared_by_its_rule(tmp_path):
 # --- machines ---
 
 
+@pytest.mark.slow
 def test_a_folder_opens_only_with_its_machine(tmp_path):
     with opened(tmp_path, machine=Sum, **ALONE) as c:
         c.client().call("5")
@@ -212,6 +215,7 @@ def test_a_folder_opens_with_a_higher_version_and_not_with_a_lower_one(tmp_path)
     assert "machine=Sum 2" in refusal(tmp_path, q.ArgumentError, machine=Sum, **ALONE)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("checkpoint", cases([False], [True]))
 def test_the_data_of_an_earlier_release_shows_its_machine(tmp_path, checkpoint):
     own, built_in = tmp_path / "own", tmp_path / "kv"
@@ -268,6 +272,7 @@ def test_a_machine_in_lua_is_tried_on_the_data_of_an_earlier_release(tmp_path):
 # --- identity and members ---
 
 
+@pytest.mark.slow
 def test_a_folder_of_another_cluster_is_refused(tmp_path):
     ours, theirs = tmp_path / "ours", tmp_path / "theirs"
     opened(theirs).close()
@@ -295,6 +300,7 @@ def test_a_folder_of_another_cluster_is_refused(tmp_path):
         assert c.client().get("a") == "1"
 
 
+@pytest.mark.slow
 def test_a_folder_of_an_earlier_release_may_lack_copies(tmp_path):
     """After a kill between the record and its copies, or when a node's folder comes back from a backup."""
     with opened(tmp_path) as c:
@@ -306,6 +312,7 @@ def test_a_folder_of_an_earlier_release_may_lack_copies(tmp_path):
         assert c.client().get("a") == "1"
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("transport", cases(["inproc"], ["ipc"]))
 def test_an_added_node_starts_although_its_folder_is_gone(tmp_path, transport):
     options = {"nodes": 1, "spares": 3, "transport": transport}
@@ -326,6 +333,7 @@ def test_an_added_node_starts_although_its_folder_is_gone(tmp_path, transport):
 # --- nodes by hand ---
 
 
+@pytest.mark.slow
 def test_a_node_by_hand_refuses_another_mode_and_changes_no_byte(tmp_path):
     hand = ByHand(tmp_path, 1, ('protocol = "primary-backup"', "[options]", 'mode = "async"'))
     try:
@@ -373,6 +381,7 @@ def fill(folder, value, protocol="raft", **options):
         c.client().put("a", value)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("protocol", "options", "lost"),
     [("raft", {"quorum": "two-thirds"}, None), ("raft", {}, "n3"), ("primary-backup", {}, None)],
@@ -384,6 +393,7 @@ def test_more_nodes_are_refused_if_they_could_not_get_the_data(tmp_path, protoco
     assert "nodes=3" in refusal(tmp_path, q.ArgumentError, protocol, nodes=5, **options)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("protocol", cases(["raft"], ["multi-paxos"]))
 def test_new_nodes_count_for_further_growth_once_they_have_caught_up(tmp_path, protocol):
     fill(tmp_path, "1", protocol)
@@ -398,6 +408,7 @@ def test_new_nodes_count_for_further_growth_once_they_have_caught_up(tmp_path, p
         assert c.client().get("a") == "2"
 
 
+@pytest.mark.slow
 def test_data_that_was_away_opens_when_all_of_it_is_back(tmp_path):
     def bring_back(node):
         shutil.rmtree(folder / node)
@@ -416,6 +427,7 @@ def test_data_that_was_away_opens_when_all_of_it_is_back(tmp_path):
         assert c.client().get("a") == "1"
 
 
+@pytest.mark.slow
 def test_a_node_of_a_copy_that_has_run_apart_is_refused(tmp_path):
     ours, copy = tmp_path / "ours", tmp_path / "copy"
     fill(ours, "1")
@@ -435,6 +447,7 @@ def test_a_node_of_a_copy_that_has_run_apart_is_refused(tmp_path):
         assert c.client().get("a") == "2"
 
 
+@pytest.mark.slow
 def test_a_folder_without_root_files_keeps_its_record(tmp_path):
     fill(tmp_path, "1")
     for root in tmp_path.glob("n*/root"):

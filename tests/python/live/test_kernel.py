@@ -88,6 +88,7 @@ def gone(folder: Path, taken: set[str]) -> bool:
     return not processes(folder) and not list(folder.glob("quorate*")) and not taken & listening()
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("end", cases(["restart", "kill"], ["restart now", "shutdown"]))
 def test_the_end_of_a_kernel_leaves_nothing_behind(end, tmp_path):
     """Restarting (politely or at once), killing, shutting down: its nodes end, paused ones too."""
@@ -114,6 +115,7 @@ def test_the_end_of_a_kernel_leaves_nothing_behind(end, tmp_path):
             manager.shutdown_kernel(now=True)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("wait", ["await c.aio.run(1e6)", "c.run(1e6)"])
 def test_an_interrupt_ends_the_wait_alone(wait, tmp_path):
     """The kernel's interrupt goes to its whole process group; the nodes are not in it, and live on."""

@@ -15,6 +15,7 @@ def live(**options) -> q.Cluster:
         pytest.skip(str(error))
 
 
+@pytest.mark.slow
 def test_the_main_job_live():
     """Simulated and live agree on every verdict."""
     verdicts = []
@@ -40,6 +41,7 @@ def test_the_main_job_live():
     assert verdicts[0] == verdicts[1] and set(verdicts[0].values()) == {"ok"}
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("transport", ["inproc", "ipc", "tcp"])
 def test_what_nobody_looks_at_is_only_counted(transport):
     """There is no trace and no hash; faults, clients and their history work as usual."""

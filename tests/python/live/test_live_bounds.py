@@ -35,6 +35,7 @@ def ask(c: q.Cluster) -> None:
         pass
 
 
+@pytest.mark.slow
 @pytest.mark.filterwarnings("ignore:.*ignores the value")
 @pytest.mark.parametrize("protocol", BOUND)
 def test_a_process_that_was_stopped_is_named(protocol: str):
@@ -91,6 +92,7 @@ def test_who_needs_no_bound_has_none_to_break():
         assert result.assumption is None and "assumption" not in str(result)
 
 
+@pytest.mark.slow
 @pytest.mark.filterwarnings("ignore:.*ignores the value")
 def test_a_replay_names_what_was_broken_too(tmp_path: Path):
     """The replay sees from the captured times that a fault delayed a message beyond the bound."""

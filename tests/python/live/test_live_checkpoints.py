@@ -15,6 +15,7 @@ VALUE = "v" * (255 * 1024)
 KEYS = 256 if LONG_FORM else 64  # 64 MiB, or 16
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("transport", cases(["inproc"], ["tcp"]))
 def test_a_large_checkpoint_is_written_under_load(tmp_path: Path, transport: str) -> None:
     """On all nodes at once; and all is read back after a restart of everything."""

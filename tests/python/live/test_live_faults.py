@@ -92,6 +92,7 @@ def trouble(
     return messages(c, source, target, begin, end)
 
 
+@pytest.mark.slow
 def test_loss(pair: tuple[q.Cluster, int, int]) -> None:
     """A lost message never arrives. The opposite direction still works."""
     c, leader, follower = pair
@@ -105,6 +106,7 @@ def test_loss(pair: tuple[q.Cluster, int, int]) -> None:
     assert all(m.dropped == [LOSS] for m in messages(c, follower, leader, begin, c.now))
 
 
+@pytest.mark.slow
 def test_delay(pair: tuple[q.Cluster, int, int]) -> None:
     """Each message arrives that much later, and no message overtakes another."""
     c, leader, follower = pair
@@ -113,6 +115,7 @@ def test_delay(pair: tuple[q.Cluster, int, int]) -> None:
     assert [m.received[0] for m in found] == sorted(m.received[0] for m in found)
 
 
+@pytest.mark.slow
 def test_slow(pair: tuple[q.Cluster, int, int]) -> None:
     """A slow node sees everything late."""
     c, leader, follower = pair
@@ -120,6 +123,7 @@ def test_slow(pair: tuple[q.Cluster, int, int]) -> None:
     assert all(m.received[0] - m.sent >= 80 * MS for m in found)
 
 
+@pytest.mark.slow
 def test_bandwidth(pair: tuple[q.Cluster, int, int]) -> None:
     """A large message waits for its bytes to leave, and later messages wait for it."""
     c, leader, follower = pair
@@ -136,6 +140,7 @@ def test_bandwidth(pair: tuple[q.Cluster, int, int]) -> None:
     assert all(m.received[0] >= large.received[0] for m in arrived() if m.sent > large.sent)
 
 
+@pytest.mark.slow
 def test_duplicate(pair: tuple[q.Cluster, int, int]) -> None:
     """Each message arrives twice."""
     c, leader, follower = pair
@@ -143,6 +148,7 @@ def test_duplicate(pair: tuple[q.Cluster, int, int]) -> None:
         assert len(m.received) == 2
 
 
+@pytest.mark.slow
 def test_corrupt(pair: tuple[q.Cluster, int, int]) -> None:
     """A frame with a wrong bit arrives, and is rejected before the protocol reads it."""
     c, leader, follower = pair
@@ -151,6 +157,7 @@ def test_corrupt(pair: tuple[q.Cluster, int, int]) -> None:
     eventually(c, lambda: c.status().nodes[follower - 1].rejected >= len(found))
 
 
+@pytest.mark.slow
 def test_reorder(pair: tuple[q.Cluster, int, int]) -> None:
     """Some messages are overtaken by later ones."""
     c, leader, follower = pair
@@ -164,6 +171,7 @@ def test_reorder(pair: tuple[q.Cluster, int, int]) -> None:
     eventually(c, overtaken)
 
 
+@pytest.mark.slow
 def test_a_partition_drops_at_both_ends(pair: tuple[q.Cluster, int, int]) -> None:
     """A message in flight when a partition begins does not arrive. A message sent during it does not leave,
     even if it would arrive after its end. A one-way partition cuts one direction.
@@ -234,6 +242,7 @@ def least_time_between_rings(c: q.Cluster, begin: float) -> float:
     return min((b - a for a, b in pairwise(times)), default=math.inf) / 1e9
 
 
+@pytest.mark.slow
 def test_skew() -> None:
     """The wall clock jumps, and the monotonic clock never does. Drift makes both run faster, so timers fire
     early.
@@ -256,6 +265,7 @@ def test_skew() -> None:
         eventually(c, lambda: least_time_between_rings(c, first.latest) < 0.09)
 
 
+@pytest.mark.slow(but=["inproc"])
 def test_a_cancelled_plan(pair: tuple[q.Cluster, int, int]) -> None:
     """Active faults end, and no new fault begins."""
     c, leader, other = pair

@@ -44,6 +44,7 @@ def run(program: str, *arguments: str) -> str:
     return done.stdout
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("transport", ALL)
 def test_a_child_neither_uses_nor_ends_its_parents_cluster(transport: str):
     """The child's calls are refused by name; its exit and a cluster of its own leave the parent's at work."""
@@ -83,6 +84,7 @@ c.close()
     assert "own: True ok" in printed and "parent: ok" in printed
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("transport", APART)
 def test_a_child_that_stays_holds_nothing_up(transport: str):
     """Forked children inherit the nodes' control sockets. Killed nodes are still seen as dead, and closing
@@ -114,6 +116,7 @@ for pid in stays:
     assert printed.split() == ["ok", "True"]
 
 
+@pytest.mark.slow
 def test_what_a_scripts_node_starts_holds_nothing_up():
     """A node forks, starts a program, and dies. The owner sees its death, although both children live on and
     the fork has the node's control socket. The fork still locks the folder, and a restart reports that.
@@ -152,6 +155,7 @@ with PatientCluster(Parent, nodes=2, runtime="live", transport="tcp") as c:
     assert "the data folder" in why and "is in use by another node or process" in why
 
 
+@pytest.mark.slow(but=["True"])
 @pytest.mark.parametrize("ignored", (False, True))
 def test_an_owner_that_leaves_no_exit_status(ignored: bool):
     """If SIGCHLD is ignored, or the program waits for every child, nodes still die, restart and end. The
@@ -192,6 +196,7 @@ c.close()
         assert all("signal 9" in reason or "waits for every child" in reason for reason in reasons)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("transport", ALL)
 def test_a_child_does_not_keep_a_closed_clusters_folder(transport: str, tmp_path: Path):
     """A forked child inherits its parent's locks, but the folder of the closed cluster is still free."""

@@ -14,6 +14,7 @@ except q.UnsupportedError as error:  # a build without the live runtime
     pytest.skip(str(error), allow_module_level=True)
 
 
+@pytest.mark.slow
 def test_a_plan_that_is_always_ahead_holds_nobody_up():
     """Crashes every 2 ms, faster than processes start. Status, faults and closing still work, although the
     plan has no end.

@@ -23,6 +23,7 @@ def live(transport: str = "ipc", **options: object) -> q.Cluster:
     return PatientCluster("raft", machine=Sum, runtime="live", transport=transport, **options)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("transport", cases(["ipc"], ["tcp"]))
 def test_a_machine_lives_dies_and_comes_back(transport: str):
     """Each command counts once, whichever node is killed. Snapshots restore a node that has lost
@@ -47,6 +48,7 @@ def test_a_machine_lives_dies_and_comes_back(transport: str):
         assert c.check().verdict == "ok"
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("command", "reason"), [("one", "ValueError: invalid literal for int()"), ("loop", "EndlessLoop")]
 )
@@ -62,6 +64,7 @@ def test_what_a_machine_raises_is_its_nodes_crash(command: str, reason: str):
         assert "live_machines.py" in c.tracebacks[0] and "Traceback" in c.tracebacks[0]
 
 
+@pytest.mark.slow
 def test_a_machine_that_is_not_deterministic_is_noticed():
     """Two nodes that answer one command differently are a violation, with its place in the log."""
     with live() as c:
@@ -90,6 +93,7 @@ def is_pending(pid: int, number: int) -> bool:
     return bool(int(mask, 16) >> (number - 1) & 1)
 
 
+@pytest.mark.slow
 def test_by_hand_a_second_ctrl_c_does_not_wait(tmp_path: Path):
     """The first Ctrl-C ends the node once its machine returns, which may be never. The second ends it at
     once.
@@ -108,6 +112,7 @@ def test_by_hand_a_second_ctrl_c_does_not_wait(tmp_path: Path):
         hand.close()
 
 
+@pytest.mark.slow
 def test_by_hand_a_machine_is_served(tmp_path: Path):
     """It survives kill -9, a signal stops it, another machine is refused, replicas that differ are found."""
     hand = Served(tmp_path)

@@ -31,6 +31,7 @@ def kill(c: q.Cluster, node: int) -> None:
     c.run_until(lambda c: not c.status().nodes[node - 1].up, timeout=PATIENCE, every=0.001)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("transport", cases(["tcp"], ["inproc"]))
 def test_three_grow_to_five_and_shrink_to_three_under_load_and_kills(transport: str) -> None:
     """Then all restart one by one; every write that was acknowledged is there."""
@@ -74,6 +75,7 @@ def test_three_grow_to_five_and_shrink_to_three_under_load_and_kills(transport: 
         assert c.check().ok
 
 
+@pytest.mark.slow
 def test_a_later_cluster_has_the_members_that_the_folder_has(tmp_path: Path) -> None:
     """That includes added members. A cluster that would lack one is refused: it could lose acknowledged
     writes.
@@ -96,6 +98,7 @@ def test_a_later_cluster_has_the_members_that_the_folder_has(tmp_path: Path) -> 
             live("inproc", **folder, **wrong)
 
 
+@pytest.mark.slow(but=["inproc"])
 @pytest.mark.parametrize("transport", ["inproc", "ipc"])
 def test_one_that_cannot_start_is_a_member_that_is_down(transport: str, tmp_path: Path) -> None:
     with live(transport, disk="folder", data=str(tmp_path)) as c:

@@ -37,6 +37,7 @@ def calm(text: str) -> list[str]:
     return [line for line in lines(text) if not any(what in line for what in busy)]
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("transport", TRANSPORTS)
 def test_a_folder_of_logs(transport: str, tmp_path: Path):
     """The log says started, leads, crashed, recovered. Threads share one file, and each process has its
@@ -63,6 +64,7 @@ def test_a_folder_of_logs(transport: str, tmp_path: Path):
     assert f"info n{other} is paused" in own and f"info n{other} resumes" in own
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("transport", TRANSPORTS)
 def test_quiet_by_default(transport: str, capfd: pytest.CaptureFixture[str], monkeypatch: pytest.MonkeyPatch):
     """A plan's faults cause no warning, and `off` is silent. QUORATE_LOG applies if the option is not
@@ -80,6 +82,7 @@ def test_quiet_by_default(transport: str, capfd: pytest.CaptureFixture[str], mon
         assert bool(said) == (level == "info")
 
 
+@pytest.mark.slow
 def test_what_is_wrong_is_said(capfd: pytest.CaptureFixture[str], tmp_path: Path):
     """The log explains a node killed from outside, and a script that raised. A script's prints go to its
     node's file.
@@ -117,6 +120,7 @@ def test_what_cannot_be_is_said(options: dict[str, object], reason: str):
             PatientCluster("raft", **{"runtime": "live", "transport": transport, **options})
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("transport", TRANSPORTS)
 def test_metrics(transport: str):
     """The metrics agree with the status, have descriptions and survive a restart. One is the time without a
@@ -160,6 +164,7 @@ def test_metrics(transport: str):
         c.run_until(lambda c: samples(ports[leader])["quorate_leaderless_seconds_total", name] > first)
 
 
+@pytest.mark.slow
 def test_a_node_by_hand_has_both(tmp_path: Path):
     """Two lines in its cluster file give a node the same log as every live node, and a metrics page on that
     port.
@@ -178,6 +183,7 @@ def test_a_node_by_hand_has_both(tmp_path: Path):
     assert said[0].startswith("info n1 started") and "info n1 is leader of term 1" in said
 
 
+@pytest.mark.slow
 def test_metrics_have_the_leader_of_each_shard():
     with live("inproc", shards=3, metrics=0, log="error", **STEADY) as c:
         c.wait_leader()
@@ -201,6 +207,7 @@ def ask(port: int, request: bytes) -> bytes:
         return answer
 
 
+@pytest.mark.slow
 def test_nobodys_bad_request():
     """Garbage, overlong or binary requests, and other verbs and paths get an error. A silent client gets one
     second.

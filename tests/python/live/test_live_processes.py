@@ -27,6 +27,7 @@ def assert_all_held(printed: str) -> None:
     assert len(re.findall(r"^[a-z-]+ +ok |^committed-never-truncated +nothing to judge", printed, re.M)) == 11
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("transport", APART)
 def test_the_first_cluster(transport: str):
     """The manual's script, unchanged except for its runtime: the same lines, and every property ok."""
@@ -41,6 +42,7 @@ def test_the_first_cluster(transport: str):
     assert_all_held(printed.stdout)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("transport", APART)
 def test_the_first_cluster_in_lua(transport: str):
     """The same from Lua."""
@@ -57,6 +59,7 @@ def test_the_first_cluster_in_lua(transport: str):
     assert_all_held(printed.stdout)
 
 
+@pytest.mark.slow
 def test_examples():
     """The two examples end in a verdict."""
     needs_processes()
@@ -69,6 +72,7 @@ def test_examples():
         assert "linearizability            ok" in done.stdout
 
 
+@pytest.mark.slow
 def test_faults_are_what_the_system_knows_them_by():
     """crash ends the process, pause stops it, resume continues it; each shows in the system's own tables."""
     with cluster("tcp", nodes=3) as c:
@@ -98,6 +102,7 @@ def test_faults_are_what_the_system_knows_them_by():
 ANSWERING = [str(p["name"]) for p in q.protocols() if p["name"] != "null"]  # null only passes messages on
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("protocol", ANSWERING)
 def test_every_protocol_runs_in_processes(protocol: str):
     """Each protocol gets its options, detector and quorum rule, and survives the kill and restart of a
@@ -120,6 +125,7 @@ def test_every_protocol_runs_in_processes(protocol: str):
         assert result.verdict == "ok" or result.assumption, str(result)  # a machine so busy breaks the bound
 
 
+@pytest.mark.slow
 def test_nodes_say_what_they_take():
     """A process's memory is within its budget, which follows from the options; a thread has neither."""
     needs_processes()
@@ -136,6 +142,7 @@ def test_nodes_say_what_they_take():
         assert c.status().nodes[0].memory_budget == 0
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("transport", ["ipc", "tcp"])
 def test_closing_leaves_nothing(transport: str, monkeypatch: pytest.MonkeyPatch, tmp_path: Path):
     """No process, folder, descriptor or thread stays: closed, left by an exception, or never begun."""
@@ -170,6 +177,7 @@ os.kill(os.getpid(), signal.SIGKILL)
 """
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("transport", ["ipc", "tcp"])
 def test_a_killed_owner_leaves_nothing(transport: str, tmp_path: Path):
     """kill -9 of the owner, with one node stopped: every process ends and the private folder goes."""
@@ -189,6 +197,7 @@ def test_a_killed_owner_leaves_nothing(transport: str, tmp_path: Path):
     assert eventually(lambda: not list(tmp_path.iterdir()))
 
 
+@pytest.mark.slow
 def test_processes_that_the_system_holds_up_go_on():
     """Stopped from outside in the middle of their work, again and again, for longer than a heartbeat: no
     timer rings without end afterwards, and the cluster works on.
@@ -244,6 +253,7 @@ def test_a_folder_that_cannot_be_opened_again_is_named(tmp_path: Path):
         assert c.check().verdict == "ok"
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("transport", APART)
 def test_twenty_processes(transport: str):
     """More peers, keys and connections than the initial size of any table."""
@@ -278,6 +288,7 @@ def listening(pid: int) -> set[str]:
     return found
 
 
+@pytest.mark.slow
 def test_nobody_listens_beyond_this_host():
     """Neither the nodes nor their owner take connections on another address than 127.0.0.1."""
     with cluster("tcp", nodes=3, metrics=0) as c:

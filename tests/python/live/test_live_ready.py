@@ -26,6 +26,7 @@ FIRST: dict[str, Callable[[q.Cluster], object]] = {
 }
 
 
+@pytest.mark.slow(but=["inproc-benor", "inproc-bully", "inproc-paxos"])
 @pytest.mark.parametrize("protocol", FIRST)
 @pytest.mark.parametrize("transport", cases(["inproc", "tcp"], ["ipc"]))
 def test_the_first_proposal_loses_no_message(protocol: str, transport: str):
@@ -36,6 +37,7 @@ def test_the_first_proposal_loses_no_message(protocol: str, transport: str):
         assert c.check().counts["dropped"] == 0
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("transport", cases(["ipc"], ["tcp"]))
 def test_the_first_proposal_of_a_script_is_heard(transport: str):
     """A script sends each proposal only once. All other nodes hear it, although interpreters start slowly."""

@@ -42,6 +42,7 @@ def first_is_heard(c: q.Cluster) -> bool:
     return all("'first'" in heard(c, node) for node in (2, 3))
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("transport", cases(["ipc"], ["tcp"]))
 def test_a_script_lives_dies_and_comes_back(transport: str):
     """Messages, a crash by SIGKILL, a restart that recovers persisted values, and a wipe that loses them."""
@@ -68,6 +69,7 @@ def test_a_script_lives_dies_and_comes_back(transport: str):
         assert c.check().verdict == "ok"
 
 
+@pytest.mark.slow
 def test_what_a_handler_raises_is_that_nodes_crash():
     """The reason is in the status, and the traceback in the cluster. The other nodes go on, and limits
     hold.
@@ -86,6 +88,7 @@ def test_what_a_handler_raises_is_that_nodes_crash():
         assert c.status().counts["raised"] == 3
 
 
+@pytest.mark.slow
 def test_closing_leaves_nothing_even_of_a_node_that_never_comes_back(
     monkeypatch: pytest.MonkeyPatch, tmp_path: Path
 ):
@@ -101,6 +104,7 @@ def test_closing_leaves_nothing_even_of_a_node_that_never_comes_back(
     assert own_things() <= before and not list(tmp_path.iterdir())
 
 
+@pytest.mark.slow
 def test_a_detectors_opinion_reaches_the_script():
     """Live, and simulated."""
     for options in ({"runtime": "live", "transport": "ipc"}, {}):
@@ -147,6 +151,7 @@ def test_a_class_of_main_travels_by_value_and_dies_with_its_owner():
     assert eventually(lambda: not any(state(pid) for pid in mine))
 
 
+@pytest.mark.slow
 def test_a_class_of_a_file_that_cannot_be_imported(tmp_path: Path, monkeypatch: pytest.MonkeyPatch):
     """As `quorate grade FILE.py` loads it: by value, with the module's globals."""
     pytest.importorskip("cloudpickle")

@@ -32,6 +32,7 @@ def write(client: q.Client, writes: int) -> None:
         client.put(f"k{number % 8}", VALUE)
 
 
+@pytest.mark.slow(but=["crash"])
 @pytest.mark.parametrize("how", ["pause", "crash"])
 def test_a_peer_that_takes_nothing_holds_up_nobody(how: str):
     """Its queue fills, and stays full for good. The others go on committing."""

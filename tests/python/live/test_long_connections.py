@@ -124,6 +124,7 @@ def test_a_wait_keeps_its_client():
         assert waiting.result().value == "v"
 
 
+@pytest.mark.slow
 def test_dropped_requests_do_not_use_up_a_connection(hand):
     with hand.connect() as r:
         for _ in range(90):
@@ -132,6 +133,7 @@ def test_dropped_requests_do_not_use_up_a_connection(hand):
             assert r.get("absent") is None
 
 
+@pytest.mark.slow
 def test_a_simulation_frees_dropped_clients_only_when_it_is_full():
     with q.Cluster("raft", nodes=1, record="none") as c:
         held = c.client()
@@ -142,6 +144,7 @@ def test_a_simulation_frees_dropped_clients_only_when_it_is_full():
 # --- timeouts ---
 
 
+@pytest.mark.slow
 def test_a_call_outlasts_the_timeout_of_its_cluster():
     with q.Cluster("raft") as c:
         client = c.client()
@@ -178,6 +181,7 @@ def test_a_live_call_outlasts_the_timeout_of_its_cluster():
         c.client().put("a", "1", timeout=PATIENCE)
 
 
+@pytest.mark.slow
 def test_the_same_in_lua(hand):
     run_lua(f"""
         local q = require "quorate"

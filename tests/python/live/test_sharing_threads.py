@@ -31,6 +31,7 @@ def together(work: Callable[[int], None], count: int = THREADS) -> list[threadin
     return threads
 
 
+@pytest.mark.slow
 def test_threads_write_once_through_one_connection(hand: ByHand) -> None:
     """Also while the leader is killed, and comes back; other calls of the connection go on meanwhile."""
     answers: list[tuple[str, int]] = []
@@ -61,6 +62,7 @@ def test_threads_write_once_through_one_connection(hand: ByHand) -> None:
             assert lengths[text] == sum(len(one) + 1 for one in written[: i + 1])
 
 
+@pytest.mark.slow
 def test_threads_take_turns_at_one_client(hand: ByHand) -> None:
     """A thread that has not waited for its own last operation is still refused."""
     with hand.connect() as r:
@@ -79,6 +81,7 @@ def test_threads_take_turns_at_one_client(hand: ByHand) -> None:
             client.start("put", "x", "3")
 
 
+@pytest.mark.slow
 def test_closing_a_connection_that_threads_wait_for(hand: ByHand) -> None:
     """Each is told that it was closed, and how its write ended."""
     told: list[q.QuorateError] = []
@@ -110,6 +113,7 @@ def test_closing_a_connection_that_threads_wait_for(hand: ByHand) -> None:
         r.get("x")
 
 
+@pytest.mark.slow
 def test_an_interrupt_ends_the_wait_of_one_thread(hand: ByHand) -> None:
     """The others wait on, and the connection serves the interrupted one again."""
     inside = threading.Event()
@@ -133,6 +137,7 @@ def test_an_interrupt_ends_the_wait_of_one_thread(hand: ByHand) -> None:
         assert [r.get(f"y{i}") for i in range(3)] == ["1"] * 3
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("transport", ["inproc", "tcp"])
 def test_threads_share_a_live_cluster(transport: str) -> None:
     """Each gets the results of its own proposals; a function that one of them runs may wait for another."""

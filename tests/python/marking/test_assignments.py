@@ -37,7 +37,6 @@ WRONG = {
 
 
 @pytest.mark.long
-@pytest.mark.slow
 @pytest.mark.parametrize("name", WRONG)
 def test_each_wrong_solution_loses_points_and_is_told_why(name, tmp_path):
     marks = q.mark(ASSIGNMENTS / name / "solutions", ASSIGNMENTS / name / "exam.py", feedback=tmp_path)
@@ -79,7 +78,6 @@ def test_a_scenario_finds_figure_8(tmp_path):
 
 
 @pytest.mark.long
-@pytest.mark.slow
 def test_the_benchmark():
     assert runpy.run_path(str(ROOT / "bench/marking.py"))["main"]("counter", "2") == 0
 

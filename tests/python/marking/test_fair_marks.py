@@ -57,6 +57,7 @@ def loaded(tmp_path, monkeypatch):
         sys.modules.pop(name, None)
 
 
+@pytest.mark.slow(but=["global", "import"])
 @pytest.mark.parametrize("way", COUNTERS)
 def test_sharing_that_only_the_states_show(tmp_path, loaded, way):
     code, words = COUNTERS[way]
@@ -64,6 +65,7 @@ def test_sharing_that_only_the_states_show(tmp_path, loaded, way):
     assert grade.points == 0 and grade["no-sharing"].text.startswith(f"nodes share {words}")
 
 
+@pytest.mark.slow
 def test_sharing_that_only_a_verdict_shows(tmp_path, loaded):
     kind = loaded(SHARES % (COUNTERS["global"][0], "own", "add()"))
     exam = (
@@ -188,8 +190,8 @@ def test_a_missing_leader_is_no_mistake_of_the_exam(tmp_path):
     assert {grade[name].verdict for name in calls} == {"violated"}
 
 
-@pytest.mark.skipif(sys.platform != "linux", reason="programs need Linux")
 @pytest.mark.slow
+@pytest.mark.skipif(sys.platform != "linux", reason="programs need Linux")
 def test_the_feedback_on_programs_that_fail(tmp_path):
     exam = "nodes, seeds, events, workload, clients = 1, 1, 1, 'echo', {'time_limit': 1}"
     *programs, checks = write(
@@ -251,7 +253,7 @@ def test_a_picture_labels_a_message_that_was_sent_before_it_begins():
         assert ">hello<" in c.trace.svg(between=("20ms", "1s"))
 
 
-@pytest.mark.slow
+@pytest.mark.slow(but=["def p(run): return run.states[1]['key'] == 'classified'"])
 @pytest.mark.parametrize(
     "check",
     [
@@ -267,7 +269,6 @@ def test_feedback_quotes_no_exam_and_blames_no_needless_crash(tmp_path, check):
     assert "classified" not in (tmp_path / "a.html").read_text() + grade.to_json()
 
 
-@pytest.mark.slow
 @pytest.mark.skipif(not shutil.which("lua5.4"), reason="there is no Lua")
 def test_nodes_in_lua_are_copied_and_keep_their_declarations(tmp_path, monkeypatch):
     for name, value in lua_environment().items():
@@ -409,6 +410,7 @@ def slow(c):
     assert "follows the fault" in grade.cause and ">hello<" in (tmp_path / "p.html").read_text("utf-8")
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("down", "first", "place"),
     [(0, "state = 0", "state"), (0.01, "state = {'a': 1}", "state['b']"), (0, "known = 0", "known")],

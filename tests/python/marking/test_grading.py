@@ -28,6 +28,7 @@ def protocol(what: str, checkers: str):
     return Small
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("case", CASES, ids=lambda c: f"{c['way']} {c.get('options', '')}")
 def test_the_cases_of_every_language(case):
     kind, options = protocol(case["way"], case.get("judged_by", "")), case.get("options", {})

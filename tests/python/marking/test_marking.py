@@ -244,7 +244,6 @@ def test_time_without_a_processor_does_not_count(monkeypatch):
     assert worker._used["time"] == 0.02
 
 
-@pytest.mark.slow
 def test_a_path_is_graded_apart_with_any_property(tmp_path):
     unordered = NODE + PROPOSE + "self.reply(ticket, ''.join(set('abcdefgh')))\n"
     (file,) = write(tmp_path, {"orders.py": unordered})
@@ -295,7 +294,6 @@ def test_hand_ins_in_lua(tmp_path, monkeypatch):
 # --- a class in one command ---
 
 
-@pytest.mark.slow
 def test_endings_in_capitals_are_marked(tmp_path, monkeypatch):
     monkeypatch.chdir(tmp_path)
     write(tmp_path / "in", {"A.PY": ANSWERS, "b/P.Py": ANSWERS, "C.PY": "import time\n" + ANSWERS})
@@ -306,6 +304,7 @@ def test_endings_in_capitals_are_marked(tmp_path, monkeypatch):
     assert "does not allow the import of time" in rows[1]["message"]
 
 
+@pytest.mark.slow
 def test_a_class_in_one_command(tmp_path, capsys, monkeypatch):
     monkeypatch.chdir(tmp_path)
     files = {"=1+1, x.py": ANSWERS, "b/p.py": "import own\n" + ANSWERS, "b/own.py": "", "c.py": "import time"}
@@ -369,7 +368,6 @@ def test_feedback_repeats_the_failure_and_keeps_the_secret(tmp_path, capsys):
     assert done.returncode == 1 and "same-total is violated" in done.stdout, done.stderr
 
 
-@pytest.mark.slow
 def test_an_exam_replaces_the_specification_and_the_workload(tmp_path):
     """The class's own invariant would end each run before its faults."""
     sly = COUNTS + "    invariants = [lambda nodes: False]\n    workload = 'echo'\n"
@@ -413,8 +411,8 @@ for line in sys.stdin:
 """
 
 
-@virtual
 @pytest.mark.slow
+@virtual
 def test_hand_ins_that_are_programs(tmp_path):
     script = f"#!{Path(sys.executable).resolve()} -SI\n" + ECHO % 'm["body"]["echo"]'
     write(tmp_path / "in", {"right/node": script, "wrong.py": ECHO % "1"})[0].chmod(0o755)

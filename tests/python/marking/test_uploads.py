@@ -316,7 +316,6 @@ def test_a_zip_is_marked_once_and_a_notebook_replays(tmp_path):
     assert "ZeroDivisionError" in done.stdout and "has changed" not in done.stderr, done.stderr
 
 
-@pytest.mark.slow
 @pytest.mark.skipif(
     sysconfig.get_platform() != "linux-x86_64", reason="Gradescope runs no other installation"
 )

@@ -252,6 +252,7 @@ def test_similar_names_get_a_warning_and_a_dialect_that_spreads_them(names, vnod
     assert moved and moved <= {(move.source, move.target) for move in q.moves(old, ring)}
 
 
+@pytest.mark.slow
 def test_no_two_names_share_points_when_they_are_hashed_twice():
     for size in range(2, 18):
         for at in range(size - 1):

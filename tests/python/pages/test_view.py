@@ -67,6 +67,7 @@ def test_picture_says_what_it_leaves_out() -> None:
         assert re.search(rf">\d+ of {sent} messages are drawn", c.trace.svg())
 
 
+@pytest.mark.slow
 def test_lost_messages_are_always_drawn(browser: Browser, tmp_path: Path) -> None:
     """A new leader is elected because no node heard the old one. Picture and page show the lost messages."""
     with q.Cluster("raft", nodes=3, seed=3) as c:
@@ -102,6 +103,7 @@ def test_the_first_decision_is_drawn() -> None:
     assert "decides &quot;late&quot;" in picture and ">accept &quot;late&quot;" in picture
 
 
+@pytest.mark.slow
 def test_values_stand_where_they_are_decided(browser: Browser, tmp_path: Path) -> None:
     """Proposals, messages and decisions show the value itself, in picture and page. Votes show their
     outcome.
@@ -135,6 +137,7 @@ def test_values_stand_where_they_are_decided(browser: Browser, tmp_path: Path) -
         assert ">elects n3" in c.trace.svg()
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("protocol", PROTOCOLS)
 def test_page_of_every_protocol(protocol: str, browser: Browser, tmp_path: Path) -> None:
     """It opens, draws every message and asks for nothing; no number in it is too large for a script."""
@@ -188,6 +191,7 @@ def failing() -> q.Cluster:
     return q.replay(forgetful())
 
 
+@pytest.mark.slow
 def test_safe_but_blocked(browser: Browser, tmp_path: Path) -> None:
     """If nothing is violated but the run is blocked, the page does not say that all is well."""
 
@@ -221,6 +225,7 @@ def test_safe_but_blocked(browser: Browser, tmp_path: Path) -> None:
         assert re.match(r"safe, but no decision for [12]\.\d s", verdict(c))
 
 
+@pytest.mark.slow
 def test_a_projector_and_keys(browser: Browser, tmp_path: Path) -> None:
     """At 1280x720 and 150 %, eight rows are seen below a violation, too; keys work before any click."""
     with failing() as c:
@@ -244,6 +249,7 @@ def test_a_projector_and_keys(browser: Browser, tmp_path: Path) -> None:
     assert all(word in legend for word in ("vote request", "lost", "leads", "stands for election", "down"))
 
 
+@pytest.mark.slow
 def test_violation_first(browser: Browser, tmp_path: Path) -> None:
     """The verdict, the step that violates it, and only what led to it; keys, slider and switches move on."""
     with failing() as c:
@@ -270,6 +276,7 @@ def test_violation_first(browser: Browser, tmp_path: Path) -> None:
     assert browser.run(count).startswith("step 1 of")
 
 
+@pytest.mark.slow
 def test_where_it_parts(browser: Browser, tmp_path: Path) -> None:
     """The page compares a failing run with the same run without the decisive event, and can show either."""
     with failing() as c:
@@ -315,6 +322,7 @@ def test_beside_another_run() -> None:
         one.html(beside=one)
 
 
+@pytest.mark.slow
 def test_no_arrow_looks_relayed(browser: Browser, tmp_path: Path) -> None:
     """No arrow passes through an event of a node between its ends, in the picture or in the page."""
     with q.Cluster("raft", nodes=5, seed=1) as c:
@@ -343,6 +351,7 @@ def test_no_arrow_looks_relayed(browser: Browser, tmp_path: Path) -> None:
         assert len(near) > 10 and min(near) >= 4
 
 
+@pytest.mark.slow
 def test_large_page(browser: Browser, tmp_path: Path) -> None:
     """100,000 events take at most 1.2 MB; the page says which events it lacks."""
     with q.Cluster("raft", nodes=5, seed=1) as c:
@@ -374,6 +383,7 @@ def test_what_nodes_hold_and_messages_say() -> None:
     assert any("previous_index 0" in text for text in texts)
 
 
+@pytest.mark.slow
 def test_members_that_change_have_words(browser: Browser, tmp_path: Path) -> None:
     """A run whose members come and go: its events have names, and say what changed."""
     with q.Cluster("raft", nodes=3, spares=1, seed=1) as c:
@@ -400,6 +410,7 @@ def test_captured_run(tmp_path: Path) -> None:
     assert any("vote_reply" in text and "granted 1" in text for text in model["texts"])
 
 
+@pytest.mark.slow
 def test_a_step_that_drops_cut_in_two(browser: Browser, tmp_path: Path) -> None:
     """A dropped message is an event of its receiver in the middle of the sender's step. The page must still
     show the sender's new state.
@@ -431,6 +442,7 @@ class Echo(q.Node):
         self.state["heard"] += 1
 
 
+@pytest.mark.slow
 def test_own_protocol(capsys: pytest.CaptureFixture[str], browser: Browser, tmp_path: Path) -> None:
     """The page shows its messages as they were written, and its state after each step. Nothing is printed
     twice.
@@ -456,6 +468,7 @@ def test_own_protocol(capsys: pytest.CaptureFixture[str], browser: Browser, tmp_
     assert max(browser.run("[...document.querySelectorAll('dt')].map(e => e.offsetHeight)")) < 25  # one line
 
 
+@pytest.mark.slow
 def test_history(browser: Browser, tmp_path: Path) -> None:
     """If a history is not linearizable, the page shows its operations, and marks the bad one."""
     found = q.campaign("raft", seeds=200, bug="read-before-confirm", save=None)
@@ -479,6 +492,7 @@ def test_verdict_in_a_notebook() -> None:
     assert "<iframe" not in result._repr_html_()
 
 
+@pytest.mark.slow
 def test_notebook_cell(browser: Browser, tmp_path: Path) -> None:
     """A cell has the page in a frame that may do nothing but run its script, and the picture below it."""
     with q.Cluster("raft", nodes=3, seed=3) as c:

@@ -32,6 +32,7 @@ def test_this_host_has_virtual_time() -> None:
     assert not lacks_virtual_time()
 
 
+@pytest.mark.slow
 @virtual
 def test_a_run_in_a_container_is_the_same_run(tmp_path: Path) -> None:
     ways = ["select", "epoll", "timerfd", "child", "interrupted", "thread-socket", "thread-signal"]
@@ -61,8 +62,8 @@ except q.ArgumentError as error:
 """
 
 
-@virtual
 @pytest.mark.slow
+@virtual
 def test_marking_gives_full_points_or_refuses(tmp_path: Path) -> None:
     for name, first in (
         ("plain", ""),
@@ -87,8 +88,8 @@ def test_a_failure_of_the_host_gives_no_mark(tmp_path: Path, monkeypatch: pytest
         q.grade(tmp_path / "node", workload="unique-ids", nodes=1, seeds=1)
 
 
-@virtual
 @pytest.mark.slow
+@virtual
 @pytest.mark.parametrize(("call", "code"), [("setuid(54320)", 3), ("prctl(4, 0, 0, 0, 0)", 0)])
 def test_hidden_memory_is_no_violation(tmp_path: Path, call: str, code: int) -> None:
     if os.geteuid() or not shutil.which("setpriv"):

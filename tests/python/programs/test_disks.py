@@ -17,7 +17,7 @@ from checkout import ROOT
 from lua_support import run_lua
 from program_support import DOCKER, LONG, PYTHON, command, contained, virtual
 
-pytestmark = [virtual, pytest.mark.slow]
+pytestmark = virtual
 EXAMPLES = ROOT / "examples/programs/python"
 IDLE = {"workload": "echo", "nodes": 1, "rate": 0, "files": "private"}
 PRELUDE = """
@@ -61,6 +61,7 @@ def snapshot(folder: Path) -> list[Any]:
     return [(p, p.lstat().st_ctime_ns, p.is_file() and p.read_bytes()) for p in sorted(folder.rglob("*"))]
 
 
+@pytest.mark.slow(but=["0"])
 @pytest.mark.parametrize("seed", range(100 if LONG else 4))
 def test_calls_on_files_give_what_the_kernel_gives(home: Path, seed: int) -> None:
     for name in ("a/a", "a/b/c", "b", "c/d", "fixed/a"):
@@ -76,6 +77,7 @@ def test_calls_on_files_give_what_the_kernel_gives(home: Path, seed: int) -> Non
         assert ours == kernels, number
 
 
+@pytest.mark.slow
 def test_files_are_private_survive_restarts_and_are_saved(home: Path) -> None:
     (home / "given").write_text("host")
     elsewhere = home.parent / "elsewhere"
@@ -210,6 +212,7 @@ for _ in range(2):
     assert (home.parent / "logs/n0.files/f").stat().st_blocks < 10_000
 
 
+@pytest.mark.slow
 def test_what_a_program_learns_of_files_and_the_machine_follows_the_seed(home: Path) -> None:
     source = """
 for name in range(1200): os.mknod(f'file number {name}')
@@ -268,6 +271,7 @@ except OSError as error: say(read('f'), error.errno, int(read('/proc/self/stat')
     assert said(home) == [("xx./script", 9, 0)] and not os.listdir(home)
 
 
+@pytest.mark.slow
 def test_a_lock_on_a_folder_is_private_and_memory_needs_power(home: Path) -> None:
     source = """
 import fcntl
@@ -280,6 +284,7 @@ say(read('/dev/shm/of a test')); create('/dev/shm/of a test'); os.sync()
     assert (said(home), said(home, "n1")) == ([None, "", None], [None])
 
 
+@pytest.mark.slow
 def test_power_cuts_within_each_sync_of_a_save(home: Path) -> None:
     source = """
 say(-1)
@@ -293,6 +298,7 @@ while not time.sleep(0.05):
     assert {before for before, after in pairwise(said(home)) if after == -1} >= {0, 1}
 
 
+@pytest.mark.slow
 def test_lost_bytes_are_listed_before_lost_names(home: Path) -> None:
     source = "os.fsync(f := create('log')); os.write(f, b'ab')\nfor name in range(99): create(str(name))"
     with cluster(home, source) as c:
@@ -330,6 +336,7 @@ def test_power_needs_private_disks(options: dict[str, Any]) -> None:
         q.Cluster(q.Program("/bin/cat"), workload="echo", nemesis="power", **options)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("name", "nodes", "right", "wrong"),
     [("sqlite_kv.py", 1, "synchronous=EXTRA", "synchronous=OFF"), ("raft.py", 3, "fsync", "no-fsync")],
@@ -375,6 +382,7 @@ say(os.read(removed, 3), read('f'))
     assert said(home) == ["a", "d/a", "b", (b"'c'", "host++++")] and snapshot(home) == before
 
 
+@pytest.mark.slow
 def test_to_start_a_script_leaves_the_parent_intact(home: Path) -> None:
     (home / "script").write_text("#!/bin/sh\necho $# >&2\n")
     (home / "script").chmod(0o755)
@@ -432,6 +440,7 @@ BUSY = "__import__('_thread').start_new_thread(lambda: [read('none') for _ in ra
 KILLED = "if not (child := os.fork()): os.sync()\ntime.sleep(0.01); os.kill(child, 9); os.wait()"
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("source", "sync", "cuts"),
     [("time.sleep(1); os.sync()", 0, 1), (f"time.sleep(1); {BUSY}; os.sync()", "30us", 1), (KILLED, "1s", 0)],
@@ -444,6 +453,7 @@ def test_a_fault_sees_a_sync_while_it_is_awaited(home: Path, source: str, sync: 
         assert c.check().workload["disks"]["cuts"] == cuts
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("files", ["private", "shared"])
 def test_work_on_files_takes_little_virtual_time(home: Path, files: str) -> None:
     source = """
@@ -463,6 +473,7 @@ def test_a_file_is_known_by_the_name_that_it_still_has(home: Path) -> None:
     assert said(home) == [f"{home}/a"]
 
 
+@pytest.mark.slow
 def test_damage_hits_a_file_of_the_server(home: Path) -> None:
     server = q.Server(setup="seq 999 >data", command="cksum data; sleep 9", cwd=home)
     with q.Cluster(server, nodes=1, logs=str(home.parent / "logs")) as c:

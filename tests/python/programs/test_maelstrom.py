@@ -57,6 +57,7 @@ def test_a_failed_cas_tells_both_values(service: str, value: Any, expected: Any,
     assert replies(*[write] * 8, cas)[-1]["text"] == f"current value {text}"  # lww-kv has two replicas
 
 
+@pytest.mark.slow
 @virtual
 def test_nodes_start_at_different_times_also_after_a_crash() -> None:
     def starts(**options: Any) -> list[str]:
@@ -72,6 +73,7 @@ def test_nodes_start_at_different_times_also_after_a_crash() -> None:
     assert len(set(starts(revision=1))) == 2
 
 
+@pytest.mark.slow
 @virtual
 def test_a_run_file_without_a_revision_runs_as_it_did() -> None:
     waits = program("odd.py", "counts")
@@ -134,6 +136,7 @@ for message in map(json.loads, sys.stdin):
 """
 
 
+@pytest.mark.slow
 @virtual
 @pytest.mark.parametrize(("habit", "verdict"), [("keeps", "ok"), ("forgets", "unknown")])
 def test_a_log_must_list_a_commit(habit: str, verdict: str) -> None:

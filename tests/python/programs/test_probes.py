@@ -9,7 +9,7 @@ import pytest
 import quorate as q
 from program_support import DOCKER, command, contained, program, virtual
 
-pytestmark = [virtual, pytest.mark.slow]
+pytestmark = virtual
 RUN = """
 with q.Cluster(q.Program({command}), nodes=1, workload="echo", rate=0, logs=".") as c:
     c.run(9)
@@ -24,6 +24,7 @@ def kernel() -> list[str]:
     return lines
 
 
+@pytest.mark.slow(but=["2-private"])
 @pytest.mark.parametrize(("seed", "files"), [(1, "shared"), (2, "private")])
 def test_virtual_time_agrees_with_the_kernel(
     kernel: list[str], seed: int, files: str, tmp_path: Path
@@ -35,6 +36,7 @@ def test_virtual_time_agrees_with_the_kernel(
         assert (tmp_path / "n0.log").read_text().splitlines() == kernel, c.check()["no-exception"]
 
 
+@pytest.mark.slow
 def test_it_agrees_in_a_container(kernel: list[str], tmp_path: Path) -> None:
     contained(DOCKER, RUN.format(command=command("probes.c")), tmp_path)
     assert (tmp_path / "n0.log").read_text().splitlines() == kernel

@@ -9,7 +9,7 @@ import pytest
 import quorate as q
 from program_support import PYTHON, virtual
 
-pytestmark = [virtual, pytest.mark.slow]
+pytestmark = virtual
 PRELUDE = """
 import json, sys, time
 extra, ignored = 0, None
@@ -50,12 +50,14 @@ def faults(result: q.CheckResult) -> list[str]:
     return [one["fault"] for one in result.workload["faults"]]
 
 
+@pytest.mark.slow
 def test_a_program_has_the_moment_broadcast() -> None:
     assert faults(checked(FLOOD, q.Plan().at(0, "isolate", on="broadcast", for_=0.1), nodes=3)) == [
         "partition"
     ]
 
 
+@pytest.mark.slow
 def test_a_crash_at_a_receipt_comes_after_the_program_has_read(tmp_path: Path) -> None:
     result = checked(FLOOD, q.Plan().at(0, "crash", on="receive:gossip", for_=0.1), logs=str(tmp_path))
     assert faults(result) == ["crash"] and any(
@@ -63,6 +65,7 @@ def test_a_crash_at_a_receipt_comes_after_the_program_has_read(tmp_path: Path) -
     )
 
 
+@pytest.mark.slow
 def test_any_json_has_a_kind_and_may_be_a_reply() -> None:
     assert faults(checked(f"extra = [2**63, chr(0)]{FLOOD}", q.Plan().at(0, "lose", on="send:gossip"))) == [
         "lose"
@@ -99,6 +102,7 @@ def test_a_node_that_is_gone_owes_no_final_read() -> None:
     assert checked(FLOOD, q.Plan().at(0.5, "crash", node=2, disk="gone")).verdict == "ok"
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("first", "plan", "verdict"),
     [
@@ -120,6 +124,7 @@ def test_the_nemesis_and_the_time_limit_begin_with_the_load() -> None:
     assert 4 < fault["start"] < 5 < fault["end"] < 5.02 and result.verdicts["broadcast"] == "violated"
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("start", [0, 1.5])
 def test_no_request_comes_before_topology_ok_after_a_restart(start: float) -> None:
     source = f"""import select; time.sleep({start})

@@ -46,12 +46,14 @@ def script(text: str, name: str = "node") -> Path:
 # --- messages ---
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("way", ["right", "forwards", "itself", "asks-first", "large"])
 def test_what_maelstrom_allows_works(way: str) -> None:
     result, ids = run(program("odd.py", way), nodes=2, rate=10)
     assert result.ok and len(ids) > 4 and not result.workload["unknown"], result
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("way", "said"),
     [
@@ -112,8 +114,8 @@ def test_a_mistaken_program_gets_advice_that_fits() -> None:
         c.load()
 
 
-@virtual
 @pytest.mark.slow
+@virtual
 @pytest.mark.filterwarnings("default")
 def test_the_commands_check_and_replay_what_a_test_saved(capsys: pytest.CaptureFixture[str]) -> None:
     odd = Path(shutil.copy(PROGRAMS / "odd.py", "odd.py"))
@@ -181,6 +183,7 @@ def test_a_pause_does_not_count_as_time_for_init() -> None:
         assert c.check().ok
 
 
+@pytest.mark.slow
 @virtual
 def test_campaigns_do_not_depend_on_their_jobs() -> None:
     options = {**SHORT, "nemesis": "partition,kill,pause", "nemesis_interval": 0.2}
@@ -188,8 +191,8 @@ def test_campaigns_do_not_depend_on_their_jobs() -> None:
     assert results[0].ok and results[0].hash == results[1].hash
 
 
-@virtual
 @pytest.mark.slow
+@virtual
 def test_another_process_defines_the_program_again() -> None:
     waits = program("waits.c", "none")
     assert pickle.loads(pickle.dumps(waits)) == waits
@@ -206,6 +209,7 @@ def test_a_sweep_measures_a_program() -> None:
     assert 0 < 3 * few < many
 
 
+@pytest.mark.slow
 @virtual
 def test_a_program_that_differs_is_not_deterministic(capsys: pytest.CaptureFixture[str]) -> None:
     result = q.campaign(program("odd.py", "differs"), 1, determinism="require", **SHORT)
@@ -214,6 +218,7 @@ def test_a_program_that_differs_is_not_deterministic(capsys: pytest.CaptureFixtu
     assert "the program is not deterministic" in capsys.readouterr().out
 
 
+@pytest.mark.slow
 @virtual
 def test_a_saved_run_holds_the_program() -> None:
     shutil.copy(PROGRAMS / "odd.py", "odd.py")
@@ -227,8 +232,8 @@ def test_a_saved_run_holds_the_program() -> None:
         assert c.check().ok
 
 
-@virtual
 @pytest.mark.slow
+@virtual
 def test_shrinking_has_a_budget(capsys: pytest.CaptureFixture[str]) -> None:
     faults = ["--nemesis", "partition,pause", "--nemesis-interval", "0.2"]
     assert main([*FLAGS, *faults, *words("odd.py", "counts")]) == 1
@@ -313,8 +318,8 @@ os.execv(sys.executable, [sys.executable, "-m", "quorate", *sys.argv[1:]])
 """
 
 
-@virtual
 @pytest.mark.slow
+@virtual
 def test_a_host_without_tracing_says_that_it_uses_real_time() -> None:
     line = [sys.executable, "-c", NO_TRACING, *FLAGS, *REAL, *words("waits.c", "none")]
     done = subprocess.run(line, capture_output=True, text=True)
@@ -364,6 +369,7 @@ def test_no_child_outlives_the_run(tmp_path: Path, flags: list[str], number: int
     assert eventually(lambda: not processes_in(tmp_path))
 
 
+@pytest.mark.slow(but=["True"])
 @pytest.mark.parametrize("real_time", [pytest.param(False, marks=virtual), True])
 def test_a_closed_cluster_leaves_nothing(tmp_path: Path, real_time: bool) -> None:
     before = len(os.listdir("/proc/self/fd"))
@@ -380,6 +386,7 @@ IDS = "-w unique-ids --node-count 2 --time-limit 3 --rate 400 --nemesis-interval
 LEASES = "-w lin-kv --node-count 3 --time-limit 5 --rate 100 --latency 20 --nemesis-interval 0.4 --seeds 8"
 
 
+@pytest.mark.slow
 @virtual
 @pytest.mark.skipif(not os.environ.get("QUORATE_PROGRAM_VERDICTS"), reason="with QUORATE_PROGRAM_VERDICTS=1")
 @pytest.mark.parametrize(

@@ -32,8 +32,8 @@ def case(name):
     return pytest.param(flags, fails, id=name, marks=() if short else pytest.mark.long)
 
 
-@virtual
 @pytest.mark.slow
+@virtual
 @pytest.mark.parametrize(("flags", "fails"), [*map(case, COMMANDS)])
 def test_a_command_of_the_guide(flags, fails, tmp_path):
     if not shutil.which(tool := BENCH["tool_for"](flags)):

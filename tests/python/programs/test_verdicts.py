@@ -33,6 +33,7 @@ def _in_a_folder(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.chdir(tmp_path)
 
 
+@pytest.mark.slow(but=["20-key-does-not-exist"])
 @virtual
 @pytest.mark.parametrize(("code", "name"), [(20, "key-does-not-exist"), (1000, None)])
 def test_errors_and_faults_are_told_with_the_programs_names(code: int, name: str | None) -> None:
@@ -112,6 +113,7 @@ def test_a_flag_with_a_typographic_dash_is_refused(word: str, capsys: pytest.Cap
     assert "dash" in capsys.readouterr().err
 
 
+@pytest.mark.slow
 @virtual
 @pytest.mark.parametrize(("more", "warns"), [({}, True), ({"determinism": "skip"}, False)])
 def test_runs_that_differ_are_a_warning(

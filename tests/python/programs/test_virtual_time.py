@@ -65,13 +65,13 @@ def test_a_skewed_clock_reaches_the_program() -> None:
     assert 3580 < walls[0] - walls[-1] < 3600
 
 
+@pytest.mark.slow
 def test_the_watchdog_ends_a_spin_once() -> None:
     result, _ = run(program("waits.c", "thread-spin"), nodes=3, watchdog=0.1)
     assert "computed for 0.1 s of processor time" in result["no-exception"].text
     assert result.verdict == "violated" and result.counts["raised"] == 1
 
 
-@pytest.mark.slow
 def test_a_wait_that_is_not_known_is_named() -> None:
     result, _ = run(program("waits.c", "blocked"), watchdog=0.5)
     assert result.verdict == "unknown"
@@ -149,6 +149,7 @@ print(os.wait()[0], own, child, os.getpid())
 """
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("files", ["shared", "private"])
 def test_all_ids_follow_the_seed(files: str, tmp_path: Path) -> None:
     first, again, other = (log_of(script(IDS), tmp_path, seed=seed, files=files) for seed in (1, 1, 2))
@@ -162,6 +163,7 @@ LOOPS = {
 }
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("loop", LOOPS)
 def test_a_loop_without_a_wait_ends_alike_in_each_run(loop: str, tmp_path: Path) -> None:
     first, again = (log_of(script(f"{LOOPS[loop]}\nprint(time.time_ns())"), tmp_path) for _ in range(2))
@@ -177,6 +179,7 @@ def test_go_neither_spins_nor_waits_for_its_monitor(processors: str, tmp_path: P
         assert first == again and int(first[0]) <= 30
 
 
+@pytest.mark.slow
 def test_a_batch_holds_messages_until_its_end(tmp_path: Path) -> None:
     def arrivals(**options: Any) -> list[int]:
         logged = {"logs": str(tmp_path), "log_received": True}

@@ -106,6 +106,7 @@ def test_a_run_file_replays_to_the_same_hash(protocol: str):
             assert int(c.hash, 16) == int(row["hash"])
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("protocol", PROTOCOLS)
 def test_examples(protocol: str):
     """The scripts run, and end in a verdict without a violation."""

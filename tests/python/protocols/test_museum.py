@@ -16,7 +16,14 @@ QUORATE = [sys.executable, "-m", "quorate"]
 FIRST_HIT = {"raft-figure-8": 32}
 
 
-@pytest.mark.slow
+@pytest.mark.slow(
+    but=[
+        "heartbeat-senders-clock",
+        "paxos-first-value",
+        "raft-figure-8",
+        "commit-second-thoughts",
+    ]
+)
 @pytest.mark.parametrize("exhibit", EXHIBITS, ids=lambda x: x.name)
 def test_exhibit(exhibit: Exhibit, monkeypatch: pytest.MonkeyPatch):
     """Within 1,000 seeds (these need fewer), by the named property; the story is told."""
@@ -30,6 +37,7 @@ def test_exhibit(exhibit: Exhibit, monkeypatch: pytest.MonkeyPatch):
     assert len(exhibit.story) > 100
 
 
+@pytest.mark.slow(but=["paxos-first-value"])
 @pytest.mark.parametrize("exhibit", [x for x in EXHIBITS if x.right], ids=lambda x: x.name)
 def test_what_mends_it_is_sound(exhibit: Exhibit):
     """On further seeds the right version violates nothing at all."""
@@ -46,6 +54,7 @@ def test_the_list_has_every_mistake():
     assert {row["protocol"] for row in listed("museum")} == {"museum"}
 
 
+@pytest.mark.slow
 def test_prove_on_the_command_line():
     """One JSON object; the exit code tells whether all were caught."""
     command = [

@@ -15,7 +15,7 @@ SWIM, PBFT, SHELF = (runpy.run_path(str(BENCH / f"{name}.py")) for name in ("swi
 LONG = bool(os.environ.get("QUORATE_LONG"))
 
 
-@pytest.mark.slow
+@pytest.mark.slow(but=["Swim"])
 @pytest.mark.parametrize("classic", [textbook.Swim, textbook.Pbft])
 def test_seeds_violate_nothing(classic):
     assert not q.campaign(classic, seeds=10 if LONG else 1).violations
@@ -27,8 +27,8 @@ def test_seeds_find_the_mistake_and_it_shrinks_and_replays(classic):
     SHELF["mistake_is_found"](textbook.MISTAKES[classic])
 
 
-@pytest.mark.filterwarnings("ignore:.*all nodes share it")
 @pytest.mark.slow
+@pytest.mark.filterwarnings("ignore:.*all nodes share it")
 def test_the_first_suspicion_comes_when_the_paper_expects_it():
     assert SWIM["mean_periods"](100, 100) == pytest.approx(1.58, rel=0.15)
 
@@ -38,12 +38,13 @@ def test_the_traffic_of_a_member_does_not_grow():
     assert SWIM["traffic"](200)[0] <= SWIM["traffic"](20)[0] < 3
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(("nodes", "messages"), [(4, 29), (7, 92), (10, 191)][: 3 if LONG else 2])
 def test_the_cost_of_a_request(nodes, messages):
     assert PBFT["messages_per_request"](nodes) == messages
 
 
-@pytest.mark.slow
+@pytest.mark.slow(but=["Forging", "Silent"])
 @pytest.mark.parametrize("kind", PBFT["KINDS"])
 def test_f_byzantine_nodes_break_nothing(kind):
     assert PBFT["with_byzantine"](kind, 4, 1, 3 if LONG else 1).ok

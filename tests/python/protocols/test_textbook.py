@@ -14,19 +14,21 @@ from quorate import textbook
 BENCH = runpy.run_path(str(ROOT / "bench/textbook.py"))
 LONG = bool(os.environ.get("QUORATE_LONG"))
 SEARCHED = [classic for classic in textbook.MISTAKES if hasattr(classic, "bounds")]
-pytestmark = pytest.mark.slow
 
 
+@pytest.mark.slow(but=["RicartAgrawala", "ChandyLamport", "Safra", "ORSet"])
 @pytest.mark.parametrize("classic", SEARCHED)
 def test_seeds_violate_nothing(classic):
     BENCH["seeds_hold"](classic, 10 if LONG else 1)
 
 
+@pytest.mark.slow
 def test_a_message_does_not_overtake_those_that_waited_for_a_paused_node():
     """In this seed a marker reaches a node in the instant in which it resumes, and a coin has waited."""
     assert q.campaign(textbook.ChandyLamport, seeds=range(48, 49)).ok
 
 
+@pytest.mark.slow
 def test_a_node_that_clients_keep_busy_makes_progress():
     """In this seed the sender refuses every probe, while it delivers the proposals of the clients."""
     result = q.campaign(textbook.AlternatingBit, seeds=range(70, 71))
@@ -39,17 +41,20 @@ def test_seeds_find_the_mistake_and_it_shrinks_and_replays(classic):
     BENCH["mistake_is_found"](textbook.MISTAKES[classic])
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("classic", SEARCHED)
 def test_the_search_is_complete(classic):
     assert classic.bounds["nodes"] == (2 if classic is textbook.AlternatingBit else 3)
     BENCH["search_is_complete"](classic)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("classic", SEARCHED)
 def test_the_same_search_finds_the_mistake(classic):
     BENCH["search_finds"](textbook.MISTAKES[classic])
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("classic", "links", "violated"),
     [

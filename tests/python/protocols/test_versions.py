@@ -176,6 +176,7 @@ def test_a_read_with_a_context_does_not_go_back():
         assert waiting.result().value == "v"
 
 
+@pytest.mark.slow
 def test_the_log_is_shortened_and_everything_comes_back():
     with store(nodes=3, anti_entropy=0) as c:
         client = c.client()
@@ -236,6 +237,7 @@ def test_nodes_by_hand_are_refused(tmp_path):
         q.connect(file)
 
 
+@pytest.mark.slow
 def test_too_many_siblings_are_refused_and_can_be_replaced():
     with store() as c:
         client = c.client()
@@ -247,6 +249,7 @@ def test_too_many_siblings_are_refused_and_can_be_replaced():
         assert len(found.values) == 256 and client.put(KEY, "all", context=found.context).value == "all"
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("case", [(3, 1, 1, 1), (3, 1, 1, 2), (3, 1, 2, 1), (3, 2, 2, 1)])
 def test_staleness_follows_the_formula(case):
     """Within three standard deviations."""
@@ -262,6 +265,7 @@ def test_fresh_reads_as_published(write, p):
     assert abs(measured - p) <= 3 * (p * (1 - p) / trials) ** 0.5
 
 
+@pytest.mark.slow
 def test_live():
     try:
         c = store(runtime="live", transport="ipc", timeout=60, peer_timeout=5, client_retry=1)
@@ -299,7 +303,6 @@ def on_folder(folder, **options):
         pytest.skip(str(error))
 
 
-@pytest.mark.slow
 def test_a_start_from_an_older_copy_of_the_folder_loses_no_write(tmp_path):
     """The client's context has seen writes that the copy lacks. It must not cover a write that follows."""
     data, copy = tmp_path / "data", tmp_path / "copy"
@@ -358,7 +361,6 @@ def test_a_folder_of_many_nodes_keeps_its_dialect(tmp_path, given, dialect):
         assert (c.status().options["dialect"], c.client().get(KEY).value) == (dialect, "v")
 
 
-@pytest.mark.slow
 def test_a_folder_is_refused_with_other_nodes_or_copies(tmp_path):
     with on_folder(tmp_path, copies=2) as c:
         c.client().put(KEY, "v")

@@ -85,6 +85,7 @@ def test_it_may_crash_at_each_step_of_its_return(disk):
                 assert c.client().get("x") == "1" and c.check().verdict == "ok"
 
 
+@pytest.mark.slow(but=["sizes0"])
 @pytest.mark.parametrize("sizes", [PAIR, {"nodes": 3, "witnesses": 2}])
 def test_campaigns_wipe_witnesses(sizes):
     spec = campaign_spec(

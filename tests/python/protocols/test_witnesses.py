@@ -126,6 +126,7 @@ def test_what_witnesses_do_not_go_with(options: dict[str, Any], says: str) -> No
         q.Cluster("primary-backup", **{**PAIR, **options})
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("sizes", [PAIR, {"nodes": 3, "witnesses": 2}, {"witnesses": 1}])
 def test_campaigns_find_nothing(sizes: dict[str, Any]) -> None:
     found = q.campaign("primary-backup", 20, jobs=1, **sizes)
@@ -133,6 +134,7 @@ def test_campaigns_find_nothing(sizes: dict[str, Any]) -> None:
     assert found.sometimes["switch-over"] and found.sometimes["backup-removed"]
 
 
+@pytest.mark.slow(but=["shrink-without-grant"])
 @pytest.mark.parametrize("bug", ["unclean-switch-over", "shrink-without-grant"])
 def test_campaigns_find_a_stale_backup_that_takes_over(bug: str) -> None:
     found = q.campaign("primary-backup", 20, jobs=1, bug=bug, **PAIR)

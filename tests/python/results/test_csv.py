@@ -131,6 +131,7 @@ def test_a_heading_gives_the_unit_of_a_sample(tmp_path):
     assert sample(tmp_path, "late (us)\n12\n1,5\n3ms\n", "late (us)") == ["12us", "1.5us", "3ms"]
 
 
+@pytest.mark.slow
 def test_the_table_of_pandas_reads_back_unless_it_lacks_a_refusal():
     pytest.importorskip("pandas")
     with q.Cluster(seed=1) as c:

@@ -126,6 +126,7 @@ def test_every_instance_is_judged(instance):
     assert q.campaign(Dated, 1, events=200).properties["agreement"] == 1
 
 
+@pytest.mark.slow
 def test_an_event_that_cannot_be_judged_earns_no_ok():
     with q.Cluster(Forgets, nodes=3) as c:
         c.propose("a", node=1)
@@ -142,6 +143,7 @@ def test_an_event_that_cannot_be_judged_earns_no_ok():
     )
 
 
+@pytest.mark.slow
 def test_a_property_that_is_left_out_is_named():
     with q.Cluster(Watched, nodes=4) as c:
         result = c.check()
@@ -157,6 +159,7 @@ def test_a_property_that_is_left_out_is_named():
         assert "128" in c.check().not_judged["ballot-quorum"]
 
 
+@pytest.mark.slow
 def test_nodes_that_died_of_an_exception_are_named():
     with q.Cluster(Raises, nodes=3) as c:
         assert not c.check().raised
@@ -179,6 +182,7 @@ def test_a_campaign_adds_up_the_evidence_of_its_seeds():
     assert idle.ok and line_of(idle, "ballot-quorum").startswith("ballot-quorum 0 nothing to judge")
 
 
+@pytest.mark.slow
 def test_parts_that_ran_elsewhere_keep_their_evidence():
     with ProcessPoolExecutor(1) as pool:
         for kind in (Forgets, Raises):
@@ -189,6 +193,7 @@ def test_parts_that_ran_elsewhere_keep_their_evidence():
     assert here.properties == there.properties and here.raised == there.raised
 
 
+@pytest.mark.slow
 def test_a_grade_has_its_evidence_as_data():
     grade = pickle.loads(pickle.dumps(q.grade(Decides, 2, events=200)))
     rows = {row["name"]: row for row in json.loads(grade.to_json())["properties"]}

@@ -61,6 +61,7 @@ def test_linearizability_names_the_return():
         assert why.against and why.against.number and why.against.number < violated.event
 
 
+@pytest.mark.slow
 def test_a_replay_is_explained_in_the_terminal(tmp_path):
     path = tmp_path / "run.json"
     path.write_text(json.dumps(run_file({"bug": "late-heartbeat-truncates"}, 3)))

@@ -11,6 +11,7 @@ from sizes import sized
 from timings import NORMAL, flights, silences
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     "protocol, options",
     [("raft", {"pre_vote": False, "check_quorum": False}), ("primary-backup", {})],
@@ -107,6 +108,7 @@ def test_messages_take_the_time_of_their_distribution(name):
         assert abs(np.mean(found <= quantile(share)) - share) < 5 * error, (share, error)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("verb, arrive", [("loss", 0.8), ("duplicate", 1.2), ("corrupt", 0.8)])
 def test_a_probability_is_the_share_of_messages(verb, arrive):
     found, sent = flights(q.Plan().at(0, verb, probability=0.2))
@@ -129,6 +131,7 @@ def test_votes_split_as_often_as_three_candidates_stand_at_once(latency):
     assert len(split) > 900 and abs(split.mean() - law) < 4 * (law * (1 - law) / len(split)) ** 0.5
 
 
+@pytest.mark.slow
 def test_clients_pause_exponentially_and_keep_their_rate():
     with q.Cluster(check=False) as c:
         c.load(clients=20, operations=8000, think="20ms", mix={"put": 1})

@@ -85,6 +85,7 @@ def test_a_register_that_began_with_a_value():
         assert history.check("cas-register", initial="1").ok
 
 
+@pytest.mark.slow
 def test_budget_is_honoured():
     """A hard history ends as unknown soon after its budget of time."""
     operations = [
@@ -112,6 +113,7 @@ WRITE = "{:process 0, :type :invoke, :f :write, :value %s}\n{:process 0, :type :
 READ = "{:process :r, :type :invoke, :f :read, :value nil}\n{:process :r, :type :ok, :f :read, :value %s}\n"
 
 
+@pytest.mark.slow
 def test_every_file_is_judged(tmp_path):
     """An unreadable file is named, and hides no other verdict. In the exit code a violation outranks it, and
     unknown does not. A Jepsen test is a folder, and `-` is standard input.
@@ -134,6 +136,7 @@ def test_every_file_is_judged(tmp_path):
     assert "this folder has no history.edn, " in check(tmp_path)[2]
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     "text", ["", "[]", '{"history": [], "order": 0}', "INFO main - started\n", "{:process :nemesis}"]
 )
@@ -232,6 +235,7 @@ def test_registers_that_began_with_any_value():
         q.History.parse(held % (1, 5)).check("counter", initial="any")
 
 
+@pytest.mark.slow
 def test_any_beginning_is_as_good_as_the_best_one():
     """Small histories drawn at random: `any` says what trying every value says."""
     draw = random.Random(7)

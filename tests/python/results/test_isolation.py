@@ -207,6 +207,7 @@ def judged_by_elle(request, tmp_path):
     return tmp_path
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("table", ["verdicts.tsv", "sessions.tsv"])
 def test_verdicts_of_elle(table, judged_by_elle):
     """All levels of all histories. What is unknown to Elle may be ok. Of registers more is known here than
@@ -331,6 +332,7 @@ def test_half_a_transaction_is_refused():
         assert says in str(refused.value)
 
 
+@pytest.mark.slow
 def test_command(tmp_path):
     """The exit codes are those of other models; a refused file hides no other; JSON has the anomalies."""
     good, bad, odd = tmp_path / "good.edn", tmp_path / "bad.edn", tmp_path / "odd.edn"
@@ -556,6 +558,7 @@ def drawn(r: random.Random, f: str) -> list[Transaction]:
     return made
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(("model", "f"), [("list-append", "append"), ("rw-register", "w")])
 def test_ok_means_that_there_is_an_order(model, f):
     """A small history is ok exactly if it has an order."""

@@ -71,6 +71,7 @@ def proposal(protocol: str) -> q.Trace:
         return c.trace
 
 
+@pytest.mark.slow
 def test_texts_of_the_documentation_stay_apart(browser: Browser, tmp_path: Path) -> None:
     """No text of a diagram covers another one, or leaves the picture."""
     files = (ROOT / "docs/demo.svg", *ROOT.glob("docs/diagrams/*.svg"))
@@ -80,6 +81,7 @@ def test_texts_of_the_documentation_stay_apart(browser: Browser, tmp_path: Path)
     assert browser.run(TEXTS) == []
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("protocol", PROTOCOLS)
 def test_texts_of_every_protocol_stay_apart(protocol: str, browser: Browser, tmp_path: Path) -> None:
     """In the picture, on a slide and in the page."""
@@ -91,6 +93,7 @@ def test_texts_of_every_protocol_stay_apart(protocol: str, browser: Browser, tmp
     assert browser.run(TEXTS) == []
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("lesson", LESSONS, ids=lambda path: path.stem)
 def test_texts_of_lessons_stay_apart(lesson: Path, browser: Browser, tmp_path: Path) -> None:
     """In every run that a lesson shows, as its page and as its picture."""
@@ -112,6 +115,7 @@ def test_texts_of_lessons_stay_apart(lesson: Path, browser: Browser, tmp_path: P
     assert shown
 
 
+@pytest.mark.slow
 def test_slide(browser: Browser, tmp_path: Path) -> None:
     """1280 by 720 pixels, with text of at least 14, and all messages of the duel."""
     trace = duel()
@@ -182,6 +186,7 @@ def test_what_has_no_room(tmp_path: Path) -> None:
                 c.trace.svg(wide=True)
 
 
+@pytest.mark.slow
 def test_png_and_pdf(tmp_path: Path) -> None:
     """Through CairoSVG; without it, the message says how to install it."""
     trace = duel()

@@ -91,6 +91,7 @@ def test_a_leak_ends_with_the_crash_that_it_causes():
         assert spans(c) == [("leak n2", 0, 1), ("crash n2", 1, None)]
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("shape", ["halves", "one", "bridge"])
 def test_the_sides_of_a_drawn_partition_are_those_that_lose_messages(shape):
     for seed in range(1, 6):
@@ -254,7 +255,6 @@ def test_tables_have_a_nemesis_too(text):
 # ---- pictures ----
 
 
-@pytest.mark.slow
 def test_matplotlib_draws_all_parts(pyplot, tmp_path):
     c = eventful()
     axes = c.plot(tmp_path / "run.png")
@@ -297,7 +297,6 @@ def test_the_shell_plots_runs_and_histories(tmp_path, monkeypatch, capsys):
     assert "the plot is in h.svg" in capsys.readouterr().out
 
 
-@pytest.mark.slow
 def test_a_live_cluster_and_its_capture(tmp_path):
     with q.Cluster(runtime="live", capture=tmp_path / "c", record_last=200) as c:
         c.load(clients=2, operations=50)

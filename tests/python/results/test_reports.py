@@ -22,6 +22,7 @@ def printed(*command: str, **environment: str) -> str:
     return done.stdout
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("script", SCRIPTS, ids=lambda path: path.stem)
 def test_both_languages_print_the_same(script: Path):
     lua = shutil.which("lua5.4")

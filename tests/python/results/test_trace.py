@@ -41,6 +41,7 @@ def test_columns_are_views_that_outlive_everything():
     assert (part == copies["time"][10:20]).all()
 
 
+@pytest.mark.slow
 def test_pandas_does_not_copy():
     """The frame's columns are the trace's own memory; events are numbered and named."""
     trace = traced()
@@ -62,6 +63,7 @@ def test_structured_copy_and_memoryviews():
     assert view.readonly and view.format == "Q" and list(view) == trace["term"].tolist()
 
 
+@pytest.mark.slow
 def test_works_without_numpy():
     """Columns are memoryviews where NumPy cannot be imported."""
     script = (

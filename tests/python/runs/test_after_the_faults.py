@@ -45,6 +45,7 @@ def never_restarted(nodes):
     return not any(node.again for node in nodes.values())
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     "plan",
     [
@@ -105,12 +106,14 @@ def test_the_healing_ends_slow():
     assert q.campaign(Echo, 1, plan=plan, workload="echo", **SMALL).ok
 
 
+@pytest.mark.slow
 def test_nodes_that_do_not_recover_stay_down():
     stops = type("Stops", (Answers,), {"fault_model": {"crash_recovers": False, "pause": False}})
     assert q.campaign(stops, 10, invariants=[never_restarted], **SMALL).ok
     assert q.campaign(Answers, 10, invariants=[never_restarted], **SMALL).violations
 
 
+@pytest.mark.slow
 def test_synchrony_bounds_every_delay():
     class Detector(Answers):
         fault_model = {"synchrony": True, "links": "reliable", "pause": False, "skew": False, "crashes": "0"}
@@ -167,12 +170,14 @@ def test_a_run_ends_when_its_clients_are_done():
     assert q.campaign("2pc", 3, workload={"clients": 2, "operations": 3}).ok
 
 
+@pytest.mark.slow
 def test_shrinking_keeps_the_nodes_that_the_fault_model_needs():
     five = type("Five", (Answers,), {"fault_model": {"crashes": "2"}, "invariants": [never_restarted]})
     run = q.campaign(five, 3, nodes=5, events=300).violations[0].run
     assert q.shrink(run, protocol=five)["options"]["nodes"] == "5"
 
 
+@pytest.mark.slow
 def test_shrinking_keeps_the_crash_that_loses_a_message():
     run = q.explore(TellsOnce, proposals=["a"], crashes=1, jobs=1).violations[0].run
     assert "crash" in [d["do"] for d in q.shrink(run)["plan"]["directives"]]
@@ -233,6 +238,7 @@ def goals(c):
     return [c.check()[name].verdict for name in ("informed", "heard")]
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(("kind", "verdict"), [(Beats, "ok"), (Deaf, "violated")])
 def test_goals_wait_for_the_messages_that_a_fault_holds(kind, verdict):
     with q.Cluster(kind, nodes=2) as c:
@@ -317,6 +323,7 @@ class RelaysOne(Answers):
 SET = {"workload": "g-set", "time_limit": 1, "recovery": 1.5, "rate": 20}
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("protocol", "verb", "step", "options"),
     [
@@ -335,6 +342,7 @@ def test_no_length_of_a_delay_accuses_a_right_protocol(protocol, verb, step, opt
         assert q.campaign(protocol, 1, nodes=3, events=50, jobs=1, plan=plan, **options).ok, k * step
 
 
+@pytest.mark.slow
 def test_no_length_of_a_delay_hides_a_relapse():
     class Relapses(Beats):
         leads_to = {}

@@ -169,6 +169,7 @@ def test_a_leader_that_notes_no_role_is_found_for_progress():
     assert q.campaign(raft("no roles", figure_eight=False), 4, **SHORT, plan={"directives": []}).ok
 
 
+@pytest.mark.slow
 def test_released_seeds_keep_their_plans_and_later_ones_aim():
     def aims(seed, **given):
         return any("on" in d for d in run_file({"protocol": "raft", **given}, seed)["plan"]["directives"])
@@ -177,7 +178,6 @@ def test_released_seeds_keep_their_plans_and_later_ones_aim():
     assert not any(aims(seed, aim=False) for seed in range(101, 121)) and aims(1, aim=True)
 
 
-@pytest.mark.slow
 def test_jobs_change_nothing():
     one, two = (q.campaign("raft", 6, aim=True, jobs=jobs) for jobs in (1, 2))
     assert one.ok and (one.hash, one.unreached) == (two.hash, two.unreached)

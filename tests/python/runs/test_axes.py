@@ -32,6 +32,7 @@ def test_protocols_are_an_axis_and_take_the_options_that_they_have():
     assert both["messages"].tolist() == alone and "\nmulti-paxos,2," in both.to_csv()
 
 
+@pytest.mark.slow
 def test_parameters_of_a_class_are_an_axis():
     over = {"protocol.times": [1, 5], "nodes": [2, 3]}
     swept = q.sweep(Shout, over=over, seeds=2, time=1, measure=["messages"])
@@ -66,6 +67,7 @@ def test_latency_by_kind_of_operation():
         assert c.measures()["get.p50"] == get and "cas.p50" not in c.measures()
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     "protocol, options", [("raft", {"pre_vote": False, "check_quorum": False}), ("primary-backup", {})]
 )
@@ -74,6 +76,7 @@ def test_election_timeouts_lie_in_their_range(protocol, options):
     assert len(found) > 20 and min(found) >= 150 and max(found) < 155
 
 
+@pytest.mark.slow(but=["raft"])
 @pytest.mark.filterwarnings("ignore:.*is one range")
 @pytest.mark.parametrize("protocol", ["raft", "multi-paxos", "primary-backup"])
 def test_a_range_is_a_time_and_its_spread(protocol):
@@ -86,6 +89,7 @@ def test_a_range_is_a_time_and_its_spread(protocol):
     assert q.campaign(protocol, 3, election_timeout="100ms..150ms", delay="1ms..2ms", events=500).ok
 
 
+@pytest.mark.slow
 def test_a_curve_levels_off_where_the_leader_is_busy():
     """The election is not counted."""
     raft = {"message_time": "20us", "max_in_flight": 4096, "workload": {"mix": {"put": 1}}}
@@ -142,6 +146,7 @@ def test_guessed_axes_and_measures_get_hints():
         q.sweep(measure=["throughput"])
 
 
+@pytest.mark.slow
 def test_sweeps_that_share_a_plot_stay_apart():
     figure = pytest.importorskip("matplotlib.figure").Figure()
     names, numbers = figure.subplots(2)

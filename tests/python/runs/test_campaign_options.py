@@ -36,12 +36,14 @@ GIVEN = [
 ]
 
 
+@pytest.mark.slow(but=["raft-{'shards': 1}"])
 @pytest.mark.parametrize(("protocol", "options"), GIVEN, ids=str)
 def test_a_sound_protocol_passes(protocol, options):
     result = q.campaign(protocol, seeds := sized(3, 6), jobs=1, events=1000, **options)
     assert result.ok and result.seeds == seeds, result
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     "options",
     [{"machine": "lock"}, {"machine": "register"}, {"machine": "counter"}, {"machine": "lock", "shards": 3}],

@@ -5,6 +5,7 @@ import quorate as q
 from quorate._runs.campaigns import run_file
 
 
+@pytest.mark.slow
 def test_a_mistake_is_caught_by_its_property_and_its_run_replays():
     result = q.campaign("raft", seeds=30, bug="late-heartbeat-truncates")
     assert not result.ok
@@ -58,6 +59,7 @@ def test_a_plan_that_never_ends():
     assert result.ok and not result.stuck
 
 
+@pytest.mark.slow
 def test_rows_stand_in_seed_order_and_do_not_depend_on_the_jobs():
     one = q.campaign("raft", seeds=range(100, 108), jobs=1)
     two = q.campaign("raft", seeds=range(100, 108), jobs=2)

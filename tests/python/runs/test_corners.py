@@ -19,6 +19,7 @@ def values(runs, option):
     return {run["options"].get(option) for run in runs}
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("protocol", STORES)
 def test_each_number_of_a_protocol_is_drawn_at_its_least_value(protocol):
     runs = drawn(protocol)
@@ -30,6 +31,7 @@ def test_each_number_of_a_protocol_is_drawn_at_its_least_value(protocol):
     assert "0" in values(runs, "sync") and min(map(int, values(runs, "nodes"))) <= 2
 
 
+@pytest.mark.slow
 def test_other_seeds_draw_as_in_the_last_release():
     seeds = range(51, 201)
     old, new = drawn("raft", seeds, draws="0.4"), drawn("raft", seeds)
@@ -39,6 +41,7 @@ def test_other_seeds_draw_as_in_the_last_release():
     assert values(old, "max_pending") == values(old, "shards") == {None}
 
 
+@pytest.mark.slow
 def test_shards_are_spread_over_regions():
     for options in ({}, {"shards": 4}):
         spread = [run["options"] for run in drawn("multi-paxos", range(101, 201), options=options)]

@@ -91,6 +91,7 @@ def test_an_option_goes_to_the_protocols_that_have_it(option):
 CRASH = q.Plan().crash("leader", at=0.5)
 
 
+@pytest.mark.slow(but=['plan-values4-"none", q.plan():crash("leader", { at = 0.5 })-plan4'])
 @pytest.mark.parametrize(
     ("axis", "values", "in_lua", "plan"),
     [
@@ -148,6 +149,7 @@ def pyplot():
     pyplot.close("all")
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("over", "places", "line"),
     [

@@ -8,7 +8,6 @@ import pytest
 import quorate as q
 from quorate._system import system
 
-pytestmark = pytest.mark.slow
 SMALL = {"seeds": 6, "events": 300, "workload": {"clients": 1}}
 
 
@@ -34,6 +33,7 @@ def children():
         return set(file.read().split())
 
 
+@pytest.mark.slow
 def test_the_result_and_the_saved_runs_are_those_of_one_job(tmp_path):
     kind, here, seen = first_wins(), os.getpid(), tmp_path / "processes"
 
@@ -84,6 +84,7 @@ def test_errors_and_warnings_reach_the_caller():
     assert children() <= before
 
 
+@pytest.mark.slow
 def test_a_script_without_a_main_guard_runs_once():
     program = """
 import quorate as q

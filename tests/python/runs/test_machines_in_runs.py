@@ -50,6 +50,7 @@ class Shared(Count):
         return str(next(self.numbers))
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("protocol", ["raft", "multi-paxos", "primary-backup", "chain-replication"])
 def test_a_campaign_runs_the_machine(protocol: str) -> None:
     answers = []
@@ -65,6 +66,7 @@ def test_a_campaign_runs_the_machine(protocol: str) -> None:
     assert "no model" in found.not_judged["linearizability"]
 
 
+@pytest.mark.slow
 def test_a_campaign_needs_no_commands_and_runs_in_an_executor() -> None:
     with ThreadPoolExecutor(1) as threads:
         apart = q.campaign("raft", 2, machine=Count, executor=threads, **SHORT)

@@ -21,6 +21,7 @@ def every_option():
     return given
 
 
+@pytest.mark.slow
 def test_a_campaign_fixes_every_option_and_its_run_replays():
     given = every_option()
     found = q.campaign("raft", seeds=1, events=200, **given)
@@ -38,6 +39,7 @@ def test_a_sweep_and_a_comparison_take_every_option():
     assert full["hash"] == plain["hash"]
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("count", [47, 48, 64, 300, 5000])
 def test_a_run_file_with_many_unknown_options_is_refused(count):
     run = dict(q.campaign(Mute, seeds=1, nodes=3, events=200).stuck[0]["run"], until="1s")

@@ -57,6 +57,7 @@ def violated_in_lua(files):
     return [line.split() for line in run_lua(program % ", ".join(map(json.dumps, files))).stdout.splitlines()]
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("protocol", PROTOCOLS)
 def test_every_saved_run_replays_with_the_same_violations(protocol, tmp_path, capfd):
     runs = failing_runs(protocol, tmp_path)
@@ -93,6 +94,7 @@ def tail_ends_idle(run):
     assert run.states[5]["asked"] < 0, "the tail is busy"
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("kind", "more", "violated"),
     [
@@ -167,6 +169,7 @@ def test_a_capture_has_the_properties_of_its_cluster(tmp_path):
     assert {p.name: p.verdict for p in q.replay(tmp_path / "capture").properties} == judged
 
 
+@pytest.mark.slow
 def test_a_campaign_counts_any_number_of_properties():
     """Each seed violates a property of another name. Rows have bits for the first 64."""
     campaign, run = ffi.new("qrt_campaign **"), ffi.new("qrt_cluster **")
@@ -188,6 +191,7 @@ def test_a_campaign_counts_any_number_of_properties():
     assert all(report["properties"][f"own-{seed}"] == 1 for seed in range(70))
 
 
+@pytest.mark.slow
 def test_a_run_and_a_grade_have_room_for_many_claims_and_properties():
     def named(name, function):
         return type("Named", (), {"__name__": name, "__call__": staticmethod(function)})()
@@ -253,6 +257,7 @@ def shrunk_violations(**claims):
         return c.check().violations
 
 
+@pytest.mark.slow
 def test_a_shrunk_run_makes_no_other_invariant_raise():
     claims = {"never": lambda nodes: False, "fourth": lambda nodes: nodes[4].asked >= 0}
     assert [p.name for p in shrunk_violations(invariants=claims)] == ["never"]
@@ -261,12 +266,14 @@ def test_a_shrunk_run_makes_no_other_invariant_raise():
 CLAIMS = [{"invariants": [tail_is_idle]}, {"eventually": [tail_is_idle]}, {"properties": [tail_ends_idle]}]
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("claim", CLAIMS[: sized(1, 3)])
 def test_a_shrunk_run_keeps_the_node_that_a_function_reads(claim):
     [violation] = shrunk_violations(**claim)
     assert "the tail is busy" in violation.text
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("kind", ["properties", "eventually", "invariants"][: sized(1, 3)])
 def test_a_shrunk_run_keeps_the_node_that_a_lua_function_reads(kind):
     tail = "x:states()[5].asked" if kind == "properties" else "x[5].state.asked"

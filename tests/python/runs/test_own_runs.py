@@ -76,6 +76,7 @@ def test_a_class_runs_in_campaigns_and_its_failing_run_is_found_again(tmp_path):
     assert "agreement" in q.shrink(result.violations[1].run, keep="agreement")["violated"]
 
 
+@pytest.mark.slow
 def test_a_campaign_by_others_and_one_that_is_awaited_find_the_same():
     here = q.campaign(FirstWins, seeds=range(98, 102), events=500, properties=[everybody_knows])
     with ProcessPoolExecutor(1) as pool:
@@ -120,7 +121,6 @@ def test_the_states_of_built_in_protocols():
 
 
 @pytest.mark.filterwarnings("default:.*has changed since this run was saved")
-@pytest.mark.slow
 def test_the_commands_take_a_file_and_say_when_it_has_changed_or_is_gone(tmp_path, capsys):
     def command(code: int, *words: object) -> str:
         assert main(list(map(str, words))) == code
@@ -198,6 +198,7 @@ def test_code_that_is_none():
         q.replay('{"code": 5}')
 
 
+@pytest.mark.slow
 def test_the_commands_repeat_a_run_of_lua(tmp_path, capfd):
     """Lua has written the run file, and the class and the properties are in a Lua file."""
     if not shutil.which("lua5.4"):
@@ -269,6 +270,7 @@ def test_a_request_that_is_sent_again_can_be_recognised():
     assert not q.campaign(Once, **common).violations
 
 
+@pytest.mark.slow
 def test_campaigns_take_a_workload():
     def small(run):
         assert all(len(value) <= 9 for value, *_ in run.states[1] or [] if value != "progress")

@@ -50,6 +50,7 @@ MARKED = """
 """
 
 
+@pytest.mark.slow
 def test_a_failing_seed_is_small_told_and_replayed(suite: pytest.Pytester) -> None:
     """The report has the failure, the faults that suffice for it, and the page. The printed command repeats
     it.
@@ -181,6 +182,7 @@ def test_files_that_are_none(suite: pytest.Pytester) -> None:
         assert result.ret == pytest.ExitCode.USAGE_ERROR and error in result.stderr.str()
 
 
+@pytest.mark.slow
 def test_others_pay_nothing(suite: pytest.Pytester) -> None:
     """A suite that uses neither the fixture nor the marker loads the plugin's own file alone."""
     suite.makepyfile(
@@ -196,7 +198,6 @@ def test_others_pay_nothing(suite: pytest.Pytester) -> None:
 
 
 @pytest.mark.filterwarnings("ignore:.*the plan is empty")
-@pytest.mark.slow
 def test_strategies() -> None:
     """Examples are plans and workloads that a cluster takes; the smallest has no faults at all."""
     hypothesis = pytest.importorskip("hypothesis")

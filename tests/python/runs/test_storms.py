@@ -28,7 +28,6 @@ def has_luck(run):
     return int(run.cluster.hash, 16) % 2 != 0
 
 
-@pytest.mark.slow
 def test_a_storm_finds_a_forgotten_vote():
     (found,) = q.campaign(ForgetsItsVote, range(12, 400), nodes=3, fail_fast=True).violations
     assert "agreement" in found.properties
@@ -52,6 +51,7 @@ def test_learning_ignores_jobs_and_its_runs_replay_alone():
             assert c.hash == entry["run"]["hash"]
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("jobs", [1, 4])
 @pytest.mark.parametrize("properties", [[], [lambda run: True]], ids=["threads", "processes"])
 def test_a_campaign_ends_early_as_one_of_fewer_seeds(jobs, properties):
@@ -96,6 +96,7 @@ def test_beside_consensus_a_decision_names_no_leader():
     assert q.campaign(AllLead, 1, **CALM).properties["one-leader-an-epoch"] == 1
 
 
+@pytest.mark.slow
 def test_a_member_on_a_slow_link_gets_more_time():
     """It needs more than twice the length of the run to catch up."""
     assert q.campaign("raft", range(15357, 15358), nodes=7).ok

@@ -56,6 +56,7 @@ def test_medians_have_an_axis_an_option_and_lie_in_their_intervals(swept):
         swept["leader"]
 
 
+@pytest.mark.slow
 def test_functions_and_workers_give_the_same_table(swept):
     own = q.sweep("raft", measure=[leaderless, "elections", "messages"], **FIELDS)
     assert own.hash == swept.hash
@@ -361,6 +362,7 @@ def plain(report):
     return {name: value for name, value in report.items() if name not in ("seconds", "jobs")}
 
 
+@pytest.mark.slow
 def test_invariants_reach_workers_that_use_cloudpickle():
     """As those of Dask and joblib do. It copies a class by its attributes, and asks no registered reducer."""
     cloudpickle = pytest.importorskip("cloudpickle")
@@ -419,6 +421,7 @@ def test_grades_and_proofs_are_the_same_from_workers():
     assert grade.properties == q.grade(exhibit.right, seeds=4, events=1000).properties
 
 
+@pytest.mark.slow
 def test_campaigns_take_options():
     """An option is fixed, or drawn from a list. All others are drawn as before, in proportion to the
     timeout.
@@ -441,6 +444,7 @@ def test_campaigns_take_options():
 # --- workloads with a rate ---
 
 
+@pytest.mark.slow
 def test_a_rate_shows_an_outage_in_the_latencies():
     """Closed-loop clients hide an outage: only their current operations are slow. With a rate, every
     operation that was due counts.

@@ -129,6 +129,7 @@ def test_a_postponed_message_is_never_early():
         assert c.state(2) == ["a"]
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("jobs", [1, 2])
 @pytest.mark.parametrize(("protocol", "kind"), [(Asker, "ask"), ("raft", "vote_request")])
 def test_a_campaign_names_a_plan_that_misses_in_every_seed(protocol, kind, jobs):

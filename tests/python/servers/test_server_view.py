@@ -4,6 +4,7 @@ import shutil
 from contextlib import closing
 from pathlib import Path
 
+import pytest
 import quorate as q
 from browser import Browser
 from program_support import PROGRAMS, virtual
@@ -13,6 +14,7 @@ MARKUP = "<b>bold</b></script>, " + "and more, " * 50 + "the end"
 SERVER = 'command = "sh start.sh {folder}"\nclient = "python3 tcp_store.py client"\nready = 7000\n'
 
 
+@pytest.mark.slow
 def test_connections_faults_and_log_lines(tmp_path, monkeypatch):
     monkeypatch.chdir(tmp_path)
     shutil.copy(PROGRAMS / "tcp_store.py", tmp_path)

@@ -44,6 +44,7 @@ def log_of(server, node="n0", **options):
     return Path(f"logs/{node}.log").read_text()
 
 
+@pytest.mark.slow
 def test_a_right_server_passes_and_leaves_nothing():
     before = sorted(os.listdir()), len(os.listdir("/proc/self/fd"))
     result = checked(
@@ -53,6 +54,7 @@ def test_a_right_server_passes_and_leaves_nothing():
     assert (sorted(os.listdir()), len(os.listdir("/proc/self/fd"))) <= before
 
 
+@pytest.mark.slow
 def test_a_lost_write_is_found_and_replays():
     found = q.campaign(
         q.Server("store.toml", "no-sync"), seeds=3, nemesis="power", nemesis_interval=1, **SHORT
@@ -66,6 +68,7 @@ def test_a_lost_write_is_found_and_replays():
         q.replay(run)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("flaw", "says"),
     [
@@ -78,12 +81,14 @@ def test_a_server_that_cannot_restart_is_a_finding(flaw, says):
     assert result.verdict == "violated" and says in result.violations[0].text
 
 
+@pytest.mark.slow
 def test_a_server_that_only_reads_after_a_fault_does_not_pass():
     result = checked(q.Server("store.toml", "read-only"), nemesis="kill")
     assert (result.verdict, result.verdicts["progress"]) == ("unknown", "unknown")
     assert "no operation changed anything" in str(result)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("right", "wrong", "says"),
     [
@@ -98,6 +103,7 @@ def test_a_slip_in_the_client_accuses_nobody(right, wrong, says):
     assert result.verdict == "unknown" and says in result["no-exception"].text
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     "form", ["%s # mine", "%s 2>&1 | cat", "sh -c '%s'", 'sh -c "%s"', "%s\ntrue", "%s & wait"]
 )
@@ -118,6 +124,7 @@ def test_a_crash_within_the_setup_repeats_it_on_an_empty_disk():
     assert result.verdict == "ok" and result.workload["ok"] > 5, result
 
 
+@pytest.mark.slow
 def test_a_setup_that_fails_after_a_wipe_accuses_nobody():
     server = q.Server("store.toml", setup="[ $(date +%S) = 00 ]")
     result = checked(server, [{"at": 1, "disk": "wiped"}])
@@ -130,12 +137,14 @@ def test_each_run_begins_on_the_date_of_the_description():
     assert log_of(q.Server(command=command, date="2040-02-29"), nodes=1) == "2040-02-29T00:00\n" * 2
 
 
+@pytest.mark.slow
 def test_the_hash_covers_what_a_client_answers():
     store, read = Path("tcp_store.py"), 'self.call("read", key)'
     store.write_text(store.read_text().replace(read, f'({read} or 0) + int(os.environ["MORE"])'))
     assert len({checked(q.Server("store.toml", env={"MORE": more})).hash for more in "01"}) == 2
 
 
+@pytest.mark.slow
 def test_the_command_saves_a_finding_that_shrinks(capsys):
     flags = "--node-count 1 --time-limit 1 --rate 0 --nemesis kill,pause --determinism skip --save out"
     assert main(["test", "--server", "store.toml", *flags.split(), "--", "fragile"]) == 1
@@ -145,6 +154,7 @@ def test_the_command_saves_a_finding_that_shrinks(capsys):
     assert [fault["fault"] for fault in q.replay(shrunk).check().workload["faults"]] == ["crash"]
 
 
+@pytest.mark.slow(but=["fields6-'ready' does not succeed"])
 @pytest.mark.parametrize(
     ("fields", "says"),
     [
@@ -199,6 +209,7 @@ def test_a_workload_needs_a_client():
         q.Cluster(q.Server(command="true"), **SHORT)
 
 
+@pytest.mark.slow
 def test_placeholders_and_a_setup_that_runs_once():
     server = q.Server(
         env={"PLACE": "{number}/{count}"},
@@ -220,6 +231,7 @@ def test_texts_of_several_lines_are_those_of_toml(encoding):
     assert log_of(q.Server("long.toml"), nodes=1) == expected * 2
 
 
+@pytest.mark.slow
 def test_lua_and_a_pickle_run_the_same():
     path = f"{os.path.dirname(sys.executable)}:/usr/bin:/bin"
     server = pickle.dumps(q.Server("store.toml", "no-sync", env={"PATH": path}))
@@ -235,7 +247,6 @@ def test_lua_and_a_pickle_run_the_same():
     assert done.stdout.split() == [checked(pickle.loads(server)).hash, "ok"], done.stderr
 
 
-@pytest.mark.slow
 @pytest.mark.skipif(not shutil.which("etcd"), reason="this machine has no etcd")
 def test_one_short_seed_of_etcd():
     options = {"nodes": 3, "concurrency": 3, "time_limit": 8, "rate": 10, "recovery": 5}
@@ -243,6 +254,7 @@ def test_one_short_seed_of_etcd():
     assert result.verdict == "ok" and result.workload["ok"] > 5, result
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("rate", [15, 150])
 @pytest.mark.parametrize(("disk", "verdict"), [("wiped", "violated"), ("kept", "ok")])
 def test_a_loss_shows_although_clients_have_left_its_key(rate, disk, verdict):
@@ -250,12 +262,14 @@ def test_a_loss_shows_although_clients_have_left_its_key(rate, disk, verdict):
     assert checked(q.Server("store.toml"), [crash], rate=rate).verdict == verdict
 
 
+@pytest.mark.slow
 def test_a_key_that_nobody_can_read_after_the_faults_is_no_pass():
     result = checked(q.Server("store.toml", "stingy"), [{"at": 1.5}], rate=150)
     assert result.verdict == "unknown" and "no node answered a read of key 0" in str(result)
     assert "JSONDecodeError" in result["linearizability"].text
 
 
+@pytest.mark.slow
 def test_an_unreadable_key_hides_no_loss_of_a_later_key():
     crash = {"at": 1.9, "for": 5, "disk": "lost"}
     assert checked(q.Server("store.toml", "stingy", "no-sync"), [crash], rate=300).verdict == "violated"
@@ -267,11 +281,13 @@ def test_a_daemon_that_has_ended_is_gone_at_once():
     assert log_of(q.Server(command=command), nodes=1) == "gone\n" * 2
 
 
+@pytest.mark.slow
 def test_a_probe_that_hangs_is_tried_again():
     ready = "[ -e tried ] || { : >tried; sleep 999; }"
     assert checked(q.Server("store.toml", ready=ready)).verdict == "ok"
 
 
+@pytest.mark.slow
 def test_a_tool_of_the_client_may_print():
     store = Path("tcp_store.py")
     store.write_text(store.read_text().replace("self.socket = ", 'os.system("echo OK"); self.socket = '))
@@ -285,6 +301,7 @@ def test_a_server_may_signal_its_group():
     assert log_of(server, nodes=1) == "caught\ncaught\nlives\n" * 2
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(("read", "refused"), [('{}["value"]', True), ("self.socket.recv(1)", False)])
 def test_a_client_that_can_never_read_accuses_nobody(read, refused):
     store = Path("tcp_store.py")

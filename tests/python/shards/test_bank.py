@@ -24,6 +24,7 @@ def test_campaign(protocol, kind):
     assert ("bank-total" in str(result)) == (kind == "bank") and "strict-serializability" in str(result)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("bug", "first"),
     [
@@ -57,6 +58,7 @@ def test_moves_of_one_slot_to_different_shards_all_end():
         assert c.client().get("x") == "1"
 
 
+@pytest.mark.slow
 def test_lists_commit_at_the_first_try():
     with q.Cluster("raft", nodes=9, shards=4, seed=1) as c:
         c.wait_leader()
@@ -166,6 +168,7 @@ def test_workloads_that_are_refused(options, load, error, says):
         c.load(**{"transactions": "bank", **load})
 
 
+@pytest.mark.slow
 def test_live_with_kill_9():
     with PatientCluster("raft", **OPTIONS, runtime="live", transport="tcp") as c:
         c.wait_leader()

@@ -117,6 +117,7 @@ def faults(seed):
         }
 
 
+@pytest.mark.slow(but=["1-raft"])
 @pytest.mark.parametrize("protocol", ["raft", "multi-paxos"])
 @pytest.mark.parametrize("seed", range(3))
 def test_a_bank_keeps_its_money(protocol, seed):
@@ -209,6 +210,7 @@ def test_too_much_for_one_transaction():
         assert client.get("a") is None
 
 
+@pytest.mark.slow
 def test_live():
     with PatientCluster("raft", **OPTIONS, runtime="live") as c:
         c.wait_leader()
@@ -222,7 +224,6 @@ def test_live():
         bank.judge(first)
 
 
-@pytest.mark.slow
 def test_lists_on_the_folder_of_an_earlier_cluster(tmp_path):
     """Its clients have the same names, and appended the same elements again: a false alarm."""
     for _ in range(2):

@@ -69,6 +69,7 @@ def test_a_target_that_cannot_write_takes_no_key_offline(protocol, fault):
     assert slots(c) == [511, 513] and client.get(KEY) == "9" and not c.balance().cancelled and c.check().ok
 
 
+@pytest.mark.slow
 @both
 def test_the_target_fails_after_any_event_of_a_move(protocol):
     """Before the hand-over the slot stays, and takes writes again. After it, the slot waits."""

@@ -38,6 +38,7 @@ def read(client, **how):
     return {key: client.get(key, **how) for key in KEYS}
 
 
+@pytest.mark.slow
 @BOTH
 def test_one_of_nine_nodes_dies_under_load(protocol):
     m = BENCH["measure"](protocol, 200)
@@ -74,6 +75,7 @@ def test_a_node_that_is_back_in_time_stays():
         assert not any(e.kind == "members" for e in c.trace)
 
 
+@pytest.mark.slow
 @BOTH
 def test_a_shard_without_its_majority_is_not_rebuilt(protocol):
     with cluster(protocol) as c:
@@ -202,6 +204,7 @@ def test_random_faults(protocol):
     assert result.ok, str(result)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("protocol", "transport"), cases([("raft", "inproc"), ("multi-paxos", "ipc")], [("raft", "ipc")])
 )
@@ -225,6 +228,7 @@ def test_live(protocol, transport, tmp_path):
             cluster(**options | other)
 
 
+@pytest.mark.slow
 @BOTH
 def test_idle_shards_do_not_keep_the_log_files_of_a_busy_one(protocol):
     with q.Cluster(protocol, nodes=3, shards=3, seed=3, snapshot_threshold=30) as c:

@@ -29,6 +29,7 @@ def test_a_crash_stops_only_the_shards_that_lose_a_majority(protocol):
         assert c.check().ok
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("runtime", ["sim", "live"])
 def test_slots_move_under_load(runtime):
     with PatientCluster("raft", nodes=6, shards=3, seed=3, runtime=runtime) as c:
@@ -172,6 +173,7 @@ def test_a_cluster_without_shards_has_none_to_move():
         c.move("x", to=1)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("transport", ["inproc", "ipc"])
 def test_live(transport, tmp_path):
     options = {

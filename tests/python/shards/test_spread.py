@@ -89,6 +89,7 @@ def test_what_cannot_be_spread() -> None:
         spread(world(4, 1, 1), shards=2)
 
 
+@pytest.mark.slow
 def test_a_campaign_finds_nothing() -> None:
     found = q.campaign("raft", 6, jobs=1, network=world(2, 2, 2), shards=4, spread="regions")
     assert found.ok, found

@@ -13,7 +13,10 @@ from sizes import LONG_FORM
 
 
 def check(*arguments: object, given: bytes = b"") -> tuple[int, str, str]:
-    """Exit code, standard output and standard error of `quorate check`."""
+    """Exit code, standard output and standard error of `quorate check`. Only "-" needs a process."""
+    if "-" not in arguments:
+        result = here("check", *arguments)
+        return result.returncode, result.stdout, result.stderr
     command = [sys.executable, "-m", "quorate", "check", *map(str, arguments)]
     done = subprocess.run(command, input=given, capture_output=True, check=False)
     return done.returncode, done.stdout.decode(), done.stderr.decode()

@@ -229,6 +229,7 @@ points = {"no-sharing": 1}
 """
 
 
+@pytest.mark.slow
 def test_marking_does_not_run_the_hooks_of_a_class_again(tmp_path):
     (tmp_path / "hand_in.py").write_text(REGISTRY)
     (tmp_path / "exam.py").write_text(EXAM)
@@ -245,6 +246,7 @@ class Numbers(q.Node):
 """
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(("answer", "points"), [("str(number)", 0), ("'done'", 1)])
 def test_a_shared_generator_costs_points_if_the_run_depends_on_it(answer, points, tmp_path):
     (tmp_path / "hand_in.py").write_text(NUMBERS.format(answer=answer))

@@ -140,6 +140,7 @@ TOGETHER = (campaign, marking, live)  # they start processes, so one run holds a
 pytestmark = pytest.mark.filterwarnings("error:.*nodes share")
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("tool", EACH)
 @pytest.mark.parametrize("name", IDIOMS)
 def test_an_idiom(name, tool):
@@ -150,6 +151,7 @@ def test_an_idiom(name, tool):
         tool([name])
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("tool", TOGETHER)
 def test_all_idioms_at_once(tool, tmp_path):
     tool(list(IDIOMS), tmp_path)

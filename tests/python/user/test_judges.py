@@ -191,6 +191,7 @@ CASES = [
 ]
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(("right", "wrong", "name", "bounds"), CASES)
 def test_a_search_tells_right_from_wrong(right, wrong, name, bounds, tmp_path):
     good = q.explore(right, nodes=3, **bounds)

@@ -49,6 +49,7 @@ def refusal(name, where):
     return ""
 
 
+@pytest.mark.slow(but=["__init__"])
 @pytest.mark.parametrize("where", ["class", "__init__", "on_start", "on_message", "on_propose"])
 def test_every_name_works_or_is_refused(where):
     names = [name for name in NAMES if where != "class" or name not in SETTINGS]

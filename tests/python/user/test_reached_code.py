@@ -56,6 +56,7 @@ def test_an_import_is_no_change_of_a_shared_variable(user):
     assert q.explore(user.Node, nodes=1, proposals=["a"], jobs=1).ok
 
 
+@pytest.mark.slow(but=["False"])
 @pytest.mark.parametrize("shares", [False, True])
 def test_a_grade_looks_into_registered_handlers(shares):
     total = [0]

@@ -165,6 +165,7 @@ def test_the_final_polls_of_each_node_must_reach_the_end_of_each_log(node, kept)
     )
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(("more", "verdict"), [(0, "ok"), (1, "ok"), (2, "violated"), (None, "ok")])
 def test_committed_offsets(more, verdict):
     class Commits(Alone):

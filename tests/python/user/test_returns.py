@@ -206,6 +206,7 @@ def in_a_campaign(role, function):
     return cell(result.ok and result.sometimes.get("it", 1), text, caught or result.warnings, evidence)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("row", TABLE)
 def test_the_table(row):
     function, cells = TABLE[row]

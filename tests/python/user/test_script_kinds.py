@@ -83,6 +83,7 @@ def test_a_register_that_answers_nothing_makes_no_progress():
     assert q.campaign(Mute, seeds=1, events=100).stuck
 
 
+@pytest.mark.slow
 def test_a_register_runs_live():
     with PatientCluster(abd.Register, runtime="live", transport="ipc", byzantine={3: abd.Register}) as c:
         assert c.load(clients=2, operations=20, timeout=30).ok == 20
@@ -208,6 +209,7 @@ class Eager(bracha.Liar):
         self.on_propose("", 0)
 
 
+@pytest.mark.slow
 def test_bracha_tolerates_a_byzantine_node_under_drawn_faults():
     found = q.campaign(bracha.Bracha, 10, nodes=4, byzantine={4: bracha.Liar}, events=300)
     assert found.ok, found
@@ -254,6 +256,7 @@ def test_push_gossip_takes_the_rounds_of_the_theory(nodes, seeds):
     assert abs(mean - math.log2(nodes) - math.log(nodes)) <= 1.5
 
 
+@pytest.mark.slow
 def test_faults_and_pictures_reach_the_last_of_a_thousand_nodes():
     with q.Cluster(gossip.Gossip, nodes=1000, message_time="1us") as c:
         c.partition([list(range(1, 901)), list(range(901, 1001))])
@@ -265,6 +268,7 @@ def test_faults_and_pictures_reach_the_last_of_a_thousand_nodes():
         assert ">n1000<" in picture and ">n2<" not in picture
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("detector", ["phi", "polling"])
 def test_the_nodes_before_a_crashed_one_suspect_it(detector):
     options = {

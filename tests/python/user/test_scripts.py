@@ -143,6 +143,7 @@ def test_an_error_crashes_its_node_alone():
         assert c.propose("fine", node=2).answer == b"fine"
 
 
+@pytest.mark.slow
 def test_an_endless_loop_is_cut():
     """A handler that never ends crashes its node, even where it swallows every exception."""
 
@@ -175,6 +176,7 @@ class Waits(q.Node):
         self.reply(ticket, "done")
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("wait", ["often", "1e6"])
 def test_a_handler_that_sleeps_for_ever_is_cut(wait):
     """A sleeping handler is stopped after ten times its limit, even inside one call."""
@@ -184,6 +186,7 @@ def test_a_handler_that_sleeps_for_ever_is_cut(wait):
         assert re.search(r"longer than time_limit \(test_scripts.py", c.status().nodes[0].why_down)
 
 
+@pytest.mark.slow
 def test_the_time_limit_counts_processor_time():
     """A handler that sleeps for longer than its limit goes on. The limit of another class does not apply to
     it.
@@ -206,6 +209,7 @@ def test_a_busy_machine_makes_no_handler_late(real, work, queued, late):
     assert watchdog._is_late(began, watchdog._Times(7 + real, 5 + work, 3 + queued), 10) == late
 
 
+@pytest.mark.slow
 @pytest.mark.filterwarnings("ignore:.*all nodes share it")
 def test_limits_and_mistakes_in_a_handler():
     """A forbidden request from a handler raises an error or crashes the node, with a message."""
@@ -489,6 +493,7 @@ class Slips(q.Node):
         self.set_timer(name, 0)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("slip", "said"),
     [

@@ -134,6 +134,7 @@ def mesh(kind):
 """
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("stored", "holds"),
     [

@@ -55,6 +55,7 @@ def test_a_cluster_restores_and_forks_them():
                 assert fork.client().call(name, read=True) == c.client().call(name, read=True) == answer
 
 
+@pytest.mark.slow
 def test_drawn_graphs_are_restored_and_told_apart(code):
     shapes = {}
     for seed in range(sized(300, 20000)):
@@ -66,6 +67,7 @@ def test_drawn_graphs_are_restored_and_told_apart(code):
         assert shapes.setdefault(data, wanted) == wanted, seed
 
 
+@pytest.mark.slow
 def test_the_bytes_are_the_same_in_every_process():
     program = [sys.executable, snapshot_states.__file__]
     hashes = {subprocess.check_output(program, env={**os.environ, "PYTHONHASHSEED": seed}) for seed in "12"}
@@ -141,6 +143,7 @@ def test_the_simulator_refuses_at_the_command(make):
             c.propose("bad")
 
 
+@pytest.mark.slow
 def test_checks_read_a_growing_state_a_bounded_number_of_times(monkeypatch):
     class Log(q.StateMachine):
         def __init__(self):
@@ -162,6 +165,7 @@ def same_state(machine):
     return q.campaign("raft", 3, machine=machine, workload=load, events=1000, plan=q.Plan())
 
 
+@pytest.mark.slow
 @pytest.mark.filterwarnings("ignore:turns")  # the nodes share it on purpose, to differ
 def test_same_state_sees_the_order_of_a_dict_but_not_of_a_set():
     def machine(kind):
@@ -220,6 +224,7 @@ def test_a_run_file_says_which_format_it_was_made_with(tmp_path):
         assert c.check()["state-machine-safety"].verdict == "violated"
 
 
+@pytest.mark.slow(but=["where1"])
 @pytest.mark.parametrize("where", [{}, {"runtime": "live", "transport": "ipc", "nodes": 1, "timeout": 60}])
 def test_an_answer_that_fits_no_frame_is_the_clients_error(where):
     from live_machines import Jobs

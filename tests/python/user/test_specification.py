@@ -239,6 +239,7 @@ def test_shrinking_keeps_settle():
         assert "settle is 0.75 s" in c.check()["agreed"].text
 
 
+@pytest.mark.slow
 def test_grades_give_points_for_the_specification():
     local = type("Local", (Own,), {"__qualname__": "<locals>.Local"})  # spares the fresh processes
     grade = q.grade(

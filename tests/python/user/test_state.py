@@ -36,6 +36,7 @@ class Drawn(q.Node):
         self.reply(ticket, execute(self.graph, int(number)) if verb == "do" else "")
 
 
+@pytest.mark.slow
 def test_a_copy_answers_as_its_original_does():
     with q.Cluster(Drawn, nodes=1) as c:
         for seed in range(sized(40, 5000)):
@@ -54,6 +55,7 @@ def test_a_copy_answers_as_its_original_does():
                 assert f.fingerprint == c.fingerprint, seed
 
 
+@pytest.mark.slow
 def test_graphs_that_can_be_told_apart_have_different_fingerprints():
     told_by_fingerprint: dict[int, str] = {}
     with q.Cluster(Drawn, nodes=1) as c:
@@ -228,6 +230,7 @@ def line_with(text: str) -> str:
         return f"test_state.py, line {[line.strip().startswith(text) for line in file].index(True) + 1}"
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("tool", TOOLS)
 def test_a_shared_variable_gives_one_warning_with_its_line(tool):
     (warning,) = warned(lambda: TOOLS[tool](Shares))
