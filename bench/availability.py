@@ -3,7 +3,8 @@
 python bench/availability.py [RUNS]: Raft with 3 and 5 nodes at four failure rates, each in RUNS runs
 (default: 10) of 2,000 failures. The measured value is the share of time in which a leader had a quorum, plus
 the time that elections took. The prediction is the chance that a majority is up, if each node is up for MTTF
-/ (MTTF + MTTR) of the time. Exits with 1 if the two differ by more than 1 %.
+/ (MTTF + MTTR) of the time. Exits with 1 if the two differ by more than 1 %. Then 3 to 15 nodes that are up
+for two thirds of the time, which may differ by two points.
 """
 
 from __future__ import annotations
@@ -31,7 +32,7 @@ def measured(
     """The share of time in which a leader had a quorum, and the share that elections took."""
     options = {"election_timeout": "1s", "heartbeat_interval": "500ms", "record": "none"}  # few events
     with q.Cluster("raft", nodes=nodes, seed=seed, **options) as c:
-        c.apply(q.Plan.random(mttf, mttr, nodes=nodes))
+        c.apply(q.Plan.random(mttf, mttr))
         c.run(failures / nodes * (mttf + mttr))
         found = c.check().availability
         assert found is not None
@@ -51,7 +52,13 @@ def main() -> int:
             worst = max(worst, apart)
             shares = f"{time:10.5f} {elections:10.5f} {time + elections:8.5f} {wanted:8.5f}"
             print(f"{nodes:5} {mttf:7g} {shares} {apart:7.3%}")
-    return int(worst > 0.01)
+    points = 0.0
+    print("nodes      sum  formula")
+    for nodes in range(3, 16):
+        share = sum(sum(measured(nodes, 2, 1, seed)) for seed in range(1, runs + 1)) / runs
+        points = max(points, abs(share - formula(nodes, 2, 1)))
+        print(f"{nodes:5} {share:8.5f} {formula(nodes, 2, 1):8.5f}")
+    return int(worst > 0.01 or points > 0.02)
 
 
 if __name__ == "__main__":

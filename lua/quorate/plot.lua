@@ -8,9 +8,11 @@ local plot = {}
 local function intervals(self, kind)
    local text, message, name = self:_plot(0, 0)
    local all = text and core.json_decode(text)
-   if all and #all[kind] == 0 and all.missing ~= "" then
+   local shown = all and (#all[kind] == 0 and all.missing ~= "" and all.missing
+      or kind == "faults" and all.idle and core.report_text(kind, { faults = all.faults, idle = all.idle }))
+   if shown then
       return setmetatable(all[kind], {
-         __index = results.kind(kind).__index, __tostring = function() return all.missing end,
+         __index = results.kind(kind).__index, __tostring = function() return shown end,
       })
    end
    return results.as(kind, all and all[kind], message, name)

@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "client/client.h"
+#include "cluster/bind.h"
 #include "cluster/measure.h"
 #include "cluster/transaction.h"
 #include "cluster/typed.h"
@@ -564,8 +565,8 @@ static uint16_t place_named(void *cluster, uint16_t node) {
 static qrt_status apply_plan(qrt_cluster *c, struct plan *plan) {
     struct cluster *k = c->cluster;
     cluster_judge_reset(k);
-    qrt_status status = cluster_takes(k, plan, &c->handle.error);
-    if (!status) status = k->class->fault(k->runtime, plan, &c->handle.error);
+    qrt_status status = cluster_apply(k, plan, &c->handle.error);
+    if (!status) plan_warn_of_names(plan, k->config.protocol);
     if (!status) cluster_note_assumptions(k, plan);
     plan_free(plan);
     return handle_leave(&c->handle, status);

@@ -4,6 +4,7 @@
 #include <stdlib.h>
 
 #include "abi/cluster.h"
+#include "cluster/json/directives.h"
 #include "cluster/json/values.h"
 #include "protocol/rpc.h"
 #include "report/view/scene.h"
@@ -36,13 +37,15 @@ QRT_API const char *qrt_cluster_plot(qrt_cluster *c, int64_t from_ns, int64_t to
     struct plot_source source = {title, cluster_history(k), cluster_trace(k), &log, cluster_now(k)};
     source.own_disks = protocol_is_program(k->config.protocol) && cluster_view(k, 1).files;
     source.names = rpc_node_names(k->config.protocol, k->protocol_options);
+    source.directives = directives_value(k);
     if (!source.now) source.now = 1;
     if (k->remote)
         source.missing = "faults and leaders are missing: a client does not see the events of nodes that run elsewhere";
     else if (source.trace->passing)
         source.missing = "crashes, pauses and leaders are missing: the nodes only count their events; use record=last";
     const char *text = abi_plot(&source, from_ns, to_ns, &k->text, &c->handle.error);
-    free(log.records);
+    fault_log_free(&log);
+    json_decref(source.directives);
     return handle_text(&c->handle, text);
 }
 

@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "base/synonyms.h"
+#include "cluster/bind.h"
 #include "cluster/calls.h"
 #include "cluster/measure.h"
 #include "cluster/program_disks.h"
@@ -160,6 +161,8 @@ static qrt_status set_options(struct cluster *c, const qrt_option *settings, siz
     }
     keep_last(&c->config.options, settings, count);
     c->retries = is_set(settings, count, "client_retry");
+    c->delay_given = is_set(settings, count, "delay");
+    c->jitter_given = is_set(settings, count, "jitter");
     if ((c->config.options.repair || (c->config.options.shards && c->config.options.replace_after)) &&
         !is_set(settings, count, "detector"))
         strcpy(c->config.options.detector, DETECTOR_DEFAULT);
@@ -250,6 +253,7 @@ struct cluster *cluster_new_with(const char *protocol, const qrt_option *setting
     struct trace_sink sink = cluster_sink(c, c->config.options.runtime == RUNTIME_LIVE && !extras->remote);
     if (extras->wrap) sink = extras->wrap(extras->context, sink);
     c->config.plan = extras->plan;
+    c->config.old_aims = extras->old_aims;
     c->config.hosting = extras->hosting;
     c->config.place = extras->place;
     if (extras->remote) c->config.connection = (uint64_t)c->config.options.seed | 1; /* such a seed is random */
@@ -257,15 +261,19 @@ struct cluster *cluster_new_with(const char *protocol, const qrt_option *setting
     if (protocol_is_program(c->config.protocol))
         program_choose_files(c->protocol_options,
                              extras->plan || extras->one_of_many || protocol_server(c->config.protocol));
-    struct plan nemesis = {0};
+    struct plan own = {0};
+    qrt_status refused = QRT_OK;
     if (cluster_workload(c) && !extras->plan) {
         const struct cluster_options *o = &c->config.options;
-        nemesis_plan(&nemesis, cluster_workload(c), (uint16_t)o->nodes, (uint64_t)o->seed, e); /* it was checked */
-        c->config.plan = &nemesis;
+        nemesis_plan(&own, cluster_workload(c), (uint16_t)o->nodes, (uint64_t)o->seed, e); /* it was checked */
+        c->config.plan = &own;
+    } else if (extras->plan && extras->plan_given) {
+        refused = plan_bind(&own, extras->plan, &c->config, e);
+        c->config.plan = &own;
     }
     specified_attach(c, NULL);
-    c->runtime = c->class->create(&c->config, sink, e);
-    plan_free(&nemesis);
+    if (!refused) c->runtime = c->class->create(&c->config, sink, e);
+    plan_free(&own);
     c->config.plan = NULL;
     c->config.place = NULL;
     if (c->runtime) specified_begin(c);

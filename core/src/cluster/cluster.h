@@ -63,17 +63,18 @@ struct cluster {
     uint64_t told_first, told_next;
     uint32_t *closes; /* by client number: how many clients with that id were closed */
     size_t close_count, close_capacity;
-    size_t told_bytes;          /* of what they proposed and of their answers */
-    uint64_t untold_bytes;      /* of the proposals whose result was not returned yet */
-    struct workload workload;   /* of the last load */
-    struct history_tally tally; /* of what clients saw, as of the last report */
-    struct census *census;      /* measure.h: of the recorded events, as of the last measures; else NULL */
-    bool retries;               /* the option client_retry was given */
-    bool loaded, endless;       /* endless: some load ends only when it is stopped */
-    bool remote;                /* see struct cluster_extras */
-    bool swept;                 /* it has its sweeper (client/roles/sweeper.c) */
-    bool closing;               /* it is being closed; calls of other threads return an error */
-    char least[64];             /* the least number that was proposed, if the protocol compares values */
+    size_t told_bytes;              /* of what they proposed and of their answers */
+    uint64_t untold_bytes;          /* of the proposals whose result was not returned yet */
+    struct workload workload;       /* of the last load */
+    struct history_tally tally;     /* of what clients saw, as of the last report */
+    struct census *census;          /* measure.h: of the recorded events, as of the last measures; else NULL */
+    bool retries;                   /* the option client_retry was given */
+    bool delay_given, jitter_given; /* likewise */
+    bool loaded, endless;           /* endless: some load ends only when it is stopped */
+    bool remote;                    /* see struct cluster_extras */
+    bool swept;                     /* it has its sweeper (client/roles/sweeper.c) */
+    bool closing;                   /* it is being closed; calls of other threads return an error */
+    char least[64];                 /* the least number that was proposed, if the protocol compares values */
     struct work_before work;
     struct wait_limit patience;
     struct memory_budget budget;
@@ -103,6 +104,8 @@ struct cluster_extras {
     bool remote;      /* no node runs here: the cluster is only a client */
     const struct launch *launch;
     struct acts *acts; /* simulated: numbers the acts of a bug */
+    bool plan_given;   /* `plan` is the user's (cluster/bind.h) */
+    bool old_aims;     /* as in struct runtime_config */
 };
 struct cluster *cluster_new_with(const char *protocol, const qrt_option *settings, size_t count,
                                  const struct machine_class *machine, const struct cluster_extras *extras,
@@ -117,6 +120,8 @@ qrt_status cluster_check_size(const struct protocol *p, int64_t nodes, bool live
 /* Whether the option was changed and has an effect; why: the reason if it has no effect. */
 enum option_use cluster_uses(const struct cluster *c, const char *option, struct error *why);
 void cluster_warning(const struct cluster *c); /* sets a warning (base/status.h) if an option has no effect */
+/* Sets a warning if the option is delay or jitter, and was given as 0, which does not mean none. */
+bool cluster_warn_of_zero(const struct cluster *c, const char *option);
 void cluster_free(struct cluster *c);
 /* The sink for the cluster's events: its checkers and, if it is live, the monitor of its bounds before them. */
 struct trace_sink cluster_sink(struct cluster *c, bool live);

@@ -350,7 +350,7 @@ static json_t *faults_value(struct cluster *c, bool failed) {
                                                      .own_disks = cluster_view(c, 1).files});
     for (size_t i = json_array_size(rows); failed && i-- > 0;)
         if (!strcmp(text_at(json_array_get(rows, i), "fault"), "crash")) failed = json_array_remove(rows, i) != 0;
-    free(log.records);
+    fault_log_free(&log);
     return rows;
 }
 

@@ -10,10 +10,7 @@
 #include "base/synonyms.h"
 #include "base/text.h"
 #include "fault/fields.h"
-
-static bool is_role(const char *word) {
-    return word && (!strcmp(word, "leader") || !strcmp(word, "follower"));
-}
+#include "fault/roles.h"
 
 static qrt_status first_follower(struct cluster *c, uint16_t *node, struct error *e) {
     uint16_t leader;
@@ -27,7 +24,7 @@ static qrt_status first_follower(struct cluster *c, uint16_t *node, struct error
 }
 
 qrt_status typed_node(struct cluster *c, const char *name, uint16_t *node, struct error *e) {
-    if (c && is_role(name)) return *name == 'l' ? cluster_leader(c, node, e) : first_follower(c, node, e);
+    if (c && role_id(name)) return *name == 'l' ? cluster_leader(c, node, e) : first_follower(c, node, e);
     int64_t number = node_name_number(name);
     if (number < 0)
         return error_set(e, QRT_ETYPE, "a node is a whole number, not '%.60s'; a name such as \"n1\"%s works too", name,
@@ -110,7 +107,7 @@ static qrt_status resolve_roles(struct cluster *c, json_t *value, struct error *
     uint16_t node;
     for (size_t i = 0; i < json_array_size(value); i++)
         if (resolve_roles(c, json_array_get(value, i), e)) return e->status;
-    if (!is_role(json_string_value(value))) return QRT_OK;
+    if (!role_id(json_string_value(value))) return QRT_OK;
     if (typed_node(c, json_string_value(value), &node, e)) return e->status;
     text_format(name, sizeof name, "n%u", node);
     json_string_set(value, name);
@@ -138,7 +135,7 @@ static void warn_of_no_leader(struct cluster *c, const struct verb *verb, const 
 
 /* The reader of directives would suggest "leader" for such a word. */
 static qrt_status check_role(const struct cluster *c, const struct verb *verb, const char *word, struct error *e) {
-    if (!word || is_role(word) || cluster_has_leaders(c) || c->config.protocol->user) return QRT_OK;
+    if (!word || role_id(word) || cluster_has_leaders(c) || c->config.protocol->user) return QRT_OK;
     if (!synonym_among(word, (const char *const[]){"leader"}, 1)) return QRT_OK;
     bool commits = !cluster_refuses(c, FEATURE_ATOMIC_COMMIT, NULL);
     return error_set(e, QRT_ENOTFOUND, "%s has no fixed %.40s%s: give a node's number, as in %s(1)",

@@ -36,9 +36,11 @@ static const struct moment_word {
 
 struct waiting {
     struct aim_moment moments[FAULT_MOMENTS_MAX];
-    uint64_t firings;                 /* after this many it waits no more */
-    double probability;               /* 0: it takes every moment */
-    uint32_t count, next, verb, item; /* without padding, because it is hashed */
+    uint64_t firings;   /* after this many it waits no more */
+    double probability; /* 0: it takes every moment */
+    uint16_t count, by;
+    uint32_t next;
+    uint64_t item; /* without padding, because it is hashed */
     int64_t at, until;
     uint64_t key; /* of its random choices */
 };
@@ -46,8 +48,7 @@ struct waiting {
 struct aims {
     struct waiting *waiting;
     size_t count, capacity;
-    struct aims_missed missed; /* of those that wait no more */
-    uint64_t steps, decided;   /* decided: the highest step_done.decided */
+    uint64_t steps, decided; /* decided: the highest step_done.decided */
     uint16_t counters[COUNTERS];
     uint16_t latest[SIM_NODES_MAX + 1]; /* by node: the counter of its latest kind of step */
 };
@@ -100,7 +101,7 @@ static bool is_among(const struct aim_moment *m, const struct step_labels *l) {
 
 bool aim_moment_in(const struct aim_moment *m, const struct step_done *step) {
     if (!m->label && !m->sample) return step->did >> m->bit & 1;
-    return is_among(m, &step->labels) || is_among(m, &step->types);
+    return is_among(m, &step->labels) || is_among(m, &step->types) || (m->label && is_among(m, &step->names));
 }
 
 uint64_t step_kind(const struct step_done *step) {
@@ -113,7 +114,7 @@ void aims_add(struct aims **place, const struct directive *d, uint32_t item, uin
     struct aims *a = *place ? *place : (*place = mem_zero(1, sizeof *a));
     a->waiting = mem_grow(a->waiting, &a->capacity, a->count + 1, sizeof *a->waiting);
     struct waiting *w = memset(&a->waiting[a->count++], 0, sizeof *w);
-    w->verb = d->verb;
+    w->by = d->by;
     w->item = item;
     w->at = d->at;
     w->until = d->until;
@@ -138,17 +139,12 @@ static bool is_taken(const struct aims *a, const struct waiting *w, uint64_t bef
     return random_scale(random_keyed(w->key, a->steps, 0), 3 + before * before / 32) == 0;
 }
 
-static void note_missed(struct aims_missed *missed, const struct waiting *w) {
-    if (w->next || missed->count++) return;
-    missed->at = w->at;
-    missed->verb = (uint8_t)w->verb;
-}
-
 /* before: how often the step's kind, and its order, have happened. */
 static bool has_come(const struct aims *a, const struct waiting *w, const struct step_done *step,
                      const uint64_t before[2]) {
     const struct aim_moment *m = &w->moments[w->next % w->count];
     uint32_t bit = m->bit;
+    if (w->by && w->by != step->node) return false;
     if (w->probability > 0 && random_unit_of(random_keyed(w->key, a->steps, 1)) >= w->probability) return false;
     if (bit >= RARE_KIND) return is_taken(a, w, before[bit - RARE_KIND]);
     if (bit == STEP_FIRST_DECISION) return step->decided > a->decided || (!a->decided && step->did >> STEP_REPLY & 1);
@@ -166,10 +162,9 @@ size_t aims_hit(struct aims *a, const struct step_done *step, int64_t now, struc
         struct waiting *w = &a->waiting[i];
         bool due = now >= w->at && found < room, over = due && now > w->until;
         if (over) {
-            note_missed(&a->missed, w);
-            hits[found++] = (struct aim_hit){w->item, AIM_OVER, true};
+            hits[found++] = (struct aim_hit){(uint32_t)w->item, AIM_OVER, true};
         } else if (due && has_come(a, w, step, before)) {
-            hits[found++] = (struct aim_hit){w->item, w->next, w->next + 1 == w->firings};
+            hits[found++] = (struct aim_hit){(uint32_t)w->item, w->next, w->next + 1 == w->firings};
             w->next++;
         }
         if (!over && w->next < w->firings) a->waiting[kept++] = *w;
@@ -181,17 +176,8 @@ size_t aims_hit(struct aims *a, const struct step_done *step, int64_t now, struc
 
 bool aims_drop(struct aims *a, uint32_t *item) {
     if (!aims_wait(a)) return false;
-    const struct waiting *w = &a->waiting[--a->count];
-    if (w->moments->label) note_missed(&a->missed, w); /* the name may be misspelt */
-    *item = w->item;
+    *item = (uint32_t)a->waiting[--a->count].item;
     return true;
-}
-
-struct aims_missed aims_missed(const struct aims *a, int64_t now) {
-    struct aims_missed missed = a ? a->missed : (struct aims_missed){0};
-    for (size_t i = 0; a && i < a->count; i++)
-        if (a->waiting[i].at < now) note_missed(&missed, &a->waiting[i]);
-    return missed;
 }
 
 struct aims *aims_clone(const struct aims *a) {

@@ -32,6 +32,7 @@ struct step_done { /* what one node did in one step */
     uint64_t did;              /* a bit for each qrt_kind and each step_mark */
     struct step_labels labels; /* of its messages, and of the notes that have a name */
     struct step_labels types;  /* of messages in JSON. They make no step rare, because saved runs rely on that */
+    struct step_labels names;  /* of messages, as users see them. They are neither rare nor sampled */
     bool late;                 /* it took a message that a trap had postponed or copied */
     uint64_t decided;          /* the highest instance that it decided, or index that it committed */
     uint64_t details;          /* a hash of what else tells steps apart: the timer, the details of notes */
@@ -72,13 +73,6 @@ bool aims_wait(const struct aims *a);
 size_t aims_hit(struct aims *a, const struct step_done *step, int64_t now, struct aim_hit *hits, size_t room);
 /* Ends the wait of one directive, and returns its item. False: none waits. */
 bool aims_drop(struct aims *a, uint32_t *item);
-
-struct aims_missed { /* directives whose first moment has not come, although they have waited */
-    uint64_t count;
-    int64_t at; /* of the first one */
-    uint8_t verb;
-};
-struct aims_missed aims_missed(const struct aims *a, int64_t now);
 
 struct aims *aims_clone(const struct aims *a);
 uint64_t aims_fingerprint(const struct aims *a, uint64_t hash); /* `hash` itself if none waits */

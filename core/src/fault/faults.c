@@ -42,6 +42,7 @@ struct item {
     uint32_t references;
     uint32_t next_free;
     bool follows; /* it is aimed, and names no node: it hits the node that had the moment */
+    bool cast;    /* it is one firing of a directive with roles, and has their nodes */
 };
 
 struct moment {
@@ -60,6 +61,7 @@ struct condition { /* an active condition */
     uint64_t random;
     uint64_t freed[SIM_NODE_WORDS]; /* fills and strains: the nodes that were freed of it since */
     size_t record;                  /* in the log; FAULT_LOG_MAX: the log was full */
+    bool cuts;                      /* it has cut a link */
 };
 
 struct link {     /* a link condition, in the form that is consulted for each message */
@@ -70,6 +72,8 @@ struct link {     /* a link condition, in the form that is consulted for each me
     uint16_t from, to;
     uint8_t verb;
     bool both, by_chance;
+    bool hit;      /* the latest message */
+    size_t record; /* as in its condition */
 };
 
 struct strain {
@@ -103,6 +107,11 @@ struct faults {
     struct traps traps;
     struct fault_log log;
     int64_t now; /* of the latest moment; only for the log */
+    bool needs_roles;
+    struct fault_roles roles;
+    struct condition *cutting; /* within faults_refresh */
+    uint32_t *cut_by;          /* by link, if it is cut: the record of the latest condition that cuts it. May be NULL */
+    _Atomic uint64_t *shared;  /* see faults_share_counts */
 };
 
 static uint64_t draw_bits(uint64_t bits, enum draw use, uint64_t position) {
@@ -136,6 +145,10 @@ static void item_release(struct faults *f, uint32_t i) {
     if (--it->references) return;
     it->next_free = f->free_item;
     f->free_item = i;
+}
+
+static bool same_directive(const struct faults *f, uint32_t a, uint32_t b) {
+    return a == b || (f->items[a].cast && f->items[a].d.id == f->items[b].d.id);
 }
 
 /* Returns NO_ITEM if the item has been released. */
@@ -244,7 +257,14 @@ uint16_t fault_targets(const struct directive *d, uint64_t random, uint16_t node
     return taken;
 }
 
+static uint32_t *cutter(const struct faults *f, uint16_t from, uint16_t to) {
+    return &f->cut_by[(size_t)(from - 1) * f->nodes + to - 1];
+}
+
 static void cut_one(struct faults *f, uint16_t from, uint16_t to) {
+    if (!f->cut_by) f->cut_by = mem_zero((size_t)f->nodes * f->nodes, sizeof *f->cut_by);
+    *cutter(f, from, to) = (uint32_t)f->cutting->record;
+    f->cutting->cuts = true;
     f->of[from].cuts[(to - 1) / 64] |= (uint64_t)1 << ((to - 1) % 64);
 }
 
@@ -327,19 +347,15 @@ static void cut_partition(struct faults *f, const struct directive *d, const str
 
 /* Active conditions, and the tables derived from them. */
 
-/* A condition of size 0 only replaces an earlier one. */
-static bool harms_link(const struct directive *d) {
-    return verb_of(d->verb)->by_chance ? d->probability > 0 : d->delay.kind != DIST_CONSTANT || d->delay.a || d->rate;
-}
-
-static void link_insert(struct faults *f, const struct directive *d) {
+static void link_insert(struct faults *f, const struct directive *d, size_t record) {
     bool by_chance = verb_of(d->verb)->by_chance;
-    if (!harms_link(d)) return;
+    if (!directive_harms(d)) return;
     f->links = mem_grow(f->links, &f->link_capacity, f->link_count + 1, sizeof *f->links);
     uint64_t key = (uint64_t)d->id << 32;
     size_t i = f->link_count++;
     for (; i > 0 && f->links[i - 1].key > key; i--) f->links[i] = f->links[i - 1];
-    f->links[i] = (struct link){key, d->delay, d->probability, d->rate, d->from, d->to, d->verb, d->both, by_chance};
+    f->links[i] = (struct link){key,     d->delay, d->probability, d->rate, d->from, d->to,
+                                d->verb, d->both,  by_chance,      false,   record};
 }
 
 static bool is_freed(const struct condition *c, uint16_t node) {
@@ -370,14 +386,14 @@ static void faults_refresh(struct faults *f) {
     memset(f->of, 0, (f->nodes + 1u) * sizeof *f->of);
     f->link_count = 0;
     for (size_t i = 0; i < f->standing_count; i++) {
-        const struct condition *c = &f->standing[i];
+        const struct condition *c = f->cutting = &f->standing[i];
         const struct directive *d = &f->items[c->item].d;
         if (d->verb == FAULT_PARTITION)
             cut_partition(f, d, c);
         else if (is_cut_verb(d->verb))
             cut_link(f, d);
         else if (verb_scope(d->verb) == SCOPE_LINK)
-            link_insert(f, d);
+            link_insert(f, d, c->record);
         else
             node_set(f, d, c);
     }
@@ -401,6 +417,7 @@ static size_t log_add(struct faults *f, const struct directive *d, uint64_t rand
                                .delay = d->delay,
                                .probability = d->probability,
                                .rate = d->rate,
+                               .outcome = d->outcome,
                                .nodes = f->nodes,
                                .node = d->node,
                                .from = d->from,
@@ -440,7 +457,7 @@ static void standing_add(struct faults *f, struct condition c) {
     for (size_t i = f->standing_count; i-- > 0;) {
         const struct condition *s = &f->standing[i];
         bool replaced = c.open && s->open && same_selectors(&f->items[s->item].d, d);
-        if (s->item == c.item || replaced) standing_remove(f, i);
+        if (same_directive(f, s->item, c.item) || replaced) standing_remove(f, i);
     }
     f->standing = mem_grow(f->standing, &f->standing_capacity, f->standing_count + 1, sizeof *f->standing);
     f->standing[f->standing_count++] = c;
@@ -458,7 +475,8 @@ static void heal(struct faults *f) {
 static void cancel(struct faults *f) {
     size_t count = f->moment_count;
     for (uint32_t item; aims_drop(f->aims, &item);) item_release(f, item);
-    traps_cancel(&f->traps, f->now);
+    f->traps.count = 0;
+    outcomes_cancel(&f->log.outcomes, f->now);
     f->moment_count = 0;
     memset(f->held, 0, (f->nodes + 1u) * sizeof *f->held);
     for (size_t i = 0; i < count; i++) {
@@ -510,8 +528,9 @@ static int64_t firing_length(const struct directive *d, uint64_t random) {
     return length ? length : 1;
 }
 
-static void schedule_repeat(struct faults *f, const struct moment *m, const struct directive *d, int64_t length) {
+static void schedule_repeat(struct faults *f, const struct moment *m, const struct directive *d) {
     if (d->timing != FAULT_EVERY) return;
+    int64_t length = firing_length(d, random_keyed(f->seed, d->id, m->number));
     int64_t next = time_add(m->time, d->period);
     if (d->gap.kind) next = time_add(time_add(m->time, length), gap_before(f, d, m->number + 1));
     if (next <= d->until) moment_push(f, (struct moment){next, m->id, m->number + 1, m->item, 0, false});
@@ -544,7 +563,32 @@ static void follow(struct directive *d, uint16_t node) {
     if (d->verb != FAULT_PARTITION) d->target = FAULT_NODE;
 }
 
-static bool begin(struct faults *f, const struct moment *m, struct fault_action *action) {
+/* Notes the effect of a firing that the engine has carried out itself. */
+static void note_applied(struct faults *f, const struct directive *d, const struct condition *c, uint64_t random) {
+    if (!d->outcome) return;
+    if (verb_scope(d->verb) == SCOPE_HOST) {
+        uint16_t who[SIM_NODES_MAX], count = fault_targets(d, random, f->nodes, 0, NULL, who);
+        if (!count) faults_note(f, d, MISS_NO_NODE);
+        while (count--) faults_note(f, d, d->cannot);
+        return;
+    }
+    bool absent = (d->from > f->nodes && d->from < QRT_CLIENT) || (d->to > f->nodes && d->to < QRT_CLIENT);
+    bool cuts_nothing = (d->verb == FAULT_PARTITION || d->verb == FAULT_CUT) && !c->cuts;
+    faults_note(f, d, absent || cuts_nothing || (d->from && d->from == d->to) ? MISS_NO_LINK : MISS_NONE);
+}
+
+/* The trace has crashes and pauses. The log has them only to say whose moment it was. */
+static size_t log_firing(struct faults *f, const struct moment *m, const struct directive *d, uint64_t random) {
+    bool aimed = d->moment_count && d->given;
+    if (is_for_runtime(d->verb) && verb_scope(d->verb) != SCOPE_MESSAGE && !aimed) return FAULT_LOG_MAX;
+    size_t record = log_add(f, d, random);
+    if (!aimed || record == FAULT_LOG_MAX) return record;
+    f->log.records[record].by = m->node;
+    memcpy(f->log.records[record].kind, d->on[m->number % d->moment_count], FAULT_MOMENT_MAX);
+    return record;
+}
+
+static void fire(struct faults *f, const struct moment *m, struct fault_action *action) {
     if (f->items[m->item].follows) follow(&f->items[m->item].d, m->node);
     struct directive d = f->items[m->item].d;
     uint64_t random = random_keyed(f->seed, d.id, m->number);
@@ -554,12 +598,10 @@ static bool begin(struct faults *f, const struct moment *m, struct fault_action 
     if (d.verb == FAULT_POSTPONE) d.delay = (struct distribution){DIST_CONSTANT, distribution_draw(&d.delay, random)};
     bool ends = fault_verb_undo(d.verb) && end != INT64_MAX;
     f->items[m->item].end = ends ? end : INT64_MAX;
-    schedule_repeat(f, m, &d, length);
     if (ends) moment_push(f, (struct moment){end, m->id, m->number, m->item, 0, true});
     bool needs_leader = d.verb == FAULT_PARTITION && names_node(&d);
     *action = (struct fault_action){d, random, m->number, !is_for_runtime(d.verb) && !needs_leader, m->item};
-    size_t record =
-        !is_for_runtime(d.verb) || verb_scope(d.verb) == SCOPE_MESSAGE ? log_add(f, &d, random) : FAULT_LOG_MAX;
+    size_t record = log_firing(f, m, &d, random);
     if (d.verb == FAULT_HEAL)
         heal(f);
     else if (d.verb == FAULT_CANCEL)
@@ -569,6 +611,34 @@ static bool begin(struct faults *f, const struct moment *m, struct fault_action 
     else if (!is_for_runtime(d.verb))
         standing_add(f, (struct condition){m->item, m->number, m->time, !ends, 0, random, {0}, record});
     schedule_worst(f, m, &d, random);
+    if (action->applied) note_applied(f, &d, standing_find(f, m->item, m->number), random);
+}
+
+/* The firing gets an item of its own, because the next one may find other nodes. False: no node has the role. */
+static bool fire_at_roles(struct faults *f, struct moment m, struct fault_action *action) {
+    struct directive d = f->items[m.item].d;
+    if (!directive_cast(&d, f->roles)) {
+        faults_note(f, &d, f->roles.leader ? MISS_NO_NODE : MISS_NO_LEADER);
+        return false;
+    }
+    m.item = item_new(f, &d, 0);
+    f->items[m.item].cast = true;
+    f->items[m.item].references++;
+    fire(f, &m, action);
+    item_release(f, m.item);
+    return true;
+}
+
+static void count_firing(struct faults *f, const struct directive *d) {
+    if (d->outcome) f->log.outcomes.all[d->outcome - 1].firings++;
+}
+
+static bool begin(struct faults *f, const struct moment *m, struct fault_action *action) {
+    const struct directive *d = &f->items[m->item].d;
+    count_firing(f, d);
+    schedule_repeat(f, m, d);
+    if (directive_has_roles(d)) return fire_at_roles(f, *m, action);
+    fire(f, m, action);
     return true;
 }
 
@@ -624,7 +694,7 @@ static void end_firings(struct faults *f, uint32_t item, int64_t now) {
     memset(f->held, 0, (f->nodes + 1u) * sizeof *f->held);
     for (size_t i = 0; i < count; i++) {
         struct moment m = f->moments[i];
-        if (m.item == item) m.time = now;
+        if (same_directive(f, m.item, item)) m.time = now;
         moment_push(f, m);
         item_release(f, m.item);
     }
@@ -652,6 +722,7 @@ bool faults_have_traps(const struct faults *f) {
 bool faults_catch(struct faults *f, const struct sent_message *m, int64_t now, size_t *at, struct trap_catch *out) {
     if (!traps_catch(&f->traps, m, now, at, out)) return false;
     f->now = now;
+    count_firing(f, out->directive);
     size_t record = log_add(f, out->directive, 0);
     if (record == FAULT_LOG_MAX) return true;
     struct fault_record *r = &f->log.records[record];
@@ -665,10 +736,20 @@ bool faults_catch(struct faults *f, const struct sent_message *m, int64_t now, s
     return true;
 }
 
-struct aims_missed faults_missed(const struct faults *f, int64_t now) {
-    struct aims_missed missed = aims_missed(f->aims, now);
-    traps_missed(&f->traps, now, &missed);
-    return missed;
+void faults_note(struct faults *f, const struct directive *d, enum fault_miss miss) {
+    outcomes_note(&f->log.outcomes, d, miss);
+}
+
+bool faults_need_roles(const struct faults *f) {
+    return f->needs_roles;
+}
+
+void faults_set_roles(struct faults *f, struct fault_roles roles) {
+    f->roles = roles;
+}
+
+void faults_share_counts(struct faults *f, _Atomic uint64_t *counters) {
+    f->shared = counters;
 }
 
 void faults_hit(struct faults *f, const struct fault_action *action, uint16_t node) {
@@ -686,6 +767,7 @@ void faults_partition(struct faults *f, const struct fault_action *action, uint1
     c->leader = leader <= f->nodes ? leader : 0;
     if (c->record < FAULT_LOG_MAX) f->log.records[c->record].leader = c->leader;
     faults_refresh(f);
+    note_applied(f, &action->directive, c, action->random);
 }
 
 /* Adding and removing. */
@@ -695,6 +777,8 @@ static void directive_schedule(struct faults *f, const struct directive *d, int6
     struct directive *own = &f->items[item].d;
     if (!own->id || taken) own->id = APPLIED_ID + f->applied_count++;
     if (own->gap.kind) own->at = time_add(own->at, gap_before(f, own, 0));
+    own->outcome = outcomes_add(&f->log.outcomes, own, d->id);
+    f->needs_roles |= directive_has_roles(own);
     bool never = own->timing == FAULT_EVERY && own->at > own->until;
     f->items[item].references++; /* while it may be that no moment holds it */
     if (directive_is_trap(own))
@@ -750,6 +834,8 @@ void faults_grow(struct faults *f, uint16_t nodes) {
     f->of = mem_resize(f->of, (nodes + 1u) * sizeof *f->of);
     f->held = mem_resize(f->held, (nodes + 1u) * sizeof *f->held);
     for (unsigned i = f->nodes + 1u; i <= nodes; i++) f->held[i][0] = f->held[i][1] = 0;
+    free(f->cut_by);
+    f->cut_by = NULL;
     f->nodes = nodes;
     faults_refresh(f);
 }
@@ -762,7 +848,8 @@ void faults_free(struct faults *f) {
     free(f->items);
     free(f->moments);
     free(f->standing);
-    free(f->log.records);
+    free(f->cut_by);
+    fault_log_free(&f->log);
     aims_free(f->aims);
     free(f->traps.all);
     free(f);
@@ -778,6 +865,7 @@ struct faults *faults_clone(const struct faults *f) {
     copy->standing = mem_copy_array(f->standing, f->standing_count, &copy->standing_capacity, sizeof *f->standing);
     copy->aims = aims_clone(f->aims);
     copy->traps.all = mem_copy_array(f->traps.all, f->traps.count, &copy->traps.capacity, sizeof *f->traps.all);
+    if (f->cut_by) copy->cut_by = mem_copy(f->cut_by, (size_t)f->nodes * f->nodes * sizeof *f->cut_by);
     copy->log = fault_log_copy(&f->log);
     return copy;
 }
@@ -797,6 +885,18 @@ bool faults_cut(const struct faults *f, uint16_t from, uint16_t to) {
     return f->of[from].cuts[(to - 1) / 64] >> ((to - 1) % 64) & 1;
 }
 
+static void count_message(struct faults *f, size_t record) {
+    if (record == FAULT_LOG_MAX) return;
+    f->log.records[record].messages++;
+    if (f->shared) f->shared[record]++;
+}
+
+bool faults_drop(struct faults *f, uint16_t from, uint16_t to) {
+    if (!faults_cut(f, from, to)) return false;
+    count_message(f, *cutter(f, from, to));
+    return true;
+}
+
 static bool link_matches(const struct link *l, uint16_t from, uint16_t to) {
     if ((!l->from || l->from == from) && (!l->to || l->to == to)) return true;
     return l->both && (!l->from || l->from == to) && (!l->to || l->to == from);
@@ -812,11 +912,12 @@ static int64_t later(int64_t ns, const struct link *l, uint64_t bits) {
     return time_add(ns, distribution_draw(&l->delay, draw_bits(bits, DRAW_DELAY, 0)));
 }
 
-/* The key is (seed, directive, link), the position the message's sequence number: see 1. above. */
-static void link_judge(const struct faults *f, const struct link *l, uint64_t way, uint64_t sequence,
+/* The key is (seed, directive, link), the position the message's sequence number: see 1. above. False: the
+ * condition spares the message. */
+static bool link_judge(const struct faults *f, const struct link *l, uint64_t way, uint64_t sequence,
                        uint32_t frame_size, struct fault_fate *fate) {
     uint64_t bits = random_keyed(f->seed, l->key | way, sequence);
-    if (l->by_chance && random_unit_of(bits) >= l->probability) return;
+    if (l->by_chance && random_unit_of(bits) >= l->probability) return false;
     int64_t wire;
     switch (l->verb) {
     case FAULT_LOSS: fate->drop = QRT_DROP_LOSS; break;
@@ -826,7 +927,7 @@ static void link_judge(const struct faults *f, const struct link *l, uint64_t wa
         fate->extra_ns = later(fate->extra_ns, l, bits);
         break;
     case FAULT_DUPLICATE:
-        if (f->single_requests && (way >> 16 > QRT_CLIENT || (way & UINT16_MAX) > QRT_CLIENT)) break;
+        if (f->single_requests && (way >> 16 > QRT_CLIENT || (way & UINT16_MAX) > QRT_CLIENT)) return false;
         fate->duplicate = true;
         fate->duplicate_ns = later(fate->duplicate_ns, l, bits);
         break;
@@ -835,26 +936,31 @@ static void link_judge(const struct faults *f, const struct link *l, uint64_t wa
         if (wire > fate->wire_ns) fate->wire_ns = wire;
         break;
     case FAULT_LIE:
-        if ((way & UINT16_MAX) < QRT_CLIENT) fate->lie = draw_bits(bits, DRAW_LIE, 0) | 1;
+        if ((way & UINT16_MAX) >= QRT_CLIENT) return false;
+        fate->lie = draw_bits(bits, DRAW_LIE, 0) | 1;
         break;
     case FAULT_CORRUPT:
         fate->corrupt = frame_size > 0;
         fate->corrupt_bit = (uint32_t)random_scale(draw_bits(bits, DRAW_BIT, 0), (uint64_t)frame_size * 8);
         break;
     }
+    return true;
 }
 
-void faults_message(const struct faults *f, uint16_t from, uint16_t to, uint64_t sequence, uint32_t frame_size,
+void faults_message(struct faults *f, uint16_t from, uint16_t to, uint64_t sequence, uint32_t frame_size,
                     struct fault_fate *fate) {
     *fate = (struct fault_fate){0};
     if (f->calm) return;
-    if (faults_cut(f, from, to)) {
+    if (faults_drop(f, from, to)) {
         fate->drop = QRT_DROP_PARTITION;
         return;
     }
     uint64_t way = (uint64_t)from << 16 | to;
     for (size_t i = 0; i < f->link_count; i++)
-        if (link_matches(&f->links[i], from, to)) link_judge(f, &f->links[i], way, sequence, frame_size, fate);
+        f->links[i].hit =
+            link_matches(&f->links[i], from, to) && link_judge(f, &f->links[i], way, sequence, frame_size, fate);
+    for (size_t i = 0; i < f->link_count; i++) /* nothing else happens to a lost message */
+        if (f->links[i].hit && (!fate->drop || f->links[i].verb == FAULT_LOSS)) count_message(f, f->links[i].record);
 }
 
 struct link_state faults_link(const struct faults *f, uint16_t from, uint16_t to, int64_t now) {
@@ -906,7 +1012,7 @@ static bool concerns(const struct faults *f, const struct condition *c, uint16_t
     uint16_t who[SIM_NODES_MAX], count;
     if (d->verb == FAULT_PARTITION) return true;
     if (verb_scope(d->verb) == SCOPE_LINK)
-        return harms_link(d) && (!d->from || !d->to || d->from == node || d->to == node);
+        return directive_harms(d) && (!d->from || !d->to || d->from == node || d->to == node);
     if (is_cut_verb(d->verb)) return d->verb == FAULT_CUT && (!d->from || !d->to || d->from == node || d->to == node);
     if (is_freed(c, node)) return false;
     count = fault_targets(d, c->random, f->nodes, 0, NULL, who);
@@ -918,7 +1024,7 @@ static bool concerns(const struct faults *f, const struct condition *c, uint16_t
 static bool is_in_effect(const struct faults *f, size_t at, uint16_t node) {
     const struct directive *d = &f->items[f->standing[at].item].d;
     if (!verb_of(d->verb)->replaces) return true;
-    if (d->verb == FAULT_SKEW ? !d->offset_ns && !(d->drift_ppm < 0) && !(d->drift_ppm > 0) : !d->delay.a) return false;
+    if (!directive_harms(d)) return false;
     for (size_t i = at + 1; i < f->standing_count; i++)
         if (f->items[f->standing[i].item].d.verb == d->verb && concerns(f, &f->standing[i], node)) return false;
     return true;
@@ -991,6 +1097,7 @@ static uint64_t directive_hash(const struct directive *d, uint16_t nodes) {
                                (uint64_t)d->rate};
     size_t named = (nodes > FAULT_NODES_MAX ? nodes : FAULT_NODES_MAX) + 1u;
     uint64_t hash = hash_bytes(d->group_of, named, hash_bytes(fields, sizeof fields, 0));
+    if (directive_has_roles(d)) hash = hash_bytes(d->group_of + ID_OF_LEADER, 2, hash);
     if (d->message) hash = hash_fold(hash, d->message);
     if (verb_scope(d->verb) == SCOPE_ORDER)
         hash =

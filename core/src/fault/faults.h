@@ -13,6 +13,7 @@
 
 #include "fault/aim.h"
 #include "fault/log.h"
+#include "fault/roles.h"
 #include "fault/traps.h"
 
 struct faults;
@@ -60,7 +61,13 @@ bool faults_see(struct faults *f, const struct step_done *step, int64_t now);
 bool faults_have_traps(const struct faults *f);
 /* As traps_catch, for the traps of the engine's plans. */
 bool faults_catch(struct faults *f, const struct sent_message *m, int64_t now, size_t *at, struct trap_catch *out);
-struct aims_missed faults_missed(const struct faults *f, int64_t now);
+/* As outcomes_note, for a directive that the engine has given to the runtime. */
+void faults_note(struct faults *f, const struct directive *d, enum fault_miss miss);
+/* Whether a directive names roles. Then the runtime says which nodes have them, before each faults_take. */
+bool faults_need_roles(const struct faults *f);
+void faults_set_roles(struct faults *f, struct fault_roles roles);
+/* From now on, also counts the messages of each record of the log in `counters`, of which there are FAULT_LOG_MAX. */
+void faults_share_counts(struct faults *f, _Atomic uint64_t *counters);
 /* Writes the nodes that a directive hits to `out`, in order, and returns how many. leader 0: there is no leader.
  * suits[id] says which nodes are eligible (NULL: all). A named node or the leader is hit even if it is not eligible.
  * out has room for `nodes`. */
@@ -78,6 +85,7 @@ void faults_hit(struct faults *f, const struct fault_action *action, uint16_t no
  * faults_slowness need be asked. */
 bool faults_calm(const struct faults *f);
 bool faults_cut(const struct faults *f, uint16_t from, uint16_t to);
+bool faults_drop(struct faults *f, uint16_t from, uint16_t to); /* the same for a message, which it counts if so */
 /* With these bits, every distribution draws about its median. */
 #define MEDIAN_BITS UINT64_C(0x8000000040000000)
 struct link_state { /* what a link does now to a typical small message */
@@ -89,7 +97,7 @@ struct link_state { /* what a link does now to a typical small message */
 struct link_state faults_link(const struct faults *f, uint16_t from, uint16_t to, int64_t now);
 /* from and to are node ids; clients (ids from QRT_CLIENT on) are hit by link verbs that name them or say "any", but not
  * by partitions. */
-void faults_message(const struct faults *f, uint16_t from, uint16_t to, uint64_t sequence, uint32_t frame_size,
+void faults_message(struct faults *f, uint16_t from, uint16_t to, uint64_t sequence, uint32_t frame_size,
                     struct fault_fate *fate);
 int64_t faults_offset(const struct faults *f, uint16_t node);                /* wall clock offset, ns */
 double faults_drift(const struct faults *f, uint16_t node);                  /* ppm */

@@ -12,6 +12,7 @@
 #include "base/slots.h"
 #include "base/text.h"
 #include "base/unicode.h"
+#include "fault/roles.h"
 
 #define SHAPE_MIN 0.1 /* of Weibull: below this, its mean explodes */
 #define SHAPE_MAX 1000
@@ -26,7 +27,8 @@ int64_t node_name_number(const char *text) {
 }
 
 static bool is_one_node(const json_t *value) {
-    return json_is_integer(value) || node_name_number(json_string_value(value)) >= 0;
+    return json_is_integer(value) || node_name_number(json_string_value(value)) >= 0 ||
+           role_id(json_string_value(value));
 }
 
 qrt_status read_node_number(const struct reading *r, const char *name, const json_t *value, int64_t last,
@@ -40,6 +42,7 @@ qrt_status read_node_number(const struct reading *r, const char *name, const jso
 static qrt_status read_id(const struct reading *r, const char *name, const json_t *value, uint16_t *out) {
     const struct plan_nodes *n = r->context;
     int64_t id = 0;
+    if ((*out = role_id(json_string_value(value)))) return QRT_OK;
     qrt_status status = read_node_number(r, name, value, n->names ? n->names->last : n->count, &id);
     if (!status) *out = n->names ? n->names->place(n->names->context, (uint16_t)id) : (uint16_t)id;
     return status || *out ? status : refuse_value(r, QRT_ERANGE, name, "an existing node", value);
@@ -95,6 +98,10 @@ static bool word_place(const char *const *words, const char *word, uint8_t *plac
     return false;
 }
 
+static bool is_choice(const struct field *f, const json_t *value) {
+    return json_is_string(value) && word_place(f->choices, json_string_value(value), &(uint8_t){0});
+}
+
 static qrt_status read_choice(const struct field *f, const struct reading *r, const json_t *value, uint8_t *out) {
     uint8_t place = 0;
     if (!json_is_string(value)) return refuse_value(r, QRT_ETYPE, f->name, "a word", value);
@@ -110,14 +117,9 @@ static qrt_status read_node(const struct field *f, const struct reading *r, cons
     for (size_t i = 0, used = 0; f->choices && f->choices[i]; i++)
         used +=
             (size_t)snprintf(wanted + used, sizeof wanted - used, "%s%s", i ? ", " : "a number, or ", f->choices[i]);
-    if (is_one_node(value)) return d->target = FAULT_NODE, read_id(r, f->name, value, &d->node);
+    if (is_one_node(value) && !is_choice(f, value)) return d->target = FAULT_NODE, read_id(r, f->name, value, &d->node);
     if (!json_is_string(value) || !f->choices || text_is_digit(*json_string_value(value)))
         return refuse_value(r, QRT_ETYPE, f->name, wanted, value);
-    const char *word = json_string_value(value);
-    /* These roles may have moved when the fault ends. */
-    bool passing = !strcmp(word, "leader") || !strcmp(word, "follower");
-    if (passing && !word_place(f->choices, word, &d->target))
-        return refuse_value(r, QRT_ERANGE, f->name, wanted, value);
     return read_choice(f, r, value, &d->target);
 }
 
@@ -128,6 +130,8 @@ static qrt_status read_group(const struct reading *r, const char *name, const js
         uint16_t id;
         qrt_status status = read_id(r, name, json_array_get(group, i), &id);
         if (status) return status;
+        if (d->group_of[id] && role_of_id(id))
+            return refuse(r, QRT_EINVAL, "'%s' must not share nodes, but the %s is there twice", name, role_of_id(id));
         if (d->group_of[id])
             return refuse(r, QRT_EINVAL, "'%s' must not share nodes, but node %u is there twice", name, (unsigned)id);
         d->group_of[id] = number;
@@ -214,7 +218,8 @@ qrt_status field_read(const struct field *f, const struct reading *r, const json
     case FIELD_MOMENT:
     case FIELD_TEXT: return read_text(f, r, value, place);
     case FIELD_ID:
-        if (f->choices && json_is_string(value) && !is_one_node(value)) return read_choice(f, r, value, &d->shape);
+        if (is_choice(f, value) || (f->choices && json_is_string(value) && !is_one_node(value)))
+            return read_choice(f, r, value, &d->shape);
         return read_id(r, f->name, value, place);
     case FIELD_END: return read_end(r, f->name, value, place);
     case FIELD_LINK: return read_link(f, r, value, d);
@@ -267,11 +272,21 @@ void print_distribution(struct buffer *out, const struct distribution *d) {
     buffer_printf(out, pair ? "]}" : "}");
 }
 
+static void print_end(struct buffer *out, unsigned id) {
+    if (id > QRT_CLIENT)
+        buffer_printf(out, "\"c%u\"", id - QRT_CLIENT);
+    else if (role_of_id(id))
+        buffer_printf(out, "\"%s\"", role_of_id(id));
+    else
+        buffer_printf(out, "%u", id);
+}
+
 static void print_group(struct buffer *out, const struct directive *d, unsigned group) {
     const char *separator = "[";
-    for (unsigned id = 1; id <= SIM_NODES_MAX; id++) {
+    for (unsigned id = 1; id <= ID_OF_FOLLOWER; id++) {
         if (d->group_of[id] != group) continue;
-        buffer_printf(out, "%s%u", separator, id);
+        buffer_printf(out, "%s", separator);
+        print_end(out, id);
         separator = ", ";
     }
     buffer_printf(out, "]");
@@ -288,16 +303,9 @@ static void print_groups(struct buffer *out, const struct directive *d) {
 
 static void print_node(struct buffer *out, const struct field *f, const struct directive *d) {
     if (d->node)
-        buffer_printf(out, "%u", (unsigned)d->node);
+        print_end(out, d->node);
     else
         buffer_printf(out, "\"%s\"", f->choices[d->target - f->low]);
-}
-
-static void print_end(struct buffer *out, uint16_t id) {
-    if (id > QRT_CLIENT)
-        buffer_printf(out, "\"c%u\"", (unsigned)(id - QRT_CLIENT));
-    else
-        buffer_printf(out, "%u", (unsigned)id);
 }
 
 static void print_delay(struct buffer *out, enum field_type type, const struct distribution *d) {

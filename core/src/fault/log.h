@@ -2,7 +2,9 @@
  * log also has its targets, its strength and its end. No verdict, hash or fingerprint depends on the log. */
 #pragma once
 
-#include "fault/plan.h"
+#include <stdlib.h>
+
+#include "fault/outcome.h"
 
 #define FAULT_LOG_MAX 65536 /* records; later firings are not logged */
 #define FAULT_LOG_NODES 31  /* the groups of a partition are logged for this many nodes */
@@ -13,6 +15,9 @@ struct fault_record {     /* one firing; most fields are those of its directive 
     struct distribution delay;
     double probability;
     int64_t rate;
+    uint64_t messages; /* that it has hit */
+    uint32_t outcome;
+    uint16_t by;            /* of an aimed fault: the node that had the moment, which is then in `kind` */
     uint16_t nodes, leader; /* of the cluster at that time; leader: only for a shape that names a node */
     uint16_t node, from, to;
     uint8_t verb, target, shape;
@@ -25,10 +30,18 @@ struct fault_record {     /* one firing; most fields are those of its directive 
 struct fault_log { /* in the order of the firings */
     struct fault_record *records;
     size_t count, capacity;
+    struct fault_outcomes outcomes;
 };
 
 static inline struct fault_log fault_log_copy(const struct fault_log *from) {
     struct fault_log copy = *from;
     copy.records = mem_copy_array(from->records, from->count, &copy.capacity, sizeof *from->records);
+    copy.outcomes.all =
+        mem_copy_array(from->outcomes.all, from->outcomes.count, &copy.outcomes.capacity, sizeof *copy.outcomes.all);
     return copy;
+}
+
+static inline void fault_log_free(struct fault_log *log) {
+    free(log->records);
+    free(log->outcomes.all);
 }

@@ -42,14 +42,3 @@ void plan_absolute(struct plan *p) {
         previous = d->at;
     }
 }
-
-int64_t first_missed_directive(const struct plan *given, int64_t end) {
-    struct plan plan;
-    int64_t first = INT64_MAX;
-    plan_clone(&plan, given);
-    plan_absolute(&plan);
-    for (size_t i = 0; i < plan.count; i++)
-        if (plan.directives[i].at > end && plan.directives[i].at < first) first = plan.directives[i].at;
-    plan_free(&plan);
-    return first;
-}

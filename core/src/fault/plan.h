@@ -14,9 +14,11 @@
  *   "on": moment, or a list       with at or after: from then on it waits for each moment in turn, until "until", and
  *                                 hits the node that had it (fault/aim.h). Each firing ends the one before. With lose,
  *                                 postpone and duplicate it hits messages as they are sent (fault/traps.h)
+ *   "by": node                    with on: only the moments of that node count
  *   "count": n, "probability": p  with on: it does so n times, and takes each moment or message with that chance
  *   "do": verb                    with its own fields: see fault/verbs.c, and the examples in docs/reference/plans.md
  *   "id": n                       unique in the plan (default: the next): the key of the directive's random choices
+ *   "each": true                  of plan_random: see plan_spread
  *
  * Times are seconds, or text with a unit ("150ms"). */
 #pragma once
@@ -103,6 +105,9 @@ enum fault_target {
     FAULT_MINORITY = 7, /* a random minority, the largest: (n - 1)/2 */
 };
 
+/* In place of a node's id: the node that has this role when the directive fires (fault/roles.h). */
+enum { ID_OF_LEADER = SIM_NODES_MAX + 1, ID_OF_FOLLOWER = SIM_NODES_MAX + 2 };
+
 /* Of a partition. */
 enum fault_shape {
     FAULT_GROUPS = 0, /* group_of says it */
@@ -145,9 +150,9 @@ struct directive {
     uint16_t from, to; /* link verbs: 0 any */
     int32_t effect;    /* FAULT_CRASH: -1 at once */
     uint8_t group_count;
-    uint8_t group_of[SIM_NODES_MAX + 1]; /* by node id: 1..group_count; 0: in no group, cut from all */
-    int64_t at, until, period;           /* ns; until: see directive_has_until; INT64_MAX: never */
-    int64_t hold;                        /* ns; "for": a firing of AT, AFTER or EVERY is undone after it; 0: never */
+    uint8_t group_of[ID_OF_FOLLOWER + 1]; /* by node id: 1..group_count; 0: in no group, cut from all */
+    int64_t at, until, period;            /* ns; until: see directive_has_until; INT64_MAX: never */
+    int64_t hold;                         /* ns; "for": a firing of AT, AFTER or EVERY is undone after it; 0: never */
     double probability;
     struct distribution delay;
     int64_t offset_ns;
@@ -165,6 +170,12 @@ struct directive {
     char on[FAULT_MOMENTS_MAX][FAULT_MOMENT_MAX];
     uint32_t count;                 /* how often it goes through its moments; 0: once */
     char release[FAULT_MOMENT_MAX]; /* the moment of its receiver for which a message waits; "": none */
+    uint16_t by;                    /* the node whose moments it waits for; 0: any */
+    bool each;                      /* see plan_spread */
+    /* The rest is never written. plan_bind sets the first two, and the engine the last. */
+    bool given;       /* it is the user's: not drawn, and not one by which a run heals */
+    uint8_t cannot;   /* enum fault_miss: the proof that it cannot act; 0: there is no proof */
+    uint32_t outcome; /* 1 + the place of its record (fault/outcome.h); 0: it has no record */
 };
 static inline bool fault_takes_messages(uint8_t verb) {
     return verb == FAULT_LOSE || verb == FAULT_POSTPONE || verb == FAULT_DUPLICATE;
@@ -198,8 +209,6 @@ static inline bool disk_forgets(uint8_t fate) {           /* its member must cat
 }
 bool directive_is_drawn(const struct directive *d); /* its targets are chosen at random */
 void plan_absolute(struct plan *p);                 /* turns every FAULT_AFTER into the FAULT_AT that it means */
-/* The time of the first directive that a run misses if it ends at `end`; INT64_MAX: it misses no directive. */
-int64_t first_missed_directive(const struct plan *given, int64_t end);
 /* Errors name line and column, or the directive and field, and the nearest known word. nodes 0: not known
  * yet. On an error the plan is empty. A directive alone needs no time: it means now. */
 qrt_status plan_parse(struct plan *p, struct bytes json, uint16_t nodes, struct error *e);
@@ -230,6 +239,10 @@ uint8_t fault_verb_undo(uint8_t verb);
  * {"lognormal": deviation}, "repair": the same for repairs alone, "start": s, "until": s}. Each fails and is repaired
  * independently, at times that the seed of the run draws. Invalid input is refused with the reason. */
 qrt_status plan_random(struct plan *p, struct bytes json, struct error *e);
+/* Without "nodes", plan_random gives the directives for RANDOM_NODES nodes, and marks them with `each`. This replaces
+ * them by those for `nodes`. If the user has removed or changed one, the others stay as they are. */
+#define RANDOM_NODES 5
+qrt_status plan_spread(struct plan *p, uint16_t nodes, struct error *e);
 /* Gives an end to random failures that would repeat forever: after about ten failures of each, on average. */
 void plan_end_random(struct plan *p);
 

@@ -9,6 +9,7 @@
 #include "fault/aim.h"
 #include "fault/fields.h"
 #include "fault/plan.h"
+#include "fault/roles.h"
 #include "fault/traps.h"
 #include "fault/verbs.h"
 
@@ -86,6 +87,19 @@ static qrt_status read_chance(const struct reading *r, const json_t *value, stru
     return refuse(r, QRT_ERANGE, "with 'on', 'probability' must be above 0; 'cancel' ends a directive that waits");
 }
 
+static qrt_status read_by(const struct reading *r, const json_t *value, struct directive *d) {
+    int64_t node = 0;
+    qrt_status status = read_node_number(r, "by", value, ((const struct plan_nodes *)r->context)->count, &node);
+    d->by = (uint16_t)node;
+    return status;
+}
+
+static qrt_status read_each(const struct reading *r, const json_t *value, struct directive *d) {
+    if (!d->gap.kind || (d->verb != FAULT_CRASH && d->verb != FAULT_LOSS))
+        return refuse(r, QRT_EINVAL, "'each' marks the directives of a random plan; to repeat a fault, use 'every'");
+    return read_bool(r, "each", value, &d->each);
+}
+
 static qrt_status read_on(const struct reading *r, const json_t *value, struct directive *d) {
     size_t count = json_is_array(value) ? json_array_size(value) : 1;
     if (!count || count > FAULT_MOMENTS_MAX)
@@ -104,10 +118,11 @@ static qrt_status read_on(const struct reading *r, const json_t *value, struct d
 }
 
 /* Which directives have a field of `times`. */
-enum time_of { OF_ALL, OF_UNDONE, OF_FAULTS, OF_AIMED };
+enum time_of { OF_ALL, OF_UNDONE, OF_FAULTS, OF_AIMED, OF_RANDOM };
 
 static bool has_time(const struct verb *verb, const json_t *object, enum time_of of) {
     if (of == OF_AIMED) return json_object_get(object, "on") && !json_is_null(json_object_get(object, "on"));
+    if (of == OF_RANDOM) return json_is_object(json_object_get(object, "every"));
     return of == OF_ALL || verb->undo || (of == OF_FAULTS && fault_takes_messages(verb->code));
 }
 
@@ -128,6 +143,8 @@ static const struct {
     {"for", OF_UNDONE, read_for},
     {"count", OF_AIMED, read_count},
     {"probability", OF_AIMED, read_chance},
+    {"by", OF_AIMED, read_by},
+    {"each", OF_RANDOM, read_each},
 };
 #define TIMES (sizeof times / sizeof *times)
 
@@ -306,7 +323,7 @@ static qrt_status check_sense(const struct reading *r, const json_t *object, con
     if ((d->verb == FAULT_CUT || d->verb == FAULT_RECONNECT) && (d->from > QRT_CLIENT || d->to > QRT_CLIENT))
         return refuse(r, QRT_EINVAL, "'%s' is for links between nodes; for those of clients use 'loss'",
                       fault_verb_name(d->verb));
-    if (d->verb == FAULT_CUT && d->from && d->from == d->to)
+    if (d->verb == FAULT_CUT && d->from && d->from == d->to && !role_of_id(d->from))
         return refuse(r, QRT_EINVAL, "a link is between two nodes, not between node %u and itself", d->from);
     return QRT_OK;
 }
@@ -328,7 +345,10 @@ static qrt_status directive_read(const struct reading *r, json_t *object, bool n
         const json_t *value = json_object_get(object, times[i].name);
         if (value) status = times[i].read(r, value, d);
     }
-    if (!status) status = read_fields(r, object, verb, d);
+    struct reading of_fields = *r;
+    struct plan_nodes usual = {RANDOM_NODES};
+    if (d->each) of_fields.context = &usual; /* its cluster may have fewer */
+    if (!status) status = read_fields(&of_fields, object, verb, d);
     if (!status) status = check_sense(r, object, d, now);
     if (!status) status = check_timing(r, object, d, now);
     return status;
@@ -466,6 +486,7 @@ static void print_aim(struct buffer *out, const struct directive *d) {
     char *text = text_of_json(d->moment_count > 1 ? list : json_array_get(list, 0), JSON_ENCODE_ANY);
     buffer_printf(out, ", \"on\": %s", text);
     if (d->until != INT64_MAX) print_field_time(out, "until", d->until);
+    if (d->by) buffer_printf(out, ", \"by\": %u", (unsigned)d->by);
     if (d->count > 1) buffer_printf(out, ", \"count\": %u", (unsigned)d->count);
     if (d->probability > 0) {
         buffer_printf(out, ", \"probability\": ");
@@ -493,6 +514,7 @@ static void print_timing(struct buffer *out, const struct directive *d) {
     } else {
         print_field_time(out, d->timing == FAULT_AFTER ? "after" : "at", d->at);
     }
+    if (d->each) buffer_printf(out, ", \"each\": true");
     if (d->moment_count) print_aim(out, d);
     if (d->length.kind)
         print_field_drawn(out, "for", &d->length);

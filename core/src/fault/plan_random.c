@@ -74,7 +74,7 @@ static qrt_status read_both(const struct reading *r, const char *name, json_t *v
 /* clang-format off */
 static const struct option_spec failure_fields[] = {
     {"of", OPTION_CHOICE, IN_FAILURES(of), 0, 0, "nodes", "nodes|links|disks", "what fails"},
-    {"nodes", OPTION_INTEGER, IN_FAILURES(nodes), 1, SIM_NODES_MAX, "5", NULL, "number of nodes"},
+    {"nodes", OPTION_INTEGER, IN_FAILURES(nodes), 1, SIM_NODES_MAX, NULL, NULL, "number of nodes; default: all nodes of its cluster"},
     {"mttf", OPTION_DURATION, IN_FAILURES(mttf), MEAN_MIN, TIME_MAX, .required = true, .help = "the mean time to a failure"},
     {"mttr", OPTION_DURATION, IN_FAILURES(mttr), MEAN_MIN, TIME_MAX, .required = true, .help = "the mean time to repair"},
     {"distribution", OPTION_ANY, .read = read_both, .standard = "exponential", .help = "of both times"},
@@ -89,9 +89,21 @@ const struct option_table random_plan_table = {"random plan", failure_fields};
 static qrt_status check_failures(const struct failures *f, struct error *e) {
     if (f->d.until <= f->d.at) return error_set(e, QRT_ERANGE, "'start' must be earlier than 'until'");
     if (f->of == PARTS_LINKS && f->nodes < 2) return error_set(e, QRT_ERANGE, "one node has no links that could fail");
-    if (f->of == PARTS_LINKS && f->nodes * (f->nodes - 1) / 2 > FAULT_DIRECTIVES_MAX)
+    return QRT_OK;
+}
+
+/* Adds a copy of d for each node, or for each link. */
+static qrt_status add_for_each(struct plan *p, struct directive d, uint16_t nodes, struct error *e) {
+    d.id = 0;
+    if (d.verb == FAULT_CRASH) {
+        for (d.node = 1; d.node <= nodes; d.node++) plan_add(p, &d);
+        return QRT_OK;
+    }
+    if (nodes * (nodes - 1) / 2 > FAULT_DIRECTIVES_MAX)
         return error_set(e, QRT_ERANGE, "%d nodes have more links than the %d directives of a plan: use the fault loss",
-                         f->nodes, FAULT_DIRECTIVES_MAX);
+                         nodes, FAULT_DIRECTIVES_MAX);
+    for (d.from = 1; d.from < nodes; d.from++)
+        for (d.to = (uint16_t)(d.from + 1); d.to <= nodes; d.to++) plan_add(p, &d);
     return QRT_OK;
 }
 
@@ -101,22 +113,59 @@ qrt_status plan_random(struct plan *p, struct bytes json, struct error *e) {
     json_t *root = option_parse_json(&random_plan_table, json, e);
     qrt_status s = root ? option_read_json(&random_plan_table, &f, root, e) : QRT_EPARSE;
     json_decref(root);
+    f.d.each = !f.nodes;
+    if (f.d.each) f.nodes = RANDOM_NODES;
     if (s || (s = check_failures(&f, e))) return s;
     struct directive d = f.d;
     if (f.of == PARTS_LINKS) {
         d.verb = FAULT_LOSS;
         d.both = true;
         d.probability = 1;
-        for (d.from = 1; d.from < f.nodes; d.from++)
-            for (d.to = (uint16_t)(d.from + 1); d.to <= f.nodes; d.to++) plan_add(p, &d);
-        return QRT_OK;
+        return add_for_each(p, d, f.nodes, e);
     }
     d.verb = FAULT_CRASH;
     d.target = FAULT_NODE;
     d.guarded = f.of == PARTS_DISKS;
     d.disk = d.guarded ? QRT_DISK_WIPED : QRT_DISK_UNSYNCED_LOST;
-    for (d.node = 1; d.node <= f.nodes; d.node++) plan_add(p, &d);
-    return QRT_OK;
+    return add_for_each(p, d, f.nodes, e);
+}
+
+/* How many directives from `first` on are what plan_random gives without "nodes". 0: they are something else. */
+static size_t random_run(struct directive *first, size_t left) {
+    struct plan usual = {0};
+    struct buffer wanted = {0}, found = {0};
+    if (!first->each) return 0;
+    add_for_each(&usual, *first, RANDOM_NODES, NULL);
+    size_t count = usual.count < left ? usual.count : left;
+    for (size_t i = 0; i < count; i++) usual.directives[i].id = first[i].id;
+    plan_print(&usual, &wanted);
+    plan_print(&(struct plan){first, count}, &found);
+    if (strcmp(buffer_text(&wanted), buffer_text(&found))) count = 0;
+    plan_free(&usual);
+    buffer_free(&wanted);
+    buffer_free(&found);
+    return count;
+}
+
+qrt_status plan_spread(struct plan *p, uint16_t nodes, struct error *e) {
+    struct plan spread = {.last_id = p->last_id};
+    qrt_status s = QRT_OK;
+    for (size_t i = 0, run; i < p->count && !s; i += run ? run : 1) {
+        struct directive *d = &p->directives[i];
+        struct plan all = {0};
+        run = random_run(d, p->count - i);
+        d->each = false;
+        if (run) s = add_for_each(&all, *d, nodes, e);
+        if (!all.count) plan_add(&spread, d); /* also if one node has no links, so that the verdict says it */
+        for (size_t k = 0; k < all.count; k++) {
+            all.directives[k].id = k < run ? d[k].id : 0;
+            plan_add(&spread, &all.directives[k]);
+        }
+        plan_free(&all);
+    }
+    plan_free(p);
+    *p = spread;
+    return s;
 }
 
 void plan_end_random(struct plan *p) {

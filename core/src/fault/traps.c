@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "fault/fields.h"
+#include "fault/roles.h"
 
 static qrt_status check_release(const struct reading *r, const struct directive *d) {
     if (d->to > QRT_CLIENT) return refuse(r, QRT_EINVAL, "'release' is a moment of a node; for a client, give a time");
@@ -23,6 +24,9 @@ qrt_status trap_check(const struct reading *r, const struct directive *d) {
             return refuse(r, QRT_EINVAL,
                           "'%s' hits messages as they are sent: 'on' is \"send\" or \"send:KIND\", not '%s'", verb,
                           d->on[i]);
+    if (d->by) return refuse(r, QRT_EINVAL, "'%s' names the sender with 'from', not with 'by'", verb);
+    if (directive_has_roles(d))
+        return refuse(r, QRT_EINVAL, "'%s' with 'on' takes no role in its link; give a node's number", verb);
     if (d->message) return refuse(r, QRT_EINVAL, "it has both 'message' and 'on'");
     if (d->hold) return refuse(r, QRT_EINVAL, "'%s' with 'on' has no 'for'; end it with 'count' or 'until'", verb);
     if (d->from > QRT_CLIENT)
@@ -47,26 +51,16 @@ static bool is_meant(const struct trap *trap, const struct sent_message *m) {
     if (!aims_between(d, m->from, m->to) && !(d->both && aims_between(d, m->to, m->from))) return false;
     for (const struct aim_moment *kind = trap->kinds; kind < trap->kinds + d->moment_count; kind++) {
         bool named = (kind->label || d->to == m->to) && !*d->release;
-        if ((m->to < QRT_CLIENT || named) && aim_moment_names(kind, m->label)) return true;
+        bool fits = aim_moment_names(kind, m->label) || (kind->label && kind->label == m->name);
+        if ((m->to < QRT_CLIENT || named) && fits) return true;
     }
     return false;
-}
-
-static void add_missed(struct aims_missed *to, struct aims_missed more) {
-    uint64_t count = to->count + more.count;
-    if (more.count && (!to->count || more.at < to->at)) *to = more;
-    to->count = count;
-}
-
-static struct aims_missed missed_by(const struct trap *trap) {
-    return (struct aims_missed){!trap->caught, trap->directive.at, trap->directive.verb};
 }
 
 static void remove_ended(struct traps *t, int64_t now) {
     for (size_t i = t->count; i-- > 0;) {
         struct trap *trap = &t->all[i];
         if (now <= trap->directive.until && (!trap->caught || trap->caught < trap->directive.count)) continue;
-        add_missed(&t->missed, missed_by(trap));
         memmove(trap, trap + 1, (--t->count - i) * sizeof *trap);
     }
 }
@@ -83,17 +77,4 @@ bool traps_catch(struct traps *t, const struct sent_message *m, int64_t now, siz
         return true;
     }
     return false;
-}
-
-void traps_missed(const struct traps *t, int64_t now, struct aims_missed *missed) {
-    add_missed(missed, t->missed);
-    for (size_t i = 0; i < t->count; i++)
-        if (t->all[i].directive.at < now) add_missed(missed, missed_by(&t->all[i]));
-}
-
-void traps_cancel(struct traps *t, int64_t now) {
-    struct aims_missed missed = {0};
-    traps_missed(t, now, &missed);
-    t->missed = missed;
-    t->count = 0;
 }

@@ -13,6 +13,7 @@ struct sent_message {
     uint16_t from, to;
     struct bytes kind;
     uint64_t label; /* aim_label of the kind */
+    uint64_t name;  /* the same of its name as users see it; 0: it does not count */
 };
 
 struct trap {
@@ -25,7 +26,6 @@ struct trap {
 struct traps {
     struct trap *all;
     size_t count, capacity;
-    struct aims_missed missed; /* of those that are over */
 };
 
 struct trap_catch {
@@ -39,6 +39,3 @@ qrt_status trap_check(const struct reading *r, const struct directive *d);
 void traps_add(struct traps *t, const struct directive *d, uint64_t seed);
 /* Finds the next trap that catches the message. *at starts at 0. False: there is no further one. */
 bool traps_catch(struct traps *t, const struct sent_message *m, int64_t now, size_t *at, struct trap_catch *out);
-/* Adds the traps that have waited, and have caught nothing. */
-void traps_missed(const struct traps *t, int64_t now, struct aims_missed *missed);
-void traps_cancel(struct traps *t, int64_t now);

@@ -100,6 +100,7 @@ struct verb {
     bool by_chance;   /* it hits a message with its `probability` */
     bool stops;       /* it stops its node */
     bool replaces;    /* only the latest one applies to a node, so one of size 0 ends it */
+    const char *did;  /* what reports say that it did to messages; NULL: it hits no messages */
 };
 
 const struct verb *verb_at(size_t number);       /* from 0; NULL past the end */

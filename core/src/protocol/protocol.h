@@ -432,7 +432,8 @@ struct protocol_pictures {
     const struct word *words; /* ends with kind 0 */
     const char *elections;    /* the names of its election messages; NULL if no message or every message is one */
     bool ballots;             /* its terms are ballots, or may be */
-    /* The label of one of its messages whose kind has several uses. NULL: the label of the kind. */
+    /* The label of one of its messages whose kind has several uses, which a field of one byte tells apart.
+     * NULL: the label of the kind. */
     const char *(*label)(const struct message *m);
     const struct protocol_face *face; /* protocol/face.h */
 };

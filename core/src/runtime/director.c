@@ -53,38 +53,41 @@ qrt_event director_event(const struct fault_action *a, int64_t time) {
     return e;
 }
 
-bool director_act(const struct fault_action *a, const struct cluster_seen *seen, const struct director_means *means,
-                  void *context) {
+enum fault_miss director_act(const struct fault_action *a, const struct cluster_seen *seen,
+                             const struct director_means *means, void *context) {
     const struct directive *d = &a->directive;
     enum verb_scope scope = verb_scope(d->verb);
     uint16_t who[SIM_NODES_MAX];
     if (d->verb == FAULT_PARTITION) {
         uint16_t named = d->shape == FAULT_RUNNER ? seen_candidate(seen) : seen_leader(seen);
         means->partition(context, a, named);
-        return named;
+        return named ? MISS_NONE : d->shape == FAULT_RUNNER ? MISS_NO_NODE : MISS_NO_LEADER;
     }
     if (d->verb == FAULT_MOVE) { /* a move takes time, so a client carries it out */
         struct client_job job = {.kind = JOB_MOVE, .slot = (uint16_t)d->slot, .shard = (uint16_t)d->shard};
-        means->client(context, &job);
-        return true;
+        means->client(context, d, &job);
+        return MISS_NONE;
     }
     if (scope == SCOPE_MEMBERSHIP) {
         struct wish w = wanted_by(d);
-        if (!seen_leader(seen) && !seen->groups) return false;
-        means->change(context, seen_leader(seen), &w);
-        return true;
+        if (!seen_leader(seen) && !seen->groups) return MISS_NO_LEADER;
+        means->change(context, d, seen_leader(seen), &w);
+        return MISS_NONE;
     }
     if (scope == SCOPE_MESSAGE || scope == SCOPE_ORDER) {
         if (means->move) means->move(context, d);
-        return true;
+        return MISS_NONE;
     }
     uint16_t count = director_targets(d, a->random, seen, who);
     for (uint16_t i = 0; i < count; i++) means->hit(context, a, who[i]);
-    return count || d->verb == FAULT_RESTART || d->verb == FAULT_RESUME; /* then the nodes run already */
+    return count ? MISS_NONE : d->target == FAULT_LEADER ? MISS_NO_LEADER : MISS_NO_NODE;
 }
 
-void director_count_idle(struct runtime_counts *counts, const struct fault_action *a, int64_t time) {
-    if (counts->idle++) return;
-    counts->idle_ns = time;
-    counts->idle_verb = a->directive.verb;
+struct fault_roles director_roles(const struct cluster_seen *seen) {
+    struct fault_roles roles = {seen_leader(seen)};
+    for (uint16_t i = 1; roles.leader && !roles.follower && i <= seen->nodes - seen->overseers; i++) {
+        const struct node_seen *n = &seen->node[i];
+        if (i != roles.leader && n->up && !n->elsewhere && n->status.role != QRT_ROLE_NONE) roles.follower = i;
+    }
+    return roles;
 }

@@ -14,11 +14,12 @@ struct director_means {
     void (*hit)(void *context, const struct fault_action *a, uint16_t node);
     void (*partition)(void *context, const struct fault_action *a, uint16_t named);
     /* Asks the leader for a change of the cluster (enum change). */
-    void (*change)(void *context, uint16_t leader, const struct wish *w);
+    void (*change)(void *context, const struct directive *d, uint16_t leader, const struct wish *w);
     /* Loses or delays one message, or takes one step of a given order. NULL in real time, where a message arrives
      * before it can be named. */
     void (*move)(void *context, const struct directive *d);
-    void (*client)(void *context, const struct client_job *job); /* starts a client that has its own job */
+    /* Starts a client that has its own job. */
+    void (*client)(void *context, const struct directive *d, const struct client_job *job);
 };
 
 struct places { /* numbers of nodes: at the start, now, and with all spares */
@@ -31,12 +32,12 @@ struct places { /* numbers of nodes: at the start, now, and with all spares */
 uint16_t director_add(const struct places *p, qrt_status (*ask)(void *context, const struct wish *w, struct error *e),
                       void *context, struct error *e);
 
-/* For an action that the engine has not applied itself. False: it found no node to act on, such as a leader. */
-bool director_act(const struct fault_action *a, const struct cluster_seen *seen, const struct director_means *means,
-                  void *context);
-/* Counts an action that found no node. */
-struct runtime_counts;
-void director_count_idle(struct runtime_counts *counts, const struct fault_action *a, int64_t time);
+/* For an action that the engine has not applied itself. Returns why it found no node to act on; else the means note
+ * its effect. */
+enum fault_miss director_act(const struct fault_action *a, const struct cluster_seen *seen,
+                             const struct director_means *means, void *context);
+/* The leader, and its first follower that is up. */
+struct fault_roles director_roles(const struct cluster_seen *seen);
 /* The trace event of an action. A cut or reconnected link is between node and peer (0: all links of the node);
  * `value` names a message. */
 qrt_event director_event(const struct fault_action *a, int64_t time);

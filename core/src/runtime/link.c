@@ -2,7 +2,7 @@
 
 #include <stdlib.h>
 
-uint8_t link_judge(struct link *l, const struct faults *f, struct passage *p, int64_t *time) {
+uint8_t link_judge(struct link *l, struct faults *f, struct passage *p, int64_t *time) {
     struct fault_fate *fate = &p->fate;
     faults_message(f, p->from, p->to, l->sequence, p->size, fate);
     if (fate->drop) return fate->drop;

@@ -28,7 +28,7 @@ struct passage { /* of one message */
 
 /* Asks the engine for the message's fate. *time: its arrival, without faults on entry, with them on return. Returns
  * a qrt_drop; 0: it arrives. */
-uint8_t link_judge(struct link *l, const struct faults *f, struct passage *p, int64_t *time);
+uint8_t link_judge(struct link *l, struct faults *f, struct passage *p, int64_t *time);
 /* Sends a message whose fate is decided. changed: the altered bytes, valid for the call; NULL: it is unchanged.
  * sound: its seal is valid. */
 typedef void link_put(void *context, const struct passage *p, const uint8_t *changed, bool sound, int64_t time);

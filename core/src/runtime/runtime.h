@@ -50,6 +50,7 @@ struct runtime_config {
     uint64_t left;                /* nodes that were replaced, bit i - 1: node i; clients no longer ask them */
     struct memory_budget *budget; /* of the cluster above; NULL: none */
     const struct plan *plan;      /* may be NULL */
+    bool old_aims;                /* as in 0.5, `on` sees only the kinds of messages, and no step of a proposal */
     const struct hosting
         *hosting;      /* live: where its nodes are, when no option says it (runtime/live/hosting.h); else NULL */
     const void *place; /* the hosting's own settings for these nodes; copied */
@@ -118,11 +119,8 @@ struct runtime_counts {
     int64_t late_most; /* the longest delay in ns, with its verb and node (0: more than one) */
     uint8_t late_verb;
     uint16_t late_node;
-    uint64_t missed, missed_message; /* directives whose message was not under way; of the first, its id */
-    uint64_t idle;                   /* directives that found no node, such as a leader; of the first, time and verb */
-    int64_t idle_ns;
-    uint8_t idle_verb;
-    int64_t last_arrival; /* simulated: of a message that a fault has touched. It may lie in the future */
+    uint64_t missed, missed_message; /* a search's steps whose message was not under way; of the first, its id */
+    int64_t last_arrival;            /* simulated: of a message that a fault has touched. It may lie in the future */
 };
 
 #define INJECTED_MAX 512
@@ -286,7 +284,7 @@ struct runtime_class {
     const struct trace *(*trace)(void *runtime);
     const struct history *(*history)(void *runtime);
     void (*keep_history)(void *runtime);          /* from now on it drops no operations; NULL: it never does */
-    struct fault_log (*fault_log)(void *runtime); /* a copy; the caller frees its records */
+    struct fault_log (*fault_log)(void *runtime); /* a copy; for fault_log_free */
     void (*counts)(void *runtime, struct runtime_counts *counts);
     uint64_t (*fingerprint)(void *runtime);
     weigh_fn *weigh; /* all parts but requests and checkers */

@@ -219,18 +219,18 @@ class Plan(PlanFaults, Hinted, Finalized):
         mttr: Seconds,
         *,
         of: str = "nodes",
-        nodes: int = 5,
+        nodes: int | None = None,
         distribution: str | dict[str, float] = "exponential",
         repair: str | dict[str, float] | None = None,
         start: Seconds | None = None,
         until: Seconds | None = None,
     ) -> Plan:
         """A plan in which `of` ("nodes", "links" or "disks") fail at random and independently, after `mttf`
-        seconds on average, and are repaired after `mttr`. `nodes`: how many nodes the cluster has.
+        seconds on average, and are repaired after `mttr`. `nodes`: how many nodes fail; default: all.
         `distribution`: "exponential", "fixed", "weibull", "lognormal", or ``{"weibull": shape}``; `repair`:
         that of repairs, if different. The seed of the run draws the times."""
-        given = {"mttf": mttf, "mttr": mttr, "of": of, "nodes": nodes, "distribution": distribution}
-        more = {"repair": repair, "start": start, "until": until}
+        given = {"mttf": mttf, "mttr": mttr, "of": of, "distribution": distribution}
+        more = {"nodes": nodes, "repair": repair, "start": start, "until": until}
         given |= {name: value for name, value in more.items() if value is not None}
         return cls.from_json(library_text(lib.qrt_plan_random(encode(written(plain(given))))))
 

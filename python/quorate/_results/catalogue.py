@@ -73,19 +73,23 @@ class Intervals(Table, Hinted):
     """Faults or leaders, as the core prints them. `missing` says why there may be more than the rows."""
 
     _owner = "table"
+    _idle: Any = None
 
-    def __init__(self, rows: list[dict[str, Any]], kind: str, missing: str = "") -> None:
+    def __init__(self, rows: list[dict[str, Any]], kind: str, missing: str = "", idle: Any = None) -> None:
         super().__init__(rows, ())
-        self._kind = kind
+        self._kind, self._idle = kind, idle
         self._instead = "" if rows else missing
 
+    def _data(self) -> Any:
+        return {"faults": self, "idle": self._idle} if self._idle else self
+
     def __str__(self) -> str:
-        return self._instead or report_text(self._kind, self)
+        return self._instead or report_text(self._kind, self._data())
 
     def _repr_html_(self) -> str:
         if self._instead:
             return report_html("text", {"text": self._instead})
-        return report_html(self._kind, self)
+        return report_html(self._kind, self._data())
 
 
 class Measures(dict[str, float | None], Result):

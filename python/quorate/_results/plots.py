@@ -27,7 +27,7 @@ class Plotted:
         from quorate._results.catalogue import Intervals
 
         plot = json.loads(self._plot_json(None))
-        return Intervals(plot[kind], kind, plot["missing"])
+        return Intervals(plot[kind], kind, plot["missing"], plot.get("idle") if kind == "faults" else None)
 
     def plot(self, path: str | os.PathLike[str] | None = None, *, between: Between | None = None) -> PlotAxes:
         """Plots throughput and latency over time with matplotlib, by outcome. Each fault is a labelled band,
@@ -53,8 +53,9 @@ class Plotted:
     def faults(self) -> Table:
         """The faults so far, in the order in which they began.
 
-        Each row has fault ("crash"), says ("crash n3"), nodes, start, end, duration and ongoing. Times are
-        seconds; an ongoing fault ends with the run. The faults of a history are the entries of its nemesis.
+        Each row has fault ("crash"), says ("crash n3"), nodes, start, end, duration, ongoing and effect
+        ("dropped 41 messages"). Times are seconds; an ongoing fault ends with the run. The faults of a
+        history are the entries of its nemesis. A fault that never happened has no row, but is printed.
         """
         return self._intervals("faults")
 

@@ -57,6 +57,7 @@ class CheckResult(Report, kind="check"):
     `sometimes` has 1 for each such function of yours that was reached, else 0, and `warnings` a line for each
     0. `missed` names those of `must_reach` with a 0. `settles_in`: the seconds that the cluster must still
     run to show that your `eventually` stays true, and that no `leads_to` waits too long.
+    `directives` has what each of your directives did, and `idle` the faults that never happened.
     """
 
     verdict: str
@@ -81,6 +82,8 @@ class CheckResult(Report, kind="check"):
     warnings: Sequence[str] = ()
     settles_in: float = 0.0
     missed: Sequence[str] = ()
+    directives: Sequence[Mapping[str, Any]] = ()
+    idle: Mapping[str, Any] = field(default_factory=dict)
 
     @classmethod
     def from_report(cls, report: Mapping[str, Any]) -> CheckResult:

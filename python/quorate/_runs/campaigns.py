@@ -98,7 +98,8 @@ class CampaignResult(Report, kind="campaign"):
     property is unknown, and `why_unknown` has the reason for each such property. `hash` covers all trace
     hashes, in the order of the seeds, and does not depend on `jobs`. `version` and `commit` are Quorate's.
     `unreached` lists the "handlers" and the kinds of "messages" that no seed reached, and `missed` such
-    functions of your `must_reach`."""
+    functions of your `must_reach`.
+    `directives` has what each of your directives did, and `idle` the faults that never happened."""
 
     seeds: int
     violations: tuple[Violation, ...]
@@ -121,6 +122,8 @@ class CampaignResult(Report, kind="campaign"):
     unreached: Mapping[str, Sequence[str]] = field(default_factory=dict)
     missed: Sequence[str] = ()
     searchable: bool = False  # nothing was found, and `explore` may take the protocol
+    directives: Sequence[Mapping[str, Any]] = ()
+    idle: Mapping[str, Any] = field(default_factory=dict)
 
     @classmethod
     def from_report(cls, report: Mapping[str, Any]) -> CampaignResult:

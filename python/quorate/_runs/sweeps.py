@@ -47,7 +47,7 @@ if TYPE_CHECKING:
 
 Measure = str | Callable[[Cluster], Any]
 Row = tuple[int, int, list[float]]  # the row's number, trace hash and values
-Part = tuple[list[Row], list[Any]]  # rows, and their worst caveat of each kind, or None
+Part = tuple[list[Row], list[Any]]  # rows; their worst caveat of each kind, and what their directives did
 
 
 def new_sweep(spec: Mapping[str, Any], own: OwnRuns | None = None) -> Handle:
@@ -484,16 +484,18 @@ def _run_in_parts(
     missing = [i for i in range(rows) if not hashes[i]]
     tasks = [(part,) for part in ranges(missing, longest)]
     done = rows - len(missing)
-    caveats = []
+    caveats, sums = [], []
     with Progress("sweep", rows, "runs") as progress, closing(run_all(work, tasks)) as parts:
-        for found, worst in chain.from_iterable(points for _, points in parts):
+        for found, (worst, directives) in chain.from_iterable(points for _, points in parts):
             caveats.append(worst)
+            sums.append(directives)
             for row, trace_hash, values in found:
                 handle.call(lib.qrt_sweep_put, row, trace_hash, InputArray(values, "d").pointer)
             done += len(found)
             progress.update(done)
     kinds = [list(filter(None, kind)) for kind in zip(*caveats, strict=True)]
-    return [max(kind, key=lambda one: (one["weight"], -one["row"]))["note"] for kind in kinds if kind]
+    notes = [max(kind, key=lambda one: (one["weight"], -one["row"]))["note"] for kind in kinds if kind]
+    return notes + report_text("idle-parts", sums).splitlines()
 
 
 def curve(

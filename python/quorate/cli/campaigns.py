@@ -86,6 +86,8 @@ def campaign(arguments: argparse.Namespace) -> int:
 def _campaign_code(result: campaigns.CampaignResult) -> int:
     if result.violations or result.stuck:
         return EXIT["violated"]
+    if result.idle.get("impossible"):
+        return EXIT["unknown"]
     missed = [name for name, seeds in result.sometimes.items() if not seeds]
     if missed:
         tell(f"never exercised: {', '.join(missed)}")

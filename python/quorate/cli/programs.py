@@ -142,7 +142,10 @@ def test(arguments: argparse.Namespace) -> int:
         data["verdict"] = worst([data["verdict"], "unknown" if many.unknown else "ok"])
         data["deterministic"] = data["deterministic"] and not differed
         data["campaign_hash"], data["unknown"] = many.hash, many.unknown
+        data["directives"], data["idle"] = many.directives, many.idle
         lines += _campaign_lines(many, failures, data["seed"])
+    if data["idle"].get("impossible"):
+        data["verdict"] = worst([data["verdict"], "unknown"])
     data["seeds"] = arguments.seeds
     data["violations"] = [{k: v for k, v in f.items() if k != "run"} for f in failures] or data["violations"]
     lines.append(f"{data['verdict']}: {_summary(data)}")
@@ -173,10 +176,12 @@ def _campaign_lines(many: campaigns.CampaignResult, failures: list[dict[str, Any
 
 def _summary(data: dict[str, Any]) -> str:
     if data["verdict"] == "unknown":
-        return "not everything could be judged"
+        impossible = data["idle"].get("impossible")
+        return str(data["idle"]["says"]) if impossible else "not everything could be judged"
     if data["verdict"] == "violated":
         return ", ".join(dict.fromkeys(name for one in data["violations"] for name in one["properties"]))
-    return "every property holds" + (f" in {data['seeds']} seeds" if data["seeds"] > 1 else "")
+    seeds = f" in {data['seeds']} seeds" if data["seeds"] > 1 else ""
+    return f"every property holds{seeds}" + (f", but {data['idle']['says']}" if data["idle"] else "")
 
 
 # --- the seed that is shown ---
@@ -223,6 +228,8 @@ def _one_seed(
         **check_data(result),
         "texts": {p.name: p.text for p in result if p.verdict != "ok"},
         "workload": result.workload,
+        "directives": result.directives,
+        "idle": result.idle,
         "time": result.time,
         "real_time": real_time,
         "deterministic": not (real_time or differs),

@@ -6,6 +6,7 @@
 #include "base/text.h"
 #include "check/unjudged.h"
 #include "cluster/json/availability.h"
+#include "cluster/json/directives.h"
 #include "cluster/json/evidence.h"
 #include "cluster/json/values.h"
 #include "cluster/own_machine.h"
@@ -123,15 +124,6 @@ static bool say_missed(const struct runtime_counts *n, char *text, size_t size) 
     return true;
 }
 
-static bool say_idle(const struct runtime_counts *n, char *text, size_t size) {
-    if (!n->idle) return false;
-    bool of_messages = n->idle_verb == FAULT_LOSE || n->idle_verb == FAULT_POSTPONE || n->idle_verb == FAULT_DUPLICATE;
-    text_format(text, size, "directives that found no %s and did nothing: %llu, first the %s at %.4g s",
-                of_messages ? "message of their kind" : "node, such as a leader,", (unsigned long long)n->idle,
-                fault_verb_name(n->idle_verb), (double)n->idle_ns / 1e9);
-    return true;
-}
-
 /* Notes that a live trace has lost its beginning. */
 static bool say_forgotten(const struct cluster *c, const struct trace *t, char *text, size_t size) {
     uint64_t first = trace_first(t);
@@ -173,7 +165,6 @@ static void add_notes(struct cluster *c, const struct runtime_counts *counts, js
     if (say_byzantine(c, note, sizeof note)) json_array_append_new(notes, json_string(note));
     if (say_late(counts, note, sizeof note)) json_array_append_new(notes, json_string(note));
     if (say_missed(counts, note, sizeof note)) json_array_append_new(notes, json_string(note));
-    if (say_idle(counts, note, sizeof note)) json_array_append_new(notes, json_string(note));
     if (say_forgotten(c, t, note, sizeof note)) json_array_append_new(notes, json_string(note));
     if (c->remote && say_dropped(cluster_history(c), note, sizeof note))
         json_array_append_new(notes, json_string(note));
@@ -204,6 +195,7 @@ static void report_check(struct cluster *c) {
     specified_report(c, root);
     unjudged_warn(checkers_unjudged(c->checkers, 0), root);
     add_notes(c, &counts, root);
+    directives_report(directives_value(c), root, "notes");
     if (c->judged.workload && protocol_is_program(c->config.protocol))
         counts = (struct runtime_counts){0}; /* a property says it */
     add_raised(root, counts.raisers, counts.why_raised);

@@ -415,6 +415,11 @@ static uint64_t draw(const struct live *l) {
 static qrt_status resolve(struct live *l, const struct directive *d, struct plan *out, struct error *e) {
     uint16_t who[FAULT_NODES_MAX];
     struct cluster_seen seen;
+    if (directive_has_roles(d))
+        return error_set(e, QRT_EUNSUPPORTED,
+                         "each node by hand applies its part of a plan alone, so '%s' cannot follow a role: name a "
+                         "node, or inject the fault at once",
+                         fault_verb_name(d->verb));
     if (!directive_is_drawn(d)) {
         plan_add(out, d);
         return QRT_OK;

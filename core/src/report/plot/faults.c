@@ -185,17 +185,36 @@ static void add_partition(const struct fault_log *log, const struct fault_record
     v->end = end_of(log, r, v->node_count == 1 ? v->nodes[0] : 0);
 }
 
+static void say_effect(struct interval *v, const struct fault_record *r, const char *names) {
+    size_t at = 0;
+    if (r->by)
+        at = text_format(v->effect, sizeof v->effect, "on \"%s\" by %s%s", r->kind, rpc_node_name(names, r->by).text,
+                         verb_of(r->verb)->did ? "; " : "");
+    if (!r->single) say_messages_hit(r->verb, r->messages, v->effect + at, sizeof v->effect - at);
+}
+
+/* Says whose moment caused a crash or pause. The first `count` intervals are those, in order; *at moves along them. */
+static void add_moment(const struct fault_record *r, size_t *at, size_t count, struct intervals *out) {
+    while (*at < count && out->items[*at].start < r->since) ++*at;
+    for (size_t i = *at; i < count && out->items[i].start == r->since; i++)
+        if (!r->node || r->node == out->items[i].nodes[0]) say_effect(&out->items[i], r, out->names);
+}
+
 void faults_of_log(const struct fault_log *log, struct intervals *out) {
-    size_t of_nodes = out->count;
+    size_t of_nodes = out->count, at = 0;
     for (size_t i = 0; i < log->count; i++) {
         const struct fault_record *r = &log->records[i];
         if (!harms(r)) continue;
-        if (r->verb == FAULT_PARTITION)
+        size_t before = out->count;
+        if (verb_of(r->verb)->stops)
+            add_moment(r, &at, of_nodes, out);
+        else if (r->verb == FAULT_PARTITION)
             add_partition(log, r, out);
         else if (verb_scope(r->verb) == SCOPE_HOST)
             add_node_fault(log, r, of_nodes, out);
         else
             add_link_fault(log, r, out);
+        if (out->count > before) say_effect(&out->items[before], r, out->names);
     }
 }
 

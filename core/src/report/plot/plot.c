@@ -7,6 +7,7 @@
 #include "base/json.h"
 #include "base/order.h"
 #include "base/unicode.h"
+#include "fault/idle.h"
 #include "protocol/rpc.h"
 
 struct interval *intervals_add(struct intervals *list, int64_t start, const char *kind, uint16_t node) {
@@ -77,6 +78,7 @@ static json_t *row_value(const struct interval *v, const struct axis *a, bool le
     } else {
         row = json_pack("{s:s, s:s, s:o}", "fault", v->kind, "says", v->says, "nodes", nodes = json_array());
         for (uint16_t i = 0; i < v->node_count; i++) json_array_append_new(nodes, json_integer(v->nodes[i]));
+        put_text(row, "effect", v->effect);
     }
     put_real(row, "start", axis_place(a, v->start));
     put_real(row, "end", axis_place(a, end));
@@ -180,6 +182,8 @@ json_t *plot_value(const struct plot_source *s, int64_t from, int64_t to, struct
     json_object_set_new(
         plot, "strips",
         json_pack("{s:o, s:o}", "faults", strip_of_faults(&faults, &a), "leaders", strip_of_leaders(&leaders, &a)));
+    json_t *idle = idle_value(s->directives);
+    if (idle) json_object_set_new(plot, "idle", idle);
     series_add(plot, s->history, &a);
 out:
     free(landmarks);

@@ -29,6 +29,7 @@ struct plot_source {
     const char *missing;            /* what the source cannot show, and why; NULL: it is complete */
     const char *names;              /* of the nodes: see rpc_node_names */
     bool own_disks;                 /* the nodes are programs, for which a power cut is more than a crash */
+    json_t *directives;             /* cluster/json/directives.h; NULL: not known */
 };
 
 /* The JSON of qrt_cluster_plot. from and to are both 0 for the whole run. NULL: they are no part of the run. */
@@ -63,6 +64,7 @@ struct interval {
     uint16_t group;
     uint16_t nodes[INTERVAL_NODES], node_count;
     char kind[32], says[96]; /* "crash", "crash n3" */
+    char effect[128];        /* "dropped 41 messages" */
 };
 
 struct intervals {

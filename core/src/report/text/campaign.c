@@ -80,12 +80,17 @@ void write_campaign(struct sheet *s, const json_t *r) {
     double seconds = real_at(r, "seconds"), events = real_at(r, "events");
     size_t i;
     json_t *one;
+    write_idle(s, r,
+               has(r, "violations")                 ? "violated"
+               : has(r, "stuck")                    ? "stuck"
+               : has(r, "ok") && !has(r, "unknown") ? "ok"
+                                                    : "unknown");
     sheet_line(s, "%lld seeds, %lld events", whole_at(r, "seeds"), whole_at(r, "events"));
     sheet_line(s, "%zu violated, %zu stuck, %lld unknown; hash %s", json_array_size(violations), json_array_size(stuck),
                whole_at(r, "unknown"), text_at(r, "hash"));
     write_totals(s, r);
     write_sometimes(s, json_object_get(r, "sometimes"));
-    json_array_foreach(json_object_get(r, "warnings"), i, one) sheet_line(s, "%s", text_of(one));
+    write_remarks(s, r, "warnings");
     write_unreached(s, json_object_get(r, "unreached"), "handlers", "handlers");
     write_unreached(s, json_object_get(r, "unreached"), "messages", "kinds of messages");
     json_array_foreach(violations, i, one) if (i < LISTED) write_violation(s, one);

@@ -76,7 +76,8 @@ static void write_faults_met(struct sheet *s, const json_t *faults) {
         buffer_printf(&kinds, "%s%s (%lld)", kinds.size ? ", " : "", kind, json_integer_value(f));
     sheet_line(s, "faults: %s", kinds.size ? buffer_text(&kinds) : "none");
     json_array_foreach(faults, i, f) if (i < FAULTS_LISTED)
-        sheet_line(s, "  %.3f s to %.3f s: %s", real_at(f, "start"), real_at(f, "end"), text_at(f, "says"));
+        sheet_line(s, "  %.3f s to %.3f s: %s%s%s", real_at(f, "start"), real_at(f, "end"), text_at(f, "says"),
+                   has(f, "effect") ? "; " : "", text_at(f, "effect"));
     if (i > FAULTS_LISTED) sheet_line(s, "  and %zu more, which the plot shows", i - FAULTS_LISTED);
     json_decref(counts);
     buffer_free(&kinds);
@@ -174,13 +175,12 @@ static void write_figures(struct sheet *s, const json_t *r) {
 void write_check(struct sheet *s, const json_t *r) {
     const char *hash = text_at(r, "hash");
     struct words time = seconds_words(real_at(r, "time"));
-    size_t i;
-    json_t *note;
+    write_idle(s, r, text_at(r, "verdict"));
     write_properties(s, r);
     write_not_judged(s, r);
     write_raised(s, r);
-    json_array_foreach(json_object_get(r, "warnings"), i, note) sheet_line(s, "%s", text_of(note));
-    json_array_foreach(json_object_get(r, "notes"), i, note) sheet_line(s, "%s", text_of(note));
+    write_remarks(s, r, "warnings");
+    write_remarks(s, r, "notes");
     sheet_line(s, "%s", text_at(json_object_get(r, "availability"), "text"));
     write_figures(s, r);
     write_workload(s, json_object_get(r, "workload"));

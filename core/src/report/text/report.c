@@ -46,6 +46,7 @@ static const struct {
     {"grade", write_grade},
     {"gradescope", print_gradescope},
     {"history", write_history},
+    {"idle-parts", write_idle_parts},
     {"ill", write_ill},
     {"leaders", write_leaders},
     {"marks", write_marks},

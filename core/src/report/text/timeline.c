@@ -20,15 +20,19 @@ static void write_times(struct sheet *s, const json_t *row) {
     }
 }
 
-void write_faults(struct sheet *s, const json_t *rows) {
-    size_t i;
+/* The report is the rows, or {"faults": rows, "idle"}. */
+void write_faults(struct sheet *s, const json_t *r) {
+    const json_t *rows = json_is_object(r) ? json_object_get(r, "faults") : r;
+    size_t i, columns = any_has(rows, "effect") ? 5 : 4;
     json_t *row;
-    if (!json_array_size(rows)) return sheet_line(s, "no faults");
-    sheet_table(s, 4);
-    write_lane_names(s, (const char *const[]){"fault", "start", "end", "duration"}, 4);
+    write_idle(s, r, NULL);
+    if (!json_array_size(rows)) return sheet_line(s, "%s", has(r, "idle") ? "" : "no faults");
+    sheet_table(s, columns);
+    write_lane_names(s, (const char *const[]){"fault", "start", "end", "duration", "effect"}, columns);
     json_array_foreach(rows, i, row) {
         sheet_cell(s, "%s", text_at(row, "says"));
         write_times(s, row);
+        if (columns == 5) sheet_cell(s, "%s", text_at(row, "effect"));
     }
     sheet_table_end(s, true);
 }

@@ -11,6 +11,7 @@
 #include "node/shard/move_commands.h"
 #include "node/shard/txn_commands.h"
 #include "protocol/codec.h"
+#include "protocol/message_names.h"
 #include "protocol/rpc.h"
 #include "report/view/values.h"
 #include "report/view/view.h"
@@ -186,13 +187,10 @@ static void say_fields(struct sentence *s, const struct message *m) {
 
 /* The label that the message's protocol gives it, in place of the name of its kind. */
 static void say_label(struct sentence *s, const struct message *m) {
-    for (size_t i = 0; protocol_at(i); i++) {
-        const struct protocol_pictures *p = protocol_at(i)->pictures;
-        const char *label = p && p->label ? p->label(m) : NULL;
-        if (!label) continue;
-        text_format(s->name, sizeof s->name, "%s", label);
-        memcpy(s->type, s->name, sizeof s->type);
-    }
+    char room[MESSAGE_NAME_MAX];
+    if (!strcmp(message_name(m, room), wire_kind_label(m->kind))) return;
+    text_format(s->name, sizeof s->name, "%s", room);
+    memcpy(s->type, s->name, sizeof s->type);
 }
 
 const struct rerun_message *rerun_message(const struct rerun *t, uint64_t id) {

@@ -196,7 +196,7 @@ void actor_depart(struct actor *a) {
 bool live_cut(struct live *l, uint16_t from, uint16_t to) {
     if (atomic_load_explicit(&l->calm, memory_order_acquire)) return false;
     pthread_mutex_lock(&l->fault_mutex);
-    bool cut = faults_cut(l->faults, from, to);
+    bool cut = faults_drop(l->faults, from, to);
     pthread_mutex_unlock(&l->fault_mutex);
     return cut;
 }

@@ -343,6 +343,7 @@ static struct fault_log fault_log(void *runtime) {
     pthread_mutex_lock(&l->fault_mutex);
     struct fault_log copy = fault_log_copy(faults_log(l->faults));
     pthread_mutex_unlock(&l->fault_mutex);
+    if (l->hosting->add_counts) l->hosting->add_counts(l, &copy);
     return copy;
 }
 
@@ -398,9 +399,6 @@ static void counts(void *runtime, struct runtime_counts *out) {
     pthread_mutex_unlock(&l->clients.mutex);
     director_enter(l);
     counts_add(out, &l->director.counts);
-    out->idle = l->director.counts.idle;
-    out->idle_ns = l->director.counts.idle_ns;
-    out->idle_verb = l->director.counts.idle_verb;
     pthread_mutex_unlock(&l->director.mutex);
 }
 

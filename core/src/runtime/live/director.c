@@ -23,6 +23,14 @@ struct moment { /* the fault's event, which must precede the nodes' events */
     int64_t time;
 };
 
+static bool would_change(struct shown *shown, uint8_t verb) {
+    robust_lock(&shown->mutex);
+    bool up = shown->view.up, paused = shown->view.paused;
+    pthread_mutex_unlock(&shown->mutex);
+    if (verb == FAULT_RESTART) return !up;
+    return verb == FAULT_RESUME ? paused : up && !(verb == FAULT_PAUSE && paused);
+}
+
 static void hit(void *moment, const struct fault_action *a, uint16_t node) {
     struct moment *m = moment;
     struct order o = {.kind = order_kind_of(a->directive.verb),
@@ -31,6 +39,8 @@ static void hit(void *moment, const struct fault_action *a, uint16_t node) {
                       .effect = a->directive.effect,
                       .time = m->time};
     live_fault_hit(m->live, a, node); /* so that the matching restart or resume finds this node */
+    bool changes = would_change(m->live->nodes[node].shown, a->directive.verb);
+    live_fault_note(m->live, &a->directive, changes ? MISS_NONE : MISS_UNCHANGED);
     if (o.kind == ORDER_CHANGE) {
         o.detail = 0;
         buffer_append(&o.data, &(struct wish){.what = CHANGE_CHECKPOINT}, sizeof(struct wish));
@@ -81,19 +91,23 @@ static void add(struct asked *a, struct error *e) {
     order_wait(&l->clients.actor, &more);
 }
 
-static void change(void *moment, uint16_t leader, const struct wish *w) {
+static void change(void *moment, const struct directive *d, uint16_t leader, const struct wish *w) {
     struct asked a = {moment, leader};
-    struct error *e = a.moment->live->director.refusal;
+    struct live *l = a.moment->live;
+    struct error e = {0};
     if (w->what == CHANGE_ADD)
-        add(&a, e);
+        add(&a, &e);
     else
-        ask(&a, w, e);
+        ask(&a, w, &e);
+    if (e.status && l->director.refusal) *l->director.refusal = e;
+    live_fault_note(l, d, e.status ? MISS_REFUSED : MISS_NONE);
 }
 
-static void client(void *moment, const struct client_job *job) {
+static void client(void *moment, const struct directive *d, const struct client_job *job) {
     struct moment *m = moment;
     struct order o = {.kind = ORDER_CLIENT, .job = job};
     order_wait(&m->live->clients.actor, &o);
+    live_fault_note(m->live, d, MISS_NONE);
 }
 
 static const struct director_means means = {hit, partition, change, NULL, client};
@@ -154,6 +168,7 @@ static void note_late(struct live *l, const struct fault_action *a, int64_t late
 static bool left_out(struct live *l, const struct fault_action *a, int64_t due) {
     if (!verb_of(a->directive.verb)->stops || live_now(l) - due < LEFT_OUT_NS) return false;
     l->director.counts.left_out++;
+    live_fault_note(l, &a->directive, MISS_OVERDUE);
     return true;
 }
 
@@ -162,7 +177,8 @@ static int64_t carry_out(struct live *l, const struct fault_action *a) {
     struct moment m = {l, record(l, a)};
     if (a->applied) return m.time;
     live_look(l, shards_first(&l->config.shards), &seen);
-    if (!director_act(a, &seen, &means, &m)) director_count_idle(&l->director.counts, a, m.time);
+    enum fault_miss miss = director_act(a, &seen, &means, &m);
+    if (miss) live_fault_note(l, &a->directive, miss);
     return m.time;
 }
 

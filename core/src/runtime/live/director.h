@@ -35,5 +35,6 @@ void live_fault_add(struct live *l, const struct plan *plan, int64_t now);
 bool live_fault_take(struct live *l, int64_t until, struct fault_action *a, int64_t *due);
 void live_fault_hit(struct live *l, const struct fault_action *a, uint16_t node);
 void live_fault_partition(struct live *l, const struct fault_action *a, uint16_t leader);
-void live_fault_grow(struct live *l, uint16_t nodes);     /* sets the number of nodes */
+void live_fault_note(struct live *l, const struct directive *d, enum fault_miss miss); /* copies need no notes */
+void live_fault_grow(struct live *l, uint16_t nodes);                                  /* sets the number of nodes */
 void live_fault_replay(struct live *l, struct bytes log); /* replays the original engine's calls on a copy */

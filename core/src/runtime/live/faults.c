@@ -4,14 +4,15 @@
 #include <string.h>
 
 #include "base/check.h"
+#include "runtime/director.h"
 #include "runtime/live/hosting.h"
 
-enum told_kind { TOLD_ADD = 1, TOLD_TAKE = 2, TOLD_HIT = 3, TOLD_PARTITION = 4, TOLD_GROW = 5 };
+enum told_kind { TOLD_ADD = 1, TOLD_TAKE = 2, TOLD_HIT = 3, TOLD_PARTITION = 4, TOLD_GROW = 5, TOLD_ROLES = 6 };
 
 struct told {
     int64_t now;
     uint32_t kind;
-    uint32_t number; /* directives that follow; or the node that was hit, the leader, or the last node */
+    uint32_t number; /* directives that follow; or the node that was hit, the leader, the last node, or both roles */
 };
 
 static void note_told(struct live *l, enum told_kind kind, int64_t now, uint32_t number, const struct directive *d) {
@@ -29,8 +30,23 @@ void live_fault_add(struct live *l, const struct plan *plan, int64_t now) {
     pthread_mutex_unlock(&l->fault_mutex);
 }
 
+static void tell_roles(struct live *l, int64_t until) {
+    struct cluster_seen seen;
+    pthread_mutex_lock(&l->fault_mutex);
+    bool needed = faults_need_roles(l->faults) && faults_next(l->faults) <= until;
+    pthread_mutex_unlock(&l->fault_mutex);
+    if (!needed) return;
+    live_look(l, shards_first(&l->config.shards), &seen);
+    struct fault_roles roles = director_roles(&seen);
+    pthread_mutex_lock(&l->fault_mutex);
+    faults_set_roles(l->faults, roles);
+    note_told(l, TOLD_ROLES, 0, (uint32_t)roles.leader << 16 | roles.follower, NULL);
+    pthread_mutex_unlock(&l->fault_mutex);
+}
+
 bool live_fault_take(struct live *l, int64_t until, struct fault_action *a, int64_t *due) {
     bool taken = false;
+    tell_roles(l, until);
     pthread_mutex_lock(&l->fault_mutex);
     /* One due time per call, so that each action gets its own time. */
     while (!taken && (*due = faults_next(l->faults)) <= until) {
@@ -52,6 +68,12 @@ void live_fault_partition(struct live *l, const struct fault_action *a, uint16_t
     pthread_mutex_lock(&l->fault_mutex);
     faults_partition(l->faults, a, leader);
     note_told(l, TOLD_PARTITION, 0, leader, NULL);
+    pthread_mutex_unlock(&l->fault_mutex);
+}
+
+void live_fault_note(struct live *l, const struct directive *d, enum fault_miss miss) {
+    pthread_mutex_lock(&l->fault_mutex);
+    faults_note(l->faults, d, miss);
     pthread_mutex_unlock(&l->fault_mutex);
 }
 
@@ -84,6 +106,9 @@ static bool replay_one(struct live *l, const struct told *t, struct reader *r) {
     case TOLD_TAKE: faults_take(l->faults, t->now, &l->fault_last); return true;
     case TOLD_HIT: faults_hit(l->faults, &l->fault_last, (uint16_t)t->number); return true;
     case TOLD_PARTITION: faults_partition(l->faults, &l->fault_last, (uint16_t)t->number); return true;
+    case TOLD_ROLES:
+        faults_set_roles(l->faults, (struct fault_roles){(uint16_t)(t->number >> 16), (uint16_t)t->number});
+        return true;
     case TOLD_GROW:
         l->net.there = (uint16_t)t->number;
         faults_grow(l->faults, (uint16_t)t->number);

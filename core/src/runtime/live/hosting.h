@@ -20,6 +20,7 @@ struct hosting {
     void (*stop)(struct live *l); /* after all other threads have ended; also if start failed */
     qrt_status (*propose)(struct live *l, struct bytes data, uint64_t *ticket);
     qrt_status (*fault)(struct live *l, const struct plan *plan, struct error *e);
+    void (*add_counts)(struct live *l, struct fault_log *log); /* the messages that the copies of the engine have hit */
     void (*tracebacks)(struct live *l, void (*each)(void *context, const char *text), void *context);
     void (*hurry)(struct live *l); /* as in struct runtime_class, for the hosting's own waits */
 

@@ -10,6 +10,7 @@
 #include "base/names.h"
 #include "base/text.h"
 #include "base/unicode.h"
+#include "protocol/message_names.h"
 #include "protocol/rpc.h"
 #include "runtime/sim/sim.h"
 
@@ -86,6 +87,20 @@ static struct bytes message_kind(const struct message *m, char room[FAULT_MOMENT
     return bytes_text(room);
 }
 
+static bool user_aims(const struct sim *s) {
+    return faults_log(s->faults)->outcomes.count && !s->config.old_aims;
+}
+
+/* Returns the label of the name that users see, or 0. For a user's message, that name is its kind. */
+static uint64_t add_name(const struct sim *s, struct step_done *step, uint8_t event, const struct message *m) {
+    char name[MESSAGE_NAME_MAX];
+    if (s->config.protocol->user || !user_aims(s)) return 0;
+    message_name(m, name);
+    message_name_join(name);
+    add_label(&step->names, event, bytes_text(name));
+    return aim_label(event, bytes_text(name));
+}
+
 /* Returns the message's kind. */
 static struct bytes add_message(struct step_done *step, uint8_t event, const struct message *m,
                                 char room[FAULT_MOMENT_MAX]) {
@@ -102,6 +117,7 @@ void sim_watch_receive(struct sim *s, const struct queued_event *at) {
     char room[FAULT_MOMENT_MAX];
     if (!wire_decode_unsealed(bytes_of(queued_event_frame(at), at->size), &m)) return;
     struct bytes kind = add_message(&w->step, QRT_KIND_RECEIVE, &m, room);
+    add_name(s, &w->step, QRT_KIND_RECEIVE, &m);
     w->heard = at->from < QRT_CLIENT;
     if (m.kind == WIRE_PROGRAM && (faults_aim(s->faults) || s->kept_count)) w->aimed_at = at->to;
     if (w->aimed_at) s->nodes[at->to].host.instances->out.aimed_at = true;
@@ -116,6 +132,7 @@ void sim_watch_send(struct sim *s, uint16_t from, uint16_t to, struct bytes fram
     char room[FAULT_MOMENT_MAX];
     if (!wire_decode_unsealed(frame, &m)) return;
     struct bytes kind = add_message(&w->step, QRT_KIND_SEND, &m, room);
+    uint64_t name = add_name(s, &w->step, QRT_KIND_SEND, &m);
     if (to >= QRT_CLIENT)
         mark(&w->step, STEP_REPLY, is_success(&m));
     else if (w->told)
@@ -124,7 +141,7 @@ void sim_watch_send(struct sim *s, uint16_t from, uint16_t to, struct bytes fram
         w->told = to;
     if (!s->watch) sim_release_kept(s, &outside.step);
     if (s->rpc && to >= RPC_SERVICES) return;
-    sim_trap(s, &(struct sent_message){wire_id(frame.data), from, to, kind, aim_label(QRT_KIND_SEND, kind)});
+    sim_trap(s, &(struct sent_message){wire_id(frame.data), from, to, kind, aim_label(QRT_KIND_SEND, kind), name});
 }
 
 void sim_watch_reply(struct sim *s, const struct message *m) {
@@ -163,6 +180,18 @@ void sim_propose_watched(struct sim *s, struct host *h, struct bytes data, uint6
     host_propose(h, 0, data, ticket);
     watch_end(s);
     sim_release_kept(s, &w.step);
+}
+
+uint64_t sim_propose_aimed(struct sim *s, uint16_t node, struct bytes data) {
+    struct watch w;
+    if (!s->aiming || !user_aims(s)) return sim_propose(s, node, data);
+    sim_first_sends_leave(s);
+    watch_begin(s, &w);
+    uint64_t ticket = sim_propose(s, node, data);
+    watch_end(s);
+    sim_release_kept(s, &w.step);
+    if (w.step.node && faults_see(s->faults, &w.step, s->now)) sim_fault_tick(s);
+    return ticket;
 }
 
 bool sim_step_watched(struct sim *s) {

@@ -74,7 +74,7 @@ static qrt_status propose(void *runtime, uint16_t node, struct bytes data, uint6
     if (!n->host.up || n->life.paused) return QRT_EDOWN;
     call_log_propose(s, node, data);
     sim_take_over(s);
-    *ticket = sim_propose(s, node, data);
+    *ticket = sim_propose_aimed(s, node, data);
     return QRT_OK;
 }
 
@@ -190,13 +190,7 @@ static const struct history *history_of(void *runtime) {
 
 static void counts(void *runtime, struct runtime_counts *out) {
     const struct sim *s = runtime;
-    struct aims_missed missed = faults_missed(s->faults, s->now);
     *out = s->counts;
-    if (missed.count && (!out->idle || missed.at < out->idle_ns)) {
-        out->idle_ns = missed.at;
-        out->idle_verb = missed.verb;
-    }
-    out->idle += missed.count;
 }
 
 static uint64_t fingerprint(void *runtime) {

@@ -28,6 +28,9 @@ static void hit(void *sim, const struct fault_action *a, uint16_t node) {
     if (s->rerun) sim_rerun_look(s);
     sim_clock(s, n);
     faults_hit(s->faults, a, node); /* so that the matching restart or resume finds this node */
+    uint64_t events = s->trace.count;
+    bool arms = d->verb == FAULT_CRASH && d->effect >= 0 && n->host.up;
+    if (d->verb == FAULT_CRASH || d->verb == FAULT_RESTART) n->armed_by = arms ? d->outcome : 0;
     switch (d->verb) {
     case FAULT_CRASH: life_crash_planned(&n->life, d->effect, fate_of(n, d), d->guarded); break;
     case FAULT_RESTART:
@@ -39,6 +42,8 @@ static void hit(void *sim, const struct fault_action *a, uint16_t node) {
     case FAULT_CHECKPOINT: checkpoint(n); break;
     default: CHECK(false && "each verb of SCOPE_NODE needs a case here");
     }
+    bool changed = s->trace.count != events || (d->verb == FAULT_CHECKPOINT && n->host.up);
+    faults_note(s->faults, d, changed ? MISS_NONE : arms ? MISS_ARMED : MISS_UNCHANGED);
     if (n->watched && !n->host.dying) sim_node_show(n);
 }
 
@@ -73,14 +78,16 @@ static void add(struct asked *a, struct error *e) {
     sim_node_boot(s, node, e);
 }
 
-static void change(void *sim, uint16_t leader, const struct wish *w) {
+static void change(void *sim, const struct directive *d, uint16_t leader, const struct wish *w) {
     struct sim *s = sim;
     struct asked a = {s, leader};
-    struct error ignored = {0}, *e = s->refusal ? s->refusal : &ignored;
+    struct error e = {0};
     if (w->what == CHANGE_ADD)
-        add(&a, e);
+        add(&a, &e);
     else
-        ask(&a, w, e);
+        ask(&a, w, &e);
+    if (e.status && s->refusal) *s->refusal = e;
+    faults_note(s->faults, d, e.status ? MISS_REFUSED : MISS_NONE);
 }
 
 static void move(void *sim, const struct directive *d) {
@@ -90,8 +97,8 @@ static void move(void *sim, const struct directive *d) {
         sim_move(sim, d);
 }
 
-static void client(void *sim, const struct client_job *job) {
-    sim_client_add(sim, job);
+static void client(void *sim, const struct directive *d, const struct client_job *job) {
+    faults_note(((struct sim *)sim)->faults, d, sim_client_add(sim, job) ? MISS_NONE : MISS_REFUSED);
 }
 
 static const struct director_means means = {hit, partition, change, move, client};
@@ -126,38 +133,42 @@ void sim_faults_changed(struct sim *s) {
 }
 
 /* A crash of all nodes picks those that run. But the programs that were killed before lose their power too. */
-static bool crash_killed(struct sim *s, const struct directive *d) {
-    bool any = false;
+static void crash_killed(struct sim *s, const struct directive *d) {
     for (uint16_t i = 1; i <= node_count(s); i++) {
         struct sim_node *n = &s->nodes[i];
         if (n->host.up || !life_disks(&n->life) || fate_of(n, d) == QRT_DISK_KEPT) continue;
         sim_clock(s, n);
         life_crash(&n->life, d->disk, d->guarded);
-        any = true;
+        faults_note(s->faults, d, MISS_NONE);
     }
-    return any;
-}
-
-static bool act(struct sim *s, const struct fault_action *a) {
-    struct cluster_seen seen;
-    bool cut = a->directive.verb == FAULT_CRASH && a->directive.target == FAULT_ALL && crash_killed(s, &a->directive);
-    sim_look(s, shards_first(&s->config.shards), &seen);
-    return director_act(a, &seen, &means, s) || cut;
 }
 
 void sim_act(struct sim *s, const struct fault_action *a) {
-    act(s, a);
+    struct cluster_seen seen;
+    if (a->directive.verb == FAULT_CRASH && a->directive.target == FAULT_ALL) crash_killed(s, &a->directive);
+    sim_look(s, shards_first(&s->config.shards), &seen);
+    enum fault_miss miss = director_act(a, &seen, &means, s);
+    if (miss) faults_note(s->faults, &a->directive, miss);
+}
+
+static bool take_due(struct sim *s, struct fault_action *a) {
+    if (faults_need_roles(s->faults)) {
+        struct cluster_seen seen;
+        sim_look(s, shards_first(&s->config.shards), &seen);
+        faults_set_roles(s->faults, director_roles(&seen));
+    }
+    return faults_take(s->faults, s->now, a);
 }
 
 void sim_fault_tick(struct sim *s) {
     struct fault_action a;
     s->fault_queued = ALARM_NEVER;
-    while (faults_take(s->faults, s->now, &a)) {
+    while (take_due(s, &a)) {
         s->counts.faults++;
         s->harms += fault_verb_undo(a.directive.verb) != 0;
         qrt_event e = director_event(&a, s->now);
         trace_emit(&s->trace, &e);
-        if (!a.applied && !act(s, &a)) director_count_idle(&s->counts, &a, s->now);
+        if (!a.applied) sim_act(s, &a);
         if (a.directive.verb != FAULT_HEAL || a.directive.hold || a.directive.timing == FAULT_DURING) continue;
         if (s->held) sim_release(s);
         if (!a.directive.length.kind) sim_release_kept(s, NULL);

@@ -48,6 +48,7 @@ static void carry_out(struct sim *s, const struct sent_message *m, const struct 
     trace_emit(&s->trace, &e);
     s->counts.faults++;
     s->harms++;
+    faults_note(s->faults, d, MISS_NONE);
     if (d->verb == FAULT_DUPLICATE) {
         s->counts.duplicated++;
         return make_late(s, m, c, queued_event_copy(s, heap_slot(key)), key.time);

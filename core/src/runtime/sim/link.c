@@ -201,7 +201,7 @@ void sim_deliver(struct sim *s, struct queued_event *at, uint32_t event_id, bool
     if (!n->host.up) {
         sim_drop(s, from, to, QRT_DROP_DOWN, wire_id(queued_event_frame(at)));
     } else if (__builtin_expect(!faults_calm(s->faults), 0) && at->stage < STAGE_SERVED && from != to &&
-               faults_cut(s->faults, from, to)) {
+               faults_drop(s->faults, from, to)) {
         sim_drop(s, from, to, QRT_DROP_PARTITION, wire_id(queued_event_frame(at)));
     } else if (__builtin_expect(s->costly, 0) && sim_works(s, n, at, event_id)) {
         return;

@@ -111,15 +111,16 @@ static bool take_off(struct sim *s, uint64_t id, struct heap_key *taken) {
     return true;
 }
 
-static void miss(struct sim *s, uint64_t id) {
-    if (!s->counts.missed++) s->counts.missed_message = id;
+static void note_found(struct sim *s, const struct directive *d, bool found) {
+    faults_note(s->faults, d, found ? MISS_NONE : MISS_NO_MESSAGE);
+    if (!found && !d->outcome && !s->counts.missed++) s->counts.missed_message = d->message;
 }
 
-uint32_t sim_catch(struct sim *s, uint64_t id) {
+uint32_t sim_catch(struct sim *s, const struct directive *d) {
     struct heap_key taken;
-    if (take_off(s, id, &taken)) return heap_slot(taken);
-    miss(s, id);
-    return NO_EVENT;
+    bool found = take_off(s, d->message, &taken);
+    note_found(s, d, found);
+    return found ? heap_slot(taken) : NO_EVENT;
 }
 
 void sim_move(struct sim *s, const struct directive *d) {
@@ -141,5 +142,5 @@ void sim_move(struct sim *s, const struct directive *d) {
         queued_event_release(s, at, event_id);
     }
     free(taken);
-    if (!count) miss(s, d->message);
+    note_found(s, d, count);
 }

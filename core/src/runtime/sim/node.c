@@ -87,6 +87,9 @@ const struct host_port sim_port = PORT(sim_port_send), sim_heard_port = PORT(por
 static void ended(void *runtime, struct host *h) {
     struct sim *s = runtime;
     struct sim_node *n = &s->nodes[h->config.node];
+    if (n->armed_by && !n->life.death)
+        faults_note(s->faults, &(struct directive){.verb = FAULT_CRASH, .outcome = n->armed_by}, MISS_NONE);
+    n->armed_by = 0;
     alarms_unset(&n->alarms);
     tickets_orphan(&s->tickets, h->config.node, s->now);
     n->flush_busy = false;

@@ -5,11 +5,10 @@
  * A call from outside takes the run over. The steps that remain belong to a run that will not happen, so they are
  * cancelled. */
 #include "node/operations.h"
-#include "runtime/director.h"
 #include "runtime/sim/client.h"
 
 static void deliver(struct sim *s, const struct directive *d) {
-    uint32_t event_id = sim_catch(s, d->message);
+    uint32_t event_id = sim_catch(s, d);
     if (event_id == NO_EVENT) return;
     struct queued_event *at = queued_event_at(s, event_id);
     if (d->copy) sim_schedule(s, s->now, queued_event_copy(s, event_id));
@@ -51,9 +50,8 @@ static void ask(struct sim *s, const struct directive *d) {
     while (s->client_count < number) sim_client_add(s, NULL);
     command_encode(&command, &encoded);
     client_aim(s->clients[number - 1].client, d->node);
-    if (sim_client_submit(s, d->from, command.operation == COMMAND_READ ? CLIENT_READ : CLIENT_WRITE,
-                          bytes_of(encoded.data, encoded.size), &ticket))
-        director_count_idle(&s->counts, &(struct fault_action){.directive = *d}, s->now);
+    sim_client_submit(s, d->from, command.operation == COMMAND_READ ? CLIENT_READ : CLIENT_WRITE,
+                      bytes_of(encoded.data, encoded.size), &ticket);
     buffer_free(&encoded);
 }
 
@@ -81,11 +79,14 @@ void sim_order(struct sim *s, const struct directive *d) {
     struct sim_node *n = &s->nodes[d->node];
     bool runs = n->host.up && !n->life.paused;
     sim_first_sends_leave(s);
+    uint64_t events = s->trace.count;
     if (d->verb == FAULT_HOLD) s->held = true;
     steer_draws(s, d->draw);
     if (d->verb == FAULT_DELIVER) deliver(s, d);
     if (d->verb == FAULT_EXPIRE && runs) expire(s, n, (uint32_t)d->timer);
     if (d->verb == FAULT_PROPOSE && runs) (d->from ? ask : propose)(s, d);
+    if (d->verb != FAULT_DELIVER)
+        faults_note(s->faults, d, d->verb == FAULT_HOLD || s->trace.count != events ? MISS_NONE : MISS_REFUSED);
     if (!s->held) steer_draws(s, -1);
 }
 

@@ -93,7 +93,7 @@ static void transmit(struct sim *s, struct computer *c) {
 /* A qrt_drop, or 0. */
 static uint8_t why_dropped(struct sim *s, const struct queued_event *at) {
     if (is_powerless(s, at->to)) return QRT_DROP_DOWN;
-    if (faults_cut(s->faults, at->from, at->to)) return QRT_DROP_PARTITION;
+    if (faults_drop(s->faults, at->from, at->to)) return QRT_DROP_PARTITION;
     return at->intact ? 0 : QRT_DROP_LOSS;
 }
 

@@ -74,6 +74,7 @@ struct sim_node {
     struct life life;
     bool flush_busy, watched; /* watched: see runtime_config.watch_step */
     uint64_t flush_order;     /* identifies the current flush's heap entry */
+    uint32_t armed_by;        /* the `outcome` of the directive whose crash waits for a step; 0: none */
     bool wrote_for_peer;      /* a node's message caused its latest write; kept only while faults aim */
     /* Queued events that arrived while it was paused or busy, in order: [waiting_first, waiting_count). */
     uint32_t *waiting;
@@ -229,6 +230,8 @@ bool sim_step_watched(struct sim *s);
 void sim_watch_reply(struct sim *s, const struct message *m); /* a client of a server has answered for m->from */
 /* A proposal from outside sets off no aimed fault, but it may release kept messages. */
 void sim_propose_watched(struct sim *s, struct host *h, struct bytes data, uint64_t ticket);
+/* sim_propose for a call. The step is a moment for the user's aimed faults. */
+uint64_t sim_propose_aimed(struct sim *s, uint16_t node, struct bytes data);
 bool sim_postpones(const struct sim *s); /* whether a trap keeps back a message, and not only a copy */
 static inline void sim_note_arrival(struct sim *s, int64_t time) {
     if (time > s->counts.last_arrival) s->counts.last_arrival = time;
@@ -276,7 +279,7 @@ bool sim_carries(const struct sim *s, uint64_t message);                    /* w
 void sim_move(struct sim *s, const struct directive *d);                    /* counts a message that is not in flight */
 /* Removes one copy of a message in flight, and returns the id of its queued event. NO_EVENT: there is no copy, which is
  * counted. */
-uint32_t sim_catch(struct sim *s, uint64_t message);
+uint32_t sim_catch(struct sim *s, const struct directive *d);
 void sim_order(struct sim *s, const struct directive *d); /* order.c: a hold, or a step */
 void sim_steer_start(struct sim *s, uint16_t node);       /* before its first start */
 void sim_release(struct sim *s);

@@ -6,6 +6,7 @@
 #include "base/option_json.h"
 #include "base/pool.h"
 #include "base/text.h"
+#include "cluster/bind.h"
 #include "cluster/program.h"
 #include "cluster/rpc.h"
 #include "tools/draw/rpc_run.h"
@@ -183,6 +184,7 @@ static void warn_of_fields(const struct draw_request *r) {
                     r->protocol->name);
     if (r->changes && r->protocol->values && !protocol_changes(r->protocol))
         warning_set("'changes' has no effect: %s cannot change its members, and has no read modes", r->protocol->name);
+    if (r->plan) plan_warn_of_names(r->plan, r->protocol);
     if (r->plan && request_workload(r, &served)) warn_of_late_directive(r->plan, &served);
 }
 

@@ -11,9 +11,11 @@
 #include "base/stopwatch.h"
 #include "base/text.h"
 #include "check/unjudged.h"
+#include "cluster/json/directives.h"
 #include "cluster/json/evidence.h"
 #include "cluster/json/values.h"
 #include "cluster/program.h"
+#include "fault/idle.h"
 #include "tools/campaign/arguments.h"
 #include "tools/campaign/totals.h"
 #include "tools/draw/learn.h"
@@ -65,7 +67,7 @@ struct campaign {
         sometimes[COVERAGE_COUNT + TALLY_SIZE]; /* seeds, by condition of coverage and then as a tally of the claims */
     uint64_t unjudged;                          /* see run_result */
     uint64_t differed;                          /* seeds whose second run was different, if that is only a warning */
-    uint64_t idle;                              /* seeds; see run_result */
+    json_t *directives;                         /* their sum: fault/idle.h */
     struct counted *properties;
     size_t property_count, property_capacity;
     char error[ERROR_TEXT_MAX]; /* why a seed could not be set up */
@@ -97,6 +99,7 @@ static qrt_status begin_learning(struct campaign *c, struct error *e) {
 static struct campaign *make(struct bytes text, const struct protocol *own, const struct machine_class *machine,
                              struct error *e) {
     struct campaign *c = mem_zero(1, sizeof *c);
+    c->directives = json_object();
     thread_pool_init(&c->pool, 0, work, c);
     os_condition_init(&c->turned);
     if (arguments_read(&c->asked, text, own, machine, e) || begin_learning(c, e)) {
@@ -268,7 +271,7 @@ static void enter_seed(struct campaign *c, uint64_t i, const struct run_result *
     returned_tally(protocol_specification(c->own), &r->heard, c->sometimes + COVERAGE_COUNT);
     c->unjudged |= r->unjudged;
     c->differed += r->differed;
-    c->idle += r->idle;
+    idle_add_run(c->directives, r->directives, row->seed, "");
     reached_wire(&c->asked.reach, r->received);
     if (!c->asked.grade && (row->verdict == RUN_VIOLATED || row->verdict == RUN_STUCK))
         note_failure(c, row, failure_value(c, row->seed, r, text), !r->real_time && !r->differed);
@@ -443,6 +446,7 @@ void campaign_free(struct campaign *c) {
         free(c->failures[i].run_file);
     }
     free(c->properties);
+    json_decref(c->directives);
     result_free(&c->first_run);
     free(c->failures);
     os_release(c->rows, c->row_count * sizeof *c->rows);
@@ -484,7 +488,7 @@ const char *campaign_part(struct campaign *c) {
     json_object_set_new(root, "totals", totals);
     put_int(root, "unjudged", c->unjudged);
     put_int(root, "differed", c->differed);
-    put_int(root, "idle", c->idle);
+    json_object_set(root, "directives", c->directives);
     json_object_set_new(root, "unreached", reached_value(&c->asked.reach));
     if (c->learner) json_object_set_new(root, "situations", learner_reached(c->learner));
     if (c->asked.grade) json_object_set_new(root, "grade", grade_part(c->asked.grade));
@@ -540,7 +544,7 @@ static bool add_part(struct campaign *c, json_t *root) {
     if (c->asked.grade && !grade_add(c->asked.grade, json_object_get(root, "grade"))) return false;
     c->unjudged |= (uint64_t)json_integer_value(json_object_get(root, "unjudged"));
     c->differed += (uint64_t)json_integer_value(json_object_get(root, "differed"));
-    c->idle += (uint64_t)json_integer_value(json_object_get(root, "idle"));
+    idle_add_sum(c->directives, json_object_get(root, "directives"));
     reached_add(&c->asked.reach, json_object_get(root, "unreached"));
     if (*error) text_format(c->error, sizeof c->error, "%s", error);
     if (c->learner && !learner_add(c->learner, json_object_get(root, "situations"))) return false;
@@ -576,14 +580,6 @@ static void add_warning(json_t *root, const char *text) {
     json_array_append_new(json_object_get(root, "warnings"), json_pack("s+", "warning: ", text));
 }
 
-/* A directive may miss its target in some seeds. If it does so in all, the user's plan is probably wrong. */
-static void warn_of_idle_plan(const struct campaign *c, json_t *root) {
-    if (!c->asked.request.plan || c->asked.grade || !c->idle || c->idle < c->seeds) return;
-    add_warning(root,
-                "in every seed, a directive of the plan found no node, such as a leader, or no message of its kind, "
-                "and did nothing; check its time and its names");
-}
-
 static void warn_of_differences(const struct campaign *c, json_t *root) {
     if (!c->differed || !protocol_is_program(c->asked.request.protocol)) return;
     put_int(root, "differed", c->differed);
@@ -612,7 +608,7 @@ static uint64_t add_counts(const struct campaign *c, json_t *root) {
     returned_report(protocol_specification(c->own), c->sometimes + COVERAGE_COUNT, "in any seed", root);
     unjudged_warn(c->unjudged, root);
     warn_of_differences(c, root);
-    warn_of_idle_plan(c, root);
+    directives_report(idle_rows(c->directives), root, "warnings");
     put_int(root, "events", events);
     put_int(root, "events_least", events_least);
     put_int(root, "faults_least", faults_least);

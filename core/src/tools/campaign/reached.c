@@ -5,6 +5,7 @@
 
 #include "base/option_json.h"
 #include "base/text.h"
+#include "protocol/message_names.h"
 
 #define CALLED "on_start on_message on_timer on_propose on_opinion on_read on_write on_cas"
 
@@ -18,15 +19,8 @@ static void watch(struct reached *r, const char *name, uint8_t wire, bool handle
     r->left++;
 }
 
-/* protocol_at has the order of PROTOCOLS. */
 static void watch_built_in(struct reached *r, const struct protocol *p) {
-#define M(number, name, NAME, label, fields) number,
-#define P(X, name, NAME) (const uint8_t[]){NAME##_MESSAGES(M) 0},
-    const uint8_t *const kinds[] = {PROTOCOLS(P, )};
-#undef P
-#undef M
-    for (size_t i = 0; protocol_at(i); i++)
-        for (const uint8_t *k = kinds[i]; protocol_at(i) == p && *k; k++) watch(r, wire_kind_name(*k), *k, false);
+    for (const uint8_t *k = protocol_kinds(p); k && *k; k++) watch(r, wire_kind_name(*k), *k, false);
 }
 
 static qrt_status read_names(const struct reading *r, const char *field, json_t *names, void *reached) {

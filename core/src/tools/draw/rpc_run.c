@@ -59,7 +59,11 @@ void spec_serve(struct run_spec *spec, const struct draw_request *request, const
 }
 
 void warn_of_late_directive(const struct plan *plan, const struct rpc_options *o) {
-    int64_t first = first_missed_directive(plan, o->time_limit);
+    int64_t first = INT64_MAX, at = 0;
+    for (size_t i = 0; i < plan->count; i++) {
+        at = time_add(plan->directives[i].timing == FAULT_AFTER ? at : 0, plan->directives[i].at);
+        if (at > o->time_limit && at < first) first = at;
+    }
     if (first == INT64_MAX) return;
     warning_set("the plan's directive at %.4g s has no effect: the workload ends all faults at %.4g s; give a longer "
                 "time_limit",

@@ -7,6 +7,7 @@
 #include "base/unicode.h"
 #include "check/unjudged.h"
 #include "check/versioned.h"
+#include "cluster/json/directives.h"
 #include "cluster/own_machine.h"
 #include "cluster/program.h"
 #include "cluster/rpc.h"
@@ -21,11 +22,14 @@
 
 void result_free(struct run_result *r) {
     verdicts_free(&r->verdicts);
+    json_decref(r->directives);
+    r->directives = NULL;
 }
 
 void result_copy(struct run_result *to, const struct run_result *from) {
     result_free(to);
     *to = *from;
+    json_incref(to->directives);
     verdicts_copy(&to->verdicts, &from->verdicts);
 }
 
@@ -156,7 +160,7 @@ void runner_end(struct runner *r) {
     if (c->config.protocol->user || r->spec.machine) look_at_work(r);
     c->class->counts(c->runtime, &counts);
     s->faults = counts.faults;
-    s->idle = counts.idle > 0;
+    if (r->spec.whole_plan) s->directives = directives_value(c);
     s->events = cluster_trace(c)->count;
     s->hash = trace_hash(cluster_trace(c));
     s->sometimes = r->coverage.seen;

@@ -28,7 +28,7 @@ struct run_result {
     bool real_time;                  /* its programs ran by the wall clock, so it cannot be repeated */
     uint8_t determinism;             /* enum determinism: what a second run that differs means */
     bool differed;                   /* its second run differed, and that is only a warning */
-    bool idle;                       /* a directive of its plan found no node or no message */
+    json_t *directives;              /* of a user's plan (cluster/json/directives.h); else NULL */
     bool late;                       /* the caller's code took more time than it had */
     uint64_t received[4];            /* bit per kind of the messages that arrived */
     uint64_t kinds;                  /* bit per kind of the events that were judged */

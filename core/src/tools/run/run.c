@@ -4,6 +4,7 @@
 #include "check/atomic.h"
 #include "check/versioned.h"
 #include "client/own_commands.h"
+#include "cluster/bind.h"
 #include "cluster/program.h"
 #include "cluster/rpc.h"
 #include "fault/at_start.h"
@@ -94,7 +95,9 @@ struct runner *runner_new_with(struct run_spec *spec, const struct protocol *own
                                     .context = &r->coverage,
                                     .protocol = own,
                                     .acts = acts,
-                                    .of_run_file = true};
+                                    .of_run_file = true,
+                                    .plan_given = r->spec.whole_plan,
+                                    .old_aims = r->spec.aims == 1};
     const struct machine_class *machine = r->spec.machine;
     if (machine && machine->inexact && r->spec.snapshots == 1) machine = machine->inexact;
     r->cluster = cluster_new_with(r->spec.protocol, options.all, options.count, machine, &extras, e);
@@ -110,7 +113,7 @@ struct runner *runner_new_with(struct run_spec *spec, const struct protocol *own
     struct rpc_options *served = cluster_workload(r->cluster) ? r->cluster->protocol_options : NULL;
     if (served && !served->revision && !r->spec.whole_plan) served->revision = 1; /* a class then heals as in 0.4 */
     if (acts) acts->events = &trace_of(r)->count;
-    if (by_call) r->cluster->class->fault(r->cluster->runtime, &r->spec.plan, NULL);
+    if (by_call) cluster_apply(r->cluster, &r->spec.plan, &(struct error){0});
     r->phase = RUN_FAULTS;
     r->result.real_time = program_in_real_time(r->cluster);
     r->result.determinism = (uint8_t)cluster_determinism(r->cluster);

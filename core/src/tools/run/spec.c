@@ -100,6 +100,8 @@ void spec_print(const struct run_spec *spec, uint64_t hash, json_t *violated, st
     if (spec->grace) put_int(root, "grace", spec->grace);
     if (spec->catch_up) put_bool(root, "catch_up", true);
     if (spec->whole_plan) put_bool(root, "whole_plan", true);
+    for (size_t i = 0; i < spec->plan.count && spec->whole_plan; i++)
+        if (spec->plan.directives[i].moment_count) put_int(root, "aims", spec->aims ? spec->aims : 2);
     if (spec->slow_link) put_bool(root, "slow_link", true);
     if (spec->snapshots ? spec->snapshots == 2 : spec->machine && spec->machine->inexact)
         json_object_set_new(root, "snapshots", json_integer(2));
@@ -173,7 +175,8 @@ static qrt_status read_workload(const struct reading *r, const char *name, json_
 static qrt_status read_plan(const struct reading *r, const char *name, json_t *value, void *place) {
     struct run_spec *spec = place;
     (void)name;
-    return plan_read(&spec->plan, value, (uint16_t)(spec->nodes + spec->spares), r->e);
+    if (plan_read(&spec->plan, value, (uint16_t)(spec->nodes + spec->spares), r->e)) return r->e->status;
+    return plan_spread(&spec->plan, spec->nodes, r->e); /* now, so that shrinking can remove each directive */
 }
 
 qrt_status spec_parse_code(char code[RUN_CODE_MAX], json_t *given, struct error *e) {
@@ -214,6 +217,7 @@ static const struct option_spec fields[] = {
     {"until", OPTION_DURATION, AT(until), 1e-9, TIME_MAX, .help = "then the run is judged, without healing"},
     {"catch_up", OPTION_BOOL, AT(catch_up), .help = "at the end, every member must catch up"},
     {"whole_plan", OPTION_BOOL, AT(whole_plan), .help = "the faults are healed only after every end that the plan names"},
+    {"aims", OPTION_INTEGER, AT(aims), 1, 2, .help = "2: `on` also takes the names that diagrams show; 1: only kinds, as in 0.5"},
     {"slow_link", OPTION_BOOL, AT(slow_link), .help = "before that, one member must catch up over a slow link"},
     {"snapshots", OPTION_INTEGER, AT(snapshots), 1, 2, .help = "the format of the snapshots of the user's state machine"},
     {"workload", OPTION_OBJECT, AT(workload), .read = read_workload, .required = true, .help = "the load of the clients"},
@@ -264,6 +268,7 @@ qrt_status spec_parse(struct run_spec *spec, struct bytes text, struct error *e)
     if (!s) s = spec_parse_code(spec->code, json_object_get(root, "code"), e);
     if (!s && json_is_object(json_object_get(root, "program")) && !spec_get(spec, "revision"))
         spec_replace(spec, "revision", "1");
+    if (!spec->aims && spec->hash) spec->aims = 1;
     if (!s) parse_violated(spec, json_object_get(root, "violated"));
     json_decref(root);
     if (s) spec_free(spec);

@@ -40,6 +40,7 @@ struct run_spec {
     bool catch_up;           /* at the end, every member must catch up (tools/run/catch_up.h) */
     bool slow_link;          /* before that, one member must catch up over a slow link, under load */
     bool whole_plan;         /* the faults are healed only after every `for` and `until` of the plan */
+    int64_t aims;            /* 1: it was saved by 0.5 or earlier; see runtime_config.old_aims */
     uint64_t hash;           /* of the recorded run; 0 unknown */
     char code[RUN_CODE_MAX]; /* JSON from the binding that finds the user's code, kept as it is; "": no such code */
     int64_t snapshots;       /* the format of that machine's snapshots; 0: the latest that it has */

@@ -10,6 +10,7 @@
 #include "base/text.h"
 #include "client/own_commands.h"
 #include "client/roles/txn_workload.h"
+#include "cluster/bind.h"
 #include "cluster/json/availability.h"
 #include "cluster/json/values.h"
 #include "cluster/measure.h"
@@ -145,7 +146,8 @@ static struct cluster *make(struct wanted *w, bool recorded, struct error *e) {
     option_list_add(&options, "seed", seed);
     option_list_add(&options, "record", recorded ? "last" : "none");
     if (recorded) option_list_add(&options, "record_last", "20000");
-    struct cluster_extras extras = {w->plan.count ? &w->plan : NULL, tally_wrap, &w->tally, .one_of_many = true};
+    struct cluster_extras extras = {w->plan.count ? &w->plan : NULL, tally_wrap, &w->tally, .one_of_many = true,
+                                    .plan_given = true};
     struct cluster *c = cluster_new_with(w->protocol, options.all, options.count, w->machine, &extras, e);
     option_list_free(&options);
     if (!c || !cluster_takes(c, &w->plan, e)) return c;
@@ -192,8 +194,13 @@ static void add_measures(json_t *root, struct cluster *c, const struct tally *t)
 }
 
 /* A run ends with its load, which may be before the plan has begun; or at its limit, before the load has ended. */
-static bool say_too_early(const struct wanted *w, int64_t end, char *text, size_t size) {
-    int64_t first = first_missed_directive(&w->plan, end);
+static bool say_too_early(const struct wanted *w, const json_t *directives, int64_t end, char *text, size_t size) {
+    double first = 0;
+    for (size_t i = 0; i < json_array_size(directives); i++) {
+        const json_t *row = json_array_get(directives, i);
+        if (has(row, "due") && !has(row, "by_chance") && (first <= 0 || real_at(row, "due") < first))
+            first = real_at(row, "due");
+    }
     if (end >= RUN_MOST + w->load.duration_ns) {
         text_format(text, size,
                     "the run was stopped at %.4g s, before its load had ended: give the workload a duration",
@@ -201,9 +208,9 @@ static bool say_too_early(const struct wanted *w, int64_t end, char *text, size_
         return true;
     }
     text_format(text, size, "the load ended at %.3g s, before the plan's directive at %.4g s: give %s",
-                (double)end / 1e9, (double)first / 1e9,
+                (double)end / 1e9, first,
                 w->load.duration_ns && end >= w->load.duration_ns ? "a longer duration" : "more operations");
-    return first != INT64_MAX;
+    return first > 0;
 }
 
 /* The notes of the check, and what the comparison adds. */
@@ -211,11 +218,12 @@ static void add_notes(json_t *root, struct cluster *c, const struct wanted *w) {
     char text[ERROR_TEXT_MAX];
     json_t *check = text_to_json(c->report.data, c->report.size, 0, NULL), *notes = json_copy(w->notes);
     json_array_extend(notes, json_object_get(check, "notes"));
-    json_decref(check);
-    if (say_too_early(w, cluster_now(c), text, sizeof text)) {
+    plan_warn_of_names(&w->plan, c->config.protocol);
+    if (say_too_early(w, json_object_get(check, "directives"), cluster_now(c), text, sizeof text)) {
         json_array_append_new(notes, json_string(text));
         warning_set("%s: %s", w->protocol, text);
     }
+    json_decref(check);
     const size_t *ended = c->tally.all.endings.of;
     int64_t between = 0;
     const char *timeout = timeout_between_nodes(c, &between);

@@ -13,10 +13,13 @@
 #include "base/real.h"
 #include "base/stopwatch.h"
 #include "base/text.h"
+#include "cluster/bind.h"
+#include "cluster/json/directives.h"
 #include "cluster/json/values.h"
 #include "cluster/measure.h"
 #include "cluster/versioned.h"
 #include "fault/at_start.h"
+#include "fault/idle.h"
 #include "fault/verbs.h"
 #include "tools/draw/rpc_run.h"
 #include "tools/run/run.h"
@@ -59,11 +62,10 @@ struct sweep {
     uint64_t *todo;
     double *values;
     uint64_t *hashes, present;      /* present: rows that have a hash */
-    uint64_t idle, idle_row;        /* runs in which a directive of the given plan found no node; the first of them */
+    json_t *directives;             /* their sum (fault/idle.h); NULL: no run has ended */
     struct caveat caveats[CAVEATS]; /* of the worst runs */
     const char *healed;             /* an axis whose fault a heal of a plan may end, or NULL */
-    int64_t missed_ns;              /* the time of a directive after the end of the runs, or 0 */
-    bool brief;                     /* the report has only the caveats */
+    bool brief;                     /* the report has only the caveats, and the sum of the directives */
     int64_t started, ended;
     struct sweep_file file;
     char version[32]; /* of the release that saved it, if it was loaded; else "" */
@@ -207,8 +209,8 @@ static qrt_status apply_plan(const struct sweep *s, const json_t *given, struct 
         spec_draw_plan(&plan, c->config.protocol, nodes, seed, served ? served->time_limit : s->length_ns);
     else if (given)
         status = plan_read(&plan, given, (uint16_t)(nodes + c->config.options.spares), e);
-    if (!status) status = cluster_takes(c, &plan, e);
-    if (!status && plan.count) status = c->class->fault(c->runtime, &plan, e);
+    if (!status && plan.count)
+        status = is_drawn(given) ? c->class->fault(c->runtime, &plan, e) : cluster_apply(c, &plan, e);
     plan_free(&plan);
     return status;
 }
@@ -273,12 +275,15 @@ static bool has_plan(const struct sweep *s) {
 }
 
 /* Called with the lock held, or by the one thread that runs the rows. */
-static void count_idle(struct sweep *s, struct cluster *c, uint64_t row) {
-    struct runtime_counts counts;
-    c->class->counts(c->runtime, &counts);
-    for (size_t i = 0; i <= s->axis_count; i++)
-        if (is_drawn(plan_at(s, row / s->seeds, i))) return;
-    if (has_plan(s) && counts.idle && (!s->idle++ || row < s->idle_row)) s->idle_row = row;
+static void add_directives(struct sweep *s, struct cluster *c, uint64_t row) {
+    struct error where;
+    if (!has_plan(s)) return;
+    json_t *rows = directives_value(c);
+    error_set(&where, QRT_EFAILED, "seed %" PRIu64, s->first + row % s->seeds);
+    name_point(s, row / s->seeds, &where);
+    if (!s->directives) s->directives = json_object();
+    idle_add_run(s->directives, rows, row, where.text);
+    json_decref(rows);
 }
 
 /* Likewise. Of equally bad runs it keeps the first, so the order in which they end does not matter. */
@@ -312,7 +317,7 @@ static void work(void *context, uint64_t number) {
     if (ran) {
         set_row(s, row, trace_hash(cluster_trace(c)), values);
         keep(s, row);
-        count_idle(s, c, row);
+        add_directives(s, c, row);
         keep_worst(s, caveats, row);
     } else if (!s->error.status) {
         name_point(s, row / s->seeds, &e);
@@ -486,8 +491,7 @@ static void inspect_plans(struct sweep *s, uint64_t point, const struct cluster 
         bool read = given && !is_drawn(given) && !plan_read(&plan, given, nodes, &(struct error){0});
         const struct rpc_options *served = runtime_workload(&c->config);
         if (read && served) warn_of_late_directive(&plan, served);
-        int64_t first = read && !served ? first_missed_directive(&plan, s->length_ns) : INT64_MAX;
-        if (first != INT64_MAX && !s->missed_ns) s->missed_ns = first;
+        plan_warn_of_names(&plan, c->config.protocol);
         if (read && plan_hits_first_sends(&plan)) s->recounted = true; /* in 0.4.0 it missed them */
         for (size_t k = 0; read && k < plan.count; k++) {
             const struct directive *d = &plan.directives[k];
@@ -742,6 +746,7 @@ void sweep_free(struct sweep *s) {
     os_release(s->hashes, s->rows * sizeof *s->hashes);
     for (size_t i = 0; i < s->axis_count; i++) axis_free(&s->axes[i]);
     json_decref(s->notes);
+    json_decref(s->directives);
     free(s->todo);
     buffer_free(&s->text);
     json_decref(s->root);
@@ -852,7 +857,7 @@ qrt_status sweep_enter(struct sweep *s, struct cluster *c, const struct sweep_ru
                          "only the last run that the sweep returned can be entered, and only after its end");
     for (size_t i = 0; i < s->columns; i++) row[i] = s->measures[i].measure == MEASURES ? *values++ : run->values[i];
     s->given = NULL;
-    count_idle(s, c, s->given_row);
+    add_directives(s, c, s->given_row);
     struct caveat caveats[CAVEATS];
     caveats_find(c, s->warmup_ns, s->measures, s->columns, caveats);
     keep_worst(s, caveats, s->given_row);
@@ -971,12 +976,6 @@ static json_t *notes_value(const struct sweep *s) {
                     s->healed);
         json_array_append_new(notes, json_string(e.text));
     }
-    if (s->missed_ns) {
-        text_format(e.text, sizeof e.text,
-                    "the runs end at %.4g s, before the plan's directive at %.4g s: give more time",
-                    (double)s->length_ns / 1e9, (double)s->missed_ns / 1e9);
-        json_array_append_new(notes, json_string(e.text));
-    }
     for (i = 0; i < s->axis_count; i++) {
         const char *name = s->axes[i].name;
         if (!text_skip(&name, "protocol.") || !changes_nothing(s, i)) continue;
@@ -988,18 +987,14 @@ static json_t *notes_value(const struct sweep *s) {
     }
     json_array_foreach(caveats, i, one) if (has(one, "note")) json_array_append(notes, json_object_get(one, "note"));
     json_decref(caveats);
-    if (!s->idle) return notes;
-    error_set(&e, QRT_ENOTFOUND,
-              "a directive found no node, such as a leader, or no message of its kind, and did nothing (seed %" PRIu64
-              "; %" PRIu64 " runs in all)",
-              s->first + s->idle_row % s->seeds, s->idle);
-    name_point(s, s->idle_row / s->seeds, &e);
-    json_array_append_new(notes, words_value(e.text));
+    json_t *idle = idle_notes(s->directives);
+    json_array_extend(notes, idle);
+    json_decref(idle);
     return notes;
 }
 
 const char *sweep_report(struct sweep *s) {
-    if (s->brief) return dump_value(caveats_value(s), &s->text, 17);
+    if (s->brief) return dump_value(json_pack("[o, O?]", caveats_value(s), s->directives), &s->text, 17);
     uint64_t done = 0, hash = 0;
     bool varies = axis_named(s, "protocol") < s->axis_count;
     json_t *columns = json_array(), *over = json_array();

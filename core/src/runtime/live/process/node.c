@@ -237,7 +237,7 @@ static struct share *share_map(void) {
 
 static struct live *take_config(struct owner *owner, const struct protocol *protocol,
                                 const struct machine_class *machine) {
-    const struct share *s = owner->share;
+    struct share *s = owner->share;
     struct live *l = mem_zero(1, sizeof *l);
     l->hosting = &process_hosting;
     l->own = owner;
@@ -259,6 +259,7 @@ static struct live *take_config(struct owner *owner, const struct protocol *prot
     pthread_mutex_init(&l->fault_mutex, NULL);
     pthread_mutex_init(&l->notice_mutex, NULL);
     l->faults = faults_new(NULL, (uint64_t)s->options.seed, (uint16_t)s->options.nodes);
+    faults_share_counts(l->faults, s->fault_counts);
     faults_single_requests(l->faults, protocol_operations(l->config.protocol));
     atomic_store(&l->calm, true);
     bool sound =

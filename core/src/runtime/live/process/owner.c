@@ -183,8 +183,14 @@ static void stop(struct live *l) {
     free(k);
 }
 
+static void add_counts(struct live *l, struct fault_log *log) {
+    for (uint16_t node = 1; node <= live_there(l); node++)
+        for (size_t i = 0; i < log->count; i++) log->records[i].messages += process_share(l, node)->fault_counts[i];
+}
+
 const struct hosting processes_hosting = {
     .copies = true,
+    .add_counts = add_counts,
     .start = start,
     .stop = stop,
     .tracebacks = keeper_tracebacks,

@@ -42,6 +42,7 @@ struct share {
     struct node_clock clock;
     struct shown shown;
     struct journal_clock journal;
+    _Atomic uint64_t fault_counts[FAULT_LOG_MAX]; /* see faults_share_counts */
     struct ring ring;
 };
 

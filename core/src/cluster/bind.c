@@ -1,0 +1,101 @@
+/* See bind.h. A proof must never be wrong, so what a user's class may do is never ruled out. */
+#include "cluster/bind.h"
+
+#include <string.h>
+
+#include "base/text.h"
+#include "fault/faults.h"
+#include "protocol/message_names.h"
+
+#define ROLE_MOMENTS "leader candidate follower role term"
+#define LOG_MOMENTS "append truncate ack commit"
+#define VALUE_MOMENTS "ballot decide"
+
+static bool lacks_message(const struct protocol *p, const char *moment) {
+    char name[FAULT_MOMENT_MAX];
+    struct buffer known = {0};
+    if (!strchr(moment, ':') || !protocol_kinds(p)) return false;
+    struct aim_moment m = aim_moment(moment);
+    if (m.sample || m.bit == QRT_KIND_NOTE) return false;
+    text_format(name, sizeof name, "%s", strchr(moment, ':') + 1);
+    message_name_join(name);
+    protocol_message_names(p, true, &known);
+    bool lacks = !text_lists(buffer_text(&known), name);
+    buffer_free(&known);
+    return lacks;
+}
+
+static bool lacks_roles(const struct protocol *p) {
+    return protocol_is_program(p) || (protocol_kinds(p) && p->leaderless && !p->elects);
+}
+
+static bool lacks_moment(const struct protocol *p, const char *moment) {
+    if (text_lists(ROLE_MOMENTS, moment)) return lacks_roles(p);
+    if (protocol_is_program(p))
+        return text_lists(LOG_MOMENTS " " VALUE_MOMENTS " vote state apply checkpoint restore", moment);
+    if (!protocol_kinds(p)) return false;
+    return text_lists(p->leaderless ? LOG_MOMENTS : VALUE_MOMENTS, moment);
+}
+
+static enum fault_miss proof_of_moment(const struct protocol *p, const char *moment) {
+    return lacks_message(p, moment) ? MISS_NO_SUCH_MESSAGE : lacks_moment(p, moment) ? MISS_NO_SUCH_MOMENT : MISS_NONE;
+}
+
+static enum fault_miss proof_of(const struct directive *d, const struct runtime_config *c) {
+    const struct protocol *p = c->protocol;
+    bool needs_leader = d->target == FAULT_LEADER || d->shape == FAULT_SOLO || directive_has_roles(d);
+    bool ballots = p->pictures && p->pictures->ballots; /* a proposer leads during its ballot */
+    if (needs_leader && lacks_roles(p) && !ballots) return MISS_NO_SUCH_ROLE;
+    if (d->verb == FAULT_FILL && c->options.disk == DISK_MEMORY && !protocol_is_program(p)) return MISS_NO_DISK;
+    for (size_t i = 1; directive_is_trap(d) && i < d->moment_count; i++) /* a trap takes any of its kinds */
+        if (!proof_of_moment(p, d->on[i])) return MISS_NONE;
+    return d->moment_count ? proof_of_moment(p, d->on[0]) : MISS_NONE;
+}
+
+qrt_status plan_bind(struct plan *bound, const struct plan *given, const struct runtime_config *c, struct error *e) {
+    plan_clone(bound, given);
+    qrt_status s = plan_spread(bound, (uint16_t)c->options.nodes, e);
+    for (size_t i = 0; i < bound->count; i++) {
+        struct directive *d = &bound->directives[i];
+        d->given = true;
+        d->cannot = (uint8_t)proof_of(d, c);
+        if (!protocol_kinds(c->protocol) || c->old_aims) continue;
+        for (size_t k = 0; k < d->moment_count; k++) message_name_join(d->on[k]);
+        message_name_join(d->release);
+    }
+    return s;
+}
+
+qrt_status cluster_apply(struct cluster *c, const struct plan *given, struct error *e) {
+    struct plan bound;
+    qrt_status s = plan_bind(&bound, given, &c->config, e);
+    if (!s) s = cluster_takes(c, &bound, e);
+    if (!s) s = c->class->fault(c->runtime, &bound, e);
+    plan_free(&bound);
+    return s;
+}
+
+void say_no_such_message(const struct protocol *p, struct buffer *out) {
+    struct buffer names = {0};
+    protocol_message_names(p, false, &names);
+    buffer_printf(out, "%s has no such message. It has ", p->name);
+    for (size_t i = 0; i + 1 < names.size; i++)
+        buffer_printf(out, "%s%c", names.data[i] == ' ' ? "," : "", names.data[i]);
+    buffer_free(&names);
+}
+
+static void warn_of_name(const struct directive *d, const struct protocol *p, const char *moment) {
+    struct buffer why = {0};
+    if (!lacks_message(p, moment)) return;
+    say_no_such_message(p, &why);
+    warning_set("%s on \"%s\": %s", fault_verb_name(d->verb), moment, buffer_text(&why));
+    buffer_free(&why);
+}
+
+void plan_warn_of_names(const struct plan *given, const struct protocol *p) {
+    for (size_t i = 0; i < given->count; i++) {
+        const struct directive *d = &given->directives[i];
+        for (size_t k = 0; k < d->moment_count; k++) warn_of_name(d, p, d->on[k]);
+        warn_of_name(d, p, d->release);
+    }
+}

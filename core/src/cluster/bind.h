@@ -1,0 +1,14 @@
+/* Binds a user's plan to its cluster. Methods, plans, campaigns, sweeps, comparisons and replays all come this way.
+ * Roles stay open, because they change during a run (fault/roles.h). */
+#pragma once
+
+#include "cluster/cluster.h"
+
+/* Makes a copy in which random failures cover all nodes, and each directive has `given` and `cannot` set. The caller
+ * frees it, also after an error. */
+qrt_status plan_bind(struct plan *bound, const struct plan *given, const struct runtime_config *c, struct error *e);
+/* Binds a plan and adds it to a running cluster, unless the cluster refuses it. Its times count from now. */
+qrt_status cluster_apply(struct cluster *c, const struct plan *given, struct error *e);
+/* Sets a warning if the plan names a message that the built-in protocol lacks. */
+void plan_warn_of_names(const struct plan *given, const struct protocol *p);
+void say_no_such_message(const struct protocol *p, struct buffer *out);

@@ -1,0 +1,141 @@
+/* See directives.h. */
+#include "cluster/json/directives.h"
+
+#include <string.h>
+
+#include "base/json.h"
+#include "base/text.h"
+#include "cluster/bind.h"
+#include "fault/idle.h"
+#include "fault/roles.h"
+#include "fault/verbs.h"
+#include "protocol/rpc.h"
+
+static void say_node(const struct cluster *c, const char *before, uint16_t id, struct buffer *out) {
+    struct rpc_name name = rpc_node_name(rpc_node_names(c->config.protocol, c->protocol_options), id);
+    if (id) buffer_printf(out, "%s%s", before, role_of_id(id) ? role_of_id(id) : name.text);
+}
+
+/* It has no time, because that may differ between runs. */
+static void say_directive(const struct cluster *c, const struct fault_outcome *o, struct buffer *out) {
+    const struct field *targets = verb_of(FAULT_CRASH)->takes[0].field;
+    bool alone = o->shape == FAULT_ONE || o->shape == FAULT_SOLO || o->shape == FAULT_RUNNER;
+    buffer_printf(out, "%s", alone ? "isolate" : fault_verb_name(o->verb));
+    if (alone && o->shape != FAULT_ONE) buffer_printf(out, o->shape == FAULT_SOLO ? " leader" : " candidate");
+    if (o->target >= targets->low) buffer_printf(out, " %s", targets->choices[o->target - targets->low]);
+    say_node(c, " ", o->node, out);
+    say_node(c, " from ", o->from, out);
+    say_node(c, " to ", o->to, out);
+    if (o->message) buffer_printf(out, " #%llx", (unsigned long long)o->message);
+    if (*o->on) buffer_printf(out, " on \"%s\"", o->on);
+    say_node(c, " by ", o->by, out);
+}
+
+static void say_proof(const struct protocol *p, const struct fault_outcome *o, struct buffer *out) {
+    const char *who = protocol_server(p) ? "a server" : protocol_is_program(p) ? "a program" : p->name;
+    if (o->cannot == MISS_NO_SUCH_MESSAGE) say_no_such_message(p, out);
+    if (o->cannot == MISS_NO_SUCH_MOMENT)
+        buffer_printf(out, "%s never has that moment; use one such as send or persist", who);
+    if (o->cannot == MISS_NO_SUCH_ROLE)
+        buffer_printf(out, "%s has no leader%s; give a node's number", who, p->user ? " that Quorate can see" : "");
+    if (o->cannot == MISS_NO_DISK) buffer_printf(out, "with disk=memory, a node has no disk");
+}
+
+static void say_miss(const struct fault_outcome *o, struct buffer *out) {
+    static const char *const reasons[] = {
+        [MISS_NONE] = "it was still beginning",
+        [MISS_NO_NODE] = "it found no node to act on",
+        [MISS_NO_LEADER] = "it found no node that was the leader",
+        [MISS_NO_LINK] = "it found no link to act on",
+        [MISS_NO_MESSAGE] = "that message was not under way",
+        [MISS_UNCHANGED] = "its node was already stopped",
+        [MISS_ARMED] = "no step had that many effects after it began",
+        [MISS_REFUSED] = "it was refused",
+        [MISS_OVERDUE] = "the plan was a second ahead of its processes",
+    };
+    buffer_printf(out, "%s at %.4g s%s",
+                  o->miss == MISS_UNCHANGED && !o->harms ? "it had nothing to undo" : reasons[o->miss],
+                  (double)o->at / 1e9, o->repeats || *o->on ? " or later" : "");
+}
+
+static void say_no_moment(const struct fault_outcome *o, struct buffer *out) {
+    const char *name = o->on, *did = text_skip(&name, "send:")      ? "sent"
+                                     : text_skip(&name, "receive:") ? "received"
+                                                                    : NULL;
+    buffer_printf(out, "%s %s %s%s while it waited%s", o->by ? "that node never" : "no node",
+                  did ? did : "had the moment", name, o->from || o->to ? " on that link" : "",
+                  o->by_chance ? ", or chance spared it" : "");
+}
+
+static void say_not_due(struct cluster *c, const struct fault_outcome *o, struct buffer *out) {
+    buffer_printf(out, "it was due at %.4g s, but ", (double)o->at / 1e9);
+    if (o->cancelled <= o->at)
+        buffer_printf(out, "the plan was ended at %.4g s", (double)o->cancelled / 1e9);
+    else if (o->repeats && o->at < cluster_now(c))
+        buffer_printf(out, "that is after its `until`");
+    else
+        buffer_printf(out, "the run lasted only %.4g s", (double)cluster_now(c) / 1e9);
+}
+
+static void say_effects(uint8_t verb, uint64_t count, struct buffer *out) {
+    char text[64];
+    if (say_messages_hit(verb, count, text, sizeof text))
+        buffer_printf(out, "%s", text);
+    else
+        buffer_printf(out, "took effect %llu time%s", (unsigned long long)count, count > 1 ? "s" : "");
+}
+
+/* messages: those that its conditions have hit. */
+static json_t *directive_value(struct cluster *c, const struct fault_outcome *o, uint64_t messages) {
+    struct buffer says = {0}, effect = {0};
+    bool single = o->message || (*o->on && fault_takes_messages(o->verb)), happened = o->effects || messages;
+    bool waited = *o->on && o->at <= cluster_now(c) && o->at <= o->cancelled;
+    uint64_t effects = verb_of(o->verb)->did && !single ? messages : o->effects;
+    say_directive(c, o, &says);
+    if (happened)
+        say_effects(o->verb, effects, &effect);
+    else if (o->cannot)
+        say_proof(c->config.protocol, o, &effect);
+    else if (o->firings)
+        say_miss(o, &effect);
+    else if (waited)
+        say_no_moment(o, &effect);
+    else
+        say_not_due(c, o, &effect);
+    json_t *row = json_object();
+    put_int(row, "id", o->id);
+    put_text(row, "says", buffer_text(&says));
+    put_bool(row, "fault", o->harms);
+    put_bool(row, "happened", happened);
+    put_int(row, "firings", o->firings);
+    put_int(row, "effects", effects);
+    put_text(row, "effect", buffer_text(&effect));
+    put_bool(row, "impossible", o->cannot >= MISS_NO_SUCH_MESSAGE);
+    put_bool(row, "by_chance", o->by_chance);
+    if (!o->firings && !waited) put_seconds(row, "due", o->at);
+    buffer_free(&says);
+    buffer_free(&effect);
+    return row;
+}
+
+json_t *directives_value(struct cluster *c) {
+    struct fault_log log = c->class->fault_log(c->runtime);
+    uint64_t *messages = mem_zero(log.outcomes.count + 1, sizeof *messages);
+    json_t *rows = json_array();
+    for (size_t i = 0; i < log.count; i++) messages[log.records[i].outcome] += log.records[i].messages;
+    for (size_t i = 0; i < log.outcomes.count; i++)
+        json_array_append_new(rows, directive_value(c, &log.outcomes.all[i], messages[i + 1]));
+    free(messages);
+    fault_log_free(&log);
+    return rows;
+}
+
+void directives_report(json_t *rows, json_t *root, const char *list) {
+    json_t *idle = idle_value(rows);
+    if (json_array_size(rows)) json_object_set(root, "directives", rows);
+    json_decref(rows);
+    if (!idle) return;
+    json_object_set_new(root, "idle", idle);
+    if (!json_object_get(root, list)) json_object_set_new(root, list, json_array());
+    json_array_extend(json_object_get(root, list), json_object_get(idle, "lines"));
+}

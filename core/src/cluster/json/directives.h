@@ -1,0 +1,10 @@
+/* The record of the user's directives (fault/outcome.h) as data and words. */
+#pragma once
+
+#include "cluster/cluster.h"
+
+/* A row for each directive; docs/reference/plans.md lists the fields. */
+json_t *directives_value(struct cluster *c);
+/* Takes such rows, and sets the fields "directives" and "idle" (fault/idle.h) of a report, if there is anything to say.
+ * The lines of "idle" also go to the report's list of that name. */
+void directives_report(json_t *rows, json_t *root, const char *list);

@@ -1,0 +1,57 @@
+/* See outcome.h. */
+#include "fault/outcome.h"
+
+#include <string.h>
+
+#include "base/text.h"
+#include "fault/verbs.h"
+
+bool directive_harms(const struct directive *d) {
+    const struct verb *v = verb_of(d->verb);
+    if (d->moment_count) return true;
+    if (v->by_chance) return d->probability > 0;
+    if (d->verb == FAULT_SKEW) return d->offset_ns || d->drift_ppm < 0 || d->drift_ppm > 0;
+    if (d->verb == FAULT_DELAY || d->verb == FAULT_SLOW) return d->delay.kind != DIST_CONSTANT || d->delay.a;
+    return v->undo || (v->scope < SCOPE_LINK && d->verb != FAULT_RESTART && d->verb != FAULT_RESUME);
+}
+
+uint32_t outcomes_add(struct fault_outcomes *o, const struct directive *d, uint32_t id) {
+    if (!d->given || o->count == FAULT_DIRECTIVES_MAX) return 0;
+    o->all = mem_grow(o->all, &o->capacity, o->count + 1, sizeof *o->all);
+    o->all[o->count] = (struct fault_outcome){
+        .cancelled = INT64_MAX,
+        .id = id,
+        .verb = d->verb,
+        .target = d->target,
+        .shape = d->shape,
+        .cannot = d->cannot,
+        .harms = directive_harms(d),
+        .repeats = d->timing == FAULT_EVERY,
+        .by_chance = d->gap.kind || (d->moment_count && d->probability > 0 && d->probability < 1),
+        .node = d->node,
+        .from = d->from,
+        .to = d->to,
+        .by = d->by,
+        .at = d->at,
+        .message = d->message};
+    memcpy(o->all[o->count].on, d->on[0], FAULT_MOMENT_MAX);
+    return (uint32_t)++o->count;
+}
+
+void outcomes_note(struct fault_outcomes *o, const struct directive *d, enum fault_miss miss) {
+    struct fault_outcome *one = d->outcome ? &o->all[d->outcome - 1] : NULL;
+    if (!one || one->verb != d->verb) return;
+    one->miss = (uint8_t)miss;
+    one->effects += !miss;
+}
+
+void outcomes_cancel(struct fault_outcomes *o, int64_t now) {
+    while (o->cancelled < o->count) o->all[o->cancelled++].cancelled = now;
+}
+
+bool say_messages_hit(uint8_t verb, uint64_t count, char *out, size_t size) {
+    const char *did = verb_of(verb)->did;
+    if (did && count) text_format(out, size, "%s %llu message%s", did, (unsigned long long)count, count > 1 ? "s" : "");
+    if (did && !count) text_format(out, size, "met no message");
+    return did;
+}

@@ -1,0 +1,37 @@
+/* See roles.h. */
+#include "fault/roles.h"
+
+#include <string.h>
+
+const char *role_of_id(unsigned id) {
+    return id == ID_OF_LEADER ? "leader" : id == ID_OF_FOLLOWER ? "follower" : NULL;
+}
+
+uint16_t role_id(const char *word) {
+    for (uint16_t id = ID_OF_LEADER; word && id <= ID_OF_FOLLOWER; id++)
+        if (!strcmp(word, role_of_id(id))) return id;
+    return 0;
+}
+
+static bool has_role(const struct directive *d, uint16_t role) {
+    return d->node == role || d->from == role || d->to == role || d->group_of[role];
+}
+
+bool directive_has_roles(const struct directive *d) {
+    return has_role(d, ID_OF_LEADER) || has_role(d, ID_OF_FOLLOWER);
+}
+
+/* If groups name a node both by its id and by its role, the role decides. */
+static bool cast_role(struct directive *d, uint16_t role, uint16_t node) {
+    if (!node) return !has_role(d, role);
+    if (d->node == role) d->node = node;
+    if (d->from == role) d->from = node;
+    if (d->to == role) d->to = node;
+    if (d->group_of[role]) d->group_of[node] = d->group_of[role];
+    d->group_of[role] = 0;
+    return true;
+}
+
+bool directive_cast(struct directive *d, struct fault_roles roles) {
+    return cast_role(d, ID_OF_LEADER, roles.leader) && cast_role(d, ID_OF_FOLLOWER, roles.follower);
+}

@@ -1,0 +1,15 @@
+/* Roles in place of ids: "leader" and "follower" in links, in groups, and as the node of a fault that the engine carries
+ * out. Each firing gives them to the nodes that have them then. The fault stays with these nodes until it ends. */
+#pragma once
+
+#include "fault/plan.h"
+
+struct fault_roles { /* 0: no node has the role */
+    uint16_t leader, follower;
+};
+
+uint16_t role_id(const char *word);  /* 0: the word is NULL, or no role */
+const char *role_of_id(unsigned id); /* NULL: the id is no role */
+bool directive_has_roles(const struct directive *d);
+/* Replaces each role by its node. False: no node has one of them. */
+bool directive_cast(struct directive *d, struct fault_roles roles);

@@ -1,0 +1,41 @@
+/* Lays out what fault/idle.h says of faults that never happened. */
+#include "fault/idle.h"
+
+#include <string.h>
+
+#include "report/text/report.h"
+#include "report/text/words.h"
+
+void write_idle(struct sheet *s, const json_t *r, const char *verdict) {
+    const json_t *idle = json_object_get(r, "idle");
+    size_t i;
+    json_t *line;
+    if (!has(idle, "says")) return;
+    sheet_line(s, "%s%s%s", verdict ? verdict : "",
+               !verdict                ? ""
+               : strcmp(verdict, "ok") ? ", and "
+                                       : ", but ",
+               text_at(idle, "says"));
+    json_array_foreach(json_object_get(idle, "lines"), i, line) sheet_line(s, "  %s", text_of(line));
+}
+
+void write_remarks(struct sheet *s, const json_t *r, const char *list) {
+    size_t i, k;
+    json_t *remark, *line;
+    json_array_foreach(json_object_get(r, list), i, remark) {
+        bool written = false;
+        json_array_foreach(json_object_get(json_object_get(r, "idle"), "lines"), k, line) written =
+            written || json_equal(line, remark);
+        if (!written) sheet_line(s, "%s", text_of(remark));
+    }
+}
+
+void write_idle_parts(struct sheet *s, const json_t *sums) {
+    json_t *sum = json_object(), *one;
+    size_t i;
+    json_array_foreach(sums, i, one) idle_add_sum(sum, one);
+    json_t *notes = idle_notes(sum);
+    json_array_foreach(notes, i, one) sheet_line(s, "%s", text_of(one));
+    json_decref(notes);
+    json_decref(sum);
+}
