@@ -154,6 +154,7 @@ local Cluster = {}
 ---@field for_? quorate.Delay
 ---@field on? string|string[]
 ---@field count? integer
+---@field by? quorate.Node
 
 --- Kills a node. If the node is already down, only the contents of its disk may change.
 ---@param node quorate.Node|quorate.Node[]

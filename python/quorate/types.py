@@ -116,6 +116,7 @@ class Fields(TypedDict, total=False):
     id: int
     on: str | Sequence[str]
     count: int
+    by: Node
 
 
 class When(TypedDict, total=False):
@@ -135,6 +136,7 @@ class WhenAndHowLong(When, total=False):
     for_: Delay
     on: str | Sequence[str]
     count: int
+    by: Node
 
 
 class WorkloadFields(TypedDict, total=False):

@@ -12,6 +12,7 @@ import json
 import shlex
 from collections import Counter
 
+import numpy
 import pytest
 import quorate as q
 from program_support import command, virtual
@@ -59,8 +60,10 @@ class Beacon(q.Node):
 @functools.cache
 def nodes_of(kind):
     """The protocol and the options of a kind of node."""
-    if kind in ("built in", "class"):
-        return (Beacon, {}) if kind == "class" else ("raft", {"election_timeout": 0.1})
+    if kind == "built in":
+        return "raft", {"election_timeout": 0.1, "workload": LOAD}
+    if kind == "class":
+        return Beacon, {"workload": LOAD | {"machine": "values"}}
     beacon = command("beacon.py")
     options = {"workload": "echo", "time_limit": 2, "rate": 20, "concurrency": 1, "recovery": 0.01}
     options["determinism"] = "skip"
@@ -96,28 +99,32 @@ def inject(c, way, directives):
 def run(kind, way, text):
     """What the nodes observed, the record of the directives, and the printed result."""
     (protocol, options), directives, found = nodes_of(kind), json.loads(text), []
-    given = {"nodes": 3, "workload": LOAD, **options}
+    given = {"nodes": 3, **options}
+    named = options["workload"] == "echo"
     plan = q.Plan([d if "every" in d else {"at": 0, **d} for d in directives]).at(1.9, "heal")
 
     def look(c, begin=0):
-        events = [e for e in c.trace if e.kind in OBSERVED and e.time < begin + LENGTH]
-        found.extend([hash(tuple((e.time, e.node, e.kind, e.peer, e.value) for e in events)), c.check()])
+        c = getattr(c, "cluster", c)  # a campaign gives the run
+        events, kinds = c.trace.to_numpy(), [n for n, name in c.trace.kinds.items() if name in OBSERVED]
+        events = events[numpy.isin(events["kind"], kinds) & (events["time"] < (begin + LENGTH) * 1e9)]
+        found.extend([hash(events.tobytes()), c.check()])
         return True
 
     if way == "campaign":
         result = q.campaign(protocol, 1, plan=plan, events=1, jobs=1, properties=[look], **given)
         return found[0], result.directives, str(result)
     if way == "sweep":
-        length = {} if "workload" in options else {"time": LENGTH}
+        length = {} if named else {"time": LENGTH}
         result = q.sweep(protocol, seeds=1, plan=plan, jobs=1, measure={"look": look}, **length, **given)
         return found[0], found[1].directives, str(result)
     if way == "replay":
         with q.replay(saved_run(kind) | {"plan": json.loads(plan.to_json())}) as c:
             look(c)
     else:
-        with q.Cluster(protocol, nodes=3, seed=1, **options) as c:
-            if "workload" not in options:
-                c.load(wait=False, **LOAD)
+        load = None if named else given.pop("workload")
+        with q.Cluster(protocol, seed=1, **given) as c:
+            if load:
+                c.load(wait=False, **load)
             c.run(0.55)
             inject(c, way, directives)
             c.run(LENGTH)
@@ -128,7 +135,7 @@ def run(kind, way, text):
 @functools.cache
 def saved_run(kind):
     protocol, options = nodes_of(kind)
-    given = {"nodes": 3, "workload": LOAD, "events": 1, "plan": q.Plan().at(1.9, "heal"), **options}
+    given = {"nodes": 3, "events": 1, "plan": q.Plan().at(1.9, "heal"), **options}
     failed = q.campaign(protocol, 1, jobs=1, properties=[never], **given).violations[0]
     return {**failed.run, "hash": "0", "violated": []}
 

@@ -56,7 +56,7 @@ def test_the_counts_are_the_drops_of_the_trace(transport):
         c.heal()
 
         def agree():
-            drops = [e.detail for e in c.trace if e.kind == "drop"]
+            drops = [e.text.split()[3] for e in c.trace if e.kind == "drop"]
             counts = [row["effects"] for row in c.check().directives[:3]]
             return counts == [drops.count("loss"), drops.count("partition"), 0]
 
@@ -94,7 +94,7 @@ def test_by_says_whose_moment_it_is(by, whose):
 
 def test_the_step_of_a_proposal_is_a_moment():
     with q.Cluster("paxos") as c:
-        c.crash(on="send:prepare")
+        c.crash(on="persist")
         c.propose_later("a", 2)
         assert [f["says"] for f in c.faults()] == ["crash n2"]
 
@@ -115,10 +115,13 @@ def test_nothing_that_happens_is_called_impossible(protocol):
         for moment in MOMENTS:
             c.pause(on=moment, for_="1us")
         c.pause("leader", every=0.0101, for_="1us")
-        c.load(clients=2, duration=2, think=0.05, wait=False)
+        try:
+            c.load(clients=2, duration=2, think=0.05, wait=False)
+        except q.UnsupportedError:
+            c.load(clients=2, duration=2, think=0.05, wait=False, machine="values")
         c.run(2)
         assert not [row for row in c.check().directives if row["impossible"] and row["happened"]]
-        for kind in {e.detail for e in c.trace if e.kind == "send"}:
+        for kind in {e.text.split()[3] for e in c.trace if e.kind == "send"}:
             c.lose(on=f"send:{kind}")
             assert not c.check().directives[-1]["impossible"]
 

@@ -28,6 +28,7 @@ report_writer write_balance, draw_balance;                                      
 void report_append(report_writer *write, const struct json_t *report, struct buffer *out);
 
 /* The report's faults that never happened, if any, after the verdict. verdict may be NULL. */
-void write_idle(struct sheet *s, const json_t *r, const char *verdict);
-void write_remarks(struct sheet *s, const json_t *r, const char *list); /* its lines, without those of write_idle */
-report_writer write_idle_parts; /* the notes of a sweep whose parts ran elsewhere, from a list of their sums */
+void write_idle(struct sheet *s, const struct json_t *r, const char *verdict);
+void write_remarks(struct sheet *s, const struct json_t *r,
+                   const char *list); /* its lines, without those of write_idle */
+report_writer write_idle_parts;       /* the notes of a sweep whose parts ran elsewhere, from a list of their sums */
