@@ -14,7 +14,7 @@ from pathlib import Path
 import quorate as q
 
 FOLDER = Path(__file__).parent / "diagrams"
-QUIET = {"jitter": 0, "disk_jitter": 0}  # every message takes as long as every other
+QUIET = {"disk_jitter": 0}  # every write takes as long as every other
 
 
 def _drawn(c: q.Cluster, act: Callable[[], object], rest: float = 0.01) -> str:

@@ -22,6 +22,7 @@ ALLOWED = {
     "tests/python/programs/test_virtual_time.py": "its programs have virtual clocks",
     "tests/python/programs/test_disks.py": "it has programs whose clocks are virtual",
     "tests/python/servers/test_sockets.py": "its servers have virtual clocks",
+    "tests/programs/beacon.py": "a program whose clocks are virtual",
     "tests/programs/waits.c": "a program whose clocks are virtual",
     **{
         f"tests/programs/probes/{part}.h": "it probes the clocks, and has limits that only a hang reaches"

@@ -5,7 +5,7 @@
 
 #include "base/text.h"
 #include "fault/faults.h"
-#include "protocol/message_names.h"
+#include "record/trace/message_names.h"
 
 #define ROLE_MOMENTS "leader candidate follower role term"
 #define LOG_MOMENTS "append truncate ack commit"

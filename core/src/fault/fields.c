@@ -115,8 +115,11 @@ static qrt_status read_choice(const struct field *f, const struct reading *r, co
 static qrt_status read_node(const struct field *f, const struct reading *r, const json_t *value, struct directive *d) {
     char wanted[96] = "a node's number";
     for (size_t i = 0, used = 0; f->choices && f->choices[i]; i++)
-        used +=
-            (size_t)snprintf(wanted + used, sizeof wanted - used, "%s%s", i ? ", " : "a number, or ", f->choices[i]);
+        used += (size_t)snprintf(wanted + used, sizeof wanted - used, "%s%s",
+                                 i                        ? ", "
+                                 : f->low == FAULT_LEADER ? "a number, or "
+                                                          : "a number, or leader, follower, ",
+                                 f->choices[i]);
     if (is_one_node(value) && !is_choice(f, value)) return d->target = FAULT_NODE, read_id(r, f->name, value, &d->node);
     if (!json_is_string(value) || !f->choices || text_is_digit(*json_string_value(value)))
         return refuse_value(r, QRT_ETYPE, f->name, wanted, value);

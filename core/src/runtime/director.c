@@ -65,6 +65,7 @@ enum fault_miss director_act(const struct fault_action *a, const struct cluster_
     }
     if (d->verb == FAULT_MOVE) { /* a move takes time, so a client carries it out */
         struct client_job job = {.kind = JOB_MOVE, .slot = (uint16_t)d->slot, .shard = (uint16_t)d->shard};
+        if (!seen->groups) return MISS_REFUSED; /* only a run file can ask for that */
         means->client(context, d, &job);
         return MISS_NONE;
     }

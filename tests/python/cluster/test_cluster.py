@@ -171,7 +171,7 @@ def test_every_fault_verb():
 def test_a_timeout_that_messages_outlast_is_said():
     """A note warns if the run's own round trips are too long for the timeout, and only then."""
     for delay, notes in (("1ms", 0), ("20ms", 0), ("60ms", 1)):
-        with q.Cluster("raft", election_timeout="100ms", delay=delay, jitter=0) as c:
+        with q.Cluster("raft", election_timeout="100ms", delay=delay) as c:
             c.run(2)
             told = c.check().notes
             assert len(told) == notes and all("takes up to 120" in n for n in told), told

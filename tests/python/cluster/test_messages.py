@@ -76,7 +76,7 @@ def test_a_plan_moves_messages():
         c.apply(plan)
         c.run(2)
         assert [r["says"] for r in c.tell() if r.get("message") == message][-1] == "lost"
-        assert "messages that were not under way (1, the first #77)" in str(c.check())
+        assert "postpone #77 did nothing: that message was not under way" in str(c.check())
 
 
 def test_live_messages_cannot_be_named():

@@ -105,9 +105,9 @@ def test_a_directive_that_finds_no_leader_is_named(verb: str):
         with q.Cluster(seed=7, election_timeout=timeout) as c:
             c.apply(plan)
             c.run(2)
-            assert (f"did nothing: 1, first the {verb} at 1 s" in str(c.check())) == idle
+            assert ("did nothing: it found no node that was the leader at 1 s" in str(c.check())) == idle
     told = str(q.sweep(over={"election_timeout": ["150ms", "2s"]}, seeds=3, time=2, plan=plan))
-    assert "election_timeout=2s: a directive found no node" in told and "3 runs in all" in told
+    assert "did nothing in 3 of 6 runs (first election_timeout=2s: seed 1)" in told
 
 
 def longest_wait(operations):

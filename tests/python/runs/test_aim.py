@@ -84,10 +84,11 @@ def test_a_given_node_is_hit_instead_and_a_fork_waits_too():
 
 def test_a_moment_that_never_comes_is_reported_and_a_cancelled_one_does_nothing():
     with q.Cluster("raft", nodes=3) as c:
-        c.apply(q.Plan().at(0, "crash", on="send:apend_request"))
+        with pytest.warns(match="raft has no such message"):
+            c.apply(q.Plan().at(0, "crash", on="send:apend_request"))
         c.apply(q.Plan().at(0, "pause", on="leader", until=0.01))
         c.run(1)
-        assert "did nothing: 2, first the" in str(c.check())
+        assert "2 of 2 faults never happened" in str(c.check())
         c.crash(on="send")
         c.cancel()
         c.run(1)

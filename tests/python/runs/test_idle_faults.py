@@ -75,7 +75,7 @@ def test_a_fork_counts_for_itself():
             assert c.check().directives == other.check().directives
 
 
-def test_a_role_is_found_anew_at_each_firing():
+def test_a_role_is_found_again_at_each_firing():
     plan = q.Plan().every(1, "cut", link=["leader", "any"])
     with q.Cluster(plan=q.Plan.from_json(plan.to_json())) as c:
         c.run(3.9)

@@ -45,8 +45,8 @@ def test_a_latency_comes_with_the_failures_that_it_omits():
 def test_a_backlog_and_a_late_directive_are_named():
     given = {"workload": {"rate": 100}, "measure": ["availability"]}
     assert swept(**given).report["notes"] == []
-    late, backlog = swept(plan=q.Plan().at(1, "crash", node="all").at(5, "heal"), **given).report["notes"]
-    assert "directive at 5 s" in late and "never began" in backlog
+    backlog, late = swept(plan=q.Plan().at(1, "crash", node="all").at(5, "heal"), **given).report["notes"]
+    assert "due at 5 s" in late and "never began" in backlog
 
 
 def test_an_error_of_the_protocol_is_named():

@@ -132,6 +132,7 @@ def test_a_postponed_message_is_never_early():
 @pytest.mark.slow
 @pytest.mark.parametrize("jobs", [1, 2])
 @pytest.mark.parametrize(("protocol", "kind"), [(Asker, "ask"), ("raft", "vote_request")])
+@pytest.mark.filterwarnings("ignore:.*raft has no such message")
 def test_a_campaign_names_a_plan_that_misses_in_every_seed(protocol, kind, jobs):
     def warns(plan):
         return "did nothing" in str(q.campaign(protocol, seeds=4, nodes=3, jobs=jobs, events=300, plan=plan))

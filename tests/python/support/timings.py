@@ -17,7 +17,6 @@ def silences(protocol: str, seeds: range, **options: object) -> list[float]:
             election_timeout="150ms",
             heartbeat_interval="10ms",
             delay="1ms",
-            jitter="0ms",
             **options,
         ) as c:
             c.apply(q.Plan().every(3.01, "crash", node="leader", for_=0.5))

@@ -11,8 +11,8 @@
 #include "node/shard/move_commands.h"
 #include "node/shard/txn_commands.h"
 #include "protocol/codec.h"
-#include "protocol/message_names.h"
 #include "protocol/rpc.h"
+#include "record/trace/message_names.h"
 #include "report/view/values.h"
 #include "report/view/view.h"
 

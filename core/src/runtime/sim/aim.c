@@ -10,8 +10,8 @@
 #include "base/names.h"
 #include "base/text.h"
 #include "base/unicode.h"
-#include "protocol/message_names.h"
 #include "protocol/rpc.h"
+#include "record/trace/message_names.h"
 #include "runtime/sim/sim.h"
 
 struct watch {

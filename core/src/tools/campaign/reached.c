@@ -5,7 +5,7 @@
 
 #include "base/option_json.h"
 #include "base/text.h"
-#include "protocol/message_names.h"
+#include "record/trace/message_names.h"
 
 #define CALLED "on_start on_message on_timer on_propose on_opinion on_read on_write on_cas"
 

@@ -1,5 +1,5 @@
 /* See message_names.h. */
-#include "protocol/message_names.h"
+#include "record/trace/message_names.h"
 
 #include <jansson.h>
 #include <string.h>
