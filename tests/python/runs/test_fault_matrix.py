@@ -101,7 +101,8 @@ def run(kind, way, text):
     (protocol, options), directives, found = nodes_of(kind), json.loads(text), []
     given = {"nodes": 3, **options}
     named = options["workload"] == "echo"
-    plan = q.Plan([d if "every" in d else {"at": 0, **d} for d in directives]).at(1.9, "heal")
+    plan = q.Plan([d if "every" in d else {"at": 0, **d} for d in directives])
+    plan = plan.loss(0, to="c9").at(1.9, "heal")  # so that all runs begin and end alike
 
     def look(c, begin=0):
         c = getattr(c, "cluster", c)  # a campaign gives the run
@@ -115,7 +116,7 @@ def run(kind, way, text):
         return found[0], result.directives, str(result)
     if way == "sweep":
         length = {} if named else {"time": LENGTH}
-        result = q.sweep(protocol, seeds=1, plan=plan, jobs=1, measure={"look": look}, **length, **given)
+        result = q.sweep(protocol, seeds=1, plan=plan, jobs=1, measure=[look], **length, **given)
         return found[0], found[1].directives, str(result)
     if way == "replay":
         with q.replay(saved_run(kind) | {"plan": json.loads(plan.to_json())}) as c:
@@ -146,7 +147,7 @@ def never(c):
 
 def simulated(kind, way, before, directive):
     observed, rows, printed = run(kind, way, json.dumps([*before, directive]))
-    rows = rows[len(before) : None if way in ("method", "plan") else -1]
+    rows = rows[len(before) : None if way in ("method", "plan") else -2]
     return observed != run(kind, way, json.dumps(before))[0], rows, printed
 
 
@@ -170,6 +171,8 @@ def in_real_time(kind, way, before, directive):
 
 def outcome(kind, verb, target, timing, way):
     before = [BEFORE[verb]] if verb in BEFORE else []
+    if kind == "program" and timing == "on":  # while an aim waits, a program gets its messages one by one
+        before.append({"do": "crash", "on": "send:nothing"})
     try:
         perform = in_real_time if kind == "live" else simulated
         acted, rows, printed = perform(kind, way, before, directive_of(verb, target, timing))
@@ -198,7 +201,7 @@ def judge(kind, step=1):
     print(f"\n{kind}: {counts['acted']} acted, {counts['refused']} refused, {counts['idle']} idle")
     wrong = [f"{cell}: {how}" for cell, how in outcomes.items() if how not in ("acted", "refused", "idle")]
     assert not wrong, "\n".join(wrong)
-    return {cell[1] for cell, how in outcomes.items() if how == "acted"}
+    return {word for cell, how in outcomes.items() if how == "acted" for word in cell}
 
 
 @pytest.mark.parametrize("kind", ["built in", "class"])
@@ -212,6 +215,6 @@ GUESTS = [pytest.param(kind, marks=virtual) for kind in ("program", "server")]
 @pytest.mark.slow
 @pytest.mark.parametrize("kind", ["built in", "class", *GUESTS, "live"])
 def test_the_matrix(kind):
-    """A refusal is no way out: each verb that has a method acts somewhere. Only shards can move."""
-    spared = {"move", "lose", "postpone"} if kind == "live" else {"move"}
-    assert {verb for verb in VERBS if VERBS[verb]["method"]} - spared <= judge(kind)
+    """A refusal is no way out: each way, and each verb with a method, acts. Only shards can move."""
+    spared = {"move", "lose", "postpone", *WAYS[2:]} if kind == "live" else {"move"}
+    assert {*WAYS, *(verb for verb in VERBS if VERBS[verb]["method"])} - spared <= judge(kind)

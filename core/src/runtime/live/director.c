@@ -40,12 +40,13 @@ static void hit(void *moment, const struct fault_action *a, uint16_t node) {
                       .time = m->time};
     live_fault_hit(m->live, a, node); /* so that the matching restart or resume finds this node */
     bool changes = would_change(m->live->nodes[node].shown, a->directive.verb);
-    live_fault_note(m->live, &a->directive, changes ? MISS_NONE : MISS_UNCHANGED);
     if (o.kind == ORDER_CHANGE) {
         o.detail = 0;
         buffer_append(&o.data, &(struct wish){.what = CHANGE_CHECKPOINT}, sizeof(struct wish));
     }
     m->live->hosting->order(m->live, node, &o);
+    bool refused = o.kind == ORDER_CHANGE && o.status;
+    live_fault_note(m->live, &a->directive, refused ? MISS_REFUSED : changes ? MISS_NONE : MISS_UNCHANGED);
     buffer_free(&o.data);
 }
 

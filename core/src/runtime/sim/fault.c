@@ -10,10 +10,12 @@ static uint16_t node_count(const struct sim *s) {
     return (uint16_t)s->config.options.nodes;
 }
 
-static void checkpoint(struct sim_node *n) {
+/* False: the node cannot save, or has nothing to save. */
+static bool checkpoint(struct sim_node *n) {
     struct error refused;
-    host_change(&n->host, &(struct wish){.what = CHANGE_CHECKPOINT}, &refused);
+    qrt_status status = host_change(&n->host, &(struct wish){.what = CHANGE_CHECKPOINT}, &refused);
     sim_node_after(n);
+    return !status && n->host.up && (n->host.instance_count > 1 || n->host.instances->applied);
 }
 
 /* Without the field disk, a crash ends only the process of a program. */
@@ -30,6 +32,7 @@ static void hit(void *sim, const struct fault_action *a, uint16_t node) {
     faults_hit(s->faults, a, node); /* so that the matching restart or resume finds this node */
     uint64_t events = s->trace.count;
     bool arms = d->verb == FAULT_CRASH && d->effect >= 0 && n->host.up;
+    enum fault_miss miss = arms ? MISS_ARMED : MISS_UNCHANGED; /* unless the node has an event */
     if (d->verb == FAULT_CRASH || d->verb == FAULT_RESTART) n->armed_by = arms ? d->outcome : 0;
     switch (d->verb) {
     case FAULT_CRASH: life_crash_planned(&n->life, d->effect, fate_of(n, d), d->guarded); break;
@@ -39,11 +42,10 @@ static void hit(void *sim, const struct fault_action *a, uint16_t node) {
         break;
     case FAULT_PAUSE: life_pause(&n->life, true); break;
     case FAULT_RESUME: sim_node_resume(s, node); break;
-    case FAULT_CHECKPOINT: checkpoint(n); break;
+    case FAULT_CHECKPOINT: miss = checkpoint(n) ? MISS_NONE : MISS_REFUSED; break;
     default: CHECK(false && "each verb of SCOPE_NODE needs a case here");
     }
-    bool changed = s->trace.count != events || (d->verb == FAULT_CHECKPOINT && n->host.up);
-    faults_note(s->faults, d, changed ? MISS_NONE : arms ? MISS_ARMED : MISS_UNCHANGED);
+    faults_note(s->faults, d, s->trace.count != events ? MISS_NONE : miss);
     if (n->watched && !n->host.dying) sim_node_show(n);
 }
 
