@@ -318,8 +318,9 @@ static qrt_status read_fields(const struct reading *r, const json_t *object, con
 static qrt_status check_sense(const struct reading *r, const json_t *object, const struct directive *d, bool now) {
     bool set = json_object_get(object, "offset") || json_object_get(object, "drift");
     if (d->verb == FAULT_SKEW && !set && !now) return refuse(r, QRT_EINVAL, "'skew' needs 'offset' or 'drift'");
-    if (d->verb == FAULT_HOLD && directive_has_roles(d))
-        return refuse(r, QRT_EINVAL, "'node' of a hold is about its first start, when it has no role; give a number");
+    if (verb_scope(d->verb) == SCOPE_ORDER && directive_has_roles(d))
+        return refuse(r, QRT_EINVAL, "'%s' dictates a step, so it takes no role; give a node's number",
+                      fault_verb_name(d->verb));
     if (d->verb == FAULT_PARTITION && d->node && d->shape != FAULT_ONE && d->shape != FAULT_BRIDGE)
         return refuse(r, QRT_EINVAL, "'node' works only with the shapes 'one' and 'bridge'");
     if ((d->verb == FAULT_CUT || d->verb == FAULT_RECONNECT) && (d->from > QRT_CLIENT || d->to > QRT_CLIENT))
