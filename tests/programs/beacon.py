@@ -69,13 +69,13 @@ def server(others, folder):
 def client():
     for line in sys.stdin:
         body = json.loads(line)
-        answer = {**body, "type": "echo_ok", "in_reply_to": body["msg_id"]}
+        answer = {"type": "echo_ok", "echo": body["echo"], "in_reply_to": body["msg_id"]}
         try:
             with socket.create_connection((sys.argv[2], PORT), 0.1) as node:
                 node.sendall(b"echo")
                 node.recv(1000)
         except OSError:
-            answer["type"] = "error"
+            answer = {"type": "error", "in_reply_to": body["msg_id"]}
         print(json.dumps(answer), flush=True)
 
 
