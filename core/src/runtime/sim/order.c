@@ -85,8 +85,9 @@ void sim_order(struct sim *s, const struct directive *d) {
     if (d->verb == FAULT_DELIVER) deliver(s, d);
     if (d->verb == FAULT_EXPIRE && runs) expire(s, n, (uint32_t)d->timer);
     if (d->verb == FAULT_PROPOSE && runs) (d->from ? ask : propose)(s, d);
+    bool holds = d->verb == FAULT_HOLD && !s->servers; /* their segments and timers do not wait */
     if (d->verb != FAULT_DELIVER)
-        faults_note(s->faults, d, d->verb == FAULT_HOLD || s->trace.count != events ? MISS_NONE : MISS_REFUSED);
+        faults_note(s->faults, d, holds || s->trace.count != events ? MISS_NONE : MISS_REFUSED);
     if (!s->held) steer_draws(s, -1);
 }
 
