@@ -17,7 +17,7 @@
 #include "runtime/nemesis.h"
 
 #define KINDS_MAX 64 /* of operations that are told apart */
-#define KIND_TRIES 5 /* after which a kind of operation must have been answered, in a run without faults */
+#define KIND_TRIES 5 /* after which a kind of operation must have been answered */
 
 qrt_status rpc_check_options(const struct cluster *c, struct error *e) {
     const struct rpc_options *o = cluster_workload(c);
@@ -210,7 +210,7 @@ static size_t count_kinds(const struct history *h, struct kind kinds[KINDS_MAX],
     return count;
 }
 
-/* A kind of operation that never succeeds is not judged. Faults excuse that, unless nothing at all was changed. */
+/* A kind of operation that never succeeds is not judged. A fault may be the cause, but it is no evidence. */
 static void judge_availability(struct cluster *c, const struct rpc_summary *s, struct rpc_verdicts *v) {
     struct kind kinds[KINDS_MAX], all = {0};
     struct rpc_numbers numbers;
@@ -225,12 +225,12 @@ static void judge_availability(struct cluster *c, const struct rpc_summary *s, s
                              evidence_of_operations(all.ended));
     for (size_t i = 0; i < count; i++) changes += kinds[i].reads ? 0 : kinds[i].ok;
     for (const struct kind *k = kinds; k < kinds + count; k++) {
-        if (k->answered || (changes && (s->faults || k->ended < KIND_TRIES))) continue;
+        if (k->answered || (changes && k->ended < KIND_TRIES)) continue;
         p->verdict = VERDICT_UNKNOWN;
         text_format(p->text, sizeof p->text, "no %.*s succeeded, of %zu, so these are not judged", (int)k->name.size,
                     (const char *)k->name.data, k->ended);
     }
-    if (s->commits && !s->commits_ok) { /* the final polls commit too, so faults do not excuse this */
+    if (s->commits && !s->commits_ok) {
         p->verdict = VERDICT_UNKNOWN;
         text_format(p->text, sizeof p->text, "no commit_offsets succeeded, of %zu, so these are not judged",
                     s->commits);

@@ -16,6 +16,7 @@ struct trial {
     size_t count;
     bool by_key;                       /* each key is judged by itself */
     bool decided;                      /* an answer was judged that could have been wrong */
+    bool unread;                       /* a key has final reads, and all of them have failed */
     struct buffer unknown;             /* why something was left unjudged, so that the verdict cannot be ok */
     struct buffer remark;              /* what an ok rests on */
     size_t things, finals, unanswered; /* for the evidence: elements or messages; final reads with and without answer */

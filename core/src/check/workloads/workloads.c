@@ -15,6 +15,15 @@ static const size_t percents[WORKLOADS_QUANTILES] = {0, 50, 95, 99, 100};
 
 enum { ELEMENTS_SHOWN = 10 };
 
+static size_t finals_count(const struct trial *t) {
+    size_t count = 0;
+    for (size_t i = 0; i < t->count; i++) {
+        const struct history_operation *op = trial_operation(t, t->numbers[i]);
+        count += is_reading(op) && op->flags & HISTORY_FINAL;
+    }
+    return count;
+}
+
 /* Gives the checker the operations of one key after another. Returns the number of keys in *key_count. */
 static qrt_status keys_judge(struct trial *t, const struct workloads_checker *m, size_t *key_count) {
     const struct history *h = t->history;
@@ -31,7 +40,9 @@ static qrt_status keys_judge(struct trial *t, const struct workloads_checker *m,
     for (size_t k = 0, start = 0; k < *key_count && status == QRT_OK; start = ends[k++]) {
         t->numbers = numbers + start;
         t->count = ends[k] - start;
+        size_t before = t->unanswered;
         status = m->judge(t);
+        t->unread |= t->unanswered > before && t->unanswered - before == finals_count(t);
     }
     catalog_free(&keys);
     free(key_of);
@@ -64,9 +75,12 @@ static void anomaly_print(const struct workloads_anomaly *a, struct buffer *out)
     if (a->element_count > ELEMENTS_SHOWN + 1) buffer_printf(out, ", ...");
 }
 
-static void verdict_tell(struct trial *t, const struct workloads_checker *m) {
+static void verdict_tell(struct trial *t, const struct workloads_checker *m, size_t keys) {
     struct workloads_result *r = t->result;
     struct buffer text = {0};
+    if (t->unread && t->decided && !t->unknown.size)
+        buffer_printf(&t->unknown, "no final read%s was answered, so acknowledged adds may be lost",
+                      keys > 1 ? " of one of the keys" : "");
     r->verdict = r->anomaly_count ? VERDICT_VIOLATED : t->unknown.size || !t->decided ? VERDICT_UNKNOWN : VERDICT_OK;
     if (r->anomaly_count) r->bad = r->anomalies[0].operations[0];
     for (size_t i = 0; i < r->anomaly_count; i++) anomaly_print(&r->anomalies[i], &text);
@@ -104,7 +118,7 @@ qrt_status workloads_check(const struct history *h, const struct workloads_check
     qrt_status status = keys_judge(&t, m, &keys);
     if (status == QRT_OK) {
         evidence_tell(&t, m, keys);
-        verdict_tell(&t, m);
+        verdict_tell(&t, m, keys);
         latencies_tell(&t);
         out->seconds = (double)(stopwatch_ns() - start) / 1e9;
     } else {
