@@ -89,7 +89,7 @@ struct node_faults {               /* what the active conditions do to one node 
 };
 
 struct faults {
-    bool calm, single_requests;
+    bool calm, single_requests, spares_clients;
     uint16_t nodes;
     uint64_t seed;
     struct node_faults *of; /* [0..nodes] */
@@ -826,6 +826,10 @@ struct faults *faults_new(const struct plan *plan, uint64_t seed, uint16_t nodes
     return f;
 }
 
+void faults_spare_clients(struct faults *f) {
+    f->spares_clients = true;
+}
+
 void faults_single_requests(struct faults *f, bool single) {
     f->single_requests = single;
 }
@@ -897,7 +901,9 @@ bool faults_drop(struct faults *f, uint16_t from, uint16_t to) {
     return true;
 }
 
-static bool link_matches(const struct link *l, uint16_t from, uint16_t to) {
+static bool link_matches(const struct faults *f, const struct link *l, uint16_t from, uint16_t to) {
+    if (f->spares_clients && (from > QRT_CLIENT || to > QRT_CLIENT) && l->from < QRT_CLIENT && l->to < QRT_CLIENT)
+        return false;
     if ((!l->from || l->from == from) && (!l->to || l->to == to)) return true;
     return l->both && (!l->from || l->from == to) && (!l->to || l->to == from);
 }
@@ -958,7 +964,7 @@ void faults_message(struct faults *f, uint16_t from, uint16_t to, uint64_t seque
     uint64_t way = (uint64_t)from << 16 | to;
     for (size_t i = 0; i < f->link_count; i++)
         f->links[i].hit =
-            link_matches(&f->links[i], from, to) && link_judge(f, &f->links[i], way, sequence, frame_size, fate);
+            link_matches(f, &f->links[i], from, to) && link_judge(f, &f->links[i], way, sequence, frame_size, fate);
     for (size_t i = 0; i < f->link_count; i++) /* nothing else happens to a lost message */
         if (f->links[i].hit && (!fate->drop || f->links[i].verb == FAULT_LOSS)) count_message(f, f->links[i].record);
 }
@@ -968,7 +974,7 @@ struct link_state faults_link(const struct faults *f, uint16_t from, uint16_t to
     struct link_state s = {.cut = faults_cut(f, from, to), .delay_ns = faults_slowness(f, to, now)};
     for (size_t i = 0; i < f->link_count; i++) {
         const struct link *l = &f->links[i];
-        if (!link_matches(l, from, to)) continue;
+        if (!link_matches(f, l, from, to)) continue;
         if (l->verb == FAULT_LOSS || l->verb == FAULT_CORRUPT) s.loss = 1 - (1 - s.loss) * (1 - l->probability);
         if (l->verb == FAULT_DELAY) s.delay_ns = time_add(s.delay_ns, distribution_draw(&l->delay, MEDIAN_BITS));
         if (l->verb == FAULT_BANDWIDTH) s.delay_ns = time_add(s.delay_ns, wire_time(SMALL_FRAME, l->rate));

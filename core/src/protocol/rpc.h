@@ -21,7 +21,7 @@ enum rpc_disk_model { DISK_MODEL_EXT4 = 0, DISK_MODEL_POSIX };
 #define RPC_LIST_MAX 64
 #define RPC_NAME_MAX 32
 #define RPC_NAMES_MAX 1024
-#define RPC_REVISION 2 /* the default of that option */
+#define RPC_REVISION 3 /* the default of that option */
 
 struct rpc_options {
     int32_t workload, latency_dist, topology;
@@ -30,6 +30,7 @@ struct rpc_options {
     double rate;
     char concurrency[RPC_WORD_MAX], availability[RPC_WORD_MAX], replies[RPC_WORD_MAX];
     char nemesis[RPC_LIST_MAX], consistency_models[2 * RPC_LIST_MAX];
+    bool skips_audit; /* no option: the run of a class is one of release 0.5 or earlier, which did not read all keys */
     /* Only programs have these options. A class has revision 0, so its runs are those of revision 1. */
     int64_t revision;
     int32_t files, disk_model; /* a cluster replaces FILES_AUTO before it starts */
@@ -46,7 +47,7 @@ struct rpc_options {
     {"concurrency", OPTION_TEXT, RPC_AT(concurrency), 0, RPC_WORD_MAX, "", NULL, "number of clients, or 2n for two at each node; default: 1n, for lin-kv 2n", "workload", .change = OPTION_MAY_CHANGE}, \
     {"latency", OPTION_DURATION, RPC_AT(latency), 0, 3600, "0", NULL, "mean delay between nodes, and to services; messages may overtake; 0: the option delay applies", "workload", .change = OPTION_MAY_CHANGE}, \
     {"latency_dist", OPTION_CHOICE, RPC_AT(latency_dist), 0, 0, "constant", "constant|uniform|exponential", "how the latency is distributed; uniform: from 0 to twice the mean", "latency", .change = OPTION_MAY_CHANGE}, \
-    {"nemesis", OPTION_TEXT, RPC_AT(nemesis), 0, RPC_LIST_MAX, NEMESIS, NULL, "faults that come and go, with commas: partition, kill, power, pause, loss, duplicate, reorder, skew; or none", "workload", .change = OPTION_MAY_CHANGE}, \
+    {"nemesis", OPTION_TEXT, RPC_AT(nemesis), 0, RPC_LIST_MAX, NEMESIS, NULL, "faults that come and go, with commas: partition, kill, power, pause, loss, duplicate, reorder, skew, jump; or none", "workload", .change = OPTION_MAY_CHANGE}, \
     {"nemesis_interval", OPTION_DURATION, RPC_AT(nemesis_interval), 1e-3, 86400, INTERVAL, NULL, "mean length of such a fault, and of the gap after it", "workload", .change = OPTION_MAY_CHANGE}, \
     {"topology", OPTION_CHOICE, RPC_AT(topology), 0, 0, "grid", "grid|line|total|tree|tree2|tree3|tree4", "the neighbors of each node", .change = OPTION_MAY_CHANGE}, \
     {"key_count", OPTION_INTEGER, RPC_AT(key_count), 1, RPC_KEYS_MAX, "10", NULL, "transactions, kafka: keys in use at one time", "workload", .change = OPTION_MAY_CHANGE}, \
@@ -63,7 +64,7 @@ struct rpc_options {
     {"node_names", OPTION_TEXT, RPC_AT(node_names), 0, RPC_NAMES_MAX, "", NULL, "the names that the programs get, with commas; default: n0, n1, and so on", .change = OPTION_MAY_CHANGE}, \
     {"files", OPTION_CHOICE, RPC_AT(files), 0, 0, "auto", "auto|private|shared", "private: each node has its own disk; shared: all write to your folder; auto: shared in real time, and in a single cluster without the nemesis power", .change = OPTION_MAY_CHANGE}, \
     {"disk_model", OPTION_CHOICE, RPC_AT(disk_model), 0, 0, "ext4", "ext4|posix", "what a power cut may take from a private disk; posix: all that POSIX does not promise", .change = OPTION_MAY_CHANGE}, \
-    {"revision", OPTION_INTEGER, RPC_AT(revision), 1, RPC_REVISION, "2", NULL, "1: start times, services and virtual time are those of Quorate 0.4, whose saved runs need that", .change = OPTION_MAY_CHANGE}
+    {"revision", OPTION_INTEGER, RPC_AT(revision), 1, RPC_REVISION, "3", NULL, "1: programs run as in Quorate 0.4; 2: as in 0.5. The saved runs of those releases need that", .change = OPTION_MAY_CHANGE}
 #define RPC_OPTIONS_CLASS RPC_OPTIONS("5", "40", "", "500ms", "1", "5")
 /* clang-format on */
 

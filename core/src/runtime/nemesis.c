@@ -6,8 +6,10 @@
 #define FIRINGS_MAX 5000 /* of one kind */
 #define POWER_SHARE 4    /* a power cut is this many times shorter than other faults: what counts is its moment */
 
-enum { PARTITION, KILL, PAUSE, LOSS, DUPLICATE, REORDER, SKEW, POWER, KINDS, POWER_IN_SYNC /* it comes with POWER */ };
-static const char *const names[KINDS] = {"partition", "kill", "pause", "loss", "duplicate", "reorder", "skew", "power"};
+/* Each number names a random stream, so it never changes. POWER_IN_SYNC has no name: it comes with POWER. */
+enum { PARTITION, KILL, PAUSE, LOSS, DUPLICATE, REORDER, SKEW, POWER, JUMP, KINDS, POWER_IN_SYNC = 9 };
+static const char *const names[KINDS] = {"partition", "kill", "pause", "loss", "duplicate",
+                                         "reorder",   "skew", "power", "jump"};
 
 /* A replicated system hides the loss of one disk, so most cuts hit all nodes. Without "node", an aimed cut hits the node
  * that has replied. */
@@ -17,6 +19,10 @@ static void print_power(struct random *r, struct buffer *out) {
     buffer_printf(out, "\"crash\", \"disk\": \"%s\"", random_below(r, 3) ? "unsynced" : "lost");
     if (all || !aimed) buffer_printf(out, ", \"node\": \"%s\"", all ? "all" : "random");
     if (aimed) buffer_printf(out, ", \"on\": \"reply\"");
+}
+
+static int64_t draw_jump_minutes(struct random *r) {
+    return random_chance(r, 0.5) ? random_between(r, 1, 59) : 60 * random_between(r, 1, 24);
 }
 
 /* Appends the verb and the fields of a directive. */
@@ -35,8 +41,8 @@ static void print_fault(int kind, uint16_t nodes, struct random *r, struct buffe
         print_power(r, out);
     } else if (kind == POWER_IN_SYNC) {
         buffer_printf(out, "\"crash\", \"disk\": \"unsynced\", \"on\": \"unsynced\"");
-    } else if (kind == SKEW) {
-        long long ms = random_between(r, 50, 500);
+    } else if (kind == SKEW || kind == JUMP) {
+        long long ms = kind == SKEW ? random_between(r, 50, 500) : 60000 * draw_jump_minutes(r);
         buffer_printf(out, "\"skew\", \"node\": \"random\", \"offset\": \"%lldms\"", random_chance(r, 0.5) ? ms : -ms);
     } else {
         buffer_printf(out, "%s", fixed[kind]);
@@ -47,7 +53,8 @@ static void print_kind(int kind, const struct rpc_options *o, uint16_t nodes, ui
     struct random r = random_stream(seed, 100 + (uint64_t)kind, RANDOM_PLAN);
     int64_t mean = o->nemesis_interval, end = o->time_limit;
     for (int64_t at = random_between(&r, 1, mean < end / 2 ? mean : end / 2); at < end;) {
-        int64_t length = random_between(&r, 1, kind >= POWER ? 2 * mean / POWER_SHARE : 2 * mean);
+        int64_t length =
+            random_between(&r, 1, kind == POWER || kind == POWER_IN_SYNC ? 2 * mean / POWER_SHARE : 2 * mean);
         buffer_printf(out, "%s{\"at\": \"%lldns\", \"for\": \"%lldns\", \"do\": ", out->size > 1 ? ", " : "",
                       (long long)at, (long long)(length < end - at ? length : end - at));
         print_fault(kind, nodes, &r, out);
@@ -64,9 +71,10 @@ static qrt_status read_kinds(const char *list, bool wanted[KINDS], struct error 
         if (kind < KINDS)
             wanted[kind] = true;
         else if (strcmp(word, "none"))
-            return error_set(e, QRT_ENOTFOUND, "nemesis has no fault '%s'%s", word,
-                             option_hint(word, names, KINDS,
-                                         "; it has partition, kill, power, pause, loss, duplicate, reorder and skew"));
+            return error_set(
+                e, QRT_ENOTFOUND, "nemesis has no fault '%s'%s", word,
+                option_hint(word, names, KINDS,
+                            "; it has partition, kill, power, pause, loss, duplicate, reorder, skew and jump"));
     }
     return QRT_OK;
 }

@@ -29,7 +29,7 @@ OPTIONS = {
     "concurrency": ("N", "clients; 2n: two at each node (default: 1n, for lin-kv 2n)"),
     "latency": ("MS", "mean delay between nodes, in milliseconds (default: 0.25)"),
     "latency-dist": ("D", "constant, uniform or exponential (default: constant)"),
-    "nemesis": ("FAULTS", "with commas: partition, kill, power, pause, loss, duplicate, reorder, skew"),
+    "nemesis": ("FAULTS", "with commas: partition, kill, power, pause, loss, duplicate, reorder, skew, jump"),
     "nemesis-interval": ("S", "mean length of a fault, and of the gap after it (default: 10)"),
     "files": ("F", "private: each node has its own disk (default); shared: all write to your folder"),
     "disk-model": ("M", "what a power cut may lose: ext4, or the stricter posix (default: ext4)"),

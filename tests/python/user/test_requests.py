@@ -477,3 +477,21 @@ def test_a_model_keeps_the_markers_in_its_class():
     with q.Cluster(Free, nodes=1, time_limit=1) as c:
         c.load()
         assert c.check()["linearizability"].verdict == "ok"
+
+
+def test_the_nemesis_jump_moves_wall_clocks_by_minutes_and_hours() -> None:
+    class Watch(q.Node):
+        workload = "echo"
+
+        def on_start(self):
+            self.began, self.minutes = self.wall - self.now, set()
+
+        def on_echo(self, request):
+            self.minutes.add(round((self.wall - self.now - self.began) / 60))
+            self.reply(request, request["echo"])
+
+    with q.Cluster(Watch, nodes=1, seed=1, nemesis="jump", time_limit=20) as c:
+        c.load()
+        seen = c.node(1).minutes
+    for low, high in [(-1440, -60), (-59, -1), (0, 0), (1, 59), (60, 1440)]:
+        assert any(low <= minutes <= high for minutes in seen), seen

@@ -149,6 +149,12 @@ void sim_watch_reply(struct sim *s, const struct message *m) {
     mark(&s->watch->step, STEP_REPLY, is_success(m));
 }
 
+/* A sync is no event, so only this makes a silent step that of its node. */
+void sim_watch_sync(struct sim *s, uint16_t node) {
+    const struct sim_node *n = &s->nodes[node];
+    if (life_disks(&n->life)->syncing(n->host.config.disk)) s->watch->step.node = node;
+}
+
 /* Messages that wait for a write have the cause of that write. */
 static void mark_broadcast(struct watch *w, struct sim_node *n) {
     bool heard = w->step.did & KIND(STORED) ? n->wrote_for_peer : w->heard;

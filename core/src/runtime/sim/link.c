@@ -18,7 +18,7 @@ static uint64_t link_key(const struct sim *s, uint16_t from, uint16_t to) {
     return random_keyed((uint64_t)s->config.options.seed, RANDOM_LINK, (uint64_t)from << 16 | to);
 }
 
-/* In a large cluster, a link is created for its first message. Its key identifies its two ends. */
+/* In a large cluster and among servers, a link is created for its first message. Its key identifies its two ends. */
 static __attribute__((noinline)) struct link *link_in_use(struct sim *s, uint16_t from, uint16_t to) {
     uint64_t key = link_key(s, from, to);
     for (struct probe p = lookup_probe(&s->link_places, key); lookup_next(&p);)
@@ -40,7 +40,7 @@ struct link *sim_link(struct sim *s, uint16_t from, uint16_t to) {
 
 void sim_links_begin(struct sim *s) {
     size_t n = s->room;
-    if (n > FAULT_NODES_MAX) return;
+    if (n > FAULT_NODES_MAX || protocol_server(s->config.protocol)) return;
     s->dense = QRT_CLIENT;
     s->link_count = s->link_capacity = n * n;
     s->links = mem_zero(n * n, sizeof *s->links);
@@ -121,6 +121,18 @@ static bool cross_network(struct sim *s, uint16_t from, uint16_t to, const uint8
     return true;
 }
 
+/* time: when the frame arrives if no fault touches it. */
+static inline __attribute__((always_inline)) void carry(struct sim *s, uint16_t from, uint16_t to, const uint8_t *frame,
+                                                        uint32_t size, struct link *l, int64_t leaves, int64_t time) {
+    if (__builtin_expect(!faults_calm(s->faults), 0) && from != to) {
+        send_troubled(s, from, to, frame, size, l, leaves, time);
+        return;
+    }
+    if (time < l->last) time = l->last;
+    l->last = time;
+    put_frame(s, from, to, frame, size, time, true);
+}
+
 static inline __attribute__((always_inline)) void send(struct sim *s, uint16_t from, uint16_t to, const uint8_t *frame,
                                                        uint32_t size, int64_t leaves) {
     struct link *l = sim_link(s, from, to);
@@ -136,17 +148,17 @@ static inline __attribute__((always_inline)) void send(struct sim *s, uint16_t f
     } else if (!cross_network(s, from, to, frame, bits, &time)) {
         return;
     }
-    if (__builtin_expect(!faults_calm(s->faults), 0) && from != to) {
-        send_troubled(s, from, to, frame, size, l, leaves, time);
-        return;
-    }
-    if (time < l->last) time = l->last;
-    l->last = time;
-    put_frame(s, from, to, frame, size, time, true);
+    carry(s, from, to, frame, size, l, leaves, time);
 }
 
 void sim_send(struct sim *s, uint16_t from, uint16_t to, const uint8_t *frame, uint32_t size) {
     send(s, from, to, frame, size, s->now);
+}
+
+void sim_send_in(struct sim *s, uint16_t from, uint16_t to, const uint8_t *frame, uint32_t size, int64_t delay) {
+    struct link *l = sim_link(s, from, to);
+    l->sequence++;
+    carry(s, from, to, frame, size, l, s->now, s->now + delay);
 }
 
 void sim_resend(struct sim *s, const struct queued_event *at, int64_t time) {

@@ -20,7 +20,10 @@ void sim_rpc_send(struct sim *s, uint16_t from, uint16_t to, const uint8_t *fram
                     ? distribution_draw(&s->delay, random_keyed(sim_cluster_id(s), RANDOM_LINK, wire_id(frame)))
                     : cluster_link_delay(&s->config.options).a;
     s->counts.to_clients += to > QRT_CLIENT && to < RPC_SERVICES;
-    sim_put(s, from, to, frame, size, s->now + delay);
+    if (s->servers && runtime_workload(&s->config)->revision > 2)
+        sim_send_in(s, from, to, frame, size, delay);
+    else
+        sim_put(s, from, to, frame, size, s->now + delay);
 }
 
 void sim_rpc_post(struct sim *s, const struct message *m) {

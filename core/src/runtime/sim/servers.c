@@ -100,6 +100,10 @@ static uint8_t why_dropped(struct sim *s, const struct queued_event *at) {
 bool sim_servers_deliver(struct sim *s, const struct queued_event *at) {
     struct bytes frame = bytes_of(queued_event_frame(at), at->size);
     struct message m;
+    if (!at->intact && (at->from > QRT_CLIENT || at->to > QRT_CLIENT)) { /* it may no longer look like a segment */
+        sim_drop(s, at->from, at->to, QRT_DROP_LOSS, wire_id(frame.data));
+        return true;
+    }
     if (!wire_decode_unsealed(frame, &m) || m.kind != WIRE_SEGMENT) return false;
     uint8_t why = why_dropped(s, at);
     if (why) {
@@ -172,6 +176,7 @@ static void step(struct sim *s, struct computer *c) {
     enum computer_trouble trouble = computer_step(c, mono, c->at.server->date + mono + clock.offset,
                                                   &(struct computer_port){on_log, on_reply, s}, &due, &e);
     if (trouble) return tell_trouble(s, c, trouble, e.text);
+    if (n && s->watch && c->options->rpc.revision > 2) sim_watch_sync(s, c->id);
     if (c->input.size) due = mono; /* its answer has caused its next request */
     if (due != CHILD_NEVER) set_alarm(s, ALARM_STEP, c->id, clock_due(&clock, s->now, due > mono ? due - mono : 1));
 }

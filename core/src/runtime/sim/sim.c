@@ -213,6 +213,7 @@ struct sim *sim_new(const struct runtime_config *config, struct trace_sink sink,
     const struct directive *first =
         !plan_waits && config->plan && config->plan->count ? config->plan->directives : NULL;
     s->held = first && first->verb == FAULT_HOLD && !first->at; /* also holds timers that the first start sets to 0 */
+    if (s->servers) faults_spare_clients(s->faults);
     faults_single_requests(s->faults, protocol_operations(config->protocol));
     if (s->calls && protocol_is_program(config->protocol)) s->heard = mem_zero(1, sizeof *s->heard); /* for the view */
     if (runtime_workload(config)) sim_rpc_begin(s);

@@ -228,6 +228,7 @@ HOT void sim_deliver(struct sim *s, struct queued_event *at, uint32_t event_id, 
 void sim_wait(struct sim_node *n, uint32_t event_id, bool first);
 bool sim_step_watched(struct sim *s);
 void sim_watch_reply(struct sim *s, const struct message *m); /* a client of a server has answered for m->from */
+void sim_watch_sync(struct sim *s, uint16_t node); /* a server has made a step, which may have begun a sync */
 /* A proposal from outside sets off no aimed fault, but it may release kept messages. */
 void sim_propose_watched(struct sim *s, struct host *h, struct bytes data, uint64_t ticket);
 /* sim_propose for a call. The step is a moment for the user's aimed faults. */
@@ -306,4 +307,6 @@ static inline uint64_t sim_cluster_id(const struct sim *s) {
 }
 struct link *sim_link(struct sim *s, uint16_t from, uint16_t to);
 void sim_links_begin(struct sim *s);
+/* As sim_send, but with this delay in place of the link's own. */
+void sim_send_in(struct sim *s, uint16_t from, uint16_t to, const uint8_t *frame, uint32_t size, int64_t delay);
 void sim_links_grow(struct sim *s); /* room for one more client's links */

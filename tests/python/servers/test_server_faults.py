@@ -1,0 +1,55 @@
+"""Faults reach the syncs of a silent server, and the links of its clients."""
+
+import pytest
+import quorate as q
+from program_support import PROGRAMS, virtual
+
+pytestmark = [virtual, pytest.mark.slow]
+SHORT = {"workload": "lin-kv", "nodes": 1, "concurrency": 2, "time_limit": 3, "rate": 20, "recovery": 1}
+SAVES = "sleep 1; echo 1 > $1/data; sync $1/data; echo saved; sleep 100"
+
+
+def checked(*plan, **options):
+    store = q.Server(
+        command="python3 -S tcp_store.py {folder}", client="python3 tcp_store.py client", folder=str(PROGRAMS)
+    )
+    with q.Cluster(store, seed=1, **SHORT | options) as c:
+        c.apply(q.Plan([{"at": 0.5, "for": 2, **directive} for directive in plan]))
+        c.load()
+        return c.check()
+
+
+@pytest.mark.parametrize("revision, saved", [(3, False), (2, True)])
+def test_a_cut_comes_within_a_sync_that_logs_and_sends_nothing(revision, saved, tmp_path):
+    (tmp_path / "saves.sh").write_text(SAVES)
+    server = q.Server(command="sh saves.sh {folder}", ready="true", folder=str(tmp_path))
+    with q.Cluster(server, nodes=1, revision=revision, logs=str(tmp_path / "logs")) as c:
+        c.apply(q.Plan([{"at": 0.5, "do": "crash", "on": "persist", "disk": "lost"}]))
+        c.run(2)
+    assert ("saved" in (tmp_path / "logs/n0.log").read_text()) == saved
+
+
+@pytest.mark.parametrize("ends", [{"from": 1, "to": "c1"}, {"from": "c1"}])
+@pytest.mark.parametrize(
+    "fault",
+    [
+        {"do": "loss", "probability": 1},
+        {"do": "corrupt", "probability": 1},
+        {"do": "delay", "delay": 1.5},
+        {"do": "bandwidth", "rate": 50},
+    ],
+)
+def test_a_fault_that_names_a_client_makes_its_requests_time_out(fault, ends):
+    result = checked(fault | ends)
+    assert result.verdict == "ok" and 0.8 < result.workload["availability"] < 1, result
+
+
+def test_tcp_hides_copies_and_disorder_from_a_client():
+    plan = [{"do": verb, "probability": 0.5, "to": "c2", "both": True} for verb in ("duplicate", "reorder")]
+    result = checked(*plan)
+    assert result.verdict == "ok" and result.workload["availability"] == 1, result
+
+
+@pytest.mark.parametrize("ends, revision", [({}, 3), ({"from": 1, "both": True}, 3), ({"to": "c1"}, 2)])
+def test_other_faults_spare_clients(ends, revision):
+    assert checked({"do": "loss", "probability": 1, **ends}, revision=revision).workload["availability"] == 1
