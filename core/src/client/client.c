@@ -603,7 +603,7 @@ static void work_next(struct client *c, struct client_io *io) {
         c->phase = PHASE_OPENING;
         exchange_begin(c, io, CLIENT_OPEN);
         c->operation.invoked = io->now;
-    } else if (c->work.think_ns > 0) {
+    } else if (c->work.think_ns > 0 && (c->work.begun || !c->work.job.workload.race)) {
         double pause = (double)c->work.think_ns * -real_log(1 - random_unit(&c->timing));
         work_pause(c, io, (int64_t)pause);
     } else if (c->work.period_ns && c->due > io->now) {

@@ -46,6 +46,7 @@ struct workload {
     bool patience;    /* the text does not set retry_ns, so the cluster's option client_retry applies if it was given */
     bool retry;       /* false: resent after a refusal only, never after silence */
     int64_t think_ns; /* mean pause between operations, exponential */
+    bool race;        /* no client pauses before its first operation; only campaigns set it */
     double rate;      /* operations that all clients together are to begin in a second; 0: whenever they can */
     uint8_t transactions; /* enum workload_transactions: instead of the mix (client/roles/txn_workload.h) */
     uint32_t waiters;     /* this many of the clients wait for changes, instead of the mix */

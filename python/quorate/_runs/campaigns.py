@@ -362,7 +362,7 @@ def campaign(
     changes: bool | None = None,
     aim: bool | None = None,
     learn: bool | None = None,
-    draws: Literal["latest", "0.4"] | None = None,
+    draws: Literal["latest", "0.4", "0.5"] | None = None,
     events: int | None = None,
     save: str | Path | None = None,
     workload: Workload | Mapping[str, Any] | str | None = None,
@@ -381,7 +381,8 @@ def campaign(
     """Runs that many seeds (or a range of them) and judges every run. Each has at least `events` events, and
     faults drawn inside the protocol's fault model (with `outside`, beyond it). Some seeds aim their faults at
     what nodes do (docs/reference/campaigns.md); with `aim` True all do, with False none. Some seeds of a
-    built-in protocol take the least values of options; with ``draws="0.4"`` each draws as in that release.
+    built-in protocol take the least values of options. With `draws` "0.4" or "0.5", each seed draws as in
+    that release.
 
     Without `seeds`, 1,000 run, or as many as begin within `seconds`. With `fail_fast`, the campaign ends with
     its first seed that fails. With `learn`, some seeds of your own protocol continue earlier runs that

@@ -553,7 +553,8 @@ static void begin_final(struct rpc_clients *w, const struct rpc_io *io) {
 /* Clients leave a key after some uses. If a fault has lost its value, only another read shows that. */
 static void begin_audit(struct rpc_clients *w, const struct rpc_io *io) {
     w->phase = AUDIT;
-    if (!w->faults || !w->summary.given || w->options->revision < 2) return;
+    bool skipped = protocol_is_program(w->protocol) ? w->options->revision == 1 : w->options->skips_audit;
+    if (!w->faults || !w->summary.given || skipped) return;
     while (!w->all[w->auditor].has_final) w->auditor++;
     w->untried = (uint16_t)(w->nodes - 1);
     w->all[w->auditor].tries = FINAL_TRIES;

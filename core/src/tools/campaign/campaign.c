@@ -142,9 +142,13 @@ static bool runs_twice(const struct campaign *c, uint64_t seed, const struct run
 
 /* again: it is the second run of its seed. */
 static struct runner *runner_of(const struct campaign *c, uint64_t seed, bool again, struct error *e) {
-    struct lineage run = learner_lineage(c->learner, seed);
     struct run_spec spec;
-    lineage_draw(&run, &c->asked.request, &spec);
+    if (c->learner) {
+        struct lineage run = learner_lineage(c->learner, seed);
+        lineage_draw(&run, &c->asked.request, &spec);
+    } else {
+        spec_draw(&spec, &c->asked.request, seed);
+    }
     int64_t end = c->learner && !again ? storm_end(&spec) : 0;
     struct runner *r = runner_new_with(&spec, c->own, c->apart, NULL, e);
     if (r && end) r->situations = situations_watch(r->cluster, end);
@@ -191,7 +195,7 @@ static void note_difference(const struct campaign *c, struct run_result *first, 
 
 static json_t *failure_value(const struct campaign *c, uint64_t seed, const struct run_result *r, const char *text) {
     json_t *value = json_object();
-    struct lineage run = learner_lineage(c->learner, seed);
+    struct lineage run = c->learner ? learner_lineage(c->learner, seed) : (struct lineage){0};
     put_int(value, "seed", seed);
     if (run.count) json_object_set_new(value, "learned", lineage_value(&run));
     json_object_set_new(value, "properties", result_violated(r));
@@ -211,8 +215,10 @@ static void note_failure(struct campaign *c, const qrt_campaign_row *row, json_t
     struct buffer file = {0};
     if (c->failure_count >= FAILURES_LISTED) return json_decref(value);
     struct lineage run;
-    if (!lineage_read(&run, json_object_get(value, "learned"))) run = (struct lineage){row->seed};
-    lineage_draw(&run, &c->asked.request, &spec);
+    if (c->learner && lineage_read(&run, json_object_get(value, "learned")))
+        lineage_draw(&run, &c->asked.request, &spec);
+    else
+        spec_draw(&spec, &c->asked.request, row->seed);
     spec_print(&spec, repeats ? row->hash : 0, json_incref(json_object_get(value, "properties")), &file);
     spec_free(&spec);
     c->failures = mem_grow(c->failures, &c->failure_capacity, c->failure_count + 1, sizeof *c->failures);
@@ -440,7 +446,7 @@ void campaign_free(struct campaign *c) {
     c->closing = true;
     thread_pool_free(&c->pool);
     os_condition_free(&c->turned);
-    learner_free(c->learner);
+    if (c->learner) learner_free(c->learner);
     for (size_t i = 0; i < c->failure_count; i++) {
         json_decref(c->failures[i].value);
         free(c->failures[i].run_file);

@@ -10,6 +10,7 @@
 #include <string.h>
 
 #include "protocol/shard_bugs.h"
+#include "tools/draw/released.h"
 
 #define SEED_SHARE 0.2
 #define CORNER_CHANCE 0.25 /* of each corner, in such a seed */
@@ -25,7 +26,7 @@ struct corners {
 /* A published bug needs the conditions that are drawn for it. */
 bool corners_chosen(const struct draw_request *request, uint64_t seed) {
     struct random r = random_stream(seed, STREAM, RANDOM_CONFIG);
-    if (request->draws == DRAWS_0_4 || request->protocol->user || *request->bug) return false;
+    if (!release_has(request, PART_CORNERS) || request->protocol->user || *request->bug) return false;
     return seed > RELEASED_SEEDS && random_chance(&r, SEED_SHARE);
 }
 
@@ -192,6 +193,7 @@ static void wipe_witnesses(struct corners *c) {
         d.hold = random_between(&c->random, unit / 100, unit / 2);
         plan_add(&s->plan, &d);
     }
+    if (!c->request.outside) spec_fit_crashes(s, c->request.protocol);
 }
 
 void corners_draw(struct run_spec *spec, const struct draw_request *request, uint64_t seed) {

@@ -23,6 +23,8 @@
 #include "tools/draw/aim.h"
 #include "tools/draw/corners.h"
 #include "tools/draw/focus.h"
+#include "tools/draw/narrow.h"
+#include "tools/draw/released.h"
 #include "tools/draw/rpc_run.h"
 #include "tools/draw/storm.h"
 #include "tools/run/catch_up.h"
@@ -514,7 +516,7 @@ static void add_cuts(struct run_spec *spec, struct random *r, double joining, in
     }
 }
 
-/* Removes promotions and removals, so that added nodes stay learners. */
+/* Removes the promotions and removals of a drawn plan, so that added nodes stay learners. */
 static void keep_learners(struct plan *p) {
     size_t kept = 0;
     for (size_t i = 0; i < p->count; i++) {
@@ -548,7 +550,7 @@ static void draw_lease(struct run_spec *spec, struct random *r, int64_t end) {
     bool learning = random_chance(r, 0.4), suspects = random_chance(r, 0.8);
     spec_set(spec, "lease", "%lldns", (long long)lease);
     spec->workload.retry_ns = random_between(r, t / 8, t / 2);
-    if (learning) keep_learners(&spec->plan);
+    if (learning && !spec->whole_plan) keep_learners(&spec->plan);
     add_cuts(spec, r, learning ? 0.9 : 0.1, end);
     if (!suspects || spec_get(spec, "detector")) return;
     spec_set(spec, "detector", "timeout");
@@ -790,6 +792,7 @@ static void draw_served(struct run_spec *spec, const struct draw_request *reques
             aim_draw(spec, request, o->time_limit);
         else
             draw_plan(spec, request, r, o->time_limit > least ? o->time_limit : least, temper);
+        narrow_draw(spec, request, o->time_limit);
         if (!request->outside) spec_fit_crashes(spec, request->protocol);
     }
     spec->seed = seed;
@@ -801,7 +804,7 @@ static void draw_once(struct run_spec *spec, const struct draw_request *request,
                               .events_min = request->events_min,
                               .whole_plan = request->plan != NULL,
                               .patience = RUN_PATIENCE,
-                              .grace = request->draws == DRAWS_0_4 ? 0 : RUN_GRACE,
+                              .grace = RUN_GRACE,
                               .election_timeout = RUN_TIME_SCALE_NS,
                               .settle = run_settle(request->protocol),
                               .machine = request->machine};
@@ -826,7 +829,7 @@ static void draw_once(struct run_spec *spec, const struct draw_request *request,
     draw_protocol(spec, request->protocol, &r, temper);
     if (spec_get(spec, "election_timeout")) spec->patience = RUN_PATIENCE_ELECTING;
     scale_times(spec, unit_wanted(spec, request, seed, least_unit));
-    if (request->draws != DRAWS_0_4 && versioned_needs_even_ring(request->protocol, spec->nodes))
+    if (release_has(request, PART_EVEN_RING) && versioned_needs_even_ring(request->protocol, spec->nodes))
         spec_set(spec, "dialect", "xxh3-twice");
     draw_detector(spec);
     if (shard_bug_find(request->bug)) spec_set(spec, "shards", "%u", (spec->nodes + 8u) / 3u);
@@ -864,6 +867,7 @@ static void draw_once(struct run_spec *spec, const struct draw_request *request,
             aim_draw(spec, request, duration);
         else
             draw_plan(spec, &faults, &r, duration, temper);
+        narrow_draw(spec, request, duration);
         if (caches || spec->workload.ttl_ns) draw_cache_faults(spec, request, duration);
     }
     bool reads_given = spec->workload.read_count;
@@ -925,4 +929,5 @@ static void draw_accepted(struct run_spec *spec, const struct draw_request *requ
 void spec_draw(struct run_spec *spec, const struct draw_request *request, uint64_t seed) {
     draw_accepted(spec, request, seed);
     if (corners_chosen(request, seed)) corners_draw(spec, request, seed);
+    release_restore(spec, request);
 }

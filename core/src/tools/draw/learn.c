@@ -26,7 +26,7 @@ struct learner {
 void lineage_draw(const struct lineage *l, const struct draw_request *request, struct run_spec *spec) {
     spec_draw(spec, request, l->origin);
     for (size_t i = 0; i < l->count; i++) storm_turn(spec, request, l->turns[i].from, l->turns[i].seed);
-    spec_fit_crashes(spec, request->protocol);
+    if (l->count) spec_fit_crashes(spec, request->protocol); /* the turns have drawn more */
 }
 
 json_t *lineage_value(const struct lineage *l) {
@@ -64,7 +64,7 @@ void learner_free(struct learner *l) {
 }
 
 struct lineage learner_lineage(const struct learner *l, uint64_t seed) {
-    bool learned = l && seed - l->first < GENERATION && l->chosen[seed - l->first].count;
+    bool learned = seed - l->first < GENERATION && l->chosen[seed - l->first].count;
     return learned ? l->chosen[seed - l->first] : (struct lineage){seed};
 }
 

@@ -3,7 +3,8 @@
  *
  * 1. Seeds run in generations. What a seed runs depends only on the generations before its own.
  * 2. Within a generation, the order in which seeds are entered changes nothing. So neither does the number of jobs.
- * 3. A learned run is a spec like any other, so its file replays alone. */
+ * 3. A learned run is a spec like any other, so its file replays alone.
+ * 4. Learning is frozen: it gets no new features, and a campaign without `learn` calls nothing here. */
 #pragma once
 
 #include "tools/draw/situations.h"
@@ -30,7 +31,7 @@ struct learner;
 /* The first generation begins with the seed `first`. The request outlives the learner. */
 struct learner *learner_new(const struct draw_request *request, uint64_t first);
 void learner_free(struct learner *l);
-/* The run of a seed of this generation. l may be NULL. */
+/* The run of a seed of this generation. */
 struct lineage learner_lineage(const struct learner *l, uint64_t seed);
 void learner_enter(struct learner *l, uint64_t seed, const struct situations *s);
 uint64_t learner_end(const struct learner *l); /* the first seed of the next generation */

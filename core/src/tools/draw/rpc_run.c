@@ -44,6 +44,7 @@ void spec_serve(struct run_spec *spec, const struct draw_request *request, const
             option_list_remove(&spec->options, i);
     }
     spec->events_min = 0;
+    spec->read_all_keys = !protocol_is_program(request->protocol);
     workload_standard(&spec->workload, "kv");
     spec->workload.clients = 0;
     /* The run's file shows these also where they are defaults, and shrinking changes the last two. */

@@ -13,6 +13,7 @@
 #include "cluster/assumption.h"
 #include "fault/traps.h"
 #include "tools/draw/aim.h"
+#include "tools/draw/released.h"
 
 #define OFTEN 1024 /* the count of a fault that repeats until its time is over */
 #define UNITS 20   /* of time: the length of a storm of a user's protocol */
@@ -30,17 +31,21 @@ struct storm {
 
 bool storm_may_come(const struct draw_request *request) {
     const struct fault_model *m = request->protocol->model;
-    if (request->draws == DRAWS_0_4 || !aim_allowed(request) || request->protocol->versioned) return false;
+    if (!release_has(request, PART_STORMS) || !aim_allowed(request) || request->protocol->versioned) return false;
     if (request->changes || json_object_get(request->options, "shards")) return false; /* these have their own plans */
     return !m->synchrony && m->tolerates_reorder;
+}
+
+bool decides_proposals(const struct draw_request *request) {
+    const struct protocol *p = request->protocol;
+    if (p->user->expects || json_object_get(request->options, "workload") || protocol_operations(p)) return false;
+    return text_lists(p->judged_by, "consensus") || text_lists(p->judged_by, "replicated-log");
 }
 
 /* Whether a user's protocol decides proposals, and tolerates all that a storm has. */
 static bool is_consensus(const struct draw_request *request) {
     const struct protocol *p = request->protocol;
-    if (p->user->expects || json_object_get(request->options, "workload") || protocol_operations(p)) return false;
-    bool decides = text_lists(p->judged_by, "consensus") || text_lists(p->judged_by, "replicated-log");
-    return decides && p->model->tolerates_partition && aim_all_may_crash(p);
+    return decides_proposals(request) && p->model->tolerates_partition && aim_all_may_crash(p);
 }
 
 /* A storm of consensus takes a tenth of the time of another seed, so the others still get half of the time. */

@@ -3,7 +3,8 @@
 
 #include "tools/run/spec.h"
 
-bool storm_may_come(const struct draw_request *request); /* in any seed */
+bool decides_proposals(const struct draw_request *request); /* of a user's protocol */
+bool storm_may_come(const struct draw_request *request);    /* in any seed */
 bool storm_chosen(const struct draw_request *request, uint64_t seed);
 uint16_t storm_nodes(uint64_t seed);
 /* Fits the drawn clients, and the least number of events, to a storm. Returns when its faults are to end, in place of `end`. */

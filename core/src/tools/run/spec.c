@@ -102,6 +102,8 @@ void spec_print(const struct run_spec *spec, uint64_t hash, json_t *violated, st
     if (spec->whole_plan) put_bool(root, "whole_plan", true);
     for (size_t i = 0; i < spec->plan.count && spec->whole_plan; i++)
         if (spec->plan.directives[i].moment_count) put_int(root, "aims", spec->aims ? spec->aims : 2);
+    if (spec->read_all_keys) put_bool(root, "read_all_keys", true);
+    if (spec->workload.race) put_bool(root, "clients_race", true);
     if (spec->slow_link) put_bool(root, "slow_link", true);
     if (spec->snapshots ? spec->snapshots == 2 : spec->machine && spec->machine->inexact)
         json_object_set_new(root, "snapshots", json_integer(2));
@@ -221,6 +223,8 @@ static const struct option_spec fields[] = {
     {"slow_link", OPTION_BOOL, AT(slow_link), .help = "before that, one member must catch up over a slow link"},
     {"snapshots", OPTION_INTEGER, AT(snapshots), 1, 2, .help = "the format of the snapshots of the user's state machine"},
     {"workload", OPTION_OBJECT, AT(workload), .read = read_workload, .required = true, .help = "the load of the clients"},
+    {"clients_race", OPTION_BOOL, AT(workload.race), .help = "all clients begin their first operation at the same time"},
+    {"read_all_keys", OPTION_BOOL, AT(read_all_keys), .help = "after the faults, a client reads every key of a class's named workload"},
     {"plan", OPTION_OBJECT, .read = read_plan, .required = true, .help = "the faults"},
     {"code", OPTION_ANY, .internal = true, .help = "where the front end finds the user's code"},
     {"shrunk", OPTION_OBJECT, .internal = true, .help = "what shrinking has achieved"},

@@ -41,6 +41,7 @@ struct run_spec {
     bool slow_link;          /* before that, one member must catch up over a slow link, under load */
     bool whole_plan;         /* the faults are healed only after every `for` and `until` of the plan */
     int64_t aims;            /* 1: it was saved by 0.5 or earlier; see runtime_config.old_aims */
+    bool read_all_keys;      /* of a class: after faults, a client reads every key. For programs, `revision` says it */
     uint64_t hash;           /* of the recorded run; 0 unknown */
     char code[RUN_CODE_MAX]; /* JSON from the binding that finds the user's code, kept as it is; "": no such code */
     int64_t snapshots;       /* the format of that machine's snapshots; 0: the latest that it has */
@@ -49,7 +50,7 @@ struct run_spec {
 
 enum aim_share { AIM_SOME = 0, AIM_NEVER = 1, AIM_ALWAYS = 2 }; /* which seeds aim their faults: tools/draw/aim.h */
 
-enum draws_release { DRAWS_LATEST = 0, DRAWS_0_4 = 1 }; /* the release whose draws a campaign repeats */
+enum draws_release { DRAWS_LATEST = 0, DRAWS_0_4 = 1, DRAWS_0_5 = 2 }; /* see tools/draw/released.h */
 
 struct draw_request { /* what a campaign fixes; the rest is drawn */
     const struct protocol *protocol;
@@ -76,7 +77,8 @@ void spec_draw_once(struct run_spec *spec, const struct draw_request *request, u
 /* The spec's cluster, without a runtime and checkers. NULL: its options are refused. */
 struct cluster *spec_configured(const struct run_spec *spec, const struct protocol *protocol);
 /* With disk=memory each crash loses the node's data, and nothing guards against losing a majority's. So all crashes hit
- * the same minority, or are left out. They are also left out if an option says that no node crashes. */
+ * the same minority, or are left out. They are also left out if an option says that no node crashes. Only for a
+ * drawn plan. */
 void spec_fit_crashes(struct run_spec *spec, const struct protocol *p);
 /* Draws only a plan, within the protocol's fault model at its default options. The plan ends at `duration_ns`. */
 void spec_draw_plan(struct plan *plan, const struct protocol *protocol, uint16_t nodes, uint64_t seed,

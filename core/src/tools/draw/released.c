@@ -1,0 +1,21 @@
+/* See released.h. */
+#include "tools/draw/released.h"
+
+bool release_has(const struct draw_request *request, enum draw_part part) {
+    static const unsigned parts[] = {
+        [DRAWS_LATEST] = ~0u,
+        [DRAWS_0_4] = 0,
+        [DRAWS_0_5] = 1u << PART_STORMS | 1u << PART_CORNERS | 1u << PART_FLAPPING | 1u << PART_LAST_ANSWERS |
+                      1u << PART_EVEN_RING,
+    };
+    return parts[request->draws] >> part & 1;
+}
+
+void release_restore(struct run_spec *spec, const struct draw_request *request) {
+    if (request->draws == DRAWS_LATEST) return;
+    spec->workload.race = spec->read_all_keys = false;
+    if (protocol_is_program(request->protocol) && !spec_get(spec, "revision")) spec_set(spec, "revision", "2");
+    if (request->draws == DRAWS_0_4) spec->grace = 0;
+    /* 0.5 also restricted the crashes of `outside` and of a nemesis. */
+    if (request->draws == DRAWS_0_5 && !request->plan) spec_fit_crashes(spec, request->protocol);
+}

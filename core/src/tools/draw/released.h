@@ -1,0 +1,18 @@
+/* What `draws="0.4"` and `draws="0.5"` change, so that each seed runs as it did in that release. All other files draw as
+ * of today, and name no release. */
+#pragma once
+
+#include "tools/run/spec.h"
+
+enum draw_part { /* parts of the draw that some release lacks */
+                 PART_STORMS,
+                 PART_CORNERS,
+                 PART_FLAPPING,
+                 PART_LAST_ANSWERS,
+                 PART_EVEN_RING,
+                 PART_SLOW_SPLITS,
+};
+
+bool release_has(const struct draw_request *request, enum draw_part part);
+/* Gives a drawn run the settings of the request's release. A given plan stays as it is. */
+void release_restore(struct run_spec *spec, const struct draw_request *request);
