@@ -77,7 +77,7 @@ def fails(case: Case, seeds: int = 20) -> str:
                 continue  # a server that cannot restart is a finding too, but another one
             same = q.replay(found.run).check().hash == found.run["hash"]
             return f"seed {seed}; the replay is {'equal' if same else 'OTHER'}; shrunk:\n" + str(
-                q.replay(q.shrink(found.run)).check()
+                q.replay(q.shrink(found.run, seconds=0)).check()
             )
     return f"NOT found in {seeds} seeds"
 
