@@ -19,7 +19,7 @@
 #define SECOND (1000 * MS)
 #define NODES 3
 #define CLIENTS 4
-#define TIMERS 4
+#define TIMERS 5
 #define MESSAGES 100000
 
 static const uint16_t NODE_IDS[NODES] = {1, 2, 3};
@@ -46,6 +46,7 @@ struct world {
     uint16_t leader; /* 0: no leader */
     double loss, duplicate, refuse_full;
     bool ping_pong; /* node 1 hints 2, node 2 hints 3, node 3 hints 1: no node leads */
+    bool unplugged; /* no request leaves, and its client is told so */
     bool moves;     /* the leader changes now and then */
     struct client *clients[CLIENTS];
     uint64_t settings[CLIENTS][TIMERS];
@@ -102,7 +103,9 @@ static void carry_out(struct world *w, int i) {
     struct outbox *o = &w->outboxes[i];
     for (size_t k = 0; k < o->count; k++) {
         const struct effect *e = &o->effects[k];
-        if (e->kind == FX_SEND) {
+        if (e->kind == FX_SEND && w->unplugged) {
+            client_unsent(w->clients[i], e);
+        } else if (e->kind == FX_SEND) {
             uint8_t *frame = o->arena.data + e->offset;
             wire_seal(frame, e->size, 1, 0);
             world_send(w, e->peer, frame, e->size);
@@ -643,15 +646,17 @@ static void test_client_by_hand_knows_what_never_left(void **unused) {
     world_run(w, 9 * SECOND);
     assert_int_equal(r->outcome, HISTORY_OK);
     w->loss = 1;
+    w->unplugged = true;
     assert_int_equal(submit(w, CLIENT_WRITE, &put, SECOND), QRT_OK);
-    client_unsent(c);
+    w->unplugged = false;
     io = io_of(w, 0);
     client_withdraw(c, &io);
     carry_out(w, 0);
     assert_true(r->done && r->unsent && r->outcome == HISTORY_FAILED && r->status == QRT_EFAILED);
     assert_int_equal(submit(w, CLIENT_WRITE, &put, SECOND), QRT_OK);
-    world_run(w, w->now + 150 * MS); /* sent, and sent again */
-    client_unsent(c);
+    w->unplugged = true;
+    world_run(w, w->now + 150 * MS); /* sent, and not sent again */
+    w->unplugged = false;
     io = io_of(w, 0);
     client_withdraw(c, &io);
     assert_false(r->done);

@@ -22,6 +22,8 @@
  *  5. Answers count only from a known node, with the number of the exchange under way.
  *  6. A workload ends even if no node answers. Each operation has a timeout. So has the opening of a session before
  *     it; if that expires, the operation has failed.
+ *  7. Only the copies of an operation's own request decide whether it may have been executed. Their effects carry
+ *     the exchange's number. Openings, renewals and other side requests carry none.
  *
  * A workload's rate is a schedule: each operation has its start time. An operation that finds the client busy begins
  * late, and the delay is part of its latency. Otherwise the operations that an outage has delayed would seem not to
@@ -64,10 +66,14 @@ struct exchange {
     uint32_t redirects; /* refusals followed since the last pause: two stale hints must not spin */
 };
 
+struct copies { /* of one request of an operation; invariant 7 */
+    uint32_t sent; /* they have left, or may have */
+    uint32_t refused; /* only for the history */
+    bool doubled; /* an injected fault has duplicated one */
+};
+
 struct operation {
     bool busy;
-    uint32_t copies;   /* copies of its request that have left, or may have */
-    uint32_t refusals; /* of those copies; only for the history */
     uint8_t kind;      /* enum client_operation */
     uint8_t function;  /* enum command_operation; 0: no command */
     bool recorded;
@@ -75,6 +81,7 @@ struct operation {
     int64_t invoked, deadline;
     int64_t late; /* how long after its scheduled time it began */
     struct buffer request;
+    struct copies copies;
     struct blocking blocking;
 };
 
@@ -214,10 +221,7 @@ static void exchange_send(struct client *c, struct client_io *io) {
     struct wire_client_request *r = &m.as.client_request;
     r->number = x->number;
     r->operation = x->operation;
-    if (x->operation != CLIENT_OPEN) {
-        r->data = request_under_way(c);
-        c->operation.copies++;
-    }
+    if (x->operation != CLIENT_OPEN) r->data = request_under_way(c);
     if (x->operation == CLIENT_WRITE) {
         r->session = c->session;
         r->sequence = needs_sessions(c) ? c->sequence : 0;
@@ -232,6 +236,10 @@ static void exchange_send(struct client *c, struct client_io *io) {
         routes_ask(&c->routes, &c->timing, c->routes.group, slot_wanted(c), x->number, io->out);
     io->out->group = c->routes.group;
     outbox_send(io->out, x->target, &m, 0, 0, 0);
+    if (x->operation != CLIENT_OPEN) { /* invariant 7 */
+        io->out->effects[io->out->count - 1].a = x->number;
+        c->operation.copies.sent++;
+    }
     bool again = c->work.resends && !(c->once && x->operation == CLIENT_WRITE);
     if (again || x->operation == CLIENT_OPEN) outbox_timer(io->out, TIMER_RESEND, c->work.retry_ns);
 }
@@ -251,7 +259,7 @@ static void exchange_end(struct client *c, struct client_io *io) {
 /* Pauses for a random time between an eighth and a quarter of retry_ns, so that refused clients do not retry
  * together. The first pauses for a lock are shorter, because most transactions end sooner. */
 static void exchange_pause(struct client *c, struct client_io *io) {
-    int64_t least = c->work.retry_ns / (c->txn_client && !c->operation.copies ? 128 >> c->txn_client->waits : 8) + 1;
+    int64_t least = c->work.retry_ns / (c->txn_client && !c->operation.copies.sent ? 128 >> c->txn_client->waits : 8) + 1;
     c->exchange.pausing = true;
     c->exchange.redirects = 0;
     outbox_timer(io->out, TIMER_RESEND, random_between(&c->timing, least, 2 * least));
@@ -366,7 +374,7 @@ static void history_begin(struct client *c, struct client_io *io, const struct c
 /* The history says why an operation did not succeed: see record/history/ending.h. */
 static qrt_status history_status(const struct operation *op, qrt_status status, bool answered) {
     if (status != QRT_EFAILED && status != QRT_EUNKNOWN) return status;
-    if (answered || (op->copies && op->refusals >= op->copies)) return QRT_EDENIED;
+    if (answered || (op->copies.sent && op->copies.refused >= op->copies.sent)) return QRT_EDENIED;
     return status == QRT_EFAILED ? QRT_ETIMEOUT : status;
 }
 
@@ -430,7 +438,7 @@ static void operation_end(struct client *c, struct client_io *io, enum history_o
     c->result.term = reply ? reply->term : 0;
     c->result.index = ended.index;
     c->result.latency_ns = ended.latency_ns;
-    c->result.unsent = !reply && !c->operation.copies;
+    c->result.unsent = !reply && !c->operation.copies.sent;
     c->operation.busy = false;
     txn_client_free(c->txn_client);
     c->txn_client = NULL;
@@ -444,7 +452,7 @@ static void operation_end(struct client *c, struct client_io *io, enum history_o
 
 static void operation_expire(struct client *c, struct client_io *io) {
     struct wire_client_reply known = {0};
-    bool open = c->operation.copies && (c->operation.kind == CLIENT_WRITE || c->operation.kind == CLIENT_RAW);
+    bool open = c->operation.copies.sent && (c->operation.kind == CLIENT_WRITE || c->operation.kind == CLIENT_RAW);
     int64_t more_ns;
     if (open && blocking_overruns(&c->operation.blocking, &c->operation.request, io->now, &more_ns))
         outbox_timer(io->out, TIMER_DEADLINE, more_ns);
@@ -476,16 +484,16 @@ static bool operation_looks_up(struct client *c, struct client_io *io) {
  * new group unchanged. */
 static void operation_send(struct client *c, struct client_io *io) {
     if (c->operation.kind == CLIENT_CACHED && operation_looks_up(c, io)) return;
-    if (c->txn_client && !c->operation.copies) txn_client_next(c->txn_client, &c->routes, request_of(c));
+    if (c->txn_client && !c->operation.copies.sent) txn_client_next(c->txn_client, &c->routes, request_of(c));
     if (is_sharded(c)) group_enter(c);
     uint8_t kind = runs_txn_client(c) ? CLIENT_WRITE : c->operation.kind;
-    if (kind == CLIENT_WRITE && !c->seat.session && !c->operation.copies && needs_sessions(c)) {
+    if (kind == CLIENT_WRITE && !c->seat.session && !c->operation.copies.sent && needs_sessions(c)) {
         c->phase = PHASE_OPENING;
         exchange_begin(c, io, CLIENT_OPEN);
         return;
     }
     c->phase = PHASE_WORKING;
-    if (kind == CLIENT_WRITE && !c->operation.copies && ++c->sequence < sequence_least(c, io))
+    if (kind == CLIENT_WRITE && !c->operation.copies.sent && ++c->sequence < sequence_least(c, io))
         c->sequence = sequence_least(c, io);
     exchange_begin(c, io, kind);
 }
@@ -514,7 +522,7 @@ static void operation_begin(struct client *c, struct client_io *io, uint8_t kind
         command = &whole;
     }
     op->busy = true;
-    op->copies = op->refusals = 0;
+    op->copies = (struct copies){0};
     op->kind = kind;
     op->invoked = io->now;
     op->deadline = blocking_may_end(&op->blocking) ? INT64_MAX : deadline; /* its own limit is never extended */
@@ -690,12 +698,26 @@ static bool txn_client_goes_on(struct client *c, struct client_io *io, qrt_statu
     if (!c->txn_client) return false;
     enum txn_client_turn turn = txn_client_told(c->txn_client, &c->routes, status, data);
     if (turn == TXN_CLIENT_OVER) return false;
-    c->operation.copies = c->operation.refusals = 0;
+    c->operation.copies = (struct copies){0};
     exchange_end(c, io);
     if (turn == TXN_CLIENT_WAITS) exchange_pause(c, io);
     c->exchange.restarts = turn == TXN_CLIENT_WAITS;
     if (turn == TXN_CLIENT_SENDS) operation_send(c, io);
     return true;
+}
+
+/* The request is settled, and the operation goes on with a new one. */
+static void operation_send_anew(struct client *c, struct client_io *io) {
+    c->operation.copies = (struct copies){0};
+    exchange_end(c, io);
+    operation_send(c, io);
+}
+
+/* The nodes have forgotten the session. If they say so of a write's only copy, it was never executed. A workload's
+ * client draws a new operation instead. */
+static bool may_repeat(const struct client *c) {
+    const struct operation *op = &c->operation;
+    return is_manual(c) && !c->txn_client && op->kind == CLIENT_WRITE && op->copies.sent == 1 && !op->copies.doubled;
 }
 
 /* Whether an operation that blocks needs another request. Otherwise *r is its answer. */
@@ -710,9 +732,7 @@ static bool blocking_goes_on(struct client *c, struct client_io *io, struct wire
     if (turn == BLOCKING_SENDS) {
         if ((int32_t)r->status == QRT_ESESSION) c->seat.session = 0;
         op->kind = blocking_operation(&op->request);
-        op->copies = op->refusals = 0;
-        exchange_end(c, io);
-        operation_send(c, io);
+        operation_send_anew(c, io);
     }
     return turn != BLOCKING_ENDS;
 }
@@ -724,7 +744,9 @@ static void on_operation_reply(struct client *c, struct client_io *io, const str
         operation_moves(c, io, where);
         return;
     }
-    if (status == QRT_ESESSION && is_sharded(c)) c->seat.session = 0;
+    bool repeats = status == QRT_ESESSION && may_repeat(c);
+    if (repeats || (status == QRT_ESESSION && is_sharded(c))) c->seat.session = 0;
+    if (repeats) return operation_send_anew(c, io);
     if (txn_client_goes_on(c, io, &status, r->data)) return;
     struct wire_client_reply whole = *r;
     if (is_manual(c) && c->operation.function == COMMAND_SCAN && status == QRT_OK) {
@@ -903,7 +925,7 @@ uint64_t client_fingerprint(const struct client *c) {
         x->pausing,
         x->redirects,
         op->busy,
-        op->copies != 0,
+        op->copies.sent != 0,
         op->kind,
         op->recorded,
         c->result.done,
@@ -964,7 +986,7 @@ void client_message(struct client *c, struct client_io *io, const struct message
     c->seat.silent = 0;
     if ((c->exchange.operation != CLIENT_STALE || r->data.size == sizeof(struct shard_nodes)) && reply_refuses(r)) {
         bool definite = (int32_t)r->status != QRT_EUNKNOWN && (int32_t)r->status != QRT_ETIMEOUT;
-        c->operation.refusals += definite && c->exchange.operation != CLIENT_OPEN;
+        c->operation.copies.refused += definite && c->exchange.operation != CLIENT_OPEN;
         exchange_refused(c, io, m);
         return;
     }
@@ -1033,13 +1055,20 @@ void client_extend(struct client *c, struct client_io *io, int64_t deadline_ns) 
     outbox_timer(io->out, TIMER_DEADLINE, deadline_ns == INT64_MAX ? INT64_MAX : deadline_ns - io->now);
 }
 
-void client_unsent(struct client *c) {
-    uint8_t under_way = c->exchange.operation;
-    if (c->operation.busy && under_way && under_way != CLIENT_OPEN && c->operation.copies) c->operation.copies--;
+static bool is_copy(const struct client *c, const struct effect *send) {
+    return c->exchange.operation && send->a == c->exchange.number;
+}
+
+void client_unsent(struct client *c, const struct effect *send) {
+    if (is_copy(c, send)) c->operation.copies.sent--;
+}
+
+void client_doubled(struct client *c, const struct effect *send) {
+    if (is_copy(c, send)) c->operation.copies.doubled = true;
 }
 
 void client_withdraw(struct client *c, struct client_io *io) {
-    if (c->operation.busy && !c->operation.copies) operation_expire(c, io);
+    if (c->operation.busy && !c->operation.copies.sent) operation_expire(c, io);
 }
 
 static bool is_busy_with(const struct client *c, uint8_t kind, uint64_t token) {

@@ -85,9 +85,10 @@ qrt_status client_submit(struct client *c, struct client_io *io, uint8_t operati
                          int64_t deadline_ns);
 /* The operation under way gets a later deadline. An earlier one changes nothing. */
 void client_extend(struct client *c, struct client_io *io, int64_t deadline_ns);
-/* Directly after a call that sent: the request in the outbox has certainly not left. Without this call, the client
- * assumes that it has. */
-void client_unsent(struct client *c);
+/* Directly after a call that sent: this FX_SEND of the outbox has certainly not left, or a fault has duplicated it.
+ * Without these calls, the client assumes that it has left once. */
+void client_unsent(struct client *c, const struct effect *send);
+void client_doubled(struct client *c, const struct effect *send);
 /* The caller no longer waits. An operation that was never sent fails now; any other continues. */
 void client_withdraw(struct client *c, struct client_io *io);
 /* ticket: of the client's operation under way. */

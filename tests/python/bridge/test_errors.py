@@ -187,6 +187,7 @@ def test_a_session_that_expired_is_named():
         seldom.put("x", "1")
         for client in often:
             client.put("y", "1")
+        c.delay("150ms", from_=seldom)  # it resends
         with pytest.raises(
             q.UnknownOutcome, match="client 1 has expired, because too many other clients wrote"
         ):

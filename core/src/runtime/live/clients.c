@@ -27,14 +27,15 @@ static struct client_place place_of(struct actor *a, uint16_t id) {
 
 static void send_request(struct actor *a, const struct client_place *p, struct live_client *c, struct effect *e) {
     uint8_t *frame = effect_bytes(e, c->out.arena.data);
-    uint64_t departed = a->departed;
+    uint64_t departed = a->departed, duplicated = a->counts.duplicated;
     clients_seal(p, e, frame, ++c->sends);
     if (e->blob)
         actor_send_large(a, p->id, e->peer, e->blob);
     else
         actor_send(a, p->id, e->peer, frame, e->size);
     blob_unref(&e->blob);
-    if (a->live->hosting->remote && a->departed == departed) client_unsent(c->client);
+    if (a->live->hosting->remote && a->departed == departed) client_unsent(c->client, e);
+    if (a->counts.duplicated != duplicated) client_doubled(c->client, e);
 }
 
 static struct alarm *alarm_of(struct live_clients *all, const struct live_client *c, const struct effect *e) {

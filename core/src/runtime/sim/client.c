@@ -38,7 +38,9 @@ static void carry_out(struct sim *s, struct sim_client *c) {
         if (e->kind == FX_SEND) {
             clients_seal(&p, e, frame, ++c->sends);
             if (s->heard) sim_hear(s, frame, e->size);
+            uint64_t duplicated = s->counts.duplicated;
             sim_send(s, p.id, e->peer, frame, e->size);
+            if (s->counts.duplicated != duplicated) client_doubled(c->client, e);
         } else if (e->kind == FX_TIMER) {
             sim_alarm(s, &c->alarms, p.id, 0, (uint32_t)e->a, clients_due(&p, e));
         } else if (e->kind == FX_NOTE) {
