@@ -306,9 +306,12 @@ QRT_API qrt_status qrt_client_wait(qrt_cluster *c, uint16_t client, const uint8_
  * does. The answer is the lock's token, in decimal: it is greater than all earlier tokens. */
 QRT_API qrt_status qrt_client_lock(qrt_cluster *c, uint16_t client, const uint8_t *name, size_t name_size,
                                    int64_t ttl_ns, int64_t timeout_ns, uint64_t *ticket);
-/* Ends one of these two operations now, with QRT_EFAILED, so that its client is free. A lock that it may have taken
- * expires. Any other ticket stays as it is. */
+/* Ends one of these two operations now, with QRT_EFAILED, so that its client is free. A lock that is granted later is
+ * released. Any other ticket stays as it is. */
 QRT_API qrt_status qrt_client_cancel(qrt_cluster *c, uint64_t ticket);
+/* Lists the held locks by name. The answer has, for each: u32 size, its name, u32 size, its holder's qrt_client_owner
+ * (empty: the leader does not know), u64 token, i64 ttl_ns, u32 waiting clients. */
+QRT_API qrt_status qrt_client_locks(qrt_cluster *c, uint16_t client, uint64_t *ticket);
 /* Begins the lock's ttl again. QRT_EFENCED: it has expired or was released. */
 QRT_API qrt_status qrt_client_renew(qrt_cluster *c, uint16_t client, uint64_t token, uint64_t *ticket);
 /* Releases the lock. QRT_ENOTFOUND: it had expired or was released. */

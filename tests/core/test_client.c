@@ -12,6 +12,7 @@
 #include "base/random.h"
 #include "check/linear/linear.h"
 #include "client/client.h"
+#include "components/machine/coordination.h"
 #include "components/machine/machine.h"
 #include "components/machine/session.h"
 
@@ -185,6 +186,8 @@ static void serve(struct world *w, const struct message *m) {
     } else if (r->operation == CLIENT_OPEN) {
         sessions_open(w->sessions, ++w->index);
         buffer_append(&reply, &w->index, sizeof w->index);
+    } else if (coordination_is(r->data, COORDINATION_LOCK)) {
+        buffer_append(&reply, &(struct lock_grant){.token = 1, .ttl_ns = 300 * MS}, sizeof(struct lock_grant));
     } else if (r->operation == CLIENT_WRITE) {
         serve_write(w, r, a, &reply);
     } else if (r->operation == CLIENT_RAW) {
@@ -710,6 +713,33 @@ static void test_client_rejects_forged_answers(void **unused) {
     world_free(w);
 }
 
+/* A write that was executed stays unknown, however many renewals of a lock cannot be sent beside it. The fake node
+ * has no queue for locks, like one of Quorate 0.5. */
+static void test_client_counts_no_renewal_as_a_copy(void **unused) {
+    (void)unused;
+    struct world *w = world_new(12);
+    world_client(w, 0, NULL, 0);
+    struct command put = {.operation = COMMAND_PUT, .key = bytes_text("k"), .value = bytes_text("v")};
+    struct client *c = w->clients[0];
+    struct client_io io = io_of(w, 0);
+    struct buffer lock = {0};
+    coordination_encode(&(struct coordination){COORDINATION_LOCK, lock_holder(1, 0), .ttl_ns = 300 * MS}, &lock);
+    assert_int_equal(client_submit(c, &io, CLIENT_COORDINATE, bytes_of(lock.data, lock.size), SECOND), QRT_OK);
+    carry_out(w, 0);
+    world_run(w, SECOND);
+    assert_int_equal(client_result(c)->outcome, HISTORY_OK);
+    io = io_of(w, 0);
+    client_call(c, &io, &(struct client_call){CLIENT_KEEPS, 1});
+    assert_int_equal(submit(w, CLIENT_WRITE, &put, SECOND), QRT_OK);
+    w->loss = 1;
+    w->unplugged = true;
+    world_run(w, 9 * SECOND);
+    assert_int_equal(w->applied, 1);
+    assert_int_equal(client_result(c)->outcome, HISTORY_UNKNOWN);
+    buffer_free(&lock);
+    world_free(w);
+}
+
 int main(void) {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_client_appends_exactly_once),
@@ -725,6 +755,7 @@ int main(void) {
         cmocka_unit_test(test_client_by_hand),
         cmocka_unit_test(test_client_by_hand_times_out),
         cmocka_unit_test(test_client_by_hand_knows_what_never_left),
+        cmocka_unit_test(test_client_counts_no_renewal_as_a_copy),
         cmocka_unit_test(test_client_rejects_forged_answers),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -13,6 +13,8 @@ static qrt_status submit(qrt_cluster *q, uint16_t client, enum feature feature, 
         return error_set(e, QRT_ERANGE, "a time to wait must not be negative: %lld ns", (long long)what->wait_ns);
     if (cluster_refuses(c, feature, e) || cluster_commands(c, COMMAND_GET, e)) return e->status;
     if (what->wait_ns == INT64_MAX && c->class->step) what->wait_ns = PATIENCE_NS;
+    if (what->kind == COORDINATION_LOCK || what->kind == COORDINATION_RENEW)
+        what->index = lock_holder(client, c->config.connection);
     cluster_judge_reset(c);
     coordination_encode(what, &request);
     qrt_status status = cluster_submit(c, client, CLIENT_COORDINATE, bytes_of(request.data, request.size), ticket, e);
@@ -59,6 +61,12 @@ QRT_API qrt_status qrt_client_lock(qrt_cluster *c, uint16_t client, const uint8_
                            (long long)ttl_ns);
     if (!status) what.rest = bytes_of(name, name_size);
     return handle_leave(&c->handle, status ? status : submit(c, client, FEATURE_LOCKS, &what, ticket));
+}
+
+QRT_API qrt_status qrt_client_locks(qrt_cluster *c, uint16_t client, uint64_t *ticket) {
+    ENTER(c);
+    struct coordination what = {.kind = COORDINATION_LIST};
+    return handle_leave(&c->handle, submit(c, client, FEATURE_LOCKS, &what, ticket));
 }
 
 static struct client_call call_holders(qrt_cluster *c, enum client_verb verb, uint64_t token) {

@@ -46,7 +46,9 @@ void blocking_begin(struct blocking *b, struct blocking_place p, int64_t retry_n
     b->parked = INT64_MIN;
     b->sent = p.io->now;
     if (c.wait_ns) *limit_ns = c.wait_ns < LIMIT_MAX_NS ? c.wait_ns : INT64_MAX;
-    c.wait_ns = 2 * b->period_ns;
+    b->queues = c.kind == COORDINATION_LOCK && c.index;
+    if (b->queues) c.kind = COORDINATION_QUEUE;
+    c.wait_ns = b->queues && b->once ? 0 : 2 * b->period_ns;
     if (blocking_may_end(b)) coordination_encode(&c, p.request);
     if (c.kind == COORDINATION_UNLOCK) holds_forget(p.holds, p.io, c.token);
     if (c.kind == COORDINATION_WAIT && p.io->history) p.io->history->waited = true;
@@ -82,7 +84,8 @@ static enum blocking_turn on_grant(struct blocking *b, struct blocking_place p, 
     if (reply->data.size != sizeof grant) return BLOCKING_SLEEPS; /* as if it were lost */
     memcpy(&grant, reply->data.data, sizeof grant);
     if (!b->released)
-        holds_grant(p.holds, p.io, c->kind == COORDINATION_LOCK ? QRT_LOCK_GRANTED : QRT_LOCK_RENEWED, &grant, b->sent);
+        holds_grant(p.holds, p.io, c->kind == COORDINATION_LOCK ? QRT_LOCK_GRANTED : QRT_LOCK_RENEWED, &grant, c->index,
+                    b->sent);
     c->token = grant.token;
     if (b->kind == COORDINATION_LOCK && p.io->now - b->sent > grant.ttl_ns / 2 && b->renewals++ < LATE_RENEWALS)
         return go_on(b, p, c, COORDINATION_RENEW);
@@ -95,10 +98,13 @@ static enum blocking_turn on_lock_reply(struct blocking *b, struct blocking_plac
     qrt_status status = (qrt_status)(int32_t)reply->status;
     if (status == QRT_ESESSION) return go_on(b, p, c, c->kind); /* a lock that the first try has taken expires */
     if (status == QRT_ECAS) b->parked = p.io->now;
-    if (status == QRT_ECAS) return b->once ? say_timeout(b, reply) : go_on(b, p, c, COORDINATION_WAIT_FREE);
-    if (status == QRT_EFENCED && b->kind == COORDINATION_LOCK) return go_on(b, p, c, COORDINATION_LOCK);
-    if (status != QRT_OK || c->kind == COORDINATION_UNLOCK) return BLOCKING_ENDS;
-    return c->kind == COORDINATION_WAIT_FREE ? go_on(b, p, c, COORDINATION_LOCK) : on_grant(b, p, c, reply);
+    if (status == QRT_ECAS && b->once) return say_timeout(b, reply);
+    if (status == QRT_ECAS) return go_on(b, p, c, b->queues ? COORDINATION_QUEUE : COORDINATION_WAIT_FREE);
+    if (status == QRT_EFENCED && b->kind == COORDINATION_LOCK)
+        return go_on(b, p, c, b->queues ? COORDINATION_QUEUE : COORDINATION_LOCK);
+    if (status != QRT_OK || c->kind == COORDINATION_UNLOCK || c->kind == COORDINATION_LIST) return BLOCKING_ENDS;
+    bool turn = c->kind == COORDINATION_QUEUE || c->kind == COORDINATION_WAIT_FREE;
+    return turn ? go_on(b, p, c, COORDINATION_LOCK) : on_grant(b, p, c, reply);
 }
 
 enum blocking_turn blocking_hear(struct blocking *b, struct blocking_place p, struct wire_client_reply *reply) {
@@ -106,6 +112,10 @@ enum blocking_turn blocking_hear(struct blocking *b, struct blocking_place p, st
     struct coordination c = asked(p.request);
     if (status == COORDINATION_WOKEN) return BLOCKING_ASKS;
     if (status == COORDINATION_PARKED) return on_parked(b, p, &c, reply);
+    if (status == QRT_EINVAL && c.kind == COORDINATION_QUEUE) {
+        b->queues = false;
+        return go_on(b, p, &c, COORDINATION_LOCK);
+    }
     if (status == QRT_EINVAL)
         say(reply, QRT_EUNSUPPORTED, "the leader runs an earlier release, which does not know this call: upgrade it");
     if (c.kind == COORDINATION_FENCED && (status == QRT_OK || status == QRT_ECAS || status == QRT_ENOTFOUND))
@@ -119,12 +129,21 @@ static bool is_told_to_wait(const struct blocking *b, int64_t now) {
 }
 
 bool blocking_overruns(struct blocking *b, const struct buffer *request, int64_t now, int64_t *more_ns) {
-    if (b->kind != COORDINATION_LOCK || asked(request).kind == COORDINATION_WAIT_FREE || !is_told_to_wait(b, now))
-        return false;
+    bool may = asked(request).index ? !b->once : is_told_to_wait(b, now); /* saved runs of 0.5 name no holder */
+    if (b->kind != COORDINATION_LOCK || !may) return false;
     b->once = true;
     b->parked = INT64_MIN;
     *more_ns = 2 * b->period_ns;
     return true;
+}
+
+bool blocking_undo(const struct buffer *request, struct coordination *undo) {
+    struct coordination c = asked(request);
+    if (c.kind == COORDINATION_RENEW)
+        *undo = (struct coordination){.kind = COORDINATION_UNLOCK, .token = c.token};
+    else
+        *undo = (struct coordination){.kind = COORDINATION_QUEUE, .index = c.index, .rest = c.rest};
+    return undo->token || c.wait_ns;
 }
 
 bool blocking_is(const struct blocking *b, const struct buffer *request, uint8_t kind, uint64_t token) {

@@ -2,7 +2,11 @@
  * sends it, and finds the node.
  *
  *   wait:  WAIT --parked--> WAIT ...
- *   lock:  LOCK --held--> WAIT_FREE --parked--> WAIT_FREE ... --free--> LOCK --granted late--> RENEW
+ *   lock:  QUEUE --parked--> QUEUE ... --its turn--> LOCK --granted late--> RENEW
+ *            ^-------------------held------------------'
+ *
+ * A leader of Quorate 0.5 has no queue, and a request without a holder does not use it. Then the client begins with
+ * LOCK, and waits with WAIT_FREE.
  *
  * A parked request is sent again every few retry_ns. That needs a confirmed read, so the client leaves a node that is
  * down or cut off as it does with any other request. */
@@ -14,6 +18,7 @@ struct blocking {      /* of one operation; plain data */
     uint8_t kind;      /* enum coordination_kind; 0: it is an ordinary operation */
     uint8_t renewals;  /* of a lock that was granted late */
     bool once;         /* it ends where it would wait */
+    bool queues;       /* it takes a lock through the leader's queue */
     bool released;     /* another client has released the lock that it renews */
     int64_t period_ns; /* after which a parked request is sent again */
     int64_t parked;    /* when a node last said that it must wait; INT64_MIN: never */
@@ -48,6 +53,9 @@ bool blocking_overruns(struct blocking *b, const struct buffer *request, int64_t
 bool blocking_is(const struct blocking *b, const struct buffer *request, uint8_t kind, uint64_t token);
 /* The operation's time is over. True: it was still told to wait, and *reply says so; else the nodes are at fault. */
 bool blocking_gives_up(const struct blocking *b, int64_t now, struct wire_client_reply *reply);
+/* An operation that queues has failed. False: it leaves nothing behind. Otherwise *undo gives back its place in the
+ * queue, or the lock that it has; undo->rest points into the request. */
+bool blocking_undo(const struct buffer *request, struct coordination *undo);
 /* Whether it may end at any time, as it leaves nothing that lasts. */
 static inline bool blocking_may_end(const struct blocking *b) {
     return b->kind == COORDINATION_WAIT || b->kind == COORDINATION_LOCK;

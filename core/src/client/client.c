@@ -66,16 +66,16 @@ struct exchange {
     uint32_t redirects; /* refusals followed since the last pause: two stale hints must not spin */
 };
 
-struct copies { /* of one request of an operation; invariant 7 */
-    uint32_t sent; /* they have left, or may have */
+struct copies {       /* of one request of an operation; invariant 7 */
+    uint32_t sent;    /* they have left, or may have */
     uint32_t refused; /* only for the history */
-    bool doubled; /* an injected fault has duplicated one */
+    bool doubled;     /* an injected fault has duplicated one */
 };
 
 struct operation {
     bool busy;
-    uint8_t kind;      /* enum client_operation */
-    uint8_t function;  /* enum command_operation; 0: no command */
+    uint8_t kind;     /* enum client_operation */
+    uint8_t function; /* enum command_operation; 0: no command */
     bool recorded;
     uint64_t number; /* in the history */
     int64_t invoked, deadline;
@@ -106,6 +106,7 @@ struct client {
     uint32_t generation; /* unknown outcomes and closed predecessors so far */
     struct exchange exchange;
     struct operation operation;
+    uint64_t abandoned; /* the last exchange that may still be granted a lock, although its operation has ended */
 
     struct buffer answer;
     struct buffer pages; /* of the scan under way: the results of its earlier reads */
@@ -259,7 +260,8 @@ static void exchange_end(struct client *c, struct client_io *io) {
 /* Pauses for a random time between an eighth and a quarter of retry_ns, so that refused clients do not retry
  * together. The first pauses for a lock are shorter, because most transactions end sooner. */
 static void exchange_pause(struct client *c, struct client_io *io) {
-    int64_t least = c->work.retry_ns / (c->txn_client && !c->operation.copies.sent ? 128 >> c->txn_client->waits : 8) + 1;
+    int64_t least =
+        c->work.retry_ns / (c->txn_client && !c->operation.copies.sent ? 128 >> c->txn_client->waits : 8) + 1;
     c->exchange.pausing = true;
     c->exchange.redirects = 0;
     outbox_timer(io->out, TIMER_RESEND, random_between(&c->timing, least, 2 * least));
@@ -335,6 +337,25 @@ static void renewals_hear(struct client *c, struct client_io *io, const struct m
     else if (m->from == c->seat.leader)
         c->seat.leader = node_is_known(c, r->leader) ? r->leader : node_other_than(c, m->from);
     holds_hear(&c->work.holds, io, r, c->work.retry_ns);
+}
+
+/* ---- locks that the user no longer wants ---- */
+
+/* If these requests are lost, the place and the lock expire. */
+static void lock_abandon(struct client *c, struct client_io *io) {
+    struct coordination undo;
+    if (c->exchange.operation == CLIENT_WRITE) c->abandoned = c->exchange.number;
+    if (!blocking_undo(&c->operation.request, &undo)) return;
+    holds_forget(&c->work.holds, io, undo.token);
+    holds_send(io, c->exchange.target, c->exchange.number, &undo);
+}
+
+static void lock_give_back(struct client *c, struct client_io *io, const struct message *m) {
+    const struct wire_client_reply *r = &m->as.client_reply;
+    struct lock_grant grant;
+    if (r->status != QRT_OK || r->data.size != sizeof grant) return;
+    memcpy(&grant, r->data.data, sizeof grant);
+    holds_send(io, m->from, c->abandoned, &(struct coordination){.kind = COORDINATION_UNLOCK, .token = grant.token});
 }
 
 /* ---- history ---- */
@@ -421,6 +442,7 @@ static void operation_end(struct client *c, struct client_io *io, enum history_o
     struct bytes data = reply ? reply->data : (struct bytes){0};
     if (txn_client_transacts(c->txn_client)) data = txn_client_answer(c->txn_client, request_of(c));
     if (txn_client_transacts(c->txn_client) && status == QRT_ECONFLICT) c->tries.refused = c->txn_client->id;
+    if (c->operation.blocking.queues && outcome != HISTORY_OK) lock_abandon(c, io);
     exchange_end(c, io);
     outbox_timer(io->out, TIMER_DEADLINE, INT64_MAX);
     history_end(c, io, outcome, history_status(&c->operation, status, reply), data);
@@ -937,6 +959,7 @@ uint64_t client_fingerprint(const struct client *c) {
     };
     uint64_t hash = c->retired ? c->seen_hash : tree_fingerprint(&c->work.seen);
     if (c->apart) hash = hash_fold(hash, c->seat.reader);
+    if (c->abandoned) hash = hash_fold(hash, c->abandoned);
     if (c->left) hash = hash_fold(hash, c->left);
     hash = holds_fold(routes_fingerprint(&c->routes, hash), &c->work.holds);
     if (c->work.own) hash = hash_fold(hash, c->role->fingerprint(c->work.own));
@@ -972,6 +995,7 @@ void client_message(struct client *c, struct client_io *io, const struct message
         renewals_hear(c, io, m);
         return;
     }
+    if (c->abandoned && r->number == c->abandoned) return lock_give_back(c, io, m);
     if (is_sharded(c) && m->group != c->routes.group) { /* late, or an answer to routes_ask */
         bool current = c->exchange.operation && r->number == c->exchange.number;
         if (current && routes_hear(&c->routes, slot_wanted(c), m)) operation_send(c, io);
@@ -1078,7 +1102,8 @@ static bool is_busy_with(const struct client *c, uint8_t kind, uint64_t token) {
 bool client_is_called(const struct client *c, uint64_t ticket, const struct client_call *call) {
     if (call->verb == CLIENT_FORGETS && is_busy_with(c, COORDINATION_RENEW, call->number)) return true;
     if (call->verb == CLIENT_LOOKS && is_busy_with(c, COORDINATION_UNLOCK, call->number)) return true;
-    if (call->verb != CLIENT_CANCELS) return holds_until(&c->work.holds, call->number) != INT64_MIN;
+    if (call->verb != CLIENT_CANCELS && call->verb != CLIENT_DENIES)
+        return holds_until(&c->work.holds, call->number) != INT64_MIN;
     return ticket == call->number && c->operation.busy && blocking_may_end(&c->operation.blocking);
 }
 
@@ -1086,6 +1111,7 @@ void client_call(struct client *c, struct client_io *io, struct client_call *cal
     int64_t until = holds_until(&c->work.holds, call->number);
     switch ((enum client_verb)call->verb) {
     case CLIENT_CANCELS: operation_end(c, io, HISTORY_FAILED, QRT_EFAILED, NULL); break;
+    case CLIENT_DENIES: operation_end(c, io, HISTORY_FAILED, QRT_EDENIED, &(struct wire_client_reply){0}); break;
     case CLIENT_LOOKS:
         call->until = until > call->until ? until : call->until;
         call->releasing |= is_busy_with(c, COORDINATION_UNLOCK, call->number);

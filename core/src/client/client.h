@@ -48,6 +48,7 @@ struct client_result { /* of the last manual operation */
 
 enum client_verb {
     CLIENT_CANCELS = 1, /* number: the ticket of an operation that blocks, which ends now */
+    CLIENT_DENIES = 6,  /* the same, because the nodes refuse the key */
     /* number: the token of a lock */
     CLIENT_LOOKS = 2, /* changes nothing in the client */
     CLIENT_KEEPS = 3,

@@ -13,6 +13,7 @@
 
 struct hold {
     struct lock_grant grant;
+    uint64_t holder; /* renewals repeat it, as snapshots do not have it */
     int64_t until;
     int64_t next;  /* when to renew it, or to forget it */
     int64_t asked; /* when the renewal left that has no answer yet */
@@ -41,7 +42,8 @@ static int64_t resend_after(const struct hold *hold, int64_t retry_ns) {
     return hold->grant.ttl_ns / RESENDS < retry_ns ? hold->grant.ttl_ns / RESENDS : retry_ns;
 }
 
-void holds_grant(struct holds *h, struct client_io *io, uint8_t how, const struct lock_grant *grant, int64_t sent) {
+void holds_grant(struct holds *h, struct client_io *io, uint8_t how, const struct lock_grant *grant, uint64_t holder,
+                 int64_t sent) {
     struct hold *hold = find(h, grant->token);
     int64_t until = sent + grant->ttl_ns; /* invariant 1 */
     if (hold && hold->until >= until) return;
@@ -50,7 +52,7 @@ void holds_grant(struct holds *h, struct client_io *io, uint8_t how, const struc
         hold = &h->all[h->count++];
         hold->kept = false;
     }
-    *hold = (struct hold){.grant = *grant, .until = until, .asked = NOT_ASKED, .kept = hold->kept};
+    *hold = (struct hold){.grant = *grant, .holder = holder, .until = until, .asked = NOT_ASKED, .kept = hold->kept};
     hold->next = renewal_due(hold);
     outbox_note(io->out, QRT_KIND_LOCK, how, 0, grant->token, 0, (uint64_t)until, grant->name);
     set_timer(h, io);
@@ -86,12 +88,12 @@ bool holds_unanswered(const struct holds *h, int64_t now) {
     return false;
 }
 
-static void send_renewal(struct client_io *io, uint16_t node, uint64_t token) {
+void holds_send(struct client_io *io, uint16_t node, uint64_t number, const struct coordination *c) {
     struct message m = {.kind = WIRE_CLIENT_REQUEST};
     struct buffer command = {0};
-    coordination_encode(&(struct coordination){.kind = COORDINATION_RENEW, .token = token}, &command);
-    m.as.client_request.number = HOLDS_NUMBER | (uint64_t)io->now; /* invariant 2 */
-    m.as.client_request.operation = CLIENT_WRITE;
+    coordination_encode(c, &command);
+    m.as.client_request.number = number;
+    m.as.client_request.operation = c->kind == COORDINATION_QUEUE ? CLIENT_READ : CLIENT_WRITE;
     m.as.client_request.data = bytes_of(command.data, command.size);
     outbox_send(io->out, node, &m, 0, 0, 0);
     buffer_free(&command);
@@ -102,7 +104,8 @@ void holds_renew(struct holds *h, struct client_io *io, uint16_t node, int64_t r
         struct hold *hold = &h->all[i];
         if (hold->next > io->now) continue;
         if (hold->kept) {
-            send_renewal(io, node, hold->grant.token);
+            struct coordination c = {.kind = COORDINATION_RENEW, .index = hold->holder, .token = hold->grant.token};
+            holds_send(io, node, HOLDS_NUMBER | (uint64_t)io->now, &c); /* invariant 2 */
             hold->asked = io->now;
             hold->next = io->now + resend_after(hold, retry_ns);
         } else if (hold->until > io->now) {
@@ -133,7 +136,7 @@ void holds_hear(struct holds *h, struct client_io *io, const struct wire_client_
     if (!reply->data.size || reply->data.size > sizeof grant || sent > io->now) return;
     memcpy(&grant, reply->data.data, reply->data.size);
     const struct hold *hold = find(h, grant.token);
-    if (hold && status == QRT_OK) holds_grant(h, io, QRT_LOCK_RENEWED, &hold->grant, sent);
+    if (hold && status == QRT_OK) holds_grant(h, io, QRT_LOCK_RENEWED, &hold->grant, hold->holder, sent);
     if (status == QRT_EFENCED) holds_forget(h, io, grant.token);
 }
 

@@ -26,12 +26,15 @@ struct holds holds_clone(const struct holds *h);
 uint64_t holds_fold(uint64_t hash, const struct holds *h);
 
 /* A request that began at `sent` was granted. how: QRT_LOCK_GRANTED or QRT_LOCK_RENEWED. */
-void holds_grant(struct holds *h, struct client_io *io, uint8_t how, const struct lock_grant *grant, int64_t sent);
+void holds_grant(struct holds *h, struct client_io *io, uint8_t how, const struct lock_grant *grant, uint64_t holder,
+                 int64_t sent);
 void holds_forget(struct holds *h, struct client_io *io, uint64_t token); /* before the lock is released */
 int64_t holds_until(const struct holds *h, uint64_t token);               /* INT64_MIN: it has no such lock */
 /* io: may be NULL directly after the grant, or to stop keeping it. */
 void holds_keep(struct holds *h, struct client_io *io, uint64_t token, bool keep);
 
+/* Sends a command once, without a session, beside the client's operation. */
+void holds_send(struct client_io *io, uint16_t node, uint64_t number, const struct coordination *c);
 /* At HOLDS_TIMER: whether a renewal has had no answer, so that the next should go to another node. */
 bool holds_unanswered(const struct holds *h, int64_t now);
 void holds_renew(struct holds *h, struct client_io *io, uint16_t node, int64_t retry_ns);

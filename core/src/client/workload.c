@@ -452,11 +452,6 @@ static struct bytes draw_delta(struct random *r, struct scratch *s) {
     return scratch_print(s, "%" PRId64, random_chance(r, 0.25) ? -size : size);
 }
 
-size_t lock_owner(uint16_t client, uint64_t connection, char out[LOCK_OWNER_MAX]) {
-    if (!connection) return text_format(out, LOCK_OWNER_MAX, "c%u", client);
-    return text_format(out, LOCK_OWNER_MAX, "c%u@%016" PRIx64, client, connection);
-}
-
 void workload_draw(const struct workload *w, struct random *r, uint16_t client, uint64_t *written,
                    const struct tree *seen, struct workload_draw *draw) {
     struct command *c = &draw->command;

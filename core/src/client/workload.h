@@ -11,7 +11,7 @@
 #include "base/memory.h"
 #include "base/random.h"
 #include "base/status.h"
-#include "components/machine/command.h"
+#include "components/machine/coordination.h"
 #include "components/machine/tree.h"
 
 #define WORKLOAD_MIX_MAX 12
@@ -51,6 +51,7 @@ struct workload {
     uint8_t transactions; /* enum workload_transactions: instead of the mix (client/roles/txn_workload.h) */
     uint32_t waiters;     /* this many of the clients wait for changes, instead of the mix */
     int64_t ttl_ns;       /* the other clients take locks with this ttl, and write with their tokens; 0: they do not */
+    bool unqueued;        /* they do not queue for locks, as in the saved runs of Quorate 0.5 */
     uint16_t commands, queries; /* for the user's own machine: how many texts there are of each */
     char texts[WORKLOAD_TEXTS_MAX];
 };
@@ -84,11 +85,6 @@ uint8_t workload_reading(const struct workload *w, struct random *r);
 
 uint8_t workload_operation(const struct workload *w, struct random *r); /* draws one of the mix */
 uint64_t workload_key(const struct workload *w, struct random *r);      /* draws the number of a key */
-
-/* The owner under which a client (its number, without QRT_CLIENT) takes locks: "c1". On a connection to nodes by hand,
- * every program has a c1, so the connection's random number follows: "c1@5f0c...". Returns its length. */
-#define LOCK_OWNER_MAX 32
-size_t lock_owner(uint16_t client, uint64_t connection, char out[LOCK_OWNER_MAX]);
 
 /* A drawn command; its bytes point into scratch or into what the client saw. */
 struct workload_draw {

@@ -256,7 +256,7 @@ struct cluster *cluster_new_with(const char *protocol, const qrt_option *setting
     c->config.old_aims = extras->old_aims;
     c->config.hosting = extras->hosting;
     c->config.place = extras->place;
-    if (extras->remote) c->config.connection = (uint64_t)c->config.options.seed | 1; /* such a seed is random */
+    if (extras->remote) c->config.connection = ((uint64_t)c->config.options.seed | 1) << 16; /* a random seed */
     c->remote = extras->remote;
     if (protocol_is_program(c->config.protocol))
         program_choose_files(c->protocol_options,

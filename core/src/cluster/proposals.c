@@ -323,6 +323,10 @@ qrt_status cluster_result(struct cluster *c, uint64_t ticket, qrt_result *result
         p->inner = 0;
     }
     if (!p->inner && t.status == QRT_EFULL) p->pause = cluster_now(c) + FULL_PAUSE_NS;
+    if (!t.done && c->remote && denied(c, &(struct error){0})) { /* a wait may have no other end */
+        c->class->call_clients(c->runtime, &(struct client_call){CLIENT_DENIES, p->inner});
+        c->class->ticket(c->runtime, p->inner, &t, &data);
+    }
     if (!t.done || !p->inner) return QRT_MORE;
     /* Live, all that is answered within a burst has the time of its beginning. */
     int64_t latency = t.answered > p->made ? t.answered - p->made : 0;
@@ -340,6 +344,7 @@ qrt_status cluster_result(struct cluster *c, uint64_t ticket, qrt_result *result
                     t.status == QRT_ETIMEOUT || t.status == QRT_EUNSUPPORTED ||
                     (t.status == QRT_EFAILED && t.node < QRT_CLIENT);
     if (says_why && data.size) error_set(e, t.status, "%.*s", (int)data.size, (const char *)data.data);
+    if (t.status == QRT_EDENIED && !data.size) denied(c, e);
     if (t.unsent && c->remote) say_unsent(c, &t, e);
     note_told(c, p, ticket, data.size);
     return QRT_OK;

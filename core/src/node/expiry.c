@@ -23,11 +23,12 @@
 #define DUE_KEY_SIZE 16
 #define TIMER_UNKNOWN INT64_MIN
 
-struct expiry {         /* all times are of the node's monotonic clock */
-    uint64_t term;      /* in which this node leads; 0: it does not, and the trees are empty */
-    struct tree due_of; /* u64 token -> its key in `due` */
-    struct tree due;    /* the time, in the order of bytes, and the token */
-    int64_t timer;      /* for which EXPIRY_TIMER is set */
+struct expiry {          /* all times are of the node's monotonic clock */
+    uint64_t term;       /* in which this node leads; 0: it does not, and no lock is due */
+    struct tree due_of;  /* u64 token -> its key in `due` */
+    struct tree due;     /* the time, in the order of bytes, and the token */
+    int64_t timer;       /* for which EXPIRY_TIMER is set */
+    struct tree holders; /* u64 token -> u64 holder, from the entries that this node has applied; in no snapshot */
 };
 
 static struct lock_table *table_of(const struct instance *in) {
@@ -77,7 +78,7 @@ static void begin_term(const struct host *h, struct instance *in, uint64_t term)
     struct held_lock lock;
     tree_free(&x->due);
     tree_free(&x->due_of);
-    *x = (struct expiry){.term = term, .timer = x->timer};
+    *x = (struct expiry){.term = term, .timer = x->timer, .holders = x->holders};
     tree_seek(&table_of(in)->by_token, (struct bytes){0}, &cursor);
     while (term && lock_table_next(&cursor, &lock)) count_from_now(h, x, &lock);
 }
@@ -129,15 +130,26 @@ qrt_status expiry_execute(struct host *h, struct instance *in, struct entry *ent
     if (!coordination_decode(entry->data, &c)) return QRT_EINVAL;
     if (c.kind == COORDINATION_FENCED) return pass_fence(t, &c, entry);
     bool ends = c.kind == COORDINATION_UNLOCK || c.kind == COORDINATION_EXPIRE;
-    if (ends && in->waits && lock_table_find(t, c.token, &lock))
-        waits_wake(h, in, COORDINATION_WAIT_FREE, lock.name, entry->index);
+    if (ends && in->waits && lock_table_find(t, c.token, &lock)) waits_lock_ends(h, in, lock.name, entry->index);
     qrt_status status = lock_table_apply(t, entry->index, &c, &in->reply);
-    if (status != QRT_OK || !in->expiry->term) return status;
-    if (ends)
-        forget_token(in->expiry, c.token);
-    else if (lock_table_find(t, c.kind == COORDINATION_LOCK ? t->last_token : c.token, &lock))
-        count_from_now(h, in->expiry, &lock);
-    return status;
+    if (status != QRT_OK) return status;
+    uint64_t token = c.kind == COORDINATION_LOCK ? t->last_token : c.token;
+    if (ends) {
+        forget_token(in->expiry, token);
+        tree_delete(&in->expiry->holders, bytes_of(&token, sizeof token));
+        return QRT_OK;
+    }
+    if (c.index) tree_put(&in->expiry->holders, bytes_of(&token, sizeof token), bytes_of(&c.index, sizeof c.index));
+    if (c.kind == COORDINATION_LOCK && in->waits) waits_lock_granted(h, in, &c);
+    if (in->expiry->term && lock_table_find(t, token, &lock)) count_from_now(h, in->expiry, &lock);
+    return QRT_OK;
+}
+
+size_t expiry_owner(const struct expiry *x, uint64_t token, char out[LOCK_OWNER_MAX]) {
+    struct bytes holder;
+    if (!x || !tree_get(&x->holders, bytes_of(&token, sizeof token), &holder)) return 0;
+    struct reader r = reader_of(holder);
+    return lock_holder_owner(read_u64(&r), out);
 }
 
 /* ---- opening the table: invariant 3 ---- */
@@ -155,8 +167,11 @@ bool expiry_opens(struct instance *in, const struct entry *entry) {
     bool ours = bytes_equal(read_bytes(&r), bytes_text(WITH_LOCKS));
     uint64_t life = read_u64(&r), epoch = read_u64(&r);
     if (!ours || r.failed || !in->machine->locks) return false;
+    struct tree holders = {0}; /* the first requests for locks may each bring such an entry */
+    if (in->expiry) tree_clone(&holders, &in->expiry->holders);
     lock_table_open(table_of(in), life, epoch);
     expiry_load(in);
+    in->expiry->holders = holders;
     return true;
 }
 
@@ -184,6 +199,7 @@ void expiry_free(struct expiry **x) {
     if (!*x) return;
     tree_free(&(*x)->due);
     tree_free(&(*x)->due_of);
+    tree_free(&(*x)->holders);
     free(*x);
     *x = NULL;
 }
@@ -193,9 +209,11 @@ struct expiry *expiry_clone(const struct expiry *x) {
     struct expiry *to = mem_copy(x, sizeof *x);
     tree_clone(&to->due, &x->due);
     tree_clone(&to->due_of, &x->due_of);
+    tree_clone(&to->holders, &x->holders);
     return to;
 }
 
 uint64_t expiry_fold(uint64_t hash, const struct expiry *x) {
+    if (x && x->holders.count) hash = hash_fold(hash, tree_fingerprint(&x->holders));
     return x ? hash_fold(hash_fold(hash, x->term), tree_fingerprint(&x->due)) : hash;
 }

@@ -11,6 +11,9 @@ void expiry_free(struct expiry **x);
 struct expiry *expiry_clone(const struct expiry *x);
 uint64_t expiry_fold(uint64_t hash, const struct expiry *x);
 
+/* Who holds the lock, as lock_owner says it. Returns the length; 0: this node does not know. */
+size_t expiry_owner(const struct expiry *x, uint64_t token, char out[LOCK_OWNER_MAX]);
+
 /* Appends the data of the ENTRY_MACHINE that calls lock_table_open. */
 void expiry_opening(uint64_t life, uint64_t epoch, struct buffer *out);
 /* Applies an ENTRY_MACHINE if it is such an entry. */

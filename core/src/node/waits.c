@@ -18,7 +18,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "components/machine/lock_table.h"
+#include "node/expiry.h"
+#include "node/lock_queue.h"
 #include "protocol/coordination.h"
 
 #define CHANGES_MAX 8192u
@@ -42,11 +43,13 @@ struct waits {
     uint64_t count;     /* of all changes so far */
     struct tree parked; /* u8 kind, u32 size, key, u16 client -> struct parked_wait */
     int64_t swept;
+    struct lock_queue queue;
 };
 
 void waits_free(struct waits **w) {
     if (!*w) return;
     tree_free(&(*w)->parked);
+    lock_queue_free(&(*w)->queue);
     free((*w)->changes);
     free(*w);
     *w = NULL;
@@ -58,12 +61,15 @@ struct waits *waits_clone(const struct waits *w) {
     size_t kept = w->count < CHANGES_MAX ? (size_t)w->count : CHANGES_MAX;
     to->changes = mem_copy_array(w->changes, kept, &to->capacity, sizeof *w->changes);
     tree_clone(&to->parked, &w->parked);
+    to->queue = lock_queue_clone(&w->queue);
     return to;
 }
 
 /* The changes follow from the log. */
 uint64_t waits_fold(uint64_t hash, const struct waits *w) {
-    return w ? hash_fold(hash_fold(hash_fold(hash, w->known_after), w->count), tree_fingerprint(&w->parked)) : hash;
+    if (!w) return hash;
+    hash = hash_fold(hash_fold(hash_fold(hash, w->known_after), w->count), tree_fingerprint(&w->parked));
+    return lock_queue_fold(hash, &w->queue);
 }
 
 /* ---- what has changed ---- */
@@ -113,8 +119,12 @@ static void sweep(struct waits *w, int64_t now) {
     w->swept = now;
 }
 
+static int64_t parked_until(const struct host *h, const struct coordination *c) {
+    return h->mono + (c->wait_ns < PARKED_MAX_NS ? c->wait_ns : PARKED_MAX_NS);
+}
+
 static qrt_status park(const struct host *h, struct waits *w, struct asker who, const struct coordination *c) {
-    struct parked_wait p = {who.number, h->mono + (c->wait_ns < PARKED_MAX_NS ? c->wait_ns : PARKED_MAX_NS)};
+    struct parked_wait p = {who.number, parked_until(h, c)};
     struct buffer place = place_of(c->kind, c->rest, who.client);
     if (h->mono - w->swept > SWEEP_NS) sweep(w, h->mono);
     if (w->parked.count < PARKED_MAX) tree_put(&w->parked, bytes_of(place.data, place.size), bytes_of(&p, sizeof p));
@@ -122,9 +132,12 @@ static qrt_status park(const struct host *h, struct waits *w, struct asker who, 
     return COORDINATION_PARKED;
 }
 
-void waits_wake(const struct host *h, struct instance *in, uint8_t kind, struct bytes key, uint64_t index) {
+static void wake(const struct host *h, struct instance *in, struct asker who, uint64_t index) {
+    service_answer(in, who, &(struct answer){.status = COORDINATION_WOKEN, .leader = h->config.node, .index = index});
+}
+
+static void wake_all(const struct host *h, struct instance *in, uint8_t kind, struct bytes key, uint64_t index) {
     if (!in->waits->parked.count) return;
-    struct answer a = {.status = COORDINATION_WOKEN, .leader = h->config.node, .index = index};
     struct buffer place = place_of(kind, key, 0);
     for (struct asker who;;) {
         struct tree_cursor cursor;
@@ -138,10 +151,60 @@ void waits_wake(const struct host *h, struct instance *in, uint8_t kind, struct 
         memcpy(&who.client, found.data + shared, sizeof who.client);
         memcpy(&p, stored.data, sizeof p);
         who.number = p.number;
-        if (p.until > h->mono) service_answer(in, who, &a);
+        if (p.until > h->mono) wake(h, in, who, index);
         tree_delete(&in->waits->parked, bytes_of(place.data, place.size));
     }
     buffer_free(&place);
+}
+
+/* ---- locks ---- */
+
+static bool lock_is_held(const struct instance *in, struct bytes name) {
+    return lock_table_holds(in->machine->locks(in->machine_state), name);
+}
+
+static void wake_first(const struct host *h, struct instance *in, struct bytes name, uint64_t index) {
+    struct asker first;
+    if (lock_queue_call(&in->waits->queue, name, h->mono, &first)) wake(h, in, first, index);
+}
+
+static qrt_status line_up(const struct host *h, struct instance *in, struct asker who, const struct coordination *c) {
+    bool held = lock_is_held(in, c->rest);
+    bool turn = lock_queue_ask(&in->waits->queue, who, c, held, h->mono, parked_until(h, c));
+    if (!held) wake_first(h, in, c->rest, in->applied); /* the waiter ahead of it may have left */
+    return turn ? QRT_OK : COORDINATION_PARKED;
+}
+
+void waits_lock_ends(const struct host *h, struct instance *in, struct bytes name, uint64_t index) {
+    wake_first(h, in, name, index);
+    wake_all(h, in, COORDINATION_WAIT_FREE, name, index);
+}
+
+void waits_lock_granted(const struct host *h, struct instance *in, const struct coordination *lock) {
+    lock_queue_granted(&in->waits->queue, lock, h->mono);
+}
+
+static qrt_status list_locks(const struct host *h, struct instance *in) {
+    const struct lock_table *t = in->machine->locks(in->machine_state);
+    struct tree by_name = {0};
+    struct tree_cursor cursor;
+    struct held_lock lock;
+    tree_seek(&t->by_token, (struct bytes){0}, &cursor);
+    while (lock_table_next(&cursor, &lock)) tree_put(&by_name, lock.name, bytes_of(&lock.token, sizeof lock.token));
+    tree_seek(&by_name, (struct bytes){0}, &cursor);
+    for (struct bytes name, stored; tree_next(&cursor, &name, &stored);) {
+        char owner[LOCK_OWNER_MAX];
+        uint32_t waiters = in->waits ? lock_queue_length(&in->waits->queue, name, h->mono) : 0;
+        memcpy(&lock.token, stored.data, sizeof lock.token);
+        lock_table_find(t, lock.token, &lock);
+        append_string(&in->reply, name);
+        append_string(&in->reply, bytes_of(owner, expiry_owner(in->expiry, lock.token, owner)));
+        buffer_append(&in->reply, &lock.token, sizeof lock.token);
+        buffer_append(&in->reply, &lock.ttl_ns, sizeof lock.ttl_ns);
+        buffer_append(&in->reply, &waiters, sizeof waiters);
+    }
+    tree_free(&by_name);
+    return QRT_OK;
 }
 
 /* ---- the interface ---- */
@@ -161,13 +224,14 @@ static qrt_status get(struct instance *in, struct bytes key) {
 bool waits_answer(struct host *h, struct instance *in, struct asker who, struct bytes request, qrt_status *status) {
     struct coordination c;
     if (!coordination_decode(request, &c) || c.kind > COORDINATION_WAIT_FREE || !waits_served(in)) return false;
-    if (!in->waits)
+    if (!in->waits && c.kind != COORDINATION_LIST)
         in->waits = mem_copy(&(struct waits){.known_after = in->applied, .swept = h->mono}, sizeof *in->waits);
     if (c.kind == COORDINATION_WAIT)
         *status = may_have_changed(in, c.rest, c.index) ? get(in, c.rest) : park(h, in->waits, who, &c);
+    else if (c.kind == COORDINATION_WAIT_FREE)
+        *status = lock_is_held(in, c.rest) ? park(h, in->waits, who, &c) : QRT_OK;
     else
-        *status =
-            lock_table_holds(in->machine->locks(in->machine_state), c.rest) ? park(h, in->waits, who, &c) : QRT_OK;
+        *status = c.kind == COORDINATION_QUEUE ? line_up(h, in, who, &c) : list_locks(h, in);
     return true;
 }
 
@@ -178,5 +242,5 @@ void waits_applied(struct host *h, struct instance *in, const struct entry *entr
         coordination_errs(in->protocol, h->config.bugs, h->config.acts, BUG_WAIT_MISSES_DELETE))
         return;
     remember_change(in->waits, c.key, entry->index);
-    waits_wake(h, in, COORDINATION_WAIT, c.key, entry->index);
+    wake_all(h, in, COORDINATION_WAIT, c.key, entry->index);
 }

@@ -10,9 +10,10 @@ uint64_t waits_fold(uint64_t hash, const struct waits *w);
 
 /* Whether the instance takes the commands of components/machine/coordination.h. */
 bool waits_served(const struct instance *in);
-/* Answers a confirmed read into *status and in->reply. False: the read is not a wait. */
+/* Answers a confirmed read into *status and in->reply. False: it is a read for the machine. */
 bool waits_answer(struct host *h, struct instance *in, struct asker who, struct bytes request, qrt_status *status);
 /* The machine has executed that entry without an error. */
 void waits_applied(struct host *h, struct instance *in, const struct entry *entry);
-/* Tells the clients whose parked requests have that kind and that key or name to ask again. Needs in->waits. */
-void waits_wake(const struct host *h, struct instance *in, uint8_t kind, struct bytes key, uint64_t index);
+/* These need in->waits. The entry of that index is about to end the lock, unless it is a void expiry. */
+void waits_lock_ends(const struct host *h, struct instance *in, struct bytes name, uint64_t index);
+void waits_lock_granted(const struct host *h, struct instance *in, const struct coordination *lock);

@@ -1,5 +1,9 @@
 #include "components/machine/coordination.h"
 
+#include <inttypes.h>
+
+#include "base/text.h"
+
 #define HEAD_SIZE 33u
 
 bool coordination_decode(struct bytes data, struct coordination *c) {
@@ -30,4 +34,13 @@ void coordination_encode(const struct coordination *c, struct buffer *out) {
 struct bytes coordination_unfenced(struct bytes data) {
     struct coordination c;
     return coordination_decode(data, &c) && c.kind == COORDINATION_FENCED ? c.rest : data;
+}
+
+size_t lock_owner(uint16_t client, uint64_t connection, char out[LOCK_OWNER_MAX]) {
+    if (!connection) return text_format(out, LOCK_OWNER_MAX, "c%u", client);
+    return text_format(out, LOCK_OWNER_MAX, "c%u@%016" PRIx64, client, connection);
+}
+
+size_t lock_holder_owner(uint64_t holder, char out[LOCK_OWNER_MAX]) {
+    return lock_owner((uint16_t)(holder % QRT_CLIENT), holder >> 16 << 16, out);
 }

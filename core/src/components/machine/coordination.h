@@ -2,7 +2,7 @@
  *
  *   u8 kind, u64 index, u64 token, i64 ttl_ns, i64 wait_ns, the rest
  *
- * A field that a kind does not name is 0. */
+ * A field that a kind does not name is 0. The index of a LOCK or a RENEW may be a holder, which the machine ignores. */
 #pragma once
 
 #include "base/status.h"
@@ -10,6 +10,11 @@
 
 /* Crosses wire and disk. Other commands do not begin with these bytes. */
 enum coordination_kind {
+    /* A read -> for each held lock, by name: its name and its owner as strings, u64 token, i64 ttl_ns, u32 waiters. */
+    COORDINATION_LIST = 94,
+    /* A read. rest: the name of a lock; index: a holder. QRT_OK if the lock is free and no waiter is ahead; otherwise
+     * COORDINATION_PARKED. The client keeps its place for wait_ns, so with 0 it leaves. */
+    COORDINATION_QUEUE = 95,
     /* A read. rest: a key. It is answered like a get if the key may have changed after `index`. Otherwise the node
      * answers COORDINATION_PARKED, and remembers the request for wait_ns. */
     COORDINATION_WAIT = 96,
@@ -45,10 +50,23 @@ struct coordination {
 };
 
 static inline bool coordination_begins(struct bytes data) {
-    return data.size && data.data[0] >= COORDINATION_WAIT && data.data[0] <= COORDINATION_LAST;
+    return data.size && data.data[0] >= COORDINATION_LIST && data.data[0] <= COORDINATION_LAST;
+}
+static inline bool coordination_is(struct bytes data, enum coordination_kind kind) {
+    return data.size && data.data[0] == kind;
 }
 bool coordination_decode(struct bytes data, struct coordination *c);
 /* Replaces the buffer's content, into which c->rest may point. */
 void coordination_encode(const struct coordination *c, struct buffer *out);
 /* The write within a COORDINATION_FENCED; any other bytes as they are. */
 struct bytes coordination_unfenced(struct bytes data);
+
+/* The owner under which a client (its number, without QRT_CLIENT) takes locks: "c1". On a connection to nodes by hand,
+ * every program has a c1, so the connection's random number follows: "c1@5f0c...". Returns its length. */
+#define LOCK_OWNER_MAX 32
+size_t lock_owner(uint16_t client, uint64_t connection, char out[LOCK_OWNER_MAX]);
+/* A holder is an owner as one number, which is never 0. The low 16 bits of a connection's number are free for that. */
+static inline uint64_t lock_holder(uint16_t client, uint64_t connection) {
+    return connection | QRT_CLIENT | client;
+}
+size_t lock_holder_owner(uint64_t holder, char out[LOCK_OWNER_MAX]);

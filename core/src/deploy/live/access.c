@@ -18,6 +18,7 @@
 #include <zmq.h>
 
 #include "base/hash.h"
+#include "components/machine/coordination.h"
 #include "deploy/live/join.h"
 #include "deploy/live/locks.h"
 #include "protocol/message.h"
@@ -247,8 +248,10 @@ static void refuse(struct actor *a, const struct caller *c, const struct message
     buffer_free(&frame);
 }
 
-static bool reads(uint8_t operation) {
-    return operation == CLIENT_READ || operation == CLIENT_STALE || operation == CLIENT_CONFIRM;
+/* A place in the queue of a lock holds other clients up, so it counts as a write. */
+static bool reads(const struct actor *a, const struct wire_client_request *r) {
+    if (a->live->config.machine->locks && coordination_is(r->data, COORDINATION_QUEUE)) return false;
+    return r->operation == CLIENT_READ || r->operation == CLIENT_STALE || r->operation == CLIENT_CONFIRM;
 }
 
 /* Checks a client's frame and rewrites its sender to the alias, in place. False: the frame is invalid or not
@@ -259,7 +262,7 @@ static bool admit_client(struct actor *a, const struct caller *c, struct arrival
     if (!wire_decode(in->frame, a->live->net.cluster_id, &m) || m.kind != WIRE_CLIENT_REQUEST || m.from != in->from ||
         m.to != live_number(a->live, a->id) || m.from <= QRT_CLIENT)
         return false;
-    if (c->role < DEPLOY_WRITE && !reads(m.as.client_request.operation)) {
+    if (c->role < DEPLOY_WRITE && !reads(a, &m.as.client_request)) {
         refuse(a, c, &m);
         return false;
     }

@@ -33,22 +33,26 @@ static uint16_t first_unready(struct deploy *h) {
     return node;
 }
 
-static void refuse(struct actor *a, const struct message *asked, uint16_t unready) {
+static void refuse(struct actor *a, const struct message *asked, qrt_status status, const char *why) {
     struct message m = {.kind = WIRE_CLIENT_REPLY, .from = asked->to, .to = asked->from};
     struct buffer frame = {0};
-    char why[192];
-    text_format(why, sizeof why,
-                "this cluster cannot begin to use locks: n%u is down, or runs an earlier release; start it with this "
-                "release, or remove it",
-                unready);
     m.as.client_reply.number = asked->as.client_request.number;
-    m.as.client_reply.status = (uint32_t)(int32_t)QRT_EUNSUPPORTED;
+    m.as.client_reply.status = (uint32_t)(int32_t)status;
     m.as.client_reply.data = bytes_text(why);
     if (wire_append(&m, &frame)) {
         wire_seal(frame.data, frame.size, 0, a->live->net.cluster_id);
         deploy_reply(a, &(struct envelope){a->id, asked->from, 0, live_now(a->live)}, frame.data, (uint32_t)frame.size);
     }
     buffer_free(&frame);
+}
+
+static void refuse_unready(struct actor *a, const struct message *asked, uint16_t unready) {
+    char why[192];
+    text_format(why, sizeof why,
+                "this cluster cannot begin to use locks: n%u is down, or runs an earlier release; start it with this "
+                "release, or remove it",
+                unready);
+    refuse(a, asked, QRT_EUNSUPPORTED, why);
 }
 
 /* The epoch is the time, because the data cannot tell how often its backup has been restored. */
@@ -72,14 +76,17 @@ bool lock_gate_admits(struct live_node *n, const struct arrival *arrival) {
     if (arrival->from <= QRT_CLIENT || !n->host.up || !waits_served(in)) return true;
     if (in->expiry && (!h->locks.life || in->machine->locks(in->machine_state)->life == h->locks.life)) return true;
     const struct wire_client_request *r = &m.as.client_request;
-    if (!wire_decode_unsealed(arrival->frame, &m) || r->operation != CLIENT_WRITE || !coordination_begins(r->data))
-        return true;
+    if (!wire_decode_unsealed(arrival->frame, &m) || !coordination_begins(r->data)) return true;
+    bool sees_old_locks =
+        in->expiry && (coordination_is(r->data, COORDINATION_QUEUE) || coordination_is(r->data, COORDINATION_LIST));
+    if (r->operation != CLIENT_WRITE && !sees_old_locks) return true;
     in->protocol->status(in->state, &status);
     if (status.role != QRT_ROLE_LEADER) return true;
     uint16_t unready = in->expiry ? 0 : first_unready(h);
     if (unready)
-        refuse(&n->actor, &m, unready);
+        refuse_unready(&n->actor, &m, unready);
     else if (h->locks.life)
         begin_epoch(n, h->locks.life);
-    return !unready;
+    if (sees_old_locks) refuse(&n->actor, &m, QRT_EBUSY, ""); /* a read would overtake the new epoch */
+    return !unready && !sees_old_locks;
 }

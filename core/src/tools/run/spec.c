@@ -104,6 +104,7 @@ void spec_print(const struct run_spec *spec, uint64_t hash, json_t *violated, st
         if (spec->plan.directives[i].moment_count) put_int(root, "aims", spec->aims ? spec->aims : 2);
     if (spec->read_all_keys) put_bool(root, "read_all_keys", true);
     if (spec->workload.race) put_bool(root, "clients_race", true);
+    if (spec->workload.ttl_ns && !spec->workload.unqueued) put_bool(root, "lock_queue", true);
     if (spec->slow_link) put_bool(root, "slow_link", true);
     if (spec->snapshots ? spec->snapshots == 2 : spec->machine && spec->machine->inexact)
         json_object_set_new(root, "snapshots", json_integer(2));
@@ -226,6 +227,7 @@ static const struct option_spec fields[] = {
     {"clients_race", OPTION_BOOL, AT(workload.race), .help = "all clients begin their first operation at the same time"},
     {"read_all_keys", OPTION_BOOL, AT(read_all_keys), .help = "after the faults, a client reads every key of a class's named workload"},
     {"plan", OPTION_OBJECT, .read = read_plan, .required = true, .help = "the faults"},
+    {"lock_queue", OPTION_ANY, .internal = true, .help = "true: the clients of the workload queue for their locks"},
     {"code", OPTION_ANY, .internal = true, .help = "where the front end finds the user's code"},
     {"shrunk", OPTION_OBJECT, .internal = true, .help = "what shrinking has achieved"},
     {"file", OPTION_DOCUMENT, .internal = true, .help = "where `quorate shrink --json` has saved the run"},
@@ -273,6 +275,7 @@ qrt_status spec_parse(struct run_spec *spec, struct bytes text, struct error *e)
     if (!s && json_is_object(json_object_get(root, "program")) && !spec_get(spec, "revision"))
         spec_replace(spec, "revision", "1");
     if (!spec->aims && spec->hash) spec->aims = 1;
+    if (!s) spec->workload.unqueued = spec->workload.ttl_ns && !json_is_true(json_object_get(root, "lock_queue"));
     if (!s) parse_violated(spec, json_object_get(root, "violated"));
     json_decref(root);
     if (s) spec_free(spec);
