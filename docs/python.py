@@ -50,7 +50,7 @@ These names keep working. The manual, the examples and completion use the name i
 # Every public name is in one section. Errors are found by their class.
 SECTIONS = {
     "Clusters": "Cluster Pending Plan Workload Topology aio",
-    "Clients": "Client Change Lock KeyTransaction VersionedClient Siblings Merge",
+    "Clients": "Client Change Lock HeldLock KeyTransaction VersionedClient Siblings Merge",
     "Results of a cluster": """
         Committed Elected Transaction LoadReport CheckResult Property Explanation Moment Status NodeStatus
         Diagnosis Finding RepairRequest ShardBalance

@@ -129,6 +129,22 @@ end
 
 Client.start_lock = start_lock
 
+local held_locks = converted(function(given)
+   local list, at = {}, 1
+   while at <= #given do
+      local lock = {}
+      lock.name, lock.owner, lock.token, lock.ttl, lock.waiters, at = string.unpack("<s4s4i8i8I4", given, at)
+      lock.owner, lock.ttl = lock.owner ~= "" and lock.owner or nil, lock.ttl / 1e9
+      list[#list + 1] = lock
+   end
+   return list
+end)
+
+function Client:locks(named)
+   local timeout = arguments.named(named, "locks", "timeout").timeout
+   return pending.wait(timeout, pending.new(self.cluster, held_locks, self.cluster:_client_locks(self:_open_id())))
+end
+
 function Client:read(named)
    return perform(self, named, "read", "", "")
 end

@@ -135,6 +135,7 @@
 ---@field start_wait fun(self, key: string, since: integer?, named: { timeout: quorate.Seconds? }?): quorate.Pending?, string?, string?
 ---@field lock fun(self, name: string, named: { ttl: quorate.Seconds?, timeout: quorate.Seconds? }?): quorate.Lock?, string?, string? waits for a lock that expires. Writes with its `token` fail with "fenced" once it has ended
 ---@field start_lock fun(self, name: string, named: { ttl: quorate.Seconds?, timeout: quorate.Seconds? }?): quorate.Pending?, string?, string?
+---@field locks fun(self, named: { timeout: quorate.Seconds? }?): table[]?, string?, string? the held locks by name, each with `name`, `owner`, `token`, `ttl` and `waiters`
 ---@field read fun(self, named: { read: any?, timeout: quorate.Seconds? }?): string?, string?, string? of a register or counter
 ---@field write fun(self, value: string, named: { timeout: quorate.Seconds? }?): true?, string?, string? sets a register
 ---@field add fun(self, delta: integer?, named: { timeout: quorate.Seconds? }?): integer?, string?, string? the counter's new value

@@ -10,7 +10,9 @@ local results = require "quorate.results"
 
 local Remote = {}
 
-for _, verb in ipairs { "get", "put", "delete", "append", "cas", "scan", "wait", "start_wait", "lock", "start_lock" } do
+-- Every operation of a client but `add`, which adds a node here.
+for verb in ([[get put delete append cas scan wait start_wait lock start_lock locks read write acquire release get_many
+   transact call start_call start]]):gmatch "%S+" do
    Remote[verb] = function(remote, ...) return remote.own[verb](remote.own, ...) end
 end
 
@@ -64,7 +66,8 @@ function remote.connect(file, named)
       if history == "all" then
          made:_keep_history()
       end
-      return setmetatable({ cluster = made, own = client(made, 0) }, metatable) -- 0: any free client
+      local own = client(made, 0) -- 0: any free client
+      return setmetatable({ cluster = made, own = own, owner = own.owner }, metatable)
    end, cluster.connect(file, named.key))
 end
 

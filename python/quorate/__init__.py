@@ -22,12 +22,12 @@ from quorate import _moved
 _OFFERED = {
     "_bench.benchmarks": "bench",
     "_bench.fitting": "Fit Work fit",
-    "_cluster.awaitables": "AwaitableCampaign AwaitableClient AwaitableCluster",
+    "_cluster.awaitables": "AwaitableCampaign AwaitableClient AwaitableCluster AwaitableRemote",
     "_cluster.blocking": "Change",
     "_cluster.client": "Client",
     "_cluster.cluster": "Cluster",
     "_cluster.key_transactions": "KeyTransaction",
-    "_cluster.locks": "Lock",
+    "_cluster.locks": "AwaitableLock HeldLock Lock",
     "_cluster.pending": "AwaitablePending Pending",
     "_cluster.plan": "Plan",
     "_cluster.repairs": "Ill RepairRequest",
@@ -96,7 +96,7 @@ if TYPE_CHECKING:
     from quorate._cluster.client import Client as Client
     from quorate._cluster.cluster import Cluster as Cluster
     from quorate._cluster.key_transactions import KeyTransaction as KeyTransaction
-    from quorate._cluster.locks import Lock as Lock
+    from quorate._cluster.locks import HeldLock as HeldLock, Lock as Lock
     from quorate._cluster.pending import Pending as Pending
     from quorate._cluster.plan import Plan as Plan
     from quorate._cluster.repairs import Ill as Ill, RepairRequest as RepairRequest

@@ -19,6 +19,16 @@ function TestLocks:test_a_wait_wakes_for_a_write_and_a_deletion()
    lu.assertTrue(c:check().ok)
 end
 
+function TestLocks:test_locks_lists_the_holders()
+   local c <close> = q.cluster { protocol = "raft", nodes = 3, seed = 1 }
+   local first, second = c:client(), c:client()
+   lu.assertEquals(first:locks(), {})
+   local lock = first:lock("door", { ttl = 2 })
+   second:start_lock("door")
+   c:run(0.1)
+   lu.assertEquals(first:locks(), { { name = "door", owner = "c1", token = lock.token, ttl = 2, waiters = 1 } })
+end
+
 function TestLocks:test_a_lock_is_kept_released_and_fenced()
    local c <close> = q.cluster { protocol = "raft", nodes = 3, seed = 1 }
    local first, second = c:client(), c:client()

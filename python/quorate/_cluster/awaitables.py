@@ -4,15 +4,18 @@
 from __future__ import annotations
 
 import asyncio
-from collections.abc import Awaitable, Callable, Iterable
-from typing import TYPE_CHECKING, Any, TypeVar
+import functools
+from collections.abc import Awaitable, Callable, Coroutine, Iterable
+from typing import TYPE_CHECKING, Any, Concatenate, ParamSpec, TypeVar, cast
 
 from quorate._bridge.convert import NodeName, whole
 from quorate._bridge.ffi import NEVER, Seconds, c_text, ffi, lib, to_ns, to_seconds
-from quorate._cluster.blocking import Change, block_later
+from quorate._cluster.blocking import block_later
+from quorate._cluster.client import Client, Operations, Value
 from quorate._cluster.event_loop import Turns, close, until_done
-from quorate._cluster.key_transactions import AwaitableKeyTransaction, start_reads, transact_later
-from quorate._cluster.pending import all_committed
+from quorate._cluster.key_transactions import AwaitableKeyTransaction, transact_later
+from quorate._cluster.locks import Locking
+from quorate._cluster.pending import Pending, all_committed
 from quorate._cluster.slips import of_cluster
 from quorate._cluster.workload import Workload
 from quorate.errors import QuorateError, WaitTimeout
@@ -20,13 +23,13 @@ from quorate.errors import QuorateError, WaitTimeout
 if TYPE_CHECKING:
     from typing_extensions import Unpack
 
-    from quorate._cluster.client import Client, Value
     from quorate._cluster.cluster import Cluster, Nodes, Work
-    from quorate._cluster.locks import Lock
+    from quorate._deploy.remote import Remote
     from quorate._results.results import CheckResult, Committed, Elected, LoadReport, Transaction
     from quorate._runs.campaigns import Campaign, CampaignResult
     from quorate.types import WorkloadFields
 
+P = ParamSpec("P")
 T = TypeVar("T")
 STEPS = 5000  # events of a simulated cluster in one turn
 
@@ -197,103 +200,59 @@ class AwaitableCluster:
         await close(self._cluster)
 
 
-class AwaitableClient:
-    """The operations of a client. Arguments, results and errors are those of the client's method with the
-    same name."""
-
-    __slots__ = ("_client",)
+class _Awaiting(Operations):
+    """The driver for asyncio: each operation starts its request, and returns a coroutine for the result."""
 
     def __init__(self, client: Client) -> None:
         self._client = client
 
-    async def get(self, key: Value, timeout: Seconds | None = None, *, read: str | None = None) -> str | None:
-        """Reads a key as text. Returns None if the key is absent."""
-        found = await self.get_bytes(key, timeout, read=read)
-        return None if found is None else found.decode("utf-8", "surrogateescape")
+    def _as_client(self) -> Client:
+        return self._client
 
-    async def get_bytes(
-        self, key: Value, timeout: Seconds | None = None, *, read: str | None = None
-    ) -> bytes | None:
-        """Reads a key as bytes. Returns None if the key is absent."""
-        found: bytes | None = await self._client._start_get_bytes(key, read).aio.result(timeout)
-        return found
+    def _finish(self, pending: Pending[Any], timeout: Seconds | None) -> Any:
+        return pending.aio.result(timeout)
 
-    async def put(
-        self, key: Value, value: Value, timeout: Seconds | None = None, *, token: int | None = None
-    ) -> None:
-        """Sets a key to a value."""
-        await self._client.start("put", key, value, token=token).aio.result(timeout)
+    def _block(self, pending: Pending[Any]) -> Any:
+        return block_later(pending)
 
-    async def delete(self, key: Value, timeout: Seconds | None = None, *, token: int | None = None) -> bool:
-        """Removes a key. Returns whether it existed."""
-        return bool(await self._client.start("delete", key, token=token).aio.result(timeout))
 
-    async def append(
-        self, key: Value, value: Value, timeout: Seconds | None = None, *, token: int | None = None
-    ) -> int:
-        """Appends to a key's value. Returns the new length in bytes."""
-        return int(await self._client.start("append", key, value, token=token).aio.result(timeout))
+def _awaitable(
+    operation: Callable[Concatenate[Any, P], T],
+) -> Callable[Concatenate[Any, P], Coroutine[Any, Any, T]]:
+    """The operation as a coroutine method, with its signature and its docstring."""
 
-    async def cas(
-        self,
-        key: Value,
-        expected: Value | None,
-        value: Value,
-        timeout: Seconds | None = None,
-        *,
-        token: int | None = None,
-    ) -> bool:
-        """Compare and set. Returns whether it has set the value."""
-        return bool(await self._client.start("cas", key, value, expected, token=token).aio.result(timeout))
+    @functools.wraps(operation)
+    async def awaited(self: AwaitableOperations, /, *args: P.args, **named: P.kwargs) -> T:
+        return await cast("Awaitable[T]", operation(_Awaiting(self._client), *args, **named))
 
-    async def scan(
-        self,
-        start: Value = "",
-        end: Value = "",
-        limit: int | None = None,
-        timeout: Seconds | None = None,
-        *,
-        read: str | None = None,
-    ) -> list[tuple[str, str]]:
-        """Keys and values in the order of the keys."""
-        found: list[tuple[str, str]] = await self._client._start_scan(start, end, limit, read).aio.result(
-            timeout
-        )
-        return found
+    return awaited
 
-    async def wait(self, key: Value, since: int | None = None, timeout: Seconds | None = None) -> Change:
-        """Waits until a key changes after the log index `since`. Returns its value, and the next index."""
-        return await block_later(self._client.start_wait(key, since, timeout))
 
-    async def lock(self, name: Value, ttl: Seconds = 10, timeout: Seconds | None = None) -> Lock:
-        """Takes a lock that expires: ``async with await client.aio.lock("leader") as lock``."""
-        return await block_later(self._client.start_lock(name, ttl, timeout))
+class AwaitableOperations:
+    """The awaitable operations that a client and a connection share."""
 
-    async def read(self, timeout: Seconds | None = None, *, read: str | None = None) -> str | None:
-        """The value of a register or counter as text."""
-        found: str | None = await self._client.start("read", read=read).aio.result(timeout)
-        return found
+    _client: Client
 
-    async def write(self, value: Value, timeout: Seconds | None = None) -> None:
-        """Sets a register to a value."""
-        await self._client.start("write", b"", value).aio.result(timeout)
+    get = _awaitable(Operations.get)
+    get_bytes = _awaitable(Operations.get_bytes)
+    put = _awaitable(Operations.put)
+    delete = _awaitable(Operations.delete)
+    append = _awaitable(Operations.append)
+    cas = _awaitable(Operations.cas)
+    scan = _awaitable(Operations.scan)
+    wait = _awaitable(Operations.wait)
+    locks = _awaitable(Operations.locks)
+    read = _awaitable(Operations.read)
+    write = _awaitable(Operations.write)
+    acquire = _awaitable(Operations.acquire)
+    release = _awaitable(Operations.release)
+    get_many = _awaitable(Operations.get_many)
+    call = _awaitable(Operations.call)
+    _lock = _awaitable(Operations.lock)
 
-    async def add(self, delta: int = 1, timeout: Seconds | None = None) -> int:
-        """Adds to a counter. Returns its new value."""
-        return int(await self._client.start("add", b"", str(int(delta))).aio.result(timeout))
-
-    async def acquire(self, lock: Value, owner: Value = "", timeout: Seconds | None = None) -> int | None:
-        """Takes a lock. Returns its fencing token, or None if it is held."""
-        token: int | None = await self._client.start("acquire", lock, owner).aio.result(timeout)
-        return token
-
-    async def release(self, lock: Value, owner: Value = "", timeout: Seconds | None = None) -> bool:
-        """Releases a lock. Returns False if it is free or has another owner."""
-        return bool(await self._client.start("release", lock, owner).aio.result(timeout))
-
-    async def get_many(self, keys: Iterable[Value], timeout: Seconds | None = None) -> list[str | None]:
-        """The values of keys of any shards, all at one moment."""
-        return await start_reads(self._client, keys).aio.result(timeout)
+    def lock(self, name: Value, ttl: Seconds = 10, timeout: Seconds | None = None) -> Locking:
+        """Takes a lock that expires. Await it, or write ``async with client.aio.lock("leader") as lock``."""
+        return Locking(self._lock(name, ttl, timeout))
 
     async def transact(
         self, work: Callable[[AwaitableKeyTransaction], Awaitable[T]], timeout: Seconds | None = None
@@ -301,11 +260,24 @@ class AwaitableClient:
         """Runs ``await work(t)`` in a transaction, again after each conflict; ``await t.get(key)`` reads."""
         return await transact_later(self._client, work, timeout)
 
-    async def call(
-        self, command: Value, *, read: bool | str = False, timeout: Seconds | None = None
-    ) -> bytes:
-        """Sends a command to your own state machine. Returns its answer."""
-        return await self._client.start_call(command, read=read).aio.result(timeout)
+
+class AwaitableClient(AwaitableOperations):
+    """The operations of a client. Arguments, results and errors are those of the client's method with the
+    same name."""
+
+    def __init__(self, client: Client) -> None:
+        self._client = client
+
+    add = _awaitable(Client.add)
+
+
+class AwaitableRemote(AwaitableOperations, AwaitableCluster):
+    """The awaitable forms of a connection's operations, and of its methods as a cluster. Tasks can share
+    them."""
+
+    def __init__(self, remote: Remote) -> None:
+        super().__init__(remote)
+        self._client = remote._as_client()
 
 
 class AwaitableCampaign:

@@ -6,6 +6,7 @@ from collections.abc import Iterator
 from contextlib import contextmanager, suppress
 from typing import TYPE_CHECKING, Any, NamedTuple, TypeVar
 
+import quorate
 from quorate._bridge.convert import whole
 from quorate._bridge.ffi import NEVER, Seconds, bytes_at, encode_value, ffi, lib, to_ns
 from quorate._cluster.pending import Convert, Pending
@@ -44,12 +45,14 @@ def unsigned(what: str, number: int) -> int:
 
 @contextmanager
 def _cancelling(pending: Pending[Any]) -> Iterator[None]:
-    """Frees the client after Ctrl-C, or when its task is cancelled."""
+    """Frees the client after Ctrl-C, or when its task is cancelled. Releases a lock that came too late."""
     try:
         yield
     except BaseException:
         with suppress(QuorateError):
             pending._cluster._call(lib.qrt_client_cancel, pending.ticket)
+            if pending.done and isinstance(taken := pending._outcome(), quorate.Lock):
+                taken._abandon()
         raise
 
 

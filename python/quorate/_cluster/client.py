@@ -12,7 +12,7 @@ import quorate
 from quorate._bridge.ffi import NOTHING, Finalized, Seconds, bytes_at, c_text, encode_value, ffi, lib
 from quorate._cluster.blocking import Change, block, start_wait, unsigned
 from quorate._cluster.key_transactions import KeyTransaction, start_reads, transact
-from quorate._cluster.locks import Lock, start_lock
+from quorate._cluster.locks import HeldLock, Lock, start_list, start_lock
 from quorate._cluster.pending import Pending
 from quorate._cluster.slips import ClientSlips
 from quorate.errors import ClosedError, NotFoundError, QuorateError
@@ -27,8 +27,22 @@ T = TypeVar("T")
 Value = str | bytes | float  # a number is stored as its text
 
 
-class KeyValue:
-    """The operations of a key-value store (machine="kv"), which Client and Remote share."""
+class Operations:
+    """The operations that Client and Remote share.
+
+    Each starts a request, and returns what `_finish` or `_block` makes of it. The forms under `aio` run these
+    same methods, with a driver that returns a coroutine instead (awaitables.py).
+    """
+
+    def _as_client(self) -> Client:
+        raise NotImplementedError
+
+    def _finish(self, pending: Pending[T], timeout: Seconds | None) -> T:
+        return pending.result(timeout)
+
+    def _block(self, pending: Pending[T]) -> T:
+        """For a request that has its time limit in the core."""
+        return block(pending)
 
     def _submit(
         self,
@@ -40,23 +54,60 @@ class KeyValue:
         read: str | None = None,
         token: int | None = None,
     ) -> Pending[T]:
-        raise NotImplementedError
+        parts = [
+            encode_value(key),
+            encode_value(value),
+            encode_value(expected) if expected is not None else None,
+        ]
+        held = [ffi.from_buffer("uint8_t[]", part) if part is not None else ffi.NULL for part in parts]
+        command = ffi.new("qrt_command *")
+        command.operation = getattr(lib, f"QRT_{operation.upper()}")
+        command.key, command.value, command.expected = held
+        command.key_size, command.value_size, command.expected_size = (len(part or b"") for part in parts)
+        client, ticket = self._as_client(), ffi.new("uint64_t *")
+        if token is None:
+            client.cluster._call(lib.qrt_client_read, client._open_id(), _read_mode(read), command, ticket)
+        else:
+            fence = unsigned("`token` is the number lock.token", token)
+            client.cluster._call(lib.qrt_client_fenced, client._open_id(), fence, command, ticket)
+        return Pending(client.cluster, int(ticket[0]), convert)
 
-    def _as_client(self) -> Client:
-        raise NotImplementedError
+    def start(
+        self,
+        operation: str,
+        key: Value = b"",
+        value: Value = b"",
+        expected: Value | None = None,
+        *,
+        read: str | None = None,
+        token: int | None = None,
+    ) -> Pending[Any]:
+        """Sends an operation of a built-in machine without waiting. `result()` returns what the method of
+        that name returns."""
+        if operation not in _CONVERT:
+            raise NotFoundError(f"there is no operation {operation!r}; there are {', '.join(_CONVERT)}")
+        if operation in ("acquire", "release") and not value:
+            value = self.owner
+        return self._submit(operation, _CONVERT[operation], key, value, expected, read, token)
+
+    @property
+    def owner(self) -> str:
+        """The default owner of its locks: its name. With :func:`quorate.connect` a random part follows, so
+        that no other connection has it."""
+        client = self._as_client()
+        return client.cluster._handle.text(lib.qrt_client_owner, client._open_id())
+
+    # --- keys ---
 
     def get(self, key: Value, timeout: Seconds | None = None, *, read: str | None = None) -> str | None:
         """Reads a key as text. Returns None if the key is absent."""
-        return self._submit("get", _text, key, read=read).result(timeout)
+        return self._finish(self._as_client()._start_get(key, read, _decoded), timeout)
 
     def get_bytes(
         self, key: Value, timeout: Seconds | None = None, *, read: str | None = None
     ) -> bytes | None:
         """Reads a key as bytes. Returns None if the key is absent."""
-        return self._start_get_bytes(key, read).result(timeout)
-
-    def _start_get_bytes(self, key: Value, read: str | None) -> Pending[bytes | None]:
-        return self._submit("get", _bytes, key, read=read)
+        return self._finish(self._as_client()._start_get(key, read, lambda data: data), timeout)
 
     def put(
         self, key: Value, value: Value, timeout: Seconds | None = None, *, token: int | None = None
@@ -66,17 +117,17 @@ class KeyValue:
         With the `token` of a :meth:`lock`, this and every other write is executed only if that lock is still
         held, and otherwise raises FencedError.
         """
-        self._submit("put", _done, key, value, token=token).result(timeout)
+        return self._finish(self._submit("put", _done, key, value, token=token), timeout)
 
     def delete(self, key: Value, timeout: Seconds | None = None, *, token: int | None = None) -> bool:
         """Removes a key. Returns whether it existed."""
-        return self._submit("delete", _found, key, token=token).result(timeout)
+        return self._finish(self._submit("delete", _found, key, token=token), timeout)
 
     def append(
         self, key: Value, value: Value, timeout: Seconds | None = None, *, token: int | None = None
     ) -> int:
         """Appends to a key's value; an absent key counts as empty. Returns the new length in bytes."""
-        return self._submit("append", _integer, key, value, token=token).result(timeout)
+        return self._finish(self._submit("append", _integer, key, value, token=token), timeout)
 
     def cas(
         self,
@@ -92,7 +143,7 @@ class KeyValue:
 
         A register has the empty key: ``cas("", "1", "2")``.
         """
-        return self._submit("cas", _swapped, key, value, expected, token=token).result(timeout)
+        return self._finish(self._submit("cas", _swapped, key, value, expected, token=token), timeout)
 
     def scan(
         self,
@@ -107,13 +158,8 @@ class KeyValue:
 
         An empty `end` means no upper bound. `limit` is the largest number of pairs.
         """
-        return self._start_scan(start, end, limit, read).result(timeout)
-
-    def _start_scan(
-        self, start: Value, end: Value, limit: int | None, read: str | None
-    ) -> Pending[list[tuple[str, str]]]:
         limit_text = "" if limit is None else str(int(limit))
-        return self._submit("scan", _pairs, start, limit_text, end, read)
+        return self._finish(self._submit("scan", _pairs, start, limit_text, end, read), timeout)
 
     def wait(self, key: Value, since: int | None = None, timeout: Seconds | None = None) -> Change:
         """Waits until a key is written or deleted after the log index `since`. Returns its value, and the
@@ -122,7 +168,7 @@ class KeyValue:
         It may return without a change, but never misses one. Raises WaitTimeout after `timeout` seconds; by
         default it has no limit.
         """
-        return block(self.start_wait(key, since, timeout))
+        return self._block(self.start_wait(key, since, timeout))
 
     def start_wait(
         self, key: Value, since: int | None = None, timeout: Seconds | None = None
@@ -136,16 +182,71 @@ class KeyValue:
             with client.lock("leader", ttl=10) as lock:
                 client.put("plan", "a", token=lock.token)
 
-        Waits while the lock is held. Raises WaitTimeout after `timeout` seconds; by default it has no limit.
+        Waits while the lock is held, in order of arrival. Raises WaitTimeout after `timeout` seconds; by
+        default it has no limit.
         """
-        return block(self.start_lock(name, ttl, timeout))
+        return self._block(self.start_lock(name, ttl, timeout))
 
     def start_lock(self, name: Value, ttl: Seconds = 10, timeout: Seconds | None = None) -> Pending[Lock]:
         """Like :meth:`lock`, but returns a :class:`quorate.Pending` at once."""
         return start_lock(self._as_client(), name, ttl, timeout)
 
+    def locks(self, timeout: Seconds | None = None) -> list[HeldLock]:
+        """Lists the locks that are held now, by name, with their owners."""
+        return self._finish(start_list(self._as_client()), timeout)
 
-class Client(KeyValue, ClientSlips, Finalized):
+    # --- register, counter, lock ---
+
+    def read(self, timeout: Seconds | None = None, *, read: str | None = None) -> str | None:
+        """The value of a register or counter as text; None if the register was never written."""
+        return self._finish(self._submit("read", _text, read=read), timeout)
+
+    def write(self, value: Value, timeout: Seconds | None = None) -> None:
+        """Sets a register to a value."""
+        return self._finish(self._submit("write", _done, b"", value), timeout)
+
+    def acquire(self, lock: Value, owner: Value = "", timeout: Seconds | None = None) -> int | None:
+        """Takes a lock for `owner` (default: the client's own). Returns its fencing token, or None if it is
+        held."""
+        return self._finish(self._submit("acquire", _token, lock, owner or self.owner), timeout)
+
+    def release(self, lock: Value, owner: Value = "", timeout: Seconds | None = None) -> bool:
+        """Releases a lock. Returns False if it is free or has another owner."""
+        return self._finish(self._submit("release", _swapped, lock, owner or self.owner), timeout)
+
+    # --- transactions over several keys ---
+
+    def get_many(self, keys: Iterable[Value], timeout: Seconds | None = None) -> list[str | None]:
+        """Reads keys of any shards atomically. The value of an absent key is None."""
+        return self._finish(start_reads(self._as_client(), keys), timeout)
+
+    def transact(self, work: Callable[[KeyTransaction], T], timeout: Seconds | None = None) -> T:
+        """Runs ``work(t)`` in a transaction, again after each conflict, and returns its result. It is never
+        committed twice: after UnknownOutcome it is not tried again."""
+        return transact(self._as_client(), work, timeout)
+
+    # --- a machine of your own ---
+
+    def call(self, command: Value, *, read: bool | str = False, timeout: Seconds | None = None) -> bytes:
+        """Sends a command through the log, or as a query with `read` (true: linearizable). Returns the
+        machine's answer."""
+        return self._finish(self.start_call(command, read=read), timeout)
+
+    def start_call(self, command: Value, *, read: bool | str = False) -> Pending[bytes]:
+        """Like :meth:`call`, but returns a :class:`quorate.Pending` without waiting."""
+        data = encode_value(command)
+        how = "linearizable" if read is True else read or None
+        client, ticket = self._as_client(), ffi.new("uint64_t *")
+        client.cluster._call(
+            lib.qrt_client_read_raw, client._open_id(), _read_mode(how), data, len(data), ticket
+        )
+        return Pending(client.cluster, int(ticket[0]), _answer)
+
+
+KeyValue = Operations  # its released name
+
+
+class Client(Operations, ClientSlips, Finalized):
     """Sends operations to the cluster's state machine and waits for the answer, in the cluster's time.
 
     Keys and values are text (UTF-8) or bytes; a number is stored as its text.
@@ -197,14 +298,11 @@ class Client(KeyValue, ClientSlips, Finalized):
         """The client's name in plans and histories, such as "c1"."""
         return f"c{self.id - int(lib.QRT_CLIENT)}"
 
-    @property
-    def owner(self) -> str:
-        """The default owner of its locks: its name. With :func:`quorate.connect` a random part follows, so
-        that no other connection has it."""
-        return self.cluster._handle.text(lib.qrt_client_owner, self._open_id())
-
     def _as_client(self) -> Client:
         return self
+
+    def _start_get(self, key: Value, read: str | None, decode: Callable[[bytes | None], T]) -> Pending[T]:
+        return self._submit("get", lambda result, error: decode(_bytes(result, error)), key, read=read)
 
     def _directive_id(self) -> str:
         return self.name
@@ -219,82 +317,11 @@ class Client(KeyValue, ClientSlips, Finalized):
 
         return AwaitableClient(self)
 
-    # --- sending ---
-
-    def start(
-        self,
-        operation: str,
-        key: Value = b"",
-        value: Value = b"",
-        expected: Value | None = None,
-        *,
-        read: str | None = None,
-        token: int | None = None,
-    ) -> Pending[Any]:
-        """Sends an operation of a built-in machine without waiting. `result()` returns what the method of
-        that name returns."""
-        if operation not in _CONVERT:
-            raise NotFoundError(f"there is no operation {operation!r}; there are {', '.join(_CONVERT)}")
-        if operation in ("acquire", "release") and not value:
-            value = self.owner
-        return self._submit(operation, _CONVERT[operation], key, value, expected, read, token)
-
-    def _submit(
-        self,
-        operation: str,
-        convert: Callable[[Any, QuorateError | None], T],
-        key: Value = b"",
-        value: Value = b"",
-        expected: Value | None = None,
-        read: str | None = None,
-        token: int | None = None,
-    ) -> Pending[T]:
-        parts = [
-            encode_value(key),
-            encode_value(value),
-            encode_value(expected) if expected is not None else None,
-        ]
-        held = [ffi.from_buffer("uint8_t[]", part) if part is not None else ffi.NULL for part in parts]
-        command = ffi.new("qrt_command *")
-        command.operation = getattr(lib, f"QRT_{operation.upper()}")
-        command.key, command.value, command.expected = held
-        command.key_size, command.value_size, command.expected_size = (len(part or b"") for part in parts)
-        ticket = ffi.new("uint64_t *")
-        if token is None:
-            self.cluster._call(lib.qrt_client_read, self._open_id(), _read_mode(read), command, ticket)
-        else:
-            fence = unsigned("`token` is the number lock.token", token)
-            self.cluster._call(lib.qrt_client_fenced, self._open_id(), fence, command, ticket)
-        return Pending(self.cluster, int(ticket[0]), convert)
-
-    # --- register, counter, lock ---
-
-    def read(self, timeout: Seconds | None = None, *, read: str | None = None) -> str | None:
-        """The value of a register or counter as text; None if the register was never written."""
-        return self._submit("read", _text, read=read).result(timeout)
-
-    def write(self, value: Value, timeout: Seconds | None = None) -> None:
-        """Sets a register to a value."""
-        self._submit("write", _done, b"", value).result(timeout)
+    # --- a connection has these two names from Cluster ---
 
     def add(self, delta: int = 1, timeout: Seconds | None = None) -> int:
         """Adds to a counter. Returns its new value."""
-        return self._submit("add", _integer, b"", str(int(delta))).result(timeout)
-
-    def acquire(self, lock: Value, owner: Value = "", timeout: Seconds | None = None) -> int | None:
-        """Takes a lock for `owner` (default: the client's own). Returns its fencing token, or None if it is
-        held."""
-        return self._submit("acquire", _token, lock, owner or self.owner).result(timeout)
-
-    def release(self, lock: Value, owner: Value = "", timeout: Seconds | None = None) -> bool:
-        """Releases a lock. Returns False if it is free or has another owner."""
-        return self._submit("release", _swapped, lock, owner or self.owner).result(timeout)
-
-    # --- transactions over several keys ---
-
-    def get_many(self, keys: Iterable[Value], timeout: Seconds | None = None) -> list[str | None]:
-        """Reads keys of any shards atomically. The value of an absent key is None."""
-        return start_reads(self, keys).result(timeout)
+        return self._finish(self._submit("add", _integer, b"", str(int(delta))), timeout)
 
     def transaction(self, timeout: Seconds | None = None) -> KeyTransaction:
         """Reads and writes keys of any shards atomically (docs/guides/shards.md)::
@@ -305,26 +332,6 @@ class Client(KeyValue, ClientSlips, Finalized):
         Raises Conflict if another client has changed what `t` has read; nothing is written then.
         """
         return KeyTransaction(self, timeout)
-
-    def transact(self, work: Callable[[KeyTransaction], T], timeout: Seconds | None = None) -> T:
-        """Runs ``work(t)`` in a transaction, again after each conflict, and returns its result. It is never
-        committed twice: after UnknownOutcome it is not tried again."""
-        return transact(self, work, timeout)
-
-    # --- a machine of your own ---
-
-    def call(self, command: Value, *, read: bool | str = False, timeout: Seconds | None = None) -> bytes:
-        """Sends a command through the log, or as a query with `read` (true: linearizable). Returns the
-        machine's answer."""
-        return self.start_call(command, read=read).result(timeout)
-
-    def start_call(self, command: Value, *, read: bool | str = False) -> Pending[bytes]:
-        """Like :meth:`call`, but returns a :class:`quorate.Pending` without waiting."""
-        data = encode_value(command)
-        how = "linearizable" if read is True else read or None
-        ticket = ffi.new("uint64_t *")
-        self.cluster._call(lib.qrt_client_read_raw, self._open_id(), _read_mode(how), data, len(data), ticket)
-        return Pending(self.cluster, int(ticket[0]), _answer)
 
 
 def client_class(status: dict[str, Any]) -> type[Client]:
@@ -354,7 +361,10 @@ def _bytes(result: Any, error: QuorateError | None) -> bytes | None:
 
 
 def _text(result: Any, error: QuorateError | None) -> str | None:
-    data = _bytes(result, error)
+    return _decoded(_bytes(result, error))
+
+
+def _decoded(data: bytes | None) -> str | None:
     return None if data is None else data.decode("utf-8", "surrogateescape")
 
 

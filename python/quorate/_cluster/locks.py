@@ -2,8 +2,11 @@
 
 from __future__ import annotations
 
+import struct
+from collections.abc import Coroutine, Generator
 from contextlib import suppress
-from typing import TYPE_CHECKING, Any
+from io import BytesIO
+from typing import TYPE_CHECKING, Any, NamedTuple
 
 from quorate._bridge.ffi import Seconds, bytes_at, encode_value, ffi, lib, to_ns
 from quorate._cluster.blocking import limit_ns, start
@@ -14,6 +17,18 @@ if TYPE_CHECKING:
     from quorate._cluster.client import Client, Value
 
 _EXPIRES_ANYWAY = (OperatingError, BusyError, ClosedError, ForkedError)
+_NUMBERS = struct.Struct("<QqI")  # of a listed lock; see qrt_client_locks
+
+
+class HeldLock(NamedTuple):
+    """An entry of :meth:`quorate.Client.locks`. `owner` is the `owner` of the client or connection that holds
+    the lock, or None if the leader does not know it. `ttl` is in seconds. `waiters` counts its queue."""
+
+    name: str
+    owner: str | None
+    token: int
+    ttl: float
+    waiters: int
 
 
 class Lock:
@@ -61,6 +76,16 @@ class Lock:
     def _start_release(self) -> Pending[bool]:
         return start(self._client, _released, lib.qrt_client_unlock, self.token)
 
+    def _abandon(self) -> None:
+        """Releases it without waiting. Another client sends that, so that the lock's own is free at once."""
+        with self._client.cluster.client() as deputy:
+            Lock(deputy, self.name, self.token)._start_release()
+
+    @property
+    def aio(self) -> AwaitableLock:
+        """The awaitable forms: ``await lock.aio.renew()`` and ``await lock.aio.release()``."""
+        return AwaitableLock(self)
+
     def __enter__(self) -> Lock:
         if not self.held:
             self.renew()
@@ -83,6 +108,47 @@ class Lock:
         return f"<Lock {self.name!r}, token {self.token}>"
 
 
+class AwaitableLock:
+    """The awaitable forms of the methods of a Lock; see :mod:`quorate.aio`."""
+
+    def __init__(self, lock: Lock) -> None:
+        self._lock = lock
+
+    async def renew(self, timeout: Seconds | None = None) -> None:
+        """Like :meth:`quorate.Lock.renew`."""
+        await self._lock._start_renew().aio.result(timeout)
+
+    async def release(self, timeout: Seconds | None = None) -> bool:
+        """Like :meth:`quorate.Lock.release`."""
+        return await self._lock._start_release().aio.result(timeout)
+
+
+class Locking(Coroutine[Any, Any, Lock]):
+    """A coroutine that takes a lock, and that ``async with`` accepts too."""
+
+    def __init__(self, taking: Coroutine[Any, Any, Lock]) -> None:
+        self._taking = taking
+
+    def send(self, value: Any) -> Any:
+        return self._taking.send(value)
+
+    def throw(self, *error: Any) -> Any:
+        return self._taking.throw(*error)
+
+    def close(self) -> None:
+        self._taking.close()
+
+    def __await__(self) -> Generator[Any, None, Lock]:
+        return self._taking.__await__()
+
+    async def __aenter__(self) -> Lock:
+        self._lock = await self._taking
+        return await self._lock.__aenter__()
+
+    async def __aexit__(self, *_: object) -> None:
+        await self._lock.__aexit__()
+
+
 def _renewed(_: Any, error: QuorateError | None) -> None:
     if error is not None:
         raise error
@@ -102,3 +168,22 @@ def start_lock(client: Client, name: Value, ttl: Seconds, timeout: Seconds | Non
 
     data = encode_value(name)
     return start(client, taken, lib.qrt_client_lock, data, len(data), to_ns(ttl), limit_ns(timeout))
+
+
+def _listed(result: Any, error: QuorateError | None) -> list[HeldLock]:
+    if error is not None:
+        raise error
+    data, found = BytesIO(bytes_at(result.data, result.size)), []
+
+    def text() -> str:
+        return data.read(int.from_bytes(data.read(4), "little")).decode("utf-8", "surrogateescape")
+
+    while data.tell() < result.size:
+        name, owner = text(), text()
+        token, ttl_ns, waiters = _NUMBERS.unpack(data.read(_NUMBERS.size))
+        found.append(HeldLock(name, owner or None, token, ttl_ns / 1e9, waiters))
+    return found
+
+
+def start_list(client: Client) -> Pending[list[HeldLock]]:
+    return start(client, _listed, lib.qrt_client_locks)

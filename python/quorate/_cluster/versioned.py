@@ -7,7 +7,7 @@ from dataclasses import dataclass, replace
 from typing import Any, TypeAlias
 
 from quorate._bridge.ffi import Seconds, encode
-from quorate._cluster.client import Client, Value, _strings
+from quorate._cluster.client import Client, T, Value, _strings
 from quorate._cluster.pending import Pending
 from quorate._results.display import Result
 from quorate.errors import Conflict, QuorateError
@@ -86,10 +86,10 @@ class VersionedClient(Client):
         # The cluster refuses it, and says why.
         return super().start(operation, key, value, expected, read=read, token=token)
 
-    def _start_get_bytes(self, key: Value, read: str | None) -> Pending[bytes | None]:
-        def only(result: Any, error: QuorateError | None) -> bytes | None:
+    def _start_get(self, key: Value, read: str | None, decode: Callable[[bytes | None], T]) -> Pending[T]:
+        def only(result: Any, error: QuorateError | None) -> T:
             value = _siblings(result, error).value
-            return None if value is None else encode(value)
+            return decode(None if value is None else encode(value))
 
         return self._submit("get", only, key, read=read)
 

@@ -11,11 +11,12 @@ import quorate
 from quorate._bridge.convert import NodeName, node_id, whole
 from quorate._bridge.ffi import Handle, c_text, encode, error_of, ffi, lib, library_text
 from quorate._bridge.json import written
-from quorate._cluster.client import Client, KeyValue
+from quorate._cluster.client import Client, Operations
 from quorate._cluster.cluster import Cluster
 from quorate.errors import ArgumentError
 
 if TYPE_CHECKING:
+    from quorate._cluster.awaitables import AwaitableRemote
     from quorate._deploy.backups import Backup
     from quorate._results.results import NewKey, NodeEvent
     from quorate._user.machine import MachineFactory
@@ -23,12 +24,12 @@ if TYPE_CHECKING:
 Path = str | os.PathLike[str]
 
 
-class Remote(KeyValue, Cluster):
+class Remote(Operations, Cluster):
     """A client of a cluster whose nodes run elsewhere; :func:`quorate.connect` makes one.
 
     It has what a live cluster offers to clients: `leader`, `status`, `node`, `wait_leader`, `propose`,
     `client`, `load`, the verbs that inject faults. It also has the operations of a client: `put`, `get` and
-    the like. Threads can share it.
+    the like, but `add` and `transaction` are those of a cluster. Threads and tasks can share it.
     Raises DeniedError if the key does not permit the call, or if no node knows the key. Raises NodeDownError
     if a verb's node does not answer; the other nodes have received the verb.
 
@@ -38,11 +39,18 @@ class Remote(KeyValue, Cluster):
     def __enter__(self) -> Remote:
         return self
 
+    async def __aenter__(self) -> Remote:
+        return self
+
     def _as_client(self) -> Client:
         return Client(self, 0)
 
-    def _submit(self, *operation: Any, **more: Any) -> Any:
-        return self._as_client()._submit(*operation, **more)
+    @property
+    def aio(self) -> AwaitableRemote:
+        """Awaitable forms of its operations and of a cluster's calls: ``await r.aio.put("k", "v")``."""
+        from quorate._cluster.awaitables import AwaitableRemote
+
+        return AwaitableRemote(self)
 
     def fault(self, verb: str, /, **fields: Any) -> None:
         """Applies one directive of a plan now: ``r.fault("pause", node=2)``; see :class:`quorate.Plan`."""

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import argparse
+from contextlib import suppress
 from typing import Any
 
 import quorate as q
@@ -29,13 +30,28 @@ def status_arguments(sub: Parser) -> None:
     sub.add_argument("--fail", action="store_true", help="exit with 4 if no node answers")
 
 
+def _held_locks(remote: q.Remote) -> list[q.HeldLock] | None:
+    """None: the cluster has no such locks, or its leader does not list them soon."""
+    with suppress(q.QuorateError):
+        return remote.locks(timeout=2)
+    return None
+
+
+def _lock_line(lock: q.HeldLock) -> str:
+    owner = lock.owner or "an unknown client"
+    return f"lock {lock.name!r}: {owner} holds token {lock.token}, ttl {lock.ttl:g} s, {lock.waiters} waiting"
+
+
 @client_command
 def status(remote: q.Remote, arguments: argparse.Namespace) -> Answer:
-    """Shows the leader and every node."""
+    """Shows the leader, every node, and who holds which lock."""
     status = remote.status()
     told = ("protocol", "headline", "leader", "reason", "ready")
     data = {**{name: getattr(status, name) for name in told}, "nodes": [vars(n) for n in status.nodes]}
-    return data, status, NOT_DONE if arguments.fail and not any(n.up for n in status.nodes) else 0
+    locks = _held_locks(remote) if status.ready else None
+    data["locks"] = locks and [lock._asdict() for lock in locks]
+    text = "\n".join([str(status), *map(_lock_line, locks or ())])
+    return data, text, NOT_DONE if arguments.fail and not any(n.up for n in status.nodes) else 0
 
 
 def health_arguments(sub: Parser) -> None:

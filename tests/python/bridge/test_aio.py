@@ -23,7 +23,7 @@ WAITING = {
 }  # fmt: skip
 OPERATIONS = {
     "get", "get_bytes", "put", "delete", "append", "cas", "scan", "read", "write", "add", "acquire",
-    "release", "call", "get_many", "transact", "wait", "lock",
+    "release", "call", "get_many", "transact", "wait", "lock", "locks",
 }  # fmt: skip
 LIVE = {"runtime": "live", "timeout": "1000s"}
 
@@ -76,7 +76,7 @@ async def watched():
 )
 def test_every_waiting_call_has_an_awaitable_form(face, blocking, names):
     """The same names, and the same parameters in the same order, with the same defaults."""
-    assert {name for name in vars(face) if not name.startswith("_")} == names
+    assert {name for name in dir(face) if not name.startswith("_")} == names
     for name in names:
         ours = inspect.signature(getattr(face, name)).parameters
         theirs = inspect.signature(getattr(blocking, name)).parameters

@@ -3,7 +3,10 @@
 from __future__ import annotations
 
 import asyncio
+import json
 import os
+import subprocess
+import sys
 from collections.abc import Iterator, Sequence
 from pathlib import Path
 
@@ -54,6 +57,7 @@ def test_tokens_grow_each_time_that_a_backup_is_restored(hand: ByHand) -> None:
         for node in (1, 2, 3):
             hand.start(node)
         with hand.connect() as r:
+            assert name == "second" or r.lock("door", timeout=0).release()  # a read comes first
             with pytest.raises(q.FencedError):
                 r.put("x", "1", token=saved.token)
             lock = r.lock("door", ttl=3600, timeout=PATIENCE)
@@ -137,3 +141,46 @@ def test_cancelled_waits_do_not_use_up_a_connection(tmp_path: Path) -> None:
             asyncio.run(cancel_many(r))
     finally:
         hand.close()
+
+
+@pytest.fixture
+def single(tmp_path: Path) -> Iterator[ByHand]:
+    hand = ByHand(tmp_path, 1)
+    yield hand
+    hand.close()
+
+
+def test_tasks_share_a_connection(single: ByHand) -> None:
+    async def count(r: q.Remote) -> None:
+        async with r.aio.lock("counter", ttl=PATIENCE) as lock:
+            await r.aio.put("n", int(await r.aio.get("n") or 0) + 1, token=lock.token)
+
+    async def main() -> None:
+        async with single.connect() as r:
+            await asyncio.gather(*(count(r) for _ in range(10)))
+            assert (await r.aio.wait("n")).value == "10" and await r.aio.locks() == []
+
+    asyncio.run(main())
+
+
+def test_a_reader_sees_the_holders_and_takes_no_place_in_a_queue(single: ByHand) -> None:
+    status = [sys.executable, "-m", "quorate", "status", "--key", "keys/carol.key"]
+    with single.connect("bob") as bob, single.connect("carol") as carol:
+        token = bob.lock("door", ttl=3600).token
+        with pytest.raises(q.DeniedError):
+            carol.lock("door", timeout=PATIENCE)
+        line = f"lock 'door': {bob.owner} holds token {token}, ttl 3600 s, 0 waiting"
+        assert eventually(lambda: line.encode() in subprocess.check_output(status, cwd=single.folder))
+        told = json.loads(subprocess.check_output([*status, "--json"], cwd=single.folder))
+        assert told["locks"] == [lock._asdict() for lock in carol.locks()]
+
+
+@pytest.mark.slow
+def test_a_revoked_key_ends_its_waits(single: ByHand) -> None:
+    with single.connect("bob") as bob:
+        bob.lock("door", ttl=3600)
+        waits = bob.start_wait("k", bob.wait("k").index), bob.start_lock("door")
+        q.keygen(single.file, "bob")
+        for waiting in waits:
+            with pytest.raises(q.DeniedError, match="refuses this key"):
+                waiting.result(PATIENCE)
