@@ -1,7 +1,9 @@
 #include "base/hex.h"
 
 void text_print_hex(struct buffer *out, struct bytes text) {
-    for (uint32_t i = 0; i < text.size; i++) buffer_printf(out, "%02x", text.data[i]);
+    static const char DIGITS[] = "0123456789abcdef";
+    for (uint32_t i = 0; i < text.size; i++)
+        buffer_append(out, (char[]){DIGITS[text.data[i] >> 4], DIGITS[text.data[i] & 15]}, 2);
 }
 
 static int hex_digit(uint8_t c) {
