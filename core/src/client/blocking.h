@@ -53,7 +53,7 @@ bool blocking_overruns(struct blocking *b, const struct buffer *request, int64_t
 bool blocking_is(const struct blocking *b, const struct buffer *request, uint8_t kind, uint64_t token);
 /* The operation's time is over. True: it was still told to wait, and *reply says so; else the nodes are at fault. */
 bool blocking_gives_up(const struct blocking *b, int64_t now, struct wire_client_reply *reply);
-/* An operation that queues has failed. False: it leaves nothing behind. Otherwise *undo gives back its place in the
+/* An operation that queues has failed. False: there is nothing to undo. Otherwise *undo gives back its place in the
  * queue, or the lock that it has; undo->rest points into the request. */
 bool blocking_undo(const struct buffer *request, struct coordination *undo);
 /* Whether it may end at any time, as it leaves nothing that lasts. */

@@ -729,7 +729,7 @@ static bool txn_client_goes_on(struct client *c, struct client_io *io, qrt_statu
 }
 
 /* The request is settled, and the operation goes on with a new one. */
-static void operation_send_anew(struct client *c, struct client_io *io) {
+static void operation_send_next(struct client *c, struct client_io *io) {
     c->operation.copies = (struct copies){0};
     exchange_end(c, io);
     operation_send(c, io);
@@ -754,7 +754,7 @@ static bool blocking_goes_on(struct client *c, struct client_io *io, struct wire
     if (turn == BLOCKING_SENDS) {
         if ((int32_t)r->status == QRT_ESESSION) c->seat.session = 0;
         op->kind = blocking_operation(&op->request);
-        operation_send_anew(c, io);
+        operation_send_next(c, io);
     }
     return turn != BLOCKING_ENDS;
 }
@@ -768,7 +768,7 @@ static void on_operation_reply(struct client *c, struct client_io *io, const str
     }
     bool repeats = status == QRT_ESESSION && may_repeat(c);
     if (repeats || (status == QRT_ESESSION && is_sharded(c))) c->seat.session = 0;
-    if (repeats) return operation_send_anew(c, io);
+    if (repeats) return operation_send_next(c, io);
     if (txn_client_goes_on(c, io, &status, r->data)) return;
     struct wire_client_reply whole = *r;
     if (is_manual(c) && c->operation.function == COMMAND_SCAN && status == QRT_OK) {

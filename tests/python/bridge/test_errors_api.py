@@ -150,7 +150,7 @@ def fault_of(call: Callable[[], Any]) -> str:
     _set_alarm(PATIENCE)
     try:
         made = call()
-        if inspect.iscoroutine(made):
+        if asyncio.iscoroutine(made):
             asyncio.run(made)
     except (q.QuorateError, OSError, KeyError, IndexError) as error:
         return "" if len(str(error)) > 12 else f"says too little: {error!r}"

@@ -123,8 +123,8 @@ def test_no_value_that_has_failed_is_ever_read(tmp_path, protocol, nodes):
             awaiting = [c, c, c.client()] if hand else [c.client() for _ in range(3)]
             running.append(pool.submit(asyncio.run, tasks(record, awaiting)))
             try:
-                end, faults = time.monotonic() + SECONDS, itertools.cycle(["outage", "pause", "cut", "kill"])
-                while time.monotonic() < end:
+                end, faults = c.now + SECONDS, itertools.cycle(["outage", "pause", "cut", "kill"])
+                while c.now < end:
                     time.sleep(2 * LIMIT)
                     strike(c, hand, draw, next(faults))
             finally:
