@@ -68,6 +68,14 @@ static void begin_epoch(struct live_node *n, uint64_t life) {
     buffer_free(&opening);
 }
 
+/* A new leader may not have applied the entry that opened the table, nor an earlier copy of the request. */
+static bool opening_may_follow(const struct instance *in) {
+    struct entry entry;
+    for (uint64_t i = in->applied + 1; in->protocol->log->entry(in->state, i, &entry); i++)
+        if (entry.kind == ENTRY_MACHINE) return true;
+    return false;
+}
+
 bool lock_gate_admits(struct live_node *n, const struct arrival *arrival) {
     struct deploy *h = deploy_of(n->actor.live);
     const struct instance *in = n->host.instances;
@@ -83,7 +91,9 @@ bool lock_gate_admits(struct live_node *n, const struct arrival *arrival) {
     in->protocol->status(in->state, &status);
     if (status.role != QRT_ROLE_LEADER) return true;
     uint16_t unready = in->expiry ? 0 : first_unready(h);
-    if (unready)
+    if (unready && opening_may_follow(in))
+        refuse(&n->actor, &m, QRT_EBUSY, "");
+    else if (unready)
         refuse_unready(&n->actor, &m, unready);
     else if (h->locks.life)
         begin_epoch(n, h->locks.life);
