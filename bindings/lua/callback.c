@@ -53,6 +53,8 @@ struct call { /* the argument passed through lua_pcall */
     uint64_t answer;
 };
 
+static _Thread_local const qrt_reply *saving; /* the exact snapshot that this thread writes, or NULL */
+
 /* The outermost step, on this thread. */
 static _Thread_local struct {
     lua_State *main; /* NULL: no step runs */
@@ -131,6 +133,7 @@ static int push_driver(lua_State *L, const void *own) {
 
 /* Saves the traceback for `cluster.tracebacks`. The error comes first, because the core truncates the end. */
 static int explain(lua_State *L) {
+    if (qrt_reply_time_left(saving) <= 0) return luaL_tolstring(L, 1, NULL), 1; /* no mistake to report */
     const char *text = luaL_tolstring(L, 1, NULL);
     luaL_traceback(L, L, text, 1);
     qrt_node_traceback(lua_tostring(L, -1));
@@ -313,7 +316,13 @@ static void snapshot(void *context, uint64_t machine, qrt_reply *reply) {
 }
 
 static void save(void *context, uint64_t machine, qrt_reply *reply) {
+    saving = reply;
     if (!left_to_child(context, reply)) exact_callbacks.save(context, machine, reply);
+    saving = NULL;
+}
+
+int machine_heed_limit(lua_State *L) {
+    return qrt_reply_time_left(saving) > 0 ? 0 : luaL_error(L, "the node cannot wait for this snapshot");
 }
 
 const qrt_machine *machine_of(lua_State *L, int driver) {

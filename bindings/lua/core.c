@@ -84,6 +84,7 @@ __attribute__((visibility("default")))
         {"to_ns", core_to_ns},
         {"limit", callback_limit},
         {"json_encode", data_json_encode},
+        {"heed_limit", machine_heed_limit},
         {"json_decode", data_json_decode},
         {"plain_encode", data_plain_encode},
         {"plain_decode", data_plain_decode},

@@ -749,6 +749,9 @@ QRT_API void qrt_reply_raise(qrt_reply *r, const char *text);
  * returns at once. */
 QRT_API bool qrt_reply_forks(const qrt_reply *r);
 QRT_API void qrt_reply_forked(qrt_reply *r, int64_t child);
+/* Within snapshot: for how many more nanoseconds of processor time a live node can wait; INT64_MAX: no limit. From 0
+ * down, the callback may give up with qrt_reply_raise. The node then goes on, and asks again if it needs the bytes. */
+QRT_API int64_t qrt_reply_time_left(const qrt_reply *r);
 
 /* Your state machine. It must be deterministic: the same commands give the same answers.
  *

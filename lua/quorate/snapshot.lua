@@ -83,6 +83,7 @@ end
 
 --- The name of an object that is saved by its name alone, or nil. is_class: other tables have their methods from it.
 function Keeper:name_of(value, is_class)
+   core.heed_limit()
    local own = self.own:name(value)
    local name = own or self.constants.name_of(value)
    if not name or type(value) ~= "table" or rawequal(value, self.machine) or name:find "^lua:" then
@@ -253,7 +254,10 @@ end
 
 --- The bytes of variables, their tables as keys, and the hash of their values.
 function Keeper:write(variables)
-   local tables = state.tree(variables, self.constants.name_of)
+   local tables = state.tree(variables, function(one)
+      core.heed_limit()
+      return self.constants.name_of(one)
+   end)
    if tables then
       local plain, bytes = pcall(core.plain_encode, variables, "self", true)
       if plain then

@@ -74,6 +74,7 @@ struct qrt_reply {
     struct buffer *out;
     const void *before;  /* the code that the thread ran before: see handle_running */
     struct apart *apart; /* apart.h; NULL: the answer must be complete when the callback returns */
+    int64_t until;       /* of stopwatch_work_ns: see qrt_reply_time_left; 0: no limit */
     bool raised, told;   /* told: by qrt_reply_returned */
     qrt_returned returned;
     char text[ERROR_TEXT_MAX];

@@ -10,6 +10,7 @@
 #include "abi/apart.h"
 #include "abi/cluster.h"
 #include "base/hash.h"
+#include "base/stopwatch.h"
 #include "base/unicode.h"
 #include "components/machine/snapshot_hash.h"
 #ifdef QRT_HAVE_LIVE
@@ -39,6 +40,7 @@ struct own_state {
 };
 
 #define LARGE (1u << 20) /* snapshots from this size on are worth a child process */
+#define SLOW_NS 10000000 /* and so are those that take this long */
 /* Up to this size in bytes, the simulator checks a state after every command. Then it waits a command for each
  * CHECKED_EACH bytes beyond, so the cost of a command does not grow with the state. */
 #define CHECKED_ALWAYS 1024u
@@ -68,6 +70,10 @@ QRT_API void qrt_reply_forked(qrt_reply *r, int64_t child) {
     r->apart->child = child;
     if (!child) apart_child(r->apart);
     if (child > 0) apart_parent(r->apart);
+}
+
+QRT_API int64_t qrt_reply_time_left(const qrt_reply *r) {
+    return r && r->until ? r->until - stopwatch_work_ns() : INT64_MAX;
 }
 
 static struct qrt_reply begin(const struct own_state *s, struct buffer *out) {
@@ -112,7 +118,7 @@ static qrt_status refuse_lost(const struct own_state *s, struct error *e) {
     return error_set(e, QRT_ESCRIPT, "a fork could not copy the machine: %.*s", (int)s->data.size, s->data.data);
 }
 
-static qrt_status own_snapshot(const void *state, struct buffer *out, struct error *e) {
+static qrt_status snapshot_until(const void *state, int64_t until, struct buffer *out, struct error *e) {
     struct own_state *s = (void *)(uintptr_t)state;
     size_t before = out->size;
     qrt_status status = QRT_OK;
@@ -123,11 +129,16 @@ static qrt_status own_snapshot(const void *state, struct buffer *out, struct err
         buffer_append(out, s->data.data, s->data.size);
     } else {
         struct qrt_reply r = begin(s, out);
+        r.until = until;
         save(s, &r);
         status = finish(&r, e);
     }
     atomic_store(&s->machine->size, out->size - before);
     return status;
+}
+
+static qrt_status own_snapshot(const void *state, struct buffer *out, struct error *e) {
+    return snapshot_until(state, 0, out, e);
 }
 
 /* An image of the current state. The first snapshot's size is unknown, so it is treated as large. */
@@ -136,7 +147,14 @@ static void *own_image(const void *state, struct error *e) {
     struct own_state *image = mem_zero(1, sizeof *image);
     uint64_t size = atomic_load(&s->machine->size);
     image->machine = s->machine;
-    image->apart = size && size < LARGE ? (struct apart){-1, -1, -1} : apart_new();
+    image->apart = (struct apart){-1, -1, -1};
+    if (size && size < LARGE) {
+        int64_t until = stopwatch_work_ns() + SLOW_NS;
+        if (!snapshot_until(s, until, &image->data, e)) return image;
+        if (stopwatch_work_ns() < until) return own_destroy(image), NULL; /* it has failed, and not given up */
+        buffer_clear(&image->data);
+    }
+    image->apart = apart_new();
     struct qrt_reply r = begin(s, &image->data);
     r.apart = &image->apart;
     save(s, &r);
@@ -197,14 +215,18 @@ static void *own_clone(const void *state) {
     return copy;
 }
 
-static uint64_t own_fingerprint(const void *state) {
+static uint64_t own_fingerprint_until(const void *state, int64_t until) {
     const struct own_state *s = state;
     struct buffer snapshot = {0};
-    own_snapshot(state, &snapshot, NULL);
+    snapshot_until(state, until, &snapshot, NULL);
     uint64_t f =
         s->saves ? snapshot_hash(bytes_of(snapshot.data, snapshot.size)) : hash_bytes(snapshot.data, snapshot.size, 0);
     buffer_free(&snapshot);
     return f;
+}
+
+static uint64_t own_fingerprint(const void *state) {
+    return own_fingerprint_until(state, 0);
 }
 
 static uint64_t own_weight(const void *state) {
@@ -280,6 +302,7 @@ struct own_machine *own_machine_new(const qrt_machine *user, const qrt_launch *l
                                       .destroy = own_destroy,
                                       .clone = own_clone,
                                       .fingerprint = own_fingerprint,
+                                      .fingerprint_until = own_fingerprint_until,
                                       .weight = own_weight,
                                       .apply = own_apply,
                                       .query = own_query,

@@ -1,6 +1,7 @@
 /* See digest.h. */
 #include "node/digest.h"
 
+#include "base/stopwatch.h"
 #include "node/host.h"
 
 struct digest *digests_place(struct digests *d, uint64_t index) {
@@ -24,8 +25,10 @@ bool digests_conflict(const struct digest *a, const struct digest *b) {
     return a->term != b->term || a->log != b->log || (comparable && a->state != b->state);
 }
 
-static struct digest take_digest(const struct instance *in, const struct entry *entry) {
-    uint64_t machine = in->machine->fingerprint(in->machine_state);
+static struct digest take_digest(const struct instance *in, const struct entry *entry, int64_t until) {
+    const struct machine_class *m = in->machine;
+    uint64_t machine =
+        m->fingerprint_until ? m->fingerprint_until(in->machine_state, until) : m->fingerprint(in->machine_state);
     uint64_t state = hash_fold(machine, sessions_fingerprint(in->sessions));
     if (in->machine->make_exact && addresses_machine(in->addresses).exact) state = (state & ~EXACT_MASK) | EXACT_MARK;
     return (struct digest){entry->index, entry->term, entry->hash, state};
@@ -37,22 +40,44 @@ static uint64_t weight_of(const struct instance *in) {
     return in->machine->weight ? in->machine->weight(in->machine_state) : 0;
 }
 
+/* A machine that has given up at the limit is tried again after a second. One that cannot give up would stall its node
+ * again, so the rest grows steeply: ten times the limit gives 17 minutes. */
+static int64_t rest_after(int64_t cost_ns, int64_t limit_ns) {
+    int64_t times = cost_ns / limit_ns < 100 ? cost_ns / limit_ns : 100;
+    return times * times * times * 1000000000;
+}
+
+/* Records a digest at `place`, unless that takes too long. */
+static void record_digest(const struct host *h, const struct entry *entry, struct digest *place) {
+    struct own_digests *d = h->digests;
+    d->skips = weight_of(h->instances) > LARGE || stopwatch_ns() < d->resumes;
+    if (d->skips) return;
+    int64_t began = stopwatch_work_ns();
+    struct digest digest = take_digest(h->instances, entry, began + d->limit_ns);
+    int64_t cost_ns = stopwatch_work_ns() - began;
+    d->skips = cost_ns >= d->limit_ns;
+    if (d->skips)
+        d->resumes = stopwatch_ns() + rest_after(cost_ns, d->limit_ns);
+    else
+        *place = digest;
+}
+
 void digests_note(const struct host *h, const struct instance *in, const struct entry *entry) {
-    uint64_t apart = DIGEST_OFTEN, weight = weight_of(in);
-    if (!h->digests || in != h->instances || weight > LARGE) return;
-    uint64_t reads = 8 * (uint64_t)sessions_count(in->sessions) + weight / 1024;
+    if (!h->digests || in != h->instances) return;
+    uint64_t apart = DIGEST_OFTEN, reads = 8 * (uint64_t)sessions_count(in->sessions) + weight_of(in) / 1024;
     while (apart < reads) apart *= 2;
-    if (entry->index % apart == 0) *digests_place(h->digests, entry->index) = take_digest(in, entry);
+    if (entry->index % apart == 0) record_digest(h, entry, digests_place(&h->digests->taken, entry->index));
 }
 
 void digests_look(const struct host *h) {
     const struct instance *in = h->instances;
     struct entry entry;
-    if (!h->digests || !h->up || h->digests->at[DIGEST_LATEST].index == in->applied || weight_of(in) > LARGE) return;
-    if (in->protocol->log->entry(in->state, in->applied, &entry))
-        h->digests->at[DIGEST_LATEST] = take_digest(in, &entry);
+    if (!h->digests || !h->up) return;
+    struct digest *latest = &h->digests->taken.at[DIGEST_LATEST];
+    if (latest->index != in->applied && in->protocol->log->entry(in->state, in->applied, &entry))
+        record_digest(h, &entry, latest);
 }
 
 void digests_forget(const struct host *h) {
-    if (h->digests) *h->digests = (struct digests){0};
+    if (h->digests) h->digests->taken = (struct digests){0};
 }

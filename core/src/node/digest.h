@@ -12,7 +12,11 @@
  *
  * A user's machine may be nondeterministic. That should show within seconds, however few commands there are. So
  * while the machine is small, multiples of DIGEST_OFTEN are recorded too. They use the highest levels, which no log
- * is long enough to need. A large machine is not compared, because hashing it would stall its node. */
+ * is long enough to need.
+ *
+ * A node does nothing else while it hashes, so a digest has a limit of processor time. A digest that passes the limit
+ * is dropped, and the next ones are skipped for a while. A skipped index is simply not recorded, so no release takes it
+ * for a difference. Only nodes by hand have digests: no simulated run depends on this clock. */
 #pragma once
 
 #include <stdbool.h>
@@ -37,6 +41,14 @@ struct digest {
 
 struct digests {
     struct digest at[DIGESTS];
+};
+
+/* A node's own digests, and the time that it may spend on them. */
+struct own_digests {
+    struct digests taken;
+    int64_t limit_ns; /* for one digest */
+    int64_t resumes;  /* of stopwatch_ns: digests are skipped until then */
+    bool skips;       /* the latest digest was skipped */
 };
 
 /* The slot for an index, which must be a multiple of DIGEST_OFTEN. */

@@ -162,10 +162,10 @@ struct host {
     void *runtime;
     struct trace *trace;
     struct store *store;
-    struct capture *capture;  /* every input is written into it; NULL: none */
-    struct digests *digests;  /* of group 0, to be compared with other replicas'; NULL: no comparison */
-    struct lineage *lineage;  /* likewise for the terms of its log (lineage.h) */
-    int64_t time, mono, wall; /* set by the runtime before every input: trace time and the node's own clocks */
+    struct capture *capture;     /* every input is written into it; NULL: none */
+    struct own_digests *digests; /* of group 0, to be compared with other replicas'; NULL: no comparison */
+    struct lineage *lineage;     /* likewise for the terms of its log (lineage.h) */
+    int64_t time, mono, wall;    /* set by the runtime before every input: trace time and the node's own clocks */
     bool up;
     bool starting;   /* instances are starting: their first records share one commit, so a crash keeps all or none */
     bool full;       /* its disk has no room: what would only add to the log is refused (host_room) */

@@ -60,6 +60,15 @@ struct runtime_config {
     void *watcher;
 };
 
+/* INT64_MAX if the protocol has none. */
+static inline int64_t runtime_election_timeout(const struct runtime_config *c) {
+    int64_t timeout = INT64_MAX;
+    for (const struct option_spec *s = c->protocol->options.specs; s && s->name; s++)
+        if (!strcmp(s->name, "election_timeout"))
+            memcpy(&timeout, (const char *)c->protocol_options + s->offset, sizeof timeout);
+    return timeout;
+}
+
 static inline uint16_t runtime_witnesses(const struct runtime_config *c) {
     const struct protocol_members *m = c->protocol->members;
     return m && m->witnesses ? m->witnesses(c->protocol_options) : 0;
@@ -163,7 +172,7 @@ struct node_view { /* one node, as users see it */
     char why_uncaptured[CAPTURE_WHY_MAX], why_down[ERROR_TEXT_MAX];
     char damage[STORE_DAMAGE_MAX]; /* what its disk lost, while it recovers that from its peers */
     char unserved[128];            /* live: why its metrics are not served although they were requested */
-    char differs[256];             /* by hand: how another replica differs from this one */
+    char differs[256];             /* by hand: how another replica differs from this one, or why none is compared */
     char injected[INJECTED_MAX];   /* by hand: the injected faults, since when, and what ends each */
     char machine[64];              /* by hand: its state machine; "": it has not said */
 };

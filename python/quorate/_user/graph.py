@@ -21,7 +21,7 @@ import math
 import struct
 import sys
 from collections import Counter, OrderedDict, defaultdict, deque
-from collections.abc import Iterator, Mapping, Set
+from collections.abc import Callable, Iterator, Mapping, Set
 from contextlib import suppress
 from itertools import chain
 from types import BuiltinMethodType, CellType, FunctionType, MethodType
@@ -81,11 +81,12 @@ def hashed_by_value(kind: Any) -> bool:
     return kind.__hash__ not in (None, object.__hash__)
 
 
-def _tree(root: Any) -> Set[int] | None:
+def _tree(root: Any, heed_limit: Callable[[], None]) -> Set[int] | None:
     """The ids of the lists and dicts, if JSON keeps the value. Its loops are in C, one level at a time."""
     ids: dict[int, None] = {}
     level = [root]
     for _ in range(TREE_DEPTH):
+        heed_limit()
         kinds = set(map(type, level))
         if not kinds <= _JSON:
             return None
@@ -108,12 +109,21 @@ class Written(NamedTuple):
     runs_code: bool = False  # reading may call the user's code, such as a __hash__
 
 
+class LateError(Exception):
+    """The node cannot wait any longer for a snapshot."""
+
+
 class Code:
     """What a machine's code reaches, before the machine runs."""
 
     def __init__(self, roots: list[Any]) -> None:
         self.shared = Shared(roots)
         self.names = Names(self.shared, roots)
+        self.time_left: Callable[[], int] | None = None  # while a snapshot has a limit
+
+    def heed_limit(self) -> None:
+        if self.time_left and self.time_left() <= 0:
+            raise LateError
 
     def may_call(self, make: Any, args: Any) -> bool:
         """Whether reading may call it. Of the user's code, that is only what a class has for being copied."""
@@ -129,7 +139,7 @@ class Code:
 
     def write(self, root: Any, machine: Any, fields: Mapping[int, str] = {}) -> Written:
         """`fields`: the objects of which only these names are written, by id. Raises NotStateError."""
-        ids = _tree(root)
+        ids = _tree(root, self.heed_limit)
         if ids is not None and ids.isdisjoint(self.names.of.keys()) and ids.isdisjoint(fields):
             with suppress(ValueError):  # NaN, or a very long number
                 return Written(dumps([root]).encode("utf-8", "surrogatepass"), ids, True)
@@ -210,6 +220,7 @@ class _Writer:
             self.spaces.add(id(vars(value)))
         if parts and (parts.fill is state.fill_reduced or isinstance(kind.__hash__, FunctionType)):
             self.runs_code = True
+        self.code.heed_limit()
         number = self.numbers[id(value)] = len(self.held)
         self.held.append(value)
         (self.sets if isinstance(value, set) else self.waiting).append((number, parts))
@@ -261,6 +272,7 @@ class _Writer:
         return parts
 
     def row(self, value: Any, parts: Parts | None) -> list[Any]:
+        self.code.heed_limit()
         if parts:
             make = next((name for name, one in _CALLED.items() if one is parts.make), None)
             return ["object", make or self.value(parts.make), self.row(parts.args, None), self.state(parts)]

@@ -30,6 +30,7 @@ import os
 import warnings
 from collections.abc import Callable
 from contextlib import suppress
+from functools import partial
 from typing import TYPE_CHECKING, Any
 
 from quorate._bridge.ffi import bytes_at, encode, ffi, lib, text_at
@@ -37,7 +38,7 @@ from quorate._user import watchdog
 from quorate._user.callbacks import Callbacks, explain
 from quorate._user.class_data import copy_class_data
 from quorate._user.exact import MARK, Fields, pickled
-from quorate._user.graph import Code
+from quorate._user.graph import Code, LateError
 from quorate._user.live_node import Launch
 from quorate._user.shared_watch import SharedWatch
 from quorate._user.state import SCALARS
@@ -209,6 +210,8 @@ class Machines(Callbacks):
             if answer is not None and method not in ("restore", "migrate"):
                 data = encode(answer)
                 lib.qrt_reply_put(reply, data, len(data))
+        except LateError:
+            lib.qrt_reply_raise(reply, ffi.NULL)
         except BaseException as error:
             if not isinstance(error, Exception):
                 self.interrupted = error
@@ -233,7 +236,13 @@ class Machines(Callbacks):
             lib.qrt_reply_forked(reply, child)
             if child > 0:
                 return
-        self.run(machine, reply, "snapshot", exact=exact)
+        if self._code and self._live:
+            self._code.time_left = partial(lib.qrt_reply_time_left, reply)
+        try:
+            self.run(machine, reply, "snapshot", exact=exact)
+        finally:
+            if self._code:
+                self._code.time_left = None
 
 
 def _own_state(machine: StateMachine) -> None:

@@ -2,28 +2,17 @@
  * computer stalled. */
 #include "deploy/live/busy.h"
 
-#include <string.h>
-
 #include "runtime/live/log.h"
 
 #define AWAKE_NS INT64_C(250000000)
 #define AGAIN_NS INT64_C(60000000000)
-
-/* NEVER if the protocol has no election timeout. */
-static int64_t election_timeout(const struct live *l) {
-    int64_t timeout = NEVER;
-    for (const struct option_spec *s = l->config.protocol->options.specs; s && s->name; s++)
-        if (!strcmp(s->name, "election_timeout"))
-            memcpy(&timeout, (const char *)l->config.protocol_options + s->offset, sizeof timeout);
-    return timeout;
-}
 
 void busy_look(struct live_node *n) {
     struct deploy *h = deploy_of(n->actor.live);
     int64_t now = live_now(n->actor.live), before = h->awake, busy = now - before - AWAKE_NS;
     h->awake = now;
     if (busy <= 0 || !before || !n->host.up || !n->host.instances->skipping || now < h->told_busy) return;
-    int64_t timeout = election_timeout(n->actor.live);
+    int64_t timeout = runtime_election_timeout(&n->actor.live->config);
     if (busy <= timeout) return;
     h->told_busy = now + AGAIN_NS;
     log_line(

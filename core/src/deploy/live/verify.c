@@ -20,13 +20,13 @@
 #define FORM(hex) "%" hex " %" hex " %" hex " %" hex
 
 struct verify {
-    struct digests own; /* used only by the node's thread, like `next` */
+    struct own_digests own; /* used only by the node's thread, like `next` */
     struct lineage lineage;
     int64_t next, shows; /* when to publish the digests, and the lineage */
     /* Guarded by the mutex of struct deploy. */
     struct digests shown; /* this node's; zeroed while its host is down */
     struct lineage applied;
-    bool stopped;
+    bool stopped, skips;
     /* Used only by the main thread. */
     char folder[DEPLOY_FOLDER_MAX];
     uint64_t saved, saved_news; /* the applied index in the lineage file, and its lineage_news */
@@ -182,9 +182,13 @@ void verify_show(const struct live *l, struct node_view *v) {
     const struct verify *c = h->verify;
     if (!c) return;
     pthread_mutex_lock(&h->mutex);
-    bool stopped = c->stopped;
+    bool stopped = c->stopped, skips = c->skips;
     pthread_mutex_unlock(&h->mutex);
     if (stopped && !v->up) text_format(v->why_down, sizeof v->why_down, "%s", c->why);
+    if (v->up && skips)
+        text_format(v->differs, sizeof v->differs,
+                    "its data is not compared with that of other nodes: it has more than 4 MiB, or hashing it takes "
+                    "more than a tenth of election_timeout");
     if (v->up && c->told && c->verdict.step != REPLICAS_SELF) say(l, c->verdict, v->differs, sizeof v->differs);
 }
 
@@ -193,6 +197,7 @@ void verify_show(const struct live *l, struct node_view *v) {
 void verify_begin(struct live_node *n) {
     struct verify *c = deploy_of(n->actor.live)->verify;
     if (!c) return;
+    c->own.limit_ns = runtime_election_timeout(&n->actor.live->config) / 10;
     n->host.digests = &c->own;
     n->host.lineage = &c->lineage;
 }
@@ -218,7 +223,8 @@ int64_t verify_tick(struct actor *a) {
     if (now < c->next) return c->next;
     digests_look(host);
     pthread_mutex_lock(&h->mutex);
-    c->shown = host->up ? c->own : (struct digests){0};
+    c->shown = host->up ? c->own.taken : (struct digests){0};
+    c->skips = c->own.skips;
     c->stopped = c->stopped && !host->up;
     pthread_mutex_unlock(&h->mutex);
     return c->next = now + LOOK_NS + SHARE * (live_now(a->live) - now);
