@@ -174,6 +174,14 @@ static qrt_status add_to_shards(struct cluster *c, int64_t until, int64_t slice_
         *node);
 }
 
+/* A leader cancels a promotion after one election timeout without progress, and a new process may need longer to
+ * start. So a promotion is asked for again while its nodes are up, and there is time for the leader's answer. */
+static bool may_catch_up(struct cluster *c, const struct wish *w, int64_t until) {
+    for (uint8_t i = 0; i < w->count; i++)
+        if (!cluster_view(c, cluster_place(c, w->nodes[i], NULL)).up) return false;
+    return w->what == CHANGE_PROMOTE && (until - cluster_now(c)) / 4 > runtime_election_timeout(&c->config);
+}
+
 /* A request is lost with its leader, so the next leader is asked again. Only additions are not repeated: each adds a
  * node. */
 qrt_status cluster_change(struct cluster *c, const struct wish *w, int64_t until, int64_t slice_ns, uint16_t *node,
@@ -191,7 +199,7 @@ qrt_status cluster_change(struct cluster *c, const struct wish *w, int64_t until
         }
         if (!status) status = cluster_run(c, until, "settled", slice_ns, e);
         if (!status) status = judge_change(c, w, *node, e);
-        bool lost = status == QRT_EFAILED && w->count && cluster_leading(c) != *node;
+        bool lost = status == QRT_EFAILED && w->count && (cluster_leading(c) != *node || may_catch_up(c, w, until));
         if (!lost || cluster_now(c) >= until) return status;
         *node = 0;
     }

@@ -143,3 +143,14 @@ def test_a_leader_that_was_just_elected_is_waited_for():
         with q.Cluster("raft", nodes=3, spares=1, seed=seed) as c:
             c.wait_leader()
             assert c.add() == 4
+
+
+@pytest.mark.parametrize("protocol", ["raft", "multi-paxos"])
+def test_a_promotion_waits_for_a_node_that_is_slow_to_start(protocol):
+    with q.Cluster(protocol, nodes=3, spares=1) as c:
+        c.pause(c.add(), for_=5)
+        c.propose("missed")
+        with pytest.raises(q.FailedError, match="did not catch up"):
+            c.promote(4, timeout=2)
+        c.promote(4, timeout=10)
+        assert c.status().nodes[3].part == "voter"
