@@ -215,6 +215,11 @@ static void say_result(const struct ticket *t, const struct protocol *p, struct 
                   store ? ", or use a store such as " : "", store ? store : "");
     else if (t->status == QRT_EUNSUPPORTED && !client && p->user)
         error_set(e, t->status, "%s takes no proposals: it has no handler on_propose", p->name);
+    else if (t->status == QRT_ETOOLARGE)
+        error_set(e, t->status,
+                  "nothing was written: a value holds at most %u bytes, also after an append, and a whole command at "
+                  "most %u; use several keys",
+                  COMMAND_VALUE_MAX, 2 * COMMAND_VALUE_MAX);
     else if (t->status == QRT_EUNKNOWN && client)
         error_set(
             e, t->status,

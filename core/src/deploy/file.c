@@ -125,7 +125,8 @@ static qrt_status take_endpoint(const struct toml_item *item, char *out, struct 
 /* ---- tables ---- */
 
 static qrt_status add_setting(struct deploy_file *f, const struct toml_item *item, struct error *e) {
-    if (f->setting_count == DEPLOY_SETTINGS_MAX) return error_set(e, QRT_ETOOLARGE, "there are too many options");
+    if (f->setting_count == DEPLOY_SETTINGS_MAX)
+        return error_set(e, QRT_ETOOLARGE, "a cluster file has at most %d options", DEPLOY_SETTINGS_MAX);
     struct deploy_setting *s = &f->settings[f->setting_count];
     if (strlen(item->text) >= sizeof s->value)
         return error_set(e, QRT_ETOOLARGE, "%s holds at most %zu bytes", item->key, sizeof s->value - 1);
@@ -415,7 +416,8 @@ static qrt_status place_data(struct deploy_file *f, const char *path, struct err
                             : snprintf(f->config.data, sizeof data, "%s/%s", real ? real : ".", *data ? data : "data");
     free(real);
     if (size >= 0 && (size_t)size < sizeof data) return QRT_OK;
-    return error_set(e, QRT_ETOOLARGE, "the data folder's path is too long");
+    return error_set(e, QRT_ETOOLARGE, "the data folder's path is too long: it holds at most %zu bytes",
+                     sizeof data - 1);
 }
 
 /* The file was checked, so its protocol and its settings are valid. */

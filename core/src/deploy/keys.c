@@ -87,7 +87,8 @@ static qrt_status beside(const char *path, const char *name, char out[PATH_MAX_H
     int size =
         snprintf(out, PATH_MAX_HERE, "%.*skeys%s%s%s", folder, path, *name ? "/" : "", name, *name ? ".key" : "");
     if (size > 0 && size < PATH_MAX_HERE - 8) return QRT_OK;
-    return error_set(e, QRT_ETOOLARGE, "the path of %s is too long", path);
+    return error_set(e, QRT_ETOOLARGE, "the path of %.200s is too long: that of a key holds at most %d bytes", path,
+                     PATH_MAX_HERE - 9);
 }
 
 /* ---- this process's identity ---- */

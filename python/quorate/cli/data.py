@@ -18,7 +18,10 @@ from quorate.cli.output import NOT_SO, text_of
 from quorate.errors import (
     ArgumentError,
     QuorateError,
+    TooLargeError,
 )
+
+VALUE_MAX = 256 * 1024  # bytes, as in the core
 
 
 class FromInput(argparse.Action):
@@ -56,7 +59,12 @@ def _value(arguments: argparse.Namespace) -> str | bytes:
     """The value from VALUE or from standard input. Exactly one of them must be given."""
     if arguments.stdin == (arguments.value is not None):
         raise ArgumentError(f"{arguments.command} wants either a VALUE or --stdin")
-    return sys.stdin.buffer.read() if arguments.stdin else str(arguments.value)
+    if not arguments.stdin:
+        return str(arguments.value)
+    value = sys.stdin.buffer.read(VALUE_MAX + 1)
+    if len(value) > VALUE_MAX:
+        raise TooLargeError(f"a value holds at most {VALUE_MAX} bytes, and standard input has more")
+    return value
 
 
 def get_arguments(sub: Parser) -> None:

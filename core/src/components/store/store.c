@@ -418,6 +418,15 @@ const char *store_damage(const struct store *s) {
     return s->root.begin == ROOT_DAMAGED ? s->root.text : "";
 }
 
+void store_passed_over(const struct store *s, struct buffer *names) {
+    char name[CHECKPOINT_NAME_SIZE];
+    for (size_t i = 0; i < s->checkpoint_count; i++) {
+        if (!s->checkpoints[i].damaged) continue;
+        checkpoint_name(name, &s->checkpoints[i]);
+        buffer_printf(names, "%s%s", names->size ? ", " : "", name);
+    }
+}
+
 /* ---- recovery ---------------------------------------------------------------------------- */
 
 static void records_visit(const struct store *s, uint16_t group, const struct store_visitor *visitor) {

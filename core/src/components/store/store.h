@@ -59,6 +59,8 @@ qrt_status store_open_repaired(struct store **out, struct disk *disk, struct sto
 qrt_status store_open_unchanged(struct store **out, struct disk *disk, struct store_identity identity, struct error *e);
 /* Describes what the last repair found, or returns "" if there was no repair. The store owns the text. */
 const char *store_damage(const struct store *s);
+/* Appends the names of the damaged checkpoints that opening has passed over. Other files hold the same data. */
+void store_passed_over(const struct store *s, struct buffer *names);
 /* A store without a disk, that keeps nothing: what is flushed is at once "durable" (benchmarks). */
 struct store *store_memory_new(void);
 /* The same for a replay: recovery calls `give`, which hands out what some other store had recovered. */

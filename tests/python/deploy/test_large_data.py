@@ -1,0 +1,97 @@
+"""Nodes by hand with a machine that is slow to hash, with too much input, and with a damaged checkpoint."""
+
+import os
+import signal
+import subprocess
+import sys
+from contextlib import closing
+
+import pytest
+import quorate as q
+from live_support import ByHand, eventually
+from lua_support import lua_environment
+
+pytestmark = pytest.mark.slow
+
+# A command says how many objects the machine holds. A query returns the node's processor time.
+PYTHON = """
+import fractions, sys, time, quorate as q
+class Many(q.StateMachine):
+    def apply(self, index, command):
+        if command != b"same":
+            self.state = [{fractions.Fraction(i)} for i in range(int(command))]
+    def query(self, command):
+        return f"{time.thread_time()} {len(self.state)}"
+q.serve(sys.argv[1], int(sys.argv[2]), machine=Many)
+"""
+LUA = """
+local Many, Item = { state = {} }, {}
+function Many:apply(_, command)
+   if command == "same" then return end
+   self.state = {}
+   for i = 1, tonumber(command) do self.state[i] = setmetatable({ i }, Item) end
+end
+function Many:query() return os.clock() .. " " .. #self.state end
+assert(require "quorate".serve(arg[1], math.tointeger(arg[2]), { machine = Many }))
+"""
+
+
+@pytest.mark.parametrize("language", ["python", "lua"])
+def test_a_node_skips_slow_digests_and_still_saves(tmp_path, monkeypatch, language):
+    program = tmp_path / "machine"
+    program.write_text(LUA if language == "lua" else PYTHON)
+    for name, value in (lua_environment() if language == "lua" else {}).items():
+        monkeypatch.setenv(name, value)
+
+    class Served(ByHand):
+        def command(self, verb, node, *options):
+            run = ["lua5.4" if language == "lua" else sys.executable, program, self.file, str(node)]
+            return run if verb == "run" else super().command(verb, node, *options)
+
+    with closing(Served(tmp_path, 1, ("[options]", "snapshot_threshold = 20"))) as hand, hand.connect() as r:
+        client = r.client()
+
+        def warning():
+            before = float(client.call("", read=True).split()[0])
+            client.call("same")
+            assert float(client.call("", read=True).split()[0]) - before < 0.15
+            return r.status().nodes[0].warning
+
+        def saved():
+            return max((file.stat().st_size for file in tmp_path.rglob("checkpoint-*")), default=0)
+
+        client.call("1")
+        assert eventually(lambda: not warning() and saved())
+        client.call("5000")
+        assert eventually(lambda: "not compared" in warning() and saved() > 5000)
+        hand.kill(1)
+        hand.start(1)
+        assert client.call("", read=True).split()[1] == b"5000"
+        assert eventually(lambda: "not compared" in warning())
+        client.call("1")
+        assert eventually(lambda: not warning())
+
+
+def test_standard_input_is_read_only_up_to_the_limit_of_a_value(tmp_path):
+    with closing(ByHand(tmp_path, 1)) as hand, hand.connect() as r, (tmp_path / "input").open("w+b") as file:
+        words = [sys.executable, "-m", "quorate", "put", "--key", "keys/alice.key", "--stdin", "k"]
+        for size, refused in ((262144, False), (1 << 26, True)):
+            file.truncate(size)
+            os.lseek(file.fileno(), 0, os.SEEK_SET)
+            done = subprocess.run(words, cwd=tmp_path, stdin=file, capture_output=True, text=True)
+            assert bool(done.returncode) == ("at most 262144 bytes" in done.stderr) == refused
+            assert os.lseek(file.fileno(), 0, os.SEEK_CUR) < 1 << 20
+        with pytest.raises(q.TooLargeError, match="at most 262144 bytes"):
+            r.append("k", "x")
+
+
+def test_a_node_logs_the_damaged_checkpoint_that_it_passes_over(tmp_path):
+    with closing(ByHand(tmp_path, 1, ("[options]", "snapshot_threshold = 20"))) as hand, hand.connect() as r:
+        for number in range(50):
+            r.put("k", number)
+        hand.kill(1, signal.SIGTERM)
+        newest = max(tmp_path.rglob("checkpoint-*"))
+        newest.write_bytes(newest.read_bytes()[:-8] + b"damaged!")
+        hand.start(1)
+        assert r.get("k") == "49"
+        assert eventually(lambda: f"damaged checkpoint ({newest.name})" in hand.said(1))
