@@ -133,6 +133,9 @@ local function prepare(given)
    if class or spec.properties or byzantine or own_machine then
       own = ownruns.new(specified, spec.properties, spec.grade and spec, own_machine)
       spec.protocol, spec.properties = class and own.driver.name or spec.protocol, nil
+      if spec.grade then
+         own.differs, spec.differs = spec.differs, nil
+      end
       spec.reach = class and reachable(class)
       spec.code = not spec.grade and owncode.code(class, own.names, own.functions, byzantine, own_machine, specified)
          or nil

@@ -186,13 +186,19 @@ function Client:get_many(keys, named)
    return commit(self, steps, false, arguments.named(named, "get_many", "timeout").timeout)
 end
 
+--- A key as the core stores it: a number is its text, in any locale.
+local function key_of(given)
+   return type(given) == "number" and tostring(given):gsub(",", ".") or given
+end
+
 --- One try of a transaction: what `work` returns; or nil, message, name.
-local function attempt(client, work, again)
+local function attempt(client, work, again, timeout)
    local steps, writes, known, failed = {}, {}, {}, nil
    local keys = setmetatable({}, {
       __index = function(_, key)
+         key = key_of(key)
          if known[key] == nil then
-            local seen, why, name = client:get(key)
+            local seen, why, name = client:get(key, { timeout = timeout })
             failed = not seen and name ~= "not-found" and { nil, why, name } or failed
             assert(not failed, why)
             known[key], steps[#steps + 1] = seen or false, step("get", key, nil, seen)
@@ -200,6 +206,7 @@ local function attempt(client, work, again)
          return known[key] or nil
       end,
       __newindex = function(_, key, to)
+         key = key_of(key)
          known[key], writes[#writes + 1] = to or false, step(to and "put" or "delete", key, to)
       end,
    })
@@ -210,7 +217,7 @@ local function attempt(client, work, again)
    table.move(writes, 1, worked and #writes or 0, #steps + 1, steps)
    local sent, message, name = true, nil, nil
    if #steps > (worked and 0 or 1) then -- an error may come from inconsistent reads; then it is a conflict
-      sent, message, name = commit(client, steps, again)
+      sent, message, name = commit(client, steps, again, timeout)
    end
    if not sent then
       return nil, message, name
@@ -220,13 +227,16 @@ local function attempt(client, work, again)
    return value == nil or value
 end
 
---- Runs `work(t)`, where `t.a` reads and `t.a = "1"` writes a key, all at one moment; again after each conflict.
-function Client:transact(work)
+--- Runs `work(t)`, where `t.a` reads and `t.a = "1"` writes a key, all at one moment; again after each conflict,
+--- until the timeout.
+function Client:transact(work, named)
    arguments.is(work, "function", "transact takes a function of keys, not a")
+   local timeout = arguments.named(named, "transact", "timeout").timeout
+   local deadline = self.cluster:_deadline(timeout)
    local value, message, name
    repeat
-      value, message, name = attempt(self, work, name ~= nil)
-   until name ~= "conflict"
+      value, message, name = attempt(self, work, name ~= nil, timeout)
+   until name ~= "conflict" or self.cluster:_now() >= deadline
    return value, message, name
 end
 

@@ -1,6 +1,7 @@
 --- Grades protocols of your own on many drawn seeds, and checks that a script is deterministic.
 local arguments = require "quorate.arguments"
 local campaign = require "quorate.campaign"
+local carry = require "quorate.carry"
 local core = require "quorate.core"
 local node = require "quorate.node"
 local ownruns = require "quorate.ownruns"
@@ -36,15 +37,45 @@ local function hand_in(path)
    return class, not done and path .. ": " .. tostring(why):gsub("^[^:]*:%d+: ", "") or nil
 end
 
+--- The names and texts in a protocol's functions, and in the functions and tables of their files that they name.
+local function words_of(class)
+   local words, seen, files, names = {}, { [class] = true, [_G] = true }, {}, {}
+   local function add(value, depth)
+      words[#words + 1] = type(value) == "string" and value or depth > 0 and names[value] or nil
+      if value == nil or seen[value] then
+         return
+      elseif type(value) == "table" and depth < 3 then
+         seen[value] = true
+         for _, part in next, value do
+            add(part, depth + 1)
+         end
+      elseif type(value) == "function" and files[debug.getinfo(value, "S").source] then
+         local compiled = string.dump(value, true)
+         seen[value], words[#words + 1] = true, compiled
+         for i = 1, debug.getinfo(value, "u").nups do
+            local name, outer = debug.getupvalue(value, i)
+            for word in (name == "_ENV" and compiled or ""):gmatch "[%a_][%w_]*" do
+               add(rawget(outer, word), 0)
+            end
+            add(name ~= "_ENV" and outer or nil, 0)
+         end
+      end
+   end
+   for name, value in pairs(class) do
+      if type(value) == "function" and debug.getinfo(value, "S").what ~= "C" then
+         files[debug.getinfo(value, "S").source], names[value] = true, tostring(name)
+      end
+   end
+   for _, value in pairs(class) do
+      add(value, 0)
+   end
+   return table.concat(words, " ")
+end
+
 --- The functions on_... that neither Quorate nor the protocol calls. A protocol that builds such names, as in
 --- self["on_" .. kind], may call any; then only a near miss of a missing handler is listed.
 function grading.unheard(class)
-   local code, missing, found = {}, {}, {}
-   for _, value in pairs(type(class) == "table" and class or {}) do
-      local done, compiled = pcall(string.dump, value, true) -- it has the function's texts and names
-      code[#code + 1] = done and compiled or nil
-   end
-   code = table.concat(code)
+   local code, missing, found = words_of(type(class) == "table" and class or {}), {}, {}
    local function uses(name)
       return code:find("%f[%w_]" .. name:gsub("%p", "%%%0") .. "%f[^%w_]")
    end
@@ -59,6 +90,73 @@ function grading.unheard(class)
    end
    table.sort(found)
    return found
+end
+
+--- For the fresh processes of twice(): writes to a file the order that tables have here, and the events of one seed.
+function grading.child(encoded, out)
+   local request = core.plain_decode(encoded)
+   local path, spec = request.path, core.json_decode(request.spec or "{}")
+   local class = path and assert(dofile(path), path .. " must return the protocol") or carry.unpack(request.cargo)
+   local run = ownruns.seed(class, spec, assert(math.tointeger(tonumber(request.seed))), true)
+   local file <close> = assert(io.open(out, "wb"))
+   for name in pairs(math) do
+      file:write(name)
+   end
+   file:write "\n"
+   for _, line in run.trace:lines() do
+      file:write(line, "\n")
+   end
+end
+
+--- The events of the seed in a fresh process, and the order of tables there.
+local function fresh_run(request)
+   local out, events = os.tmpname(), {}
+   local pipe, wait = workers.start(
+      string.format("require 'quorate'; require 'quorate.grading'.child(%q, %q)", core.plain_encode(request), out), "r")
+   local said = pipe:read "a"
+   local text = wait() and arguments.read_file(out) or ""
+   os.remove(out)
+   arguments.need(text ~= "", "a fresh process could not run %s: %s", request.path, said)
+   for line in text:gmatch "(.-)\n" do
+      table.insert(events, line)
+   end
+   return events, table.remove(events, 1)
+end
+
+--- Runs one seed twice, in fresh processes, whose tables have different orders. request: the `seed`, the protocol's
+--- `path` or `cargo`, and perhaps a campaign's `spec` as JSON.
+local function compare_runs(request)
+   local events, orders = {}, {}
+   events[1], orders[1] = fresh_run(request)
+   local first = os.time()
+   repeat -- Lua draws the order from addresses, which some systems do not vary, and from the second in which it starts
+      local begun = os.time()
+      events[2], orders[2] = fresh_run(request)
+   until orders[2] ~= orders[1] or begun ~= first
+   for i = 1, math.max(#events[1], #events[2]) do
+      if events[1][i] ~= events[2][i] then
+         return false, i - 1, events[1][i], events[2][i]
+      end
+   end
+   return true
+end
+
+--- Checks that the protocol which a Lua file returns is deterministic.
+function grading.twice(path, named)
+   return compare_runs { path = path, seed = arguments.named(named, "twice", "seed").seed or 1 }
+end
+
+--- A function that says how a seed differs in fresh processes; nil if it does not, or if they cannot run the protocol.
+local function comparer(class)
+   local packed, cargo = pcall(carry.pack, class, "the protocol")
+   local request = type(class) == "string" and { path = class } or { cargo = packed and cargo }
+   return function(seed, spec)
+      request.seed, request.spec = seed, core.json_encode(spec, true)
+      local ran, same, event, first, second = pcall(compare_runs, request)
+      if ran and not same then
+         return ("event %d differs: %s; %s"):format(event, first or "no event", second or "no event")
+      end
+   end
 end
 
 --- class: a protocol, or the path of a hand-in. One that cannot be loaded earns no points; `hints` says why.
@@ -80,54 +178,9 @@ function grading.grade(class, named)
       events = named.events, nodes = named.nodes, outside = named.outside, plan = named.plan, workload = named.workload,
       invariants = named.invariants, eventually = named.eventually, sometimes = named.sometimes, settle = named.settle,
       must_reach = named.must_reach, steps = named.steps, leads_to = named.leads_to,
+      differs = not wanted.unloaded and comparer(wanted.name or class) or nil,
    }
    return results.as("grade", (found or arguments.misuse("%s", message)).grade)
-end
-
---- For the fresh processes of twice(): writes to a file the order that tables have here, and the events of one seed.
-function grading.child(path, seed, out)
-   local class = assert(dofile(path), path .. " must return the protocol")
-   local run = ownruns.seed(class, {}, assert(math.tointeger(tonumber(seed))), true)
-   local file <close> = assert(io.open(out, "wb"))
-   for name in pairs(math) do
-      file:write(name)
-   end
-   file:write "\n"
-   for _, line in run.trace:lines() do
-      file:write(line, "\n")
-   end
-end
-
---- The events of the seed in a fresh process, and the order of tables there.
-local function fresh_run(path, seed)
-   local out, events = os.tmpname(), {}
-   local pipe, wait = workers.start(
-      string.format("require 'quorate'; require 'quorate.grading'.child(%q, %q, %q)", path, seed, out), "r")
-   local said = pipe:read "a"
-   local text = wait() and arguments.read_file(out) or ""
-   os.remove(out)
-   arguments.need(text ~= "", "a fresh process could not run %s: %s", path, said)
-   for line in text:gmatch "(.-)\n" do
-      table.insert(events, line)
-   end
-   return events, table.remove(events, 1)
-end
-
---- Runs one seed of the protocol that a Lua file returns twice, in fresh processes, whose tables have different orders.
-function grading.twice(path, named)
-   local seed, events, orders = arguments.named(named, "twice", "seed").seed or 1, {}, {}
-   events[1], orders[1] = fresh_run(path, seed)
-   local first = os.time()
-   repeat -- Lua draws the order from addresses, which some systems do not vary, and from the second in which it starts
-      local begun = os.time()
-      events[2], orders[2] = fresh_run(path, seed)
-   until orders[2] ~= orders[1] or begun ~= first
-   for i = 1, math.max(#events[1], #events[2]) do
-      if events[1][i] ~= events[2][i] then
-         return false, i - 1, events[1][i], events[2][i]
-      end
-   end
-   return true
 end
 
 return grading

@@ -309,9 +309,10 @@ local function validate(class)
    end
    arguments.need(any or requests.are_served(class),
       "a protocol has at least one of on_start, on_message, on_timer, on_propose")
-   for name, empty in pairs { id = 0, peers = "{}" } do -- an empty one only announces ours
+   for name, empty in pairs { id = 0, peers = "{}" } do -- an empty one only announces ours, as a negative id does
       local own = type(class[name]) == "table" and next(class[name]) == nil and "{}" or class[name]
-      arguments.need(not own or own == empty, "the protocol has %s, which Quorate sets in every node; rename it", name)
+      local announces = not own or own == empty or name == "id" and type(own) == "number" and own < 0
+      arguments.need(announces, "the protocol has %s, which Quorate sets in every node; rename it", name)
    end
    local root = class
    while type(getmetatable(root)) == "table" and type(getmetatable(root).__index) == "table" do

@@ -167,6 +167,10 @@ function Runs:finish(made)
       local what, text = specification.answer(property, self.functions[property], run)
       made:_judge_returned(property, what, text)
    end
+   local difference = asked.determinism and self.differs and self.differs(run.seed, self.graded)
+   if difference then -- otherwise the core repeats the seed in this process
+      made:_judge("determinism", difference)
+   end
    if asked["no-sharing"] then
       local text = "nodes share variables: keep what a node knows in self.state"
       made:_judge("no-sharing", self:shares(run.seed) and text or nil)

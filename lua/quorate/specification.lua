@@ -3,6 +3,7 @@
 local arguments = require "quorate.arguments"
 local core = require "quorate.core"
 local fields = require "quorate.fields"
+local returns = require "quorate.returns"
 
 -- In the order in which the core numbers them.
 local specification = { KINDS = { "invariants", "eventually", "sometimes", "must_reach", "steps", "leads_to" } }
@@ -236,6 +237,10 @@ function Specification:judge(number, nodes, count)
    if at then
       error(("%s() changes n%d, but may only read the nodes (%s)")
          :format(claim.name, (at - 1) % count + 1, place_of(claim.call)), 0)
+   end
+   if what == RETURNED.nothing and claim.kind ~= "invariants" and claim.kind ~= "steps" then
+      claim.nothing = claim.nothing or returns.nothing_is_false(claim.call) and RETURNED["none-value"] or what
+      what = claim.nothing
    end
    return what, text
 end

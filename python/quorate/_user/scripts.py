@@ -142,9 +142,12 @@ class Scripts(Callbacks):
 
 
 def _refuse_collisions(kind: type[Node]) -> None:
-    """Refuses an attribute of the class that each node would hide. An empty one only announces ours."""
+    """Refuses an attribute of the class that each node would hide. An empty one only announces ours, and so
+    does a negative id."""
     for name in Node.__slots__:
-        if (own := getattr(kind, name)) and not inspect.isdatadescriptor(own):
+        own = getattr(kind, name)
+        announces = not own or (name == "id" and isinstance(own, int) and own < 0)
+        if not announces and not inspect.isdatadescriptor(own):
             raise WrongTypeError(f"{kind.__name__} has {name}, which Quorate sets in every node; rename it")
 
 

@@ -45,9 +45,12 @@ def unheard(kind: type[Node], workload: object = None) -> list[str]:
     if hasattr(kind, "_unheard"):  # it represents a protocol in another language
         return list(kind._unheard)
     members = [m for base in kind.__mro__ if base not in (Node, object) for m in vars(base).values()]
-    functions = [m for m in members if isinstance(m, FunctionType)]
-    tables = [f.__globals__.get(name) for f in functions for name in names_in(f.__code__)]
-    words = {word for member in (*members, *tables) for word in _words(member)}
+    modules = {m.__module__ for m in members if isinstance(m, FunctionType)}
+    for member in members:  # grows by what the functions name, in the modules of the class
+        if isinstance(member, FunctionType) and member.__module__ in modules:
+            named = [member.__globals__.get(name) for name in names_in(member.__code__)]
+            members += [one for one in named if not any(one is met for met in members)]
+    words = {word for member in members for word in _words(member)}
     builds = any(re.match(r"on_?($|[%{])", word) for word in words)
     missing = [name for name in _HANDLERS if getattr(kind, name) is getattr(Node, name)]
     found = [
