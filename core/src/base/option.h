@@ -52,6 +52,7 @@ struct option_spec {
      * range's width. */
     const char *spread;
     enum option_change change;
+    bool may_weaken; /* of a fixed option: a live cluster's folder may go from its first choice to the second */
 
     /* Only in tables of JSON arguments (option_json.h): */
     size_t size; /* of the member at `offset` */

@@ -9,7 +9,8 @@ have their first value, but no longer hold the same other fields.
 
 A live node never refuses a machine that format 1 can save, because 0.4.0 ran it. A field that cannot be kept
 exactly is kept as plain data, or else left out, with a warning. The simulator refuses to leave out a changed
-field that may hold data, so that a test finds it.
+field that may hold data, so that a test finds it. It only warns of a library's value, such as an address,
+until a snapshot is due.
 """
 
 from __future__ import annotations
@@ -47,7 +48,12 @@ _ADVICE = "a snapshot cannot keep that: store other data, or write snapshot() an
 _CONCURRENCY = {"threading", "_thread", "queue", "_queue", "concurrent", "asyncio"}
 _VIEWS = (MappingView, MappingProxyType, memoryview)  # after a load, they would show the old state
 _LEFT_OUT = "snapshots leave all of it out, so no answer may depend on it"
+_NEVER_AGAIN = 1 << 62  # as the bytes that a check has read
 _AS_PLAIN = "snapshots keep it only as plain data, so no answer may depend on more"
+
+
+class _LibraryValueError(NotStateError):
+    """The state holds a library's value that a snapshot cannot keep."""
 
 
 class _Pickler(pickle.Pickler):
@@ -254,7 +260,11 @@ class Fields:
 
     def check(self) -> int:
         """Raises if `save` would, or loading its bytes. Returns about how many bytes it has read."""
-        written = self._save()[0]
+        try:
+            written = self._save()[0]
+        except _LibraryValueError as error:
+            self._warn(f"{error}. The node will stop at its first snapshot")
+            return _NEVER_AGAIN
         try:
             if written.runs_code:
                 self._code.read(written.data, self._machine)
@@ -276,13 +286,18 @@ class Fields:
             isinstance(culprit, _VIEWS) or (name in changed and not _is_tool(fields[name]))
         )
         if (loses_data and not self._live) or not self._fits_format_1(changed):
-            raise NotStateError(f"{paths.get(name, f'self.{name}')} is {what}; {_ADVICE}")
+            refusal = _LibraryValueError if self._is_library_value(culprit) else NotStateError
+            raise refusal(f"{paths.get(name, f'self.{name}')} is {what}; {_ADVICE}")
         if _is_plain(fields[name]):
             fields[name] = self._plain_copy(fields[name])
         else:
             del fields[name]
         self._warn(f"self.{name} holds {what}; {_AS_PLAIN if name in fields else _LEFT_OUT}")
         return self._write(fields, changed)
+
+    def _is_library_value(self, value: Any) -> bool:
+        module = type(value).__module__
+        return not (module == "builtins" or self._code.shared.is_own(module) or _is_tool(value))
 
     def _fits_format_1(self, changed: dict[str, Any]) -> bool:
         """Format 1 takes plain data, and leaves out a field in which pickling shows no change."""

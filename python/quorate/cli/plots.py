@@ -6,6 +6,7 @@ import argparse
 import json
 import os
 from pathlib import Path
+from typing import Any
 
 import quorate as q
 from quorate._bridge.ffi import c_text, lib, library_text, of_file
@@ -33,9 +34,18 @@ def plot(arguments: argparse.Namespace) -> int:
     text = _plot_json(arguments)
     path.write_text(library_text(lib.qrt_plot_svg(c_text(text))), encoding="utf-8", newline="\n")
     data = json.loads(text)
+    _sum_failures(data)
     faults = Intervals(data["faults"], "faults", data["missing"])
     show(arguments, {"file": str(path), **data}, f"{data['title']}\n{faults}\nthe plot is in {typed(path)}")
     return EXIT["ok"]
+
+
+def _sum_failures(plot: dict[str, Any]) -> None:
+    """Lets `failed` stand for all failures, as in the measures. The picture has them by their reasons."""
+    if any(plot["all_failed"]):
+        plot["throughput"]["failed"] = plot["all_failed"]
+    if dots := [one for name, one in plot["latency"].items() if name not in ("ok", "unknown")]:
+        plot["latency"]["failed"] = {axis: [x for one in dots for x in one[axis]] for axis in dots[0]}
 
 
 def _plot_json(arguments: argparse.Namespace) -> str:

@@ -178,8 +178,28 @@ def test_a_folder_keeps_its_writes_or_refuses_another_value(tmp_path, some):
         if name in ("nodes", "spares"):  # a cluster may grow, and cannot shrink again
             assert any(openings), name
             made = None
+        elif name == "mode":  # it may weaken, and cannot come back
+            assert openings == [True, False]
+            made = None
         elif name != "replace_after":  # its time may change, but not whether there is one
             assert openings == [option["change"] != "no", True] or (name, protocol) in IGNORED, name
+
+
+@pytest.mark.slow
+def test_a_mode_does_not_weaken_while_the_majority_lacks_a_write(tmp_path):
+    """In semi-sync, n2 and n3 could elect each other."""
+    data, old = tmp_path / "data", tmp_path / "old"
+    for value in ("first", "second"):
+        with opened(data, "primary-backup") as c:
+            c.client().put("k", value)
+            assert eventually(lambda value=value: c.value(1, "k") == value)
+        if value == "first":
+            shutil.copytree(data, old)
+    for node in ("n2", "n3"):
+        shutil.rmtree(data / node)
+        shutil.copytree(old / node, data / node)
+    with pytest.raises(q.ArgumentError, match="some nodes lack writes"):
+        opened(data, "primary-backup", mode="semi-sync")
 
 
 @pytest.mark.slow

@@ -317,7 +317,7 @@ static qrt_status primary_fits(const void *options, uint16_t members, struct err
     {#name, type, offsetof(struct primary_options, name), low, high, standard, NULL, help, .change = OPTION_##how}
 static const struct option_spec option_specs[] = {
     {"mode", OPTION_CHOICE, offsetof(struct primary_options, mode), 0, 0, "sync", "sync|semi-sync|async",
-     "when a write is answered: all backups in sync have it, one backup has it, the primary has it", .change = OPTION_FIXED},
+     "when a write is answered: all backups in sync have it, one backup has it, the primary has it", .change = OPTION_FIXED, .may_weaken = true},
     OPTION(witnesses, FIXED, OPTION_INTEGER, 0, 31, "0",
            "nodes beside `nodes` that grant epochs and views, and hold no data; with one, two nodes can fail over"),
     TIMING_OPTIONS(struct primary_options,

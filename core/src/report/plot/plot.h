@@ -90,7 +90,7 @@ struct span {
 };
 bool series_untimed(const struct history *h);
 struct span series_span(const struct history_operation *op, bool untimed);
-/* Sets the fields "times", "throughput", "latency" and "percentiles", and the axis of latencies. */
+/* Sets the fields "times", "throughput", "all_failed", "latency" and "percentiles", and the axis of latencies. */
 void series_add(json_t *plot, const struct history *h, const struct axis *a);
 
 /* Both take intervals in the order of their starts, and give {"lanes","bars"}. That of faults also has "bands". */

@@ -74,8 +74,25 @@ static struct survey survey_of(const struct history *h, const struct axis *a) {
     return s;
 }
 
+/* Whether it certainly has no effect, for any reason. */
+static bool has_failed(const struct history_operation *op) {
+    struct endings one = {0};
+    endings_add(&one, op);
+    return endings_failed(&one);
+}
+
+/* A line of no failures would hide that of no successes, so only a `whole` series has all its zeros. */
+static json_t *rates_value(const size_t *counts, int steps, double step, bool whole) {
+    json_t *rates = json_array();
+    for (int i = 0; i < steps; i++) {
+        bool shown = whole || counts[i] || (i && counts[i - 1]) || (i + 1 < steps && counts[i + 1]);
+        json_array_append_new(rates, shown ? json_real((double)counts[i] / step) : json_null());
+    }
+    return rates;
+}
+
 static void throughput_add(json_t *plot, const struct history *h, const struct axis *a, int steps) {
-    size_t counts[ENDINGS][STEPS_MAX] = {{0}}, totals[ENDINGS] = {0};
+    size_t counts[ENDINGS][STEPS_MAX] = {{0}}, totals[ENDINGS] = {0}, failed[STEPS_MAX] = {0};
     double step = (a->to - a->from) / steps;
     json_t *times = json_array(), *series = json_object(), *colours = json_object();
     for (size_t i = 0; i < h->count; i++) {
@@ -84,28 +101,25 @@ static void throughput_add(json_t *plot, const struct history *h, const struct a
         if (part < 0) continue;
         counts[ending_of(op)][part]++;
         totals[ending_of(op)]++;
+        failed[part] += has_failed(op);
     }
     for (size_t i = 0; i < h->unsent_count; i++) {
         int part = part_of(a, h->unsent[i], steps);
         if (part < 0) continue;
         counts[ENDING_TIMED_OUT][part]++;
         totals[ENDING_TIMED_OUT]++;
+        failed[part]++;
     }
     for (int i = 0; i < steps; i++) json_array_append_new(times, json_real(a->from + (i + 0.5) * step));
     for (int o = ENDING_OK; o < ENDING_PENDING; o++) {
         json_object_set_new(colours, ending_names[o], json_string(look_colour(ending_colours[o])));
         if (!totals[o] && (o != ENDING_OK || !h->count)) continue;
-        json_t *rates = json_array();
-        for (int i = 0; i < steps; i++) { /* a line of no failures would hide that of no successes */
-            bool shown =
-                o == ENDING_OK || counts[o][i] || (i && counts[o][i - 1]) || (i + 1 < steps && counts[o][i + 1]);
-            json_array_append_new(rates, shown ? json_real((double)counts[o][i] / step) : json_null());
-        }
-        json_object_set_new(series, ending_names[o], rates);
+        json_object_set_new(series, ending_names[o], rates_value(counts[o], steps, step, o == ENDING_OK));
     }
     json_object_set_new(plot, "times", times);
     json_object_set_new(plot, "throughput", series);
     json_object_set_new(plot, "colours", colours);
+    json_object_set_new(plot, "all_failed", rates_value(failed, steps, step, false));
 }
 
 /* The axis is logarithmic, so a latency of 0 is drawn at its lower end. */

@@ -225,6 +225,51 @@ static qrt_status check_identity(const struct live *l, const struct fixed_option
                      its ? "" : "; if an earlier release wrote it for this cluster, copy that file into it");
 }
 
+struct log_end {
+    bool votes; /* at once: the node's data is sound, and it does not have to catch up */
+    uint64_t term, index;
+};
+
+static struct log_end log_end_of(const struct live *l, uint16_t node) {
+    const struct protocol_config config = live_reads(l, node);
+    struct disk *disk = disk_posix_reader(path_of(l, node, "").text);
+    struct store *store;
+    struct recall log = {0};
+    struct error ignored = {0};
+    if (!disk || store_open_unchanged(&store, disk, live_identity(l, node), &ignored)) return (struct log_end){0};
+    bool votes =
+        !store_forgot(store) && !recall_read(&log, store, l->config.protocol, &config, &ignored) && !log.behind;
+    struct log_end end = {votes, log.last_term, log.last};
+    recall_free(&log);
+    store_free(&store);
+    return end;
+}
+
+/* Whether a write quorum has the latest log. Then every election finds all writes. */
+static bool quorum_has_all(const struct live *l) {
+    uint64_t holders[QUORUM_WORDS] = {0};
+    struct log_end best = {0};
+    for (unsigned i = 0; i < live_there(l); i++) {
+        struct log_end end = log_end_of(l, (uint16_t)(i + 1));
+        if (!end.votes) return false;
+        if (end.term > best.term || (end.term == best.term && end.index > best.index)) {
+            best = end;
+            memset(holders, 0, sizeof holders);
+        }
+        if (end.term == best.term && end.index == best.index) holders[i / 64] |= UINT64_C(1) << i % 64;
+    }
+    return quorum_rule_met(&l->config.quorum, QUORUM_WRITE, holders);
+}
+
+static bool may_weaken(const struct live *l, const struct fixed_option *old, const struct fixed_option *now) {
+    char both[2 * OPTION_TEXT_MAX + 2];
+    size_t size = text_format(both, sizeof both, "%s|%s|", old->value, now->value);
+    for (const struct option_spec *s = l->config.protocol->options.specs; s && s->name; s++)
+        if (s->may_weaken && !strcmp(s->name, old->name))
+            return !strncmp(s->choices, both, size) && !l->config.shards.count;
+    return false;
+}
+
 static qrt_status check_options(const struct live *l, const struct fixed_options *was, struct error *e) {
     struct fixed_options is;
     const struct fixed_option *old;
@@ -233,25 +278,16 @@ static qrt_status check_options(const struct live *l, const struct fixed_options
     const char *machine = fixed_options_own(&is), *before = fixed_options_own(was);
     if (machine && before && machine_succeeds(machine, before)) fixed_options_put(&is, FIXED_OPTION_MACHINE, before);
     const struct fixed_option *now = fixed_options_differ(&is, was, &old);
+    for (; now && may_weaken(l, old, now); now = fixed_options_differ(&is, was, &old)) {
+        if (!quorum_has_all(l))
+            return refuse(l, now->name, old->value, now->value,
+                          "some nodes lack writes; first run it with the old value until all have caught up", e);
+        fixed_options_put(&is, old->name, old->value);
+    }
     if (now) return refuse(l, now->name, old->value, now->value, fixed_options_advice(was, &is, now->name), e);
     if (replaced == l->config.shards.change) return QRT_OK;
     return error_set(e, QRT_EINVAL, "the data in %.200s was created %s replace_after=: %s, or use another folder",
                      l->config.options.data, replaced ? "with" : "without", replaced ? "set it" : "leave it out");
-}
-
-/* Whether the node would vote at once: its data is sound, and it does not have to catch up. */
-static bool can_vote(const struct live *l, uint16_t node) {
-    const struct protocol_config config = live_reads(l, node);
-    struct disk *disk = disk_posix_reader(path_of(l, node, "").text);
-    struct store *store;
-    struct recall log = {0};
-    struct error ignored = {0};
-    if (!disk || store_open_unchanged(&store, disk, live_identity(l, node), &ignored)) return false;
-    bool votes =
-        !store_forgot(store) && !recall_read(&log, store, l->config.protocol, &config, &ignored) && !log.behind;
-    recall_free(&log);
-    store_free(&store);
-    return votes;
 }
 
 /* The new nodes start as if they had lost their disks. So the protocol must let such nodes catch up, all nodes must
@@ -263,7 +299,7 @@ static bool may_grow(const struct live *l, unsigned was, unsigned is) {
     uint64_t old[QUORUM_WORDS] = {0};
     unsigned count = 0;
     for (unsigned i = 0; i < was; i++) {
-        if (!can_vote(l, (uint16_t)(i + 1))) continue;
+        if (!log_end_of(l, (uint16_t)(i + 1)).votes) continue;
         old[i / 64] |= UINT64_C(1) << i % 64;
         count++;
     }
