@@ -1,0 +1,53 @@
+"""Programs of earlier releases that their own tests do not cover, and the script that runs those tests."""
+
+import ipaddress
+import json
+import re
+import runpy
+import subprocess
+import sys
+
+import pytest
+import quorate as q
+from checkout import ROOT
+
+
+@pytest.mark.parametrize("make", [lambda: ipaddress.ip_address("192.0.2.1"), lambda: re.match("a", "a")])
+def test_a_machine_may_hold_a_librarys_value_until_its_first_snapshot(make):
+    class Pool(q.StateMachine):
+        def apply(self, index, command):
+            self.state = [*(self.state or ()), make()]
+            return str(len(self.state))
+
+    with q.Cluster("raft", nodes=1, machine=Pool, snapshot_threshold=10) as c:
+        with pytest.warns(UserWarning, match=r"self.state\[0\] is .* first snapshot"):
+            assert [c.propose("add").answer for _ in range(3)] == [b"1", b"2", b"3"]
+        with pytest.raises(q.OperatingError):
+            for _ in range(20):
+                c.propose("add")
+        assert "self.state[0]" in c.status().nodes[0].why_down
+
+
+def test_failed_in_the_json_of_a_plot_counts_all_failures(tmp_path):
+    with q.Cluster("raft", nodes=3, seed=1) as c:
+        client = c.client()
+        c.crash("all")
+        for _ in range(2):
+            with pytest.raises(q.FailedError):
+                client.get("k")
+        c.history().save(tmp_path / "history.json")
+    words = [sys.executable, "-m", "quorate", "plot", "history.json", "--json"]
+    plot = json.loads(subprocess.check_output(words, cwd=tmp_path))
+    step = plot["times"][1] - plot["times"][0]
+    assert round(sum(filter(None, plot["throughput"]["failed"])) * step) == 2
+    assert len(plot["latency"]["failed"]["time"]) == 2
+
+
+def test_only_listed_tests_of_a_release_may_fail():
+    suites = runpy.run_path(str(ROOT / "tests/released/suites.py"))
+    older, newer = suites["RELEASES"]
+    text = f"{older} | text | why\n  a\n  b[1]\n  c\n  skipped\n{newer} | internal | why\n  d\n"
+    outcomes = {"a[1]": False, "a[2]": True, "b[1]": False, "b[2]": False, "c": True, "d": False}
+    assert suites["surprises"](outcomes, suites["expected"](text, older)) == (["b[2]", "d"], ["c"])
+    with pytest.raises(SystemExit, match="kinds"):
+        suites["expected"](f"{older} | flaky | why", older)
