@@ -1,7 +1,9 @@
-"""The hidden exam of Raft: the public checks on more seeds, and three scenarios from the paper.
+"""The hidden exam of Raft: the public checks on more seeds, and four scenarios.
 
 The checkers judge each scenario. Its script only leads the nodes to the critical moment.
 """
+
+import itertools
 
 import quorate as q
 from checks import *  # noqa: F403
@@ -9,7 +11,7 @@ from checks import commit, leader_among, points
 
 seeds = 150
 secret = "change this"
-points |= {"vote-survives-crash": 2, "stale-candidate": 2, "figure-8": 2}
+points |= {"vote-survives-crash": 1, "stale-candidate": 2, "figure-8": 2, "old-acknowledgements": 1}
 evidence = {"election-safety": 40, "agreement": 1000, "validity": 1000, "integrity": 1000}
 
 
@@ -68,3 +70,44 @@ def figure_8(cluster):
     cluster.heal()
     cluster.run(0.1)
     commit(cluster, [second.node, third], "z")
+
+
+@q.scenario(nodes=5, seeds=2)
+def old_acknowledgements(cluster):
+    """A follower's acknowledgements are late. They arrive when their leader has lost those entries, leads a
+    later term, and has other entries at those indexes. It must not count them.
+    """
+    commit(cluster, cluster.nodes, "w")
+    cluster.run(0.2)
+    first = leader_among(cluster, cluster.nodes)
+    late, *rest = others(cluster, first.node)
+    cluster.crash(rest)
+    cluster.postpone(on="send", from_=late, to=first.node, count=20, release="start")  # or until heal()
+    for number in range(6):
+        cluster.propose_later(f"x{number}", first.node)
+    cluster.run(0.1)
+
+    cluster.pause(first.node)
+    cluster.crash(late)
+    cluster.restart(rest)
+    commit(cluster, rest, "y")
+    cluster.resume(first.node)
+    cluster.run(0.5)
+    for link in itertools.combinations(rest, 2):  # only the first leader reaches a majority
+        cluster.loss(1, link=link, both=True)
+    cluster.crash(rest)
+    cluster.restart(rest)
+    try:
+        leader_among(cluster, [first.node], after=first.term)
+    except AssertionError:
+        return  # Raft does not promise that this node wins
+
+    cluster.crash(rest[1:])
+    for number in range(6):
+        cluster.propose_later(f"z{number}", first.node)
+    cluster.run(0.05)
+    cluster.heal()
+    cluster.run(0.1)
+    cluster.crash([first.node, rest[0]])
+    cluster.restart([late, *rest[1:]])
+    commit(cluster, [late, *rest[1:]], "last")
