@@ -2,8 +2,8 @@
 
 1. Who. Of several paths, each is one student's. So is a single folder or zip if it has the exam's file, or a
    file that imports all other code. Otherwise it is a class: each entry is one student's, and so are all
-   entries with one prefix of Canvas or Moodle. A student has one protocol and a class several; where that
-   count contradicts the rule, a note says so.
+   entries with one prefix of Blackboard, Canvas or Moodle. A student has one protocol and a class several;
+   where that count contradicts the rule, a note says so.
 2. Where. Code is marked in place. If it has prefixes, or is in a zip or a notebook, a copy is unpacked:
    all notebooks, and zips until the file to mark is found. The grade names what stays packed.
 3. Which file. One list of preferences decides (`_best`). A tie is refused: that student gets the reason, and
@@ -25,11 +25,13 @@ from pathlib import Path
 from quorate._bridge.ffi import checked_path
 from quorate._marking import archives, notebooks
 from quorate._marking.hand_ins import (
+    SOURCES,
     HandIn,
     ending,
     entries_in,
     files_in,
     imported_by,
+    imports_of,
     is_code,
     is_program,
     readable,
@@ -44,7 +46,10 @@ ZIPS_DEEP = 3  # in one hand-in
 NOTES_MOST = 10  # on unpacking one hand-in
 _PACKED = (".zip", ".ipynb")
 _DOWNLOADED_AGAIN = re.compile(r" ?\(\d+\)")  # a browser saves "raft (1).py"
+_NUMBERED = re.compile(r"(?P<stem>\w+)(?: ?\(\d+\)|-\d+)+")  # by a browser, by Canvas, or by both
 _MOODLE = re.compile(r"(?P<student>.+?)_assignsubmission_[a-z]+_?(?P<file>.*)")
+# Without a file's name, it is Blackboard's receipt.
+_BLACKBOARD = re.compile(r"(?P<owner>.+?)_attempt_(?P<time>\d{4}(?:-\d\d){5})(?:_(?P<file>.+)|\.txt)")
 # Canvas numbers each upload. To a name that the student has used before, it appends -1 to -7, then a UUID.
 _CANVAS = re.compile(
     r"(?:LATE_)?(?P<name>(?P<anonymous>anon)|.+?)_(?:LATE_|late_)?(?P<id>(?(anonymous)[^\W_]+|\d+))"
@@ -118,8 +123,8 @@ class Uploads:
         return layout
 
     def _by_prefix(self, entries: Sequence[Path]) -> dict[str, dict[Path, str]]:
-        """The entries of each student of Canvas or Moodle, with their original names."""
-        students = self._of_canvas([one for one in entries if not _MOODLE.fullmatch(one.name)])
+        """The entries of each student of Blackboard, Canvas or Moodle, with their original names."""
+        students = _of_blackboard(entries) | self._of_canvas(list(filter(_may_be_of_canvas, entries)))
         for entry in entries:
             if found := _MOODLE.fullmatch(entry.name):
                 students.setdefault(found["student"], {})[entry] = found["file"]
@@ -146,7 +151,7 @@ class Uploads:
         students = self._by_prefix(entries)
         for student, uploaded in students.items():
             protocols = [one for one in uploaded if _may_have_protocol(one)]
-            if len(protocols) > 1 and not _MOODLE.fullmatch(protocols[0].name):
+            if len(protocols) > 1 and _may_be_of_canvas(protocols[0]):
                 self.notes.append(
                     f"{_listed(protocols, protocols[0].parent)} are marked as one student of Canvas, "
                     f"{readable(student)}. If they belong to several, give each student a folder"
@@ -193,6 +198,8 @@ class Uploads:
             if found.main and ending(path) == ".ipynb":
                 notebooks.copy_modules(found.main, path.parent, self.ours)
             return found
+        if _numbered_modules(path):
+            return self._copied(name, {path: ""})
         plain = self._chosen(name, path)
         complete = self._is_complete(plain) if packed else True
         if complete and not any(ending(one) == ".ipynb" for one in plain.files()):
@@ -247,6 +254,9 @@ class Uploads:
             opened.update(packed)
             if kind == ".ipynb":
                 self._of_notebooks |= set(files_in(folder)) - before
+        for module, file in _numbered_modules(folder).items():
+            file.rename(module)
+            notes.append(f"{file.name} is imported as {module.name}")
         files, has_protocol = list(files_in(folder)), _has_any_protocol(folder)
         for file in filter(starts_as_program, files):  # an upload has lost its mode
             if not has_protocol or file.name == self.wanted:
@@ -306,6 +316,33 @@ class Uploads:
             why = "the folder has no Python file, Lua file or program with a protocol"
             why += f"; it has {_listed(files, folder) or 'no files'}"
         return HandIn(name, folder, None, notes=(why,))
+
+
+def _may_be_of_canvas(entry: Path) -> bool:
+    return not _MOODLE.fullmatch(entry.name) and not _BLACKBOARD.fullmatch(entry.name)
+
+
+def _of_blackboard(entries: Sequence[Path]) -> dict[str, dict[Path, str]]:
+    """Later attempts come first. A name begins with the assignment's title, which all have in common."""
+    parts = {entry: found for entry in entries if (found := _BLACKBOARD.fullmatch(entry.name))}
+    common = os.path.commonprefix([found["owner"] for found in parts.values()])  # noqa: RUF071
+    title = common.rfind("_") + 1
+    students: dict[str, dict[Path, str]] = defaultdict(dict)
+    for entry, found in sorted(parts.items(), key=lambda part: part[1]["time"], reverse=True):
+        students[found["owner"][title:]][entry] = found["file"] or f"{found['time']}.txt"
+    return students
+
+
+def _numbered_modules(folder: Path) -> dict[Path, Path]:
+    """For each module that is imported and missing, such as util.py, its last copy, such as util (2).py."""
+    code = [one for one in files_in(folder) if ending(one) in SOURCES]
+    copies = {
+        one.with_stem(found["stem"]): one
+        for one in sorted(code, key=lambda one: (len(one.name), one.name))
+        if (found := _NUMBERED.fullmatch(one.stem))
+    }
+    imported = {part for one in code if copies for name, _ in imports_of(one) for part in name.split(".")}
+    return {module: one for module, one in copies.items() if module.stem in imported and not module.exists()}
 
 
 def _unpack(file: Path, room: archives.Room) -> list[str]:

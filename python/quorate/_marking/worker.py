@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import faulthandler
-import itertools
 import json
 import os
 import pickle
@@ -21,6 +20,7 @@ from typing import Any
 from quorate._bridge.convert import with_specification
 from quorate._bridge.ffi import Handle
 from quorate._marking import cells, exam as exams, hand_ins, notebooks
+from quorate._marking.determinism import first_difference
 from quorate._marking.exam import Exam, apart, read_exam
 from quorate._marking.guards import Stopped
 from quorate._marking.hand_ins import HandIn, HandInRuns
@@ -29,7 +29,6 @@ from quorate._marking.processes import worker_command
 from quorate._marking.scenarios import play_all
 from quorate._runs.campaigns import Campaign
 from quorate._runs.seed_run import SeedRun
-from quorate._runs.twice import Twice
 from quorate._system import system
 from quorate._user import watchdog
 from quorate._user.callbacks import UNQUOTED, place_in_code
@@ -128,18 +127,22 @@ class MarkedRuns(HandInRuns):
         """Runs the seed in another process, in which sets have another order. The core repeats a program."""
         if self.kind is None:
             return None
-        self._tell(loads_notebook=bool(cells.SKIPPED))
-        command, environment = worker_command(1)
-        lines = self._tell.folder / "events"
-        words = [str(self._tell.folder), str(run.seed), run.hash]
-        done = subprocess.run([*command, *words], env=environment, stdin=subprocess.DEVNULL, check=False)
-        if done.returncode:
+        try:
+            if (events := self._other_events(run, hash_seed=1)) is None:
+                return ""
+            by_hashes = self._other_events(run, hash_seed=0) is None  # this process has that seed too
+        except subprocess.CalledProcessError:
             return "the seed failed when it ran again in another process"
-        if not lines.exists():
-            return ""
-        pairs = itertools.zip_longest(run.trace.lines(), lines.read_text("utf-8").splitlines(), fillvalue="")
-        event, both = next(((i, pair) for i, pair in enumerate(pairs) if pair[0] != pair[1]), (0, ("", "")))
-        return Twice(False, (run.hash, ""), event, (both[0].strip(), both[1].strip())).text
+        return first_difference(list(run.trace.lines()), events, by_hashes)
+
+    def _other_events(self, run: SeedRun, hash_seed: int) -> list[str] | None:
+        """The events of the seed in a new process, if they differ."""
+        self._tell(loads_notebook=bool(cells.SKIPPED))
+        command, environment = worker_command(hash_seed)
+        (lines := self._tell.folder / "events").unlink(missing_ok=True)
+        words = [str(self._tell.folder), str(run.seed), run.hash]
+        subprocess.run([*command, *words], env=environment, stdin=subprocess.DEVNULL, check=True)
+        return lines.read_text("utf-8").splitlines() if lines.exists() else None
 
 
 def _end_with_parent(pipe: int) -> None:
