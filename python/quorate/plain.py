@@ -2,8 +2,8 @@
 
 Plain data is None, bool, int (64 bits, signed), finite float, str, bytes, and lists, tuples and dicts of
 these; keys of dicts are str or int. Dicts are written in order of their keys' bytes, floats in 64 bits, so
-equal values have equal bytes in every process. A tuple comes back as a list. quorate.plain in Lua writes the
-same.
+equal values have equal bytes in every process. A tuple comes back as a list, and a subclass of these types
+as its base type. quorate.plain in Lua writes the same.
 """
 
 from __future__ import annotations
@@ -22,10 +22,26 @@ def encode(value: Any, place: str = "the message") -> bytes:
     the whole.
     """
     try:
+        try:
+            return plain_encode(value)
+        except TypeError:
+            value = _as_base_types(value)
         return plain_encode(value)
     except (TypeError, ValueError, OverflowError, RecursionError) as error:
         explain(value, place)
         raise TypeError(f"{place} cannot be written as plain data: {error}") from error
+
+
+def _as_base_types(value: Any) -> Any:
+    """A copy in which a named tuple is a list, a Counter a dict, a member of an IntEnum its number."""
+    if type(value) in _SCALARS:
+        return value
+    if isinstance(value, dict):
+        return {k if isinstance(k, tuple) else _as_base_types(k): _as_base_types(v) for k, v in value.items()}
+    if isinstance(value, list | tuple):
+        return [_as_base_types(item) for item in value]
+    base: Any = next((one for one in _SCALARS if isinstance(value, one)), None)
+    return base.__getnewargs__(value)[0] if base else value  # str() would give the name of an enum's member
 
 
 def explain(value: Any, place: str, *, tuples: bool = True, depth: int = 0) -> None:

@@ -37,6 +37,7 @@ from quorate._bridge.ffi import (
     example,
     ffi,
     lib,
+    plain_encode,
     to_ns,
     to_seconds,
     warn,
@@ -817,8 +818,8 @@ class Cluster(Faults, Led, ClusterSlips):
             return dict(self._handle.json(lib.qrt_cluster_inspect, self._id(node)))
         if own := self._own_values(node, "state"):
             try:  # plain data as a live node gives it: tuples as lists, keys in order
-                return plain.decode(plain.encode(own["state"]))
-            except (TypeError, ValueError):
+                return plain.decode(plain_encode(own["state"]))
+            except (TypeError, ValueError, OverflowError, RecursionError):
                 return own["state"]
         data, size = ffi.new("uint8_t **"), ffi.new("size_t *")
         with self._handle.held():
@@ -828,7 +829,8 @@ class Cluster(Faults, Led, ClusterSlips):
     def node(self, node: NodeName) -> NodeStatus:
         """The state of one node now: ``c.node(1).term``, ``c.node("leader").commit``. A running node also has
         the protocol's own fields, with numbers as numbers. A simulated node of your own class has a
-        copy of each of its attributes, even if a field has that name. Raises NotFoundError.
+        copy of each of its attributes, even if a field has that name. Only `node`, `up`, `paused` and `state`
+        keep their meaning: :meth:`state` returns ``self.state``. Raises NotFoundError.
         """
         report = self._handle.json(lib.qrt_cluster_node, self._id(node))
         report["suspects"] = tuple(report["suspects"])
@@ -851,7 +853,8 @@ class Cluster(Faults, Led, ClusterSlips):
         with self._handle.held():
             if (own := self._own_node(node)) is None:
                 return {}
-            return {name: shown(own, one) for name, one in own_attributes(own).items() if only in ("", name)}
+            named = {only: getattr(own, only, None)} if only else own_attributes(own)  # it may be a property
+            return {name: shown(own, one) for name, one in named.items()}
 
     def inspect(self, node: NodeName) -> dict[str, str]:
         """The protocol's own fields of one running node, as text. Raises NodeDownError, NotFoundError."""

@@ -8,11 +8,12 @@ import json
 from typing import Any
 
 from quorate import plain
-from quorate._bridge.ffi import bytes_at, encode, ffi, hint, lib, plain_decode, text_at, warn
+from quorate._bridge.ffi import bytes_at, encode, ffi, hint, lib, plain_decode, plain_encode, text_at, warn
 from quorate._user import requests, watchdog
 from quorate._user.attributes import copy_node, described, plain_state, save
 from quorate._user.byzantine import classes_of
 from quorate._user.callbacks import Callbacks, explain
+from quorate._user.class_data import copy_class_data
 from quorate._user.live_node import Launch
 from quorate._user.node import OPERATIONS, Node, how_text
 from quorate._user.randomness import NodeRandom
@@ -61,6 +62,7 @@ class Scripts(Callbacks):
         _warn_of_unheard(kind, bool(self.operations or clients))
         warn_of_misspelt(kind)
         self._ids: list[int] = []
+        self._asked: tuple[list[int], dict[int, Node]] = [], {}
         model = (
             {**kind.fault_model, "byzantine": list(self.byzantine)} if self.byzantine else kind.fault_model
         )
@@ -108,8 +110,8 @@ class Scripts(Callbacks):
         made._scripts, made._x, made.id, made.peers, made.how = self, None, node, peers, ""
         made.__made_as__, made.random = type(made), NodeRandom()
         made.random._node = made
-        made.state = plain.decode(plain.encode(getattr(kind, "state", None), "state"))
         try:
+            _give_state(made)
             made.__init__()  # type: ignore[misc]
             _check_slots(made, self, None)
         except BaseException as error:
@@ -118,6 +120,16 @@ class Scripts(Callbacks):
         number = next(_numbers)
         _nodes[number] = made
         return number
+
+    def by_id(self, numbers: list[int]) -> dict[int, Node]:
+        """The nodes with these numbers in C; 0 stands for none. Each claim asks for the same ones."""
+        asked = self._asked  # a fork may run on another thread
+        if numbers != asked[0]:
+            asked = self._asked = (
+                numbers,
+                {at: _nodes[number] for at, number in enumerate(numbers, 1) if number},
+            )
+        return asked[1].copy()
 
     def save(self, node: Node) -> bytes:
         """The node's whole state. A live node is asked only for ``self.state``."""
@@ -134,11 +146,17 @@ class Scripts(Callbacks):
         self.keep(error)
         return explain(method, error).encode("utf-8", "replace")
 
-    def raise_interrupt(self) -> None:
-        """Also raises what interrupted a callback outside of its handler."""
-        if self.interrupted is None and _escaped:
-            self.interrupted = _escaped.pop()
-        super().raise_interrupt()
+
+def _give_state(node: Node) -> None:
+    """Gives a new node a copy of its class's `state`, unless that is a property or a method."""
+    default = getattr(type(node), "state", None)
+    if default is None or inspect.ismemberdescriptor(default):
+        node.state = None
+    elif not hasattr(type(default), "__get__"):
+        try:
+            node.state = plain_decode(plain_encode(default))
+        except (TypeError, ValueError, OverflowError, RecursionError):
+            node.state = copy_class_data(type(node), {"state": default})["state"]
 
 
 def _refuse_collisions(kind: type[Node]) -> None:
@@ -229,9 +247,6 @@ def _reply_with(node: Node, reply: Any, function: Any, *args: Any) -> None:
         lib.qrt_reply_raise(reply, encode(str(error)))
 
 
-_escaped: list[BaseException] = []  # exceptions of callbacks outside any node's step
-
-
 def on_error(_: Any, error: BaseException, trace: Any) -> None:
     """Handles an exception that a callback raised outside of its handler, such as a Ctrl-C in this file."""
     found = trace.tb_frame.f_locals if trace is not None else {}
@@ -239,8 +254,9 @@ def on_error(_: Any, error: BaseException, trace: Any) -> None:
     if node is not None and "x" in found:
         lib.qrt_ctx_raise(found["x"], node._scripts.raised("a handler", error))
         node._x = None
-    else:
-        _escaped.append(error)
+    elif "context" in found:
+        scripts = ffi.from_handle(found["context"])
+        scripts.interrupted = scripts.interrupted or error
 
 
 def _text(data: bytes) -> str | bytes:
@@ -268,8 +284,9 @@ def script_create(context: Any, node: int, peers: Any, count: int) -> int:
     return int(ffi.from_handle(context).create(node, count + 1))
 
 
-@ffi.def_extern(onerror=on_error)  # type: ignore[untyped-decorator]
+@ffi.def_extern()  # type: ignore[untyped-decorator]
 def script_destroy(context: Any, node: int) -> None:
+    """No error is kept: the garbage collector may have freed the context."""
     _nodes.pop(node, None)
 
 
@@ -307,7 +324,7 @@ def extension_attributes(context: Any, node: int, reply: Any) -> None:
 @ffi.def_extern(onerror=on_error)  # type: ignore[untyped-decorator]
 def extension_judge(context: Any, claim: int, numbers: Any, count: int, reply: Any) -> None:
     scripts = ffi.from_handle(context)
-    nodes = {at: _nodes[number] for at, number in enumerate(numbers[0:count], 1) if number}
+    nodes = scripts.by_id(ffi.unpack(numbers, count))
     try:
         what, text = scripts.specification.judge(claim, nodes, count)
     except BaseException as error:  # such as Ctrl-C

@@ -46,6 +46,7 @@ HOLDERS = (type, ModuleType, FunctionType)  # they have variables
 CACHE: Any = type(functools.cache(len))
 EXCEPTIONS = {one for one in vars(builtins).values() if type(one) is type and issubclass(one, BaseException)}
 _NAMED = (*HOLDERS, CACHE, CodeType, enum.Enum, logging.Logger, Callbacks)
+_LOGGERS = ("loguru._logger", "structlog._config")  # the modules of other loggers than logging's
 _FIXED = (int, float, complex, str, bytes, tuple, frozenset)
 _NATIVE = (object, *_FIXED, list, set, dict, deque, defaultdict, OrderedDict)
 _HOOKS = {"__reduce__", "__reduce_ex__", "__getstate__", "__setstate__"}
@@ -71,8 +72,10 @@ def attributes(value: object) -> dict[str, Any]:
     """An object's attributes, from its dict and from its slots."""
     found = dict(vars(value)) if type(value).__dictoffset__ else {}
     for name, slot in _layout(type(value))[1]:  # type: ignore[arg-type]
-        with suppress(AttributeError):  # the slot is empty
+        try:
             found[name] = slot.__get__(value)
+        except AttributeError:  # the slot is empty; suppress() is slow
+            continue
     return found
 
 
@@ -232,7 +235,7 @@ def public_name(value: Any) -> str | None:
     if kind in CONTAINERS:
         return f"vars({value['__name__']})" if kind is dict and "__loader__" in value else None
     if not issubclass(kind, _NAMED):
-        return None
+        return "a logger" if kind.__module__ in _LOGGERS else None
     if issubclass(kind, (type, FunctionType, CACHE)):
         found = sys.modules.get(value.__module__)
         for name in getattr(value, "__qualname__", "?").split("."):

@@ -176,9 +176,9 @@ void write_check(struct sheet *s, const json_t *r) {
     const char *hash = text_at(r, "hash");
     struct words time = seconds_words(real_at(r, "time"));
     write_idle(s, r, text_at(r, "verdict"));
+    write_raised(s, r); /* first, because dead nodes violate nothing */
     write_properties(s, r);
     write_not_judged(s, r);
-    write_raised(s, r);
     write_remarks(s, r, "warnings");
     write_remarks(s, r, "notes");
     sheet_line(s, "%s", text_at(json_object_get(r, "availability"), "text"));
