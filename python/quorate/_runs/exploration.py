@@ -32,7 +32,7 @@ from quorate._user.lines import lines_of
 from quorate._user.locate import code_of
 from quorate._user.node import Node
 from quorate._user.returns import answer_of, place_of, unwrapped
-from quorate._user.scripts import Scripts, node_of, tell
+from quorate._user.scripts import Scripts, tell
 from quorate._user.shared_watch import SharedWatch
 from quorate._user.specification import changed
 from quorate._user.state import attributes
@@ -246,7 +246,7 @@ class Watcher:
         self._handle = ffi.new_handle(self)
         self.struct = ffi.new("qrt_watcher *", [self._handle, lib.watcher_progress, lib.watcher_judge])
 
-    def judge(self, numbers: Iterable[int]) -> tuple[int, str]:
+    def judge(self, numbers: list[int]) -> tuple[int, str]:
         """What the constraint returns for these nodes. Only a user's protocol has one."""
         raise NotImplementedError
 
@@ -286,14 +286,15 @@ def watcher_progress(context: Any, distinct: int, depth: int) -> bool:
 def watcher_judge(context: Any, invariant: int, nodes: Any, count: int, reply: Any) -> None:
     watcher = ffi.from_handle(context)
     if watcher.callbacks.interrupted is None:
-        what, text = watcher.judge(nodes[0:count])
+        what, text = watcher.judge(ffi.unpack(nodes, count))
         if what:  # an empty reply is true
             tell(reply, what, text)
 
 
-# Large shared data is compared after each of the first 500 steps, and then after every 500th.
-_COMPARE_EVERY = 500
-_LARGE = 1000  # values in it
+# Shared variables are compared after each of the first steps, then at intervals, and at the end. The
+# intervals are primes, because each step runs twice, and the second run may undo a change.
+_COMPARE_FIRST, _COMPARE_EVERY, _COMPARE_LARGE_EVERY = 500, 31, 499
+_LARGE = 1000  # values in shared data
 
 
 def _is_usual(name: str, value: object) -> bool:
@@ -312,7 +313,7 @@ class Searched(Scripts):
         super().__init__(kind)
         self.quiet = True  # each step runs many times
         self._shared = SharedWatch([kind, *self.byzantine.values()])
-        self._steps = 0
+        self._steps, self._every = 0, _COMPARE_EVERY if self._shared.size < _LARGE else _COMPARE_LARGE_EVERY
         self.errors: dict[str, BaseException] = {}  # by the beginning of the core's text for each
 
     def raised(self, method: str, error: BaseException) -> bytes:
@@ -330,7 +331,7 @@ class Searched(Scripts):
 
     def save(self, node: Node) -> bytes:
         self._steps += 1
-        due = self._shared.size < _LARGE or self._steps < _COMPARE_EVERY or self._steps % _COMPARE_EVERY == 0
+        due = self._steps < _COMPARE_FIRST or self._steps % self._every == 0
         if due and (why := self.changed()):
             raise TypeError(why)
         return form_of(node)
@@ -361,13 +362,17 @@ class OwnWatcher(Watcher):
             functions = {claim.name: claim.function for claim in self._nodes.specification.claims}
             lines = lines_of(self._nodes.kind, {**functions, "constraint": self._constraint})
             spec |= {"symmetric": symmetric, "lines": lines}
-        result = super().search({**spec, "code": code_of(self._nodes.kind, ())}, result_of)
+        try:
+            result = super().search({**spec, "code": code_of(self._nodes.kind, ())}, result_of)
+        except UnsupportedError as error:  # the core may have seen the effect of a change first
+            if self._nodes.changed() in str(error):
+                raise
         if why := self._nodes.changed():
             raise UnsupportedError(f"{self._nodes.kind.__name__} cannot be explored: {why}")
         return result
 
-    def judge(self, numbers: Iterable[int]) -> tuple[int, str]:
-        nodes = {at: node_of(number) for at, number in enumerate(numbers, 1) if number}
+    def judge(self, numbers: list[int]) -> tuple[int, str]:
+        nodes = self._nodes.by_id(numbers)
         seen = self._nodes.specification.look(nodes)
         try:
             what, text = answer_of(self._constraint, nodes, lib.QRT_RETURNED_NOTHING, shown=False)

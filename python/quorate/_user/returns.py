@@ -17,6 +17,8 @@ from typing import Any
 
 from quorate._bridge.ffi import lib
 
+_TRUE = lib.QRT_RETURNED_TRUE, ""  # the usual answer
+
 
 def unwrapped(function: Any) -> Any:
     """The function within a partial, a method or a decorator's wrapper."""
@@ -36,9 +38,11 @@ def answer_of(function: Any, argument: object, none: int, *, shown: bool = True)
         answer = function(argument)
     except AssertionError as error:
         return lib.QRT_RETURNED_ASSERTION, str(error)
+    if answer is True:
+        return _TRUE
     if answer is None:
         return none, ""
-    if answer is True or _is_truth(answer):
+    if _is_truth(answer):
         return lib.QRT_RETURNED_TRUE if answer else lib.QRT_RETURNED_FALSE, ""
     if isinstance(answer, str):
         return lib.QRT_RETURNED_TEXT, answer
