@@ -5,6 +5,7 @@ local carry = require "quorate.carry"
 local core = require "quorate.core"
 local node = require "quorate.node"
 local ownruns = require "quorate.ownruns"
+local project = require "quorate.project"
 local results = require "quorate.results"
 local specification = require "quorate.specification"
 local workers = require "quorate.workers"
@@ -21,7 +22,7 @@ local LOADING <const> = 1000000000 -- instructions: a few seconds
 local function hand_in(path)
    local readable, said = core.file_check(path)
    arguments.need(readable, "%s", said)
-   local chunk, why = loadfile(path)
+   local chunk, why = project.loadfile(path)
    if not chunk then
       return nil, why
    end
@@ -96,7 +97,8 @@ end
 function grading.child(encoded, out)
    local request = core.plain_decode(encoded)
    local path, spec = request.path, core.json_decode(request.spec or "{}")
-   local class = path and assert(dofile(path), path .. " must return the protocol") or carry.unpack(request.cargo)
+   local class = path and assert(assert(project.loadfile(path))(), path .. " must return the protocol")
+      or carry.unpack(request.cargo)
    local run = ownruns.seed(class, spec, assert(math.tointeger(tonumber(request.seed))), true)
    local file <close> = assert(io.open(out, "wb"))
    for name in pairs(math) do

@@ -2,6 +2,7 @@
 local arguments = require "quorate.arguments"
 local core = require "quorate.core"
 local node = require "quorate.node"
+local project = require "quorate.project"
 local specification = require "quorate.specification"
 local system = require "quorate.system"
 
@@ -10,12 +11,9 @@ local owncode = {}
 local UNSOUND <const> = "the run file's \"code\" does not say where its protocol and properties are found"
 
 local met = setmetatable({}, { __mode = "v" }) -- what this Lua state's campaigns were given, by place
+local hashes = setmetatable({}, { __mode = "k" }) -- of their code when it was first used; files may be edited later
 
 local read = arguments.read_file
-
-local function hash_of(text)
-   return string.format("%016x", core.hash(text))
-end
 
 local function file_of(thing)
    if type(thing) == "table" then
@@ -38,9 +36,13 @@ end
 
 local function place_of(name, thing)
    local path = file_of(thing)
-   local text = path and read(path)
    met[(path or "") .. ":" .. name] = thing
-   return text and { name = name, file = path, hash = hash_of(text) } or { name = name }
+   if not (path and read(path)) then
+      return { name = name }
+   end
+   local module = project.module_of(path)
+   hashes[thing] = hashes[thing] or project.hash(path, module)
+   return { name = name, file = path, module = module, sources = hashes[thing] }
 end
 
 --- The places of the claims that a protocol carries as arguments, or nil.
@@ -77,7 +79,7 @@ function owncode.code(class, names, functions, byzantine, machine, specified)
    }
 end
 
---- The object at a place, and whether its file is unchanged.
+--- The object at a place, and whether its code is unchanged.
 local function find(place, beside)
    arguments.need(type(place) == "table" and type(place.name) == "string" and type(place.file or "") == "string",
       UNSOUND)
@@ -91,13 +93,13 @@ local function find(place, beside)
       path = beside .. "/" .. path:match "[^/\\]*$" -- another system may have saved the run
    end
    local text = read(path)
-   local same = text and hash_of(text) == place.hash
+   local same = text and (project.hash(path, place.module) == place.sources or project.hash_of_text(text) == place.hash)
    if thing and (same or not text) then
       return thing, true
    end
    arguments.need(text, "the run needs %s in %s, and that file is gone: put it back, or beside the run's file",
       place.name, place.file)
-   local found = dofile(path)
+   local found = assert(project.loadfile(path, place.module))(place.module)
    thing = type(found) == "table" and (rawget(found, place.name) or found.name == place.name and found)
       or place.name == "machine" and (type(found) == "function" or type(found) == "table" and found.apply) and found
    arguments.need(thing, "%s returns neither %s nor a table that has it under that name", path, place.name)

@@ -64,6 +64,25 @@ TestOwnRuns.test_a_protocol_of_a_file_is_found_again = slow(function()
    lu.assertErrorMsgContains("properties are named functions", q.replay, run, nil, nil, { properties = print })
 end)
 
+function TestOwnRuns:test_a_replay_finds_a_module_and_judges_its_fix()
+   local path, search = os.tmpname(), package.path
+   local rules = path:match "[^/\\]*$"
+   write(path .. ".lua", "return { eager = true }")
+   write(path, ([[local rules = require %q
+      return { name = "Mine", on_propose = function(self, value, ticket)
+         if rules.eager then self:decide(1, value) end
+         self:reply(ticket)
+      end }]]):format(rules))
+   local mine = assert(require("quorate.project").loadfile(path))()
+   local run = assert(q.campaign { protocol = mine, seeds = 1, events = 100 }).violations[1].run
+   lu.assertEquals(assert(q.replay(run)).hash, run.hash)
+   package.path = search
+   write(path .. ".lua", "return { eager = false }")
+   lu.assertTrue(assert(assert(q.replay(run)):check()).ok)
+   os.remove(path)
+   os.remove(path .. ".lua")
+end
+
 function TestOwnRuns:test_no_property_hides_a_checker()
    local hiding = { seeds = 1, events = 300, properties = { linearizability = function() end } }
    lu.assertErrorMsgContains("judged already", q.campaign, hiding)
