@@ -17,10 +17,11 @@ from typing import Any
 from quorate._bridge.ffi import Handle, c_text, lib
 from quorate._cluster.cluster import Cluster
 from quorate._marking.exam import Exam
-from quorate._marking.hand_ins import HandIn, HandInRuns
+from quorate._marking.hand_ins import HandIn, HandInRuns, hash_of, root_of
 from quorate._marking.scenarios import Played
 from quorate._runs.campaigns import Campaign, Run
 from quorate._runs.seed_run import PropertyFunction, SeedRun, name_of
+from quorate._system import relative_path
 from quorate._user.callbacks import UNQUOTED, is_library
 from quorate._user.specification import claims_of
 from quorate.errors import QuorateError
@@ -175,10 +176,10 @@ class Explainer:
             name: value if _is_plain(value) else None for name, value in self._exam.declared().items()
         }
         declared |= {"byzantine": {}} if declared else {}
-        data = self._main.read_bytes()
         place: dict[str, Any] = {"file": str(self._main), "class": self._hand_in.chosen, "declared": declared}
         place["called"] = self._exam.file or ""  # before a lecturer has renamed it
-        place["hash"] = f"{lib.qrt_hash(data, len(data)):016x}"
+        place["from_root"] = relative_path(self._main, root_of(self._main))
+        place["sources"] = hash_of(self._main)
         claims = claims_of(self._kind) if declared and isinstance(self._kind, type) else []
         place["claims"] = [{**_place(one.function), "kind": one.kind, "as": one.name} for one in claims]
         code = {"language": "python", "properties": [_place(function) for function in properties]}
@@ -208,7 +209,7 @@ class Explainer:
             lambda f: "" if is_library(f[1]) or f[1] in UNQUOTED else f[0],
             traceback,
         )
-        lines = deque(frames.replace(str(self._main.parent) + os.sep, "").splitlines(), 40)
+        lines = deque(frames.replace(str(root_of(self._main)) + os.sep, "").splitlines(), 40)
         return "\n".join(line[:300] for line in lines)
 
 

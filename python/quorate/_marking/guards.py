@@ -11,12 +11,11 @@ import os
 import sys
 from collections.abc import Callable, Collection, Iterator
 from contextlib import contextmanager
-from pathlib import Path
 from types import FrameType
 from typing import Any
 
 from quorate._marking.exam import FILES
-from quorate._user.locate import is_beside
+from quorate._user.project import Home, is_beside
 
 _CHANGES = {"os.mkdir", "os.remove", "os.rename", "os.rmdir", "os.link", "os.symlink", "os.truncate"}
 _EVENTS = {"open", "sqlite3.connect", *_CHANGES}
@@ -30,16 +29,16 @@ class Stopped(BaseException):
         self.reason = {"why": why, **more}
 
 
-def _is_own(frame: FrameType, main: Path) -> bool:
+def _is_own(frame: FrameType, main: Home) -> bool:
     """Whether a frame runs code of the hand-in."""
     file, module = frame.f_globals.get("__file__"), sys.modules.get(frame.f_globals.get("__name__", ""))
-    return file == str(main) or (file not in FILES and is_beside(module, str(main.parent)))
+    return file == str(main.file) or (file not in FILES and is_beside(module, str(main.root)))
 
 
 class FileGuard:
     """Lets no node of `kind` write a file. While the hand-in loads, it may open a log that it never reads."""
 
-    def __init__(self, main: Path) -> None:
+    def __init__(self, main: Home) -> None:
         self.kind: type | None = None
         self._main, self._loads = main, False
         self._logs: set[str] = set()
@@ -82,7 +81,7 @@ class FileGuard:
         return False
 
 
-def forbid(main: Path, forbidden: Collection[str]) -> None:
+def forbid(main: Home, forbidden: Collection[str]) -> None:
     """From now on, raises Stopped when the hand-in imports one of these modules, or a part of one."""
 
     def check(frame: FrameType, names: list[str]) -> None:

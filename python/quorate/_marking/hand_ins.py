@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import ast
 import codecs
 import os
 import re
@@ -17,10 +16,14 @@ from quorate._marking.exam import CLAIMED, SERVED, Exam
 from quorate._marking.guards import FileGuard, Stopped, forbid
 from quorate._runs.seed_run import PropertyFunction
 from quorate._runs.user_runs import OwnRuns
+from quorate._system import relative_path
 from quorate._user import requests
+from quorate._user.code_hash import hash_of_sources, read_source
 from quorate._user.derived import as_written, derive
-from quorate._user.locate import class_in, load_file
+from quorate._user.imports import files_of, imports_in
+from quorate._user.locate import class_in
 from quorate._user.node import Node
+from quorate._user.project import Home, execute, home_of_file
 from quorate._user.specification import _declared
 from quorate.errors import ArgumentError
 
@@ -158,30 +161,14 @@ def imports_of(file: Path) -> Iterator[tuple[str, int]]:
     text = _text(file) if ending(file) in SOURCES else ""
     if ending(file) == ".lua":
         yield from ((found[1], text.count("\n", 0, found.start()) + 1) for found in _REQUIRE.finditer(text))
-        return
-    try:
-        tree = ast.parse(text.removeprefix("\ufeff"))
-    except (SyntaxError, ValueError, RecursionError, MemoryError):
-        return
-    for node in ast.walk(tree):
-        if isinstance(node, ast.If) and ast.unparse(node.test).endswith("TYPE_CHECKING"):
-            node.body = []
-    for node in ast.walk(tree):
-        if isinstance(node, ast.Import):
-            yield from ((one.name, node.lineno) for one in node.names)
-        elif isinstance(node, ast.ImportFrom):
-            start = f"{node.module}." if node.module else ""
-            names = [start[:-1], *(start + one.name for one in node.names)]
-            yield from ((name, node.lineno) for name in names if name)
-        elif isinstance(node, ast.Call) and node.args and isinstance(node.args[0], ast.Constant):
-            called = getattr(node.func, "id", getattr(node.func, "attr", ""))
-            if called in ("__import__", "import_module"):
-                yield str(node.args[0].value), node.lineno
+    else:
+        yield from imports_in(text.removeprefix("\ufeff"))
 
 
 def imported_by(files: Sequence[Path]) -> set[str]:
     """The top-level modules that these files import."""
-    return {name.partition(".")[0] for file in files for name, _ in imports_of(file) if name != file.stem}
+    names = (name.lstrip(".") for file in files for name, _ in imports_of(file) if name != file.stem)
+    return {name.partition(".")[0] for name in names}
 
 
 def with_protocols(code: Sequence[Path]) -> list[Path]:
@@ -194,20 +181,27 @@ def with_protocols(code: Sequence[Path]) -> list[Path]:
     return found
 
 
+def root_of(main: Path) -> Path:
+    """The folder in which the imports of a hand-in begin."""
+    return home_of_file(main).root if ending(main) == ".py" else main.parent
+
+
 def sources_of(main: Path) -> Iterator[tuple[Path, str, int]]:
-    """Each import of a file, and of the files beside it that it imports: the file, the module, the line."""
-    files = [main]
+    """Each import of a file, and of its own modules: the file, the module, the line."""
+    files, package_file = [main], "init.lua" if ending(main) == ".lua" else "__init__.py"
+    root = root_of(main)
     for file in files:
         for name, line in imports_of(file):
-            yield file, name, line
-            parts = name.split(".")
-            for folder in (main.parent, file.parent):
-                start = "init.lua" if ending(file) == ".lua" else "__init__.py"
-                places = [folder.joinpath(*parts[: i + 1], start) for i in range(len(parts))]
-                for one in (*places, folder.joinpath(*parts[:-1], parts[-1] + ending(file))):
-                    if one not in files and one.is_file():
-                        files.append(one)
+            yield file, name.lstrip("."), line
+            for folder in (root, file.parent):
+                files += [one for one in files_of(name, folder, file, package_file) if one not in files]
     yield from ((file, "", 0) for file in files)
+
+
+def hash_of(main: Path) -> str:
+    """The hash of its code, in Python or Lua. The marked file and its folder may have been renamed."""
+    names = {file: relative_path(file, main.parent) for file, _, _ in sources_of(main)} | {main: ""}
+    return hash_of_sources({name: read_source(file) for file, name in names.items()})
 
 
 def refuse_forbidden(main: Path, forbidden: Collection[str]) -> None:
@@ -228,10 +222,10 @@ def load(main: Path, chosen: str, declared: Mapping[str, Any], forbidden: Collec
 
         kind = lua_class(main, forbidden)
     else:
-        forbid(main, forbidden)
-        files = FileGuard(main)
+        forbid(home := home_of_file(main), forbidden)
+        files = FileGuard(home)
         with files.loading():
-            files.kind = kind = _python_class(main, chosen)
+            files.kind = kind = _python_class(home, chosen)
     serves = any(declared.get(name) for name in SERVED) or _declares_clients(kind)
     given, beside = {}, {}
     for name, value in declared.items():
@@ -274,14 +268,12 @@ def _declares_clients(kind: type[Node]) -> bool:
     return bool(requests.declared(kind, kind.on_propose is not Node.on_propose))
 
 
-def _python_class(main: Path, chosen: str) -> type[Node]:
+def _python_class(home: Home, chosen: str) -> type[Node]:
+    main, name = home.file, home.module
     if ending(main) != ".py":
         raise ArgumentError(f"{main} is not a Python file, a Lua file or a program")
-    taken = main.stem in sys.modules or main.stem in sys.stdlib_module_names or "." in main.stem
-    taken = taken or readable(main.stem) != main.stem
+    if name in sys.modules or name in sys.stdlib_module_names or "." in main.stem or readable(name) != name:
+        home = home._replace(module="hand_in")
     standard = [path for path in sys.path if path.startswith(_STANDARD) and "-packages" not in path]
-    sys.path[:] = dict.fromkeys(
-        [*standard, str(main.parent), *sys.path]
-    )  # a neighbour may be called queue.py
-    module = load_file(str(main), "hand_in" if taken else main.stem)
-    return class_in(module, str(main), chosen, handed_in=True)
+    sys.path[:] = dict.fromkeys([*standard, str(home.root), *sys.path])  # a neighbour may be called queue.py
+    return class_in(execute(home, whole=True), str(main), chosen, handed_in=True)

@@ -119,7 +119,7 @@ def grade_one(path: str, given: Mapping[str, Any]) -> Grade:
 def _sent(function: PropertyFunction) -> Any:
     """A property for another process: its place in a file, or its bytes."""
     place = place_of(function)
-    if place.get("module", "__main__") != "__main__" and not getattr(function, "__closure__", None):
+    if "file" in place and function.__module__ != "__main__" and not getattr(function, "__closure__", None):
         return place
     return _pickled(function, f"the property {place['name']}")
 

@@ -10,9 +10,9 @@ from collections.abc import Iterable, Iterator, Sequence
 from pathlib import Path
 from typing import Any
 
-from quorate._bridge.ffi import lib
 from quorate._marking import hand_ins, notebooks
 from quorate._marking.exam import CLAIMED, DECLARED, SERVED, apart
+from quorate._user.code_hash import hash_of_bytes
 from quorate._user.locate import Place, file_name, find
 from quorate._user.node import Node
 from quorate._user.specification import regrouped
@@ -56,12 +56,15 @@ def recall_hand_in(
     judges = [function for _, function in found(properties)] if given is None else given
     claims = list(found(place.get("claims", [])))
     name = file_name(place["file"])
-    main = _first(Path(place["file"]), near / name, near / str(place.get("called") or name))
+    names = (place.get("from_root"), name, place.get("called"))
+    main = _first(Path(place["file"]), *(near / str(one) for one in names if one))
     main = main or _from_notebook(near / name)
     if main is None:
         raise NotFoundError(f"the run needs {name}: put that file beside the run's file")
-    data = main.read_bytes()
-    same = f"{lib.qrt_hash(data, len(data)):016x}" == place.get("hash")
+    if "sources" in place:
+        same = hand_ins.hash_of(main) == place["sources"]
+    else:
+        same = hash_of_bytes(main.read_bytes()) == place.get("hash")
     if not same:
         warnings.warn(
             "the protocol has changed since this run was saved: the replay may differ", stacklevel=2

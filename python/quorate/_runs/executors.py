@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Callable, Generator, Iterable, Iterator, Sequence
 from concurrent.futures import Executor, Future
+from functools import partial
 from queue import Empty, SimpleQueue
 from typing import Any, TypeVar
 
@@ -11,6 +12,21 @@ from quorate.errors import WrongTypeError
 
 T = TypeVar("T")
 PARTS = 64  # tasks for one job: enough to keep many workers busy, and few enough to send cheaply
+
+
+class _Task:
+    """A call. If an executor pickles it, it takes the hash of the user's code along."""
+
+    def __init__(self, call: Callable[[], Any]) -> None:
+        self._call = call
+
+    def __call__(self) -> Any:
+        return self._call()
+
+    def __reduce__(self) -> tuple[Any, ...]:
+        from quorate._user.parcel import parcel_of
+
+        return partial, (parcel_of(self._call),)
 
 
 def spread(
@@ -24,7 +40,7 @@ def spread(
             f"executor takes a concurrent.futures.Executor, not {type(executor).__name__}; of dask's Client: "
             "client.get_executor()"
         )
-    waiting = {executor.submit(function, *task): i for i, task in enumerate(tasks)}
+    waiting = {executor.submit(_Task(partial(function, *task))): i for i, task in enumerate(tasks)}
     ended: SimpleQueue[Future[T]] = SimpleQueue()
     try:
         for future in waiting:

@@ -7,7 +7,7 @@ import os
 import sys
 from collections.abc import Iterable, Mapping, Sequence
 from concurrent.futures import Executor
-from contextlib import redirect_stdout, suppress
+from contextlib import redirect_stderr, suppress
 from dataclasses import asdict, dataclass, field
 from io import StringIO
 from pathlib import Path
@@ -24,8 +24,9 @@ from quorate._runs.twice import enough
 from quorate._runs.user_runs import OwnRuns
 from quorate._system import split_place
 from quorate._user import watchdog
-from quorate._user.locate import class_of, is_beside
+from quorate._user.locate import class_of
 from quorate._user.node import Node
+from quorate._user.project import home_of_file, is_beside
 from quorate._user.unheard import unheard
 from quorate.errors import ArgumentError, NotFoundError, UnsupportedError
 
@@ -211,7 +212,7 @@ class _Loading:
     time_limit = 10.0
 
     def __call__(self, where: str) -> type[Node]:
-        with redirect_stdout(StringIO()):
+        with redirect_stderr(StringIO()):  # it gets what a file prints while it loads
             return class_of(where)
 
 
@@ -228,7 +229,7 @@ def _load_submission(file: str | os.PathLike[str]) -> tuple[type[Node], str]:
     watchdog.watch(loading)
     for name in _BROUGHT:
         sys.modules.pop(name, None)
-    before, folder = set(sys.modules), str(Path(split_place(where)[0]).resolve().parent)
+    before, folder = set(sys.modules), str(home_of_file(split_place(where)[0]).root)
     try:
         return loading(where), ""
     except (ArgumentError, NotFoundError) as error:

@@ -6,8 +6,6 @@ The runs differ if the script depends on the order of a set, on ``id()``, ``hash
 
 from __future__ import annotations
 
-import importlib
-import importlib.util
 import itertools
 import json
 import os
@@ -23,7 +21,9 @@ from typing import Any
 from quorate._results.display import Result
 from quorate._runs.seed_run import SeedRun
 from quorate._system.interpreter import interpreter
+from quorate._user.locate import loaded, place_of
 from quorate._user.node import Node
+from quorate._user.project import member
 from quorate.errors import ArgumentError, ScriptError
 
 _IN_CHILD = "QUORATE_TWICE"
@@ -55,12 +55,7 @@ class Twice(Result):
 
 def importable(kind: type[Node]) -> bool:
     """Whether a fresh process can find the class: it is at the top level of a module or script."""
-    module = sys.modules.get(kind.__module__)
-    return (
-        "<locals>" not in kind.__qualname__
-        and os.path.isfile(getattr(module, "__file__", None) or "")  # "<stdin>" is not a file
-        and _IN_CHILD not in os.environ
-    )
+    return "file" in place_of(kind) and _IN_CHILD not in os.environ
 
 
 def twice(kind: type[Node], seed: int = 1, *, spec: Mapping[str, Any] | None = None) -> Twice:
@@ -68,8 +63,7 @@ def twice(kind: type[Node], seed: int = 1, *, spec: Mapping[str, Any] | None = N
     process.
 
     The run is drawn as in a campaign; `spec` may set events, nodes and plan. The class must be at the top
-    level of a file whose other work is under ``if __name__ == "__main__"``. Raises ArgumentError if it is
-    not, and ScriptError if a run fails.
+    level of a file. Raises ArgumentError if it is not, and ScriptError if a run fails.
     """
     if not importable(kind):
         raise ArgumentError(
@@ -86,10 +80,7 @@ def twice(kind: type[Node], seed: int = 1, *, spec: Mapping[str, Any] | None = N
 
 
 def _run_child(kind: type[Node], seed: int, spec: dict[str, Any], out: Path, number: int) -> str:
-    file = getattr(sys.modules[kind.__module__], "__file__", "")
-    module = "" if kind.__module__ == "__main__" else kind.__module__
-    where = {"module": module, "file": file, "name": kind.__qualname__}
-    request = json.dumps({**where, "seed": seed, "spec": spec, "out": str(out)})
+    request = json.dumps({**place_of(kind), "seed": seed, "spec": spec, "out": str(out)})
     environment = {**os.environ, _IN_CHILD: "1", "PYTHONHASHSEED": str(number), "PYTHONIOENCODING": "utf-8"}
     command = interpreter("quorate._runs.twice")  # without the request: a plan may be too long for it
     done = subprocess.run(
@@ -121,22 +112,13 @@ def enough() -> None:
 
 
 def _load(request: Mapping[str, Any]) -> Any:
-    if request["module"]:
-        found: Any = importlib.import_module(request["module"])
-    else:
-        sys.path.insert(0, str(Path(request["file"]).parent))
-        spec = importlib.util.spec_from_file_location("quorate_script", request["file"])
-        assert spec is not None and spec.loader is not None
-        found = importlib.util.module_from_spec(spec)
-        sys.modules[spec.name] = found
-        # If this module runs as __main__, its own class differs.
-        from quorate._runs.twice import Loaded as Raised
+    # If this module runs as __main__, its own class differs.
+    from quorate._runs.twice import Loaded as Raised
 
-        with suppress(Raised):
-            spec.loader.exec_module(found)
-    for name in request["name"].split("."):
-        found = getattr(found, name)
-    return found
+    where = request.get("file") or request["module"], request["module"]
+    with suppress(Raised):
+        loaded(*where)
+    return member(loaded(*where), request["name"])
 
 
 def main() -> None:

@@ -27,6 +27,7 @@ from quorate._bridge.extras import need_live
 from quorate._bridge.ffi import encode, ffi, lib
 from quorate._system.interpreter import OPTIMIZED, interpreter
 from quorate._user.callbacks import explain
+from quorate._user.project import home_of, load, was_loaded
 from quorate._user.state import CACHE, parts_of
 from quorate.errors import UnsupportedError, UsageError
 
@@ -45,7 +46,9 @@ class Launch:
         words = interpreter(__name__, "-u", *OPTIMIZED)
         self._words = [ffi.new("char[]", encode(word)) for word in words]
         self.argv = ffi.new("char *[]", [*self._words, ffi.NULL])
-        self.bytes = pickle.dumps({"class": pack(kind), "lines": _lines(kind)})
+        module = sys.modules.get(getattr(kind, "__module__", ""))
+        home = home_of(module) if was_loaded(module) and _importable(module) else None
+        self.bytes = pickle.dumps({"home": home, "class": pack(kind), "lines": _lines(kind)})
         self.cargo = ffi.from_buffer("uint8_t[]", self.bytes)
 
 
@@ -132,6 +135,8 @@ def _unpack() -> Any:
         cargo = pickle.load(file)
     for name, lines in cargo["lines"].items():
         linecache.cache[name] = (sum(map(len, lines)), None, lines, name)
+    if cargo["home"]:  # as the cluster's process has done it
+        load(cargo["home"])
     return pickle.loads(cargo["class"])
 
 

@@ -1,34 +1,41 @@
-"""Finds a user's class and properties again when a saved run is repeated."""
+"""Finds the classes and functions that a run file or a command line names. project.py loads them."""
 
 from __future__ import annotations
 
-import importlib
 import importlib.util
 import inspect
 import json
 import os
 import sys
-import traceback
 import warnings
 from collections.abc import Callable, Iterable, Mapping
-from importlib.machinery import SourceFileLoader
+from contextlib import suppress
 from pathlib import Path, PureWindowsPath
 from types import ModuleType
 from typing import Any
 
-from quorate._bridge.ffi import checked_path, lib, to_ns
+from quorate._bridge.ffi import checked_path, to_ns
 from quorate._system import split_place
 from quorate._user.byzantine import mixed
+from quorate._user.code_hash import hash_of_bytes
 from quorate._user.derived import as_written, given_to
 from quorate._user.node import Node
+from quorate._user.project import (
+    Home,
+    enter,
+    execute,
+    home_of,
+    home_of_file,
+    home_of_name,
+    is_beside,
+    load,
+    member,
+)
 from quorate._user.specification import KINDS, claims_of, regrouped, specified
 from quorate.errors import ArgumentError, NotFoundError, ParseError
 
-_AS_LOADED = "__quorate_hash__"  # an attribute of a module loaded here: the hash of its file at that time
-_folders: set[str] = set()  # of the files that were loaded here
-
-# Where a class or function is: "name"; and if it is in a file, also "file", "module" and "hash" (of the
-# file).
+# Where a class or function is: "name"; and if it is in a file, also "file" and "module", which give its root,
+# and "sources", the hash of its code. Up to 0.5.0, run files have "hash" instead, of that file alone.
 Place = Mapping[str, str]
 
 # Lambdas and local functions of this process's specifications. No file has them under a name.
@@ -37,12 +44,10 @@ _met: dict[tuple[str, str, str], Callable[..., Any]] = {}
 
 def place_of(what: Callable[..., Any]) -> dict[str, str]:
     """The place of a class or function."""
-    name, module = getattr(what, "__qualname__", ""), getattr(what, "__module__", "") or ""
-    file = getattr(sys.modules.get(module), "__file__", None)
-    if not name or "<" in name or file is None or not os.path.isfile(file):
+    name, module = getattr(what, "__qualname__", ""), sys.modules.get(getattr(what, "__module__", ""))
+    if not name or "<" in name or not (home := home_of(module)):
         return {"name": name or repr(what)}
-    path = os.path.abspath(file)
-    return {"name": name, "file": path, "module": module, "hash": _hash(path)}
+    return {"name": name, "file": str(home.file), "module": home.module, "sources": home.hash(module)}
 
 
 def code_of(
@@ -106,118 +111,85 @@ def _is_place(given: Any) -> bool:
     return isinstance(given, dict) and "name" in given and all(isinstance(v, str) for v in given.values())
 
 
-def _hash(path: str) -> str:
-    data = Path(path).read_bytes()
-    return f"{lib.qrt_hash(data, len(data)):016x}"
-
-
 def file_name(path: str) -> str:
     """The last part of a path in a run file, which any system may have written."""
     return Path(path).name if path.startswith("/") else PureWindowsPath(path).name
 
 
 def find(place: Place, beside: Path | None = None) -> tuple[Any, bool]:
-    """Returns the object at a place, and whether its file is unchanged.
+    """Returns the object at a place, and whether its code is unchanged.
 
     If this process has already imported the file, that module is used. A missing file is also looked for
     `beside` the run file. Raises NotFoundError if the file or the name is not found.
     """
     name, file = place["name"], place.get("file")
     if file is None:
-        found = _resolve(sys.modules.get("__main__"), name)
+        found = member(sys.modules.get("__main__"), name)
         if found is None:
             raise NotFoundError(
                 f"the run needs {name}, which was in no file (in a notebook, for example): define it again, "
                 f"or pass it as {place.get('kind', 'protocol= or properties= or machine')}="
             )
         return found, True
-    path = file
-    if not os.path.exists(path) and beside is not None:
-        path = str(beside / file_name(file))
-    if not os.path.exists(path):
+    home = _home_now(file, place.get("module", Path(file).stem), beside)
+    if home is None:
         raise NotFoundError(
             f"the run needs {name} in {file}, and that file is gone: put it back, or beside the run's file"
         )
-    found = _resolve(loaded(path, place.get("module", "")), name)
+    found = member(module := load(home), name)
     if found is None:
-        raise NotFoundError(f"the run needs {name} in {path}, and that file no longer has it")
-    return found, _hash(path) == place.get("hash")
+        raise NotFoundError(f"the run needs {name} in {home.file}, and that file no longer has it")
+    if "sources" not in place:
+        return found, hash_of_bytes(home.file.read_bytes()) == place.get("hash")
+    return found, home.hash(module) == place["sources"]
 
 
-def _resolve(module: ModuleType | None, name: str) -> Any:
-    found: Any = module
-    for part in name.split("."):
-        found = getattr(found, part, None)
-    return found
+def _home_now(file: str, module: str, beside: Path | None) -> Home | None:
+    """Where the file of a run is today. A package may also be installed, or in the current folder."""
+    for path in [file, str(beside / file_name(file))] if beside else [file]:
+        if os.path.isfile(path):
+            return home_of_file(path, module)
+    is_package = "." in module or file_name(file) == "__init__.py"
+    return home_of_name(module, [beside or "", "", *sys.path]) if is_package and _is_name(module) else None
 
 
-def _normal(path: str) -> str:
-    return os.path.normcase(os.path.abspath(path))
+def _is_name(text: str) -> bool:
+    return all(part.isidentifier() for part in text.split("."))
+
+
+def _names_module(path: str) -> bool:
+    return _is_name(path) and not path.lower().endswith(".py") and not os.path.isfile(path)
+
+
+def _home_of_module(name: str) -> Home:
+    """The current folder comes first, as with ``python -m``."""
+    if home := home_of_name(name, ["", *sys.path]):
+        return home
+    with suppress(ImportError, ValueError):  # an editable installation has a finder of its own
+        if (spec := importlib.util.find_spec(name)) and spec.has_location:
+            return home_of_file(str(spec.origin), name)
+    raise NotFoundError(
+        f"there is no file or module {name}: name a file, or run the command in the module's root folder"
+    )
 
 
 def loaded(path: str, name: str = "") -> ModuleType:
-    """The module of a file. It is loaded unless this process already has it. `name` is its earlier module
-    name.
-    """
-    same = _normal(path)
-    for module in list(sys.modules.values()):
-        file = getattr(module, "__file__", None)
-        if isinstance(file, str) and _normal(file) == same:
-            stale = vars(module).get(_AS_LOADED, "") not in ("", _hash(path))
-            return load_file(path) if stale else module  # a module that the user imported is never reloaded
-    if "." in name and importlib.util.find_spec(name.partition(".")[0]):
-        module = importlib.import_module(name)  # by name, because modules of a package may import each other
-        if _normal(module.__file__ or "") == same:
-            return module
-    return load_file(path)
+    """The module of a file, or of a name such as ``pkg.module``. `name` is a file's earlier module name."""
+    if _names_module(path := os.fspath(path)):
+        return load(_home_of_module(path))
+    checked_path(path)
+    return load(home_of_file(os.path.realpath(path) if os.path.islink(path) else path, name))
 
 
 def load_file(path: str, name: str = "") -> ModuleType:
-    """Loads a Python file as a module. If that fails, raises ArgumentError with the line. With a `name`, the
-    caller has put its folder into `sys.path`.
-    """
-    checked_path(path)
-    called = name or Path(path).stem
-    loader = SourceFileLoader(called, str(path)) if Path(path).suffix.lower() == ".py" else None
-    spec = importlib.util.spec_from_file_location(called, path, loader=loader)
-    if spec is None or spec.loader is None:
-        raise ArgumentError(f"{path} is not a Python file")
-    module = importlib.util.module_from_spec(spec)
-    setattr(module, _AS_LOADED, _hash(path))
-    if not name:
-        _enter_folder(Path(path).resolve().parent)
-    sys.modules[spec.name] = module
-    try:
-        spec.loader.exec_module(module)
-    except (Exception, SystemExit) as error:
-        del sys.modules[spec.name]
-        own = [f for f in traceback.extract_tb(error.__traceback__) if f.filename == str(path)]
-        where = f" (line {own[-1].lineno}: {own[-1].line})" if own else ""
-        raise ArgumentError(f"{path} cannot be loaded: {type(error).__name__}: {error}{where}") from error
-    return module
-
-
-def _enter_folder(folder: Path) -> None:
-    """Lets a file import its neighbours, also if a file from another folder had neighbours of those names."""
-    others = _folders - {str(folder)}
-    for name in {file.stem for file in folder.glob("*.py")} & sys.modules.keys():
-        if any(is_beside(sys.modules[name], other) for other in others):
-            del sys.modules[name]
-    _folders.add(str(folder))
-    sys.path.insert(0, str(folder))
-
-
-def is_beside(module: object, folder: str) -> bool:
-    """Whether a module was imported from that folder of `sys.path`."""
-    name, file = getattr(module, "__name__", ""), getattr(module, "__file__", None)
-    if not isinstance(file, str) or name.partition(".")[0] in ("quorate", "__main__"):
-        return False
-    top = os.path.join(folder, name.partition(".")[0])
-    return os.path.abspath(file).startswith((top + os.sep, top + "."))
+    """Runs a whole file again, such as an exam, with its folder as the root."""
+    file = Path(os.path.abspath(path))
+    enter(file.parent)
+    return execute(Home(file.parent, name or file.stem, file), whole=True)
 
 
 def class_of(where: str) -> type[Node]:
-    """Loads the class derived from Node in a file, or FILE:CLASS."""
+    """Loads the class derived from Node in a file, or FILE:CLASS, or MODULE:CLASS."""
     path, name = split_place(where)
     if path.endswith(".lua"):
         raise ArgumentError(
@@ -234,8 +206,10 @@ def class_in(module: ModuleType, path: str, name: str, handed_in: bool = False) 
     """
     classes = {n: c for n, c in vars(module).items() if inspect.isclass(c) and issubclass(c, Node)}
     found = {n: c for n, c in classes.items() if c.__module__ == module.__name__}
+    if name in classes and _names_module(path):  # a package may offer the class of one of its modules
+        return classes[name]
     if handed_in and not found:
-        folder = os.path.dirname(path)
+        folder = str(home_of_file(path).root)
         found = {n: c for n, c in classes.items() if is_beside(sys.modules.get(c.__module__), folder)}
     if name and name not in found:
         raise NotFoundError(f"{path} has no class {name} derived from quorate.Node; it has {list(found)}")

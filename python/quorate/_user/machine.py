@@ -40,6 +40,7 @@ from quorate._user.class_data import copy_class_data
 from quorate._user.exact import MARK, Fields, pickled
 from quorate._user.graph import Code, LateError
 from quorate._user.live_node import Launch
+from quorate._user.project import note_import
 from quorate._user.shared_watch import SharedWatch
 from quorate._user.state import SCALARS
 from quorate._user.values import check_plain
@@ -78,6 +79,10 @@ class StateMachine:
         made = new(cls) if new is object.__new__ else new(cls, *args, **named)
         _own_state(made)
         return made
+
+    def __init_subclass__(cls, **named: Any) -> None:
+        super().__init_subclass__(**named)
+        note_import(cls.__module__)
 
     def apply(self, index: int, command: bytes) -> bytes | str | None:
         """Executes the committed command at log index `index`. The client that proposed it gets the

@@ -41,6 +41,7 @@ from typing import Any, ClassVar, TypeVar
 
 from quorate import plain
 from quorate._bridge.ffi import NEVER, Seconds, c_text, encode, ffi, lib, text_at, to_ns
+from quorate._user.project import note_import
 from quorate._user.randomness import NodeRandom, context_of
 from quorate._user.requests import address_of, written
 
@@ -123,6 +124,10 @@ class Node:
     __made_as__: type[Node]
     _scripts: Any  # the cluster's Scripts; and below, this node's C context while a handler runs
     _x: Any
+
+    def __init_subclass__(cls, **named: Any) -> None:
+        super().__init_subclass__(**named)
+        note_import(cls.__module__)
 
     # --- handlers, which you override ---
 

@@ -48,7 +48,7 @@ class _Mentions(NamedTuple):
 
 
 @functools.lru_cache(maxsize=4096)
-def _mentions(code: CodeType) -> _Mentions:
+def mentions(code: CodeType) -> _Mentions:
     """Reads a function's bytecode, because generated functions have no source."""
     found = _Mentions([], [], set(), [])
     for one in codes(code):
@@ -169,7 +169,7 @@ class Shared:
         self._name(variables, "globals()")
         for number, code in enumerate(codes(holder.__code__)):
             self._name(code, f"{self._names[id(holder)]}:{number}")
-        words, names, assigned, imports = _mentions(holder.__code__)
+        words, names, assigned, imports = mentions(holder.__code__)
         self._assigned |= assigned
         self.words.update(words)
         modules = [name for name in words if name in sys.modules and self.is_own(name)]

@@ -36,7 +36,9 @@ LOOKED_AT = 1_000_000  # events that the replay of a capture records, to show th
 
 
 def campaign_arguments(sub: Parser) -> None:
-    flags.add_protocol(sub, "see `quorate protocols`, or FILE.py[:CLASS], one of your own (default: raft)")
+    flags.add_protocol(
+        sub, "see `quorate protocols`, or your FILE.py[:CLASS] or MODULE:CLASS (default: raft)"
+    )
     sub.add_argument(
         "--property",
         metavar="FUNCTION",
@@ -62,7 +64,7 @@ def campaign(arguments: argparse.Namespace) -> int:
     fields["options"] = option_values(arguments.option) or None
     fields["workload"] = arguments.transactions and {"transactions": arguments.transactions}
     own = None
-    if arguments.property or ".py" in arguments.protocol:
+    if arguments.property or flags.names_code(arguments.protocol):
         from quorate.cli.user_code import load_own
 
         own = load_own(arguments.protocol, arguments.property)
@@ -115,7 +117,9 @@ def _campaign_data(result: campaigns.CampaignResult) -> dict[str, Any]:
 
 
 def explore_arguments(sub: Parser) -> None:
-    sub.add_argument("protocol", metavar="P", help="one from docs/guides/explore.md, or FILE.py[:CLASS]")
+    sub.add_argument(
+        "protocol", metavar="P", help="one from docs/guides/explore.md, FILE.py[:CLASS] or MODULE:CLASS"
+    )
     sub.add_argument("proposals", metavar="VALUE", nargs="*", help="what is proposed; raft needs none")
     flags.add_fields(sub, "exploration")
     sub.add_argument("--constraint", metavar="F", help="cut runs off where [FILE.py:]FUNCTION is false")
@@ -136,7 +140,7 @@ def explore(arguments: argparse.Namespace) -> int:
         "save": arguments.save,
     }
     protocol = arguments.protocol
-    if arguments.invariant or split_place(protocol)[0].endswith((".py", ".lua")):
+    if arguments.invariant or flags.names_code(protocol):
         from quorate.cli.user_code import load_invariants
 
         protocol, options["invariants"] = load_invariants(protocol, arguments.invariant)

@@ -8,6 +8,7 @@ import os
 from collections.abc import Callable
 from typing import Any
 
+from quorate._system import split_place
 from quorate.cli.command import Parser
 from quorate.errors import ArgumentError
 
@@ -64,6 +65,12 @@ def fields(arguments: argparse.Namespace, section: str) -> dict[str, Any]:
     """The values of the flags of `add_fields`, without those that were not given."""
     given = {row["name"]: getattr(arguments, row["name"]) for row in _flagged(section)}
     return {name: value for name, value in given.items() if value is not None}
+
+
+def names_code(protocol: str) -> bool:
+    """Whether a protocol is the user's: FILE, FILE:CLASS or MODULE:CLASS."""
+    file, name = split_place(protocol)
+    return file.endswith((".py", ".lua")) or name.isidentifier()
 
 
 def add_protocol(sub: Parser, text: str) -> None:

@@ -9,13 +9,14 @@ from quorate._runs.seed_run import PropertyFunction
 from quorate._runs.user_runs import OwnRuns
 from quorate._system import split_place
 from quorate._user.locate import class_of, loaded
+from quorate.cli.flags import names_code
 from quorate.errors import ArgumentError, NotFoundError
 
 
 def load_own(protocol: str, properties: list[str]) -> OwnRuns | None:
     """Loads the user code that a campaign's flags name. Returns None if they name no such code."""
     file = split_place(protocol)[0]
-    own = file.endswith((".py", ".lua"))
+    own = names_code(protocol)
     judges = [load_function(one, file if own else "") for one in properties]
     return own_runs(class_of(protocol) if own else None, judges)
 
@@ -23,7 +24,7 @@ def load_own(protocol: str, properties: list[str]) -> OwnRuns | None:
 def load_invariants(protocol: str, invariants: list[str]) -> tuple[Any, list[Any]]:
     """The protocol and the invariants that a search's arguments name."""
     file = split_place(protocol)[0]
-    own = file.endswith(".py")
+    own = names_code(protocol)
     if file.endswith(".lua"):
         raise ArgumentError(f"{file}: a protocol in Lua is searched by a script in Lua, with q.explore")
     kind = class_of(protocol) if own else protocol
@@ -31,7 +32,7 @@ def load_invariants(protocol: str, invariants: list[str]) -> tuple[Any, list[Any
 
 
 def load_function(where: str, file: str, flag: str = "--property") -> PropertyFunction:
-    """Loads FILE.py:FUNCTION, or FUNCTION from the given file."""
+    """Loads FILE.py:FUNCTION, MODULE:FUNCTION, or FUNCTION from the given file."""
     path, _, name = where.rpartition(":")
     if not path and not file:
         raise ArgumentError(f"{flag} takes FILE.py:FUNCTION where there is no other file, not {where!r}")

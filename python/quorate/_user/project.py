@@ -1,0 +1,211 @@
+"""Where a user's code is, and how it is loaded: by an import root and a module's name, as pytest does it."""
+
+from __future__ import annotations
+
+import importlib
+import importlib.util
+import os
+import sys
+import traceback
+from collections.abc import Iterable
+from contextlib import nullcontext, redirect_stdout
+from importlib.machinery import SourceFileLoader
+from pathlib import Path
+from types import ModuleType
+from typing import Any, NamedTuple
+
+from quorate._bridge.ffi import checked_path
+from quorate._user.code_hash import code_hash, imported_for, imported_names, is_from, kept_source, read_source
+from quorate._user.contents import is_installed
+from quorate._user.experiment import without_experiment
+from quorate._user.imports import files_of, module_name
+from quorate.errors import ArgumentError
+
+_LOADED_HERE = "__quorate_loaded__"  # an attribute of such modules
+_STAY = ("quorate", "__main__", "__mp_main__")  # never forgotten
+_roots: set[str] = set()  # that were put into sys.path here
+
+
+class Home(NamedTuple):
+    """Where a module is. Its name does not always give the file, which may be called RAFT.PY."""
+
+    root: Path
+    module: str
+    file: Path
+
+    def hash(self, module: ModuleType | None = None) -> str:
+        return code_hash(self.root, self.file, module)
+
+
+def home_of_file(path: str | Path, module: str = "") -> Home:
+    """If the file was imported as `module`, its root is the entry of ``sys.path`` from which it came."""
+    file = Path(os.path.abspath(path))
+    root = next((one for one in file.parents if module_name(file, one) == module), None) or _root_of(file)
+    return Home(root, module_name(file, root), file)
+
+
+def home_of(module: object) -> Home | None:
+    """None for a module without a file of source, such as a notebook."""
+    file = getattr(module, "__file__", None)
+    if not isinstance(file, str) or not os.path.isfile(file):
+        return None
+    return home_of_file(file, getattr(getattr(module, "__spec__", None), "name", ""))
+
+
+def home_of_name(module: str, roots: Iterable[str | Path]) -> Home | None:
+    """Looks for a module below each root."""
+    for root in (Path(os.path.abspath(one)) for one in roots):
+        for file in files_of(module, root, root):
+            if module_name(file, root) == module:
+                return Home(root, module, file)
+    return None
+
+
+def _root_of(file: Path) -> Path:
+    """The first folder upwards without __init__.py, unless the file's imports need another root: that of
+    src/raft.py is src if it imports `util`, and above src if it imports `src.util` or `.util`.
+    """
+    names = imported_names(read_source(file))
+    packages = [
+        folder
+        for folder in file.parents[:-1]
+        if any(one.startswith(f"{folder.name}.") and home_of_name(one, [folder.parent]) for one in names)
+    ]
+    others = {"", *sys.stdlib_module_names, *(folder.name for folder in packages)}
+    bare = [one for one in names if one.partition(".")[0] not in others]
+    if "." in file.stem or any({*files_of(one, file.parent, file)} - {file} for one in bare):
+        return file.parent
+    if packages:
+        return packages[0].parent
+    root = file.parent.parent if any(one.startswith(".") for one in names) else file.parent
+    while root.name.isidentifier() and os.path.isfile(root / "__init__.py"):
+        root = root.parent
+    return root
+
+
+def note_import(name: str) -> None:
+    """Takes the hash of a module that is being imported."""
+    module = sys.modules.get(name)
+    if (
+        module
+        and not name.startswith("quorate.")
+        and kept_source(module) is None
+        and (home := home_of(module))
+    ):
+        home.hash(module)
+
+
+def member(module: ModuleType | None, qualified_name: str) -> Any:
+    """A module's class or function, or None."""
+    found: Any = module
+    for part in qualified_name.split("."):
+        found = getattr(found, part, None)
+    return found
+
+
+def load(home: Home, *, whole: bool = False) -> ModuleType:
+    """The module at that home. If this process has it, it is loaded again only if its code has changed, and
+    never if the user has imported it. See `execute`.
+    """
+    modules = (sys.modules.get(home.module), *sys.modules.values())
+    if held := next((one for one in modules if is_from(one, home.file)), None):
+        if not was_loaded(held) or home.hash(held) == home.hash():
+            return held
+        homes = [home_of(one) for one in modules if was_loaded(one)]  # they may use the same modules
+        forget(one for h in homes if h and h.root == home.root for one in imported_for(h.root, h.file))
+    enter(home.root)
+    return execute(home, whole=whole)
+
+
+def was_loaded(module: object) -> bool:
+    """Whether Quorate has loaded a module, and not the user."""
+    return _LOADED_HERE in getattr(module, "__dict__", ())
+
+
+def execute(home: Home, *, whole: bool) -> ModuleType:
+    """Runs a file whose root is in ``sys.path``. Unless it runs `whole`, its experiment is left out, and it
+    prints to standard error. Raises ArgumentError with the line that has failed.
+    """
+    path = str(home.file)
+    checked_path(path)
+    if home.file.suffix.lower() != ".py":
+        raise ArgumentError(f"{path} is not a Python file")
+    try:
+        with nullcontext() if whole else redirect_stdout(sys.stderr):
+            module = _import(home, whole)
+    except (Exception, SystemExit) as error:
+        if is_from(sys.modules.get(home.module), home.file):
+            del sys.modules[home.module]
+        own = [f for f in traceback.extract_tb(error.__traceback__) if f.filename == path]
+        where = f" (line {own[-1].lineno}: {own[-1].line})" if own else ""
+        raise ArgumentError(f"{path} cannot be loaded: {type(error).__name__}: {error}{where}") from error
+    setattr(module, _LOADED_HERE, True)
+    home.hash(module)
+    return module
+
+
+def _import(home: Home, whole: bool) -> ModuleType:
+    name, path, package = home.module, str(home.file), None
+    if "." in name and _has_package(home):
+        package = importlib.import_module(name.rpartition(".")[0])
+        if name in sys.modules:  # its package has imported it
+            return sys.modules[name]
+    elif "." in name:
+        name = home.file.stem
+    loader = SourceFileLoader(name, path)
+    spec = importlib.util.spec_from_file_location(name, path, loader=loader)
+    assert spec is not None
+    module = sys.modules[name] = importlib.util.module_from_spec(spec)
+    source = home.file.read_bytes()
+    code = None if whole else without_experiment(source, path)
+    exec(code or compile(source, path, "exec", dont_inherit=True), vars(module))
+    if package:
+        setattr(package, name.rpartition(".")[2], module)
+    return module
+
+
+def _has_package(home: Home) -> bool:
+    """Whether Python finds the module's package. Another one may have taken its name, such as `code`."""
+    top = home.module.partition(".")[0]
+    spec = importlib.util.find_spec(top) if top and (home.root / top).is_dir() else None
+    folders = (spec and spec.submodule_search_locations) or ()
+    return os.path.realpath(home.root / top) in map(os.path.realpath, folders)
+
+
+def forget(modules: Iterable[ModuleType]) -> None:
+    """Makes the next import of these modules, and of those in these packages, read their files again."""
+    names = tuple(f"{one.__name__}." for one in modules)
+    for name in list(sys.modules):
+        if f"{name}.".startswith(names) and name.partition(".")[0] not in _STAY:
+            _drop(name)
+
+
+def _drop(name: str) -> None:
+    module, (package, _, last) = sys.modules.pop(name, None), name.rpartition(".")
+    members = getattr(sys.modules.get(package), "__dict__", {})
+    if module and members.get(last) is module:  # `from . import rules` would find it
+        del members[last]
+
+
+def enter(root: Path) -> None:
+    """Lets imports begin at a root, also if an earlier root had modules of the same names."""
+    importlib.invalidate_caches()
+    if is_installed(str(root / "any.py")):  # it must hide none of this interpreter's libraries
+        sys.path += {str(root)} - {*sys.path}
+        return
+    others = _roots - {str(root)}
+    tops = {one.stem for one in root.glob("*") if one.suffix == ".py" or os.path.isdir(one)}
+    for name in [name for name in sys.modules if name.partition(".")[0] in tops]:
+        if any(is_beside(sys.modules[name], other) for other in others):
+            _drop(name)
+    _roots.add(str(root))
+    sys.path[:] = dict.fromkeys([str(root), *sys.path])
+
+
+def is_beside(module: object, folder: str) -> bool:
+    """Whether a module was imported from that folder of `sys.path`."""
+    name, file = getattr(module, "__name__", ""), getattr(module, "__file__", None)
+    if not isinstance(file, str) or name.partition(".")[0] in _STAY:
+        return False
+    top = os.path.join(folder, name.partition(".")[0])
+    return os.path.abspath(file).startswith((top + os.sep, top + "."))

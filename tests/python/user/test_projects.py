@@ -1,0 +1,241 @@
+"""A protocol in several files: how it is found, loaded and hashed."""
+
+from __future__ import annotations
+
+import importlib
+import json
+import os
+import subprocess
+import sys
+from pathlib import Path
+
+import pytest
+import quorate as q
+from hand_ins import write
+from quorate._user.code_hash import hash_of_bytes
+from quorate._user.experiment import without_experiment
+from quorate._user.locate import class_of, place_of
+from quorate._user.project import home_of_file
+from quorate.cli import main
+
+RULES = "EAGER = True\n"
+CHOOSER = """
+import quorate as q
+
+class Chooser(q.Node):
+    def on_propose(self, value, ticket):
+        if EAGER:
+            self.decide(1, value)
+        self.reply(ticket)
+"""
+FLAT = {"rules.py": RULES, "chooser.py": "from rules import EAGER" + CHOOSER}
+PACKAGE = {
+    "mine/__init__.py": "",
+    "mine/rules.py": RULES,
+    "mine/node.py": "from .rules import EAGER" + CHOOSER,
+}
+
+
+@pytest.fixture(autouse=True)
+def own_imports(tmp_path, monkeypatch):
+    monkeypatch.setattr(sys, "path", list(sys.path))
+    monkeypatch.setattr(sys, "dont_write_bytecode", True)
+    monkeypatch.chdir(tmp_path)
+    yield
+    for name in list(sys.modules):
+        if name.partition(".")[0] in ("mine", "rules", "chooser"):
+            del sys.modules[name]
+
+
+def failing_run(kind):
+    return q.campaign(kind, seeds=1, nodes=3, events=100).violations[0].run
+
+
+def python(*words, cwd=".", path="", code=0):
+    paths = os.pathsep.join(filter(None, [path and os.path.abspath(path), os.environ.get("PYTHONPATH")]))
+    env = {**os.environ, "PYTHONPATH": paths}
+    done = subprocess.run([sys.executable, "-B", *words], cwd=cwd, env=env, capture_output=True, text=True)
+    assert done.returncode == code, done.stderr
+    return done
+
+
+@pytest.mark.parametrize(
+    ("line", "with_init", "without"),
+    [
+        ("", "src.raft", "raft"),
+        ("import util", "raft", "raft"),
+        ("from . import util", "src.raft", "src.raft"),
+        ("from src.util import X", "src.raft", "src.raft"),
+    ],
+)
+def test_the_name_of_a_file(tmp_path, line, with_init, without):
+    write(tmp_path, {"src/raft.py": line, "src/util.py": ""})
+    assert home_of_file("src/raft.py").module == without
+    write(tmp_path, {"src/__init__.py": ""})
+    assert home_of_file("src/raft.py").module == with_init
+
+
+@pytest.mark.parametrize(
+    ("files", "where", "rules"),
+    [
+        (FLAT, "chooser.py", "rules.py"),
+        (PACKAGE, "mine/node.py", "mine/rules.py"),
+        (PACKAGE, "mine.node:Chooser", "mine/rules.py"),
+    ],
+)
+def test_a_replay_judges_a_fix_in_a_helper(tmp_path, files, where, rules):
+    write(tmp_path, files)
+    run = failing_run(class_of(where))
+    write(tmp_path, {"unused.py": "X = 1"})
+    assert q.replay(run).hash == run["hash"]
+    write(tmp_path, {rules: "EAGER = False\n"})
+    with pytest.warns(UserWarning, match="the protocol has changed"):
+        assert not q.replay(run).check().violations
+
+
+def test_the_shell_takes_a_module(tmp_path, capsys):
+    write(tmp_path, PACKAGE)
+    assert main(["campaign", "--protocol", "mine.node:Chooser", "--seeds", "1", "--events", "100"]) == 1
+    assert main(["explore", "mine.nod:Chooser"]) == 2
+    assert "no file or module mine.nod" in capsys.readouterr().err
+
+
+def test_the_hash_is_that_of_the_import_and_has_no_paths(tmp_path):
+    write(tmp_path / "a", FLAT)
+    write(tmp_path / "b", FLAT)
+    sys.path.insert(0, str(tmp_path / "a"))
+    module = importlib.import_module("chooser")
+    write(tmp_path / "a", {"rules.py": "EAGER = False\n"})
+    new, old = (home_of_file(f"{folder}/chooser.py").hash() for folder in "ab")
+    assert place_of(module.Chooser)["sources"] == old != new
+    importlib.reload(sys.modules["rules"])
+    assert place_of(importlib.reload(module).Chooser)["sources"] == new
+
+
+def test_the_neighbours_of_an_installed_module_are_libraries(tmp_path):
+    write(tmp_path / "site-packages", FLAT)
+    before = home_of_file("site-packages/chooser.py").hash()
+    write(tmp_path / "site-packages", {"rules.py": ""})
+    assert home_of_file("site-packages/chooser.py").hash() == before
+
+
+def test_an_old_run_file_keeps_the_hash_of_its_one_file(tmp_path):
+    write(tmp_path, FLAT)
+    run = failing_run(class_of("chooser.py"))
+    place = run["code"]["protocol"]
+    del place["sources"]
+    place |= {"module": "__main__", "hash": hash_of_bytes(Path("chooser.py").read_bytes())}
+    with pytest.raises(q.FailedError):  # the code is the same, so the trace is compared
+        q.replay({**run, "hash": "1"})
+
+
+@pytest.mark.parametrize(
+    ("script", "names"),
+    [
+        ("A = 1\nr = q.campaign()\nassert r.ok\nn = r.seeds\nB = 2\ndef f(): pass", "A B f"),
+        ("def f(): q.campaign()\ndef main(): f()\nmain()", "f main"),
+        ("from quorate import sweep as s\nwith open('out', 'w') as f: f.write(s())", "s"),
+        ("r = q.campaign()\ndef f(): return r", None),
+        ("f = open('out', 'w')\nf.write(q.campaign())", None),
+        ("if __name__ == '__main__': q.campaign()", None),
+    ],
+)
+def test_what_remains_of_a_script(script, names):
+    code, found = without_experiment(f"import quorate as q\n{script}".encode(), "script.py"), {}
+    assert (code is None) == (names is None)
+    if code:
+        exec(code, found)
+        assert found.keys() - {"q", "__builtins__"} == {*names.split()} and not os.listdir()
+
+
+@pytest.fixture(scope="module")
+def scheduler():
+    """Its worker is a process that has none of the tests' folders."""
+    distributed = pytest.importorskip("distributed")
+    http = {"dashboard": False, "dashboard_address": "127.0.0.1:0"}  # another test may have the usual port
+    with distributed.LocalCluster(n_workers=1, threads_per_worker=2, scheduler_kwargs=http) as cluster:
+        yield cluster.scheduler_address
+
+
+EXPERIMENT = """
+import json, pathlib, sys
+import quorate as q
+
+def hashes():
+    import distributed
+    with distributed.Client(sys.argv[1]) as client:
+        for how in ({}, {"jobs": 2}, {"executor": client.get_executor()}):
+            run = q.campaign(Chooser, seeds=2, nodes=3, events=100, **how).violations[0].run
+            yield run["hash"]
+    pathlib.Path("run.json").write_text(json.dumps(run))
+    yield q.shrink(run)["hash"]
+
+if sys.argv[1:]:
+    print(*hashes())
+"""
+LAYOUTS = {  # the files, their folder, and how the experiment gets the class
+    "script": ({}, "", RULES + CHOOSER),
+    "notebook": ({}, "", RULES + CHOOSER),
+    "flat": (FLAT, "", "from chooser import Chooser"),
+    "package": (PACKAGE, "", "from mine.node import Chooser"),
+    "src": (PACKAGE, "src", "from mine.node import Chooser"),
+    "installed": (PACKAGE, "site-packages", "from mine.node import Chooser"),
+}
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("layout", LAYOUTS)
+def test_each_layout_gives_the_same_hashes(tmp_path, scheduler, layout):
+    write(tmp_path / "other", FLAT)
+    run = failing_run(class_of("other/chooser.py"))
+    files, folder, start = LAYOUTS[layout]
+    write(tmp_path / folder, files)
+    write(tmp_path, {"script.py": start + EXPERIMENT, "elsewhere/empty": ""})
+    experiment, replay = ["script.py"], ["-m", "quorate"]
+    if layout == "notebook":  # its class is in no file, so the replay defines it again
+        experiment, replay = ["-c", start + EXPERIMENT], ["-c", start + "raise SystemExit(q.cli.main())"]
+    hashes = python(*experiment, scheduler, path=folder).stdout.split()
+    assert hashes == [run["hash"]] * 3 + [q.shrink(run)["hash"]]
+    done = python(*replay, "replay", "--json", "../run.json", cwd="elsewhere", code=1)
+    assert json.loads(done.stdout)["hash"] == run["hash"] and "changed" not in done.stderr
+
+
+POOL = """
+import importlib, multiprocessing, pathlib, sys
+from concurrent.futures import ProcessPoolExecutor
+import quorate as q
+
+def show(kind):
+    try:
+        print(bool(q.campaign(kind, 1, nodes=3, events=100, executor=pool).violations))
+    except q.ScriptError as error:
+        print("refused" if "a worker has another version" in str(error) else error)
+
+pool = ProcessPoolExecutor(1, multiprocessing.get_context(sys.argv[1]))
+"""
+EDITS = """
+import chooser, second, rules
+show(chooser.Chooser), show(second.Chooser)
+pathlib.Path("rules.py").write_text("EAGER = True")
+[*map(importlib.reload, (rules, chooser, second))]
+show(chooser.Chooser), show(second.Chooser)
+pathlib.Path("rules.py").write_text("EAGER = 0")
+show(chooser.Chooser)  # neither side has reloaded
+[*map(importlib.reload, (rules, chooser))]
+pathlib.Path("rules.py").write_text("EAGER = 11")
+show(chooser.Chooser)
+"""
+
+
+@pytest.mark.slow
+def test_a_worker_loads_edited_modules_anew_or_refuses(tmp_path):
+    write(tmp_path, FLAT | {"second.py": FLAT["chooser.py"], "rules.py": "EAGER = False"})
+    assert python("-c", POOL + EDITS, "spawn").stdout.split() == ["False"] * 2 + ["True"] * 3 + ["refused"]
+
+
+@pytest.mark.slow
+@pytest.mark.skipif(sys.platform != "linux", reason="its pool forks")
+@pytest.mark.parametrize(("first", "last"), [("", "True"), ("sys.modules['cloudpickle'] = None", "refused")])
+def test_a_worker_never_answers_with_an_older_cell(first, last):
+    cells = "EAGER = False; show(Chooser); show(Chooser); EAGER = True; show(Chooser)"
+    assert python("-c", POOL + first + CHOOSER + cells, "fork").stdout.split() == ["False", "False", last]
