@@ -50,7 +50,7 @@ local JSON = set [[
    qrt_cluster_seed_report qrt_trace_ballots qrt_trace_agreement qrt_history_report qrt_campaign_report qrt_sweep_report
    qrt_campaign_generation
    qrt_trace_cause qrt_marks
-   qrt_history_summary
+   qrt_history_summary qrt_cluster_outcome
    qrt_replay_report qrt_bench_report qrt_ring_options qrt_detector_options]] -- their JSON result is decoded
 
 local MAY_BE_NULL = set "qrt_ring_node qrt_detector_kind" -- NULL is not an error

@@ -169,6 +169,7 @@ QRT_API qrt_status qrt_cluster_rollback(qrt_cluster *c, qrt_cluster *to);
  *    "ready","why_down"}],"counts":{..},"options":{..}}
  *   ready: the cluster takes requests: it has a leader, or needs no leader. Of a node: it takes requests, or knows
  *     which node does. writable: the cluster takes writes too: enough disks have room.
+ *   In the protocol's own terms: "summary", one line about all nodes, and each node's "cells": [[column, text]].
  *   Nodes that are processes also have "pid", "restarts", "refused" (unauthenticated connections), "shut"
  *     (connections closed for using too much memory), "unaccepted" (connections for which the system had no
  *     descriptor), "memory" and "memory_budget" (bytes). With metrics there is "metrics_port"; with a capture
@@ -242,6 +243,10 @@ QRT_API qrt_status qrt_cluster_await_for(qrt_cluster *c, uint64_t ticket, int64_
 QRT_API qrt_status qrt_cluster_await(qrt_cluster *c, uint64_t ticket, int64_t until_ns, qrt_result *result);
 /* The current state, without running the cluster. QRT_MORE: it has not ended. */
 QRT_API qrt_status qrt_cluster_result(qrt_cluster *c, uint64_t ticket, qrt_result *result);
+/* What the protocol says of a proposal that was answered, as JSON: "says", the outcome in its own words; "chosen",
+ * whether the proposed value is the decided one; "election", if it asked for one. Fields that do not apply are missing.
+ * All are, unless qrt_cluster_status has "outcomes". */
+QRT_API const char *qrt_cluster_outcome(qrt_cluster *c, uint64_t ticket);
 
 /* --- Clients and workloads -------------------------------------------------------------------- */
 
@@ -329,7 +334,8 @@ QRT_API qrt_status qrt_lock_left(qrt_cluster *c, uint64_t token, int64_t *left_n
 QRT_API qrt_status qrt_cluster_load(qrt_cluster *c, const char *workload_json);
 QRT_API qrt_status qrt_cluster_load_stop(qrt_cluster *c);
 /* {"clients","operations","ok","failed","unknown","pending","latency":{"p50","p99","p999","max"},
- *  "by_operation":{..}}. "aborted", "refused" and "timed_out" count the failed and unknown by reason. */
+ *  "by_operation":{..}}. "aborted", "refused" and "timed_out" count the failed and unknown by reason. Where
+ * proposals compete, "chosen" counts those of "ok" whose own value was decided. */
 QRT_API const char *qrt_cluster_load_report(qrt_cluster *c);
 
 /* --- Transactions: protocols of atomic commit ------------------------------------------------- */
@@ -686,7 +692,8 @@ QRT_API const char *qrt_trace_cause(qrt_trace *t, const char *property);
  *
  * The log's entries from index `first` (0: its first) to `last` (0: its last), in protocols that decide or replicate:
  *   {"committed","applied","entries":[{"index","term","committed","kind":"command"|"value"|"leader"|"session"|
- *   "sessions"|"members","says" ("put x = 1"),"operation","key","value"}]}; at most 100,000 entries or 16 MiB. */
+ *   "sessions"|"members","says" ("put x = 1"),"operation","key","value"}]}; at most 100,000 entries or 16 MiB.
+ * "columns" names the fields to print, among them the protocol's own for index and term, such as "slot". */
 QRT_API const char *qrt_cluster_log(qrt_cluster *c, uint16_t node, uint64_t first, uint64_t last);
 /* The value that the node's state machine has under a key. The register and the counter take no key; your own machine
  * takes a command. Where the protocol decides values: the value that the node knows to be decided in the instance of

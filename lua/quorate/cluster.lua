@@ -99,7 +99,7 @@ local function adopt(cluster)
       timeout = core.to_ns(status.options.timeout),
       live = status.runtime ~= "sim",
       versioned = status.versioned,
-      proposed = status.elects and not debug.getuservalue(cluster) and results.ignored or results.committed,
+      worded = status.outcomes,
       dropped = {}, -- ids of clients that were collected and are not closed yet
    }
    if facts[cluster].live then
@@ -331,8 +331,18 @@ local function proposer(node)
    return node ~= "leader" and node or nil
 end
 
+--- A proposal under way. Its result also has what the protocol says of it.
+local function proposal(cluster, ticket, message, name)
+   return pending.new(cluster, facts[cluster].worded and function(result)
+      for field, value in pairs(cluster:_outcome(ticket)) do
+         result[field] = value
+      end
+      return results.committed(result)
+   end or results.committed, ticket, message, name)
+end
+
 local function propose(cluster, value, node)
-   local sent, message, name = pending.new(cluster, facts[cluster].proposed, cluster:_propose(proposer(node), value))
+   local sent, message, name = proposal(cluster, cluster:_propose(proposer(node), value))
    core.warn()
    return sent, message, name
 end
@@ -366,7 +376,7 @@ function Cluster:propose_many(values, named)
    core.warn()
    local deadline, ended, done = self:_deadline(named.timeout), {}, 0
    for i = 1, #values do
-      local one, why, what = pending.new(self, facts[self].proposed, first + i - 1):await_until(deadline)
+      local one, why, what = proposal(self, first + i - 1):await_until(deadline)
       ended[i], done = one or false, done + (one and 1 or 0)
       if not one and not name then
          message, name = why, what
@@ -525,19 +535,20 @@ function Cluster:balance(by)
    return results.through(results.balance, self:_balance(by or "load"))
 end
 
-local printed_log = {}
-
-function printed_log.__tostring(entries)
+local function log_text(log)
    local rows = {}
-   for i, entry in ipairs(entries) do
-      rows[i] = { entry.index, entry.term, tostring(entry.committed), entry.says }
+   for i, entry in ipairs(log.entries) do
+      rows[i] = {}
+      for k, column in ipairs(log.columns) do
+         rows[i][k] = tostring(entry[column])
+      end
    end
-   return core.report_text("table", { header = { "index", "term", "committed", "says" }, rows = rows })
+   return core.report_text("table", { header = log.columns, rows = rows })
 end
 
 function Cluster:log(node, first, last)
    return results.through(function(log)
-      return setmetatable(log.entries, printed_log)
+      return setmetatable(log.entries, { __tostring = function() return log_text(log) end })
    end, self:_log(node, first or 0, last or 0))
 end
 
@@ -630,7 +641,7 @@ function metatable.__tostring(cluster)
    if cluster:_closed() then
       return "<Cluster " .. title .. ", closed>"
    end
-   return core.format("<Cluster %s, at %.6g s, %s>", title, cluster.now, cluster:status().headline)
+   return core.format("<Cluster %s, at %.6g s, %s>", title, cluster.now, cluster:status().summary)
 end
 
 local cluster = {}

@@ -287,6 +287,7 @@
 ---@field node integer
 ---@field answer string
 ---@field status string
+---@field chosen boolean?
 
 ---@class quorate.Elected
 ---@field leader integer
@@ -309,6 +310,7 @@
 ---@field clients integer
 ---@field operations integer
 ---@field ok integer
+---@field chosen integer?
 ---@field failed integer
 ---@field aborted integer
 ---@field refused integer
@@ -388,6 +390,7 @@
 ---@field leader integer
 ---@field reason string
 ---@field headline string
+---@field summary string
 ---@field nodes quorate.NodeStatus[]
 ---@field counts table
 ---@field options table

@@ -97,12 +97,6 @@ function results.committed(result)
    return results.as("committed", result)
 end
 
---- The same for a value that was proposed to an election protocol. It prints as an election.
-function results.ignored(result)
-   result.election = true
-   return results.committed(result)
-end
-
 --- The outcome of an election; or nil, message, name.
 function results.elected(result)
    if result.status ~= "ok" then

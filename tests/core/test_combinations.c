@@ -325,6 +325,7 @@ static void use_view(struct combination *c) {
     qrt_cluster_diagnose(cluster); /* these three also fail for a node that is down, or that has nothing to show */
     qrt_cluster_inspect(cluster, 1);
     qrt_cluster_log(cluster, 2, 0, 0);
+    qrt_cluster_outcome(cluster, 1);
     expect(c, finish(c, cluster) == run_until(c, unseen, LASTS), "  looking has changed the run");
     bool traced = goes(c, qrt_cluster_trace(cluster, &trace), cluster);
     qrt_cluster_free(&cluster);

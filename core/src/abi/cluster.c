@@ -5,6 +5,7 @@
 
 #include "client/client.h"
 #include "cluster/bind.h"
+#include "cluster/json/faces.h"
 #include "cluster/measure.h"
 #include "cluster/transaction.h"
 #include "cluster/typed.h"
@@ -226,6 +227,11 @@ QRT_API const char *qrt_cluster_inspect(qrt_cluster *c, uint16_t node) {
 QRT_API const char *qrt_cluster_node(qrt_cluster *c, uint16_t node) {
     ENTER_OR_NULL(c);
     return handle_text(&c->handle, report_node(c->cluster, node, &c->handle.error));
+}
+
+QRT_API const char *qrt_cluster_outcome(qrt_cluster *c, uint64_t ticket) {
+    ENTER_OR_NULL(c);
+    return handle_text(&c->handle, report_outcome(c->cluster, ticket, &c->handle.error));
 }
 
 QRT_API const char *qrt_cluster_log(qrt_cluster *c, uint16_t node, uint64_t first, uint64_t last) {
@@ -505,7 +511,9 @@ QRT_API qrt_status qrt_cluster_load(qrt_cluster *c, const char *json) {
     struct workload w;
     cluster_judge_reset(c->cluster);
     if (runtime_workload(&c->cluster->config) && !strcmp(json, "{}")) LEAVE(c, QRT_OK); /* its clients run already */
-    workload_standard_for(&w, c->cluster->config.machine->name, protocol_operations(c->cluster->config.protocol));
+    const struct protocol *p = c->cluster->config.protocol;
+    bool proposes = p->values && !protocol_is_program(p);
+    workload_standard_for(&w, proposes ? "values" : c->cluster->config.machine->name, protocol_operations(p));
     qrt_status s = workload_parse(&w, bytes_text(json), &c->handle.error);
     if (!s) s = cluster_load(c->cluster, &w, &c->handle.error);
     if (!s) workload_warning(&w);

@@ -5,7 +5,9 @@
 
 #include "abi/cluster.h"
 #include "cluster/json/directives.h"
+#include "cluster/json/faces.h"
 #include "cluster/json/values.h"
+#include "cluster/proposal_times.h"
 #include "protocol/rpc.h"
 #include "report/view/scene.h"
 
@@ -13,6 +15,7 @@ const char *abi_plot(const struct plot_source *source, int64_t from, int64_t to,
     json_t *plot = plot_value(source, from, to, e);
     if (plot && source->now && json_string_length(json_object_get(plot, "missing")))
         warning_set("%s", json_string_value(json_object_get(plot, "missing")));
+    if (source->protocol) add_periods(source->protocol, json_object_get(plot, "leaders"));
     return plot ? dump_value(plot, out, 15) : NULL;
 }
 
@@ -34,10 +37,15 @@ QRT_API const char *qrt_cluster_plot(qrt_cluster *c, int64_t from_ns, int64_t to
     cluster_look(k);
     abi_title(k, title, sizeof title);
     struct fault_log log = k->class->fault_log(k->runtime);
-    struct plot_source source = {title, cluster_history(k), cluster_trace(k), &log, cluster_now(k)};
+    struct buffer room = {0};
+    struct history history = history_with_proposals(k, &room);
+    if (proposal_times_full(k))
+        text_format(title + strlen(title), sizeof title - strlen(title), ", first %d proposals", TIMED_LIVE_MAX);
+    struct plot_source source = {title, &history, cluster_trace(k), &log, cluster_now(k)};
     source.own_disks = protocol_is_program(k->config.protocol) && cluster_view(k, 1).files;
     source.names = rpc_node_names(k->config.protocol, k->protocol_options);
     source.directives = directives_value(k);
+    source.protocol = k->config.protocol;
     if (!source.now) source.now = 1;
     if (k->remote)
         source.missing = "faults and leaders are missing: a client does not see the events of nodes that run elsewhere";
@@ -46,6 +54,7 @@ QRT_API const char *qrt_cluster_plot(qrt_cluster *c, int64_t from_ns, int64_t to
     const char *text = abi_plot(&source, from_ns, to_ns, &k->text, &c->handle.error);
     fault_log_free(&log);
     json_decref(source.directives);
+    buffer_free(&room);
     return handle_text(&c->handle, text);
 }
 

@@ -464,6 +464,11 @@ uint64_t atomic_begun(const struct checkers *c, uint16_t node, uint64_t digest, 
     return found;
 }
 
+uint64_t atomic_latest(const struct checkers *c) {
+    const struct atomic *a = checkers_state(c, &atomic_checker);
+    return a && a->count && memory_used(a) <= a->limit ? a->list[a->count - 1].id : 0;
+}
+
 bool atomic_part_of(const struct checkers *c, uint64_t transaction, uint16_t node, struct atomic_part *part) {
     const struct atomic *a = checkers_state(c, &atomic_checker);
     const struct seen *t = a ? seen_find(a, transaction) : NULL;

@@ -27,5 +27,6 @@ bool atomic_counts_of(const struct checkers *c, struct atomic_counts *counts);
 bool atomic_episode_at(const struct checkers *c, size_t i, struct atomic_episode *episode);
 /* The first transaction with this digest that the node began at `since` or later; 0: there is no such transaction. */
 uint64_t atomic_begun(const struct checkers *c, uint16_t node, uint64_t digest, int64_t since);
+uint64_t atomic_latest(const struct checkers *c); /* the transaction that began last; 0: none has begun */
 /* False when the transaction or the node is unknown. */
 bool atomic_part_of(const struct checkers *c, uint64_t transaction, uint16_t node, struct atomic_part *part);

@@ -302,6 +302,7 @@ void cluster_free(struct cluster *c) {
     }
     ledger_free(&c->proposals);
     free(c->closes);
+    buffer_free(&c->timed);
     buffer_free(&c->report);
     buffer_free(&c->text);
     free(c);
@@ -326,7 +327,8 @@ struct cluster *cluster_fork(struct cluster *c, struct error *e) {
         if (p) blob_ref(p->data);
     }
     f->closes = mem_copy_array(c->closes, c->close_count, &f->close_capacity, sizeof *c->closes);
-    f->report = f->text = (struct buffer){0};
+    f->report = f->text = f->timed = (struct buffer){0};
+    buffer_append(&f->timed, c->timed.data, c->timed.size);
     judged_clone(&f->judged, &c->judged);
     f->tally = (struct history_tally){.from = c->tally.from, .all.gap = c->tally.all.gap, .load = c->tally.load};
     f->census = c->census ? mem_copy(c->census, sizeof *c->census) : NULL;

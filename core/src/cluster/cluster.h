@@ -22,6 +22,7 @@ _Static_assert(JUDGED_MAX >= SHARDS_MAX * SHARD_REPLICAS_MAX, "the members of al
 struct proposal {      /* a ticket of the cluster: a proposal on its way to a leader, or an operation of a client */
     uint64_t inner;    /* the runtime's ticket; 0: not yet at any node */
     uint16_t node;     /* the requested node; 0: the leader */
+    bool operation;    /* of a client */
     size_t told;       /* 1 + bytes of the proposal and its answer, once its result was returned; 0: not yet */
     struct blob *data; /* of operations: only for a versioned store, without the value */
     int64_t made;
@@ -61,7 +62,8 @@ struct cluster {
     struct ledger proposals;         /* by ticket */
     uint64_t told[TOLD_KEPT]; /* a ring of the latest tickets whose result was returned: they can be asked again */
     uint64_t told_first, told_next;
-    uint32_t *closes; /* by client number: how many clients with that id were closed */
+    struct buffer timed; /* proposal_times.h */
+    uint32_t *closes;    /* by client number: how many clients with that id were closed */
     size_t close_count, close_capacity;
     size_t told_bytes;              /* of what they proposed and of their answers */
     uint64_t untold_bytes;          /* of the proposals whose result was not returned yet */
@@ -146,7 +148,9 @@ bool cluster_no_leader(struct cluster *c, char *out, size_t size);
 bool cluster_is_led(struct cluster *c, char *why, size_t size);
 /* Says what is known to keep writes from committing: a group has no leader, or its leader no quorum. False: nothing. */
 bool cluster_hindered(struct cluster *c, char *out, size_t size);
-/* The same for one request, as the end of a message: "; no leader: ...", or "". client: its id, or a node's for a
+/* Only its cause, in a cluster without shards: "1 of 3 nodes are up, 2 are needed". */
+bool cluster_lacks_quorum(struct cluster *c, char *out, size_t size);
+/* cluster_hindered for one request, as the end of a message: "; no leader: ...", or "". client: its id, or a node's for a
  * proposal. request: needed only for a versioned store. */
 const char *cluster_cause(struct cluster *c, uint16_t client, struct bytes request, char *out, size_t size);
 size_t nodes_text(const uint16_t *nodes, uint16_t count, char *out, size_t size); /* "n1, n2 and n4" */

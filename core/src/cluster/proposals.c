@@ -7,6 +7,7 @@
 #include "base/stopwatch.h"
 #include "base/text.h"
 #include "cluster/json/work.h"
+#include "cluster/proposal_times.h"
 #include "cluster/versioned.h"
 #include "node/shard/txn_commands.h"
 
@@ -186,6 +187,7 @@ qrt_status cluster_submit(struct cluster *c, uint16_t client, uint8_t operation,
     if (s == QRT_ENOTFOUND) return no_client(client, e);
     if (s) return error_set(e, s, "client %u cannot send that: %s", client, status_text(s));
     *ticket = add_proposal(c, 0, inner, (struct bytes){0});
+    cluster_proposal(c, *ticket, e)->operation = true;
     return QRT_OK;
 }
 
@@ -231,6 +233,9 @@ static void say_result(const struct ticket *t, const struct protocol *p, struct 
     else if (t->status == QRT_EUNKNOWN && p->versioned)
         error_set(e, t->status,
                   "n%u took the proposal, but crashed or reached no write quorum: it may or may not be stored",
+                  t->node);
+    else if (t->status == QRT_EUNKNOWN && leaderless)
+        error_set(e, t->status, "n%u took the proposal, but crashed before it answered: it may or may not take effect",
                   t->node);
     else if (t->status == QRT_EUNKNOWN)
         error_set(e, t->status,
@@ -351,6 +356,7 @@ qrt_status cluster_result(struct cluster *c, uint64_t ticket, qrt_result *result
     if (says_why && data.size) error_set(e, t.status, "%.*s", (int)data.size, (const char *)data.data);
     if (t.status == QRT_EDENIED && !data.size) denied(c, e);
     if (t.unsent && c->remote) say_unsent(c, &t, e);
+    if (!p->told) proposal_times_add(c, p, &t, data);
     note_told(c, p, ticket, data.size);
     return QRT_OK;
 }
@@ -369,6 +375,14 @@ static void end_unproposed(struct cluster *c, const struct proposal *p, qrt_resu
               cluster_full_too(c, full, sizeof full));
 }
 
+/* What a node has done when it answers a proposal. */
+static const char *goal_of(const struct protocol *p) {
+    if (p->elects) return "elected a leader";
+    if (face_of(p)->instances) return "learned a decision";
+    if (face_of(p)->transacts) return "decided the transaction";
+    return p->leaderless ? "answered the proposal" : "committed the proposal";
+}
+
 static void end_unanswered(struct cluster *c, const struct proposal *p, qrt_result *result, struct error *e) {
     struct ticket t = {0};
     struct bytes data;
@@ -383,7 +397,7 @@ static void end_unanswered(struct cluster *c, const struct proposal *p, qrt_resu
         cluster_no_leader(c, why + at, sizeof why - at);
         cause = why;
     }
-    uint16_t leader = *cause || t.node > QRT_CLIENT ? 0 : cluster_leading(c);
+    uint16_t leader = *cause || t.node > QRT_CLIENT || face_of(c->config.protocol)->instances ? 0 : cluster_leading(c);
     if (leader && leader != t.node) {
         text_format(why, sizeof why, "; n%u leads now: call propose again, if the value may be committed twice",
                     leader);
@@ -394,9 +408,8 @@ static void end_unanswered(struct cluster *c, const struct proposal *p, qrt_resu
         error_set(e, QRT_EUNKNOWN, "client %u was not answered %s; the operation may still be executed%s%s",
                   t.node - QRT_CLIENT, when, cause, room);
     else
-        error_set(e, QRT_EUNKNOWN, "n%u has %s %s; it still may%s%s", t.node,
-                  c->config.protocol->elects ? "not elected a leader" : "not committed the proposal", when, cause,
-                  room);
+        error_set(e, QRT_EUNKNOWN, "n%u has not %s %s; it still may%s%s", t.node, goal_of(c->config.protocol), when,
+                  cause, room);
 }
 
 static qrt_status await_until(struct cluster *c, uint64_t ticket, int64_t until, int64_t slice_ns, qrt_result *result,

@@ -46,6 +46,11 @@ static void presence_add(struct cluster *c, struct presence *s, uint16_t place, 
     s->voters[voter / 64] |= UINT64_C(1) << voter % 64;
 }
 
+/* Whether a single node can go on. What a user's code needs is not known. */
+static bool needs_no_quorum(const struct protocol *p) {
+    return p->values && !p->members && !p->user && !face_of(p)->needs_majority;
+}
+
 /* group 0: a cluster without shards. */
 static void presence_take(struct cluster *c, uint16_t group, struct presence *s) {
     struct cluster_seen seen;
@@ -53,13 +58,14 @@ static void presence_take(struct cluster *c, uint16_t group, struct presence *s)
     *s = (struct presence){0};
     cluster_look(c);
     c->class->look(c->runtime, group, &seen);
-    s->leader = seen_leader(&seen);
+    s->leader = face_of(c->config.protocol)->instances ? 0 : seen_leader(&seen); /* a proposer does not lead */
     if (!c->remote && (group || c->config.founders)) {
         s->members = count = cluster_voters(c, group, &seen, voters);
         bool changes = c->config.shards.change || c->config.founders;
         s->needed = changes ? count / 2 + 1 : quorum_rule_report(&c->config.quorum).read;
     } else {
         s->members = cluster_members(c, &s->needed);
+        if (needs_no_quorum(c->config.protocol)) s->needed = 1;
         for (; count < c->config.options.nodes; count++) voters[count] = count + 1;
     }
     for (uint16_t i = 0; i < count; i++) {
@@ -88,14 +94,15 @@ static size_t say_up(const struct cluster *c, const struct presence *s, char *ou
 /* False: enough nodes are up, run and vote. */
 static bool say_too_few(const struct cluster *c, const struct presence *s, char *out, size_t size) {
     size_t at = say_up(c, s, out, size);
+    const char *are = s->needed == 1 ? "is" : "are";
     if (s->up < s->needed)
-        text_format(out + at, size - at, ", %u are needed%s", s->needed, s->why);
+        text_format(out + at, size - at, ", %u %s needed%s", s->needed, are, s->why);
     else if (s->up - s->paused < s->needed)
-        text_format(out + at, size - at, " but %u of them %s paused, %u are needed", s->paused,
-                    s->paused == 1 ? "is" : "are", s->needed);
+        text_format(out + at, size - at, " but %u of them %s paused, %u %s needed", s->paused,
+                    s->paused == 1 ? "is" : "are", s->needed, are);
     else if (s->count < s->needed)
-        text_format(out + at, size - at, " but %u of them lost %s data and may not vote yet, %u are needed%s%s",
-                    s->recovering, s->recovering == 1 ? "its" : "their", s->needed, s->why,
+        text_format(out + at, size - at, " but %u of them lost %s data and may not vote yet, %u %s needed%s%s",
+                    s->recovering, s->recovering == 1 ? "its" : "their", s->needed, are, s->why,
                     c->remote && s->up == s->members
                         ? "; if they do not vote soon, `quorate rebuild` makes a new cluster with the data that is left"
                         : "");
@@ -195,21 +202,28 @@ static bool say_unled(struct cluster *c, const struct presence *s, char *out, si
         text_format(out + at, size - at, " and follow n%u, which this client does not reach%s", s->followed, s->why);
     else if (p->elects)
         text_format(out + at, size - at, "; one leads once it is asked to elect");
+    else if (protocol_overseers(p))
+        text_format(out + at, size - at, "; they wait for n%u to name a %s", s->members, face_of(p)->leader);
     else if (!p->leaderless && !s->electing)
         text_format(out + at, size - at, "; all wait for a timeout, which starts the next election");
     else if (!p->leaderless)
-        text_format(out + at, size - at, "; an election is under way in term %llu", (unsigned long long)s->term);
+        text_format(out + at, size - at, "; an election is under way in %s %s", face_term_name(p),
+                    face_term(p, s->term).text);
     return p->leaderless;
 }
 
-/* "n1 leads, but 1 of 3 nodes are up, 2 are needed". False: nothing is known that keeps the leader from a quorum. */
-static bool say_stranded(struct cluster *c, struct presence *s, char *out, size_t size) {
+/* "1 of 3 nodes are up, 2 are needed". False: nothing is known that keeps the leader from a quorum. */
+static bool say_leader_lacks(struct cluster *c, struct presence *s, char *out, size_t size) {
     if (c->remote || !protocol_votes(c->config.protocol)) return false;
     if (c->config.quorum.kind != QUORUM_MAJORITY) s->needed = quorum_rule_report(&c->config.quorum).write;
-    size_t at = text_format(out, size, "n%u leads; ", s->leader);
-    if (!say_too_few(c, s, out + at, size - at) && !say_apart(c, s, s->leader, out + at, size - at)) return false;
+    if (!say_too_few(c, s, out, size) && !say_apart(c, s, s->leader, out, size)) return false;
     add_witness_advice(c, s, out, size);
     return true;
+}
+
+static bool say_stranded(struct cluster *c, struct presence *s, char *out, size_t size) {
+    size_t at = text_format(out, size, "n%u leads; ", s->leader);
+    return say_leader_lacks(c, s, out + at, size - at);
 }
 
 /* ---- the cluster ---- */
@@ -270,6 +284,12 @@ bool cluster_is_led(struct cluster *c, char *why, size_t size) {
     if (c->class->leader(c->runtime)) return true;
     cluster_no_leader(c, why, size);
     return false;
+}
+
+bool cluster_lacks_quorum(struct cluster *c, char *out, size_t size) {
+    struct presence s;
+    presence_take(c, 0, &s);
+    return s.leader ? say_leader_lacks(c, &s, out, size) : !say_unled(c, &s, out, size);
 }
 
 bool cluster_hindered(struct cluster *c, char *out, size_t size) {

@@ -8,6 +8,7 @@
 #include "base/stopwatch.h"
 #include "check/atomic.h"
 #include "cluster/json/values.h"
+#include "protocol/shared/faces.h"
 #include "protocol/shared/transaction.h"
 
 #define LISTED_MAX 1000 /* episodes of blocking in one report */
@@ -153,16 +154,9 @@ qrt_status cluster_transaction_await(struct cluster *c, uint64_t ticket, int64_t
 
 /* ---- reports ---- */
 
-static const char *vote_name(uint8_t vote) {
-    static const char *const names[] = {"none", "yes", "no", "read-only"};
-    return names[vote & 3];
-}
-
-static const char *state_name(const struct atomic_part *part) {
-    static const char *const names[] = {"none",    "begun",   "prepared",     "committed",
-                                        "aborted", "blocked", "precommitted", "terminating"};
-    if (part->decision) return part->decision == 1 ? "committed" : "aborted";
-    return names[part->state & 7];
+static uint8_t state_reached(const struct atomic_part *part) {
+    if (part->decision) return part->decision == 1 ? QRT_TRANSACTION_COMMITTED : QRT_TRANSACTION_ABORTED;
+    return part->state;
 }
 
 static int64_t episode_length(struct cluster *c, const struct atomic_episode *b) {
@@ -203,16 +197,38 @@ static int64_t blocked_time(struct cluster *c, uint64_t id, uint16_t node) {
     return sum;
 }
 
+static uint64_t transaction_shown(struct cluster *c) {
+    struct atomic_episode b;
+    if (!c->checkers || cluster_trace(c)->passing) return 0;
+    for (size_t i = 0; atomic_episode_at(c->checkers, i, &b); i++)
+        if (b.until == INT64_MAX) return b.transaction;
+    return atomic_latest(c->checkers);
+}
+
+void cluster_transaction_rows(struct cluster *c, struct face_node *nodes, size_t count) {
+    const struct view v = {.id = transaction_shown(c)};
+    for (struct face_node *n = nodes; v.id && n < nodes + count; n++) {
+        struct atomic_part part = part_of(c, &v, n->id);
+        uint64_t *numbers = n->row.numbers, state = state_reached(&part);
+        bool coordinates = n->id == (numbers[ROW_MANAGER] ? numbers[ROW_MANAGER] : transaction_node(v.id));
+        face_row_role(&n->row, coordinates ? "coordinator" : part.vote || state ? "participant" : "up");
+        n->row.subject = v.id;
+        numbers[ROW_STATE] = state;
+        numbers[ROW_VOTE] = part.vote;
+        if (state == QRT_TRANSACTION_BLOCKED) numbers[ROW_BLOCKED_NS] = (uint64_t)blocked_time(c, v.id, n->id);
+    }
+}
+
 static json_t *participants_value(struct cluster *c, const struct view *v) {
     json_t *list = json_array();
     for (uint16_t node = 1; node <= c->config.options.nodes; node++) {
         if (!set_has(&v->what.participants, node - 1)) continue;
         struct atomic_part part = part_of(c, v, node);
         struct node_view view = cluster_view(c, node);
-        const char *state = view.up || part.decision ? state_name(&part) : "down";
+        const char *state = view.up || part.decision ? transaction_state_name(state_reached(&part)) : "down";
         double blocked = (double)blocked_time(c, v->id, node) / 1e9;
-        json_array_append_new(list, json_pack("{s:i, s:s, s:s, s:f}", "node", node, "vote", vote_name(part.vote),
-                                              "state", state, "blocked", blocked));
+        json_array_append_new(list, json_pack("{s:i, s:s, s:s, s:f}", "node", node, "vote",
+                                              transaction_vote_name(part.vote), "state", state, "blocked", blocked));
     }
     return list;
 }

@@ -17,3 +17,6 @@ qrt_status cluster_transaction_await(struct cluster *c, uint64_t ticket, int64_t
 const char *report_transaction(struct cluster *c, uint64_t ticket, struct error *e);
 /* For the report of a check; NULL if the cluster has no such transactions. */
 json_t *report_transactions(struct cluster *c);
+/* Fills the rows with what the events say of one transaction: the one that has blocked a node for longest, or else the
+ * latest. Without events, the rows stay as the nodes gave them. */
+void cluster_transaction_rows(struct cluster *c, struct face_node *nodes, size_t count);

@@ -6,6 +6,7 @@
 #include "client/client.h"
 #include "fault/log.h"
 #include "node/host.h"
+#include "protocol/face.h"
 #include "protocol/rpc.h"
 #include "record/capture/write.h"
 #include "runtime/condition.h"
@@ -158,6 +159,7 @@ struct node_view { /* one node, as users see it */
     uint64_t restarts;     /* live: how often it was started again */
     int64_t sync;          /* live: the mean time of its latest syncs, ns; 0: no recent sync */
     struct protocol_status status;
+    struct face_row row;
     struct host_counts counts;
     /* full: its disk is full, and it accepts no new work. filled: a fault caused that. reserve: bytes that it can
      * still write to its log. skipped: checkpoints that it skipped because the disk was full. */

@@ -67,6 +67,8 @@ void view_host(const struct host *h, const char *death, struct node_view *v) {
     v->status = (struct protocol_status){0};
     if (h->up) in->protocol->status(in->state, &v->status);
     v->status.applied = in->applied;
+    v->row = (struct face_row){0};
+    if (h->up && face_of(in->protocol)->row) face_of(in->protocol)->row(in->state, &v->row);
     v->counts = h->counts;
     v->full = h->full;
     v->reserve = open ? store_reserve(h->store) : 0;

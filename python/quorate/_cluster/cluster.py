@@ -46,7 +46,7 @@ from quorate._bridge.progress import Progress
 from quorate._cluster import run_report
 from quorate._cluster.client import Client, Value, client_class
 from quorate._cluster.faults import Faults
-from quorate._cluster.pending import Pending, PendingTransaction, all_committed, committed, elected, ignored
+from quorate._cluster.pending import Pending, PendingTransaction, all_committed, committed, elected, worded
 from quorate._cluster.plan import Plan, typed_directive
 from quorate._cluster.slips import ClusterSlips, of_cluster
 from quorate._results.balances import ShardBalance
@@ -91,7 +91,6 @@ _step = lib.qrt_cluster_step  # looked up once, because 100 events take only as 
 _STEPS_PER_CALL = 10000  # events in one call of C, which takes a few milliseconds
 _HOUR = 3600 * 10**9  # of virtual time: the limit of a wait without a timeout, as in the core
 _STEPS_WITH_USER_CODE = 100  # fewer, because a user's machine or protocol may be slow
-_LOG_COLUMNS = ("index", "term", "committed", "says")
 
 
 class _WithOptions:
@@ -224,7 +223,7 @@ class Cluster(Faults, Led, ClusterSlips):
         self._live, self._client = runtime != "sim", client_class(status)
         self._dropped: list[int] = []  # ids of clients that were collected and are not closed yet
         self._abandoned: deque[int] = deque()  # tickets whose Pending was collected without a value
-        self._proposed = ignored if status.get("elects") and not self._user_code else committed
+        self._worded = "outcomes" in status
         self._serves = options.get("workload", "none") != "none"
         self._timeout_ns = int(options.get("timeout", "5000000000ns").removesuffix("ns"))
 
@@ -238,7 +237,7 @@ class Cluster(Faults, Led, ClusterSlips):
     def __repr__(self) -> str:
         if self._handle.closed:
             return f"<Cluster {self._title}, closed>"
-        return f"<Cluster {self._title}, at {self.now:.6g} s, {self.status().headline}>"
+        return f"<Cluster {self._title}, at {self.now:.6g} s, {self.status().summary}>"
 
     def _repr_html_(self) -> str:
         closed = self._handle.closed
@@ -435,7 +434,10 @@ class Cluster(Faults, Led, ClusterSlips):
         ticket = ffi.new("uint64_t *")
         self._call(lib.qrt_cluster_propose, self._proposer(node), data, len(data), ticket)
         warn()
-        return Pending(self, int(ticket[0]), self._proposed)
+        return self._proposal(int(ticket[0]))
+
+    def _proposal(self, ticket: int) -> Pending[Committed]:
+        return Pending(self, ticket, partial(worded, self, ticket) if self._worded else committed)
 
     def propose_many(
         self, values: Iterable[Value], node: NodeName | None = None, timeout: Seconds | None = None
@@ -467,7 +469,7 @@ class Cluster(Faults, Led, ClusterSlips):
             lib.qrt_cluster_propose_many, self._proposer(node), b"".join(data), sizes, len(data), first
         )
         warn()
-        return [Pending(self, int(first[0]) + i, self._proposed) for i in range(len(data))]
+        return [self._proposal(int(first[0]) + i) for i in range(len(data))]
 
     def _proposer(self, node: NodeName | None) -> int:
         """0 is the leader, as soon as there is one."""
@@ -808,7 +810,7 @@ class Cluster(Faults, Led, ClusterSlips):
         does not run. Raises NodeDownError if the node is down.
         """
         report = self._handle.json(lib.qrt_cluster_log, self._id(node), first, last)
-        return Table(report["entries"], _LOG_COLUMNS)
+        return Table(report["entries"], tuple(report["columns"]))
 
     def state(self, node: NodeName) -> Any:
         """A copy of a node's ``self.state`` in a protocol of your own. For a built-in protocol, use

@@ -209,10 +209,10 @@ def committed(result: Any, error: QuorateError | None) -> Committed:
     )
 
 
-def ignored(result: Any, error: QuorateError | None) -> Committed:
-    """The same for a value that was proposed to an election protocol. It prints as an election."""
+def worded(cluster: Cluster, ticket: int, result: Any, error: QuorateError | None) -> Committed:
+    """The same, with what the protocol says of it."""
     made = committed(result, error)
-    vars(made)["election"] = True
+    vars(made).update(cluster._handle.json(lib.qrt_cluster_outcome, ticket))
     return made
 
 

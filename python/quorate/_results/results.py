@@ -17,7 +17,8 @@ class Committed(Report, kind="committed"):
     `index` and `term` are its place in the log, `latency` the seconds from the call to the answer, `node` the
     node that proposed it, and `status` its result: "ok". `answer` comes from your own state machine. It is
     b"" from a built-in one, which does not execute a proposed value, and b"commit" or b"abort" from a
-    transaction.
+    transaction. In Paxos, Ben-Or and FloodSet, `answer` is the decided value, and `chosen` says whether
+    that is the proposed one.
     """
 
     index: int
@@ -149,7 +150,8 @@ class LoadReport(Report, kind="load"):
     `operations` counts all operations; each ended `ok`, `failed` or `unknown`, or is `pending`: still under
     way. `aborted`, `refused` and `timed_out` say why operations were not ok. `latency` has percentiles
     in seconds, and `by_operation` the count of each kind. `goodput` is the number of
-    successful operations a second.
+    successful operations a second. Where proposals compete, as in Paxos, each that learns a decision is
+    `ok`, and `chosen` counts those whose own value was decided.
     """
 
     clients: int
@@ -170,6 +172,7 @@ class LoadReport(Report, kind="load"):
     refused: int = 0
     timed_out: int = 0
     backlog: float = 0  # the share of the latest load that was due but never began, if above 1 %
+    chosen: int | None = None
 
 
 @dataclass(frozen=True)

@@ -73,7 +73,9 @@ class NodeStatus(Report, kind="node"):
 
 @dataclass(frozen=True, repr=False)
 class Status(Report, kind="status"):
-    """The state of a cluster. `headline` names the leader, or gives the `reason` why there is no leader."""
+    """The state of a cluster. `headline` names the leader, or gives the `reason` why there is no leader.
+    `summary` is in the protocol's own terms: which value is chosen, or which nodes are blocked.
+    """
 
     protocol: str
     runtime: str
@@ -87,6 +89,7 @@ class Status(Report, kind="status"):
     headline: str
     ready: bool = False  # it serves requests: it has a leader, or needs no leader and has enough nodes
     writable: bool = False  # it also serves writes: enough disks have free space
+    summary: str = ""
 
     @classmethod
     def from_report(cls, report: Mapping[str, Any]) -> Status:

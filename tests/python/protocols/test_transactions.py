@@ -127,7 +127,7 @@ def test_values_and_load():
         c.run(1)
         assert c.check().ok and c.check().transactions["begun"] == 261
         with pytest.raises(q.UnsupportedError, match="values"):
-            c.load(clients=1, operations=1)
+            c.load(machine="kv", clients=1, operations=1)
 
 
 @pytest.mark.slow

@@ -8,6 +8,7 @@
 #include "base/text.h"
 #include "check/ballots.h"
 #include "cluster/cluster.h"
+#include "cluster/json/faces.h"
 #include "cluster/json/values.h"
 #include "components/machine/command.h"
 #include "node/holdings.h"
@@ -131,9 +132,10 @@ const char *report_log(struct cluster *c, uint16_t node, uint64_t first, uint64_
         json_array_append_new(entries, v);
     }
     buffer_free(&answer);
-    return dump_value(json_pack("{s:I, s:I, s:o}", "committed", (json_int_t)ends[0], "applied", (json_int_t)ends[1],
-                                "entries", entries),
-                      &c->text, 15);
+    json_t *log = json_pack("{s:I, s:I, s:o}", "committed", (json_int_t)ends[0], "applied", (json_int_t)ends[1],
+                            "entries", entries);
+    add_log_columns(c->config.protocol, log);
+    return dump_value(log, &c->text, 15);
 }
 
 /* ---- what was proposed ---- */

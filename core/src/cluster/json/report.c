@@ -3,6 +3,7 @@
 #include "base/text.h"
 #include "cluster/json/availability.h"
 #include "cluster/json/check.h"
+#include "cluster/json/faces.h"
 #include "cluster/json/values.h"
 #include "cluster/json/work.h"
 #include "cluster/rpc.h"
@@ -99,6 +100,7 @@ static json_t *node_value(struct cluster *c, uint16_t place, const struct shard_
     if (c->remote) put_text(o, "injected", v.injected);
     if (c->remote && !*cluster_part(c, place)) put_bool(o, "removed", true);
     if (c->config.founders || c->remote) json_object_set_new(o, "part", json_string(cluster_part(c, place)));
+    add_cells(c, &v, o);
     return o;
 }
 
@@ -135,19 +137,32 @@ static json_t *nodes_value(struct cluster *c) {
     return nodes;
 }
 
+/* The headline in the protocol's own words. The warnings, which begin at that position of the headline, stay. */
+static void add_summary(struct cluster *c, const char *headline, size_t warnings, json_t *status) {
+    char why[ERROR_TEXT_MAX];
+    struct buffer text = {0};
+    if (has(status, "leader") || !cluster_has_leaders(c)) say_headline(c, &text);
+    if (text.size && cluster_lacks_quorum(c, why, sizeof why)) buffer_printf(&text, "; %s", why);
+    buffer_printf(&text, "%s", text.size ? headline + warnings : headline);
+    put_text(status, "summary", buffer_text(&text));
+    buffer_free(&text);
+}
+
 const char *report_status(struct cluster *c) {
     char why[ERROR_TEXT_MAX] = "", headline[2 * ERROR_TEXT_MAX], disks[ERROR_TEXT_MAX / 2];
     uint16_t leader = cluster_number(c, c->class->leader(c->runtime));
-    bool sharded = c->config.shards.count, ready = (leader && !sharded) || cluster_no_leader(c, why, sizeof why);
+    bool sharded = c->config.shards.count, led = leader && !sharded && !face_of(c->config.protocol)->instances;
+    bool ready = led || cluster_no_leader(c, why, sizeof why);
     char slots[ERROR_TEXT_MAX / 2];
     json_t *unserved = sharded ? json_array() : NULL;
     bool moving = cluster_unserved(c, unserved, slots, sizeof slots);
     if (moving && ready) snprintf(why, sizeof why, "%s", slots);
-    if (leader && !sharded)
+    if (led)
         snprintf(headline, sizeof headline, "n%u leads", leader);
     else
         snprintf(headline, sizeof headline, "%s%s", cluster_has_leaders(c) && !(sharded && ready) ? "no leader: " : "",
                  why);
+    size_t warnings = strlen(headline);
     if (moving && !ready) add_words(headline, sizeof headline, slots);
     if (leader && cluster_one_copy(c))
         add_words(headline, sizeof headline, "it is alone in the view, so writes have one copy");
@@ -168,7 +183,10 @@ const char *report_status(struct cluster *c) {
         "headline", words_value(headline), "nodes", nodes, "counts", counts_value(&counts), "options", options);
     if (c->config.protocol->versioned) put_bool(root, "versioned", true);
     if (c->config.protocol->elects) put_bool(root, "elects", true);
+    if (c->config.protocol->elects || face_of(c->config.protocol)->outcome) put_bool(root, "outcomes", true);
+    add_summary(c, headline, warnings, root);
     if (sharded) json_object_set_new(root, "shards", cluster_shards(c));
+    add_periods(c->config.protocol, json_object_get(root, "shards"));
     if (sharded) json_object_set_new(root, "unserved", unserved);
     add_busiest(c, root);
     return dump_value(root, &c->text, 15);
@@ -265,6 +283,7 @@ const char *report_load(struct cluster *c) {
         if (begun[f]) put_int(each, history_function_name(f), begun[f]);
     put_int(root, "clients", c->loaded ? c->workload.clients : rpc_client_count(c));
     endings_put(root, &t->all.endings);
+    if (face_of(c->config.protocol)->instances) put_int(root, "chosen", t->all.endings.chosen);
     json_object_set_new(root, "latency", latency_value(&t->all.latencies));
     json_object_set_new(root, "by_operation", each);
     if (begun[HISTORY_TRANSACTION]) {

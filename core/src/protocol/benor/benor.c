@@ -24,9 +24,9 @@
 #include "base/check.h"
 #include "base/hash.h"
 #include "protocol/draw.h"
-#include "protocol/face.h"
 #include "protocol/quorum.h"
 #include "protocol/shared/decisions.h"
+#include "protocol/shared/faces.h"
 #include "protocol/shared/models.h"
 #include "protocol/shared/view.h"
 #include "protocol/untimed.h"
@@ -507,9 +507,24 @@ static void face_message(const struct message *m, char *out) {
         text_format(out, FACE_TEXT_MAX, "%s %s", label(m), q->has ? face_value(q->value).text : "?");
 }
 
+static void face_row(const void *state, struct face_row *row) {
+    const struct benor *b = state;
+    face_row_role(row, b->base.recovering ? "learner" : "process");
+    if (!b->step) return instance_row(&b->base.instances, b->base.instances.known, row);
+    row->subject = b->instance;
+    row->numbers[ROW_WORKING] = round_of(b->step);
+    face_row_value(row, value_at(b, b->said[2 * round_of(b->step) - 2])); /* its report of this round */
+}
+
 static const struct protocol_face face = {
     .node = face_node,
     .message = face_message,
+    .row = face_row,
+    .cells = instance_cells,
+    .headline = instance_headline,
+    .outcome = instance_outcome,
+    .index = "instance",
+    .round = "round",
     .deeds = (const struct word[]){{QRT_KIND_NOTE, NOTE_COIN, "tosses a coin"}, {0}},
     .table = "decided value of each instance",
     .instances = true,

@@ -15,8 +15,8 @@
  *
  * A leader picks an epoch that no other node can pick, above all that it has seen. A node that knows a later epoch
  * reports it, and the leader announces itself again. */
-#include "protocol/face.h"
 #include "protocol/shared/election.h"
+#include "protocol/shared/faces.h"
 
 enum stage { STAGE_ELECTION = 1, STAGE_ANSWER = 2, STAGE_COORDINATOR = 3, STAGE_STALE = 4 };
 enum phase { PHASE_IDLE = 0, PHASE_ASKING = 1, PHASE_WAITING = 2, PHASE_ANNOUNCING = 3 };
@@ -192,6 +192,9 @@ static void face_message(const struct message *m, char *out) {
 static const struct protocol_face face = {
     .node = face_node,
     .message = face_message,
+    .cells = leader_cells,
+    .headline = leader_headline,
+    .round = "epoch",
     .deeds = (const struct word[]){{QRT_KIND_ROLE, QRT_ROLE_CANDIDATE, "holds an election"},
                                    {QRT_KIND_ROLE, QRT_ROLE_LEADER, "is coordinator"},
                                    {0}},

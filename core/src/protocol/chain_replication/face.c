@@ -4,6 +4,7 @@
 #include <inttypes.h>
 
 #include "protocol/chain_replication/chain.h"
+#include "protocol/shared/faces.h"
 
 static void say_chain(void *face, const char *name, const char *value) {
     if (!strcmp(name, "chain")) face_fact(face, "chain: %s", *value ? value : "empty");
@@ -33,9 +34,24 @@ static void message(const struct message *m, char *out) {
 
 static const struct word deeds[] = {{QRT_KIND_ROLE, QRT_ROLE_LEADER, "is the head"}, {0}};
 
+static void row(const void *state, struct face_row *r) {
+    face_row_role(r, chain_role_name(state));
+}
+
+static void headline(const struct protocol *p, const struct face_node *nodes, size_t count, struct buffer *out) {
+    const struct face_node *master = &nodes[count - 1];
+    leader_headline(p, nodes, count, out);
+    if (!master->up) buffer_printf(out, "; the master n%u is down, so a server that fails stops the chain", master->id);
+}
+
 const struct protocol_face chain_face = {
     .node = node,
     .message = message,
+    .row = row,
+    .cells = replica_cells,
+    .headline = headline,
+    .outcome = replica_outcome,
+    .index = "update",
     .deeds = deeds,
     .table = "updates",
     .leader = "head",

@@ -20,9 +20,9 @@
 #include "base/hash.h"
 #include "base/text.h"
 #include "protocol/draw.h"
-#include "protocol/face.h"
 #include "protocol/floodset/rounds.h"
 #include "protocol/shared/decisions.h"
+#include "protocol/shared/faces.h"
 #include "protocol/shared/models.h"
 #include "protocol/shared/view.h"
 
@@ -343,9 +343,25 @@ static void face_message(const struct message *m, char *out) {
                     q->knows ? face_value(q->value).text : "no value");
 }
 
+static void face_row(const void *state, struct face_row *row) {
+    const struct floodset *s = state;
+    face_row_role(row, s->listening ? "listener" : "process");
+    row->subject = under_way(s);
+    if (!row->subject) return instance_row(&s->base.instances, s->base.instances.highest, row);
+    const struct run *run = &s->runs[row->subject % RUNS];
+    row->numbers[ROW_WORKING] = run->rounds.round;
+    if (run->has_value) face_row_value(row, bytes_in(&run->value));
+}
+
 static const struct protocol_face face = {
     .node = face_node,
     .message = face_message,
+    .row = face_row,
+    .cells = instance_cells,
+    .headline = instance_headline,
+    .outcome = instance_outcome,
+    .index = "instance",
+    .round = "round",
     .deeds = (const struct word[]){{QRT_KIND_NOTE, NOTE_LATE, "gets a late message from", true, true}, {0}},
     .table = "decided value of each instance",
     .instances = true,

@@ -4,6 +4,7 @@
 #include <inttypes.h>
 
 #include "protocol/multi_paxos/multi_paxos.h"
+#include "protocol/shared/faces.h"
 
 static void node(const void *state, struct face *f) {
     const struct multi *p = state;
@@ -38,6 +39,10 @@ static const struct word deeds[] = {
 const struct protocol_face multi_face = {
     .node = node,
     .message = message,
+    .cells = replica_cells,
+    .headline = leader_headline,
+    .outcome = replica_outcome,
+    .index = "slot",
     .deeds = deeds,
     .table = "slots",
     .leader = "leader",

@@ -4,6 +4,7 @@
 #include <inttypes.h>
 
 #include "protocol/paxos/paxos.h"
+#include "protocol/shared/faces.h"
 
 /* The open instance. Until that has begun here, the last decided one. */
 static uint64_t instance_shown(const struct paxos *p) {
@@ -25,16 +26,18 @@ static void acceptor(const struct paxos *p, struct face *f) {
         face_fact(f, "accepted %s: %s", face_ballot(d->accepted).text, face_value(instances_value(all, number)).text);
 }
 
+static const char *role_shown(const struct paxos *p) {
+    if (p->proposer.phase == PAXOS_PREPARING) return "proposer in phase 1";
+    if (p->proposer.phase == PAXOS_ACCEPTING) return "proposer in phase 2";
+    if (paxos_accepts(p)) return "acceptor";
+    return p->roles & PAXOS_PROPOSER && !p->base.recovering ? "proposer" : "learner";
+}
+
 static void node(const void *state, struct face *f) {
     const struct paxos *p = state;
     const struct paxos_proposer *a = &p->proposer;
     bool proposes = a->phase != PAXOS_IDLE;
-    if (proposes)
-        f->role = a->phase == PAXOS_PREPARING ? "proposer in phase 1" : "proposer in phase 2";
-    else if (paxos_accepts(p))
-        f->role = "acceptor";
-    else
-        f->role = p->roles & PAXOS_PROPOSER && !p->base.recovering ? "proposer" : "learner";
+    f->role = role_shown(p);
     if (instance_shown(p) > 1) face_fact(f, "instance %" PRIu64, instance_shown(p));
     if (paxos_accepts(p)) acceptor(p, f);
     if (!proposes) return;
@@ -64,9 +67,35 @@ static const struct word deeds[] = {
     {0},
 };
 
+static void row(const void *state, struct face_row *r) {
+    const struct paxos *p = state;
+    face_row_role(r, role_shown(p));
+    instance_row(&p->base.instances, instance_shown(p), r);
+    if (p->proposer.phase != PAXOS_IDLE) r->numbers[ROW_WORKING] = p->proposer.ballot;
+}
+
+static void cells(const struct face_node *n, const struct face_line *line) {
+    const struct face_row *r = &n->row;
+    uint64_t promised = r->numbers[ROW_PROMISED], accepted = r->numbers[ROW_ACCEPTED],
+             decided = r->numbers[ROW_DECIDED];
+    struct face_text value = face_quoted(bytes_text(r->value));
+    face_put(line, "instance", r->subject, "%" PRIu64, r->subject);
+    face_put(line, "ballot", r->numbers[ROW_WORKING], "%s", face_ballot(r->numbers[ROW_WORKING]).text);
+    face_put(line, "promised", r->subject, "%s", promised ? face_ballot(promised).text : "nothing");
+    face_put(line, "accepted", r->subject, accepted ? "%s in %s" : "nothing",
+             accepted < decided ? "a value" : value.text, face_ballot(accepted).text); /* see acceptor() */
+    face_put(line, "learned", r->subject, "%s", decided ? value.text : "nothing");
+}
+
 const struct protocol_face paxos_face = {
     .node = node,
     .message = message,
+    .row = row,
+    .cells = cells,
+    .headline = instance_headline,
+    .outcome = instance_outcome,
+    .index = "instance",
+    .round = "ballot",
     .deeds = deeds,
     .table = "chosen value of each instance",
     .instances = true,

@@ -4,6 +4,7 @@
 #include <inttypes.h>
 
 #include "protocol/primary_backup/primary.h"
+#include "protocol/shared/faces.h"
 
 static void node(const void *state, struct face *f) {
     const struct primary *p = state;
@@ -43,9 +44,18 @@ static const struct word deeds[] = {
     {0},
 };
 
+static void row(const void *state, struct face_row *r) {
+    face_row_role(r, primary_role_name(state));
+}
+
 const struct protocol_face primary_face = {
     .node = node,
     .message = message,
+    .row = row,
+    .cells = replica_cells,
+    .headline = leader_headline,
+    .outcome = replica_outcome,
+    .index = "update",
     .deeds = deeds,
     .table = "updates",
     .leader = "primary",

@@ -4,6 +4,7 @@
 #include <inttypes.h>
 
 #include "protocol/raft/raft.h"
+#include "protocol/shared/faces.h"
 
 static void node(const void *state, struct face *f) {
     const struct raft *r = state;
@@ -53,6 +54,8 @@ static const struct face_name face_names[] = {
 const struct protocol_face raft_face = {
     .node = node,
     .message = message,
+    .cells = replica_cells,
+    .headline = leader_headline,
     .table = "log",
     .leader = "leader",
     .candidate = "candidate",

@@ -14,8 +14,8 @@
  * only once its ELECTED message has returned. Without the bound, parts of the ring form separate rings, and two nodes
  * can lead. */
 #include "protocol/draw.h"
-#include "protocol/face.h"
 #include "protocol/shared/election.h"
+#include "protocol/shared/faces.h"
 
 enum stage { STAGE_ELECTION = 1, STAGE_ELECTED = 2 };
 enum arrangement { ARRANGED_ASCENDING = 0, ARRANGED_DESCENDING = 1, ARRANGED_SHUFFLED = 2 };
@@ -289,6 +289,9 @@ static void face_message(const struct message *m, char *out) {
 static const struct protocol_face face = {
     .node = face_node,
     .message = face_message,
+    .cells = leader_cells,
+    .headline = leader_headline,
+    .round = "epoch",
     .deeds = (const struct word[]){{QRT_KIND_ROLE, QRT_ROLE_CANDIDATE, "sends its id"},
                                    {QRT_KIND_ROLE, QRT_ROLE_LEADER, "is leader"},
                                    {0}},

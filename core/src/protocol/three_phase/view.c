@@ -2,7 +2,7 @@
 #include <inttypes.h>
 
 #include "base/hash.h"
-#include "protocol/face.h"
+#include "protocol/shared/faces.h"
 #include "protocol/shared/view.h"
 #include "protocol/three_phase/three_phase.h"
 
@@ -24,9 +24,18 @@ static void face_node(const void *state, struct face *f) {
     commit_face(state, f, face_name);
 }
 
+static void face_row(const void *state, struct face_row *row) {
+    const struct three_phase_live *x = commit_next(state, NULL);
+    while (x && !x->blocked) x = commit_next(state, x);
+    transaction_row(state, x ? &x->id : NULL, row);
+}
+
 const struct protocol_face three_phase_face = {
     .node = face_node,
     .message = commit_caption,
+    .row = face_row,
+    .cells = transaction_cells,
+    .headline = transaction_headline,
     .table = "transactions",
     .story = "The coordinator sends prepare, precommit and commit. "
              "If it crashes, the participants compare their states and decide without it.",

@@ -15,8 +15,8 @@
  * again, so a majority that is up and connected elects a leader. */
 #include <inttypes.h>
 
-#include "protocol/face.h"
 #include "protocol/shared/election.h"
+#include "protocol/shared/faces.h"
 #include "protocol/shared/models.h"
 
 enum stage { STAGE_REQUEST = 1, STAGE_REPLY = 2, STAGE_REFUSAL = 3, STAGE_RESULT = 4, STAGE_CONFIRMED = 5 };
@@ -255,6 +255,9 @@ static void face_message(const struct message *m, char *out) {
 static const struct protocol_face face = {
     .node = face_node,
     .message = face_message,
+    .cells = leader_cells,
+    .headline = leader_headline,
+    .round = "epoch",
     .deeds = (const struct word[]){{QRT_KIND_ROLE, QRT_ROLE_CANDIDATE, "asks for timestamps"},
                                    {QRT_KIND_ROLE, QRT_ROLE_LEADER, "leads epoch #"},
                                    {QRT_KIND_VOTE, 0, "promises epoch #"},

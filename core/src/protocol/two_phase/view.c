@@ -2,7 +2,7 @@
 #include <inttypes.h>
 
 #include "base/hash.h"
-#include "protocol/face.h"
+#include "protocol/shared/faces.h"
 #include "protocol/shared/view.h"
 #include "protocol/two_phase/two_phase.h"
 
@@ -37,9 +37,18 @@ static void face_node(const void *state, struct face *f) {
     commit_face(state, f, face_name);
 }
 
+static void face_row(const void *state, struct face_row *row) {
+    const struct two_phase_live *x = commit_next(state, NULL);
+    while (x && !x->blocked) x = commit_next(state, x);
+    transaction_row(state, x ? &x->id : NULL, row);
+}
+
 const struct protocol_face two_phase_face = {
     .node = face_node,
     .message = commit_caption,
+    .row = face_row,
+    .cells = transaction_cells,
+    .headline = transaction_headline,
     .table = "transactions",
     .story = "The coordinator sends prepare, and commits if all participants vote yes. "
              "A participant that has voted yes must wait for the decision.",

@@ -76,9 +76,31 @@ static void message(const struct message *m, char *out) {
     }
 }
 
+enum { ROW_KEYS = 0, ROW_HINTS = 1 };
+
+static void face_row(const void *state, struct face_row *row) {
+    const struct versions *v = state;
+    face_row_role(row, "up");
+    row->numbers[ROW_KEYS] = v->copies.count - v->hints.count;
+    row->numbers[ROW_HINTS] = v->hints.count;
+}
+
+static void face_cells(const struct face_node *n, const struct face_line *line) {
+    face_put(line, "keys", *n->row.role, "%" PRIu64, n->row.numbers[ROW_KEYS]);
+    face_put(line, "hints", *n->row.role, "%" PRIu64, n->row.numbers[ROW_HINTS]);
+}
+
+static void face_outcome(const struct protocol *p, const struct face_outcome *o, struct buffer *out) {
+    (void)p;
+    buffer_printf(out, "stored on a write quorum by n%u", o->node);
+}
+
 const struct protocol_face versions_face = {
     .node = node,
     .message = message,
+    .row = face_row,
+    .cells = face_cells,
+    .outcome = face_outcome,
     .table = "values and version vectors",
     .story = "Any node coordinates a read or a write, and waits for a quorum of the key's replicas. "
              "Concurrent writes stay side by side, as siblings.",

@@ -25,6 +25,7 @@ enum ending ending_of(const struct history_operation *op) {
 void endings_add(struct endings *n, const struct history_operation *op) {
     enum ending ending = ending_of(op);
     n->of[ending]++;
+    n->chosen += op->function == HISTORY_PROPOSE && ending == ENDING_OK && bytes_equal(op->result, op->value);
     n->doubtful += ending == ENDING_REFUSED && op->outcome == HISTORY_UNKNOWN;
 }
 

@@ -20,6 +20,7 @@ extern const char *const ending_names[ENDINGS];
 
 struct endings {
     size_t of[ENDINGS];
+    size_t chosen;   /* proposals that were answered with their own value */
     size_t doubtful; /* refused writes that count as unknown: a duplicate of a try may still have been executed */
 };
 

@@ -8,6 +8,7 @@
 #include "base/order.h"
 #include "base/unicode.h"
 #include "fault/idle.h"
+#include "protocol/face.h"
 #include "protocol/rpc.h"
 
 struct interval *intervals_add(struct intervals *list, int64_t start, const char *kind, uint16_t node) {
@@ -136,6 +137,10 @@ static json_t *missing_value(const struct plot_source *s, const struct axis *a, 
     return json_string(text);
 }
 
+static const char *leader_title(const struct protocol *p) {
+    return p && face_of(p)->leader ? face_of(p)->leader : "leader";
+}
+
 static json_t *labels_value(const struct plot_source *s, const struct axis *a) {
     const char *time = a->untimed  ? "event (the history has no times)"
                        : a->origin ? "time since the first event (s)"
@@ -179,9 +184,9 @@ json_t *plot_value(const struct plot_source *s, int64_t from, int64_t to, struct
     plot = json_pack("{s:o, s:o, s:o, s:f, s:f, s:o, s:o}", "title", title_value(s), "labels", labels_value(s, &a),
                      "missing", missing_value(s, &a, landmarks, count), "from", a.from, "to", a.to, "faults",
                      rows_value(&faults, &a, false), "leaders", rows_value(&leaders, &a, true));
-    json_object_set_new(
-        plot, "strips",
-        json_pack("{s:o, s:o}", "faults", strip_of_faults(&faults, &a), "leaders", strip_of_leaders(&leaders, &a)));
+    json_object_set_new(plot, "strips",
+                        json_pack("{s:o, s:o}", "faults", strip_of_faults(&faults, &a), "leaders",
+                                  strip_of_leaders(&leaders, leader_title(s->protocol), &a)));
     json_t *idle = idle_value(s->directives);
     if (idle) json_object_set_new(plot, "idle", idle);
     series_add(plot, s->history, &a);

@@ -30,6 +30,7 @@ struct plot_source {
     const char *names;              /* of the nodes: see rpc_node_names */
     bool own_disks;                 /* the nodes are programs, for which a power cut is more than a crash */
     json_t *directives;             /* cluster/json/directives.h; NULL: not known */
+    const struct protocol *protocol; /* NULL: not known */
 };
 
 /* The JSON of qrt_cluster_plot. from and to are both 0 for the whole run. NULL: they are no part of the run. */
@@ -95,4 +96,4 @@ void series_add(json_t *plot, const struct history *h, const struct axis *a);
 
 /* Both take intervals in the order of their starts, and give {"lanes","bars"}. That of faults also has "bands". */
 json_t *strip_of_faults(const struct intervals *faults, const struct axis *a);
-json_t *strip_of_leaders(const struct intervals *leaders, const struct axis *a);
+json_t *strip_of_leaders(const struct intervals *leaders, const char *title, const struct axis *a);

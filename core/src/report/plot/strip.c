@@ -165,7 +165,7 @@ static size_t lanes_of(const struct intervals *leaders, bool sharded, uint16_t *
     return count;
 }
 
-json_t *strip_of_leaders(const struct intervals *leaders, const struct axis *a) {
+json_t *strip_of_leaders(const struct intervals *leaders, const char *title, const struct axis *a) {
     bool sharded = leaders->count && leaders->items->group;
     uint16_t *ids = mem_alloc(leaders->count * sizeof *ids);
     size_t count = lanes_of(leaders, sharded, ids);
@@ -174,7 +174,11 @@ json_t *strip_of_leaders(const struct intervals *leaders, const struct axis *a) 
     json_t *lanes = json_array(), *list = json_array();
     for (size_t lane = 0; lane < (shared ? 1 : count); lane++) {
         char name[32];
-        text_format(name, sizeof name, shared ? "leader" : sharded ? "shard %u" : "leader n%u", ids[lane]);
+        text_format(name, sizeof name,
+                    shared    ? "%s"
+                    : sharded ? "%s %u"
+                              : "%s n%u",
+                    sharded ? "shard" : title, ids[lane]);
         json_array_append_new(lanes, json_string(name));
         bars.count = 0;
         for (const struct interval *v = leaders->items; v < leaders->items + leaders->count; v++) {

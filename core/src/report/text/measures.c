@@ -86,12 +86,14 @@ static const struct {
     {"verdict", NULL, "verdict"},
     {"messages per proposal", "proposal", "messages"},
     {"message delays per proposal", "proposal", "delays"},
+    {"wait for timeouts per proposal", NULL, "timeout_wait"},
     {"writes per proposal", "proposal", "writes"},
     {"messages per transaction over two shards", "transaction", "messages"},
     {"message delays per transaction", "transaction", "delays"},
     {"writes per transaction", "transaction", "writes"},
     {"client operations", NULL, "operations"},
     {"ok", NULL, "ok"},
+    {"of these, chosen", NULL, "chosen"},
     {"failed", NULL, "failed"},
     {"unknown", NULL, "unknown"},
     {"of these, aborted", NULL, "aborted"},
@@ -125,7 +127,7 @@ static bool is_shown(const json_t *reports, const char *of, const char *name) {
     if (of && !strcmp(of, "availability")) return any_node_failed(reports); /* else it is only the first election */
     if (of && !strcmp(of, "transaction")) return any_has(reports, of);
     if (of && !strcmp(of, "ratios")) return any_has(reports, "shows_ratios");
-    return !text_lists("aborted refused timed_out pending", name) || any_has(reports, name);
+    return !text_lists("aborted refused timed_out pending chosen timeout_wait", name) || any_has(reports, name);
 }
 
 /* Takes an array of reports, one for each protocol, and writes a column for each. */

@@ -20,7 +20,9 @@ static void write_ending(struct sheet *s, const json_t *r, const char *outcome, 
 
 void write_committed(struct sheet *s, const json_t *r) {
     const char *answer = text_at(r, "answer");
-    if (has(r, "election"))
+    if (has(r, "says"))
+        sheet_line(s, "%s after %s", text_at(r, "says"), seconds_words(real_at(r, "latency")).text);
+    else if (has(r, "election"))
         sheet_line(s, "n%s was elected for epoch %lld after %s; the value was ignored", answer, whole_at(r, "term"),
                    seconds_words(real_at(r, "latency")).text);
     else if (!whole_at(r, "term") && (!strcmp(answer, "commit") || !strcmp(answer, "abort")))

@@ -18,11 +18,17 @@ static const struct {
 } resources[] = {
     {"processor", "processor"}, {"sending", "network card (sending)"}, {"receiving", "network card (receiving)"}};
 
-static const char *const status_columns[] = {"node",   "state",   "term", "leader",  "log",
-                                             "commit", "applied", "sent", "received"};
-enum { COLUMNS = sizeof status_columns / sizeof *status_columns };
+#define CELLS_MAX 16
+
+/* One of a node's cells, which its protocol has worded. The first is its role. */
+enum cell_part { CELL_COLUMN, CELL_TEXT };
+static const char *cell_at(const json_t *n, size_t i, enum cell_part part) {
+    return text_of(json_array_get(json_array_get(json_object_get(n, "cells"), i), part));
+}
 
 struct shape {
+    const char *columns[CELLS_MAX]; /* NULL: no node has a text in it */
+    size_t column_count;
     size_t there; /* nodes that were not removed */
     bool sampled, watched, costly;
 };
@@ -35,6 +41,11 @@ static struct shape shape_of(const json_t *r) {
     json_array_foreach(json_object_get(r, "nodes"), i, n) {
         shape.there += !has(n, "removed");
         shape.sampled = shape.sampled || has(n, "sample");
+        for (size_t k = 1; k < CELLS_MAX; k++) {
+            if (shape.columns[k] || !*cell_at(n, k, CELL_TEXT)) continue;
+            shape.columns[k] = cell_at(n, k, CELL_COLUMN);
+            shape.column_count++;
+        }
     }
     shape.costly = has(r, "busiest");
     shape.watched = *detector && strcmp(detector, "none") != 0;
@@ -42,8 +53,14 @@ static struct shape shape_of(const json_t *r) {
 }
 
 static void write_header(struct sheet *s, const struct shape *shape) {
-    sheet_table(s, COLUMNS + (shape->sampled ? (size_t)SAMPLES : 0) + 2u * shape->costly + shape->watched);
-    for (size_t i = 0; i < COLUMNS; i++) sheet_cell(s, "%s", status_columns[i]);
+    sheet_table(s,
+                4 + shape->column_count + (shape->sampled ? (size_t)SAMPLES : 0) + 2u * shape->costly + shape->watched);
+    sheet_cell(s, "node");
+    sheet_cell(s, "role");
+    for (size_t i = 1; i < CELLS_MAX; i++)
+        if (shape->columns[i]) sheet_cell(s, "%s", shape->columns[i]);
+    sheet_cell(s, "sent");
+    sheet_cell(s, "received");
     for (size_t i = 0; shape->sampled && i < SAMPLES; i++) sheet_cell(s, "%s", samples[i].name);
     if (shape->costly) sheet_cell(s, "processor busy");
     if (shape->costly) sheet_cell(s, "card busy");
@@ -86,17 +103,17 @@ static void write_suspects(struct sheet *s, const json_t *suspects) {
 }
 
 static const char *state_of(const json_t *n) {
+    if (has(n, "cells")) return cell_at(n, 0, CELL_TEXT);
     return !has(n, "up") ? "down" : has(n, "paused") ? "paused" : text_at(n, "role");
 }
 
 static void write_node(struct sheet *s, const json_t *n, const struct shape *shape) {
-    static const char *const counts[] = {"commit", "applied", "sent", "received"};
     sheet_cell(s, "%s", node_words(whole_at(n, "node")).text);
     sheet_cell(s, "%s", state_of(n));
-    sheet_cell(s, "%lld", whole_at(n, "term"));
-    sheet_cell(s, "%s", node_words(whole_at(n, "leader")).text);
-    sheet_cell(s, "%lld..%lld", whole_at(n, "first"), whole_at(n, "last"));
-    for (size_t i = 0; i < 4; i++) sheet_cell(s, "%lld", whole_at(n, counts[i]));
+    for (size_t i = 1; i < CELLS_MAX; i++)
+        if (shape->columns[i]) sheet_cell(s, "%s", cell_at(n, i, CELL_TEXT));
+    sheet_cell(s, "%s", has(n, "up") ? figure_words("", json_object_get(n, "sent")).text : "");
+    sheet_cell(s, "%s", has(n, "up") ? figure_words("", json_object_get(n, "received")).text : "");
     if (shape->sampled) write_sample(s, json_object_get(n, "sample"));
     if (shape->costly) write_busy(s, json_object_get(n, "busy"));
     if (shape->watched) write_suspects(s, json_object_get(n, "suspects"));
@@ -136,7 +153,7 @@ static void write_injected(struct sheet *s, const json_t *nodes) {
 }
 
 static void write_shards(struct sheet *s, const json_t *shards) {
-    static const char *const columns[] = {"shard", "nodes", "leader", "term", "commit", "slots"};
+    const char *const columns[] = {"shard", "nodes", "leader", period_name(shards), "commit", "slots"};
     size_t i, k;
     json_t *one, *node;
     sheet_table(s, 6);
@@ -150,7 +167,8 @@ static void write_shards(struct sheet *s, const json_t *shards) {
         sheet_cell(s, "%lld", whole_at(one, "shard"));
         sheet_cell(s, "%s", buffer_text(&on));
         sheet_cell(s, "%s", node_words(whole_at(one, "leader")).text);
-        for (k = 3; k < 6; k++)
+        sheet_cell(s, "%s", has(one, "leader") ? period_words(one).text : "");
+        for (k = 4; k < 6; k++)
             if (has(one, "leader"))
                 sheet_cell(s, "%lld", whole_at(one, columns[k]));
             else
@@ -166,7 +184,7 @@ void write_status(struct sheet *s, const json_t *r) {
     size_t i;
     json_t *n;
     sheet_line(s, "%s, %zu nodes, %s, at %s: %s", text_at(r, "protocol"), shape.there, text_at(r, "runtime"),
-               seconds_words(real_at(r, "now")).text, text_at(r, "headline"));
+               seconds_words(real_at(r, "now")).text, text_at(r, has(r, "summary") ? "summary" : "headline"));
     if (shards) {
         write_shards(s, shards);
     } else {
@@ -181,7 +199,10 @@ void write_status(struct sheet *s, const json_t *r) {
 
 void write_node_status(struct sheet *s, const json_t *r) {
     const char *wrong = has(r, "why_down") ? text_at(r, "why_down") : text_at(r, "warning");
-    sheet_line(s, "n%lld: %s, term %lld, log %lld..%lld, commit %lld, applied %lld%s%s", whole_at(r, "node"),
-               state_of(r), whole_at(r, "term"), whole_at(r, "first"), whole_at(r, "last"), whole_at(r, "commit"),
-               whole_at(r, "applied"), *wrong ? "; " : "", wrong);
+    struct buffer cells = {0};
+    for (size_t i = 1; i < CELLS_MAX; i++)
+        if (*cell_at(r, i, CELL_TEXT))
+            buffer_printf(&cells, ", %s %s", cell_at(r, i, CELL_COLUMN), cell_at(r, i, CELL_TEXT));
+    sheet_line(s, "n%lld: %s%s%s%s", whole_at(r, "node"), state_of(r), buffer_text(&cells), *wrong ? "; " : "", wrong);
+    buffer_free(&cells);
 }

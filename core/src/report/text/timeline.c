@@ -38,7 +38,7 @@ void write_faults(struct sheet *s, const json_t *r) {
 }
 
 void write_leaders(struct sheet *s, const json_t *rows) {
-    static const char *const header[] = {"shard", "leader", "term", "start", "end", "duration"};
+    const char *const header[] = {"shard", "leader", period_name(rows), "start", "end", "duration"};
     size_t i, skip = !has(json_array_get(rows, 0), "shard");
     json_t *row;
     if (!json_array_size(rows)) return sheet_line(s, "no leaders");
@@ -47,7 +47,7 @@ void write_leaders(struct sheet *s, const json_t *rows) {
     json_array_foreach(rows, i, row) {
         if (!skip) sheet_cell(s, "%lld", whole_at(row, "shard"));
         sheet_cell(s, "%s", node_words(whole_at(row, "node")).text);
-        sheet_cell(s, "%lld", whole_at(row, "term"));
+        sheet_cell(s, "%s", period_words(row).text);
         write_times(s, row);
     }
     sheet_table_end(s, true);

@@ -47,8 +47,11 @@ struct long_words endings_words(const json_t *counts) {
                           whole_at(counts, "timed_out")};
     struct long_words p;
     bool any = false;
-    size_t at =
-        text_format(p.text, sizeof p.text, "%lld ok, %lld failed", whole_at(counts, "ok"), whole_at(counts, "failed"));
+    size_t at = text_format(p.text, sizeof p.text, "%lld ok", whole_at(counts, "ok"));
+    if (json_is_integer(json_object_get(counts, "chosen")))
+        at += text_format(p.text + at, sizeof p.text - at, " (%lld chosen, %lld lost to another value)",
+                          whole_at(counts, "chosen"), whole_at(counts, "ok") - whole_at(counts, "chosen"));
+    at += text_format(p.text + at, sizeof p.text - at, ", %lld failed", whole_at(counts, "failed"));
     for (size_t i = 0; i < sizeof reasons / sizeof *reasons; i++) {
         long long count = failed[i];
         if (count)
@@ -94,7 +97,8 @@ struct words cell_share(double share) {
 
 const char *figure_unit(const char *name) {
     if (strchr(name, '.')) name = strchr(name, '.') + 1; /* "put.p99" */
-    if (*name && text_lists("leaderless first_leader p50 p99 p999 max unavailable stable_p50 stable_max", name))
+    if (*name &&
+        text_lists("leaderless first_leader p50 p99 p999 max unavailable stable_p50 stable_max timeout_wait", name))
         return "s";
     return !strcmp(name, "availability") ? "share" : !strcmp(name, "goodput") ? "ops/s" : "";
 }
@@ -118,4 +122,14 @@ bool any_has(const json_t *rows, const char *name) {
     for (size_t i = 0; i < json_array_size(rows); i++)
         if (has(json_array_get(rows, i), name)) return true;
     return false;
+}
+
+struct words period_words(const json_t *row) {
+    const json_t *own = json_array_get(json_object_get(row, "period"), 1);
+    return figure_words("", own ? own : json_object_get(row, "term"));
+}
+
+const char *period_name(const json_t *rows) {
+    const json_t *own = json_array_get(json_object_get(json_array_get(rows, 0), "period"), 0);
+    return own ? text_of(own) : "term";
 }

@@ -27,3 +27,6 @@ const char *figure_unit(const char *name);
 /* A figure in a table, by its name: as above, and counts in full; "" for null. */
 struct words figure_words(const char *name, const json_t *value);
 bool any_has(const json_t *rows, const char *name);
+/* A row's term and the name of its column, from "period" if the protocol has its own word for a term. */
+struct words period_words(const json_t *row);
+const char *period_name(const json_t *rows);

@@ -184,6 +184,7 @@ static void add_measures(json_t *root, struct cluster *c, const struct tally *t)
     measure_hosts(c, values);
     bool any = values[MEASURE_OK] > 0;
     endings_put(root, &c->tally.all.endings);
+    if (face_of(c->config.protocol)->instances) put_int(root, "chosen", c->tally.all.endings.chosen);
     json_object_set_new(root, "p50", any ? json_real(values[MEASURE_P50]) : json_null());
     json_object_set_new(root, "p99", any ? json_real(values[MEASURE_P99]) : json_null());
     put_real(root, "unavailable", any ? values[MEASURE_UNAVAILABLE] : (double)cluster_now(c) / 1e9);
@@ -296,8 +297,18 @@ static qrt_status probe_shards(struct cluster *c, uint16_t client, uint16_t shar
     return s;
 }
 
-/* Proposes at the leader, or at any node of a leaderless protocol. With shards, a client writes instead. Returns the
- * latency; -1: the proposal failed. */
+/* Whether a proposal may wait for timeouts although nothing fails. */
+static bool decides_by_clock(const struct protocol *p) {
+    return p->values && p->model->bound;
+}
+
+static int64_t probe_pause(const struct cluster *c) {
+    const struct protocol *p = c->config.protocol;
+    return PROBE_PAUSE + (decides_by_clock(p) ? 4 * c->config.options.nodes * p->model->bound(c->protocol_options) : 0);
+}
+
+/* Proposes at the leader, or at any node of a leaderless protocol; n1 starts each election. With shards, a client writes
+ * instead. Returns the latency; -1: the proposal failed. */
 static int64_t probe_once(struct cluster *c, const struct workload *load, uint64_t number, uint16_t client,
                           uint16_t shards) {
     qrt_result result;
@@ -308,12 +319,13 @@ static int64_t probe_once(struct cluster *c, const struct workload *load, uint64
         own_command_probe(load, number, &value);
     else
         buffer_printf(&value, "probe %llu", (unsigned long long)number);
-    qrt_status s = shards ? probe_shards(c, client, shards, &ticket)
-                          : cluster_propose(c, 0, bytes_of(value.data, value.size), &ticket, &e);
+    qrt_status s =
+        shards ? probe_shards(c, client, shards, &ticket)
+               : cluster_propose(c, c->config.protocol->elects ? 1 : 0, bytes_of(value.data, value.size), &ticket, &e);
     buffer_free(&value);
     if (s) return -1;
     int64_t now = cluster_now(c);
-    s = cluster_await(c, ticket, now + PROBE_PAUSE, 0, &result, &e);
+    s = cluster_await(c, ticket, now + probe_pause(c), 0, &result, &e);
     if (s || result.status) return -1;
     struct history_operation op = {
         .function = HISTORY_PROPOSE, .outcome = HISTORY_OK, .result = bytes_of(result.data, result.size)};
@@ -357,11 +369,11 @@ static json_t *probe(struct cluster *c, struct wanted *w, uint16_t shards) {
     for (uint64_t i = 0; i < PROBES; i++) {
         int64_t ns = probe_once(c, &w->load, i, client, shards);
         if (ns >= 0) took[answered++] = ns;
-        c->class->run(c->runtime, begin + (int64_t)(i + 1) * PROBE_PAUSE, &(struct condition){0}, 0);
+        c->class->run(c->runtime, begin + (int64_t)(i + 1) * probe_pause(c), &(struct condition){0}, 0);
     }
     struct counted busy = counted_between(start, counted_now(t));
     start = counted_now(t);
-    c->class->run(c->runtime, begin + 2 * PROBES * PROBE_PAUSE, &(struct condition){0}, 0);
+    c->class->run(c->runtime, begin + 2 * PROBES * probe_pause(c), &(struct condition){0}, 0);
     struct counted quiet = counted_between(start, counted_now(t));
     times_sort(took, answered);
     bool proposed = answered || busy.writes > quiet.writes; /* an aborted transaction has its costs too */
@@ -372,25 +384,48 @@ static json_t *probe(struct cluster *c, struct wanted *w, uint16_t shards) {
     return o;
 }
 
-static qrt_status measure_probe(struct wanted *w, json_t *root, struct error *e) {
-    static const qrt_option calm[] = {{"delay", "1ms"}, {"jitter", "1ns"}, {"delay_kind", "constant"},
-                                      {"write", "0"},   {"sync", "0"},     {"disk_jitter", "0"}};
+/* Makes a cluster in which only messages take time. `plain` must outlive it. */
+static struct cluster *make_calm(const struct wanted *w, const char *delay, struct wanted *plain, struct error *e) {
+    const qrt_option calm[] = {{"delay", delay}, {"jitter", "1ns"}, {"delay_kind", "constant"},
+                               {"write", "0"},   {"sync", "0"},     {"disk_jitter", "0"}};
     static const char *const costs[] = {"message_time", "processor", "card"};
-    struct wanted plain = *w;
-    plain.plan = (struct plan){0};
-    plain.options = option_list_copy(&w->options);
-    if (option_list_get(&w->options, "network")) option_list_put(&plain.options, "network", "");
-    if (option_list_get(&w->options, "spread")) option_list_put(&plain.options, "spread", "none");
+    *plain = *w;
+    plain->plan = (struct plan){0};
+    plain->options = option_list_copy(&w->options);
+    if (option_list_get(&w->options, "network")) option_list_put(&plain->options, "network", "");
+    if (option_list_get(&w->options, "spread")) option_list_put(&plain->options, "spread", "none");
     for (size_t i = 0; i < sizeof costs / sizeof *costs; i++)
-        if (option_list_get(&w->options, costs[i])) option_list_put(&plain.options, costs[i], "0");
+        if (option_list_get(&w->options, costs[i])) option_list_put(&plain->options, costs[i], "0");
     for (size_t i = 0; i < sizeof calm / sizeof *calm; i++)
-        option_list_add(&plain.options, calm[i].name, calm[i].value);
-    struct cluster *c = make(&plain, false, e);
-    option_list_free(&plain.options);
+        option_list_add(&plain->options, calm[i].name, calm[i].value);
+    struct cluster *c = make(plain, false, e);
+    option_list_free(&plain->options);
+    return c;
+}
+
+/* Probes again with messages that take half as long. The part of the latency that stays is spent on timeouts. */
+static void separate_timeouts(const struct wanted *w, json_t *root) {
+    struct wanted plain;
+    struct error e;
+    struct cluster *c = make_calm(w, "500us", &plain, &e);
+    json_t *cost = json_object_get(root, "proposal"), *faster = c ? probe(c, &plain, 0) : NULL;
+    double all = real_at(cost, "delays"), delays = 2 * (all - real_at(faster, "delays"));
+    if (has(faster, "delays") && delays >= 0 && delays < all) {
+        put_real(cost, "delays", delays);
+        put_real(root, "timeout_wait", (all - delays) * UNIT / SECOND);
+    }
+    json_decref(faster);
+    cluster_free(c);
+}
+
+static qrt_status measure_probe(struct wanted *w, json_t *root, struct error *e) {
+    struct wanted plain;
+    struct cluster *c = make_calm(w, "1ms", &plain, e);
     if (!c) return e->status;
     json_object_set_new(root, "proposal", probe(c, &plain, c->config.shards.count ? 1 : 0));
     if (c->config.shards.count > 1 && !strcmp(c->config.machine->name, "kv"))
         json_object_set_new(root, "transaction", probe(c, &plain, 2));
+    if (decides_by_clock(c->config.protocol)) separate_timeouts(w, root);
     qrt_status s = cluster_spent(c, e);
     cluster_free(c);
     return s;
