@@ -127,3 +127,11 @@ def test_nodes_by_hand_show_their_columns(paxos_by_hand):
 @pytest.fixture
 def paxos_by_hand(tmp_path):
     yield from by_hand(tmp_path, ('protocol = "paxos"',))
+
+
+def test_messages_are_printed_and_aimed_at_by_plain_names():
+    found = q.campaign("raft", seeds=1, events=200, jobs=1)
+    assert "muster" in found.unreached["messages"] and "log survey" in found.unreached_names
+    assert "muster" not in str(found)
+    for name in [*found.unreached_names, *found.unreached["messages"]]:
+        q.Cluster("raft").lose(on=f"send:{name}")

@@ -35,11 +35,11 @@
     /* ReadIndex for follower reads (6.4). A follower asks with index 0. The leader confirms that it still leads, and
      * answers under the same number with the index that the follower must apply before it serves its waiting
      * reads. */ \
-    M(19, read_point, READ_POINT, "read point", F(uint64_t, term) F(uint64_t, number) F(uint64_t, index)) \
+    M(19, read_point, READ_POINT, "read index", F(uint64_t, term) F(uint64_t, number) F(uint64_t, index)) \
     /* A recovering member asks every voter where its log ends, and which entry holds its configuration
      * (majority_recovery.c). life: 0 if the sender's acknowledgements count; else a number that changes when it loses
      * data again. */ \
-    M(82, muster, MUSTER, "muster", \
+    M(82, muster, MUSTER, "log survey", \
       F(uint64_t, nonce) F(uint64_t, term) F(uint64_t, last_index) F(uint64_t, last_term) F(uint64_t, config) \
       F(uint64_t, life) F(uint8_t, answer))
 /* clang-format on */

@@ -23,13 +23,13 @@
 struct plot_source {
     const char *title; /* "": it has no title */
     const struct history *history;
-    const struct trace *trace;      /* NULL: only the history is known */
-    const struct fault_log *faults; /* NULL: not known */
-    int64_t now;                    /* the run lasted from 0 to this time; 0: its events say how long it lasted */
-    const char *missing;            /* what the source cannot show, and why; NULL: it is complete */
-    const char *names;              /* of the nodes: see rpc_node_names */
-    bool own_disks;                 /* the nodes are programs, for which a power cut is more than a crash */
-    json_t *directives;             /* cluster/json/directives.h; NULL: not known */
+    const struct trace *trace;       /* NULL: only the history is known */
+    const struct fault_log *faults;  /* NULL: not known */
+    int64_t now;                     /* the run lasted from 0 to this time; 0: its events say how long it lasted */
+    const char *missing;             /* what the source cannot show, and why; NULL: it is complete */
+    const char *names;               /* of the nodes: see rpc_node_names */
+    bool own_disks;                  /* the nodes are programs, for which a power cut is more than a crash */
+    json_t *directives;              /* cluster/json/directives.h; NULL: not known */
     const struct protocol *protocol; /* NULL: not known */
 };
 

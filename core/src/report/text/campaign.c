@@ -92,7 +92,7 @@ void write_campaign(struct sheet *s, const json_t *r) {
     write_sometimes(s, json_object_get(r, "sometimes"));
     write_remarks(s, r, "warnings");
     write_unreached(s, json_object_get(r, "unreached"), "handlers", "handlers");
-    write_unreached(s, json_object_get(r, "unreached"), "messages", "kinds of messages");
+    write_unreached(s, r, "unreached_names", "kinds of messages");
     json_array_foreach(violations, i, one) if (i < LISTED) write_violation(s, one);
     json_array_foreach(stuck, i, one) if (i < LISTED) write_failure(s, one, "makes no progress");
     if (has(r, "searchable"))

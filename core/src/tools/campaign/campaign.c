@@ -680,6 +680,7 @@ const char *campaign_report(struct campaign *c) {
     if (json_is_true(json_object_get(root, "ok")) && can_be_searched(c)) put_bool(root, "searchable", true);
     json_object_set_new(root, "not_judged", left_out);
     json_object_set_new(root, "unreached", reached_value(&c->asked.reach));
+    json_object_set_new(root, "unreached_names", reached_names(&c->asked.reach));
     add_build(root);
     if (c->asked.grade) grade_reached(c->asked.grade, root);
     if (c->asked.grade)

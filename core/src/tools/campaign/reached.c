@@ -80,6 +80,14 @@ json_t *reached_value(const struct reached *r) {
     return root;
 }
 
+json_t *reached_names(const struct reached *r) {
+    json_t *names = json_array();
+    for (const struct reached_entry *entry = r->entries; entry < r->entries + r->count; entry++)
+        if (!entry->reached && !entry->handler)
+            json_array_append_new(names, json_string(entry->wire ? wire_kind_label(entry->wire) : entry->name));
+    return names;
+}
+
 void reached_add(struct reached *r, const json_t *unreached) {
     for (struct reached_entry *entry = r->entries; unreached && entry < r->entries + r->count; entry++) {
         const json_t *names = json_object_get(unreached, lists[entry->handler]);

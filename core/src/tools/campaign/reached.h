@@ -31,3 +31,4 @@ void reached_wire(struct reached *r, const uint64_t received[4]); /* a bit for e
 /* {"handlers": [..], "messages": [..]}: what was not reached. reached_add enters that value of another part. */
 json_t *reached_value(const struct reached *r);
 void reached_add(struct reached *r, const json_t *unreached);
+json_t *reached_names(const struct reached *r); /* the messages of reached_value, as diagrams name them */

@@ -8,6 +8,7 @@
 #include "base/stopwatch.h"
 #include "components/machine/coordination.h"
 #include "protocol/codec.h"
+#include "record/trace/message_names.h"
 #include "runtime/life.h"
 
 #define RECORDS_A_LOOK 64                    /* between two reads of the wall clock */
@@ -153,7 +154,7 @@ static void see_missing_life(struct replay *r, struct replay_node *n) {
 static void describe_input(const struct capture_record *record, char *out, size_t size) {
     struct capture_input in;
     struct message m;
-    char words[64] = "";
+    char name[MESSAGE_NAME_MAX];
     capture_read_input(record, &in);
     switch (record->kind) {
     case CAPTURE_RECOVERED: snprintf(out, size, "its start"); break;
@@ -170,8 +171,7 @@ static void describe_input(const struct capture_record *record, char *out, size_
             snprintf(out, size, "a frame that cannot be read");
             break;
         }
-        snprintf(words, sizeof words, "%s", wire_kind_name(m.kind));
-        snprintf(out, size, "%s from %s%u", words, m.from > QRT_CLIENT ? "client " : "n",
+        snprintf(out, size, "%s from %s%u", message_name(&m, name), m.from > QRT_CLIENT ? "client " : "n",
                  m.from > QRT_CLIENT ? m.from - QRT_CLIENT : m.from);
     }
 }
