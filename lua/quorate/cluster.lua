@@ -641,7 +641,7 @@ function metatable.__tostring(cluster)
    if cluster:_closed() then
       return "<Cluster " .. title .. ", closed>"
    end
-   return core.format("<Cluster %s, at %.6g s, %s>", title, cluster.now, cluster:status().summary)
+   return core.format("<Cluster %s, at %.6g s, %s>", title, cluster.now, cluster:status().headline)
 end
 
 local cluster = {}

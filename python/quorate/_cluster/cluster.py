@@ -237,7 +237,7 @@ class Cluster(Faults, Led, ClusterSlips):
     def __repr__(self) -> str:
         if self._handle.closed:
             return f"<Cluster {self._title}, closed>"
-        return f"<Cluster {self._title}, at {self.now:.6g} s, {self.status().summary}>"
+        return f"<Cluster {self._title}, at {self.now:.6g} s, {self.status().headline}>"
 
     def _repr_html_(self) -> str:
         closed = self._handle.closed
