@@ -147,8 +147,9 @@ def test_protocols_that_need_no_leader_do_not_miss_one():
     """
     with q.Cluster("2pc", nodes=3) as c:
         c.transaction([1, 2])
-        for text in (repr(c), repr(c.status()), str(c.status()).splitlines()[0]):
+        for text in (repr(c), c.status().headline):
             assert "3 of 3 nodes are up and reach each other" in text and "lead" not in text
+        assert "n1:1 is committed" in repr(c.status()) and "lead" not in str(c.status())
         assert {n.role for n in c.status().nodes} == {"up"}
         with pytest.raises(q.NoLeaderError, match="no leader: 2pc needs none; 3 of 3 nodes are up"):
             c.wait_leader(timeout=1)
