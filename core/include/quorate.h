@@ -426,6 +426,8 @@ QRT_API const char *qrt_cluster_report(qrt_cluster *c);
  * Thread-local. */
 QRT_API const char *qrt_report_text(const char *kind, const char *report_json);
 QRT_API const char *qrt_report_html(const char *kind, const char *report_json);
+/* The text with what qrt_report_text leaves out: statistics, counters of coverage, every row of a long table. */
+QRT_API const char *qrt_report_details(const char *kind, const char *report_json);
 
 /* Figures of the run so far: {name: number or null}. Times are seconds. Needs the whole trace recorded.
  *   leaderless: time without a leader (in any shard); first_leader: time until there was one (in every shard)
@@ -1492,6 +1494,8 @@ QRT_API qrt_status qrt_mixture_fit(qrt_mixture *m, const double *samples, size_t
                                    double tolerance, uint32_t iterations_max, uint64_t seed);
 QRT_API qrt_status qrt_mixture_info_get(qrt_mixture *m, qrt_mixture_info *info);
 QRT_API qrt_status qrt_mixture_score(qrt_mixture *m, const double *samples, size_t count, double *scores);
+/* The Bayesian information criterion on these samples; lower is better. */
+QRT_API qrt_status qrt_mixture_bic(qrt_mixture *m, const double *samples, size_t count, double *bic);
 QRT_API qrt_status qrt_mixture_label(qrt_mixture *m, uint32_t component, bool failed);
 /* Labels the components from samples that are known to be failed (not 0) or sound (0). */
 QRT_API qrt_status qrt_mixture_label_by(qrt_mixture *m, const double *samples, const uint8_t *failed, size_t count);

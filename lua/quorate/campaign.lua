@@ -12,16 +12,17 @@ local results = require "quorate.results"
 local workers = require "quorate.workers"
 
 --- Without the rows and runs, of which there may be very many.
-results.kind "campaign".__tostring = function(result)
+results.kind "campaign".data = function(result)
    local report = arguments.copy(result)
    report.rows = nil
    for _, name in ipairs { "violations", "stuck" } do
       report[name] = {}
       for i, entry in ipairs(result[name]) do
-         report[name][i] = { seed = entry.seed, properties = entry.properties, assumption = entry.assumption }
+         report[name][i] = arguments.copy(entry)
+         report[name][i].run = nil
       end
    end
-   return core.report_text("campaign", report)
+   return report
 end
 
 local campaign = {}

@@ -194,7 +194,8 @@ function Cluster:run_until(condition, timeout, named)
    while not condition(self) do
       local now = self:_now()
       if now >= deadline then
-         return nil, "the condition was not met in time", "timeout"
+         local text = "the condition was not met in time; the wait ended at %g s: to wait longer, raise `timeout`"
+         return nil, text:format(deadline / 1e9), "timeout"
       end
       local done, message, name = self:_run(math.min(now + pause, deadline))
       if not done then
@@ -228,10 +229,8 @@ function Cluster:wait_leader(named)
    while true do
       local done, message, name = self:_run(deadline, condition)
       local leader = self.leader -- a live leader may have stepped down since
-      if not done and leader then
-         return nil, message, name
-      elseif not done then
-         return self:_leader()
+      if not done then
+         return nil, message, name == "timeout" and not leader and "no-leader" or name
       elseif leader then
          return leader
       end
@@ -535,7 +534,7 @@ function Cluster:balance(by)
    return results.through(results.balance, self:_balance(by or "load"))
 end
 
-local function log_text(log)
+local function log_table(log)
    local rows = {}
    for i, entry in ipairs(log.entries) do
       rows[i] = {}
@@ -543,12 +542,12 @@ local function log_text(log)
          rows[i][k] = tostring(entry[column])
       end
    end
-   return core.report_text("table", { header = log.columns, rows = rows })
+   return { header = log.columns, rows = rows }
 end
 
 function Cluster:log(node, first, last)
    return results.through(function(log)
-      return setmetatable(log.entries, { __tostring = function() return log_text(log) end })
+      return setmetatable(log.entries, results.printed("table", function() return log_table(log) end))
    end, self:_log(node, first or 0, last or 0))
 end
 

@@ -13,6 +13,7 @@ local workers = require "quorate.workers"
 local grading = {}
 
 results.kind "grade".__index = arguments.guard {
+   details = results.details,
    to_json = function(grade) return core.json_encode(grade, true) end,
 }
 

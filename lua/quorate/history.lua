@@ -5,6 +5,7 @@ local plot = require "quorate.plot"
 local results = require "quorate.results"
 
 results.kind "history".__index = arguments.guard {
+   details = results.details,
    to_json = results.to_json,
    --- The operation that fits no order, and the one that it contradicts. nil: no violation.
    explain = function(v) return results.explanation(v.isolation or v.model or "linearizability", v.explained) end,

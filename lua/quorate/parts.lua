@@ -320,7 +320,7 @@ end
 -- Gaussian mixtures.
 
 local Mixture = methods(core.Mixture.__index, "set label_by",
-   { score = "_score", failure_probability = "_failure", to_json = "_text" })
+   { score = "_score", bic = "_bic", failure_probability = "_failure", to_json = "_text" })
 
 function parts.mixture(components, dimensions, covariance)
    if type(components) == "string" then
@@ -349,6 +349,7 @@ arguments.guard(Detector, nil, {
    ping = 2, set_parameter = 2, evaluate_many = 2, poll = 2, copy = 1, save = 1, fingerprint = 2, observe_many = 3,
    close = 1,
 })
-arguments.guard(Mixture, nil, { set = 4, label_by = 3, score = 2, failure_probability = 2, to_json = 1, close = 1 })
+arguments.guard(Mixture, nil,
+   { set = 4, label_by = 3, score = 2, bic = 2, failure_probability = 2, to_json = 1, close = 1 })
 
 return parts

@@ -8,12 +8,11 @@ local plot = {}
 local function intervals(self, kind)
    local text, message, name = self:_plot(0, 0)
    local all = text and core.json_decode(text)
-   local shown = all and (#all[kind] == 0 and all.missing ~= "" and all.missing
-      or kind == "faults" and all.idle and core.report_text(kind, { faults = all.faults, idle = all.idle }))
-   if shown then
-      return setmetatable(all[kind], {
-         __index = results.kind(kind).__index, __tostring = function() return shown end,
-      })
+   if all and #all[kind] == 0 and all.missing ~= "" then
+      return setmetatable({}, results.printed("text", function() return { text = all.missing } end))
+   elseif all and kind == "faults" and all.idle then
+      local function data(rows) return { faults = rows, idle = all.idle } end
+      return setmetatable(all.faults, results.printed(kind, data))
    end
    return results.as(kind, all and all[kind], message, name)
 end

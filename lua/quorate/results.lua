@@ -40,12 +40,25 @@ function results.to_json(result)
    return json_of(result)
 end
 
+--- The method `details` of a report: its text, with the statistics and rows that `print` leaves out.
+function results.details(report)
+   arguments.need(type(report) == "table" and (getmetatable(report) or {}).kind,
+      "details is called with a colon, as result:details()")
+   local metatable = getmetatable(report)
+   return core.report_details(metatable.kind, metatable.data(report))
+end
+
+--- A metatable for reports of a kind. Its function `data` returns what the core gets of a report.
+function results.printed(kind, data)
+   local metatable = { kind = kind, data = data or function(report) return report end }
+   metatable.__index = { to_json = results.to_json, details = results.details }
+   metatable.__tostring = function(report) return core.report_text(kind, metatable.data(report)) end
+   return metatable
+end
+
 --- The metatable of all reports of a kind.
 function results.kind(kind)
-   kinds[kind] = kinds[kind] or {
-      __tostring = function(report) return core.report_text(kind, report) end,
-      __index = { to_json = results.to_json },
-   }
+   kinds[kind] = kinds[kind] or results.printed(kind)
    return kinds[kind]
 end
 
@@ -81,10 +94,10 @@ function results.through(convert, value, message, name)
    return convert(value)
 end
 
-results.kind "committed".__tostring = function(report)
+results.kind "committed".data = function(report)
    local shown = arguments.copy(report)
    shown.answer = core.shown(report.answer) -- which may be any bytes
-   return core.report_text("committed", shown)
+   return shown
 end
 
 --- An operation that was executed, whatever its answer; or nil, message, name.
@@ -135,7 +148,7 @@ results.kind "transaction".__index = function(transaction, key)
    return field and found or key == "to_json" and results.to_json or nil
 end
 
-local Check = { to_json = results.to_json }
+local Check = { to_json = results.to_json, details = results.details }
 
 --- Default: the property that a replay's bug is known for, otherwise the first violated one.
 function Check:explain(name)

@@ -8,7 +8,7 @@ local node = require "quorate.node"
 local plan = require "quorate.plan"
 local results = require "quorate.results"
 
-local Result = {}
+local Result = { details = results.details }
 
 --- A number for each run, in the order of the options and then of the seeds; nan: the run never reached it.
 function Result:column(name)
@@ -40,7 +40,7 @@ end
 local metatable = results.kind "sweep"
 metatable.__index = arguments.guard(Result)
 
-function metatable.__tostring(result)
+function metatable.data(result)
    local data = arguments.copy(result)
    data._sweep, data.points = nil, {}
    for i, point in ipairs(result.points) do
@@ -51,7 +51,7 @@ function metatable.__tostring(result)
       end
       data.points[i] = { options = point.options, medians = medians, missing = point.missing }
    end
-   return core.report_text("sweep", data)
+   return data
 end
 
 local is_fault = {} -- by the name of an axis; `delay` is also an option, which prevails

@@ -93,6 +93,7 @@ QRT_API qrt_status qrt_detector_of_mixture(qrt_detector **out, qrt_mixture *m, d
     options.threshold = threshold;
     qrt_status status = detector_new(DETECTOR_MIXTURE, &options, m->mixture, &inner, &m->handle.error);
     if (!status) *out = detector_wrap(inner);
+    if (!status && !mixture_can_suspect(m->mixture)) warning_set(MIXTURE_BLIND ": label one first");
     return handle_leave(&m->handle, status);
 }
 
@@ -305,6 +306,12 @@ QRT_API qrt_status qrt_mixture_score(qrt_mixture *m, const double *samples, size
     if (count && (!samples || !scores)) return handle_null(m, "samples and scores");
     ENTER(m);
     return handle_leave(&m->handle, mixture_score(m->mixture, samples, count, scores, &m->handle.error));
+}
+
+QRT_API qrt_status qrt_mixture_bic(qrt_mixture *m, const double *samples, size_t count, double *bic) {
+    if ((count && !samples) || !bic) return handle_null(m, "samples and bic");
+    ENTER(m);
+    return handle_leave(&m->handle, mixture_bic(m->mixture, samples, count, bic, &m->handle.error));
 }
 
 QRT_API qrt_status qrt_mixture_label(qrt_mixture *m, uint32_t component, bool failed) {

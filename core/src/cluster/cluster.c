@@ -382,9 +382,9 @@ static void describe_timeout(struct cluster *c, const struct condition *conditio
     } else if (condition->kind == CONDITION_LEADER && led && condition->except) {
         error_set(e, QRT_ETIMEOUT, "'%s' was not reached in time: n%u still leads", text,
                   cluster_number(c, condition->except));
-    } else if (condition->kind == CONDITION_LEADER && !led) {
+    } else if (condition->kind == CONDITION_LEADER && !cluster_leading(c)) {
         say_leader_missing(c, why, sizeof why);
-        error_set(e, QRT_ETIMEOUT, "'%s' was not reached in time; %s", text, why);
+        error_set(e, QRT_ETIMEOUT, "%s", why);
     } else if (condition->kind == CONDITION_REPLICATED && led) {
         error_set(e, QRT_ETIMEOUT, "'%s' was not reached in time: a voter is down, or a replica is still being built",
                   text);
@@ -454,6 +454,7 @@ qrt_status cluster_run(struct cluster *c, int64_t until, const char *text, int64
         return error_set(e, QRT_ECLOSED, "the cluster was closed while this call waited for it");
     if (s == QRT_ENOMEM) return cluster_spent(c, e);
     if (s == QRT_ETIMEOUT) describe_timeout(c, &condition, text, e);
+    if (s == QRT_ETIMEOUT) wait_limit_advise(c, until, e);
     return s;
 }
 

@@ -22,6 +22,13 @@ int64_t wait_limit_end(struct cluster *c, const struct condition *condition, int
     return p->until;
 }
 
+void wait_limit_advise(const struct cluster *c, int64_t until, struct error *e) {
+    if (!e || until == INT64_MAX) return;
+    struct error why = *e;
+    error_set(e, why.status, "%s; the wait ended at %.6g s: to wait longer, raise `timeout` (default: %g s)", why.text,
+              (double)until / 1e9, (double)c->config.options.timeout / 1e9);
+}
+
 void wait_limit_note(struct cluster *c, int status) {
     c->patience.seen = cluster_now(c);
     if (status != QRT_MORE) c->patience = (struct wait_limit){0};

@@ -8,6 +8,7 @@
 
 struct cluster;
 struct condition;
+struct error;
 
 #define PATIENCE_NS INT64_C(3600000000000)
 
@@ -20,3 +21,5 @@ struct wait_limit { /* zeroed: no wait is under way */
  * that return QRT_MORE. */
 int64_t wait_limit_end(struct cluster *c, const struct condition *condition, int64_t until);
 void wait_limit_note(struct cluster *c, int status); /* call after each slice of a wait */
+/* Adds to the error of a wait that has timed out when it ended, and how to wait longer. */
+void wait_limit_advise(const struct cluster *c, int64_t until, struct error *e);

@@ -12,7 +12,7 @@ import types
 import typing
 from collections.abc import Callable, Iterable, Mapping
 from pathlib import Path
-from typing import Any, NoReturn
+from typing import Any
 
 import quorate
 import quorate.types
@@ -57,15 +57,15 @@ class _Names(dict[str, Any]):
         raise KeyError(name)
 
 
-def explain(
+def explained(
     function: Callable[..., Any],
     shown: str,
     args: tuple[Any, ...],
     named: dict[str, Any],
     error: Exception,
-) -> NoReturn:
-    """Raises an error that names the wrong argument, and shows a correct call. If user code caused `error`,
-    raises it unchanged.
+) -> Exception:
+    """Returns an error that names the wrong argument, and shows a correct call. If user code caused `error`,
+    returns it unchanged.
     """
     signature = inspect.signature(function)
     by_name = [p.name for p in signature.parameters.values() if p.kind in _BY_NAME and p.name != "self"]
@@ -74,25 +74,30 @@ def explain(
     if isinstance(error, QuorateError):
         if _raised_in_library(error):
             error.args = (_completed(error, unknown, by_name, example),)
-        raise error
+        return error
     try:
         given = signature.bind(*args, **named).arguments
     except TypeError:  # Python's own message says what is missing or too much
         said = str(error).partition(". Did you mean")[0]
         meant = hint(unknown[0], by_name) if unknown and "unexpected keyword" in said else ""
         ending = example or f"; it takes: {shown}({', '.join(by_name + _keywords(signature, args))})"
-        raise WrongTypeError(_joined(said + meant, ending)) from None
+        return _caused(WrongTypeError(_joined(said + meant, ending)), None)
     for name, value, wanted in _annotated(function, given):
         if not _fits(value, wanted):
             message = f"{shown} takes {_describe(wanted)} as {name}, not {_show(value)}{example}"
-            raise WrongTypeError(message) from None
+            return _caused(WrongTypeError(message), None)
     if not _raised_in_library(error) or isinstance(error, AttributeError | LookupError | OSError):
-        raise error
+        return error
     if isinstance(error, OverflowError):
-        raise RangeError(f"{shown}: a number is out of range: {error}") from error
+        return _caused(RangeError(f"{shown}: a number is out of range: {error}"), error)
     if isinstance(error, TypeError):
-        raise WrongTypeError(f"{shown}: {error}") from error
-    raise ArgumentError(f"{shown}: {error}") from error
+        return _caused(WrongTypeError(f"{shown}: {error}"), error)
+    return _caused(ArgumentError(f"{shown}: {error}"), error)
+
+
+def _caused(error: Exception, cause: Exception | None) -> Exception:
+    error.__cause__ = cause
+    return error
 
 
 def _example(shown: str, args: tuple[Any, ...]) -> str:

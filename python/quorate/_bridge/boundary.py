@@ -3,6 +3,8 @@
 Arguments are not checked before a call, because that would cost more than many calls do. If a call fails with
 an error of Python or cffi, `arguments` compares its arguments with their annotations and names the first
 mismatch, and shows a correct call. An error that a user's callback raises passes through unchanged.
+
+The traceback of an expected error has one frame of the library, which IPython and pytest hide.
 """
 
 from __future__ import annotations
@@ -10,11 +12,12 @@ from __future__ import annotations
 import functools
 from collections.abc import Callable, Iterable
 from types import FunctionType, ModuleType
-from typing import Any, NoReturn
+from typing import Any
 
-from quorate.errors import OptionError, QuorateError, WrongTypeError
+from quorate.errors import InternalError, OptionError, QuorateError, WrongTypeError
 
 _BUILT_IN_ERRORS = (TypeError, ValueError, OverflowError, AttributeError, LookupError)
+_CAUGHT = (QuorateError, *_BUILT_IN_ERRORS)
 _UNWRAPPED = {"step", "lookup"}  # these check their own argument: a wrapper would double their cost
 _COROUTINE = 0x80  # inspect.CO_COROUTINE
 
@@ -54,10 +57,9 @@ def _wrapped(function: Callable[..., Any], shown: str) -> Callable[..., Any]:
         async def awaited(*args: Any, **named: Any) -> Any:
             try:
                 return await function(*args, **named)
-            except _BUILT_IN_ERRORS as error:
-                if _is_clear(error):
-                    raise
-                _explain(function, shown, args, named, error)
+            except _CAUGHT as error:
+                __tracebackhide__ = True
+                raise _for_user(function, shown, args, named, error)  # noqa: B904 - it has its cause
 
         return awaited
 
@@ -65,20 +67,26 @@ def _wrapped(function: Callable[..., Any], shown: str) -> Callable[..., Any]:
     def called(*args: Any, **named: Any) -> Any:
         try:
             return function(*args, **named)
-        except _BUILT_IN_ERRORS as error:
-            if _is_clear(error):
-                raise
-            _explain(function, shown, args, named, error)
+        except _CAUGHT as error:
+            __tracebackhide__ = True
+            raise _for_user(function, shown, args, named, error)  # noqa: B904
 
     return called
+
+
+def _for_user(function: Callable[..., Any], shown: str, args: Any, named: Any, error: Exception) -> Exception:
+    """The error to raise. An expected error loses the library's frames, down to the user's next frame."""
+    if isinstance(error, _BUILT_IN_ERRORS) and not _is_clear(error):
+        from quorate._bridge.arguments import explained  # imported late: it loads `inspect`, which is slow
+
+        error = explained(function, shown, args, named, error)
+    at = error.__traceback__ and error.__traceback__.tb_next  # raising adds the wrapper's frame again
+    if isinstance(error, QuorateError) and not isinstance(error, InternalError):
+        while at and at.tb_frame.f_globals.get("__name__", "").startswith("quorate._"):
+            at = at.tb_next
+    return error.with_traceback(at)
 
 
 def _is_clear(error: Exception) -> bool:
     """Whether it is an error of Quorate that is not about the form of the call."""
     return isinstance(error, QuorateError) and not isinstance(error, WrongTypeError | OptionError)
-
-
-def _explain(*failed: Any) -> NoReturn:
-    from quorate._bridge.arguments import explain  # imported late: it loads `inspect`, which is slow
-
-    explain(*failed)

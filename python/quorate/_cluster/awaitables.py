@@ -18,7 +18,7 @@ from quorate._cluster.locks import Locking
 from quorate._cluster.pending import Pending, all_committed
 from quorate._cluster.slips import of_cluster
 from quorate._cluster.workload import Workload
-from quorate.errors import QuorateError, WaitTimeout
+from quorate.errors import NoLeaderError, QuorateError, WaitTimeout
 
 if TYPE_CHECKING:
     from typing_extensions import Unpack
@@ -67,7 +67,7 @@ class AwaitableCluster:
         while not condition(self._cluster):
             now = self._cluster._now_ns()
             if now >= deadline:
-                raise WaitTimeout("the condition was not met in time")
+                raise self._cluster._not_met(deadline)
             await self._run(min(now + pause, deadline), ffi.NULL)
 
     async def step(self, count: int = 1) -> int:
@@ -89,9 +89,10 @@ class AwaitableCluster:
         condition = "leader" if other_than is None else f"leader != {c._id(other_than)}"
         try:
             await self._run(c._deadline(timeout), c_text(condition))
-        except WaitTimeout:
+        except WaitTimeout as error:
             if c.leader is not None:
                 raise
+            raise NoLeaderError(str(error)) from None
         return c._require_leader()
 
     async def propose(

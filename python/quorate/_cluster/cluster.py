@@ -334,7 +334,7 @@ class Cluster(Faults, Led, ClusterSlips):
             while not condition(self):
                 now = self._now_ns()
                 if now >= deadline:
-                    raise WaitTimeout("the condition was not met in time")
+                    raise self._not_met(deadline)
                 self._run(min(now + pause, deadline))
 
     def step(self, count: int = 1) -> int:
@@ -375,10 +375,10 @@ class Cluster(Faults, Led, ClusterSlips):
         while True:
             try:
                 self._run(deadline, c_text(condition))
-            except WaitTimeout:
+            except WaitTimeout as error:
                 if self.leader is not None:
                     raise
-                return self._require_leader()
+                raise NoLeaderError(str(error)) from None
             leader = self.leader  # a live leader may have stepped down since
             if leader is not None:
                 return leader
@@ -914,6 +914,12 @@ class Cluster(Faults, Led, ClusterSlips):
         if wait < 0:
             raise RangeError(f"a time to wait must not be negative: {seconds}")
         return min(self._now_ns() + wait, NEVER)
+
+    @staticmethod
+    def _not_met(deadline: int) -> WaitTimeout:
+        """The error of a wait for a user's function."""
+        ended = f"the wait ended at {deadline / 1e9:g} s: to wait longer, raise `timeout`"
+        return WaitTimeout(f"the condition was not met in time; {ended}")
 
     def _run_deadline(self, seconds: Seconds) -> int:
         """The end of a run that has no other condition, so its length must be finite."""

@@ -34,6 +34,13 @@ def _signature_stub(fields: list[Mapping[str, Any]]) -> Any:
     return eval(f"lambda {', '.join(words)}: None")
 
 
+def _timing(verb: Mapping[str, Any]) -> str:
+    """The line of a verb's help that says how to time it."""
+    ends = "; `for_` (how long)" * verb["ends"]
+    aims = '; `on` (at a moment, such as "send:KIND")' * verb["aims"]
+    return f"When: `at` (seconds from now), `after` or `every`{ends}{aims}."
+
+
 def _method(verb: Mapping[str, Any]) -> Any:
     """A method that passes its arguments to the core, which checks them."""
     name = verb["method"]
@@ -43,7 +50,7 @@ def _method(verb: Mapping[str, Any]) -> Any:
 
     fields = "\n".join(f"`{field['name']}`: {field['help']}" for field in verb["fields"])
     fault.__name__, fault.__qualname__ = name, f"Faults.{name}"
-    fault.__doc__ = f"{verb['help']}\n\n{fields}".strip()
+    fault.__doc__ = "\n\n".join(filter(None, (verb["help"], fields, _timing(verb))))
     fault.__wrapped__ = _signature_stub(verb["fields"])  # type: ignore[attr-defined]
     return fault
 

@@ -314,6 +314,7 @@ class MixtureDetector(Detector):
                 raise error_of(status, pointer if lib.qrt_last_status(pointer) < 0 else ffi.NULL)
         self._handle = Handle(place, lib.qrt_detector_free)
         self.kind, self.unit = "mixture", unit
+        warn()
 
     def observe_sample(self, time: Time, sample: Sequence[float]) -> None:
         """Reports a sample: a vector with one number for each dimension of the mixture."""

@@ -6,7 +6,7 @@ import math
 from typing import Any
 
 from quorate._bridge.arrays import InputArray, OutputArray
-from quorate._bridge.ffi import Handle, bytes_at, c_text, ffi, lib
+from quorate._bridge.ffi import Handle, bytes_at, c_text, ffi, lib, warn
 from quorate._results.display import html_table
 from quorate.errors import ArgumentError, WrongTypeError
 
@@ -87,7 +87,7 @@ class GaussianMixture:
         seed: int = 0,
     ) -> GaussianMixture:
         """Fits the mixture by expectation maximisation, and returns it. Starts from the present parameters if
-        there are any, otherwise from k-means.
+        there are any, otherwise from k-means. Warns if a component loses its weight on the way from them.
         """
         given, count = self._rows(samples)
         self._handle.call(
@@ -99,6 +99,7 @@ class GaussianMixture:
             iterations,
             seed,
         )
+        warn()
         return self
 
     def _info(self) -> Any:
@@ -129,6 +130,21 @@ class GaussianMixture:
         diagonal = (self.components, self.dimensions)
         shape = diagonal if self.covariance == "diag" else (*diagonal, self.dimensions)
         return self._array("covariances", shape)
+
+    @property
+    def weights_(self) -> Any:
+        """`weights` as in scikit-learn: a NumPy array, or a list if NumPy is not installed."""
+        return _readable(self.weights)
+
+    @property
+    def means_(self) -> Any:
+        """`means` in the form of `weights_`."""
+        return _readable(self.means)
+
+    @property
+    def covariances_(self) -> Any:
+        """`covariances` in the form of `weights_`."""
+        return _readable(self.covariances)
 
     @property
     def log_likelihood(self) -> float:
@@ -168,6 +184,13 @@ class GaussianMixture:
         self._handle.call(lib.qrt_mixture_score, given.pointer, count, made.pointer)
         return made.result()
 
+    def bic(self, samples: Any) -> float:
+        """The Bayesian information criterion on these samples. The mixture with the lowest is the best."""
+        given, count = self._rows(samples)
+        place = ffi.new("double *")
+        self._handle.call(lib.qrt_mixture_bic, given.pointer, count, place)
+        return float(place[0])
+
     def label(self, component: int, failed: bool = True) -> None:
         """Labels a component as one that describes failed nodes, or healthy ones."""
         self._handle.call(lib.qrt_mixture_label, max(0, component), _flag(failed))
@@ -194,6 +217,14 @@ class GaussianMixture:
         made = OutputArray("d", count)
         self._handle.call(lib.qrt_mixture_failure, given.pointer, count, made.pointer)
         return made.result()
+
+
+def _readable(view: memoryview) -> Any:
+    try:
+        import numpy
+    except ImportError:
+        return view.tolist()
+    return numpy.asarray(view)
 
 
 def _flag(label: Any) -> bool:

@@ -9,7 +9,7 @@ from typing import Any
 from quorate._bridge.extras import need
 from quorate._bridge.ffi import c_text, lib, library_text, text_at
 from quorate._bridge.hinted import Hinted
-from quorate._results.display import Result, html_table, report_html, report_text, text_table
+from quorate._results.display import Printed, Result, table_data
 
 
 def _cell(value: object) -> object:
@@ -19,8 +19,10 @@ def _cell(value: object) -> object:
     return "" if value is None else value
 
 
-class Table(list[dict[str, Any]], Result):
-    """A list of dicts that prints as a table of some of their fields."""
+class Table(list[dict[str, Any]], Printed):
+    """A list of dicts that prints as a table of some of their fields. A long table is shortened."""
+
+    _kind = "table"
 
     def __init__(self, rows: list[dict[str, Any]], header: tuple[str, ...]) -> None:
         super().__init__(rows)
@@ -39,14 +41,11 @@ class Table(list[dict[str, Any]], Result):
     def _cells(self) -> list[list[object]]:
         return [[_cell(row.get(h)) for h in self._header] for row in self]
 
-    def __str__(self) -> str:
-        return text_table(self._cells(), self._header)
+    def _data(self) -> Any:
+        return table_data(self._cells(), self._header)
 
     def __repr__(self) -> str:
         return str(self)
-
-    def _repr_html_(self) -> str:
-        return html_table(self._cells(), self._header)
 
     def __getitem__(self, which: Any) -> Any:
         """A row by its number or by its name."""
@@ -77,19 +76,13 @@ class Intervals(Table, Hinted):
 
     def __init__(self, rows: list[dict[str, Any]], kind: str, missing: str = "", idle: Any = None) -> None:
         super().__init__(rows, ())
-        self._kind, self._idle = kind, idle
         self._instead = "" if rows else missing
+        self._kind, self._idle = "text" if self._instead else kind, idle
 
     def _data(self) -> Any:
-        return {"faults": self, "idle": self._idle} if self._idle else self
-
-    def __str__(self) -> str:
-        return self._instead or report_text(self._kind, self._data())
-
-    def _repr_html_(self) -> str:
         if self._instead:
-            return report_html("text", {"text": self._instead})
-        return report_html(self._kind, self._data())
+            return {"text": self._instead}
+        return {"faults": self, "idle": self._idle} if self._idle else self
 
 
 class Measures(dict[str, float | None], Result):

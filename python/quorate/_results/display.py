@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import json
 from collections.abc import Iterable, Mapping, Sequence
-from typing import Any, ClassVar, TypeVar, cast
+from typing import Any, TypeVar, cast
 
 from quorate._bridge.ffi import lib, library_text, shown
 from quorate._bridge.hinted import Hinted
@@ -16,6 +16,11 @@ _INFINITY = float("inf")
 def report_text(kind: str, report: object) -> str:
     """The text that ``print`` shows for a report of that kind."""
     return library_text(lib.qrt_report_text(kind.encode(), _json(report)))
+
+
+def report_details(kind: str, report: object) -> str:
+    """The same with its details, and with every row."""
+    return library_text(lib.qrt_report_details(kind.encode(), _json(report)))
 
 
 def report_html(kind: str, report: object) -> str:
@@ -65,13 +70,31 @@ def _json_data(value: Any) -> Any:
     return str(value)
 
 
-class Report(Result, Hinted):
+class Printed(Result):
+    """A result that the core formats as a report of its `_kind`."""
+
+    _kind: str
+
+    def _data(self) -> Any:
+        """The data that the core formats."""
+        return vars(self)
+
+    def details(self) -> str:
+        """Its text, with the statistics and rows that ``print`` leaves out."""
+        return report_details(self._kind, self._data())
+
+    def __str__(self) -> str:
+        return report_text(self._kind, self._data())
+
+    def _repr_html_(self) -> str:
+        return report_html(self._kind, self._data())
+
+
+class Report(Printed, Hinted):
     """The base of result dataclasses. The core formats each as a report of its `kind`.
 
     A field that the core adds to the report becomes an attribute without any change here.
     """
-
-    _kind: ClassVar[str]
 
     def __init_subclass__(cls, kind: str = "") -> None:
         cls._kind = kind or cls._kind  # a user's subclass prints as its base does
@@ -84,28 +107,19 @@ class Report(Result, Hinted):
         vars(made).update((name, value) for name, value in report.items() if name not in names)
         return made
 
-    def _data(self) -> Mapping[str, Any]:
-        """The data that the core formats."""
-        return vars(self)
-
-    def __str__(self) -> str:
-        return report_text(self._kind, self._data())
-
-    def _repr_html_(self) -> str:
-        return report_html(self._kind, self._data())
-
 
 def text_table(rows: Iterable[Sequence[object]], header: Sequence[str] = ()) -> str:
     """Formats a table: columns are padded and two spaces apart, numbers are aligned to the right."""
-    return report_text("table", _table(rows, header))
+    return report_details("table", table_data(rows, header))
 
 
 def html_table(rows: Iterable[Sequence[object]], header: Sequence[str], caption: str = "") -> str:
     """Formats a table as HTML for a notebook."""
-    return report_html("table", {"title": caption, **_table(rows, header)})
+    return report_html("table", {"title": caption, **table_data(rows, header)})
 
 
-def _table(rows: Iterable[Sequence[object]], header: Sequence[str]) -> dict[str, Any]:
+def table_data(rows: Iterable[Sequence[object]], header: Sequence[str]) -> dict[str, Any]:
+    """A report of the kind "table"."""
     return {"header": list(header), "rows": [[_cell(cell) for cell in row] for row in rows]}
 
 

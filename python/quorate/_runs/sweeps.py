@@ -25,7 +25,7 @@ from quorate._cluster.cluster import Cluster
 from quorate._cluster.plan import Plan, plain
 from quorate._cluster.workload import Workload
 from quorate._results.catalogue import verbs
-from quorate._results.display import Result, report_html, report_text
+from quorate._results.display import Printed, report_text
 from quorate._results.plot_axes import axes_for
 from quorate._runs.campaigns import list_plan
 from quorate._runs.executors import ranges, spread
@@ -191,7 +191,7 @@ class Rows:
             handle.call(lib.qrt_sweep_enter, run.pointer, values.pointer, values.count)
 
 
-class SweepResult(Result, Hinted, metaclass=HintedClass):
+class SweepResult(Printed, Hinted, metaclass=HintedClass):
     """What a sweep measured: one row for each run, in the order of the options and then of the seeds.
 
     ``result["leaderless"]`` is a column. ``result.median("leaderless")`` has one number for each combination
@@ -201,6 +201,7 @@ class SweepResult(Result, Hinted, metaclass=HintedClass):
     """
 
     _owner = "SweepResult"
+    _kind = "sweep"
 
     def __init__(self, handle: Handle) -> None:
         self._handle = handle
@@ -275,8 +276,10 @@ class SweepResult(Result, Hinted, metaclass=HintedClass):
         """Lower and upper end of the medians' 95 % intervals (nan for fewer than 6 seeds)."""
         return self._grid(name, 1), self._grid(name, 2)
 
-    def to_pandas(self) -> pandas.DataFrame:
-        """One row for each run: its options as categories of text, its seed, and its measures."""
+    def to_pandas(self, *, numeric: bool = False) -> pandas.DataFrame:
+        """One row for each run: its options as categories of text, its seed, and its measures. With
+        `numeric`, an axis of numbers or times has numbers, with times in seconds.
+        """
         need("pandas")
         import numpy
         import pandas
@@ -285,10 +288,14 @@ class SweepResult(Result, Hinted, metaclass=HintedClass):
         categorical: Any = pandas.Categorical
         rows = numpy.array(self._rows, dtype=int)
         together = self.report["rows"]  # rows that have the same value
-        for name, values in self.over.items():
+        for axis in self.report["over"]:
+            name, values = axis["name"], axis["values"]
             together //= len(values)
             codes = rows // together % len(values)
-            frame[name] = categorical.from_codes(codes, values, ordered=True)
+            if numeric and "numbers" in axis:
+                frame[name] = numpy.array(axis["numbers"])[codes]
+            else:
+                frame[name] = categorical.from_codes(codes, values, ordered=True)
         frame["seed"] = rows % len(self.seeds) + self.seeds.start
         frame.update({name: self[name] for name in self.columns})
         made: pandas.DataFrame = pandas.DataFrame(frame)
@@ -334,14 +341,11 @@ class SweepResult(Result, Hinted, metaclass=HintedClass):
         draw_heatmap(self, ax, name)
         return ax
 
-    def __str__(self) -> str:
-        return report_text("sweep", self.report)
+    def _data(self) -> Any:
+        return self.report
 
     def __repr__(self) -> str:
         return f"<SweepResult of {len(self)} runs over {', '.join(self.over) or 'nothing'}; hash {self.hash}>"
-
-    def _repr_html_(self) -> str:
-        return report_html("sweep", self.report)
 
 
 def sweep(

@@ -55,6 +55,13 @@ static qrt_status read_word(struct health_config *c, const char *word, struct er
                      option_hint(text, metric_names, METRICS, "; there are processor, memory, queue, disk"));
 }
 
+static void warn_of_share(enum metric metric, const char *what, double share) {
+    if (metric <= METRIC_MEMORY && share > 1)
+        warning_set("the detector's %s for the %s is %.3g, which no node reaches: this metric is a share from 0 to 1. "
+                    "Divide per cent by 100",
+                    what, metric_names[metric], share);
+}
+
 qrt_status health_limits(struct health_config *c, const char *text, struct error *e) {
     char word[WORD_MAX];
     size_t words = 0;
@@ -67,6 +74,8 @@ qrt_status health_limits(struct health_config *c, const char *text, struct error
         words++;
         if (read_word(c, word, e)) return e->status;
     }
+    for (enum metric m = 0; m < METRICS; m++)
+        if (c->limits[m].alpha >= 0) warn_of_share(m, "limit", c->limits[m].beta);
     return words ? QRT_OK
                  : error_set(e, QRT_EINVAL, "detector_limits names no metric: write processor=0.9, for example");
 }
@@ -82,18 +91,18 @@ static const char standard[] =
 
 qrt_status health_mixture(struct health_config *c, const char *json, struct error *e) {
     struct mixture *m;
-    bool failed = false;
     snprintf(c->mixture, sizeof c->mixture, "%s", *json ? json : standard);
     qrt_status status = mixture_parse(bytes_text(c->mixture), &m, e);
     if (status) return status;
-    for (uint32_t k = 0; k < m->components; k++) failed |= mixture_failed(m, k);
     if (m->dimensions > METRICS)
         status = error_set(e, QRT_EINVAL,
                            "the mixture has %u dimensions, and a heartbeat 4 metrics: processor, memory, queue, disk",
                            m->dimensions);
-    else if (!failed)
-        status = error_set(e, QRT_EINVAL,
-                           "no component of the mixture is labelled failed, so it would never suspect a node");
+    else if (!mixture_can_suspect(m))
+        status = error_set(e, QRT_EINVAL, MIXTURE_BLIND);
+    for (uint32_t i = 0; !status && i < m->components * m->dimensions; i++)
+        if (mixture_failed(m, i / m->dimensions))
+            warn_of_share(i % m->dimensions, "mean of failed nodes", mixture_means(m)[i]);
     c->dimensions = m->dimensions;
     mixture_free(&m);
     return status;

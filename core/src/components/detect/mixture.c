@@ -226,6 +226,22 @@ qrt_status mixture_score(const struct mixture *m, const double *samples, size_t 
     return status;
 }
 
+qrt_status mixture_bic(const struct mixture *m, const double *samples, size_t count, double *bic, struct error *e) {
+    double logs[MIXTURE_COMPONENTS_MAX];
+    if (!count) return error_set(e, QRT_EINVAL, "the criterion needs at least one sample");
+    qrt_status status = ready_validate(m, samples, count, e);
+    uint32_t d = m->dimensions, parameters = m->components * (1 + d + (m->diagonal ? d : d * (d + 1) / 2)) - 1;
+    *bic = parameters * real_log((double)count);
+    for (size_t i = 0; !status && i < count; i++) *bic -= 2 * mixture_logs(m, samples + i * d, logs);
+    return status;
+}
+
+bool mixture_can_suspect(const struct mixture *m) {
+    for (uint32_t k = 0; k < m->components; k++)
+        if (mixture_failed(m, k)) return true;
+    return false;
+}
+
 qrt_status mixture_label(struct mixture *m, uint32_t component, bool failed, struct error *e) {
     if (component >= m->components)
         return error_set(e, QRT_ERANGE, "there is no component %u: the mixture has %u, numbered from 0", component,

@@ -52,6 +52,8 @@ qrt_status mixture_train(struct mixture *m, const double *samples, size_t count,
 
 /* The log-density of each sample. `scores` must not overlap the other arguments. */
 qrt_status mixture_score(const struct mixture *m, const double *samples, size_t count, double *scores, struct error *e);
+/* The Bayesian information criterion: free parameters x log(count) - 2 x log-likelihood. */
+qrt_status mixture_bic(const struct mixture *m, const double *samples, size_t count, double *bic, struct error *e);
 /* Labels a component; then the probability of failure of each sample. */
 qrt_status mixture_label(struct mixture *m, uint32_t component, bool failed, struct error *e);
 /* Labels each component failed when most of the responsibility it takes is for samples flagged failed. */
@@ -73,4 +75,6 @@ double *mixture_weights(const struct mixture *m);
 double *mixture_means(const struct mixture *m);
 double *mixture_covariances(const struct mixture *m);
 bool mixture_failed(const struct mixture *m, uint32_t component);
+bool mixture_can_suspect(const struct mixture *m); /* false: MIXTURE_BLIND */
+#define MIXTURE_BLIND "no component of the mixture is labelled failed, so it would never suspect a node"
 uint64_t mixture_fingerprint(const struct mixture *m);

@@ -193,6 +193,16 @@ static qrt_status fit_validate(const struct mixture *m, const double *samples, s
     return samples_validate(samples, count, m->dimensions, "sample", e);
 }
 
+/* A component that starts far from all samples gets no sample, and never moves to them. */
+static void warn_of_empty(const struct mixture *m, size_t count) {
+    uint32_t empty = 0;
+    for (uint32_t k = 0; k < m->components; k++) empty += mixture_weights(m)[k] * (double)count < 0.5;
+    if (empty)
+        warning_set("the fit left %u of %u components without weight, because it began at the earlier parameters: "
+                    "fit a new mixture to these samples",
+                    empty, m->components);
+}
+
 qrt_status mixture_train(struct mixture *m, const double *samples, size_t count, const struct mixture_fit *fit,
                          struct error *e) {
     qrt_status status = fit_validate(m, samples, count, fit, e);
@@ -201,6 +211,7 @@ qrt_status mixture_train(struct mixture *m, const double *samples, size_t count,
     struct mixture *trial = mixture_clone(m);
     double *responsibilities = mem_alloc(count * m->components * sizeof *responsibilities);
     status = train(trial, &data, fit, responsibilities, e);
+    if (!status && m->fitted) warn_of_empty(trial, count);
     if (!status) mixture_assign(m, trial);
     free(responsibilities);
     mixture_free(&trial);

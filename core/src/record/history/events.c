@@ -461,6 +461,7 @@ static qrt_status completion_take(struct events *s, const struct edn_reader *r, 
     int64_t time;
     bool tells = op->outcome == HISTORY_OK || (op->outcome == HISTORY_UNKNOWN && op->function == HISTORY_TRANSACTION);
     qrt_status status = tells ? answer_take(s, r, v, op, e) : QRT_OK;
+    if (status == QRT_OK && !op->key.data) status = text_keep(s, r, &v->key, &op->key, op, HISTORY_KEY, e);
     if (status == QRT_OK) status = stale_take(r, v, op, e);
     if (status == QRT_OK) status = time_take(s, r, v, at->position, &time, e);
     if (status != QRT_OK) return status;

@@ -8,6 +8,8 @@
 #include "base/text.h"
 #include "base/unicode.h"
 
+enum { ROWS_MOST = 200, ROWS_AT_ENDS = 20 }; /* a longer table keeps so many rows at each end */
+
 static void put(struct sheet *s, const char *text) {
     buffer_append(s->out, text, strlen(text));
 }
@@ -20,6 +22,15 @@ static char *printed(const char *format, va_list args) {
     text_print(text, (size_t)length + 1, format, again);
     va_end(again);
     return text;
+}
+
+/* Colours that are legible on light and dark pages. */
+static const char *colour_of(const char *cell) {
+    static const char *const colours[][2] = {
+        {"ok", "#2e8b57"}, {"violated", "#c0392b"}, {"unknown", "#b7791f"}, {"leader", "#2e8b57"}, {"down", "#c0392b"}};
+    for (size_t i = 0; i < sizeof colours / sizeof *colours; i++)
+        if (!strcmp(cell, colours[i][0])) return colours[i][1];
+    return NULL;
 }
 
 /* --- Lines --- */
@@ -53,6 +64,48 @@ void sheet_line(struct sheet *s, const char *format, ...) {
     free(text);
 }
 
+void sheet_headline(struct sheet *s, const char *verdict, const char *format, ...) {
+    va_list args;
+    va_start(args, format);
+    char *text = printed(format, args);
+    va_end(args);
+    if (s->html) {
+        const char *colour = colour_of(verdict);
+        buffer_printf(s->out, "<p><b style='color:%s'>", colour ? colour : "inherit");
+        unicode_show_xml(s->out, text);
+        put(s, "</b>");
+        s->paragraph = true;
+    } else {
+        sheet_line(s, "%s", text);
+    }
+    free(text);
+}
+
+void sheet_gap(struct sheet *s) {
+    close_paragraph(s);
+    if (!s->html && s->out->size) put(s, "\n");
+}
+
+static void close_details(struct sheet *s) {
+    close_paragraph(s);
+    if (s->folded) put(s, "</details>");
+    s->folded = false;
+}
+
+bool sheet_details(struct sheet *s, const char *title) {
+    if (s->html) {
+        close_details(s);
+        put(s, "<details><summary>");
+        unicode_show_xml(s->out, title);
+        put(s, "</summary>");
+        s->folded = true;
+    } else if (s->whole) {
+        sheet_gap(s);
+        sheet_line(s, "%s", title);
+    }
+    return s->html || s->whole;
+}
+
 /* --- Tables --- */
 
 void sheet_table(struct sheet *s, size_t columns) {
@@ -70,9 +123,9 @@ void sheet_cell(struct sheet *s, const char *format, ...) {
     free(text);
 }
 
-/* Whether a cell is empty or a number, with or without a unit. */
+/* Whether a cell is empty, left out or a number, with or without a unit. */
 static bool is_figure(const char *cell) {
-    if (!*cell) return true;
+    if (!*cell || !strcmp(cell, "...")) return true;
     char *end;
     if (!text_is_digit(cell[*cell == '-'])) return false;
     text_real(cell, &end);
@@ -122,15 +175,6 @@ static void put_rows(struct sheet *s, const struct column *columns) {
     }
 }
 
-/* Colours that are legible on light and dark pages. */
-static const char *colour_of(const char *cell) {
-    static const char *const colours[][2] = {
-        {"ok", "#2e8b57"}, {"violated", "#c0392b"}, {"unknown", "#b7791f"}, {"leader", "#2e8b57"}, {"down", "#c0392b"}};
-    for (size_t i = 0; i < sizeof colours / sizeof *colours; i++)
-        if (!strcmp(cell, colours[i][0])) return colours[i][1];
-    return NULL;
-}
-
 static void put_html(struct sheet *s, bool header) {
     const char *cell = (const char *)s->cells.data, *end = cell + s->cells.size;
     close_paragraph(s);
@@ -147,19 +191,39 @@ static void put_html(struct sheet *s, bool header) {
     put(s, "</table>");
 }
 
+/* Replaces the rows from `first` up to `after` by one row of dots. */
+static void leave_out(struct sheet *s, size_t first, size_t after) {
+    const char *cell = (const char *)s->cells.data, *end = cell + s->cells.size;
+    struct buffer kept = {0};
+    for (size_t i = 0; cell < end; i++, cell += strlen(cell) + 1) {
+        size_t row = i / s->columns;
+        if (row < first || row >= after) buffer_append(&kept, cell, strlen(cell) + 1);
+        if (row == first) buffer_append(&kept, "...", sizeof "...");
+    }
+    buffer_free(&s->cells);
+    s->cells = kept;
+}
+
 void sheet_table_end(struct sheet *s, bool header) {
     if (!s->columns || !s->cells.size) return;
+    size_t cells = 0;
+    for (size_t i = 0; i < s->cells.size; i++) cells += !s->cells.data[i];
+    size_t rows = (cells + s->columns - 1) / s->columns - header;
+    bool shortened = rows > ROWS_MOST && !s->whole;
+    if (shortened) leave_out(s, (size_t)header + ROWS_AT_ENDS, header + rows - ROWS_AT_ENDS);
     if (s->html) {
         put_html(s, header);
-        return;
+    } else {
+        struct column *columns = mem_zero(s->columns, sizeof *columns);
+        measure(s, columns, header);
+        put_rows(s, columns);
+        free(columns);
     }
-    struct column *columns = mem_zero(s->columns, sizeof *columns);
-    measure(s, columns, header);
-    put_rows(s, columns);
-    free(columns);
+    if (shortened)
+        sheet_line(s, "%d of %zu rows are shown%s", 2 * ROWS_AT_ENDS, rows, s->html ? "" : "; details() has them all");
 }
 
 void sheet_end(struct sheet *s) {
-    close_paragraph(s);
+    close_details(s);
     buffer_free(&s->cells);
 }
