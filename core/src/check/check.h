@@ -19,6 +19,7 @@ struct counterpart {
     uint16_t node, peer;
     uint8_t detail;
     bool other; /* its value differs from that of the violating event */
+    uint64_t link;
 };
 
 /* Who has judged a property. A list of verdicts has them in this order. */

@@ -155,6 +155,7 @@ static bool is_missing(const struct write *w) {
 static void violate(struct judge *j, size_t property, const struct write *w, const char *does, const char *why) {
     struct counterpart made = against(KIND(VERSION), w->node, w->counter, w->key);
     made.detail = VERSION_WRITTEN;
+    made.link = w->actor;
     judge_violate(j, property, made, "n%u %s the write that n%u made at %.6g s%s", j->event->node, does, w->node,
                   (double)w->time / 1e9, why);
 }
@@ -166,9 +167,10 @@ static void judge_loss(struct judge *j, const struct write *w, bool excused, con
 
 static void on_written(struct versioned *c, struct judge *j, const qrt_event *e) {
     const struct actor *a = item_of(&c->actors, hash_fold(e->index, e->link));
+    struct counterpart same = {KIND(VERSION), e->term, e->index, .link = e->link, .detail = VERSION_WRITTEN};
     judge_count(j, UNIQUE_DOTS);
     if (e->term <= a->acknowledged)
-        judge_violate(j, UNIQUE_DOTS, (struct counterpart){0},
+        judge_violate(j, UNIQUE_DOTS, same,
                       "n%u gives a write the number %" PRIu64 ", although its actor had reached %" PRIu64
                       " in this key",
                       e->node, e->term, a->acknowledged);

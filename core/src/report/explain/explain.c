@@ -1,5 +1,6 @@
 #include "report/explain/explain.h"
 
+#include "report/explain/between.h"
 #include "report/explain/quorums.h"
 
 /* Kinds whose index covers all entries up to it. The index of other kinds names one entry. */
@@ -14,7 +15,7 @@ static bool fits(const struct counterpart *c, const qrt_event *bad, const qrt_ev
     if (e->kind == QRT_KIND_ROLE && e->detail != QRT_ROLE_LEADER) return false;
     if ((c->node && e->node != c->node) || (c->peer && e->peer != c->peer)) return false;
     if ((c->term && e->term != c->term) || (c->detail && e->detail != c->detail)) return false;
-    if (c->value && e->value != c->value) return false;
+    if ((c->value && e->value != c->value) || (c->link && e->link != c->link)) return false;
     if (c->other && (!e->value || e->value == bad->value)) return false;
     if (numbered && e->index != bad->index) return false;
     return REACHING & kind ? e->index >= c->index : !c->index || e->index == c->index;
@@ -34,10 +35,8 @@ static const qrt_event *search(const struct trace *t, const struct property *p, 
     return best;
 }
 
-static void point_fill(struct explain_point *p, uint64_t number, const qrt_event *e) {
-    p->number = number;
-    p->time = e->time;
-    p->node = e->node;
+void explain_point_fill(struct explain_point *p, uint64_t number, const qrt_event *e) {
+    *p = (struct explain_point){number, e->time, e->node};
     explain_event(e, p->says, sizeof p->says);
 }
 
@@ -52,8 +51,9 @@ void explain_violation(const struct trace *t, const struct property *p, struct e
     if (!bad) return;
     uint64_t number;
     const qrt_event *against = search(t, p, &number);
-    point_fill(&out->event, p->event, bad);
+    explain_point_fill(&out->event, p->event, bad);
     if (!against) return;
-    point_fill(&out->against, number, against);
+    explain_point_fill(&out->against, number, against);
     explain_quorums(t, bad, against, out);
+    explain_between(t, p->against.index, out);
 }

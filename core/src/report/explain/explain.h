@@ -8,12 +8,14 @@
 
 #define EXPLAIN_NONE UINT64_MAX
 #define EXPLAIN_SAYS_MAX 256
+#define EXPLAIN_BETWEEN_MAX 4
 
 struct explain_point {
     uint64_t number; /* the event's number in the trace, or the operation's in a history; EXPLAIN_NONE: absent */
     int64_t time;
     uint16_t node;               /* above QRT_CLIENT: a client */
     char says[EXPLAIN_SAYS_MAX]; /* "n2 votes for n3 in term 4" */
+    char shows[80]; /* what the printed list adds to that: "; it has no entry 7" */
 };
 
 enum explain_quorums {
@@ -32,9 +34,13 @@ struct explanation {
     struct explain_point act;     /* where the injected bug took effect, if that is known */
     enum explain_quorums quorums;
     uint16_t shared;
+    uint64_t joins[2]; /* the events by which that node joined each quorum, or EXPLAIN_NONE */
     char members[EXPLAIN_SAYS_MAX]; /* the members of both quorums, and the nodes in both */
+    struct explain_point between[EXPLAIN_BETWEEN_MAX]; /* further events, which between.c chooses */
+    size_t between_count;
 };
 
+void explain_point_fill(struct explain_point *p, uint64_t number, const qrt_event *e);
 /* p is a property that was violated in the run of that trace. */
 void explain_violation(const struct trace *t, const struct property *p, struct explanation *out);
 /* The return that no order explains, and the operation that had shown something else before. */
@@ -45,7 +51,7 @@ void explain_returns(const struct trace *t, struct explanation *x);
  * violated. */
 void explain_operation(const struct trace *t, const struct history *h, size_t operation, const char *property,
                        const char *rule, const char *sentence, struct explanation *out);
-/* Prints at most ten lines, each with its newline. */
+/* Prints at most ten lines, each with its newline: the violation, then its events in the order of time. */
 void explain_print(const struct explanation *x, struct buffer *out);
 /* "n2 votes for n3 in term 4". */
 void explain_event(const qrt_event *e, char *out, size_t size);

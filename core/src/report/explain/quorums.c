@@ -44,6 +44,14 @@ static bool side_fill(const struct trace *t, uint64_t end, uint16_t group, struc
     return false;
 }
 
+static uint64_t side_joined(const struct trace *t, uint64_t end, uint16_t group, const struct side *s, uint16_t node) {
+    for (uint64_t i = trace_first(t); i < end; i++) {
+        const qrt_event *e = trace_at(t, i);
+        if (e->node == node && e->group == group && side_fits(s, e)) return i;
+    }
+    return EXPLAIN_NONE;
+}
+
 static uint16_t leader_of(const struct trace *t, uint64_t term, uint16_t group) {
     for (uint64_t i = t->count; i-- > trace_first(t);) {
         const qrt_event *e = trace_at(t, i);
@@ -137,6 +145,7 @@ void explain_quorums(const struct trace *t, const qrt_event *bad, const qrt_even
         x->quorums = EXPLAIN_SHARED;
         x->shared = i;
     }
+    for (size_t i = 0; i < 2; i++) x->joins[i] = side_joined(t, end, bad->group, &s[i], x->shared);
     say_side(&s[0], &text);
     buffer_printf(&text, "; ");
     say_side(&s[1], &text);

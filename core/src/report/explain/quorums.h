@@ -4,5 +4,5 @@
 
 #include "report/explain/explain.h"
 
-/* Fills in quorums, shared and members, where both quorums are known. */
+/* Fills in quorums, shared, joins and members, where both quorums are known. */
 void explain_quorums(const struct trace *t, const qrt_event *bad, const qrt_event *against, struct explanation *x);

@@ -68,8 +68,7 @@ static void say_index(const char *does, const qrt_event *e, char *out, size_t si
 static void say_start(const qrt_event *e, char *out, size_t size) {
     static const char *const with[] = {"", "for the first time", "with what was durable", "with an empty disk",
                                        "with a part of its data"};
-    text_format(out, size, "starts %s: term %" PRIu64 ", log up to index %" PRIu64,
-                e->detail <= QRT_START_DAMAGED ? with[e->detail] : "", e->term, e->index);
+    text_format(out, size, "starts %s", e->detail <= QRT_START_DAMAGED ? with[e->detail] : "");
 }
 
 /* A leader counts itself. */
@@ -82,18 +81,29 @@ static void say_ack(const qrt_event *e, char *out, size_t size) {
                     name_of(e->peer, peer), e->term, e->index);
 }
 
-static const char *version_words(uint8_t detail) {
-    switch (detail) {
-    case VERSION_WRITTEN: return "makes a write";
-    case VERSION_DELETED: return "deletes a key";
-    case VERSION_ACKNOWLEDGED: return "acknowledges a write";
-    case VERSION_HELD: return "stores a write";
-    case VERSION_RECOVERED: return "has read its disk";
-    case VERSION_CARRIED: return "answers a read that has a context";
+/* A write is named by the beginning of its id. */
+static void say_version(const qrt_event *e, char *out, size_t size) {
+    unsigned id = (unsigned)(e->value >> 48);
+    switch (e->detail) {
+    case VERSION_WRITTEN: text_format(out, size, "makes the write %04x, with the number %" PRIu64, id, e->term); break;
+    case VERSION_DELETED: text_format(out, size, "deletes the key, with the number %" PRIu64, e->term); break;
+    case VERSION_ACKNOWLEDGED: text_format(out, size, "acknowledges the write %04x", id); break;
+    case VERSION_HELD: text_format(out, size, "stores the write %04x", id); break;
+    case VERSION_RECOVERED: text_format(out, size, "has read its disk"); break;
+    case VERSION_CARRIED:
+        text_format(out, size, "answers a read whose client has seen the writes up to number %" PRIu64, e->term);
+        break;
     case VERSION_DROPPED:
-    case VERSION_HANDED_OFF: return "drops a write";
-    default: return "changes what it knows of a key";
+    case VERSION_HANDED_OFF: text_format(out, size, "drops the write %04x", id); break;
+    default: text_format(out, size, "changes what it knows of a key"); break;
     }
+}
+
+static void say_lock(const qrt_event *e, char *out, size_t size) {
+    static const char *const does[] = {"has a lock", "gets the lock", "renews the lock", "releases the lock", "writes"};
+    size_t at = text_format(out, size, "%s with token %" PRIu64, does[e->detail <= QRT_LOCK_WROTE ? e->detail : 0], e->term);
+    if (e->detail == QRT_LOCK_GRANTED || e->detail == QRT_LOCK_RENEWED)
+        text_format(out + at, size - at, ", until %.6f s", (double)e->link / 1e9);
 }
 
 static void say_kind(const qrt_event *e, char *out, size_t size) {
@@ -101,6 +111,9 @@ static void say_kind(const qrt_event *e, char *out, size_t size) {
     switch (e->kind) {
     case QRT_KIND_RECEIVE:
         text_format(out, size, "receives %s from %s", wire_kind_label(e->detail), name_of(e->peer, peer));
+        break;
+    case QRT_KIND_SEND:
+        text_format(out, size, "sends %s to %s", wire_kind_name(e->detail), name_of(e->peer, peer));
         break;
     case QRT_KIND_TIMER: text_format(out, size, "is woken by a timer"); break;
     case QRT_KIND_STORED: text_format(out, size, "learns that a write is durable"); break;
@@ -128,7 +141,7 @@ static void say_kind(const qrt_event *e, char *out, size_t size) {
                     e->index);
         break;
     case QRT_KIND_RETURN: text_format(out, size, "learns how its operation %" PRIu64 " ended", e->link); break;
-    case QRT_KIND_VERSION: text_format(out, size, "%s", version_words(e->detail)); break;
+    case QRT_KIND_VERSION: say_version(e, out, size); break;
     case QRT_KIND_BROADCAST: text_format(out, size, "broadcasts the message %04x", (unsigned)(e->value >> 48)); break;
     case QRT_KIND_DELIVER: text_format(out, size, "delivers the message %04x", (unsigned)(e->value >> 48)); break;
     case QRT_KIND_REPLICA: text_format(out, size, "has the value %04x", (unsigned)(e->value >> 48)); break;
@@ -139,7 +152,7 @@ static void say_kind(const qrt_event *e, char *out, size_t size) {
         text_format(out, size, "learns that a key is %s after index %" PRIu64 ", up to %" PRIu64, trace_detail_name(e),
                     e->link, e->index);
         break;
-    case QRT_KIND_LOCK: text_format(out, size, "notes token %" PRIu64 ": %s", e->term, trace_detail_name(e)); break;
+    case QRT_KIND_LOCK: say_lock(e, out, size); break;
     case QRT_KIND_BALLOT: say_ballot(e, out, size); break;
     case QRT_KIND_DECIDE: say_decision(e, out, size); break;
     case QRT_KIND_STATE:
@@ -163,21 +176,25 @@ void explain_event(const qrt_event *e, char *out, size_t size) {
     text_format(out, size, "%s %s", name_of(e->node, name), does);
 }
 
-static void print_point(const char *mark, const struct explain_point *p, bool events, struct buffer *out) {
-    if (p->number == EXPLAIN_NONE) return;
-    buffer_printf(out, "%s ", mark);
-    if (events) buffer_printf(out, "%.6f s: ", (double)p->time / 1e9);
-    buffer_printf(out, "%s", p->says);
-    if (events) buffer_printf(out, " (event %" PRIu64 ")", p->number);
-    buffer_printf(out, "\n");
+/* The point with the lowest number from `from` on, or NULL. The act is often one of the others, which say more. */
+static const struct explain_point *next_point(const struct explanation *x, uint64_t from) {
+    const struct explain_point *named[] = {&x->against, &x->event, &x->act}, *next = NULL;
+    for (size_t i = 0; i < x->between_count + 3; i++) {
+        const struct explain_point *p = i < x->between_count ? &x->between[i] : named[i - x->between_count];
+        if (p->number >= from && p->number < (next ? next->number : EXPLAIN_NONE)) next = p;
+    }
+    return next;
 }
 
 void explain_print(const struct explanation *x, struct buffer *out) {
     if (!x->property) return;
+    char last[32];
+    int width = (int)text_format(last, sizeof last, "%.6f", (double)x->event.time / 1e9);
     buffer_printf(out, "%s is violated: %s\n", x->property, x->sentence);
-    buffer_printf(out, "the rule: %s\n", x->rule);
-    print_point("(1)", &x->against, !x->of_history, out);
-    print_point("(2)", &x->event, !x->of_history, out);
+    for (const struct explain_point *p = next_point(x, 0); p; p = next_point(x, p->number + 1)) {
+        if (!x->of_history) buffer_printf(out, "  %*.6f s", width, (double)p->time / 1e9);
+        buffer_printf(out, "  %s%s%s\n", p->says, p->shows, p->number == x->act.number ? "  <- the bug takes effect" : "");
+    }
     if (*x->members) buffer_printf(out, "%s\n", x->members);
-    print_point("(*) the bug took effect at", &x->act, !x->of_history, out);
+    buffer_printf(out, "the rule: %s\n", x->rule);
 }

@@ -65,10 +65,7 @@ static void point_fill(const struct trace *t, uint64_t at, struct explain_point 
     if (trace_at(t, input) && trace_at(t, input)->kind == QRT_KIND_FAULT) input++;
     const qrt_event *e = trace_at(t, input);
     p->number = input;
-    if (!e) return;
-    p->time = e->time;
-    p->node = e->node;
-    explain_event(e, p->says, sizeof p->says);
+    if (e) explain_point_fill(p, input, e);
 }
 
 static bool is_at_fault(const struct explanation *x, uint16_t node) {

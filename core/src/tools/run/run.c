@@ -410,7 +410,10 @@ static void in_faults(struct runner *r) {
     } else if (r->give_up && trace_of(r)->count >= r->give_up) {
         r->phase = RUN_CHECK;
     } else if (now_of(r) >= r->heals && has_events(r, r->spec.events_min)) {
-        begin_progress(r);
+        if (r->spec.unprobed)
+            r->phase = RUN_CHECK;
+        else
+            begin_progress(r);
     }
 }
 

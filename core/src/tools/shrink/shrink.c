@@ -4,7 +4,11 @@
  *   PLAN    remove or simplify directives (fault/shrink.h)
  *   MOVES   everything else (simplify.h); a move is kept unless it delays the violation
  *
- * PLAN comes last, so that the run needs every directive that is left. */
+ * PLAN comes last, so that the run needs every directive that is left. Then two more trials remove the faults after the
+ * violation, even if the budget is spent:
+ *
+ *   LATE    those of the plan
+ *   PROBE   those by which a run tests its progress; only a violation in the history does not end the run before */
 #include "tools/shrink/shrink.h"
 
 #include <jansson.h>
@@ -21,6 +25,8 @@
 #define EVENTS_FEW 20
 #define PROGRAM_SECONDS 60
 #define BUDGET_MAX_SECONDS 1e9
+
+enum ending { ENDING_NOT_YET, ENDING_LATE, ENDING_PROBE, ENDING_OVER };
 
 struct shrinker {
     struct run_spec spec;       /* the smallest so far */
@@ -39,6 +45,7 @@ struct shrinker {
     struct runner *trial;       /* of the candidate; NULL: no trial runs */
     const struct runner *given; /* the trial that the caller has; only compared */
     bool done;
+    enum ending ending;
     bool costly;      /* its runs start programs, so few other seeds are tried */
     int64_t deadline; /* stopwatch_ns; 0: no budget */
     bool spent;
@@ -195,17 +202,34 @@ static bool next_short(struct shrinker *s) {
     return true;
 }
 
+static bool next_ending(struct shrinker *s) {
+    int64_t time = verdicts_find(&s->result.verdicts, s->keep.name)->time;
+    s->done = true;
+    while (s->ending < ENDING_OVER && !s->spec.until) { /* the run of a search ends with its violation */
+        s->ending++;
+        spec_clone(&s->candidate, &s->spec);
+        if (s->ending == ENDING_LATE && simplify_end(&s->candidate, time, s->events)) return true;
+        if (s->ending == ENDING_PROBE && s->keep.judge == BY_HISTORY && !s->spec.unprobed) {
+            s->candidate.unprobed = true;
+            return true;
+        }
+        spec_free(&s->candidate);
+    }
+    return false;
+}
+
 /* False: there is nothing left to try. */
 static bool next_candidate(struct shrinker *s) {
     spec_free(&s->candidate); /* if the caller never entered its trial */
     s->candidate = (struct run_spec){0};
     s->given = NULL;
-    s->spent = !s->done && s->deadline && stopwatch_ns() >= s->deadline;
-    if (s->spent) return false;
+    if (s->done) return next_ending(s);
+    s->spent = s->deadline && stopwatch_ns() >= s->deadline;
+    if (s->spent) return next_ending(s);
     if (next_short(s)) return true;
     while (!s->done)
         if (s->shrink ? next_plan(s) : next_move(s)) return true;
-    return false;
+    return next_ending(s);
 }
 
 /* The number of events within which the violation must occur. The first round only shrinks the plan, and has no
@@ -240,6 +264,7 @@ static void report(struct shrinker *s, const struct runner *r) {
     }
     spec_free(&s->candidate);
     s->candidate = (struct run_spec){0};
+    if (s->done) return;
     if (s->shortens)
         s->shortens = fails;
     else if (s->shrink)

@@ -11,7 +11,7 @@ struct shrinker;
  * that stays violated; NULL: that of run_harm. Returns NULL and an error if the run did not fail, or not in that
  * way. */
 struct shrinker *shrinker_new(const struct runner *of, const char *keep, struct error *e);
-/* No trial begins after that many seconds from now; 0: no limit. Default: no limit, but a minute for programs. */
+/* Only the last two trials begin after that many seconds from now; 0: no limit. Default: no limit, but a minute for programs. */
 void shrinker_budget(struct shrinker *s, double seconds);
 void shrinker_free(struct shrinker *s);
 /* The next trial. The caller runs it to its end, judges it, passes it to shrinker_enter, and frees it. NULL: no smaller

@@ -145,6 +145,24 @@ static bool other_seed(struct run_spec *spec, uint64_t seed) {
     return true;
 }
 
+bool simplify_end(struct run_spec *spec, int64_t time, uint64_t events) {
+    struct plan early = {0};
+    bool cut = false;
+    plan_absolute(&spec->plan);
+    for (size_t i = 0; i < spec->plan.count; i++) {
+        struct directive d = spec->plan.directives[i];
+        bool repeats = d.timing == FAULT_EVERY || d.count > 1 || d.moment_count > 1;
+        cut = cut || d.at > time || (repeats && d.until > time);
+        if (d.at > time) continue;
+        if (repeats && d.until > time) d.until = time;
+        plan_add(&early, &d);
+    }
+    plan_free(&spec->plan);
+    spec->plan = early;
+    if (spec->events_min < events) spec->events_min = events;
+    return cut;
+}
+
 static bool (*const steps[])(struct run_spec *spec) = {one_client,   fewer_clients,    fewer_keys,
                                                        fewer_nodes,  fewer_operations, hasten,
                                                        begin_sooner, shorter_workload, slower_workload};
