@@ -27,6 +27,10 @@ from quorate.errors import RangeError, StorageError, UnknownOutcome
 CHUNK = 25  # words
 CALM = 0.5  # seconds before the first fault
 PATIENCE = 60.0  # seconds that an operation may take, in the cluster's time
+OPENING = (
+    "Clients will write a text into a Raft cluster, word by word, while its leaders crash and its network\n"
+    "splits. Then the demo reads the text back, and checks every event against Raft's guarantees.\n"
+)
 
 Say = Callable[[str], None]
 
@@ -39,6 +43,19 @@ class Story:
     whole: bool
     sha256: str
     picture: str
+
+    @property
+    def conclusion(self) -> str:
+        """What the run has shown."""
+        if not (self.whole and self.result.ok):
+            text = "is whole" if self.whole else "has changed"
+            return f"The demo has failed: the text {text}, and the verdict is {self.result.verdict}."
+        counts = self.result.counts
+        return (
+            f"The text came back byte for byte, and no property was violated (crashes: {counts['crashes']}, "
+            f"messages lost: {counts['dropped']}).\n"
+            "To see a Raft with a bug fail: quorate campaign --bug step-down-clears-vote --seeds 100"
+        )
 
 
 def load_text(path: str | None = None) -> str:
@@ -139,6 +156,7 @@ def play(
     expected = hashlib.sha256(text.encode()).hexdigest()
     live: dict[str, Any] = {"runtime": "live", "transport": transport} if transport else {}
     with Cluster("raft", nodes=nodes, seed=seed, timeout=PATIENCE, **live) as cluster:
+        say(OPENING)
         say(f"{len(words)} words, {clients} clients, {nodes} nodes; sha256 {expected[:16]}...")
         work = Work(cluster, chunks, say)
         cluster.wait_leader()

@@ -99,6 +99,5 @@ qrt_trace *trace_snapshot(const struct trace *from, const struct cluster *c, uin
 void trace_of_capture(qrt_trace *t, const char *folder, const char *bug);
 /* plot.c: the JSON of a plot, in `out`; NULL on error. */
 const char *abi_plot(const struct plot_source *source, int64_t from, int64_t to, struct buffer *out, struct error *e);
-void abi_title(const struct cluster *c, char *out, size_t size); /* its protocol, size and seed */
 
 extern const struct option_table specification_table, fault_model_table; /* the fields of their JSON */

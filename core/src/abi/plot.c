@@ -19,23 +19,12 @@ const char *abi_plot(const struct plot_source *source, int64_t from, int64_t to,
     return plot ? dump_value(plot, out, 15) : NULL;
 }
 
-void abi_title(const struct cluster *c, char *out, size_t size) {
-    const struct cluster_options *o = &c->config.options;
-    size_t used = text_format(out, size, "%s, %lld %s", c->config.protocol->name, (long long)o->nodes,
-                              o->nodes == 1 ? "node" : "nodes");
-    if (c->config.shards.count) used += text_format(out + used, size - used, ", %u shards", c->config.shards.count);
-    if (o->runtime == RUNTIME_LIVE)
-        text_format(out + used, size - used, ", live");
-    else
-        text_format(out + used, size - used, ", seed %llu", (unsigned long long)o->seed);
-}
-
 QRT_API const char *qrt_cluster_plot(qrt_cluster *c, int64_t from_ns, int64_t to_ns) {
     ENTER_OR_NULL(c);
     struct cluster *k = c->cluster;
     char title[128];
     cluster_look(k);
-    abi_title(k, title, sizeof title);
+    cluster_title(k, title, sizeof title);
     struct fault_log log = k->class->fault_log(k->runtime);
     struct buffer room = {0};
     struct history history = history_with_proposals(k, &room);

@@ -90,7 +90,7 @@ QRT_API const char *qrt_replay_plot(qrt_replay *r) {
     ENTER_OR_NULL(r);
     char title[128];
     if (!is_done(r)) return handle_text(&r->handle, NULL);
-    abi_title(r->replay->cluster, title, sizeof title);
+    cluster_title(r->replay->cluster, title, sizeof title);
     struct plot_source source = {title, capture_replay_history(r->replay), &r->replay->replay->kept,
                                  .missing =
                                      "of the faults, only crashes are shown: a capture has no record of the others"};

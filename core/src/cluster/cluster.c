@@ -458,6 +458,17 @@ qrt_status cluster_run(struct cluster *c, int64_t until, const char *text, int64
     return s;
 }
 
+void cluster_title(const struct cluster *c, char *out, size_t size) {
+    const struct cluster_options *o = &c->config.options;
+    size_t used = text_format(out, size, "%s, %lld %s", c->config.protocol->name, (long long)o->nodes,
+                              o->nodes == 1 ? "node" : "nodes");
+    if (c->config.shards.count) used += text_format(out + used, size - used, ", %u shards", c->config.shards.count);
+    if (o->runtime == RUNTIME_LIVE)
+        text_format(out + used, size - used, ", live");
+    else
+        text_format(out + used, size - used, ", seed %llu", (unsigned long long)o->seed);
+}
+
 qrt_status cluster_step(struct cluster *c, uint64_t count, uint64_t *done, struct error *e) {
     *done = c->class->step(c->runtime, count);
     return *done < count && c->budget.spent ? cluster_spent(c, e) : QRT_OK;

@@ -23,7 +23,7 @@ from quorate.cli.flags import (
     option_values,
 )
 from quorate.cli.lua_runs import is_lua, repeated
-from quorate.cli.output import EXIT, NOT_DONE, check_data, show, tell, typed, worst
+from quorate.cli.output import EXIT, NOT_DONE, check_data, show, tell, typed, worded, worst
 from quorate.errors import (
     ArgumentError,
     NotFoundError,
@@ -51,6 +51,7 @@ def campaign_arguments(sub: Parser) -> None:
     sub.add_argument("--plan", metavar="FILE", help="a plan of faults (JSON) instead of drawn ones")
     sub.add_argument("--transactions", metavar="KIND", help="with shards: bank, list-append or none")
     sub.add_argument("--save", metavar="DIR", default=".", help="folder for failing runs (default: here)")
+    flags.add_verbose(sub)
     add_option(
         sub, "option of the clusters, instead of a drawn one; if repeated, each seed draws one of the values"
     )
@@ -74,25 +75,27 @@ def campaign(arguments: argparse.Namespace) -> int:
         result, interrupted = whole.run(), False
     except KeyboardInterrupt:
         result, interrupted = whole.stop(), True
-    show(arguments, _campaign_data(result), result)
-    for failure in [*result.report["violations"], *result.stuck]:
-        if "file" in failure:
-            tell(f"replay it: {_replay_line(failure['file'])}")
+    files = [one["file"] for one in [*result.report["violations"], *result.stuck] if "file" in one]
+    missed = [name for name, seeds in result.sometimes.items() if not seeds]
+    code = _campaign_code(result, missed)
+    text = worded(arguments, result, ok=not code, next=files and f"quorate shrink {typed(files[0])}")
+    show(arguments, _campaign_data(result), text, code)
+    for file in files:
+        tell(f"replay it: {_replay_line(file)}")
     if result.report["unsaved"]:
         tell(f"quorate: {result.report['unsaved']}")
     if interrupted:
         raise KeyboardInterrupt
-    return _campaign_code(result)
+    if missed and code != EXIT["violated"]:
+        tell(f"never exercised: {', '.join(missed)}")
+    return code
 
 
-def _campaign_code(result: campaigns.CampaignResult) -> int:
+def _campaign_code(result: campaigns.CampaignResult, missed: list[str]) -> int:
     if result.violations or result.stuck:
         return EXIT["violated"]
     if result.idle.get("impossible"):
         return EXIT["unknown"]
-    missed = [name for name, seeds in result.sometimes.items() if not seeds]
-    if missed:
-        tell(f"never exercised: {', '.join(missed)}")
     return (
         EXIT["unknown"]
         if result.unknown or result.missed or (missed and result.seeds >= LARGE)
@@ -157,7 +160,8 @@ def explore(arguments: argparse.Namespace) -> int:
         if so_far := getattr(stop, "result", None):
             show(arguments, vars(so_far), so_far)
         raise
-    show(arguments, {**vars(result), "violations": [vars(v) for v in result.violations]}, result)
+    data = {**vars(result), "violations": [vars(v) for v in result.violations]}
+    show(arguments, data, result, EXIT[result.verdict])
     for violation in result.violations:
         if violation.file:
             tell(f"replay it: quorate replay {typed(violation.file)}")
@@ -174,6 +178,7 @@ def replay_arguments(sub: Parser) -> None:
     sub.add_argument("--last", metavar="K", type=int, help="of a capture: print its last K events first")
     sub.add_argument("--id", metavar="N", type=flags.node, help="with --last: those of node N only")
     add_picture(sub, "what is violated or differs")
+    flags.add_verbose(sub)
 
 
 def replay(arguments: argparse.Namespace) -> int:
@@ -195,18 +200,26 @@ def replay(arguments: argparse.Namespace) -> int:
             raise ArgumentError(f"--{name} is for captures, and {arguments.file} is not a capture's folder")
     if is_lua(arguments.file):
         text, report = repeated(arguments, "replay", arguments.picture)
-        show(arguments, report, text)
-        return EXIT[worst(list(report["verdicts"].values()))]
+        result = q.CheckResult.from_report(json.loads(text))
+        code = EXIT[worst(list(report["verdicts"].values()))]
+        show(arguments, report, _replayed(arguments, result), code)
+        return code
     with q.replay(Path(arguments.file)) as cluster:
         result = cluster.check()
+        faults = cluster.faults() if result.violations else None
         expected = json.loads(file_text(arguments.file)).get("hash")
         if arguments.picture:
             Path(arguments.picture).write_text(cluster.trace.svg(), encoding="utf-8", newline="\n")
     same = int(str(expected or 0), 16) in (0, int(result.hash, 16))  # 0: the file has no hash
-    why = result.explain()
     data = {**check_data(result), "same": same, "explained": [p.explained for p in result.violations]}
-    show(arguments, data, f"{result}\n\n{why}" if why else result)
+    show(arguments, data, _replayed(arguments, result, faults=faults), EXIT[result.verdict])
     return EXIT[result.verdict]  # the replay has refused another hash, or has warned of changed code
+
+
+def _replayed(arguments: argparse.Namespace, result: q.CheckResult, **more: object) -> str:
+    """The verdict of a replay, and its explanation."""
+    text = worded(arguments, result, next=f"quorate view {typed(arguments.file)}", **more)
+    return f"{text}\n\n{result.explain()}" if result.violations else text
 
 
 def _last_events(trace: q.Trace, node: int | None, count: int) -> list[str]:

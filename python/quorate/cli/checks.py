@@ -18,7 +18,7 @@ from quorate.cli.command import Parser
 from quorate.cli.flags import (
     add_picture,
 )
-from quorate.cli.output import EXIT, show, tell, worst
+from quorate.cli.output import EXIT, coloured, show, tell, worst
 from quorate.errors import (
     ArgumentError,
     DataError,
@@ -123,7 +123,7 @@ def _check_file(arguments: argparse.Namespace, path: str, model: str, initial: s
         Path(arguments.picture).write_text(verdict.picture, encoding="utf-8", newline="\n")
     if not arguments.json:
         more = str(verdict.explain()).splitlines()[1:] if verdict.explained and not verdict.anomalies else []
-        print(f"{path}: {verdict}", *more, sep="\n")
+        print(coloured(f"{path}: {verdict}", EXIT[verdict.verdict]), *more, sep="\n")
     return {"file": path, **_verdict_data(verdict)}
 
 

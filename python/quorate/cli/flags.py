@@ -85,6 +85,11 @@ def add_option(sub: Parser, text: str) -> None:
     sub.add_argument("--option", metavar="NAME=VALUE", action="append", default=[], help=text)
 
 
+def add_verbose(sub: Parser) -> None:
+    """Adds --verbose, which `output.worded` reads."""
+    sub.add_argument("--verbose", action="store_true", help="also print statistics and counters of coverage")
+
+
 def add_picture(sub: Parser, text: str) -> None:
     """Adds --picture FILE; `text` says what the diagram shows."""
     sub.add_argument(

@@ -35,7 +35,7 @@ _WORK = {
       local picture <close> = assert(io.open(more, "wb"))
       picture:write(assert(c.trace:svg()))
    end
-   return tostring(result)""",
+   return result:to_json()""",
     "view": """local c = assert(q.replay(run))
    assert(c:check())
    return c.trace:html()""",

@@ -12,22 +12,42 @@ from quorate._bridge.ffi import shown
 from quorate._system import system
 
 if TYPE_CHECKING:
+    from quorate._results.display import Printed
     from quorate._results.results import CheckResult
 
 EXIT = {"ok": 0, "violated": 1, "unknown": 3}
 NOT_SO, NOT_DONE = 1, 4  # exit codes: a failed comparison or a missing key; a failed operation
+_COLOURS = {0: 32, 1: 31, 3: 33}  # by exit code: green, red, yellow
 
 
-def show(arguments: argparse.Namespace, data: object, text: object) -> None:
+def show(arguments: argparse.Namespace, data: object, text: object, code: int | None = None) -> None:
     """Prints `data` with --json, otherwise `text`. Bytes are written unchanged, and None prints nothing.
-    Control characters in text are escaped, because users' names and values may contain them.
+    Control characters in text are escaped, because users' names and values may contain them. With the
+    exit `code` of a verdict, a terminal shows the first line in its colour.
     """
     if arguments.json:
         print(json.dumps(data))
     elif isinstance(text, bytes):
         sys.stdout.buffer.write(text)
     elif text is not None:
-        print(shown(text))
+        whole = text.details() if hasattr(text, "details") else text  # `worded` gives the short form
+        print(coloured(shown(whole), code))
+
+
+def worded(arguments: argparse.Namespace, result: Printed, **more: object) -> str:
+    """A result's text, with its details after --verbose. `more`: fields that only the command knows."""
+    from quorate._results.display import report_details, report_text
+
+    return (report_details if arguments.verbose else report_text)(result._kind, {**result._data(), **more})
+
+
+def coloured(text: str, code: int | None) -> str:
+    """The text with its first line in the colour of an exit code, if standard output shows colours."""
+    terminal = sys.stdout is not None and sys.stdout.isatty() and os.environ.get("TERM", "dumb") != "dumb"
+    if code not in _COLOURS or not terminal or os.environ.get("NO_COLOR"):
+        return text
+    first, newline, rest = text.partition("\n")
+    return f"\x1b[1;{_COLOURS[code]}m{first}\x1b[0m{newline}{rest}"
 
 
 def tell(*lines: str) -> None:

@@ -19,7 +19,7 @@ from quorate._runs import campaigns
 from quorate._runs.replays import replay_begun, replay_steps
 from quorate.cli import flags
 from quorate.cli.command import Parser
-from quorate.cli.output import EXIT, check_data, show, tell, typed, worst
+from quorate.cli.output import EXIT, check_data, show, tell, typed, worded, worst
 from quorate.errors import ArgumentError, RangeError
 
 # The flags that set the option of the same name: metavar and help.
@@ -75,6 +75,7 @@ def test_arguments(sub: Parser) -> None:
         "--env", metavar="NAME=VALUE", action="append", default=[], help="a variable for the program"
     )
     sub.add_argument("--save", metavar="DIR", help="folder for logs and results (default: store/WORKLOAD)")
+    flags.add_verbose(sub)
     flags.add_option(sub, "any other option of the cluster")
 
 
@@ -149,7 +150,9 @@ def test(arguments: argparse.Namespace) -> int:
     data["seeds"] = arguments.seeds
     data["violations"] = [{k: v for k, v in f.items() if k != "run"} for f in failures] or data["violations"]
     lines.append(f"{data['verdict']}: {_summary(data)}")
-    show(arguments, data, "\n".join(lines))
+    if not lines[0].startswith(data["verdict"]) or many:  # the first line is only that of the seed
+        lines.insert(0, lines[-1])
+    show(arguments, data, "\n".join(lines), EXIT[data["verdict"]])
     return EXIT[data["verdict"]]
 
 
@@ -216,7 +219,9 @@ def _one_seed(
         _print_logs(folder, given[:count] or [f"n{number}" for number in range(count)])
     seed, kind = int(run["seed"]), "real" if real_time else "virtual"
     nodes = f"{count} node{'s' * (count > 1)}"
-    lines = [f"{run['protocol']}: {arguments.workload} on {nodes}, seed {seed}, in {kind} time", str(result)]
+    title = f"{run['protocol']}: {arguments.workload} on {nodes}, seed {seed}, in {kind} time"
+    then = f"open {typed(files['view'])}" if real_time else f"quorate shrink {typed(files['run'])}"
+    lines = [worded(arguments, result, title=title, next=then)]
     lines.append(f"logs, history, plot and view are in {typed(folder)}")
     lines.append(f"check the history: quorate check --model {arguments.workload} {typed(files['history'])}")
     if broken and not real_time:

@@ -18,9 +18,10 @@ from quorate._cluster import run_report
 from quorate.cli.command import Parser
 from quorate.cli.flags import (
     add_picture,
+    add_verbose,
 )
 from quorate.cli.lua_runs import run_lua
-from quorate.cli.output import EXIT, NOT_DONE, check_data, show, tell, typed, worst
+from quorate.cli.output import EXIT, NOT_DONE, check_data, show, tell, typed, worded, worst
 from quorate.errors import (
     ArgumentError,
 )
@@ -39,6 +40,7 @@ def demo_arguments(sub: Parser) -> None:
     )
     sub.add_argument("--text", metavar="FILE", help="the text to load (default: the project's own licence)")
     add_picture(sub, "an election")
+    add_verbose(sub)
 
 
 def demo(arguments: argparse.Namespace) -> int:
@@ -54,7 +56,8 @@ def demo(arguments: argparse.Namespace) -> int:
         Path(arguments.picture).write_text(story.picture, encoding="utf-8", newline="\n")
         tell(f"the picture is in {arguments.picture}")
     data = {**check_data(story.result), "whole": story.whole, "sha256": story.sha256}
-    show(arguments, data, story.result)
+    text = f"{worded(arguments, story.result)}\n\n{story.conclusion}"
+    show(arguments, data, text, EXIT[story.result.verdict])
     return EXIT[story.result.verdict] if story.whole else EXIT["violated"]
 
 

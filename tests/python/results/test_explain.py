@@ -36,7 +36,7 @@ def test_a_check_is_explained():
         assert (why.quorums, why.shared) == ("shared", 1) and "n1 did both" in str(why)
         assert "role       leader" in c.trace.line(why.event.number or 0)
         assert why.act and why.act.number and why.against.time < why.act.time < why.event.time
-        assert "(*) the bug took effect at" in str(why) and result.explain() == why
+        assert "<- the bug takes effect" in str(why) and result.explain() == why
         assert len(str(why).splitlines()) <= 10
         with pytest.raises(KeyError, match="no property 'luck' was checked"):
             result.explain("luck")
@@ -67,7 +67,7 @@ def test_a_replay_is_explained_in_the_terminal(tmp_path):
     path.write_text(json.dumps(run_file({"bug": "late-heartbeat-truncates"}, 3)))
     said = quorate("replay", path)
     assert "\ncommitted-never-truncated is violated: " in said
-    culprit = re.search(r"\n\(2\) [\d.]+ s: n(\d) removes its log", said)
+    culprit = re.search(r"\n +[\d.]+ s  n(\d) removes its log", said)
     assert culprit
     data = json.loads(quorate("replay", "--json", path))["explained"]
     assert {e["event"]["node"] for e in data} == {int(culprit[1])} and data[0]["against"]["says"]
@@ -82,4 +82,4 @@ def test_a_history_is_explained(tmp_path):
         assert not history.check("counter").explain()
     (tmp_path / "history.edn").write_text(HISTORY)
     lines = quorate("check", tmp_path / "history.edn").splitlines()
-    assert len(lines) <= 10 and lines[-2].startswith("(1) write(2)") and lines[-1].startswith("(2) read()")
+    assert len(lines) <= 10 and lines[-3].startswith("  write(2)") and lines[-2].startswith("  read()")

@@ -179,10 +179,13 @@ static void add_notes(struct cluster *c, const struct runtime_counts *counts, js
 static void report_check(struct cluster *c) {
     const struct trace *t = cluster_trace(c);
     struct runtime_counts counts; /* taken once: a live cluster goes on */
+    char title[128];
     json_t *root = json_object();
     c->class->counts(c->runtime, &counts);
     cluster_verdicts(c); /* the trace of a live cluster may have grown */
     put_text(root, "verdict", verdict_name(cluster_verdict(c)));
+    cluster_title(c, title, sizeof title);
+    json_object_set_new(root, "title", words_value(title));
     json_object_set_new(root, "hash", hash_value(trace_hash(t)));
     put_int(root, "events", t->count);
     put_seconds(root, "time", cluster_now(c));

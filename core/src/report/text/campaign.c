@@ -8,31 +8,39 @@
 
 enum { LISTED = 10 }; /* the most seeds that are listed one by one */
 
-/* Writes how a seed failed, and the first assumption that its faults broke. */
-static void write_failure(struct sheet *s, const json_t *r, const char *how) {
+/* Writes how a seed failed, what happened first, and the first assumption that its faults broke. */
+static void write_failure(struct sheet *s, const json_t *r, const char *indent, bool stuck) {
     const json_t *broken = json_object_get(r, "assumption");
-    if (json_object_size(broken))
-        sheet_line(s, "seed %lld %s; assumption broken by %s at %s: %s", whole_at(r, "seed"), how,
-                   text_at(broken, "broken_by"), seconds_words(real_at(broken, "time")).text,
-                   text_at(broken, "assumes"));
-    else
-        sheet_line(s, "seed %lld %s", whole_at(r, "seed"), how);
-}
-
-void write_violation(struct sheet *s, const json_t *r) {
+    const char *text = text_at(r, "text");
     struct buffer how = {0};
     size_t i;
     json_t *name;
     json_array_foreach(json_object_get(r, "properties"), i, name)
         buffer_printf(&how, "%s%s", i ? ", " : "violates ", text_of(name));
-    write_failure(s, r, buffer_text(&how));
+    bool told = has(r, "raised") && !strcmp(text, text_at(r, "why_raised")); /* by write_raised */
+    sheet_line(s, "%sseed %lld %s%s%s", indent, whole_at(r, "seed"), stuck ? "makes no progress" : buffer_text(&how),
+               *text && !told ? ": " : "", told ? "" : text);
+    if (json_object_size(broken))
+        sheet_line(s, "%s  assumption broken by %s at %s: %s", indent, text_at(broken, "broken_by"),
+                   seconds_words(real_at(broken, "time")).text, text_at(broken, "assumes"));
     write_raised(s, r);
-    if (!has(r, "raised") && strstr(buffer_text(&how), "no-exception")) sheet_line(s, "%s", text_at(r, "text"));
     buffer_free(&how);
+}
+
+void write_violation(struct sheet *s, const json_t *r) {
+    write_failure(s, r, "", false);
+}
+
+static void write_failures(struct sheet *s, const json_t *seeds, bool stuck) {
+    size_t i;
+    json_t *one;
+    json_array_foreach(seeds, i, one) if (i < LISTED) write_failure(s, one, "  ", stuck);
+    if (i > LISTED) sheet_line(s, "  and %zu more", i - LISTED);
 }
 
 static void write_sometimes(struct sheet *s, const json_t *counts) {
     if (!json_object_size(counts)) return;
+    if (!sheet_details(s, "coverage: how many seeds reached each situation; one with 0 was not tested")) return;
     const char **names = names_of(counts);
     sheet_table(s, 2);
     sheet_cell(s, "sometimes");
@@ -59,8 +67,6 @@ static void write_totals(struct sheet *s, const json_t *r) {
         sheet_cell(s, "%s%s", idle ? "nothing to judge: " : "", text_at(evidence, *name));
     }
     sheet_table_end(s, true);
-    for (const char **name = names; *name; name++)
-        if (has(why, *name)) sheet_line(s, "%s is unknown %s", *name, text_at(why, *name));
     write_not_judged(s, r);
     free(names);
 }
@@ -75,29 +81,52 @@ static void write_unreached(struct sheet *s, const json_t *unreached, const char
     buffer_free(&names);
 }
 
+static void write_campaign_headline(struct sheet *s, const json_t *r) {
+    long long violated = (long long)json_array_size(json_object_get(r, "violations"));
+    long long stuck = (long long)json_array_size(json_object_get(r, "stuck")), seeds = whole_at(r, "seeds");
+    long long bad = violated ? violated : stuck ? stuck : whole_at(r, "unknown");
+    const char *verdict = violated ? "violated" : stuck ? "stuck" : has(r, "ok") && !bad ? "ok" : "unknown";
+    struct buffer line = {0};
+    say_verdict(r, verdict, &line);
+    if (bad)
+        buffer_printf(&line, ": %lld of", bad);
+    else
+        buffer_printf(&line, ": no violation in");
+    buffer_printf(&line, " %lld seed%s", seeds, seeds == 1 ? "" : "s");
+    if (violated && stuck) buffer_printf(&line, ", and %lld stuck", stuck);
+    sheet_headline(s, stuck ? "violated" : verdict, "%s", buffer_text(&line));
+    buffer_free(&line);
+}
+
+static void write_unknown(struct sheet *s, const json_t *why) {
+    const char **names = names_of(why);
+    for (const char **name = names; *name; name++) sheet_line(s, "  %s is unknown %s", *name, text_at(why, *name));
+    free(names);
+}
+
+/* The command line adds "next" to the report. */
 void write_campaign(struct sheet *s, const json_t *r) {
     const json_t *violations = json_object_get(r, "violations"), *stuck = json_object_get(r, "stuck");
     double seconds = real_at(r, "seconds"), events = real_at(r, "events");
-    size_t i;
-    json_t *one;
-    write_idle(s, r,
-               has(r, "violations")                 ? "violated"
-               : has(r, "stuck")                    ? "stuck"
-               : has(r, "ok") && !has(r, "unknown") ? "ok"
-                                                    : "unknown");
+    write_campaign_headline(s, r);
+    write_idle(s, r);
+    write_failures(s, violations, false);
+    write_failures(s, stuck, true);
+    write_unknown(s, json_object_get(r, "why_unknown"));
+    write_remarks(s, r, "warnings");
+    if (has(r, "violations") || has(r, "stuck"))
+        sheet_line(s, "  next: %s", has(r, "next") ? text_at(r, "next") : "q.replay(q.shrink(run)), with the `run` of such a seed");
+    sheet_gap(s);
+    write_totals(s, r);
+    write_unreached(s, json_object_get(r, "unreached"), "handlers", "handlers");
+    write_unreached(s, r, "unreached_names", "kinds of messages");
     sheet_line(s, "%lld seeds, %lld events", whole_at(r, "seeds"), whole_at(r, "events"));
     sheet_line(s, "%zu violated, %zu stuck, %lld unknown; hash %s", json_array_size(violations), json_array_size(stuck),
                whole_at(r, "unknown"), text_at(r, "hash"));
-    write_totals(s, r);
-    write_sometimes(s, json_object_get(r, "sometimes"));
-    write_remarks(s, r, "warnings");
-    write_unreached(s, json_object_get(r, "unreached"), "handlers", "handlers");
-    write_unreached(s, r, "unreached_names", "kinds of messages");
-    json_array_foreach(violations, i, one) if (i < LISTED) write_violation(s, one);
-    json_array_foreach(stuck, i, one) if (i < LISTED) write_failure(s, one, "makes no progress");
     if (has(r, "searchable"))
         sheet_line(s,
                    "no seed failed, which is no proof; a search (explore) gives one, if the cluster is small enough");
     /* The timing comes last, because the lines before it are the same in every run. */
     sheet_line(s, "%.3g s (%.3g million events a second)", seconds, seconds > 0 ? events / seconds / 1e6 : 0);
+    write_sometimes(s, json_object_get(r, "sometimes"));
 }

@@ -19,7 +19,7 @@ void write_history(struct sheet *s, const json_t *r) {
     const char *level = text_at(r, "isolation"), *evidence = text_at(r, "evidence"), *verdict = text_at(r, "verdict");
     bool empty = *evidence && !whole_at(r, "judged") && !strcmp(verdict, "ok");
     const char *name = *level ? level : *text_at(r, "model") ? text_at(r, "model") : "linearizability";
-    sheet_line(s, "%s: %s (%lld %s, judged in %s)%s%s", name, empty ? "nothing to judge" : verdict,
+    sheet_headline(s, verdict, "%s: %s (%lld %s, judged in %s)%s%s", name, empty ? "nothing to judge" : verdict,
                whole_at(r, "operations"), *level ? "transactions" : "operations",
                seconds_words(real_at(r, "seconds")).text, *evidence ? "; evidence: " : "", evidence);
     sheet_line(s, "%s", text_at(r, "explanation"));
@@ -48,7 +48,7 @@ void write_raised(struct sheet *s, const json_t *r) {
 }
 
 /* A terminal has no room for the rules beside the evidence, so it shows only those that are violated. */
-void write_properties(struct sheet *s, const json_t *r) {
+static void write_verdicts(struct sheet *s, const json_t *r) {
     const json_t *properties = json_object_get(r, "properties");
     size_t i;
     json_t *p;
@@ -60,10 +60,23 @@ void write_properties(struct sheet *s, const json_t *r) {
         if (s->html) sheet_cell(s, "%s", text_at(p, "says"));
     }
     sheet_table_end(s, false);
-    json_array_foreach(properties, i, p) {
+}
+
+/* The texts of the properties that held, or of the others. */
+static void write_texts(struct sheet *s, const json_t *r, bool held) {
+    size_t i;
+    json_t *p;
+    json_array_foreach(json_object_get(r, "properties"), i, p) {
+        if (held != !strcmp(text_at(p, "verdict"), "ok")) continue;
         if (has(p, "text")) sheet_line(s, "%s: %s", text_at(p, "name"), text_at(p, "text"));
         if (!s->html && !strcmp(text_at(p, "verdict"), "violated")) sheet_line(s, "  the rule: %s", text_at(p, "says"));
     }
+}
+
+void write_properties(struct sheet *s, const json_t *r) {
+    write_verdicts(s, r);
+    write_texts(s, r, false);
+    write_texts(s, r, true);
 }
 
 static void write_faults_met(struct sheet *s, const json_t *faults) {
@@ -131,10 +144,10 @@ static void write_errors(struct sheet *s, const json_t *errors) {
                                                 has(e, "text") ? "; the first says: " : "", text_at(e, "text"));
 }
 
-static void write_workload(struct sheet *s, const json_t *w) {
+static void write_workload(struct sheet *s, const json_t *w, bool with_faults) {
     const json_t *each = json_object_get(w, "messages_per_operation"), *stable = json_object_get(w, "stable_latencies");
     write_errors(s, json_object_get(w, "errors"));
-    if (json_object_get(w, "faults")) write_faults_met(s, json_object_get(w, "faults"));
+    if (with_faults && json_object_get(w, "faults")) write_faults_met(s, json_object_get(w, "faults"));
     write_disks(s, json_object_get(w, "disks"));
     if (each)
         sheet_line(s, "messages per operation: %.4g between servers, %.4g with those of clients%s",
@@ -146,10 +159,8 @@ static void write_workload(struct sheet *s, const json_t *w) {
 }
 
 static void write_figures(struct sheet *s, const json_t *r) {
-    const json_t *same = json_object_get(r, "consistency"), *t = json_object_get(r, "transactions");
+    const json_t *t = json_object_get(r, "transactions");
     const json_t *h = json_object_get(r, "history");
-    if (json_is_number(json_object_get(same, "share")))
-        sheet_line(s, "the nodes' %s agreed %.4g %% of the time", text_at(same, "of"), 100 * real_at(same, "share"));
     if (json_object_size(t))
         sheet_line(s,
                    "%lld transactions: %lld committed, %lld aborted; votes that wait for a decision: %lld; "
@@ -172,20 +183,94 @@ static void write_figures(struct sheet *s, const json_t *r) {
         sheet_line(s, "%lld client operations: %s", whole_at(h, "operations"), endings_words(h).text);
 }
 
+/* Counts the properties with that printed verdict, and appends their names if `names` is not NULL. */
+static size_t with_verdict(const json_t *r, const char *verdict, struct buffer *names) {
+    size_t i, count = 0;
+    json_t *p;
+    json_array_foreach(json_object_get(r, "properties"), i, p) {
+        if (strcmp(verdict_at(p), verdict)) continue;
+        if (names) buffer_printf(names, "%s%s", count ? ", " : "", text_at(p, "name"));
+        count++;
+    }
+    return count;
+}
+
+static void say_count(struct buffer *out, long long count, const char *one, const char *several) {
+    if (count) buffer_printf(out, "%s%lld %s", out->size ? ", " : "", count, count == 1 ? one : several);
+}
+
+static void say_summary(const json_t *r, struct buffer *line) {
+    const char *verdict = text_at(r, "verdict");
+    size_t held = with_verdict(r, "ok", NULL), empty = with_verdict(r, "nothing to judge", NULL);
+    buffer_printf(line, ": ");
+    if (!strcmp(verdict, "ok") || !with_verdict(r, verdict, line)) {
+        buffer_printf(line, "%zu %s held", held, held == 1 ? "property" : "properties");
+        if (empty) buffer_printf(line, ", %zu had nothing to judge", empty);
+    }
+    buffer_printf(line, " (%s%s%s", text_at(r, "title"), has(r, "title") ? ", " : "", cell_seconds(real_at(r, "time")).text);
+    say_count(line, whole_at(json_object_get(r, "counts"), "crashes"), "crash", "crashes");
+    buffer_printf(line, ")");
+}
+
+static void write_check_headline(struct sheet *s, const json_t *r) {
+    const char *verdict = text_at(r, "verdict");
+    struct buffer line = {0};
+    say_verdict(r, verdict, &line);
+    if (!has(r, "idle")) say_summary(r, &line);
+    sheet_headline(s, verdict, "%s", buffer_text(&line));
+    buffer_free(&line);
+}
+
+static void write_faults_counted(struct sheet *s, const json_t *counts) {
+    struct buffer line = {0};
+    say_count(&line, whole_at(counts, "crashes"), "crash", "crashes");
+    say_count(&line, whole_at(counts, "pauses"), "pause", "pauses");
+    say_count(&line, whole_at(counts, "dropped"), "message dropped", "messages dropped");
+    say_count(&line, whole_at(counts, "duplicated"), "message duplicated", "messages duplicated");
+    if (whole_at(counts, "faults"))
+        sheet_line(s, "faults: %s%sthe cluster's faults() lists them", buffer_text(&line), line.size ? "; " : "");
+    buffer_free(&line);
+}
+
+/* The command line adds "faults" and "next" to the report. */
+static void write_faults_and_next(struct sheet *s, const json_t *r) {
+    const json_t *faults = json_object_get(json_object_get(r, "workload"), "faults");
+    if (faults || (faults = json_object_get(r, "faults")))
+        write_faults_met(s, faults);
+    else
+        write_faults_counted(s, json_object_get(r, "counts"));
+    sheet_line(s, "next: %s", has(r, "next") ? text_at(r, "next") : "explain() of this result shows the events");
+}
+
+static void write_statistics(struct sheet *s, const json_t *r) {
+    const json_t *available = json_object_get(r, "availability"), *same = json_object_get(r, "consistency");
+    if (has(available, "text") && sheet_details(s, "availability: how much of the run the cluster could serve"))
+        sheet_line(s, "%s", text_at(available, "text"));
+    if (json_is_number(json_object_get(same, "share")) &&
+        sheet_details(s, "lag: correct nodes also differ while an update is under way, so a low share is no violation"))
+        sheet_line(s, "the nodes' %s agreed %.4g %% of the time", text_at(same, "of"), 100 * real_at(same, "share"));
+}
+
 void write_check(struct sheet *s, const json_t *r) {
     const char *hash = text_at(r, "hash");
     struct words time = seconds_words(real_at(r, "time"));
-    write_idle(s, r, text_at(r, "verdict"));
-    write_raised(s, r); /* first, because dead nodes violate nothing */
-    write_properties(s, r);
-    write_not_judged(s, r);
+    bool violated = !strcmp(text_at(r, "verdict"), "violated");
+    write_check_headline(s, r);
+    write_idle(s, r);
+    write_texts(s, r, false);
+    write_raised(s, r);
     write_remarks(s, r, "warnings");
     write_remarks(s, r, "notes");
-    sheet_line(s, "%s", text_at(json_object_get(r, "availability"), "text"));
+    if (violated) write_faults_and_next(s, r);
+    sheet_gap(s);
+    write_verdicts(s, r);
+    write_texts(s, r, true);
+    write_not_judged(s, r);
     write_figures(s, r);
-    write_workload(s, json_object_get(r, "workload"));
+    write_workload(s, json_object_get(r, "workload"), !violated);
     if (hash[strspn(hash, "0")])
         sheet_line(s, "%lld events in %s, trace hash %s", whole_at(r, "events"), time.text, hash);
     else
         sheet_line(s, "%lld events in %s; no trace was recorded", whole_at(r, "events"), time.text);
+    write_statistics(s, r);
 }

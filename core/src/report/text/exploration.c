@@ -42,11 +42,32 @@ void write_findings(struct sheet *s, const json_t *r) {
     }
 }
 
-void write_exploration(struct sheet *s, const json_t *r) {
-    const char *text = text_at(r, "text"), *first = s->html ? strstr(text, "\n  1. ") : NULL, *rest = first;
+static void write_run(struct sheet *s, const json_t *r, const char *text) {
+    const char *first = s->html ? strstr(text, "\n  1. ") : NULL, *rest = first;
     if (!first) return sheet_line(s, "%s", text);
     while (*rest && (rest[1] == ' ' || (rest[1] >= '0' && rest[1] <= '9'))) rest += 1 + strcspn(rest + 1, "\n");
     sheet_line(s, "%.*s", (int)(first - text), text);
     write_steps(s, json_object_get(r, "steps"));
     sheet_line(s, "%s", rest + (*rest != 0));
+}
+
+/* The first line from `text` on that contains these words, or the end of the text. */
+static const char *line_with(const char *text, const char *words) {
+    const char *at = strstr(text, words);
+    if (!at) return text + strlen(text);
+    while (at > text && at[-1] != '\n') at--;
+    return at;
+}
+
+/* `text` has a line of bounds, the answer, the figures, and any run (tools/explore/found.c). A reader needs the answer
+ * and the run first. */
+void write_exploration(struct sheet *s, const json_t *r) {
+    const char *bounds = text_at(r, "text"), *answer = strchr(bounds, '\n');
+    if (!answer++) return sheet_line(s, "%s", bounds);
+    const char *figures = line_with(answer, " of them distinct; "), *run = line_with(figures, " run that does this:");
+    sheet_headline(s, text_at(r, "verdict"), "%.*s", (int)(figures - answer) - (*figures != 0), answer);
+    sheet_line(s, "%.*s", (int)(answer - bounds), bounds);
+    write_run(s, r, run);
+    sheet_gap(s);
+    sheet_line(s, "%.*s", (int)(run - figures), figures);
 }

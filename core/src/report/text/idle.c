@@ -6,17 +6,15 @@
 #include "report/text/report.h"
 #include "report/text/words.h"
 
-void write_idle(struct sheet *s, const json_t *r, const char *verdict) {
-    const json_t *idle = json_object_get(r, "idle");
+void say_verdict(const json_t *r, const char *verdict, struct buffer *out) {
+    const char *idle = text_at(json_object_get(r, "idle"), "says");
+    buffer_printf(out, "%s%s%s", verdict, !*idle ? "" : strcmp(verdict, "ok") ? ", and " : ", but ", idle);
+}
+
+void write_idle(struct sheet *s, const json_t *r) {
     size_t i;
     json_t *line;
-    if (!has(idle, "says")) return;
-    sheet_line(s, "%s%s%s", verdict ? verdict : "",
-               !verdict                ? ""
-               : strcmp(verdict, "ok") ? ", and "
-                                       : ", but ",
-               text_at(idle, "says"));
-    json_array_foreach(json_object_get(idle, "lines"), i, line) sheet_line(s, "  %s", text_of(line));
+    json_array_foreach(json_object_get(json_object_get(r, "idle"), "lines"), i, line) sheet_line(s, "  %s", text_of(line));
 }
 
 void write_remarks(struct sheet *s, const json_t *r, const char *list) {

@@ -20,7 +20,7 @@ void write_excluded(struct sheet *s, const json_t *r) {
 void write_grade(struct sheet *s, const json_t *r) {
     size_t i;
     json_t *p;
-    sheet_line(s, "%s: %g of %g points on %lld seeds", text_at(r, "name"), real_at(r, "points"), real_at(r, "of"),
+    sheet_headline(s, has(r, "ok") ? "ok" : "violated", "%s: %g of %g points on %lld seeds", text_at(r, "name"), real_at(r, "points"), real_at(r, "of"),
                whole_at(r, "seeds"));
     json_array_foreach(json_object_get(r, "hints"), i, p) sheet_line(s, "%s", text_of(p));
     sheet_table(s, 6);
@@ -75,6 +75,7 @@ void write_marks(struct sheet *s, const json_t *r) {
     size_t i;
     json_t *grade;
     struct buffer message = {0};
+    s->whole = true; /* no student is left out */
     sheet_table(s, 3);
     sheet_cell(s, "hand-in"), sheet_cell(s, "points"), sheet_cell(s, "what went wrong");
     json_array_foreach(json_object_get(r, "grades"), i, grade) {

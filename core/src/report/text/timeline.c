@@ -25,7 +25,8 @@ void write_faults(struct sheet *s, const json_t *r) {
     const json_t *rows = json_is_object(r) ? json_object_get(r, "faults") : r;
     size_t i, columns = any_has(rows, "effect") ? 5 : 4;
     json_t *row;
-    write_idle(s, r, NULL);
+    sheet_line(s, "%s", text_at(json_object_get(r, "idle"), "says"));
+    write_idle(s, r);
     if (!json_array_size(rows)) return sheet_line(s, "%s", has(r, "idle") ? "" : "no faults");
     sheet_table(s, columns);
     write_lane_names(s, (const char *const[]){"fault", "start", "end", "duration", "effect"}, columns);
