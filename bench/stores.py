@@ -19,7 +19,7 @@ def main(seeds: int = 20_000, jobs: int | None = None) -> int:
             some = range(1 + seeds * part // len(SIZES), 1 + seeds * (part + 1) // len(SIZES))
             found = q.campaign(store, some, nodes=nodes, jobs=jobs, save="failures")
             failed += len(found.violations) + len(found.stuck)
-            print(f"{store}, {nodes} nodes: {' '.join(str(found).splitlines()[:2])}", flush=True)
+            print(f"{store}, {nodes} nodes: {str(found).splitlines()[0]}; hash {found.hash}", flush=True)
     return 1 if failed else 0
 
 

@@ -43,7 +43,8 @@ def test_reports_say_availability():
     a = found.availability
     assert a["operations"] == load.ok / load.operations == load.availability["operations"]
     assert a["time"] < 1 and a["mttr"] == pytest.approx(1) and 0 < a["detect"] < 0.2
-    assert a["text"] in str(found) and "predicted availability, if nodes failed independently: " in a["text"]
+    assert a["text"] in found.details()
+    assert "predicted availability, if nodes failed independently: " in a["text"]
 
 
 def test_campaigns_end_what_fails_at_random():
@@ -85,4 +86,4 @@ def test_a_chain_is_available_while_it_has_no_gap(crashed: tuple[int, ...], shar
             c.crash(node)
         c.run(9)
         assert c.check().availability["time"] == pytest.approx(share, abs=0.004)
-        assert "a whole chain was up" in str(c.check())
+        assert "a whole chain was up" in c.check().details()

@@ -81,7 +81,7 @@ def test_what_was_decided_is_known_by_instance(protocol):
         assert [row["says"] for row in c.log(3)] == ["tea", "cake"]
         result = c.check()
         assert 0 < result.consistency["share"] < 1 and result.consensus["at"] > 0
-        assert "the nodes' decisions agreed" in str(result)
+        assert "the nodes' decisions agreed" in result.details()
 
 
 @pytest.mark.parametrize("protocol", ["primary-backup", "chain-replication"])

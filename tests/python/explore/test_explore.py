@@ -109,6 +109,6 @@ def test_threads_change_nothing_and_a_collision_is_unlikely(capsys: pytest.Captu
     assert one.collision == pytest.approx(one.distinct * (one.distinct - 1) / 2**129, abs=0)
     assert f"probability of a collision: {one.collision:.0e}" in one.text
     assert main(["explore", "paxos", "a", "b", "--jobs", "3"]) == 0
-    assert capsys.readouterr().out.strip() == one.text
+    assert capsys.readouterr().out.strip() == str(one)
     with pytest.raises(q.RangeError, match="'jobs'"):
         q.explore("paxos", proposals=["a"], jobs=-1)

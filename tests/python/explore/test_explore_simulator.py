@@ -166,8 +166,8 @@ def test_the_headline_speaks_for_all_passes():
 
     kind = handlers(state=0, on_start=lambda self: self.set_timer("t", 1), on_timer=on_timer)
     result = q.explore(kind, nodes=1, timeouts=2, eventually=lambda nodes: True)
-    assert not result.complete and "timeouts 2" in str(result).splitlines()[1]
-    assert "`timeouts`" in str(result).splitlines()[1]
+    assert not result.complete and "timeouts 2" in str(result).splitlines()[0]
+    assert "`timeouts`" in str(result).splitlines()[0]
 
 
 # ---- what a search cannot judge ----
@@ -202,7 +202,7 @@ class Bounces(q.Node):
 def test_messages_that_hold_a_timer_back_for_ever_are_a_cut(claim, verdict):
     result = q.explore(Bounces, nodes=2, timeouts="any", **claim)
     assert (result.verdict, result.complete) == (verdict, False)
-    assert "`early_timeouts`" in str(result).splitlines()[1]
+    assert "`early_timeouts`" in str(result).splitlines()[0]
     assert q.explore(Bounces, nodes=2, timeouts="any", early_timeouts=True, **claim).confirmed
 
 
@@ -239,7 +239,7 @@ def test_the_headline_names_a_draw_that_was_sampled():
         )
         result = q.explore(kind, nodes=1, timeouts=1)
         assert result.ok
-        return result.complete, str(result).splitlines()[1]
+        return result.complete, str(result).splitlines()[0]
 
     assert search(lambda r: r.randint(1, 20)) == (True, "complete: no order of events violates a property")
     complete, headline = search(lambda r: r.randint(1, 257))
@@ -284,5 +284,5 @@ def test_a_timer_that_counts_must_stop_counting():
 
 
 def test_the_headline_does_not_advise_any_number_of_timeouts():
-    headline = str(q.explore(Ticks, **ONE)).splitlines()[1]
+    headline = str(q.explore(Ticks, **ONE)).splitlines()[0]
     assert "raise `timeouts`" in headline and '"any"' not in headline

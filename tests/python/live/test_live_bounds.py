@@ -77,7 +77,7 @@ def test_a_violation_beyond_the_bound_stays_one_and_is_explained(tmp_path: Path)
     assert "\nassumption broken: a fault of the plan: delay at " in str(result)
     replayed = q.replay(folder)
     assert replayed.verdict == "violated"
-    assert "\nagreement is violated: " in str(replayed) and "\n(2) " in str(replayed)
+    assert "\nagreement is violated: " in str(replayed) and " decides instance " in str(replayed)
     agreement = next(p for p in replayed.report["properties"] if p["name"] == "agreement")
     assert agreement["explained"]["against"]["says"]
 

@@ -49,7 +49,7 @@ def test_the_evidence_of_raft_is_in_its_trace():
     }
     assert 0 < result["leader-append-only"].judged < kinds["append"]
     assert line_of(result, "election-safety") == "election-safety ok 2 elections"
-    assert max(len(line) for line in str(result).splitlines()[: len(result.properties)]) < 100
+    assert max(len(line) for line in str(result).splitlines()[2:][: len(result.properties)]) < 100
 
 
 @pytest.mark.parametrize(

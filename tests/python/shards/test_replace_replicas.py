@@ -187,7 +187,7 @@ def test_reports_follow_the_new_members():
         c.run_until("replicated")
         c.client().put("x", "1")
         c.run("10s")
-        assert float(re.search(r"logs agreed ([\d.]+) %", str(c.check()))[1]) > 90
+        assert float(re.search(r"logs agreed ([\d.]+) %", c.check().details())[1]) > 90
         for node in (1, 3, 4):
             c.crash(node)
         with pytest.raises(q.WaitTimeout, match="shard 1, on n1, n3 and n4: 0 of 3 nodes are up"):

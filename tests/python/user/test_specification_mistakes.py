@@ -247,7 +247,7 @@ def test_heartbeats_are_not_messages_of_an_operation():
 
 
 def test_a_campaign_without_sometimes_has_no_such_table():
-    assert "sometimes" not in str(q.campaign(Once, seeds=1, events=50))
+    assert "sometimes" not in q.campaign(Once, seeds=1, events=50).details()
 
 
 def test_a_function_may_return_its_reason_from_a_loop():

@@ -15,14 +15,15 @@ static void write_failure(struct sheet *s, const json_t *r, const char *indent, 
     struct buffer how = {0};
     size_t i;
     json_t *name;
-    json_array_foreach(json_object_get(r, "properties"), i, name)
+    if (stuck) buffer_printf(&how, "makes no progress");
+    json_array_foreach(json_object_get(r, "properties"), i, name) if (!stuck)
         buffer_printf(&how, "%s%s", i ? ", " : "violates ", text_of(name));
-    bool told = has(r, "raised") && !strcmp(text, text_at(r, "why_raised")); /* by write_raised */
-    sheet_line(s, "%sseed %lld %s%s%s", indent, whole_at(r, "seed"), stuck ? "makes no progress" : buffer_text(&how),
-               *text && !told ? ": " : "", told ? "" : text);
     if (json_object_size(broken))
-        sheet_line(s, "%s  assumption broken by %s at %s: %s", indent, text_at(broken, "broken_by"),
-                   seconds_words(real_at(broken, "time")).text, text_at(broken, "assumes"));
+        buffer_printf(&how, "; assumption broken by %s at %s: %s", text_at(broken, "broken_by"),
+                      seconds_words(real_at(broken, "time")).text, text_at(broken, "assumes"));
+    if (*text && strcmp(text, has(r, "raised") ? text_at(r, "why_raised") : ""))
+        buffer_printf(&how, "%s%s", json_object_size(broken) ? "\n    " : ": ", text);
+    sheet_line(s, "%sseed %lld %s", indent, whole_at(r, "seed"), buffer_text(&how));
     write_raised(s, r);
     buffer_free(&how);
 }

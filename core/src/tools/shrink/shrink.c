@@ -26,7 +26,7 @@
 #define PROGRAM_SECONDS 60
 #define BUDGET_MAX_SECONDS 1e9
 
-enum ending { ENDING_NOT_YET, ENDING_LATE, ENDING_PROBE, ENDING_OVER };
+enum last_trial { LAST_NOT_YET, LAST_LATE, LAST_PROBE, LAST_OVER };
 
 struct shrinker {
     struct run_spec spec;       /* the smallest so far */
@@ -45,7 +45,7 @@ struct shrinker {
     struct runner *trial;       /* of the candidate; NULL: no trial runs */
     const struct runner *given; /* the trial that the caller has; only compared */
     bool done;
-    enum ending ending;
+    enum last_trial last;
     bool costly;      /* its runs start programs, so few other seeds are tried */
     int64_t deadline; /* stopwatch_ns; 0: no budget */
     bool spent;
@@ -202,14 +202,14 @@ static bool next_short(struct shrinker *s) {
     return true;
 }
 
-static bool next_ending(struct shrinker *s) {
+static bool next_last(struct shrinker *s) {
     int64_t time = verdicts_find(&s->result.verdicts, s->keep.name)->time;
     s->done = true;
-    while (s->ending < ENDING_OVER && !s->spec.until) { /* the run of a search ends with its violation */
-        s->ending++;
+    while (s->last < LAST_OVER && !s->spec.until) { /* the run of a search ends with its violation */
+        s->last++;
         spec_clone(&s->candidate, &s->spec);
-        if (s->ending == ENDING_LATE && simplify_end(&s->candidate, time, s->events)) return true;
-        if (s->ending == ENDING_PROBE && s->keep.judge == BY_HISTORY && !s->spec.unprobed) {
+        if (s->last == LAST_LATE && simplify_end(&s->candidate, time, s->events)) return true;
+        if (s->last == LAST_PROBE && s->keep.judge == BY_HISTORY && !s->spec.unprobed) {
             s->candidate.unprobed = true;
             return true;
         }
@@ -223,13 +223,13 @@ static bool next_candidate(struct shrinker *s) {
     spec_free(&s->candidate); /* if the caller never entered its trial */
     s->candidate = (struct run_spec){0};
     s->given = NULL;
-    if (s->done) return next_ending(s);
+    if (s->done) return next_last(s);
     s->spent = s->deadline && stopwatch_ns() >= s->deadline;
-    if (s->spent) return next_ending(s);
+    if (s->spent) return next_last(s);
     if (next_short(s)) return true;
     while (!s->done)
         if (s->shrink ? next_plan(s) : next_move(s)) return true;
-    return next_ending(s);
+    return next_last(s);
 }
 
 /* The number of events within which the violation must occur. The first round only shrinks the plan, and has no
