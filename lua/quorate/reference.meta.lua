@@ -242,6 +242,7 @@
 ---@field label fun(self, component: integer, failed: boolean?): quorate.Mixture
 ---@field label_by fun(self, samples: number[][], labels: boolean[]): quorate.Mixture
 ---@field score fun(self, samples: number[][]): number[]
+---@field bic fun(self, samples: number[][]): number the Bayesian information criterion
 ---@field failure_probability fun(self, samples: number[][]): number[]
 ---@field info fun(self): table what was fitted
 ---@field to_json fun(self): string
@@ -354,6 +355,7 @@
 ---@field availability table
 ---@field assumption table
 ---@field explain fun(self, name: string?): quorate.Explanation?
+---@field details fun(self): string
 
 ---@class quorate.Property
 ---@field name string

@@ -54,7 +54,7 @@ class Story:
         return (
             f"The text came back byte for byte, and no property was violated (crashes: {counts['crashes']}, "
             f"messages lost: {counts['dropped']}).\n"
-            "To see a Raft with a bug fail: quorate campaign --bug step-down-clears-vote --seeds 100"
+            "To see a Raft with a bug fail: quorate campaign --bug step-down-clears-vote --seeds 5"
         )
 
 

@@ -198,11 +198,12 @@ def replay(arguments: argparse.Namespace) -> int:
     for name in ("bug", "last", "id"):
         if getattr(arguments, name) is not None:
             raise ArgumentError(f"--{name} is for captures, and {arguments.file} is not a capture's folder")
+    then = f"quorate view {typed(arguments.file)}"
     if is_lua(arguments.file):
         text, report = repeated(arguments, "replay", arguments.picture)
         result = q.CheckResult.from_report(json.loads(text))
         code = EXIT[worst(list(report["verdicts"].values()))]
-        show(arguments, report, _replayed(arguments, result), code)
+        show(arguments, report, worded(arguments, result, next=then), code)
         return code
     with q.replay(Path(arguments.file)) as cluster:
         result = cluster.check()
@@ -211,15 +212,10 @@ def replay(arguments: argparse.Namespace) -> int:
         if arguments.picture:
             Path(arguments.picture).write_text(cluster.trace.svg(), encoding="utf-8", newline="\n")
     same = int(str(expected or 0), 16) in (0, int(result.hash, 16))  # 0: the file has no hash
+    text, why = worded(arguments, result, next=then, faults=faults), result.explain()
     data = {**check_data(result), "same": same, "explained": [p.explained for p in result.violations]}
-    show(arguments, data, _replayed(arguments, result, faults=faults), EXIT[result.verdict])
+    show(arguments, data, f"{text}\n\n{why}" if why else text, EXIT[result.verdict])
     return EXIT[result.verdict]  # the replay has refused another hash, or has warned of changed code
-
-
-def _replayed(arguments: argparse.Namespace, result: q.CheckResult, **more: object) -> str:
-    """The verdict of a replay, and its explanation."""
-    text = worded(arguments, result, next=f"quorate view {typed(arguments.file)}", **more)
-    return f"{text}\n\n{result.explain()}" if result.violations else text
 
 
 def _last_events(trace: q.Trace, node: int | None, count: int) -> list[str]:

@@ -60,9 +60,8 @@ def test_models_that_cannot_work_warn():
     with pytest.warns(UserWarning, match="never suspect"):
         q.MixtureDetector(m)
     m.label_by(HUMPS, [x > 50 for x in HUMPS])
-    for options in ({"detector": m}, {"detector": "threshold", "detector_limits": "processor=90"}):
-        with pytest.warns(UserWarning, match="processor is 90, which no node reaches"):
-            q.Cluster("raft", **options).close()
+    with pytest.warns(UserWarning, match="processor is 90, which no node reaches"):
+        q.Cluster("raft", detector=m).close()
     with pytest.warns(UserWarning, match="1 of 2 components without weight"):
         m.fit([x / 100 for x in HUMPS])
 

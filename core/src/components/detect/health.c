@@ -55,13 +55,6 @@ static qrt_status read_word(struct health_config *c, const char *word, struct er
                      option_hint(text, metric_names, METRICS, "; there are processor, memory, queue, disk"));
 }
 
-static void warn_of_share(enum metric metric, const char *what, double share) {
-    if (metric <= METRIC_MEMORY && share > 1)
-        warning_set("the detector's %s for the %s is %.3g, which no node reaches: this metric is a share from 0 to 1. "
-                    "Divide per cent by 100",
-                    what, metric_names[metric], share);
-}
-
 qrt_status health_limits(struct health_config *c, const char *text, struct error *e) {
     char word[WORD_MAX];
     size_t words = 0;
@@ -74,8 +67,6 @@ qrt_status health_limits(struct health_config *c, const char *text, struct error
         words++;
         if (read_word(c, word, e)) return e->status;
     }
-    for (enum metric m = 0; m < METRICS; m++)
-        if (c->limits[m].alpha >= 0) warn_of_share(m, "limit", c->limits[m].beta);
     return words ? QRT_OK
                  : error_set(e, QRT_EINVAL, "detector_limits names no metric: write processor=0.9, for example");
 }
@@ -89,6 +80,16 @@ static const char standard[] =
     " [0.04, 0.0025, 2500, 0.0004], [0.04, 0.04, 2500, 0.01]],"
     " \"failed\": [false, true, true, true]}";
 
+static void warn_of_shares(const struct mixture *m) {
+    for (uint32_t i = 0; i < m->components * m->dimensions; i++) {
+        uint32_t metric = i % m->dimensions;
+        if (metric <= METRIC_MEMORY && mixture_failed(m, i / m->dimensions) && mixture_means(m)[i] > 1)
+            warning_set("the mixture suspects a node whose %s is %.3g, which no node reaches: this metric is a share "
+                        "from 0 to 1. Fit the mixture to shares, not to per cent",
+                        metric_names[metric], mixture_means(m)[i]);
+    }
+}
+
 qrt_status health_mixture(struct health_config *c, const char *json, struct error *e) {
     struct mixture *m;
     snprintf(c->mixture, sizeof c->mixture, "%s", *json ? json : standard);
@@ -100,9 +101,7 @@ qrt_status health_mixture(struct health_config *c, const char *json, struct erro
                            m->dimensions);
     else if (!mixture_can_suspect(m))
         status = error_set(e, QRT_EINVAL, MIXTURE_BLIND);
-    for (uint32_t i = 0; !status && i < m->components * m->dimensions; i++)
-        if (mixture_failed(m, i / m->dimensions))
-            warn_of_share(i % m->dimensions, "mean of failed nodes", mixture_means(m)[i]);
+    if (!status) warn_of_shares(m);
     c->dimensions = m->dimensions;
     mixture_free(&m);
     return status;

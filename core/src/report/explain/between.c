@@ -3,7 +3,7 @@
  *  2. The node that is in both quorums joins each of them.
  *  3. A node crashes between two of its events, and restarts with less than it had promised.
  *  4. The node of the earlier event crashes before the later event.
- *  5. The key of a versioned write is deleted. */
+ *  5. A key is deleted before a node stores an old write of it. */
 #include "report/explain/between.h"
 
 #include <inttypes.h>
@@ -81,11 +81,11 @@ static void add_deletion(const struct trace *t, uint64_t key, struct explanation
 }
 
 void explain_between(const struct trace *t, uint64_t index, struct explanation *x) {
-    const qrt_event *against = trace_at(t, x->against.number);
+    const qrt_event *against = trace_at(t, x->against.number), *bad = trace_at(t, x->event.number);
     bool crashed = false;
     if (index && against->kind == QRT_KIND_COMMIT) {
         show_entry(t, index, &x->against);
-        if (trace_at(t, x->event.number)->kind != QRT_KIND_TRUNCATE) show_entry(t, index, &x->event);
+        if (bad->kind != QRT_KIND_TRUNCATE) show_entry(t, index, &x->event);
     }
     if (x->quorums == EXPLAIN_SHARED) {
         uint64_t first = x->joins[x->joins[1] < x->joins[0]], second = x->joins[x->joins[1] >= x->joins[0]];
@@ -94,5 +94,5 @@ void explain_between(const struct trace *t, uint64_t index, struct explanation *
         crashed = second != EXPLAIN_NONE && add_crash(t, first, second, x);
     }
     if (!crashed) add_crash(t, x->against.number, x->event.number, x);
-    if (against->kind == QRT_KIND_VERSION) add_deletion(t, against->index, x);
+    if (bad->kind == QRT_KIND_VERSION && bad->detail == VERSION_HELD) add_deletion(t, against->index, x);
 }

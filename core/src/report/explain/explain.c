@@ -1,5 +1,6 @@
 #include "report/explain/explain.h"
 
+#include "base/version_events.h"
 #include "report/explain/between.h"
 #include "report/explain/quorums.h"
 
@@ -11,10 +12,12 @@
 static bool fits(const struct counterpart *c, const qrt_event *bad, const qrt_event *e) {
     uint64_t kind = UINT64_C(1) << e->kind;
     bool numbered = kind & NUMBERED && UINT64_C(1) << bad->kind & (KIND(DECIDE) | KIND(BALLOT));
+    /* A deletion is a write too. */
+    uint8_t detail = e->kind == QRT_KIND_VERSION && e->detail == VERSION_DELETED ? VERSION_WRITTEN : e->detail;
     if (!(c->kinds & kind) || e->group != bad->group) return false;
     if (e->kind == QRT_KIND_ROLE && e->detail != QRT_ROLE_LEADER) return false;
     if ((c->node && e->node != c->node) || (c->peer && e->peer != c->peer)) return false;
-    if ((c->term && e->term != c->term) || (c->detail && e->detail != c->detail)) return false;
+    if ((c->term && e->term != c->term) || (c->detail && detail != c->detail)) return false;
     if ((c->value && e->value != c->value) || (c->link && e->link != c->link)) return false;
     if (c->other && (!e->value || e->value == bad->value)) return false;
     if (numbered && e->index != bad->index) return false;
