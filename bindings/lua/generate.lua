@@ -72,7 +72,8 @@ local LENGTHS = { -- of arrays that a function fills, or reads without a size_t;
    ["qrt_ring_lookup_many.slots"] = "count", ["qrt_ring_replicas.slots"] = "count",
    ["qrt_ring_measure.shares"] = "qrt_ring_slots(r)",
    ["qrt_times_to_ns.ns"] = "count", ["qrt_seconds_to_ns.ns"] = "count", ["qrt_cluster_transact.ticket"] = "",
-   ["qrt_mixture_score.scores"] = "count", ["qrt_mixture_failure.probabilities"] = "count", ["qrt_mixture_bic.bic"] = "",
+   ["qrt_mixture_score.scores"] = "count", ["qrt_mixture_failure.probabilities"] = "count",
+   ["qrt_mixture_bic.bic"] = "",
 }
 
 local STANDARD = { -- defaults for nil

@@ -50,10 +50,10 @@ class Story:
         if not (self.whole and self.result.ok):
             text = "is whole" if self.whole else "has changed"
             return f"The demo has failed: the text {text}, and the verdict is {self.result.verdict}."
-        counts = self.result.counts
+        crashes = self.result.counts["crashes"]
         return (
-            f"The text came back byte for byte, and no property was violated (crashes: {counts['crashes']}, "
-            f"messages lost: {counts['dropped']}).\n"
+            f"After {crashes} crash{'es' * (crashes != 1)}, the text came back byte for byte, "
+            "and no property was violated.\n"
             "To see a Raft with a bug fail: quorate campaign --bug step-down-clears-vote --seeds 5"
         )
 

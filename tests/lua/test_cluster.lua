@@ -98,6 +98,17 @@ function TestCluster:test_links_and_messages()
 end
 
 -- No leader is an operating error, and says why.
+function TestCluster:test_details_come_on_request()
+   local c <close> = started { nodes = 3, seed = 3 }
+   for i = 1, 210 do c:propose(tostring(i)) end
+   local result, log = c:check(), c:log(c.leader)
+   lu.assertStrMatches(tostring(result), "ok: %d+ properties held.*trace hash %x+")
+   lu.assertStrContains(result:details(), "logs agreed")
+   lu.assertStrContains(tostring(log), ("40 of %d rows"):format(#log))
+   lu.assertEquals(select(2, log:details():gsub("\n", "")), #log)
+   lu.assertStrContains(q.campaign { protocol = "raft", seeds = 1 }:details(), "coverage: ")
+end
+
 function TestCluster:test_no_leader_says_why()
    local c <close> = started { nodes = 5, seed = 3 }
    for n = 1, 3 do c:crash(n) end
@@ -105,7 +116,7 @@ function TestCluster:test_no_leader_says_why()
    local leader, message, name = c:wait_leader(0.5)
    lu.assertNil(leader)
    lu.assertEquals(name, "no-leader")
-   lu.assertEquals(message, "no leader: 2 of 5 nodes are up, 3 are needed")
+   lu.assertStrMatches(message, "no leader: 2 of 5 nodes are up, 3 are needed; the wait ended at .* raise `timeout`.*")
    local committed, why, short = c:propose("lost", { timeout = 0.5 })
    lu.assertNil(committed)
    lu.assertStrContains(why, "2 of 5 nodes are up")

@@ -121,7 +121,7 @@ qrt_status cluster_check_options(const struct cluster *c,
 qrt_status cluster_check_size(const struct protocol *p, int64_t nodes, bool live, struct error *e);
 /* Whether the option was changed and has an effect; why: the reason if it has no effect. */
 enum option_use cluster_uses(const struct cluster *c, const char *option, struct error *why);
-void cluster_title(const struct cluster *c, char *out, size_t size); /* "raft, 5 nodes, seed 7" */
+void cluster_title(const struct cluster *c, char *out, size_t size); /* its protocol, size and seed */
 void cluster_warning(const struct cluster *c); /* sets a warning (base/status.h) if an option has no effect */
 /* Sets a warning if the option is delay or jitter, and was given as 0, which does not mean none. */
 bool cluster_warn_of_zero(const struct cluster *c, const char *option);

@@ -57,7 +57,7 @@ class _Names(dict[str, Any]):
         raise KeyError(name)
 
 
-def explained(
+def explain(
     function: Callable[..., Any],
     shown: str,
     args: tuple[Any, ...],

@@ -77,9 +77,9 @@ def _wrapped(function: Callable[..., Any], shown: str) -> Callable[..., Any]:
 def _for_user(function: Callable[..., Any], shown: str, args: Any, named: Any, error: Exception) -> Exception:
     """The error to raise. An expected error loses the library's frames, down to the user's next frame."""
     if isinstance(error, _BUILT_IN_ERRORS) and not _is_clear(error):
-        from quorate._bridge.arguments import explained  # imported late: it loads `inspect`, which is slow
+        from quorate._bridge.arguments import explain  # imported late: it loads `inspect`, which is slow
 
-        error = explained(function, shown, args, named, error)
+        error = explain(function, shown, args, named, error)
     at = error.__traceback__ and error.__traceback__.tb_next  # raising adds the wrapper's frame again
     if isinstance(error, QuorateError) and not isinstance(error, InternalError):
         while at and at.tb_frame.f_globals.get("__name__", "").startswith("quorate._"):

@@ -135,7 +135,7 @@ class CampaignResult(Report, kind="campaign"):
         """The data without the runs, of which there may be thousands."""
         stuck = [{**entry, "run": None} for entry in self.stuck]
         failed = {"violations": [v._data() for v in self.violations], "stuck": stuck}
-        return {**vars(self), **failed, "report": None, "_rows": None}
+        return {**vars(self), **failed, "ok": self.ok, "report": None, "_rows": None}
 
     def _fields(self) -> Any:
         return self.report

@@ -78,7 +78,7 @@ def campaign(arguments: argparse.Namespace) -> int:
     files = [one["file"] for one in [*result.report["violations"], *result.stuck] if "file" in one]
     missed = [name for name, seeds in result.sometimes.items() if not seeds]
     code = _campaign_code(result, missed)
-    text = worded(arguments, result, ok=not code, next=files and f"quorate shrink {typed(files[0])}")
+    text = worded(arguments, result, next=files and f"quorate shrink {typed(files[0])}")
     show(arguments, _campaign_data(result), text, code)
     for file in files:
         tell(f"replay it: {_replay_line(file)}")

@@ -79,7 +79,7 @@ def test_a_client_whose_messages_are_lost():
 def test_a_wait_for_another_leader_does_not_say_that_there_is_no_leader():
     with q.Cluster("raft") as c:
         leader = c.wait_leader()
-        assert error_of(lambda: c.wait_leader(1, other_than=leader)).endswith(f"n{leader} still leads")
+        assert f"n{leader} still leads; the wait" in error_of(lambda: c.wait_leader(1, other_than=leader))
 
 
 def test_a_wait_for_all_nodes_names_the_one_that_lags():

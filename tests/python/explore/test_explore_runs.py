@@ -40,7 +40,7 @@ def test_the_simulator_finds_the_same_violation(bug: str | None):
     with q.replay(violation.run) as c:
         check = c.check()
         assert c.hash == violation.run["hash"] and violated <= {p.name for p in check.violations}
-        assert ("the bug took effect" in str(check.explain())) == bool(bug)
+        assert ("the bug takes effect" in str(check.explain())) == bool(bug)
     if bug:
         options = {k: v for k, v in violation.run["options"].items() if k not in ("bug", "regret")}
         with q.replay({**violation.run, "options": options, "hash": None}) as c:

@@ -15,7 +15,7 @@ struct explain_point {
     int64_t time;
     uint16_t node;               /* above QRT_CLIENT: a client */
     char says[EXPLAIN_SAYS_MAX]; /* "n2 votes for n3 in term 4" */
-    char shows[80]; /* what the printed list adds to that: "; it has no entry 7" */
+    char shows[80];              /* what the printed list adds to that: "; it has no entry 7" */
 };
 
 enum explain_quorums {
@@ -34,7 +34,7 @@ struct explanation {
     struct explain_point act;     /* where the injected bug took effect, if that is known */
     enum explain_quorums quorums;
     uint16_t shared;
-    uint64_t joins[2]; /* the events by which that node joined each quorum, or EXPLAIN_NONE */
+    uint64_t joins[2];              /* the events by which that node joined each quorum, or EXPLAIN_NONE */
     char members[EXPLAIN_SAYS_MAX]; /* the members of both quorums, and the nodes in both */
     struct explain_point between[EXPLAIN_BETWEEN_MAX]; /* further events, which between.c chooses */
     size_t between_count;

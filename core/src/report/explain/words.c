@@ -101,7 +101,8 @@ static void say_version(const qrt_event *e, char *out, size_t size) {
 
 static void say_lock(const qrt_event *e, char *out, size_t size) {
     static const char *const does[] = {"has a lock", "gets the lock", "renews the lock", "releases the lock", "writes"};
-    size_t at = text_format(out, size, "%s with token %" PRIu64, does[e->detail <= QRT_LOCK_WROTE ? e->detail : 0], e->term);
+    size_t at =
+        text_format(out, size, "%s with token %" PRIu64, does[e->detail <= QRT_LOCK_WROTE ? e->detail : 0], e->term);
     if (e->detail == QRT_LOCK_GRANTED || e->detail == QRT_LOCK_RENEWED)
         text_format(out + at, size - at, ", until %.6f s", (double)e->link / 1e9);
 }
@@ -193,7 +194,8 @@ void explain_print(const struct explanation *x, struct buffer *out) {
     buffer_printf(out, "%s is violated: %s\n", x->property, x->sentence);
     for (const struct explain_point *p = next_point(x, 0); p; p = next_point(x, p->number + 1)) {
         if (!x->of_history) buffer_printf(out, "  %*.6f s", width, (double)p->time / 1e9);
-        buffer_printf(out, "  %s%s%s\n", p->says, p->shows, p->number == x->act.number ? "  <- the bug takes effect" : "");
+        buffer_printf(out, "  %s%s%s\n", p->says, p->shows,
+                      p->number == x->act.number ? "  <- the bug takes effect" : "");
     }
     if (*x->members) buffer_printf(out, "%s\n", x->members);
     buffer_printf(out, "the rule: %s\n", x->rule);

@@ -116,7 +116,8 @@ void write_campaign(struct sheet *s, const json_t *r) {
     write_unknown(s, json_object_get(r, "why_unknown"));
     write_remarks(s, r, "warnings");
     if (has(r, "violations") || has(r, "stuck"))
-        sheet_line(s, "  next: %s", has(r, "next") ? text_at(r, "next") : "q.replay(q.shrink(run)), with the `run` of such a seed");
+        sheet_line(s, "  next: %s",
+                   has(r, "next") ? text_at(r, "next") : "q.replay(q.shrink(run)), with the `run` of such a seed");
     sheet_gap(s);
     write_totals(s, r);
     write_unreached(s, json_object_get(r, "unreached"), "handlers", "handlers");

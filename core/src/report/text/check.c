@@ -20,8 +20,8 @@ void write_history(struct sheet *s, const json_t *r) {
     bool empty = *evidence && !whole_at(r, "judged") && !strcmp(verdict, "ok");
     const char *name = *level ? level : *text_at(r, "model") ? text_at(r, "model") : "linearizability";
     sheet_headline(s, verdict, "%s: %s (%lld %s, judged in %s)%s%s", name, empty ? "nothing to judge" : verdict,
-               whole_at(r, "operations"), *level ? "transactions" : "operations",
-               seconds_words(real_at(r, "seconds")).text, *evidence ? "; evidence: " : "", evidence);
+                   whole_at(r, "operations"), *level ? "transactions" : "operations",
+                   seconds_words(real_at(r, "seconds")).text, *evidence ? "; evidence: " : "", evidence);
     sheet_line(s, "%s", text_at(r, "explanation"));
     if (*text_at(r, "measured")) sheet_line(s, "%s", text_at(r, "measured"));
     if (*text_at(r, "unread")) sheet_line(s, "columns that were not read: %s", text_at(r, "unread"));
@@ -207,7 +207,8 @@ static void say_summary(const json_t *r, struct buffer *line) {
         buffer_printf(line, "%zu %s held", held, held == 1 ? "property" : "properties");
         if (empty) buffer_printf(line, ", %zu had nothing to judge", empty);
     }
-    buffer_printf(line, " (%s%s%s", text_at(r, "title"), has(r, "title") ? ", " : "", cell_seconds(real_at(r, "time")).text);
+    buffer_printf(line, " (%s%s%s", text_at(r, "title"), has(r, "title") ? ", " : "",
+                  cell_seconds(real_at(r, "time")).text);
     say_count(line, whole_at(json_object_get(r, "counts"), "crashes"), "crash", "crashes");
     buffer_printf(line, ")");
 }

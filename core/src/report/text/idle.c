@@ -14,7 +14,8 @@ void say_verdict(const json_t *r, const char *verdict, struct buffer *out) {
 void write_idle(struct sheet *s, const json_t *r) {
     size_t i;
     json_t *line;
-    json_array_foreach(json_object_get(json_object_get(r, "idle"), "lines"), i, line) sheet_line(s, "  %s", text_of(line));
+    json_array_foreach(json_object_get(json_object_get(r, "idle"), "lines"), i, line)
+        sheet_line(s, "  %s", text_of(line));
 }
 
 void write_remarks(struct sheet *s, const json_t *r, const char *list) {

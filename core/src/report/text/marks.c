@@ -20,8 +20,8 @@ void write_excluded(struct sheet *s, const json_t *r) {
 void write_grade(struct sheet *s, const json_t *r) {
     size_t i;
     json_t *p;
-    sheet_headline(s, has(r, "ok") ? "ok" : "violated", "%s: %g of %g points on %lld seeds", text_at(r, "name"), real_at(r, "points"), real_at(r, "of"),
-               whole_at(r, "seeds"));
+    sheet_headline(s, has(r, "ok") ? "ok" : "violated", "%s: %g of %g points on %lld seeds", text_at(r, "name"),
+                   real_at(r, "points"), real_at(r, "of"), whole_at(r, "seeds"));
     json_array_foreach(json_object_get(r, "hints"), i, p) sheet_line(s, "%s", text_of(p));
     sheet_table(s, 6);
     static const char *const header[] = {"property", "verdict", "points",

@@ -39,7 +39,7 @@ struct run_spec {
     int64_t until;           /* ns: then the run is judged, without healing and progress; 0: it has all phases */
     bool catch_up;           /* at the end, every member must catch up (tools/run/catch_up.h) */
     bool slow_link;          /* before that, one member must catch up over a slow link, under load */
-    bool unprobed; /* the run is judged where it would be healed and probed for progress */
+    bool unprobed;           /* the run is judged where it would be healed and probed for progress */
     bool whole_plan;         /* the faults are healed only after every `for` and `until` of the plan */
     int64_t aims;            /* 1: it was saved by 0.5 or earlier; see runtime_config.old_aims */
     bool read_all_keys;      /* of a class: after faults, a client reads every key. For programs, `revision` says it */
