@@ -17,8 +17,8 @@ PARTS = 64  # tasks for one job: enough to keep many workers busy, and few enoug
 class _Task:
     """A call. If an executor pickles it, it takes the hash of the user's code along."""
 
-    def __init__(self, call: Callable[[], Any]) -> None:
-        self._call = call
+    def __init__(self, call: Callable[[], Any], by_name: bool) -> None:
+        self._call, self._by_name = call, by_name
 
     def __call__(self) -> Any:
         return self._call()
@@ -26,7 +26,7 @@ class _Task:
     def __reduce__(self) -> tuple[Any, ...]:
         from quorate._user.parcel import parcel_of
 
-        return partial, (parcel_of(self._call),)
+        return partial, (parcel_of(self._call, self._by_name),)
 
 
 def spread(
@@ -40,7 +40,8 @@ def spread(
             f"executor takes a concurrent.futures.Executor, not {type(executor).__name__}; of dask's Client: "
             "client.get_executor()"
         )
-    waiting = {executor.submit(_Task(partial(function, *task))): i for i, task in enumerate(tasks)}
+    by_name = bool(getattr(executor, "_initializer", None))  # a copy would miss the variables that it sets
+    waiting = {executor.submit(_Task(partial(function, *task), by_name)): i for i, task in enumerate(tasks)}
     ended: SimpleQueue[Future[T]] = SimpleQueue()
     try:
         for future in waiting:

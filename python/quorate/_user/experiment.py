@@ -19,7 +19,8 @@ def without_experiment(source: bytes, file: str) -> CodeType | None:
     assignments that use no result. None: it has no experiment, or the rest needs it, or opens a file.
     """
     tree = ast.parse(source, file)
-    starters, kept, lost, begun = _starters(tree), [], {"open"}, False
+    starters, lost, begun, changes = _starters(tree), {"open"}, False, False
+    kept: list[ast.stmt] = []
     for statement in tree.body:
         guarded = isinstance(statement, ast.If) and "__name__" in _names(statement.test, ast.Load)
         defines = guarded or any(isinstance(one, _DEFINITIONS) for one in ast.walk(statement))
@@ -27,12 +28,22 @@ def without_experiment(source: bytes, file: str) -> CodeType | None:
         follows = begun and (not assigns or _names(statement, ast.Load) & lost)
         if not defines and (follows or _calls(statement) & starters):
             begun, lost = True, lost | _names(statement, ast.Store)
+            changes = changes or (not _calls(statement) & starters and _changes(statement, kept))
         else:
             kept.append(statement)
-    if not begun:
+    if changes or not begun:
         return None
     code = compile(ast.Module(kept, []), file, "exec", dont_inherit=True)
     return code if lost.isdisjoint(mentions(code).globals) else None
+
+
+def _changes(statement: ast.stmt, kept: list[ast.stmt]) -> bool:
+    """Whether it may change a variable that a class or function reads, as ``LIMITS.update(...)`` does."""
+    definitions = [one for one in kept if isinstance(one, _DEFINITIONS)]
+    variables = {name for one in kept if one not in definitions for name in _names(one, ast.Store)}
+    read = {name for one in definitions for name in _names(one, ast.Load)}
+    parts = [one.value for one in ast.walk(statement) if isinstance(one, ast.Attribute | ast.Subscript)]
+    return any(_names(one, ast.Load) & variables & read for one in parts)
 
 
 def _starters(tree: ast.Module) -> set[str]:

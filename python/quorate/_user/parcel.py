@@ -92,7 +92,7 @@ class Parcel:
         _confirmed.add(self.main_hash)
 
 
-def parcel_of(call: Callable[[], Any]) -> Parcel:
+def parcel_of(call: Callable[[], Any], by_name: bool = False) -> Parcel:
     """Pickles a call, and notes the classes, functions and modules that are in it."""
     code: list[Any] = []
 
@@ -110,7 +110,7 @@ def parcel_of(call: Callable[[], Any]) -> Parcel:
         data = pack_by_value(noting(cloudpickle.CloudPickler), call)
         by_value = tuple(f"{name}." for name in cloudpickle.list_registry_pickle_by_value())
         code[:] = [one for one in code if _has_name(one) and not f"{_module_of(one)}.".startswith(by_value)]
-    if not data:
+    if not data or (by_name and home_of(sys.modules["__main__"])):
         code.clear()
         noting(pickle.Pickler)(file := io.BytesIO()).dump(call)
         data = file.getvalue()

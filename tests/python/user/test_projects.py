@@ -239,3 +239,34 @@ def test_a_worker_loads_edited_modules_anew_or_refuses(tmp_path):
 def test_a_worker_never_answers_with_an_older_cell(first, last):
     cells = "EAGER = False; show(Chooser); show(Chooser); EAGER = True; show(Chooser)"
     assert python("-c", POOL + first + CHOOSER + cells, "fork").stdout.split() == ["False", "False", last]
+
+
+def test_a_script_runs_whole_if_it_changes_its_settings_after_a_run(tmp_path):
+    (tmp_path / "late_settings.py").write_text(
+        "import quorate as q\nLIMITS = {}\n"
+        "class Late(q.Node):\n    def on_start(self): self.state = dict(LIMITS)\n"
+        "q.Cluster(Late).close()\nLIMITS.update(quorum=2)\n"
+    )
+    with q.Cluster(class_of(str(tmp_path / "late_settings.py"))) as c:
+        assert c.state(1) == {"quorum": 2}
+
+
+INITIALIZED = """
+from concurrent.futures import ProcessPoolExecutor
+import quorate as q
+LIMIT = 0
+def begin():
+    global LIMIT
+    LIMIT = 7
+def limit(cluster):
+    return LIMIT
+if __name__ == "__main__":
+    with ProcessPoolExecutor(1, initializer=begin) as pool:
+        print(q.sweep("raft", seeds=1, time=0.1, measure=[limit], executor=pool)["limit"][0])
+"""
+
+
+@pytest.mark.slow
+def test_work_sees_what_the_initializer_of_its_pool_has_set(tmp_path):
+    (tmp_path / "script.py").write_text(INITIALIZED)
+    assert float(subprocess.check_output([sys.executable, "script.py"], cwd=tmp_path)) == 7
