@@ -6,21 +6,22 @@
 
 #include "fault/plan.h"
 
-enum fault_miss { /* why a directive had no effect */
-                  MISS_NONE = 0,
-                  MISS_NO_NODE,
-                  MISS_NO_LEADER,
-                  MISS_NO_LINK,
-                  MISS_NO_MESSAGE,
-                  MISS_UNCHANGED, /* its node was down already, or the like */
-                  MISS_ARMED,     /* a crash still waits for its step */
-                  MISS_REFUSED,
-                  MISS_OVERDUE,
-                  /* These are known before the run: cluster/bind.h. */
-                  MISS_NO_DISK,
-                  MISS_NO_SUCH_MESSAGE,
-                  MISS_NO_SUCH_MOMENT,
-                  MISS_NO_SUCH_ROLE,
+/* Why a directive had no effect. */
+enum fault_miss {
+    MISS_NONE = 0,
+    MISS_NO_NODE,
+    MISS_NO_LEADER,
+    MISS_NO_LINK,
+    MISS_NO_MESSAGE,
+    MISS_UNCHANGED, /* its node was down already, or the like */
+    MISS_ARMED,     /* a crash still waits for its step */
+    MISS_REFUSED,
+    MISS_OVERDUE,
+    /* These are known before the run: cluster/bind.h. */
+    MISS_NO_DISK,
+    MISS_NO_SUCH_MESSAGE,
+    MISS_NO_SUCH_MOMENT,
+    MISS_NO_SUCH_ROLE,
 };
 
 struct fault_outcome {

@@ -114,7 +114,7 @@ static void say_kind(const qrt_event *e, char *out, size_t size) {
         text_format(out, size, "receives %s from %s", wire_kind_label(e->detail), name_of(e->peer, peer));
         break;
     case QRT_KIND_SEND:
-        text_format(out, size, "sends %s to %s", wire_kind_name(e->detail), name_of(e->peer, peer));
+        text_format(out, size, "sends %s to %s", wire_kind_label(e->detail), name_of(e->peer, peer));
         break;
     case QRT_KIND_TIMER: text_format(out, size, "is woken by a timer"); break;
     case QRT_KIND_STORED: text_format(out, size, "learns that a write is durable"); break;

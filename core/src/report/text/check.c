@@ -217,7 +217,12 @@ static void write_check_headline(struct sheet *s, const json_t *r) {
     const char *verdict = text_at(r, "verdict");
     struct buffer line = {0};
     say_verdict(r, verdict, &line);
-    if (!has(r, "idle")) say_summary(r, &line);
+    size_t dead = json_array_size(json_object_get(r, "raised"));
+    if (dead && !strcmp(verdict, "ok")) /* dead nodes violate nothing */
+        buffer_printf(&line, ", %s %zu node%s died of an exception", has(r, "idle") ? "and" : "but", dead,
+                      dead > 1 ? "s" : "");
+    else if (!has(r, "idle"))
+        say_summary(r, &line);
     sheet_headline(s, verdict, "%s", buffer_text(&line));
     buffer_free(&line);
 }

@@ -14,6 +14,7 @@ bool release_has(const struct draw_request *request, enum draw_part part) {
 void release_restore(struct run_spec *spec, const struct draw_request *request) {
     if (request->draws == DRAWS_LATEST) return;
     spec->workload.race = spec->read_all_keys = false;
+    spec->workload.unqueued = spec->workload.ttl_ns != 0;
     if (protocol_is_program(request->protocol) && !spec_get(spec, "revision")) spec_set(spec, "revision", "2");
     if (request->draws == DRAWS_0_4) spec->grace = 0;
     /* 0.5 also restricted the crashes of `outside` and of a nemesis. */

@@ -4,13 +4,14 @@
 
 #include "tools/run/spec.h"
 
-enum draw_part { /* parts of the draw that some release lacks */
-                 PART_STORMS,
-                 PART_CORNERS,
-                 PART_FLAPPING,
-                 PART_LAST_ANSWERS,
-                 PART_EVEN_RING,
-                 PART_SLOW_SPLITS,
+/* The parts of the draw that some release lacks. */
+enum draw_part {
+    PART_STORMS,
+    PART_CORNERS,
+    PART_FLAPPING,
+    PART_LAST_ANSWERS,
+    PART_EVEN_RING,
+    PART_SLOW_SPLITS,
 };
 
 bool release_has(const struct draw_request *request, enum draw_part part);
