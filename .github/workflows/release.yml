@@ -25,6 +25,7 @@ jobs:
       matrix:
         phases:
           - long verdicts upgrades
+          - released
           - browser
           - address threads
           - without_live warnings aarch64 newest rock
