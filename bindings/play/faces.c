@@ -39,7 +39,7 @@ static const char *end(const char *bracket) {
     return buffer_text(&out);
 }
 
-static const struct protocol_face *face_of(const struct protocol *p) {
+static const struct protocol_face *own_face(const struct protocol *p) {
     return p->pictures ? p->pictures->face : NULL;
 }
 
@@ -49,7 +49,7 @@ const char *play_protocols(void) {
     begin("[");
     for (size_t i = 0; protocol_at(i); i++) {
         const struct protocol *p = protocol_at(i);
-        const struct protocol_face *f = face_of(p);
+        const struct protocol_face *f = own_face(p);
         if (!f) continue;
         put_comma();
         buffer_printf(&out, "{\"row\":%d,\"instances\":%d", f->in_a_row, f->instances);
@@ -138,13 +138,13 @@ static void put_replica(const struct sim *s, const struct sim_node *n, const str
     struct protocol_status status = {0};
     struct face f = {0};
     p->status(in->state, &status);
-    if (face_of(p)) face_of(p)->node(in->state, &f);
+    if (own_face(p)) face_of(p)->node(in->state, &f);
     if (p->log && !f.apart) add_entries(in, &status, &f);
     put_comma();
     buffer_printf(&out, "{\"shard\":%u,\"next\":%u,\"apart\":%d,\"leads\":%d,\"due\":%" PRId64 ",\"commit\":%" PRId64,
                   in->group, f.next, f.apart, status.role == QRT_ROLE_LEADER, due_of(s, n, in->group, &f),
                   replicates ? (int64_t)status.commit : -1);
-    if (face_of(p) && face_of(p)->transacts) buffer_printf(&out, ",\"forgets\":true");
+    if (own_face(p) && face_of(p)->transacts) buffer_printf(&out, ",\"forgets\":true");
     write_text("role", f.role ? f.role : trace_role_name(status.role));
     write_text("term", replicates && status.term ? face_ballot(status.term).text : "");
     write_text("timeout", f.timeout);
@@ -196,7 +196,7 @@ const char *play_fields(qrt_cluster *c, uint16_t node) {
 /* ---- captions ---- */
 
 static void put_message(void *cluster, struct bytes frame) {
-    const struct protocol_face *f = face_of(((const struct cluster *)cluster)->config.protocol);
+    const struct protocol_face *f = own_face(((const struct cluster *)cluster)->config.protocol);
     char id[24], caption[FACE_TEXT_MAX] = "";
     struct message m;
     if (!f || !f->message || !wire_decode_unsealed(frame, &m)) return;
@@ -219,7 +219,7 @@ static void put_deed(const struct word *deed, const qrt_event *e, uint64_t numbe
  *   {"17": "is primary", "#10000000005": "update"} */
 const char *play_captions(qrt_cluster *c, uint64_t first) {
     struct cluster *k = c->cluster;
-    const struct protocol_face *f = face_of(k->config.protocol);
+    const struct protocol_face *f = own_face(k->config.protocol);
     const struct trace *t = cluster_trace(k);
     begin("{");
     k->class->overhear(k->runtime, t->count, put_message, k);

@@ -61,7 +61,7 @@ struct runtime_config {
     void *watcher;
 };
 
-/* INT64_MAX if the protocol has none. */
+/* INT64_MAX if the protocol has no election timeout. */
 static inline int64_t runtime_election_timeout(const struct runtime_config *c) {
     int64_t timeout = INT64_MAX;
     for (const struct option_spec *s = c->protocol->options.specs; s && s->name; s++)
