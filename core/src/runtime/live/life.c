@@ -55,7 +55,7 @@ static void see_file(void *context, const char *name, uint64_t size) {
 
 static void log_damage(struct live *l, uint16_t node, uint8_t how) {
     struct buffer names = {0};
-    store_passed_over(l->nodes[node].host.store, &names);
+    if (l->nodes[node].host.store) store_passed_over(l->nodes[node].host.store, &names);
     if (names.size)
         log_line(l->log, LOG_WARN, node,
                  "passes over a damaged checkpoint (%s), and reads the same data from its other files: check the drive",
