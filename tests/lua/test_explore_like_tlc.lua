@@ -44,7 +44,7 @@ local function never(nodes)
    if nodes[1].count == 9 then return true end
 end
 assert(search { leads_to = { idle = { never, at(9) } } }.ok)
-assert(search { leads_to = { unsure = { at(1), never } } }.verdict == "unknown")
+assert(search { leads_to = { unsure = { at(1), never } } }.verdict == "violated")
 
 local function holding(make, step)
    local Holds = setmetatable({ steps = { step = step } }, { __index = Wraps })

@@ -124,6 +124,7 @@ class CampaignResult(Report, kind="campaign"):
     searchable: bool = False  # nothing was found, and `explore` may take the protocol
     directives: Sequence[Mapping[str, Any]] = ()
     idle: Mapping[str, Any] = field(default_factory=dict)
+    unreached_names: Sequence[str] = ()  # the messages of `unreached`, as diagrams name them
 
     @classmethod
     def from_report(cls, report: Mapping[str, Any]) -> CampaignResult:

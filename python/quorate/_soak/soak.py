@@ -264,7 +264,7 @@ def kill_processes(c: Cluster, nodes: Iterable[int]) -> None:
 def _load(c: Cluster, clients: int) -> Client | None:
     """Starts an endless load. Returns a client for writes, or None if the protocol decides values."""
     try:
-        c.load(Workload(clients=clients, operations=0, keys=64), wait=False)
+        c.load(Workload(clients=clients, operations=0, machine="kv", keys=64), wait=False)
     except UnsupportedError:
         c.load(Workload(clients=clients, operations=0, machine="values"), wait=False)
         return None

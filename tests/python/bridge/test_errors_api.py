@@ -9,7 +9,7 @@ import asyncio
 import dataclasses
 import inspect
 import signal
-from collections.abc import Callable, Iterator
+from collections.abc import Callable, Coroutine, Iterator
 from functools import partial
 from pathlib import Path
 from typing import Any
@@ -150,7 +150,7 @@ def fault_of(call: Callable[[], Any]) -> str:
     _set_alarm(PATIENCE)
     try:
         made = call()
-        if asyncio.iscoroutine(made):
+        if isinstance(made, Coroutine):
             asyncio.run(made)
     except (q.QuorateError, OSError, KeyError, IndexError) as error:
         return "" if len(str(error)) > 12 else f"says too little: {error!r}"

@@ -5,7 +5,7 @@ import os
 import random
 import sys
 import tracemalloc
-from collections import OrderedDict
+from collections import UserDict
 from contextlib import suppress
 
 import plain_oracle
@@ -16,8 +16,8 @@ CASES = int(os.environ.get("QUORATE_ORACLE_CASES", "3000"))
 EDGES = [sign * 2**bits + step for sign in (1, -1) for bits in (0, 8, 16, 32, 63) for step in (-2, -1, 0, 1)]
 TEXTS = ["", "a", "b", "aa", "é", "\udcc3\udca9", "\udcff", "x" * 23, "x" * 24, "😀" * 70, "\0", "y" * 5000]
 SCALARS = [None, True, False, 0.0, -0.0, 1.5, 1e300, b"", b"\xff" * 300, 23, 24, -24, -25, *EDGES, *TEXTS]
-Colour = enum.IntEnum("Colour", "RED")
-WRONG = [float("nan"), float("-inf"), 2**70, "\ud800", {1}, bytearray(1), Colour.RED, OrderedDict(), 1j]
+Colour = enum.Enum("Colour", "RED")
+WRONG = [float("nan"), float("-inf"), 2**70, "\ud800", {1}, bytearray(1), Colour.RED, UserDict(), 1j]
 WRONG += [{None: 1}, {True: 1}, {(1,): 1}, {b"k": 1}, {2**64: 1}, {"\ud800": 1}]
 
 # RFC 8949, appendix A: all examples that are plain data, except floats of fewer than 64 bits.

@@ -115,7 +115,8 @@ def test_a_call_takes_an_order_over():
         c.run("25ms")
         c.crash(3)
         c.run(1)
-        assert len(kinds(c, "decide")) == 2 and c.check().ok and not c.check().notes
+        assert len(kinds(c, "decide")) == 2 and c.check().ok
+        assert c.check().notes and all("the plan was ended" in note for note in c.check().notes[:10])
 
 
 def test_a_proposal_names_those_that_vote_no():

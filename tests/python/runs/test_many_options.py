@@ -6,6 +6,7 @@ import pytest
 import quorate as q
 from quorate._runs.campaigns import run_file
 
+pytestmark = pytest.mark.filterwarnings("ignore:(delay|jitter)=0 means the profile")
 FIXED_BY_TOOLS = {"nodes", "seed", "bug", "record", "check"}
 
 

@@ -229,7 +229,7 @@ static const struct option_spec fields[] = {
     {"clients_race", OPTION_BOOL, AT(workload.race), .help = "all clients begin their first operation at the same time"},
     {"read_all_keys", OPTION_BOOL, AT(read_all_keys), .help = "after the faults, a client reads every key of a class's named workload"},
     {"plan", OPTION_OBJECT, .read = read_plan, .required = true, .help = "the faults"},
-    {"lock_queue", OPTION_ANY, .internal = true, .help = "true: the clients of the workload queue for their locks"},
+    {"lock_queue", OPTION_BOOL, .help = "true: the clients of the workload queue for their locks"},
     {"code", OPTION_ANY, .internal = true, .help = "where the front end finds the user's code"},
     {"shrunk", OPTION_OBJECT, .internal = true, .help = "what shrinking has achieved"},
     {"file", OPTION_DOCUMENT, .internal = true, .help = "where `quorate shrink --json` has saved the run"},
