@@ -125,7 +125,7 @@ static void test_check_primary_lost_window(void **unused) {
     assert_string_equal(lost_window(&r), "");
     expect(&r, "");
     r = lose(2, "a");
-    assert_non_null(strstr(lost_window(&r), "2 answered entries were lost in 1 switch-overs"));
+    assert_non_null(strstr(lost_window(&r), "2 answered entries were lost in 1 switch-over"));
     expect(&r, "");
 }
 
@@ -142,7 +142,7 @@ static void test_check_primary_late_answers_of_the_old_one(void **unused) {
     assert_string_equal(lost_window(&r), "");
     write_log(&r, 1, "a", "aa");
     commit(&r, 1, 1, "aa", 2);
-    assert_non_null(strstr(lost_window(&r), "1 answered entries were lost in 1 switch-overs"));
+    assert_non_null(strstr(lost_window(&r), "1 answered entry was lost in 1 switch-over"));
     apply(&r, 1, "a");
     apply(&r, 1, "aa"); /* a primary answered it, so it may be applied even if lost */
     expect(&r, "");

@@ -176,7 +176,7 @@ static void test_primary_asynchronous_measures_what_it_loses(void **unused) {
     scenario_run(c, SECOND);
     const struct property *lost = property_of(c, "lost-window");
     assert_int_equal(lost->verdict, VERDICT_OK);
-    assert_non_null(strstr(lost->text, "7 answered entries were lost in 1 switch-overs; the widest window: 7 entries"));
+    assert_non_null(strstr(lost->text, "7 answered entries were lost in 1 switch-over; the widest window: 7 entries"));
     assert_int_equal(property_of(c, "no-acknowledged-write-lost")->verdict, VERDICT_OK);
     assert_int_equal(scenario_node(c, old).status.applied, scenario_node(c, (uint16_t)(old % 3 + 1)).status.applied);
     scenario_expect_sound(c, "asynchronous");

@@ -106,7 +106,7 @@ function TestElections:test_primary_backup_lost_window()
    local result = assert(c:check())
    lu.assertTrue(result.ok)
    lu.assertNil(result.verdicts["linearizability"])
-   lu.assertStrContains(result["lost-window"].text, "4 answered entries were lost in 1 switch-overs")
+   lu.assertStrContains(result["lost-window"].text, "4 answered entries were lost in 1 switch-over")
 end
 
 os.exit(lu.LuaUnit.run(), true) -- closes the state, so that what leaks is seen

@@ -574,7 +574,7 @@ static qrt_status apply_plan(qrt_cluster *c, struct plan *plan) {
     struct cluster *k = c->cluster;
     cluster_judge_reset(k);
     qrt_status status = cluster_apply(k, plan, &c->handle.error);
-    if (!status) plan_warn_of_names(plan, k->config.protocol);
+    if (!status) cluster_warn_of_plan(k, plan);
     if (!status) cluster_note_assumptions(k, plan);
     plan_free(plan);
     return handle_leave(&c->handle, status);

@@ -5,6 +5,8 @@
 
 #include "base/text.h"
 #include "fault/faults.h"
+#include "fault/verbs.h"
+#include "protocol/rpc.h"
 #include "record/trace/message_names.h"
 
 #define ROLE_MOMENTS "leader candidate follower role term"
@@ -41,11 +43,26 @@ static enum fault_miss proof_of_moment(const struct protocol *p, const char *mom
     return lacks_message(p, moment) ? MISS_NO_SUCH_MESSAGE : lacks_moment(p, moment) ? MISS_NO_SUCH_MOMENT : MISS_NONE;
 }
 
+bool protocol_never_leads(const struct protocol *p) {
+    return lacks_roles(p) && !(p->pictures && p->pictures->ballots); /* a proposer leads during its ballot */
+}
+
+/* Of the clients of named workloads, only those of servers use the simulated network. */
+static enum fault_miss proof_of_client(const struct directive *d, const struct runtime_config *c) {
+    const struct rpc_options *o = runtime_workload(c);
+    int client = (d->from > d->to ? d->from : d->to) - QRT_CLIENT;
+    struct rpc_numbers numbers;
+    if (!o || client < 1 || verb_scope(d->verb) != SCOPE_LINK || directive_is_trap(d)) return MISS_NONE;
+    if (!protocol_server(c->protocol)) return MISS_NO_CLIENT_LINKS;
+    if (rpc_numbers(o, (uint16_t)c->options.nodes, &numbers, &(struct error){0})) return MISS_NONE;
+    return client > numbers.clients ? MISS_NO_SUCH_CLIENT : MISS_NONE;
+}
+
 static enum fault_miss proof_of(const struct directive *d, const struct runtime_config *c) {
     const struct protocol *p = c->protocol;
     bool needs_leader = d->target == FAULT_LEADER || d->shape == FAULT_SOLO || directive_has_roles(d);
-    bool ballots = p->pictures && p->pictures->ballots; /* a proposer leads during its ballot */
-    if (needs_leader && lacks_roles(p) && !ballots) return MISS_NO_SUCH_ROLE;
+    if (needs_leader && protocol_never_leads(p)) return MISS_NO_SUCH_ROLE;
+    if (proof_of_client(d, c)) return proof_of_client(d, c);
     if (d->verb == FAULT_FILL && c->options.disk == DISK_MEMORY && !protocol_is_program(p)) return MISS_NO_DISK;
     for (size_t i = 1; directive_is_trap(d) && i < d->moment_count; i++) /* a trap takes any of its kinds */
         if (!proof_of_moment(p, d->on[i])) return MISS_NONE;
@@ -75,13 +92,28 @@ qrt_status cluster_apply(struct cluster *c, const struct plan *given, struct err
     return s;
 }
 
-void say_no_such_message(const struct protocol *p, struct buffer *out) {
+static void say_no_such_message(const struct protocol *p, struct buffer *out) {
     struct buffer names = {0};
     protocol_message_names(p, false, &names);
     buffer_printf(out, "%s has no such message. It has ", p->name);
     for (size_t i = 0; i + 1 < names.size; i++)
         buffer_printf(out, "%s%c", names.data[i] == ' ' ? "," : "", names.data[i]);
     buffer_free(&names);
+}
+
+void say_proof(const struct protocol *p, enum fault_miss proof, struct buffer *out) {
+    const char *who = protocol_server(p) ? "a server" : protocol_is_program(p) ? "a program" : p->name;
+    if (proof == MISS_NO_SUCH_MESSAGE) say_no_such_message(p, out);
+    if (proof == MISS_NO_SUCH_MOMENT)
+        buffer_printf(out, "%s never has that moment; use one such as send or persist", who);
+    if (proof == MISS_NO_SUCH_ROLE)
+        buffer_printf(out, "%s has no leader%s; give a node's number", who, p->user ? " that Quorate can see" : "");
+    if (proof == MISS_NO_DISK) buffer_printf(out, "with disk=memory, a node has no disk");
+    if (proof == MISS_NO_SUCH_CLIENT)
+        buffer_printf(out, "the workload has no such client; concurrency sets their number");
+    if (proof == MISS_NO_CLIENT_LINKS)
+        buffer_printf(out, "no fault hits the links between %s and the clients of its workload; name nodes instead",
+                      who);
 }
 
 static void warn_of_name(const struct directive *d, const struct protocol *p, const char *moment) {
@@ -98,4 +130,27 @@ void plan_warn_of_names(const struct plan *given, const struct protocol *p) {
         for (size_t k = 0; k < d->moment_count; k++) warn_of_name(d, p, d->on[k]);
         warn_of_name(d, p, d->release);
     }
+}
+
+const char *cluster_false_follower(struct cluster *c) {
+    const struct protocol *p = c->config.protocol;
+    if (face_of(p)->transacts) return "the coordinator";
+    if (p->elects && !p->user && (!cluster_leading(c) || cluster_winner(c))) return "the winner of an election";
+    return runtime_witnesses(&c->config) ? "a witness" : NULL;
+}
+
+void cluster_warn_of_plan(struct cluster *c, const struct plan *given) {
+    for (size_t i = 0; i < given->count; i++) {
+        const struct directive *d = &given->directives[i];
+        struct buffer why = {0};
+        if (!directive_harms(d)) continue;
+        const char *other = d->target == FAULT_FOLLOWER ? cluster_false_follower(c) : NULL;
+        if (other)
+            warning_set("'%s' picks any node that does not lead, which may be %s: give a node's number",
+                        fault_verb_name(d->verb), other);
+        say_proof(c->config.protocol, proof_of(d, &c->config), &why);
+        if (why.size) warning_set("'%s' does nothing, because %s", fault_verb_name(d->verb), buffer_text(&why));
+        buffer_free(&why);
+    }
+    plan_warn_of_names(given, c->config.protocol);
 }

@@ -3,6 +3,7 @@
 #pragma once
 
 #include "cluster/cluster.h"
+#include "fault/outcome.h"
 
 /* Makes a copy in which random failures cover all nodes, and each directive has `given` and `cannot` set. The caller
  * frees it, also after an error. */
@@ -11,4 +12,9 @@ qrt_status plan_bind(struct plan *bound, const struct plan *given, const struct 
 qrt_status cluster_apply(struct cluster *c, const struct plan *given, struct error *e);
 /* Sets a warning if the plan names a message that the built-in protocol lacks. */
 void plan_warn_of_names(const struct plan *given, const struct protocol *p);
-void say_no_such_message(const struct protocol *p, struct buffer *out);
+/* The same, and also if a fault is proved impossible, or if its "follower" may be no follower. */
+void cluster_warn_of_plan(struct cluster *c, const struct plan *given);
+/* What else the runtime may draw as a follower, such as "a witness"; NULL: nothing. */
+const char *cluster_false_follower(struct cluster *c);
+bool protocol_never_leads(const struct protocol *p);
+void say_proof(const struct protocol *p, enum fault_miss proof, struct buffer *out);

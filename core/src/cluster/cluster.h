@@ -145,6 +145,8 @@ const char *cluster_missing(const struct cluster *c);
 /* Says why there is no leader: "2 of 5 nodes are up, 3 are needed". True if the protocol needs no leader and enough
  * nodes are up to take requests. */
 bool cluster_no_leader(struct cluster *c, char *out, size_t size);
+/* The node that others know as the winner of the latest election, if it runs and does not lead yet; else 0. */
+uint16_t cluster_winner(struct cluster *c);
 /* Whether every group has a leader. If not, `why` has the reason. */
 bool cluster_is_led(struct cluster *c, char *why, size_t size);
 /* Says what is known to keep writes from committing: a group has no leader, or its leader no quorum. False: nothing. */

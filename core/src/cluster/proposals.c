@@ -383,6 +383,17 @@ static const char *goal_of(const struct protocol *p) {
     return p->leaderless ? "answered the proposal" : "committed the proposal";
 }
 
+/* Appends how many single messages were lost since then. The state of the links does not show them. */
+static void add_lost(struct cluster *c, int64_t since, char *out, size_t size) {
+    if (c->config.options.runtime == RUNTIME_LIVE || c->remote) return;
+    struct fault_log log = c->class->fault_log(c->runtime);
+    size_t lost = 0, at = strlen(out);
+    for (size_t i = 0; i < log.count; i++)
+        lost += log.records[i].verb == FAULT_LOSE && log.records[i].single && log.records[i].since >= since;
+    if (lost) text_format(out + at, size - at, "; 'lose' dropped %zu message%s meanwhile", lost, lost > 1 ? "s" : "");
+    fault_log_free(&log);
+}
+
 static void end_unanswered(struct cluster *c, const struct proposal *p, qrt_result *result, struct error *e) {
     struct ticket t = {0};
     struct bytes data;
@@ -395,6 +406,7 @@ static void end_unanswered(struct cluster *c, const struct proposal *p, qrt_resu
         !c->class->leader(c->runtime)) { /* it needs no leader: says which nodes run */
         size_t at = text_format(why, sizeof why, "; %s", cluster_missing(c));
         cluster_no_leader(c, why + at, sizeof why - at);
+        add_lost(c, p->made, why, sizeof why);
         cause = why;
     }
     uint16_t leader = *cause || t.node > QRT_CLIENT || face_of(c->config.protocol)->instances ? 0 : cluster_leading(c);

@@ -17,6 +17,18 @@ const char *cluster_missing(const struct cluster *c) {
     return cluster_has_leaders(c) ? "no leader: " : "";
 }
 
+uint16_t cluster_winner(struct cluster *c) {
+    struct protocol_status latest = {0};
+    if (!c->config.protocol->elects || c->config.protocol->user || c->remote) return 0;
+    for (uint16_t i = 1; i <= c->config.options.nodes; i++) {
+        struct node_view v = cluster_view(c, i);
+        if (v.up && v.status.leader && v.status.term >= latest.term) latest = v.status;
+    }
+    if (!latest.leader) return 0;
+    struct node_view v = cluster_view(c, latest.leader);
+    return v.up && !v.paused && v.status.role != QRT_ROLE_LEADER && v.status.role != QRT_ROLE_RECOVERING ? v.node : 0;
+}
+
 /* ---- the voters of one group ---- */
 
 struct presence {
@@ -101,8 +113,9 @@ static bool say_too_few(const struct cluster *c, const struct presence *s, char 
         text_format(out + at, size - at, " but %u of them %s paused, %u %s needed", s->paused,
                     s->paused == 1 ? "is" : "are", s->needed, are);
     else if (s->count < s->needed)
-        text_format(out + at, size - at, " but %u of them lost %s data and may not vote yet, %u %s needed%s%s",
-                    s->recovering, s->recovering == 1 ? "its" : "their", s->needed, are, s->why,
+        text_format(out + at, size - at, " but %u of them lost %s data and may not vote %s, %u %s needed%s%s",
+                    s->recovering, s->recovering == 1 ? "its" : "their",
+                    face_of(c->config.protocol)->instances ? "again" : "yet", s->needed, are, s->why,
                     c->remote && s->up == s->members
                         ? "; if they do not vote soon, `quorate rebuild` makes a new cluster with the data that is left"
                         : "");
@@ -200,6 +213,8 @@ static bool say_unled(struct cluster *c, const struct presence *s, char *out, si
     size_t at = s->followed ? say_up(c, s, out, size) : say_together(c, s, out, size);
     if (s->followed)
         text_format(out + at, size - at, " and follow n%u, which this client does not reach%s", s->followed, s->why);
+    else if (cluster_winner(c))
+        text_format(out + at, size - at, "; n%u was elected, but does not lead yet", cluster_winner(c));
     else if (p->elects)
         text_format(out + at, size - at, "; one leads once it is asked to elect");
     else if (protocol_overseers(p))

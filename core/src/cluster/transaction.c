@@ -233,6 +233,16 @@ static json_t *participants_value(struct cluster *c, const struct view *v) {
     return list;
 }
 
+/* How many participants are in that state. */
+static unsigned reached(struct cluster *c, const struct view *v, uint8_t state) {
+    unsigned count = 0;
+    for (uint16_t node = 1; node <= c->config.options.nodes; node++) {
+        struct atomic_part part = part_of(c, v, node);
+        count += set_has(&v->what.participants, node - 1) && state_reached(&part) == state;
+    }
+    return count;
+}
+
 /* Why the outcome is not known, in the user's terms; "" when it is. */
 static void say_why(struct cluster *c, const struct view *v, char *out, size_t size) {
     uint16_t taker = v->proposal->node;
@@ -241,8 +251,13 @@ static void say_why(struct cluster *c, const struct view *v, char *out, size_t s
     struct node_view node = cluster_view(c, taker);
     const char *how = node.up ? node.paused ? "is paused" : "has not decided yet" : "is down";
     if (node.up && v->result.status != QRT_MORE) how = "was down before it could answer";
-    snprintf(out, size, "n%u, which coordinates the transaction, %s; %u of %u participants wait for the decision",
-             taker, how, waiting(c, v), set_count(&v->what.participants));
+    unsigned all = set_count(&v->what.participants), committed = reached(c, v, QRT_TRANSACTION_COMMITTED),
+             aborted = reached(c, v, QRT_TRANSACTION_ABORTED);
+    size_t at = text_format(out, size, "n%u, which coordinates the transaction, %s", taker, how);
+    if (waiting(c, v) || !(committed + aborted))
+        at += text_format(out + at, size - at, "; %u of %u participants wait for the decision", waiting(c, v), all);
+    if (committed) at += text_format(out + at, size - at, "; %u of %u participants committed", committed, all);
+    if (aborted) text_format(out + at, size - at, "; %u of %u participants aborted", aborted, all);
 }
 
 const char *report_transaction(struct cluster *c, uint64_t ticket, struct error *e) {

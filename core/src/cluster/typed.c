@@ -9,26 +9,66 @@
 #include "base/option_json.h"
 #include "base/synonyms.h"
 #include "base/text.h"
+#include "cluster/bind.h"
+#include "cluster/transaction.h"
 #include "fault/fields.h"
 #include "fault/roles.h"
 
-static qrt_status first_follower(struct cluster *c, uint16_t *node, struct error *e) {
-    uint16_t leader;
-    if (cluster_leader(c, &leader, e)) return e->status;
+/* Whether only the rows of the status say which node has that role. */
+static bool is_in_rows(const struct cluster *c, const char *role) {
+    return role_is_only_shown(role) || (role && !strcmp(role, "coordinator") && face_of(c->config.protocol)->transacts);
+}
+
+/* The first node that is up and has the role, else one that had it in the transaction; 0: there is no such node. */
+static uint16_t node_shown_as(struct cluster *c, const char *role) {
+    uint16_t down = 0;
     cluster_look(c);
     for (uint16_t place = 1; place <= c->config.options.nodes; place++) {
+        struct node_view v = cluster_view(c, place);
+        struct face_node n = {.id = v.node};
+        if (v.up) n.row = v.row;
+        if (face_of(c->config.protocol)->transacts) cluster_transaction_rows(c, &n, 1);
+        if (!text_lists(n.row.role, role)) continue;
+        if (v.up) return v.node;
+        down = v.node;
+    }
+    return down;
+}
+
+static const char *advice_on_roles(const struct cluster *c) {
+    if (face_of(c->config.protocol)->transacts) return "; by default, the first participant coordinates a transaction";
+    return cluster_has_leaders(c) ? "; 'leader' and 'follower' work too" : "";
+}
+
+static qrt_status no_such_role(const struct cluster *c, const char *role, const char *call, struct error *e) {
+    return error_set(e, QRT_ENOTFOUND, "%s shows no %.40s now: give a node's number, as in %s(1)%s",
+                     c->config.protocol->name, role, call, advice_on_roles(c));
+}
+
+static qrt_status leader_or_winner(struct cluster *c, uint16_t *node, struct error *e) {
+    return (*node = cluster_winner(c)) ? QRT_OK : cluster_leader(c, node, e);
+}
+
+static qrt_status first_follower(struct cluster *c, uint16_t *node, struct error *e) {
+    uint16_t leader, others = (uint16_t)(runtime_witnesses(&c->config) + protocol_overseers(c->config.protocol));
+    if (face_of(c->config.protocol)->transacts && (*node = node_shown_as(c, "participant"))) return QRT_OK;
+    if (leader_or_winner(c, &leader, e)) return e->status;
+    cluster_look(c);
+    for (uint16_t place = 1; place <= c->config.options.nodes - others; place++) {
         *node = cluster_number(c, place);
         if (*node && *node != leader && *cluster_part(c, place) && cluster_view(c, place).up) return QRT_OK;
     }
-    return error_set(e, QRT_EDOWN, "there is no follower: only the leader, n%u, is up", leader);
+    return error_set(e, QRT_EDOWN, "there is no follower: only the leader, n%u, is up%s", leader,
+                     others ? " among the nodes with data" : "");
 }
 
 qrt_status typed_node(struct cluster *c, const char *name, uint16_t *node, struct error *e) {
-    if (c && role_id(name)) return *name == 'l' ? cluster_leader(c, node, e) : first_follower(c, node, e);
+    if (c && is_in_rows(c, name)) return (*node = node_shown_as(c, name)) ? QRT_OK : no_such_role(c, name, "node", e);
+    if (c && role_id(name)) return (role_id(name) == ID_OF_LEADER ? leader_or_winner : first_follower)(c, node, e);
     int64_t number = node_name_number(name);
     if (number < 0)
         return error_set(e, QRT_ETYPE, "a node is a whole number, not '%.60s'; a name such as \"n1\"%s works too", name,
-                         c ? ", \"leader\" or \"follower\"" : "");
+                         c && !protocol_never_leads(c->config.protocol) ? ", \"leader\" or \"follower\"" : "");
     if (number < 1 || number >= QRT_CLIENT)
         return error_set(e, QRT_ERANGE, "there is no node %.60s; ids count from 1", name);
     *node = (uint16_t)number;
@@ -101,16 +141,42 @@ static bool names_nodes(const struct field *f) {
            f->type == FIELD_LINK || f->type == FIELD_GROUPS;
 }
 
+static void replace_by_node(json_t *value, uint16_t node) {
+    char name[8];
+    text_format(name, sizeof name, "n%u", node);
+    json_string_set(value, name);
+}
+
+/* Replaces each role that only the status knows. A master and a witness keep their roles, so their faults may wait. */
+static qrt_status resolve_shown(struct cluster *c, const struct verb *verb, bool now, json_t *value, struct error *e) {
+    const char *role = json_string_value(value);
+    for (size_t i = 0; i < json_array_size(value); i++)
+        if (resolve_shown(c, verb, now, json_array_get(value, i), e)) return e->status;
+    if (!is_in_rows(c, role)) return QRT_OK;
+    uint16_t node = node_shown_as(c, role);
+    if (!node) return no_such_role(c, role, verb->word, e);
+    if (!now && !text_lists("master witness", role))
+        return error_set(e, QRT_ENOTFOUND,
+                         "a fault that begins later cannot find the %s: give its number, which is %u now", role, node);
+    replace_by_node(value, node);
+    return QRT_OK;
+}
+
+/* The runtime knows only which node leads. Names the node where it would miss the leader, or draw a false follower. */
+static void resolve_unseen(struct cluster *c, json_t *value) {
+    uint16_t node, role = role_id(json_string_value(value));
+    bool unseen = role == ID_OF_LEADER ? cluster_winner(c) != 0 : role && cluster_false_follower(c);
+    if (unseen && !typed_node(c, json_string_value(value), &node, &(struct error){0})) replace_by_node(value, node);
+}
+
 /* Replaces each role in the value by the name of the node that has it now. */
 static qrt_status resolve_roles(struct cluster *c, json_t *value, struct error *e) {
-    char name[8];
     uint16_t node;
     for (size_t i = 0; i < json_array_size(value); i++)
         if (resolve_roles(c, json_array_get(value, i), e)) return e->status;
     if (!role_id(json_string_value(value))) return QRT_OK;
     if (typed_node(c, json_string_value(value), &node, e)) return e->status;
-    text_format(name, sizeof name, "n%u", node);
-    json_string_set(value, name);
+    replace_by_node(value, node);
     return QRT_OK;
 }
 
@@ -123,24 +189,14 @@ static void warn_of_time(const char *name, const json_t *value) {
 }
 
 static void warn_of_no_leader(struct cluster *c, const struct verb *verb, const json_t *value) {
-    const char *word = json_string_value(value);
-    if (!word || strcmp(word, "leader") || cluster_leading(c)) return;
     const struct protocol *p = c->config.protocol;
+    if (role_id(json_string_value(value)) != ID_OF_LEADER || cluster_leading(c)) return;
+    if (protocol_never_leads(p)) return; /* cluster_warn_of_plan says so */
     if (cluster_has_leaders(c) || p->user)
         warning_set("'%s' does nothing, because there is no leader now: call %s() first", verb->word,
-                    p->elects ? "elect" : "wait_leader");
+                    p->elects && !cluster_winner(c) ? "elect" : "wait_leader");
     else
         warning_set("'%s' does nothing, because %s has no leader: give a node's number", verb->word, p->name);
-}
-
-/* The reader of directives would suggest "leader" for such a word. */
-static qrt_status check_role(const struct cluster *c, const struct verb *verb, const char *word, struct error *e) {
-    if (!word || role_id(word) || cluster_has_leaders(c) || c->config.protocol->user) return QRT_OK;
-    if (!synonym_among(word, (const char *const[]){"leader"}, 1)) return QRT_OK;
-    bool commits = !cluster_refuses(c, FEATURE_ATOMIC_COMMIT, NULL);
-    return error_set(e, QRT_ENOTFOUND, "%s has no fixed %.40s%s: give a node's number, as in %s(1)",
-                     c->config.protocol->name, word,
-                     commits ? "; by default, the first participant coordinates a transaction" : "", verb->word);
 }
 
 /* restart and resume by a role. c is NULL unless the fault begins now. "all" is what scripts say to be sure. */
@@ -148,7 +204,7 @@ static void warn_of_role(struct cluster *c, const struct verb *verb, const char 
     bool restarts = verb->code == FAULT_RESTART;
     const char *stopped = restarts ? "crashed" : "paused";
     if (!role || (!restarts && verb->code != FAULT_RESUME)) return;
-    if (!strcmp(role, "leader"))
+    if (role_id(role) == ID_OF_LEADER)
         warning_set("'%s' does nothing to the leader, because a %s node does not lead: give its number, or \"all\"",
                     verb->word, stopped);
     if (!c || c->config.options.runtime == RUNTIME_LIVE || !text_lists("follower random majority minority", role))
@@ -186,13 +242,14 @@ static qrt_status read_field(struct cluster *c, const struct verb *verb, const s
                              struct error *e) {
     bool time = f->type == FIELD_DELAY || f->type == FIELD_SPREAD || f->type == FIELD_TIME || f->type == FIELD_SPAN;
     if (time && !fault_strains(verb->code)) warn_of_time(f->name, value);
-    if (f->type == FIELD_NODE) warn_of_role(c, verb, json_string_value(value));
+    if (f->type == FIELD_NODE) warn_of_role(c, verb, role_meant(json_string_value(value)));
     if (!c) return QRT_OK;
-    if (names_nodes(f) && check_role(c, verb, json_string_value(value), e)) return e->status;
     if (f->type == FIELD_NODE) warn_of_state(c, verb, value);
     if (f->type == FIELD_GROUPS) warn_of_one_group(c, value);
     if (!knows_roles(f, value)) return names_nodes(f) ? resolve_roles(c, value, e) : QRT_OK;
-    if (verb->code != FAULT_RESTART && verb->code != FAULT_RESUME) warn_of_no_leader(c, verb, value);
+    if (verb->code == FAULT_RESTART || verb->code == FAULT_RESUME) return QRT_OK;
+    if (f->type == FIELD_NODE) resolve_unseen(c, value);
+    warn_of_no_leader(c, verb, value);
     return QRT_OK;
 }
 
@@ -205,7 +262,8 @@ static qrt_status read_call(struct cluster *c, json_t *call, struct error *e) {
     qrt_status status = check_second(call, verb, e);
     for (size_t i = 0; !status && i < VERB_TAKES_MAX && verb->takes[i].field; i++) {
         json_t *value = value_of(call, verb, i);
-        if (value) status = read_field(typed_is_now(call) ? c : NULL, verb, verb->takes[i].field, value, e);
+        if (c && names_nodes(verb->takes[i].field)) status = resolve_shown(c, verb, typed_is_now(call), value, e);
+        if (value && !status) status = read_field(typed_is_now(call) ? c : NULL, verb, verb->takes[i].field, value, e);
     }
     return status;
 }

@@ -129,7 +129,7 @@ static void tell(const char *path, const struct backup *b, const struct checkpoi
                *machine = fixed_options_value(&b->terms, "machine");
     char *text =
         mem_format("%s: the cluster %s up to entry %" PRIu64 " of term %" PRIu64
-                   ", with every write acknowledged before %s UTC; %" PRIu64 "bytes, and its checksums are correct",
+                   ", with every write acknowledged before %s UTC; %" PRIu64 " bytes, and its checksums are correct",
                    path, b->cluster, loaded->index, loaded->term, when, b->size);
     json_t *o = json_pack("{s:s, s:s, s:s, s:I, s:I, s:I, s:i, s:I, s:s, s:s}", "cluster", b->cluster, "protocol",
                           protocol, "machine", machine ? machine : "", "index", (json_int_t)loaded->index, "term",

@@ -574,7 +574,7 @@ static void note_applied(struct faults *f, const struct directive *d, const stru
     }
     bool absent = (d->from > f->nodes && d->from < QRT_CLIENT) || (d->to > f->nodes && d->to < QRT_CLIENT);
     bool cuts_nothing = (d->verb == FAULT_PARTITION || d->verb == FAULT_CUT) && !c->cuts;
-    faults_note(f, d, absent || cuts_nothing || (d->from && d->from == d->to) ? MISS_NO_LINK : MISS_NONE);
+    faults_note(f, d, absent || cuts_nothing || (d->from && d->from == d->to) ? MISS_NO_LINK : d->cannot);
 }
 
 /* The trace has crashes and pauses. The log has them only to say whose moment it was. */

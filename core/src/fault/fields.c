@@ -28,7 +28,7 @@ int64_t node_name_number(const char *text) {
 
 static bool is_one_node(const json_t *value) {
     return json_is_integer(value) || node_name_number(json_string_value(value)) >= 0 ||
-           role_id(json_string_value(value));
+           role_id(json_string_value(value)) || role_is_only_shown(json_string_value(value));
 }
 
 qrt_status read_node_number(const struct reading *r, const char *name, const json_t *value, int64_t last,
@@ -43,6 +43,9 @@ static qrt_status read_id(const struct reading *r, const char *name, const json_
     const struct plan_nodes *n = r->context;
     int64_t id = 0;
     if ((*out = role_id(json_string_value(value)))) return QRT_OK;
+    if (role_is_only_shown(json_string_value(value)))
+        return refuse(r, QRT_ENOTFOUND, "a plan cannot find the %s: give its number, which status() shows",
+                      json_string_value(value));
     qrt_status status = read_node_number(r, name, value, n->names ? n->names->last : n->count, &id);
     if (!status) *out = n->names ? n->names->place(n->names->context, (uint16_t)id) : (uint16_t)id;
     return status || *out ? status : refuse_value(r, QRT_ERANGE, name, "an existing node", value);
@@ -99,14 +102,14 @@ static bool word_place(const char *const *words, const char *word, uint8_t *plac
 }
 
 static bool is_choice(const struct field *f, const json_t *value) {
-    return json_is_string(value) && word_place(f->choices, json_string_value(value), &(uint8_t){0});
+    return json_is_string(value) && word_place(f->choices, role_meant(json_string_value(value)), &(uint8_t){0});
 }
 
 static qrt_status read_choice(const struct field *f, const struct reading *r, const json_t *value, uint8_t *out) {
     uint8_t place = 0;
     if (!json_is_string(value)) return refuse_value(r, QRT_ETYPE, f->name, "a word", value);
     const char *word = json_string_value(value);
-    if (word_place(f->choices, word, &place)) return *out = (uint8_t)(f->low + place), QRT_OK;
+    if (word_place(f->choices, role_meant(word), &place)) return *out = (uint8_t)(f->low + place), QRT_OK;
     char what[32];
     snprintf(what, sizeof what, "'%s'", f->name);
     return refuse_word(r, what, word, f->choices, words_count(f->choices));

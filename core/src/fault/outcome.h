@@ -22,6 +22,8 @@ enum fault_miss {
     MISS_NO_SUCH_MESSAGE,
     MISS_NO_SUCH_MOMENT,
     MISS_NO_SUCH_ROLE,
+    MISS_NO_SUCH_CLIENT,
+    MISS_NO_CLIENT_LINKS,
 };
 
 struct fault_outcome {

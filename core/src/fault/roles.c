@@ -3,13 +3,24 @@
 
 #include <string.h>
 
+#include "base/text.h"
+
+const char *role_meant(const char *word) {
+    if (word && text_lists("primary head coordinator", word)) return "leader";
+    return word && !strcmp(word, "backup") ? "follower" : word;
+}
+
+bool role_is_only_shown(const char *word) {
+    return word && text_lists("tail middle master witness participant proposer acceptor learner", word);
+}
+
 const char *role_of_id(unsigned id) {
     return id == ID_OF_LEADER ? "leader" : id == ID_OF_FOLLOWER ? "follower" : NULL;
 }
 
 uint16_t role_id(const char *word) {
     for (uint16_t id = ID_OF_LEADER; word && id <= ID_OF_FOLLOWER; id++)
-        if (!strcmp(word, role_of_id(id))) return id;
+        if (!strcmp(role_meant(word), role_of_id(id))) return id;
     return 0;
 }
 

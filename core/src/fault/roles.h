@@ -8,6 +8,10 @@ struct fault_roles { /* 0: no node has the role */
     uint16_t leader, follower;
 };
 
+/* "leader" or "follower" for a protocol's own word for them, such as "primary". Any other word, or NULL, stays. */
+const char *role_meant(const char *word);
+/* Whether it is a role such as "tail", which a status shows and the engine cannot follow. */
+bool role_is_only_shown(const char *word);
 uint16_t role_id(const char *word);  /* 0: the word is NULL, or no role */
 const char *role_of_id(unsigned id); /* NULL: the id is no role */
 bool directive_has_roles(const struct directive *d);

@@ -267,7 +267,7 @@ def test_the_default_ring_places_keys_as_released(recwarn):
 
 
 def test_jump_says_that_its_keys_are_integers():
-    with pytest.raises(q.WrongTypeError, match="keys are integers: hash a text first"):
+    with pytest.raises(q.WrongTypeError, match="keys must be integers: hash a text first"):
         q.jump("k", 10)
 
 

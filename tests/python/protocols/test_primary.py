@@ -40,7 +40,7 @@ def test_early_answers_promise_no_linearizability():
         c.run(1.0)
         result = c.check()
         assert result.ok and "linearizability" not in result.verdicts
-        assert result["lost-window"].text.startswith("4 answered entries were lost in 1 switch-overs")
+        assert result["lost-window"].text.startswith("4 answered entries were lost in 1 switch-over")
         assert "4 answered entries" in str(result)
 
 

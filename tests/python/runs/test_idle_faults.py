@@ -110,6 +110,7 @@ def test_the_messages_of_bully_are_told_apart(name, upwards):
 
 
 @pytest.mark.parametrize("protocol", PROTOCOLS)
+@pytest.mark.filterwarnings("ignore:.* does nothing, because")
 def test_nothing_that_happens_is_called_impossible(protocol):
     with q.Cluster(protocol, nodes=5, plan=q.Plan.draw(protocol, duration=2)) as c:
         for moment in MOMENTS:

@@ -31,16 +31,6 @@ static void say_directive(const struct cluster *c, const struct fault_outcome *o
     say_node(c, " by ", o->by, out);
 }
 
-static void say_proof(const struct protocol *p, const struct fault_outcome *o, struct buffer *out) {
-    const char *who = protocol_server(p) ? "a server" : protocol_is_program(p) ? "a program" : p->name;
-    if (o->cannot == MISS_NO_SUCH_MESSAGE) say_no_such_message(p, out);
-    if (o->cannot == MISS_NO_SUCH_MOMENT)
-        buffer_printf(out, "%s never has that moment; use one such as send or persist", who);
-    if (o->cannot == MISS_NO_SUCH_ROLE)
-        buffer_printf(out, "%s has no leader%s; give a node's number", who, p->user ? " that Quorate can see" : "");
-    if (o->cannot == MISS_NO_DISK) buffer_printf(out, "with disk=memory, a node has no disk");
-}
-
 static void say_miss(const struct fault_outcome *o, struct buffer *out) {
     static const char *const reasons[] = {
         [MISS_NONE] = "it was still beginning",
@@ -95,7 +85,7 @@ static json_t *directive_value(struct cluster *c, const struct fault_outcome *o,
     if (happened)
         say_effects(o->verb, effects, &effect);
     else if (o->cannot)
-        say_proof(c->config.protocol, o, &effect);
+        say_proof(c->config.protocol, o->cannot, &effect);
     else if (o->firings)
         say_miss(o, &effect);
     else if (waited)
