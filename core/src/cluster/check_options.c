@@ -115,9 +115,7 @@ void cluster_warning(const struct cluster *c) {
     const struct option_spec *tables[] = {cluster_option_table.specs, c->config.protocol->options.specs};
     const struct cluster_options *o = &c->config.options;
     struct error why;
-    if (c->config.protocol->user) rpc_warning(c->config.protocol, cluster_workload(c));
-    if (o->nodes == 1 && cluster_workload(c) && strstr(cluster_workload(c)->nemesis, "partition"))
-        warning_set("the nemesis partition does nothing, because there is only one node: use more nodes, or kill");
+    if (c->config.protocol->user) rpc_warning(c->config.protocol, cluster_workload(c), (uint16_t)o->nodes);
     if (c->config.protocol->store) versioned_warning(c);
     if (o->cache_lease >= o->timeout)
         warning_set("cache_lease is %g s and timeout is %g s, so writes will time out after a change of leader: use a "

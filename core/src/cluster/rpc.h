@@ -8,8 +8,9 @@ static inline const struct rpc_options *cluster_workload(const struct cluster *c
     return runtime_workload(&c->config);
 }
 qrt_status rpc_check_options(const struct cluster *c, struct error *e);
-/* Sets a warning (base/status.h) if the protocol waits for requests that no client will send. */
-void rpc_warning(const struct protocol *p, const struct rpc_options *o);
+/* Sets a warning (base/status.h) if the protocol waits for requests that no client will send, or if the nemesis
+ * cannot act. */
+void rpc_warning(const struct protocol *p, const struct rpc_options *o, uint16_t nodes); /* nodes 0: not known */
 /* The name of the property that judges the history. */
 const char *rpc_property(const struct rpc_options *o);
 

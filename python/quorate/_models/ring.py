@@ -334,7 +334,7 @@ def _numbers(keys: Any) -> InputArray:
     if getattr(getattr(keys, "dtype", None), "kind", None) == "i":
         keys = keys.astype("int64").view("uint64")
     if isinstance(keys, list | tuple) and any(isinstance(key, str | bytes) for key in keys):
-        raise WrongTypeError("these keys must be integers: hash a text first, as with zlib.crc32(text.encode())")
+        raise WrongTypeError("keys must be integers: hash a text first, as with zlib.crc32(text.encode())")
     return InputArray([_number(k) for k in keys] if isinstance(keys, list | tuple | range) else keys, "Q")
 
 

@@ -1,7 +1,6 @@
 """Faults take the roles that a status prints, and say when they cannot act as meant."""
 
 import pytest
-
 import quorate as q
 
 

@@ -218,3 +218,14 @@ def test_the_matrix(kind):
     """A refusal is no way out: each way, and each verb with a method, acts. Only shards can move."""
     spared = {"move", "lose", "postpone", *WAYS[2:]} if kind == "live" else {"move"}
     assert {*WAYS, *(verb for verb in VERBS if VERBS[verb]["method"])} - spared <= judge(kind)
+
+
+@pytest.mark.slow
+@virtual
+@pytest.mark.parametrize(
+    ("kind", "client", "why"),
+    [("program", "c1", "clients of its workload"), ("server", "c9", "no such client")],
+)
+def test_a_client_that_no_fault_can_hit(kind, client, why):
+    _, (row,), printed = simulated(kind, "campaign", [], {"do": "loss", "probability": 1, "from": client})
+    assert not row["happened"] and why in printed

@@ -170,8 +170,7 @@ static qrt_status judge_options(struct campaign_arguments *c, struct error *e) {
 /* Warns of fields that change how faults or clients are drawn, if these are not drawn. */
 static void warn_of_fields(const struct draw_request *r) {
     struct rpc_options served;
-    if (r->protocol->user && r->protocol->user->expects)
-        rpc_warning(r->protocol, request_workload(r, &served) ? &served : NULL);
+    if (r->protocol->user) rpc_warning(r->protocol, request_workload(r, &served) ? &served : NULL, r->nodes);
     const char *faults = r->outside ? "outside" : r->damage ? "damage" : r->aim == AIM_ALWAYS ? "aim" : NULL;
     if ((r->outside || r->damage) && r->aim == AIM_ALWAYS)
         warning_set("'aim' has no effect with '%s': aimed faults stay in the model, and damage no disk", faults);
