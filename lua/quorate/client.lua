@@ -191,12 +191,16 @@ local function key_of(given)
    return type(given) == "number" and tostring(given):gsub(",", ".") or given
 end
 
---- One try of a transaction: what `work` returns; or nil, message, name.
+--- One try of a transaction: a packed list of what `work` returns; or nil, message, name.
 local function attempt(client, work, again, timeout)
-   local steps, writes, known, failed = {}, {}, {}, nil
+   local steps, writes, known, failed, ended = {}, {}, {}, nil, false
+   local function open_key(key)
+      arguments.need(not ended, "this transaction has ended: use its keys only in the function that transact runs")
+      return key_of(key)
+   end
    local keys = setmetatable({}, {
       __index = function(_, key)
-         key = key_of(key)
+         key = open_key(key)
          if known[key] == nil then
             local seen, why, name = client:get(key, { timeout = timeout })
             failed = not seen and name ~= "not-found" and { nil, why, name } or failed
@@ -206,25 +210,33 @@ local function attempt(client, work, again, timeout)
          return known[key] or nil
       end,
       __newindex = function(_, key, to)
-         key = key_of(key)
+         key = open_key(key)
          known[key], writes[#writes + 1] = to or false, step(to and "put" or "delete", key, to)
       end,
+      __pairs = function()
+         arguments.misuse "a transaction cannot list the keys of the store: read each key by its name, as in t.a"
+      end,
    })
-   local worked, value = pcall(work, keys)
+   local returned, given = pcall(function() return table.pack(work(keys)) end)
+   local worked = returned and (given[1] ~= nil or given[2] == nil) -- `nil, message` is a failure
+   ended = true
    if failed then
       return table.unpack(failed, 1, 3)
    end
    table.move(writes, 1, worked and #writes or 0, #steps + 1, steps)
    local sent, message, name = true, nil, nil
-   if #steps > (worked and 0 or 1) then -- an error may come from inconsistent reads; then it is a conflict
+   if #steps > (worked and 0 or 1) then -- a failure may come from inconsistent reads; then it is a conflict
       sent, message, name = commit(client, steps, again, timeout)
    end
    if not sent then
       return nil, message, name
-   elseif not worked then
-      error(value, 0)
+   elseif not returned then
+      error(given, 0)
    end
-   return value == nil or value
+   if worked and given[1] == nil then -- nil would look like a failure
+      given[1], given.n = true, math.max(given.n, 1)
+   end
+   return given
 end
 
 --- Runs `work(t)`, where `t.a` reads and `t.a = "1"` writes a key, all at one moment; again after each conflict,
@@ -233,11 +245,14 @@ function Client:transact(work, named)
    arguments.is(work, "function", "transact takes a function of keys, not a")
    local timeout = arguments.named(named, "transact", "timeout").timeout
    local deadline = self.cluster:_deadline(timeout)
-   local value, message, name
+   local given, message, name
    repeat
-      value, message, name = attempt(self, work, name ~= nil, timeout)
+      given, message, name = attempt(self, work, name ~= nil, timeout)
    until name ~= "conflict" or self.cluster:_now() >= deadline
-   return value, message, name
+   if not given then
+      return nil, message, name
+   end
+   return table.unpack(given, 1, given.n)
 end
 
 function Client:call(command, named)

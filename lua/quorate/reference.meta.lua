@@ -142,7 +142,7 @@
 ---@field acquire fun(self, lock: string, owner: string?, named: { timeout: quorate.Seconds? }?): integer|false?, string?, string? the fencing token; false: the owner follows. The default is `client.owner`
 ---@field release fun(self, lock: string, owner: string?, named: { timeout: quorate.Seconds? }?): boolean?, string?, string? false: it is free or has another owner
 ---@field get_many fun(self, keys: table, named: { timeout: quorate.Seconds? }?): table?, string?, string? the values of keys of any shards at one moment; false for an absent key
----@field transact fun(self, work: function): any what `work(t)` returns, or true. `t.a` reads and `t.a = "1"` writes a key, all in one transaction; after a conflict `work` runs again
+---@field transact fun(self, work: function): any what `work(t)` returns, or true. `t.a` reads and `t.a = "1"` writes a key, all in one transaction; after a conflict `work` runs again. After an error or `return nil, "why"` nothing is written. `t` cannot list keys, and ends with `work`
 ---@field call fun(self, command: string, named: { read: any?, timeout: quorate.Seconds? }?): string?, string?, string? the answer of your own state machine
 ---@field start fun(self, operation: string, key: string?, value: string?, expected: string?, named: { read: any?, token: integer? }?): quorate.Pending?, string?, string? any of these operations by name, without waiting
 ---@field start_call fun(self, command: string, named: { read: any? }?): quorate.Pending?, string?, string?

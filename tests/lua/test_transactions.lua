@@ -105,4 +105,37 @@ function TestTransactions:test_of_a_client()
    lu.assertStrContains(c:balance("keys").svg, "shard 3")
 end
 
+function TestTransactions:test_results_of_work()
+   local c <close> = q.cluster { protocol = "raft", nodes = 3, shards = 2, seed = 3 }
+   c:wait_leader()
+   local client, other, tries, kept = c:client(), c:client(), 0, nil
+   local function results(...)
+      local given = table.pack(...)
+      client:put("a", "old")
+      local got = table.pack(client:transact(function(t)
+         t.a, kept = "new", t
+         return table.unpack(given, 1, given.n)
+      end))
+      return { got, (client:get "a") }
+   end
+   lu.assertEquals(results(), { table.pack(true), "new" })
+   lu.assertEquals(results(nil), { table.pack(true), "new" })
+   lu.assertEquals(results(false, nil, "conflict", 4), { table.pack(false, nil, "conflict", 4), "new" })
+   lu.assertEquals(results(nil, "why"), { table.pack(nil, "why"), "old" })
+   lu.assertErrorMsgContains("has ended", function() kept.a = "late" end)
+   lu.assertErrorMsgContains("has ended", function() return kept.a end)
+   lu.assertErrorMsgContains("cannot list", client.transact, client, function(t) return pairs(t) end)
+   lu.assertTrue(client:transact(function(t) -- a failure after inconsistent reads is a conflict
+      local a = t.a
+      tries = tries + 1
+      if tries == 1 then
+         other:transact(function(u) u.a, u.b = "same", "same" end)
+      end
+      if a ~= t.b then
+         return nil, "they differ"
+      end
+   end))
+   lu.assertEquals(tries, 2)
+end
+
 os.exit(lu.LuaUnit.run())
