@@ -106,6 +106,14 @@ local function find(place, beside)
    return thing, same
 end
 
+local function find_and_warn(what, place, beside)
+   local thing, same = find(place, beside)
+   if not same then
+      core.warn(("the %s has changed since this run was saved: the replay may differ"):format(what))
+   end
+   return thing, same
+end
+
 --- The protocol with the claims that were arguments of the saved run, or with those that are given now.
 local function with_claims(class, code, given, beside)
    local named = { settle = given.settle, affirms = type(code.affirms) == "table" and code.affirms or nil }
@@ -149,10 +157,10 @@ function owncode.recall(run, given, beside)
    local class, same, properties = given.protocol, not (given.protocol or given.machine), given.properties
    local machine = given.machine
    if not machine and code.machine then
-      machine, same = find(code.machine, beside)
+      machine, same = find_and_warn("state machine", code.machine, beside)
    end
    if not class and code.protocol then
-      class, same = find(code.protocol, beside)
+      class, same = find_and_warn("protocol", code.protocol, beside)
    end
    if class and code.byzantine and not class.byzantine then
       local liars = {}

@@ -38,6 +38,21 @@ local function write(path, text)
    file:write(text)
 end
 
+function TestOwnRuns.test_a_replay_warns_of_changed_code()
+   local path, warn, warnings = os.tmpname(), core.warn, {}
+   write(path, SOURCE)
+   local run = q.campaign { protocol = dofile(path).FirstWins, seeds = 8, events = 100, jobs = 1 }.violations[1].run
+   function core.warn(text)
+      warnings[#warnings + 1] = text
+   end
+   q.replay(run):close()
+   write(path, SOURCE .. "-- edited")
+   q.replay(run):close()
+   core.warn = warn
+   os.remove(path)
+   lu.assertEquals(warnings, { "the protocol has changed since this run was saved: the replay may differ" })
+end
+
 TestOwnRuns.test_a_protocol_of_a_file_is_found_again = slow(function()
    local path = os.tmpname()
    write(path, SOURCE)
