@@ -30,6 +30,7 @@ from quorate._user.project import (
     is_beside,
     load,
     member,
+    other_version,
 )
 from quorate._user.specification import KINDS, claims_of, regrouped, specified
 from quorate.errors import ArgumentError, NotFoundError, ParseError
@@ -131,10 +132,20 @@ def find(place: Place, beside: Path | None = None) -> tuple[Any, bool]:
                 f"or pass it as {place.get('kind', 'protocol= or properties= or machine')}="
             )
         return found, True
-    home = _home_now(file, place.get("module", Path(file).stem), beside)
+    imported_as = place.get("module", Path(file).stem)
+    home = _home_now(file, imported_as, beside)
     if home is None:
+        advice = "beside the run's file"
+        if _in_package(file, imported_as):
+            advice = f"add the folder that holds the package {imported_as.partition('.')[0]} to PYTHONPATH"
         raise NotFoundError(
-            f"the run needs {name} in {file}, and that file is gone: put it back, or beside the run's file"
+            f"the run needs {name} in {file}, and that file is gone: put it back, or {advice}"
+        )
+    if _is_name(home.module) and (other := other_version(home)):
+        warnings.warn(
+            f"the replay loads {home.file}, and not {other.file}, which has other code: to judge that code, "
+            'write its path as "file" in the run\'s file',
+            stacklevel=1,
         )
     found = member(module := load(home), name)
     if found is None:
@@ -149,8 +160,11 @@ def _home_now(file: str, module: str, beside: Path | None) -> Home | None:
     for path in [file, str(beside / file_name(file))] if beside else [file]:
         if os.path.isfile(path):
             return home_of_file(path, module)
-    is_package = "." in module or file_name(file) == "__init__.py"
-    return home_of_name(module, [beside or "", "", *sys.path]) if is_package and _is_name(module) else None
+    return home_of_name(module, [beside or "", "", *sys.path]) if _in_package(file, module) else None
+
+
+def _in_package(file: str, module: str) -> bool:
+    return ("." in module or file_name(file) == "__init__.py") and _is_name(module)
 
 
 def _is_name(text: str) -> bool:

@@ -2,6 +2,7 @@
 
 Code of modules travels by name, with its hash. A worker with another hash loads the files again, or refuses.
 Code of a script or a notebook travels by value. Without cloudpickle it travels by name too.
+What travels by name takes its settings along: see settings.py.
 """
 
 from __future__ import annotations
@@ -23,6 +24,7 @@ from quorate._user.contents import contents, is_installed
 from quorate._user.live_node import pack_by_value
 from quorate._user.node import Node
 from quorate._user.project import Home, enter, forget, home_of, load, member
+from quorate._user.settings import Variable, adopt, has_name, module_of, settings_of
 from quorate._user.shared_code import Shared
 from quorate._user.state import HOLDERS
 from quorate.errors import ScriptError
@@ -36,6 +38,7 @@ class Parcel:
     """A call, and the code that it needs."""
 
     call: bytes
+    settings: bytes  # pickled too, because the member of an enum needs its module
     modules: dict[str, tuple[Home, str]]  # by name, each with its hash
     cells: dict[str, Any]  # the entries of linecache that are in no file
     from_main: list[str]  # what travels by name from a script or a notebook
@@ -49,6 +52,7 @@ class Parcel:
             else:
                 self._renew()
             self._check_modules()
+            adopt(pickle.loads(self.settings))
             call = pickle.loads(self.call)
             self._check_modules()  # on another machine, pickle has found them
         try:
@@ -103,36 +107,37 @@ def parcel_of(call: Callable[[], Any], by_name: bool = False) -> Parcel:
 
         return type("Noting", (pickler,), {"persistent_id": persistent_id})
 
-    data, from_main = b"", []
+    data, settings, from_main = b"", b"", []
     with suppress(Exception):  # cloudpickle is missing, or the code uses a file or a lock
         import cloudpickle
 
         data = pack_by_value(noting(cloudpickle.CloudPickler), call)
         by_value = tuple(f"{name}." for name in cloudpickle.list_registry_pickle_by_value())
-        code[:] = [one for one in code if _has_name(one) and not f"{_module_of(one)}.".startswith(by_value)]
-    if not data or (by_name and home_of(sys.modules["__main__"])):
+        found = {} if by_name else _settings_of(code, ("__main__.", *by_value))
+        settings = pack_by_value(cloudpickle.CloudPickler, found)
+        code[:] = [one for one in code if has_name(one) and not f"{module_of(one)}.".startswith(by_value)]
+    if not settings or (by_name and home_of(sys.modules["__main__"])):
         code.clear()
         noting(pickle.Pickler)(file := io.BytesIO()).dump(call)
-        data = file.getvalue()
-        from_main = sorted({one.__qualname__ for one in code if _module_of(one) == "__main__"})
+        data, settings = file.getvalue(), pickle.dumps({} if by_name else _settings_of(code, ()))
+        from_main = sorted({one.__qualname__ for one in code if module_of(one) == "__main__"})
         code += _reached(from_main)
     cells = {name: one for name, one in dict(linecache.cache).items() if one[1:2] == (None,)}
-    return Parcel(data, _modules_of(code), cells, from_main, _notebook_hash(from_main))
+    return Parcel(data, settings, _modules_of(code), cells, from_main, _notebook_hash(from_main))
 
 
-def _module_of(one: Any) -> str:
-    return str(one.__name__ if isinstance(one, ModuleType) else one.__module__)
-
-
-def _has_name(one: Any) -> bool:
-    return isinstance(one, ModuleType) or member(sys.modules.get(one.__module__), one.__qualname__) is one
+def _settings_of(code: list[Any], copied: tuple[str, ...]) -> dict[Variable, Any]:
+    """Modules that are `copied` take their variables along."""
+    own = {"__main__", *_modules_of(code)}
+    found = settings_of(one for one in code if module_of(one) in own)
+    return {key: value for key, value in found.items() if not f"{key[0]}.".startswith(copied)}
 
 
 def _modules_of(code: list[Any]) -> dict[str, tuple[Home, str]]:
     """An installed module is a library, unless it has a protocol."""
     protocols = {one.__module__ for one in code if isinstance(one, type) and issubclass(one, Node)}
     found = {}
-    for name in sorted({*map(_module_of, code)}):
+    for name in sorted({*map(module_of, code)}):
         top, module = name.partition(".")[0], sys.modules.get(name)
         home = None if top in ("quorate", "__main__", *sys.stdlib_module_names) else home_of(module)
         if (
@@ -156,6 +161,6 @@ def _notebook_hash(names: list[str]) -> str:
     marks = [
         (hash(getattr(one, "__code__", 0)), [contents(value)[0] for value in variables.values()])
         for one, variables in _reached(names).items()
-        if _module_of(one) == "__main__"
+        if module_of(one) == "__main__"
     ]
     return hash_of_bytes(ascii(marks).encode())

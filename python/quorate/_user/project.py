@@ -61,6 +61,14 @@ def home_of_name(module: str, roots: Iterable[str | Path]) -> Home | None:
     return None
 
 
+def other_version(home: Home) -> Home | None:
+    """The same module with other code, in the current folder or in the user's part of ``sys.path``."""
+    if home.module.partition(".")[0] in sys.stdlib_module_names:
+        return None
+    found = (home_of_name(home.module, [root]) for root in ["", *sys.path] if root not in _roots)
+    return next((one for one in found if one and one.file != home.file and one.hash() != home.hash()), None)
+
+
 def _root_of(file: Path) -> Path:
     """The first folder upwards without __init__.py, unless the file's imports need another root: that of
     src/raft.py is src if it imports `util`, and above src if it imports `src.util` or `.util`.

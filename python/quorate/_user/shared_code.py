@@ -88,7 +88,7 @@ class Shared:
                           isinstance(one, HOLDERS)} - {"quorate", *sys.stdlib_module_names}  # fmt: skip
         self._without = without
         self.words: set[str] = set()  # all names and texts in the user's code
-        self._assigned: set[Key] = set()
+        self.assigned: set[Key] = set()  # what its statements assign or delete
         self._uses: dict[int, tuple[list[str], dict[Key, Any]]] = {}  # a function's globals and imports
         self.holders: dict[int, tuple[Any, dict[Key, Any]]] = {}
         self.data: dict[int, tuple[list[Any], list[Any]]] = {}
@@ -136,7 +136,7 @@ class Shared:
     def may_assign(self, key: Key) -> bool:
         """Whether the code may assign to such a variable, or delete it."""
         where, name = key
-        named = ("attribute" if where == "default" else where, name) in self._assigned
+        named = ("attribute" if where == "default" else where, name) in self.assigned
         return named or not self.words.isdisjoint(_ASSIGNS_ANY)
 
     def _name(self, value: Any, name: str) -> None:
@@ -170,7 +170,7 @@ class Shared:
         for number, code in enumerate(codes(holder.__code__)):
             self._name(code, f"{self._names[id(holder)]}:{number}")
         words, names, assigned, imports = mentions(holder.__code__)
-        self._assigned |= assigned
+        self.assigned |= assigned
         self.words.update(words)
         modules = [name for name in words if name in sys.modules and self.is_own(name)]
         modules += [variables.get("__name__", "")] if "modules" in words else []  # sys.modules[__name__]

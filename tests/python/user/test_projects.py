@@ -270,3 +270,65 @@ if __name__ == "__main__":
 def test_work_sees_what_the_initializer_of_its_pool_has_set(tmp_path):
     (tmp_path / "script.py").write_text(INITIALIZED)
     assert float(subprocess.check_output([sys.executable, "script.py"], cwd=tmp_path)) == 7
+
+
+SETTINGS = {
+    "rules.py": """
+import enum
+Mode = enum.Enum("Mode", "SAFE EAGER")
+EAGER, MODES, CALLS = False, (Mode.SAFE,), 0
+def eager():
+    return Mode.EAGER in MODES
+def calls(cluster):
+    global CALLS
+    CALLS += 1
+    return CALLS
+class Base:
+    eager = False
+class Config(Base):
+    pass
+""",
+    "chooser.py": "import rules"
+    + CHOOSER.replace("EAGER", "rules.EAGER or rules.eager() or rules.Config.eager"),
+}
+CHANGES = """
+import chooser, rules
+from unittest.mock import patch
+EAGER = False
+if __name__ == "__main__":
+    show(chooser.Chooser)
+    for change in (rules, "EAGER", True), (rules, "MODES", (rules.Mode.EAGER,)), (rules.Config, "eager", 1):
+        with patch.object(*change):
+            show(chooser.Chooser)
+        show(chooser.Chooser)
+    EAGER = True
+    show(Chooser)
+    assert list(q.sweep("raft", seeds=1, time=0.1, measure=[rules.calls], executor=pool)["calls"]) == [1]
+    assert list(q.sweep("raft", seeds=1, time=0.1, measure=[rules.calls], executor=pool)["calls"]) == [2]
+"""
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("first", ["", "sys.modules['cloudpickle'] = None"])
+def test_a_worker_gets_the_settings_of_modules_and_classes(tmp_path, first):
+    write(tmp_path, SETTINGS | {"script.py": POOL + first + CHOOSER + CHANGES})
+    assert python("script.py", "spawn").stdout.split() == ["False", "True"] * 4
+
+
+def test_a_replay_in_an_edited_copy_names_the_file_that_it_loads(tmp_path):
+    write(tmp_path / "original", PACKAGE)
+    run = failing_run(class_of("original/mine/node.py"))
+    write(tmp_path, PACKAGE)
+    q.replay(run).close()
+    write(tmp_path, {"mine/rules.py": "EAGER = False"})
+    with pytest.warns(UserWarning, match=r"loads .*original.mine.node\.py, and not"):
+        q.replay(run).close()
+
+
+def test_the_advice_for_a_moved_package_works(tmp_path):
+    write(tmp_path / "old", PACKAGE)
+    write(tmp_path, {"run.json": json.dumps(failing_run(class_of("old/mine/node.py")))})
+    (tmp_path / "old").rename("src")
+    with pytest.raises(q.NotFoundError, match="the folder that holds the package mine to PYTHONPATH"):
+        q.replay("run.json")
+    assert "agreement" in python("-m", "quorate", "replay", "run.json", path="src", code=1).stdout

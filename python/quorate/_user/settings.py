@@ -1,0 +1,73 @@
+"""The simple variables of a user's modules and classes. A worker that imports these has other values."""
+
+from __future__ import annotations
+
+import enum
+import importlib
+import numbers
+import sys
+from collections.abc import Iterable
+from types import FunctionType, ModuleType
+from typing import Any
+
+from quorate._user.contents import is_bookkeeping
+from quorate._user.project import member
+from quorate._user.shared_code import Shared
+
+Variable = tuple[str, str, str]  # a module; a class or function in it, or ""; and a name
+
+_added: dict[Variable, Any] = {}  # what earlier work has added to a class, where it hides a base's value
+
+
+def module_of(one: Any) -> str:
+    return str(one.__name__ if isinstance(one, ModuleType) else one.__module__)
+
+
+def has_name(one: Any) -> bool:
+    """Whether a module, class or function can be found by its name."""
+    return isinstance(one, ModuleType) or member(sys.modules.get(one.__module__), one.__qualname__) is one
+
+
+def _is_simple(value: Any) -> bool:
+    if type(value) is tuple:
+        return all(map(_is_simple, value))
+    return value is None or (
+        isinstance(value, numbers.Number | str | bytes | enum.Enum) and has_name(type(value))
+    )
+
+
+def settings_of(code: Iterable[Any]) -> dict[Variable, Any]:
+    """The simple variables that this code reaches, and never assigns."""
+    shared, found = Shared(code), {}
+    for holder, variables in shared.holders.values():
+        for (where, name), value in variables.items():
+            if where == "global":
+                module = holder.__globals__.get("__name__", "")
+                # In a spawned worker, __main__ has only a copy of its functions' variables.
+                owner = holder.__qualname__ if module == "__main__" and has_name(holder) else ""
+            elif not isinstance(holder, FunctionType | enum.EnumMeta) and has_name(holder):
+                module, owner = module_of(holder), holder.__qualname__ if isinstance(holder, type) else ""
+            else:
+                continue
+            fixed = shared.assigned.isdisjoint([("global", name), ("attribute", name)])
+            if fixed and module and shared.is_own(module) and not is_bookkeeping(name) and _is_simple(value):
+                found[module, owner, name] = value
+    return found
+
+
+def adopt(settings: dict[Variable, Any]) -> None:
+    """Gives the variables of this process these values."""
+    for variable in _added.keys() - settings.keys():
+        delattr(_added.pop(variable), variable[2])
+    for (module, owner, name), value in settings.items():
+        try:
+            imported = importlib.import_module(module)
+        except ImportError:  # the work will raise it, if it needs the module
+            continue
+        holder = member(imported, owner) if owner else imported
+        if isinstance(holder, FunctionType):
+            holder.__globals__[name] = value
+        elif holder is not None and vars(holder).get(name, ...) is not value:
+            if owner and name not in vars(holder):
+                _added[module, owner, name] = holder
+            setattr(holder, name, value)
