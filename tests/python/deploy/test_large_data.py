@@ -36,6 +36,7 @@ assert(require "quorate".serve(arg[1], math.tointeger(arg[2]), { machine = Many 
 """
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("language", ["python", "lua"])
 def test_a_node_skips_slow_digests_and_still_saves(tmp_path, monkeypatch, language):
     program = tmp_path / "machine"

@@ -70,6 +70,7 @@ def test_a_forgotten_vote_is_explained_by_its_crash():
     assert re.search(r"(n\d) votes for .*\n.*\1 crashes\n.*\1 starts .* has forgotten its vote", why)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("bug", ["even-quorum", "read-before-confirm"])
 def test_no_fault_after_the_violation_survives_shrinking(bug):
     small = shrunk(bug)

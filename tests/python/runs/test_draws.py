@@ -27,6 +27,7 @@ RELEASED = [
 ]
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("protocol, seeds, arguments, released, same", RELEASED)
 def test_draws_repeats_the_campaigns_of_a_release(protocol, seeds, arguments, released, same):
     old, new = (q.campaign(protocol, seeds, events=1, draws=d, **arguments).hash for d in ("0.5", "latest"))

@@ -212,7 +212,7 @@ def test_a_sample_of_the_matrix(kind):
 GUESTS = [pytest.param(kind, marks=virtual) for kind in ("program", "server")]
 
 
-@pytest.mark.slow
+@pytest.mark.long
 @pytest.mark.parametrize("kind", ["built in", "class", *GUESTS, "live"])
 def test_the_matrix(kind):
     """A refusal is no way out: each way, and each verb with a method, acts. Only shards can move."""

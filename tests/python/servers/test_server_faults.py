@@ -29,6 +29,7 @@ def test_a_cut_comes_within_a_sync_that_logs_and_sends_nothing(revision, saved, 
     assert ("saved" in (tmp_path / "logs/n0.log").read_text()) == saved
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("ends", [{"from": 1, "to": "c1"}, {"from": "c1"}])
 @pytest.mark.parametrize(
     "fault",
