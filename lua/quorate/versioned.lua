@@ -4,6 +4,10 @@ local core = require "quorate.core"
 local pending = require "quorate.pending"
 
 --- { values, context, value }; value: the only one, else nil.
+local printed = {
+   __tostring = function(read) return "siblings: {" .. table.concat(read.values, ", ") .. "}" end,
+}
+
 local function siblings(r)
    if r.status ~= "ok" then
       return nil, r.message, r.status
@@ -12,7 +16,7 @@ local function siblings(r)
    while at <= #r.answer do
       values[#values + 1], at = string.unpack("<s4", r.answer, at)
    end
-   return { values = values, context = context, value = #values == 1 and values[1] or nil }
+   return setmetatable({ values = values, context = context, value = #values == 1 and values[1] or nil }, printed)
 end
 
 local function submit(client, operation, key, value, named)

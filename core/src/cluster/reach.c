@@ -62,6 +62,18 @@ uint16_t reach_most(struct cluster *c, const struct reach *r) {
     return most_without(c, r, OBSTACLE_ALL_LOST, INT64_MAX, r->peer_count, &(struct link_state){0});
 }
 
+bool reach_gap(struct cluster *c, const uint16_t *nodes, uint16_t count, uint16_t *from, uint16_t *to) {
+    struct runtime_counts counts;
+    c->class->counts(c->runtime, &counts);
+    for (size_t i = 0; counts.faults && i < (size_t)count * count; i++) {
+        *from = nodes[i / count];
+        *to = nodes[i % count];
+        struct link_state s = c->class->link(c->runtime, *from, *to);
+        if (*from != *to && (s.cut || s.loss >= 1)) return true;
+    }
+    return false;
+}
+
 enum obstacle reach_obstacle(struct cluster *c, const struct reach *r, char *out, size_t size) {
     bool client = r->centre_count && r->centres[0] > QRT_CLIENT;
     int64_t timeout = c->config.options.timeout;

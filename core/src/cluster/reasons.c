@@ -147,6 +147,9 @@ static size_t say_together(struct cluster *c, const struct presence *s, char *ou
     if (c->remote || s->count < 2) return at;
     if (most == 1) return at + text_format(out + at, size - at, ", but no node reaches another");
     if (most < s->up) return at + text_format(out + at, size - at, " and %u of them reach each other", most);
+    uint16_t from, to;
+    if (reach_gap(c, s->usable, s->count, &from, &to))
+        return at + text_format(out + at, size - at, ", but n%u does not reach n%u", from, to);
     return at + text_format(out + at, size - at, " and reach each other");
 }
 

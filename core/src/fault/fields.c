@@ -134,6 +134,10 @@ static qrt_status read_group(const struct reading *r, const char *name, const js
     if (!json_is_array(group)) return refuse_value(r, QRT_ETYPE, name, "a list of lists of node numbers", group);
     for (size_t i = 0; i < json_array_size(group); i++) {
         uint16_t id;
+        const char *text = json_string_value(json_array_get(group, i));
+        if (text && text[0] == 'c' && text_is_digit(text[1]))
+            return refuse(r, QRT_ETYPE, "'%s' takes nodes, and %.16s is a client: cut its links with 'loss' of 1", name,
+                          text);
         qrt_status status = read_id(r, name, json_array_get(group, i), &id);
         if (status) return status;
         if (d->group_of[id] && role_of_id(id))

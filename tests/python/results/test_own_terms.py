@@ -135,3 +135,13 @@ def test_messages_are_printed_and_aimed_at_by_plain_names():
     assert "muster" not in str(found)
     for name in [*found.unreached_names, *found.unreached["messages"]]:
         q.Cluster("raft").lose(on=f"send:{name}")
+
+
+def test_the_status_names_a_link_that_is_cut():
+    with q.Cluster("versions", nodes=3) as c:
+        c.cut((2, 1), one_way=True)
+        assert "3 of 3 nodes are up, but n2 does not reach n1" in c.status().summary
+        c.heal()
+        assert "reach each other" in c.status().summary
+        with pytest.raises(q.WrongTypeError, match="c1 is a client"):
+            c.partition([[1, 2, c.client()], [3]])
