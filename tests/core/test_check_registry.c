@@ -87,7 +87,7 @@ static const struct row violations[] = {
     {PRIMARY,
      "lost-window",
      {APPEND(1, 1, 1, 10), COMMIT(1, 1, 1, 10, 2), APPEND(2, 2, 1, 11), COMMIT(2, 2, 1, 11, 2)},
-     "1 answered entries were lost"},
+     "1 answered entry was lost"},
     {"election", "one-leader-an-epoch", {LEAD(1, 1), LEAD(2, 1)}, "epoch 1"},
     {"leaders", "one-leader-at-a-time", {LEAD(1, UINT64_MAX), LEAD(2, 1)}, "n1 still leads"},
     {"versioned", "no-lost-write", {WRITE(1, 1), VERSION(DROPPED, 1, 0, 1)}, "no node has it"},

@@ -28,6 +28,7 @@ uint32_t outcomes_add(struct fault_outcomes *o, const struct directive *d, uint3
         .harms = directive_harms(d),
         .repeats = d->timing == FAULT_EVERY,
         .by_chance = d->gap.kind || (d->moment_count && d->probability > 0 && d->probability < 1),
+        .both_ways = d->from && d->to && (verb_scope(d->verb) == SCOPE_REACH ? !d->one_way : d->both),
         .node = d->node,
         .from = d->from,
         .to = d->to,

@@ -34,7 +34,7 @@ struct fault_outcome {
     /* What names the directive. `at` is its first time in the run. */
     uint32_t id;
     uint8_t verb, target, shape, cannot;
-    bool harms, repeats, by_chance;
+    bool harms, repeats, by_chance, both_ways;
     uint16_t node, from, to, by;
     int64_t at;
     uint64_t message;

@@ -120,6 +120,7 @@ def test_a_fork_has_its_own_faults_and_a_plot_changes_nothing():
 # ---- leaders ----
 
 
+@pytest.mark.filterwarnings("ignore:.*(has no leader|picks any node)")
 @pytest.mark.parametrize("protocol", [p["name"] for p in q.protocols()])
 def test_the_tables_agree_with_the_status_at_every_moment(protocol):
     """The status comes from the nodes themselves, and not from their events."""

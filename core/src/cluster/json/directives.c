@@ -24,8 +24,8 @@ static void say_directive(const struct cluster *c, const struct fault_outcome *o
     if (alone && o->shape != FAULT_ONE) buffer_printf(out, o->shape == FAULT_SOLO ? " leader" : " candidate");
     if (o->target >= targets->low) buffer_printf(out, " %s", targets->choices[o->target - targets->low]);
     say_node(c, " ", o->node, out);
-    say_node(c, " from ", o->from, out);
-    say_node(c, " to ", o->to, out);
+    say_node(c, o->both_ways ? " between " : " from ", o->from, out);
+    say_node(c, o->both_ways ? " and " : " to ", o->to, out);
     if (o->message) buffer_printf(out, " #%llx", (unsigned long long)o->message);
     if (*o->on) buffer_printf(out, " on \"%s\"", o->on);
     say_node(c, " by ", o->by, out);
