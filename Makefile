@@ -212,7 +212,7 @@ c_files = $(shell find core tests bindings bench examples -name '*.[ch]' 2>/dev/
 lua_files = $(shell find lua bindings tests examples -name '*.lua' 2>/dev/null)
 # New files count too. A shell file is named *.sh, or names a shell in its first line.
 project_files = $(PYTHON) tests/style/project.py
-js_files = $(wildcard $(shell $(project_files) '*.js' '*.[cm]js'))
+js_files = $(filter %.js %.cjs %.mjs,$(shell $(project_files)))
 shell_files = $(shell awk 'FILENAME ~ /\.(ba)?sh$$/ || /^.!.*[\/ ](ba|da)?sh( |$$)/ { print FILENAME } { nextfile }' \
   $(wildcard $(shell $(project_files))))
 

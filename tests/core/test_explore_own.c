@@ -105,8 +105,8 @@ static void test_explore_calls_its_watcher(void **state) {
                            &(qrt_watcher){.judge = third_is_silent});
     has(report, "silent is violated: it knows");
     has(report, "n3 receives the proposal \\\"a\\\"");
-    report =
-        qrt_explore_script(NULL, "{\"protocol\": \"paxos\", \"proposals\": [\"a\"]}", &(qrt_watcher){&calls, stop_search});
+    report = qrt_explore_script(NULL, "{\"protocol\": \"paxos\", \"proposals\": [\"a\"]}",
+                                &(qrt_watcher){&calls, stop_search});
     has(report, "not complete: interrupted");
     assert_int_equal(calls, 1);
 }
