@@ -22,7 +22,7 @@ SHOWN = {
     "03-which-node-or-link": ["is dead:", "n4 hears no node"],
     "04-checkpoints": ["minutes of work done", "minutes until done"],
     "05-linearizability": ["A linearizability: violated", "B .* ok", "C .* violated", "D .* ok"],
-    "06-primary-and-backup": ["async: .* has 100", "1 answered entries were lost", "semi-sync: .* has 250"],
+    "06-primary-and-backup": ["async: .* has 100", "1 answered entry was lost", "semi-sync: .* has 250"],
     "07-consistent-hashing": ["user mod servers: 80% move", "on a ring: 2.% move", "30.51%"],
     "08-two-phase-commit": ["blocked", "1 aborted", "none"],
     "09-serializability": ["'Ben': .'at lunch'", "A .*violated", "B .*violated", "C .*ok", "G2-item"],
