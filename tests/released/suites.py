@@ -117,7 +117,8 @@ def run_lua_or_c(source: Path, file: str) -> Outcomes:
         code, output = run(source, file, "cc", file, "-o", program, *flags, *libraries)
         if not code:
             code, output = run(source, file, program, CMOCKA_MESSAGE_OUTPUT="TAP")
-    found = re.findall(r"^(not )?ok +\d+[\s-]+(\S+)", output, re.MULTILINE)
+    # cmocka cuts a long message short, and "not ok" then follows in the same line.
+    found = re.findall(r"(?:^|(not ))ok +\d+[\s-]+(\S+)", output, re.MULTILINE)
     planned = sum(map(int, re.findall(r"^1\.\.(\d+)$", output, re.MULTILINE)))
     outcomes = {f"{file}::{name}": not failed for failed, name in found}
     broken = code and (len(found) < planned or all(outcomes.values()))
