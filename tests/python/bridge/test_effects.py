@@ -55,7 +55,7 @@ def run(protocol="raft", plans=TROUBLE, load=None, **options):
     seen = []
     with warnings.catch_warnings():
         warnings.simplefilter("error")
-        warnings.filterwarnings("ignore", ".* picks any node that does not lead")  # one plan for all
+        warnings.filterwarnings("ignore", ".*give a node's number")  # not all protocols have these roles
         try:
             for plan in plans:
                 with q.Cluster(protocol, **options) as c:
