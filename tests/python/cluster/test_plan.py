@@ -86,6 +86,7 @@ ROOM = {  # a verb, and what a fault model says of it
 }
 
 
+@pytest.mark.filterwarnings("ignore:.*(has no leader|picks any node)")
 @pytest.mark.slow
 @pytest.mark.parametrize("protocol", [p["name"] for p in q.protocols()])
 def test_drawn_plans_stay_inside_the_fault_model(protocol: str):
