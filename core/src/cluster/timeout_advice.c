@@ -90,7 +90,7 @@ static bool lacked_leader(const struct cluster *c, const struct trace *t, int64_
         }
     }
     free(landmarks);
-    free(log.records);
+    fault_log_free(&log);
     return lacked || (!leader && calm - since > patience);
 }
 
