@@ -166,6 +166,7 @@ def more(tmp_path_factory) -> Path:
     folder = tmp_path_factory.mktemp("more")
     (folder / "quorate").mkdir()
     link = steps[-1].replace("lua/quorate/core.so", f"{folder}/quorate/core.so")
+    link = re.sub(r"-Wl,--dependency-file=\S+", "", link)  # a newer linker would write into the build
     for name, (table, row) in ROWS.items():
         text, changed = (ROOT / name).read_text(encoding="utf-8"), folder / Path(name).name
         assert text.count(table) == 1, f"{name} has another table"
