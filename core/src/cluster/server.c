@@ -74,6 +74,7 @@ static const struct option_spec recipe_fields[] = {
     {"date", OPTION_ANY, .read = read_date, .help = "the day on which each run begins (default: " DATE ")"},
     {"peer", OPTION_DOCUMENT, AT(peer), .help = "one node in {peers} and {others} (default: {address})"},
     {"separator", OPTION_DOCUMENT, AT(separator), .help = "between those nodes (default: a comma)"},
+    {"shared_localhost", OPTION_BOOL, AT(shared_localhost), 0, 0, "false", .help = "a port of localhost leads to the one node that listens on it"},
     {"environment", OPTION_OBJECT, .read = command_check_environment, .help = "variables beside the usual ones"},
     {"folder", OPTION_DOCUMENT, AT(folder), .help = "where the commands run (default: the file's folder, or else here)"},
     {"tools", OPTION_DOCUMENT, .internal = true, .help = "a folder that comes first in the PATH"},

@@ -21,6 +21,7 @@ struct server { /* the commands are for /bin/sh, and have placeholders */
     const char *setup, *client, *ready_command; /* each may be NULL */
     uint16_t ready_port;                        /* without a command; 0: any port */
     const char *peer, *separator;               /* of {peers} */
+    bool shared_localhost;                      /* a loopback port leads to the one node that listens on it */
     int64_t start_timeout;
     int64_t date; /* where the wall clocks begin, in ns since 1970 */
     const char *folder;
