@@ -4,7 +4,7 @@
 #   hot code    runs for each event, message, state or key. gcc optimises it across files once, into one object
 #   the page    is a library of its own, so that the core does not wait for it
 #
-# What it takes out of core_sources is in the libraries core_parts. bench/install.py times the steps.
+# What it takes out of core_sources is in the libraries core_parts. bench/speed/install.py times the steps.
 
 set(cold ${core_sources})
 list(FILTER cold INCLUDE REGEX "/core/src/(abi|client/rpc|cluster|deploy|guest|report|tools/(campaign|draw|run|shrink|sweep|replay))/")

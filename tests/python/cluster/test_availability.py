@@ -1,4 +1,7 @@
-"""Failures at random, and the availability that they leave; bench/availability.py has the long version."""
+"""Failures at random, and the availability that they leave.
+
+bench/experiments/availability.py has the long version.
+"""
 
 from __future__ import annotations
 
@@ -9,7 +12,7 @@ import pytest
 import quorate as q
 from checkout import ROOT
 
-BENCH = runpy.run_path(str(ROOT / "bench/availability.py"))
+BENCH = runpy.run_path(str(ROOT / "bench/experiments/availability.py"))
 
 
 @pytest.mark.slow

@@ -166,7 +166,7 @@ def test_mistakes_are_caught(protocol, bug):
 @pytest.mark.slow
 @BOTH
 def test_the_load_follows_its_closed_form(protocol):
-    bench = runpy.run_path(str(ROOT / "bench/caches.py"))
+    bench = runpy.run_path(str(ROOT / "bench/experiments/caches.py"))
     for case in (bench["CASES"][1], bench["CASES"][4]):
         assert bench["measured"](protocol, case, 20_000) == pytest.approx(bench["predicted"](case), rel=0.05)
 

@@ -1,4 +1,4 @@
-"""A member that lags catches up while writes go on; bench/catch_up.py draws more cases."""
+"""A member that lags catches up while writes go on; bench/experiments/catch_up.py draws more cases."""
 
 from __future__ import annotations
 
@@ -8,7 +8,7 @@ import pytest
 import quorate as q
 from checkout import ROOT
 
-BENCH = runpy.run_path(str(ROOT / "bench/catch_up.py"))
+BENCH = runpy.run_path(str(ROOT / "bench/experiments/catch_up.py"))
 begin, catch_up, cost, slow_down = (BENCH[name] for name in ("begin", "catch_up", "cost", "slow_down"))
 SAVING = pytest.mark.parametrize("protocol", BENCH["WITH_SNAPSHOTS"])
 OFTEN = {"snapshot_threshold": 100, "snapshot_keep": 10}

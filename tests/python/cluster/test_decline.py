@@ -1,4 +1,4 @@
-"""Nodes that fail gradually; bench/decline.py has the long version."""
+"""Nodes that fail gradually; bench/experiments/decline.py has the long version."""
 
 from __future__ import annotations
 
@@ -10,7 +10,7 @@ from checkout import ROOT
 from live_support import PatientCluster
 from sizes import sized
 
-BENCH = runpy.run_path(str(ROOT / "bench/decline.py"))
+BENCH = runpy.run_path(str(ROOT / "bench/experiments/decline.py"))
 
 
 @pytest.mark.slow

@@ -1,4 +1,7 @@
-"""A cluster's diagnosis, compared with the injected faults; bench/diagnosis.py has the long version."""
+"""A cluster's diagnosis, compared with the injected faults.
+
+bench/experiments/diagnosis.py has the long version.
+"""
 
 from __future__ import annotations
 
@@ -10,7 +13,7 @@ from checkout import ROOT
 from live_support import PatientCluster, eventually
 from sizes import sized
 
-BENCH = runpy.run_path(str(ROOT / "bench/diagnosis.py"))
+BENCH = runpy.run_path(str(ROOT / "bench/experiments/diagnosis.py"))
 
 
 @pytest.mark.slow

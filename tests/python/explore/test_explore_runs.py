@@ -207,7 +207,7 @@ def test_a_run_that_the_simulator_does_not_repeat_is_not_hidden():
 
 @pytest.mark.slow
 def test_no_longer_than_a_shrunk_run():
-    """bench/shortest.py has all six bugs."""
-    bench = runpy.run_path(str(ROOT / "bench/shortest.py"))
+    """bench/experiments/shortest.py has all six bugs."""
+    bench = runpy.run_path(str(ROOT / "bench/experiments/shortest.py"))
     _, search, campaign, _ = bench["measure"]("refuse-after-yes", seeds=1, shrunk=1)
     assert search == 6 <= campaign

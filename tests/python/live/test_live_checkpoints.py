@@ -1,6 +1,6 @@
 """A large state machine's checkpoints, which a thread writes while the node works.
 
-test_live_disk.c shows that writes go on meanwhile, and bench/stalls.py that they cost no election.
+test_live_disk.c shows that writes go on meanwhile, and bench/speed/stalls.py that they cost no election.
 """
 
 from __future__ import annotations

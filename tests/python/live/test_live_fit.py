@@ -1,4 +1,7 @@
-"""Costs from a live cluster. How well they predict depends on the machine: bench/fit.py measures that."""
+"""Costs from a live cluster. How well they predict depends on the machine.
+
+bench/experiments/fit.py measures that.
+"""
 
 import pytest
 import quorate as q

@@ -1,6 +1,6 @@
 """A dead or slow peer never holds up a live one: messages that find its queue full are dropped and counted.
 
-bench/stalls.py measures how long writes take meanwhile.
+bench/speed/stalls.py measures how long writes take meanwhile.
 """
 
 from __future__ import annotations

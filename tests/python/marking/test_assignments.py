@@ -79,7 +79,7 @@ def test_a_scenario_finds_figure_8(tmp_path):
 
 @pytest.mark.long
 def test_the_benchmark():
-    assert runpy.run_path(str(ROOT / "bench/marking.py"))["main"]("counter", "2") == 0
+    assert runpy.run_path(str(ROOT / "bench/speed/marking.py"))["main"]("counter", "2") == 0
 
 
 LAZY = "import quorate as q\nclass Lazy(q.Node):\n    def on_start(self): self.state = {'total': %d}\n"

@@ -7,7 +7,7 @@ import pytest
 from checkout import ROOT
 from program_support import virtual
 
-BENCH = runpy.run_path(str(ROOT / "bench/challenges.py"))
+BENCH = runpy.run_path(str(ROOT / "bench/experiments/challenges.py"))
 COMMANDS = {
     BENCH["value_of"](flags, "--bin") + " fails" * fails: (flags, fails)
     for flags, fails in BENCH["commands"]()

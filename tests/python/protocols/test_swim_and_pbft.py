@@ -10,7 +10,7 @@ from checkout import ROOT
 from quorate import textbook
 from quorate.textbook.pbft_byzantine import Colluding, Forging
 
-BENCH = ROOT / "bench"
+BENCH = ROOT / "bench/experiments"
 SWIM, PBFT, SHELF = (runpy.run_path(str(BENCH / f"{name}.py")) for name in ("swim", "pbft", "textbook"))
 LONG = bool(os.environ.get("QUORATE_LONG"))
 

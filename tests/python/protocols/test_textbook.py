@@ -1,4 +1,7 @@
-"""The shelf of classics. bench/textbook.py has the claims, with 1,000 seeds; CI runs a hundredth."""
+"""The shelf of classics.
+
+bench/experiments/textbook.py has the claims, with 1,000 seeds; CI runs a hundredth.
+"""
 
 import os
 import runpy
@@ -11,7 +14,7 @@ import quorate as q
 from checkout import ROOT
 from quorate import textbook
 
-BENCH = runpy.run_path(str(ROOT / "bench/textbook.py"))
+BENCH = runpy.run_path(str(ROOT / "bench/experiments/textbook.py"))
 LONG = bool(os.environ.get("QUORATE_LONG"))
 SEARCHED = [classic for classic in textbook.MISTAKES if hasattr(classic, "bounds")]
 

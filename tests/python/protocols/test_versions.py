@@ -9,7 +9,7 @@ import pytest
 import quorate as q
 from checkout import ROOT
 
-STALENESS = runpy.run_path(str(ROOT / "bench/staleness.py"))
+STALENESS = runpy.run_path(str(ROOT / "bench/experiments/staleness.py"))
 KEY = "k"
 FIRST, SECOND, THIRD, FALLBACK, LAST = (
     int(name[1:]) for name in q.Ring([f"n{n}" for n in range(1, 6)], vnodes=16).replicas(KEY, 5)

@@ -325,6 +325,6 @@ def test_a_cluster_that_only_counts_events_says_what_is_missing():
 @pytest.mark.slow
 def test_the_benchmark_runs():
     pytest.importorskip("matplotlib")
-    script = ROOT / "bench/plot.py"
+    script = ROOT / "bench/speed/plot.py"
     done = subprocess.run([sys.executable, script, "10000"], capture_output=True, text=True, check=True)
     assert done.stdout.startswith("10000 operations") and "PNG" in done.stdout

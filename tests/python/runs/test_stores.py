@@ -1,4 +1,4 @@
-"""No seed of a store is violated or stuck. This is a hundredth of bench/stores.py."""
+"""No seed of a store is violated or stuck. This is a hundredth of bench/experiments/stores.py."""
 
 import pytest
 import quorate as q

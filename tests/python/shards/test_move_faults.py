@@ -188,8 +188,8 @@ def test_lost_and_overtaken_chunks_are_sent_again(protocol):
 
 
 def test_ten_times_the_moves_send_ten_times_the_bytes():
-    """bench/moves.py has the long version."""
-    sent = runpy.run_path(str(ROOT / "bench/moves.py"))["sent"]
+    """bench/experiments/moves.py has the long version."""
+    sent = runpy.run_path(str(ROOT / "bench/experiments/moves.py"))["sent"]
     assert sent("raft", 100) < 11 * sent("raft", 10)
 
 
@@ -232,6 +232,6 @@ def test_a_lost_shard_holds_up_no_other_move_or_transaction(tmp_path):
 @both
 @pytest.mark.linux("a live cluster")
 def test_kills_at_random_moments(protocol, tmp_path):
-    """bench/kills.py has the long version."""
-    kills = runpy.run_path(str(ROOT / "bench/kills.py"))["kills"]
+    """bench/experiments/kills.py has the long version."""
+    kills = runpy.run_path(str(ROOT / "bench/experiments/kills.py"))["kills"]
     assert kills(protocol, sized(1, 5), tmp_path, seed=1)["acknowledged keys"]

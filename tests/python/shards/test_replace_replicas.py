@@ -10,7 +10,7 @@ from checkout import ROOT
 from sharded import place
 from sizes import cases, sized
 
-BENCH = runpy.run_path(str(ROOT / "bench/takeover.py"))
+BENCH = runpy.run_path(str(ROOT / "bench/experiments/takeover.py"))
 KEYS = {f"mine{i}": str(i) for i in range(24)}
 BOTH = pytest.mark.parametrize("protocol", ["raft", "multi-paxos"])
 

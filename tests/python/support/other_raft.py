@@ -1,5 +1,5 @@
-"""Raft as other people write it, for test_aim.py and bench/figure_eight.py. It shares no code with the
-museum's, and its attributes select habits that change what a campaign can see."""
+"""Raft as other people write it, for test_aim.py and bench/experiments/figure_eight.py. It shares no code
+with the museum's, and its attributes select habits that change what a campaign can see."""
 
 import quorate as q
 
