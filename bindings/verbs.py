@@ -18,7 +18,7 @@ import quorate as q
 ROOT = Path(__file__).resolve().parents[1]
 PYTHON, LUA = ROOT / "python/quorate/_cluster/verbs.pyi", ROOT / "lua/quorate/verbs.meta.lua"
 NAMES = ROOT / "python/quorate/types.py"
-PAGE = ROOT / "docs/reference/plans.md"
+PAGE = ROOT / "docs/reference/faults.md"
 ROW = re.compile(r'^\| (`\{"do": "(\w+)".*?\}`) \|.*\n', re.MULTILINE)
 
 # By the type of a field: its type in Python, and in Lua.

@@ -31,13 +31,13 @@ A cluster takes [the options of every cluster](#every-cluster) and those of its 
 
 A duration is seconds, or text with a unit. A size is bytes, or text such as `64KiB`. An unknown option, and a
 value outside its range, is refused. An option that *needs* others has no effect without them, and gives a
-warning. The fields of [workloads](workloads.md), [plans](plans.md) and
+warning. The fields of [workloads](workloads.md), [plans](faults.md) and
 [networks](networks.md) are on their own pages. The last table has
 [what does not work together](#what-does-not-work-together).
 
 A *fixed* option keeps its value once the nodes have data; the pages on
 [live clusters](live.md#what-a-folder-records) and
-[nodes by hand](operate.md#configuration-changes) have the exceptions. All others may change."""
+[nodes by hand](deployment.md#configuration-changes) have the exceptions. All others may change."""
 CHANGES = {"no": ". *Fixed*", "together": ". *Fixed* for nodes by hand"}
 REFUSALS = """Quorate refuses these combinations; `q.refusals()` returns them. Options have
 [limits](limits.md) too, and [a search](../guides/explore.md) takes only some protocols."""

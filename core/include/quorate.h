@@ -369,7 +369,7 @@ QRT_API const char *qrt_cluster_transaction(qrt_cluster *c, uint64_t ticket);
 /* --- Faults ----------------------------------------------------------------------------------- */
 
 /* Injects one fault now: {"do": "crash", "node": 3, "disk": "unsynced"}. qrt_verbs lists every fault,
- * docs/reference/plans.md has examples. "given": [3, "unsynced"] are the same values without their names. A node
+ * docs/reference/faults.md has examples. "given": [3, "unsynced"] are the same values without their names. A node
  * may be named as it is printed, "n3", and "node" may be a list. */
 QRT_API qrt_status qrt_cluster_fault(qrt_cluster *c, const char *directive_json);
 /* Starts a plan of faults. Its times count from now: {"directives": [{"at": 1.5, "do": ...}, ...]}. */
@@ -668,7 +668,7 @@ QRT_API const char *qrt_play_page(const char *protocol, const qrt_option *option
  *   messages: "#10000000005", as qrt_trace_line names them),"says","all" (in short, and with every field of a message),
  *   "look" ("good"|"bad"|""),"life" (from then on: "up"|"stands"|"leads"|"down"|"guest"|"asks"; "": as before),
  *   "topic","fields" (the node's fields that change: {"term": "3"}),"step","part","side" (its place in a diagram:
- *   docs/reference/view.md),"type","hue" (of a message that is sent: its kind, and its colour in qrt_look)}]
+ *   docs/reference/plots.md),"type","hue" (of a message that is sent: its kind, and its colour in qrt_look)}]
  * Message contents are recorded from the first call on. For earlier messages the run is repeated to get them. */
 QRT_API const char *qrt_cluster_tell(qrt_cluster *c, uint64_t first);
 /* The messages of a simulated cluster that are under way, in the order in which they arrive:
@@ -909,7 +909,7 @@ typedef struct qrt_script {
     size_t cargo_size;
 } qrt_script;
 
-/* For bindings: what a user's function has returned. One rule gives it its meaning (docs/reference/answers.md). Each
+/* For bindings: what a user's function has returned. One rule reads it (docs/reference/specification.md). Each
  * comes with a text, which is named here. */
 typedef enum qrt_returned {
     QRT_RETURNED_TRUE,
@@ -1060,7 +1060,7 @@ QRT_API qrt_status qrt_history_verdict(qrt_history *h, qrt_verdict *verdict);
  *   isolation: the level asked for; violates: the weakest level that is violated, or null; anomalies: one of each kind,
  *   the worst first. cycle: each transaction comes before the next one, and the last before the first, for these
  *   reasons. picture: the worst anomaly as SVG. exact: false if "ok" rests on cycles alone, and may be wrong.
- * For a workload (docs/reference/models.md) also {"model","measures": {"availability", counts by their names,
+ * For a workload (docs/reference/consistency.md) also {"model","measures": {"availability", counts by their names,
  *  "stable-latencies"},"measured" (the same in words),"anomalies": [{"name","count","elements","text","operations":
  *  [{"number","event","line","client","node"}]}]} */
 QRT_API const char *qrt_history_report(qrt_history *h);

@@ -1,5 +1,5 @@
 --- Protocols of your own: a Lua table, of which every node of a cluster runs an instance.
---- docs/reference/scripts.md has the handlers, the actions, the limits, and what a handler may not do.
+--- docs/reference/own-protocols.md has the handlers, the actions, the limits, and what a handler may not do.
 local arguments = require "quorate.arguments"
 local core = require "quorate.core"
 local fields = require "quorate.fields"

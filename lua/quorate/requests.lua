@@ -1,4 +1,4 @@
---- How a table serves a named workload: what it declares, and its requests. See docs/reference/requests.md.
+--- How a table serves a named workload: what it declares, and its requests. See docs/reference/named-workloads.md.
 local arguments = require "quorate.arguments"
 local carry = require "quorate.carry"
 local core = require "quorate.core"

@@ -1,4 +1,4 @@
---- Reads from the source of a user's function what it means if it returns nothing (docs/reference/answers.md).
+--- Reads from the source of a user's function what it means if it returns nothing (docs/reference/specification.md).
 local arguments = require "quorate.arguments"
 
 local returns = {}

@@ -160,7 +160,7 @@ local function described(name, f, done, ...)
 end
 
 --- Calls a user's function. Returns what it has returned, as a number of core.returned and a text. The core decides
---- what that means (docs/reference/answers.md).
+--- what that means (docs/reference/specification.md).
 function specification.answer(name, f, ...)
    return described(name, f, xpcall(f, caught, ...))
 end

@@ -16,7 +16,7 @@
  *                                 postpone and duplicate it hits messages as they are sent (fault/traps.h)
  *   "by": node                    with on: only the moments of that node count
  *   "count": n, "probability": p  with on: it does so n times, and takes each moment or message with that chance
- *   "do": verb                    with its own fields: see fault/verbs.c, and the examples in docs/reference/plans.md
+ *   "do": verb                    with its own fields: see fault/verbs.c, and the examples in docs/reference/faults.md
  *   "id": n                       unique in the plan (default: the next): the key of the directive's random choices
  *   "each": true                  of plan_random: see plan_spread
  *

@@ -20,7 +20,7 @@
         print(c.propose("hello"))
 
 It runs beside the built-in protocols, under the same faults, trace and checkers: simulated, or live with an
-interpreter for each node (see docs/reference/scripts.md).
+interpreter for each node (see docs/reference/own-protocols.md).
 Its attributes are what a node knows: ``fork()`` copies them, ``fingerprint`` hashes them, and a crash loses
 them. `persist` what must survive a crash. That and messages are plain data (see quorate.plain).
 A handler must be deterministic: its only randomness is

@@ -1,6 +1,6 @@
 """Tells the core what a user's function has returned, and what its source says about None.
 
-The core decides what that means (docs/reference/answers.md).
+The core decides what that means (docs/reference/specification.md).
 """
 
 from __future__ import annotations

@@ -46,7 +46,7 @@ def test_editors_and_the_page_know_every_verb():
 
 def test_the_page_has_an_example_of_each_verb():
     """The page has one example per verb, in the order of the table, and the core accepts each."""
-    page = (ROOT / "docs/reference/plans.md").read_text(encoding="utf-8")
+    page = (ROOT / "docs/reference/faults.md").read_text(encoding="utf-8")
     examples = [json.loads(text) for text in re.findall(r'^\| `(\{"do".*?\})` \|', page, re.MULTILINE)]
     assert [e["do"] for e in examples] == [v["verb"] for v in q.verbs()]
     for example in examples:

@@ -123,7 +123,7 @@ def test_c_of_ones_own_machine(tmp_path: Path):
     assert run([built(ROOT / "examples/rate_limiter.c", tmp_path)]).count(": 5 of 8 requests allowed") == 3
 
 
-@pytest.mark.slow(but=["README.md", "protocols/museum.md", "reference/plans.md"])
+@pytest.mark.slow(but=["README.md", "protocols/museum.md", "reference/faults.md"])
 @pytest.mark.filterwarnings("ignore")
 @pytest.mark.parametrize("page", DOCS, ids=name_of)
 def test_pages_run(page: Path, tmp_path: Path, monkeypatch: pytest.MonkeyPatch):
@@ -149,8 +149,8 @@ def test_pages_run(page: Path, tmp_path: Path, monkeypatch: pytest.MonkeyPatch):
 
 
 def test_every_directive_of_the_plans_page_is_one():
-    """The table of docs/reference/plans.md has directives that the core reads, of every verb."""
-    page = (ROOT / "docs/reference/plans.md").read_text(encoding="utf-8")
+    """The table of docs/reference/faults.md has directives that the core reads, of every verb."""
+    page = (ROOT / "docs/reference/faults.md").read_text(encoding="utf-8")
     found = [json.loads(text) for text in re.findall(r"`(\{\"do\".*?\})` \|", page)]
     assert {d["do"] for d in found} == {verb["verb"] for verb in q.verbs()}
     for directive in found:

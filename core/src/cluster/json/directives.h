@@ -3,7 +3,7 @@
 
 #include "cluster/cluster.h"
 
-/* A row for each directive; docs/reference/plans.md lists the fields. */
+/* A row for each directive; docs/reference/faults.md lists the fields. */
 json_t *directives_value(struct cluster *c);
 /* Takes such rows, and sets the fields "directives" and "idle" (fault/idle.h) of a report, if there is anything to say.
  * The lines of "idle" also go to the report's list of that name. */
