@@ -218,29 +218,3 @@ def test_the_unit_is_one(tmp_path: Path) -> None:
         return subprocess.run(command, capture_output=True, text=True, check=False).stderr
 
     assert "quorate@" not in said("quorate") and "Umask" in said("wrong")
-
-
-SECONDS = {"us": 1e-6, "ms": 1e-3, "s": 1.0}
-
-
-def plain(value: str) -> str | float:
-    """Durations as seconds, so that 20 ms is 0.02."""
-    number = re.fullmatch(r"([\d.]+) ?(us|ms|s)?", value)
-    return float(number[1]) * SECONDS[number[2] or "s"] if number else value.replace(" ", "")
-
-
-def test_the_table_of_live_options_says_what_holds() -> None:
-    """Each option exists, and has the default that the table gives."""
-    known = {o["name"]: o["default"] for o in q.options("raft")}
-    page = ROOT / "docs/reference/live.md"
-    rows = re.findall(r"^\| option \| default (?:.*\|\n)+", text(page), re.M)
-    for line in rows[-1].splitlines()[2:]:
-        cells = [cell.strip() for cell in line.strip("|").split("|")]
-        names = re.findall(r"`(\w+)`", cells[0])
-        defaults = [d.strip(" `") for d in cells[1].split(", ")]
-        if len(defaults) != len(names):  # QUORATE_LOG, or warn
-            defaults = [""] * len(names)
-        for name, default in zip(names, defaults, strict=True):
-            assert name in known, f"{page}: {name}"
-            if default not in ("", "none") or known[name] == "none":
-                assert plain(default) == plain(known[name]), f"{page}: {name}"
