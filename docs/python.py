@@ -140,8 +140,11 @@ def own_classes(cls: type) -> list[type]:
     return [c for c in cls.__mro__ if c not in elsewhere and c.__module__.partition(".")[0] == "quorate"]
 
 
-def members(cls: type) -> Iterator[str]:
-    """The fields of a class in the order of their declaration, then its methods and properties by name."""
+def members(cls: type, first: dict[str, str]) -> Iterator[str]:
+    """The fields of a class in the order of their declaration, then its methods and properties by name.
+
+    `first` has the class in which each text stood first. Later classes link to it.
+    """
     fields: dict[str, Any] = {}
     found: dict[str, Any] = {}
     for base in reversed(own_classes(cls)):
@@ -153,13 +156,20 @@ def members(cls: type) -> Iterator[str]:
     if names:
         typed = (f"`{name}: {fields[name]}`" if name in fields else f"`{name}`" for name in names)
         yield wrapped(f"Fields: {', '.join(typed)}.")
+    repeated: dict[str, list[str]] = {}
     for name in sorted(name for name in described if name[0] != "_" and name != "from_report"):
         member = getattr(cls, name)
         if isinstance(described[name], staticmethod | classmethod):
-            yield wrapped(signature(f"{cls.__name__}.{name}", member))
+            head = wrapped(signature(f"{cls.__name__}.{name}", member))
         else:
-            yield wrapped(signature(name, member)) if callable(member) else f"**`{name}`**"
-        yield from paragraphs(inspect.getdoc(member))
+            head = wrapped(signature(name, member)) if callable(member) else f"**`{name}`**"
+        text = "\n\n".join([head, *paragraphs(inspect.getdoc(member))])
+        if first.setdefault(text, cls.__name__) == cls.__name__:
+            yield text
+        else:
+            repeated.setdefault(first[text], []).append(f"**`{name}`**")
+    for other, same in repeated.items():
+        yield wrapped(f"{', '.join(same)}: as in [`{other}`](#{other.lower()}).")
 
 
 def has_text(member: Any) -> bool:
@@ -169,7 +179,7 @@ def has_text(member: Any) -> bool:
     )
 
 
-def entry(name: str) -> Iterator[str]:
+def entry(name: str, first: dict[str, str]) -> Iterator[str]:
     """One public name."""
     thing = getattr(q, name)
     yield f"### `{name}`"
@@ -190,7 +200,7 @@ def entry(name: str) -> Iterator[str]:
         if issubclass(thing, PlanFaults):
             faults = [f"`{name}`" for name in dir(PlanFaults) if name[0] != "_"]
             yield wrapped(f"Its faults: {', '.join(faults)}.")
-        yield from members(thing)
+        yield from members(thing, first)
 
 
 def errors(base: type) -> Iterator[type]:
@@ -219,8 +229,9 @@ def page() -> str:
     differing = set(listed) ^ set(PUBLIC)
     assert not differing, f"SECTIONS in docs/python.py and quorate.__all__ differ in {sorted(differing)}"
     parts = [HEAD]
+    first: dict[str, str] = {}
     for title, names in SECTIONS.items():
-        parts += [f"## {title}", *(part for name in names.split() for part in entry(name))]
+        parts += [f"## {title}", *(part for name in names.split() for part in entry(name, first))]
     return "\n\n".join([*parts, "## Errors", error_table()]) + "\n"
 
 
