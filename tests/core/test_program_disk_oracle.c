@@ -70,7 +70,16 @@ static struct version change_file(struct node_disk *d, struct inode *file, struc
     return v;
 }
 
-static bool is_mix_of(const struct version *left, const struct version *first, const struct version *last) {
+/* Whether these bytes are those of a version, with zeros from `end` on. */
+static bool is_part_of(const struct version *left, const struct version *v, int64_t at, size_t size, int64_t end) {
+    for (; size--; at++)
+        if (left->bytes[at] != (at < end ? v->bytes[at] : 0)) return false;
+    return true;
+}
+
+/* With a journal, a truncation may survive without the earlier writes to its last sector. */
+static bool is_mix_of(const struct version *left, const struct version *first, const struct version *last,
+                      bool journaled) {
     bool fits = false;
     for (const struct version *v = first; v <= last; v++) {
         bool within = v > first && v->written && v[-1].size < left->size && left->size < v->size;
@@ -79,7 +88,9 @@ static bool is_mix_of(const struct version *left, const struct version *first, c
     for (int64_t at = 0; fits && at < left->size; at += SECTOR_BYTES) {
         size_t size = left->size - at < SECTOR_BYTES ? (size_t)(left->size - at) : SECTOR_BYTES;
         fits = false;
-        for (const struct version *v = first; v <= last; v++) fits |= !memcmp(left->bytes + at, v->bytes + at, size);
+        for (const struct version *v = first; v <= last; v++)
+            for (const struct version *w = v; w <= (journaled ? last : v); w++)
+                fits |= is_part_of(left, v, at, size, w->size);
     }
     return fits;
 }
@@ -89,7 +100,8 @@ static void test_a_cut_mixes_the_versions_since_the_sync(void **state) {
     (void)state;
     for (uint64_t seed = 0; seed < SIZED(40, 2000); seed++) {
         struct random r = random_stream(seed, 0, RANDOM_BENCH);
-        struct node_disk *d = disk_of(seed, seed % 2);
+        struct node_disk *d = disk_of(seed, seed % 3 == 1);
+        d->config.journaled = seed % 3 == 2;
         struct inode *file = find(d, PATHS[0]).inode;
         for (int round = 0; round < 100; round++) {
             struct version versions[STEPS + 1] = {version_of(d, file)};
@@ -97,13 +109,13 @@ static void test_a_cut_mixes_the_versions_since_the_sync(void **state) {
             struct sync sync = {0};
             for (int step = 1; step <= STEPS; step++) {
                 versions[step] = change_file(d, file, &r, round * STEPS + step);
-                if (step == begins) sync = sync_begin(d, file);
+                if (step == begins) sync = sync_begin(d, file, true);
                 if (step == ends) sync_end(d, sync);
             }
             bool all = round % 4 == 0;
             node_disk_crash(d, all ? QRT_DISK_LOST : QRT_DISK_UNSYNCED_LOST, round);
             struct version left = version_of(d, file), *synced = &versions[ends <= STEPS ? begins : 0];
-            if (!is_mix_of(&left, synced, all ? synced : &versions[STEPS]))
+            if (!is_mix_of(&left, synced, all ? synced : &versions[STEPS], d->config.journaled))
                 fail_msg("seed %d, round %d", (int)seed, round);
             assert_int_equal(d->undo_bytes, 0);
         }
@@ -119,7 +131,7 @@ static unsigned outcomes(bool strict, int64_t old) {
     for (int round = 0; round < 500; round++) {
         contents_resize(d, file, 0);
         contents_resize(d, file, old);
-        sync_end(d, sync_begin(d, file));
+        sync_end(d, sync_begin(d, file, true));
         write_run(d, file, 0, 3 * SECTOR_BYTES, 1);
         node_disk_crash(d, QRT_DISK_UNSYNCED_LOST, round);
         struct version v = version_of(d, file);
@@ -130,7 +142,7 @@ static unsigned outcomes(bool strict, int64_t old) {
     return seen;
 }
 
-/* Any set of overwritten sectors may survive. Of an append, ext4 keeps a prefix, and POSIX promises no order. */
+/* Any set of overwritten sectors may survive. Of an append, ext4 of revision 2 keeps a prefix, and POSIX promises no order. */
 static void test_every_allowed_mix_happens(void **state) {
     (void)state;
     assert_int_equal(outcomes(false, 3 * SECTOR_BYTES), 0xff);
@@ -194,7 +206,7 @@ static void change_name(struct node_disk *d, struct random *r, struct story *s, 
 static void sync_some(struct node_disk *d, struct random *r, struct story *s, int count) {
     int name = (int)random_below(r, NAMES);
     unsigned file = file_at(d, name);
-    sync_end(d, sync_begin(d, find(d, file ? PATHS[name] : FOLDERS[name / 2]).inode));
+    sync_end(d, sync_begin(d, find(d, file ? PATHS[name] : FOLDERS[name / 2]).inode, false));
     for (int i = 0; i < count; i++)
         if (file ? !d->config.strict && s->changes[i].file == file : (names_of(s, i) >> name / 2 * 2 & 3) != 0)
             s->synced |= 1u << i;

@@ -44,9 +44,10 @@ void program_choose_files(struct program_options *o, bool repeated) {
 static struct node_disk *make(const struct runtime_config *c, uint16_t node) {
     const struct program_options *o = c->protocol_options;
     if (o->rpc.files != FILES_PRIVATE) return NULL;
+    bool strict = o->rpc.disk_model == DISK_MODEL_POSIX;
     struct node_disk *d = node_disk_new(&(struct node_disk_config){
-        (uint64_t)c->options.seed, node, o->rpc.disk_model == DISK_MODEL_POSIX, c->options.sync, c->options.disk_jitter,
-        protocol_server(c->protocol) ? PREPARED : NULL});
+        (uint64_t)c->options.seed, node, strict, !strict && o->rpc.revision > 2, c->options.sync,
+        c->options.disk_jitter, protocol_server(c->protocol) ? PREPARED : NULL});
     char *prefix = mem_format("%s/%s", o->logs, rpc_node_name(o->rpc.node_names, node).text);
     if (*o->logs && node < QRT_CLIENT) node_disk_export_later(d, prefix, program_folder(c->protocol));
     free(prefix);

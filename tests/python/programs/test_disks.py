@@ -151,7 +151,7 @@ if not read('new'):
     os.write(create('new'), b'new')
     for name in ways: os.write(create(name), b'old')
     os.sync()
-    for name, way in ways.items(): way(create(name))
+    for name in sorted(ways): ways[name](create(name))  # syncs first: they would commit an O_TRUNC
 say({name: read(name) for name in ways})
 """
 

@@ -2,7 +2,7 @@
  * An append overwrites nothing, so it is noticed afterwards, by the size of the file.
  *
  * A power cut keeps a prefix of a file's changes of size, and may end the next append at a sector. Each overwritten sector
- * is old or new. In the strict model a size may arrive without its data, so appended sectors may be zeros. */
+ * is old or new. A size may arrive without its data, so appended sectors may be zeros; but not with ext4 in revision 2. */
 #include <errno.h>
 #include <fcntl.h>
 #include <stdlib.h>
@@ -14,6 +14,7 @@
 #include "guest/disk/inode.h"
 
 #define SIZE_MAX_BYTES (INT64_C(1) << 40) /* of a file with its holes; a sector's number has 32 bits */
+#define UNDO_BYTES 40                     /* what an undo counts towards UNDO_MAX, without its data */
 
 enum undo_kind {
     UNDO_SECTOR,  /* a write has changed the bytes [from, to) */
@@ -26,7 +27,8 @@ struct undo {
     enum undo_kind kind;
     uint64_t tick;
     int64_t from, to;
-    uint8_t *bytes; /* NULL: zeros */
+    uint8_t *bytes;      /* NULL: zeros */
+    uint64_t entry, due; /* a change of size is in the journal from some entry between these two on */
 };
 
 static const uint8_t ZEROS[SECTOR_BYTES];
@@ -39,10 +41,29 @@ static int64_t sector_start(int64_t offset) {
     return offset - offset % SECTOR_BYTES;
 }
 
+/* ---- blocks: the first write to each is a change of the file's layout, also after fallocate ---- */
+
+static void blocks_fill(struct inode *file, int64_t from, int64_t to) {
+    for (size_t block = (size_t)(from / BLOCK_BYTES); from < to && (int64_t)block * BLOCK_BYTES < to; block++) {
+        size_t had = file->block_bytes;
+        file->blocks = mem_grow(file->blocks, &file->block_bytes, block / 8 + 1, 1);
+        memset(file->blocks + had, 0, file->block_bytes - had);
+        file->delayed |= !(file->blocks[block / 8] >> block % 8 & 1);
+        file->blocks[block / 8] |= (uint8_t)(1u << block % 8);
+    }
+}
+
+/* Only whole blocks become holes. */
+static void blocks_drop(struct inode *file, int64_t from, int64_t to) {
+    int64_t end = least(to / BLOCK_BYTES, 8 * (int64_t)file->block_bytes);
+    for (int64_t block = (from + BLOCK_BYTES - 1) / BLOCK_BYTES; block < end; block++)
+        file->blocks[block / 8] &= (uint8_t) ~(1u << block % 8);
+}
+
 /* ---- the undo log ---- */
 
 static int64_t cost_of(const struct undo *u) {
-    return (int64_t)sizeof *u + (u->bytes ? u->to - u->from : 0);
+    return UNDO_BYTES + (u->bytes ? u->to - u->from : 0);
 }
 
 static void add_undo(struct node_disk *d, struct inode *file, struct undo u) {
@@ -94,7 +115,10 @@ static void set_space(struct node_disk *d, struct inode *file, int64_t space) {
 
 static void note_size(struct node_disk *d, struct inode *file, enum undo_kind kind, int64_t size) {
     int64_t written = kind == UNDO_APPEND ? size - file->size : 0;
-    if (!file->mapped) add_undo(d, file, (struct undo){kind, 0, file->size, size});
+    if (!file->mapped)
+        add_undo(d, file, (struct undo){kind, 0, file->size, size, NULL, file->layout_entry, UINT64_MAX});
+    blocks_fill(file, size - written, size);
+    if (size < file->size) blocks_drop(file, size, INT64_MAX);
     lookup_free(&file->saved);
     file->size = size;
     set_space(d, file, file->space + written);
@@ -103,6 +127,15 @@ static void note_size(struct node_disk *d, struct inode *file, enum undo_kind ki
 void contents_notice(struct node_disk *d, struct inode *file) {
     int64_t size = backing_size(d, file);
     if (size > file->size) note_size(d, file, UNDO_APPEND, size);
+}
+
+void contents_enter_size(struct node_disk *d, struct inode *file) {
+    contents_notice(d, file);
+    for (size_t i = file->undo_count; i-- > 0;) {
+        if (file->undos[i].kind < UNDO_RESIZE) continue;
+        if (file->undos[i].due == UINT64_MAX) file->undos[i].due = d->journal.last;
+        return;
+    }
 }
 
 void contents_sync(struct node_disk *d, struct inode *file, uint64_t tick) {
@@ -118,6 +151,7 @@ void contents_sync(struct node_disk *d, struct inode *file, uint64_t tick) {
     }
     file->undo_count = left;
     if (left) return;
+    file->delayed = false;
     lookup_free(&file->saved);
     free(file->undos);
     file->undos = NULL;
@@ -129,7 +163,8 @@ void contents_sync(struct node_disk *d, struct inode *file, uint64_t tick) {
 static void begin_change(struct node_disk *d, struct inode *file) {
     if (file->links) undo_limit(d); /* a sync would take a file without a name away */
     contents_notice(d, file);
-    file->modified = file->changed = d->now;
+    file->modified = d->now;
+    ext4_touch(d, file);
 }
 
 /* Writes within one sector. NULL: zeros. */
@@ -150,7 +185,7 @@ int contents_own(struct node_disk *d, struct inode *file) {
     return error;
 }
 
-int contents_resize(struct node_disk *d, struct inode *file, int64_t size) {
+static int set_size(struct node_disk *d, struct inode *file, int64_t size) {
     if (size < 0 || size > SIZE_MAX_BYTES) return size < 0 ? -EINVAL : -EFBIG;
     if (backing_file(d, file) < 0) return -ETXTBSY;
     begin_change(d, file);
@@ -159,8 +194,16 @@ int contents_resize(struct node_disk *d, struct inode *file, int64_t size) {
     save(d, file, UNDO_CUT_OFF, size, to); /* also if it is a hole: later writes may change the part that stays */
     while (next_data(backing_file(d, file), &from, &to, file->size)) save(d, file, UNDO_CUT_OFF, from, to);
     if (ftruncate(backing_file(d, file), size)) return errno == EFBIG ? -EFBIG : backing_check(d, false);
+    file->layout_entry = ext4_new_entry(d);
     note_size(d, file, UNDO_RESIZE, size);
     return 0;
+}
+
+int contents_resize(struct node_disk *d, struct inode *file, int64_t size) {
+    uint64_t before = file->layout_entry;
+    int error = set_size(d, file, size);
+    if (file->layout_entry != before) contents_enter_size(d, file);
+    return error;
 }
 
 int contents_write(struct node_disk *d, struct inode *file, int64_t offset, int64_t size) {
@@ -168,12 +211,16 @@ int contents_write(struct node_disk *d, struct inode *file, int64_t offset, int6
     begin_change(d, file);
     if (offset < 0) offset = file->size;
     if (size > file->size - offset && !space_left(d)) return -ENOSPC;
-    if (offset > file->size) return contents_resize(d, file, offset);
-    save(d, file, UNDO_SECTOR, offset, offset + least(size, file->size - offset));
+    if (offset > file->size) return set_size(d, file, offset);
+    int64_t overwritten = least(size, file->size - offset);
+    if (overwritten < size) file->layout_entry = ext4_new_entry(d);
+    blocks_fill(file, offset, offset + overwritten);
+    save(d, file, UNDO_SECTOR, offset, offset + overwritten);
     return 0;
 }
 
 static void clear_range(struct node_disk *d, struct inode *file, int64_t start, int64_t end) {
+    blocks_drop(file, start, end);
     for (int64_t from, to = start; next_data(backing_file(d, file), &from, &to, end);) {
         save(d, file, UNDO_SECTOR, from, to);
         for (; from < to; from += SECTOR_BYTES) put(d, file, NULL, from, least(from + SECTOR_BYTES, to));
@@ -189,6 +236,7 @@ int contents_allocate(struct node_disk *d, struct inode *file, int mode, int64_t
     begin_change(d, file);
     int64_t end = offset + size, more = least(size, end - file->space);
     if (!punches && more > space_left(d)) return -ENOSPC;
+    file->layout_entry = ext4_new_entry(d);
     if (punches || mode & FALLOC_FL_ZERO_RANGE) clear_range(d, file, offset, end);
     int error = end > file->size && !(mode & FALLOC_FL_KEEP_SIZE) ? contents_resize(d, file, end) : 0;
     if (!punches && more > 0) set_space(d, file, file->space + more);
@@ -228,22 +276,39 @@ static void restore_if_lost(struct rewind *r, const uint8_t *bytes, int64_t from
 
 static void restore_size(struct rewind *r, const struct undo *u, int64_t size) {
     backing_check(r->disk, !ftruncate(backing_file(r->disk, r->file), size));
+    blocks_drop(r->file, size, r->file->size + BLOCK_BYTES);
+    blocks_fill(r->file, r->file->size, least(size, DISK_CAPACITY));
     r->file->size = size;
     r->truncation |= u->to < size;
     if (u->kind == UNDO_APPEND) r->lost += (uint64_t)(u->to - size);
 }
 
 static void keep_size(struct rewind *r, const struct undo *u, int64_t size) {
-    r->limit = least(r->limit, size < u->from ? sector_start(size) : size); /* a truncation writes its last sector */
+    bool writes_last_sector = size < u->from && !r->disk->config.journaled;
+    r->limit = least(r->limit, writes_last_sector ? sector_start(size) : size);
     if (u->kind != UNDO_APPEND) return;
-    if (!r->disk->config.strict) r->limit = least(r->limit, sector_start(u->from)); /* its sectors are on the disk */
+    bool data_first = !r->disk->config.strict && !r->disk->config.journaled;
+    if (data_first) r->limit = least(r->limit, sector_start(u->from));
     for (int64_t at = u->from; at < r->limit; at = sector_start(at) + SECTOR_BYTES)
         restore_if_lost(r, NULL, at, sector_start(at) + SECTOR_BYTES);
 }
 
-/* The size that the first lost change leaves. */
+/* How many of the file's changes of size survive. */
+static size_t sizes_in_journal(const struct inode *file, struct cut *cut) {
+    size_t certain = 0, possible = 0;
+    for (size_t i = 0; i < file->undo_count; i++) {
+        if (file->undos[i].kind < UNDO_RESIZE || file->undos[i].entry > cut->entry) continue;
+        possible++;
+        if (file->undos[i].due <= cut->entry) certain = possible;
+    }
+    if (cut->share >= 1) return certain;
+    return random_chance(&cut->random, cut->share) ? certain + random_below(&cut->random, possible - certain + 1)
+                                                   : possible;
+}
+
+/* The size that the first lost change leaves. The last commit may have come within the write of the next entry. */
 static int64_t torn_size(const struct undo *u, struct cut *cut) {
-    if (u->kind != UNDO_APPEND || cut->share >= 1) return u->from;
+    if (u->kind != UNDO_APPEND || cut->share >= 1 || u->entry > cut->entry + 1) return u->from;
     int64_t size = SECTOR_BYTES * random_between(&cut->random, u->from / SECTOR_BYTES, (u->to - 1) / SECTOR_BYTES);
     return size > u->from ? size : u->from;
 }
@@ -253,7 +318,9 @@ void contents_cut(struct node_disk *d, struct inode *file, struct cut *cut) {
     size_t resizes = 0;
     contents_notice(d, file);
     for (size_t i = 0; i < file->undo_count; i++) resizes += file->undos[i].kind >= UNDO_RESIZE;
-    size_t kept = cut->share < 1 ? random_below(&cut->random, resizes + 1) : 0;
+    size_t kept = d->config.journaled ? sizes_in_journal(file, cut)
+                  : cut->share < 1    ? random_below(&cut->random, resizes + 1)
+                                      : 0;
     for (size_t i = file->undo_count; i-- > 0;) {
         const struct undo *u = &file->undos[i];
         if (u->kind == UNDO_SECTOR) restore_if_lost(&r, u->bytes, u->from, u->to);

@@ -97,22 +97,27 @@ int node_disk_real(struct node_disk *d, const char *path, char real[DISK_PATH_MA
 
 /* ---- syncs ---- */
 
-/* What is written while the sync lasts needs an undo of its own. */
+/* What is written while the sync lasts needs an undo of its own. New blocks get their place only now. */
 static void begin_file(struct node_disk *d, struct inode *inode) {
     if (inode_has_contents(inode)) contents_notice(d, inode);
     lookup_free(&inode->saved);
+    if (inode->delayed) inode->layout_entry = ext4_new_entry(d);
+    inode->delayed = false;
 }
 
-struct sync sync_begin(struct node_disk *d, struct inode *inode) {
+struct sync sync_begin(struct node_disk *d, struct inode *inode, bool data_only) {
     if (inode) begin_file(d, inode);
     for (size_t i = 0; !inode && i < d->inode_count; i++) begin_file(d, d->inodes[i]);
-    return (struct sync){inode, ++d->ticks};
+    return (struct sync){inode, ++d->ticks, ext4_begin_sync(d, inode, data_only), data_only};
 }
 
 void sync_end(struct node_disk *d, struct sync sync) {
     if (sync.inode) contents_sync(d, sync.inode, sync.tick);
     for (size_t i = 0; !sync.inode && i < d->inode_count; i++) contents_sync(d, d->inodes[i], sync.tick);
-    if (!inode_is_in_memory(sync.inode)) names_sync(d, sync);
+    if (d->config.journaled)
+        ext4_commit(d, sync.entry);
+    else if (!inode_is_in_memory(sync.inode))
+        names_sync(d, sync);
 }
 
 int64_t sync_duration(struct node_disk *d) {
@@ -125,7 +130,7 @@ uint64_t node_disk_syncing(const struct node_disk *d) {
 }
 
 void undo_limit(struct node_disk *d) {
-    if (d->undo_bytes > UNDO_MAX) sync_end(d, sync_begin(d, NULL));
+    if (d->undo_bytes > UNDO_MAX) sync_end(d, sync_begin(d, NULL, false));
 }
 
 /* ---- crashes ---- */
@@ -178,8 +183,10 @@ void node_disk_crash(struct node_disk *d, qrt_disk_fate fate, int64_t time) {
         clear(d);
         return overlay_begin(d);
     }
-    struct cut cut = {time, 1, random_stream(d->config.seed ^ random_mix((uint64_t)time), d->config.node, RANDOM_DISK)};
+    struct cut cut = {time, 1, random_stream(d->config.seed ^ random_mix((uint64_t)time), d->config.node, RANDOM_DISK),
+                      d->journal.last};
     if (fate != QRT_DISK_LOST) cut.share = shares[random_below(&cut.random, sizeof shares / sizeof *shares)];
+    if (d->config.journaled) ext4_cut(d, &cut);
     for (size_t i = 0; i < d->inode_count; i++)
         if (inode_has_contents(d->inodes[i])) contents_cut(d, d->inodes[i], &cut);
     names_cut(d, &cut);

@@ -8,6 +8,7 @@
  *   overlay.c   inodes, the host's names below ours, paths
  *   names.c     calls that change names, and their undo log
  *   contents.c  writes and sizes, and their undo log
+ *   ext4.c      the journal, which saves such changes together
  *   backing.c   the temporary folder with the node's own files
  *   export.c    copies what the node has written
  *
@@ -29,7 +30,8 @@
 struct node_disk_config {
     uint64_t seed;
     uint16_t node;
-    bool strict;                /* it promises only what POSIX does; else it resembles ext4 */
+    bool strict;                /* it promises only what POSIX does */
+    bool journaled;             /* it is ext4. With neither, it is what revision 2 calls ext4 */
     int64_t sync_ns, jitter_ns; /* a sync takes the first, and up to the second more */
     /* Of a server: the file that is made at the end of its setup. A power cut takes newer files from /run. Else NULL. */
     const char *prepared;

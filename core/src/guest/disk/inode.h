@@ -30,6 +30,8 @@ struct inode {
     gid_t group;
     dev_t device;
     struct timespec accessed, modified, changed;
+    uint64_t entry;        /* of the journal, with its last change of attributes or names */
+    uint64_t layout_entry; /* with its creation, or its last change of size or blocks: what fdatasync needs */
 
     char *host;    /* its path on the host; NULL: the node has made it */
     bool own;      /* the node has made or copied it */
@@ -54,6 +56,9 @@ struct inode {
     struct undo *undos;
     size_t undo_count, undo_capacity;
     struct lookup saved; /* the sectors that need no further undo */
+    uint8_t *blocks;     /* a bit for each block that was written */
+    size_t block_bytes;
+    bool delayed; /* some of them have no place on the disk yet */
 };
 
 struct backing {
@@ -64,10 +69,15 @@ struct backing {
     int file;
 };
 
+struct ext4_journal {
+    uint64_t committed, closed, last; /* numbers of entries */
+};
+
 struct node_disk {
     struct node_disk_config config;
     struct disk_account account;
     struct backing backing;
+    struct ext4_journal journal;
     struct error failed; /* the host has refused us something, so the run must end */
     struct timespec now; /* for the times of files; the caller sets it */
     int64_t last_cut;    /* its time; 0 before the first cut */
@@ -104,20 +114,31 @@ struct cut { /* a power cut */
     int64_t time;
     double share; /* the chance that something unsynced is lost; 1: everything is */
     struct random random;
+    uint64_t entry; /* the journal survives up to here */
 };
 
 struct sync {
     struct inode *inode; /* NULL: the whole disk */
     uint64_t tick;       /* it saves what was changed before */
+    uint64_t entry;      /* and it commits the journal up to here */
+    bool data_only;      /* as fdatasync */
 };
 
 /* disk.c */
-struct sync sync_begin(struct node_disk *d, struct inode *inode);
+struct sync sync_begin(struct node_disk *d, struct inode *inode, bool data_only);
 void sync_end(struct node_disk *d, struct sync sync);
 int64_t sync_duration(struct node_disk *d); /* of the program's next sync, which it counts */
 void undo_limit(struct node_disk *d);       /* before a change */
 int64_t space_left(const struct node_disk *d);
 void cut_note(struct node_disk *d, const struct cut *cut, const struct inode *of, uint64_t bytes, const char *change);
+
+/* ext4.c */
+uint64_t ext4_new_entry(struct node_disk *d);              /* returns the new entry */
+void ext4_touch(struct node_disk *d, struct inode *inode); /* its attributes or its names change */
+/* A sync begins. Returns the entry that it commits at its end, or 0. synced NULL: the whole disk. */
+uint64_t ext4_begin_sync(struct node_disk *d, const struct inode *synced, bool data_only);
+void ext4_commit(struct node_disk *d, uint64_t entry);
+void ext4_cut(struct node_disk *d, struct cut *cut); /* sets cut->entry */
 
 /* overlay.c */
 void overlay_begin(struct node_disk *d);
@@ -140,8 +161,9 @@ int names_make(struct node_disk *d, struct place *at, mode_t mode, const char *t
 int names_link(struct node_disk *d, struct inode *inode, const struct place *at);
 int names_remove(struct node_disk *d, const struct place *at, bool folder);
 int names_rename(struct node_disk *d, const struct place *from, const struct place *to, unsigned flags);
-void names_forget_last(struct node_disk *d); /* makes the latest change durable */
-void names_sync(struct node_disk *d, struct sync sync);
+void names_forget_last(struct node_disk *d);            /* makes the latest change durable */
+void names_sync(struct node_disk *d, struct sync sync); /* without a journal */
+void names_commit(struct node_disk *d, uint64_t entry);
 /* Removes for good what the node has put into the folder, except inodes with an index below `first`. */
 void names_clear(struct node_disk *d, struct inode *folder, uint32_t first);
 void names_cut(struct node_disk *d, struct cut *cut);
@@ -154,6 +176,8 @@ int contents_resize(struct node_disk *d, struct inode *file, int64_t size);
 int contents_allocate(struct node_disk *d, struct inode *file, int mode, int64_t offset, int64_t size); /* fallocate */
 void contents_map(struct node_disk *d, struct inode *file);    /* for shared writing */
 void contents_notice(struct node_disk *d, struct inode *file); /* looks whether writes have made it longer */
+/* Puts its size into the journal's last entry. After a write, the kernel may do that at any time. */
+void contents_enter_size(struct node_disk *d, struct inode *file);
 void contents_sync(struct node_disk *d, struct inode *file, uint64_t tick);
 void contents_cut(struct node_disk *d, struct inode *file, struct cut *cut);
 static inline bool inode_has_contents(const struct inode *inode) {

@@ -1,8 +1,8 @@
 /* Calls that change names. Each is one renaming: it gives one or two names another inode, and a power cut keeps or undoes
  * it whole. A renaming that is kept also keeps the earlier ones that it needs:
  *
- *   ext4    all of them, as its journal does. A sync keeps the renamings of its file, of the folders above that, and, of
- *           a folder, those in it
+ *   ext4    all of them, as they are entries of its journal. Revision 2 has no journal: there a sync keeps the renamings
+ *           of its file, of the folders above that, and, of a folder, those in it
  *   strict  those of the same names; all, if it moves or removes a folder. Only a sync of their folder keeps renamings */
 #include <errno.h>
 #include <linux/fs.h>
@@ -21,7 +21,7 @@ struct change {
 struct renaming {
     struct change changes[2];
     size_t count;
-    uint64_t tick;
+    uint64_t tick, entry;
     int64_t bytes; /* that it holds, with the file that it has replaced */
     bool kept;
 };
@@ -75,6 +75,11 @@ static void carry_out(struct node_disk *d, struct renaming r) {
     struct inode *replaced = r.changes[0].before;
     if (replaced && inode_has_contents(replaced)) contents_notice(d, replaced);
     r.tick = ++d->ticks;
+    r.entry = ext4_new_entry(d);
+    for (const struct change *c = r.changes; c < r.changes + r.count; c++) {
+        if (c->before) c->before->entry = r.entry;
+        if (c->after) c->after->entry = r.entry;
+    }
     r.bytes = BLOCK_BYTES + (replaced ? replaced->space : 0);
     d->undo_bytes += r.bytes;
     d->renamings = mem_grow(d->renamings, &d->renaming_capacity, d->renaming_count + 1, sizeof r);
@@ -129,6 +134,11 @@ void names_sync(struct node_disk *d, struct sync sync) {
     forget_kept(d);
 }
 
+void names_commit(struct node_disk *d, uint64_t entry) {
+    for (size_t i = 0; i < d->renaming_count; i++) d->renamings[i].kept = d->renamings[i].entry <= entry;
+    forget_kept(d);
+}
+
 static void undo(struct node_disk *d, const struct renaming *r, const struct cut *cut) {
     const struct change *first = r->changes;
     for (size_t k = r->count; k-- > 0;) set_name(d, &r->changes[k], r->changes[k].before);
@@ -139,11 +149,18 @@ static void undo(struct node_disk *d, const struct renaming *r, const struct cut
     forget(d, r);
 }
 
-void names_cut(struct node_disk *d, struct cut *cut) {
+static void keep_by_chance(struct node_disk *d, struct cut *cut) {
     size_t prefix = cut->share < 1 ? random_below(&cut->random, d->renaming_count + 1) : 0;
     for (size_t i = 0; i < d->renaming_count; i++)
         d->renamings[i].kept = d->config.strict ? !random_chance(&cut->random, cut->share) : i < prefix;
     forget_kept(d);
+}
+
+void names_cut(struct node_disk *d, struct cut *cut) {
+    if (d->config.journaled)
+        names_commit(d, cut->entry);
+    else
+        keep_by_chance(d, cut);
     while (d->renaming_count) undo(d, &d->renamings[--d->renaming_count], cut);
 }
 
@@ -188,6 +205,7 @@ int names_make(struct node_disk *d, struct place *at, mode_t mode, const char *t
     inode->target = target ? mem_string(target) : NULL;
     if ((error = backing_make(d, inode))) return error;
     carry_out(d, (struct renaming){{change_of(at, inode)}, 1});
+    inode->layout_entry = inode->entry;
     at->inode = inode;
     return 0;
 }
@@ -233,5 +251,8 @@ int names_rename(struct node_disk *d, const struct place *from, const struct pla
     int error = to->inode && !swaps ? check_replacing(d, from->inode, to->inode) : 0;
     if (error) return error;
     carry_out(d, (struct renaming){{change_of(to, from->inode), change_of(from, swaps ? to->inode : NULL)}, 2});
+    /* With auto_da_alloc, ext4 begins to write a file that replaces another. A commit does not wait for that data. */
+    if (d->config.journaled && to->inode && !swaps && inode_has_contents(from->inode))
+        contents_enter_size(d, from->inode);
     return 0;
 }

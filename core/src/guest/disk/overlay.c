@@ -67,6 +67,7 @@ void overlay_free(struct node_disk *d) {
         free(inode->names);
         free(inode->host);
         free(inode->target);
+        free(inode->blocks);
         free(inode);
     }
     lookup_free(&d->by_host);

@@ -185,7 +185,7 @@ int64_t on_chmod(struct file_call *c) {
     if (S_ISLNK(at.inode->mode)) return -EOPNOTSUPP;
     bool becomes_program = S_ISREG(at.inode->mode) && mode & ~at.inode->mode & S_IXUSR;
     at.inode->mode = (at.inode->mode & S_IFMT) | mode;
-    at.inode->changed = c->disk->now;
+    ext4_touch(c->disk, at.inode);
     return becomes_program ? contents_own(c->disk, at.inode) : 0; /* the kernel would not execute the host's file */
 }
 
@@ -195,7 +195,7 @@ int64_t on_chown(struct file_call *c) {
     if (error) return error;
     if ((int)call_rest(c, 0) != -1) at.inode->user = (uid_t)call_rest(c, 0);
     if ((int)call_rest(c, 1) != -1) at.inode->group = (gid_t)call_rest(c, 1);
-    at.inode->changed = c->disk->now;
+    ext4_touch(c->disk, at.inode);
     return 0;
 }
 
@@ -221,7 +221,7 @@ int64_t on_utime(struct file_call *c) {
     struct timespec *kept[] = {&at.inode->accessed, &at.inode->modified};
     for (size_t i = 0; i < 2; i++)
         if (times[i].tv_nsec != UTIME_OMIT) *kept[i] = times[i].tv_nsec == UTIME_NOW ? c->disk->now : times[i];
-    at.inode->changed = c->disk->now;
+    ext4_touch(c->disk, at.inode);
     return 0;
 }
 

@@ -16,8 +16,8 @@
 
 /* ---- syncs ---- */
 
-static void await_sync(struct tracer *p, struct thread *t, struct inode *inode) {
-    t->sync = sync_begin(p->disk, inode);
+static void await_sync(struct tracer *p, struct thread *t, struct inode *inode, bool data_only) {
+    t->sync = sync_begin(p->disk, inode, data_only);
     wait_begin(p, t, WAIT_DISK,
                time_after(p, sync_duration(p->disk) + 1)); /* a wait of no time would count as polling */
 }
@@ -42,12 +42,13 @@ int64_t on_sync(struct file_call *c) {
     bool all = call_of(c->thread) == SYS_sync || call_of(c->thread) == SYS_syncfs;
     struct inode *inode = all ? NULL : call_inode(c, c->folder);
     if (inode && call_opened(c, c->folder).flags & O_PATH) return -EBADF;
-    if (all || (inode && (S_ISREG(inode->mode) || S_ISDIR(inode->mode)))) await_sync(c->tracer, c->thread, inode);
+    if (all || (inode && (S_ISREG(inode->mode) || S_ISDIR(inode->mode))))
+        await_sync(c->tracer, c->thread, inode, call_of(c->thread) == SYS_fdatasync);
     return AHEAD;
 }
 
 static int64_t sync_written(struct tracer *p, struct thread *t, int64_t result) {
-    if (result > 0) await_sync(p, t, t->sync.inode);
+    if (result > 0) await_sync(p, t, t->sync.inode, t->sync.data_only);
     return result;
 }
 
@@ -61,7 +62,7 @@ static int64_t sync_mapped(struct tracer *p, struct thread *t, int64_t result) {
         if (sscanf(line, "%llx-%llx %*3c%c", &from, &to, &sharing) < 3 || sharing != 's') continue;
         bool meant = from <= argument(t, 0) && argument(t, 0) < to && strchr(line, '/');
         struct inode *file = meant ? inode_at(p->disk, strchr(line, '/')) : NULL;
-        if (file) await_sync(p, t, file);
+        if (file) await_sync(p, t, file, true);
     }
     if (maps) fclose(maps);
     free(line);
@@ -102,7 +103,8 @@ static uint64_t describe_write(const struct thread *t, struct opened *how) {
     case SYS_pwritev: how->position = (int64_t)argument(t, 3); return size_of_parts(t);
     case SYS_pwritev2:
         if ((int64_t)argument(t, 3) != -1) how->position = (int64_t)argument(t, 3);
-        if (argument(t, 5) & (RWF_DSYNC | RWF_SYNC)) how->flags |= O_DSYNC;
+        if (argument(t, 5) & RWF_DSYNC) how->flags |= O_DSYNC;
+        if (argument(t, 5) & RWF_SYNC) how->flags |= O_SYNC;
         if (argument(t, 5) & RWF_APPEND) how->flags |= O_APPEND;
         return size_of_parts(t);
     default: /* copy_file_range, splice */
@@ -122,7 +124,7 @@ int64_t on_file_write(struct file_call *c) {
     int error = contents_write(c->disk, file, how.flags & O_APPEND ? -1 : how.position,
                                size < FILE_WRITE_MAX ? (int64_t)size : FILE_WRITE_MAX);
     if (error) return error;
-    t->sync.inode = file;
+    t->sync = (struct sync){file, .data_only = (how.flags & O_SYNC) != O_SYNC};
     c->tracer->worked = true;
     if (how.flags & O_DSYNC) ahead_then(t, sync_written);
     c->tracer->next = t; /* no sync may come between the undo and its write */
