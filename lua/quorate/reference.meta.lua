@@ -346,6 +346,7 @@
 ---@field not_judged table<string, string>
 ---@field raised integer[]
 ---@field why_raised string
+---@field limits string[]?
 ---@field consistency table
 ---@field consensus table
 ---@field history table
@@ -465,6 +466,7 @@
 ---@field judged table<string, integer>
 ---@field evidence table<string, string>
 ---@field why_unknown table<string, string>
+---@field limits string[]?
 ---@field not_judged table<string, string>
 ---@field sometimes table
 ---@field events integer

@@ -46,7 +46,7 @@ TABLE: dict[str, str] = {
     "report/explain": "and check/linear: protocol record/trace",
     "report/view": "and report/explain: fault node/shard check/transactions",
     "runtime": "and node: fault components/placement record/history client",
-    "runtime/sim": "and runtime: guest/server protocol/program",
+    "runtime/sim": "and runtime: guest/process guest/server protocol/program",
     "runtime/live/net": "base protocol runtime",
     "runtime/live": "and runtime: runtime/live/net",
     "runtime/live/process": "and runtime/live:",

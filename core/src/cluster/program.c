@@ -38,7 +38,8 @@ struct defined {
 static void *start(const struct program_class *class, const struct program_start *how, struct error *e) {
     const struct defined *d = (const struct defined *)class;
     const struct program_options *o = how->options;
-    char *log = *o->logs ? mem_format("%s/%s.log", o->logs, rpc_node_name(o->rpc.node_names, how->node).text) : NULL;
+    struct rpc_name name = rpc_node_name(o->rpc.node_names, how->node);
+    char *log = *o->logs ? mem_format("%s/%s.log", o->logs, name.text) : NULL;
     struct child_config config = {.path = d->arguments[0],
                                   .arguments = d->arguments,
                                   .environment = d->environment,
@@ -50,7 +51,9 @@ static void *start(const struct program_class *class, const struct program_start
                                   .processors = 2,
                                   .node = how->node,
                                   .seed = how->seed,
-                                  .spin_ns = o->watchdog};
+                                  .spin_ns = o->watchdog,
+                                  .host_name = name.text,
+                                  .limits = how->limits};
     struct child *c = child_start(&config, e);
     free(log);
     return c;

@@ -189,6 +189,7 @@ static void add_environment(json_t *value) {
     json_t *environment = command_environment(true);
     char *path = mem_format("%s:%s", text_at(value, "tools"), text_at(environment, "PATH"));
     if (has(value, "tools")) put_text(environment, "PATH", path);
+    put_text(environment, "PYTHONUNBUFFERED", "1"); /* or a crash would lose what the server has printed */
     json_object_update(environment, json_object_get(value, "environment"));
     json_object_set_new(value, "environment", environment);
     free(path);

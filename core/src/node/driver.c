@@ -243,6 +243,7 @@ void driver_init(struct host *h, struct instance *in) {
         .bugs = h->config.bugs,
         .acts = h->config.acts,
         .disk = h->config.disk,
+        .limits = h->config.limits,
         .bursts = h->config.bursts,
         .quorum = h->config.quorum,
         .context = protocol_class(h->config.protocol),

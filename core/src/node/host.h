@@ -130,8 +130,9 @@ struct host_config {
     const struct protocol *protocol;
     const void *protocol_options;
     uint64_t bugs;
-    struct acts *acts;      /* see protocol_config */
-    struct node_disk *disk; /* likewise */
+    struct acts *acts;         /* see protocol_config */
+    struct node_disk *disk;    /* likewise */
+    struct limits_met *limits; /* likewise */
     const struct machine_class *machine;
     uint32_t sessions_limit;
     bool inline_store;                    /* the store completes inline (memory) */

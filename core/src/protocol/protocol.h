@@ -280,6 +280,7 @@ struct protocol_config {
     const struct quorum_rule *quorum; /* of these members; copied; NULL: majority */
     const void *context;              /* a user's own code: protocol_user.class */
     struct node_disk *disk;           /* of a program: see protocol_user.disks; may be NULL */
+    struct limits_met *limits;        /* of a program: takes the limits that it meets; may be NULL */
 };
 
 struct protocol_status {       /* cheap to read after every step; what conditions and clients look at */

@@ -59,6 +59,7 @@ class CheckResult(Report, kind="check"):
     0. `missed` names those of `must_reach` with a 0. `settles_in`: the seconds that the cluster must still
     run to show that your `eventually` stays true, and that no `leads_to` waits too long.
     `directives` has what each of your directives did, and `idle` the faults that never happened.
+    `limits` has a line for each limit of Quorate that a program met, if the run has failed.
     """
 
     verdict: str
@@ -85,6 +86,7 @@ class CheckResult(Report, kind="check"):
     missed: Sequence[str] = ()
     directives: Sequence[Mapping[str, Any]] = ()
     idle: Mapping[str, Any] = field(default_factory=dict)
+    limits: Sequence[str] = ()
 
     @classmethod
     def from_report(cls, report: Mapping[str, Any]) -> CheckResult:

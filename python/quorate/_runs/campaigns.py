@@ -99,7 +99,8 @@ class CampaignResult(Report, kind="campaign"):
     hashes, in the order of the seeds, and does not depend on `jobs`. `version` and `commit` are Quorate's.
     `unreached` lists the "handlers" and the kinds of "messages" that no seed reached, and `missed` such
     functions of your `must_reach`.
-    `directives` has what each of your directives did, and `idle` the faults that never happened."""
+    `directives` has what each of your directives did, and `idle` the faults that never happened.
+    `limits` has the limits of Quorate that a program met, in the first seed that met any and is not ok."""
 
     seeds: int
     violations: tuple[Violation, ...]
@@ -125,6 +126,7 @@ class CampaignResult(Report, kind="campaign"):
     directives: Sequence[Mapping[str, Any]] = ()
     idle: Mapping[str, Any] = field(default_factory=dict)
     unreached_names: Sequence[str] = ()  # the messages of `unreached`, as diagrams name them
+    limits: Sequence[str] = ()
 
     @classmethod
     def from_report(cls, report: Mapping[str, Any]) -> CampaignResult:

@@ -144,6 +144,7 @@ def test(arguments: argparse.Namespace) -> int:
         data["deterministic"] = data["deterministic"] and not differed
         data["campaign_hash"], data["unknown"] = many.hash, many.unknown
         data["directives"], data["idle"] = many.directives, many.idle
+        data["limits"] = data["limits"] or many.limits
         lines += _campaign_lines(many, failures, data["seed"])
     if data["idle"].get("impossible"):
         data["verdict"] = worst([data["verdict"], "unknown"])
@@ -151,7 +152,8 @@ def test(arguments: argparse.Namespace) -> int:
     data["violations"] = [{k: v for k, v in f.items() if k != "run"} for f in failures] or data["violations"]
     lines.append(f"{data['verdict']}: {_summary(data)}")
     if not lines[0].startswith(data["verdict"]) or many:  # the first line is only that of the seed
-        lines.insert(0, lines[-1])
+        shown = [line for line in lines[0].split("\n") if line not in data["limits"]]
+        lines[:1] = [lines[-1], *data["limits"], *shown]
     show(arguments, data, "\n".join(lines), EXIT[data["verdict"]])
     return EXIT[data["verdict"]]
 
@@ -235,6 +237,7 @@ def _one_seed(
         "workload": result.workload,
         "directives": result.directives,
         "idle": result.idle,
+        "limits": result.limits,
         "time": result.time,
         "real_time": real_time,
         "deterministic": not (real_time or differs),

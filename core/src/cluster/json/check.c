@@ -15,6 +15,7 @@
 #include "cluster/timeout_advice.h"
 #include "cluster/transaction.h"
 #include "cluster/versioned.h"
+#include "guest/process/limits_met.h"
 
 #define CHECK_SECONDS 60
 #define BYZANTINE_NAMED 10 /* in a note; more are counted */
@@ -198,6 +199,8 @@ static void report_check(struct cluster *c) {
     specified_report(c, root);
     unjudged_warn(checkers_unjudged(c->checkers, 0), root);
     add_notes(c, &counts, root);
+    if (counts.limits && (cluster_verdict(c) != VERDICT_OK || counts.raised))
+        json_object_set_new(root, "limits", limits_lines(counts.limits));
     directives_report(directives_value(c), root, "notes");
     if (c->judged.workload && protocol_is_program(c->config.protocol))
         counts = (struct runtime_counts){0}; /* a property says it */

@@ -14,6 +14,7 @@
 #include "base/bytes.h"
 #include "base/memory.h"
 #include "base/status.h"
+#include "guest/process/limits_met.h"
 
 #define CHILD_NEVER INT64_MAX
 #define CHILD_DOCKER_ADVICE "in Docker, run with --security-opt seccomp=unconfined"
@@ -38,8 +39,9 @@ struct child_config {
     uint64_t seed;
     int64_t spin_ns; /* the processor time that one step may take in virtual time */
 
-    struct tcp *tcp;       /* of a server's computer; it outlives the child. NULL: the program has no sockets */
-    const char *host_name; /* with `tcp` */
+    struct tcp *tcp;           /* of a server's computer; it outlives the child. NULL: the program has no sockets */
+    const char *host_name;     /* that of its node or client */
+    struct limits_met *limits; /* of the run; may be NULL */
 };
 
 struct child;

@@ -144,6 +144,13 @@ void pipes_note(struct pipes *p, const char *line) {
     pthread_mutex_unlock(&p->lock);
 }
 
+bool pipes_log_has(struct pipes *p, const char *text) {
+    pthread_mutex_lock(&p->lock);
+    bool found = p->tail.size && mem_find(p->tail.data, p->tail.size, text, strlen(text));
+    pthread_mutex_unlock(&p->lock);
+    return found;
+}
+
 void pipes_take_output(struct pipes *p, struct buffer *out) {
     if (p->saves_sent) save_lines(p, "sent", bytes_of(p->output.data, p->output.size));
     buffer_append(out, p->output.data, p->output.size);

@@ -29,7 +29,8 @@ void pipes_begin_step(struct pipes *p, int64_t mono, struct bytes input);
 /* Each returns whether it moved any bytes. */
 bool pipes_feed(struct pipes *p);
 bool pipes_drain(struct pipes *p);
-void pipes_note(struct pipes *p, const char *line); /* adds a line of ours to the log */
+void pipes_note(struct pipes *p, const char *line);    /* adds a line of ours to the log */
+bool pipes_log_has(struct pipes *p, const char *text); /* near its end */
 void pipes_take_output(struct pipes *p, struct buffer *out);
 /* An error if the program is beyond a limit. */
 qrt_status pipes_check(struct pipes *p, struct error *e);

@@ -21,6 +21,7 @@ static int64_t on_too_new(struct file_call *c) {
 
 /* The same, but some programs have no other way, and fail without a word. */
 static int64_t on_io_setup(struct file_call *c) {
+    tracer_meet(c->tracer, LIMIT_AIO, "");
     pipes_note(c->tracer->pipes,
                "quorate: there is no kernel AIO (io_setup); turn it off if the program does not start\n");
     return -ENOSYS;

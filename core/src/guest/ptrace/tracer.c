@@ -112,6 +112,8 @@ static void *start(const struct child_config *config, struct pipes *pipes, struc
     struct sock_fprog program = {calls_filter(filter, p->features), filter};
     p->processors = config->processors;
     p->pipes = pipes;
+    p->limits = config->limits;
+    if (p->limits) text_format(p->name, sizeof p->name, "%s", config->host_name);
     p->disk = config->disk;
     p->origin = BOOT_NS - (p->disk ? p->disk->last_cut : 0);
     p->first_revision = config->first_revision;
@@ -211,6 +213,7 @@ static int64_t next_step(struct tracer *p, bool waits) {
     p->rest += p->worked && !p->first_revision ? SLICE_NS / 128 : p->rest + SLICE_NS / 8;
     if (waits) p->rest = 0;
     if (p->rest > REST_MAX_NS) p->rest = REST_MAX_NS;
+    if (p->rest == REST_MAX_NS) tracer_meet(p, LIMIT_BUSY, "");
     if (!waits && p->clock->now + p->rest < due) due = p->clock->now + p->rest;
     return due == NEVER ? NEVER : due - p->origin;
 }
@@ -237,6 +240,7 @@ static bool step(void *tracer, int64_t mono, int64_t wall, int64_t *due, struct 
     *due = next_step(p, waits);
     if (p->watchdog.fired) p->ended = p->watchdog.why;
     if (p->disk && p->worked && backing_check_room(p->disk)) p->ended = p->disk->failed;
+    if (p->ended.status && !p->sockets && pipes_log_has(p->pipes, NO_FAMILY)) tracer_meet(p, LIMIT_NO_SOCKETS, "");
     if (p->ended.status) *e = p->ended;
     return !p->ended.status;
 }

@@ -256,6 +256,8 @@ struct tracer {
     bool yielded; /* the last call asked that other threads run */
     bool worked;  /* this step has read, changed or discovered a file */
     int64_t rest; /* the pause after a step that used its whole slice */
+    struct limits_met *limits;
+    char name[LIMIT_NAME_MAX]; /* of its computer */
     struct error ended;
     struct watchdog watchdog;
 };
@@ -272,6 +274,9 @@ static inline uint64_t stack_page(const struct user_regs_struct *r) {
 /* The end of an advice. A server has only virtual time. */
 static inline const char *or_real_time(const struct tracer *p) {
     return p->sockets ? "" : ". Otherwise use --real-time";
+}
+static inline void tracer_meet(const struct tracer *p, enum our_limit limit, const char *detail) {
+    limit_meet(p->limits, p->name, limit, detail);
 }
 static inline long call_of(const struct thread *t) {
     return (long)t->registers.orig_rax;

@@ -102,6 +102,7 @@ static bool start(struct computer *c, struct error *e) {
         .spin_ns = o->watchdog,
         .processors = 1,
         .disk = c->disk,
+        .limits = c->limits,
         .tcp = c->tcp,
         .host_name = name.text,
     };
@@ -130,12 +131,23 @@ static bool is_our_note(struct bytes line) {
     return line.size >= start.size && bytes_equal(bytes_of(line.data, start.size), start);
 }
 
+static void find_limits(const struct computer *c, struct bytes line) {
+    static const struct {
+        const char *text;
+        enum our_limit limit;
+    } signs[] = {{"ertificate", LIMIT_DATE}, {NO_FAMILY, LIMIT_IPV6}, {"io_uring", LIMIT_IO_URING}};
+    for (size_t i = 0; i < sizeof signs / sizeof *signs; i++)
+        if (mem_find(line.data, line.size, signs[i].text, strlen(signs[i].text)))
+            limit_meet(c->limits, rpc_node_name(c->at.names, c->id).text, signs[i].limit, "");
+}
+
 static void read_log(struct computer *c, int64_t now, bool last, const struct computer_port *port) {
     struct reader r = reader_of(bytes_of(c->log.data, c->log.size));
     if (now - c->error_time > QRT_SECOND) *c->last_error = 0; /* it has survived that error */
     for (struct bytes line; take_line(&r, last, &line);) {
         if (!line.size) continue;
         port->log(port->context, c->id, line);
+        find_limits(c, line);
         if (c->was_ready && is_our_note(line)) continue; /* the server has run in spite of such limits */
         text_fit(c->last_line, sizeof c->last_line, "%.*s", (int)line.size, (const char *)line.data);
         if (!line_names_error(line)) continue;

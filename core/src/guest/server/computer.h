@@ -26,8 +26,9 @@ struct computer {
     const struct program_options *options;
     uint64_t seed;
     struct tcp *tcp;
-    struct node_disk *disk; /* the caller sets it, and frees it after the computer */
-    struct child *child;    /* NULL: nothing runs */
+    struct node_disk *disk;    /* the caller sets it, and frees it after the computer */
+    struct limits_met *limits; /* likewise */
+    struct child *child;       /* NULL: nothing runs */
     unsigned starts;
     bool in_setup;                    /* its setup has begun and not ended, perhaps before a crash */
     bool was_ready;                   /* at some time; so its description works */

@@ -340,7 +340,8 @@ int64_t program_held_until(const void *state, int64_t now) {
 static void *program_create(const struct protocol_config *c) {
     struct program *p = mem_zero(1, sizeof *p);
     p->class = c->context;
-    p->how = (struct program_start){.node = c->node, .seed = c->seed, .options = c->options, .disk = c->disk};
+    p->how = (struct program_start){
+        .node = c->node, .seed = c->seed, .options = c->options, .disk = c->disk, .limits = c->limits};
     p->nodes = c->member_count;
     p->name = name_of(p, c->node);
     p->due = PROGRAM_NEVER;

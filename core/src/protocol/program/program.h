@@ -34,6 +34,7 @@ struct program_start {
     bool again; /* the node has run before */
     const struct program_options *options;
     struct node_disk *disk; /* NULL: it shares the host's files */
+    struct limits_met *limits;
 };
 
 /* The errors are the rest of a sentence that begins with the node's name. The program is not to blame for

@@ -110,6 +110,7 @@ void write_campaign(struct sheet *s, const json_t *r) {
     const json_t *violations = json_object_get(r, "violations"), *stuck = json_object_get(r, "stuck");
     double seconds = real_at(r, "seconds"), events = real_at(r, "events");
     write_campaign_headline(s, r);
+    write_remarks(s, r, "limits");
     write_idle(s, r);
     write_failures(s, violations, false);
     write_failures(s, stuck, true);

@@ -262,6 +262,7 @@ void write_check(struct sheet *s, const json_t *r) {
     struct words time = seconds_words(real_at(r, "time"));
     bool violated = !strcmp(text_at(r, "verdict"), "violated");
     write_check_headline(s, r);
+    write_remarks(s, r, "limits");
     write_idle(s, r);
     write_texts(s, r, false);
     write_raised(s, r);

@@ -1,4 +1,5 @@
 /* The simulator's part of a node's life cycle (runtime/life.h). */
+#include "guest/process/limits_met.h"
 #include "runtime/sim/call_log.h"
 #include "runtime/sim/rpc.h"
 #include "runtime/sim/servers.h"
@@ -156,6 +157,8 @@ qrt_status sim_node_boot(struct sim *s, uint16_t node, struct error *e) {
     const struct host_port *port = s->rerun ? &s->rerun->port : s->heard ? &sim_heard_port : &sim_port;
     const struct protocol_user *user = config.protocol->user;
     if (user && user->disks) config.disk = user->disks->make(&s->config, node);
+    if (user && user->disks && !s->counts.limits) s->counts.limits = mem_zero(1, sizeof *s->counts.limits);
+    config.limits = s->counts.limits;
     host_init(&n->host, &config, store, port, s, &s->trace);
     n->host.capture = sim_capture_of(s, node);
     if (s->held && !s->counts.faults) sim_steer_start(s, node);

@@ -37,6 +37,7 @@ static struct computer *computer_for(struct sim *s, uint16_t id, uint16_t node) 
     struct computer **place = place_of(s, id);
     if (*place) return *place;
     computer_init(*place = mem_alloc(sizeof **place), id, at, o, (uint64_t)s->config.options.seed);
+    (*place)->limits = s->counts.limits;
     (*place)->disk = id == node ? s->nodes[id].host.config.disk : s->config.protocol->user->disks->make(&s->config, id);
     return *place;
 }

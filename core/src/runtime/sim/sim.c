@@ -278,6 +278,7 @@ void sim_free(struct sim *s) {
     alarms_free(&s->rpc_alarms);
     plan_free(&s->waiting_plan);
     queued_events_free(s);
+    free(s->counts.limits);
     free(s->nodes);
     free(s->clients);
     free(s->links);

@@ -68,6 +68,8 @@ struct campaign {
     uint64_t unjudged;                          /* see run_result */
     uint64_t differed;                          /* seeds whose second run was different, if that is only a warning */
     json_t *directives;                         /* their sum: fault/idle.h */
+    json_t *limits;                             /* of the first seed that has met any and is not ok */
+    uint64_t limits_seed;
     struct counted *properties;
     size_t property_count, property_capacity;
     char error[ERROR_TEXT_MAX]; /* why a seed could not be set up */
@@ -260,6 +262,13 @@ static void go_on(struct campaign *c, uint64_t entered) {
     }
 }
 
+static void enter_limits(struct campaign *c, uint64_t seed, const json_t *limits) {
+    if (!json_array_size(limits) || (c->limits && c->limits_seed < seed)) return;
+    json_decref(c->limits);
+    c->limits = json_deep_copy(limits);
+    c->limits_seed = seed;
+}
+
 /* Records a finished seed. Called with the lock held. text: what its failure is listed with. */
 static void enter_seed(struct campaign *c, uint64_t i, const struct run_result *r, const char *text, double seconds) {
     qrt_campaign_row *row = &c->rows[i];
@@ -278,6 +287,7 @@ static void enter_seed(struct campaign *c, uint64_t i, const struct run_result *
     c->unjudged |= r->unjudged;
     c->differed += r->differed;
     idle_add_run(c->directives, r->directives, row->seed, "");
+    if (r->verdict != RUN_OK) enter_limits(c, row->seed, r->limits);
     reached_wire(&c->asked.reach, r->received);
     if (!c->asked.grade && (row->verdict == RUN_VIOLATED || row->verdict == RUN_STUCK))
         note_failure(c, row, failure_value(c, row->seed, r, text), !r->real_time && !r->differed);
@@ -453,6 +463,7 @@ void campaign_free(struct campaign *c) {
     }
     free(c->properties);
     json_decref(c->directives);
+    json_decref(c->limits);
     result_free(&c->first_run);
     free(c->failures);
     os_release(c->rows, c->row_count * sizeof *c->rows);
@@ -495,6 +506,8 @@ const char *campaign_part(struct campaign *c) {
     put_int(root, "unjudged", c->unjudged);
     put_int(root, "differed", c->differed);
     json_object_set(root, "directives", c->directives);
+    json_object_set(root, "limits", c->limits);
+    put_int(root, "limits_seed", c->limits_seed);
     json_object_set_new(root, "unreached", reached_value(&c->asked.reach));
     if (c->learner) json_object_set_new(root, "situations", learner_reached(c->learner));
     if (c->asked.grade) json_object_set_new(root, "grade", grade_part(c->asked.grade));
@@ -551,6 +564,7 @@ static bool add_part(struct campaign *c, json_t *root) {
     c->unjudged |= (uint64_t)json_integer_value(json_object_get(root, "unjudged"));
     c->differed += (uint64_t)json_integer_value(json_object_get(root, "differed"));
     idle_add_sum(c->directives, json_object_get(root, "directives"));
+    enter_limits(c, (uint64_t)whole_at(root, "limits_seed"), json_object_get(root, "limits"));
     reached_add(&c->asked.reach, json_object_get(root, "unreached"));
     if (*error) text_format(c->error, sizeof c->error, "%s", error);
     if (c->learner && !learner_add(c->learner, json_object_get(root, "situations"))) return false;
@@ -614,6 +628,7 @@ static uint64_t add_counts(const struct campaign *c, json_t *root) {
     returned_report(protocol_specification(c->own), c->sometimes + COVERAGE_COUNT, "in any seed", root);
     unjudged_warn(c->unjudged, root);
     warn_of_differences(c, root);
+    json_object_set(root, "limits", c->limits);
     directives_report(idle_rows(c->directives), root, "warnings");
     put_int(root, "events", events);
     put_int(root, "events_least", events_least);

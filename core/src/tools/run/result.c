@@ -11,6 +11,7 @@
 #include "cluster/own_machine.h"
 #include "cluster/program.h"
 #include "cluster/rpc.h"
+#include "guest/process/limits_met.h"
 #include "protocol/shard_bugs.h"
 #include "tools/run/run.h"
 #include "tools/run/together.h"
@@ -23,13 +24,15 @@
 void result_free(struct run_result *r) {
     verdicts_free(&r->verdicts);
     json_decref(r->directives);
-    r->directives = NULL;
+    json_decref(r->limits);
+    r->directives = r->limits = NULL;
 }
 
 void result_copy(struct run_result *to, const struct run_result *from) {
     result_free(to);
     *to = *from;
     json_incref(to->directives);
+    json_incref(to->limits);
     verdicts_copy(&to->verdicts, &from->verdicts);
 }
 
@@ -161,6 +164,7 @@ void runner_end(struct runner *r) {
     c->class->counts(c->runtime, &counts);
     s->faults = counts.faults;
     if (r->spec.whole_plan) s->directives = directives_value(c);
+    if (counts.limits) s->limits = limits_lines(counts.limits);
     s->events = cluster_trace(c)->count;
     s->hash = trace_hash(cluster_trace(c));
     s->sometimes = r->coverage.seen;

@@ -65,6 +65,7 @@ static void refuse_family(struct tracer *p, struct thread *t, unsigned family) {
                 "quorate: there are no %s sockets (family %u), only TCP over IPv4 and Unix sockets\n",
                 family < 64 && names[family] ? names[family] : "such", family);
     if (!(p->sockets->refused >> family % 64 & 1)) pipes_note(p->pipes, note);
+    if (family == AF_INET || family == AF_PACKET) tracer_meet(p, LIMIT_SOCKET_KIND, names[family]);
     p->sockets->refused |= UINT64_C(1) << family % 64;
     thread_answer(t, family == AF_INET ? -EPROTONOSUPPORT : -EAFNOSUPPORT);
 }

@@ -1,0 +1,54 @@
+/* See limits_met.h. */
+#include "guest/process/limits_met.h"
+
+#include <string.h>
+
+#include "base/json.h"
+
+static const struct {
+    const char *says, *advice;
+} LIMITS[LIMIT_COUNT] = {
+    [LIMIT_AIO] = {"there is no kernel AIO (io_setup)", "Turn it off in the program's settings"},
+    [LIMIT_IO_URING] = {"there is no io_uring, which the log mentions", "Turn it off in the program's settings"},
+    [LIMIT_NO_SOCKETS] = {"a program has no sockets", "Describe it as a server, or use --real-time"},
+    [LIMIT_SOCKET_KIND] = {"a kind of socket is missing", "Turn off the feature that needs it"},
+    [LIMIT_IPV6] = {"there is no IPv6, and the log mentions a missing address family", "Use 0.0.0.0 or {address}"},
+    [LIMIT_DATE] = {"the log mentions a certificate, which may not be valid on the run's fixed date",
+                    "Add date = \"tomorrow\" to the description"},
+    [LIMIT_POLLING] = {"a thread kept polling, so each poll was delayed by up to 10 ms",
+                       "Let it block, or raise the timeouts"},
+    [LIMIT_BUSY] = {"a thread kept running without waiting, so all threads were delayed by up to 100 ms",
+                    "Add a sleep to its loop"},
+    [LIMIT_SPIN] = {"a thread kept spinning, so it was put to sleep", "Give its loop a sleep or a lock"},
+};
+
+void limit_meet(struct limits_met *all, const char *name, enum our_limit limit, const char *detail) {
+    if (!all) return;
+    struct limit_meeting *m = &all->of[limit];
+    size_t i = 0;
+    if (!*m->names[0]) text_format(m->detail, sizeof m->detail, "%s", detail);
+    while (i < LIMIT_NAMED && *m->names[i] && strcmp(m->names[i], name)) i++;
+    if (!*m->names[i]) text_format(m->names[i], sizeof m->names[i], "%s", name);
+}
+
+static json_t *limit_line(const struct limit_meeting *m, size_t limit) {
+    struct buffer line = {0};
+    for (size_t i = 0; i < LIMIT_NAMED && *m->names[i]; i++) buffer_printf(&line, "%s%s", i ? ", " : "", m->names[i]);
+    buffer_printf(&line, "%s met a limit of Quorate: %s", *m->names[LIMIT_NAMED] ? " and others" : "",
+                  LIMITS[limit].says);
+    if (*m->detail) buffer_printf(&line, " (%s)", m->detail);
+    buffer_printf(&line, ". %s", LIMITS[limit].advice);
+    json_t *value = words_value(buffer_text(&line));
+    buffer_free(&line);
+    return value;
+}
+
+json_t *limits_lines(const struct limits_met *all) {
+    json_t *lines = NULL;
+    for (size_t limit = 0; limit < LIMIT_COUNT; limit++) {
+        if (!*all->of[limit].names[0]) continue;
+        if (!lines) lines = json_array();
+        json_array_append_new(lines, limit_line(&all->of[limit], limit));
+    }
+    return lines;
+}
