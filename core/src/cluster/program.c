@@ -47,7 +47,7 @@ static void *start(const struct program_class *class, const struct program_start
                                   .log = {log, how->again, o->log_sent, o->log_received},
                                   .disk = how->disk,
                                   .real_time = o->real_time,
-                                  .first_revision = o->rpc.revision == 1,
+                                  .revision = o->rpc.revision,
                                   .processors = 2,
                                   .node = how->node,
                                   .seed = how->seed,

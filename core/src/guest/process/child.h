@@ -33,8 +33,8 @@ struct child_config {
     struct child_log log;
     struct node_disk *disk; /* disk/disk.h; it outlives the child. NULL: the host's files are shared */
     bool real_time;
-    bool first_revision; /* virtual time is that of Quorate 0.4, whose saved runs need it */
-    uint8_t processors;  /* that it sees in virtual time: 1 or 2 */
+    int64_t revision;   /* of virtual time: saved runs need the earlier ones */
+    uint8_t processors; /* that it sees in virtual time: 1 or 2 */
     uint16_t node;
     uint64_t seed;
     int64_t spin_ns; /* the processor time that one step may take in virtual time */

@@ -8,6 +8,7 @@
 #include <stdlib.h>
 #include <sys/ptrace.h>
 #include <sys/syscall.h>
+#include <sys/wait.h>
 #include <unistd.h>
 
 /* These do nothing unless the program has a handler. */
@@ -76,6 +77,19 @@ void on_kill(struct tracer *p, struct thread *t) {
     if (error) return thread_answer(t, -error);
     on_id_given(p, t);
     if ((int)argument(t, 1) == SIGKILL) ahead_then(t, note_kill);
+}
+
+/* Its parent may never say so. SIGKILL and SIGTERM are how programs end their children on purpose. */
+void signal_note_death(struct tracer *p, const struct thread *t) {
+    unsigned long status = 0;
+    char name[32], note[128];
+    ptrace(PTRACE_GETEVENTMSG, t->id, 0, &status);
+    int number = WIFSIGNALED(status) ? (int)WTERMSIG(status) : 0;
+    if (!number || number == SIGKILL || number == SIGTERM || t->process->pid == p->first.pid) return;
+    thread_report(t->process->pid, "comm", name, sizeof name);
+    text_format(note, sizeof note, "quorate: process %d (%.*s) was killed by signal %d\n", t->process->shown,
+                (int)strcspn(name, "\n"), name, number);
+    pipes_note(p->pipes, note);
 }
 
 static bool is_interrupted(const struct thread *t) {

@@ -99,7 +99,7 @@ static void stop(void *tracer) {
 
 static unsigned features_of(const struct child_config *config) {
     unsigned features = 0;
-    if (!config->first_revision) features |= FEATURE_REVISED;
+    if (config->revision > 1) features |= FEATURE_REVISED;
     if (config->disk) features |= FEATURE_DISK;
     if (config->tcp) features |= FEATURE_SOCKETS;
     return features;
@@ -116,7 +116,8 @@ static void *start(const struct child_config *config, struct pipes *pipes, struc
     if (p->limits) text_format(p->name, sizeof p->name, "%s", config->host_name);
     p->disk = config->disk;
     p->origin = BOOT_NS - (p->disk ? p->disk->last_cut : 0);
-    p->first_revision = config->first_revision;
+    p->revision = config->revision;
+    p->first_revision = config->revision == 1;
     p->chance = random_stream(config->seed, config->node, RANDOM_SCRIPT);
     p->order = random_stream(config->seed, config->node, RANDOM_PROTOCOL);
     p->first_id = PIDS_FROM + config->node * 100000 + (pid_t)random_below(&p->chance, 90000);
@@ -206,7 +207,7 @@ static bool run_until_all_wait(struct tracer *p) {
 }
 
 /* A program that never waits would take a thousand stops for each millisecond. So it rests, longer each time. Work
- * on files is likely to end, so its rests grow slowly. */
+ * is likely to end, so its rests grow slowly. */
 static int64_t next_step(struct tracer *p, bool waits) {
     int64_t due = waits_due(p), timer = timers_due(p);
     if (timer < due) due = timer;

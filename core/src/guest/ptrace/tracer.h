@@ -8,6 +8,7 @@
  *   syscalls.c         the filter, and what each stopped call does
  *   rewrite_syscall.c  calls that go ahead with other arguments, or whose result we need
  *   waits.c            threads that wait, and what ends their wait
+ *   polls.c            threads that poll instead of waiting
  *   inject_syscall.c   calls that a thread makes for us
  *   attempts.c         calls of which only the kernel knows whether they would block
  *   invalid.c          wrong arguments
@@ -161,11 +162,12 @@ struct thread {
 
     enum wait wait;
     int64_t deadline;
-    int64_t slack;         /* the wait may last this much longer, if that saves a step */
-    bool never_blocks;     /* so its call goes ahead at the deadline too */
-    bool can_go;           /* at the last look, its call would not have blocked */
-    uint32_t in_vain;      /* calls in a row that polled or yielded, and found nothing to do */
-    struct pollfd *wanted; /* WAIT_FILES: the program's descriptors */
+    int64_t slack;             /* the wait may last this much longer, if that saves a step */
+    bool never_blocks;         /* so its call goes ahead at the deadline too */
+    bool can_go;               /* at the last look, its call would not have blocked */
+    uint32_t in_vain;          /* calls in a row that polled or yielded, and found nothing to do */
+    int64_t polls, blocked_at; /* see polls.c */
+    struct pollfd *wanted;     /* WAIT_FILES: the program's descriptors */
     size_t wanted_count, wanted_capacity;
     struct word word;     /* WAIT_FUTEX, WAIT_OWNER */
     int64_t since;        /* when that wait, or any wait of Go, began */
@@ -222,7 +224,8 @@ struct tracer {
     struct random chance, order; /* for the program; for the choice of threads */
     pid_t first_id, *ids;        /* the first invented id; for each the real one */
     size_t id_count, id_capacity;
-    bool first_revision; /* see child_config */
+    bool first_revision; /* that of Quorate 0.4 */
+    int64_t revision;    /* see child_config */
     uint8_t processors;  /* likewise */
     unsigned features;
 
@@ -254,7 +257,7 @@ struct tracer {
     uint64_t words_seen; /* the number of stops at the last look at futexes */
     int64_t spins, spins_since;
     bool yielded; /* the last call asked that other threads run */
-    bool worked;  /* this step has read, changed or discovered a file */
+    bool worked;  /* this step has read, changed or discovered a file; or polled, and not yet for long */
     int64_t rest; /* the pause after a step that used its whole slice */
     struct limits_met *limits;
     char name[LIMIT_NAME_MAX]; /* of its computer */
@@ -383,6 +386,9 @@ void wait_interrupt(struct tracer *p, struct thread *t);
 void waits_forget_reaped(struct tracer *p); /* the processes that have ended and were waited for */
 int64_t waits_due(const struct tracer *p);
 
+/* polls.c */
+void poll_charge(struct tracer *p, struct thread *t); /* a wait begins: sets its slack, and may delay its deadline */
+
 /* files.c */
 /* NULL: it is not open. t: a thread of the process that is stopped before or after a call; may be NULL. */
 struct file *file_of(struct process *process, const struct thread *t, int number);
@@ -405,8 +411,9 @@ int file_passed(const struct thread *t, int number); /* our copy of its descript
 enum signal_file { SIGNAL_FILE_NONE, SIGNAL_FILE_IDLE, SIGNAL_FILE_READY };
 enum signal_file signal_file(const struct thread *t, int fd); /* whether it is a signalfd that the thread can read */
 void on_segv_action(struct tracer *p, struct thread *t);
-void segv_restore(struct thread *t);                      /* after a fault that we have caused */
-bool signal_is_in(pid_t id, const char *set, int number); /* set: a line of its status, such as "ShdPnd" */
+void segv_restore(struct thread *t);                              /* after a fault that we have caused */
+bool signal_is_in(pid_t id, const char *set, int number);         /* set: a line of its status, such as "ShdPnd" */
+void signal_note_death(struct tracer *p, const struct thread *t); /* at its last stop */
 void on_kill(struct tracer *p, struct thread *t);
 void signal_mask_at(struct thread *t, uint64_t at); /* before wait_begin; address 0: its call has no mask */
 struct thread *signals_wake(struct tracer *p);      /* a thread whose wait a signal has ended; it must run next */

@@ -9,8 +9,6 @@
 #include <sys/uio.h>
 #include <time.h>
 
-#define PATIENCE 32 /* calls in vain, after which a thread is made to wait */
-#define NAP_NS (100 * MICROSECOND)
 #define RESTART_ALWAYS 513 /* the kernel's ERESTARTNOINTR */
 #define WORDS_MAX 64       /* of one read */
 
@@ -19,12 +17,6 @@
 void wait_for_file(struct thread *t, int fd, short events) {
     t->wanted = mem_grow(t->wanted, &t->wanted_capacity, t->wanted_count + 1, sizeof *t->wanted);
     t->wanted[t->wanted_count++] = (struct pollfd){fd, events, 0};
-}
-
-/* A thread that keeps polling would stop all time, so it waits, longer each time. */
-static int64_t after_vain_call(const struct tracer *p, struct thread *t) {
-    int64_t span = ++t->in_vain < PATIENCE ? 0 : (t->in_vain - PATIENCE + 1) * MILLISECOND;
-    return p->clock->now + (span < IDLE_MAX_NS ? span : IDLE_MAX_NS);
 }
 
 /* The timeout of select and ppoll, which they update. 0: the call has none. */
@@ -43,14 +35,12 @@ static int64_t tell_left(struct tracer *p, struct thread *t, int64_t result) {
 
 void wait_begin(struct tracer *p, struct thread *t, enum wait wait, int64_t deadline) {
     bool polls = deadline <= p->clock->now;
-    /* Go's monitor thread naps for 20 us, fifty times after each message. Such naps may last until the next step. */
-    t->slack = wait == WAIT_SLEEP && !polls && deadline - p->clock->now < NAP_NS ? IDLE_MAX_NS : 0;
     t->wait = wait;
-    t->deadline = polls ? after_vain_call(p, t) : deadline;
+    t->deadline = deadline;
+    poll_charge(p, t);
     if (t->process->runtime == RUNTIME_GO && !polls) go_wait_begins(p, t);
     t->can_go = false;
     if (!polls && updated_timeout(p, t)) ahead_then(t, tell_left);
-    if (!polls) t->in_vain = 0;
     p->yielded = polls;                        /* the look must come before the deadline is seen */
     p->signalled |= t->has_mask && p->signals; /* the mask may let a pending one through */
 }

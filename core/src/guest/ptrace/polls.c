@@ -1,0 +1,45 @@
+/* A thread that polls, yields or naps without end would take a stop for each microsecond. But an event loop at work polls in the
+ * same way, once a turn, and must not be slowed down. So the price of a poll begins at a microsecond and doubles slowly.
+ * It falls again while the thread blocks. */
+#include "guest/ptrace/tracer.h"
+
+#ifdef PROGRAM_TRACING
+#define PATIENCE 32 /* polls in a row that are free */
+#define DOUBLING_POLLS 2048
+#define REFUND_NS (10 * MICROSECOND) /* to block for so long takes back one poll */
+#define NAP_NS (100 * MICROSECOND)
+
+static int64_t price_of_poll(struct tracer *p, struct thread *t) {
+    int64_t price = MICROSECOND << t->polls / DOUBLING_POLLS;
+    if (p->revision < 3 || price > IDLE_MAX_NS) price = IDLE_MAX_NS;
+    if (price < IDLE_MAX_NS) t->polls++;
+    if (price >= MILLISECOND && p->revision > 2) tracer_meet(p, LIMIT_POLLING, "");
+    p->worked |= price < NAP_NS;
+    return price;
+}
+
+/* Soon after it has found something to do, a thread pays less than the price. */
+static int64_t delay_of_poll(struct tracer *p, struct thread *t) {
+    if (++t->in_vain < PATIENCE) return 0;
+    int64_t most = (t->in_vain - PATIENCE + 1) * MILLISECOND, price = price_of_poll(p, t);
+    return price < most ? price : most;
+}
+
+void poll_charge(struct tracer *p, struct thread *t) {
+    int64_t now = p->clock->now;
+    if (t->blocked_at) t->polls -= (now - t->blocked_at) / REFUND_NS;
+    if (t->polls < 0) t->polls = 0;
+    t->blocked_at = t->slack = 0;
+    if (t->deadline <= now) {
+        t->deadline = now + delay_of_poll(p, t);
+        return;
+    }
+    t->in_vain = 0;
+    if (t->wait != WAIT_SLEEP || t->deadline - now >= NAP_NS)
+        t->blocked_at = now;
+    else if (t->process->runtime == RUNTIME_GO) /* its monitor naps for 20 us, fifty times after each message */
+        t->slack = IDLE_MAX_NS;
+    else
+        t->slack = price_of_poll(p, t);
+}
+#endif
