@@ -1,39 +1,20 @@
 """What a server's sockets do: as the kernel's, under faults, and towards the host."""
 
-import runpy
 import shlex
 import socket
 import subprocess
-from pathlib import Path
 
 import pytest
 import quorate as q
 from program_support import PROGRAMS, PYTHON, virtual
+from socket_support import cluster, said
 
 pytestmark = virtual
-PRELUDE = """
-import errno, os, socket, sys, time
-def outcome(function, *arguments):
-    try: return function(*arguments)
-    except OSError as error: return errno.errorcode.get(error.errno, "none")
-def say(*words): print(*words, flush=True)
-me, door = socket.gethostname(), socket.create_server(("", 7))
-"""
 
 
-def cluster(folder: Path, code: str, nodes: int = 2, **options) -> q.Cluster:
-    (folder / "node.py").write_text(f"{PRELUDE}{code}\ntime.sleep(1e6)")
-    server = q.Server(command=shlex.join([*PYTHON, "node.py"]), cwd=folder)
-    return q.Cluster(server, nodes=nodes, logs=str(folder), **options)
-
-
-def said(folder: Path, node: str = "n0") -> list[str]:
-    lines = (folder / f"{node}.log").read_text().splitlines()
-    return [line for line in lines if not line.startswith("quorate:")]
-
-
-def test_probes_agree_with_the_kernel(tmp_path):
-    probes = [*PYTHON, str(PROGRAMS / "tcp_probes.py")]
+@pytest.mark.parametrize("file", ["tcp_probes.py", "udp_probes.py"])
+def test_probes_agree_with_the_kernel(tmp_path, file):
+    probes = [*PYTHON, str(PROGRAMS / file)]
     alone = subprocess.run(
         [*probes, tmp_path], capture_output=True, text=True, check=True
     ).stdout.splitlines()
@@ -41,7 +22,7 @@ def test_probes_agree_with_the_kernel(tmp_path):
     with q.Cluster(server, nodes=1, logs=str(tmp_path)) as c:
         c.run(30)
     assert said(tmp_path) == alone
-    assert len(alone) == len(runpy.run_path(probes[-1])["PROBES"])
+    assert len(alone) == (PROGRAMS / file).read_text().count("@probe")
 
 
 def test_names_and_addresses(tmp_path):

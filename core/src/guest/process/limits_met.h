@@ -7,16 +7,18 @@
 #include <jansson.h>
 
 enum our_limit { /* limits_met.c has their sentences */
-             LIMIT_AIO,
-             LIMIT_IO_URING,
-             LIMIT_NO_SOCKETS,
-             LIMIT_SOCKET_KIND,
-             LIMIT_IPV6,
-             LIMIT_DATE,
-             LIMIT_POLLING,
-             LIMIT_BUSY,
-             LIMIT_SPIN,
-             LIMIT_COUNT,
+                 LIMIT_AIO,
+                 LIMIT_IO_URING,
+                 LIMIT_NO_SOCKETS,
+                 LIMIT_SOCKET_KIND,
+                 LIMIT_IPV6,
+                 LIMIT_LOCALHOST,
+                 LIMIT_OUTSIDE,
+                 LIMIT_DATE,
+                 LIMIT_POLLING,
+                 LIMIT_BUSY,
+                 LIMIT_SPIN,
+                 LIMIT_COUNT,
 };
 
 #define NO_FAMILY "ddress family not supported" /* EAFNOSUPPORT in a log */

@@ -9,6 +9,8 @@
 #include <sys/sysinfo.h>
 #include <unistd.h>
 
+#include "guest/ptrace/sockets/sockets.h"
+
 #define MEMORY_KB (8 << 20)
 #define FREE_KB (6 << 20)
 #define MAPPED_KB (256 << 10) /* of each process */
@@ -197,12 +199,20 @@ static void print_of_process(struct node_disk *d, const struct portrait *of, con
                       RESIDENT_KB);
 }
 
+/* The NAME of /proc/net/NAME or /proc/ID/net/NAME, if the node has its own; else NULL. */
+static const char *network_table(const struct file_call *c, const char *path) {
+    const char *name = c->about ? strstr(path, "/net/") : text_skip(&path, "/proc") ? path : NULL;
+    return c->tracer->features & FEATURE_NETWORK && name && text_skip(&name, "/net/") && *name ? name : NULL;
+}
+
 int64_t figures_open(const struct file_call *c, const char *path) {
     struct portrait of = portrait_of(c->tracer, c->about);
     struct buffer text = {0};
     char real[DISK_PATH_MAX];
     if (of.process) print_of_process(c->disk, &of, strrchr(path, '/') + 1, &text);
-    bool invented = text.size;
+    const char *table = network_table(c, path);
+    if (table) tables_print(c->tracer, table, &text);
+    bool invented = text.size || table;
     for (size_t i = 0; !invented && i < sizeof OF_MACHINE / sizeof *OF_MACHINE; i++)
         if ((invented = !strcmp(path, OF_MACHINE[i].path)) && OF_MACHINE[i].print)
             OF_MACHINE[i].print(c->tracer, &text);

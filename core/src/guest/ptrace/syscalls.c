@@ -9,6 +9,7 @@
 #include <linux/futex.h>
 #include <linux/seccomp.h>
 #include <stddef.h>
+#include <sys/ioctl.h>
 #include <sys/mman.h>
 #include <sys/prctl.h>
 #include <sys/ptrace.h>
@@ -212,7 +213,7 @@ static const struct {
     uint32_t number;
     void (*handle)(struct tracer *p, struct thread *t);
     unsigned features; /* the row counts if the node has any of these; 0: always */
-    struct { uint8_t argument; uint32_t value; } only; /* and only if that argument has this value; 0: any */
+    struct { uint8_t argument; uint32_t value, free_bits; } only; /* and only if that argument has this value; 0: any */
 } STOPPED[] = {
     /* sockets of servers */
     {SYS_socket, on_socket, FEATURE_SOCKETS}, {SYS_bind, on_bind, FEATURE_SOCKETS},
@@ -226,6 +227,8 @@ static const struct {
     {SYS_write, on_socket_data, FEATURE_SOCKETS}, {SYS_writev, on_socket_data, FEATURE_SOCKETS},
     {SYS_sendto, on_socket_data, FEATURE_SOCKETS}, {SYS_sendmsg, on_socket_data, FEATURE_SOCKETS},
     {SYS_sendmmsg, on_socket_data, FEATURE_SOCKETS}, {SYS_sendfile, on_socket_data, FEATURE_SOCKETS},
+    {SYS_recvmmsg, on_socket_data, FEATURE_NETWORK}, {SYS_ioctl, on_unread_size, FEATURE_NETWORK, {1, FIONREAD}},
+    {SYS_ioctl, on_interface_request, FEATURE_NETWORK, {1, INTERFACE_REQUESTS, 0xff}},
     /* System V objects */
     {SYS_shmget, on_ipc_get, FEATURE_REVISED}, {SYS_semget, on_ipc_get, FEATURE_REVISED},
     {SYS_msgget, on_ipc_get, FEATURE_REVISED}, {SYS_shmctl, on_ipc_control, FEATURE_REVISED},
@@ -378,10 +381,11 @@ static bool row_counts(size_t row, unsigned features) {
 
 static struct sock_filter *add_row(struct sock_filter *at, size_t row) {
     uint32_t value = STOPPED[row].only.value;
-    *at++ = IF(STOPPED[row].number, 0, value ? 4 : 1);
+    *at++ = IF(STOPPED[row].number, 0, value ? 5 : 1);
     if (value) {
         *at = LOAD(args);
         at++->k += STOPPED[row].only.argument * (uint32_t)sizeof(uint64_t);
+        *at++ = (struct sock_filter)BPF_STMT(BPF_ALU | BPF_AND | BPF_K, ~STOPPED[row].only.free_bits);
         *at++ = IF(value, 0, 1);
     }
     *at++ = RETURN(SECCOMP_RET_TRACE);
@@ -436,7 +440,7 @@ void calls_stop_more(struct thread *t, unsigned gained) {
 static bool row_applies(size_t row, const struct tracer *p, const struct thread *t) {
     uint32_t value = STOPPED[row].only.value;
     return STOPPED[row].number == call_of(t) && row_counts(row, p->features | t->process->features) &&
-           (!value || value == (uint32_t)argument(t, STOPPED[row].only.argument));
+           (!value || value == ((uint32_t)argument(t, STOPPED[row].only.argument) & ~STOPPED[row].only.free_bits));
 }
 
 void on_call(struct tracer *p, struct thread *t) {

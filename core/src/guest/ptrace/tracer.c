@@ -102,6 +102,7 @@ static unsigned features_of(const struct child_config *config) {
     if (config->revision > 1) features |= FEATURE_REVISED;
     if (config->disk) features |= FEATURE_DISK;
     if (config->tcp) features |= FEATURE_SOCKETS;
+    if (config->tcp && config->revision > 2) features |= FEATURE_NETWORK;
     return features;
 }
 

@@ -26,7 +26,7 @@
  *   timers.c           the kernel's timers: timerfd, setitimer, alarm, timer_create
  *   clock.c            the clock in a shared page, and what else a new program is told about time and chance
  *   disk.h             the node's own disk
- *   sockets/           the TCP of servers
+ *   sockets/           the TCP and UDP of servers
  *   watchdog.c         ends a step that would not end
  *
  * Invariants
@@ -70,6 +70,7 @@ enum feature {
     FEATURE_REVISED = 1, /* a later revision than the first */
     FEATURE_DISK = 2,    /* its own disk */
     FEATURE_SOCKETS = 4,
+    FEATURE_NETWORK = 256, /* with sockets, from the third revision on: UDP, and its own interfaces and /proc/net */
     /* A process gains these while it runs, and its children inherit them. */
     FEATURE_KNOWS_IDS = 8,   /* so a path in /proc may have one */
     FEATURE_REDIRECTED = 16, /* its standard output or error may not be ours */

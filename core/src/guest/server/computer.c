@@ -201,6 +201,20 @@ static enum computer_trouble read_output(struct computer *c, const struct comput
     return trouble;
 }
 
+static void record_miss(const struct computer *c, enum our_limit limit, struct endpoint to) {
+    char detail[32];
+    uint32_t a = to.address;
+    if (!to.port) return;
+    text_format(detail, sizeof detail, "%u.%u.%u.%u:%u", a >> 24, a >> 16 & 255, a >> 8 & 255, a & 255, to.port);
+    limit_meet(c->limits, rpc_node_name(c->at.names, c->id).text, limit, detail);
+}
+
+void computer_record_misses(const struct computer *c) {
+    struct tcp_misses misses = tcp_take_misses(c->tcp);
+    record_miss(c, LIMIT_LOCALHOST, misses.localhost);
+    record_miss(c, LIMIT_OUTSIDE, misses.outside);
+}
+
 enum computer_trouble computer_step(struct computer *c, int64_t mono, int64_t wall, const struct computer_port *port,
                                     int64_t *due, struct error *e) {
     if (!c->child && !start(c, e)) return TROUBLE_OURS;
@@ -212,6 +226,7 @@ enum computer_trouble computer_step(struct computer *c, int64_t mono, int64_t wa
         if (told) trouble = told;
     }
     c->was_ready = c->was_ready || computer_is_ready(c);
+    if (is_client(c) || computer_is_ready(c)) computer_record_misses(c);
     read_log(c, mono, trouble, port);
     return trouble;
 }

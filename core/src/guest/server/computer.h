@@ -47,5 +47,8 @@ enum computer_trouble computer_step(struct computer *c, int64_t mono, int64_t wa
                                     int64_t *due, struct error *e);
 void computer_stop(struct computer *c); /* kills its processes */
 bool computer_is_ready(const struct computer *c);
+/* Records as limits what it could not reach. A step does so only for a ready node, because one that starts may just be
+ * waiting for its own port. */
+void computer_record_misses(const struct computer *c);
 /* The whole sentence: its name, `what`, and the end of its log. The caller frees it. */
 char *computer_tell(const struct computer *c, const char *what);

@@ -15,14 +15,18 @@ static const struct socket_options DEFAULTS = {.keep_idle_s = 7200,
                                                .send_buffer = TCP_BUFFER,
                                                .receive_buffer = TCP_BUFFER};
 
-static bool is_own(const struct tcp *t, uint32_t address) {
-    return address == t->address || address == TCP_LOOPBACK || address == TCP_ANY_ADDRESS;
-}
-
 /* ---- sockets ---- */
 
 struct tcp *tcp_new(uint32_t address, uint32_t first_peer, uint32_t peers) {
     return mem_copy(&(struct tcp){address, first_peer, peers}, sizeof(struct tcp));
+}
+
+void tcp_join(struct tcp *t, struct tcp_network network) {
+    t->network = network;
+}
+
+const struct tcp_socket *tcp_sockets(const struct tcp *t) {
+    return t->sockets;
 }
 
 uint32_t tcp_address(const struct tcp *t) {
@@ -89,7 +93,8 @@ void tcp_free(struct tcp *t) {
 /* The rule of socket(7). A port that we choose ourselves is never shared. */
 static bool is_taken(const struct tcp *t, const struct tcp_socket *s, struct endpoint wanted, bool may_share) {
     for (const struct tcp_socket *other = t->sockets; other; other = other->next) {
-        if (other == s || other->local.port != wanted.port || other->state == SOCKET_CLOSED) continue;
+        if (other == s || other->udp != s->udp || other->local.port != wanted.port || other->state == SOCKET_CLOSED)
+            continue;
         if (!may_share) return true;
         bool apart = wanted.address && other->local.address && wanted.address != other->local.address;
         bool reused = s->options.reuse_address && other->options.reuse_address && other->state != SOCKET_LISTENING;
@@ -98,14 +103,23 @@ static bool is_taken(const struct tcp *t, const struct tcp_socket *s, struct end
     return false;
 }
 
+/* Nodes that share their localhost take turns, so that no two choose the same port. All clients have the last turn. */
+static uint16_t next_port(struct tcp *t) {
+    uint32_t turns = t->network.shared_localhost ? t->peers + 1 : 1, index = t->address - t->first_peer;
+    return (uint16_t)(EPHEMERAL_FIRST + t->ports++ % (EPHEMERAL_COUNT / turns) * turns +
+                      (index < turns ? index : turns - 1));
+}
+
 int tcp_bind(struct tcp *t, struct tcp_socket *s, struct endpoint local) {
     if (!is_own(t, local.address)) return EADDRNOTAVAIL;
     if (s->local.port || s->state != SOCKET_FRESH) return EINVAL;
     bool chooses = !local.port;
     for (unsigned tries = chooses ? EPHEMERAL_COUNT : 1; tries; tries--) {
-        if (chooses) local.port = (uint16_t)(EPHEMERAL_FIRST + t->ports++ % EPHEMERAL_COUNT);
+        if (chooses) local.port = next_port(t);
         if (is_taken(t, s, local, !chooses)) continue;
         s->local = local;
+        if (t->misses.localhost.port == local.port) t->misses.localhost.port = 0; /* it has only waited for itself */
+        s->asked = (struct endpoint){local.address, chooses ? 0 : local.port};
         return 0;
     }
     return EADDRINUSE;
@@ -120,14 +134,20 @@ int tcp_listen(struct tcp *t, struct tcp_socket *s, int backlog) {
     return 0;
 }
 
+int miss_outside(struct tcp *t, struct endpoint to) {
+    t->misses.outside = to;
+    return ENETUNREACH;
+}
+
 int tcp_connect(struct tcp *t, struct tcp_socket *s, struct endpoint remote) {
     if (s->state == SOCKET_CONNECTING) return EALREADY;
     if (s->state != SOCKET_FRESH) return s->state == SOCKET_CLOSED ? ECONNABORTED : EISCONN;
-    if (!is_own(t, remote.address) && remote.address - t->first_peer >= t->peers) return ENETUNREACH;
+    if (!is_own(t, remote.address) && remote.address - t->first_peer >= t->peers) return miss_outside(t, remote);
     if (!s->local.port && tcp_bind(t, s, s->local)) return EADDRNOTAVAIL;
-    s->remote = (struct endpoint){remote.address ? remote.address : TCP_LOOPBACK, remote.port};
+    s->remote = localhost_route(t, s, remote);
     s->local.address = s->remote.address == TCP_LOOPBACK ? TCP_LOOPBACK : t->address;
     s->connection = (uint64_t)t->address << 32 | ++t->connections;
+    if (is_localhost(remote.address) && !is_localhost(s->remote.address)) s->connection |= THROUGH_LOCALHOST;
     stream_begin(t, s, SOCKET_CONNECTING);
     return 0;
 }
@@ -143,9 +163,13 @@ static struct tcp_socket *listener_at(const struct tcp *t, struct endpoint at) {
     return found;
 }
 
+static bool is_serving(const struct tcp_socket *s) {
+    return s->udp ? s->state == SOCKET_FRESH && s->asked.port : s->state == SOCKET_LISTENING;
+}
+
 bool tcp_listens(const struct tcp *t, uint16_t port) {
     for (const struct tcp_socket *s = t->sockets; s; s = s->next)
-        if (s->state == SOCKET_LISTENING && (!port || s->local.port == port)) return true;
+        if (is_serving(s) && (!port || s->local.port == port)) return true;
     return false;
 }
 
@@ -186,6 +210,7 @@ void tcp_queue(struct tcp *t, const struct segment *s) {
 }
 
 void tcp_receive(struct tcp *t, const struct segment *in) {
+    if (segment_is_udp(in)) return udp_receive(t, in);
     for (struct tcp_socket *s = t->sockets; s; s = s->next)
         if (s->connection == in->connection && s->remote.address == in->from.address && s->local.port == in->to.port &&
             s->state != SOCKET_CLOSED && !(s->state == SOCKET_CONNECTING && in->type == SEGMENT_CONNECT))
@@ -238,6 +263,12 @@ int64_t tcp_due(const struct tcp *t) {
         if (due < first) first = due;
     }
     return first < t->now ? t->now : first;
+}
+
+struct tcp_misses tcp_take_misses(struct tcp *t) {
+    struct tcp_misses misses = t->misses;
+    t->misses = (struct tcp_misses){0};
+    return misses;
 }
 
 bool tcp_take_news(struct tcp *t) {

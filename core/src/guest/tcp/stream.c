@@ -8,6 +8,7 @@
 
 #define MILLISECOND (QRT_SECOND / 1000)
 #define SEGMENT_MAX (16u << 10)
+#define GAPS_OF_LOSS 3 /* tcp_reordering */
 #define ACK_DELAY_NS (40 * MILLISECOND)
 #define TIMEOUT_FIRST_NS QRT_SECOND
 #define TIMEOUT_MIN_NS (200 * MILLISECOND)
@@ -163,9 +164,18 @@ static void on_acknowledgement(struct tcp *t, struct tcp_socket *s, const struct
     t->news |= !tcp_room(s);
     buffer_drop(&s->unacknowledged, (size_t)(smaller(in->received, s->written) - s->acknowledged));
     s->acknowledged = in->received;
+    s->gaps = 0;
     if (s->timed && s->acknowledged >= s->timed) measure(s, t->now - s->timed_at);
     stop_waiting(s);
     if (s->acknowledged < s->recover) send_from(t, s, s->acknowledged); /* the next gap */
+}
+
+/* Fast retransmit (RFC 5681, 3.2). Until `recover`, each acknowledgement then fills the next gap (RFC 6582). */
+static void on_gap(struct tcp *t, struct tcp_socket *s, const struct segment *in) {
+    if (in->received != s->acknowledged || s->acknowledged < s->recover || ++s->gaps < GAPS_OF_LOSS) return;
+    s->recover = s->sent;
+    s->timed = 0;
+    send_from(t, s, s->acknowledged);
 }
 
 static void keep_early(struct tcp_socket *s, const struct segment *in) {
@@ -200,7 +210,7 @@ static void on_data(struct tcp *t, struct tcp_socket *s, const struct segment *i
     else if (usual) /* an answer may carry the acknowledgement */
         s->acknowledge_at = earlier(s->acknowledge_at, t->now + ACK_DELAY_NS);
     else
-        send_bare(t, s, SEGMENT_ACK);
+        send_bare(t, s, in->offset > s->received && t->network.fast_retransmit ? SEGMENT_GAP : SEGMENT_ACK);
 }
 
 static int error_of_reset(const struct tcp_socket *s) {
@@ -215,6 +225,7 @@ void stream_receive(struct tcp *t, struct tcp_socket *s, const struct segment *i
     s->heard_at = t->now;
     s->probes = 0;
     on_acknowledgement(t, s, in);
+    if (in->type == SEGMENT_GAP) on_gap(t, s, in);
     send_new(t, s);
     if (in->type == SEGMENT_ACCEPT || in->type == SEGMENT_PROBE) send_bare(t, s, SEGMENT_ACK);
     if (in->type == SEGMENT_DATA || in->type == SEGMENT_CLOSE) on_data(t, s, in);

@@ -1,8 +1,10 @@
-/* The TCP of one simulated computer. It is pure: calls and segments go in, segments and a deadline come out. It belongs
- * to the computer and not to a process, so it goes on while a server is paused, and after a server was killed.
+/* The TCP and UDP of one simulated computer. It is pure: calls and segments go in, segments and a deadline come out. It
+ * belongs to the computer and not to a process, so it goes on while a server is paused, and after a server was killed.
  *
- *   ports.c   sockets, their ports and listeners; which socket gets a segment
- *   stream.c  one connection: handshake, data, retransmission, keep-alive, close
+ *   ports.c      sockets, their ports and listeners; which socket gets a segment
+ *   stream.c     one connection: handshake, data, retransmission, keep-alive, close
+ *   udp.c        datagrams; their socket is FRESH until it is CLOSED
+ *   localhost.c  loopback ports that lead to other computers
  *
  *   FRESH --listen--> LISTENING        (a listener's new socket) ACCEPTING --+
  *     +---connect--> CONNECTING --------------------------------------------+--> OPEN --> CLOSED
@@ -11,7 +13,7 @@
  * used again, and its bytes count from 0; so there is no TIME-WAIT. There is no congestion control.
  *
  * Invariants
- *  1. A socket receives a prefix of what its peer has written, whatever is lost, repeated or reordered.
+ *  1. A TCP socket receives a prefix of what its peer has written, whatever is lost, repeated or reordered.
  *  2. It sees the end of the stream only after all of it.
  *  3. A segment for the computer itself never leaves it, and takes no time. */
 #pragma once
@@ -23,6 +25,7 @@
 #define TCP_ANY_ADDRESS 0u
 #define TCP_LOOPBACK 0x7f000001u
 #define TCP_BUFFER (256u << 10) /* bytes, in each direction */
+#define UDP_DATA_MAX 65507
 
 struct endpoint {
     uint32_t address;
@@ -37,6 +40,9 @@ enum segment_type { /* crosses the trace */
                     SEGMENT_PROBE = 5, /* asks for an acknowledgement */
                     SEGMENT_CLOSE = 6, /* the end of the stream, which counts as one byte */
                     SEGMENT_RESET = 7,
+                    SEGMENT_GAP = 8, /* the acknowledgement of a segment that has overtaken another */
+                    SEGMENT_DATAGRAM = 9,
+                    SEGMENT_REFUSAL = 10, /* of a datagram: ICMP's "port unreachable" */
 };
 
 struct segment {
@@ -47,6 +53,10 @@ struct segment {
     uint64_t received, limit; /* of the other stream: the sender has this much, and takes this much */
     struct bytes data;
 };
+
+static inline bool segment_is_udp(const struct segment *s) {
+    return s->type == SEGMENT_DATAGRAM || s->type == SEGMENT_REFUSAL;
+}
 
 enum socket_state { SOCKET_FRESH, SOCKET_LISTENING, SOCKET_CONNECTING, SOCKET_ACCEPTING, SOCKET_OPEN, SOCKET_CLOSED };
 
@@ -62,11 +72,14 @@ struct tcp_socket {
     enum socket_state state;
     struct endpoint local, remote;
     struct socket_options options;
-    int error;              /* an errno: why it has closed. Its user clears it */
+    int error;              /* an errno: why it has closed, or that a datagram was refused. Its user clears it */
     struct buffer readable; /* received in order, and not consumed yet */
     bool read_all;          /* the peer's stream has ended */
+    bool udp;               /* its user sets it, before any other call */
+    size_t datagrams;       /* in `readable` */
 
-    /* The rest is for this folder. */
+    /* Only this folder changes the rest. */
+    struct endpoint asked;              /* of tcp_bind */
     struct tcp_socket *next, *listener; /* listener: it has not been accepted yet */
     bool held, orphan;                  /* its user has it; its user has closed it */
     int backlog;
@@ -74,7 +87,8 @@ struct tcp_socket {
     struct buffer unacknowledged; /* from the offset `acknowledged` on */
     bool wrote_all;
     uint64_t written, sent, acknowledged, limit;
-    uint64_t recover; /* what was sent before the last timeout */
+    uint64_t recover; /* what was sent before the last loss was noticed */
+    int gaps;         /* reports that the segment at `acknowledged` is missing */
     uint64_t received, offered;
     struct early_segment *early; /* those that have overtaken others, by offset */
     int64_t round_trip, variation, timed_at;
@@ -84,10 +98,24 @@ struct tcp_socket {
 };
 
 struct tcp;
+
+struct tcp_network {
+    bool fast_retransmit, shared_localhost;
+    const struct tcp *(*find)(void *context, uint32_t address); /* NULL: no computer has that address */
+    void *context;
+};
+
+struct tcp_misses {            /* where a process has last tried in vain to go; port 0: nowhere */
+    struct endpoint localhost; /* with shared_localhost, it would have found a node */
+    struct endpoint outside;   /* of the cluster */
+};
+
 /* It can connect to `peers` addresses from `first_peer` on, and to itself. */
 struct tcp *tcp_new(uint32_t address, uint32_t first_peer, uint32_t peers);
-void tcp_free(struct tcp *t); /* after all sockets were released */
+void tcp_free(struct tcp *t);                             /* after all sockets were released */
+void tcp_join(struct tcp *t, struct tcp_network network); /* before its first socket */
 uint32_t tcp_address(const struct tcp *t);
+const struct tcp_socket *tcp_sockets(const struct tcp *t); /* the first of the list */
 
 /* ---- for the network ---- */
 
@@ -98,7 +126,8 @@ void tcp_receive(struct tcp *t, const struct segment *s);
 void tcp_transmit(struct tcp *t, void (*send)(void *context, const struct segment *s), void *context);
 /* Whether a socket's user may have something to do since the last call. */
 bool tcp_take_news(struct tcp *t);
-bool tcp_listens(const struct tcp *t, uint16_t port); /* 0: on any port */
+struct tcp_misses tcp_take_misses(struct tcp *t);     /* since the last call */
+bool tcp_listens(const struct tcp *t, uint16_t port); /* with TCP or UDP; 0: on any port */
 void tcp_lose_power(struct tcp *t);                   /* forgets all connections, and tells no peer */
 
 /* ---- for a process. An int is 0 or an errno. ---- */
@@ -118,3 +147,11 @@ void tcp_close(struct tcp *t, struct tcp_socket *s, bool unread);
 void tcp_release(struct tcp *t, struct tcp_socket *s);
 /* Delivers what the computer has sent to itself. */
 void tcp_loop_back(struct tcp *t);
+struct endpoint tcp_shown(const struct tcp_socket *s, struct endpoint end); /* `local` or `remote`, for the process */
+
+int udp_connect(struct tcp *t, struct tcp_socket *s, struct endpoint remote); /* to any address; it sends nothing */
+void udp_disconnect(struct tcp_socket *s);
+int udp_send(struct tcp *t, struct tcp_socket *s, const struct endpoint *named,
+             struct bytes data);                     /* NULL: to its peer */
+struct segment udp_next(const struct tcp_socket *s); /* the oldest datagram that waits, or zeros */
+void udp_consume(struct tcp_socket *s);              /* that one */

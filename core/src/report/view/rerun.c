@@ -113,10 +113,7 @@ static void say_body(struct sentence *s, struct bytes text, const char *otherwis
 }
 
 /* A connection shows as its beginning and its end. What passes through it is only of interest if a client takes part. */
-static void say_segment(struct sentence *s, const struct message *m) {
-    static const char *const types[] = {"segment", "connect", "accept", "data", "ack", "probe", "close", "reset"};
-    const struct wire_segment *g = &m->as.segment;
-    const char *type = types[g->type < sizeof types / sizeof *types ? g->type : 0];
+static void say_packet(struct sentence *s, const struct message *m, const char *type, const struct wire_segment *g) {
     bool of_client = m->from > QRT_CLIENT || m->to > QRT_CLIENT;
     struct buffer data = {0};
     s->topic = text_lists("connect close reset", type) ? TOPIC_CONNECTIONS
@@ -134,6 +131,19 @@ static void say_segment(struct sentence *s, const struct message *m) {
     }
     text_fit(s->all, sizeof s->all, "%s, port %u to %u%s", type, g->from_port, g->to_port, buffer_text(&data));
     buffer_free(&data);
+}
+
+static void say_segment(struct sentence *s, const struct message *m) {
+    static const char *const types[] = {"segment", "connect", "accept", "data", "ack",
+                                        "probe",   "close",   "reset",  "gap"};
+    const struct wire_segment *g = &m->as.segment;
+    say_packet(s, m, types[g->type < sizeof types / sizeof *types ? g->type : 0], g);
+}
+
+static void say_datagram(struct sentence *s, const struct message *m) {
+    const struct wire_datagram *d = &m->as.datagram;
+    say_packet(s, m, d->refusal ? "unreachable" : "datagram",
+               &(struct wire_segment){.from_port = d->from_port, .to_port = d->to_port, .data = d->data});
 }
 
 /* The name of a request to a shard. NULL: it is a command of a state machine. */
@@ -246,6 +256,8 @@ void rerun_frame(void *rerun, struct bytes frame) {
         say_body(&s, m.as.program.body, wire_kind_label(m.kind));
     else if (m.kind == WIRE_SEGMENT)
         say_segment(&s, &m);
+    else if (m.kind == WIRE_DATAGRAM)
+        say_datagram(&s, &m);
     else if (rpc_is(&m))
         say_body(&s, rpc_body(&m), wire_kind_label(m.kind));
     else {

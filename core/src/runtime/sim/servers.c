@@ -29,6 +29,13 @@ static struct computer **place_of(struct sim *s, uint16_t id) {
     return &v->all[i];
 }
 
+static const struct tcp *find_tcp(void *servers, uint32_t address) {
+    const struct sim_servers *v = servers;
+    for (size_t i = 0; i < v->count; i++)
+        if (v->all[i] && address_of(v->all[i]->id) == address) return v->all[i]->tcp;
+    return NULL;
+}
+
 /* node: the computer's own, or that of a client's server. */
 static struct computer *computer_for(struct sim *s, uint16_t id, uint16_t node) {
     const struct program_options *o = s->config.protocol_options;
@@ -38,6 +45,8 @@ static struct computer *computer_for(struct sim *s, uint16_t id, uint16_t node) 
     if (*place) return *place;
     computer_init(*place = mem_alloc(sizeof **place), id, at, o, (uint64_t)s->config.options.seed);
     (*place)->limits = s->counts.limits;
+    tcp_join((*place)->tcp,
+             (struct tcp_network){o->rpc.revision > 2, at.server->shared_localhost, find_tcp, s->servers});
     (*place)->disk = id == node ? s->nodes[id].host.config.disk : s->config.protocol->user->disks->make(&s->config, id);
     return *place;
 }
@@ -49,6 +58,7 @@ static void set_alarm(struct sim *s, uint16_t kind, uint16_t id, int64_t due) {
 /* Ends the run. finding: the server is to blame, and not its description, its client or a limit of ours. */
 static void fail(struct sim *s, const struct computer *c, const char *what, bool finding) {
     char *text = computer_tell(c, what);
+    computer_record_misses(c);
     if (!s->counts.raised) s->counts.untested = !finding;
     if (c->id < QRT_CLIENT) {
         sim_clock(s, &s->nodes[c->id]);
@@ -62,12 +72,32 @@ static void fail(struct sim *s, const struct computer *c, const char *what, bool
 
 /* ---- segments ---- */
 
+static struct message message_of_segment(const struct segment *g) {
+    struct message m = {.kind = segment_is_udp(g) ? WIRE_DATAGRAM : WIRE_SEGMENT,
+                        .from = id_at(g->from.address),
+                        .to = id_at(g->to.address)};
+    if (m.kind == WIRE_DATAGRAM)
+        m.as.datagram = (struct wire_datagram){g->from.port, g->to.port, g->type == SEGMENT_REFUSAL, g->data};
+    else
+        m.as.segment = (struct wire_segment){g->connection, g->offset,  g->received, g->limit,
+                                             g->from.port,  g->to.port, g->type,     g->data};
+    return m;
+}
+
+static struct segment segment_of_message(const struct message *m) {
+    const struct wire_segment *w = &m->as.segment;
+    const struct wire_datagram *d = &m->as.datagram;
+    bool udp = m->kind == WIRE_DATAGRAM;
+    struct endpoint from = {address_of(m->from), udp ? d->from_port : w->from_port};
+    struct endpoint to = {address_of(m->to), udp ? d->to_port : w->to_port};
+    if (udp) return (struct segment){d->refusal ? SEGMENT_REFUSAL : SEGMENT_DATAGRAM, from, to, .data = d->data};
+    return (struct segment){w->type, from, to, w->connection, w->offset, w->received, w->limit, w->data};
+}
+
 static void send_segment(void *sim, const struct segment *g) {
     struct sim *s = sim;
-    struct message m = {.kind = WIRE_SEGMENT, .from = id_at(g->from.address), .to = id_at(g->to.address)};
+    struct message m = message_of_segment(g);
     struct buffer frame = {0};
-    m.as.segment = (struct wire_segment){g->connection, g->offset,  g->received, g->limit,
-                                         g->from.port,  g->to.port, g->type,     g->data};
     if (m.from > QRT_CLIENT) return sim_rpc_post(s, &m);
     struct host *h = &s->nodes[m.from].host;
     struct effect e = {.peer = m.to, .size = (uint32_t)wire_append(&m, &frame)};
@@ -105,20 +135,19 @@ bool sim_servers_deliver(struct sim *s, const struct queued_event *at) {
         sim_drop(s, at->from, at->to, QRT_DROP_LOSS, wire_id(frame.data));
         return true;
     }
-    if (!wire_decode_unsealed(frame, &m) || m.kind != WIRE_SEGMENT) return false;
+    if (!wire_decode_unsealed(frame, &m) || (m.kind != WIRE_SEGMENT && m.kind != WIRE_DATAGRAM)) return false;
     uint8_t why = why_dropped(s, at);
     if (why) {
         sim_drop(s, at->from, at->to, why, m.id);
         return true;
     }
-    const struct wire_segment *w = &m.as.segment;
-    struct endpoint from = {address_of(m.from), w->from_port}, to = {address_of(m.to), w->to_port};
+    struct segment segment = segment_of_message(&m);
     struct computer *c = *place_of(s, m.to);
     s->counts.delivered++;
     trace_emit(&s->trace,
                &(qrt_event){s->now, m.to, 0, QRT_KIND_RECEIVE, m.kind, m.from, 0, 0, m.id, wire_checksum(frame.data)});
     tcp_advance(c->tcp, s->now);
-    tcp_receive(c->tcp, &(struct segment){w->type, from, to, w->connection, w->offset, w->received, w->limit, w->data});
+    tcp_receive(c->tcp, &segment);
     transmit(s, c);
     return true;
 }

@@ -82,10 +82,18 @@ static bool unplug(struct bridge *b) {
     return was;
 }
 
-static bool give_tokens(struct tcp *tcp, struct bridge *b) {
-    size_t before = b->tokens, waiting = tcp_acceptable(tcp, b->socket);
+static bool give_tokens(struct bridge *b, size_t waiting) {
+    size_t before = b->tokens;
     while (b->tokens < waiting && send(b->far, "", 1, AT_ONCE) > 0) b->tokens++;
     return b->tokens > before;
+}
+
+static size_t udp_tokens(const struct tcp_socket *s) {
+    return s->datagrams + (s->error != 0);
+}
+
+void bridge_match_tokens(struct bridge *b, int near) {
+    while (b->tokens > udp_tokens(b->socket) && recv(near, &(char){0}, 1, AT_ONCE) > 0) b->tokens--;
 }
 
 /* ---- bytes ---- */
@@ -142,6 +150,7 @@ static void fail(struct tracer *p, struct bridge *b) {
 int bridge_take_error(struct bridge *b, int near) {
     int error = b->socket->error;
     b->socket->error = 0;
+    if (b->socket->udp) bridge_match_tokens(b, near);
     getsockopt(near, SOL_SOCKET, SO_ERROR, &(int){0}, &(socklen_t){sizeof(int)});
     return error;
 }
@@ -178,7 +187,8 @@ static bool from_program(struct tcp *tcp, struct bridge *b, short events) {
 static bool to_program(struct tracer *p, struct bridge *b) {
     struct tcp *tcp = p->sockets->tcp;
     enum socket_state state = b->socket->state;
-    if (state == SOCKET_LISTENING) return give_tokens(tcp, b);
+    if (state == SOCKET_LISTENING) return give_tokens(b, tcp_acceptable(tcp, b->socket));
+    if (b->socket->udp) return give_tokens(b, udp_tokens(b->socket));
     if (state < SOCKET_OPEN) return false;
     bool unplugged = (state == SOCKET_OPEN || b->blocks) && unplug(b), gave = give(tcp, b);
     if (!b->socket->error || b->blocks) return unplugged || gave;

@@ -23,16 +23,15 @@ uint32_t give_sized(const struct thread *t, uint64_t at, uint64_t size_at, const
     return size < room ? size : room;
 }
 
-/* Both use the second and the third argument. */
-static void give_address(const struct thread *t, struct endpoint e) {
+void address_give(const struct thread *t, uint64_t at, uint64_t size_at, struct endpoint e) {
     struct sockaddr_in a = {AF_INET, htons(e.port), {htonl(e.address)}};
-    if (argument(t, 1)) give_sized(t, argument(t, 1), argument(t, 2), &a, sizeof a);
+    if (at) give_sized(t, at, size_at, &a, sizeof a);
 }
 
-static int read_address(const struct thread *t, struct endpoint *e) {
+int address_read(const struct thread *t, uint64_t at, uint64_t size, struct endpoint *e) {
     struct sockaddr_in a;
-    if ((uint32_t)argument(t, 2) < sizeof a) return EINVAL;
-    if (!thread_read(t, argument(t, 1), &a, sizeof a)) return EFAULT;
+    if ((uint32_t)size < sizeof a) return EINVAL;
+    if (!thread_read(t, at, &a, sizeof a)) return EFAULT;
     *e = (struct endpoint){ntohl(a.sin_addr.s_addr), ntohs(a.sin_port)};
     return a.sin_family == AF_INET ? 0 : EAFNOSUPPORT;
 }
@@ -42,8 +41,9 @@ void on_socket_name(struct tracer *p, struct thread *t) {
     bool own = call_of(t) == SYS_getsockname;
     if (!b) return on_local_name(p, t);
     if (b->netlink) return on_netlink(p, t, b);
-    if (!own && b->socket->state != SOCKET_OPEN) return thread_answer(t, -ENOTCONN);
-    give_address(t, own ? b->socket->local : b->socket->remote);
+    const struct tcp_socket *s = b->socket;
+    if (!own && (s->udp ? !s->remote.port : s->state != SOCKET_OPEN)) return thread_answer(t, -ENOTCONN);
+    address_give(t, argument(t, 1), argument(t, 2), tcp_shown(s, own ? s->local : s->remote));
     thread_answer(t, 0);
 }
 
@@ -58,12 +58,14 @@ void on_uname(struct tracer *p, struct thread *t) {
 /* ---- new sockets ---- */
 
 static void refuse_family(struct tracer *p, struct thread *t, unsigned family) {
-    static const char *const names[64] = {
-        [AF_INET] = "UDP or raw", [AF_INET6] = "IPv6", [AF_NETLINK] = "such netlink", [AF_PACKET] = "packet"};
+    bool udp = p->features & FEATURE_NETWORK;
+    const char *const names[64] = {[AF_INET] = udp ? "raw" : "UDP or raw",
+                                   [AF_INET6] = "IPv6",
+                                   [AF_NETLINK] = "such netlink",
+                                   [AF_PACKET] = "packet"};
     char note[160];
-    text_format(note, sizeof note,
-                "quorate: there are no %s sockets (family %u), only TCP over IPv4 and Unix sockets\n",
-                family < 64 && names[family] ? names[family] : "such", family);
+    text_format(note, sizeof note, "quorate: there are no %s sockets (family %u), only %s over IPv4 and Unix sockets\n",
+                family < 64 && names[family] ? names[family] : "such", family, udp ? "TCP and UDP" : "TCP");
     if (!(p->sockets->refused >> family % 64 & 1)) pipes_note(p->pipes, note);
     if (family == AF_INET || family == AF_PACKET) tracer_meet(p, LIMIT_SOCKET_KIND, names[family]);
     p->sockets->refused |= UINT64_C(1) << family % 64;
@@ -80,11 +82,14 @@ static void open_netlink(struct tracer *p, struct thread *t) {
 void on_socket(struct tracer *p, struct thread *t) {
     unsigned family = (unsigned)argument(t, 0), type = (unsigned)(argument(t, 1) & ~SOCKET_FLAGS);
     int protocol = (int)argument(t, 2), number;
+    bool udp = type == SOCK_DGRAM && p->features & FEATURE_NETWORK;
     if (family == AF_UNIX) return;
     if (family == AF_NETLINK && protocol == NETLINK_ROUTE) return open_netlink(p, t);
-    if (family != AF_INET || type != SOCK_STREAM) return refuse_family(p, t, family);
-    if (protocol && protocol != IPPROTO_TCP) return thread_answer(t, -EPROTONOSUPPORT);
-    thread_answer(t, bridge_open(p, t, argument(t, 1), NULL, &number) ? number : -EMFILE);
+    if (family != AF_INET || (type != SOCK_STREAM && !udp)) return refuse_family(p, t, family);
+    if (protocol && protocol != (udp ? IPPROTO_UDP : IPPROTO_TCP)) return thread_answer(t, -EPROTONOSUPPORT);
+    struct bridge *b = bridge_open(p, t, SOCK_STREAM | (argument(t, 1) & SOCKET_FLAGS), NULL, &number);
+    if (b) b->socket->udp = udp;
+    thread_answer(t, b ? number : -EMFILE);
 }
 
 /* ---- listening ---- */
@@ -100,7 +105,7 @@ void on_bind(struct tracer *p, struct thread *t) {
     struct bridge *b = current_bridge(p, t, &(int){0});
     if (!b) return on_local_address(p, t);
     if (b->netlink) return on_netlink(p, t, b);
-    int error = read_address(t, &local);
+    int error = address_read(t, argument(t, 1), argument(t, 2), &local);
     if (!error && (error = tcp_bind(p->sockets->tcp, b->socket, local)) == EADDRINUSE) {
         char note[100];
         text_format(note, sizeof note, "quorate: the port %u is taken on this node; choose another one\n", local.port);
@@ -114,6 +119,7 @@ void on_listen(struct tracer *p, struct thread *t) {
     struct bridge *b = current_bridge(p, t, &near);
     if (!b) return;
     if (b->netlink) return on_netlink(p, t, b);
+    if (b->socket->udp) return on_udp(p, t, b, near);
     int error = tcp_listen(p->sockets->tcp, b->socket, (int)argument(t, 1));
     if (!error) bridge_plug(b, near);
     thread_answer(t, -error);
@@ -135,21 +141,25 @@ static int64_t end_accept(struct tracer *p, struct thread *t, int64_t peeked) {
     const struct bridge *accepted = bridge_open(p, t, SOCK_STREAM | flags, b->socket, &number);
     if (!accepted) return -EMFILE;
     b->tokens -= recv(near, &(char){0}, 1, MSG_DONTWAIT) > 0;
-    give_address(t, accepted->socket->remote);
+    address_give(t, argument(t, 1), argument(t, 2), tcp_shown(accepted->socket, accepted->socket->remote));
     inherit_timeout(near, file_of(t->process, t, number), SO_RCVTIMEO);
     inherit_timeout(near, file_of(t->process, t, number), SO_SNDTIMEO);
     bridges_move(p); /* data may be there already */
     return number;
 }
 
-/* The call waits as on any socket, and then goes ahead as a look at the listener's token. */
+void socket_await_token(struct thread *t, ending_fn *ending) {
+    uint64_t flags = MSG_PEEK | (socket_call_has(t, MSG_DONTWAIT) ? MSG_DONTWAIT : 0);
+    ahead_call(t, SYS_recvfrom);
+    for (int i = 1; i < 6; i++) ahead_argument(t, i, i == 3 ? flags : 0);
+    ahead_then(t, ending);
+}
+
 void on_socket_accept(struct tracer *p, struct thread *t) {
     const struct bridge *b = current_bridge(p, t, &(int){0});
     if (!b) return;
-    if (b->socket->state != SOCKET_LISTENING) return thread_answer(t, -EINVAL);
-    ahead_call(t, SYS_recvfrom);
-    for (int i = 1; i < 6; i++) ahead_argument(t, i, i == 3 ? MSG_PEEK : 0);
-    ahead_then(t, end_accept);
+    if (b->socket->state != SOCKET_LISTENING) return thread_answer(t, b->socket->udp ? -EOPNOTSUPP : -EINVAL);
+    socket_await_token(t, end_accept);
 }
 
 /* ---- connecting ---- */
@@ -181,8 +191,9 @@ void on_connect(struct tracer *p, struct thread *t) {
     struct bridge *b = current_bridge(p, t, &near);
     if (!b) return on_local_address(p, t);
     if (b->netlink) return on_netlink(p, t, b);
+    if (b->socket->udp) return on_udp(p, t, b, near);
     if (b->untold && b->socket->state != SOCKET_CONNECTING) return thread_answer(t, end_connect(p, t, 0));
-    int error = read_address(t, &remote);
+    int error = address_read(t, argument(t, 1), argument(t, 2), &remote);
     if (!error) error = tcp_connect(p->sockets->tcp, b->socket, remote);
     if (error && error != EALREADY) return thread_answer(t, -error);
     bridge_plug(b, near);
@@ -204,7 +215,9 @@ static int64_t end_shutdown(struct tracer *p, struct thread *t, int64_t result) 
 }
 
 void on_shutdown(struct tracer *p, struct thread *t) {
-    const struct bridge *b = bridge_of(p, t, &(int){0});
+    int near;
+    struct bridge *b = bridge_of(p, t, &near);
+    if (b && b->socket->udp) return on_udp(p, t, b, near);
     if (b && (b->socket->state == SOCKET_FRESH || b->socket->state == SOCKET_CLOSED)) thread_answer(t, -ENOTCONN);
     if (b && b->socket->state == SOCKET_OPEN) ahead_then(t, end_shutdown);
     if (b && b->socket->state == SOCKET_LISTENING && (int)argument(t, 1) == SHUT_RD) ahead_argument(t, 1, SHUT_RDWR);
@@ -219,19 +232,20 @@ static int64_t end_failed_read(struct tracer *p, struct thread *t, int64_t resul
     return b->socket->error == EPIPE ? 0 : -bridge_take_error(b, near);
 }
 
-static bool has_flag(const struct thread *t, unsigned flag) {
+bool socket_call_has(const struct thread *t, unsigned flag) {
     if (call_of(t) == SYS_recvmsg || call_of(t) == SYS_sendmsg) return argument(t, 2) & flag;
+    if (call_of(t) == SYS_recvmmsg || call_of(t) == SYS_sendmmsg) return argument(t, 3) & flag;
     return (call_of(t) == SYS_recvfrom || call_of(t) == SYS_sendto) && argument(t, 3) & flag;
 }
 
 static void before_read(struct thread *t, const struct bridge *b) {
-    if (has_flag(t, MSG_ERRQUEUE)) return thread_answer(t, -EAGAIN);
+    if (socket_call_has(t, MSG_ERRQUEUE)) return thread_answer(t, -EAGAIN);
     if (b->socket->state < SOCKET_CONNECTING) thread_answer(t, -ENOTCONN);
     if (b->socket->error) ahead_then(t, end_failed_read);
 }
 
 static void before_write(struct tracer *p, struct thread *t, struct bridge *b, int near) {
-    if (has_flag(t, MSG_FASTOPEN)) return thread_answer(t, -EOPNOTSUPP); /* as where it is switched off */
+    if (socket_call_has(t, MSG_FASTOPEN)) return thread_answer(t, -EOPNOTSUPP); /* as where it is switched off */
     /* A Unix socket is full after a few hundred writes, however small. */
     if (b->far >= 0 && !poll(&(struct pollfd){near, POLLOUT, 0}, 1, 0)) bridges_move(p);
     if (call_of(t) == SYS_sendto && argument(t, 4)) ahead_argument(t, 4, 0); /* TCP ignores the address */
@@ -249,6 +263,7 @@ void on_socket_data(struct tracer *p, struct thread *t) {
     if (!b && addresses) on_local_address(p, t);
     if (!b) return;
     if (b->netlink) return on_netlink(p, t, b);
+    if (b->socket->udp) return on_udp(p, t, b, near);
     if (call == SYS_read || call == SYS_readv || call == SYS_recvfrom || call == SYS_recvmsg) before_read(t, b);
     if (call == SYS_write || call == SYS_writev || call == SYS_sendfile || addresses) before_write(p, t, b, near);
 }

@@ -6,15 +6,11 @@
 #include <errno.h>
 #include <linux/rtnetlink.h>
 #include <net/if.h>
-#include <net/if_arp.h>
 #include <netinet/in.h>
 #include <stddef.h>
 #include <sys/syscall.h>
 
 #define PORT 1 /* of each netlink socket; the kernel has 0 */
-
-enum { LOOPBACK = 1, ETHERNET = 2 }; /* the indexes of the interfaces */
-static const char *const NAMES[] = {[LOOPBACK] = "lo", [ETHERNET] = "eth0"};
 
 /* ---- answers ---- */
 
@@ -24,27 +20,22 @@ static void add_attribute(struct buffer *body, uint16_t type, const void *value,
     buffer_append(body, &(uint32_t){0}, RTA_ALIGN(size) - size);
 }
 
-static void describe_link(struct buffer *body, unsigned index, uint32_t own) {
-    bool loops = index == LOOPBACK;
-    struct ifinfomsg link = {.ifi_type = loops ? ARPHRD_LOOPBACK : ARPHRD_ETHER,
-                             .ifi_index = (int)index,
-                             .ifi_flags = IFF_UP | IFF_RUNNING | (loops ? IFF_LOOPBACK : 0)};
-    uint8_t hardware[6] = {loops ? 0 : 2}; /* 2: locally administered */
-    if (!loops) memcpy(hardware + 2, &(uint32_t){htonl(own)}, sizeof own);
+static void describe_link(struct buffer *body, struct interface one) {
+    struct ifinfomsg link = {.ifi_type = one.type, .ifi_index = one.index, .ifi_flags = one.flags};
     buffer_append(body, &link, sizeof link);
-    add_attribute(body, IFLA_IFNAME, NAMES[index], strlen(NAMES[index]) + 1);
-    add_attribute(body, IFLA_ADDRESS, hardware, sizeof hardware);
-    add_attribute(body, IFLA_MTU, &(uint32_t){loops ? 65536 : 1500}, sizeof(uint32_t));
+    add_attribute(body, IFLA_IFNAME, one.name, strlen(one.name) + 1);
+    add_attribute(body, IFLA_ADDRESS, one.hardware, sizeof one.hardware);
+    add_attribute(body, IFLA_MTU, &one.mtu, sizeof one.mtu);
 }
 
-static void describe_address(struct buffer *body, unsigned index, uint32_t own) {
-    bool loops = index == LOOPBACK;
-    struct ifaddrmsg head = {AF_INET, 8, IFA_F_PERMANENT, loops ? RT_SCOPE_HOST : RT_SCOPE_UNIVERSE, index};
-    uint32_t address = htonl(loops ? TCP_LOOPBACK : own);
+static void describe_address(struct buffer *body, struct interface one) {
+    uint8_t scope = one.flags & IFF_LOOPBACK ? RT_SCOPE_HOST : RT_SCOPE_UNIVERSE;
+    struct ifaddrmsg head = {AF_INET, INTERFACE_PREFIX, IFA_F_PERMANENT, scope, (uint32_t)one.index};
+    uint32_t address = htonl(one.address);
     buffer_append(body, &head, sizeof head);
     add_attribute(body, IFA_ADDRESS, &address, sizeof address);
     add_attribute(body, IFA_LOCAL, &address, sizeof address);
-    add_attribute(body, IFA_LABEL, NAMES[index], strlen(NAMES[index]) + 1);
+    add_attribute(body, IFA_LABEL, one.name, strlen(one.name) + 1);
 }
 
 static void reply(const struct bridge *b, uint32_t sequence, uint16_t type, void *body, size_t size) {
@@ -60,9 +51,9 @@ static int64_t answer(struct tracer *p, const struct thread *t, const struct bri
     thread_read(t, at + sizeof request, &family, sizeof family);
     bool links = request.nlmsg_type == RTM_GETLINK, any = links || family == AF_UNSPEC || family == AF_INET;
     if (!(request.nlmsg_flags & NLM_F_DUMP) || (!links && request.nlmsg_type != RTM_GETADDR)) return -EOPNOTSUPP;
-    for (unsigned index = LOOPBACK; any && index <= ETHERNET; index++) {
+    for (int index = 1; any && index <= INTERFACES; index++) {
         struct buffer body = {0};
-        (links ? describe_link : describe_address)(&body, index, tcp_address(p->sockets->tcp));
+        (links ? describe_link : describe_address)(&body, interface_at(p, index));
         reply(b, request.nlmsg_seq, links ? RTM_NEWLINK : RTM_NEWADDR, body.data, body.size);
         buffer_free(&body);
     }
@@ -113,6 +104,7 @@ void on_netlink(struct tracer *p, struct thread *t, const struct bridge *b) {
     case SYS_sendmsg: return thread_answer(t, answer_message(p, t, b));
     case SYS_recvfrom:
     case SYS_recvmsg: return before_receive(t);
+    case SYS_recvmmsg:
     case SYS_read:
     case SYS_readv: return;
     default: return thread_answer(t, -EOPNOTSUPP);

@@ -1,4 +1,4 @@
-/* The options of a TCP socket. Those of the level SOL_SOCKET that are not named here, such as timeouts, stay with the
+/* The options of a TCP or UDP socket. Those of the level SOL_SOCKET that are not named here, such as timeouts, stay with the
  * kernel's socket. Other options tune what we do not simulate: they are accepted, and read as 0. */
 #include "guest/ptrace/sockets/sockets.h"
 
@@ -50,6 +50,10 @@ static bool is_tuning(const struct thread *t) {
     return (level == IPPROTO_TCP || level == IPPROTO_IP) && !is_named(t, IPPROTO_TCP, TCP_ULP); /* TLS in the kernel */
 }
 
+static bool is_only_for_tcp(const struct thread *t, const struct bridge *b) {
+    return b->socket->udp && (int)argument(t, 1) == IPPROTO_TCP;
+}
+
 static int keep(const struct thread *t, const struct kept_option *o, struct socket_options *options) {
     int value[2];
     if ((uint32_t)argument(t, 4) < o->size) return EINVAL;
@@ -63,6 +67,7 @@ static int keep(const struct thread *t, const struct kept_option *o, struct sock
 void on_set_option(struct tracer *p, struct thread *t) {
     struct bridge *b = bridge_of(p, t, &(int){0});
     const struct kept_option *o = kept_option(t);
+    if (b && is_only_for_tcp(t, b)) return thread_answer(t, -ENOPROTOOPT);
     if (b && o)
         thread_answer(t, -keep(t, o, &b->socket->options));
     else if (b && (int)argument(t, 1) != SOL_SOCKET)
@@ -91,10 +96,12 @@ void on_get_option(struct tracer *p, struct thread *t) {
     struct bridge *b = bridge_of(p, t, &near);
     const struct kept_option *o = kept_option(t);
     if (!b) return;
+    if (is_only_for_tcp(t, b)) return thread_answer(t, -EOPNOTSUPP);
     if (o) return give_option(t, (const char *)&b->socket->options + o->offset, o->size);
     if (is_named(t, SOL_SOCKET, SO_ERROR)) return give_number(t, bridge_take_error(b, near));
     if (is_named(t, SOL_SOCKET, SO_DOMAIN)) return give_number(t, AF_INET);
-    if (is_named(t, SOL_SOCKET, SO_PROTOCOL)) return give_number(t, IPPROTO_TCP);
+    if (is_named(t, SOL_SOCKET, SO_PROTOCOL)) return give_number(t, b->socket->udp ? IPPROTO_UDP : IPPROTO_TCP);
+    if (is_named(t, SOL_SOCKET, SO_TYPE) && b->socket->udp) return give_number(t, SOCK_DGRAM);
     if (is_named(t, SOL_SOCKET, SO_ACCEPTCONN)) return give_number(t, b->socket->state == SOCKET_LISTENING);
     if (is_named(t, IPPROTO_TCP, TCP_MAXSEG)) return give_number(t, ETHERNET_SEGMENT);
     if (is_named(t, IPPROTO_TCP, TCP_INFO)) return give_info(t, b->socket);

@@ -6,7 +6,10 @@
  *   bridge.c       moves the bytes, and makes the near end as ready as the TCP socket is
  *   connections.c  the calls that make sockets and connections, or that report their addresses and errors
  *   options.c      setsockopt and getsockopt
- *   netlink.c      the list of interfaces
+ *   datagrams.c    the calls on a UDP socket
+ *   interfaces.c   the node's interfaces, and ioctl's questions about them
+ *   netlink.c      their list
+ *   tables.c       /proc/net
  *   local.c        Unix sockets, whose names belong to the node
  *
  * Invariant: the kernel makes only Unix sockets for the program, and gets no address that the program has chosen. */
@@ -22,11 +25,11 @@ struct bridge {
     uint64_t inode; /* of the near end */
     int far;        /* -1: closed; the program may still have the near end */
     struct tcp_socket *socket;
-    size_t plug;             /* bytes of ours that keep the near end from being writable */
-    size_t tokens;           /* bytes of ours that make a listener readable: one for each connection that waits */
-    bool netlink;            /* the program takes it for a netlink socket */
-    bool blocks;             /* a blocking connect is under way; if it fails, the socket can be used again */
-    bool untold;             /* no call of connect has reported its outcome yet */
+    size_t plug;   /* bytes of ours that keep the near end from being writable */
+    size_t tokens; /* bytes of ours that make it readable: one for each connection, datagram or refusal that waits */
+    bool netlink;  /* the program takes it for a netlink socket */
+    bool blocks;   /* a blocking connect is under way; if it fails, the socket can be used again */
+    bool untold;   /* no call of connect has reported its outcome yet */
     bool took_all, gave_all; /* the end of the program's stream, and of its peer's, was passed on */
 };
 
@@ -50,6 +53,7 @@ struct bridge *bridge_open(struct tracer *p, struct thread *t, uint64_t type, st
 /* The bridge of the call's first argument, with our copy of its near end; or NULL. */
 struct bridge *bridge_of(struct tracer *p, const struct thread *t, int *near);
 void bridge_plug(struct bridge *b, int near);
+void bridge_match_tokens(struct bridge *b, int near); /* after a UDP socket has given something away */
 int bridge_take_error(struct bridge *b, int near);
 
 /* connections.c */
@@ -64,10 +68,37 @@ void on_socket_data(struct tracer *p, struct thread *t); /* also for a thread th
 void on_uname(struct tracer *p, struct thread *t);
 /* Writes a value as far as the program has room, which it has given at `size_at`. Returns how much that is. */
 uint32_t give_sized(const struct thread *t, uint64_t at, uint64_t size_at, const void *value, uint32_t size);
+void address_give(const struct thread *t, uint64_t at, uint64_t size_at, struct endpoint e); /* at 0: it wants none */
+int address_read(const struct thread *t, uint64_t at, uint64_t size, struct endpoint *e);    /* 0 or an errno */
+bool socket_call_has(const struct thread *t, unsigned flag);                                 /* such as MSG_PEEK */
+/* The call waits as on any socket, and then goes ahead as a look at a token. The ending does its work. */
+void socket_await_token(struct thread *t, ending_fn *ending);
+
+/* datagrams.c */
+void on_udp(struct tracer *p, struct thread *t, struct bridge *b, int near);
+void on_unread_size(struct tracer *p, struct thread *t); /* FIONREAD */
 
 /* options.c */
 void on_set_option(struct tracer *p, struct thread *t);
 void on_get_option(struct tracer *p, struct thread *t);
+
+/* interfaces.c */
+#define INTERFACES 2              /* their indexes count from 1 */
+#define INTERFACE_PREFIX 8        /* bits of the netmask */
+#define INTERFACE_REQUESTS 0x8900 /* of ioctl, with any last byte */
+struct interface {
+    int index;
+    const char *name;
+    uint16_t type, flags;
+    int mtu;
+    uint32_t address;
+    uint8_t hardware[6];
+};
+struct interface interface_at(const struct tracer *p, int index);
+void on_interface_request(struct tracer *p, struct thread *t);
+
+/* tables.c */
+void tables_print(struct tracer *p, const char *name, struct buffer *out); /* most files are empty */
 
 /* netlink.c */
 void on_netlink(struct tracer *p, struct thread *t, const struct bridge *b);
