@@ -123,7 +123,7 @@ local Cluster = {}
 ---@field reply_timeout? quorate.Seconds
 ---@field arrangement? "ascending"|"descending"|"shuffled"
 ---@field shuffle? integer
----@field workload? "none"|"echo"|"unique-ids"|"broadcast"|"g-set"|"g-counter"|"pn-counter"|"lin-kv"|"txn-list-append"|"txn-rw-register"|"kafka"|"model"
+---@field workload? "none"|"echo"|"unique-ids"|"broadcast"|"g-set"|"g-counter"|"pn-counter"|"lin-kv"|"txn-list-append"|"txn-rw-register"|"kafka"|"model"|"test"
 ---@field time_limit? quorate.Seconds
 ---@field rate? number
 ---@field concurrency? string

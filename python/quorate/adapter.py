@@ -10,8 +10,8 @@
 >>> serve(Client)
 
 A method has the name of a request, and takes its fields. `read` of a key returns None if the key is missing.
-``cas(key, old, new)`` returns whether it has written. After an exception or a timeout the outcome is
-unknown, and the next request gets a new object, with a new connection.
+``cas(key, old, new)`` returns whether it has written; leave it out if the store has none. After an exception
+or a timeout the outcome is unknown, and the next request gets a new object, with a new connection.
 """
 
 from __future__ import annotations
@@ -28,7 +28,7 @@ from typing import Any, NamedTuple
 __all__ = ["Node", "NothingHappened", "serve"]
 
 # Codes of errors: after the first two, the request may have had its effect.
-_TIMEOUT, _CRASH, _UNAVAILABLE, _NO_KEY, _PRECONDITION = 0, 13, 11, 20, 22
+_TIMEOUT, _CRASH, _UNSUPPORTED, _UNAVAILABLE, _NO_KEY, _PRECONDITION = 0, 13, 10, 11, 20, 22
 _RENAMED = {"from": "old", "to": "new"}
 
 
@@ -92,6 +92,8 @@ def _reply(kind: str, field: str | None, arguments: dict[str, Any], result: obje
     if isinstance(result, Awaitable | Generator):
         warnings.simplefilter("ignore")  # "never awaited" would be the last line of the log
         sys.exit(f"{kind} has returned before its work was done: use a plain def that waits for the answer")
+    if result is NotImplemented:
+        return _error(_UNSUPPORTED, f"the client has no {kind}")
     if kind == "cas" and result not in (True, False):
         sys.exit(f"cas has returned {result!r}: return True if it has written, and False if not")
     if kind == "cas" and not result:
@@ -122,6 +124,8 @@ class _Session:
     def call(self, kind: str, arguments: dict[str, Any]) -> object:
         if self.client is None:
             self.client = self.connect()
+        if kind == "cas" and not hasattr(self.client, kind):
+            return NotImplemented  # the only request that a workload can omit
         if not hasattr(self.client, kind):
             sys.exit(f"this workload needs the method {kind}({', '.join(arguments)}): add it to the client")
         return getattr(self.client, kind)(**arguments)

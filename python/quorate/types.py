@@ -316,7 +316,7 @@ class ClusterOptions(_Common, total=False):
     transport: Literal["inproc", "ipc", "tcp"]
     capture: str | PathLike[str]
     faults: int
-    workload: Literal["none", "echo", "unique-ids", "broadcast", "g-set", "g-counter", "pn-counter", "lin-kv", "txn-list-append", "txn-rw-register", "kafka", "model"]
+    workload: Literal["none", "echo", "unique-ids", "broadcast", "g-set", "g-counter", "pn-counter", "lin-kv", "txn-list-append", "txn-rw-register", "kafka", "model", "test"]
 
 
 class CompareOptions(_Common, total=False):
@@ -339,7 +339,7 @@ class PlayOptions(_Common, total=False):
     repair: str
     capture: str | PathLike[str]
     faults: int
-    workload: Literal["none", "echo", "unique-ids", "broadcast", "g-set", "g-counter", "pn-counter", "lin-kv", "txn-list-append", "txn-rw-register", "kafka", "model"]
+    workload: Literal["none", "echo", "unique-ids", "broadcast", "g-set", "g-counter", "pn-counter", "lin-kv", "txn-list-append", "txn-rw-register", "kafka", "model", "test"]
 
 
 class SoakOptions(_Common, total=False):
@@ -348,7 +348,7 @@ class SoakOptions(_Common, total=False):
     runtime: Literal["sim", "live"]
     machine: str | Callable[..., Any]
     repair: str
-    workload: Literal["none", "echo", "unique-ids", "broadcast", "g-set", "g-counter", "pn-counter", "lin-kv", "txn-list-append", "txn-rw-register", "kafka", "model"]
+    workload: Literal["none", "echo", "unique-ids", "broadcast", "g-set", "g-counter", "pn-counter", "lin-kv", "txn-list-append", "txn-rw-register", "kafka", "model", "test"]
 
 
 class ExploreOptions(TypedDict, total=False):
@@ -414,7 +414,7 @@ class ExploreOptions(TypedDict, total=False):
     reply_timeout: Seconds
     arrangement: Literal["ascending", "descending", "shuffled"]
     shuffle: int
-    workload: Literal["none", "echo", "unique-ids", "broadcast", "g-set", "g-counter", "pn-counter", "lin-kv", "txn-list-append", "txn-rw-register", "kafka", "model"]
+    workload: Literal["none", "echo", "unique-ids", "broadcast", "g-set", "g-counter", "pn-counter", "lin-kv", "txn-list-append", "txn-rw-register", "kafka", "model", "test"]
     time_limit: Seconds
     rate: float
     concurrency: str

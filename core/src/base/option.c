@@ -391,6 +391,8 @@ bool option_at_default(const struct option_spec *s, const void *options) {
  * mixture. */
 static bool is_met(const struct option_spec *s, const void *options, const char *values) {
     struct buffer now = {0};
+    if (!*values && s->type == OPTION_CHOICE && !choice_index(s->choices, "none")) /* its default may be another */
+        return !is_met(s, options, "none");
     if (!*values) return !option_at_default(s, options);
     option_print(s, options, &now);
     const char *text = buffer_text(&now);

@@ -6,6 +6,7 @@
 #include "base/text.h"
 #include "fault/faults.h"
 #include "fault/verbs.h"
+#include "guest/server/server.h"
 #include "protocol/rpc.h"
 #include "record/trace/message_names.h"
 
@@ -43,7 +44,12 @@ static enum fault_miss proof_of_moment(const struct protocol *p, const char *mom
     return lacks_message(p, moment) ? MISS_NO_SUCH_MESSAGE : lacks_moment(p, moment) ? MISS_NO_SUCH_MOMENT : MISS_NONE;
 }
 
+bool protocol_asks_for_leader(const struct protocol *p) {
+    return protocol_server(p) && protocol_server(p)->leader;
+}
+
 bool protocol_never_leads(const struct protocol *p) {
+    if (protocol_asks_for_leader(p)) return false;
     return lacks_roles(p) && !(p->pictures && p->pictures->ballots); /* a proposer leads during its ballot */
 }
 
@@ -108,6 +114,8 @@ void say_proof(const struct protocol *p, enum fault_miss proof, struct buffer *o
         buffer_printf(out, "%s never has that moment; use one such as send or persist", who);
     if (proof == MISS_NO_SUCH_ROLE)
         buffer_printf(out, "%s has no leader%s; give a node's number", who, p->user ? " that Quorate can see" : "");
+    if (proof == MISS_NO_SUCH_ROLE && protocol_server(p))
+        buffer_printf(out, ", or add the command 'leader' to its description");
     if (proof == MISS_NO_DISK) buffer_printf(out, "with disk=memory, a node has no disk");
     if (proof == MISS_NO_SUCH_CLIENT)
         buffer_printf(out, "the workload has no such client; concurrency sets their number");

@@ -162,6 +162,8 @@ static void become_server(struct defined *d, json_t *value) {
     d->protocol.summary = "a server that talks TCP";
     d->protocol.step = server_step;
     d->protocol.fits = server_fits;
+    for (struct option_spec *s = d->options; d->server.test && s->name; s++)
+        if (!strcmp(s->name, "workload")) s->standard = rpc_workload_name(RPC_TEST);
 }
 
 static struct defined *define(json_t *value, const char *text, const char *file) {

@@ -54,7 +54,8 @@ static struct node_disk *make(const struct runtime_config *c, uint16_t node) {
     return d;
 }
 
-static const struct disk_means means = {make, node_disk_crash, node_disk_fill, node_disk_free, node_disk_syncing};
+static const struct disk_means means = {make,           node_disk_crash,   node_disk_fill,
+                                        node_disk_free, node_disk_syncing, node_disk_sync};
 const struct disk_means *const program_disks = &means;
 
 /* ---- the verdict ---- */

@@ -7,6 +7,7 @@
 #include "base/unicode.h"
 #include "check/histories/judge.h"
 #include "client/rpc/clients.h"
+#include "cluster/bind.h"
 #include "cluster/json/check.h"
 #include "cluster/json/values.h"
 #include "cluster/json/workloads.h"
@@ -19,6 +20,22 @@
 #define KINDS_MAX 64 /* of operations that are told apart */
 #define KIND_TRIES 5 /* after which a kind of operation must have been answered */
 
+/* server: NULL for other protocols. */
+static qrt_status check_clients(const struct server *server, const struct rpc_options *o, struct error *e) {
+    if (o->workload == RPC_TEST && !(server && server->test))
+        return error_set(e, QRT_EINVAL, "the workload test needs a server whose description has the command 'test'");
+    if (o->workload == RPC_TEST || !server || server->client) return QRT_OK;
+    return error_set(e, QRT_EINVAL, "this server has no 'client', which a workload needs: add one to its description%s",
+                     server->test ? ", or leave out the workload to run its 'test'" : "");
+}
+
+static qrt_status check_leader(const struct protocol *p, const struct rpc_options *o, struct error *e) {
+    if (!nemesis_needs_leader(o) || !protocol_never_leads(p)) return QRT_OK;
+    return error_set(e, QRT_EINVAL, "this nemesis needs the leader, which Quorate cannot see: %s",
+                     protocol_server(p) ? "add the command 'leader' to the server's description"
+                                        : "use faults without a role, such as kill");
+}
+
 qrt_status rpc_check_options(const struct cluster *c, struct error *e) {
     const struct rpc_options *o = cluster_workload(c);
     const char *levels = o->consistency_models;
@@ -28,9 +45,7 @@ qrt_status rpc_check_options(const struct cluster *c, struct error *e) {
     if (o->workload == RPC_MODEL && !c->config.protocol->user->requests)
         return error_set(e, QRT_EINVAL, "workload=model needs a class that declares a model; %s has none",
                          c->config.protocol->name);
-    if (protocol_server(c->config.protocol) && !protocol_server(c->config.protocol)->client)
-        return error_set(e, QRT_EINVAL,
-                         "this server has no 'client', which a workload needs: add one to its description");
+    if (check_clients(protocol_server(c->config.protocol), o, e)) return e->status;
     if (o->latency && c->config.network)
         return error_set(e, QRT_EINVAL, "latency= and network= both set the delays: leave out one of them");
     for (char word[RPC_LIST_MAX]; rpc_word(&levels, word);)
@@ -39,7 +54,7 @@ qrt_status rpc_check_options(const struct cluster *c, struct error *e) {
     qrt_status s = rpc_numbers(o, (uint16_t)c->config.options.nodes, &numbers, e);
     if (!s) s = nemesis_plan(&plan, o, (uint16_t)c->config.options.nodes, 1, e);
     plan_free(&plan);
-    return s;
+    return s ? s : check_leader(c->config.protocol, o, e);
 }
 
 void rpc_warning(const struct protocol *p, const struct rpc_options *o, uint16_t nodes) {
@@ -52,6 +67,7 @@ void rpc_warning(const struct protocol *p, const struct rpc_options *o, uint16_t
 
 const char *rpc_property(const struct rpc_options *o) {
     const char *model = workload_row(o->workload)->model;
+    if (o->workload == RPC_TEST) return "test";
     return !model || linear_model_find(model) ? "linearizability" : model;
 }
 
@@ -144,6 +160,7 @@ static void judge_requests(struct cluster *c, const struct rpc_summary *s, doubl
                                   .of_cluster = true};
     if (!model) return judge_by_model(c, s, seconds, v);
     struct property *p = judge_history(cluster_history(c), &choice, v);
+    if (s->omits_cas) v->note = "the client has no cas, so only reads and writes were tested";
     if (s->done && s->unread && p->verdict == VERDICT_OK) {
         char *why = mem_format("after the faults no node answered a read of key %lld, so its value may be lost: "
                                "read the logs, or raise recovery. The last error: %s",
@@ -192,12 +209,12 @@ struct kind {
     bool reads;
 };
 
-static size_t count_kinds(const struct history *h, struct kind kinds[KINDS_MAX], struct kind *all) {
+static size_t count_kinds(const struct history *h, bool omits_cas, struct kind kinds[KINDS_MAX], struct kind *all) {
     size_t count = 0;
     for (const struct history_operation *op = h->operations; op && op < h->operations + h->count; op++) {
         struct bytes name = op->function == HISTORY_CALL ? op->key : bytes_text(history_function_name(op->function));
         size_t i = 0;
-        if (op->outcome == HISTORY_PENDING) continue;
+        if (op->outcome == HISTORY_PENDING || (omits_cas && op->function == HISTORY_CAS)) continue;
         all->ended++;
         all->answered += is_answered(op);
         all->ok += op->outcome == HISTORY_OK;
@@ -216,7 +233,7 @@ static size_t count_kinds(const struct history *h, struct kind kinds[KINDS_MAX],
 static void judge_availability(struct cluster *c, const struct rpc_summary *s, struct rpc_verdicts *v) {
     struct kind kinds[KINDS_MAX], all = {0};
     struct rpc_numbers numbers;
-    size_t count = count_kinds(cluster_history(c), kinds, &all), changes = 0;
+    size_t count = count_kinds(cluster_history(c), s->omits_cas, kinds, &all), changes = 0;
     all.answered -= s->commits - s->commits_ok; /* as in Maelstrom, a poll succeeds only with its commit */
     double share = all.ended ? (double)all.answered / (double)all.ended : 0;
     rpc_numbers(cluster_workload(c), (uint16_t)c->config.options.nodes, &numbers, &(struct error){0});
@@ -301,6 +318,28 @@ static void judge_progress(struct cluster *c, const struct rpc_summary *s, struc
         text_format(p->text, sizeof p->text, "no node answered a final request, %s", although);
 }
 
+static void judge_command(const char *name, const char *says, const struct rpc_command *command,
+                          struct rpc_verdicts *v) {
+    bool judged = command->state == COMMAND_PASSED || command->state == COMMAND_FAILED;
+    struct property *p = add(v, name, says, (struct evidence){judged, "command(s)"});
+    if (command->state == COMMAND_OPEN)
+        return property_set(p, VERDICT_UNKNOWN, "it has not ended yet: load() runs the workload to its end");
+    p->time = command->time;
+    if (command->state != COMMAND_PASSED) property_set(p, judged ? VERDICT_VIOLATED : VERDICT_UNKNOWN, command->text);
+}
+
+/* cut_short: a server has failed, which has ended the run. */
+static void judge_own_test(const struct server *server, const struct rpc_own_test *own, bool cut_short,
+                           struct rpc_verdicts *v) {
+    if (cut_short && own->test.state == COMMAND_OPEN) return;
+    judge_command("test", "your test passes while the faults happen", &own->test, v);
+    if (cut_short || own->test.state != COMMAND_PASSED) return;
+    if (server->check) judge_command("check", "your check passes after the faults have healed", &own->check, v);
+    if (own->early)
+        v->note =
+            "the test ended before the faults did: let it run for QUORATE_TIME_LIMIT_MS, or let the faults come sooner";
+}
+
 /* ---- figures ---- */
 
 /* The messages of the failure detector. They can be counted only if the trace has kept all events. */
@@ -366,7 +405,9 @@ json_t *rpc_judge(struct cluster *c, double seconds, struct verdicts *out, const
     if (program) json_object_set_new(v.figures, "faults", faults_value(c, failed));
     if (program) json_object_set_new(v.figures, "disks", program_disks_value(c));
     json_object_set_new(v.figures, "errors", errors_value(&s));
-    if (!failed) {
+    if (s.own) {
+        judge_own_test(protocol_server(c->config.protocol), s.own, failed, &v);
+    } else if (!failed) {
         judge_replies(&s, &v); /* first, because a malformed reply is the cause of what follows */
         judge_requests(c, &s, seconds, &v);
         judge_availability(c, &s, &v);

@@ -3,6 +3,7 @@
 
 #include <stdlib.h>
 #include <string.h>
+#include <time.h>
 
 #include "base/file.h"
 #include "base/hash.h"
@@ -37,10 +38,11 @@ static qrt_status read_ready(const struct reading *r, const char *name, json_t *
 static qrt_status read_date(const struct reading *r, const char *name, json_t *value, void *server) {
     struct server *s = server;
     char midnight[40];
+    if (!strcmp(text_of(value), "tomorrow")) return QRT_OK; /* until add_date replaces it */
     text_format(midnight, sizeof midnight, "%s 00:00", text_of(value));
     if (moment_read(bytes_text(midnight), &s->date) && s->date > 0) return QRT_OK;
     return refuse_value(r, json_is_string(value) ? QRT_EINVAL : QRT_ETYPE, name,
-                        "a day between 1970 and 2200, such as \"" DATE "\"", value);
+                        "a day between 1970 and 2200, such as \"" DATE "\", or \"tomorrow\"", value);
 }
 
 static qrt_status read_processes(const struct reading *r, const char *field, json_t *processes, void *server) {
@@ -68,10 +70,14 @@ static const struct option_spec recipe_fields[] = {
     {"arguments", OPTION_LIST, .help = "words for {arguments} in the command, or else for its end"},
     {"client", OPTION_DOCUMENT, AT(client), .help = "starts a client, which answers the workload's requests"},
     {"setup", OPTION_DOCUMENT, AT(setup), .help = "runs before a node's first start"},
+    {"init", OPTION_DOCUMENT, AT(init), .help = "runs once on the first node, when all nodes are ready"},
+    {"leader", OPTION_DOCUMENT, AT(leader), .help = "asks one node, and prints the leader's name or address"},
+    {"test", OPTION_DOCUMENT, AT(test), .help = "your own test, which runs in place of clients while the faults happen"},
+    {"check", OPTION_DOCUMENT, AT(check), .help = "runs after the test, when the faults have healed"},
     {"processes", OPTION_OBJECT, .read = read_processes, .help = "further commands of each node, by name"},
     {"ready", OPTION_ANY, .read = read_ready, .help = "the port that a ready node listens on, or a command that then succeeds (default: any port)"},
-    {"start_timeout", OPTION_DURATION, AT(start_timeout), 0.1, 3600, "60", .help = "the time that a node has to become ready"},
-    {"date", OPTION_ANY, .read = read_date, .help = "the day on which each run begins (default: " DATE ")"},
+    {"start_timeout", OPTION_DURATION, AT(start_timeout), 0.1, 3600, "60", .help = "the time that a node has to become ready, and that init, test and check have to end"},
+    {"date", OPTION_ANY, .read = read_date, .help = "the day on which each run begins, or tomorrow (default: " DATE ")"},
     {"peer", OPTION_DOCUMENT, AT(peer), .help = "one node in {peers} and {others} (default: {address})"},
     {"separator", OPTION_DOCUMENT, AT(separator), .help = "between those nodes (default: a comma)"},
     {"shared_localhost", OPTION_BOOL, AT(shared_localhost), 0, 0, "false", .help = "a port of localhost leads to the one node that listens on it"},
@@ -185,6 +191,17 @@ static qrt_status add_arguments(json_t *value, struct error *e) {
     return s;
 }
 
+/* The description keeps the day itself, so that a saved run repeats on any later day. */
+static void add_date(json_t *value) {
+    if (!has(value, "date")) put_text(value, "date", DATE);
+#ifdef __linux__
+    char day[sizeof DATE];
+    time_t tomorrow = time(NULL) + 24 * 3600;
+    strftime(day, sizeof day, "%Y-%m-%d", gmtime_r(&tomorrow, &(struct tm){0}));
+    if (!strcmp(text_at(value, "date"), "tomorrow")) put_text(value, "date", day);
+#endif
+}
+
 static void add_environment(json_t *value) {
     json_t *environment = command_environment(true);
     char *path = mem_format("%s:%s", text_at(value, "tools"), text_at(environment, "PATH"));
@@ -219,10 +236,14 @@ static qrt_status check_commands(json_t *value, struct error *e) {
     struct server_node any = {&s, "", 2, 1};
     struct buffer filled = {0};
     qrt_status status = read_fields(value, &s, e);
-    const char *commands[SERVER_PROCESSES_MAX + 3] = {s.setup, s.client, s.ready_command};
-    for (size_t i = 0; i < s.process_count; i++) commands[3 + i] = s.processes[i].command;
+    if (!status && s.check && !s.test)
+        return error_set(e, QRT_EINVAL, "this server has a 'check', but no 'test' for it to follow: add one");
+    enum { SINGLE = 7 };
+    const char *commands[SINGLE + SERVER_PROCESSES_MAX] = {s.setup,  s.client, s.ready_command, s.init,
+                                                           s.leader, s.test,   s.check};
+    for (size_t i = 0; i < s.process_count; i++) commands[SINGLE + i] = s.processes[i].command;
     json_object_set_new(value, "hashes", json_object());
-    for (size_t i = 0; !status && i < 3 + s.process_count; i++) {
+    for (size_t i = 0; !status && i < SINGLE + s.process_count; i++) {
         if (!commands[i]) continue;
         status = script_fill(&any, commands[i], &filled, e);
         add_hashes(value, commands[i]);
@@ -247,7 +268,7 @@ static qrt_status complete(json_t *given, bool saved, json_t *value, struct erro
     put_text(value, "folder", folder);
     free(folder);
     if (!has(value, "name")) put_text(value, "name", "server");
-    if (!has(value, "date")) put_text(value, "date", DATE);
+    add_date(value);
     if (!saved) add_environment(value);
     json_object_del(value, "file");
     json_object_del(value, "arguments");

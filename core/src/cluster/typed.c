@@ -246,6 +246,7 @@ static qrt_status read_field(struct cluster *c, const struct verb *verb, const s
     if (!c) return QRT_OK;
     if (f->type == FIELD_NODE) warn_of_state(c, verb, value);
     if (f->type == FIELD_GROUPS) warn_of_one_group(c, value);
+    if (protocol_asks_for_leader(c->config.protocol)) return QRT_OK;
     if (!knows_roles(f, value)) return names_nodes(f) ? resolve_roles(c, value, e) : QRT_OK;
     if (verb->code == FAULT_RESTART || verb->code == FAULT_RESUME) return QRT_OK;
     if (f->type == FIELD_NODE) resolve_unseen(c, value);

@@ -23,6 +23,7 @@
 #define NO_ITEM UINT32_MAX
 #define HITS_MAX 64                   /* aimed directives that one step sets off; further ones keep waiting */
 #define STEP_NS 100000                /* that a node's step takes where a hog leaves it half of the processor */
+#define WAITING (INT64_MAX - 1)       /* the time of a firing that waits for the leader */
 #define SEED_SALT 0x6661756c74732121u /* keeps our keyed draws apart from others of the same seed */
 
 /* What the keyed bits of one firing or verdict are used for. */
@@ -50,7 +51,8 @@ struct moment {
     uint32_t id, number, item;
     uint16_t node; /* that an end concerns alone, or that had an aimed directive's moment; 0: what the directive says */
     bool ends;
-    bool worst; /* the peak of a strain: the node is stopped, or that stop is undone */
+    bool worst;  /* the peak of a strain: the node is stopped, or that stop is undone */
+    bool waited; /* for the leader; it is counted already */
 };
 
 struct condition { /* an active condition */
@@ -107,7 +109,7 @@ struct faults {
     struct traps traps;
     struct fault_log log;
     int64_t now; /* of the latest moment; only for the log */
-    bool needs_roles;
+    bool needs_roles, waits_for_leaders;
     struct fault_roles roles;
     struct condition *cutting; /* within faults_refresh */
     uint32_t *cut_by;          /* by link, if it is cut: the record of the latest condition that cuts it. May be NULL */
@@ -633,10 +635,22 @@ static void count_firing(struct faults *f, const struct directive *d) {
     if (d->outcome) f->log.outcomes.all[d->outcome - 1].firings++;
 }
 
+static void wait_for_leader(struct faults *f, struct moment m) {
+    faults_note(f, &f->items[m.item].d, MISS_NO_LEADER); /* in case the plan ends first */
+    m.time = WAITING;
+    m.waited = true;
+    moment_push(f, m);
+}
+
 static bool begin(struct faults *f, const struct moment *m, struct fault_action *action) {
     const struct directive *d = &f->items[m->item].d;
-    count_firing(f, d);
-    schedule_repeat(f, m, d);
+    if (!m->waited) {
+        count_firing(f, d);
+        schedule_repeat(f, m, d);
+        if (f->waits_for_leaders && directive_needs_leader(d)) return wait_for_leader(f, *m), false;
+    } else if (d->timing == FAULT_DURING && m->time >= d->until) {
+        return false;
+    }
     if (directive_has_roles(d)) return fire_at_roles(f, *m, action);
     fire(f, m, action);
     return true;
@@ -680,21 +694,21 @@ bool faults_take(struct faults *f, int64_t now, struct fault_action *action) {
 }
 
 int64_t faults_next(const struct faults *f) {
-    return f->moment_count ? f->moments[0].time : INT64_MAX;
+    return f->moment_count && f->moments[0].time != WAITING ? f->moments[0].time : INT64_MAX;
 }
 
 bool faults_aim(const struct faults *f) {
     return aims_wait(f->aims) || f->traps.count;
 }
 
-/* Brings the ends of an item's firings forward. */
-static void end_firings(struct faults *f, uint32_t item, int64_t now) {
+/* Brings the ends of an item's firings forward; or with NO_ITEM, the firings that wait for the leader. */
+static void bring_forward(struct faults *f, uint32_t item, int64_t now) {
     size_t count = f->moment_count;
     f->moment_count = 0;
     memset(f->held, 0, (f->nodes + 1u) * sizeof *f->held);
     for (size_t i = 0; i < count; i++) {
         struct moment m = f->moments[i];
-        if (same_directive(f, m.item, item)) m.time = now;
+        if (item == NO_ITEM ? m.waited : !m.waited && same_directive(f, m.item, item)) m.time = now;
         moment_push(f, m);
         item_release(f, m.item);
     }
@@ -706,7 +720,7 @@ bool faults_see(struct faults *f, const struct step_done *step, int64_t now) {
     bool due = false;
     for (const struct aim_hit *h = hits; h < hits + count; h++) {
         if (h->number != AIM_OVER) {
-            end_firings(f, h->item, now);
+            bring_forward(f, h->item, now);
             moment_push(f, (struct moment){now, f->items[h->item].d.id, h->number, h->item, step->node, false});
             due = true;
         }
@@ -746,6 +760,20 @@ bool faults_need_roles(const struct faults *f) {
 
 void faults_set_roles(struct faults *f, struct fault_roles roles) {
     f->roles = roles;
+}
+
+void faults_wait_for_leaders(struct faults *f) {
+    f->waits_for_leaders = true;
+}
+
+bool faults_waiting(const struct faults *f) {
+    bool waiting = false;
+    for (size_t i = 0; f->waits_for_leaders && i < f->moment_count; i++) waiting |= f->moments[i].waited;
+    return waiting;
+}
+
+void faults_end_wait(struct faults *f, int64_t now) {
+    bring_forward(f, NO_ITEM, now);
 }
 
 void faults_share_counts(struct faults *f, _Atomic uint64_t *counters) {

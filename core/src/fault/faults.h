@@ -67,6 +67,11 @@ void faults_note(struct faults *f, const struct directive *d, enum fault_miss mi
 /* Whether a directive names roles. Then the runtime says which nodes have them, before each faults_take. */
 bool faults_need_roles(const struct faults *f);
 void faults_set_roles(struct faults *f, struct fault_roles roles);
+/* For a runtime that needs time to find the leader. From now on, a firing that needs the leader waits, while the rest of
+ * the plan goes on. faults_end_wait makes all these firings due, and their lengths count from then. */
+void faults_wait_for_leaders(struct faults *f);
+bool faults_waiting(const struct faults *f);
+void faults_end_wait(struct faults *f, int64_t now);
 /* From now on, also counts the messages of each record of the log in `counters`, of which there are FAULT_LOG_MAX. */
 void faults_share_counts(struct faults *f, _Atomic uint64_t *counters);
 /* Writes the nodes that a directive hits to `out`, in order, and returns how many. leader 0: there is no leader.

@@ -32,6 +32,10 @@ bool directive_has_roles(const struct directive *d) {
     return has_role(d, ID_OF_LEADER) || has_role(d, ID_OF_FOLLOWER);
 }
 
+bool directive_needs_leader(const struct directive *d) {
+    return d->target == FAULT_LEADER || d->target == FAULT_FOLLOWER || d->shape == FAULT_SOLO || directive_has_roles(d);
+}
+
 /* If groups name a node both by its id and by its role, the role decides. */
 static bool cast_role(struct directive *d, uint16_t role, uint16_t node) {
     if (!node) return !has_role(d, role);

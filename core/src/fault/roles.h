@@ -15,5 +15,6 @@ bool role_is_only_shown(const char *word);
 uint16_t role_id(const char *word);  /* 0: the word is NULL, or no role */
 const char *role_of_id(unsigned id); /* NULL: the id is no role */
 bool directive_has_roles(const struct directive *d);
+bool directive_needs_leader(const struct directive *d); /* it has roles, or its target or its shape is one */
 /* Replaces each role by its node. False: no node has one of them. */
 bool directive_cast(struct directive *d, struct fault_roles roles);

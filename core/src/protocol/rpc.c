@@ -52,7 +52,7 @@ static qrt_status count_clients(const struct rpc_options *o, uint16_t nodes, uin
     if ((*rest && strcmp(rest, "n")) || count < 1 || count > RPC_CLIENTS_MAX)
         return error_set(e, QRT_ERANGE, "concurrency is 1 to %d clients, as a number or for each node (2n), not '%s'",
                          RPC_CLIENTS_MAX, o->concurrency);
-    *clients = (uint16_t)count;
+    *clients = o->workload == RPC_TEST ? 1 : (uint16_t)count;
     return QRT_OK;
 }
 

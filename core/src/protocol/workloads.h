@@ -37,7 +37,9 @@
         .harmless = true}, \
        {"commit_offsets"}}, .converges = true) \
     /* the operations of protocol_user.requests, judged by the user's own model */ \
-    W(MODEL, "model", NULL, draw_own, {{0}})
+    W(MODEL, "model", NULL, draw_own, {{0}}) \
+    /* no requests: the commands `test` and `check` of a server */ \
+    W(TEST, "test", NULL, NULL, {{0}})
 /* clang-format on */
 
 #define RPC_WORKLOAD_NUMBER(id, ...) RPC_##id,

@@ -19,6 +19,7 @@ struct disk_means { /* the own disks of programs; guest/disk/disk.h describes th
     void (*fill)(struct node_disk *d, bool full);
     void (*free)(struct node_disk *d);
     uint64_t (*syncing)(const struct node_disk *d);
+    void (*sync)(struct node_disk *d);
 };
 
 struct life { /* the part of a node that outlives its incarnations */

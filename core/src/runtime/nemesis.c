@@ -3,6 +3,8 @@
 
 #include <string.h>
 
+#include "base/text.h"
+
 #define FIRINGS_MAX 5000 /* of one kind */
 #define POWER_SHARE 4    /* a power cut is this many times shorter than other faults: what counts is its moment */
 
@@ -10,6 +12,16 @@
 enum { PARTITION, KILL, PAUSE, LOSS, DUPLICATE, REORDER, SKEW, POWER, JUMP, KINDS, POWER_IN_SYNC = 9 };
 static const char *const names[KINDS] = {"partition", "kill", "pause", "loss", "duplicate",
                                          "reorder",   "skew", "power", "jump"};
+
+enum { AT_ANY, AT_LEADER, AT_FOLLOWER, AIMS };
+static const char *const aim_names[AIMS] = {"", "leader", "follower"};
+/* The kinds that can hit a node by its role. */
+static const char *const at_role[KINDS] = {
+    [PARTITION] = "\"isolate\"",
+    [KILL] = "\"crash\"",
+    [PAUSE] = "\"pause\"",
+    [POWER] = "\"crash\", \"disk\": \"unsynced\"",
+};
 
 /* A replicated system hides the loss of one disk, so most cuts hit all nodes. Without "node", an aimed cut hits the node
  * that has replied. */
@@ -49,55 +61,71 @@ static void print_fault(int kind, uint16_t nodes, struct random *r, struct buffe
     }
 }
 
-static void print_kind(int kind, const struct rpc_options *o, uint16_t nodes, uint64_t seed, struct buffer *out) {
-    struct random r = random_stream(seed, 100 + (uint64_t)kind, RANDOM_PLAN);
+static void print_kind(int kind, int aim, const struct rpc_options *o, uint16_t nodes, uint64_t seed,
+                       struct buffer *out) {
+    struct random r = random_stream(seed, (uint64_t)(100 + 100 * aim + kind), RANDOM_PLAN);
     int64_t mean = o->nemesis_interval, end = o->time_limit;
     for (int64_t at = random_between(&r, 1, mean < end / 2 ? mean : end / 2); at < end;) {
         int64_t length =
             random_between(&r, 1, kind == POWER || kind == POWER_IN_SYNC ? 2 * mean / POWER_SHARE : 2 * mean);
         buffer_printf(out, "%s{\"at\": \"%lldns\", \"for\": \"%lldns\", \"do\": ", out->size > 1 ? ", " : "",
                       (long long)at, (long long)(length < end - at ? length : end - at));
-        print_fault(kind, nodes, &r, out);
+        if (aim)
+            buffer_printf(out, "%s, \"node\": \"%s\"", at_role[kind], aim_names[aim]);
+        else
+            print_fault(kind, nodes, &r, out);
         if (kind == KILL && o->revision > 1) buffer_printf(out, ", \"disk\": \"kept\"");
         buffer_printf(out, "}");
         at += length + random_between(&r, 1, 2 * mean);
     }
 }
 
-static qrt_status read_kinds(const char *list, bool wanted[KINDS], struct error *e) {
-    for (char word[RPC_LIST_MAX]; rpc_word(&list, word);) {
-        int kind = strcmp(word, "crash") ? 0 : KILL;
-        while (kind < KINDS && strcmp(word, "crash") && strcmp(word, names[kind])) kind++;
-        if (kind < KINDS)
-            wanted[kind] = true;
-        else if (strcmp(word, "none"))
+static bool read_kind(const char *word, bool wanted[KINDS][AIMS]) {
+    for (int kind = 0; kind < KINDS; kind++) {
+        const char *rest = word;
+        if (!text_skip(&rest, names[kind]) && !(kind == KILL && text_skip(&rest, "crash"))) continue;
+        if (!*rest) return wanted[kind][AT_ANY] = true;
+        for (int aim = AT_LEADER; at_role[kind] && *rest == '-' && aim < AIMS; aim++)
+            if (!strcmp(rest + 1, aim_names[aim])) return wanted[kind][aim] = true;
+    }
+    return !strcmp(word, "none");
+}
+
+static qrt_status read_kinds(const char *list, bool wanted[KINDS][AIMS], struct error *e) {
+    for (char word[RPC_LIST_MAX]; rpc_word(&list, word);)
+        if (!read_kind(word, wanted))
             return error_set(
                 e, QRT_ENOTFOUND, "nemesis has no fault '%s'%s", word,
                 option_hint(word, names, KINDS,
-                            "; it has partition, kill, power, pause, loss, duplicate, reorder, skew and jump"));
-    }
+                            "; it has partition, kill, power, pause, loss, duplicate, reorder, skew and jump. "
+                            "The first four also take a role, as in kill-leader or pause-follower"));
     return QRT_OK;
 }
 
 bool nemesis_cuts_power(const struct rpc_options *o) {
-    bool wanted[KINDS] = {false};
-    return !read_kinds(o->nemesis, wanted, &(struct error){0}) && wanted[POWER];
+    bool wanted[KINDS][AIMS] = {{false}};
+    return !read_kinds(o->nemesis, wanted, &(struct error){0}) && memchr(wanted[POWER], true, sizeof *wanted);
+}
+
+bool nemesis_needs_leader(const struct rpc_options *o) {
+    return strstr(o->nemesis, aim_names[AT_LEADER]) || strstr(o->nemesis, aim_names[AT_FOLLOWER]);
 }
 
 qrt_status nemesis_plan(struct plan *plan, const struct rpc_options *o, uint16_t nodes, uint64_t seed,
                         struct error *e) {
-    bool wanted[KINDS] = {false};
+    bool wanted[KINDS][AIMS] = {{false}};
     struct buffer text = {0};
     qrt_status s = read_kinds(o->nemesis, wanted, e);
-    wanted[PARTITION] &= nodes > 1;
+    if (nodes < 2) memset(wanted[PARTITION], false, sizeof *wanted);
     if (s || !memchr(wanted, true, sizeof wanted)) return s;
     if (o->time_limit / o->nemesis_interval > 2 * FIRINGS_MAX)
         return error_set(e, QRT_ERANGE, "this run would have more than %d faults of a kind: raise nemesis_interval",
                          FIRINGS_MAX);
     buffer_printf(&text, "[");
     for (int kind = 0; kind < KINDS; kind++)
-        if (wanted[kind]) print_kind(kind, o, nodes, seed, &text);
-    if (wanted[POWER]) print_kind(POWER_IN_SYNC, o, nodes, seed, &text);
+        for (int aim = 0; aim < AIMS; aim++)
+            if (wanted[kind][aim]) print_kind(kind, aim, o, nodes, seed, &text);
+    if (wanted[POWER][AT_ANY]) print_kind(POWER_IN_SYNC, AT_ANY, o, nodes, seed, &text);
     buffer_printf(&text, "]");
     s = plan_parse(plan, bytes_of(text.data, text.size), nodes, e);
     buffer_free(&text);

@@ -29,7 +29,11 @@ OPTIONS = {
     "concurrency": ("N", "clients; 2n: two at each node (default: 1n, for lin-kv 2n)"),
     "latency": ("MS", "mean delay between nodes, in milliseconds (default: 0.25)"),
     "latency-dist": ("D", "constant, uniform or exponential (default: constant)"),
-    "nemesis": ("FAULTS", "with commas: partition, kill, power, pause, loss, duplicate, reorder, skew, jump"),
+    "nemesis": (
+        "FAULTS",
+        "with commas: partition, kill, power, pause, loss, duplicate, reorder, skew, jump; "
+        "kill-leader and the like",
+    ),
     "nemesis-interval": ("S", "mean length of a fault, and of the gap after it (default: 10)"),
     "files": ("F", "private: each node has its own disk (default); shared: all write to your folder"),
     "disk-model": ("M", "what a power cut may lose: ext4, or the stricter posix (default: ext4)"),
@@ -53,8 +57,8 @@ def test_arguments(sub: Parser) -> None:
     sub.add_argument("arguments", metavar="ARGUMENT", nargs="*", help="for the program; put -- before them")
     offered = q.options("script")["workload"]["choices"].split("|")
     workloads = [name for name in offered if name not in ("none", "model")]  # only a class has a model
-    listed = f"{', '.join(workloads)} (default: lin-kv)"
-    sub.add_argument("-w", "--workload", metavar="W", default="lin-kv", choices=workloads, help=listed)
+    listed = f"{', '.join(workloads)} (default: a server's own test, or else lin-kv)"
+    sub.add_argument("-w", "--workload", metavar="W", choices=workloads, help=listed)
     sub.add_argument("--node-count", metavar="N", type=int, help="nodes, from n0 (default: 5; servers: 3)")
     sub.add_argument(
         "--nodes", "--node", "-n", metavar="NAMES", action="append", help="the nodes' names, with commas"
@@ -126,10 +130,13 @@ def test(arguments: argparse.Namespace) -> int:
     nodes = len(_names(arguments)) or usual if arguments.node_count is None else arguments.node_count
     if nodes < 1:
         raise RangeError(f"--node-count takes a number from 1 on, not {nodes}")
+    program = _program(arguments)
+    own = q.options(program)["workload"]["default"]
+    arguments.workload = arguments.workload or ("lin-kv" if own == "none" else own)
     folder = Path(arguments.save or f"store/{arguments.workload}")
     fields = {"nodes": nodes, "first": arguments.seed, "jobs": arguments.jobs}
     fields |= {"options": _options(arguments), "plan": arguments.plan and Plan.load(arguments.plan)}
-    spec = campaigns.campaign_spec(_program(arguments), arguments.seeds, fields)
+    spec = campaigns.campaign_spec(program, arguments.seeds, fields)
     run = campaigns.run_file(spec, arguments.seed)  # refuses wrong flags before anything is written
     folder.mkdir(parents=True, exist_ok=True)
     many = _campaign({**spec, "save": str(folder)}) if arguments.seeds > 1 else None
@@ -225,7 +232,11 @@ def _one_seed(
     then = f"open {typed(files['view'])}" if real_time else f"quorate shrink {typed(files['run'])}"
     lines = [worded(arguments, result, title=title, next=then)]
     lines.append(f"logs, history, plot and view are in {typed(folder)}")
-    lines.append(f"check the history: quorate check --model {arguments.workload} {typed(files['history'])}")
+    if arguments.workload == "test":
+        lines.append(f"the test's whole output is in {typed(folder / 'test.log')}")
+    else:
+        history = typed(files["history"])
+        lines.append(f"check the history: quorate check --model {arguments.workload} {history}")
     if broken and not real_time:
         lines += [f"{word} it: quorate {word} {typed(files['run'])}" for word in ("replay", "shrink")]
     found = {"seed": seed, "properties": broken, "file": files["run"]}

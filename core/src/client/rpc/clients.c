@@ -344,6 +344,11 @@ static bool has_timed_out(const struct rpc_clients *w, struct rpc_end end) {
            (protocol_server(w->protocol) && json_is_integer(code) && json_integer_value(code) == RPC_TIMEOUT);
 }
 
+/* A program must serve the whole workload, but many real stores have only get and put. */
+static bool lacks_request(const struct rpc_clients *w, struct rpc_end end) {
+    return protocol_server(w->protocol) && w->options->revision > 2 && whole_at(end.error, "code") == RPC_NOT_SUPPORTED;
+}
+
 static void finish(struct rpc_clients *w, const struct rpc_io *io, struct rpc_client *c, const json_t *request,
                    struct rpc_end end) {
     const struct request_type *t = request_type_of(w->options->workload, text_at(request, "type"));
@@ -351,6 +356,7 @@ static void finish(struct rpc_clients *w, const struct rpc_io *io, struct rpc_cl
     c->busy = false;
     w->busy--;
     if (end.error) keep_error(w, io, c, end.error);
+    if (t->function == HISTORY_CAS && lacks_request(w, end)) w->summary.omits_cas = w->requests.omits_cas = true;
     if (!strcmp(t->name, "commit_offsets")) end_commit(w, request, end.outcome == HISTORY_OK);
     if (t->function == HISTORY_ASSIGN) w->summary.listed |= has_advanced(end.answer);
     if (c->operation == NO_OPERATION) return;
@@ -535,6 +541,11 @@ static void on_call(struct rpc_clients *w, const struct rpc_io *io, const struct
 
 /* ---- phases ---- */
 
+static void become_done(struct rpc_clients *w) {
+    w->phase = DONE;
+    w->summary.done = true;
+}
+
 static void begin_final(struct rpc_clients *w, const struct rpc_io *io) {
     w->phase = FINAL;
     for (uint16_t i = 0; i < (w->numbers.replies > 1 ? 1 : w->nodes); i++) {
@@ -567,8 +578,7 @@ static void in_audit(struct rpc_clients *w, const struct rpc_io *io) {
     json_t *read = c->tries && w->summary.unread < UNREAD_MAX ? requests_audit(&w->requests, w->audited) : NULL;
     if (read) return begin(w, io, c, read);
     c->tries = 0;
-    w->phase = DONE;
-    w->summary.done = true;
+    become_done(w);
 }
 
 /* No fault keeps a request from a node, and each start gets its own topology. So a node that answers now has had it. */
@@ -609,6 +619,7 @@ static void end_load(struct rpc_clients *w, const struct rpc_io *io) {
 }
 
 static void end_recovery(struct rpc_clients *w, const struct rpc_io *io) {
+    if (w->options->workload == RPC_TEST) return become_done(w);
     if (!w->summary.unchanged || w->trials == TRIALS_MAX) return begin_final(w, io);
     begin_next(w, io, &w->all[w->trials++ % w->numbers.clients]);
     w->next = io->now + w->numbers.timeout / 10;
@@ -726,7 +737,7 @@ struct rpc_clients *rpc_clients_new(const struct protocol *p, const struct rpc_o
     struct rpc_clients *w = mem_zero(1, sizeof *w);
     *w = (struct rpc_clients){.protocol = p, .options = o, .nodes = nodes, .end = o->time_limit};
     rpc_numbers(o, nodes, &w->numbers, &(struct error){0});
-    w->next = o->rate > 0 ? 0 : NEVER;
+    w->next = o->rate > 0 && o->workload != RPC_TEST ? 0 : NEVER;
     w->count = w->first_setup = w->numbers.clients > nodes ? w->numbers.clients : nodes;
     if (p->user->serves == RPC_PROGRAM && !protocol_server(p) && o->workload == RPC_BROADCAST) w->count += nodes;
     w->all = mem_zero(w->count, sizeof *w->all);

@@ -4,7 +4,9 @@
  *
  * Client i stays with node i mod n. Requests start at the given rate, each at a random client that is free. A client
  * has one request under way, and takes the reply from any node. After the recovery, a final read goes to every node.
- * Before that, servers that had faults get single requests, until one has changed something. */
+ * Before that, servers that had faults get single requests, until one has changed something.
+ *
+ * The workload test has no requests. It only keeps the times, and is done after the recovery. */
 #pragma once
 
 #include "client/rpc/requests.h"
@@ -51,11 +53,24 @@ struct rpc_errors { /* the answers with one code */
     char text[160]; /* of the first */
 };
 
+struct rpc_command { /* what became of a server's command `test` or `check` */
+    enum { COMMAND_OPEN, COMMAND_PASSED, COMMAND_FAILED, COMMAND_UNJUDGED } state;
+    int64_t time;
+    char text[RPC_COMPLAINT_MAX];
+};
+
+struct rpc_own_test {
+    struct rpc_command test, check;
+    bool early; /* the test has ended while faults were still to come */
+};
+
 struct rpc_summary {
-    struct rpc_late *late; /* belongs to the clients */
+    const struct rpc_own_test *own; /* of the workload test; it belongs to the runtime */
+    struct rpc_late *late;          /* belongs to the clients */
     size_t late_count;
     bool done;
     bool unchanged;       /* servers: there were faults, and no operation has changed anything since the recovery */
+    bool omits_cas;       /* a server's client has answered that it has no cas */
     bool disturbed;       /* a fault came after the healing */
     uint64_t faults;      /* in the whole run; the runtime counts them */
     uint64_t requests;    /* messages of clients */

@@ -92,6 +92,8 @@ static json_t *directive_value(struct cluster *c, const struct fault_outcome *o,
         say_no_moment(o, &effect);
     else
         say_not_due(c, o, &effect);
+    if (!happened && o->miss == MISS_NO_LEADER && protocol_asks_for_leader(c->config.protocol))
+        buffer_printf(&effect, "; leader.log has the answers of the command 'leader'");
     json_t *row = json_object();
     put_int(row, "id", o->id);
     put_text(row, "says", buffer_text(&says));

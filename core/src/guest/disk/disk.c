@@ -125,6 +125,10 @@ int64_t sync_duration(struct node_disk *d) {
     return d->config.sync_ns + (int64_t)random_scale(bits, (uint64_t)d->config.jitter_ns + 1);
 }
 
+void node_disk_sync(struct node_disk *d) {
+    sync_end(d, sync_begin(d, NULL, false));
+}
+
 uint64_t node_disk_syncing(const struct node_disk *d) {
     return d->syncing ? random_keyed(d->config.seed, d->config.node, d->account.syncs) | 1 : 0;
 }

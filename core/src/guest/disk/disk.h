@@ -66,6 +66,7 @@ int node_disk_real(struct node_disk *d, const char *path, char real[DISK_PATH_MA
 
 /* No process runs. time: for the account. */
 void node_disk_crash(struct node_disk *d, qrt_disk_fate fate, int64_t time);
+void node_disk_sync(struct node_disk *d); /* everything, at once */
 void node_disk_fill(struct node_disk *d, bool full);
 /* 0: no sync is under way. Else random bits, which are the same until the next sync begins. */
 uint64_t node_disk_syncing(const struct node_disk *d);

@@ -9,12 +9,15 @@
 #include "guest/disk/disk.h"
 #include "protocol/program/line.h"
 
-#define NOT_FOUND 127 /* exit codes of the shell */
-#define NOT_EXECUTABLE 126
-#define SIGNALLED 128
+#define SIGNALLED 128 /* the shell adds a signal to this exit code */
 
 static bool is_client(const struct computer *c) {
     return c->id > QRT_CLIENT;
+}
+
+/* Whether it exists only to run its task. */
+static bool is_for_task(const struct computer *c) {
+    return is_client(c) && c->task.name;
 }
 
 void computer_init(struct computer *c, uint16_t id, struct server_node at, const struct program_options *o,
@@ -25,6 +28,7 @@ void computer_init(struct computer *c, uint16_t id, struct server_node at, const
 void computer_stop(struct computer *c) {
     child_stop(c->child);
     c->child = NULL;
+    c->task = (struct task){0};
     c->prepared = c->said_ready = false;
     *c->last_line = *c->last_error = 0;
     buffer_free(&c->input);
@@ -67,6 +71,8 @@ static void write_script(const struct computer *c, struct buffer *script) {
     struct rpc_numbers numbers;
     if (!is_client(c)) return script_of_node(&c->at, script);
     rpc_numbers(&c->options->rpc, c->at.nodes, &numbers, &(struct error){0});
+    if (is_for_task(c))
+        return script_of_task(&c->at, c->task.command, numbers.timeout, c->options->rpc.time_limit, script);
     script_of_client(&c->at, numbers.timeout, script);
 }
 
@@ -89,7 +95,8 @@ static bool start(struct computer *c, struct error *e) {
     struct buffer script = {0};
     if (put_files(c, name.text, e)) return false;
     write_script(c, &script);
-    char *log = *o->logs ? mem_format("%s/%s.log", o->logs, name.text) : NULL;
+    const char *log_name = !is_for_task(c) ? name.text : c->task.command == c->at.server->leader ? "leader" : "test";
+    char *log = *o->logs ? mem_format("%s/%s.log", o->logs, log_name) : NULL;
     char **environment = filled_environment(&c->at);
     struct child_config config = {
         .path = "/bin/sh",
@@ -142,6 +149,12 @@ static void find_limits(const struct computer *c, struct bytes line) {
             limit_meet(c->limits, rpc_node_name(c->at.names, c->id).text, signs[i].limit, "");
 }
 
+static void show_to_task(struct computer *c, struct bytes line) {
+    struct bytes mark = bytes_text(is_client(c) ? "" : INIT_MARK);
+    if (line.size > mark.size && bytes_equal(bytes_of(line.data, mark.size), mark))
+        task_take_line(&c->task, bytes_of(line.data + mark.size, line.size - mark.size));
+}
+
 static void read_log(struct computer *c, int64_t now, bool last, const struct computer_port *port) {
     struct reader r = reader_of(bytes_of(c->log.data, c->log.size));
     if (now - c->error_time > QRT_SECOND) *c->last_error = 0; /* it has survived that error */
@@ -149,6 +162,7 @@ static void read_log(struct computer *c, int64_t now, bool last, const struct co
         if (!line.size) continue;
         port->log(port->context, c->id, line);
         find_limits(c, line);
+        if (c->task.name && !is_our_note(line)) show_to_task(c, line);
         if (c->was_ready && is_our_note(line)) continue; /* the server has run in spite of such limits */
         text_fit(c->last_line, sizeof c->last_line, "%.*s", (int)line.size, (const char *)line.data);
         if (!line_names_error(line)) continue;
@@ -163,7 +177,7 @@ static enum computer_trouble tell_end(const char *ended, struct error *e) {
     char *name;
     long long code = strtoll(ended, &name, 10);
     name += *name == ' ';
-    if (code == NOT_FOUND || code == NOT_EXECUTABLE) {
+    if (code == EXIT_NOT_FOUND || code == EXIT_NOT_EXECUTABLE) {
         error_set(e, QRT_ENOTFOUND, "cannot run its %s: install the program, or correct its path", name);
         return TROUBLE_OURS;
     }
@@ -180,20 +194,27 @@ static enum computer_trouble tell_end(const char *ended, struct error *e) {
 }
 
 static enum computer_trouble on_script_line(struct computer *c, struct bytes line, struct error *e) {
-    char text[100];
+    char text[TASK_LINE_MAX];
     const char *rest = text;
     text_format(text, sizeof text, "%.*s", (int)line.size, (const char *)line.data);
     c->prepared |= !strcmp(text, "prepared");
     c->in_setup = !c->prepared && (c->in_setup || !strcmp(text, "preparing"));
     c->said_ready |= !strcmp(text, "ready");
-    return text_skip(&rest, "ended ") ? tell_end(rest, e) : TROUBLE_NONE;
+    if (text_skip(&rest, "ended ")) return tell_end(rest, e);
+    if (text_skip(&rest, "answer ")) {
+        strcpy(c->task.answer, rest);
+    } else if (text_skip(&rest, "exit ")) {
+        c->task.ended = true;
+        c->task.code = atoi(rest);
+    }
+    return TROUBLE_NONE;
 }
 
 static enum computer_trouble read_output(struct computer *c, const struct computer_port *port, struct error *e) {
     struct reader r = reader_of(bytes_of(c->output.data, c->output.size));
     enum computer_trouble trouble = TROUBLE_NONE;
     for (struct bytes line; !trouble && take_line(&r, false, &line);)
-        if (!is_client(c))
+        if (!is_client(c) || is_for_task(c))
             trouble = on_script_line(c, line, e);
         else if (line.size)
             port->reply(port->context, c->id, line);
@@ -227,7 +248,7 @@ enum computer_trouble computer_step(struct computer *c, int64_t mono, int64_t wa
     }
     c->was_ready = c->was_ready || computer_is_ready(c);
     if (is_client(c) || computer_is_ready(c)) computer_record_misses(c);
-    read_log(c, mono, trouble, port);
+    read_log(c, mono, trouble || (is_for_task(c) && c->task.ended), port);
     return trouble;
 }
 
@@ -239,7 +260,11 @@ bool computer_is_ready(const struct computer *c) {
 
 char *computer_tell(const struct computer *c, const char *what) {
     struct buffer text = {0};
-    buffer_printf(&text, "%s%s %s. ", is_client(c) ? "the client " : "", rpc_node_name(c->at.names, c->id).text, what);
+    if (is_for_task(c))
+        buffer_printf(&text, "the command '%s' %s. ", c->task.name, what);
+    else
+        buffer_printf(&text, "%s%s %s. ", is_client(c) ? "the client " : "", rpc_node_name(c->at.names, c->id).text,
+                      what);
     buffer_printf(&text, *c->last_line ? "Its log ends: " : "Its log is empty");
     if (*c->last_error && strcmp(c->last_error, c->last_line)) {
         unicode_show(&text, bytes_text(c->last_error), COMPUTER_LINE_MAX, 0);

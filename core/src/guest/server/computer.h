@@ -3,6 +3,7 @@
 
 #include "guest/process/child.h"
 #include "guest/server/server.h"
+#include "guest/server/task.h"
 #include "guest/tcp/tcp.h"
 #include "protocol/program/program.h"
 
@@ -30,6 +31,7 @@ struct computer {
     struct limits_met *limits; /* likewise */
     struct child *child;       /* NULL: nothing runs */
     unsigned starts;
+    struct task task;                 /* of a node: init. A client's computer runs it in place of the client */
     bool in_setup;                    /* its setup has begun and not ended, perhaps before a crash */
     bool was_ready;                   /* at some time; so its description works */
     bool prepared, said_ready;        /* what its script has said since the start */
@@ -45,7 +47,7 @@ void computer_free(struct computer *c);
  * rest of a sentence about the computer. */
 enum computer_trouble computer_step(struct computer *c, int64_t mono, int64_t wall, const struct computer_port *port,
                                     int64_t *due, struct error *e);
-void computer_stop(struct computer *c); /* kills its processes */
+void computer_stop(struct computer *c); /* kills its processes, and forgets its task */
 bool computer_is_ready(const struct computer *c);
 /* Records as limits what it could not reach. A step does so only for a ready node, because one that starts may just be
  * waiting for its own port. */

@@ -99,14 +99,18 @@ static void print_probe(const struct server_node *at, struct buffer *out) {
 /* A server may signal its process group. So each command has a session of its own, and its shell survives that. */
 void script_of_node(const struct server_node *at, struct buffer *out) {
     const struct server *s = at->server;
-    buffer_printf(out, "exec 3>&1 >&2 </dev/null\n"
-                       "run() { /usr/bin/setsid /bin/sh -ec \"trap : HUP INT QUIT TERM USR1 USR2; $1\""
+    bool inits = s->init && at->node == 1;
+    buffer_printf(out, "exec 3>&1 >&2%s\n", inits ? "" : " </dev/null");
+    buffer_printf(out, "run() { /usr/bin/setsid /bin/sh -ec \"trap : HUP INT QUIT TERM USR1 USR2; $1\""
                        " 3>&- </dev/null >&2; }\n"
                        "ended() { echo \"ended $? $1\" >&3; exit; }\n");
     if (s->setup)
         print_filled(at, "[ -e " PREPARED " ] || { echo preparing >&3; run ", s->setup,
                      " || ended setup; : >" PREPARED "; /bin/sync; }\n", out);
     buffer_printf(out, "echo prepared >&3\n");
+    if (inits)
+        print_filled(at, "{ read -r _ && { { run ", s->init,
+                     " 2>&1; echo \"exit $?\" >&3; echo; } | /bin/sed -un 's/./" INIT_MARK "&/p' >&2; }; } |\n", out);
     for (size_t i = 0; i < s->process_count; i++) {
         print_filled(at, "{ run ", s->processes[i].command, "; ended ", out);
         script_quote(out, s->processes[i].name);
@@ -118,14 +122,32 @@ void script_of_node(const struct server_node *at, struct buffer *out) {
         buffer_printf(out, ":\n");
 }
 
-void script_of_client(const struct server_node *at, int64_t timeout, struct buffer *out) {
+static void print_client_variables(const struct server_node *at, int64_t timeout, struct buffer *out) {
     struct server_node listed = {&(struct server){.peer = "{address}", .separator = ","}, at->names, at->nodes,
                                  at->node};
     buffer_printf(out, "export QUORATE_TIMEOUT_MS=%lld", (long long)(timeout / (QRT_SECOND / 1000)));
     print_filled(at, " QUORATE_NODE=", "{name}", "", out);
     print_filled(at, " QUORATE_ADDRESS=", "{address}", "", out);
     print_filled(&listed, " QUORATE_ADDRESSES=", "{peers}", "\n", out);
+}
+
+void script_of_client(const struct server_node *at, int64_t timeout, struct buffer *out) {
+    print_client_variables(at, timeout, out);
     script_fill(at, at->server->client, out, &(struct error){0});
+}
+
+/* The shell stays, because its end would be a failure of the computer. */
+void script_of_task(const struct server_node *at, const char *command, int64_t timeout, int64_t time_limit,
+                    struct buffer *out) {
+    print_client_variables(at, timeout, out);
+    buffer_printf(out, "export QUORATE_TIME_LIMIT_MS=%lld\n", (long long)(time_limit / (QRT_SECOND / 1000)));
+    print_filled(at, "run() { /usr/bin/setsid /bin/sh -ec ", command, " </dev/null; }\n", out);
+    if (command == at->server->leader)
+        buffer_printf(out, "said=$(run); code=$?; set -f; echo answer $said\n"
+                           "echo \"for $QUORATE_NODE, exit code $code:\" $said >&2\n");
+    else
+        buffer_printf(out, "run >&2; code=$?\n");
+    buffer_printf(out, "echo exit $code; read -r _\n");
 }
 
 static void print_host(const struct server_node *at, uint16_t id, struct buffer *out) {

@@ -2,6 +2,7 @@
  *
  *   script.c     fills in the placeholders, and writes the shell script that runs a node's commands
  *   computer.c   one node or client: its TCP, its processes and its log
+ *   task.c       a command that runs to its end on such a computer: init, leader, test or check
  *
  * cluster/server.c reads the description, and runtime/sim/servers.c joins the computers to the simulator. */
 #pragma once
@@ -13,12 +14,15 @@
 #define SERVER_FOLDER "/var/lib/quorate"
 #define PREPARED SERVER_FOLDER ".prepared" /* on the disk, so that a wiped node is set up again */
 
+#define INIT_MARK "init: " /* before each line of init, in the log of its node */
+
 struct server { /* the commands are for /bin/sh, and have placeholders */
     struct {
         const char *name, *command;
     } processes[SERVER_PROCESSES_MAX]; /* the first is the server itself */
     size_t process_count;
     const char *setup, *client, *ready_command; /* each may be NULL */
+    const char *init, *leader, *test, *check;   /* tasks; each may be NULL */
     uint16_t ready_port;                        /* without a command; 0: any port */
     const char *peer, *separator;               /* of {peers} */
     bool shared_localhost;                      /* a loopback port leads to the one node that listens on it */
@@ -48,7 +52,11 @@ struct server_node { /* what the placeholders stand for */
 qrt_status script_fill(const struct server_node *at, const char *text, struct buffer *out, struct error *e);
 /* Appends a word that the shell takes as it is. */
 void script_quote(struct buffer *out, const char *word);
-/* The script of a node prints these lines: "preparing", "prepared", "ready", and "ended CODE NAME". */
+/* The script of a node prints these lines: "preparing", "prepared", "ready", and "ended CODE NAME". The first node runs init
+ * when it reads a line, and then prints "exit CODE". */
 void script_of_node(const struct server_node *at, struct buffer *out);
 void script_of_client(const struct server_node *at, int64_t timeout, struct buffer *out);
+/* It prints "exit CODE". Before that, the command `leader` gives its output as "answer WORDS". */
+void script_of_task(const struct server_node *at, const char *command, int64_t timeout, int64_t time_limit,
+                    struct buffer *out);
 void script_hosts(const struct server_node *at, uint16_t own, struct buffer *out); /* /etc/hosts */

@@ -144,9 +144,9 @@ void sim_watch_send(struct sim *s, uint16_t from, uint16_t to, struct bytes fram
     sim_trap(s, &(struct sent_message){wire_id(frame.data), from, to, kind, aim_label(QRT_KIND_SEND, kind), name});
 }
 
-void sim_watch_reply(struct sim *s, const struct message *m) {
-    s->watch->step.node = m->from;
-    mark(&s->watch->step, STEP_REPLY, is_success(m));
+void sim_watch_reply(struct sim *s, uint16_t node, const struct message *m) {
+    s->watch->step.node = node;
+    mark(&s->watch->step, STEP_REPLY, !m || is_success(m));
 }
 
 /* A sync is no event, so only this makes a silent step that of its node. */

@@ -131,6 +131,8 @@ static void workload(void *runtime, struct rpc_summary *out) {
     const struct sim *s = runtime;
     *out = *rpc_clients_summary(s->rpc);
     out->faults = s->harms;
+    out->own = s->own_test;
+    out->done = !s->clients_busy;
 }
 
 /* An immediate directive must name a message that is in flight. For a later directive there is no caller to receive the

@@ -2,6 +2,7 @@
 #include "runtime/director.h"
 #include "runtime/sim/call_log.h"
 #include "runtime/sim/client.h"
+#include "runtime/sim/servers.h"
 
 #include "base/check.h"
 #include "fault/verbs.h"
@@ -176,4 +177,5 @@ void sim_fault_tick(struct sim *s) {
         if (!a.directive.length.kind) sim_release_kept(s, NULL);
     }
     sim_faults_changed(s);
+    if (s->servers) sim_servers_find_leader(s);
 }

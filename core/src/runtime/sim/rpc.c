@@ -149,7 +149,7 @@ static struct rpc_io io_of(struct sim *s) {
 
 static void set_timer(struct sim *s) {
     int64_t due = s->servers && sim_servers_awaited(s) ? ALARM_NEVER : rpc_clients_due(s->rpc);
-    s->clients_busy = !rpc_clients_summary(s->rpc)->done;
+    s->clients_busy = !rpc_clients_summary(s->rpc)->done || (s->own_test && !sim_servers_finish_test(s));
     sim_alarm(s, &s->rpc_alarms, QRT_CLIENT, 0, 0, due < s->now ? s->now : due);
 }
 

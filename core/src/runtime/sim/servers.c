@@ -2,25 +2,13 @@
 #include "runtime/sim/servers.h"
 
 #include "base/unicode.h"
-#include "guest/server/computer.h"
 #include "runtime/sim/rpc.h"
+#include "runtime/sim/servers_parts.h"
 
 #define OWNER 0 /* of our alarms; no node or client has this id */
-#define LOOK_NS (QRT_SECOND / 20)
 #define START_MAX_NS (QRT_SECOND / 100)
 #define LOG_LINE_MAX 2000           /* bytes that the view gets */
 #define LOG_IDS (UINT64_C(1) << 39) /* above the numbers of messages */
-
-enum { ALARM_STEP, ALARM_TCP, ALARM_READY }; /* the groups of the alarms; their ids are those of the computers */
-
-struct sim_servers {
-    struct computer **all; /* the nodes from 0, then the clients; NULL: not needed yet */
-    size_t count, capacity;
-    struct alarms alarms;
-    bool begun;            /* all nodes have been ready */
-    int64_t awaited_since; /* ALARM_NEVER: the run does not wait */
-    uint64_t lines;
-};
 
 static struct computer **place_of(struct sim *s, uint16_t id) {
     struct sim_servers *v = s->servers;
@@ -34,6 +22,10 @@ static const struct tcp *find_tcp(void *servers, uint32_t address) {
     for (size_t i = 0; i < v->count; i++)
         if (v->all[i] && address_of(v->all[i]->id) == address) return v->all[i]->tcp;
     return NULL;
+}
+
+struct computer *servers_computer(struct sim *s, uint16_t id) {
+    return *place_of(s, id);
 }
 
 /* node: the computer's own, or that of a client's server. */
@@ -51,12 +43,11 @@ static struct computer *computer_for(struct sim *s, uint16_t id, uint16_t node) 
     return *place;
 }
 
-static void set_alarm(struct sim *s, uint16_t kind, uint16_t id, int64_t due) {
+void servers_alarm(struct sim *s, uint16_t kind, uint16_t id, int64_t due) {
     sim_alarm(s, &s->servers->alarms, OWNER, kind, id, due);
 }
 
-/* Ends the run. finding: the server is to blame, and not its description, its client or a limit of ours. */
-static void fail(struct sim *s, const struct computer *c, const char *what, bool finding) {
+void servers_fail(struct sim *s, const struct computer *c, const char *what, bool finding) {
     char *text = computer_tell(c, what);
     computer_record_misses(c);
     if (!s->counts.raised) s->counts.untested = !finding;
@@ -68,6 +59,15 @@ static void fail(struct sim *s, const struct computer *c, const char *what, bool
         text_fit(s->counts.why_raised, sizeof s->counts.why_raised, "%s", text);
     }
     free(text);
+}
+
+void servers_fail_task(struct sim *s, const struct task *t, const char *remark) {
+    struct buffer text = {0};
+    if (s->counts.raised++) return;
+    task_tell(t, remark, &text);
+    text_fit(s->counts.why_raised, sizeof s->counts.why_raised, "%s", buffer_text(&text));
+    s->counts.untested = true;
+    buffer_free(&text);
 }
 
 /* ---- segments ---- */
@@ -98,6 +98,7 @@ static void send_segment(void *sim, const struct segment *g) {
     struct sim *s = sim;
     struct message m = message_of_segment(g);
     struct buffer frame = {0};
+    if (s->own_test) own_test_see(s, m.from, m.to, g->data.size);
     if (m.from > QRT_CLIENT) return sim_rpc_post(s, &m);
     struct host *h = &s->nodes[m.from].host;
     struct effect e = {.peer = m.to, .size = (uint32_t)wire_append(&m, &frame)};
@@ -117,8 +118,8 @@ static bool is_powerless(const struct sim *s, uint16_t id) {
 static void transmit(struct sim *s, struct computer *c) {
     if (is_powerless(s, c->id)) tcp_lose_power(c->tcp);
     tcp_transmit(c->tcp, send_segment, s);
-    set_alarm(s, ALARM_TCP, c->id, tcp_due(c->tcp));
-    if (tcp_take_news(c->tcp) && c->child) set_alarm(s, ALARM_STEP, c->id, s->now);
+    servers_alarm(s, ALARM_TCP, c->id, tcp_due(c->tcp));
+    if (tcp_take_news(c->tcp) && c->child) servers_alarm(s, ALARM_STEP, c->id, s->now);
 }
 
 /* A qrt_drop, or 0. */
@@ -174,15 +175,10 @@ static void on_reply(void *sim, uint16_t id, struct bytes line) {
     struct sim *s = sim;
     const struct computer *c = *place_of(s, id);
     struct message m = {.kind = WIRE_RPC_REPLY, .from = c->at.node, .to = id, .as.rpc_reply.body = line};
-    if (s->watch) sim_watch_reply(s, &m);
+    if (s->watch) sim_watch_reply(s, m.from, &m);
     sim_rpc_take(s, &m);
     const char *complaint = rpc_clients_summary(s->rpc)->complaint;
-    if (*complaint) fail(s, c, strchr(complaint, ' ') + 1, false); /* without the node's name */
-}
-
-/* Whether a failure of this node is that of its server. */
-static bool is_under_test(const struct sim *s, const struct computer *c) {
-    return s->servers->begun && c->was_ready && !c->in_setup;
+    if (*complaint) servers_fail(s, c, strchr(complaint, ' ') + 1, false); /* without the node's name */
 }
 
 static void tell_trouble(struct sim *s, struct computer *c, enum computer_trouble trouble, const char *what) {
@@ -192,7 +188,7 @@ static void tell_trouble(struct sim *s, struct computer *c, enum computer_troubl
                        : c->starts > 1      ? ", after a restart"
                                             : "";
     char *text = mem_format("%s%s", what, when);
-    fail(s, c, text, ended && is_under_test(s, c));
+    servers_fail(s, c, text, ended && servers_is_under_test(s, c));
     computer_stop(c);
     free(text);
 }
@@ -208,20 +204,20 @@ static void step(struct sim *s, struct computer *c) {
     if (trouble) return tell_trouble(s, c, trouble, e.text);
     if (n && s->watch && c->options->rpc.revision > 2) sim_watch_sync(s, c->id);
     if (c->input.size) due = mono; /* its answer has caused its next request */
-    if (due != CHILD_NEVER) set_alarm(s, ALARM_STEP, c->id, clock_due(&clock, s->now, due > mono ? due - mono : 1));
+    if (due != CHILD_NEVER) servers_alarm(s, ALARM_STEP, c->id, clock_due(&clock, s->now, due > mono ? due - mono : 1));
 }
 
 void sim_servers_request(struct sim *s, const struct message *m) {
     struct computer *c = computer_for(s, m->from, m->to);
     buffer_append(&c->input, rpc_body(m).data, rpc_body(m).size);
     buffer_append(&c->input, "\n", 1);
-    set_alarm(s, ALARM_STEP, c->id, s->now);
+    servers_alarm(s, ALARM_STEP, c->id, s->now);
 }
 
 void sim_servers_wake(struct sim *s, uint16_t node) {
     struct computer *c = computer_for(s, node, node);
     uint64_t bits = random_keyed(c->seed, RANDOM_PROTOCOL, (uint64_t)c->starts << 16 | node);
-    set_alarm(s, ALARM_STEP, node, s->now + (c->child ? 0 : (int64_t)(bits % START_MAX_NS)));
+    servers_alarm(s, ALARM_STEP, node, s->now + (c->child ? 0 : (int64_t)(bits % START_MAX_NS)));
 }
 
 void sim_servers_ended(struct sim *s, uint16_t node) {
@@ -231,50 +227,21 @@ void sim_servers_ended(struct sim *s, uint16_t node) {
     transmit(s, c);
 }
 
-/* ---- readiness ---- */
+/* ---- tasks on the computers of clients ---- */
 
-void sim_servers_await(struct sim *s) {
-    s->servers->awaited_since = s->now;
-    set_alarm(s, ALARM_READY, 0, s->now);
+void servers_run_task(struct sim *s, uint16_t id, uint16_t node, const char *name, const char *command) {
+    struct computer *c = computer_for(s, id, node);
+    c->at.node = node;
+    c->task = (struct task){name, command};
+    servers_alarm(s, ALARM_STEP, id, s->now);
 }
 
-bool sim_servers_awaited(const struct sim *s) {
-    return s->servers->awaited_since != ALARM_NEVER;
-}
-
-static void give_up(struct sim *s, const struct computer *c) {
-    const struct server *server = c->at.server;
-    char why[60] = "it listens on no port", what[250];
-    if (server->ready_port) text_format(why, sizeof why, "it does not listen on port %u", server->ready_port);
-    if (server->ready_command) text_format(why, sizeof why, "its command 'ready' does not succeed");
-    if (server->setup && !c->prepared) text_format(why, sizeof why, "its setup has not ended");
-    text_format(what, sizeof what, "is not ready %g s after %s: %s%s", (double)server->start_timeout / 1e9,
-                s->servers->begun ? "all faults were healed" : "its start", why,
-                s->servers->begun ? "" : "; correct its description, or raise start_timeout");
-    fail(s, c, what, is_under_test(s, c));
-}
-
-static bool any_was_ready(struct sim *s) {
-    for (uint16_t node = 1; node <= s->config.options.nodes; node++)
-        if ((*place_of(s, node))->was_ready) return true;
-    return false;
-}
-
-static void look_at_readiness(struct sim *s) {
-    struct sim_servers *v = s->servers;
-    int64_t waited = s->now - v->awaited_since;
-    if (s->counts.raised) return;
-    for (uint16_t node = 1; node <= s->config.options.nodes; node++) {
-        const struct computer *c = *place_of(s, node);
-        if (!s->nodes[node].host.up || s->nodes[node].life.paused || computer_is_ready(c)) continue;
-        return waited < c->at.server->start_timeout ? set_alarm(s, ALARM_READY, 0, s->now + LOOK_NS) : give_up(s, c);
-    }
-    if (!any_was_ready(s) && waited < protocol_server(s->config.protocol)->start_timeout)
-        return set_alarm(s, ALARM_READY, 0, s->now + LOOK_NS); /* faults have stopped all nodes in their start */
-    v->awaited_since = ALARM_NEVER;
-    if (s->rpc) sim_rpc_go_on(s, waited);
-    v->begun = true;
-    sim_rpc_begin_plan(s);
+static void end_task(struct sim *s, struct computer *c) {
+    struct task task = c->task;
+    sim_servers_ended(s, c->id);
+    servers_alarm(s, ALARM_STEP, c->id, ALARM_NEVER);
+    servers_alarm(s, ALARM_TASK, c->id, ALARM_NEVER);
+    (task.command == c->at.server->leader ? leader_take_answer : own_test_take_end)(s, &task);
 }
 
 bool sim_servers_timer(struct sim *s, uint32_t event_id, uint64_t order) {
@@ -283,13 +250,15 @@ bool sim_servers_timer(struct sim *s, uint32_t event_id, uint64_t order) {
     struct alarm *a = &s->servers->alarms.alarms[at->alarm];
     if (!alarm_rings(&s->heap, a, order, s->now)) return true;
     if (a->group == ALARM_READY) {
-        look_at_readiness(s);
+        servers_look_at_readiness(s);
         return true;
     }
     struct computer *c = *place_of(s, (uint16_t)a->id);
     tcp_advance(c->tcp, s->now);
+    bool overdue = a->group == ALARM_TASK;
     if (a->group == ALARM_STEP) step(s, c);
     transmit(s, c);
+    if (c->id > QRT_CLIENT && c->task.name && (c->task.ended || overdue)) end_task(s, c);
     return true;
 }
 
@@ -297,6 +266,10 @@ bool sim_servers_timer(struct sim *s, uint32_t event_id, uint64_t order) {
 
 void sim_servers_begin(struct sim *s) {
     s->servers = mem_zero(1, sizeof *s->servers);
+    faults_spare_clients(s->faults);
+    if (servers_description(s)->leader) faults_wait_for_leaders(s->faults);
+    if (runtime_workload(&s->config) && runtime_workload(&s->config)->workload == RPC_TEST)
+        s->own_test = &s->servers->own.result;
     sim_servers_await(s);
 }
 

@@ -6,12 +6,17 @@
  * the node has power. No fault hits a client.
  *
  * The workload waits until the servers are ready: at first, and after the healing. The times of the plan count from the
- * first of these moments, so that no fault hits a server that is still being set up. */
+ * first of these moments, so that no fault hits a server that is still being set up.
+ *
+ *   servers.c          the computers: their segments, their steps and their failures
+ *   servers_ready.c    the wait for ready servers, and the command `init`
+ *   servers_leader.c   the command `leader`
+ *   servers_test.c     the commands `test` and `check` */
 #pragma once
 
 #include "runtime/sim/sim.h"
 
-void sim_servers_begin(struct sim *s);               /* before the nodes */
+void sim_servers_begin(struct sim *s);               /* after the faults, before the nodes */
 void sim_servers_free(struct sim *s);                /* before the nodes' disks */
 void sim_servers_wake(struct sim *s, uint16_t node); /* it has started, or resumed */
 void sim_servers_ended(struct sim *s, uint16_t node);
@@ -21,3 +26,6 @@ bool sim_servers_deliver(struct sim *s, const struct queued_event *at);
 void sim_servers_request(struct sim *s, const struct message *m);
 void sim_servers_await(struct sim *s);
 bool sim_servers_awaited(const struct sim *s);
+void sim_servers_find_leader(struct sim *s); /* if a fault waits for it */
+/* The recovery of the workload test has passed. False: one of its commands is still to end. */
+bool sim_servers_finish_test(struct sim *s);

@@ -127,6 +127,7 @@ void sim_look(void *runtime, uint16_t group, struct cluster_seen *out) {
         n->status.applied = in->applied;
         n->slots = shard_state_served(in->shard);
     }
+    if (s->named_leader) out->node[s->named_leader].status.role = QRT_ROLE_LEADER;
 }
 
 /* Every proposal calls this, and usually only one node leads. So the nodes' full state is collected only if there are
@@ -206,14 +207,14 @@ struct sim *sim_new(const struct runtime_config *config, struct trace_sink sink,
     s->members = mem_alloc(s->room * sizeof *s->members);
     for (uint16_t i = 0; i < s->room; i++) s->members[i] = (uint16_t)(i + 1);
     sim_links_begin(s);
-    if (protocol_server(config->protocol)) sim_servers_begin(s);
-    bool plan_waits = s->servers || (runtime_workload(config) && runtime_workload(config)->revision > 1);
+    bool plan_waits =
+        protocol_server(config->protocol) || (runtime_workload(config) && runtime_workload(config)->revision > 1);
     if (plan_waits && config->plan) plan_clone(&s->waiting_plan, config->plan);
     s->faults = faults_new(plan_waits ? NULL : config->plan, (uint64_t)o->seed, (uint16_t)o->nodes);
     const struct directive *first =
         !plan_waits && config->plan && config->plan->count ? config->plan->directives : NULL;
     s->held = first && first->verb == FAULT_HOLD && !first->at; /* also holds timers that the first start sets to 0 */
-    if (s->servers) faults_spare_clients(s->faults);
+    if (protocol_server(config->protocol)) sim_servers_begin(s);
     faults_single_requests(s->faults, protocol_operations(config->protocol));
     if (s->calls && protocol_is_program(config->protocol)) s->heard = mem_zero(1, sizeof *s->heard); /* for the view */
     if (runtime_workload(config)) sim_rpc_begin(s);

@@ -137,11 +137,13 @@ struct sim {
     struct rpc_clients *rpc; /* of a named workload (rpc.h); they take the place of all other clients. NULL: none */
     struct alarms rpc_alarms;
     uint64_t rpc_sends;
-    struct plan waiting_plan;    /* of programs and servers, until they are ready */
-    struct sim_servers *servers; /* servers.h; NULL: the nodes are no servers */
-    uint64_t harms;              /* faults so far, without their ends */
-    bool overtakes;              /* links do not keep the order of messages */
-    struct link *links;          /* see sim_link */
+    struct plan waiting_plan;      /* of programs and servers, until they are ready */
+    struct sim_servers *servers;   /* servers.h; NULL: the nodes are no servers */
+    uint16_t named_leader;         /* by their command `leader`, while the faults that waited for it act; else 0 */
+    struct rpc_own_test *own_test; /* of their workload test; else NULL */
+    uint64_t harms;                /* faults so far, without their ends */
+    bool overtakes;                /* links do not keep the order of messages */
+    struct link *links;            /* see sim_link */
     size_t link_count, link_capacity;
     uint16_t dense;            /* links between ids below it are a matrix: QRT_CLIENT; 0: only links in use are kept */
     struct lookup link_places; /* an index of the links in use */
@@ -227,7 +229,8 @@ HOT void sim_port_send(void *runtime, struct host *h, uint16_t to, const uint8_t
 HOT void sim_deliver(struct sim *s, struct queued_event *at, uint32_t event_id, bool held);
 void sim_wait(struct sim_node *n, uint32_t event_id, bool first);
 bool sim_step_watched(struct sim *s);
-void sim_watch_reply(struct sim *s, const struct message *m); /* a client of a server has answered for m->from */
+/* A server has answered. m: what its client makes of that; NULL: it counts as a success. */
+void sim_watch_reply(struct sim *s, uint16_t node, const struct message *m);
 void sim_watch_sync(struct sim *s, uint16_t node); /* a server has made a step, which may have begun a sync */
 /* A proposal from outside sets off no aimed fault, but it may release kept messages. */
 void sim_propose_watched(struct sim *s, struct host *h, struct bytes data, uint64_t ticket);

@@ -163,8 +163,8 @@ void runner_end(struct runner *r) {
     if (c->config.protocol->user || r->spec.machine) look_at_work(r);
     c->class->counts(c->runtime, &counts);
     s->faults = counts.faults;
-    if (r->spec.whole_plan) s->directives = directives_value(c);
     if (counts.limits) s->limits = limits_lines(counts.limits);
+    if (r->spec.whole_plan || protocol_server(c->config.protocol)) s->directives = directives_value(c);
     s->events = cluster_trace(c)->count;
     s->hash = trace_hash(cluster_trace(c));
     s->sometimes = r->coverage.seen;

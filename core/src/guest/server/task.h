@@ -1,0 +1,32 @@
+/* A command of a description that runs to its end, and what a verdict quotes of its output. */
+#pragma once
+
+#include "base/bytes.h"
+#include "base/memory.h"
+
+#define EXIT_NOT_EXECUTABLE 126 /* exit codes of the shell */
+#define EXIT_NOT_FOUND 127
+#define TASK_LINES 3
+#define TASK_LINE_MAX 200
+
+struct task_lines {
+    char all[TASK_LINES][TASK_LINE_MAX];
+    size_t count;
+};
+
+struct task {
+    const char *name, *command; /* NULL: the computer has no task */
+    bool ended;
+    int code;
+    char answer[TASK_LINE_MAX]; /* of the command `leader` */
+    struct task_lines last;     /* of its output */
+    /* Of pytest's last failure: the first lines that explain it, and the name of its test. */
+    struct task_lines reason;
+    bool in_reason;
+    char failed[TASK_LINE_MAX];
+};
+
+void task_take_line(struct task *t, struct bytes line); /* of its output */
+bool task_is_missing(const struct task *t);             /* the shell could not run a program */
+/* Appends a sentence: "the command 'init' exited with code 1: ...". `remark` stands before the quoted output. */
+void task_tell(const struct task *t, const char *remark, struct buffer *out);

@@ -1,0 +1,59 @@
+/* What the files of servers.h share. */
+#pragma once
+
+#include "guest/server/computer.h"
+#include "runtime/sim/servers.h"
+
+/* The groups of the alarms; their ids are those of the computers. ALARM_TASK kills a task that has not ended. */
+enum { ALARM_STEP, ALARM_TCP, ALARM_READY, ALARM_TASK };
+
+struct sim_servers {
+    struct computer **all; /* the nodes from 0, then the clients; NULL: not needed yet */
+    size_t count, capacity;
+    struct alarms alarms;
+    uint64_t lines;
+
+    bool begun;            /* all nodes have been ready, and init has run */
+    int64_t awaited_since; /* ALARM_NEVER: the run does not wait */
+    int64_t init_deadline; /* 0: init was not due yet */
+
+    struct leader_search {
+        bool runs, asked[SIM_NODES_MAX + 1];
+    } search;
+
+    struct own_test {
+        struct rpc_own_test result;
+        bool recovered;     /* the faults have healed, and the recovery has passed */
+        bool calls, called; /* a server: the command that runs has done so; either command has */
+        int64_t time_limit; /* as a time of the run */
+    } own;
+};
+
+static inline const struct server *servers_description(const struct sim *s) {
+    return protocol_server(s->config.protocol);
+}
+static inline bool servers_node_runs(const struct sim *s, uint16_t node) {
+    return s->nodes[node].host.up && !s->nodes[node].life.paused;
+}
+
+/* servers.c */
+struct computer *servers_computer(struct sim *s, uint16_t id);
+void servers_alarm(struct sim *s, uint16_t kind, uint16_t id, int64_t due);
+/* Ends the run. finding: the server is to blame, and not its description, its client or a limit of ours. */
+void servers_fail(struct sim *s, const struct computer *c, const char *what, bool finding);
+void servers_fail_task(struct sim *s, const struct task *t, const char *remark); /* which is no finding */
+/* Starts a command on the computer of the client `id`, with the placeholders of `node`. */
+void servers_run_task(struct sim *s, uint16_t id, uint16_t node, const char *name, const char *command);
+
+/* servers_ready.c */
+void servers_look_at_readiness(struct sim *s);
+/* Whether a failure of this node is that of its server. */
+bool servers_is_under_test(const struct sim *s, const struct computer *c);
+
+/* servers_leader.c */
+void leader_take_answer(struct sim *s, const struct task *t);
+
+/* servers_test.c */
+void own_test_begin(struct sim *s);
+void own_test_see(struct sim *s, uint16_t from, uint16_t to, size_t bytes); /* a computer sends */
+void own_test_take_end(struct sim *s, const struct task *t);

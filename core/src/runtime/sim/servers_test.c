@@ -1,0 +1,69 @@
+/* The user's own test as the workload: the commands `test` and `check`, on the computer of the first client.
+ *
+ *   test and faults begin --the test ends, or the time limit: heal--> recovery --the test has passed--> check
+ *
+ * After the recovery, each command has start_timeout to end. */
+#include <string.h>
+
+#include "base/unicode.h"
+#include "runtime/sim/rpc.h"
+#include "runtime/sim/servers_parts.h"
+
+#define TESTER (QRT_CLIENT + 1)
+#define USAGE_FIRST 2 /* pytest's exit codes if it could not run the tests. Most programs use 2 for wrong usage */
+#define USAGE_LAST 5
+
+void own_test_begin(struct sim *s) {
+    s->servers->own.time_limit = s->now + runtime_workload(&s->config)->time_limit;
+    servers_run_task(s, TESTER, 1, "test", servers_description(s)->test);
+}
+
+/* Only the test understands the answers. So for aimed faults, all data that a node sends to it is a reply. */
+void own_test_see(struct sim *s, uint16_t from, uint16_t to, size_t bytes) {
+    if (from == TESTER && to < QRT_CLIENT) s->servers->own.calls = s->servers->own.called = true;
+    if (to == TESTER && from < QRT_CLIENT && bytes && s->watch) sim_watch_reply(s, from, NULL);
+}
+
+static bool is_check_open(const struct sim *s) {
+    return servers_description(s)->check && s->own_test->test.state == COMMAND_PASSED &&
+           s->own_test->check.state == COMMAND_OPEN;
+}
+
+static void go_on_after_recovery(struct sim *s) {
+    s->servers->own.recovered = true;
+    if (is_check_open(s)) servers_run_task(s, TESTER, 1, "check", servers_description(s)->check);
+    if (servers_computer(s, TESTER)->task.name)
+        servers_alarm(s, ALARM_TASK, TESTER, s->now + servers_description(s)->start_timeout);
+}
+
+bool sim_servers_finish_test(struct sim *s) {
+    if (!s->servers->own.recovered) go_on_after_recovery(s);
+    return s->own_test->test.state != COMMAND_OPEN && !is_check_open(s);
+}
+
+/* Why the end of a command says nothing about the servers, as a remark for task_tell. NULL: it does say something. */
+static const char *why_unjudged(const struct own_test *own, const struct task *t, bool last) {
+    if (!t->ended) return " within start_timeout after the recovery: give its calls timeouts, or raise start_timeout";
+    if (task_is_missing(t)) return "";
+    if (t->code >= USAGE_FIRST && t->code <= USAGE_LAST && (!own->calls || strstr(t->command, "pytest")))
+        return ", so it could not run its tests: correct the command or its files";
+    if (!own->called && (t->code || last))
+        return ", but no server was ever called; QUORATE_ADDRESSES has their addresses";
+    return NULL;
+}
+
+void own_test_take_end(struct sim *s, const struct task *t) {
+    struct own_test *own = &s->servers->own;
+    bool checks = own->result.test.state != COMMAND_OPEN;
+    struct rpc_command *command = checks ? &own->result.check : &own->result.test;
+    const char *why = why_unjudged(own, t, checks || !servers_description(s)->check);
+    struct buffer text = {0};
+    task_tell(t, why ? why : "", &text);
+    *command = (struct rpc_command){why ? COMMAND_UNJUDGED : t->code ? COMMAND_FAILED : COMMAND_PASSED, s->now};
+    text_fit(command->text, sizeof command->text, "%s", buffer_text(&text));
+    buffer_free(&text);
+    own->calls = false;
+    own->result.early |= s->now < own->time_limit && faults_coming(s->faults);
+    if (own->recovered) go_on_after_recovery(s);
+    sim_rpc_stop(s);
+}

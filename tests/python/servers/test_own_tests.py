@@ -1,0 +1,133 @@
+"""The commands `test` and `check` as the workload of a server."""
+
+import shutil
+from pathlib import Path
+
+import pytest
+import quorate as q
+from lua_support import run_lua
+from program_support import PROGRAMS, virtual
+from quorate.cli import main
+
+pytestmark = virtual
+IDLE = {"command": "sleep 1000", "ready": "true", "start_timeout": 5}
+CALL = "bash -c ': </dev/tcp/{address}/1' 2>/dev/null || :; "  # the server refuses it
+STORE = """
+command = "python3 -S tcp_store.py {folder}"
+test = "python3 -m pytest -k writes"
+check = "python3 -m pytest -k kept"
+[environment]
+PYTEST_DISABLE_PLUGIN_AUTOLOAD = "1"
+"""
+TESTS = """
+import json, os, pathlib, socket, time
+
+def call(*request):
+    with socket.create_connection((os.environ["QUORATE_ADDRESS"], 7000), 1) as s:
+        s.sendall(json.dumps(request).encode() + b"\\n")
+        return json.loads(s.recv(99))
+
+def test_writes():
+    pathlib.Path("written").write_text(str(call("write", 0, 7) and 7))
+    time.sleep(int(os.environ["QUORATE_TIME_LIMIT_MS"]) / 1000)
+
+def test_kept():
+    assert call("read", 0) == int(pathlib.Path("written").read_text())
+"""
+
+
+@pytest.fixture(autouse=True)
+def _in_a_folder(tmp_path, monkeypatch):
+    monkeypatch.chdir(tmp_path)
+
+
+def checked(test, check=None, **options):
+    server = q.Server(**IDLE, test=test, check=check)
+    with q.Cluster(server, nodes=2, seed=1, **{"time_limit": 4, "recovery": 1} | options) as c:
+        c.load()
+        return c.check()
+
+
+def test_the_check_reads_what_the_test_wrote_after_the_faults():
+    test = CALL + "echo $QUORATE_ADDRESSES $QUORATE_TIME_LIMIT_MS >notes; sleep 4"
+    result = checked(test, "cat notes; exit 1", nemesis="kill")
+    assert result.verdicts == {"no-exception": "ok", "test": "ok", "check": "violated"}
+    assert result["check"].text.endswith("code 1. It printed: 127.1.0.1,127.1.0.2 4000")
+    assert result.time >= result.workload["faults"][-1]["end"] + 1 and not Path("notes").exists()
+
+
+def test_no_check_follows_a_failed_test():
+    result = checked(CALL + "seq 8; printf 9; exit 2", "true")
+    assert result.verdicts == {"no-exception": "ok", "test": "violated"}
+    assert result["test"].text.endswith("It printed: 7 | 8 | 9")
+
+
+def test_a_test_that_ends_early_says_which_faults_it_missed():
+    result = checked(CALL + "true", nemesis="kill", time_limit=60)
+    assert result.time < 2 and "never happened" in str(result).splitlines()[0]
+    assert "the test ended before the faults did" in str(result)
+
+
+def test_a_test_may_outlast_the_faults():
+    result = checked(CALL + "sleep 8", "sleep 4", nemesis="pause")
+    assert result.verdict == "ok" and result.time > 12 and result.workload["faults"][-1]["end"] < 5
+
+
+@pytest.mark.slow(but=["has not ended", "no server"])
+@pytest.mark.parametrize(
+    ("test", "check", "says"),
+    [
+        (CALL + "sleep 99", None, "has not ended"),
+        (CALL + "true", "sleep 99", "'check' has not ended"),
+        (CALL + "no-such-program", None, "install the program"),
+        (CALL + "true", "python3 -S no_such_file.py", "could not run its tests"),
+        ("true", None, "no server"),
+        ("python3 -S -m pytest", None, "No module named pytest"),
+        ("python3 -m pytest --no-such-flag", None, "unrecognized arguments"),
+        (CALL + "echo import nothing >test_it.py; python3 -m pytest", None, "No module named 'nothing'"),
+    ],
+)
+def test_a_mistake_in_the_test_accuses_nobody(test, check, says):
+    result = checked(test, check)
+    assert result.verdict == "unknown" and says in result["check" if check else "test"].text, result
+
+
+def test_commands_and_workloads_must_fit():
+    with pytest.raises(q.QuorateError, match="leave out the workload to run its 'test'"):
+        checked("true", workload="lin-kv")
+    with pytest.raises(q.QuorateError, match="has the command 'test'"):
+        checked(None, workload="test")
+    with pytest.raises(q.QuorateError, match="no 'test' for it to follow"):
+        checked(None, "true")
+
+
+@pytest.mark.slow
+def test_pytest_finds_a_lost_write_that_replays(capsys):
+    shutil.copy(PROGRAMS / "tcp_store.py", ".")
+    Path("store.toml").write_text(STORE)
+    Path("test_store.py").write_text(TESTS)
+    q.Plan([{"at": 0, "on": "reply", "for": 1, "do": "crash", "disk": "lost"}]).save("plan.json")
+    words = "test --server store.toml --node-count 1 --time-limit 3 --plan plan.json --determinism skip"
+    assert main(words.split()) == 0
+    assert main([*words.split(), "--", "no-sync"]) == 1
+    assert "In test_store.py::test_kept: AssertionError: assert None == 7" in capsys.readouterr().out
+    assert q.replay("store/test/run.json").check().verdicts["check"] == "violated"
+
+
+def test_a_failure_shrinks_and_keeps_the_nodes_that_the_test_may_name():
+    server = q.Server(**IDLE, test=CALL + "sleep 1; false")
+    found = q.campaign(server, seeds=1, nodes=4, nemesis="pause", time_limit=1, recovery=0)
+    small = q.shrink(found.violations[0].run)
+    assert small["violated"] == ["test"] and int(small["options"]["nodes"]) == 4
+
+
+def test_lua_runs_all_four_commands():
+    done = run_lua(f"""
+        local q = require "quorate"
+        local server = assert(q.server {{ command = "sleep 99", ready = "true", init = "sleep 1",
+            leader = "echo n1", test = [[{CALL} sleep 2]], check = "echo lost; false" }})
+        local c <close> = q.cluster {{ server, nodes = 2, nemesis = "pause-leader", time_limit = 2 }}
+        assert(c:load())
+        print(c:check())
+    """)
+    assert "pause n1" in done.stdout and "code 1. It printed: lost" in done.stdout, done.stderr
