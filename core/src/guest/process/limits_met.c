@@ -24,6 +24,8 @@ static const struct {
     [LIMIT_BUSY] = {"a thread kept running without waiting, so all threads were delayed by up to 100 ms",
                     "Add a sleep to its loop"},
     [LIMIT_SPIN] = {"a thread kept spinning, so it was put to sleep", "Give its loop a sleep or a lock"},
+    [LIMIT_LOOP] = {"a loop made no system call, so no other thread could run",
+                    "If it waits for another thread, give it a sleep"},
 };
 
 void limit_meet(struct limits_met *all, const char *name, enum our_limit limit, const char *detail) {

@@ -18,6 +18,7 @@ enum our_limit { /* limits_met.c has their sentences */
                  LIMIT_POLLING,
                  LIMIT_BUSY,
                  LIMIT_SPIN,
+                 LIMIT_LOOP,
                  LIMIT_COUNT,
 };
 

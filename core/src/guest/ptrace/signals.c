@@ -82,13 +82,12 @@ void on_kill(struct tracer *p, struct thread *t) {
 /* Its parent may never say so. SIGKILL and SIGTERM are how programs end their children on purpose. */
 void signal_note_death(struct tracer *p, const struct thread *t) {
     unsigned long status = 0;
-    char name[32], note[128];
+    char note[128];
     ptrace(PTRACE_GETEVENTMSG, t->id, 0, &status);
     int number = WIFSIGNALED(status) ? (int)WTERMSIG(status) : 0;
     if (!number || number == SIGKILL || number == SIGTERM || t->process->pid == p->first.pid) return;
-    thread_report(t->process->pid, "comm", name, sizeof name);
-    text_format(note, sizeof note, "quorate: process %d (%.*s) was killed by signal %d\n", t->process->shown,
-                (int)strcspn(name, "\n"), name, number);
+    text_format(note, sizeof note, "quorate: process %d (%s) was killed by signal %d\n", t->process->shown,
+                thread_name(t->process->pid).text, number);
     pipes_note(p->pipes, note);
 }
 

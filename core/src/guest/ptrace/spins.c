@@ -1,6 +1,6 @@
 /* A thread that spins until another thread acts makes no call, and so the other would never run. Go's runtime does that, and
  * so does a spin lock. The watchdog interrupts a thread that computes for long, and we follow it instruction by instruction.
- * If it comes back to the same registers and stack, it spins: it sleeps for a moment, and others run. Otherwise it goes on as
+ * If it comes back to the same registers and memory, it spins: it sleeps for a moment, and others run. Otherwise it goes on as
  * if nothing had happened.
  *
  * Real time decides when we notice a spin, but that leaves no trace: all its rounds are equal, and the seed chooses the
@@ -9,12 +9,16 @@
 
 #ifdef PROGRAM_TRACING
 #include <errno.h>
+#include <stdlib.h>
 #include <sys/ptrace.h>
 #include <sys/wait.h>
 
 #include "base/hash.h"
 
-#define ROUND_MAX 500  /* instructions */
+#define SHORT_ROUND 500 /* instructions */
+#define LONG_ROUND 20000
+#define RETURNS_MAX 4  /* to the same registers within a round, but with other memory */
+#define SPINS_PER_MS 4 /* after so many spins, a sleep is a millisecond longer */
 #define STACK_WORDS 32 /* around the stack pointer */
 #define RESUME_FLAG 0x10000
 #define SYSCALL 0x050f
@@ -22,7 +26,12 @@
 #define SPIN_COST_NS \
     (50 * MILLISECOND) /* what a spin counts towards the watchdog's limit, in each second of the node */
 
-/* A hash. 0: we do not step over its next instruction. */
+struct round {
+    uint64_t *states; /* before each instruction */
+    size_t length, most;
+};
+
+/* A hash of its registers and its stack. 0: we do not step over its next instruction. */
 static uint64_t state_of(const struct thread *t) {
     struct user_regs_struct r;
     struct user_fpregs_struct f;
@@ -50,17 +59,54 @@ static bool step_once(const struct thread *t) {
     return stop.si_status == SIGTRAP && waitpid(t->id, NULL, __WALL) > 0;
 }
 
-static enum spin follow(struct tracer *p, const struct thread *t) {
-    uint64_t first = state_of(t), state = first, least = first, length = 0, to_least = 0;
+/* Adds states until the thread is back in its present one. */
+static enum spin go_round(const struct thread *t, struct round *r) {
+    uint64_t first = state_of(t), state = first;
     do {
-        if (!state || length++ == ROUND_MAX) return SPIN_NONE;
+        if (!state || r->length == r->most) return SPIN_NONE;
+        r->states[r->length++] = state;
         if (!step_once(t)) return SPIN_DISTURBED;
         state = state_of(t);
-        if (state < least) least = state, to_least = length;
     } while (state != first);
-    for (uint64_t left = to_least + random_below(&p->order, length); left; left--)
-        if (!step_once(t)) return SPIN_DISTURBED;
     return SPIN_FOUND;
+}
+
+/* A loop may count in memory alone. Its count would show when we have interrupted it. */
+static enum spin go_round_unchanged(const struct thread *t, struct round *r) {
+    uint64_t before = memory_hash(t);
+    r->length = 0;
+    for (int i = 0; i < RETURNS_MAX; i++) {
+        enum spin found = go_round(t, r);
+        if (found != SPIN_FOUND || memory_hash(t) == before) return found;
+    }
+    return SPIN_NONE;
+}
+
+/* The place from which the states sort first. It is the same wherever we have entered the round. */
+static size_t round_origin(const struct round *r) {
+    size_t least = 0, n = r->length;
+    for (size_t i = 1; i < n; i++) {
+        size_t k = 0;
+        while (k < n && r->states[(i + k) % n] == r->states[(least + k) % n]) k++;
+        if (r->states[(i + k) % n] < r->states[(least + k) % n]) least = i;
+    }
+    return least;
+}
+
+static enum spin follow(struct tracer *p, struct thread *t, struct round *r) {
+    enum spin found = go_round(t, r);
+    if (found == SPIN_FOUND && p->revision > 2) found = go_round_unchanged(t, r);
+    if (found != SPIN_FOUND) return found;
+    for (size_t left = (round_origin(r) + random_below(&p->order, r->length)) % r->length; left; left--)
+        if (!step_once(t)) return SPIN_DISTURBED;
+    t->round = r->length;
+    return SPIN_FOUND;
+}
+
+/* Single steps are slow, so we look for a long round only after a long time, or if the thread had one before. */
+static size_t steps_allowed(const struct tracer *p, const struct thread *t) {
+    if (p->revision > 2 && p->watchdog.busy_for_long) return LONG_ROUND;
+    return t->round > SHORT_ROUND ? t->round : SHORT_ROUND;
 }
 
 /* Then the spin is our doing: on Linux, that other thread would be running. */
@@ -70,22 +116,35 @@ static bool holds_up_another(const struct tracer *p, const struct thread *t) {
     return false;
 }
 
+static void put_to_sleep(struct tracer *p, struct thread *t) {
+    if (!holds_up_another(p, t) && !p->spins++) p->spins_since = p->clock->now;
+    if (p->spins > SPINS_PER_MS) tracer_meet(p, LIMIT_SPIN, p->busy_thread);
+    p->watchdog.has_spun = true;
+    p->watchdog.steps++; /* the time until we noticed the spin does not count */
+    t->wait = WAIT_SPIN;
+    t->deadline = p->clock->now + (1 + (p->revision > 2 ? p->spins / SPINS_PER_MS : 0)) * MILLISECOND;
+    t->slack = 0;
+    t->can_go = t->has_mask = false;
+}
+
 enum spin spin_look(struct tracer *p, struct thread *t) {
     uint64_t mask;
+    *p->busy_thread = 0;
+    if (threads_of(p, t->process) > 1)
+        text_format(p->busy_thread, sizeof p->busy_thread, "thread %s", thread_name(t->id).text);
     if (p->clock->now - p->spins_since > QRT_SECOND) p->spins = 0;
     if (p->thread_count == 1 || p->spins * SPIN_COST_NS >= p->watchdog.spin_ns) return SPIN_NONE;
     if (ptrace(PTRACE_GETSIGMASK, t->id, sizeof mask, &mask)) return SPIN_NONE;
     /* A single step would remove the handler of a blocked SIGTRAP. */
     ptrace(PTRACE_SETSIGMASK, t->id, sizeof mask, &(uint64_t){mask & ~SIGNAL_BIT(SIGTRAP)});
-    enum spin found = follow(p, t);
+    struct round r = {.most = steps_allowed(p, t)};
+    r.states = mem_alloc(r.most * sizeof *r.states);
+    p->watchdog.stepping = true;
+    enum spin found = follow(p, t, &r);
+    p->watchdog.stepping = false;
+    free(r.states);
     ptrace(PTRACE_SETSIGMASK, t->id, sizeof mask, &mask);
-    if (found != SPIN_FOUND) return found;
-    if (!holds_up_another(p, t) && !p->spins++) p->spins_since = p->clock->now;
-    p->watchdog.has_spun = true;
-    t->wait = WAIT_SPIN;
-    t->deadline = p->clock->now + MILLISECOND;
-    t->slack = 0;
-    t->can_go = t->has_mask = false;
-    return SPIN_FOUND;
+    if (found == SPIN_FOUND) put_to_sleep(p, t);
+    return found;
 }
 #endif

@@ -49,6 +49,13 @@ bool thread_report(pid_t id, const char *name, char *text, size_t size) {
     return got > 0;
 }
 
+struct thread_name thread_name(pid_t id) {
+    struct thread_name name;
+    thread_report(id, "comm", name.text, sizeof name.text);
+    name.text[strcspn(name.text, "\n")] = 0;
+    return name;
+}
+
 bool thread_has_ended(const struct thread *t) {
     char stat[1024], *state = thread_report(t->id, "stat", stat, sizeof stat) ? strrchr(stat, ')') : NULL;
     return !state || state[2] == 'Z' || state[2] == 'X';
@@ -212,7 +219,7 @@ static void on_stop(struct tracer *p, struct thread *t, int status) {
     }
 }
 
-static size_t threads_of(const struct tracer *p, const struct process *process) {
+size_t threads_of(const struct tracer *p, const struct process *process) {
     size_t count = 0;
     for (size_t i = 0; i < p->thread_count; i++)
         count += p->threads[i]->process == process && p->threads[i]->wait != WAIT_OTHERS;

@@ -241,6 +241,7 @@ static bool step(void *tracer, int64_t mono, int64_t wall, int64_t *due, struct 
     if (p->disk) p->disk->syncing = syncs_are_awaited(p);
     *due = next_step(p, waits);
     if (p->watchdog.fired) p->ended = p->watchdog.why;
+    if (p->ended.status == QRT_ETIMEOUT && *p->busy_thread) tracer_meet(p, LIMIT_LOOP, p->busy_thread);
     if (p->disk && p->worked && backing_check_room(p->disk)) p->ended = p->disk->failed;
     if (p->ended.status && !p->sockets && pipes_log_has(p->pipes, NO_FAMILY)) tracer_meet(p, LIMIT_NO_SOCKETS, "");
     if (p->ended.status) *e = p->ended;

@@ -16,6 +16,7 @@
  *   ipc.c              System V shared memory, semaphores and queues
  *   languages.c        recognizes Go, Python and Node
  *   spins.c            threads that wait without a call
+ *   memory_hash.c      whether such a thread changes anything
  *   futex.c            waits for a word of memory, and wakes
  *   reads.c            reads that wait for a writer
  *   writes.c           writes that wait for a reader
@@ -168,6 +169,7 @@ struct thread {
     bool can_go;               /* at the last look, its call would not have blocked */
     uint32_t in_vain;          /* calls in a row that polled or yielded, and found nothing to do */
     int64_t polls, blocked_at; /* see polls.c */
+    size_t round;              /* the instructions in a round of its last spin */
     struct pollfd *wanted;     /* WAIT_FILES: the program's descriptors */
     size_t wanted_count, wanted_capacity;
     struct word word;     /* WAIT_FUTEX, WAIT_OWNER */
@@ -207,7 +209,8 @@ struct watchdog {
     _Atomic uint64_t steps, stops;          /* written by the keeper */
     _Atomic pid_t running, running_process; /* the thread that runs; 0: none */
     _Atomic bool fired;                     /* `why` is set, and the program is killed */
-    _Atomic bool has_spun;
+    _Atomic bool has_spun, busy_for_long;
+    _Atomic bool stepping; /* spins.c makes single steps, whose time is not the program's */
     struct error why;
     int64_t spin_ns;
     uint64_t seen_steps, seen_stops;
@@ -257,9 +260,10 @@ struct tracer {
     bool moved;          /* a look has moved data, which may end another wait */
     uint64_t words_seen; /* the number of stops at the last look at futexes */
     int64_t spins, spins_since;
-    bool yielded; /* the last call asked that other threads run */
-    bool worked;  /* this step has read, changed or discovered a file; or polled, and not yet for long */
-    int64_t rest; /* the pause after a step that used its whole slice */
+    char busy_thread[32]; /* the last one that was interrupted; "": it is alone in its process */
+    bool yielded;         /* the last call asked that other threads run */
+    bool worked;          /* this step has read, changed or discovered a file; or polled, and not yet for long */
+    int64_t rest;         /* the pause after a step that used its whole slice */
     struct limits_met *limits;
     char name[LIMIT_NAME_MAX]; /* of its computer */
     struct error ended;
@@ -294,6 +298,11 @@ struct thread *threads_begin(struct tracer *p, pid_t pid, pid_t parent);
 void thread_run(struct tracer *p, struct thread *t); /* to its next stop; it may be gone afterwards */
 void threads_end(struct tracer *p);
 void process_await_end(struct tracer *p, const struct process *process); /* it was killed */
+size_t threads_of(const struct tracer *p, const struct process *process);
+struct thread_name {
+    char text[17];
+};
+struct thread_name thread_name(pid_t id);
 bool thread_has_ended(const struct thread *t);
 /* Copy from and to the program's memory. A bad address reads as zeros; address 0 is not written. */
 bool thread_read(const struct thread *t, uint64_t at, void *to, size_t size);
@@ -360,6 +369,9 @@ void go_wait_begins(struct tracer *p, struct thread *t);
 /* spins.c */
 enum spin { SPIN_NONE, SPIN_FOUND, SPIN_DISTURBED /* a stop or an end is still to be reported */ };
 enum spin spin_look(struct tracer *p, struct thread *t); /* the watchdog has interrupted it */
+
+/* memory_hash.c */
+uint64_t memory_hash(const struct thread *t); /* of all that its process can write */
 
 /* futex.c */
 void on_futex(struct tracer *p, struct thread *t);

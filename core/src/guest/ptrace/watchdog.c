@@ -10,6 +10,7 @@
 
 #define LOOK_NS (10 * MILLISECOND)
 #define FIRST_SPIN_NS (100 * MILLISECOND) /* most programs never spin, but compute for a while when they start */
+#define LONG_SPIN_NS (400 * MILLISECOND)
 #define DRAIN_NS (100 * MICROSECOND)
 #define USER_TIME_FIELD 11 /* in /proc/ID/stat, after the state */
 
@@ -81,6 +82,7 @@ static void interrupt_if_busy(struct watchdog *w, pid_t process, pid_t id, uint6
         w->unstopped_ns += used_ns - w->seen_used_ns;
     if (w->unstopped_ns <= w->interrupt_ns || stops != w->stops) return;
     w->interrupt_ns = 2 * w->unstopped_ns;
+    w->busy_for_long = w->unstopped_ns > LONG_SPIN_NS || w->unstopped_ns > w->spin_ns / 8;
     syscall(SYS_tgkill, process, id, SIGSTOP);
 }
 
@@ -105,6 +107,7 @@ int64_t watchdog_look(void *tracer) {
     if (!id || w->fired || !see(id, &s) || stops != w->stops) return LOOK_NS;
     /* A pipe is drained only under a thread that blocks. A write that does not block must not depend on our timing. */
     bool drained = s.sleeps && pipes_drain(p->pipes);
+    if (w->stepping) w->seen_used_ns = s.used_ns;
     if (steps != w->seen_steps) w->used_ns = 0;
     if (steps == w->seen_steps && process == w->seen_process) w->used_ns += s.used_ns - w->seen_used_ns;
     w->blocked_ns = s.sleeps && !drained && stops == w->seen_stops ? w->blocked_ns + w->pause_ns : 0;
