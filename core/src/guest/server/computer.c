@@ -139,13 +139,18 @@ static bool is_our_note(struct bytes line) {
     return line.size >= start.size && bytes_equal(bytes_of(line.data, start.size), start);
 }
 
+static bool line_has(struct bytes line, const char *text) {
+    return text && mem_find(line.data, line.size, text, strlen(text));
+}
+
 static void find_limits(const struct computer *c, struct bytes line) {
     static const struct {
         const char *text;
         enum our_limit limit;
-    } signs[] = {{"ertificate", LIMIT_DATE}, {NO_FAMILY, LIMIT_IPV6}, {"io_uring", LIMIT_IO_URING}};
+        const char *unless; /* MongoDB names the online certificate status protocol at each start */
+    } signs[] = {{"ertificate", LIMIT_DATE, "status protocol"}, {NO_FAMILY, LIMIT_IPV6}, {"io_uring", LIMIT_IO_URING}};
     for (size_t i = 0; i < sizeof signs / sizeof *signs; i++)
-        if (mem_find(line.data, line.size, signs[i].text, strlen(signs[i].text)))
+        if (line_has(line, signs[i].text) && !line_has(line, signs[i].unless))
             limit_meet(c->limits, rpc_node_name(c->at.names, c->id).text, signs[i].limit, "");
 }
 
