@@ -30,7 +30,7 @@ def prepare(app: Sphinx, page: str, source: list[str]) -> None:
     """The list of an index page becomes its menu. Images that are centred with HTML become ordinary ones."""
     text = re.sub(r'<p align="center">(<img [^>]*>)</p>', r"\1", source[0])
     if page == root_doc:
-        folders = re.findall(r"^\| \[\w+\]\((docs/\w+/README)\.md\)", text, re.M)
+        folders = re.findall(r"\((docs/\w+/README)\.md\)", text)
         text += menu([*folders, "CHANGELOG", "CONTRIBUTING"])
     elif re.fullmatch(r"docs/\w+/README", page):
         text += menu(re.findall(r"^(?:\d+\.|-) \[[^]]+\]\(([\w./-]+)\.md\)", text, re.M))

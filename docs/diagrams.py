@@ -1,13 +1,17 @@
-"""Draws the message diagrams of the documentation's pages, each from the trace of a run.
+"""Draws the pictures of the README and the manual, each from a run.
 
     python docs/diagrams.py [FOLDER]
 
-Runs repeat bit for bit, and so do the pictures: a test draws them again and compares.
+Runs repeat bit for bit, and so do the SVG diagrams: a test draws them again and compares. The two PNG files
+depend on fonts. They come last, and need matplotlib, Chromium and `make browser-tools`.
 """
 
 from __future__ import annotations
 
+import runpy
+import shutil
 import sys
+import tempfile
 from collections.abc import Callable
 from pathlib import Path
 
@@ -132,11 +136,34 @@ DIAGRAMS = {
 }
 
 
+def readme_plot(path: Path) -> None:
+    """What `c.plot()` draws for the README's script. A test compares the trace hash in the file."""
+    with runpy.run_path(str(FOLDER.parents[1] / "examples/readme.py"))["c"] as c:
+        c.plot().figure.savefig(path, dpi=150, metadata={"Comment": c.hash})
+
+
+def play_page(path: Path) -> None:
+    """The page of `quorate play`: the first leader has crashed, and the next one replicates a value."""
+    from playwright.sync_api import sync_playwright
+
+    touches = "propose~3~~~~a@200,propose~3~~~~b@220,crash~3@250,propose~2~~~~c@600"
+    with tempfile.TemporaryDirectory() as folder, sync_playwright() as playwright:
+        q.play().save(file := Path(folder, "play.html"))
+        browser = playwright.chromium.launch(executable_path=shutil.which("chromium"))
+        page = browser.new_page(viewport={"width": 1280, "height": 720})
+        page.goto(f"{file.as_uri()}#protocol=raft&touch={touches}&at=604")
+        page.wait_for_selector("html[data-ready]")
+        page.click("#tour-skip")
+        page.screenshot(path=path)
+
+
 def main(folder: Path = FOLDER) -> None:
     """Draws them all."""
     folder.mkdir(parents=True, exist_ok=True)
     for name, draw in DIAGRAMS.items():
         (folder / f"{name}.svg").write_text(draw(), encoding="utf-8")
+    readme_plot(folder / "readme.png")
+    play_page(folder / "play.png")
 
 
 if __name__ == "__main__":

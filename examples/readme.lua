@@ -1,9 +1,8 @@
 -- The README's example in Lua.
 local q = require "quorate"
 
-local c <close> = q.cluster { protocol = "raft", nodes = 5, seed = 7 }
-local client = c:client()
-assert(client:put("x", "kept"))
-c:crash "leader"
-print(assert(client:get "x"))
+local c = q.cluster { protocol = "raft", nodes = 5, seed = 7 }
+c:crash("leader", { at = 1, ["for"] = 1 })
+c:isolate("leader", { at = 3, ["for"] = 1 })
+c:load { duration = 5, think = "10ms" }
 print(c:check().verdict)

@@ -1,9 +1,9 @@
-"""The README's example: a write, a crash of the leader, a read, and the verdict."""
+"""The README's example: clients work while one leader crashes and the next is cut off."""
 
 import quorate as q
 
 c = q.Cluster("raft", nodes=5, seed=7)
-client = c.client()
-client.put("x", "kept")
-c.crash("leader")
-print(client.get("x"), c.check().verdict, sep="\n")
+c.crash("leader", at=1, for_=1)
+c.isolate("leader", at=3, for_=1)
+c.load(duration=5, think="10ms")
+print(c.check().verdict)

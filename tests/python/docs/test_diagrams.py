@@ -2,8 +2,6 @@
 
 import importlib.util
 import re
-import subprocess
-import sys
 
 import pytest
 from checkout import ROOT
@@ -27,11 +25,3 @@ def test_a_diagram_is_up_to_date(name, draw):
 def test_the_pages_show_every_diagram_and_no_other():
     pages = "".join(page.read_text(encoding="utf-8") for page in DOCS.glob("*/*.md"))
     assert set(re.findall(r"\(\.\./diagrams/([\w-]+)\.svg\)", pages)) == set(_diagrams())
-
-
-def test_the_picture_of_the_readme_is_what_the_demo_draws(tmp_path):
-    """If this fails, run quorate demo --picture docs/demo.svg."""
-    drawn = tmp_path / "demo.svg"
-    command = [sys.executable, "-m", "quorate", "demo", "--picture", str(drawn)]
-    subprocess.run(command, check=True, capture_output=True)
-    assert drawn.read_text(encoding="utf-8") == (DOCS / "demo.svg").read_text(encoding="utf-8")

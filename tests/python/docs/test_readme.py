@@ -18,6 +18,7 @@ import quorate as q
 from checkout import ROOT
 from lua_support import lua_environment
 from manual import DOCS, FIRST_CLUSTER, MANUAL, README, blocks, examples, name_of
+from program_support import virtual
 from sizes import LONG_FORM
 
 SHOWN = {"readme": README, "failover": FIRST_CLUSTER}  # examples that a page shows with their output
@@ -49,28 +50,35 @@ def test_lua(example: str, page: Path):
     assert re.sub(r"^nil\t(.*)\t[a-z-]+$", r"\1", lua, flags=re.M) == printed
 
 
+def test_both_scripts_of_the_readme_make_the_run_of_its_plot():
+    """If the picture has another trace hash, run python docs/diagrams.py."""
+    [lua] = blocks(README, "lua")
+    assert lua in (ROOT / "examples/readme.lua").read_text(encoding="utf-8").replace("\n\n", "\n")
+    printed = run([sys.executable, "-c", blocks(README, "python")[0] + "print(c.hash)"])
+    assert run(["lua5.4", "-e", lua + "print(c.hash)"], **lua_environment()) == printed
+    assert printed.split()[-1].encode() in (ROOT / "docs/diagrams/readme.png").read_bytes()
+
+
+@virtual
 @pytest.mark.slow
-def test_commands(tmp_path: Path):
-    """The README's commands work in their order, unless their line says what they need."""
-    lines = [line for line in blocks(README, "sh")[1].splitlines() if " needs " not in line]
-    assert len(lines) >= 4
-    for line in lines:
-        program, *words = shlex.split(line, comments=True)
-        assert program == ".venv/bin/quorate"
-        if "--seeds" in words and not LONG_FORM:
-            words[words.index("--seeds") + 1] = "4"  # the README shrinks the run of seed 3
-        command = [sys.executable, "-m", "quorate", *words]
-        done = subprocess.run(command, cwd=tmp_path, capture_output=True, text=True)
-        assert done.returncode == (1 if "--bug" in words else 0), line + done.stderr
+@pytest.mark.skipif(not shutil.which("redis-server"), reason="this machine has no Redis")
+def test_the_server_of_the_readme(tmp_path: Path):
+    """Redis loses a write, in the words of the README. The numbers may differ with its version."""
+    pytest.importorskip("redis")
+    shutil.copytree(ROOT / "examples/servers", tmp_path / "examples/servers")
+    typed = blocks(README, "sh")[1].replace("\\\n", "").partition(".venv/bin/quorate")[2]
+    command = [sys.executable, "-m", "quorate", *shlex.split(typed)]
+    done = subprocess.run(command, cwd=tmp_path, capture_output=True, text=True)
+    assert done.returncode == 1, done.stdout + done.stderr
+    for line in blocks(README, "text")[-1].splitlines():
+        pattern = re.sub(r"\d+", r"\\d+", ".*".join(map(re.escape, line.split("..."))))
+        assert re.search(f"^{pattern}$", done.stdout, re.M), done.stdout
 
 
 def test_the_calls_of_the_protocols():
     """Each protocol has a row in the README, takes the call in it, and refuses put if the call is another."""
-    rows = re.findall(r"^\| \[(`.*`)\]\(docs/protocols/.* \| (.*) \|$", README.read_text("utf-8"), re.M)
-    calls, call = {}, ""
-    for names, cell in rows:
-        call = call if cell == "the same" else cell.strip("`")
-        calls |= dict.fromkeys(re.findall(r"`([\w-]+)`", names), call)
+    rows = re.findall(r"\| (\[`.*\(docs/protocols/.*) \| `(.*)` \|$", README.read_text("utf-8"), re.M)
+    calls = {name: call for names, call in rows for name in re.findall(r"`([\w-]+)`", names)}
     assert set(calls) == {protocol["name"] for protocol in q.protocols()} - {"null"}
     for protocol, call in calls.items():
         with q.Cluster(protocol, nodes=4) as c:
@@ -184,8 +192,8 @@ def test_links_to_headings():
 
 
 def test_each_folder_lists_its_pages():
-    """The README has one row for each folder, and the folder's index has one item for each page."""
-    indexes = re.findall(r"^\| \[\w+\]\((docs/\w+/README\.md)\)", README.read_text("utf-8"), re.M)
+    """The README has one link for each folder, and the folder's index has one item for each page."""
+    indexes = re.findall(r"\((docs/\w+/README\.md)\)", README.read_text("utf-8"))
     assert sorted((ROOT / index).parent for index in indexes) == sorted({page.parent for page in MANUAL})
     for index in (ROOT / index for index in indexes):
         listed = re.findall(r"^(?:\d+\.|-) \[[^]]+\]\(([\w-]+\.md)\)", index.read_text("utf-8"), re.M)

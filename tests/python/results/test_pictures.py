@@ -74,7 +74,7 @@ def proposal(protocol: str) -> q.Trace:
 @pytest.mark.slow
 def test_texts_of_the_documentation_stay_apart(browser: Browser, tmp_path: Path) -> None:
     """No text of a diagram covers another one, or leaves the picture."""
-    files = (ROOT / "docs/demo.svg", *ROOT.glob("docs/diagrams/*.svg"))
+    files = ROOT.glob("docs/diagrams/*.svg")
     pictures = [path.read_text("utf-8") for path in files]
     show(browser, tmp_path, *pictures)
     assert browser.run("document.querySelectorAll('text').length") > 300
