@@ -12,7 +12,7 @@ project = html_title = "Quorate"
 extensions = ["myst_parser"]
 root_doc = "README"
 include_patterns = ["README.md", "CHANGELOG.md", "CONTRIBUTING.md", "docs/*/*.md", "examples/*/README.md"]
-include_patterns += ["examples/assignments/*/handout.md"]
+include_patterns += ["examples/assignments/*/handout.md", "tests/data/README.md"]
 exclude_patterns = ["build", ".*"]  # else Sphinx walks through them, and follows Wine's link to /
 myst_heading_anchors = 4  # as many levels of headings can be linked to
 myst_enable_extensions = ["html_image"]
@@ -34,6 +34,8 @@ def prepare(app: Sphinx, page: str, source: list[str]) -> None:
         text += menu([*folders, "CHANGELOG", "CONTRIBUTING"])
     elif re.fullmatch(r"docs/\w+/README", page):
         text += menu(re.findall(r"^(?:\d+\.|-) \[[^]]+\]\(([\w./-]+)\.md\)", text, re.M))
+    elif page == "CONTRIBUTING":
+        text += menu(["tests/data/README"])
     elif page == "docs/guides/marking":
         text += menu(["/examples/assignments/README"])
     elif page == "examples/assignments/README":
