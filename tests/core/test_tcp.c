@@ -114,6 +114,7 @@ static void test_streams_survive_a_bad_network(void **state) {
         size_t written[2] = {0}, read[2] = {0};
         connect_both(state);
         net.random = random_stream(seed, 0, RANDOM_LINK);
+        for (int i = 0; i < 2; i++) tcp_join(net.tcp[i], (struct tcp_network){.fast_retransmit = seed >= 30});
         net.loss = 0.1 * (double)(seed % 3);
         net.copies = 0.3 * (double)(seed % 2);
         net.spread = (int64_t)(seed % 5) * 100 * MILLISECOND;
@@ -126,6 +127,19 @@ static void test_streams_survive_a_bad_network(void **state) {
         for (int i = 0; i < 2; i++) assert_true(net.ends[i]->read_all && net.ends[i]->state == SOCKET_CLOSED);
         free_both(state);
     }
+}
+
+/* RFC 5681, 3.2: the third later segment repairs a loss, and the second does not. RFC 6582: the next gap follows. */
+static void test_fast_retransmit(void **state) {
+    (void)state;
+    tcp_join(net.tcp[1], (struct tcp_network){.fast_retransmit = true});
+    for (int i = 0; i < 5; i++) {
+        assert_int_equal(net.ends[1]->readable.size, 0);
+        net.loss = i == 0 || i == 2;
+        tcp_write(net.tcp[0], net.ends[0], bytes_of(stream, 16 << 10));
+        run(10 * MILLISECOND);
+    }
+    assert_int_equal(net.ends[1]->readable.size, 5 * (16 << 10));
 }
 
 static void expect_timeout(const struct tcp_socket *s, int64_t seconds) {
@@ -171,6 +185,7 @@ static void test_a_reader_may_pause_for_ever(void **state) {
 int main(void) {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_streams_survive_a_bad_network),
+        cmocka_unit_test_setup_teardown(test_fast_retransmit, connect_both, free_both),
         cmocka_unit_test_setup_teardown(test_gives_up_when_linux_does, connect_both, free_both),
         cmocka_unit_test_setup_teardown(test_user_timeout, connect_both, free_both),
         cmocka_unit_test_setup_teardown(test_a_reader_may_pause_for_ever, connect_both, free_both),

@@ -144,6 +144,13 @@ def a_full_buffer_drops_the_newest():
 
 
 @probe
+def many_small_datagrams_wait():
+    a, b = pair()
+    b.setsockopt(SOL_SOCKET, socket.SO_RCVBUF, 200_000)
+    return sum(a.send(b"x") for _ in range(300)), sum(len(b.recv(9, MSG_DONTWAIT)) for _ in range(300))
+
+
+@probe
 def each_datagram_gives_an_edge():
     (a, b), poller = pair(), select.epoll()
     poller.register(b, select.EPOLLIN | select.EPOLLET)

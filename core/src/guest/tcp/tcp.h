@@ -113,7 +113,7 @@ struct tcp_misses {            /* where a process has last tried in vain to go; 
 /* It can connect to `peers` addresses from `first_peer` on, and to itself. */
 struct tcp *tcp_new(uint32_t address, uint32_t first_peer, uint32_t peers);
 void tcp_free(struct tcp *t);                             /* after all sockets were released */
-void tcp_join(struct tcp *t, struct tcp_network network); /* before its first socket */
+void tcp_join(struct tcp *t, struct tcp_network network); /* UDP and localhost need it */
 uint32_t tcp_address(const struct tcp *t);
 const struct tcp_socket *tcp_sockets(const struct tcp *t); /* the first of the list */
 

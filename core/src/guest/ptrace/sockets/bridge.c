@@ -94,6 +94,7 @@ static size_t udp_tokens(const struct tcp_socket *s) {
 
 void bridge_match_tokens(struct bridge *b, int near) {
     while (b->tokens > udp_tokens(b->socket) && recv(near, &(char){0}, 1, AT_ONCE) > 0) b->tokens--;
+    give_tokens(b, udp_tokens(b->socket)); /* the pair may have had no room for all */
 }
 
 /* ---- bytes ---- */
