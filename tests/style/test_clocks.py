@@ -21,6 +21,8 @@ REAL_TIME = re.compile(
 ALLOWED = {
     "tests/python/programs/test_virtual_time.py": "its programs have virtual clocks",
     "tests/python/programs/test_disks.py": "it has programs whose clocks are virtual",
+    "tests/python/servers/test_network.py": "its servers have virtual clocks",
+    "tests/python/servers/test_network_users.py": "its servers have virtual clocks",
     "tests/python/servers/test_sockets.py": "its servers have virtual clocks",
     "tests/programs/beacon.py": "a program whose clocks are virtual",
     "tests/programs/waits.c": "a program whose clocks are virtual",

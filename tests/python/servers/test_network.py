@@ -144,7 +144,8 @@ doors = [socket.create_server(("localhost", port)) for port in ports]
 time.sleep(1)
 for port in range(1, 6):
     began = time.time()
-    say(outcome(lambda: bool(socket.create_connection(("localhost", port), 1))), round(time.time() - began, 1))
+    reached = outcome(lambda: bool(socket.create_connection(("localhost", port), 1)))
+    say(reached, round(time.time() - began, 1))
 """
     with cluster(tmp_path, code, nodes=3, fields=SHARED, delay="50ms") as c:
         c.isolate(3)
@@ -161,9 +162,9 @@ UDP_CLIENT = """
 import json
 s = udp()
 s.connect(("localhost", int(sys.argv[1])))
-for line in sys.stdin:
+for asked in map(json.loads, sys.stdin):
     s.send(b"next")
-    say(json.dumps({"type": "generate_ok", "id": s.recv(99).decode(), "in_reply_to": json.loads(line)["msg_id"]}))
+    say(json.dumps({"type": "generate_ok", "id": s.recv(99).decode(), "in_reply_to": asked["msg_id"]}))
 """
 
 
@@ -214,7 +215,7 @@ def test_a_failing_verdict_names_an_address_outside(tmp_path):
 
 
 def kernel_after_a_loss():
-    """What has arrived when three segments have followed a lost one, and half of the least timeout has passed."""
+    """What is there at once when three segments have followed a lost one. A busy kernel may be late."""
     attach_filter, detach_filter = 26, 27
     drop_all = ctypes.create_string_buffer(struct.pack("HBBI", 6, 0, 0, 0))
     door = socket.create_server(("127.0.0.1", 0))
@@ -225,7 +226,7 @@ def kernel_after_a_loss():
         b.setsockopt(socket.SOL_SOCKET, detach_filter, 0)
         for byte in b"1", b"2", b"3":
             a.send(byte)
-        return b.recv(4, socket.MSG_WAITALL).decode() if select.select([b], [], [], 0.1)[0] else ""
+        return b.recv(4, socket.MSG_WAITALL).decode() if select.select([b], [], [], 0)[0] else ""
 
 
 @pytest.mark.slow
@@ -238,7 +239,7 @@ else:
     time.sleep(1 - time.time() % 1)
     for byte in b"0", b"1", b"2", b"3": s.send(byte), time.sleep(0.02)
 """
-    for revision, expected in (3, [kernel_after_a_loss()]), (2, []):
+    for revision, expected in (3, [max(kernel_after_a_loss() for _ in range(50))]), (2, []):
         with cluster(tmp_path, code, revision=revision) as c:
             c.apply(q.Plan([{"at": 0.9, "for": 0.11, "do": "loss", "probability": 1}]))
             c.run(1.16)

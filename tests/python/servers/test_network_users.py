@@ -96,4 +96,5 @@ def test_tools_find_the_process_of_a_port(tmp_path, line, expected):
             hashes.add(c.hash)
     process, *lines = said(tmp_path)
     assert re.fullmatch(expected.replace("PID", process), lines[-1]), lines
+    assert "Address family" not in str(lines)  # a verdict would then blame IPv6
     assert len(hashes) == 1

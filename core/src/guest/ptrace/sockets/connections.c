@@ -58,18 +58,18 @@ void on_uname(struct tracer *p, struct thread *t) {
 /* ---- new sockets ---- */
 
 static void refuse_family(struct tracer *p, struct thread *t, unsigned family) {
-    bool udp = p->features & FEATURE_NETWORK;
-    const char *const names[64] = {[AF_INET] = udp ? "raw" : "UDP or raw",
+    bool revised = p->features & FEATURE_NETWORK;
+    const char *const names[64] = {[AF_INET] = revised ? "raw" : "UDP or raw",
                                    [AF_INET6] = "IPv6",
                                    [AF_NETLINK] = "such netlink",
                                    [AF_PACKET] = "packet"};
     char note[160];
     text_format(note, sizeof note, "quorate: there are no %s sockets (family %u), only %s over IPv4 and Unix sockets\n",
-                family < 64 && names[family] ? names[family] : "such", family, udp ? "TCP and UDP" : "TCP");
+                family < 64 && names[family] ? names[family] : "such", family, revised ? "TCP and UDP" : "TCP");
     if (!(p->sockets->refused >> family % 64 & 1)) pipes_note(p->pipes, note);
     if (family == AF_INET || family == AF_PACKET) tracer_meet(p, LIMIT_SOCKET_KIND, names[family]);
     p->sockets->refused |= UINT64_C(1) << family % 64;
-    thread_answer(t, family == AF_INET ? -EPROTONOSUPPORT : -EAFNOSUPPORT);
+    thread_answer(t, family == AF_INET || (revised && family == AF_NETLINK) ? -EPROTONOSUPPORT : -EAFNOSUPPORT);
 }
 
 static void open_netlink(struct tracer *p, struct thread *t) {
