@@ -14,6 +14,7 @@
  * only once its ELECTED message has returned. Without the bound, parts of the ring form separate rings, and two nodes
  * can lead. */
 #include "protocol/draw.h"
+#include "protocol/revision.h"
 #include "protocol/shared/election.h"
 #include "protocol/shared/faces.h"
 
@@ -24,13 +25,14 @@ enum timer { TIMER_DETECTORS = 1, TIMER_FLIGHT = 16 }; /* TIMER_FLIGHT + i: of f
 /* The most messages that may await confirmation. A further message is dropped, and the election's timeout (on_watch)
  * recovers from that. */
 #define FLIGHTS_MAX 16
+#define RECEIVED_MAX 64 /* a duplicate is recognised among this many of the last messages */
 
 enum ring_bug { RING_LEADS_AT_ONCE = 0 };
 
 struct ring_options {
     struct election_options base;
     int32_t arrangement;
-    int64_t shuffle;
+    int64_t shuffle, revision;
 };
 
 struct flight {
@@ -47,6 +49,8 @@ struct ring {
     bool announcing;
     uint64_t announced, number;
     struct flight flights[FLIGHTS_MAX];
+    bool drops_duplicates;
+    uint64_t received[RECEIVED_MAX], received_count; /* the numbers of the last messages */
 };
 
 static void receive(struct ring *r, uint8_t stage, uint16_t who, uint64_t epoch, uint16_t hops);
@@ -180,6 +184,15 @@ static bool is_sound(const struct ring *r, const struct wire_ring *q) {
            (q->epoch > 0 || q->stage != STAGE_ELECTED);
 }
 
+/* A second copy of an id would begin an election that its node never ends, and the others would know no leader. Each
+ * start of a node counts from a random number, so a number identifies a message. */
+static bool is_duplicate(struct ring *r, uint64_t number) {
+    for (size_t i = 0; i < r->received_count && i < RECEIVED_MAX; i++)
+        if (r->received[i] == number) return true;
+    r->received[r->received_count++ % RECEIVED_MAX] = number;
+    return false;
+}
+
 static void on_message(void *state, const struct message *m, int slot) {
     struct ring *r = state;
     const struct wire_ring *q = &m->as.ring;
@@ -194,6 +207,7 @@ static void on_message(void *state, const struct message *m, int slot) {
     if (outbox_rejects(r->base.out, m, QRT_DROP_CORRUPT, !is_sound(r, q))) return;
     struct message a = {.kind = WIRE_RING_CONFIRMED, .as.ring_confirmed = {.number = q->number}};
     outbox_send(r->base.out, m->from, &a, FX_BEFORE_DURABLE, q->epoch, 0);
+    if (r->drops_duplicates && is_duplicate(r, q->number)) return;
     receive(r, q->stage, q->candidate, q->epoch, q->hops);
 }
 
@@ -247,6 +261,7 @@ static void *ring_create(const struct protocol_config *c) {
     arrange(&r->base, o, order);
     while (order[place] != c->node) place++;
     for (uint16_t i = 0; i + 1 < n; i++) r->next[i] = order[(place + 1 + i) % n];
+    r->drops_duplicates = o->revision > 2;
     r->number = random_u64(&r->base.random) >> 1; /* so that confirmations for an earlier incarnation do not match */
     return r;
 }
@@ -261,7 +276,7 @@ static uint64_t ring_fingerprint(const void *state) {
         f = hash_fold(f, (uint64_t)q->candidate | (uint64_t)q->hops << 16 | (uint64_t)q->skipped << 32 |
                              (uint64_t)q->stage << 48);
     }
-    return f;
+    return r->received_count ? hash_fold_all(hash_fold(f, r->received_count), r->received, RECEIVED_MAX) : f;
 }
 
 static const char *label(const struct message *m) {
@@ -309,6 +324,7 @@ static const struct option_spec option_specs[] = {
      "ascending|descending|shuffled", "order of the ids in the ring", .change = OPTION_TOGETHER},
     {"shuffle", OPTION_INTEGER, offsetof(struct ring_options, shuffle), 0, 1e15, "1", NULL, "seed of a shuffled order",
      "arrangement=shuffled", .change = OPTION_TOGETHER},
+    REVISION_OPTION(struct ring_options, "a node takes a duplicate for a new message"),
     {0},
 };
 

@@ -1,6 +1,6 @@
 /* A coordinator's requests (Dynamo, sections 4.5 and 4.6).
  *
- *   write   FORWARDED --no replica answers, and quorums are sloppy--> QUORUM --> answered
+ *   write   FORWARDED --no replica answers, and quorums are sloppy--> QUORUM --> answered --sloppy--> hints for silent replicas
  *   read    QUORUM --> answered --all have answered, or time is up--> read repair
  *              '--older than the context------> HINTS --> REPLICAS --> answered
  *
@@ -260,14 +260,29 @@ static bool write_here(struct versions *v, struct request *r, const struct place
     return true;
 }
 
+/* A sloppy write goes to N nodes, although its client waits only for W. So an answered write stays until each replica
+ * has it, or a substitute. New requests come first if there is little room. */
+static bool owes_copies(struct versions *v, const struct request *r, const struct place *p) {
+    if (!v->options.sloppy || v->options.revision < 3 || v->options.ask != ASK_ALL) return false;
+    if (v->request_count > REQUESTS_MAX / 2 || r->age > TICKS_MAX || !copy_of(v, p).set.size) return false;
+    struct member_set to = targets_of(v, r, p);
+    for (uint16_t i = 0; i < v->members.count; i++)
+        if (set_has(&to, i) && !set_has(&r->answered, i) && !v->peers[i].suspected) return true;
+    return false;
+}
+
 /* The coordinator's own copy counts once it is durable. If that copy is a hint, it counts only in a sloppy quorum. */
 static void write_advance(struct versions *v, struct request *r) {
     if (v->stored < r->record) return;
     struct place p = place_asked(v, r);
     if (p.rank >= 0 || v->options.sloppy) set_add(&r->answered, v->slot);
     if (set_count(&r->answered) < quorum_of(v, r)) return;
-    note_key(v, VERSION_ACKNOWLEDGED, &p, 0, r->origin, r->write);
-    finish(v, r, QRT_OK, answer_of(v, &p, copy_of(v, &p).set));
+    if (!r->done) {
+        note_key(v, VERSION_ACKNOWLEDGED, &p, 0, r->origin, r->write);
+        reply(v, r->from, r->token, QRT_OK, answer_of(v, &p, copy_of(v, &p).set));
+        r->done = true;
+    }
+    if (!owes_copies(v, r, &p)) request_end(v, r);
 }
 
 static void coordinate(struct versions *v, struct request *r, const struct place *p) {
@@ -308,7 +323,7 @@ static void forward(struct versions *v, struct request *r, const struct place *p
 void on_answer(struct versions *v, const struct wire_versions_answer *a) {
     struct request *r = request_find(v, a->request);
     qrt_status status = (qrt_status)(int32_t)a->status;
-    if (!r || r->reads) return;
+    if (!r || r->reads || r->done) return;
     finish(v, r, status == QRT_OK || status == QRT_ETOOLARGE ? status : QRT_EUNKNOWN, a->data);
 }
 
@@ -400,8 +415,10 @@ static void on_silence(struct versions *v, struct request *r) {
     struct place p = place_asked(v, r);
     for (uint16_t i = 0; i < v->members.count; i++)
         if (i != v->slot && set_has(&r->asked, i) && !set_has(&r->answered, i)) v->peers[i].suspected = true;
-    if (r->done) {
+    if (r->done && r->reads) {
         read_end(v, r, &p);
+    } else if (r->done && !owes_copies(v, r, &p)) {
+        request_end(v, r);
     } else if (r->age > TICKS_MAX) {
         finish(v, r, QRT_EUNKNOWN, (struct bytes){0});
     } else if (r->stage == STAGE_FORWARDED) {

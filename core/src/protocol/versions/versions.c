@@ -5,6 +5,7 @@
 
 #include "base/check.h"
 #include "protocol/draw.h"
+#include "protocol/revision.h"
 #include "protocol/shared/models.h"
 #include "protocol/shared/view.h"
 
@@ -352,6 +353,7 @@ static const struct option_spec option_specs[] = {
     OPTION(ask, MAY_CHANGE, OPTION_CHOICE, 0, 0, "all", "all|quorum", "a request goes to all replicas, or to a random quorum only"),
     OPTION(forward, FIXED, OPTION_BOOL, 0, 1, "true", NULL,
            "a node that is no replica of a key forwards its writes to one; false: it coordinates them itself"),
+    REVISION_OPTION(struct versions_options, "a write that has its quorum leaves no more hints"),
     {0},
 };
 #undef OPTION

@@ -51,7 +51,7 @@ enum ask_rule { ASK_ALL, ASK_QUORUM };
 
 struct versions_options {
     int64_t copies, read_quorum, write_quorum;
-    int64_t peer_timeout, upkeep, anti_entropy;
+    int64_t peer_timeout, upkeep, anti_entropy, revision;
     int32_t merge, ask, dialect;
     bool sloppy, read_repair, forward, collect;
 };
@@ -88,7 +88,7 @@ struct request {
     uint16_t from; /* 0: a client of this node */
     uint8_t stage;
     uint8_t age;                /* ticks of TIMER_REQUESTS */
-    bool reads, done;           /* done: answered; a read stays for its repair */
+    bool reads, done;           /* done: answered; a read stays for its repair, a write for its hints */
     uint32_t order[COPIES_MAX]; /* the replicas, as they are asked */
     struct member_set asked, answered;
     uint64_t write, record;       /* a write: its id, and the record that makes it durable here */

@@ -1,5 +1,6 @@
 /* See released.h. */
 #include "tools/draw/released.h"
+#include "protocol/revision.h"
 
 bool release_has(const struct draw_request *request, enum draw_part part) {
     static const unsigned parts[] = {
@@ -15,7 +16,8 @@ void release_restore(struct run_spec *spec, const struct draw_request *request) 
     if (request->draws == DRAWS_LATEST) return;
     spec->workload.race = spec->read_all_keys = false;
     spec->workload.unqueued = spec->workload.ttl_ns != 0;
-    if (protocol_is_program(request->protocol) && !spec_get(spec, "revision")) spec_set(spec, "revision", "2");
+    bool revised = protocol_is_program(request->protocol) || protocol_is_revised(request->protocol);
+    if (revised && !spec_get(spec, "revision")) spec_set(spec, "revision", REVISION_RELEASED);
     if (request->draws == DRAWS_0_4) spec->grace = 0;
     /* 0.5 also restricted the crashes of `outside` and of a nemesis. */
     if (request->draws == DRAWS_0_5 && !request->plan) spec_fit_crashes(spec, request->protocol);

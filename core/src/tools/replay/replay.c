@@ -12,6 +12,7 @@
 #include "check/checker.h"
 #include "cluster/json/check.h"
 #include "cluster/json/values.h"
+#include "protocol/revision.h"
 #include "report/text/report.h"
 #include "report/text/words.h"
 
@@ -52,6 +53,8 @@ static struct cluster *configure(json_t *root, const char *bug, struct error *e)
         }
         if (capture_has_option(name)) option_list_add(&options, name, json_string_value(value));
     }
+    if (protocol && protocol_is_revised(protocol_find(protocol)) && !option_list_get(&options, "revision"))
+        option_list_add(&options, "revision", REVISION_RELEASED);
     if (bug) option_list_put(&options, "bug", bug);
     struct cluster *c = cluster_configured(protocol, options.all, options.count, NULL, &(struct cluster_extras){0}, e);
     option_list_free(&options);

@@ -9,6 +9,7 @@
 #include "base/text.h"
 #include "cluster/json/values.h"
 #include "cluster/program.h"
+#include "protocol/revision.h"
 #include "tools/run/run.h"
 
 #define TIME_MAX 9e9                                 /* seconds */
@@ -67,6 +68,10 @@ static json_t *parsed(struct buffer *b) {
     return v;
 }
 
+static bool lacks_revision(const struct run_spec *spec) {
+    return !*spec->code && protocol_is_revised(protocol_find(spec->protocol)) && !spec_get(spec, "revision");
+}
+
 void spec_print(const struct run_spec *spec, uint64_t hash, json_t *violated, struct buffer *out) {
     struct buffer part = {0};
     char hex[20];
@@ -114,6 +119,7 @@ void spec_print(const struct run_spec *spec, uint64_t hash, json_t *violated, st
     if (program) json_object_set_new(root, "program", program);
     text_format(hex, sizeof hex, "%d", RPC_REVISION);
     if (program && !spec_get(spec, "revision")) put_text(options, "revision", hex);
+    if (lacks_revision(spec)) put_text(options, "revision", REVISION_LATEST);
     print_value(root, JSON_INDENT(1), out);
     buffer_free(&part);
 }
@@ -276,6 +282,7 @@ qrt_status spec_parse(struct run_spec *spec, struct bytes text, struct error *e)
     if (!s) s = spec_parse_code(spec->code, json_object_get(root, "code"), e);
     if (!s && json_is_object(json_object_get(root, "program")) && !spec_get(spec, "revision"))
         spec_replace(spec, "revision", "1");
+    if (!s && lacks_revision(spec)) spec_replace(spec, "revision", REVISION_RELEASED);
     if (!spec->aims && spec->hash) spec->aims = 1;
     if (!s) spec->workload.unqueued = spec->workload.ttl_ns && !json_is_true(json_object_get(root, "lock_queue"));
     if (!s) parse_violated(spec, json_object_get(root, "violated"));
