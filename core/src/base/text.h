@@ -9,9 +9,13 @@
 #include <stddef.h>
 #include <string.h>
 
-/* vsnprintf, strtod. */
+/* vsnprintf, strtod. In a format, the marks (s), (es), (ies), (are) and (were) agree with the last number that is
+ * printed before them: "%d entr(ies) (were) lost" gives "1 entry was lost". */
 int text_print(char *out, size_t size, const char *format, va_list args) __attribute__((format(printf, 3, 0)));
 double text_real(const char *text, char **end);
+
+/* Replaces all such marks in the text. */
+void text_inflect(char *text, bool singular);
 
 /* Whether all of these bytes are one finite number of at most 63 characters. */
 bool text_number(const void *text, size_t size, double *number);

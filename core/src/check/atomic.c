@@ -238,7 +238,7 @@ static void judge_commit(struct step *s) {
     else if (t->participants && t->agreed < t->participants)
         judge_violate(s->judge, COMMIT_VALIDITY,
                       (struct counterpart){.kinds = KIND(STATE), .detail = QRT_TRANSACTION_BEGUN},
-                      "n%u committed transaction n%u:%" PRIu64 " when only %u of %u participants had voted yes",
+                      "n%u committed transaction n%u:%" PRIu64 " when only %u of %u participant(s) had voted yes",
                       s->event->node, node_of(t->id), sequence_of(t->id), t->agreed, t->participants);
 }
 

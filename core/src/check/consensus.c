@@ -137,7 +137,7 @@ static void judge_quorum(const struct consensus *c, struct judge *j, const qrt_e
         judge_violate(j, BALLOT_QUORUM,
                       (struct counterpart){.kinds = KIND(BALLOT), .term = e->term, .detail = QRT_BALLOT_ACCEPTED},
                       "n%u decides instance %" PRIu64 " by round %" PRIu64
-                      " of n%u, which %u acceptors have accepted: no quorum",
+                      " of n%u, which %u acceptor(s) accepted: no quorum",
                       e->node, e->index, e->term >> 16, (unsigned)(e->term & 0xffff), b ? b->accepted : 0);
     else if (b->value != e->value)
         judge_violate(j, BALLOT_QUORUM,

@@ -2,6 +2,7 @@
 #include "check/evidence.h"
 
 #include <inttypes.h>
+#include <stdlib.h>
 #include <string.h>
 
 #include "base/memory.h"
@@ -12,9 +13,10 @@ static void print_count(struct buffer *out, uint64_t count, const char *unit) {
         buffer_printf(out, "%" PRIu64 " ", count);
     else
         buffer_printf(out, "no ");
-    for (const char *mark; (mark = strstr(unit, "(s)")); unit = mark + strlen("(s)"))
-        buffer_printf(out, "%.*s%s", (int)(mark - unit), unit, count == 1 ? "" : "s");
-    buffer_printf(out, "%s", unit);
+    char *words = mem_string(unit);
+    text_inflect(words, count == 1);
+    buffer_printf(out, "%s", words);
+    free(words);
 }
 
 struct evidence_words evidence_words(struct evidence e) {

@@ -163,11 +163,9 @@ static void lose(struct step *s, uint64_t index, const struct acknowledged *mine
     if (l->window_entries > l->widest_entries) l->widest_entries = l->window_entries;
     if (l->window_last - l->window_first > l->widest_ns) l->widest_ns = l->window_last - l->window_first;
     text_format(s->judge->properties[LOST_WINDOW].text, PROPERTY_TEXT_MAX,
-                "%" PRIu64 " answered %s lost in %" PRIu64 " switch-over%s; the widest window: %" PRIu64
-                " %s, answered within %.6f s",
-                l->entries, l->entries == 1 ? "entry was" : "entries were", l->switch_overs,
-                l->switch_overs == 1 ? "" : "s", l->widest_entries, l->widest_entries == 1 ? "entry" : "entries",
-                (double)l->widest_ns / 1e9);
+                "%" PRIu64 " answered entr(ies) (were) lost in %" PRIu64 " switch-over(s); the widest window: %" PRIu64
+                " entr(ies), answered within %.6f s",
+                l->entries, l->switch_overs, l->widest_entries, (double)l->widest_ns / 1e9);
 }
 
 /* Acknowledges one entry. False when it was acknowledged before, and so were all entries before it. */

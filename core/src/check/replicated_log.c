@@ -418,7 +418,8 @@ static void commit_quorum(struct step *s) {
     }
     if (config->quorum ? config->quorum(config->rule, set) : holders > config->member_count / 2u) return;
     judge_violate(s->judge, COMMIT_QUORUM, against(KIND(ACK), 0, 0, s->event->index),
-                  "n%u committed index %" PRIu64 " in term %" PRIu64 " when only %u of %u members had acknowledged it",
+                  "n%u committed index %" PRIu64 " in term %" PRIu64
+                  " when only %u of %u member(s) had acknowledged it",
                   s->event->node, s->event->index, s->event->term, holders, config->member_count);
 }
 

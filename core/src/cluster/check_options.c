@@ -34,7 +34,7 @@ qrt_status cluster_check_size(const struct protocol *p, int64_t nodes, bool live
 static qrt_status byzantine_fits(const struct protocol *p, int64_t nodes, struct error *e) {
     struct node_list byzantine = protocol_byzantine(p);
     if (node_list_last(byzantine) > nodes)
-        return error_set(e, QRT_ERANGE, "byzantine names node %u, but the cluster has only %lld nodes: set nodes=",
+        return error_set(e, QRT_ERANGE, "byzantine names node %u, but the cluster has only %lld node(s): set nodes=",
                          node_list_last(byzantine), (long long)nodes);
     if (byzantine.count == nodes)
         return error_set(e, QRT_ERANGE,
@@ -83,7 +83,7 @@ enum option_use cluster_uses(const struct cluster *c, const char *option, struct
     if (!strcmp(option, "network") && c->config.network && c->config.network->nodes > nodes) {
         unsigned placed = c->config.network->nodes;
         error_set(why, QRT_EOPTION,
-                  "the network places %u nodes, and the cluster has only the first %lld: use nodes=%u", placed,
+                  "the network places %u node(s), and the cluster has only the first %lld: use nodes=%u", placed,
                   (long long)nodes, placed - runtime_witnesses(&c->config));
         return OPTION_IDLE;
     }

@@ -377,7 +377,7 @@ static void describe_timeout(struct cluster *c, const struct condition *conditio
         size_t all = 0;
         const struct verdicts *v = cluster_verdicts(c);
         VERDICTS_EACH(p, v) all += p->judge == BY_CHECKER || p->judge == BY_CLAIM;
-        error_set(e, QRT_ETIMEOUT, "'%s' was not reached in time: %zu of %zu properties are violated", text,
+        error_set(e, QRT_ETIMEOUT, "'%s' was not reached in time: %zu of %zu propert(ies) (are) violated", text,
                   violations(c), all);
     } else if (condition->kind == CONDITION_LEADER && led && condition->except) {
         error_set(e, QRT_ETIMEOUT, "'%s' was not reached in time: n%u still leads", text,
@@ -462,7 +462,7 @@ void cluster_title(const struct cluster *c, char *out, size_t size) {
     const struct cluster_options *o = &c->config.options;
     size_t used = text_format(out, size, "%s, %lld %s", c->config.protocol->name, (long long)o->nodes,
                               o->nodes == 1 ? "node" : "nodes");
-    if (c->config.shards.count) used += text_format(out + used, size - used, ", %u shards", c->config.shards.count);
+    if (c->config.shards.count) used += text_format(out + used, size - used, ", %u shard(s)", c->config.shards.count);
     if (o->runtime == RUNTIME_LIVE)
         text_format(out + used, size - used, ", live");
     else

@@ -100,22 +100,21 @@ static bool holds_quorum_to_elect(const struct cluster *c, const struct presence
 
 /* "2 of 5 nodes are up" */
 static size_t say_up(const struct cluster *c, const struct presence *s, char *out, size_t size) {
-    return text_format(out, size, "%u of %u nodes %s", s->up, s->members, c->remote ? "answer" : "are up");
+    return text_format(out, size, c->remote ? "%u of %u node(s) answer" : "%u of %u node(s) (are) up", s->up,
+                       s->members);
 }
 
 /* False: enough nodes are up, run and vote. */
 static bool say_too_few(const struct cluster *c, const struct presence *s, char *out, size_t size) {
     size_t at = say_up(c, s, out, size);
-    const char *are = s->needed == 1 ? "is" : "are";
     if (s->up < s->needed)
-        text_format(out + at, size - at, ", %u %s needed%s", s->needed, are, s->why);
+        text_format(out + at, size - at, ", %u (are) needed%s", s->needed, s->why);
     else if (s->up - s->paused < s->needed)
-        text_format(out + at, size - at, " but %u of them %s paused, %u %s needed", s->paused,
-                    s->paused == 1 ? "is" : "are", s->needed, are);
+        text_format(out + at, size - at, " but %u of them (are) paused, %u (are) needed", s->paused, s->needed);
     else if (s->count < s->needed)
-        text_format(out + at, size - at, " but %u of them lost %s data and may not vote %s, %u %s needed%s%s",
+        text_format(out + at, size - at, " but %u of them lost %s data and may not vote %s, %u (are) needed%s%s",
                     s->recovering, s->recovering == 1 ? "its" : "their",
-                    face_of(c->config.protocol)->instances ? "again" : "yet", s->needed, are, s->why,
+                    face_of(c->config.protocol)->instances ? "again" : "yet", s->needed, s->why,
                     c->remote && s->up == s->members
                         ? "; if they do not vote soon, `quorate rebuild` makes a new cluster with the data that is left"
                         : "");

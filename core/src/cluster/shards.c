@@ -12,11 +12,11 @@ static qrt_status check_options(const struct cluster *c, struct error *e) {
         return error_set(e, QRT_ERANGE, "replicas=%lld needs as many nodes, and nodes= is %lld", (long long)o->replicas,
                          (long long)o->nodes);
     if (o->shards * o->replicas < o->nodes)
-        return error_set(e, QRT_ERANGE,
-                         "%lld shards with %lld replicas need %lld nodes at most, so some of %lld would hold no data: "
-                         "use more shards or replicas, or fewer nodes",
-                         (long long)o->shards, (long long)o->replicas, (long long)(o->shards * o->replicas),
-                         (long long)o->nodes);
+        return error_set(
+            e, QRT_ERANGE,
+            "%lld shard(s) with %lld replicas need %lld node(s) at most, so some of %lld would hold no data: "
+            "use more shards or replicas, or fewer nodes",
+            (long long)o->shards, (long long)o->replicas, (long long)(o->shards * o->replicas), (long long)o->nodes);
     return QRT_OK;
 }
 

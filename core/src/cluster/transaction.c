@@ -256,8 +256,8 @@ static void say_why(struct cluster *c, const struct view *v, char *out, size_t s
     size_t at = text_format(out, size, "n%u, which coordinates the transaction, %s", taker, how);
     if (waiting(c, v) || !(committed + aborted))
         at += text_format(out + at, size - at, "; %u of %u participants wait for the decision", waiting(c, v), all);
-    if (committed) at += text_format(out + at, size - at, "; %u of %u participants committed", committed, all);
-    if (aborted) text_format(out + at, size - at, "; %u of %u participants aborted", aborted, all);
+    if (committed) at += text_format(out + at, size - at, "; %u of %u participant(s) committed", committed, all);
+    if (aborted) text_format(out + at, size - at, "; %u of %u participant(s) aborted", aborted, all);
 }
 
 const char *report_transaction(struct cluster *c, uint64_t ticket, struct error *e) {

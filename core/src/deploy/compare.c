@@ -93,6 +93,5 @@ qrt_status deploy_compare(const char *const *paths, size_t count, struct buffer 
     }
     copy_free(&first);
     if (status || !found) return status;
-    return error_set(e, QRT_EINVAL, "the files differ in %zu place%s: all hosts need the same file", found,
-                     found == 1 ? "" : "s");
+    return error_set(e, QRT_EINVAL, "the files differ in %zu place(s): all hosts need the same file", found);
 }

@@ -333,7 +333,7 @@ static qrt_status check_node(struct deploy_config *c, uint16_t place, struct err
         return error_set(e, QRT_EINVAL, "[node.%u] has no endpoint; nodes are numbered without gaps",
                          n->node ? n->node : place);
     if (n->added && n->node < c->node_count)
-        return error_set(e, QRT_EINVAL, "[node.%u] cannot be `added`: the cluster started with %u nodes", n->node,
+        return error_set(e, QRT_EINVAL, "[node.%u] cannot be `added`: the cluster started with %u node(s)", n->node,
                          c->node_count);
     if (!*n->bind) memcpy(n->bind, n->endpoint, sizeof n->bind);
     if (!n->part) n->part = n->added ? DEPLOY_LEARNER : DEPLOY_VOTER;

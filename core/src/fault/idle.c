@@ -52,7 +52,7 @@ json_t *idle_rows(const json_t *sum) {
     for (const char **key = keys; *key; key++) {
         json_t *row = json_deep_copy(json_object_get(sum, *key));
         char text[64];
-        text_format(text, sizeof text, "happened in %lld of %lld runs",
+        text_format(text, sizeof text, "happened in %lld of %lld run(s)",
                     whole_at(row, "runs") - whole_at(row, "idle_runs"), whole_at(row, "runs"));
         put_bool(row, "happened", ever_happened(row));
         if (ever_happened(row)) put_text(row, "effect", text);
@@ -69,12 +69,12 @@ static void add_line(json_t *lines, const json_t *row, size_t count) {
     struct buffer line = {0};
     if (count > IDLE_LISTED) {
         json_array_remove(lines, IDLE_LISTED);
-        buffer_printf(&line, "and %zu more directives", count - IDLE_LISTED);
+        buffer_printf(&line, "and %zu more directive(s)", count - IDLE_LISTED);
     } else {
         buffer_printf(&line, "%s did nothing", text_at(row, "says"));
         if (has(row, "where"))
-            buffer_printf(&line, " in %lld of %lld runs (first %s)", whole_at(row, "idle_runs"), whole_at(row, "runs"),
-                          text_at(row, "where"));
+            buffer_printf(&line, " in %lld of %lld run(s) (first %s)", whole_at(row, "idle_runs"),
+                          whole_at(row, "runs"), text_at(row, "where"));
         else if (whole_at(row, "runs") > 1)
             buffer_printf(&line, " in any seed");
         buffer_printf(&line, ": %s", text_at(row, "effect"));
@@ -95,7 +95,7 @@ json_t *idle_value(const json_t *rows) {
         impossible |= has(row, "impossible");
     }
     if (!idle) return json_decref(lines), NULL;
-    text_format(says, sizeof says, "%zu of %zu faults never happened", idle, faults);
+    text_format(says, sizeof says, "%zu of %zu fault(s) never happened", idle, faults);
     return json_pack("{s:s, s:o, s:b}", "says", faults > 1 ? says : "the fault never happened", "lines", lines,
                      "impossible", impossible);
 }

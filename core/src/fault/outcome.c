@@ -52,7 +52,7 @@ void outcomes_cancel(struct fault_outcomes *o, int64_t now) {
 
 bool say_messages_hit(uint8_t verb, uint64_t count, char *out, size_t size) {
     const char *did = verb_of(verb)->did;
-    if (did && count) text_format(out, size, "%s %llu message%s", did, (unsigned long long)count, count > 1 ? "s" : "");
+    if (did && count) text_format(out, size, "%s %llu message(s)", did, (unsigned long long)count);
     if (did && !count) text_format(out, size, "met no message");
     return did;
 }

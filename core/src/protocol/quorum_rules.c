@@ -50,7 +50,7 @@ static qrt_status parse_weighted(const char *text, struct quorum_rule *rule, str
     } while (*at++ == ',');
     at--;
     if (count != rule->nodes)
-        return error_set(e, QRT_EINVAL, "weighted:%s names %u weights for %u nodes", text, count, rule->nodes);
+        return error_set(e, QRT_EINVAL, "weighted:%s names %u weight(s) for %u node(s)", text, count, rule->nodes);
     uint32_t total = weight_total(rule);
     rule->threshold = total / 2 + 1;
     if (*at == '/') {
@@ -77,7 +77,7 @@ static qrt_status parse_flexible(const char *text, struct quorum_rule *rule, str
         return error_set(e, QRT_EPARSE, "flexible:%s should be flexible:R,W, the sizes of a read and a write quorum",
                          text);
     if (!read || !write || read > n || write > n)
-        return error_set(e, QRT_ERANGE, "flexible:%s: of %u nodes a quorum has between 1 and %u", text, n, n);
+        return error_set(e, QRT_ERANGE, "flexible:%s: of %u node(s) a quorum has between 1 and %u", text, n, n);
     if (read + write <= n)
         return error_set(
             e, QRT_EINVAL,
@@ -95,7 +95,7 @@ static qrt_status parse_grid(const char *text, struct quorum_rule *rule, struct 
         number_read(&at, 1, QUORUM_NODES_MAX, &rows) && *at++ == 'x' && number_read(&at, 1, QUORUM_NODES_MAX, &columns);
     if (!numbers || *at) return error_set(e, QRT_EPARSE, "grid:%s should be grid:ROWSxCOLUMNS, as in grid:2x3", text);
     if (rows * columns != rule->nodes)
-        return error_set(e, QRT_EINVAL, "a grid of %u x %u holds %u nodes, and there are %u", rows, columns,
+        return error_set(e, QRT_EINVAL, "a grid of %u x %u holds %u node(s), and there are %u", rows, columns,
                          rows * columns, rule->nodes);
     rule->rows = (uint16_t)rows;
     rule->columns = (uint16_t)columns;
@@ -265,10 +265,9 @@ void quorum_rule_describe(const struct quorum_rule *rule, char *text, size_t siz
         text_format(sets, sizeof sets, "a row of %u to read, a row and a column of %u x %u to write", rule->columns,
                     rule->rows, rule->columns);
     else if (report.read == report.write)
-        text_format(sets, sizeof sets, "any %u of %u nodes", report.read, rule->nodes);
+        text_format(sets, sizeof sets, "any %u of %u node(s)", report.read, rule->nodes);
     else
-        text_format(sets, sizeof sets, "any %u of %u nodes to read, any %u to write", report.read, rule->nodes,
+        text_format(sets, sizeof sets, "any %u of %u node(s) to read, any %u to write", report.read, rule->nodes,
                     report.write);
-    text_format(text, size, "%s: tolerates %u crash%s and %u Byzantine node%s", sets, report.crashes,
-                report.crashes == 1 ? "" : "es", report.liars, report.liars == 1 ? "" : "s");
+    text_format(text, size, "%s: tolerates %u crash(es) and %u Byzantine node(s)", sets, report.crashes, report.liars);
 }

@@ -61,7 +61,7 @@ static qrt_status count_replies(const char *text, uint16_t nodes, uint16_t *repl
     if (!strcmp(text, "2f+1"))
         count = 2 * count - 1;
     else if (strcmp(text, "f+1") && (*read_whole(text, &count) || count < 1 || count > nodes))
-        return error_set(e, QRT_ERANGE, "replies is f+1, 2f+1, or a number from 1 to the %u nodes, not '%s'", nodes,
+        return error_set(e, QRT_ERANGE, "replies is f+1, 2f+1, or a number from 1 to the %u node(s), not '%s'", nodes,
                          text);
     *replies = (uint16_t)count;
     return QRT_OK;
@@ -164,7 +164,7 @@ qrt_status rpc_check_names(const char *names, uint16_t nodes, struct error *e) {
             return error_set(e, QRT_EINVAL, "node_names has '%s' twice: give each node its own name", name);
     }
     if (!*names || count >= nodes) return QRT_OK;
-    return error_set(e, QRT_EINVAL, "node_names names %u of the %u nodes: add names, or give nodes=%u", count, nodes,
+    return error_set(e, QRT_EINVAL, "node_names names %u of the %u node(s): add names, or give nodes=%u", count, nodes,
                      count);
 }
 

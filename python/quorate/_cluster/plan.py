@@ -9,6 +9,7 @@ from functools import partial
 from typing import TYPE_CHECKING, Any
 
 import quorate
+from quorate._bridge.words import counted
 from quorate._bridge.ffi import (
     NOTHING,
     Finalized,
@@ -282,4 +283,4 @@ class Plan(PlanFaults, Hinted, Finalized):
             when = next((f"{k} {d[k]}" for k in ("at", "after", "every", "during") if k in d), "now")
             rest = {k: v for k, v in d.items() if k not in ("at", "after", "every", "during", "do", "id")}
             rows.append((d.get("id", ""), when, d["do"], ", ".join(f"{k}={v}" for k, v in rest.items())))
-        return html_table(rows, ("id", "when", "do", "what"), f"a plan of {len(self)} directives")
+        return html_table(rows, ("id", "when", "do", "what"), f"a plan of {counted(len(self), 'directive')}")

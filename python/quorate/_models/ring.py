@@ -14,6 +14,7 @@ from numbers import Integral
 from operator import index
 from typing import TYPE_CHECKING, Any, ClassVar
 
+from quorate._bridge.words import counted
 from quorate._bridge.arrays import InputArray, OutputArray, StringArray
 from quorate._bridge.convert import option_array, several
 from quorate._bridge.ffi import Handle, c_text, check, encode, error_of, ffi, lib, text_at, warn
@@ -293,7 +294,7 @@ class Ring(Result):
         return self.svg() if len(self) else None
 
     def __repr__(self) -> str:
-        return type(self).__name__ + ("(closed)" if self._handle.closed else f"({len(self)} nodes)")
+        return type(self).__name__ + ("(closed)" if self._handle.closed else f"({counted(len(self), 'node')})")
 
 
 class HashRing(Ring):

@@ -8,6 +8,7 @@ from dataclasses import dataclass, field
 from pathlib import Path
 from typing import TYPE_CHECKING, Any
 
+from quorate._bridge.words import counted
 from quorate._bridge.extras import need
 from quorate._bridge.ffi import (
     Handle,
@@ -245,7 +246,7 @@ class History(Plotted, Hinted, metaclass=HintedClass):
         if self._handle.closed:
             return "<History, closed>"
         note = "" if len(self) else " of clients; proposals do not count"
-        return f"<History of {len(self)} operations{note}>"
+        return f"<History of {counted(len(self), 'operation')}{note}>"
 
     def __str__(self) -> str:
         if self._handle.closed:

@@ -6,6 +6,7 @@ from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass, field
 from typing import Any
 
+from quorate._bridge.words import counted
 from quorate._results.display import Report, Result
 from quorate._results.explanation import Explanation, Property
 
@@ -135,7 +136,7 @@ class CheckResult(Report, kind="check"):
 
     def __repr__(self) -> str:
         bad = "".join(f", {p.name} {p.verdict}" for p in self.properties if p.verdict != "ok")
-        return f"<CheckResult {self.verdict}: {len(self.properties)} properties{bad}; trace hash {self.hash}>"
+        return f"<CheckResult {self.verdict}: {counted(len(self.properties), 'property', 'properties')}{bad}; trace hash {self.hash}>"
 
     def _repr_html_(self) -> str:
         view: str = vars(self).get("_view", str)()  # set only if a property is violated

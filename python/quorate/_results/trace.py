@@ -8,6 +8,7 @@ from html import escape
 from pathlib import Path
 from typing import TYPE_CHECKING, Any
 
+from quorate._bridge.words import counted
 from quorate._bridge.extras import need
 from quorate._bridge.ffi import Handle, Seconds, ffi, lib, shown, text_at, to_ns, view
 from quorate._bridge.page import with_page
@@ -159,7 +160,7 @@ class Trace(Result):
     def line(self, i: int) -> str:
         """The i-th kept event as a line of text."""
         if not -self._count <= i < self._count:
-            raise IndexError(f"the trace holds {self._count} events; there is no number {i}")
+            raise IndexError(f"the trace holds {counted(self._count, 'event')}; there is no number {i}")
         return self._line(i % self._count)
 
     def _line(self, i: int) -> str:
@@ -293,7 +294,7 @@ class Trace(Result):
         return f'<div style="display:grid"><div style="{CELL}overflow:auto">{self.svg()}</div>{frame}</div>'
 
     def __repr__(self) -> str:
-        return f"<Trace of {self._count} events from number {self.first}>"
+        return f"<Trace of {counted(self._count, 'event')} from number {self.first}>"
 
 
 _CTYPES = {"q": "int64_t", "H": "uint16_t", "B": "uint8_t", "Q": "uint64_t"}

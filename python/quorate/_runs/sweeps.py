@@ -14,6 +14,7 @@ from math import nan
 from pathlib import Path
 from typing import TYPE_CHECKING, Any, cast
 
+from quorate._bridge.words import counted
 from quorate._bridge.arrays import InputArray
 from quorate._bridge.convert import option_choices, option_text, several, with_byzantine
 from quorate._bridge.extras import need
@@ -345,7 +346,7 @@ class SweepResult(Printed, Hinted, metaclass=HintedClass):
         return self.report
 
     def __repr__(self) -> str:
-        return f"<SweepResult of {len(self)} runs over {', '.join(self.over) or 'nothing'}; hash {self.hash}>"
+        return f"<SweepResult of {counted(len(self), 'run')} over {', '.join(self.over) or 'nothing'}; hash {self.hash}>"
 
 
 def sweep(

@@ -100,7 +100,7 @@ static uint64_t choice_hash(const struct model_choice *c) {
 static void doubt_dropped(const struct history *h, struct judgement *j) {
     char why[200];
     text_format(why, sizeof why,
-                "the connection has dropped its first %llu operations, and the later ones cannot be judged without "
+                "the connection has dropped its first %llu operation(s), and the later ones cannot be judged without "
                 "them: connect with history=\"all\"",
                 (unsigned long long)h->dropped.count);
     judgement_set(j, VERDICT_UNKNOWN, SIZE_MAX, 0, why);

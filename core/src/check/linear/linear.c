@@ -468,7 +468,7 @@ static bool budget_is_spent(const struct linear *l, int64_t elapsed_ns, int64_t 
 
 static void give_up(struct linear *l) {
     char why[96];
-    text_format(why, sizeof why, "the budget of %.3g s is spent after %zu states", l->options.seconds,
+    text_format(why, sizeof why, "the budget of %.3g s is spent after %zu state(s)", l->options.seconds,
                 l->result.states + (l->under_way ? l->partition.states : 0));
     l->prefix_part = 0; /* what was under way at the end is worth showing, however small */
     l->done = true;
@@ -531,8 +531,8 @@ static void evidence_make(struct linear *l) {
     }
     struct buffer text = {0};
     l->result.judged = counts[JUDGED];
-    buffer_printf(&text, "%zu operation%s", counts[JUDGED], counts[JUDGED] == 1 ? "" : "s");
-    if (keys) buffer_printf(&text, " on %zu key%s", keys, keys == 1 ? "" : "s");
+    buffer_printf(&text, "%zu operation(s)", counts[JUDGED]);
+    if (keys) buffer_printf(&text, " on %zu key(s)", keys);
     const char *separator = "; not judged: ";
     for (int why = JUDGED + 1; why < UNJUDGED_KINDS; why++) {
         if (!counts[why]) continue;

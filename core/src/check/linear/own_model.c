@@ -227,7 +227,7 @@ void own_model_check(const struct history *h, const struct own_model *model, uin
     else if (out->judged && out->verdict != VERDICT_OK)
         text_format(
             out->text, sizeof out->text,
-            "the search for an order gave up at operation %zu, after %llu steps of the model; %zu operations have "
+            "the search for an order gave up at operation %zu, after %llu step(s) of the model; %zu operations have "
             "an unknown outcome: use fewer faults, or a shorter time_limit",
             s.furthest, (unsigned long long)s.steps, outcomes[HISTORY_UNKNOWN]);
     struct buffer *buffers[] = {&s.result, &s.next, &s.made, &s.expected};

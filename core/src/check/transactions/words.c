@@ -223,7 +223,7 @@ void transactions_print_evidence(const struct history *h, const struct transacti
         const struct history_operation *op = &h->operations[i];
         stale += op->flags & HISTORY_STALE && op->function != HISTORY_TRANSACTION && op->outcome == HISTORY_OK;
     }
-    buffer_printf(out, "%zu transaction%s", r->judged, r->judged == 1 ? "" : "s");
-    if (r->judged) buffer_printf(out, " on %zu key%s", r->keys, r->keys == 1 ? "" : "s");
-    if (stale) buffer_printf(out, "; not judged: %zu stale read%s", stale, stale == 1 ? "" : "s");
+    buffer_printf(out, "%zu transaction(s)", r->judged);
+    if (r->judged) buffer_printf(out, " on %zu key(s)", r->keys);
+    if (stale) buffer_printf(out, "; not judged: %zu stale read(s)", stale);
 }

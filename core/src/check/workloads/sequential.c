@@ -181,7 +181,7 @@ static qrt_status order_find(const struct programs *p, struct trial *t) {
         bool read = is_reading(trial_operation(t, number));
         trial_tell(t, number, NO_OPERATION,
                    "no order of all operations keeps the order of each client and explains every answer. The best "
-                   "attempt orders %zu of %zu operations, and cannot go on with %s%s%s",
+                   "attempt orders %zu of %zu operation(s), and cannot go on with %s%s%s",
                    t->result->judged - s.least_left, t->result->judged, operation_phrase(t, number).text,
                    read ? ", which returned " : "", read ? answer_phrase(t, number).text : "");
     }

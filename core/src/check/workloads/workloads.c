@@ -150,5 +150,5 @@ void workloads_print_measures(const struct workloads_result *r, struct buffer *o
                       "stable latencies: least %" PRId64 " ms, median %" PRId64 " ms, p95 %" PRId64 " ms, p99 %" PRId64
                       " ms, greatest %" PRId64 " ms\n",
                       ms[0], ms[1], ms[2], ms[3], ms[4]);
-    if (r->invoked) buffer_printf(out, "availability: %zu of %zu operations ended ok\n", r->ok, r->invoked);
+    if (r->invoked) buffer_printf(out, "availability: %zu of %zu operation(s) ended ok\n", r->ok, r->invoked);
 }

@@ -105,7 +105,7 @@ static bool say_late(const struct runtime_counts *n, char *text, size_t size) {
     char node[32] = "";
     if (!n->late && !n->left_out) return false;
     if (n->late_node) snprintf(node, sizeof node, " of n%u", n->late_node);
-    size_t at = text_format(text, size, "the plan was ahead of its processes: %llu faults came late",
+    size_t at = text_format(text, size, "the plan was ahead of its processes: %llu fault(s) came late",
                             (unsigned long long)n->late);
     if (n->late)
         at += text_format(text + at, size - at, ", the %s%s by %.3g s", fault_verb_name(n->late_verb), node,
@@ -129,7 +129,7 @@ static bool say_missed(const struct runtime_counts *n, char *text, size_t size) 
 static bool say_forgotten(const struct cluster *c, const struct trace *t, char *text, size_t size) {
     uint64_t first = trace_first(t);
     if (c->config.options.runtime != RUNTIME_LIVE || c->config.options.record != RECORD_LAST || !first) return false;
-    text_format(text, size, "the trace keeps the last %llu of %llu events; record=all keeps every one",
+    text_format(text, size, "the trace keeps the last %llu of %llu event(s); record=all keeps every one",
                 (unsigned long long)(t->count - first), (unsigned long long)t->count);
     return true;
 }
@@ -137,7 +137,7 @@ static bool say_forgotten(const struct cluster *c, const struct trace *t, char *
 static bool say_dropped(const struct history *h, char *text, size_t size) {
     if (!h->dropped.count) return false;
     text_format(text, size,
-                "the history keeps the last %zu operations, and has dropped %llu; history=\"all\" keeps every one",
+                "the history keeps the last %zu operation(s), and has dropped %llu; history=\"all\" keeps every one",
                 h->count, (unsigned long long)h->dropped.count);
     return true;
 }

@@ -72,7 +72,7 @@ static void say_effects(uint8_t verb, uint64_t count, struct buffer *out) {
     if (say_messages_hit(verb, count, text, sizeof text))
         buffer_printf(out, "%s", text);
     else
-        buffer_printf(out, "took effect %llu time%s", (unsigned long long)count, count > 1 ? "s" : "");
+        buffer_printf(out, "took effect %llu time(s)", (unsigned long long)count);
 }
 
 /* messages: those that its conditions have hit. */

@@ -97,7 +97,7 @@ qrt_status health_mixture(struct health_config *c, const char *json, struct erro
     if (status) return status;
     if (m->dimensions > METRICS)
         status = error_set(e, QRT_EINVAL,
-                           "the mixture has %u dimensions, and a heartbeat 4 metrics: processor, memory, queue, disk",
+                           "the mixture has %u dimension(s), and a heartbeat 4 metrics: processor, memory, queue, disk",
                            m->dimensions);
     else if (!mixture_can_suspect(m))
         status = error_set(e, QRT_EINVAL, MIXTURE_BLIND);

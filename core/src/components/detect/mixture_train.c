@@ -180,7 +180,7 @@ static qrt_status fit_validate(const struct mixture *m, const double *samples, s
                                const struct mixture_fit *fit, struct error *e) {
     if (count < m->components)
         return error_set(e, QRT_EINVAL,
-                         "%zu samples cannot be fitted by %u components: at least as many samples "
+                         "%zu sample(s) cannot be fitted by %u component(s): at least as many samples "
                          "are needed",
                          count, m->components);
     if (count > RESPONSIBILITIES_MAX / m->components / m->dimensions)
@@ -198,7 +198,7 @@ static void warn_of_empty(const struct mixture *m, size_t count) {
     uint32_t empty = 0;
     for (uint32_t k = 0; k < m->components; k++) empty += mixture_weights(m)[k] * (double)count < 0.5;
     if (empty)
-        warning_set("the fit left %u of %u components without weight, because it began at the earlier parameters: "
+        warning_set("the fit left %u of %u component(s) without weight, because it began at the earlier parameters: "
                     "fit a new mixture to these samples",
                     empty, m->components);
 }

@@ -26,7 +26,7 @@ static qrt_status arguments_validate(const uint32_t *offsets, const uint32_t *sk
                          "entry; %u is not",
                          MAGLEV_TABLE_MAX, size);
     if (count > size)
-        return error_set(e, QRT_ERANGE, "%zu backends need at least %zu entries, and the table has %u", count, count,
+        return error_set(e, QRT_ERANGE, "%zu backends need at least %zu entr(ies), and the table has %u", count, count,
                          size);
     for (size_t i = 0; i < count; i++)
         if (offsets[i] >= size || !skips[i] || skips[i] >= size)

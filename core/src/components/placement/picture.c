@@ -66,7 +66,7 @@ qrt_status ring_picture(const struct ring *r, struct buffer *out, struct error *
                                             "the ring, and the share of each node"});
         buffer_printf(out, "<g fill=\"none\" stroke-width=\"22\">\n");
         for (uint32_t i = 0; i < cells; i++) arc_print(out, r, i);
-        buffer_printf(out, "</g>\n<text x=\"%.0f\" y=\"%.0f\" text-anchor=\"middle\">%u nodes, %u points</text>\n",
+        buffer_printf(out, "</g>\n<text x=\"%.0f\" y=\"%.0f\" text-anchor=\"middle\">%u node(s), %u point(s)</text>\n",
                       CENTRE, CENTRE - 8, r->node_count, r->cell_count);
         buffer_printf(out, "<text x=\"%.0f\" y=\"%.0f\" text-anchor=\"middle\">σ/μ %.3f</text>\n", CENTRE, CENTRE + 10,
                       balance.sigma_over_mu);

@@ -80,7 +80,7 @@ qrt_status ring_replicas(const struct ring *r, uint64_t position, uint32_t count
     if (!count || count > RING_REPLICAS_MAX)
         return error_set(e, QRT_ERANGE, "a key has between 1 and %d replicas, not %u", RING_REPLICAS_MAX, count);
     if (count > r->placed_nodes)
-        return error_set(e, QRT_ERANGE, "%u replicas on distinct nodes need %u nodes, and the ring has %u", count,
+        return error_set(e, QRT_ERANGE, "%u replica(s) on distinct nodes need %u node(s), and the ring has %u", count,
                          count, r->placed_nodes);
     replicas_walk(r, position, count, slots);
     return QRT_OK;
@@ -185,7 +185,7 @@ bool ring_warn_of_shared_points(const struct ring *r) {
     uint32_t slot = 0;
     while (slot < r->slot_count && 20 * of[slot].lost <= of[slot].all) slot++;
     if (slot < r->slot_count)
-        warning_set("the ring is uneven: '%.40s' loses %zu of its %zu points to similar names, such as '%.40s'. Use "
+        warning_set("the ring is uneven: '%.40s' loses %zu of its %zu point(s) to similar names, such as '%.40s'. Use "
                     "dialect=\"xxh3-twice\", as q.HashRing does (Lua: q.hash_ring); it places keys on other nodes",
                     r->nodes[slot].name, of[slot].lost, of[slot].all, r->nodes[of[slot].to].name);
     free(of);

@@ -42,7 +42,7 @@ static bool is_back(struct waiting *w, uint16_t place, const struct node_view *v
     if (missing)
         text_format(w->why, sizeof w->why, "n%u %s%s%s", v->node, missing, *v->why_down ? ": " : "", v->why_down);
     else if (!logless && s->applied < w->target)
-        text_format(w->why, sizeof w->why, "n%u has applied %llu of %llu entries", v->node,
+        text_format(w->why, sizeof w->why, "n%u has applied %llu of %llu entr(ies)", v->node,
                     (unsigned long long)s->applied, (unsigned long long)w->target);
     else
         return true;

@@ -402,7 +402,7 @@ static qrt_status floodset_fits(const void *options, uint16_t members, struct er
     long long faults = ((const struct floodset_options *)options)->faults;
     if (faults < members) return QRT_OK;
     return error_set(e, QRT_ERANGE,
-                     "floodset tolerates fewer crashes than it has nodes: faults=%lld needs %lld nodes, there are %u",
+                     "floodset tolerates fewer crashes than it has nodes: faults=%lld needs %lld node(s), there are %u",
                      faults, faults + 1, members);
 }
 

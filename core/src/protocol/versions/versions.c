@@ -283,7 +283,7 @@ static qrt_status versions_fits(const void *options, uint16_t members, struct er
     bool reads = o->read_quorum > o->copies;
     if (o->copies > members)
         return error_set(e, QRT_ERANGE,
-                         "copies=%lld needs %lld nodes, and there are %u: add nodes, or keep fewer copies",
+                         "copies=%lld needs %lld node(s), and there are %u: add nodes, or keep fewer copies",
                          (long long)o->copies, (long long)o->copies, members);
     if (reads || o->write_quorum > o->copies)
         return error_set(

@@ -159,7 +159,7 @@ static void say_kind(const qrt_event *e, char *out, size_t size) {
     case QRT_KIND_STATE:
         trace_print_index(index, sizeof index, e->index);
         if (e->detail == QRT_TRANSACTION_BEGUN)
-            text_format(out, size, "begins transaction %s with %" PRIu64 " participants", index, e->term);
+            text_format(out, size, "begins transaction %s with %" PRIu64 " participant(s)", index, e->term);
         else
             text_format(out, size, "changes its state");
         break;

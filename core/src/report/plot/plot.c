@@ -115,7 +115,7 @@ static json_t *title_value(const struct plot_source *s) {
     n.of[ENDING_TIMED_OUT] += s->history->unsent_count;
     size_t all = endings_all(&n);
     unicode_brief(&text, bytes_text(s->title), 60, 0);
-    buffer_printf(&text, "%s%zu operation%s", text.size ? ": " : "", all, all == 1 ? "" : "s");
+    buffer_printf(&text, "%s%zu operation(s)", text.size ? ": " : "", all);
     if (all) buffer_printf(&text, " (%zu ok", n.of[ENDING_OK]);
     for (int i = ENDING_OK + 1; i < ENDINGS; i++)
         if (n.of[i]) buffer_printf(&text, ", %zu %s", n.of[i], ending_names[i]);

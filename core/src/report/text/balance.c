@@ -124,9 +124,9 @@ static void write_moves(struct sheet *s, const json_t *r) {
     const json_t *moves = json_object_get(r, "moves");
     size_t count = json_array_size(moves);
     if (has(r, "unserved")) {
-        sheet_line(s,
-                   "no moves are proposed: %lld slots are not counted, because they are moving or their shard is down",
-                   whole_at(r, "unserved"));
+        sheet_line(
+            s, "no moves are proposed: %lld slot(s) (are) not counted, because they are moving or their shard is down",
+            whole_at(r, "unserved"));
         return;
     }
     if (!count) {
@@ -157,7 +157,7 @@ static void write_cancelled(struct sheet *s, const json_t *moves) {
 
 void write_balance(struct sheet *s, const json_t *r) {
     if (s->html) draw_balance(s, r);
-    sheet_line(s, "load: how often keys were used by the last %lld operations of clients", whole_at(r, "operations"));
+    sheet_line(s, "load: how often keys were used by the last %lld operation(s) of clients", whole_at(r, "operations"));
     write_shard_balance(s, json_object_get(r, "shards"));
     write_nodes(s, json_object_get(r, "nodes"));
     write_cancelled(s, json_object_get(r, "cancelled"));

@@ -93,7 +93,7 @@ static void write_campaign_headline(struct sheet *s, const json_t *r) {
         buffer_printf(&line, ": %lld of", bad);
     else
         buffer_printf(&line, ": no violation in");
-    buffer_printf(&line, " %lld seed%s", seeds, seeds == 1 ? "" : "s");
+    buffer_printf(&line, " %lld seed(s)", seeds);
     if (violated && stuck) buffer_printf(&line, ", and %lld stuck", stuck);
     sheet_headline(s, stuck ? "violated" : verdict, "%s", buffer_text(&line));
     buffer_free(&line);
@@ -123,7 +123,7 @@ void write_campaign(struct sheet *s, const json_t *r) {
     write_totals(s, r);
     write_unreached(s, json_object_get(r, "unreached"), "handlers", "handlers");
     write_unreached(s, r, "unreached_names", "kinds of messages");
-    sheet_line(s, "%lld seeds, %lld events", whole_at(r, "seeds"), whole_at(r, "events"));
+    sheet_line(s, "%lld seed(s), %lld event(s)", whole_at(r, "seeds"), whole_at(r, "events"));
     sheet_line(s, "%zu violated, %zu stuck, %lld unknown; hash %s", json_array_size(violations), json_array_size(stuck),
                whole_at(r, "unknown"), text_at(r, "hash"));
     if (has(r, "searchable"))

@@ -101,8 +101,7 @@ static void write_loss(struct sheet *s, const json_t *loss) {
     if (has(loss, "change"))
         text_format(what, sizeof what, "the unsynced %s", text_at(loss, "change"));
     else
-        text_format(what, sizeof what, "%lld unsynced byte%s", whole_at(loss, "bytes"),
-                    whole_at(loss, "bytes") == 1 ? "" : "s");
+        text_format(what, sizeof what, "%lld unsynced byte(s)", whole_at(loss, "bytes"));
     sheet_line(s, "  %.3f s: %s lost %s of %s", real_at(loss, "time"), text_at(loss, "node"), what,
                text_at(loss, "path"));
 }
@@ -124,8 +123,8 @@ static void write_disks(struct sheet *s, const json_t *d) {
     if (!has(d, "model") && whole_at(d, "crashes"))
         sheet_line(s, "disks: the nodes share your folder, so their crashes lost no writes");
     if (!whole_at(d, "files") && !cuts) return;
-    sheet_line(s, "disks: one for each node, model %s; %lld sync%s, %lld power cut%s", text_at(d, "model"), syncs,
-               syncs == 1 ? "" : "s", cuts, cuts == 1 ? "" : "s");
+    sheet_line(s, "disks: one for each node, model %s; %lld sync(s), %lld power cut(s)", text_at(d, "model"), syncs,
+               cuts);
     write_losses(s, json_object_get(d, "losses"));
     if (losses > FAULTS_LISTED) sheet_line(s, "  and %lld more", losses - FAULTS_LISTED);
     if (has(d, "inherited"))
@@ -180,7 +179,7 @@ static void write_figures(struct sheet *s, const json_t *r) {
         sheet_line(s, "not converged yet; keys whose replicas differ: %lld; hints: %lld", whole_at(w, "differing"),
                    whole_at(w, "hints"));
     if (has(h, "operations"))
-        sheet_line(s, "%lld client operations: %s", whole_at(h, "operations"), endings_words(h).text);
+        sheet_line(s, "%lld client operation(s): %s", whole_at(h, "operations"), endings_words(h).text);
 }
 
 /* Counts the properties with that printed verdict, and appends their names if `names` is not NULL. */
@@ -219,8 +218,7 @@ static void write_check_headline(struct sheet *s, const json_t *r) {
     say_verdict(r, verdict, &line);
     size_t dead = json_array_size(json_object_get(r, "raised"));
     if (dead && !strcmp(verdict, "ok")) /* dead nodes violate nothing */
-        buffer_printf(&line, ", %s %zu node%s died of an exception", has(r, "idle") ? "and" : "but", dead,
-                      dead > 1 ? "s" : "");
+        buffer_printf(&line, ", %s %zu node(s) died of an exception", has(r, "idle") ? "and" : "but", dead);
     else if (!has(r, "idle"))
         say_summary(r, &line);
     sheet_headline(s, verdict, "%s", buffer_text(&line));
@@ -276,8 +274,8 @@ void write_check(struct sheet *s, const json_t *r) {
     write_figures(s, r);
     write_workload(s, json_object_get(r, "workload"), !violated);
     if (hash[strspn(hash, "0")])
-        sheet_line(s, "%lld events in %s, trace hash %s", whole_at(r, "events"), time.text, hash);
+        sheet_line(s, "%lld event(s) in %s, trace hash %s", whole_at(r, "events"), time.text, hash);
     else
-        sheet_line(s, "%lld events in %s; no trace was recorded", whole_at(r, "events"), time.text);
+        sheet_line(s, "%lld event(s) in %s; no trace was recorded", whole_at(r, "events"), time.text);
     write_statistics(s, r);
 }

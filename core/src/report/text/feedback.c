@@ -110,7 +110,7 @@ void draw_feedback(struct sheet *s, const json_t *grade) {
     struct buffer *out = s->out, title = {0};
     size_t i;
     json_t *hint;
-    buffer_printf(&title, "%s: %g of %g points", text_at(grade, "name"), real_at(grade, "points"),
+    buffer_printf(&title, "%s: %g of %g point(s)", text_at(grade, "name"), real_at(grade, "points"),
                   real_at(grade, "of"));
     look_fill(out, HEAD);
     put_element(out, "title", buffer_text(&title));

@@ -20,7 +20,7 @@ void write_excluded(struct sheet *s, const json_t *r) {
 void write_grade(struct sheet *s, const json_t *r) {
     size_t i;
     json_t *p;
-    sheet_headline(s, has(r, "ok") ? "ok" : "violated", "%s: %g of %g points on %lld seeds", text_at(r, "name"),
+    sheet_headline(s, has(r, "ok") ? "ok" : "violated", "%s: %g of %g point(s) on %lld seed(s)", text_at(r, "name"),
                    real_at(r, "points"), real_at(r, "of"), whole_at(r, "seeds"));
     json_array_foreach(json_object_get(r, "hints"), i, p) sheet_line(s, "%s", text_of(p));
     sheet_table(s, 6);
@@ -44,7 +44,7 @@ void write_grade(struct sheet *s, const json_t *r) {
     write_not_judged(s, r);
     write_raised(s, r);
     /* The timing comes last, because the lines before it are the same in every run. */
-    sheet_line(s, "%lld events in %s", whole_at(r, "events"), seconds_words(real_at(r, "seconds")).text);
+    sheet_line(s, "%lld event(s) in %s", whole_at(r, "events"), seconds_words(real_at(r, "seconds")).text);
 }
 
 /* The first reason for lost points: why the grade ended, else a violation, else missing evidence. */

@@ -70,8 +70,8 @@ void write_measure(struct sheet *s, const json_t *name) {
 void write_sweep(struct sheet *s, const json_t *r) {
     long long missing = whole_at(r, "rows") - whole_at(r, "done");
     size_t next = 0;
-    sheet_line(s, "%s, %lld seeds each: medians, with 95 %% intervals", text_at(r, "protocol"), whole_at(r, "seeds"));
-    if (missing) sheet_line(s, "%lld of %lld runs are missing", missing, whole_at(r, "rows"));
+    sheet_line(s, "%s, %lld seed(s) each: medians, with 95 %% intervals", text_at(r, "protocol"), whole_at(r, "seeds"));
+    if (missing) sheet_line(s, "%lld of %lld run(s) (are) missing", missing, whole_at(r, "rows"));
     do next = write_medians(s, r, next);
     while (next < json_array_size(json_object_get(r, "columns")));
     json_t *note;

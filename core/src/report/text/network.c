@@ -46,7 +46,7 @@ static void write_regions(struct sheet *s, const json_t *r) {
         const json_t *nodes = json_object_get(regions, names[i]);
         buffer_clear(&text);
         if (json_array_size(nodes) > NODES_NAMED)
-            buffer_printf(&text, "%zu nodes", json_array_size(nodes));
+            buffer_printf(&text, "%zu node(s)", json_array_size(nodes));
         else
             print_names(&text, nodes, " ");
         sheet_cell(s, "%s", names[i]);
@@ -72,7 +72,7 @@ static void write_delay_sample(struct sheet *s, const json_t *r, const json_t *s
         if (time > most) most = time;
         sum += time;
     }
-    sheet_line(s, "jitter: %zu measured times from %s to %s, mean %s", i, cell_seconds(least).text,
+    sheet_line(s, "jitter: %zu measured time(s) from %s to %s, mean %s", i, cell_seconds(least).text,
                cell_seconds(most).text, cell_seconds(sum / (double)i).text);
 }
 

@@ -102,8 +102,8 @@ void write_load(struct sheet *s, const json_t *r) {
     const json_t *latency = json_object_get(r, "latency");
     struct buffer text = {0};
     char *mix = counts_words(json_object_get(r, "by_operation"));
-    sheet_line(s, "%lld operations by %lld clients (%s): %s", whole_at(r, "operations"), whole_at(r, "clients"), mix,
-               endings_words(r).text);
+    sheet_line(s, "%lld operation(s) by %lld client(s) (%s): %s", whole_at(r, "operations"), whole_at(r, "clients"),
+               mix, endings_words(r).text);
     for (size_t i = 0; i < sizeof points / sizeof *points; i++)
         if (json_is_number(json_object_get(latency, points[i])))
             buffer_printf(&text, "%s %s %s", text.size ? "," : "latency:", points[i],
@@ -114,7 +114,7 @@ void write_load(struct sheet *s, const json_t *r) {
                    100 * real_at(r, "backlog"));
     const json_t *t = json_object_get(r, "transactions");
     if (has(t, "begun"))
-        sheet_line(s, "%lld transactions: %lld committed, %lld at the first try (%.4g %%); %lld met a conflict",
+        sheet_line(s, "%lld transaction(s): %lld committed, %lld at the first try (%.4g %%); %lld met a conflict",
                    whole_at(t, "begun"), whole_at(t, "committed"), whole_at(t, "first_try"),
                    100 * real_at(t, "first_try") / real_at(t, "begun"), whole_at(t, "conflicts"));
     write_busiest(s, r);

@@ -220,7 +220,8 @@ void sheet_table_end(struct sheet *s, bool header) {
         free(columns);
     }
     if (shortened)
-        sheet_line(s, "%d of %zu rows are shown%s", 2 * ROWS_AT_ENDS, rows, s->html ? "" : "; details() has them all");
+        sheet_line(s, "%d of %zu row(s) (are) shown%s", 2 * ROWS_AT_ENDS, rows,
+                   s->html ? "" : "; details() has them all");
 }
 
 void sheet_end(struct sheet *s) {

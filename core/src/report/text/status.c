@@ -183,7 +183,7 @@ void write_status(struct sheet *s, const json_t *r) {
     struct shape shape = shape_of(r);
     size_t i;
     json_t *n;
-    sheet_line(s, "%s, %zu nodes, %s, at %s: %s", text_at(r, "protocol"), shape.there, text_at(r, "runtime"),
+    sheet_line(s, "%s, %zu node(s), %s, at %s: %s", text_at(r, "protocol"), shape.there, text_at(r, "runtime"),
                seconds_words(real_at(r, "now")).text, text_at(r, has(r, "summary") ? "summary" : "headline"));
     if (shards) {
         write_shards(s, shards);

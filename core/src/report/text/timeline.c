@@ -14,7 +14,7 @@ static void write_times(struct sheet *s, const json_t *row) {
         if (i == 1 && has(row, "ongoing"))
             sheet_cell(s, "ongoing");
         else if (has(row, "untimed"))
-            sheet_cell(s, i < 2 ? "event %lld" : "%lld events", whole_at(row, names[i]));
+            sheet_cell(s, i < 2 ? "event %lld" : "%lld event(s)", whole_at(row, names[i]));
         else
             sheet_cell(s, "%s", cell_seconds(real_at(row, names[i])).text);
     }
@@ -54,10 +54,6 @@ void write_leaders(struct sheet *s, const json_t *rows) {
     sheet_table_end(s, true);
 }
 
-static const char *plural(long long count) {
-    return count == 1 ? "" : "s";
-}
-
 static const char *const operation_columns[] = {"operation", "ok",      "failed", "aborted", "refused", "timed_out",
                                                 "unknown",   "pending", "p50",    "p99",     "max"};
 enum { OPERATION_COLUMNS = sizeof operation_columns / sizeof *operation_columns };
@@ -80,11 +76,9 @@ void write_operations(struct sheet *s, const json_t *r) {
     json_t *row;
     char more[64] = "";
     if (has(r, "seconds")) text_format(more, sizeof more, " in %s", cell_seconds(real_at(r, "seconds")).text);
-    if (faults)
-        text_format(more + strlen(more), sizeof more - strlen(more), ", with %lld fault%s", faults, plural(faults));
-    sheet_line(s, "a history of %lld operation%s by %lld client%s%s", operations, plural(operations), clients,
-               plural(clients), more);
-    if (whole_at(r, "dropped")) sheet_line(s, "%lld earlier operations were dropped", whole_at(r, "dropped"));
+    if (faults) text_format(more + strlen(more), sizeof more - strlen(more), ", with %lld fault(s)", faults);
+    sheet_line(s, "a history of %lld operation(s) by %lld client(s)%s", operations, clients, more);
+    if (whole_at(r, "dropped")) sheet_line(s, "%lld earlier operation(s) (were) dropped", whole_at(r, "dropped"));
     if (!operations) return sheet_line(s, "proposals are not part of a history: use a client, or load()");
     sheet_table(s, columns);
     write_lane_names(s, header, columns);

@@ -157,7 +157,7 @@ static void tell_caption(struct layout *l) {
     size_t drawn = 0, used = text_format(l->caption, sizeof l->caption, "%s", l->of.note);
     for (size_t i = 0; i < l->count; i++) drawn += l->events[i].scene.part == PART_SENDS;
     if (drawn + l->folded >= l->of.sent) return;
-    text_format(l->caption + used, sizeof l->caption - used, "%s%zu of %zu messages are drawn%s", used ? "; " : "",
+    text_format(l->caption + used, sizeof l->caption - used, "%s%zu of %zu message(s) (are) drawn%s", used ? "; " : "",
                 drawn, l->of.sent, l->of.chosen);
 }
 

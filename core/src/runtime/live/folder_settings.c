@@ -330,7 +330,7 @@ static qrt_status check_members(struct live *l, const struct record *r, struct e
     if (began != founders || had > live_node_count(l))
         return error_set(
             e, QRT_EINVAL,
-            "the cluster in %s started with %u nodes, and has had %u: use nodes=%u, and at least spares=%u", folder,
+            "the cluster in %s started with %u node(s), and has had %u: use nodes=%u, and at least spares=%u", folder,
             began, had, began, had > began ? had - began : 1);
     if (had > live_there(l)) live_fault_grow(l, (uint16_t)had);
     return QRT_OK;

@@ -117,7 +117,7 @@ static struct campaign *make(struct bytes text, const struct protocol *own, cons
     c->started = stopwatch_ns();
     if (c->rows) return c;
     error_set(e, QRT_ETOOLARGE,
-              "a campaign of %llu seeds needs %.1f GB of memory for its results: run fewer seeds at a time",
+              "a campaign of %llu seed(s) needs %.1f GB of memory for its results: run fewer seeds at a time",
               (unsigned long long)c->seeds, (double)(c->seeds * sizeof *c->rows) / 1e9);
     campaign_free(c);
     return NULL;

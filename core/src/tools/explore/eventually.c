@@ -169,7 +169,5 @@ void eventually_say_rest(const struct stall *stall, size_t hidden, struct buffer
         buffer_printf(out, "\nstep %zu repeats for ever", stall->count - hidden);
     else
         buffer_printf(out, "\nsteps %zu to %zu repeat for ever", stall->stem + 1 - hidden, stall->count - hidden);
-    if (stall->rounds)
-        buffer_printf(out, ", each time %llu round%s higher", (unsigned long long)stall->rounds,
-                      stall->rounds == 1 ? "" : "s");
+    if (stall->rounds) buffer_printf(out, ", each time %llu round(s) higher", (unsigned long long)stall->rounds);
 }

@@ -113,17 +113,15 @@ static void say_reductions(const struct search *s, struct buffer *text) {
 
 /* The protocol and its bounds, as a line. */
 static void say_title(const struct wanted *w, const struct search *s, struct buffer *text) {
-    buffer_printf(text, "%s with %llu node%s, %u %s%s, at most %u crash%s", w->protocol->name,
-                  (unsigned long long)w->nodes, w->nodes == 1 ? "" : "s", s->system.bounds.proposals,
-                  w->clients ? "operation" : "proposal", s->system.bounds.proposals == 1 ? "" : "s",
-                  s->system.bounds.crashes, s->system.bounds.crashes == 1 ? "" : "es");
+    buffer_printf(text, "%s with %llu node(s), %u %s(s), at most %u crash(es)", w->protocol->name,
+                  (unsigned long long)w->nodes, s->system.bounds.proposals, w->clients ? "operation" : "proposal",
+                  s->system.bounds.crashes);
     if (w->goals.limited)
-        buffer_printf(text, " and the states that %u timeout%s can reach", w->goals.timeouts,
-                      w->goals.timeouts == 1 ? "" : "s");
+        buffer_printf(text, " and the states that %u timeout(s) can reach", w->goals.timeouts);
     else if (s->system.bounds.timeouts == BOUND_NONE)
         buffer_printf(text, " and any number of timeouts%s", w->fixed_coins ? "; the coins are fixed" : "");
     else
-        buffer_printf(text, " and %u timeout%s", s->system.bounds.timeouts, s->system.bounds.timeouts == 1 ? "" : "s");
+        buffer_printf(text, " and %u timeout(s)", s->system.bounds.timeouts);
     if (s->system.bounds.rounds) buffer_printf(text, ", up to round %u", s->system.bounds.rounds);
     if (s->system.bounds.disk_loss) buffer_printf(text, "; one disk may be wiped or damaged");
     bool reliable = w->bounds.lossless && w->bounds.copies == 1;
@@ -131,8 +129,7 @@ static void say_title(const struct wanted *w, const struct search *s, struct buf
         buffer_printf(text, "; %s%slinks%s", reliable ? "reliable " : "", w->bounds.fifo ? "FIFO " : "",
                       w->bounds.lossless && !reliable ? " without loss" : "");
     if (s->system.bounds.copies && !reliable)
-        buffer_printf(text, "; at most %u duplicate%s", s->system.bounds.copies - 1,
-                      s->system.bounds.copies == 2 ? "" : "s");
+        buffer_printf(text, "; at most %u duplicate(s)", s->system.bounds.copies - 1);
     if (nodes_synchronous(&s->system.nodes))
         buffer_printf(text, "; timers fire %s",
                       s->system.bounds.early_timeouts ? "at any time" : "only when no message is under way");
@@ -141,7 +138,7 @@ static void say_title(const struct wanted *w, const struct search *s, struct buf
 }
 
 static void say_size(const struct search *s, struct buffer *text) {
-    buffer_printf(text, "\n%llu states, %zu of them distinct; depth %u", (unsigned long long)s->steps + 1, s->count,
+    buffer_printf(text, "\n%llu state(s), %zu of them distinct; depth %u", (unsigned long long)s->steps + 1, s->count,
                   s->depth);
     buffer_printf(text, "; probability of a collision: %.0e", seen_collision(s->count));
     say_reductions(s, text);

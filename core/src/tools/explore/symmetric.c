@@ -32,7 +32,7 @@ qrt_status symmetric_read(struct wanted *w) {
     say_line(w, "symmetric", &line);
     if (sound)
         error_set(w->e, QRT_ERANGE,
-                  "symmetric of %s%s names n%lld, but the search has only %u nodes; list those that it has",
+                  "symmetric of %s%s names n%lld, but the search has only %u node(s); list those that it has",
                   w->protocol->name, buffer_text(&line), (long long)highest, (unsigned)w->nodes);
     else
         error_set(w->e, QRT_ETYPE,

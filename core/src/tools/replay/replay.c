@@ -160,7 +160,7 @@ static void doubt(struct capture_replay *r) {
     struct verdicts *v = &r->cluster->judged.verdicts;
     const char *why = unjudged(r), *end = history_end(r);
     char early[PROPERTY_TEXT_MAX];
-    text_format(early, sizeof early, "this is true for the first %zu operations; the history ends after them: %s",
+    text_format(early, sizeof early, "this is true for the first %zu operation(s); the history ends after them: %s",
                 capture_replay_history(r)->count, end ? end : "");
     if (cluster_linear_model(r->cluster) && (why || end) && !verdicts_find(v, "linearizability"))
         verdicts_put(v, &(struct property){"linearizability", LINEARIZABILITY_SAYS,
@@ -253,7 +253,7 @@ static qrt_verdict whole_verdict(const struct replay *r, struct verdicts v) {
 /* ---- the report as text ---- */
 
 static void say_incarnation(struct buffer *out, uint16_t node, const struct replay_incarnation *i) {
-    buffer_printf(out, "n%u incarnation %u  %" PRIu64 " steps", node, i->number, i->steps);
+    buffer_printf(out, "n%u incarnation %u  %" PRIu64 " step(s)", node, i->number, i->steps);
     if (i->matched == i->steps)
         buffer_printf(out, ", all matched");
     else
@@ -296,7 +296,7 @@ static void say_properties(struct buffer *out, const struct capture_replay *r, c
     say_why(out, r);
     if (capture_replay_history(r)->count) {
         json_t *counts = outcomes_value(capture_replay_history(r));
-        buffer_printf(out, "%zu client operations%s: %s\n", capture_replay_history(r)->count,
+        buffer_printf(out, "%zu client operation(s)%s: %s\n", capture_replay_history(r)->count,
                       r->of_nodes ? ", as the nodes received and answered them" : "", endings_words(counts).text);
         json_decref(counts);
     }
@@ -321,9 +321,9 @@ static json_t *summary_value(const struct capture_replay *r, const json_t *root,
                       other_version(p), version_text());
     say_properties(&out, r, root);
     if (*assumption) buffer_printf(&out, "%s\n", assumption);
-    buffer_printf(&out, "%lld steps of %d nodes, %lld matched", whole_at(root, "steps"), (int)p->config.options.nodes,
-                  whole_at(root, "matched"));
-    if (p->gaps) buffer_printf(&out, "; %zu gap%s in the capture", p->gaps, p->gaps == 1 ? "" : "s");
+    buffer_printf(&out, "%lld step(s) of %d node(s), %lld matched", whole_at(root, "steps"),
+                  (int)p->config.options.nodes, whole_at(root, "matched"));
+    if (p->gaps) buffer_printf(&out, "; %zu gap(s) in the capture", p->gaps);
     json_t *value = words_value(buffer_text(&out));
     buffer_free(&out);
     return value;

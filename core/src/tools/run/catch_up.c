@@ -48,7 +48,7 @@ static bool group_catches_up(struct cluster *c, const struct run_spec *spec, uin
             if (group) text_format(shard, sizeof shard, " of shard %u", group);
             text_format(
                 why, size,
-                "n%u does not catch up: it has applied %llu of %llu entries%s, %.4g s after all faults were healed",
+                "n%u does not catch up: it has applied %llu of %llu entr(ies)%s, %.4g s after all faults were healed",
                 late, (unsigned long long)s.node[late].status.applied, (unsigned long long)target, shard,
                 (double)patience / 1e9);
             return false;
@@ -133,10 +133,11 @@ static bool try_slow_link(struct cluster *c, const struct run_spec *spec, bool *
     direct(c, (struct directive){.verb = FAULT_HEAL});
     *lull = entries_a_second(measured, mark_now(c)) > LULL * entries_a_second(begun, measured);
     if (!caught_up)
-        text_format(why, size,
-                    "n%u does not catch up: it lags by %llu entries after %.4g s, although its links carry %lld bytes "
-                    "a second, twice what the load needs",
-                    late, (unsigned long long)lag, (double)patience / 1e9, (long long)rate);
+        text_format(
+            why, size,
+            "n%u does not catch up: it lags by %llu entr(ies) after %.4g s, although its links carry %lld bytes "
+            "a second, twice what the load needs",
+            late, (unsigned long long)lag, (double)patience / 1e9, (long long)rate);
     return caught_up;
 }
 

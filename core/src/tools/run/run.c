@@ -461,7 +461,7 @@ static void say_stuck(struct runner *r) {
     const char *what = c->config.shards.count ? "a shard's leader committed nothing"
                        : r->reader            ? "no node answered a read"
                                               : "no node answered a proposal";
-    text_format(r->stuck, sizeof r->stuck, "%s within %.4g s, although all faults were healed and %u of %u nodes ran",
+    text_format(r->stuck, sizeof r->stuck, "%s within %.4g s, although all faults were healed and %u of %u node(s) ran",
                 what, (double)(r->probe_deadline - r->probe_began) / 1e9, running, r->result.nodes);
 }
 
@@ -637,7 +637,8 @@ static void in_drain(struct runner *r) {
         return;
     }
     char votes[64];
-    text_format(votes, sizeof votes, "%llu votes still wait for a decision", (unsigned long long)n.undecided);
+    text_format(votes, sizeof votes, "%llu vote(s) (are) still waiting for a decision",
+                (unsigned long long)n.undecided);
     stuck_at(r, votes);
 }
 

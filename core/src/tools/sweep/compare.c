@@ -230,7 +230,7 @@ static void add_notes(json_t *root, struct cluster *c, const struct wanted *w) {
     const char *timeout = timeout_between_nodes(c, &between);
     bool expected = w->plan.count || option_list_get(&w->options, "refuse");
     if (timeout && c->config.protocol->values && ended[ENDING_ABORTED] && !expected) {
-        text_format(text, sizeof text, "%zu transactions were aborted; %s is %.4g ms, and must exceed a round trip",
+        text_format(text, sizeof text, "%zu transaction(s) (were) aborted; %s is %.4g ms, and must exceed a round trip",
                     ended[ENDING_ABORTED], timeout, (double)between / 1e6);
         json_array_append_new(notes, json_string(text));
     }

@@ -567,7 +567,7 @@ static qrt_status make_rows(struct sweep *s, struct error *e) {
     s->values = os_reserve(s->rows * s->columns * sizeof *s->values);
     s->hashes = os_reserve(s->rows * sizeof *s->hashes);
     if (!s->values || !s->hashes)
-        return error_set(e, QRT_ETOOLARGE, "there is no room for the results of %" PRIu64 " runs", s->rows);
+        return error_set(e, QRT_ETOOLARGE, "there is no room for the results of %" PRIu64 " run(s)", s->rows);
     qrt_status status = s->save && *s->save ? sweep_file_open(&s->file, s->save, s->root, s->recounted || s->own,
                                                               s->columns, found, s, e)
                                             : QRT_OK;
@@ -614,7 +614,7 @@ static qrt_status read_all(struct sweep *s, struct error *e) {
     s->rows = s->points * s->seeds;
     if (!json_object_get(s->root, "to")) s->to = s->rows;
     if (s->from <= s->to && s->to <= s->rows) return QRT_OK;
-    return error_set(e, QRT_ERANGE, "'from' and 'to' lie between 0 and the sweep's %" PRIu64 " rows, in this order",
+    return error_set(e, QRT_ERANGE, "'from' and 'to' lie between 0 and the sweep's %" PRIu64 " row(s), in this order",
                      s->rows);
 }
 
@@ -794,7 +794,7 @@ bool sweep_runs(const struct sweep *s) {
 }
 
 qrt_status sweep_put(struct sweep *s, uint64_t row, uint64_t hash, const double *values, struct error *e) {
-    if (row >= s->rows) return error_set(e, QRT_ERANGE, "the sweep has %" PRIu64 " rows, from 0 on", s->rows);
+    if (row >= s->rows) return error_set(e, QRT_ERANGE, "the sweep has %" PRIu64 " row(s), from 0 on", s->rows);
     os_lock(&s->pool.lock);
     set_row(s, row, hash, values);
     keep(s, row);
@@ -851,7 +851,7 @@ qrt_status sweep_enter(struct sweep *s, struct cluster *c, const struct sweep_ru
     double row[SWEEP_COLUMNS_MAX];
     size_t own = 0;
     for (size_t i = 0; i < s->columns; i++) own += s->measures[i].measure == MEASURES;
-    if (count != own) return error_set(e, QRT_EINVAL, "a row has %zu values of your own, not %zu", own, count);
+    if (count != own) return error_set(e, QRT_EINVAL, "a row has %zu value(s) of your own, not %zu", own, count);
     if (c != s->given || !run->measured)
         return error_set(e, QRT_EINVAL,
                          "only the last run that the sweep returned can be entered, and only after its end");
