@@ -454,6 +454,7 @@ qrt_status cluster_run(struct cluster *c, int64_t until, const char *text, int64
         return error_set(e, QRT_ECLOSED, "the cluster was closed while this call waited for it");
     if (s == QRT_ENOMEM) return cluster_spent(c, e);
     if (s == QRT_ETIMEOUT) describe_timeout(c, &condition, text, e);
+    if (s == QRT_ETIMEOUT) cluster_add_caught(c, cluster_now(c) - c->config.options.timeout, e);
     if (s == QRT_ETIMEOUT) wait_limit_advise(c, until, e);
     return s;
 }

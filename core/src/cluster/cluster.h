@@ -156,6 +156,8 @@ bool cluster_lacks_quorum(struct cluster *c, char *out, size_t size);
 /* cluster_hindered for one request, as the end of a message: "; no leader: ...", or "". client: its id, or a node's for a
  * proposal. request: needed only for a versioned store. */
 const char *cluster_cause(struct cluster *c, uint16_t client, struct bytes request, char *out, size_t size);
+/* Adds to an error the single messages that were lost or postponed since then. The state of the links does not show them. */
+void cluster_add_caught(struct cluster *c, int64_t since, struct error *e);
 size_t nodes_text(const uint16_t *nodes, uint16_t count, char *out, size_t size); /* "n1, n2 and n4" */
 /* Whether a cluster with witnesses has a leader that is the only node in sync. */
 bool cluster_one_copy(struct cluster *c);

@@ -356,6 +356,7 @@ qrt_status cluster_result(struct cluster *c, uint64_t ticket, qrt_result *result
     if (says_why && data.size) error_set(e, t.status, "%.*s", (int)data.size, (const char *)data.data);
     if (t.status == QRT_EDENIED && !data.size) denied(c, e);
     if (t.unsent && c->remote) say_unsent(c, &t, e);
+    if (t.status == QRT_EUNKNOWN || (t.status == QRT_EFAILED && t.node > QRT_CLIENT)) cluster_add_caught(c, p->made, e);
     if (!p->told) proposal_times_add(c, p, &t, data);
     note_told(c, p, ticket, data.size);
     return QRT_OK;
@@ -383,17 +384,6 @@ static const char *goal_of(const struct protocol *p) {
     return p->leaderless ? "answered the proposal" : "committed the proposal";
 }
 
-/* Appends how many single messages were lost since then. The state of the links does not show them. */
-static void add_lost(struct cluster *c, int64_t since, char *out, size_t size) {
-    if (c->config.options.runtime == RUNTIME_LIVE || c->remote) return;
-    struct fault_log log = c->class->fault_log(c->runtime);
-    size_t lost = 0, at = strlen(out);
-    for (size_t i = 0; i < log.count; i++)
-        lost += log.records[i].verb == FAULT_LOSE && log.records[i].single && log.records[i].since >= since;
-    if (lost) text_format(out + at, size - at, "; 'lose' dropped %zu message%s meanwhile", lost, lost > 1 ? "s" : "");
-    fault_log_free(&log);
-}
-
 static void end_unanswered(struct cluster *c, const struct proposal *p, qrt_result *result, struct error *e) {
     struct ticket t = {0};
     struct bytes data;
@@ -406,7 +396,6 @@ static void end_unanswered(struct cluster *c, const struct proposal *p, qrt_resu
         !c->class->leader(c->runtime)) { /* it needs no leader: says which nodes run */
         size_t at = text_format(why, sizeof why, "; %s", cluster_missing(c));
         cluster_no_leader(c, why + at, sizeof why - at);
-        add_lost(c, p->made, why, sizeof why);
         cause = why;
     }
     uint16_t leader = *cause || t.node > QRT_CLIENT || face_of(c->config.protocol)->instances ? 0 : cluster_leading(c);
@@ -468,6 +457,7 @@ static qrt_status await_until(struct cluster *c, uint64_t ticket, int64_t until,
             end_unanswered(c, p, result, e);
         else
             end_unproposed(c, p, result, e);
+        cluster_add_caught(c, p->made, e);
         return QRT_OK;
     }
 }

@@ -339,6 +339,28 @@ const char *cluster_cause(struct cluster *c, uint16_t client, struct bytes reque
     return found || cluster_unserved(c, NULL, out + at, size - at) ? out : "";
 }
 
+static void add_caught_by(uint8_t verb, const struct fault_log *log, int64_t since, struct error *e) {
+    const struct fault_record *last = NULL;
+    char did[64];
+    size_t count = 0, at = strlen(e->text);
+    for (size_t i = 0; i < log->count; i++) {
+        if (log->records[i].verb != verb || !log->records[i].single || log->records[i].since < since) continue;
+        last = &log->records[i];
+        count++;
+    }
+    if (!last || !say_messages_hit(verb, count, did, sizeof did)) return;
+    text_format(e->text + at, sizeof e->text - at, "; '%s' %s (the last%s%s at %.4g s)", fault_verb_name(verb), did,
+                *last->kind ? ": " : "", last->kind, (double)last->since / 1e9);
+}
+
+void cluster_add_caught(struct cluster *c, int64_t since, struct error *e) {
+    if (!e || c->config.options.runtime == RUNTIME_LIVE || c->remote) return;
+    struct fault_log log = c->class->fault_log(c->runtime);
+    add_caught_by(FAULT_LOSE, &log, since, e);
+    add_caught_by(FAULT_POSTPONE, &log, since, e);
+    fault_log_free(&log);
+}
+
 bool cluster_machine_raised(struct cluster *c, char *out, size_t size) {
     struct runtime_counts n;
     c->class->counts(c->runtime, &n);

@@ -6,6 +6,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/json.h"
 #include "base/option_json.h"
 #include "base/synonyms.h"
 #include "base/text.h"
@@ -237,6 +238,13 @@ static void warn_of_one_group(struct cluster *c, const json_t *groups) {
         warning_set("the partition has one group, so each other node is alone: give the others as a second group");
 }
 
+/* With the other faults of links, `from` and `to` name one direction. */
+static void warn_of_both_ways(const json_t *call) {
+    if ((has(call, "from") || has(call, "to")) && !json_is_boolean(json_object_get(call, "one_way")))
+        warning_set("'cut' cuts both directions, even with 'from' or 'to': set one_way to true for one direction, or "
+                    "to false for both");
+}
+
 /* c is NULL unless the fault begins now. */
 static qrt_status read_field(struct cluster *c, const struct verb *verb, const struct field *f, json_t *value,
                              struct error *e) {
@@ -259,6 +267,7 @@ static qrt_status read_call(struct cluster *c, json_t *call, struct error *e) {
     const struct verb *verb = word ? verb_named(word) : NULL;
     typed_drop_underscores(call);
     if (!verb || !verb->takes[0].field) return QRT_OK;
+    if (verb->code == FAULT_CUT) warn_of_both_ways(call);
     gather(call, verb->takes[0].field);
     qrt_status status = check_second(call, verb, e);
     for (size_t i = 0; !status && i < VERB_TAKES_MAX && verb->takes[i].field; i++) {

@@ -109,7 +109,7 @@ static const struct verb verbs[] = {
      SCOPE_REACH, ASSUMES_NO_PARTITION, .did = "dropped"},
     {FAULT_PARTITION, FAULT_HEAL, FAULT_ONE, "isolate", "isolate", "Cuts one node off from all others.", {NEEDS(ALONE)}},
     {FAULT_CUT, FAULT_RECONNECT, 0, "cut", "cut",
-     "Cuts the link between two nodes, or all links of a node. Messages that would arrive meanwhile are lost, too.",
+     "Cuts the link between two nodes, or all links of a node, in both directions unless `one_way`. Messages that would arrive meanwhile are lost, too.",
      {NEEDS(LINK), NAMED(ONE_WAY, "false"), END(FROM), END(TO)}, SCOPE_REACH, ASSUMES_NO_PARTITION, .did = "dropped"},
     {FAULT_RECONNECT, 0, 0, "reconnect", "reconnect",
      "Ends cuts and partitions for the link between two nodes, or for all links of a node.",
