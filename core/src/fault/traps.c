@@ -51,7 +51,8 @@ static bool is_meant(const struct trap *trap, const struct sent_message *m) {
     if (!aims_between(d, m->from, m->to) && !(d->both && aims_between(d, m->to, m->from))) return false;
     for (const struct aim_moment *kind = trap->kinds; kind < trap->kinds + d->moment_count; kind++) {
         bool named = (kind->label || d->to == m->to) && !*d->release;
-        bool fits = aim_moment_names(kind, m->label) || (kind->label && kind->label == m->name);
+        bool fits =
+            aim_moment_names(kind, m->label) || (kind->label && (kind->label == m->name || kind->label == m->alias));
         if ((m->to < QRT_CLIENT || named) && fits) return true;
     }
     return false;

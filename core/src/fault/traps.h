@@ -14,6 +14,7 @@ struct sent_message {
     struct bytes kind;
     uint64_t label; /* aim_label of the kind */
     uint64_t name;  /* the same of its name as users see it; 0: it does not count */
+    uint64_t alias; /* the same of its second name */
 };
 
 struct trap {

@@ -436,6 +436,8 @@ struct protocol_pictures {
     /* The label of one of its messages whose kind has several uses, which a field of one byte tells apart.
      * NULL: the label of the kind. */
     const char *(*label)(const struct message *m);
+    /* A second name that plans may use, from its paper. It too depends on one byte at most. NULL: it has no second name. */
+    const char *(*alias)(const struct message *m);
     const struct protocol_face *face; /* protocol/face.h */
 };
 

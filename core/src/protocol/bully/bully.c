@@ -172,6 +172,11 @@ static const char *label(const struct message *m) {
     return m->kind == WIRE_BULLY && m->as.bully.stage <= STAGE_STALE ? stages[m->as.bully.stage] : NULL;
 }
 
+static const char *alias(const struct message *m) {
+    static const char *const stages[] = {NULL, NULL, "ok", "victory", NULL};
+    return label(m) ? stages[m->as.bully.stage] : NULL;
+}
+
 static void face_node(const void *state, struct face *f) {
     static const char *const phases[] = {"no coordinator", "awaits an answer", "awaits the winner", "announces itself"};
     const struct bully *b = state;
@@ -242,5 +247,5 @@ const struct protocol protocol_bully = {
     .inspect = election_inspect,
     .invariants = election_invariants,
     .campaign = &campaign,
-    .pictures = &(const struct protocol_pictures){.label = label, .face = &face},
+    .pictures = &(const struct protocol_pictures){.label = label, .alias = alias, .face = &face},
 };

@@ -21,18 +21,22 @@ static void node(const void *state, struct face *f) {
     f->due = raft_election_due(r);
 }
 
+const char *raft_alias(const struct message *m) {
+    if (m->kind == WIRE_VOTE_REQUEST) return m->as.vote_request.pre ? "PreVote" : "RequestVote";
+    if (m->kind == WIRE_APPEND_REQUEST) return "AppendEntries";
+    if (m->kind == WIRE_SNAPSHOT_CHUNK) return "InstallSnapshot";
+    return m->kind == WIRE_HAND_OVER ? "TimeoutNow" : NULL;
+}
+
 static void message(const struct message *m, char *out) {
-    const struct wire_vote_request *asks = &m->as.vote_request;
     const struct wire_vote_reply *vote = &m->as.vote_reply;
     const struct wire_append_request *append = &m->as.append_request;
-    if (m->kind == WIRE_VOTE_REQUEST) text_format(out, FACE_TEXT_MAX, asks->pre ? "PreVote" : "RequestVote");
+    if (raft_alias(m)) text_format(out, FACE_TEXT_MAX, "%s", raft_alias(m));
     if (m->kind == WIRE_VOTE_REPLY)
         text_format(out, FACE_TEXT_MAX, "%svote %s", vote->pre ? "pre-" : "", vote->granted ? "granted" : "refused");
-    if (m->kind == WIRE_APPEND_REQUEST) text_format(out, FACE_TEXT_MAX, append->count ? "AppendEntries" : "heartbeat");
+    if (m->kind == WIRE_APPEND_REQUEST && !append->count) text_format(out, FACE_TEXT_MAX, "heartbeat");
     if (m->kind == WIRE_APPEND_REPLY)
         text_format(out, FACE_TEXT_MAX, m->as.append_reply.success ? "success" : "failure");
-    if (m->kind == WIRE_SNAPSHOT_CHUNK) text_format(out, FACE_TEXT_MAX, "InstallSnapshot");
-    if (m->kind == WIRE_HAND_OVER) text_format(out, FACE_TEXT_MAX, "TimeoutNow");
 }
 
 static const struct face_name face_names[] = {

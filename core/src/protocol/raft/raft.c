@@ -541,6 +541,8 @@ const struct protocol protocol_raft = {
     .reads = &raft_read_calls,
     .deployment = &deployment,
     .campaign = &campaign,
-    .pictures = &(const struct protocol_pictures){.elections = "vote_request vote_reply", .face = &raft_face},
+    .pictures = &(const struct protocol_pictures){.elections = "vote_request vote_reply",
+                                                  .alias = raft_alias,
+                                                  .face = &raft_face},
     .untimed = &raft_untimed,
 };

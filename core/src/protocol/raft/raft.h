@@ -407,3 +407,4 @@ extern const struct protocol_untimed raft_untimed;
 
 /* face.c */
 extern const struct protocol_face raft_face;
+const char *raft_alias(const struct message *m);

@@ -242,6 +242,7 @@ const struct protocol protocol_three_phase = {
     .inspect = three_phase_inspect,
     .invariants = three_phase_invariants,
     .campaign = &campaign,
-    .pictures = &(const struct protocol_pictures){.words = transaction_words, .face = &three_phase_face},
+    .pictures =
+        &(const struct protocol_pictures){.words = transaction_words, .alias = commit_alias, .face = &three_phase_face},
     .untimed = &untimed,
 };

@@ -322,6 +322,7 @@ const struct protocol protocol_two_phase = {
     .invariants = two_phase_invariants,
     .deployment = &deployment,
     .campaign = &campaign,
-    .pictures = &(const struct protocol_pictures){.words = transaction_words, .face = &two_phase_face},
+    .pictures =
+        &(const struct protocol_pictures){.words = transaction_words, .alias = commit_alias, .face = &two_phase_face},
     .untimed = &untimed,
 };

@@ -56,17 +56,22 @@ static void list_name(const char *label, struct buffer *out) {
 }
 
 /* A label depends on one field of one byte at most. So messages that are filled with each byte show all labels. */
+static bool list_labels(const char *(*label)(const struct message *m), uint8_t kind, struct buffer *out) {
+    struct message m = {.kind = kind};
+    bool labelled = false;
+    for (int byte = 0; label && byte <= UINT8_MAX; byte++) {
+        memset(&m.as, byte, sizeof m.as);
+        if (!label(&m)) continue;
+        list_name(label(&m), out);
+        labelled = true;
+    }
+    return labelled;
+}
+
 static void list_kinds(const struct protocol *p, const uint8_t *kinds, bool all, struct buffer *out) {
     for (; *kinds; kinds++) {
-        struct message m = {.kind = *kinds};
-        bool labelled = false;
-        for (int byte = 0; byte <= UINT8_MAX && p->pictures && p->pictures->label; byte++) {
-            memset(&m.as, byte, sizeof m.as);
-            const char *label = p->pictures->label(&m);
-            if (label) list_name(label, out);
-            labelled = labelled || label;
-        }
-        if (!labelled) list_name(wire_kind_label(*kinds), out);
+        if (!p->pictures || !list_labels(p->pictures->label, *kinds, out)) list_name(wire_kind_label(*kinds), out);
+        if (p->pictures) list_labels(p->pictures->alias, *kinds, out);
         if (all) list_name(wire_kind_name(*kinds), out);
     }
 }

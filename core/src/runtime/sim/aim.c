@@ -101,6 +101,15 @@ static uint64_t add_name(const struct sim *s, struct step_done *step, uint8_t ev
     return aim_label(event, bytes_text(name));
 }
 
+/* The same for the name in its protocol's paper. */
+static uint64_t add_alias(const struct sim *s, struct step_done *step, uint8_t event, const struct message *m) {
+    const struct protocol_pictures *p = s->config.protocol->pictures;
+    const char *alias = p && p->alias && user_aims(s) ? p->alias(m) : NULL;
+    if (!alias) return 0;
+    add_label(&step->names, event, bytes_text(alias));
+    return aim_label(event, bytes_text(alias));
+}
+
 /* Returns the message's kind. */
 static struct bytes add_message(struct step_done *step, uint8_t event, const struct message *m,
                                 char room[FAULT_MOMENT_MAX]) {
@@ -118,6 +127,7 @@ void sim_watch_receive(struct sim *s, const struct queued_event *at) {
     if (!wire_decode_unsealed(bytes_of(queued_event_frame(at), at->size), &m)) return;
     struct bytes kind = add_message(&w->step, QRT_KIND_RECEIVE, &m, room);
     add_name(s, &w->step, QRT_KIND_RECEIVE, &m);
+    add_alias(s, &w->step, QRT_KIND_RECEIVE, &m);
     w->heard = at->from < QRT_CLIENT;
     if (m.kind == WIRE_PROGRAM && (faults_aim(s->faults) || s->kept_count)) w->aimed_at = at->to;
     if (w->aimed_at) s->nodes[at->to].host.instances->out.aimed_at = true;
@@ -132,7 +142,7 @@ void sim_watch_send(struct sim *s, uint16_t from, uint16_t to, struct bytes fram
     char room[FAULT_MOMENT_MAX];
     if (!wire_decode_unsealed(frame, &m)) return;
     struct bytes kind = add_message(&w->step, QRT_KIND_SEND, &m, room);
-    uint64_t name = add_name(s, &w->step, QRT_KIND_SEND, &m);
+    uint64_t name = add_name(s, &w->step, QRT_KIND_SEND, &m), alias = add_alias(s, &w->step, QRT_KIND_SEND, &m);
     if (to >= QRT_CLIENT)
         mark(&w->step, STEP_REPLY, is_success(&m));
     else if (w->told)
@@ -141,7 +151,8 @@ void sim_watch_send(struct sim *s, uint16_t from, uint16_t to, struct bytes fram
         w->told = to;
     if (!s->watch) sim_release_kept(s, &outside.step);
     if (s->rpc && to >= RPC_SERVICES) return;
-    sim_trap(s, &(struct sent_message){wire_id(frame.data), from, to, kind, aim_label(QRT_KIND_SEND, kind), name});
+    sim_trap(s,
+             &(struct sent_message){wire_id(frame.data), from, to, kind, aim_label(QRT_KIND_SEND, kind), name, alias});
 }
 
 void sim_watch_reply(struct sim *s, uint16_t node, const struct message *m) {
