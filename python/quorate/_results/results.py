@@ -32,8 +32,8 @@ class Committed(Report, kind="committed"):
 
 @dataclass(frozen=True)
 class Elected(Report, kind="elected"):
-    """The result of an election: `leader` leads in `epoch`. The node that was asked, `node`, learned this
-    after `latency` seconds.
+    """The result of an election: `leader` has won `epoch`. The node that was asked, `node`, learned this
+    after `latency` seconds. The winner may lead only later: `wait_leader()` waits for that.
     """
 
     leader: int

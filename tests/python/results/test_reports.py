@@ -56,7 +56,7 @@ def test_results_made_by_hand_print():
     class Mine(q.Elected):
         """A class of the user's own."""
 
-    assert str(Mine(2, 3, 0.5, 1)) == "n2 leads epoch 3; n1 learned it after 500 ms"
+    assert str(Mine(2, 3, 0.5, 1)) == "n2 was elected for epoch 3; n1 learned it after 500 ms"
 
 
 def test_notebooks_show_text_of_users_as_text():

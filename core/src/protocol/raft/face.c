@@ -39,6 +39,11 @@ static void message(const struct message *m, char *out) {
         text_format(out, FACE_TEXT_MAX, m->as.append_reply.success ? "success" : "failure");
 }
 
+static void face_outcome(const struct protocol *p, const struct face_outcome *o, struct buffer *out) {
+    (void)p;
+    buffer_printf(out, "committed at index %" PRIu64 " in term %" PRIu64 " by n%u", o->index, o->term, o->node);
+}
+
 static const struct face_name face_names[] = {
     {"node.term", "currentTerm"},
     {"node.vote", "votedFor"},
@@ -60,6 +65,7 @@ const struct protocol_face raft_face = {
     .message = message,
     .cells = replica_cells,
     .headline = leader_headline,
+    .outcome = face_outcome,
     .table = "log",
     .leader = "leader",
     .candidate = "candidate",

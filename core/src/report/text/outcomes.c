@@ -3,6 +3,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "protocol/face.h"
 #include "record/trace/trace.h"
 #include "report/text/report.h"
 #include "report/text/words.h"
@@ -18,6 +19,16 @@ static void write_ending(struct sheet *s, const json_t *r, const char *outcome, 
                seconds_words(real_at(r, "latency")).text, more);
 }
 
+/* A result without words is of the default protocol. Its face words it only now, which keeps proposals fast. */
+static void write_unworded(struct sheet *s, const json_t *r) {
+    struct face_outcome o = {(uint16_t)whole_at(r, "node"), (uint64_t)whole_at(r, "term"),
+                             (uint64_t)whole_at(r, "index")};
+    struct buffer says = {0};
+    face_of(protocol_at(0))->outcome(protocol_at(0), &o, &says);
+    sheet_line(s, "%s after %s", buffer_text(&says), seconds_words(real_at(r, "latency")).text);
+    buffer_free(&says);
+}
+
 void write_committed(struct sheet *s, const json_t *r) {
     const char *answer = text_at(r, "answer");
     if (has(r, "says"))
@@ -28,12 +39,11 @@ void write_committed(struct sheet *s, const json_t *r) {
     else if (!whole_at(r, "term") && (!strcmp(answer, "commit") || !strcmp(answer, "abort")))
         write_ending(s, r, answer, "");
     else
-        sheet_line(s, "committed at index %lld in term %lld by %s after %s", whole_at(r, "index"), whole_at(r, "term"),
-                   node_words(whole_at(r, "node")).text, seconds_words(real_at(r, "latency")).text);
+        write_unworded(s, r);
 }
 
 void write_elected(struct sheet *s, const json_t *r) {
-    sheet_line(s, "%s leads epoch %lld; %s learned it after %s", node_words(whole_at(r, "leader")).text,
+    sheet_line(s, "%s was elected for epoch %lld; %s learned it after %s", node_words(whole_at(r, "leader")).text,
                whole_at(r, "epoch"), node_words(whole_at(r, "node")).text, seconds_words(real_at(r, "latency")).text);
 }
 
