@@ -699,7 +699,7 @@ QRT_API const char *qrt_trace_cause(qrt_trace *t, const char *property);
 QRT_API const char *qrt_cluster_log(qrt_cluster *c, uint16_t node, uint64_t first, uint64_t last);
 /* The value that the node's state machine has under a key. The register and the counter take no key; your own machine
  * takes a command. Where the protocol decides values: the value that the node knows to be decided in the instance of
- * that number. QRT_ENOTFOUND: there is nothing. */
+ * that number. QRT_ENOTFOUND: there is nothing. QRT_ECONFLICT: a node of a versioned store has siblings. */
 QRT_API qrt_status qrt_cluster_value(qrt_cluster *c, uint16_t node, const uint8_t *key, size_t key_size,
                                      const uint8_t **data, size_t *size);
 /* The state of a node of your own protocol, as qrt_script.save gives it. */

@@ -220,9 +220,9 @@ static qrt_status client_lacks(const struct cluster *on, const char *name, struc
 static qrt_status cluster_lacks(const struct cluster *on, const char *name, struct error *why) {
     const struct protocol *p = on->config.protocol;
     bool waits = !strcmp(name, "wait_leader");
-    if (!p->log && text_lists("log value", name))
-        return error_set(why, QRT_EUNSUPPORTED,
-                         "a node of %s has no log, and no values to read: call the cluster's node(1)", p->name);
+    if (!p->log && text_lists(p->store ? "log" : "log value", name))
+        return error_set(why, QRT_EUNSUPPORTED, "a node of %s has no log%s: call the cluster's node(1)", p->name,
+                         p->store ? "" : ", and no values to read");
     if (p->user) return QRT_OK;
     if (p->elects && (waits || text_lists("propose propose_later propose_many", name)))
         return error_set(why, QRT_EUNSUPPORTED, "%s only elects, and does so on request: call the cluster's elect()",

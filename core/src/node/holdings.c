@@ -52,6 +52,7 @@ static qrt_status tell_value(const struct instance *i, struct bytes key, struct 
     struct error e = {0};
     struct entry entry;
     int64_t number = 0; /* of an instance */
+    if (i->protocol->store) return i->protocol->store->value(i->state, key, out);
     if (!i->protocol->log) return QRT_EUNSUPPORTED;
     if (i->protocol->values) {
         struct protocol_status s;

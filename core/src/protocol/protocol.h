@@ -506,6 +506,8 @@ struct stored_write { /* a sibling that a node stores, named as in base/version_
 struct protocol_store {
     void (*quorums)(const void *options, uint16_t nodes, struct bytes request, struct key_quorums *out);
     void (*writes)(const void *state, struct buffer *out); /* appends a struct stored_write for each sibling */
+    /* The value in this node's copy. QRT_ECONFLICT: it has several, which `out` lists in words. */
+    qrt_status (*value)(const void *state, struct bytes key, struct buffer *out);
 };
 
 struct protocol {

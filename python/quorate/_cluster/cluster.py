@@ -791,7 +791,8 @@ class Cluster(Faults, Led, ClusterSlips):
         Other nodes may have applied more.
 
         In a protocol that decides values, returns the node's decision for the instance `key`, or its last
-        decision. The cluster does not run. Raises NodeDownError if the node is down.
+        decision. The cluster does not run. Raises NodeDownError if the node is down, and Conflict if a node
+        of "versions" has several values.
         """
         data, size = ffi.new("uint8_t **"), ffi.new("size_t *")
         name, node = encode_value(key), self._id(node)

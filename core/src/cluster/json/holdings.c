@@ -40,7 +40,12 @@ qrt_status cluster_holds(struct cluster *c, uint16_t node, uint8_t kind, struct 
     buffer_clear(answer);
     qrt_status s = c->class->holds(c->runtime, place, bytes_of(question.data, question.size), answer);
     buffer_free(&question);
-    if (s && answer->size)
+    if (s == QRT_ECONFLICT && c->config.protocol->store)
+        error_set(
+            e, s,
+            "n%u has several values, because their writes were concurrent: %.300s; a client's get returns siblings",
+            node, buffer_text(answer));
+    else if (s && answer->size)
         error_set(e, s, "n%u does not show its data: %.*s", node, (int)answer->size, (const char *)answer->data);
     else if (s)
         say_refused(c, node, kind, s, e);

@@ -3,6 +3,7 @@
 
 #include "base/order.h"
 #include "components/machine/command.h"
+#include "protocol/face.h"
 #include "protocol/versions/versions.h"
 
 struct texts {
@@ -36,8 +37,7 @@ static void tell_siblings(const struct sibling *s, size_t count, struct buffer *
     }
 }
 
-static void tell_last(struct versions *v, const struct place *p, const struct sibling *s, size_t count) {
-    append_string(&v->text, s[0].value);
+static void note_discarded(struct versions *v, const struct place *p, const struct sibling *s, size_t count) {
     for (size_t i = 1; i < count; i++)
         if (s[i].origin != s[0].origin) note_key(v, VERSION_DISCARDED, p, 0, 0, write_id(&s[i]));
 }
@@ -62,22 +62,56 @@ static void tell_union(const struct sibling *s, size_t count, struct buffer *out
     free(items.of);
 }
 
-struct bytes answer_of(struct versions *v, const struct place *p, struct bytes set) {
+/* Appends the values of a set that has some. Returns its siblings, the latest first, which are in `room`. */
+static const struct sibling *tell_values(int32_t merge, struct bytes set, struct buffer *room, struct buffer *out) {
     size_t count = version_count(set);
     struct reader r = version_siblings(set);
+    buffer_clear(room);
+    struct sibling *s = (void *)buffer_extend(room, count * sizeof *s);
+    for (size_t i = 0; i < count; i++) version_next_sibling(&r, &s[i]);
+    sort_stable(s, count, sizeof *s, by_time);
+    switch ((enum merge_rule)merge) {
+    case MERGE_SIBLINGS: tell_siblings(s, count, out); break;
+    case MERGE_LAST: append_string(out, s[0].value); break;
+    case MERGE_UNION: tell_union(s, count, out); break;
+    }
+    return s;
+}
+
+struct bytes answer_of(struct versions *v, const struct place *p, struct bytes set) {
+    size_t count = version_count(set);
     buffer_clear(&v->value);
     version_context_print(set, &v->value);
     buffer_clear(&v->text);
     append_string(&v->text, bytes_in(&v->value));
     if (!count) return bytes_in(&v->text);
-    buffer_clear(&v->value);
-    struct sibling *s = (void *)buffer_extend(&v->value, count * sizeof *s);
-    for (size_t i = 0; i < count; i++) version_next_sibling(&r, &s[i]);
-    sort_stable(s, count, sizeof *s, by_time);
-    switch ((enum merge_rule)v->options.merge) {
-    case MERGE_SIBLINGS: tell_siblings(s, count, &v->text); break;
-    case MERGE_LAST: tell_last(v, p, s, count); break;
-    case MERGE_UNION: tell_union(s, count, &v->text); break;
-    }
+    const struct sibling *s = tell_values(v->options.merge, set, &v->value, &v->text);
+    if (v->options.merge == MERGE_LAST) note_discarded(v, p, s, count);
     return bytes_in(&v->text);
+}
+
+static qrt_status only_value(struct bytes values, struct buffer *out) {
+    struct reader r = reader_of(values);
+    struct bytes first = read_bytes(&r);
+    if (!reader_left(&r)) {
+        buffer_append(out, first.data, first.size);
+        return QRT_OK;
+    }
+    buffer_printf(out, "%s", face_quoted(first).text);
+    while (reader_left(&r)) buffer_printf(out, ", %s", face_quoted(read_bytes(&r)).text);
+    return QRT_ECONFLICT;
+}
+
+/* Without a key, it reads the key that proposals write. */
+qrt_status versions_value(const void *state, struct bytes key, struct buffer *out) {
+    struct versions v = *(const struct versions *)state; /* shallow, with scratch buffers of its own */
+    v.name = v.value = v.text = (struct buffer){0};
+    struct place p = place_of(&v, key.size ? key : asked_of(key, NULL).key);
+    struct bytes set = copy_of(&v, &p).set;
+    if (version_count(set)) tell_values(v.options.merge, set, &v.value, &v.text);
+    qrt_status s = v.text.size ? only_value(bytes_in(&v.text), out) : QRT_ENOTFOUND;
+    buffer_free(&v.name);
+    buffer_free(&v.value);
+    buffer_free(&v.text);
+    return s;
 }

@@ -426,5 +426,5 @@ const struct protocol protocol_versions = {
     .deployment = &(const struct protocol_deployment){.grows = versions_grows},
     .campaign = &campaign,
     .pictures = &(const struct protocol_pictures){.words = words, .face = &versions_face},
-    .store = &(const struct protocol_store){versions_quorums, versions_writes},
+    .store = &(const struct protocol_store){versions_quorums, versions_writes, versions_value},
 };

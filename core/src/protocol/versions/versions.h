@@ -205,6 +205,7 @@ bool requests_write(const struct versions *v, struct bytes key);
 
 /* answer.c: into v->text. */
 struct bytes answer_of(struct versions *v, const struct place *p, struct bytes set);
+qrt_status versions_value(const void *state, struct bytes key, struct buffer *out);
 
 /* spread.c */
 void hints_send(struct versions *v);
