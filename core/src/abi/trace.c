@@ -25,6 +25,7 @@ struct qrt_trace {
     struct check_config judges;
     uint16_t members[JUDGED_MAX];
     struct buffer svg, ballots, agreement, page, touches;
+    bool slots;       /* its ballots are those of a log */
     json_t *proposed; /* values of ballots, by hash; may be NULL */
     /* What the view shows of the run besides its events. */
     struct view_run run; /* the whole run, independent of the event in focus */
@@ -167,6 +168,7 @@ QRT_API qrt_status qrt_cluster_trace(qrt_cluster *c, qrt_trace **out) {
     const struct trace *events = cluster_trace(c->cluster);
     cluster_verdicts(c->cluster);
     *out = trace_snapshot(events, c->cluster, UINT64_MAX);
+    (*out)->slots = (*out)->run.replicates && !strcmp(face_term_name(c->cluster->config.protocol), "ballot");
     (*out)->run.values = (*out)->proposed = cluster_proposed(c->cluster);
     (*out)->own = own_code_share(c->own);
     return handle_leave(&c->handle, QRT_OK);
@@ -584,6 +586,7 @@ QRT_API const char *qrt_trace_ballots(qrt_trace *t) {
     struct ballots b;
     ballots_init(&b, t->run.nodes, t->judges.quorum, &t->quorum);
     for (size_t i = 0; i < t->columns.count; i++) ballots_event(&b, trace_at(&t->trace, t->columns.first + i));
+    if (t->slots) ballots_of_slots(&b, &t->trace, t->columns.first, t->columns.first + t->columns.count);
     buffer_clear(&t->ballots);
     report_ballots(&b, t->proposed, &t->ballots);
     ballots_free(&b);

@@ -4,6 +4,7 @@
 #include <stdlib.h>
 
 #include "base/hash.h"
+#include "record/trace/trace.h"
 
 #define ROLE_ACCEPTS 2 /* in the detail of QRT_KIND_STATE */
 
@@ -102,6 +103,50 @@ const struct ballot *ballots_event(struct ballots *b, const qrt_event *e) {
     return at;
 }
 
+static struct ballot *slot_find(struct ballots *b, const qrt_event *e, uint64_t slot) {
+    const struct ballot *known = ballots_find(b, e->group, slot, e->term);
+    return known ? &b->all[known - b->all] : NULL;
+}
+
+/* Adds the slots that a new leader proposes again. Its earlier events have their values. */
+static void slots_adopt(struct ballots *b, const struct trace *t, uint64_t number) {
+    const qrt_event *leads = trace_at(t, number);
+    uint64_t chosen = 0, slot = leads->index;
+    for (uint64_t i = number; !chosen && i-- > trace_first(t);) {
+        const qrt_event *e = trace_at(t, i);
+        if (e->node == leads->node && e->group == leads->group && e->kind == QRT_KIND_COMMIT) chosen = e->index;
+    }
+    for (qrt_event e = {.group = leads->group, .term = leads->term, .index = chosen + 1}; e.index <= slot; e.index++)
+        ballot_of(b, &e)->leader = leads->node;
+    for (uint64_t i = number; slot > chosen && i-- > trace_first(t);) {
+        const qrt_event *e = trace_at(t, i);
+        if (e->node == leads->node && e->group == leads->group && e->kind == QRT_KIND_APPEND && e->index == slot)
+            slot_find(b, leads, slot--)->value = e->value;
+    }
+}
+
+/* An entry is first appended by its leader. An acknowledgement or a commit covers all slots up to its index. */
+static void slots_event(struct ballots *b, const qrt_event *e) {
+    struct ballot *at;
+    uint64_t slot = e->index;
+    if (e->kind == QRT_KIND_APPEND && !slot_find(b, e, slot)) {
+        at = ballot_of(b, e);
+        at->leader = e->node;
+        at->value = e->value;
+    }
+    while (e->kind == QRT_KIND_ACK && (at = slot_find(b, e, slot--)) && set_add(at->accepted_by, e->node))
+        at->accepted++;
+    while (e->kind == QRT_KIND_COMMIT && (at = slot_find(b, e, slot--)) && at->chosen_at < 0) at->chosen_at = e->time;
+}
+
+void ballots_of_slots(struct ballots *b, const struct trace *t, uint64_t first, uint64_t end) {
+    for (uint64_t i = first; i < end; i++) {
+        const qrt_event *e = trace_at(t, i);
+        if (e->kind == QRT_KIND_ROLE && e->detail == QRT_ROLE_LEADER) slots_adopt(b, t, i);
+        if (e->node < BALLOTS_NODES) slots_event(b, e);
+    }
+}
+
 static void print_quorum(const struct ballot *at, struct buffer *out) {
     bool first = true;
     for (unsigned node = 0; node < BALLOTS_NODES; node++) {
@@ -118,7 +163,8 @@ void ballots_print(const struct ballots *b, struct buffer *out) {
         buffer_printf(out, "%s{\"group\": %u, \"instance\": %" PRIu64 ", \"ballot\": %" PRIu64, i ? ",\n" : "",
                       at->group, at->instance, at->number);
         buffer_printf(out, ", \"round\": %" PRIu64 ", \"node\": %u, \"value\": \"%016" PRIx64 "\", \"quorum\": [",
-                      at->number >> 16, (unsigned)(at->number & 0xffff), at->value);
+                      at->leader ? at->number : at->number >> 16,
+                      at->leader ? at->leader : (unsigned)(at->number & 0xffff), at->value);
         print_quorum(at, out);
         if (at->chosen_at < 0)
             buffer_printf(out, "], \"time\": null}");

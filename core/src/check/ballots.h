@@ -20,6 +20,7 @@ struct ballot {
     int64_t chosen_at;       /* when a quorum had accepted it; -1: never */
     uint64_t accepted_by[3]; /* bit per node id */
     uint16_t group, accepted;
+    uint16_t leader; /* of a slot; 0: `number` has the proposer */
     bool has_value;
     bool split; /* it carried two values */
 };
@@ -44,6 +45,10 @@ void ballots_free(struct ballots *b);
 void ballots_clone(struct ballots *to, const struct ballots *from);
 /* Takes QRT_KIND_BALLOT and QRT_KIND_STATE. Returns the event's ballot, or NULL if the event changes no ballot. */
 const struct ballot *ballots_event(struct ballots *b, const qrt_event *e);
+/* The ballots of Multi-Paxos, from the events of its logs. An instance is a slot, and a value is the hash of the log up
+ * to it. A leader's ballot carries its new slots, and the older ones that it does not know to be chosen. */
+struct trace;
+void ballots_of_slots(struct ballots *b, const struct trace *t, uint64_t first, uint64_t end);
 /* NULL: no event has named that ballot. */
 const struct ballot *ballots_find(const struct ballots *b, uint16_t group, uint64_t instance, uint64_t number);
 /* Whether a quorum has accepted the ballot; false for NULL. */

@@ -17,6 +17,9 @@ class Ballot(Report, kind="ballot"):
     (hexadecimal); `proposed` the value itself as text (None: no longer known); `quorum` the acceptors that
     accepted it; `time` when enough of them had accepted it, so that the value was chosen, in seconds (None:
     never).
+
+    In Multi-Paxos, `instance` is a slot, `ballot` equals `round`, and `value` is the hash of the log up to
+    that slot. `time` is when the leader learned of its quorum. `proposed` is None: `log()` has the entries.
     """
 
     instance: int

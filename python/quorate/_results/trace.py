@@ -251,8 +251,8 @@ class Trace(Result):
     def ballots(self) -> list[Ballot]:
         """The ballots whose value was proposed or accepted, in the order of their first events.
 
-        Needs the whole trace recorded. See :class:`quorate.Ballot`. It is empty unless single values are
-        decided by ballots: `leaders()` of the cluster has the ballots of Multi-Paxos.
+        Needs the whole trace recorded. See :class:`quorate.Ballot`. It is empty for a protocol without
+        ballots, such as Raft.
         """
         rows = self._handle.json(lib.qrt_trace_ballots)
         return [Ballot.from_report(row) for row in rows]
