@@ -4,11 +4,13 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/unicode.h"
 #include "check/histories/judge.h"
 #include "check/versioned.h"
 #include "cluster/own_machine.h"
 #include "cluster/rpc.h"
 #include "cluster/specified.h"
+#include "protocol/shard_bugs.h"
 
 void judged_clone(struct judged *to, const struct judged *from) {
     *to = *from;
@@ -95,6 +97,13 @@ static void keep_order(struct judged *j, const struct trace *t, const struct his
     j->order.prefix = mem_copy(r->prefix, r->prefix_count * sizeof *r->prefix);
 }
 
+/* A property has too little room for a cycle of transactions. */
+static void keep_cycle(struct judged *j) {
+    const struct transactions_result *r = &j->under_way->transactions;
+    if (r->count && r->cases->cycle)
+        text_fit(j->unordered.finding, sizeof j->unordered.finding, "%s", j->under_way->result.text);
+}
+
 qrt_status cluster_judge_history(struct cluster *c, const struct trace *t, const struct history *h, bool inherited,
                                  struct check_budget budget, int64_t slice_ns, struct error *e) {
     struct judged *j = &c->judged;
@@ -112,6 +121,7 @@ qrt_status cluster_judge_history(struct cluster *c, const struct trace *t, const
     if (!s) forget_history(j);
     if (!s && j->under_way->linear) keep_order(j, t, h, linear_result(j->under_way->linear));
     if (!s && h->count) put_history(j, t, h, &j->under_way->verdicts);
+    if (!s) keep_cycle(j);
     end_judging(j);
     return s;
 }
@@ -178,6 +188,14 @@ void cluster_tell(struct cluster *c, const struct property *p) {
     verdicts_put(&c->judged.verdicts, p);
 }
 
+/* NULL: no bug is switched on. */
+static const char *mistake_of(const struct cluster *c) {
+    for (const struct bug *b = protocol_bugs(c->config.protocol); b && b->name; b++)
+        if (!strcmp(b->name, c->config.options.bug)) return b->mistake;
+    const struct bug *b = shard_bug_find(c->config.options.bug);
+    return b ? b->mistake : NULL;
+}
+
 void cluster_explain(const struct cluster *c, const struct trace *t, const struct property *p,
                      struct explanation *out) {
     const struct explanation *unordered = &c->judged.unordered;
@@ -187,6 +205,11 @@ void cluster_explain(const struct cluster *c, const struct trace *t, const struc
     else
         explain_violation(t, p, out);
     if (c->act.property && !strcmp(c->act.property, p->name)) out->act = c->act.point;
+    if (of_history || out->event.node > QRT_CLIENT) out->mistake = mistake_of(c);
+    if (p->judge == BY_CHECKER && !c->config.protocol->user) {
+        out->term = face_term_name(c->config.protocol);
+        out->leader = face_of(c->config.protocol)->leader;
+    }
     /* These are about the whole run, not about its last event. */
     if (p->judge >= BY_RUN && !p->node) out->event = (struct explain_point){.number = EXPLAIN_NONE};
 }

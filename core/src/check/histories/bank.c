@@ -26,6 +26,13 @@ static bool audit_total(struct bytes transaction, uint32_t *accounts, int64_t *t
     return *accounts > 1;
 }
 
+static void audit_print(struct bytes transaction, struct buffer *out) {
+    struct edn_reader r = history_actions(transaction);
+    struct edn_form action[3];
+    for (const char *plus = ""; history_action_next(&r, action); plus = " + ")
+        buffer_printf(out, "%s%" PRId64, plus, account_balance(unquoted(&action[2])));
+}
+
 qrt_status by_audits(const struct history *h, const struct model_choice *c, struct judgement *j, struct error *e) {
     (void)c, (void)e;
     struct buffer text = {0};
@@ -41,7 +48,8 @@ qrt_status by_audits(const struct history *h, const struct model_choice *c, stru
         if (total == expected || wrong != SIZE_MAX) continue;
         wrong = i;
         buffer_printf(&text, "the accounts add up to %" PRId64 ", not %" PRId64 ": ", total, expected);
-        linear_name(h, i, &text);
+        buffer_printf(&text, "operation %zu read the balances ", i);
+        audit_print(op->result, &text);
     }
     judgement_set(j, wrong == SIZE_MAX ? VERDICT_OK : VERDICT_VIOLATED, wrong, audits, buffer_text(&text));
     j->unit = "read(s) of all accounts";

@@ -3,7 +3,7 @@
  *  2. The node that is in both quorums joins each of them.
  *  3. A node crashes between two of its events, and restarts with less than it had promised.
  *  4. The node of the earlier event crashes before the later event.
- *  5. A key is deleted before a node stores an old write of it. */
+ *  5. A key is deleted, and its tombstone removed, before a node stores an old write of it. */
 #include "report/explain/between.h"
 
 #include <inttypes.h>
@@ -71,10 +71,10 @@ static bool add_crash(const struct trace *t, uint64_t from, uint64_t to, struct 
     return true;
 }
 
-static void add_deletion(const struct trace *t, uint64_t key, struct explanation *x) {
+static void add_last(const struct trace *t, uint8_t detail, uint64_t key, struct explanation *x) {
     for (uint64_t i = x->event.number; --i > x->against.number;) {
         const qrt_event *e = trace_at(t, i);
-        if (e->kind != QRT_KIND_VERSION || e->detail != VERSION_DELETED || e->index != key) continue;
+        if (e->kind != QRT_KIND_VERSION || e->detail != detail || e->index != key) continue;
         add_between(t, i, x);
         return;
     }
@@ -94,5 +94,7 @@ void explain_between(const struct trace *t, uint64_t index, struct explanation *
         crashed = second != EXPLAIN_NONE && add_crash(t, first, second, x);
     }
     if (!crashed) add_crash(t, x->against.number, x->event.number, x);
-    if (bad->kind == QRT_KIND_VERSION && bad->detail == VERSION_HELD) add_deletion(t, against->index, x);
+    if (bad->kind != QRT_KIND_VERSION || bad->detail != VERSION_HELD) return;
+    add_last(t, VERSION_DELETED, against->index, x);
+    add_last(t, VERSION_COLLECTED, against->index, x);
 }

@@ -29,9 +29,12 @@ struct explanation {
     const char *rule;     /* what it promises */
     bool of_history;      /* numbers are those of operations: there is no trace */
     char sentence[PROPERTY_TEXT_MAX];
-    struct explain_point event;   /* the bad one */
-    struct explain_point against; /* the earlier one that it contradicts */
-    struct explain_point act;     /* where the injected bug took effect, if that is known */
+    char finding[4 * PROPERTY_TEXT_MAX]; /* the same in full, if it has several lines; else "" */
+    const char *mistake;                 /* what the injected bug does, if the events cannot show it; else NULL */
+    const char *term, *leader;           /* the protocol's own words for these; NULL: it has no others */
+    struct explain_point event;          /* the bad one */
+    struct explain_point against;        /* the earlier one that it contradicts */
+    struct explain_point act;            /* where the injected bug took effect, if that is known */
     enum explain_quorums quorums;
     uint16_t shared;
     uint64_t joins[2];              /* the events by which that node joined each quorum, or EXPLAIN_NONE */
@@ -51,7 +54,7 @@ void explain_returns(const struct trace *t, struct explanation *x);
  * violated. */
 void explain_operation(const struct trace *t, const struct history *h, size_t operation, const char *property,
                        const char *rule, const char *sentence, struct explanation *out);
-/* Prints at most ten lines, each with its newline: the violation, then its events in the order of time. */
+/* Prints the violation, then its events in the order of time, in at most nine more lines. Each line has its newline. */
 void explain_print(const struct explanation *x, struct buffer *out);
 /* "n2 votes for n3 in term 4". */
 void explain_event(const qrt_event *e, char *out, size_t size);

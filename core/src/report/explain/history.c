@@ -48,6 +48,14 @@ static void operation_point_fill(const struct history *h, size_t number, struct 
     buffer_free(&text);
 }
 
+/* An append of a cluster's client returns a length, which only other lengths can contradict. */
+static void show_length(const struct history_operation *op, struct explain_point *p) {
+    if (op->function == HISTORY_APPEND)
+        text_format(p->shows, sizeof p->shows, "; it adds %u byte(s), and returns the new length", op->value.size);
+    else
+        text_format(p->shows, sizeof p->shows, "; the length is %u", shown(op).size);
+}
+
 void explain_history(const struct history *h, const struct linear_result *r, struct explanation *out) {
     *out = (struct explanation){0};
     out->event.number = out->against.number = out->act.number = EXPLAIN_NONE;
@@ -59,6 +67,10 @@ void explain_history(const struct history *h, const struct linear_result *r, str
     operation_point_fill(h, r->bad, &out->event);
     size_t before = contradicted(h, r->bad);
     if (before != SIZE_MAX) operation_point_fill(h, before, &out->against);
+    const struct history_operation *bad = &h->operations[r->bad];
+    if (bad->function != HISTORY_APPEND || bad->line) return;
+    show_length(bad, &out->event);
+    if (before != SIZE_MAX) show_length(&h->operations[before], &out->against);
 }
 
 static void place_return(const struct trace *t, struct explain_point *p) {

@@ -2,6 +2,7 @@
 #include <inttypes.h>
 #include <stdio.h>
 
+#include "base/text.h"
 #include "base/version_events.h"
 #include "protocol/message.h"
 #include "record/trace/named.h"
@@ -89,6 +90,7 @@ static void say_version(const qrt_event *e, char *out, size_t size) {
     case VERSION_DELETED: text_format(out, size, "deletes the key, with the number %" PRIu64, e->term); break;
     case VERSION_ACKNOWLEDGED: text_format(out, size, "acknowledges the write %04x", id); break;
     case VERSION_HELD: text_format(out, size, "stores the write %04x", id); break;
+    case VERSION_COLLECTED: text_format(out, size, "removes the tombstone"); break;
     case VERSION_RECOVERED: text_format(out, size, "has read its disk"); break;
     case VERSION_CARRIED:
         text_format(out, size, "answers a read whose client has seen the writes up to number %" PRIu64, e->term);
@@ -187,16 +189,31 @@ static const struct explain_point *next_point(const struct explanation *x, uint6
     return next;
 }
 
-void explain_print(const struct explanation *x, struct buffer *out) {
-    if (!x->property) return;
+static void print_lines(const struct explanation *x, struct buffer *out) {
     char last[32];
     int width = (int)text_format(last, sizeof last, "%.6f", (double)x->event.time / 1e9);
-    buffer_printf(out, "%s is violated: %s\n", x->property, x->sentence);
+    buffer_printf(out, "%s is violated: %s\n", x->property, *x->finding ? x->finding : x->sentence);
     for (const struct explain_point *p = next_point(x, 0); p; p = next_point(x, p->number + 1)) {
         if (!x->of_history) buffer_printf(out, "  %*.6f s", width, (double)p->time / 1e9);
         buffer_printf(out, "  %s%s%s\n", p->says, p->shows,
                       p->number == x->act.number ? "  <- the bug takes effect" : "");
     }
     if (*x->members) buffer_printf(out, "%s\n", x->members);
+    if (x->mistake) buffer_printf(out, "the bug: %s\n", x->mistake);
     buffer_printf(out, "the rule: %s\n", x->rule);
+}
+
+/* Checkers and events know no protocol, so they speak of terms and leaders. */
+void explain_print(const struct explanation *x, struct buffer *out) {
+    struct buffer lines = {0};
+    if (x->property) print_lines(x, &lines);
+    for (const char *at = buffer_text(&lines); *at;) {
+        if (x->term && text_skip(&at, " term "))
+            buffer_printf(out, " %s ", x->term);
+        else if (x->leader && text_skip(&at, "becomes the leader"))
+            buffer_printf(out, "becomes the %s", x->leader);
+        else
+            buffer_append(out, at++, 1);
+    }
+    buffer_free(&lines);
 }

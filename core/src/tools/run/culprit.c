@@ -66,6 +66,7 @@ static void point_fill(const struct trace *t, uint64_t at, struct explain_point 
     const qrt_event *e = trace_at(t, input);
     p->number = input;
     if (e) explain_point_fill(p, input, e);
+    if (e && e->group) text_format(p->shows, sizeof p->shows, ", in shard %u", e->group);
 }
 
 static bool is_at_fault(const struct explanation *x, uint16_t node) {
