@@ -94,8 +94,8 @@ end
 local function adopt(cluster)
    local status = cluster:_status()
    facts[cluster] = {
-      title = string.format("%s, %d nodes, seed %s, %s", status.protocol, #status.nodes, status.options.seed,
-         status.runtime),
+      title = string.format("%s, %s, seed %s, %s", status.protocol, results.counted(#status.nodes, "node"),
+         status.options.seed, status.runtime),
       timeout = core.to_ns(status.options.timeout),
       live = status.runtime ~= "sim",
       versioned = status.versioned,

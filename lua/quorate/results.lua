@@ -110,6 +110,11 @@ function results.committed(result)
    return results.as("committed", result)
 end
 
+--- The number with its noun: "1 node", "2 nodes".
+function results.counted(count, noun)
+   return ("%d %s%s"):format(count, noun, count == 1 and "" or "s")
+end
+
 --- The outcome of an election; or nil, message, name.
 function results.elected(result)
    if result.status ~= "ok" then

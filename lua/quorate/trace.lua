@@ -135,5 +135,5 @@ end
 
 function metatable.__tostring(trace)
    local count, first = trace:_count()
-   return string.format("<Trace of %d events from number %d>", count, first)
+   return string.format("<Trace of %s from number %d>", results.counted(count, "event"), first)
 end

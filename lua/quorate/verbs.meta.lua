@@ -111,6 +111,7 @@ local Cluster = {}
 ---@field peer_timeout? quorate.Seconds
 ---@field ask? "all"|"quorum"
 ---@field forward? boolean
+---@field revision? integer
 ---@field form? "presumed-nothing"|"presumed-abort"|"participant-initiated"|"presumed-commit"
 ---@field refuse? number
 ---@field vote_timeout? quorate.Seconds
@@ -193,7 +194,8 @@ end
 function Cluster:isolate(node, named)
 end
 
---- Cuts the link between two nodes, or all links of a node. Messages that would arrive meanwhile are lost, too.
+--- Cuts the link between two nodes, or all links of a node, in both directions unless `one_way`. Messages that
+--- would arrive meanwhile are lost, too.
 ---@param link quorate.End[]
 ---@param named? quorate.WhenAndHowLong|{ one_way: boolean?, from: quorate.End?, to: quorate.End? }
 ---@overload fun(self, a: quorate.End, b: quorate.End?, ...)

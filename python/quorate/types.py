@@ -266,6 +266,7 @@ class _Common(TypedDict, total=False):
     peer_timeout: Seconds
     ask: Literal["all", "quorum"]
     forward: bool
+    revision: int
     form: Literal["presumed-nothing", "presumed-abort", "participant-initiated", "presumed-commit"]
     refuse: float
     vote_timeout: Seconds
@@ -402,6 +403,7 @@ class ExploreOptions(TypedDict, total=False):
     peer_timeout: Seconds
     ask: Literal["all", "quorum"]
     forward: bool
+    revision: int
     form: Literal["presumed-nothing", "presumed-abort", "participant-initiated", "presumed-commit"]
     refuse: float
     vote_timeout: Seconds
@@ -532,6 +534,7 @@ class CampaignOptions(TypedDict, total=False):
     peer_timeout: Seconds | Iterable[Seconds]
     ask: Literal["all", "quorum"] | Iterable[Literal["all", "quorum"]]
     forward: bool | Iterable[bool]
+    revision: int | Iterable[int]
     form: Literal["presumed-nothing", "presumed-abort", "participant-initiated", "presumed-commit"] | Iterable[Literal["presumed-nothing", "presumed-abort", "participant-initiated", "presumed-commit"]]
     refuse: float | Iterable[float]
     vote_timeout: Seconds | Iterable[Seconds]

@@ -205,7 +205,7 @@ static void report_loss(const struct rebuild *r, struct buffer *out) {
     buffer_printf(
         out, "THESE WRITES ARE LOST: all that were acknowledged after entry %llu of term %llu. No log here has them. ",
         (unsigned long long)r->best->recall.last, (unsigned long long)r->best->recall.last_term);
-    if (nodes) buffer_printf(out, "There were %u node(s). ", nodes);
+    if (nodes) buffer_printf(out, "There were %u nodes. ", nodes);
     buffer_printf(out, nodes && r->count >= nodes
                            ? "These are the folders of all nodes, so no more can be recovered.\n"
                            : "If more of them can be started, or more folders are available, use those.\n");

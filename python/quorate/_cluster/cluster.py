@@ -14,7 +14,6 @@ from typing import TYPE_CHECKING, Any
 from weakref import ref
 
 import quorate
-from quorate._bridge.words import counted
 from quorate import plain
 from quorate._bridge.convert import (
     NodeName,
@@ -44,6 +43,7 @@ from quorate._bridge.ffi import (
     warn,
 )
 from quorate._bridge.progress import Progress
+from quorate._bridge.words import counted
 from quorate._cluster import run_report
 from quorate._cluster.client import Client, Value, client_class
 from quorate._cluster.faults import Faults
@@ -220,7 +220,8 @@ class Cluster(Faults, Led, ClusterSlips):
         status = handle.json(lib.qrt_cluster_status)
         self._nodes = [n["node"] for n in status["nodes"]]
         options, runtime = status["options"], status["runtime"]
-        self._title = f"{status['protocol']}, {counted(len(self._nodes), 'node')}, seed {options.get('seed')}, {runtime}"
+        nodes = counted(len(self._nodes), "node")
+        self._title = f"{status['protocol']}, {nodes}, seed {options.get('seed')}, {runtime}"
         self._live, self._client = runtime != "sim", client_class(status)
         self._dropped: list[int] = []  # ids of clients that were collected and are not closed yet
         self._abandoned: deque[int] = deque()  # tickets whose Pending was collected without a value

@@ -9,7 +9,6 @@ from functools import partial
 from typing import TYPE_CHECKING, Any
 
 import quorate
-from quorate._bridge.words import counted
 from quorate._bridge.ffi import (
     NOTHING,
     Finalized,
@@ -28,6 +27,7 @@ from quorate._bridge.ffi import (
 )
 from quorate._bridge.hinted import Hinted
 from quorate._bridge.json import written
+from quorate._bridge.words import counted
 from quorate._cluster.faults import PlanFaults
 from quorate._results.display import html_table
 from quorate.errors import QuorateError

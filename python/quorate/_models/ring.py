@@ -14,10 +14,10 @@ from numbers import Integral
 from operator import index
 from typing import TYPE_CHECKING, Any, ClassVar
 
-from quorate._bridge.words import counted
 from quorate._bridge.arrays import InputArray, OutputArray, StringArray
 from quorate._bridge.convert import option_array, several
 from quorate._bridge.ffi import Handle, c_text, check, encode, error_of, ffi, lib, text_at, warn
+from quorate._bridge.words import counted
 from quorate._results.catalogue import Table
 from quorate._results.display import Result, html_table
 from quorate.errors import WrongTypeError
@@ -294,7 +294,7 @@ class Ring(Result):
         return self.svg() if len(self) else None
 
     def __repr__(self) -> str:
-        return type(self).__name__ + ("(closed)" if self._handle.closed else f"({counted(len(self), 'node')})")
+        return f"{type(self).__name__}({'closed' if self._handle.closed else counted(len(self), 'node')})"
 
 
 class HashRing(Ring):

@@ -8,7 +8,6 @@ from dataclasses import dataclass, field
 from pathlib import Path
 from typing import TYPE_CHECKING, Any
 
-from quorate._bridge.words import counted
 from quorate._bridge.extras import need
 from quorate._bridge.ffi import (
     Handle,
@@ -24,6 +23,7 @@ from quorate._bridge.ffi import (
 )
 from quorate._bridge.hinted import Hinted, HintedClass
 from quorate._bridge.progress import Progress
+from quorate._bridge.words import counted
 from quorate._results.display import Report, report_html, report_text
 from quorate._results.explanation import Explanation
 from quorate._results.plots import Between, Plotted, plot_of

@@ -136,7 +136,8 @@ class CheckResult(Report, kind="check"):
 
     def __repr__(self) -> str:
         bad = "".join(f", {p.name} {p.verdict}" for p in self.properties if p.verdict != "ok")
-        return f"<CheckResult {self.verdict}: {counted(len(self.properties), 'property', 'properties')}{bad}; trace hash {self.hash}>"
+        properties = counted(len(self.properties), "property", "properties")
+        return f"<CheckResult {self.verdict}: {properties}{bad}; trace hash {self.hash}>"
 
     def _repr_html_(self) -> str:
         view: str = vars(self).get("_view", str)()  # set only if a property is violated

@@ -8,10 +8,10 @@ from html import escape
 from pathlib import Path
 from typing import TYPE_CHECKING, Any
 
-from quorate._bridge.words import counted
 from quorate._bridge.extras import need
 from quorate._bridge.ffi import Handle, Seconds, ffi, lib, shown, text_at, to_ns, view
 from quorate._bridge.page import with_page
+from quorate._bridge.words import counted
 from quorate._results.ballots import Ballot
 from quorate._results.catalogue import Table
 from quorate._results.display import Result, html_table

@@ -14,7 +14,6 @@ from math import nan
 from pathlib import Path
 from typing import TYPE_CHECKING, Any, cast
 
-from quorate._bridge.words import counted
 from quorate._bridge.arrays import InputArray
 from quorate._bridge.convert import option_choices, option_text, several, with_byzantine
 from quorate._bridge.extras import need
@@ -22,6 +21,7 @@ from quorate._bridge.ffi import Handle, Seconds, c_text, encode, ffi, lib, view
 from quorate._bridge.hinted import Hinted, HintedClass
 from quorate._bridge.json import written
 from quorate._bridge.progress import Progress
+from quorate._bridge.words import counted
 from quorate._cluster.cluster import Cluster
 from quorate._cluster.plan import Plan, plain
 from quorate._cluster.workload import Workload
@@ -346,7 +346,8 @@ class SweepResult(Printed, Hinted, metaclass=HintedClass):
         return self.report
 
     def __repr__(self) -> str:
-        return f"<SweepResult of {counted(len(self), 'run')} over {', '.join(self.over) or 'nothing'}; hash {self.hash}>"
+        runs = counted(len(self), "run")
+        return f"<SweepResult of {runs} over {', '.join(self.over) or 'nothing'}; hash {self.hash}>"
 
 
 def sweep(

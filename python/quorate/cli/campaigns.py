@@ -9,8 +9,8 @@ from pathlib import Path
 from typing import Any
 
 import quorate as q
-from quorate._bridge.words import counted
 from quorate._bridge.ffi import checked_path, file_text
+from quorate._bridge.words import counted
 from quorate._cluster.plan import Plan
 from quorate._runs import campaigns
 from quorate._runs.captures import is_capture, replay_capture
@@ -312,7 +312,8 @@ def shrink(arguments: argparse.Namespace) -> int:
         run = q.shrink(path, arguments.keep, seconds=arguments.seconds)
     out.write_text(json.dumps(run, indent=1) + "\n", encoding="utf-8", newline="\n")
     counts = run["shrunk"]
-    lines = [f"{counted(counts['from'], 'directive')}, now {counts['to']}, after {counted(counts['tries'], 'run')}"]
+    runs = counted(counts["tries"], "run")
+    lines = [f"{counted(counts['from'], 'directive')}, now {counts['to']}, after {runs}"]
     lines += [f"  {json.dumps(directive)}" for directive in run["plan"]["directives"]]
     before, now = counts["events"]
     lines.append(f"{counts['kept']} is still violated: after {now} events, not {before}")

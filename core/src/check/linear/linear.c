@@ -186,7 +186,7 @@ static void take_unfinished(struct linear *l, const char *why) {
         model_print_text(l->result.key, op->flags & HISTORY_KEY, &key);
     }
     snprintf(l->result.explanation, sizeof l->result.explanation,
-             "%s; a legal order of %zu of the %zu operations%s was found until then", why, l->result.prefix_count,
+             "%s; a legal order of %zu of the %zu operation(s)%s was found until then", why, l->result.prefix_count,
              l->partition.call_count, buffer_text(&key));
     buffer_free(&key);
 }

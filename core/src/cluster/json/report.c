@@ -183,7 +183,8 @@ const char *report_status(struct cluster *c) {
         "headline", words_value(headline), "nodes", nodes, "counts", counts_value(&counts), "options", options);
     if (c->config.protocol->versioned) put_bool(root, "versioned", true);
     if (c->config.protocol->elects) put_bool(root, "elects", true);
-    if (c->config.protocol->elects || face_of(c->config.protocol)->outcome) put_bool(root, "outcomes", true);
+    bool worded = face_of(c->config.protocol)->outcome && c->config.protocol != protocol_at(0); /* see write_unworded */
+    if (c->config.protocol->elects || worded) put_bool(root, "outcomes", true);
     add_summary(c, headline, warnings, root);
     if (sharded) json_object_set_new(root, "shards", cluster_shards(c));
     add_periods(c->config.protocol, json_object_get(root, "shards"));

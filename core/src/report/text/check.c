@@ -162,13 +162,13 @@ static void write_figures(struct sheet *s, const json_t *r) {
     const json_t *h = json_object_get(r, "history");
     if (json_object_size(t))
         sheet_line(s,
-                   "%lld transactions: %lld committed, %lld aborted; votes that wait for a decision: %lld; "
+                   "%lld transaction(s): %lld committed, %lld aborted; votes that wait for a decision: %lld; "
                    "times that a participant was blocked: %lld",
                    whole_at(t, "begun"), whole_at(t, "committed"), whole_at(t, "aborted"), whole_at(t, "undecided"),
                    whole_at(t, "times_blocked"));
     const json_t *w = json_object_get(r, "writes");
     if (json_object_size(w))
-        sheet_line(s, "%lld acknowledged writes: %lld discarded by merge=last, %lld lost with all their disks",
+        sheet_line(s, "%lld acknowledged write(s): %lld discarded by merge=last, %lld lost with all their disks",
                    whole_at(w, "acknowledged"), whole_at(w, "discarded"), whole_at(w, "lost"));
     if (whole_at(w, "returned"))
         sheet_line(s,

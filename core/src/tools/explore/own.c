@@ -59,7 +59,7 @@ static qrt_status check_class(const struct wanted *w) {
         return error_set(w->e, QRT_EINVAL,
                          "eventually needs a list of proposals: it checks that %s answers each of them", p->name);
     if (node_list_last(protocol_byzantine(p)) > w->nodes)
-        return error_set(w->e, QRT_ERANGE, "byzantine names n%u, but there are only %u node(s)",
+        return error_set(w->e, QRT_ERANGE, "byzantine names n%u, but the search has only %u node(s)",
                          node_list_last(protocol_byzantine(p)), (unsigned)w->nodes);
     if (can_judge(w)) return QRT_OK;
     return error_set(

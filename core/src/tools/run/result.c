@@ -80,7 +80,7 @@ static void tell_convergence(struct runner *r) {
     char text[PROPERTY_TEXT_MAX];
     struct versioned_counts n;
     if (!r->result.probed || !versioned_counts_of(r->cluster->checkers, &n) || !n.differing) return;
-    text_format(text, sizeof text, "the replicas of %llu keys still differ, long after all failures were healed",
+    text_format(text, sizeof text, "the replicas of %llu key(s) still differ, long after all failures were healed",
                 (unsigned long long)n.differing);
     tell(r, CONVERGENCE, text, (struct evidence){n.keys, CONVERGENCE_UNIT});
 }
