@@ -50,7 +50,7 @@ def test_results_made_by_hand_print():
     latency = {"p50": 0.5, "p99": None, "p999": None, "max": None}
     report = q.LoadReport(1, 3, 2, 1, 0, latency, {"put": 1, "get": 2})
     assert str(report) == (
-        "3 operations by 1 clients (2 get, 1 put): 2 ok, 1 failed, 0 unknown\nlatency: p50 500 ms"
+        "3 operations by 1 client (2 get, 1 put): 2 ok, 1 failed, 0 unknown\nlatency: p50 500 ms"
     )
 
     class Mine(q.Elected):

@@ -15,6 +15,7 @@
  *
  * A leader picks an epoch that no other node can pick, above all that it has seen. A node that knows a later epoch
  * reports it, and the leader announces itself again. */
+#include "protocol/revision.h"
 #include "protocol/shared/election.h"
 #include "protocol/shared/faces.h"
 
@@ -24,9 +25,15 @@ enum timer { TIMER_PHASE = 1 };
 
 enum bully_bug { BULLY_LEADS_AT_ONCE = 0 };
 
+struct bully_options {
+    struct election_options base;
+    int64_t revision;
+};
+
 struct bully {
     struct election base;
     uint8_t phase;
+    bool drops_duplicates;
     uint64_t announced; /* with PHASE_ANNOUNCING: the epoch */
 };
 
@@ -92,6 +99,8 @@ static void on_coordinator(struct bully *b, uint16_t from, uint64_t epoch) {
         if (b->phase == PHASE_IDLE) begin_election(b);
         return;
     }
+    /* An epoch is announced once. If a duplicate counted as stale, the winner would begin again and again. */
+    if (epoch == b->base.epoch && b->drops_duplicates) return;
     if (epoch <= b->base.epoch) {
         send(b, from, STAGE_STALE, b->base.seen);
         return;
@@ -159,7 +168,9 @@ static const struct election_algorithm algorithm = {.size = sizeof(struct bully)
                                                     .stored = on_stored};
 
 static void *bully_create(const struct protocol_config *c) {
-    return election_create(c, &algorithm);
+    struct bully *b = election_create(c, &algorithm);
+    b->drops_duplicates = ((const struct bully_options *)c->options)->revision > 2;
+    return b;
 }
 
 static uint64_t bully_fingerprint(const void *state) {
@@ -213,6 +224,7 @@ static const struct option_spec option_specs[] = {
     {"reply_timeout", OPTION_DURATION, offsetof(struct election_options, timeout), 0.0001, 3600, "50ms", NULL,
      "longest time for a message and its answer; a node that is silent for longer counts as crashed",
      .change = OPTION_MAY_CHANGE},
+    REVISION_OPTION(struct bully_options, "a duplicated announcement makes the winner begin again"),
     {0},
 };
 
@@ -236,7 +248,7 @@ const struct protocol protocol_bully = {
     .values = true,
     .elects = true,
     .options = {"bully", option_specs},
-    .options_size = sizeof(struct election_options),
+    .options_size = sizeof(struct bully_options),
     .model = &election_bounded,
     .create = bully_create,
     .destroy = election_destroy,
