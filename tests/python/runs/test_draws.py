@@ -5,6 +5,7 @@ import quorate as q
 from narrow_models import FirstWins, Impatient, InMemory
 
 POWER_CUT = q.Plan().at(1, "crash", node="all").at(1.2, "restart", node="all")
+DUPLICATES = q.Plan().at(0, "duplicate", probability=0.2)
 
 
 class Broad(FirstWins):
@@ -18,6 +19,9 @@ RELEASED = [
     ("raft", range(101, 107), {"disk": "memory"}, "2e62cabc6a07bd36", True),
     ("bully", range(101, 119), {}, "4d3d7849727554e7", True),
     ("versions", 1, {"nodes": 12}, "1f42443c97fa5e44", True),
+    ("versions", 2, {"nodes": 5, "sloppy": True}, "da995ffd08a57569", False),
+    ("ring", 2, {"plan": DUPLICATES}, "1ba6fd8307dc4489", False),
+    ("bully", 2, {"plan": DUPLICATES}, "3112390118b0b9c0", False),
     ("primary-backup", range(101, 113), {"witnesses": 1}, "509235ee36feee36", True),
     ("paxos", 4, {"disk": "memory", "outside": True}, "4e55ce103d77c9e4", False),
     (Broad, range(5, 9), {}, "a7ee3528eb9db847", True),
