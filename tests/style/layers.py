@@ -41,7 +41,7 @@ TABLE: dict[str, str] = {
     "check/transactions": "base record/history check",
     "check/workloads": "and check/linear: check/transactions",
     "check/histories": "and check/workloads: components/machine",
-    "report/text": "base fault record/trace check",
+    "report/text": "base fault protocol record/trace check",
     "report/plot": "base fault protocol record/trace record/history report/text",
     "report/explain": "and check/linear: protocol record/trace",
     "report/view": "and report/explain: fault node/shard check/transactions",

@@ -45,7 +45,7 @@ void ballots_free(struct ballots *b);
 void ballots_clone(struct ballots *to, const struct ballots *from);
 /* Takes QRT_KIND_BALLOT and QRT_KIND_STATE. Returns the event's ballot, or NULL if the event changes no ballot. */
 const struct ballot *ballots_event(struct ballots *b, const qrt_event *e);
-/* The ballots of Multi-Paxos, from the events of its logs. An instance is a slot, and a value is the hash of the log up
+/* The ballots of a replicated log, from its events. An instance is a slot, and a value is the hash of the log up
  * to it. A leader's ballot carries its new slots, and the older ones that it does not know to be chosen. */
 struct trace;
 void ballots_of_slots(struct ballots *b, const struct trace *t, uint64_t first, uint64_t end);

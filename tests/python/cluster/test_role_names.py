@@ -64,7 +64,7 @@ def test_the_winner_is_the_leader_before_it_knows(protocol, role):
         assert "asked to elect" not in str(c.status())
         c.crash(role)
         (hit,) = shown(c, "down")
-        assert (f"n{hit} leads" in said) == (role == "leader")
+        assert (f"n{hit} was elected" in said) == (role == "leader")
 
 
 class Echo(q.Node):

@@ -17,7 +17,7 @@ def test_elect(protocol: str):
     with q.Cluster(protocol, nodes=5, seed=7) as c:
         first = c.elect(2)
         assert isinstance(first, q.Elected) and first.node == 2 and first.latency >= 0
-        assert str(first).startswith(f"n{first.leader} leads epoch {first.epoch}")
+        assert str(first).startswith(f"n{first.leader} was elected for epoch {first.epoch}")
         c.run(1.0)
         assert c.leader == first.leader
         c.crash(first.leader)
