@@ -1,4 +1,4 @@
-/* loops WAY MICROSECONDS: a thread loops without a system call, until another one has slept for so long. Prints the time. */
+/* loops WAY MICROSECONDS: a thread loops without a system call, until another one has slept for this time. Prints the clock. */
 #define _GNU_SOURCE
 #include <pthread.h>
 #include <stdio.h>

@@ -25,6 +25,9 @@ ALLOWED = {
     "tests/python/servers/test_network_users.py": "its servers have virtual clocks",
     "tests/python/servers/test_sockets.py": "its servers have virtual clocks",
     "tests/programs/beacon.py": "a program whose clocks are virtual",
+    "tests/python/programs/test_polls_and_loops.py": "its programs have virtual clocks",
+    "tests/python/servers/test_limits_met.py": "its programs have virtual clocks",
+    "tests/programs/loops.c": "a program whose clocks are virtual",
     "tests/programs/waits.c": "a program whose clocks are virtual",
     **{
         f"tests/programs/probes/{part}.h": "it probes the clocks, and has limits that only a hang reaches"

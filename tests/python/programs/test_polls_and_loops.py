@@ -10,6 +10,8 @@ TIMED = """
 import asyncio, os, sys, time
 async def turn(times):
     for _ in range(times): await asyncio.sleep(0)
+for _ in range(20_000): time.monotonic()  # the polls of Python stop only once it has used a slice
+time.sleep(0.1)
 began = time.monotonic()
 %s
 print(time.monotonic() - began, file=sys.stderr)
@@ -29,7 +31,7 @@ def logged(protocol, folder, **options):
         ("asyncio.run(turn(1000))", 0.02),
         ("asyncio.run(turn(10_000))", 0.2),
         ("for _ in range(10): asyncio.run(turn(3000)), time.sleep(0.1)", 1.6),
-        ("for _ in range(1000): os.sched_yield()", 0.01),
+        ("for _ in range(300): os.sched_yield()", 0.002),
         ("for _ in range(1000): time.sleep(50e-6)", 0.11),
     ],
 )

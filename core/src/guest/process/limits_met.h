@@ -35,4 +35,4 @@ struct limits_met {
 
 /* Records that the computer of this name has met a limit. detail: such as a port; may be "". `all` may be NULL. */
 void limit_meet(struct limits_met *all, const char *name, enum our_limit limit, const char *detail);
-json_t *limits_lines(const struct limits_met *all); /* one for each limit that was met; NULL: none was */
+json_t *limits_lines(const struct limits_met *all); /* one for each limit; NULL: no limit was met */

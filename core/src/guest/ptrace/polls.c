@@ -4,15 +4,24 @@
 #include "guest/ptrace/tracer.h"
 
 #ifdef PROGRAM_TRACING
+#include <sys/syscall.h>
+
 #define PATIENCE 32 /* polls in a row that are free */
 #define DOUBLING_POLLS 2048
-#define REFUND_NS (10 * MICROSECOND) /* to block for so long takes back one poll */
+#define WAITER_POLLS 16 /* what a yield, a nap or an empty read counts: its thread most likely has no work */
+#define REFUND_NS (10 * MICROSECOND) /* blocking for this time takes back one poll */
 #define NAP_NS (100 * MICROSECOND)
+
+static bool turns_event_loop(const struct thread *t) {
+    long call = call_of(t);
+    return call == SYS_epoll_wait || call == SYS_epoll_pwait || call == CALL_EPOLL_PWAIT2 || call == SYS_poll ||
+           call == SYS_ppoll || call == SYS_select || call == SYS_pselect6;
+}
 
 static int64_t price_of_poll(struct tracer *p, struct thread *t) {
     int64_t price = MICROSECOND << t->polls / DOUBLING_POLLS;
     if (p->revision < 3 || price > IDLE_MAX_NS) price = IDLE_MAX_NS;
-    if (price < IDLE_MAX_NS) t->polls++;
+    if (price < IDLE_MAX_NS) t->polls += turns_event_loop(t) ? 1 : WAITER_POLLS;
     if (price >= MILLISECOND && p->revision > 2) tracer_meet(p, LIMIT_POLLING, "");
     p->worked |= price < NAP_NS;
     return price;

@@ -79,13 +79,14 @@ void on_kill(struct tracer *p, struct thread *t) {
     if ((int)argument(t, 1) == SIGKILL) ahead_then(t, note_kill);
 }
 
-/* Its parent may never say so. SIGKILL and SIGTERM are how programs end their children on purpose. */
+/* Its parent may never say so. SIGKILL, SIGTERM and SIGPIPE are the usual ways to end a child. */
 void signal_note_death(struct tracer *p, const struct thread *t) {
     unsigned long status = 0;
     char note[128];
     ptrace(PTRACE_GETEVENTMSG, t->id, 0, &status);
     int number = WIFSIGNALED(status) ? (int)WTERMSIG(status) : 0;
-    if (!number || number == SIGKILL || number == SIGTERM || t->process->pid == p->first.pid) return;
+    if (!number || number == SIGKILL || number == SIGTERM || number == SIGPIPE || t->process->pid == p->first.pid)
+        return;
     text_format(note, sizeof note, "quorate: process %d (%s) was killed by signal %d\n", t->process->shown,
                 thread_name(t->process->pid).text, number);
     pipes_note(p->pipes, note);

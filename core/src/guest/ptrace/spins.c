@@ -18,7 +18,7 @@
 #define SHORT_ROUND 500 /* instructions */
 #define LONG_ROUND 20000
 #define RETURNS_MAX 4  /* to the same registers within a round, but with other memory */
-#define SPINS_PER_MS 4 /* after so many spins, a sleep is a millisecond longer */
+#define SPINS_PER_MS 4 /* after this many spins, a sleep is a millisecond longer */
 #define STACK_WORDS 32 /* around the stack pointer */
 #define RESUME_FLAG 0x10000
 #define SYSCALL 0x050f
