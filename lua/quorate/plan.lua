@@ -162,8 +162,9 @@ function metatable.__concat(a, b)
    return sound(canonical(directives))
 end
 
+--- Without a cluster, "n1" counts as node 1.
 function metatable.__eq(a, b)
-   return a:to_json() == b:to_json()
+   return a:to_json():gsub('"n(%d+)"', "%1") == b:to_json():gsub('"n(%d+)"', "%1")
 end
 
 metatable.__tostring = Plan.to_json

@@ -19,7 +19,7 @@ class Server(Program):
 
     >>> q.campaign(q.Server("etcd.toml"), nodes=3, seeds=20, workload="lin-kv", nemesis="partition,power")
 
-    `file` describes it, and `fields` replace those of the file: `command`, `client`, `setup`, `ready` and
+    `file` describes it, and `fields` replace those of the file: `command`, `client`, `test`, `leader` and
     the others of docs/reference/servers.md. `arguments` are added to the command, and `env` to the
     environment. The commands run in `cwd` (default: the file's folder), where ``python3`` is this Python.
 
