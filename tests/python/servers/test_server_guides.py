@@ -1,0 +1,69 @@
+"""The code in the guides on servers works as they say."""
+
+import re
+import shutil
+from pathlib import Path
+
+import pytest
+import quorate as q
+from checkout import ROOT
+from program_support import virtual
+
+pytestmark = virtual
+RECIPES = ROOT / "examples/servers"
+# It has the interface that the guide supposes. The second node always leads, and keeps its data in memory.
+RAFT_KV = """#!/usr/bin/env python3
+import sys
+from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
+
+values = {"/status": b"Leader"}
+
+class Handler(BaseHTTPRequestHandler):
+    def do_GET(self):
+        self.send_response(503 if sys.argv[2] != "2" else 200 if self.path in values else 404)
+        self.end_headers()
+        self.wfile.write(values.get(self.path, b"") if sys.argv[2] == "2" else b"")
+
+    def do_PUT(self):
+        values[self.path] = self.rfile.read(int(self.headers["Content-Length"]))
+        self.do_GET()
+
+ThreadingHTTPServer(("localhost", int(sys.argv[4])), Handler).serve_forever()
+"""
+
+
+def blocks(guide, language):
+    return re.findall(rf"```{language}\n(.*?)```", (ROOT / "docs/guides" / guide).read_text(), re.DOTALL)
+
+
+def checked(server, **options):
+    with q.Cluster(server, seed=1, time_limit=10, **options) as c:
+        c.load()
+        return c.check()
+
+
+@pytest.mark.slow
+@pytest.mark.skipif(not shutil.which("curl"), reason="needs curl")
+@pytest.mark.parametrize(("nemesis", "verdict"), [("kill-follower", "ok"), ("kill-leader", "violated")])
+def test_the_client_and_the_nemesis_find_the_leader(nemesis, verdict, tmp_path, monkeypatch):
+    monkeypatch.chdir(tmp_path)
+    Path("my.toml").write_text("".join(blocks("servers.md", "toml")))
+    Path("my_client.py").write_text(*blocks("servers.md", "py"))
+    Path("raft-kv").write_text(RAFT_KV)
+    Path("raft-kv").chmod(0o700)
+    result = checked(q.Server("my.toml"), nodes=3, workload="lin-kv", nemesis=nemesis, nemesis_interval=2)
+    assert result.verdict == result.verdicts["linearizability"] == verdict and not result.idle, result
+
+
+def test_the_guide_shows_the_files_of_the_counter():
+    assert blocks("own-tests.md", "toml")[0] in (RECIPES / "counter.toml").read_text()
+    assert blocks("own-tests.md", "py") == [(RECIPES / "counter_test.py").read_text()]
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize(("setting", "verdict"), [("EXTRA", "ok"), ("OFF", "violated")])
+def test_the_counter_loses_updates_only_without_syncs(setting, verdict):
+    pytest.importorskip("flask")
+    server = q.Server(RECIPES / "counter.toml", env={"SYNCHRONOUS": setting})
+    result = checked(server, nodes=1, nemesis="power")
+    assert result.verdict == result.verdicts["check"] == verdict, result
