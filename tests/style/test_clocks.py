@@ -24,6 +24,7 @@ ALLOWED = {
     "tests/python/servers/test_network.py": "its servers have virtual clocks",
     "tests/python/servers/test_network_users.py": "its servers have virtual clocks",
     "tests/python/servers/test_sockets.py": "its servers have virtual clocks",
+    "tests/python/servers/test_server_commands.py": "it reads the day, before and after",
     "tests/programs/beacon.py": "a program whose clocks are virtual",
     "tests/python/programs/test_polls_and_loops.py": "its programs have virtual clocks",
     "tests/python/servers/test_limits_met.py": "its programs have virtual clocks",

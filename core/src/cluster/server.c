@@ -3,7 +3,6 @@
 
 #include <stdlib.h>
 #include <string.h>
-#include <time.h>
 
 #include "base/file.h"
 #include "base/hash.h"
@@ -38,7 +37,7 @@ static qrt_status read_ready(const struct reading *r, const char *name, json_t *
 static qrt_status read_date(const struct reading *r, const char *name, json_t *value, void *server) {
     struct server *s = server;
     char midnight[40];
-    if (!strcmp(text_of(value), "tomorrow")) return QRT_OK; /* until add_date replaces it */
+    if (!strcmp(text_of(value), "tomorrow")) return QRT_OK; /* complete() saves the day itself */
     text_format(midnight, sizeof midnight, "%s 00:00", text_of(value));
     if (moment_read(bytes_text(midnight), &s->date) && s->date > 0) return QRT_OK;
     return refuse_value(r, json_is_string(value) ? QRT_EINVAL : QRT_ETYPE, name,
@@ -191,17 +190,6 @@ static qrt_status add_arguments(json_t *value, struct error *e) {
     return s;
 }
 
-/* The description keeps the day itself, so that a saved run repeats on any later day. */
-static void add_date(json_t *value) {
-    if (!has(value, "date")) put_text(value, "date", DATE);
-#ifdef __linux__
-    char day[sizeof DATE];
-    time_t tomorrow = time(NULL) + 24 * 3600;
-    strftime(day, sizeof day, "%Y-%m-%d", gmtime_r(&tomorrow, &(struct tm){0}));
-    if (!strcmp(text_at(value, "date"), "tomorrow")) put_text(value, "date", day);
-#endif
-}
-
 static void add_environment(json_t *value) {
     json_t *environment = command_environment(true);
     char *path = mem_format("%s:%s", text_at(value, "tools"), text_at(environment, "PATH"));
@@ -268,7 +256,8 @@ static qrt_status complete(json_t *given, bool saved, json_t *value, struct erro
     put_text(value, "folder", folder);
     free(folder);
     if (!has(value, "name")) put_text(value, "name", "server");
-    add_date(value);
+    if (!has(value, "date")) put_text(value, "date", DATE);
+    if (!strcmp(text_at(value, "date"), "tomorrow")) put_text(value, "date", host_tomorrow((char[DAY_SIZE]){0}));
     if (!saved) add_environment(value);
     json_object_del(value, "file");
     json_object_del(value, "arguments");

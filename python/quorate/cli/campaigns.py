@@ -317,7 +317,7 @@ def shrink(arguments: argparse.Namespace) -> int:
     lines += [f"  {json.dumps(directive)}" for directive in run["plan"]["directives"]]
     before, now = counts["events"]
     lines.append(f"{counts['kept']} is still violated: after {now} events, not {before}")
-    if "program" in run:
+    if "program" in run and run["options"].get("workload") != "test":
         nodes, limit, rate = (run["options"].get(name) for name in ("nodes", "time_limit", "rate"))
         lines.append(f"{nodes} nodes, requests for {flags.seconds(limit or '0'):g} s, {rate} a second")
     if counts.get("spent"):

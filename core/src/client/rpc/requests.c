@@ -82,7 +82,8 @@ static json_t *draw_register(struct requests *r, uint16_t client, bool last, UNU
     bool reads = last || (r->clients >= 2 * r->nodes ? client / r->nodes % 2 == 0 : below(r, 2));
     if (reads) return json_pack("{s:s, s:I}", "type", "read", "key", (json_int_t)k->key);
     json_int_t key = k->key, from = below(r, REGISTER_VALUES), to = below(r, REGISTER_VALUES);
-    if (!below(r, 3) || r->omits_cas) return json_pack("{s:s, s:I, s:I}", "type", "write", "key", key, "value", to);
+    if (!below(r, 3)) return json_pack("{s:s, s:I, s:I}", "type", "write", "key", key, "value", to);
+    if (r->omits_cas) return json_pack("{s:s, s:I}", "type", "read", "key", key);
     return json_pack("{s:s, s:I, s:I, s:I}", "type", "cas", "key", key, "from", from, "to", to);
 }
 

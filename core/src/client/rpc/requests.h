@@ -50,7 +50,7 @@ struct requests { /* what all clients draw from */
     int64_t values, keys; /* how many were drawn */
     struct key_in_use *in_use;
     size_t in_use_count;
-    bool omits_cas; /* lin-kv draws a write in its place */
+    bool omits_cas; /* lin-kv draws a read in its place, because more writes would cover lost ones */
 };
 
 void requests_begin(struct requests *r, uint64_t seed); /* after the first four fields were set */

@@ -2,6 +2,7 @@
 
 #ifdef __linux__
 #include <stdlib.h>
+#include <time.h>
 
 #include "guest/disk/disk.h"
 #include "guest/process/driver.h"
@@ -73,6 +74,12 @@ const char *child_lacks_tracing(void) {
 #endif
 }
 
+const char *host_tomorrow(char day[DAY_SIZE]) {
+    time_t tomorrow = time(NULL) + 24 * 3600;
+    strftime(day, DAY_SIZE, "%Y-%m-%d", gmtime_r(&tomorrow, &(struct tm){0}));
+    return day;
+}
+
 bool child_has_random_addresses(void) {
 #ifdef PROGRAM_TRACING
     return virtual_time_has_random_addresses();
@@ -137,6 +144,10 @@ qrt_status child_refused(struct error *e) {
 
 const char *child_lacks_tracing(void) {
     return "virtual time needs Linux on x86-64";
+}
+
+const char *host_tomorrow(char day[DAY_SIZE]) {
+    return day; /* child_refused comes first */
 }
 
 bool child_has_random_addresses(void) {

@@ -52,6 +52,8 @@ qrt_status child_refused(struct error *e);
 const char *child_lacks_tracing(void);
 /* Whether virtual time works here, but cannot give a program the same addresses in each run. */
 bool child_has_random_addresses(void);
+#define DAY_SIZE sizeof "2027-01-15"
+const char *host_tomorrow(char day[DAY_SIZE]); /* by the real clock, in UTC. Returns `day` */
 /* NULL with an error if the program cannot be started. The configuration is not used afterwards. */
 struct child *child_start(const struct child_config *config, struct error *e);
 /* Runs the program at these times of its node (ns) with more input, and appends what it prints to `output`. *due: the

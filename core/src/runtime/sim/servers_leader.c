@@ -17,9 +17,10 @@ static uint16_t asker_id(const struct sim *s) {
 
 /* A node that is cut off may still name a deposed leader. So the node that reaches most others comes first. */
 static uint16_t next_to_ask(const struct sim *s) {
-    uint16_t best = 0, most = 0;
+    uint16_t best = 0;
+    int most = 0;
     for (uint16_t node = 1; node <= s->config.options.nodes; node++) {
-        uint16_t reached = 0;
+        int reached = 0;
         if (s->servers->search.asked[node] || !servers_node_runs(s, node)) continue;
         for (uint16_t peer = 1; peer <= s->config.options.nodes; peer++)
             reached +=

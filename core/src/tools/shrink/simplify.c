@@ -50,7 +50,12 @@ static bool shorter_workload(struct run_spec *spec) {
     return true;
 }
 
+static bool has_own_test(const struct run_spec *spec) {
+    return spec_get(spec, "workload") && !strcmp(spec_get(spec, "workload"), "test");
+}
+
 static bool slower_workload(struct run_spec *spec) {
+    if (has_own_test(spec)) return false;
     const char *given = spec_get(spec, "rate");
     char text[32];
     double rate;
@@ -73,8 +78,7 @@ static bool plan_fits(const struct run_spec *spec, unsigned nodes) {
 }
 
 static bool fewer_nodes(struct run_spec *spec) {
-    const char *workload = spec_get(spec, "workload");
-    if (workload && !strcmp(workload, "test")) return false; /* the user's test may fail only for a node that is gone */
+    if (has_own_test(spec)) return false; /* the user's test may fail only for a node that is gone */
     if (spec->nodes < 4) return false;
     uint16_t nodes = (uint16_t)(spec->nodes - (spec->nodes > 4 ? 2 : 1));
     if (!plan_fits(spec, (unsigned)nodes + spec->spares)) return false;
