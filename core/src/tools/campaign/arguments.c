@@ -3,6 +3,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/json.h"
 #include "base/option_json.h"
 #include "base/pool.h"
 #include "base/text.h"
