@@ -68,6 +68,7 @@ def test_a_test_that_ends_early_says_which_faults_it_missed():
     assert "the test ended before the faults did" in str(result)
 
 
+@pytest.mark.slow
 def test_a_test_may_outlast_the_faults():
     result = checked(CALL + "sleep 8", "sleep 4", nemesis="pause")
     assert result.verdict == "ok" and result.time > 12 and result.workload["faults"][-1]["end"] < 5
@@ -114,6 +115,7 @@ def test_pytest_finds_a_lost_write_that_replays(capsys):
     assert q.replay("store/test/run.json").check().verdicts["check"] == "violated"
 
 
+@pytest.mark.slow
 def test_a_failure_shrinks_and_keeps_the_nodes_that_the_test_may_name():
     server = q.Server(**IDLE, test=CALL + "sleep 1; false")
     found = q.campaign(server, seeds=1, nodes=4, nemesis="pause", time_limit=1, recovery=0)
@@ -121,6 +123,7 @@ def test_a_failure_shrinks_and_keeps_the_nodes_that_the_test_may_name():
     assert small["violated"] == ["test"] and int(small["options"]["nodes"]) == 4
 
 
+@pytest.mark.slow
 def test_lua_runs_all_four_commands():
     done = run_lua(f"""
         local q = require "quorate"

@@ -48,6 +48,7 @@ def test_init_runs_once_when_all_are_ready_and_all_disks_keep_its_work():
     assert all("kept" in lines for lines in logs)
 
 
+@pytest.mark.slow
 def test_the_faults_wait_for_init():
     result = after(9, init="sleep 5", options={"nemesis": "pause", "nemesis_interval": 0.5})
     assert 5.5 <= faults(result)[0][0] < 6.2
@@ -97,6 +98,7 @@ def test_only_that_fault_waits_for_a_try_that_hangs():
     assert faults(result) == [(3, 3.5, "pause n0"), (4, 5, "pause n1")]
 
 
+@pytest.mark.slow
 def test_each_firing_asks_again_and_keeps_its_period():
     again = {"every": 2, "for": 1, "do": "pause", "node": "leader"}
     result = after(7.9, again, leader="sleep 0.5; echo n$(($(date +%-S) % 3))")
@@ -133,6 +135,7 @@ def test_the_nemesis_accounts_for_a_leader_that_it_never_found():
     assert "no node that was the leader" in result.idle["lines"][0]
 
 
+@pytest.mark.slow
 def test_a_missing_leader_command_is_named():
     with pytest.raises(q.QuorateError, match="add the command 'leader'"):
         after(1, options={"nemesis": "kill-leader"})
