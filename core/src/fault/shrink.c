@@ -17,6 +17,7 @@
 #include <string.h>
 
 #include "base/check.h"
+#include "fault/stride.h"
 
 #define LENGTH_FLOOR_NS 1000000 /* shorter faults than this are no plainer */
 #define ROUND_NS 100000000      /* a rounder time is a multiple of this */
@@ -30,6 +31,8 @@ struct shrink {
     bool progress, simplified; /* in this pass over the chunks; in this SIMPLIFY */
     size_t granularity, chunk; /* REDUCE, AGAIN */
     size_t directive, rule;    /* SIMPLIFY */
+    struct stride stride;
+    bool only_removes, leaps;
     struct plan tried;
     uint32_t tries;
 };
@@ -177,7 +180,9 @@ static bool try_simpler(struct shrink *s) {
     for (; s->directive < s->best.count; s->directive++, s->rule = 0)
         for (; s->rule < RULE_COUNT; s->rule++) {
             struct directive d = s->best.directives[s->directive];
-            if (!rules[s->rule](&d)) continue;
+            s->stride.taken = 0;
+            while (s->stride.taken < stride_most(&s->stride, s->leaps) && rules[s->rule](&d)) s->stride.taken++;
+            if (!s->stride.taken) continue;
             plan_clone(&s->tried, &s->best);
             s->tried.directives[s->directive] = d;
             return true;
@@ -198,7 +203,7 @@ static void end_pass(struct shrink *s) {
     if (s->best.count > 1 && s->granularity < s->best.count) {
         s->granularity = s->granularity * 2 < s->best.count ? s->granularity * 2 : s->best.count;
     } else if (!s->progress || s->best.count < 2) {
-        s->phase = s->phase == PHASE_REDUCE ? PHASE_SIMPLIFY : PHASE_DONE;
+        s->phase = s->phase == PHASE_REDUCE && !s->only_removes ? PHASE_SIMPLIFY : PHASE_DONE;
         s->directive = s->rule = 0;
         s->simplified = false;
     }
@@ -249,6 +254,11 @@ static void report_reduce(struct shrink *s, bool still_fails) {
     if (s->best.count < 2) s->chunk = s->granularity = 0; /* the empty plan was tried first of all */
 }
 
+static void report_rule(struct shrink *s, bool still_fails) {
+    s->simplified |= still_fails;
+    if (!stride_report(&s->stride, still_fails)) s->rule++;
+}
+
 void shrink_report(struct shrink *s, bool still_fails) {
     CHECK(s->waiting);
     s->waiting = false;
@@ -263,10 +273,8 @@ void shrink_report(struct shrink *s, bool still_fails) {
         s->phase = PHASE_DONE;
     else if (s->phase == PHASE_EMPTY)
         begin_reduce(s, PHASE_REDUCE);
-    else if (s->phase == PHASE_SIMPLIFY && !still_fails)
-        s->rule++;
     else if (s->phase == PHASE_SIMPLIFY)
-        s->simplified = true; /* the same rule may go further */
+        report_rule(s, still_fails);
     else
         report_reduce(s, still_fails);
 }
@@ -281,6 +289,14 @@ struct shrink *shrink_new(const struct plan *plan) {
     plan_absolute(&s->best);
     s->phase = plan->count ? PHASE_EMPTY : PHASE_DONE;
     return s;
+}
+
+void shrink_only_remove(struct shrink *s) {
+    s->only_removes = true;
+}
+
+void shrink_leap(struct shrink *s) {
+    s->leaps = true;
 }
 
 void shrink_free(struct shrink *s) {

@@ -12,6 +12,9 @@
 struct shrink;
 
 struct shrink *shrink_new(const struct plan *plan); /* a plan that is known to fail; copied */
+/* For slow runs, before the first shrink_next: it only removes directives; it simplifies them in leaps (stride.h). */
+void shrink_only_remove(struct shrink *s);
+void shrink_leap(struct shrink *s);
 void shrink_free(struct shrink *s);
 /* The next plan to try replaces what *candidate holds (zero it before the first call; the caller frees it
  * after the last). false: the best is final. Every true is answered by one shrink_report. */

@@ -27,10 +27,14 @@ def _notebook() -> bool:
     return hasattr(shell, "kernel")
 
 
-def _watched() -> bool:
-    """Whether the output is a terminal that can redraw a line, or a notebook's kernel."""
+def redraws() -> bool:
+    """Whether the output is a terminal that can redraw a line."""
     terminal = getattr(sys.stderr, "isatty", lambda: False)()
-    return _notebook() or bool(terminal and os.environ.get("TERM", system.TERMINAL) != "dumb")
+    return bool(terminal and os.environ.get("TERM", system.TERMINAL) != "dumb")
+
+
+def _watched() -> bool:
+    return _notebook() or redraws()
 
 
 class Line:

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Generator
+from collections.abc import Callable, Generator
 from pathlib import Path
 from typing import TYPE_CHECKING
 
@@ -52,9 +52,12 @@ def shrink_steps(
     slice_ns: int = -1,
     *,
     seconds: Seconds | None = None,
+    watch: Callable[[int, int], None] = lambda runs, faults: None,
     **given: Unpack[OwnCode],
 ) -> Generator[int, None, Run]:
-    """Like :func:`shrink`, in slices of `slice_ns`. After each slice it yields the number of runs so far."""
+    """Like :func:`shrink`, in slices of `slice_ns`. After each slice it yields the number of runs so far.
+    Unless the runs call your own code, `watch` also gets the number of faults that are left.
+    """
     if is_capture(run):
         raise ArgumentError("a capture cannot be shrunk: a live run cannot be repeated with a smaller plan")
     handle, own = replay_begun(run, **given)
@@ -66,14 +69,15 @@ def shrink_steps(
             handle.call(lib.qrt_cluster_shrink_keep, c_text(keep))
         if seconds is not None:
             handle.call(lib.qrt_cluster_shrink_budget, to_seconds(seconds))
-        tries = ffi.new("uint64_t *")
+        tries, faults = ffi.new("uint64_t *"), ffi.new("uint64_t *")
         while own and (trial := own.next(handle, lib.qrt_cluster_shrink_next)):
             for _ in own.steps(trial):
                 yield int(tries[0])
             handle.call(lib.qrt_cluster_shrink_enter, trial.pointer)
             trial.close()
             tries[0] += 1
-        while not own and handle.more(lib.qrt_cluster_shrink, tries, ffi.NULL):
+        while not own and handle.more(lib.qrt_cluster_shrink, tries, faults):
+            watch(tries[0], faults[0])
             yield int(tries[0])
         small: Run = handle.json(lib.qrt_cluster_shrunk)
     return small

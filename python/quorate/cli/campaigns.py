@@ -4,12 +4,14 @@ from __future__ import annotations
 
 import argparse
 import json
+import sys
 import time
 from pathlib import Path
 from typing import Any
 
 import quorate as q
 from quorate._bridge.ffi import checked_path, file_text
+from quorate._bridge.progress import redraws
 from quorate._bridge.words import counted
 from quorate._cluster.plan import Plan
 from quorate._runs import campaigns
@@ -284,17 +286,32 @@ def _is_program(path: Path) -> bool:
 
 
 def _shrink_aloud(path: Path, arguments: argparse.Namespace) -> q.Run:
-    """The runs of a program are slow, so their number is told also where no progress bar can be drawn."""
-    steps, began, told = shrink_steps(path, arguments.keep, seconds=arguments.seconds), time.monotonic(), 0
-    while True:
-        try:
-            tries = next(steps)
-        except StopIteration as ended:
-            small: q.Run = ended.value
-            return small
-        if tries > 2 * told or tries >= told + 20:
-            told = tries
-            tell(f"shrinking: run {tries}, after {time.monotonic() - began:.0f} s")
+    """The runs of a program are slow. A terminal gets one line that is redrawn, and a log a few lines."""
+    began, told, drawn = time.monotonic(), 0, ""
+
+    def watch(runs: int, faults: int) -> None:
+        nonlocal told, drawn
+        left = counted(faults, "directive")
+        line = f"shrinking: run {runs}, {left} left, after {time.monotonic() - began:.0f} s"
+        if redraws():
+            if line != drawn:
+                print(f"\r{line.ljust(len(drawn))}", end="", file=sys.stderr, flush=True)
+            drawn = line
+        elif runs > 2 * told or runs >= told + 20:
+            told = runs
+            tell(line)
+
+    tell("shrinking: the failing run is repeated first")
+    steps = shrink_steps(path, arguments.keep, seconds=arguments.seconds, watch=watch)
+    try:
+        while True:
+            next(steps)
+    except StopIteration as ended:
+        small: q.Run = ended.value
+        return small
+    finally:
+        if drawn:
+            tell("")
 
 
 def shrink(arguments: argparse.Namespace) -> int:

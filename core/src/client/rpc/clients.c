@@ -644,6 +644,7 @@ static void in_setup(struct rpc_clients *w, const struct rpc_io *io) {
         return;
     }
     w->phase = LOAD;
+    if (w->options->revision > 1) w->summary.plan_began = io->now;
     io->port->begin_plan(io->runtime);
 }
 

@@ -73,6 +73,7 @@ struct rpc_summary {
     bool omits_cas;       /* a server's client has answered that it has no cas */
     bool disturbed;       /* a fault came after the healing */
     uint64_t faults;      /* in the whole run; the runtime counts them */
+    int64_t plan_began;   /* the plan's times and the time limit count from then on */
     uint64_t requests;    /* messages of clients */
     uint64_t served;      /* replies of services */
     uint64_t checked;     /* replies whose form was checked */

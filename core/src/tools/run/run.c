@@ -119,6 +119,7 @@ struct runner *runner_new_with(struct run_spec *spec, const struct protocol *own
     r->result.real_time = program_in_real_time(r->cluster);
     r->result.determinism = (uint8_t)cluster_determinism(r->cluster);
     r->end = plan_end(&r->spec.plan, 10 * r->spec.election_timeout) + r->spec.election_timeout;
+    if (r->end < r->spec.lasts) r->end = r->spec.lasts;
     int64_t last = r->spec.whole_plan ? plan_last_time(&r->spec.plan) : 0;
     r->heals = last > r->end ? last : r->end;
     r->result.nodes = (uint16_t)r->cluster->config.options.nodes;

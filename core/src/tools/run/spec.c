@@ -102,6 +102,8 @@ void spec_print(const struct run_spec *spec, uint64_t hash, json_t *violated, st
     if (spec->settle) json_object_set_new(root, "settle", json_string(hex));
     snprintf(hex, sizeof hex, "%lldns", (long long)spec->until);
     if (spec->until) json_object_set_new(root, "until", json_string(hex));
+    snprintf(hex, sizeof hex, "%lldns", (long long)spec->lasts);
+    if (spec->lasts) json_object_set_new(root, "lasts", json_string(hex));
     if (spec->unprobed) json_object_set_new(root, "unprobed", json_true());
     if (spec->patience != RUN_PATIENCE) put_int(root, "patience", spec->patience);
     if (spec->grace) put_int(root, "grace", spec->grace);
@@ -227,6 +229,7 @@ static const struct option_spec fields[] = {
     {"stall", OPTION_CHOICE, AT(stall), .choices = STALLS, .help = "what a search has found at that time"},
     {"repeats_from", OPTION_DURATION, AT(repeats_from), 1e-9, TIME_MAX, .help = "the steps from then until decided_by repeat for ever"},
     {"settle", OPTION_DURATION, AT(settle), 1e-9, SETTLE_MAX_NS / 1e9, .help = "the time that `eventually` has"},
+    {"lasts", OPTION_DURATION, AT(lasts), 1e-9, TIME_MAX, .help = "the run is neither healed nor ended before this time"},
     {"unprobed", OPTION_BOOL, AT(unprobed), .help = "the run is judged after its faults, without healing"},
     {"until", OPTION_DURATION, AT(until), 1e-9, TIME_MAX, .help = "then the run is judged, without healing"},
     {"catch_up", OPTION_BOOL, AT(catch_up), .help = "at the end, every member must catch up"},

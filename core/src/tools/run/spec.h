@@ -37,6 +37,7 @@ struct run_spec {
     int64_t settle;          /* ns, for the user's `eventually` and for debts; 0: the usual times */
     json_t *violated;        /* the names of what the saved run has violated; NULL: it was not saved */
     int64_t until;           /* ns: then the run is judged, without healing and progress; 0: it has all phases */
+    int64_t lasts;           /* ns: the plan counts as at least so long; shrinking has removed its end */
     bool catch_up;           /* at the end, every member must catch up (tools/run/catch_up.h) */
     bool slow_link;          /* before that, one member must catch up over a slow link, under load */
     bool unprobed;           /* the run is judged where it would be healed and probed for progress */

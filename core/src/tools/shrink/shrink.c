@@ -1,5 +1,6 @@
 /* PLAN and MOVES take turns until neither makes the run smaller:
  *
+ *   CUT     of programs: end the faults and the load at the violation (cut.h); first
  *   SHORT   halve the length; first, and only if the failure shows at the end, or a script's slow code runs
  *   PLAN    remove or simplify directives (fault/shrink.h)
  *   MOVES   everything else (simplify.h); a move is kept unless it delays the violation
@@ -8,21 +9,29 @@
  * violation, even if the budget is spent:
  *
  *   LATE    those of the plan
- *   PROBE   those by which a run tests its progress; only a violation in the history does not end the run before */
+ *   PROBE   those by which a run tests its progress; only a violation in the history does not end the run before
+ *
+ * A run of programs may take seconds. So their first PLAN only removes directives, and MOVES shorten the run before the
+ * second PLAN simplifies them. These two leap (fault/stride.h), and only the moves that save time try a few other seeds.
+ * MOVES come again only if PLAN has removed a directive. No candidate runs twice. */
 #include "tools/shrink/shrink.h"
 
 #include <jansson.h>
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/hash.h"
 #include "base/stopwatch.h"
 #include "base/text.h"
 #include "cluster/json/values.h"
 #include "fault/shrink.h"
+#include "fault/stride.h"
+#include "tools/shrink/cut.h"
 #include "tools/shrink/simplify.h"
 
 #define ROUNDS_MAX 4
 #define EVENTS_FEW 20
+#define PROGRAM_SEEDS 3
 #define PROGRAM_SECONDS 60
 #define BUDGET_MAX_SECONDS 1e9
 
@@ -33,12 +42,18 @@ struct shrinker {
     struct run_result result;   /* of that run */
     const struct protocol *own; /* a script's */
     struct property keep;       /* the violation that stays */
+    struct run_spec cut, early; /* the candidates of CUT and LATE */
+    bool cuts, has_late;        /* they are to be tried */
     bool shortens;              /* SHORT */
     size_t before;              /* directives of the plan as it was */
     uint64_t events_before, events;
     uint32_t tries;
+    uint64_t *tried; /* the hashes of costly candidates */
+    size_t tried_count, tried_capacity;
     struct shrink *shrink; /* PLAN; NULL: MOVES */
+    size_t planned;        /* directives at the start of PLAN */
     size_t move;
+    struct stride stride;
     bool moved; /* in this round of MOVES */
     unsigned rounds;
     struct run_spec candidate;
@@ -46,7 +61,7 @@ struct shrinker {
     const struct runner *given; /* the trial that the caller has; only compared */
     bool done;
     enum last_trial last;
-    bool costly;      /* its runs start programs, so few other seeds are tried */
+    bool costly;      /* its runs start programs */
     int64_t deadline; /* stopwatch_ns; 0: no budget */
     bool spent;
 };
@@ -92,6 +107,23 @@ static bool fails_alike(const struct shrinker *s, const struct verdicts *trial) 
     return is_among(&s->keep, trial);
 }
 
+/* r is the smallest run so far. */
+static void take_result(struct shrinker *s, const struct runner *r) {
+    result_copy(&s->result, &r->result);
+    s->events = run_events_until(r, s->keep.name);
+    spec_free(&s->early);
+    spec_clone(&s->early, &s->spec);
+    s->has_late = cut_faults(&s->early, r, verdicts_find(&s->result.verdicts, s->keep.name)->time);
+}
+
+static void begin_plan(struct shrinker *s) {
+    shrink_free(s->shrink);
+    s->shrink = shrink_new(&s->spec.plan);
+    s->planned = s->spec.plan.count;
+    if (s->costly && s->rounds == 0) shrink_only_remove(s->shrink);
+    if (s->costly && s->rounds == 1) shrink_leap(s->shrink);
+}
+
 /* ---- the interface ---- */
 
 struct shrinker *shrinker_new(const struct runner *of, const char *keep, struct error *e) {
@@ -121,11 +153,13 @@ struct shrinker *shrinker_new(const struct runner *of, const char *keep, struct 
     s->keep = *kept;
     s->own = of->own;
     s->shortens = of->own || of->spec.machine || kept->at_end;
-    result_copy(&s->result, &of->result);
+    take_result(s, of);
     s->before = of->spec.plan.count;
-    s->events_before = s->events = run_events_until(of, kept->name);
-    s->shrink = shrink_new(&s->spec.plan);
+    s->events_before = s->events;
     s->costly = protocol_is_program(of->cluster->config.protocol);
+    spec_clone(&s->cut, &s->early);
+    s->cuts = s->costly && (cut_load(&s->cut, of, kept->time) || s->has_late);
+    begin_plan(s);
     if (s->costly) shrinker_budget(s, PROGRAM_SECONDS);
     return s;
 }
@@ -141,22 +175,20 @@ void shrinker_free(struct shrinker *s) {
     spec_free(&s->candidate);
     spec_free(&s->spec);
     result_free(&s->result);
+    spec_free(&s->cut);
+    spec_free(&s->early);
+    free(s->tried);
     free(s);
 }
 
 /* ---- what is tried ---- */
-
-static void begin_plan(struct shrinker *s) {
-    shrink_free(s->shrink);
-    s->shrink = shrink_new(&s->spec.plan);
-}
 
 static void end_plan(struct shrinker *s) {
     shrink_free(s->shrink);
     s->shrink = NULL;
     s->move = 0;
     s->moved = false;
-    s->done = ++s->rounds == ROUNDS_MAX;
+    s->done = ++s->rounds == ROUNDS_MAX || (s->costly && s->rounds > 1 && s->spec.plan.count == s->planned);
 }
 
 static bool next_plan(struct shrinker *s) {
@@ -182,16 +214,26 @@ static bool scales(const struct protocol *own) {
 
 static bool next_move(struct shrinker *s) {
     for (; s->move < simplify_moves(&s->spec); s->move++) {
-        if (s->costly && simplify_is_long_shot(s->move)) continue;
+        size_t seeds = simplify_other_seeds(s->move);
+        bool bold = s->costly && s->rounds == 1 && simplify_saves_time(s->move);
+        if (s->costly && seeds > (bold ? PROGRAM_SEEDS : 0)) continue;
+        unsigned most = stride_most(&s->stride, bold && !seeds);
         spec_clone(&s->candidate, &s->spec);
-        if (simplify(&s->candidate, s->move) && (s->candidate.nodes == s->spec.nodes || scales(s->own))) return true;
+        s->stride.taken = 0;
+        while (s->stride.taken < most && simplify(&s->candidate, s->move)) s->stride.taken++;
+        if (s->stride.taken && (s->candidate.nodes == s->spec.nodes || scales(s->own))) return true;
         spec_free(&s->candidate);
     }
-    if (s->moved)
+    if (s->moved || (s->costly && s->rounds == 1))
         begin_plan(s);
     else
         s->done = true;
     return false;
+}
+
+static bool next_cut(struct shrinker *s) {
+    if (s->cuts) spec_clone(&s->candidate, &s->cut);
+    return s->cuts;
 }
 
 static bool next_short(struct shrinker *s) {
@@ -203,12 +245,11 @@ static bool next_short(struct shrinker *s) {
 }
 
 static bool next_last(struct shrinker *s) {
-    int64_t time = verdicts_find(&s->result.verdicts, s->keep.name)->time;
     s->done = true;
     while (s->last < LAST_OVER && !s->spec.until) { /* the run of a search ends with its violation */
         s->last++;
-        spec_clone(&s->candidate, &s->spec);
-        if (s->last == LAST_LATE && simplify_end(&s->candidate, time, s->events)) return true;
+        spec_clone(&s->candidate, s->last == LAST_LATE ? &s->early : &s->spec);
+        if (s->last == LAST_LATE && s->has_late) return true;
         if (s->last == LAST_PROBE && s->keep.judge == BY_HISTORY && !s->spec.unprobed) {
             s->candidate.unprobed = true;
             return true;
@@ -226,16 +267,16 @@ static bool next_candidate(struct shrinker *s) {
     if (s->done) return next_last(s);
     s->spent = s->deadline && stopwatch_ns() >= s->deadline;
     if (s->spent) return next_last(s);
-    if (next_short(s)) return true;
+    if (next_cut(s) || next_short(s)) return true;
     while (!s->done)
         if (s->shrink ? next_plan(s) : next_move(s)) return true;
     return next_last(s);
 }
 
 /* The number of events within which the violation must occur. The first round only shrinks the plan, and has no
- * limit. */
+ * limit. Nor has any PLAN of programs, where a simpler fault changes that number by chance. */
 static uint64_t latest(const struct shrinker *s) {
-    return s->rounds ? s->events : UINT64_MAX;
+    return s->rounds && !(s->costly && s->shrink) ? s->events : UINT64_MAX;
 }
 
 static size_t count_of(const struct plan *p, uint8_t verb) {
@@ -259,25 +300,41 @@ static void report(struct shrinker *s, const struct runner *r) {
         spec_free(&s->spec);
         s->spec = s->candidate;
         s->candidate = (struct run_spec){0};
-        result_copy(&s->result, &r->result);
-        s->events = events;
+        take_result(s, r);
     }
     spec_free(&s->candidate);
     s->candidate = (struct run_spec){0};
     if (s->done) return;
-    if (s->shortens)
+    if (s->cuts) {
+        s->cuts = false;
+        begin_plan(s);
+    } else if (s->shortens) {
         s->shortens = fails;
-    else if (s->shrink)
+    } else if (s->shrink) {
         shrink_report(s->shrink, fails);
-    else if (fails)
-        s->moved = true; /* the same move may go further */
-    else
-        s->move++;
+    } else {
+        s->moved |= fails;
+        if (!stride_report(&s->stride, fails)) s->move++;
+    }
+}
+
+/* False: the candidate was tried before. */
+static bool note_candidate(struct shrinker *s) {
+    struct buffer file = {0};
+    spec_print(&s->candidate, 0, NULL, &file);
+    uint64_t hash = hash_bytes(file.data, file.size, 0);
+    buffer_free(&file);
+    for (size_t i = 0; i < s->tried_count; i++)
+        if (s->tried[i] == hash) return false;
+    s->tried = mem_grow(s->tried, &s->tried_capacity, s->tried_count + 1, sizeof hash);
+    s->tried[s->tried_count++] = hash;
+    return true;
 }
 
 static void begin_trial(struct shrinker *s) {
     struct run_spec spec;
     struct error e = {0};
+    if (s->costly && !note_candidate(s)) return report(s, NULL);
     s->tries++;
     spec_clone(&spec, &s->candidate);
     spec.hash = 0; /* it belongs to the original run */

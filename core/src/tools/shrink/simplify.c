@@ -28,30 +28,45 @@ static bool fewer_clients(struct run_spec *spec) {
 static bool fewer_keys(struct run_spec *spec) {
     struct workload *w = &spec->workload;
     uint32_t least = w->transactions == WORKLOAD_BANK && w->clients < 2 ? 2 : w->clients; /* a transfer needs two */
-    if (w->keys <= least) return false;
+    if (!w->clients || w->keys <= least) return false;
     w->keys = least;
     return true;
 }
 
 static bool fewer_operations(struct run_spec *spec) {
+    if (!spec->workload.clients) return false;
     if (spec->workload.think_ns < 1 || spec->workload.think_ns > 10 * spec->election_timeout) return false;
     spec->workload.think_ns *= 4;
     return true;
 }
 
-/* Of a named workload. Faults after the new limit are healed, or never come. */
-static bool shorter_workload(struct run_spec *spec) {
+/* 0: the run has no named workload. */
+static int64_t time_limit_of(const struct run_spec *spec) {
     const char *given = spec_get(spec, "time_limit");
-    char text[32];
     int64_t limit;
-    if (!given || option_parse_duration(given, &limit, NULL) || limit < spec->election_timeout) return false;
-    text_format(text, sizeof text, "%lldns", (long long)(limit / 2));
+    return !given || option_parse_duration(given, &limit, NULL) ? 0 : limit;
+}
+
+/* Faults after the new limit are healed, or never come. */
+bool simplify_time_limit(struct run_spec *spec, int64_t limit) {
+    char text[32];
+    if (limit <= 0 || limit >= time_limit_of(spec)) return false;
+    text_format(text, sizeof text, "%lldns", (long long)limit);
     spec_replace(spec, "time_limit", text);
     return true;
 }
 
+/* It leaves time for the first fault. */
+static bool shorter_workload(struct run_spec *spec) {
+    int64_t limit = time_limit_of(spec);
+    bool fits = !spec->plan.count;
+    for (size_t i = 0; i < spec->plan.count; i++) fits |= spec->plan.directives[i].at <= limit / 2;
+    return fits && limit >= spec->election_timeout && simplify_time_limit(spec, limit / 2);
+}
+
 static bool has_own_test(const struct run_spec *spec) {
-    return spec_get(spec, "workload") && !strcmp(spec_get(spec, "workload"), "test");
+    const char *workload = spec_get(spec, "workload");
+    return workload && !strcmp(workload, "test");
 }
 
 static bool slower_workload(struct run_spec *spec) {
@@ -105,7 +120,7 @@ static void pull(int64_t *time, int64_t from, int64_t by) {
     if (*time != INT64_MAX && *time >= from) *time -= by;
 }
 
-/* Halves the gap before a directive. All later directives move with it. */
+/* Halves the gap before a directive. All later directives move with it, and so does the time limit. */
 static bool sooner(struct run_spec *spec, size_t i) {
     struct plan *p = &spec->plan;
     int64_t from = p->directives[i].at, before = 0;
@@ -118,20 +133,23 @@ static bool sooner(struct run_spec *spec, size_t i) {
         if (directive_has_until(d)) pull(&d->until, from, by);
         pull(&d->at, from, by);
     }
+    simplify_time_limit(spec, time_limit_of(spec) - by);
     return true;
 }
 
-/* All faults in half the time, each as long as before. */
+/* All faults in half the time, each as long as before. The time limit moves with the last one. */
 static bool hasten(struct run_spec *spec) {
-    int64_t first = INT64_MAX;
+    int64_t first = INT64_MAX, last = 0;
     for (size_t i = 0; i < spec->plan.count; i++)
         if (spec->plan.directives[i].at < first) first = spec->plan.directives[i].at;
     if (first == INT64_MAX || first < 4 * spec->election_timeout) return false;
     for (size_t i = 0; i < spec->plan.count; i++) {
         struct directive *d = &spec->plan.directives[i];
         if (directive_has_until(d)) d->until -= d->at / 2;
+        if (d->at > last) last = d->at;
         d->at -= d->at / 2;
     }
+    simplify_time_limit(spec, time_limit_of(spec) - last / 2);
     return true;
 }
 
@@ -151,38 +169,25 @@ static bool other_seed(struct run_spec *spec, uint64_t seed) {
     return true;
 }
 
-bool simplify_end(struct run_spec *spec, int64_t time, uint64_t events) {
-    struct plan early = {0};
-    bool cut = false;
-    plan_absolute(&spec->plan);
-    for (size_t i = 0; i < spec->plan.count; i++) {
-        struct directive d = spec->plan.directives[i];
-        bool repeats = d.timing == FAULT_EVERY || d.count > 1 || d.moment_count > 1;
-        cut = cut || d.at > time || (repeats && d.until > time);
-        if (d.at > time) continue;
-        if (repeats && d.until > time) d.until = time;
-        plan_add(&early, &d);
-    }
-    plan_free(&spec->plan);
-    spec->plan = early;
-    if (spec->events_min < events) spec->events_min = events;
-    return cut;
-}
-
 static bool (*const steps[])(struct run_spec *spec) = {one_client,   fewer_clients,    fewer_keys,
                                                        fewer_nodes,  fewer_operations, hasten,
                                                        begin_sooner, shorter_workload, slower_workload};
 
 /* Moves by number: each step with the run's own seed and with others; other seeds alone; each option; each
  * directive. */
-enum { STEPS = sizeof steps / sizeof *steps, STEP_SEEDS = 40, SEEDS = 200, FEW_SEEDS = 4 };
+enum { STEPS = sizeof steps / sizeof *steps, STEP_SEEDS = 40, SEEDS = 200 };
 
 size_t simplify_moves(const struct run_spec *spec) {
     return STEPS * STEP_SEEDS + SEEDS + spec->options.count + spec->plan.count;
 }
 
-bool simplify_is_long_shot(size_t move) {
-    return move < STEPS * STEP_SEEDS ? move % STEP_SEEDS >= FEW_SEEDS : move < STEPS * STEP_SEEDS + SEEDS;
+size_t simplify_other_seeds(size_t move) {
+    return move < STEPS * STEP_SEEDS ? move % STEP_SEEDS : move < STEPS * STEP_SEEDS + SEEDS ? SIZE_MAX : 0;
+}
+
+bool simplify_saves_time(size_t move) {
+    size_t i = move / STEP_SEEDS;
+    return i < STEPS && (steps[i] == fewer_nodes || steps[i] == hasten || steps[i] == shorter_workload);
 }
 
 bool simplify(struct run_spec *spec, size_t move) {

@@ -7,8 +7,9 @@
 size_t simplify_moves(const struct run_spec *spec);
 /* False: that move cannot simplify this spec. */
 bool simplify(struct run_spec *spec, size_t move);
-/* Leaves out the faults that begin after that time. The run still has that many events before it is healed. False: it
- * has no such faults. */
-bool simplify_end(struct run_spec *spec, int64_t time, uint64_t events);
-/* Whether that move only tries one more seed, after a few were tried. */
-bool simplify_is_long_shot(size_t move);
+/* Lowers the time limit of a named workload. False: the run has no such limit, or a lower one. */
+bool simplify_time_limit(struct run_spec *spec, int64_t limit);
+/* How many other seeds were tried for the change of that move, with this one. SIZE_MAX: it changes only the seed. */
+size_t simplify_other_seeds(size_t move);
+/* Whether that move makes each later run much cheaper, so that it is worth several trials. */
+bool simplify_saves_time(size_t move);
