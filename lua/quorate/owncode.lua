@@ -15,18 +15,7 @@ local hashes = setmetatable({}, { __mode = "k" }) -- of their code when it was f
 
 local read = arguments.read_file
 
-local function file_of(thing)
-   if type(thing) == "table" then
-      local found
-      for name, value in pairs(thing) do
-         if type(value) == "function" and (not found or tostring(name):find "^on_") then
-            found = value -- prefer a handler: other functions may be defined elsewhere
-         end
-      end
-      local base = getmetatable(thing) and getmetatable(thing).__index
-      return found and file_of(found) or type(base) == "table" and base ~= core.Node and file_of(base) or nil
-   end
-   local path = debug.getinfo(thing, "S").source:match "^@(.*)"
+local function absolute(path)
    local folder = core.current_folder()
    if path and not system.is_absolute(path) and folder and read(folder .. "/" .. path) then
       path = folder .. "/" .. path:gsub("^%./", "")
@@ -34,8 +23,30 @@ local function file_of(thing)
    return path
 end
 
+--- A table does not know its file. That is a file that has returned it, or else the file of its functions or its base.
+local function file_of(name, thing)
+   if type(thing) ~= "table" then
+      return absolute(debug.getinfo(thing, "S").source:match "^@(.*)")
+   end
+   local found
+   for key, value in pairs(thing) do
+      if type(value) == "function" and (not found or tostring(key):find "^on_") then
+         found = value -- prefer a handler: other functions may be defined elsewhere
+      end
+   end
+   local base = getmetatable(thing) and getmetatable(thing).__index
+   local likely = found and file_of(name, found) or type(base) == "table" and base ~= core.Node and file_of(name, base)
+   local paths = project.files_with(name, thing)
+   for _, path in ipairs(paths) do
+      if absolute(path) == likely then
+         return likely
+      end
+   end
+   return absolute(paths[1]) or likely or nil
+end
+
 local function place_of(name, thing)
-   local path = file_of(thing)
+   local path = file_of(name, thing)
    met[(path or "") .. ":" .. name] = thing
    if not (path and read(path)) then
       return { name = name }

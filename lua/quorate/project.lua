@@ -9,6 +9,7 @@ local FORMS <const> = { ".lua", "/init.lua" }
 
 local read = arguments.read_file
 local known = {} -- the source of each module, by name, from when it was loaded or first hashed
+local returned = setmetatable({}, { __mode = "v" }) -- by the files that project.loadfile has loaded, by path
 
 --- The folder from which `require(module)` finds that file, or nil.
 local function root_by(path, module)
@@ -80,7 +81,28 @@ function project.loadfile(path, module)
    if next(sources) and package.path:sub(1, #patterns) ~= patterns then
       package.path = patterns .. package.path -- it stays, because a handler may require a module
    end
-   return loadfile(path)
+   local chunk, why = loadfile(path)
+   return chunk and function(...)
+      local value = chunk(...)
+      returned[path] = value
+      return value
+   end, why
+end
+
+--- The loaded files that have returned this table, or a table that has it under that name; sorted.
+function project.files_with(name, thing)
+   local paths = {}
+   local function has(value)
+      return rawequal(value, thing) or type(value) == "table" and rawequal(rawget(value, name), thing)
+   end
+   for module, value in pairs(package.loaded) do
+      paths[#paths + 1] = type(module) == "string" and has(value) and package.searchpath(module, package.path) or nil
+   end
+   for path, value in pairs(returned) do
+      paths[#paths + 1] = has(value) and path or nil
+   end
+   table.sort(paths)
+   return paths
 end
 
 return project
