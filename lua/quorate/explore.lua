@@ -97,6 +97,7 @@ local function search(given, progress, affirms, spent)
       class = node.specified(class, spec)
       driver, spec.protocol, spec.byzantine = searched(class), nil, nil
       spec.code = owncode.code(given.protocol, {}, {}, given.byzantine, nil, class)
+      spec.passive = not class.byzantine and (class.on_propose or core.Node.on_propose) == core.Node.on_propose
       spec.symmetric = class.symmetric or nil
       spec.lines = spec.symmetric and lines_of(class, driver.claims.claims, given.constraint)
    else -- the core says why not
@@ -156,7 +157,7 @@ local function search(given, progress, affirms, spent)
       end
       return search(given, progress, known, spent + report.seconds)
    end
-   return results.as("text", report, message, name)
+   return results.as("exploration", report, message, name)
 end
 
 --- If `progress(distinct, depth)` returns false, the search ends early.

@@ -138,3 +138,11 @@ assert(asserting.ok == true and judged_with(fails).ok == false)
 has(judged_with(fails), "broken")
 local campaign = q.campaign { protocol = voting(true), seeds = 1, events = 100, properties = { mine = fails } }
 assert(campaign.properties.mine == 1)
+
+-- The answer and its run come before the statistics.
+assert(tostring(late):find "^mine is violated.* run that does this:.* of them distinct")
+
+-- Only a protocol with on_propose is advised to get proposals.
+local greeter = { on_start = function(self) self:send_all "hello" end, on_message = function() end }
+assert(not tostring(assert(q.explore { protocol = greeter })):find "set `proposals`")
+has(q.explore { protocol = setmetatable({ on_propose = function() end }, { __index = greeter }) }, "set `proposals`")

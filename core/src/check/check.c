@@ -10,6 +10,7 @@
 
 #include "base/text.h"
 #include "check/checker.h"
+#include "check/cut_short.h"
 #include "check/unjudged.h"
 #include "check/uptime.h"
 
@@ -235,7 +236,7 @@ bool checkers_ended(const struct checkers *c, int64_t now) {
 
 static void debt_report(const struct checkers *c, const struct debt *d, struct property *p) {
     if (c->debts == DEBTS_WAIVED) {
-        p->evidence.judged = 0;
+        p->evidence = EVIDENCE_CUT_SHORT;
     } else if (c->debts == DEBTS_OPEN) {
         p->verdict = VERDICT_UNKNOWN;
         text_format(p->text, sizeof p->text, "%s; that may still change, so let the cluster run on", d->text);

@@ -7,6 +7,7 @@
 
 #include "base/memory.h"
 #include "base/text.h"
+#include "check/cut_short.h"
 
 static void print_count(struct buffer *out, uint64_t count, const char *unit) {
     if (count)
@@ -23,7 +24,10 @@ struct evidence_words evidence_words(struct evidence e) {
     struct evidence_words words = {""};
     struct buffer out = {0};
     if (!e.unit) return words;
-    print_count(&out, e.judged, e.unit);
+    if (evidence_is_cut_short(e))
+        buffer_printf(&out, "%s", e.unit);
+    else
+        print_count(&out, e.judged, e.unit);
     if (e.judged && e.among_unit) {
         buffer_printf(&out, " in ");
         print_count(&out, e.among, e.among_unit);

@@ -39,7 +39,12 @@ const char *directive_breaks(const struct directive *d, const struct fault_model
     return assumes & ASSUMES_NO_SKEW ? skew_breaks(d, m) : NULL;
 }
 
-/* among: enum verb_assumes; only verbs that can break one of these count. */
+/* A built-in protocol with "0" only needs all nodes for its progress. */
+static bool rules_out_crashes(const struct protocol *p) {
+    return p->user && !strcmp(p->model->crashes, "0");
+}
+
+/* among: enum verb_assumes; only verbs that can break one of these count, and crashes that are ruled out. */
 static struct broken_assumption first_broken(const struct plan *plan, const struct runtime_config *c, unsigned among) {
     struct broken_assumption first = {0};
     for (size_t i = 0; i < plan->count; i++) {
@@ -47,6 +52,8 @@ static struct broken_assumption first_broken(const struct plan *plan, const stru
         bool witness = d->target == FAULT_NODE && runtime_is_witness(c, d->node);
         if (witness && d->verb == FAULT_CRASH && d->disk == QRT_DISK_WIPED) continue;
         const char *assumes = verb_of(d->verb)->assumes & among ? directive_breaks(d, c->protocol->model) : NULL;
+        if (verb_of(d->verb)->assumes & ASSUMES_SAFE_CRASH && rules_out_crashes(c->protocol))
+            assumes = "no node crashes";
         if (!assumes || (first.assumes && first.at <= d->at)) continue;
         first = (struct broken_assumption){assumes, d->verb, d->at};
     }

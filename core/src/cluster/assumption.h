@@ -16,7 +16,7 @@ struct broken_assumption {
 const char *directive_breaks(const struct directive *d, const struct fault_model *m);
 /* The first directive that breaks one. A witness may lose its disk. */
 struct broken_assumption assumption_broken(const struct plan *plan, const struct runtime_config *c);
-/* The first directive that a protocol's assumptions on links rule out. */
+/* The first directive that a protocol's assumptions on links rule out, or a crash where a user allows none. */
 struct broken_assumption assumption_broken_links(const struct plan *plan, const struct runtime_config *c);
 /* Sets what the model tolerates of links. words: "fifo", "reliable", both, or "any"; NULL: they were not a text. */
 qrt_status assumption_links(const char *words, struct fault_model *model, struct error *e);

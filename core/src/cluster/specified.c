@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "base/unicode.h"
+#include "check/cut_short.h"
 #include "cluster/cluster.h"
 #include "cluster/json/values.h"
 #include "cluster/returned.h"
@@ -181,7 +182,7 @@ void specified_end(struct cluster *c) {
     struct specified *s = c->specified;
     excuse(c, open_goals(s));
     for (uint64_t left = open_goals(s); left; left &= left - 1)
-        property_of(c, (size_t)__builtin_ctzll(left))->evidence.judged = 0;
+        property_of(c, (size_t)__builtin_ctzll(left))->evidence = EVIDENCE_CUT_SHORT;
     if (s) s->ended |= open_goals(s);
 }
 
@@ -438,7 +439,7 @@ void specified_put(struct cluster *c, struct verdicts *v) {
         bool silent = returned_only_nothing(&s->heard) & claim_bit(i);
         if (s->of->claims[i].kind == CLAIM_STEP)
             p->evidence.unit = silent ? "step(s)" EVIDENCE_SILENT : "step(s)";
-        else
+        else if (!evidence_is_cut_short(p->evidence))
             p->evidence.unit = silent ? "state(s)" EVIDENCE_SILENT : "state(s)";
         if ((claims_of_safety(s->of) | claims_of_progress(s->of)) & claim_bit(i) || p->failed) verdicts_put(v, p);
     }

@@ -8,6 +8,7 @@
 #include "base/stopwatch.h"
 #include "check/atomic.h"
 #include "cluster/json/values.h"
+#include "protocol/message.h"
 #include "protocol/shared/faces.h"
 #include "protocol/shared/transaction.h"
 
@@ -243,11 +244,52 @@ static unsigned reached(struct cluster *c, const struct view *v, uint8_t state) 
     return count;
 }
 
-/* Why the outcome is not known, in the user's terms; "" when it is. */
+/* The node that collects the votes, and the participants whose votes it lacked when it decided. 0: the trace does not show that. */
+static uint16_t votes_missed(const struct trace *t, const struct view *v, struct member_set *missed) {
+    uint64_t sent[MEMBERS_MAX] = {0}, i = t->count;
+    uint16_t manager = v->proposal->node;
+    while (i > trace_first(t) && trace_at(t, i - 1)->time >= v->proposal->made) i--;
+    if (i && i == trace_first(t)) return 0;
+    *missed = v->what.participants;
+    set_remove(missed, manager - 1); /* if it passes the transaction on, that is its vote */
+    for (; i < t->count; i++) {
+        const qrt_event *e = trace_at(t, i);
+        if (e->kind == QRT_KIND_RECEIVE && e->detail == WIRE_COMMIT_VOTE && e->peer - 1u < MEMBERS_MAX &&
+            e->link == sent[e->peer - 1])
+            set_remove(missed, e->peer - 1);
+        if (e->index != v->id) continue;
+        if (e->kind == QRT_KIND_SEND && e->detail == WIRE_COMMIT_BEGIN) manager = e->peer;
+        if (e->kind == QRT_KIND_SEND && e->detail == WIRE_COMMIT_VOTE && !sent[e->node - 1])
+            sent[e->node - 1] = e->link;
+        if (e->kind != QRT_KIND_DECIDE || e->node != manager) continue;
+        set_remove(missed, manager - 1);
+        return manager;
+    }
+    return 0;
+}
+
+static void say_aborted(struct cluster *c, const struct view *v, char *out, size_t size) {
+    struct member_set missed = {0};
+    uint16_t manager = votes_missed(cluster_trace(c), v, &missed);
+    size_t at = 0;
+    for (uint16_t node = 1; node <= c->config.options.nodes; node++)
+        if (part_of(c, v, node).vote == QRT_VOTE_NO)
+            at += text_format(out + at, size - at, "%sn%u voted no", at ? "; " : "", node);
+    if (at || !manager) return;
+    for (uint16_t node = 1; node <= c->config.options.nodes; node++)
+        if (set_has(&missed, node - 1))
+            at += text_format(out + at, size - at, "%s n%u", at ? " or" : "no vote of", node);
+    if (at) text_format(out + at, size - at, " reached the coordinator n%u in time", manager);
+}
+
+/* Why the transaction has aborted, or why its outcome is not known, in the user's terms. */
 static void say_why(struct cluster *c, const struct view *v, char *out, size_t size) {
     uint16_t taker = v->proposal->node;
     *out = 0;
-    if (v->result.status == QRT_OK) return;
+    if (v->result.status == QRT_OK) {
+        if (bytes_equal(bytes_of(v->result.data, v->result.size), bytes_text("abort"))) say_aborted(c, v, out, size);
+        return;
+    }
     struct node_view node = cluster_view(c, taker);
     const char *how = node.up ? node.paused ? "is paused" : "has not decided yet" : "is down";
     if (node.up && v->result.status != QRT_MORE) how = "was down before it could answer";

@@ -183,8 +183,9 @@ class LoadReport(Report, kind="load"):
 class Transaction(Report, kind="transaction"):
     """The result of a transaction, or its state.
 
-    `outcome` is "commit", "abort", or "unknown" if its coordinator crashed before it answered; `why` then
-    says more. `index` is its number, `latency` the seconds from the call to the answer (unknown: until now).
+    `outcome` is "commit", "abort", or "unknown" if its coordinator crashed before it answered. `why` has
+    the reason for an abort or an unknown outcome. `index` is its number, `latency` the seconds from the call
+    to the answer (unknown: until now).
     `votes` has the vote of each participant ("yes", "no", "read-only", "none"), `states` its state
     ("committed", "aborted", "prepared", "blocked", "down", "none"). `blocked` has the seconds for which a
     participant was blocked so far: it voted yes and then found no node that knew the decision.

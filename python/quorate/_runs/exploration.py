@@ -357,7 +357,9 @@ class OwnWatcher(Watcher):
         self._kept = SharedWatch([one for one in functions if isinstance(one, FunctionType)])
 
     def search(self, spec: Mapping[str, Any], result_of: Callable[[dict[str, Any]], R]) -> R:
-        spec = {**spec, "protocol": None}
+        kinds = [self._nodes.kind, *self._nodes.kind.byzantine.values()]
+        passive = all(kind.on_propose is Node.on_propose for kind in kinds)
+        spec = {**spec, "protocol": None, "passive": passive}
         if (symmetric := self._nodes.kind.symmetric) is not False:
             functions = {claim.name: claim.function for claim in self._nodes.specification.claims}
             lines = lines_of(self._nodes.kind, {**functions, "constraint": self._constraint})

@@ -3,10 +3,12 @@
  *  2. The node that is in both quorums joins each of them.
  *  3. A node crashes between two of its events, and restarts with less than it had promised.
  *  4. The node of the earlier event crashes before the later event.
- *  5. A key is deleted, and its tombstone removed, before a node stores an old write of it. */
+ *  5. A key is deleted, and its tombstone removed, before a node stores an old write of it.
+ *  6. Two nodes that disagree on the order of two messages deliver their first one. */
 #include "report/explain/between.h"
 
 #include <inttypes.h>
+#include <string.h>
 
 #include "base/version_events.h"
 
@@ -80,6 +82,15 @@ static void add_last(const struct trace *t, uint8_t detail, uint64_t key, struct
     }
 }
 
+static void add_delivery(const struct trace *t, uint16_t node, uint64_t message, struct explanation *x) {
+    for (uint64_t i = trace_first(t); i < x->event.number; i++) {
+        const qrt_event *e = trace_at(t, i);
+        if (e->kind != QRT_KIND_DELIVER || e->node != node || e->value != message) continue;
+        add_between(t, i, x);
+        return;
+    }
+}
+
 void explain_between(const struct trace *t, uint64_t index, struct explanation *x) {
     const qrt_event *against = trace_at(t, x->against.number), *bad = trace_at(t, x->event.number);
     bool crashed = false;
@@ -94,6 +105,10 @@ void explain_between(const struct trace *t, uint64_t index, struct explanation *
         crashed = second != EXPLAIN_NONE && add_crash(t, first, second, x);
     }
     if (!crashed) add_crash(t, x->against.number, x->event.number, x);
+    if (!strcmp(x->property, "total-order")) {
+        add_delivery(t, against->node, bad->value, x);
+        add_delivery(t, bad->node, against->value, x);
+    }
     if (bad->kind != QRT_KIND_VERSION || bad->detail != VERSION_HELD) return;
     add_last(t, VERSION_DELETED, against->index, x);
     add_last(t, VERSION_COLLECTED, against->index, x);

@@ -2,6 +2,7 @@
 
 #include "base/version_events.h"
 #include "report/explain/between.h"
+#include "report/explain/broadcasts.h"
 #include "report/explain/quorums.h"
 
 /* Kinds whose index covers all entries up to it. The index of other kinds names one entry. */
@@ -55,8 +56,10 @@ void explain_violation(const struct trace *t, const struct property *p, struct e
     uint64_t number;
     const qrt_event *against = search(t, p, &number);
     explain_point_fill(&out->event, p->event, bad);
-    if (!against) return;
-    explain_point_fill(&out->against, number, against);
-    explain_quorums(t, bad, against, out);
-    explain_between(t, p->against.index, out);
+    if (against) {
+        explain_point_fill(&out->against, number, against);
+        explain_quorums(t, bad, against, out);
+        explain_between(t, p->against.index, out);
+    }
+    explain_broadcasts(t, out);
 }

@@ -109,15 +109,18 @@ static void say_lock(const qrt_event *e, char *out, size_t size) {
         text_format(out + at, size - at, ", until %.6f s", (double)e->link / 1e9);
 }
 
+/* An event does not hold the kind of a user's message. */
+static const char *message_label(const qrt_event *e) {
+    return e->detail == WIRE_SCRIPT || e->detail == WIRE_PROGRAM ? "a message" : wire_kind_label(e->detail);
+}
+
 static void say_kind(const qrt_event *e, char *out, size_t size) {
     char peer[16], index[40];
     switch (e->kind) {
     case QRT_KIND_RECEIVE:
-        text_format(out, size, "receives %s from %s", wire_kind_label(e->detail), name_of(e->peer, peer));
+        text_format(out, size, "receives %s from %s", message_label(e), name_of(e->peer, peer));
         break;
-    case QRT_KIND_SEND:
-        text_format(out, size, "sends %s to %s", wire_kind_label(e->detail), name_of(e->peer, peer));
-        break;
+    case QRT_KIND_SEND: text_format(out, size, "sends %s to %s", message_label(e), name_of(e->peer, peer)); break;
     case QRT_KIND_TIMER: text_format(out, size, "is woken by a timer"); break;
     case QRT_KIND_STORED: text_format(out, size, "learns that a write is durable"); break;
     case QRT_KIND_PROPOSE: text_format(out, size, "receives a proposal"); break;

@@ -494,13 +494,19 @@ static bool earns_nothing(const struct grade *g, const struct row *r, const char
     else if (g->alone && (checkers_acts(r->name) ? !r->seeds : !g->worked))
         text =
             "no seed had anything to judge: the nodes exchange no messages, or no two of them decide the same instance";
+    else if (is_progress(r) && !r->seeds && g->passive)
+        text = "it takes no requests: it has no on_propose";
+    else if (r->total.cut_short && !r->total.judged)
+        text = "not tested, so no points: it is judged at the end of a run, and a violation of another property "
+               "stopped the runs early";
     else if (is_progress(r) && !r->seeds)
-        text = g->passive ? "it takes no requests: it has no on_propose"
-                          : "no seed reached the point at which progress is required";
+        text = "no seed reached the point at which progress is required";
     else if (checkers_acts(r->name) && !r->seeds && !r->acted)
         text = "no seed had anything to judge: no node decided, led or committed";
     else if (checkers_acts(r->name) && !r->seeds)
         text = "no seed had anything to judge: the nodes note no events that this property is about";
+    else if (!r->seeds && g->worked && !(g->exam && g->raised))
+        text = "no seed had anything to judge: nothing happened that this property is about";
     else if (!r->seeds || ((r->scenario || r->required) && !g->worked))
         text = g->worked ? "no seed had anything to judge: a node died of an exception in each"
                          : "no seed had anything to judge: no request was answered";

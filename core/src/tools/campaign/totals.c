@@ -6,6 +6,7 @@
 
 #include "base/json.h"
 #include "base/text.h"
+#include "check/cut_short.h"
 
 static void add_judged(struct total *t, uint64_t judged, uint64_t seeds, const char *unit) {
     t->judged += judged;
@@ -23,7 +24,10 @@ static void add_unknown(struct total *t, uint64_t seeds, uint64_t first, const c
 }
 
 void total_count(struct total *t, struct evidence e) {
-    add_judged(t, e.judged, e.judged > 0, e.unit);
+    if (evidence_is_cut_short(e))
+        t->cut_short = true;
+    else
+        add_judged(t, e.judged, e.judged > 0, e.unit);
 }
 
 void total_enter(struct total *t, const struct property *p, uint64_t seed) {
@@ -32,20 +36,24 @@ void total_enter(struct total *t, const struct property *p, uint64_t seed) {
 }
 
 json_t *total_part(const struct total *t) {
-    return json_pack("[I, I, s, I, I, o]", (json_int_t)t->judged, (json_int_t)t->seeds, t->unit, (json_int_t)t->unknown,
-                     (json_int_t)t->first_unknown, words_value(t->why));
+    return json_pack("[I, I, s, I, I, o, b]", (json_int_t)t->judged, (json_int_t)t->seeds, t->unit,
+                     (json_int_t)t->unknown, (json_int_t)t->first_unknown, words_value(t->why), t->cut_short);
 }
 
 bool total_add(struct total *t, json_t *part) {
     json_int_t judged, seeds, unknown, first;
     const char *unit, *why;
-    if (json_unpack(part, "[I, I, s, I, I, s]", &judged, &seeds, &unit, &unknown, &first, &why)) return false;
+    int cut_short;
+    if (json_unpack(part, "[I, I, s, I, I, s, b]", &judged, &seeds, &unit, &unknown, &first, &why, &cut_short))
+        return false;
+    t->cut_short = t->cut_short || cut_short;
     add_judged(t, (uint64_t)judged, (uint64_t)seeds, unit);
     if (unknown) add_unknown(t, (uint64_t)unknown, (uint64_t)first, why);
     return true;
 }
 
 struct evidence total_evidence(const struct total *t) {
+    if (t->cut_short && !t->judged) return EVIDENCE_CUT_SHORT;
     const char *unit = *t->unit ? t->unit : EVIDENCE_RUNS;
     return (struct evidence){t->judged, unit, t->seeds, strstr(unit, EVIDENCE_RUNS) == unit ? NULL : "seed(s)"};
 }

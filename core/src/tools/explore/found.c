@@ -9,6 +9,7 @@
 #include "check/unjudged.h"
 #include "cluster/json/values.h"
 #include "record/trace/named.h"
+#include "report/explain/broadcasts.h"
 #include "report/explain/explain.h"
 #include "report/text/report.h"
 #include "tools/explore/eventually.h"
@@ -31,7 +32,7 @@ static const struct bytes *proposal_of(const struct search *s, uint64_t hash) {
 }
 
 /* Describes an event of a step. False: the event is not shown. */
-static bool say_event(const struct search *s, const qrt_event *e, char *out, size_t size) {
+static bool say_event(const struct search *s, struct buffer *broadcasts, const qrt_event *e, char *out, size_t size) {
     const struct bytes *value = proposal_of(s, e->value);
     char ballot[40];
     if (e->kind == QRT_KIND_STATE && e->detail == QRT_TRANSACTION_PRECOMMITTED &&
@@ -52,7 +53,7 @@ static bool say_event(const struct search *s, const qrt_event *e, char *out, siz
                     (const char *)value->data, (unsigned long long)e->index, rounds ? "in round" : "by ballot", ballot);
         return true;
     }
-    explain_event(e, out, size);
+    explain_next_event(broadcasts, e, out, size);
     size_t length = strlen(out);
     if (value) text_format(out + length, size - length, ": \"%.*s\"", (int)value->size, (const char *)value->data);
     return true;
@@ -79,6 +80,7 @@ static bool is_hidden(struct nodes *n, const struct step *step) {
 /* The steps to the violation: [{"says", "then": [..]}], and the same as text. */
 static json_t *steps_of(struct search *s, const struct step *path, size_t count, struct buffer *text) {
     char says[EXPLAIN_SAYS_MAX];
+    struct buffer broadcasts = {0};
     json_t *out = json_array();
     for (size_t i = 0; i < count; i++) {
         if (is_hidden(&s->system.nodes, &path[i])) continue;
@@ -90,12 +92,13 @@ static json_t *steps_of(struct search *s, const struct step *path, size_t count,
         if (draws.count > 1) buffer_printf(text, "; it draws outcome %u of %u", draws.drawn + 1, draws.count);
         json_array_append_new(out, json_pack("{s:o, s:o}", "says", words_value(buffer_text(text) + at), "then", then));
         for (uint32_t k = 0; k < path[i].event_count; k++) {
-            if (!say_event(s, &s->system.nodes.events[path[i].event + k], says, sizeof says)) continue;
+            if (!say_event(s, &broadcasts, &s->system.nodes.events[path[i].event + k], says, sizeof says)) continue;
             buffer_printf(text, "\n       %s", says);
             json_array_append_new(then, words_value(says));
         }
         if (s->system.nodes.clients) say_answers(&s->system.nodes, &path[i], then, text);
     }
+    buffer_free(&broadcasts);
     return out;
 }
 

@@ -99,9 +99,9 @@ static qrt_status check_beginning(const struct wanted *w) {
     if (w->bounds.proposals && no_handler) return refuse(w, "it has no on_propose; leave the proposals out");
     if (w->bounds.proposals || acts) return QRT_OK;
     return error_set(w->e, QRT_EINVAL,
-                     "nothing happens in %s: no node sends a message when it starts; give the exploration a list of "
-                     "proposals, such as [\"a\", \"b\"], or timeouts if its nodes set timers",
-                     w->protocol->name);
+                     "nothing happens in %s: no node sends a message when it starts; give the exploration %s"
+                     "timeouts if its nodes set timers",
+                     w->protocol->name, w->passive ? "" : "a list of proposals, such as [\"a\", \"b\"], or ");
 }
 
 /* The claims that a pass judges. The pass for debts has no state that the first one lacks. */

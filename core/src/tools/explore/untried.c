@@ -64,7 +64,7 @@ json_t *untried_list(const struct wanted *w, const struct system *s, struct buff
     json_t *list = json_array();
     if (config->bugs && !config->acts->count) add(list, "the bug never took effect; it needs other bounds");
     list_timers(s, list);
-    list_proposals(s, list);
+    if (!w->passive || w->clients) list_proposals(s, list);
     list_faults(s, list);
     if (w->own && own_sampled_draws(w->own))
         add(list, "a draw with many outcomes was taken to set only the delay of a timer, as it did in all samples");

@@ -144,6 +144,7 @@ static const struct option_spec fields[] = {
     {"constraint", OPTION_BOOL, AT(constrained), .help = "of your class: the watcher judges a constraint"},
     {"symmetric", OPTION_ANY, .internal = true, .help = "true, or the nodes of your class that are alike"},
     {"lines", OPTION_OBJECT, .internal = true, .help = "where the functions of your class are, for errors"},
+    {"passive", OPTION_BOOL, AT(passive), .internal = true, .help = "your class has no on_propose"},
     {"plans", OPTION_BOOL, AT(plans), .internal = true, .help = "report runs that pass all states of the nodes"},
     {"code", OPTION_ANY, .read = check_code, .internal = true, .help = "copied into the file of a run"},
     {0},

@@ -17,6 +17,7 @@ struct wanted {
     struct own *own;                  /* own.h; NULL: the protocol is a built-in one */
     struct register_clients *clients; /* register.h; NULL: the protocol is not a register */
     bool constrained;                 /* the caller judges a constraint (constraint.h) */
+    bool passive;                     /* the user's class has no on_propose */
     bool ordered;                     /* the order of its dicts is part of a node's state */
     bool strict;                      /* see struct goals */
     int64_t since;                    /* stopwatch_ns of the call; a repeated search shares the budget of time */

@@ -5,6 +5,7 @@
 
 #include "base/json.h"
 #include "base/unicode.h"
+#include "check/cut_short.h"
 #include "check/unjudged.h"
 #include "check/versioned.h"
 #include "cluster/json/directives.h"
@@ -89,7 +90,10 @@ static void tell_convergence(struct runner *r) {
 static void tell_progress(struct runner *r) {
     struct property p = property_of_run(r->cluster, BY_RUN, PROGRESS, *r->stuck && !r->passive ? r->stuck : NULL);
     p.time = r->probe_deadline;
-    p.evidence.judged = r->result.probed && !r->passive;
+    if (r->passive)
+        p.evidence = (struct evidence){0, EVIDENCE_RUNS " with proposals"};
+    else
+        p.evidence = r->result.probed ? (struct evidence){1, EVIDENCE_RUNS} : EVIDENCE_CUT_SHORT;
     cluster_tell(r->cluster, &p);
 }
 
