@@ -217,7 +217,7 @@ def test_a_replay_refuses_the_arguments_of_the_other_kind(tmp_path, capfd):
         c.run(1)
     with pytest.raises(q.ArgumentError, match="properties"):
         q.replay(tmp_path / "capture", properties=[tail_ends_idle])
-    [(file, _), *_] = failures("versions", tmp_path, seeds=range(6, 7), outside=True)
+    [(file, _), *_] = failures("versions", tmp_path, seeds=range(16, 17), outside=True)
     assert main(["replay", file, "--bug", "any"]) == 2 and "--bug" in capfd.readouterr().err
     program = f"""
         local q = require "quorate"
