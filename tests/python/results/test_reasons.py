@@ -125,8 +125,8 @@ def test_an_abort_has_a_reason(protocol):
 @pytest.mark.slow
 def test_a_lua_subclass_without_functions_is_found_again(tmp_path):
     files = {
-        "base": 'return { name = "Base", on_start = function(self) self:send_all "hello" end, '
-        "on_message = function(self) if self.wrong then error('wrong', 0) end end }",
+        "base": 'return { name = "Base", judged_by = "election", '
+        "on_start = function(self) if self.wrong then self:become 'leader' end end }",
         "sub": 'return setmetatable({ name = "Sub", wrong = true }, { __index = require "base" })',
         "save": 'require "quorate".campaign { protocol = require "sub", seeds = 1, events = 5, save = "." }',
         "again": 'print(assert(require "quorate".replay "Sub-1.run.json"):check())',
@@ -136,4 +136,4 @@ def test_a_lua_subclass_without_functions_is_found_again(tmp_path):
     for script in ("save.lua", "again.lua"):
         command = [sys.executable, "-m", "quorate", "run", script]
         done = subprocess.run(command, cwd=tmp_path, capture_output=True, text=True, check=False)
-    assert done.stdout.startswith("violated: no-exception"), done.stderr
+    assert done.stdout.startswith("violated: one-leader-an-epoch"), done.stderr
