@@ -40,12 +40,13 @@ from functools import cached_property, lru_cache
 from typing import Any, ClassVar, TypeVar
 
 from quorate import plain
-from quorate._bridge.ffi import NEVER, Seconds, c_text, encode, ffi, lib, text_at, to_ns
+from quorate._bridge.ffi import NEVER, Seconds, c_text, encode, ffi, lib, plain_encode, text_at, to_ns
 from quorate._user.project import note_import
 from quorate._user.randomness import NodeRandom, context_of
 from quorate._user.requests import address_of, written
 
 Ticket = int | dict[str, Any]  # of a proposal; or a request of a workload
+_send, _send_now = lib.qrt_ctx_send, lib.qrt_ctx_send_now
 OPERATIONS = ("on_read", "on_write", "on_cas")
 _OUTCOMES = {None: lib.QRT_ENOTFOUND, True: lib.QRT_OK, False: lib.QRT_ECAS}
 _START = {
@@ -194,11 +195,12 @@ class Node:
         """Sends plain data to a node, which may be this one, once everything persisted before is durable
         (with `at_once`: without waiting for that)."""
         x = self._x or context_of(self, "send")
-        data = plain.encode(message)
-        if at_once:
-            lib.qrt_ctx_send_now(x, to, data, len(data))
-        else:
-            lib.qrt_ctx_send(x, to, data, len(data))
+        try:
+            data = plain_encode(message)  # most messages need no more, so they save a call
+        except Exception:
+            data = b""
+        data = data or plain.encode(message)
+        (_send_now if at_once else _send)(x, to, data, len(data))
 
     def send_all(self, message: Any, *, at_once: bool = False) -> None:
         """Sends the same message to all other nodes; see `send`."""

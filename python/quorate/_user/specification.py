@@ -20,7 +20,7 @@ from collections.abc import (
     Set as AbstractSet,
     ValuesView,
 )
-from functools import partial
+from functools import lru_cache, partial
 from types import MemberDescriptorType
 from typing import Any, NamedTuple
 
@@ -182,7 +182,8 @@ def _place_in(kind: type, name: str) -> str:
 
 def _declared(kind: type, name: str) -> Any:
     """A class's attribute. A method or property of that name is the class's own, and no specification."""
-    written = getattr(kind, name, None)
+    if (written := getattr(kind, name, None)) is None:
+        return None
     value = claimed(name, written) if name in KINDS else written
     if value is not None and value is not written:  # an iterator can be read only once
         setattr(next(base for base in kind.__mro__ if name in vars(base)), name, value)
@@ -227,22 +228,27 @@ def _free_name(kind: str, name: str, claims: list[Claim]) -> str:
     )
 
 
+@lru_cache(maxsize=1024)  # each cluster of a class asks again, for each attribute
+def _nearest(name: str, known: tuple[str, ...]) -> str:
+    return "".join(difflib.get_close_matches(name.lower(), known, 1, 0.85))
+
+
 def warn_of_misspelt(kind: type[Node]) -> None:
     """Warns of an attribute that is nearly one of `_DECLARED`. Nothing would be judged by it."""
     for base in as_written(kind).__mro__:
-        missing = [name for name in _DECLARED if name not in vars(base)]
+        missing = tuple(name for name in _DECLARED if name not in vars(base))
         for name in vars(base) if base not in Node.__mro__ else ():
             if name in _DECLARED or name.startswith("_") or name.endswith("ed"):  # "settled" is a node's own
                 continue
-            meant = difflib.get_close_matches(name.lower(), missing, 1, 0.85)
-            if meant == ["steps"] and not any(
+            meant = _nearest(name, missing)
+            if meant == "steps" and not any(
                 _parameters(one)[0] == "before" for one in functions_in(vars(base)[name])
             ):
                 continue
             if meant:
                 warn(
                     f"{base.__name__} has {name}, which Quorate never reads ({_place_in(base, name)}); "
-                    f"did you mean '{meant[0]}'?"
+                    f"did you mean '{meant}'?"
                 )
 
 
