@@ -9,6 +9,7 @@
 # make site       README.md and docs/ as a website: build/site/index.html
 # make lessons    runs the notebooks of examples/course, and stores their outputs
 # make bench      the simulator's speed, in a build that is optimised like a wheel
+# make bench-peers  that build beside etcd's Raft, SimPy, Stateright and porcupine; `make bench-build` only builds them
 # make wheels     wheels for Linux, Windows and macOS, and an sdist, in dist/; `make wheel` builds only the first
 # make test-wine | test-source   the Windows wheel under Wine; an installation from the sources in a bare Debian
 # make lint | format | sanitize | tsan | fuzz | hostile | rock | clean
@@ -51,7 +52,8 @@ STAGE := bash .ci/stage
 PACKAGES = PYTHON="$(PYTHON)" bash .ci/install-packages
 
 .PHONY: demo build quick test test-all test-long test-c test-python test-lua coverage play site lessons bench hostile lint \
-  format sanitize tsan fuzz wheel wheels test-wine test-source rock clean system python libraries c browser-tools always
+  format sanitize tsan fuzz wheel wheels test-wine test-source rock clean system python libraries c browser-tools always \
+  bench-build bench-peers
 
 # pip uses one processor at most, so it works beside the compiler.
 build: $(configured)
@@ -197,14 +199,32 @@ HOSTILE_FRAMES ?= 10000000
 hostile: c
 	QUORATE_HOSTILE_FRAMES=$(HOSTILE_FRAMES) $(DEV)/tests/test_live_hostile
 
-# The package as `pip install .` builds it, with link-time optimisation, in a folder of its own.
+# --- Speed ------------------------------------------------------------------------------------------------------
+
+BENCH := $(BUILD)/bench
+PEERS := bench/speed/peers
+# $(call optimised,SOURCE,FOLDER): the package as `pip install .` builds it, in FOLDER/site.
+optimised = CMAKE_BUILD_PARALLEL_LEVEL=$(JOBS) $(STAGE) "an optimised build in $(2)" $(INSTALL) --no-build-isolation \
+  --upgrade --target $(2)/site --config-settings=build-dir="$(call absolute,$(2))/cmake" \
+  $(addprefix --config-settings=cmake.define.QUORATE_,LTO=ON PLAY=OFF LUA=OFF PEERS=ON) "$(call absolute,$(1))"
 # -S hides the package in .venv, which would be found first.
-bench: $(STAMPS)/venv
-	@echo "== an optimised build in $(BUILD)/bench: silent, and some minutes the first time"
-	CMAKE_BUILD_PARALLEL_LEVEL=$(JOBS) $(INSTALL) --no-build-isolation --upgrade --target $(BUILD)/bench/site \
-	  --config-settings=build-dir=$(BUILD)/bench/cmake --config-settings=cmake.define.QUORATE_LTO=ON \
-	  --config-settings=cmake.define.QUORATE_PLAY=OFF --config-settings=cmake.define.QUORATE_LUA=OFF .
-	PYTHONPATH=$(BUILD)/bench/site $(BIN)/python -S -m quorate bench sim
+optimised_python = PYTHONPATH="$(call absolute,$(BENCH))/site" $(BIN)/python -S
+
+$(BENCH)/site: $(STAMPS)/venv always
+	@$(call optimised,.,$(BENCH))
+
+$(BENCH)/commits/%/site: | $(STAMPS)/venv
+	@mkdir -p $(@D)/source && git archive $* | tar -x -C $(@D)/source
+	@$(call optimised,$(@D)/source,$(@D))
+
+bench: $(BENCH)/site
+	@$(optimised_python) -m quorate bench sim
+
+bench-build: $(BENCH)/site $(BESIDE:%=$(BENCH)/commits/%/site)
+	@JOBS=$(JOBS) $(STAGE) "the peers" bash $(PEERS)/build.sh "$(call absolute,$(BENCH))" "$(call absolute,$(BIN))/python"
+
+bench-peers: bench-build
+	@$(optimised_python) $(PEERS)/compare.py $(BENCH) $(ROWS) $(BESIDE:%=--beside %) $(ROUNDS:%=--rounds %)
 
 # --- Style ----------------------------------------------------------------------------------------------------
 
