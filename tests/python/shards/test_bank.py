@@ -18,7 +18,7 @@ KINDS = ["bank", "list-append"]
 @pytest.mark.slow
 @pytest.mark.parametrize(("protocol", "kind"), [("raft", "bank"), ("multi-paxos", "list-append")])
 def test_campaign(protocol, kind):
-    """Half a percent of each campaign that docs/reference/results.md names."""
+    """Half of each campaign that docs/reference/results.md names."""
     result = q.campaign(protocol, seeds=sized(10, 50), nodes=6, shards=3, workload={"transactions": kind})
     assert result.ok, str(result)
     assert ("bank-total" in str(result)) == (kind == "bank") and "strict-serializability" in str(result)
