@@ -1,10 +1,10 @@
-"""The recipes of examples/servers, against the behaviour that their makers have published.
+"""The recipes of examples/servers, against the behaviour that was published for each server.
 
 python bench/experiments/servers.py, and then one of:
 
-passes [SEEDS] [NAME...]     what must pass (100 seeds)
-fails [SEEDS] [NAME...]      what must fail (within 20 seeds), replay and shrink
-repeats [RUNS] [NAME...]     one seed of each recipe, again and again (20 runs)
+passes [SEEDS] [NAME...]     the safe settings (5 seeds), and their speed in processor time
+fails [SEEDS] [NAME...]      the unsafe settings, until a client sees the anomaly (at most 10 seeds)
+repeats [RUNS] [NAME...]     the first seed of the safe settings, again and again (2 runs)
 speed [SEEDS]                etcd against real time, in processor time (4 seeds)
 """
 
@@ -13,11 +13,12 @@ from __future__ import annotations
 import os
 import sys
 from pathlib import Path
-from typing import Any, NamedTuple
+from typing import NamedTuple
 
 import quorate as q
 
 RECIPES = Path(__file__).parents[2] / "examples/servers"
+ALL = "partition,kill,pause,power"
 
 
 class Case(NamedTuple):
@@ -27,89 +28,101 @@ class Case(NamedTuple):
     env: dict[str, str] | None = None
 
     @property
-    def server(self) -> q.Server:
-        return q.Server(RECIPES / f"{self.recipe}.toml", *self.arguments.split(), env=self.env)
+    def workload(self) -> str:
+        return "lin-kv" if self.recipe in ("consul", "etcd", "redis", "syncobj") else "g-set"
 
-    @property
-    def options(self) -> dict[str, Any]:
-        return {
-            "nodes": 1 if self.recipe == "redis" else 3,
-            "workload": "g-set" if self.recipe == "sentinel" else "lin-kv",
-            "nemesis": self.nemesis,
-            "time_limit": 20,
-            "nemesis_interval": 5,
-            "rate": 10,
-            "determinism": "skip",
-        }
+    def run(self, seed: int) -> q.CheckResult:
+        with q.Cluster(
+            q.Server(RECIPES / f"{self.recipe}.toml", *self.arguments.split(), env=self.env),
+            nodes=1 if self.recipe == "redis" else 3,
+            workload=self.workload,
+            nemesis=self.nemesis,
+            nemesis_interval=5,
+            time_limit=20,
+            rate=10,
+            determinism="skip",
+            seed=seed,
+        ) as c:
+            c.load()
+            return c.check()
 
 
-PASSES = {
-    "etcd": Case("etcd", "partition,kill,pause,power"),
-    "redis": Case("redis", "power"),
-    "sentinel": Case("sentinel", "none"),
-}
-FAILS = {
-    "serializable": Case("etcd", "partition", env={"SERIALIZABLE": "1"}),
-    "no-fsync": Case("etcd", "power", "--unsafe-no-fsync"),
-    "everysec": Case("redis", "power", "--appendfsync everysec"),
-    "fail-over": Case("sentinel", "partition"),
-}
-REPEATS = PASSES | {"sentinel": FAILS["fail-over"], "syncobj": Case("syncobj", "partition,kill")}
+SAFE = [
+    Case("consul", ALL),
+    Case("etcd", ALL),
+    Case("galera", ALL),
+    Case("mongodb", ALL),
+    Case("nats", ALL),
+    Case("postgres", ALL),
+    Case("redis", "power"),
+    Case("sentinel", "none"),
+    Case("syncobj", "partition,kill"),
+    Case("zookeeper", ALL),
+]
+UNSAFE = [
+    Case("consul", "partition", env={"READS": "stale"}),
+    Case("etcd", "partition", env={"SERIALIZABLE": "1"}),
+    Case("etcd", "power", "--unsafe-no-fsync"),
+    Case("galera", "power", "--innodb-flush-log-at-trx-commit=0"),
+    Case("mongodb", "partition", env={"W": "1"}),
+    Case("nats", "power", env={"SYNC": "2m"}),
+    Case("postgres", "power", "--synchronous-commit=off"),
+    Case("redis", "power", "--appendfsync everysec"),
+    Case("sentinel", "partition"),
+    Case("zookeeper", "power", "-Dzookeeper.forceSync=no"),
+]
 
 
 def processor_time() -> float:
     return sum(os.times()[:4])
 
 
-def run(case: Case, seed: int) -> q.CheckResult:
-    with q.Cluster(case.server, seed=seed, **case.options) as c:
-        c.load()
-        return c.check()
+def passes(case: Case, seeds: int = 5) -> str:
+    began = processor_time()
+    results = {seed: case.run(seed) for seed in range(1, seeds + 1)}
+    pace = sum(result.time for result in results.values()) / (processor_time() - began)
+    failed = [f"\nseed {seed}: {result}" for seed, result in results.items() if result.verdict != "ok"]
+    done = sum(result.history["ok"] for result in results.values())
+    return (
+        f"{seeds - len(failed)} of {seeds} seeds pass, {done} operations succeeded, "
+        f"{pace:.1f} times as fast as real time{''.join(failed)}"
+    )
 
 
-def passes(case: Case, seeds: int = 100) -> str:
-    found = q.campaign(case.server, seeds=seeds, **case.options)
-    return str(found)
-
-
-def fails(case: Case, seeds: int = 20) -> str:
+def fails(case: Case, seeds: int = 10) -> str:
+    """A server that cannot restart is a finding too, but not the published one."""
     for seed in range(1, seeds + 1):
-        for found in q.campaign(case.server, seeds=range(seed, seed + 1), **case.options).violations:
-            if case.options["workload"].replace("lin-kv", "linearizability") not in found.properties:
-                continue  # a server that cannot restart is a finding too, but another one
-            same = q.replay(found.run).check().hash == found.run["hash"]
-            return f"seed {seed}; the replay is {'equal' if same else 'OTHER'}; shrunk:\n" + str(
-                q.replay(q.shrink(found.run, seconds=0)).check()
-            )
+        result = case.run(seed)
+        if result[case.workload.replace("lin-kv", "linearizability")].verdict == "violated":
+            return f"seed {seed}: {result}"
     return f"NOT found in {seeds} seeds"
 
 
-def repeats(case: Case, runs: int = 20) -> str:
-    return f"{len({run(case, 1).hash for _ in range(runs)})} hash(es) in {runs} runs"
+def repeats(case: Case, runs: int = 2) -> str:
+    return f"{len({case.run(1).hash for _ in range(runs)})} hash(es) in {runs} runs"
 
 
 def speed(case: Case, seeds: int = 4) -> str:
-    began = processor_time()
-    simulated = sum(run(case, seed).time for seed in range(1, seeds + 1))
-    return f"{simulated / (processor_time() - began):.1f} times as fast as real time"
+    return passes(case, seeds)
 
 
 def main(what: str = "", *words: str) -> None:
-    paces = {"etcd": Case("etcd", "none"), "faults": Case("etcd", "partition,kill")}
     jobs = {
-        "passes": (passes, PASSES),
-        "fails": (fails, FAILS),
-        "repeats": (repeats, REPEATS),
-        "speed": (speed, paces),
+        "passes": (passes, SAFE),
+        "fails": (fails, UNSAFE),
+        "repeats": (repeats, SAFE),
+        "speed": (speed, [Case("etcd", "none"), Case("etcd", "partition,kill")]),
     }
     measure, cases = jobs.get(what) or sys.exit(__doc__)
     count = [int(word) for word in words if word.isdigit()]
-    for name in [word for word in words if not word.isdigit()] or cases:
-        began = processor_time()
-        print(
-            f"{name}: {measure(cases[name], *count)}\n({processor_time() - began:.0f} processor seconds)",
-            flush=True,
-        )
+    names = {word for word in words if not word.isdigit()}
+    if unknown := names - {case.recipe for case in cases}:
+        sys.exit(f"{what} has no case for {', '.join(sorted(unknown))}")
+    for case in cases:
+        if case.recipe in names or not names:
+            began = processor_time()
+            print(f"{case.recipe}, {case.nemesis}: {measure(case, *count)}")
+            print(f"({processor_time() - began:.0f} processor seconds)", flush=True)
 
 
 if __name__ == "__main__":

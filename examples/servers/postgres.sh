@@ -1,0 +1,5 @@
+# Runs a program of PostgreSQL. Debian keeps these outside the PATH, and they refuse to run as root.
+PATH=$(pg_config --bindir):$PATH
+cd /
+if [ "$(id -u)" = 0 ]; then exec setpriv --reuid nobody "$@"; fi
+exec "$@"
