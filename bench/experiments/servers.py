@@ -2,10 +2,9 @@
 
 python bench/experiments/servers.py, and then one of:
 
-passes [SEEDS] [NAME...]     the safe settings (5 seeds), and their speed in processor time
+passes [SEEDS] [NAME...]     the safe settings (5 seeds), their speed in processor time, and seed 1 again
+speed [SEEDS]                the same for etcd without faults, and with a few
 fails [SEEDS] [NAME...]      the unsafe settings, until a client sees the anomaly (at most 10 seeds)
-repeats [RUNS] [NAME...]     the first seed of the safe settings, again and again (2 runs)
-speed [SEEDS]                etcd against real time, in processor time (4 seeds)
 """
 
 from __future__ import annotations
@@ -38,7 +37,7 @@ class Case(NamedTuple):
             workload=self.workload,
             nemesis=self.nemesis,
             nemesis_interval=5,
-            time_limit=20,
+            time_limit=15,
             rate=10,
             determinism="skip",
             seed=seed,
@@ -83,8 +82,9 @@ def passes(case: Case, seeds: int = 5) -> str:
     pace = sum(result.time for result in results.values()) / (processor_time() - began)
     failed = [f"\nseed {seed}: {result}" for seed, result in results.items() if result.verdict != "ok"]
     done = sum(result.history["ok"] for result in results.values())
+    again = "repeats" if case.run(1).hash == results[1].hash else "DIFFERS"
     return (
-        f"{seeds - len(failed)} of {seeds} seeds pass, {done} operations succeeded, "
+        f"{seeds - len(failed)} of {seeds} seeds pass, {done} operations succeeded, the hash {again}, "
         f"{pace:.1f} times as fast as real time{''.join(failed)}"
     )
 
@@ -98,20 +98,11 @@ def fails(case: Case, seeds: int = 10) -> str:
     return f"NOT found in {seeds} seeds"
 
 
-def repeats(case: Case, runs: int = 2) -> str:
-    return f"{len({case.run(1).hash for _ in range(runs)})} hash(es) in {runs} runs"
-
-
-def speed(case: Case, seeds: int = 4) -> str:
-    return passes(case, seeds)
-
-
 def main(what: str = "", *words: str) -> None:
     jobs = {
         "passes": (passes, SAFE),
         "fails": (fails, UNSAFE),
-        "repeats": (repeats, SAFE),
-        "speed": (speed, [Case("etcd", "none"), Case("etcd", "partition,kill")]),
+        "speed": (passes, [Case("etcd", "none"), Case("etcd", "partition,kill")]),
     }
     measure, cases = jobs.get(what) or sys.exit(__doc__)
     count = [int(word) for word in words if word.isdigit()]
