@@ -12,9 +12,10 @@ from __future__ import annotations
 import os
 import sys
 from pathlib import Path
-from typing import NamedTuple
+from typing import Any, NamedTuple
 
 import quorate as q
+from quorate._runs.campaigns import campaign_spec, run_file
 
 RECIPES = Path(__file__).parents[2] / "examples/servers"
 ALL = "partition,kill,pause,power"
@@ -22,7 +23,7 @@ ALL = "partition,kill,pause,power"
 
 class Case(NamedTuple):
     recipe: str
-    nemesis: str
+    faults: str  # a nemesis, or the file of a plan
     arguments: str = ""
     env: dict[str, str] | None = None
 
@@ -31,25 +32,22 @@ class Case(NamedTuple):
         return "lin-kv" if self.recipe in ("consul", "etcd", "redis", "syncobj") else "g-set"
 
     def run(self, seed: int) -> q.CheckResult:
-        with q.Cluster(
-            q.Server(RECIPES / f"{self.recipe}.toml", *self.arguments.split(), env=self.env),
-            nodes=1 if self.recipe == "redis" else 3,
-            workload=self.workload,
-            nemesis=self.nemesis,
-            nemesis_interval=5,
-            time_limit=15,
-            rate=10,
-            determinism="skip",
-            seed=seed,
-        ) as c:
-            c.load()
+        """The run that `quorate test` makes of this seed."""
+        server = q.Server(RECIPES / f"{self.recipe}.toml", *self.arguments.split(), env=self.env)
+        options = {"workload": self.workload, "time_limit": 30, "rate": 10, "determinism": "skip"}
+        fields: dict[str, Any] = {"nodes": 1 if self.recipe == "redis" else 3, "options": options}
+        if self.faults.endswith(".json"):
+            fields["plan"] = q.Plan.load(RECIPES / self.faults)
+        else:
+            options["nemesis"] = self.faults
+        with q.replay(run_file(campaign_spec(server, 1, fields), seed)) as c:
             return c.check()
 
 
 SAFE = [
     Case("consul", ALL),
     Case("etcd", ALL),
-    Case("galera", ALL),
+    Case("galera", "blackout.json"),
     Case("mongodb", ALL),
     Case("nats", ALL),
     Case("postgres", ALL),
@@ -62,8 +60,8 @@ UNSAFE = [
     Case("consul", "partition", env={"READS": "stale"}),
     Case("etcd", "partition", env={"SERIALIZABLE": "1"}),
     Case("etcd", "power", "--unsafe-no-fsync"),
-    Case("galera", "power", "--innodb-flush-log-at-trx-commit=0"),
-    Case("mongodb", "partition", env={"W": "1"}),
+    Case("galera", "blackout.json", "--innodb-flush-log-at-trx-commit=0"),
+    Case("mongodb", "partition-leader", env={"W": "1"}),
     Case("nats", "power", env={"SYNC": "2m"}),
     Case("postgres", "power", "--synchronous-commit=off"),
     Case("redis", "power", "--appendfsync everysec"),
@@ -93,8 +91,10 @@ def fails(case: Case, seeds: int = 10) -> str:
     """A server that cannot restart is a finding too, but not the published one."""
     for seed in range(1, seeds + 1):
         result = case.run(seed)
-        if result[case.workload.replace("lin-kv", "linearizability")].verdict == "violated":
+        if result.verdicts.get(case.workload.replace("lin-kv", "linearizability")) == "violated":
             return f"seed {seed}: {result}"
+        if result.verdict != "ok":
+            print(f"another failure, at seed {seed}: {result}", flush=True)
     return f"NOT found in {seeds} seeds"
 
 
@@ -112,7 +112,7 @@ def main(what: str = "", *words: str) -> None:
     for case in cases:
         if case.recipe in names or not names:
             began = processor_time()
-            print(f"{case.recipe}, {case.nemesis}: {measure(case, *count)}")
+            print(f"{case.recipe}, {case.faults}: {measure(case, *count)}")
             print(f"({processor_time() - began:.0f} processor seconds)", flush=True)
 
 
