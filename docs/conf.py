@@ -36,6 +36,8 @@ def prepare(app: Sphinx, page: str, source: list[str]) -> None:
         text += menu(re.findall(r"^(?:\d+\.|-) \[[^]]+\]\(([\w./-]+)\.md\)", text, re.M))
     elif page == "CONTRIBUTING":
         text += menu(["tests/data/README"])
+    elif page == "docs/guides/servers":
+        text += menu(["/examples/servers/README"])
     elif page == "docs/guides/marking":
         text += menu(["/examples/assignments/README"])
     elif page == "examples/assignments/README":

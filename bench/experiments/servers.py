@@ -19,6 +19,7 @@ from quorate._runs.campaigns import campaign_spec, run_file
 
 RECIPES = Path(__file__).parents[2] / "examples/servers"
 ALL = "partition,kill,pause,power"
+PROPERTY = {"lin-kv": "linearizability", "g-set": "g-set", "test": "check"}  # what a client sees
 
 
 class Case(NamedTuple):
@@ -29,13 +30,16 @@ class Case(NamedTuple):
 
     @property
     def workload(self) -> str:
+        if self.recipe == "counter":
+            return "test"
         return "lin-kv" if self.recipe in ("consul", "etcd", "redis", "syncobj") else "g-set"
 
     def run(self, seed: int) -> q.CheckResult:
         """The run that `quorate test` makes of this seed."""
         server = q.Server(RECIPES / f"{self.recipe}.toml", *self.arguments.split(), env=self.env)
+        nodes = 1 if self.recipe in ("counter", "redis") else 3
         options = {"workload": self.workload, "time_limit": 30, "rate": 10, "determinism": "skip"}
-        fields: dict[str, Any] = {"nodes": 1 if self.recipe == "redis" else 3, "options": options}
+        fields: dict[str, Any] = {"nodes": nodes, "options": options}
         if self.faults.endswith(".json"):
             fields["plan"] = q.Plan.load(RECIPES / self.faults)
         else:
@@ -46,6 +50,7 @@ class Case(NamedTuple):
 
 SAFE = [
     Case("consul", ALL),
+    Case("counter", "power"),
     Case("etcd", ALL),
     Case("galera", "blackout.json"),
     Case("mongodb", ALL),
@@ -58,6 +63,7 @@ SAFE = [
 ]
 UNSAFE = [
     Case("consul", "partition", env={"READS": "stale"}),
+    Case("counter", "power", env={"SYNCHRONOUS": "OFF"}),
     Case("etcd", "partition", env={"SERIALIZABLE": "1"}),
     Case("etcd", "power", "--unsafe-no-fsync"),
     Case("galera", "blackout.json", "--innodb-flush-log-at-trx-commit=0"),
@@ -79,7 +85,7 @@ def passes(case: Case, seeds: int = 5) -> str:
     results = {seed: case.run(seed) for seed in range(1, seeds + 1)}
     pace = sum(result.time for result in results.values()) / (processor_time() - began)
     failed = [f"\nseed {seed}: {result}" for seed, result in results.items() if result.verdict != "ok"]
-    done = sum(result.history["ok"] for result in results.values())
+    done = sum(result.history.get("ok", 0) for result in results.values())
     again = "repeats" if case.run(1).hash == results[1].hash else "DIFFERS"
     return (
         f"{seeds - len(failed)} of {seeds} seeds pass, {done} operations succeeded, the hash {again}, "
@@ -91,7 +97,7 @@ def fails(case: Case, seeds: int = 10) -> str:
     """A server that cannot restart is a finding too, but not the published one."""
     for seed in range(1, seeds + 1):
         result = case.run(seed)
-        if result.verdicts.get(case.workload.replace("lin-kv", "linearizability")) == "violated":
+        if result.verdicts.get(PROPERTY[case.workload]) == "violated":
             return f"seed {seed}: {result}"
         if result.verdict != "ok":
             print(f"another failure, at seed {seed}: {result}", flush=True)
