@@ -16,7 +16,7 @@ RECIPES = sorted(path.stem for path in FOLDER.glob("*.toml"))
 @pytest.mark.parametrize("name", RECIPES)
 def test_a_recipe_loads_and_has_its_scripts(name):
     recipe = FOLDER / f"{name}.toml"
-    assert "nemesis" in q.options(q.Server(recipe))
+    assert q.options(q.Server(recipe))["workload"]
     for script in re.findall(r"\w+\.(?:py|sh)\b", recipe.read_text("utf-8")):
         assert (FOLDER / script).is_file()
 
