@@ -9,6 +9,7 @@ fails [SEEDS] [NAME...]      the unsafe settings, until a client sees the anomal
 
 from __future__ import annotations
 
+import ctypes
 import os
 import sys
 from pathlib import Path
@@ -18,6 +19,7 @@ import quorate as q
 from quorate._runs.campaigns import campaign_spec, run_file
 
 RECIPES = Path(__file__).parents[2] / "examples/servers"
+PR_SET_CHILD_SUBREAPER = 36
 ALL = "partition,kill,pause,power"
 PROPERTY = {"lin-kv": "linearizability", "g-set": "g-set", "test": "check"}  # what a client sees
 
@@ -105,6 +107,7 @@ def fails(case: Case, seeds: int = 10) -> str:
 
 
 def main(what: str = "", *words: str) -> None:
+    ctypes.CDLL(None).prctl(PR_SET_CHILD_SUBREAPER, 1)  # or the time of killed servers would not count
     jobs = {
         "passes": (passes, SAFE),
         "fails": (fails, UNSAFE),

@@ -108,6 +108,19 @@ def test_revision_2_has_no_journal(tmp_path: Path) -> None:
     }
 
 
+@pytest.mark.parametrize(("first", "left"), [("kept", "x"), ("lost", "")])
+def test_a_kill_does_not_abandon_a_sync(tmp_path: Path, first: str, left: str) -> None:
+    script = "cd {folder}; echo found:$(cat log); printf x >log; sync log; sleep 99"
+    server = q.Server(command=script, ready="true")
+    with q.Cluster(server, nodes=1, workload="none", sync="1s", logs=str(tmp_path)) as c:
+        c.run(0.7)
+        c.crash(1, disk=first)
+        c.crash(1, disk="lost")
+        c.restart(1)
+        c.run(0.2)
+    assert re.findall("found:(.*)", (tmp_path / "n0.log").read_text()) == ["", left]
+
+
 @contextmanager
 def mounted(image: Path) -> Iterator[Path]:
     """A folder in the image. No timer commits its journal meanwhile."""

@@ -33,6 +33,7 @@ void node_disk_free(struct node_disk *d) {
     free(d->renamings);
     free(d->export_prefix);
     free(d->export_home);
+    buffer_free(&d->awaited);
     free(d);
 }
 
@@ -130,7 +131,7 @@ void node_disk_sync(struct node_disk *d) {
 }
 
 uint64_t node_disk_syncing(const struct node_disk *d) {
-    return d->syncing ? random_keyed(d->config.seed, d->config.node, d->account.syncs) | 1 : 0;
+    return d->awaited.size ? random_keyed(d->config.seed, d->config.node, d->account.syncs) | 1 : 0;
 }
 
 void undo_limit(struct node_disk *d) {
@@ -177,9 +178,16 @@ static void clear_memory(struct node_disk *d) {
         if (inode_is_within(d->inodes[i], run)) names_clear(d, d->inodes[i], prepared ? prepared->index : 0);
 }
 
+/* Linux completes a sync that is under way, although its process is killed. */
+static void finish_syncs(struct node_disk *d) {
+    const struct sync *all = (const void *)d->awaited.data;
+    for (size_t i = 0; i < d->awaited.size / sizeof *all; i++) sync_end(d, all[i]);
+}
+
 void node_disk_crash(struct node_disk *d, qrt_disk_fate fate, int64_t time) {
     static const double shares[] = {0.1, 0.5, 0.5, 1};
-    d->syncing = false;
+    if (fate == QRT_DISK_KEPT && d->config.journaled) finish_syncs(d);
+    buffer_clear(&d->awaited);
     if (fate == QRT_DISK_KEPT) return;
     d->account.cuts++;
     d->last_cut = time;

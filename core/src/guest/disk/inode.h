@@ -82,7 +82,7 @@ struct node_disk {
     struct timespec now; /* for the times of files; the caller sets it */
     int64_t last_cut;    /* its time; 0 before the first cut */
     bool full;
-    bool syncing; /* a thread waits for a sync; the caller sets it */
+    struct buffer awaited; /* each struct sync that a thread waits for; the caller sets it */
     int64_t used, undo_bytes;
     uint64_t ticks; /* orders changes and syncs */
 

@@ -38,6 +38,13 @@ bool syncs_are_awaited(const struct tracer *p) {
     return false;
 }
 
+void syncs_list_awaited(const struct tracer *p) {
+    buffer_clear(&p->disk->awaited);
+    for (size_t i = 0; i < p->thread_count; i++)
+        if (p->threads[i]->wait == WAIT_DISK)
+            buffer_append(&p->disk->awaited, &p->threads[i]->sync, sizeof(struct sync));
+}
+
 int64_t on_sync(struct file_call *c) {
     bool all = call_of(c->thread) == SYS_sync || call_of(c->thread) == SYS_syncfs;
     struct inode *inode = all ? NULL : call_inode(c, c->folder);

@@ -238,7 +238,7 @@ static bool step(void *tracer, int64_t mono, int64_t wall, int64_t *due, struct 
         more |= pipes_feed(p->pipes);
         more |= bridges_move(p);
     } while (waits && more && !p->ended.status);
-    if (p->disk) p->disk->syncing = syncs_are_awaited(p);
+    if (p->disk) syncs_list_awaited(p);
     *due = next_step(p, waits);
     if (p->watchdog.fired) p->ended = p->watchdog.why;
     if (p->ended.status == QRT_ETIMEOUT && *p->busy_thread) tracer_meet(p, LIMIT_LOOP, p->busy_thread);

@@ -457,7 +457,8 @@ bool clock_is_wall(const struct tracer *p, uint64_t id);
 /* disk_calls.c, disk_writes.c */
 bool disk_call_at(size_t i, uint32_t *number); /* the calls that stop; false: there are no more */
 void on_disk_call(struct tracer *p, struct thread *t);
-void syncs_expire(struct tracer *p); /* ends those whose time has come */
+void syncs_expire(struct tracer *p);             /* ends those whose time has come */
+void syncs_list_awaited(const struct tracer *p); /* in its disk, for a crash before the next step */
 bool syncs_are_awaited(const struct tracer *p);
 
 /* watchdog.c */
