@@ -14,7 +14,8 @@ from quorate._cluster.blocking import block_later
 from quorate._cluster.client import Client, Operations, Value
 from quorate._cluster.event_loop import Turns, close, until_done
 from quorate._cluster.key_transactions import AwaitableKeyTransaction, transact_later
-from quorate._cluster.locks import Locking
+from quorate._cluster.locking import enterable
+from quorate._cluster.locks import Lock
 from quorate._cluster.pending import Pending, all_committed
 from quorate._cluster.slips import of_cluster
 from quorate._cluster.workload import Workload
@@ -251,9 +252,10 @@ class AwaitableOperations:
     call = _awaitable(Operations.call)
     _lock = _awaitable(Operations.lock)
 
-    def lock(self, name: Value, ttl: Seconds = 10, timeout: Seconds | None = None) -> Locking:
+    @enterable
+    async def lock(self, name: Value, ttl: Seconds = 10, timeout: Seconds | None = None) -> Lock:
         """Takes a lock that expires. Await it, or write ``async with client.aio.lock("leader") as lock``."""
-        return Locking(self._lock(name, ttl, timeout))
+        return await self._lock(name, ttl, timeout)
 
     async def transact(
         self, work: Callable[[AwaitableKeyTransaction], Awaitable[T]], timeout: Seconds | None = None

@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import struct
-from collections.abc import Coroutine, Generator
 from contextlib import suppress
 from io import BytesIO
 from typing import TYPE_CHECKING, Any, NamedTuple
@@ -121,32 +120,6 @@ class AwaitableLock:
     async def release(self, timeout: Seconds | None = None) -> bool:
         """Like :meth:`quorate.Lock.release`."""
         return await self._lock._start_release().aio.result(timeout)
-
-
-class Locking(Coroutine[Any, Any, Lock]):
-    """A coroutine that takes a lock, and that ``async with`` accepts too."""
-
-    def __init__(self, taking: Coroutine[Any, Any, Lock]) -> None:
-        self._taking = taking
-
-    def send(self, value: Any) -> Any:
-        return self._taking.send(value)
-
-    def throw(self, *error: Any) -> Any:
-        return self._taking.throw(*error)
-
-    def close(self) -> None:
-        self._taking.close()
-
-    def __await__(self) -> Generator[Any, None, Lock]:
-        return self._taking.__await__()
-
-    async def __aenter__(self) -> Lock:
-        self._lock = await self._taking
-        return await self._lock.__aenter__()
-
-    async def __aexit__(self, *_: object) -> None:
-        await self._lock.__aexit__()
 
 
 def _renewed(_: Any, error: QuorateError | None) -> None:

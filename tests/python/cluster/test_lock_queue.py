@@ -1,8 +1,10 @@
 """The order and the cost of waiting for a lock, and what an early end leaves (docs/reference/locks.md)."""
 
 import asyncio
+import inspect
 import random
 from contextlib import suppress
+from unittest.mock import create_autospec
 
 import pytest
 import quorate as q
@@ -123,3 +125,14 @@ def test_a_lock_has_awaitable_forms(c):
             await client.aio.lock("door", ttl=None)
 
     asyncio.run(main(c.client()))
+
+
+def test_aio_lock_is_a_coroutine_function_as_released(c):
+    aio = c.client().aio
+    taking = aio.lock("leader")
+    assert inspect.iscoroutinefunction(aio.lock) and inspect.iscoroutine(taking)
+    assert inspect.getcoroutinestate(taking) == inspect.CORO_CREATED
+    assert asyncio.run(taking).held
+    mock = create_autospec(type(aio), instance=True)
+    asyncio.run(mock.lock("leader", ttl=3))
+    mock.lock.assert_awaited_once_with("leader", ttl=3)
