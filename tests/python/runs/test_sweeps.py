@@ -150,6 +150,24 @@ def test_a_sweep_of_a_release_with_the_same_rows_is_continued(tmp_path):
     assert file.read_bytes().removeprefix(saved).count(b"\n") == 2
 
 
+def test_a_sweep_of_0_5_with_random_failures_is_continued(tmp_path):
+    file = tmp_path / "rows"
+    file.write_bytes(saved := (ROOT / "tests/released/0.5.0.sweep").read_bytes())
+    asked = {"over": {"protocol": ["raft", "multi-paxos"]}, "nodes": 5, "seeds": 3}
+    asked["plan"] = q.Plan.random(2, 1, nodes=5)
+    assert q.sweep(save=file, **asked).to_csv() == q.sweep(**asked).to_csv()
+    assert file.read_bytes().removeprefix(saved).count(b"\n") == 2
+
+
+@pytest.mark.parametrize("asked", [{"protocol": "ring"}, {"plan": q.Plan().crash("follower", at=1)}])
+def test_rows_that_were_corrected_are_not_mixed_with_those_of_0_5(tmp_path, asked):
+    file = tmp_path / "rows"
+    q.sweep(save=file, seeds=1, **asked)
+    file.write_text(file.read_text().replace(q.__version__, "0.5.0"), newline="\n")
+    with pytest.raises(q.ForeignError, match="another version"):
+        q.sweep(save=file, seeds=2, **asked)
+
+
 def test_a_sweep_of_an_earlier_release_is_loaded_but_not_continued(tmp_path):
     file = tmp_path / "rows"
     swept = q.sweep(save=file, **UNSORTED)

@@ -17,7 +17,6 @@
 #include "cluster/json/directives.h"
 #include "cluster/json/values.h"
 #include "cluster/measure.h"
-#include "cluster/versioned.h"
 #include "fault/at_start.h"
 #include "fault/idle.h"
 #include "fault/verbs.h"
@@ -47,7 +46,7 @@ struct sweep {
     json_t *plan, *workload; /* NULL: none */
     const char *save;        /* NULL: no file */
     json_t *notes;           /* of options that were left out; owned */
-    bool recounted;          /* an earlier version gave other rows; see is_recounted */
+    enum sweep_rows since;   /* whose files it continues */
     bool loaded;             /* it has a workload */
     const char *names[SWEEP_COLUMNS_MAX];
     struct column measures[SWEEP_COLUMNS_MAX];
@@ -468,18 +467,26 @@ static qrt_status read_load(struct sweep *s, struct error *e) {
     return status;
 }
 
-/* Whether 0.4.0 may have given other rows. It had another ring for many
- * nodes, counted aborts as ok, missed outages at the beginning, and counted the bytes of answers to clients. The rows of a user's code count as
- * different too. */
-static bool is_recounted(const struct sweep *s, const struct cluster *c) {
-    const struct protocol *p = c->config.protocol;
+static void rows_since(struct sweep *s, enum sweep_rows release) {
+    if (release > s->since) s->since = release;
+}
+
+/* Whether 0.5.0 may have given other rows. It had no queue for locks and no audit of named workloads, and three protocols
+ * were corrected since. */
+static bool differs_from_0_5(const struct cluster *c) {
+    return c->workload.ttl_ns || runtime_workload(&c->config) || text_lists("bully ring versions", c->config.protocol->name);
+}
+
+/* Whether 0.4.0 may have given other rows. It counted aborts as ok, missed outages at the beginning, and counted the
+ * bytes of answers to clients. */
+static bool differs_from_0_4(const struct sweep *s, const struct cluster *c) {
     bool may_abort = !cluster_refuses(c, FEATURE_ATOMIC_COMMIT, NULL);
     bool disturbed = has_plan(s) || s->warmup_ns;
     for (size_t i = 0; i < s->columns; i++) {
         if (s->measures[i].measure == MEASURE_GOODPUT && disturbed) return true;
         if (s->measures[i].measure == MEASURE_UNAVAILABLE && (disturbed || c->tally.load.idles)) return true;
     }
-    return versioned_needs_even_ring(p, c->config.options.nodes) || (s->loaded && (may_abort || listed(s, "bytes")));
+    return s->loaded && (may_abort || listed(s, "bytes"));
 }
 
 static void inspect_plans(struct sweep *s, uint64_t point, const struct cluster *c) {
@@ -494,9 +501,11 @@ static void inspect_plans(struct sweep *s, uint64_t point, const struct cluster 
         const struct rpc_options *served = runtime_workload(&c->config);
         if (read && served) warn_of_late_directive(&plan, served);
         plan_warn_of_names(&plan, c->config.protocol);
-        if (read && plan_hits_first_sends(&plan)) s->recounted = true; /* in 0.4.0 it missed them */
+        if (read && plan_hits_first_sends(&plan)) rows_since(s, ROWS_OF_0_5); /* in 0.4.0 it missed them */
+        if (given && is_drawn(given)) rows_since(s, ROWS_NEW);
         for (size_t k = 0; read && k < plan.count; k++) {
             const struct directive *d = &plan.directives[k];
+            if (d->moment_count || d->target == FAULT_FOLLOWER) rows_since(s, ROWS_NEW); /* 0.5.0 aimed differently */
             if (d->verb == FAULT_HEAL && d->at < s->length_ns && d->at > heals) heals = d->at;
             bool healable = verb_scope(d->verb) == SCOPE_LINK || verb_scope(d->verb) == SCOPE_REACH;
             if (!i || !strcmp(s->axes[i - 1].name, "plan") || !healable || d->hold) continue;
@@ -533,7 +542,8 @@ static qrt_status try_points(struct sweep *s, struct error *e) {
             return e->status;
         }
         inspect_plans(s, point, c);
-        s->recounted = s->recounted || is_recounted(s, c);
+        if (differs_from_0_4(s, c)) rows_since(s, ROWS_OF_0_5);
+        if (differs_from_0_5(c)) rows_since(s, ROWS_NEW);
         cluster_free(c);
     }
     return QRT_OK;
@@ -570,7 +580,7 @@ static qrt_status make_rows(struct sweep *s, struct error *e) {
     s->hashes = os_reserve(s->rows * sizeof *s->hashes);
     if (!s->values || !s->hashes)
         return error_set(e, QRT_ETOOLARGE, "there is no room for the results of %" PRIu64 " run(s)", s->rows);
-    qrt_status status = s->save && *s->save ? sweep_file_open(&s->file, s->save, s->root, s->recounted || s->own,
+    qrt_status status = s->save && *s->save ? sweep_file_open(&s->file, s->save, s->root, s->own ? ROWS_NEW : s->since,
                                                               s->columns, found, s, e)
                                             : QRT_OK;
     if (s->present == s->rows) sweep_file_close(&s->file);

@@ -13,8 +13,7 @@
 #define READ_MOST (UINT64_C(16) << 30)
 #define COLUMNS_MOST 64
 #define FORMAT 1
-/* Earlier versions whose rows this one would repeat, unless the sweep is `recounted`. */
-#define SAME_ROWS "0.4.0"
+static const char *const SAME_ROWS[] = {[ROWS_OF_0_4] = "0.4.0 0.5.0", [ROWS_OF_0_5] = "0.5.0", [ROWS_NEW] = ""};
 
 /* Equal for the same runs, however many seeds or jobs there are. */
 static json_t *heading(json_t *spec) {
@@ -92,10 +91,10 @@ void sweep_saved_free(struct sweep_saved *saved) {
 
 /* Passes the rows of this sweep's file to `row`, and removes a last line that was cut short. The headings' values
  * count, not their text: versions of jansson write one number in several forms, 0.1 and 0.10000000000000001. */
-static qrt_status resume(struct sweep_saved *saved, const json_t *head, bool recounted, size_t columns,
+static qrt_status resume(struct sweep_saved *saved, const json_t *head, enum sweep_rows since, size_t columns,
                          sweep_row_fn *row, void *context, struct error *e) {
     if (read_head(saved, e)) return e->status;
-    if (!recounted && has(saved->head, "quorate") && text_lists(SAME_ROWS, text_at(saved->head, "quorate")))
+    if (has(saved->head, "quorate") && text_lists(SAME_ROWS[since], text_at(saved->head, "quorate")))
         put_text(saved->head, "quorate", version_text());
     if (!json_equal(saved->head, head))
         return error_set(e, QRT_EFOREIGN,
@@ -111,13 +110,13 @@ static qrt_status resume(struct sweep_saved *saved, const json_t *head, bool rec
     return status;
 }
 
-qrt_status sweep_file_open(struct sweep_file *f, const char *path, json_t *spec, bool recounted, size_t columns,
+qrt_status sweep_file_open(struct sweep_file *f, const char *path, json_t *spec, enum sweep_rows since, size_t columns,
                            sweep_row_fn *row, void *context, struct error *e) {
     struct sweep_saved saved = {.path = path};
     json_t *head = heading(spec);
     char *line = text_of_json(head, JSON_COMPACT | JSON_SORT_KEYS);
     qrt_status s = !os_may(path, 0) ? QRT_OK : file_read(path, READ_MOST, &saved.text, e);
-    if (!s && saved.text.size) s = resume(&saved, head, recounted, columns, row, context, e);
+    if (!s && saved.text.size) s = resume(&saved, head, since, columns, row, context, e);
     f->fd = s ? -1 : os_open(path, OS_APPEND, OS_PUBLIC);
     f->open = f->fd >= 0;
     if (!s && !f->open) s = error_set(e, QRT_EIO, "%.300s cannot be written: %s", path, strerror(errno));

@@ -15,11 +15,14 @@ struct sweep_file { /* zeroed: there is no file, and added rows are dropped */
     char why[ERROR_TEXT_MAX]; /* what could not be written, and why */
 };
 
+/* The earliest release that gave the same rows as this one. */
+enum sweep_rows { ROWS_OF_0_4, ROWS_OF_0_5, ROWS_NEW };
+
 typedef void sweep_row_fn(void *context, uint64_t point, uint64_t seed, uint64_t hash, const double *values);
 
 /* Creates the file, or passes its rows to `row`. Refuses the file of another sweep: only the number of seeds may
- * differ. Refuses that of another version too, unless that version made the same rows and `recounted` is false. */
-qrt_status sweep_file_open(struct sweep_file *f, const char *path, json_t *spec, bool recounted, size_t columns,
+ * differ. Refuses that of another version too, unless that version made the same rows. */
+qrt_status sweep_file_open(struct sweep_file *f, const char *path, json_t *spec, enum sweep_rows since, size_t columns,
                            sweep_row_fn *row, void *context, struct error *e);
 void sweep_file_add(struct sweep_file *f, uint64_t point, uint64_t seed, uint64_t hash, const double *values,
                     size_t columns);
