@@ -162,9 +162,8 @@ function metatable.__concat(a, b)
    return sound(canonical(directives))
 end
 
---- Without a cluster, "n1" counts as node 1.
 function metatable.__eq(a, b)
-   return a:to_json():gsub('"n(%d+)"', "%1") == b:to_json():gsub('"n(%d+)"', "%1")
+   return a:to_json() == b:to_json()
 end
 
 metatable.__tostring = Plan.to_json

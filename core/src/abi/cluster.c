@@ -570,10 +570,6 @@ static uint16_t place_named(void *cluster, uint16_t node) {
     return cluster_place(cluster, node, &ignored);
 }
 
-static struct plan_names names_in_plans(struct cluster *c) {
-    return c->remote ? (struct plan_names){NODE_LAST, place_named, c} : cluster_plan_names(c);
-}
-
 static qrt_status apply_plan(qrt_cluster *c, struct plan *plan) {
     struct cluster *k = c->cluster;
     cluster_judge_reset(k);
@@ -588,8 +584,9 @@ QRT_API qrt_status qrt_cluster_fault(qrt_cluster *c, const char *json) {
     ENTER(c);
     if (!json) return missing(c, "directive_json");
     struct plan plan;
-    const struct plan_names names = names_in_plans(c->cluster);
-    qrt_status s = plan_parse_one(&plan, bytes_text(json), nodes_ever(c->cluster), &names, &c->handle.error);
+    const struct plan_names names = {NODE_LAST, place_named, c->cluster};
+    qrt_status s = plan_parse_one(&plan, bytes_text(json), nodes_ever(c->cluster), c->cluster->remote ? &names : NULL,
+                                  &c->handle.error);
     if (!s) s = cluster_moves(c->cluster, plan.directives, &c->handle.error);
     if (!s) return apply_plan(c, &plan);
     plan_free(&plan);
@@ -600,8 +597,9 @@ QRT_API qrt_status qrt_cluster_plan(qrt_cluster *c, const char *json) {
     ENTER(c);
     if (!json) return missing(c, "plan_json");
     struct plan plan = {0};
-    const struct plan_names names = names_in_plans(c->cluster);
-    qrt_status s = plan_parse_named(&plan, bytes_text(json), nodes_ever(c->cluster), &names, &c->handle.error);
+    const struct plan_names names = {NODE_LAST, place_named, c->cluster};
+    qrt_status s = plan_parse_named(&plan, bytes_text(json), nodes_ever(c->cluster), c->cluster->remote ? &names : NULL,
+                                    &c->handle.error);
     if (s) {
         plan_free(&plan);
         LEAVE(c, s);

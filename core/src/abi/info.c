@@ -169,14 +169,10 @@ static const char *told_plan(struct plan *plan, qrt_status s, const struct error
 }
 
 QRT_API const char *qrt_plan_canonical(const char *json, uint16_t nodes) {
-    struct buffer printed = {0}; /* `json` may be the result of the last call */
+    struct plan plan = {0};
     struct error e = {0};
     if (!json) return last_error_null("plan_json"), NULL;
-    if (plan_canonical(bytes_text(json), nodes, &printed, &e)) return last_error_set(&e), NULL;
-    buffer_clear(&text);
-    buffer_append(&text, printed.data, printed.size);
-    buffer_free(&printed);
-    return buffer_text(&text);
+    return told_plan(&plan, plan_parse(&plan, bytes_text(json), nodes, &e), &e);
 }
 
 QRT_API const char *qrt_plan_random(const char *json) {

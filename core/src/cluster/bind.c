@@ -75,16 +75,6 @@ static enum fault_miss proof_of(const struct directive *d, const struct runtime_
     return d->moment_count ? proof_of_moment(p, d->on[0]) : MISS_NONE;
 }
 
-struct plan_names program_plan_names(int64_t revision, const char *node_names) {
-    return (struct plan_names){.find = revision > 2 ? rpc_node_named : NULL, .list = node_names ? node_names : ""};
-}
-
-struct plan_names cluster_plan_names(const struct cluster *c) {
-    const struct rpc_options *o = c->protocol_options;
-    return protocol_is_program(c->config.protocol) ? program_plan_names(o->revision, o->node_names)
-                                                   : (struct plan_names){0};
-}
-
 qrt_status plan_bind(struct plan *bound, const struct plan *given, const struct runtime_config *c, struct error *e) {
     plan_clone(bound, given);
     qrt_status s = plan_spread(bound, (uint16_t)c->options.nodes, e);

@@ -17,9 +17,6 @@ void cluster_warn_of_plan(struct cluster *c, const struct plan *given);
 /* What else the runtime may draw as a follower, such as "a witness"; NULL: nothing. */
 const char *cluster_false_follower(struct cluster *c);
 bool protocol_never_leads(const struct protocol *p);
-/* How plans and calls name the nodes. From revision 3 on, the nodes of programs have the names that are printed. */
-struct plan_names program_plan_names(int64_t revision, const char *node_names);
-struct plan_names cluster_plan_names(const struct cluster *c);
 /* Whether it is a server with the command `leader`. Its leader is known only at the moment of a fault. */
 bool protocol_asks_for_leader(const struct protocol *p);
 void say_proof(const struct protocol *p, enum fault_miss proof, struct buffer *out);

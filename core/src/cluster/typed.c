@@ -63,21 +63,10 @@ static qrt_status first_follower(struct cluster *c, uint16_t *node, struct error
                      others ? " among the nodes with data" : "");
 }
 
-/* Below 1: it is no node's name. */
-static int64_t number_of_name(const struct cluster *c, const char *name) {
-    struct plan_names names = cluster_plan_names(c);
-    return names.find ? names.find(names.list, (uint16_t)c->config.options.nodes, name) : node_name_number(name);
-}
-
 qrt_status typed_node(struct cluster *c, const char *name, uint16_t *node, struct error *e) {
     if (c && is_in_rows(c, name)) return (*node = node_shown_as(c, name)) ? QRT_OK : no_such_role(c, name, "node", e);
     if (c && role_id(name)) return (role_id(name) == ID_OF_LEADER ? leader_or_winner : first_follower)(c, node, e);
     int64_t number = node_name_number(name);
-    if (c && number >= 0 && cluster_plan_names(c).find)
-        return (*node = (uint16_t)number_of_name(c, name))
-                   ? QRT_OK
-                   : error_set(e, QRT_ERANGE,
-                               "there is no node %.60s: give a node's name as in its log, or its number from 1", name);
     if (number < 0)
         return error_set(e, QRT_ETYPE, "a node is a whole number, not '%.60s'; a name such as \"n1\"%s works too", name,
                          c && !protocol_never_leads(c->config.protocol) ? ", \"leader\" or \"follower\"" : "");
@@ -233,15 +222,14 @@ void typed_warn_of_value(const struct cluster *c) {
 
 /* A live node may not have received the previous fault yet, so only simulated nodes are judged. */
 static void warn_of_state(struct cluster *c, const struct verb *verb, const json_t *value) {
-    int64_t node = json_is_string(value) ? number_of_name(c, json_string_value(value)) : json_integer_value(value);
+    int64_t node = json_is_string(value) ? node_name_number(json_string_value(value)) : json_integer_value(value);
     if (c->config.options.runtime == RUNTIME_LIVE || node < 1 || node > c->config.options.nodes) return;
     struct node_view v = cluster_view(c, (uint16_t)node);
-    struct rpc_name name = rpc_node_name(rpc_node_names(c->config.protocol, c->protocol_options), (uint16_t)node);
     if (verb->code == FAULT_RESTART && v.up)
-        warning_set("'restart' does nothing, because %s has not crashed: %s", name.text,
+        warning_set("'restart' does nothing, because n%d has not crashed: %s", (int)node,
                     v.paused ? "resume ends its pause" : "crash it first");
     if (verb->code == FAULT_RESUME && !v.up)
-        warning_set("'resume' does nothing, because %s has crashed: restart brings it back", name.text);
+        warning_set("'resume' does nothing, because n%d has crashed: restart brings it back", (int)node);
 }
 
 static void warn_of_one_group(struct cluster *c, const json_t *groups) {

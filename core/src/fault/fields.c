@@ -39,15 +39,6 @@ qrt_status read_node_number(const struct reading *r, const char *name, const jso
                     : refuse(r, QRT_ERANGE, "'%s' must be one of n1 to n%d, not n%d", name, (int)last, (int)*out);
 }
 
-qrt_status read_plan_node(const struct reading *r, const char *name, const json_t *value, int64_t last, int64_t *out) {
-    const struct plan_nodes *n = r->context;
-    int64_t number = node_name_number(json_string_value(value));
-    if (!number && n->written) return *out = SIM_NODES_MAX, QRT_OK; /* any id will do, because "n0" is printed */
-    if (number < 0 || !n->names || !n->names->find) return read_node_number(r, name, value, last, out);
-    if ((*out = n->names->find(n->names->list, n->count, json_string_value(value)))) return QRT_OK;
-    return refuse_value(r, QRT_ERANGE, name, "a node's name as in its log, or its number from 1", value);
-}
-
 static qrt_status read_id(const struct reading *r, const char *name, const json_t *value, uint16_t *out) {
     const struct plan_nodes *n = r->context;
     int64_t id = 0;
@@ -55,9 +46,8 @@ static qrt_status read_id(const struct reading *r, const char *name, const json_
     if (role_is_only_shown(json_string_value(value)))
         return refuse(r, QRT_ENOTFOUND, "a plan cannot find the %s: give its number, which status() shows",
                       json_string_value(value));
-    bool placed = n->names && n->names->place;
-    qrt_status status = read_plan_node(r, name, value, placed ? n->names->last : n->count, &id);
-    if (!status) *out = placed ? n->names->place(n->names->context, (uint16_t)id) : (uint16_t)id;
+    qrt_status status = read_node_number(r, name, value, n->names ? n->names->last : n->count, &id);
+    if (!status) *out = n->names ? n->names->place(n->names->context, (uint16_t)id) : (uint16_t)id;
     return status || *out ? status : refuse_value(r, QRT_ERANGE, name, "an existing node", value);
 }
 

@@ -8,15 +8,12 @@
 struct plan_nodes { /* the context of a directive's reading */
     uint16_t count;
     const struct plan_names *names; /* NULL: nodes are numbered from 1 on */
-    json_t *written;                /* of plan_canonical: takes each directive as it was written; else NULL */
 };
 
 /* The number in a node's name, such as "n3"; -1: the text is no such name. */
 int64_t node_name_number(const char *text);
 /* A node's number or name, up to `last`. */
 qrt_status read_node_number(const struct reading *r, const char *name, const json_t *value, int64_t last, int64_t *out);
-/* The same in a directive, where the name is one that the cluster prints. */
-qrt_status read_plan_node(const struct reading *r, const char *name, const json_t *value, int64_t last, int64_t *out);
 qrt_status read_pair(const struct reading *r, const char *name, const json_t *value, const char *wanted);
 /* {"uniform": [a, b]} and its like, a from low on and both up to high; a plain duration is left to the caller. */
 qrt_status read_distribution(const struct reading *r, const char *name, const json_t *value, int64_t low, int64_t high,

@@ -213,6 +213,7 @@ void plan_absolute(struct plan *p);                 /* turns every FAULT_AFTER i
  * yet. On an error the plan is empty. A directive alone needs no time: it means now. */
 qrt_status plan_parse(struct plan *p, struct bytes json, uint16_t nodes, struct error *e);
 struct json_t;
+qrt_status plan_read(struct plan *p, const struct json_t *json, uint16_t nodes, struct error *e);
 qrt_status directive_parse(struct directive *d, struct bytes json, uint16_t nodes, struct error *e);
 /* The same for clusters whose node ids, up to `last`, may differ from their places. `place` returns an id's place, or 0
  * if it has no place. */
@@ -220,19 +221,12 @@ struct plan_names {
     uint16_t last;
     uint16_t (*place)(void *context, uint16_t node);
     void *context;
-    /* Of programs, whose "n1" need not be node 1: `find` returns the id of a name, or 0. Either function may be NULL. */
-    uint16_t (*find)(const char *list, uint16_t nodes, const char *name);
-    const char *list;
 };
-qrt_status plan_read(struct plan *p, const struct json_t *json, uint16_t nodes, const struct plan_names *names,
-                     struct error *e);
 qrt_status plan_parse_named(struct plan *p, struct bytes json, uint16_t nodes, const struct plan_names *names,
                             struct error *e);
 /* One directive, which needs no time, as a plan: a list of nodes gives a directive for each. */
 qrt_status plan_parse_one(struct plan *p, struct bytes json, uint16_t nodes, const struct plan_names *names,
                           struct error *e);
-/* plan_parse and plan_print, for a plan without a cluster. Names of nodes stay, because only a cluster knows their ids. */
-qrt_status plan_canonical(struct bytes json, uint16_t nodes, struct buffer *out, struct error *e);
 /* Writes JSON that plan_parse reads back to the same plan. */
 void plan_print(const struct plan *p, struct buffer *out);
 void directive_print(const struct directive *d, struct buffer *out); /* what it does, without when */

@@ -89,7 +89,7 @@ static qrt_status read_chance(const struct reading *r, const json_t *value, stru
 
 static qrt_status read_by(const struct reading *r, const json_t *value, struct directive *d) {
     int64_t node = 0;
-    qrt_status status = read_plan_node(r, "by", value, ((const struct plan_nodes *)r->context)->count, &node);
+    qrt_status status = read_node_number(r, "by", value, ((const struct plan_nodes *)r->context)->count, &node);
     d->by = (uint16_t)node;
     return status;
 }
@@ -372,14 +372,12 @@ static json_t *several_nodes(const struct reading *r, json_t *object) {
 /* Adds the directive, or one for each node of its list. These begin together, and the first one has the given id. */
 static qrt_status add_directives(const struct reading *r, json_t *object, bool now, struct plan *p) {
     const json_t *nodes = several_nodes(r, object);
-    json_t *written = ((const struct plan_nodes *)r->context)->written;
     struct directive d;
     qrt_status status = QRT_OK;
     for (size_t i = 0; !status && i < (nodes ? json_array_size(nodes) : 1); i++) {
         json_t *one = nodes ? json_deep_copy(object) : json_incref(object), *node = json_array_get(nodes, i);
         if (nodes && json_array_set(json_object_get(one, "given"), 0, node)) json_object_set(one, "node", node);
         status = directive_read(r, one, now, &d);
-        if (written) json_array_append(written, one);
         json_decref(one);
         if (i) d.id = 0;
         if (i && d.timing == FAULT_AFTER) d.at = 0;
@@ -436,9 +434,8 @@ static qrt_status read_plan(struct plan *p, json_t *root, struct plan_nodes node
     return status;
 }
 
-qrt_status plan_read(struct plan *p, const json_t *json, uint16_t nodes, const struct plan_names *names,
-                     struct error *e) {
-    return read_plan(p, json_deep_copy(json), nodes_of(nodes, names), e);
+qrt_status plan_read(struct plan *p, const json_t *json, uint16_t nodes, struct error *e) {
+    return read_plan(p, json_deep_copy(json), nodes_of(nodes, NULL), e);
 }
 
 qrt_status plan_parse_named(struct plan *p, struct bytes json, uint16_t nodes, const struct plan_names *names,
@@ -486,30 +483,13 @@ static void print_field_drawn(struct buffer *out, const char *name, const struct
     print_distribution(out, d);
 }
 
-static bool has_node_name(const json_t *value) {
-    for (size_t i = 0; i < json_array_size(value); i++)
-        if (has_node_name(json_array_get(value, i))) return true;
-    return node_name_number(json_string_value(value)) >= 0;
-}
-
-/* Prints a field as the user wrote it, if it has the name of a node. `written` may be NULL. */
-static bool print_named(struct buffer *out, const json_t *written, const char *field) {
-    const json_t *value = json_object_get(written, field), *link = json_object_get(written, "link");
-    if (link && text_lists("from to", field)) value = json_array_get(link, *field == 't');
-    if (value == link || !has_node_name(value)) return false;
-    char *text = text_of_json(value, JSON_ENCODE_ANY);
-    buffer_printf(out, ", \"%s\": %s", field, text);
-    free(text);
-    return true;
-}
-
-static void print_aim(struct buffer *out, const struct directive *d, const json_t *written) {
+static void print_aim(struct buffer *out, const struct directive *d) {
     json_t *list = json_array();
     for (size_t i = 0; i < d->moment_count; i++) json_array_append_new(list, json_string(d->on[i]));
     char *text = text_of_json(d->moment_count > 1 ? list : json_array_get(list, 0), JSON_ENCODE_ANY);
     buffer_printf(out, ", \"on\": %s", text);
     if (d->until != INT64_MAX) print_field_time(out, "until", d->until);
-    if (d->by && !print_named(out, written, "by")) buffer_printf(out, ", \"by\": %u", (unsigned)d->by);
+    if (d->by) buffer_printf(out, ", \"by\": %u", (unsigned)d->by);
     if (d->count > 1) buffer_printf(out, ", \"count\": %u", (unsigned)d->count);
     if (d->probability > 0) {
         buffer_printf(out, ", \"probability\": ");
@@ -519,7 +499,7 @@ static void print_aim(struct buffer *out, const struct directive *d, const json_
     json_decref(list);
 }
 
-static void print_timing(struct buffer *out, const struct directive *d, const json_t *written) {
+static void print_timing(struct buffer *out, const struct directive *d) {
     buffer_printf(out, "{\"id\": %u", (unsigned)d->id);
     if (d->timing == FAULT_EVERY) {
         if (d->gap.kind)
@@ -538,7 +518,7 @@ static void print_timing(struct buffer *out, const struct directive *d, const js
         print_field_time(out, d->timing == FAULT_AFTER ? "after" : "at", d->at);
     }
     if (d->each) buffer_printf(out, ", \"each\": true");
-    if (d->moment_count) print_aim(out, d, written);
+    if (d->moment_count) print_aim(out, d);
     if (d->length.kind)
         print_field_drawn(out, "for", &d->length);
     else if (d->hold)
@@ -547,45 +527,27 @@ static void print_timing(struct buffer *out, const struct directive *d, const js
 }
 
 /* omitted: the name of a field, or "". */
-static void print_deed(struct buffer *out, const struct directive *d, const char *omitted, const json_t *written) {
+static void print_deed(struct buffer *out, const struct directive *d, const char *omitted) {
     const struct verb *verb = verb_of(d->verb);
     buffer_printf(out, "\"do\": \"%s\"", verb->word);
     for (size_t i = 0; verb_field(i); i++)
-        if (verb_takes(verb, verb_field(i)) && strcmp(verb_field(i)->name, omitted) &&
-            !print_named(out, written, verb_field(i)->name))
-            field_print(verb_field(i), d, out);
+        if (verb_takes(verb, verb_field(i)) && strcmp(verb_field(i)->name, omitted)) field_print(verb_field(i), d, out);
     buffer_printf(out, "}");
 }
 
 void directive_print(const struct directive *d, struct buffer *out) {
     buffer_printf(out, "{");
-    print_deed(out, d, "", NULL);
+    print_deed(out, d, "");
 }
 
-static void print_plan(const struct plan *p, const json_t *written, struct buffer *out) {
+void plan_print(const struct plan *p, struct buffer *out) {
     buffer_printf(out, "{\"directives\": [");
     for (size_t i = 0; i < p->count; i++) {
         buffer_printf(out, i ? ",\n  " : "\n  ");
         const struct directive *d = &p->directives[i];
-        print_timing(out, d, json_array_get(written, i));
+        print_timing(out, d);
         buffer_printf(out, ", ");
-        print_deed(out, d, d->disk_unsaid && d->disk == QRT_DISK_UNSYNCED_LOST ? "disk" : "",
-                   json_array_get(written, i));
+        print_deed(out, d, d->disk_unsaid && d->disk == QRT_DISK_UNSYNCED_LOST ? "disk" : "");
     }
     buffer_printf(out, p->count ? "\n]}\n" : "]}\n");
-}
-
-void plan_print(const struct plan *p, struct buffer *out) {
-    print_plan(p, NULL, out);
-}
-
-qrt_status plan_canonical(struct bytes json, uint16_t nodes, struct buffer *out, struct error *e) {
-    struct plan p;
-    struct plan_nodes all = nodes_of(nodes, NULL);
-    all.written = json_array();
-    qrt_status status = read_plan(&p, option_parse_json(&plan_table, json, e), all, e);
-    if (!status) print_plan(&p, all.written, out);
-    json_decref(all.written);
-    plan_free(&p);
-    return status;
 }

@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import json
 import os
-import re
 from collections.abc import Iterable, Iterator, Mapping
 from functools import partial
 from typing import TYPE_CHECKING, Any
@@ -269,15 +268,11 @@ class Plan(PlanFaults, Hinted, Finalized):
     def __len__(self) -> int:
         return self._count
 
-    def _numbered(self) -> str:
-        """Without a cluster, "n1" counts as node 1."""
-        return re.sub(r'"n(\d+)"', r"\1", _dump(self._directives))
-
     def __eq__(self, other: object) -> bool:
-        return isinstance(other, Plan) and self._numbered() == other._numbered()
+        return isinstance(other, Plan) and self._directives == other._directives
 
     def __hash__(self) -> int:
-        return hash(self._numbered())
+        return hash(_dump(self._directives))
 
     def __repr__(self) -> str:
         return f"Plan({self._directives!r})"

@@ -3,7 +3,6 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "base/json.h"
 #include "base/option_json.h"
 #include "base/pool.h"
 #include "base/text.h"
@@ -68,12 +67,7 @@ static qrt_status read_plan(const struct reading *r, const char *name, json_t *v
     uint16_t nodes = c->request.nodes ? c->request.nodes : 7; /* the most that are drawn */
     (void)name;
     c->request.plan = &c->plan;
-    struct plan_names names = {0};
-    const char *revision = text_at(c->options, "revision");
-    const struct protocol *p = protocol_find(c->protocol);
-    if (p && protocol_is_program(p))
-        names = program_plan_names(*revision ? atoi(revision) : RPC_REVISION, text_at(c->options, "node_names"));
-    return plan_read(&c->plan, value, (uint16_t)(nodes + spec_other_nodes(c->options)), &names, r->e);
+    return plan_read(&c->plan, value, (uint16_t)(nodes + spec_other_nodes(c->options)), r->e);
 }
 
 static qrt_status read_save(const struct reading *r, const char *name, json_t *folder, void *arguments) {

@@ -7,7 +7,6 @@
 
 #include "base/option_json.h"
 #include "base/text.h"
-#include "cluster/bind.h"
 #include "cluster/json/values.h"
 #include "cluster/program.h"
 #include "protocol/revision.h"
@@ -188,9 +187,7 @@ static qrt_status read_workload(const struct reading *r, const char *name, json_
 static qrt_status read_plan(const struct reading *r, const char *name, json_t *value, void *place) {
     struct run_spec *spec = place;
     (void)name;
-    const char *revision = spec_get(spec, "revision"); /* only programs have one */
-    struct plan_names names = program_plan_names(revision ? atoi(revision) : 0, spec_get(spec, "node_names"));
-    if (plan_read(&spec->plan, value, (uint16_t)(spec->nodes + spec->spares), &names, r->e)) return r->e->status;
+    if (plan_read(&spec->plan, value, (uint16_t)(spec->nodes + spec->spares), r->e)) return r->e->status;
     return plan_spread(&spec->plan, spec->nodes, r->e); /* now, so that shrinking can remove each directive */
 }
 

@@ -115,7 +115,7 @@ static qrt_status read_options(const struct reading *r, const char *name, json_t
 static qrt_status read_plan(const struct reading *r, const char *name, json_t *value, void *wanted) {
     struct wanted *w = wanted;
     (void)name;
-    return plan_read(&w->plan, value, (uint16_t)(w->nodes + w->others), NULL, r->e);
+    return plan_read(&w->plan, value, (uint16_t)(w->nodes + w->others), r->e);
 }
 
 #define AT(member) OPTION_MEMBER(struct wanted, member)

@@ -201,14 +201,13 @@ static bool is_drawn(const json_t *plan) {
 static qrt_status apply_plan(const struct sweep *s, const json_t *given, struct cluster *c, uint64_t seed,
                              struct error *e) {
     struct plan plan = {0};
-    struct plan_names names = cluster_plan_names(c);
     qrt_status status = QRT_OK;
     uint16_t nodes = (uint16_t)c->config.options.nodes;
     const struct rpc_options *served = runtime_workload(&c->config);
     if (is_drawn(given))
         spec_draw_plan(&plan, c->config.protocol, nodes, seed, served ? served->time_limit : s->length_ns);
     else if (given)
-        status = plan_read(&plan, given, (uint16_t)(nodes + c->config.options.spares), &names, e);
+        status = plan_read(&plan, given, (uint16_t)(nodes + c->config.options.spares), e);
     if (!status && plan.count)
         status = is_drawn(given) ? c->class->fault(c->runtime, &plan, e) : cluster_apply(c, &plan, e);
     plan_free(&plan);
@@ -496,8 +495,7 @@ static void inspect_plans(struct sweep *s, uint64_t point, const struct cluster 
     for (size_t i = 0; i <= s->axis_count; i++) {
         const json_t *given = plan_at(s, point, i);
         struct plan plan = {0};
-        struct plan_names names = cluster_plan_names(c);
-        bool read = given && !is_drawn(given) && !plan_read(&plan, given, nodes, &names, &(struct error){0});
+        bool read = given && !is_drawn(given) && !plan_read(&plan, given, nodes, &(struct error){0});
         const struct rpc_options *served = runtime_workload(&c->config);
         if (read && served) warn_of_late_directive(&plan, served);
         plan_warn_of_names(&plan, c->config.protocol);
