@@ -209,11 +209,13 @@ static void print_lines(const struct explanation *x, struct buffer *out) {
 /* Checkers and events know no protocol, so they speak of terms and leaders. */
 void explain_print(const struct explanation *x, struct buffer *out) {
     struct buffer lines = {0};
+    bool quoted = false; /* a user's value stays as it is */
     if (x->property) print_lines(x, &lines);
     for (const char *at = buffer_text(&lines); *at;) {
-        if (x->term && text_skip(&at, " term "))
+        quoted ^= *at == '"' && at[-1] != '\\';
+        if (!quoted && x->term && text_skip(&at, " term "))
             buffer_printf(out, " %s ", x->term);
-        else if (x->leader && text_skip(&at, "becomes the leader"))
+        else if (!quoted && x->leader && text_skip(&at, "becomes the leader"))
             buffer_printf(out, "becomes the %s", x->leader);
         else
             buffer_append(out, at++, 1);
