@@ -60,7 +60,11 @@ static qrt_status parse_weighted(const char *text, struct quorum_rule *rule, str
                              "weighted:%s: the number after / is the weight of a quorum, from 1 to the total %u", text,
                              total);
     }
-    if (*at) return error_set(e, QRT_EPARSE, "weighted:%s ends in something unexpected: '%s'", text, at);
+    if (*at)
+        return error_set(e, QRT_EPARSE,
+                         "weighted:%s ends in something unexpected: '%s'; write weighted:2,1,1, or with the weight of "
+                         "a quorum weighted:2,1,1/3",
+                         text, at);
     if (2 * (uint64_t)rule->threshold <= total)
         return error_set(
             e, QRT_EINVAL,

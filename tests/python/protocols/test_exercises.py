@@ -110,3 +110,14 @@ def test_a_run_file_without_a_revision_is_that_of_a_release(draws):
     if draws == "0.5":
         del run["options"]["revision"]
     assert q.replay(run).check().hash == run["hash"]
+
+
+def test_the_first_line_names_a_write_that_an_asynchronous_primary_lost():
+    with q.Cluster("primary-backup", nodes=3, mode="async") as c:
+        c.propose("a")
+        c.run(0.1)
+        assert str(c.check()).startswith("ok: ")
+        c.isolate("leader")
+        c.propose("b")
+        c.run(2)
+        assert str(c.check()).startswith("ok, but 1 answered entry was lost in 1 switch-over, as this mode")

@@ -212,13 +212,26 @@ static void say_summary(const json_t *r, struct buffer *line) {
     buffer_printf(line, ")");
 }
 
+/* The answered writes that a protocol was allowed to lose, in words; or "". */
+static const char *allowed_losses(const json_t *r) {
+    size_t i;
+    json_t *p;
+    json_array_foreach(json_object_get(r, "properties"), i, p) {
+        if (!strcmp(text_at(p, "name"), "lost-window")) return text_at(p, "text");
+    }
+    return "";
+}
+
 static void write_check_headline(struct sheet *s, const json_t *r) {
     const char *verdict = text_at(r, "verdict");
     struct buffer line = {0};
     say_verdict(r, verdict, &line);
+    const char *lost = allowed_losses(r), *joint = has(r, "idle") ? "and" : "but";
     size_t dead = json_array_size(json_object_get(r, "raised"));
     if (dead && !strcmp(verdict, "ok")) /* dead nodes violate nothing */
-        buffer_printf(&line, ", %s %zu node(s) died of an exception", has(r, "idle") ? "and" : "but", dead);
+        buffer_printf(&line, ", %s %zu node(s) died of an exception", joint, dead);
+    else if (*lost && !strcmp(verdict, "ok"))
+        buffer_printf(&line, ", %s %.*s, as this mode allows", joint, (int)strcspn(lost, ";"), lost);
     else if (!has(r, "idle"))
         say_summary(r, &line);
     sheet_headline(s, verdict, "%s", buffer_text(&line));
