@@ -140,6 +140,8 @@ static const struct refusal REFUSALS[] = {
     WITH(OWN_LOAD, BUILT_IN_MACHINE,
          "a workload's commands are for a state machine of your own, and this cluster runs {machine}: give machine="),
     ONLY(TRANSACTIONS, protocol_shards, WITHOUT_SHARDS),
+    WITH(TRANSACTIONS, BY_HAND,
+         "transactions of clients need a cluster with shards, which nodes by hand lack: keep the values in one key, and use cas"),
     WITH(TRANSACTIONS, NO_SHARDS, "transactions of clients need a cluster with shards: use shards=1 or more"),
     WITH(TRANSACTIONS, NOT_KV, "machine={machine} has no transactions: use kv"),
     ONLY(ATOMIC_COMMIT, commits, "{protocol} has no transactions; {others} have"),

@@ -44,8 +44,10 @@ def watch_class(one: type) -> None:
             if (name.startswith("_") and name != "__init__") or name.startswith("on_") or name in _UNWRAPPED:
                 continue
             shown = cls.__name__ if name == "__init__" else name
-            if isinstance(member, FunctionType):
+            if type(member) is FunctionType:
                 setattr(cls, name, _wrapped(member, shown))
+            elif member.__class__ is FunctionType:  # a proxy, as aio.lock is; it stays outermost
+                member.__wrapped__ = _wrapped(member.__wrapped__, shown)
             elif isinstance(member, classmethod | staticmethod):
                 setattr(cls, name, type(member)(_wrapped(member.__func__, shown)))
 

@@ -136,3 +136,14 @@ def test_aio_lock_is_a_coroutine_function_as_released(c):
     mock = create_autospec(type(aio), instance=True)
     asyncio.run(mock.lock("leader", ttl=3))
     mock.lock.assert_awaited_once_with("leader", ttl=3)
+
+
+def test_aio_lock_can_be_entered_without_await(c):
+    async def hold(ttl):
+        async with c.client().aio.lock("leader", ttl) as lock:
+            assert lock.held
+        return lock
+
+    assert not asyncio.run(hold(3)).held
+    with pytest.raises(q.WrongTypeError):
+        asyncio.run(hold([3]))
