@@ -2,7 +2,8 @@
 
     python bench/speed/programs.py [SEEDS] [--beside FOLDER]
 
-The time is processor time, of this process and of the programs, with their starts.
+The time is processor time, of this process and of the programs, with their starts. The last row is
+the server etcd; there it lacks the time of the processes that were killed.
 FOLDER has the package quorate of another build. Each seed then runs in both. They take turns after each
 simulated second, so that a change of the machine's speed hits both alike.
 """
@@ -21,15 +22,18 @@ from pathlib import Path
 import quorate as q
 
 PROGRAMS = Path(__file__).parents[2] / "tests/programs"
+RECIPES = Path(__file__).parents[2] / "examples/servers"
 SMALL = {"nodes": 5, "rate": 10, "latency": "20ms", "nemesis": "partition", "nemesis_interval": 5}
 LARGE = {"nodes": 25, "rate": 100, "latency": "100ms"}
+ETCD = {"workload": "lin-kv", "nodes": 3, "rate": 20, "nemesis": "partition,kill", "nemesis_interval": 5}
 SECONDS = 20
 RUN = """
 import json, os, sys
 sys.path[:0], command, options = json.loads(sys.argv[1])
 import quorate as q
-program, Cluster, began = q.Program(command), q.Cluster, sum(os.times()[:4])
-with Cluster(program, workload="broadcast", **options) as c:
+program = q.Server(command[0], cwd=command[1]) if "workload" in options else q.Program(command)
+Cluster, began = q.Cluster, sum(os.times()[:4])
+with Cluster(program, **{"workload": "broadcast"} | options) as c:
     while print(flush=True) or sys.stdin.readline():
         c.run(1)
     c.load()
@@ -51,6 +55,13 @@ def commands(folder: str) -> dict[str, list[str]]:
         subprocess.run(["go", "build", "-o", f"{folder}/gossip", PROGRAMS / "gossip.go"], check=True)
         found["Go"] = [f"{folder}/gossip"]
     return found
+
+
+def etcd(folder: str) -> list[str]:
+    """Its recipe without `init`, which release 0.5 does not know, and the folder of its client."""
+    recipe = Path(folder, "etcd.toml")
+    recipe.write_text((RECIPES / "etcd.toml").read_text().replace("\ninit", "\n# init"))
+    return [str(recipe), str(RECIPES)]
 
 
 def start(build: Path, command: list[str], options: dict[str, object], seed: int) -> subprocess.Popen[bytes]:
@@ -107,6 +118,8 @@ def main(seeds: int, beside: Path | None) -> None:
         gains = [measure(language, command, SMALL, seeds, beside) for language, command in found.items()]
         if "Go" in found:
             measure("Go", found["Go"], LARGE, seeds, beside)
+        if shutil.which("etcd"):
+            measure("etcd", etcd(folder), ETCD, seeds, beside)
     if beside:
         print(f"median gain on five nodes: {statistics.median(gains):.2f}")
 
