@@ -229,6 +229,23 @@ static size_t count_kinds(const struct history *h, bool omits_cas, struct kind k
     return count;
 }
 
+#define THIN_SHARE 4 /* a test is thin if fewer than one of so many writes were answered */
+
+bool rpc_say_thin(struct cluster *c, char *out, size_t size) {
+    struct kind kinds[KINDS_MAX], all = {0}, writes = {0};
+    if (!protocol_server(c->config.protocol) || cluster_verdict(c) == VERDICT_VIOLATED) return false;
+    for (size_t i = count_kinds(cluster_history(c), false, kinds, &all); i-- > 0;) {
+        if (kinds[i].reads) continue;
+        writes.ended += kinds[i].ended;
+        writes.answered += kinds[i].answered;
+    }
+    text_format(out, size,
+                "warning: only %zu of %zu write(s) succeeded, so this run shows little: read the logs, or raise "
+                "request_timeout or time_limit",
+                writes.answered, writes.ended);
+    return THIN_SHARE * writes.answered < writes.ended;
+}
+
 /* A kind of operation that never succeeds is not judged. A fault may be the cause, but it is no evidence. */
 static void judge_availability(struct cluster *c, const struct rpc_summary *s, struct rpc_verdicts *v) {
     struct kind kinds[KINDS_MAX], all = {0};

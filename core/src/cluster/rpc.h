@@ -14,6 +14,9 @@ void rpc_warning(const struct protocol *p, const struct rpc_options *o, uint16_t
 /* The name of the property that judges the history. */
 const char *rpc_property(const struct rpc_options *o);
 
+/* Whether a server has answered so few writes that its verdict shows little; with a note that says so. */
+bool rpc_say_thin(struct cluster *c, char *out, size_t size);
+
 /* Puts the workload's verdicts into `out`, and returns the field "workload" of a report. seconds: the budget of a
  * search for an order. *note: what the verdicts leave open; NULL: nothing. */
 json_t *rpc_judge(struct cluster *c, double seconds, struct verdicts *out, const char **note);

@@ -166,3 +166,14 @@ def test_a_store_without_cas_is_judged(flaw, verdict):
         result = c.check()
     assert result.verdict == verdict and "the client has no cas" in str(result)
     assert [error["count"] for error in result.workload["errors"] if error["code"] == 10] == [1]
+
+
+@pytest.mark.slow(but=["True"])
+@pytest.mark.parametrize("thin", [True, False])
+def test_a_verdict_warns_if_few_writes_succeeded(thin):
+    store = f"python3 {shutil.copy(PROGRAMS / 'tcp_store.py', '.')}"
+    server = q.Server(command=f"{store} {{folder}}", client=f"{store} client")
+    with q.Cluster(server, workload="lin-kv", nodes=1, seed=1, time_limit=5, rate=20) as c:
+        c.crash(1, at=0.5 if thin else 4.5, disk="kept")
+        c.load()
+        assert ("writes succeeded, so this run shows little" in str(c.check()).split("\n\n")[0]) == thin

@@ -11,6 +11,7 @@
 #include "cluster/json/values.h"
 #include "cluster/own_machine.h"
 #include "cluster/program.h"
+#include "cluster/rpc.h"
 #include "cluster/specified.h"
 #include "cluster/timeout_advice.h"
 #include "cluster/transaction.h"
@@ -170,6 +171,7 @@ static void add_notes(struct cluster *c, const struct runtime_counts *counts, js
     if (c->remote && say_dropped(cluster_history(c), note, sizeof note))
         json_array_append_new(notes, json_string(note));
     if (own_query_raised(c, note, sizeof note)) json_array_append_new(notes, words_value(note));
+    if (c->judged.workload && rpc_say_thin(c, note, sizeof note)) json_array_append_new(notes, json_string(note));
     if (c->judged.note) json_array_append_new(notes, json_string(c->judged.note));
     if (c->differs) json_array_append_new(notes, json_pack("s+", "warning: ", c->differs));
     if (program_in_real_time(c))
