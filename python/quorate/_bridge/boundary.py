@@ -47,7 +47,7 @@ def watch_class(one: type) -> None:
             if type(member) is FunctionType:
                 setattr(cls, name, _wrapped(member, shown))
             elif member.__class__ is FunctionType:  # a proxy, as aio.lock is; it stays outermost
-                member.__wrapped__ = _wrapped(member.__wrapped__, shown)
+                vars(member)["__wrapped__"] = _wrapped(vars(member)["__wrapped__"], shown)
             elif isinstance(member, classmethod | staticmethod):
                 setattr(cls, name, type(member)(_wrapped(member.__func__, shown)))
 
