@@ -267,7 +267,8 @@ static qrt_status read_call(struct cluster *c, json_t *call, struct error *e) {
     const struct verb *verb = word ? verb_named(word) : NULL;
     typed_drop_underscores(call);
     if (!verb || !verb->takes[0].field) return QRT_OK;
-    if (verb->code == FAULT_CUT) warn_of_both_ways(call);
+    json_t *first = value_of(call, verb, 0); /* a link beside `from` or `to` is an error, which needs no warning */
+    if (verb->code == FAULT_CUT && (!first || json_is_null(first))) warn_of_both_ways(call);
     gather(call, verb->takes[0].field);
     qrt_status status = check_second(call, verb, e);
     for (size_t i = 0; !status && i < VERB_TAKES_MAX && verb->takes[i].field; i++) {

@@ -43,7 +43,6 @@ from quorate._bridge.ffi import (
     warn,
 )
 from quorate._bridge.progress import Progress
-from quorate._bridge.words import counted
 from quorate._cluster import run_report
 from quorate._cluster.client import Client, Value, client_class
 from quorate._cluster.faults import Faults
@@ -52,7 +51,7 @@ from quorate._cluster.plan import Plan, typed_directive
 from quorate._cluster.slips import ClusterSlips, of_cluster
 from quorate._results.balances import ShardBalance
 from quorate._results.catalogue import Measures, Table
-from quorate._results.display import report_html
+from quorate._results.display import counted, report_html
 from quorate._results.plots import Between, Led, plot_of
 from quorate.errors import (
     ArgumentError,

@@ -27,9 +27,8 @@ from quorate._bridge.ffi import (
 )
 from quorate._bridge.hinted import Hinted
 from quorate._bridge.json import written
-from quorate._bridge.words import counted
 from quorate._cluster.faults import PlanFaults
-from quorate._results.display import html_table
+from quorate._results.display import counted, html_table
 from quorate.errors import QuorateError
 
 if TYPE_CHECKING:

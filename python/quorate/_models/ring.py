@@ -17,9 +17,8 @@ from typing import TYPE_CHECKING, Any, ClassVar
 from quorate._bridge.arrays import InputArray, OutputArray, StringArray
 from quorate._bridge.convert import option_array, several
 from quorate._bridge.ffi import Handle, c_text, check, encode, error_of, ffi, lib, text_at, warn
-from quorate._bridge.words import counted
 from quorate._results.catalogue import Table
-from quorate._results.display import Result, html_table
+from quorate._results.display import Result, counted, html_table
 from quorate.errors import WrongTypeError
 
 if TYPE_CHECKING:

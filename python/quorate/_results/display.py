@@ -13,6 +13,11 @@ R = TypeVar("R", bound="Report")
 _INFINITY = float("inf")
 
 
+def counted(count: int, noun: str, plural: str = "") -> str:
+    """The number with its noun: "1 node", "2 nodes"."""
+    return f"{count} {noun if count == 1 else plural or noun + 's'}"
+
+
 def report_text(kind: str, report: object) -> str:
     """The text that ``print`` shows for a report of that kind."""
     return library_text(lib.qrt_report_text(kind.encode(), _json(report)))

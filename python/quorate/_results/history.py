@@ -23,8 +23,7 @@ from quorate._bridge.ffi import (
 )
 from quorate._bridge.hinted import Hinted, HintedClass
 from quorate._bridge.progress import Progress
-from quorate._bridge.words import counted
-from quorate._results.display import Report, report_html, report_text
+from quorate._results.display import Report, counted, report_html, report_text
 from quorate._results.explanation import Explanation
 from quorate._results.plots import Between, Plotted, plot_of
 

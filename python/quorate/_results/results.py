@@ -6,8 +6,7 @@ from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass, field
 from typing import Any
 
-from quorate._bridge.words import counted
-from quorate._results.display import Report, Result
+from quorate._results.display import Report, Result, counted
 from quorate._results.explanation import Explanation, Property
 
 

@@ -11,10 +11,9 @@ from typing import TYPE_CHECKING, Any
 from quorate._bridge.extras import need
 from quorate._bridge.ffi import Handle, Seconds, ffi, lib, shown, text_at, to_ns, view
 from quorate._bridge.page import with_page
-from quorate._bridge.words import counted
 from quorate._results.ballots import Ballot
 from quorate._results.catalogue import Table
-from quorate._results.display import Result, html_table
+from quorate._results.display import Result, counted, html_table
 from quorate._results.pictures import PICTURES, converted
 from quorate._results.results import NodeEvent
 from quorate.errors import ArgumentError

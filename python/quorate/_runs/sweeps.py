@@ -21,12 +21,11 @@ from quorate._bridge.ffi import Handle, Seconds, c_text, encode, ffi, lib, view
 from quorate._bridge.hinted import Hinted, HintedClass
 from quorate._bridge.json import written
 from quorate._bridge.progress import Progress
-from quorate._bridge.words import counted
 from quorate._cluster.cluster import Cluster
 from quorate._cluster.plan import Plan, plain
 from quorate._cluster.workload import Workload
 from quorate._results.catalogue import verbs
-from quorate._results.display import Printed, report_text
+from quorate._results.display import Printed, counted, report_text
 from quorate._results.plot_axes import axes_for
 from quorate._runs.campaigns import list_plan
 from quorate._runs.executors import ranges, spread

@@ -12,8 +12,8 @@ from typing import Any
 import quorate as q
 from quorate._bridge.ffi import checked_path, file_text
 from quorate._bridge.progress import redraws
-from quorate._bridge.words import counted
 from quorate._cluster.plan import Plan
+from quorate._results.display import counted
 from quorate._runs import campaigns
 from quorate._runs.captures import is_capture, replay_capture
 from quorate._runs.shrinking import shrink_steps

@@ -15,6 +15,7 @@ import quorate as q
 from quorate._bridge.ffi import Handle, encode, lib
 from quorate._bridge.progress import Progress
 from quorate._cluster.plan import Plan
+from quorate._results.display import counted
 from quorate._runs import campaigns
 from quorate._runs.replays import replay_begun, replay_steps
 from quorate.cli import flags
@@ -227,7 +228,7 @@ def _one_seed(
         given = run["options"].get("node_names", "").replace(",", " ").split()
         _print_logs(folder, given[:count] or [f"n{number}" for number in range(count)])
     seed, kind = int(run["seed"]), "real" if real_time else "virtual"
-    nodes = f"{count} node{'s' * (count > 1)}"
+    nodes = counted(count, "node")
     title = f"{run['protocol']}: {arguments.workload} on {nodes}, seed {seed}, in {kind} time"
     then = f"open {typed(files['view'])}" if real_time else f"quorate shrink {typed(files['run'])}"
     lines = [worded(arguments, result, title=title, next=then)]

@@ -89,12 +89,14 @@ TEXTS = {
 }
 # The other options that an option needs to have an effect.
 BESIDE = {
+    "revision": {"plans": [*TROUBLE, q.Plan().duplicate(1)]},
     "chunk_size": {"snapshot_keep": 0},  # else followers catch up from the log
     "detector_hysteresis": {"detector_limits": "disk=300us"},  # about what a sync takes
     "repair_half_life": {"plans": [q.Plan().every("80ms", "crash", node=3)], "detector_interval": "5ms"},
 }
 NO_DISK = "it writes nothing, so neither the time of a write matters nor a limit on it"
 EXEMPT = {
+    ("versions", "revision"): "it needs sloppy quorums: test_exercises.py and test_draws.py",
     ("floodset", "order"): "a workload proposes no numbers; test_typed_calls.py does",
     ("any", "runtime"): "the choice itself: live clusters have tests of their own, test_live.py and others",
     **{
@@ -236,7 +238,8 @@ BEFORE = {  # the earlier fault that a verb ends or needs
 }
 BESIDE_FIELDS = {  # the other fields that a field needs, beyond those that its verb always needs
     ("partition", "shape"): {},
-    **{(verb, end): {} for verb in ("cut", "reconnect") for end in ("from", "to")},
+    **{("cut", end): {"one_way": False} for end in ("from", "to")},
+    **{("reconnect", end): {} for end in ("from", "to")},
     ("partition", "node"): {"shape": "one"},
     ("crash", "guarded"): {"node": "all", "disk": "wiped"},
     ("skew", "node"): {"drift": 400000},  # an offset is for protocols that read the wall clock: below

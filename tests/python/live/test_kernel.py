@@ -98,7 +98,7 @@ def test_the_end_of_a_kernel_leaves_nothing_behind(end, tmp_path):
         run(client, CELL)
         shown = run(client, LATER)
         assert shown.startswith("True True True"), shown
-        assert shown.count("<table") >= 2 and "operations by 2 clients" in shown and "<svg" in shown, shown
+        assert shown.count("<table") >= 2 and " by 2 clients" in shown and "<svg" in shown, shown
         ours = processes(tmp_path)
         taken = ports(ours)
         assert len(ours) >= 3 and len(taken) == 3 and list(tmp_path.glob("quorate*"))

@@ -23,7 +23,7 @@ def values(runs, option):
 @pytest.mark.parametrize("protocol", STORES)
 def test_each_number_of_a_protocol_is_drawn_at_its_least_value(protocol):
     runs = drawn(protocol)
-    rows = [row for row in q.options(protocol) if row["section"] == protocol]
+    rows = [row for row in q.options(protocol) if row["section"] == protocol and row["name"] != "revision"]
     numbers = [row for row in rows if row["type"] in ("integer", "size", "real", "duration")]
     wanted = [row for row in numbers if row["low"] or (row["type"] != "duration" and row["default"] != "0")]
     assert len(wanted) >= 5

@@ -11,7 +11,7 @@ from sizes import LONG_FORM, sized
 
 PROTOCOLS = [p["name"] for p in q.protocols()]
 # Seeds beyond the fault model at which only a property of the run's end is violated.
-AT_THE_END = {"raft": (57, "progress"), "versions": (6, "convergence")}
+AT_THE_END = {"raft": (57, "progress"), "versions": (45, "convergence")}
 
 
 def failures(protocol, folder, **more):
