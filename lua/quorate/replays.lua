@@ -41,6 +41,14 @@ local function replay_capture(folder, bug, record)
    return setmetatable(report, captured)
 end
 
+local function has_raised(run)
+   for _, property in ipairs(run and run.violated or {}) do
+      if property == "no-exception" then
+         return true
+      end
+   end
+end
+
 --- The replay of a run file, its text or its data, at its end; and the runs of your own code in it, if any.
 local function repeated(given, what, own)
    arguments.is(given, "string table", what .. " takes a run file's path, its text or its data, not a")
@@ -72,6 +80,12 @@ local function repeated(given, what, own)
       return arguments.of_file(beside and given or "", nil, message, name)
    end
    local done, why, kind = runs:finish(made)
+   if kind == "failed" and has_raised(data) then
+      core.warn "the replay has another hash. That is expected if it loads your files in another way than the run \z
+         did, because the hash includes the paths in Lua's errors"
+      data.hash, runs = "0", ownruns.new(class, properties, nil, machine)
+      done, why, kind = runs:finish(assert(replayer(runs.driver, core.json_encode(data, true))))
+   end
    return done, done and called and runs or why, kind
 end
 

@@ -137,6 +137,17 @@ def test_a_lua_replay_judges_by_the_properties_that_it_is_given():
     assert run_lua(program).stdout.split() == ["violated", "ok"]
 
 
+def test_the_shell_replays_a_lua_error_although_it_loads_the_file_by_another_path(tmp_path, monkeypatch, capfd):
+    monkeypatch.chdir(tmp_path)
+    (tmp_path / "slip.lua").write_text('return { name = "Slip", on_propose = function() error "oh" end }')
+    run_lua('require "quorate".campaign { protocol = require "slip", seeds = 1, events = 300, save = "." }')
+    (saved,) = tmp_path.glob("*.json")
+    assert main(["replay", str(saved)]) == 1
+    printed = capfd.readouterr()
+    assert "slip.lua:1: oh" in printed.out
+    assert "the replay has another hash" in printed.err
+
+
 class Moody(Counter):
     """Its messages depend on how many nodes this process has started."""
 
