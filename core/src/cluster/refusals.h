@@ -1,5 +1,5 @@
-/* The combinations that Quorate refuses. One table has all of them, with their reasons; docs/reference/refusals.md is
- * generated from it. Limits of single options, such as the number of nodes, are not in it. */
+/* The combinations that Quorate refuses. One table has all of them, with their reasons; docs/reference/options.md
+ * lists them. Limits of single options, such as the number of nodes, are not in it. */
 #pragma once
 
 #include <jansson.h>

@@ -60,7 +60,8 @@ struct rpc_options {
     {"replies", OPTION_TEXT, RPC_AT(replies), 0, RPC_WORD_MAX, "1", NULL, "a client waits for equal replies of so many nodes; f+1: of (n-1)/3 + 1", "workload", .change = OPTION_MAY_CHANGE}, \
     {"resend_after", OPTION_DURATION, RPC_AT(resend_after), 0, 3600, "0", NULL, "a client sends its request to all nodes whenever it has waited this long; 0: it sends once", "workload", .change = OPTION_MAY_CHANGE}
 /* A program has Maelstrom's defaults. A class has shorter runs, and its campaigns draw from its fault model. */
-#define RPC_OPTIONS_PROGRAM RPC_OPTIONS("60", "5", "none", "10", "0", "10"), \
+#define RPC_PROGRAM_RATE "5"
+#define RPC_OPTIONS_PROGRAM RPC_OPTIONS("60", RPC_PROGRAM_RATE, "none", "10", "0", "10"), \
     {"node_names", OPTION_TEXT, RPC_AT(node_names), 0, RPC_NAMES_MAX, "", NULL, "the names that the programs get, with commas; default: n0, n1, and so on", .change = OPTION_MAY_CHANGE}, \
     {"files", OPTION_CHOICE, RPC_AT(files), 0, 0, "auto", "auto|private|shared", "private: each node has its own disk; shared: all write to your folder; auto: shared in real time, and in a single cluster without the nemesis power", .change = OPTION_MAY_CHANGE}, \
     {"disk_model", OPTION_CHOICE, RPC_AT(disk_model), 0, 0, "ext4", "ext4|posix", "what a power cut may take from a private disk; posix: all that POSIX does not promise", .change = OPTION_MAY_CHANGE}, \

@@ -134,3 +134,9 @@ def test_lua_runs_all_four_commands():
         print(c:check())
     """)
     assert "pause n1" in done.stdout and "code 1. It printed: lost" in done.stdout, done.stderr
+
+
+@pytest.mark.parametrize("option", [{"rate": 100}, {"concurrency": 8}])
+def test_options_about_requests_give_a_warning(option):
+    with pytest.warns(UserWarning, match="rate and concurrency do nothing"):
+        checked(CALL, **option)
