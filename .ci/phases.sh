@@ -5,6 +5,8 @@
 #
 # The phases that BESIDE lists run one after another in the background, beside the phases that come after the first of
 # them. Their output is shown at the end.
+#
+# With PASSED=FOLDER, a phase that has passed is noted there, and does not run again.
 
 : "${LOGS:=build/ci}"   # NAME.log for each phase
 : "${HANGS:=3600}"      # seconds: no phase takes so long, on however slow a machine, unless something waits for ever
@@ -64,8 +66,14 @@ failures_in() { # failures_in LOG
 timed_phase() { # timed_phase NAME
     local started=$SECONDS code=0
     printf '\n=== %s\n' "$1"
+    if [[ -n ${PASSED:-} && -e $PASSED/$1 ]]; then
+        echo "It has passed before. To run it again, remove $PASSED/$1"
+        cp "$PASSED/$1" "$LOGS/$1.result"
+        return
+    fi
     run_phase "$1" "$LOGS/$1.log" || code=$?
     echo "$code $((SECONDS - started))" >"$LOGS/$1.result"
+    [[ -z ${PASSED:-} || $code != 0 ]] || install -D -m 644 "$LOGS/$1.result" "$PASSED/$1"
 }
 
 summary() { # summary NAME...: fails if one of these phases has failed

@@ -74,6 +74,14 @@ def test_phases_run_beside_the_later_ones_and_count_alike(tmp_path):
     assert "test_x.py::test_y" in summary
 
 
+def test_only_phases_that_have_passed_are_remembered(tmp_path):
+    assert run(tmp_path, "good", "bad", "lacking", settings="PASSED=one")[0] == 1
+    broken = "phase_good() { exit 2; }; phase_bad() { exit 3; }; phase_lacking() { exit 4; }"
+    _, results, _ = run(tmp_path, "good", "bad", "lacking", settings=f"{broken}; PASSED=one")
+    assert results == {"good": "ok", "bad": "FAILED: 3", "lacking": "FAILED: 4"}
+    assert run(tmp_path, "good", settings=f"{broken}; PASSED=another")[0] == 1
+
+
 def test_an_unknown_name_runs_nothing(tmp_path):
     assert run(tmp_path, "good", "goood") == (2, {}, "")
 
