@@ -429,7 +429,7 @@ static qrt_status find_checkers(struct own_script *s, const char *words, struct 
         const char *found = checkers_of(word, known, &count);
         if (!found)
             return error_set(e, QRT_ENOTFOUND, "there is no checker '%s' to judge a script%s", word,
-                             option_hint(word, known, count, ""));
+                             option_hint(word, known, count, "; use one such as consensus, or write an invariant"));
         if (!text_lists(s->judged_by, found))
             end += text_format(s->judged_by + end, sizeof s->judged_by - end, "%s%s", end ? " " : "", found);
     }

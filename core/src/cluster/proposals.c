@@ -183,7 +183,10 @@ qrt_status cluster_submit(struct cluster *c, uint16_t client, uint8_t operation,
     if (s == QRT_EFULL)
         return error_set(e, s, "%d operations are under way on this connection, which is the maximum", CLIENTS_MAX);
     if (s == QRT_EBUSY)
-        return error_set(e, s, "client %u still waits for its last operation; one at a time", client - QRT_CLIENT);
+        return error_set(
+            e, s,
+            "client %u still waits for its last operation; one at a time: give each task or thread its own client",
+            client - QRT_CLIENT);
     if (s == QRT_ENOTFOUND) return no_client(client, e);
     if (s) return error_set(e, s, "client %u cannot send that: %s", client, status_text(s));
     *ticket = add_proposal(c, 0, inner, (struct bytes){0});

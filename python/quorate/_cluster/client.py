@@ -100,7 +100,7 @@ class Operations:
     # --- keys ---
 
     def get(self, key: Value, timeout: Seconds | None = None, *, read: str | None = None) -> str | None:
-        """Reads a key as text. Returns None if the key is absent."""
+        """Reads a key as text; for binary data use `get_bytes`. Returns None if the key is absent."""
         return self._finish(self._as_client()._start_get(key, read, _decoded), timeout)
 
     def get_bytes(

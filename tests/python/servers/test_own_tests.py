@@ -140,3 +140,12 @@ def test_lua_runs_all_four_commands():
 def test_options_about_requests_give_a_warning(option):
     with pytest.warns(UserWarning, match="rate and concurrency do nothing"):
         checked(CALL, **option)
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize(("chosen", "quoted"), [("test", "test_a: assert 1 == 2"), ("_b", "test_b: OSError")])
+def test_the_quoted_reason_is_that_of_the_named_test(chosen, quoted):
+    fixture = "import pytest\n@pytest.fixture\ndef broken(): raise OSError\n"
+    Path("test_two.py").write_text(fixture + "def test_a(): assert 1 == 2\ndef test_b(broken): pass\n")
+    result = checked(f"{CALL} PYTEST_DISABLE_PLUGIN_AUTOLOAD=1 python3 -m pytest -k {chosen}")
+    assert quoted in result["test"].text

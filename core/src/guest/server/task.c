@@ -15,7 +15,8 @@ static void keep_line(struct task_lines *lines, const char *text) {
     strcpy(lines->all[lines->count++], text);
 }
 
-/* pytest explains a failure in lines that begin with E, and ends with "FAILED file.py::test_name - summary". */
+/* pytest explains a failure in lines that begin with E, and ends with "FAILED file.py::test_name - summary". It
+ * explains errors of fixtures before failures, but lists them after. */
 void task_take_line(struct task *t, struct bytes line) {
     char text[TASK_LINE_MAX];
     const char *rest = text;
@@ -25,7 +26,9 @@ void task_take_line(struct task *t, struct bytes line) {
     if (explains && !t->in_reason) t->reason.count = 0;
     if (explains && t->reason.count < TASK_LINES) keep_line(&t->reason, rest);
     t->in_reason = explains;
-    if (text_skip(&rest, "FAILED ") || text_skip(&rest, "ERROR "))
+    bool failed = text_skip(&rest, "FAILED ");
+    t->named = failed || (t->named && !explains);
+    if (failed || (!t->named && text_skip(&rest, "ERROR ")))
         text_format(t->failed, sizeof t->failed, "%.*s", (int)strcspn(rest, " "), rest);
 }
 

@@ -23,6 +23,7 @@ struct task {
     /* Of pytest's last failure: the first lines that explain it, and the name of its test. */
     struct task_lines reason;
     bool in_reason;
+    bool named; /* a line with FAILED has followed the reason */
     char failed[TASK_LINE_MAX];
 };
 
