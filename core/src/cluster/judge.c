@@ -7,6 +7,7 @@
 #include "base/unicode.h"
 #include "check/histories/judge.h"
 #include "check/versioned.h"
+#include "cluster/anomalies.h"
 #include "cluster/own_machine.h"
 #include "cluster/rpc.h"
 #include "cluster/specified.h"
@@ -67,7 +68,7 @@ static void forget_history(struct judged *j) {
     verdicts_drop(&j->verdicts, BY_WORKLOAD);
     free(j->order.prefix);
     j->order = (struct order_found){0};
-    j->unordered.property = NULL;
+    j->unordered.property = j->audit.property = NULL;
 }
 
 /* Puts the verdicts, each violation with the event at which its operation returned. */
@@ -79,6 +80,10 @@ static void put_history(struct judged *j, const struct trace *t, const struct hi
         p.at_end = true;
         if (p.verdict == VERDICT_VIOLATED && p.operation < h->count) {
             explain_operation(t, h, p.operation, p.name, p.says, p.text, &x);
+            if (!strcmp(p.name, BANK_TOTAL)) {
+                explain_audit(t, h, p.operation, &x);
+                j->audit = x;
+            }
             if (!j->unordered.property) j->unordered = x;
             p.event = x.event.number;
             p.node = x.event.node;
@@ -95,13 +100,6 @@ static void keep_order(struct judged *j, const struct trace *t, const struct his
     if (!j->unordered.property) return;
     explain_returns(t, &j->unordered);
     j->order.prefix = mem_copy(r->prefix, r->prefix_count * sizeof *r->prefix);
-}
-
-/* A property has too little room for a cycle of transactions. */
-static void keep_cycle(struct judged *j) {
-    const struct transactions_result *r = &j->under_way->transactions;
-    if (r->count && r->cases->cycle)
-        text_fit(j->unordered.finding, sizeof j->unordered.finding, "%s", j->under_way->result.text);
 }
 
 qrt_status cluster_judge_history(struct cluster *c, const struct trace *t, const struct history *h, bool inherited,
@@ -121,7 +119,7 @@ qrt_status cluster_judge_history(struct cluster *c, const struct trace *t, const
     if (!s) forget_history(j);
     if (!s && j->under_way->linear) keep_order(j, t, h, linear_result(j->under_way->linear));
     if (!s && h->count) put_history(j, t, h, &j->under_way->verdicts);
-    if (!s) keep_cycle(j);
+    if (!s) explain_cycle(t, h, &j->under_way->transactions, &j->unordered);
     end_judging(j);
     return s;
 }
@@ -198,10 +196,10 @@ static const char *mistake_of(const struct cluster *c) {
 
 void cluster_explain(const struct cluster *c, const struct trace *t, const struct property *p,
                      struct explanation *out) {
-    const struct explanation *unordered = &c->judged.unordered;
+    const struct explanation *kept = !strcmp(p->name, BANK_TOTAL) ? &c->judged.audit : &c->judged.unordered;
     bool of_history = p->judge == BY_HISTORY || p->judge == BY_WORKLOAD;
-    if (of_history && unordered->property && !strcmp(unordered->property, p->name))
-        *out = *unordered;
+    if (of_history && kept->property && !strcmp(kept->property, p->name))
+        *out = *kept;
     else
         explain_violation(t, p, out);
     if (c->act.property && !strcmp(c->act.property, p->name)) out->act = c->act.point;

@@ -23,6 +23,7 @@ struct judged {
     struct verdicts verdicts;
     struct judgement *under_way;  /* a check of the history that has returned QRT_MORE; else NULL */
     struct explanation unordered; /* the first violation by the history; pictures show it */
+    struct explanation audit;     /* of bank-total, which is seldom the first */
     struct order_found {          /* by the search for a linearization */
         bool searched;
         size_t *prefix, count; /* the longest valid order, as numbers of operations; NULL unless it is violated */

@@ -1,6 +1,9 @@
 /* The bank of a cluster's clients: every committed read of all accounts has the total of their opening balances. */
-#include "check/histories/models.h"
+#include "check/histories/bank.h"
 
+#include <stdlib.h>
+
+#include "check/histories/models.h"
 #include "components/machine/accounts.h"
 #include "record/history/edn.h"
 
@@ -55,4 +58,50 @@ qrt_status by_audits(const struct history *h, const struct model_choice *c, stru
     j->unit = "read(s) of all accounts";
     buffer_free(&text);
     return QRT_OK;
+}
+
+struct account {
+    struct bytes key, value;
+};
+
+/* A transfer reads each account and then writes it. Undoes the writes whose values the accounts have. */
+static void transfer_undo(struct bytes transfer, struct account *accounts, size_t count, struct half_transfer *out) {
+    struct edn_reader r = history_actions(transfer);
+    struct edn_form get[3], put[3];
+    while (history_action_next(&r, get) && history_action_next(&r, put)) {
+        if (!edn_is(&get[0], ":r") || !edn_is(&put[0], ":w") || !bytes_equal(get[1].text, put[1].text)) return;
+        struct bytes before = unquoted(&get[2]), after = unquoted(&put[2]);
+        for (struct account *a = accounts; a < accounts + count; a++) {
+            if (!bytes_equal(a->key, unquoted(&put[1]))) continue;
+            struct balance_change change = {a->key, account_balance(before), account_balance(after)};
+            if (bytes_equal(a->value, after)) {
+                out->seen = change;
+                a->value = before;
+            } else {
+                out->missed = change;
+            }
+        }
+    }
+}
+
+/* Later transfers may have built on the half, so this goes back from the values that were read. */
+bool bank_find_half(const struct history *h, size_t audit, struct half_transfer *out) {
+    struct account *accounts = NULL;
+    size_t count = 0, capacity = 0, later = 0;
+    struct edn_form action[3];
+    bool found = false;
+    for (struct edn_reader r = history_actions(h->operations[audit].result); history_action_next(&r, action);) {
+        accounts = mem_grow(accounts, &capacity, count + 1, sizeof *accounts);
+        accounts[count++] = (struct account){unquoted(&action[1]), unquoted(&action[2])};
+    }
+    for (size_t i = h->count; !found && i-- > 0;) {
+        const struct history_operation *op = &h->operations[i];
+        if (op->function != HISTORY_TRANSACTION || op->invoke_order > h->operations[audit].return_order) continue;
+        *out = (struct half_transfer){.operation = i, .later = later};
+        transfer_undo(history_told(op), accounts, count, out);
+        found = out->seen.account.data && out->missed.account.data;
+        later += out->seen.account.data != NULL;
+    }
+    free(accounts);
+    return found;
 }

@@ -50,6 +50,10 @@ static const struct kind {
 };
 enum { KINDS = sizeof kinds / sizeof *kinds, KINDS_PER_ORDER = KINDS / 3 };
 
+/* It is searched first, so it wins among cycles of one length. It includes the reader that saw half of a transaction,
+ * which an inferred edge leaves out. */
+static const struct kind direct_single = {ANOMALY_G_SINGLE, READ_WRITE, PLAIN, true};
+
 /* How the search came to a transaction. */
 struct arrival {
     uint32_t from; /* a place */
@@ -268,6 +272,7 @@ void cycles_find(const struct graph *g, enum isolation level, struct found *f) {
         s.walked = mem_zero(g->transactions, sizeof *s.walked);
         s.arrivals = mem_alloc(2 * g->transactions * sizeof *s.arrivals);
         s.queue = mem_alloc(2 * g->transactions * sizeof *s.queue);
+        if (isolation_implies(level, SNAPSHOT_ISOLATION)) kind_find(&s, &direct_single);
         for (int i = 0; i < KINDS; i++) {
             enum isolation violated = anomaly_level(kinds[i].anomaly);
             bool in_graph =

@@ -4,7 +4,8 @@
  *  3. A node crashes between two of its events, and restarts with less than it had promised.
  *  4. The node of the earlier event crashes before the later event.
  *  5. A key is deleted, and its tombstone removed, before a node stores an old write of it.
- *  6. Two nodes that disagree on the order of two messages deliver their first one. */
+ *  6. Two nodes that disagree on the order of two messages deliver their first one.
+ * A stale read of versions has its own rule: it says what it returns, and which newer write its client has seen. */
 #include "report/explain/between.h"
 
 #include <inttypes.h>
@@ -91,9 +92,46 @@ static void add_delivery(const struct trace *t, uint16_t node, uint64_t message,
     }
 }
 
+/* Adds the first write or deletion that had `old` in its context, and returns it; or returns `old`. */
+static const qrt_event *add_replacer(const struct trace *t, const qrt_event *old, struct explanation *x) {
+    uint64_t writing = x->against.number;
+    for (uint64_t i = writing; i < x->event.number; i++) {
+        const qrt_event *e = trace_at(t, i);
+        if (e->kind != QRT_KIND_VERSION || e->index != old->index) continue;
+        if (e->detail == VERSION_WRITTEN || e->detail == VERSION_DELETED) writing = i;
+        if (e->detail != VERSION_KNEW || e->link != old->link || e->term < old->term) continue;
+        struct explain_point *p = add_between(t, writing, x);
+        if (p) text_format(p->shows, sizeof p->shows, "; this replaces the write %04x", (unsigned)(old->value >> 48));
+        return trace_at(t, writing);
+    }
+    return old;
+}
+
+static void show_answer(const struct trace *t, const qrt_event *seen, struct explain_point *p) {
+    struct buffer writes = {0};
+    for (uint64_t i = p->number; i-- > trace_first(t);) {
+        const qrt_event *e = trace_at(t, i);
+        if (e->kind != QRT_KIND_VERSION || e->node != p->node || e->detail == VERSION_CARRIED) continue;
+        if (e->detail != VERSION_SHOWN) break;
+        buffer_printf(&writes, "%s the write %04x", writes.size ? " and" : "", (unsigned)(e->value >> 48));
+    }
+    text_format(p->says, sizeof p->says, "n%u answers a read with%s", p->node,
+                writes.size ? buffer_text(&writes) : " no value");
+    if (seen->detail == VERSION_DELETED)
+        text_format(p->shows, sizeof p->shows, "; its client has already seen the deletion");
+    else
+        text_format(p->shows, sizeof p->shows, "; its client has already seen the write %04x",
+                    (unsigned)(seen->value >> 48));
+    buffer_free(&writes);
+}
+
 void explain_between(const struct trace *t, uint64_t index, struct explanation *x) {
     const qrt_event *against = trace_at(t, x->against.number), *bad = trace_at(t, x->event.number);
     bool crashed = false;
+    if (bad->kind == QRT_KIND_VERSION && bad->detail == VERSION_CARRIED) {
+        show_answer(t, add_replacer(t, against, x), &x->event);
+        return;
+    }
     if (index && against->kind == QRT_KIND_COMMIT) {
         show_entry(t, index, &x->against);
         if (bad->kind != QRT_KIND_TRUNCATE) show_entry(t, index, &x->event);

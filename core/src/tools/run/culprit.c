@@ -22,6 +22,8 @@ struct culprit {
     struct explain_point *points; /* each act up to it, as it was in the whole run */
     uint64_t *order;              /* the order in which the acts are left out */
     uint64_t count, next;
+    struct explain_point harm; /* the violating event */
+    bool onward;               /* SINGLES: the trial leaves out all later acts too */
     uint64_t low, high; /* FROM: leaving out all acts from `low` on removes the violation; from `high` on it does not */
     struct act_found found;
 };
@@ -91,6 +93,7 @@ static void end_whole(struct culprit *c) {
     c->order = mem_zero((size_t)c->count + 1, sizeof *c->order);
     for (uint64_t i = 0; i < c->count; i++) point_fill(t, c->acts.at[i], &c->points[i]);
     if (violated) cluster_explain(c->trial->cluster, t, harm, &x);
+    c->harm = x.event;
     order_acts(c, &x);
     c->high = c->count;
     c->stage = c->count && violated ? STAGE_SINGLES : STAGE_DONE;
@@ -107,9 +110,12 @@ static void end_without(struct culprit *c) {
     bool same = verdicts_violate(&c->trial->result.verdicts, c->property) &&
                 run_events_until(c->trial, c->property) <= c->events + SLACK_EVENTS;
     if (c->stage == STAGE_SINGLES) {
+        /* If the act is in the violating step, the bug may only have done the same in the node's next step. */
+        const struct explain_point *act = &c->points[c->acts.without];
+        c->onward = !c->onward && act->node == c->harm.node && act->time == c->harm.time;
         if (!same) {
-            find(c, c->order[c->next], c->order[c->next] + 1);
-        } else if (++c->next == c->count || c->next == SINGLES_MAX) {
+            find(c, c->acts.without, c->acts.until);
+        } else if (!c->onward && (++c->next == c->count || c->next == SINGLES_MAX)) {
             c->stage = STAGE_FROM;
         }
         return;
@@ -126,7 +132,7 @@ static void begin_next(struct culprit *c) {
         begin_trial(c, UINT64_MAX, UINT64_MAX);
     } else if (c->stage == STAGE_SINGLES) {
         uint64_t act = c->order[c->next];
-        begin_trial(c, act, act + 1);
+        begin_trial(c, act, c->onward ? UINT64_MAX : act + 1);
     } else if (c->high - c->low > 1) {
         begin_trial(c, c->low + (c->high - c->low) / 2, UINT64_MAX);
     } else {

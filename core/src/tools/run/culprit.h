@@ -3,7 +3,8 @@
  *
  * The run is repeated without one act at a time, until the violation is gone: first the acts of the nodes at fault, and
  * the latest act first. If no single act is enough, the result is the latest act from which on all acts must be left
- * out. Leaving out an act changes the rest of the run, so the result may be a coincidence; it seldom is. */
+ * out. An act in the violating step is also left out together with all later acts, before earlier acts are tried.
+ * Leaving out an act changes the rest of the run, so the result may be a coincidence; it seldom is. */
 #pragma once
 
 #include "tools/run/run.h"
