@@ -34,11 +34,12 @@ def test_half_of_a_transfer_accounts_for_the_wrong_total(protocol):
     )
     assert int(b) - int(a) == extra == int(c) - int(d)
     assert read == f"the {extra:+} in {seen}, but not the {-extra:+} in {missed}"
+    assert {b, c} <= set(balances.split(" + ")) or "later transfer" in text
     assert "\nthe bug: a slot moves without the locks" in text
 
 
-def test_the_half_is_found_under_later_transfers():
-    with q.Cluster("raft", nodes=3, shards=2, seed=1) as c:
+def test_a_half_is_found_without_an_injected_bug():
+    with q.Cluster("raft", nodes=3, shards=2, seed=2) as c:
         c.wait_leader()
         client = c.client()
         client.put("account1of2", "100 a"), client.put("account2of2", "100 b")
@@ -46,7 +47,7 @@ def test_the_half_is_found_under_later_transfers():
         client.put("account2of2", "100 b")  # loses one half of each transfer so far
         c.load(transactions="bank", keys=2, operations=30, clients=1)
         text = str(c.check().explain("bank-total"))
-    find(r"in account1of2, but not the \S+ in account2of2; it also sees \d+ later transfer", text)
+    find(r"in account1of2, but not the \S+ in account2of2\n", text)
     assert "the bug:" not in text
 
 
@@ -60,9 +61,9 @@ def test_no_transfer_is_blamed_for_a_put():
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize("protocol", ["raft", "multi-paxos"])
-def test_a_cycle_shows_two_orders_of_overlapping_transactions(protocol):
-    text = explained(protocol, "reads-take-no-locks", 1, shrunk=True)
+@pytest.mark.parametrize(("protocol", "seed"), [("raft", 1), ("multi-paxos", 2)])
+def test_a_cycle_shows_two_orders_of_overlapping_transactions(protocol, seed):
+    text = explained(protocol, "reads-take-no-locks", seed, shrunk=True)
     find(r"T1 must come before T2: .*\n  T2 must come before T1: ", text)
     assert "did not see" in text and "the earlier value" not in text and len(text.splitlines()) <= 10
     spans = [find(rf"(\S+) s  client \d+ has committed T{i} .* began at (\S+) s", text) for i in (1, 2)]
@@ -102,3 +103,25 @@ def test_a_stale_read_returns_a_replaced_write():
         r".* answers a read with the write \1; its client has already seen the write \2\n",
         explained("versions", "read-ignores-context", 3, shrunk=True),
     )
+
+
+@pytest.mark.slow
+def test_the_old_shard_misses_a_write():
+    find(
+        r' s  append\(("\w+"), .*\n'
+        r".*, in shard \d  <- the bug takes effect\n"
+        r".* get\(\1\) by client \d+ found nothing .*\n"
+        r"the bug: a shard serves a slot that it has given away",
+        explained("raft", "old-shard-keeps-serving", 1),
+    )
+
+
+@pytest.mark.slow
+def test_the_lengths_show_an_append_that_ran_twice():
+    before, after, added = find(
+        r"; the length is (\d+)\n"
+        r".*, in shard \d  <- the bug takes effect\n"
+        r'.* returned "(\d+)" .*; it adds (\d+) bytes, and returns the new length\n',
+        explained("raft", "move-forgets-sessions", 100),
+    )
+    assert int(after) == int(before) + 2 * int(added)
