@@ -9,12 +9,14 @@ from __future__ import annotations
 import random
 import statistics
 import sys
+import warnings
 
 import quorate as q
 from quorate.textbook import Swim
 
 CRASHES_IN_A_GROUP = 5  # one after another, so that nearly all members still probe
 suspected: set[int] = set()
+warnings.filterwarnings("ignore", ".*suspected")  # all nodes are meant to share it
 
 
 class Watched(Swim):

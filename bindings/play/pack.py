@@ -7,6 +7,7 @@ import hashlib
 import html
 import re
 import sys
+from collections.abc import Callable
 from pathlib import Path
 
 import zopfli.gzip
@@ -34,9 +35,17 @@ def source(text: str) -> str:
     return f"'sha256-{base64.b64encode(hashlib.sha256(text.encode()).digest()).decode()}'"
 
 
-def packed(data: bytes) -> str:
+def base85(data: bytes) -> bytes:
+    """Ascii85 for thread.js, 6 % shorter than base64. Its digits begin at "(", and "~}" stand for "<>". So
+    no character needs an escape in HTML.
+    """
+    digits = base64.a85encode(data).replace(b"z", b"!!!!!")
+    return bytes(digit + ord("(") - ord("!") for digit in digits).translate(bytes.maketrans(b"<>", b"~}"))
+
+
+def packed(data: bytes, encode: Callable[[bytes], bytes] = base64.b64encode) -> str:
     """Compress data for unpack.js. Zopfli writes the format of gzip, 5 % smaller."""
-    return base64.b64encode(zopfli.gzip.compress(data, numiterations=5)).decode()
+    return encode(zopfli.gzip.compress(data, numiterations=5)).decode()
 
 
 def check_imports(wasm: bytes) -> None:
@@ -69,7 +78,7 @@ def main(wasm: str, out: str, *licences: str) -> None:
     parts = {
         "POLICY": "; ".join(policy),
         "STYLE": style,
-        "CORE": packed(Path(wasm).read_bytes()),
+        "CORE": packed(Path(wasm).read_bytes(), base85),
         "SIMULATOR": packed(script(SIMULATOR).encode()),
         "PAGE": packed(page.encode()),
         "UNPACK": unpack,

@@ -102,7 +102,7 @@ function TestLiveMachine:test_by_hand()
    lu.assertStrContains(message, "all nodes skipped this command")
    lu.assertEquals(client:call("", { read = true }), "two")
    lu.assertErrorMsgContains("which has no operation put", client.put, client, "x", "1")
-   lu.assertErrorMsgContains("which has no locks", client.lock, client, "x")
+   lu.assertErrorMsgContains("part of the key-value store", client.lock, client, "x")
    stop(r, node)
    node = serve(2)
    repeat

@@ -6,6 +6,9 @@ function pythonOption([name, value]) {
   return `${name}=${/^(0|[1-9]\d*)$/.test(value) ? value : Object.hasOwn(plain, value) ? plain[value] : JSON.stringify(value)}`;
 }
 
+/* A delay or jitter of 0 is the profile's, and Python would warn of it. */
+const isDefault = ([name, value]) => value === '' || (['delay', 'jitter'].includes(name) && parseFloat(value) === 0);
+
 function pythonTouch(touch, nodes) {
   const line = `${TOUCHES[touch.is].python(touch, nodes)}  # ${saysTouch(touch).replace(/[\s\0]+/g, ' ')}`;
   if (!touch.refused) return [line];
@@ -14,7 +17,7 @@ function pythonTouch(touch, nodes) {
 
 function pythonScript(run, t, {hash, events}) {
   const {setup} = run;
-  const given = Object.entries(setup.options).filter(([, value]) => value !== '');
+  const given = Object.entries(setup.options).filter(option => !isDefault(option));
   const lines = [];
   if (hasClients(setup) && !setup.recorded) lines.push('c1, c2 = c.client(), c.client()');
   else if (run.touches.some(touch => TOUCHES[touch.is].asks))

@@ -11,11 +11,8 @@ static qrt_status submit(qrt_cluster *q, uint16_t client, enum feature feature, 
     if (!ticket) return error_set(e, QRT_EINVAL, "ticket must not be NULL");
     if (what->wait_ns < 0)
         return error_set(e, QRT_ERANGE, "a time to wait must not be negative: %lld ns", (long long)what->wait_ns);
-    if (cluster_refuses(c, feature, e)) return e->status;
-    if (cluster_commands(c, COMMAND_GET, NULL))
-        return error_set(e, QRT_EUNSUPPORTED,
-                         "the cluster runs your own state machine, which has no locks and no keys to wait for; nothing "
-                         "was sent: use a cluster with machine=kv for them");
+    qrt_status lacks_keys = cluster_commands(c, COMMAND_GET, e); /* first: a connection learns its machine here */
+    if (cluster_refuses(c, feature, e) || lacks_keys) return e->status;
     if (what->wait_ns == INT64_MAX && c->class->step) what->wait_ns = PATIENCE_NS;
     if (what->kind == COORDINATION_LOCK || what->kind == COORDINATION_RENEW)
         what->index = lock_holder(client, c->config.connection);

@@ -77,6 +77,15 @@ static void add_loss(const struct cluster *c, uint16_t node, const struct disk_l
                                     (json_int_t)loss->bytes, "change", loss->change));
 }
 
+static void put_mapped(const struct cluster *c, const struct disk_account *a, json_t *value) {
+    json_t *paths = json_array();
+    for (size_t i = 0; i < DISK_MAPPED_MAX && a->mapped[i]; i++)
+        json_array_append_new(paths, path_value(c, a->mapped[i]));
+    json_object_set(value, "mapped", json_array_get(paths, 0));
+    if (a->cuts) json_object_set(value, "spared", paths);
+    json_decref(paths);
+}
+
 static void add_count(json_t *value, const char *name, uint64_t count) {
     put_int(value, name, whole_at(value, name) + (json_int_t)count);
 }
@@ -96,7 +105,7 @@ json_t *program_disks_value(struct cluster *c) {
         add_count(value, "cuts", a->cuts);
         add_count(value, "loss_count", a->loss_count);
         if (a->inherited) json_object_set_new(value, "inherited", path_value(c, a->inherited));
-        if (a->mapped) json_object_set_new(value, "mapped", path_value(c, a->mapped));
+        if (a->mapped[0]) put_mapped(c, a, value);
         for (size_t i = 0; i < a->listed; i++) add_loss(c, node, &a->losses[i], json_object_get(value, "losses"));
     }
     return value;

@@ -140,10 +140,20 @@ def _directive(choose: random.Random, nodes: list[int], fault: str) -> tuple[Any
 
 
 def trouble(choose: random.Random, nodes: list[int], faults: Iterable[str]) -> Plan:
-    """Draws a round's faults other than kills. Each has probability 0.5, and lasts `TROUBLE` seconds."""
+    """Draws a round's faults other than kills. Each has probability 0.5, and lasts `TROUBLE` seconds.
+
+    A node needs space to repair its log, and rounds overlap. So if both faults are wanted, only odd nodes are
+    damaged, and only even nodes fill up.
+    """
+    faults = tuple(faults)
+    parity = {"damage": 1, "fill": 0} if {"damage", "fill"} <= set(faults) else {}
     plan = Plan()
     for fault in faults:
         verb, fields = _directive(choose, nodes, fault)
+        if fault in parity:
+            if not (allowed := [node for node in nodes if node % 2 == parity[fault]]):
+                continue
+            fields["node"] = allowed[nodes.index(fields["node"]) % len(allowed)]
         if fault != "kill" and choose.random() < 0.5:
             plan = plan.at(0, verb, for_=TROUBLE, **fields)
     return plan

@@ -178,6 +178,33 @@ class Mute(q.Node):
 def test_a_protocol_that_never_answers_is_not_excused_by_the_network():
     text = q.grade(Mute, seeds=1, events=200)["progress"].text
     assert "no node answered a proposal" in text and "reach each other" not in text
+    assert "but too late, give a `workload` with fewer clients" in text
+
+
+class Slow(q.Node):
+    """Answers one request a second, and takes each retry for a new request."""
+
+    judged_by = ""
+    fault_model = {"links": "reliable fifo", "crashes": "0"}  # noqa: RUF012
+
+    def on_start(self):
+        self.tickets = []
+
+    def on_propose(self, value, ticket):
+        self.tickets.append(ticket)
+        if len(self.tickets) == 1:
+            self.set_timer("served", 1)
+
+    def on_timer(self, name):
+        self.reply(self.tickets.pop(0))
+        if self.tickets:
+            self.set_timer("served", 1)
+
+
+@pytest.mark.slow
+def test_a_first_seed_without_answers_does_not_cost_the_point_for_determinism():
+    assert q.grade(Slow, nodes=3, seeds=1, events=200)["determinism"].points == 0
+    assert q.grade(Slow, nodes=3, seeds=8, events=200)["determinism"].points == 1
 
 
 def test_a_replay_with_another_hash_raises_what_its_help_says():

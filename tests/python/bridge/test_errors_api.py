@@ -213,6 +213,7 @@ def test_every_method_says_what_is_wrong(shown: str) -> None:
 @pytest.mark.slow
 @pytest.mark.filterwarnings("ignore:.*only the low 64 bits")
 @pytest.mark.filterwarnings("ignore:.*a number without a unit")
+@pytest.mark.filterwarnings("ignore:.* has no effect ")  # each option is given alone
 def test_every_function_says_what_is_wrong() -> None:
     """Also every class that users instantiate. Classes that wrap a handle are made by the library."""
     inner = {"Trace", "Client", "Pending", "History", "Remote", "Node", "StateMachine", "SeedRun"}

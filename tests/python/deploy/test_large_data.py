@@ -96,3 +96,19 @@ def test_a_node_logs_the_damaged_checkpoint_that_it_passes_over(tmp_path):
         hand.start(1)
         assert r.get("k") == "49"
         assert eventually(lambda: f"damaged checkpoint ({newest.name})" in hand.said(1))
+
+
+def test_a_node_that_has_repaired_itself_stops_without_an_error(tmp_path):
+    with closing(ByHand(tmp_path, 3, ("[options]", "snapshot_threshold = 20"))) as hand, hand.connect() as r:
+        for number in range(70):
+            r.put("k", number)
+        assert eventually(lambda: r.status().nodes[2].applied >= 70)
+        hand.kill(3, signal.SIGTERM)
+        for file in [*tmp_path.glob("data/n3/checkpoint-*"), tmp_path / "data/n3/root"]:
+            file.write_bytes(bytes(512))
+        hand.start(3)
+        r.put("k", "after the repair")
+        commit = max(node.commit for node in r.status().nodes)
+        assert eventually(lambda: r.status().nodes[2].applied >= commit)
+        assert hand.kill(3, signal.SIGTERM) == 0
+        assert hand.said(3).rstrip().endswith("stopped")

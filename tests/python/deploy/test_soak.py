@@ -126,6 +126,17 @@ def test_what_a_round_does_follows_from_the_seed():
         assert plan.to_json().count('"do"') == plan.to_json().count('"for"')
 
 
+def test_a_damaged_node_has_space_to_repair_its_log():
+    def hit(faults):
+        plans = [
+            json.loads(trouble(random.Random(seed), [1, 2, 3, 4, 5], faults).to_json()) for seed in range(60)
+        ]
+        return {(one["do"], one["node"]) for plan in plans for one in plan["directives"]}
+
+    assert hit(["damage", "fill"]) == {("crash", 1), ("crash", 3), ("crash", 5), ("fill", 2), ("fill", 4)}
+    assert hit(["fill"]) == {("fill", node) for node in range(1, 6)}
+
+
 def test_a_write_of_which_nobody_knows_is_sent_again():
     """With early answers, a switch-over may lose a client's session, so the write is retried. Retries end
     after PATIENCE, within which a correct cluster would have answered.

@@ -165,6 +165,15 @@ def test_a_power_cut_takes_every_kind_of_write_unless_it_is_synced(home: Path) -
     assert after == {name: "new" if "+" in name else "old" for name in before}
 
 
+def test_the_first_line_names_the_mapped_files_that_a_power_cut_spared(home: Path) -> None:
+    source = "import mmap\nfor name in 'lock', 'data': os.write(f := create(name), b'x'); mmap.mmap(f, 1)"
+    with cluster(home, source) as c:
+        c.run(1)
+        assert "mapped" not in str(c.check()).splitlines()[0]
+        reboot(c, disk="lost")
+        assert str(c.check()).splitlines()[0].endswith("cannot hit mapped files, such as lock, data")
+
+
 @pytest.mark.parametrize(("model", "left"), [("ext4", "x"), ("posix", None)])
 def test_only_ext4_saves_the_path_with_the_file(home: Path, model: str, left: str | None) -> None:
     source = (

@@ -137,7 +137,7 @@ def test_a_lua_replay_judges_by_the_properties_that_it_is_given():
     assert run_lua(program).stdout.split() == ["violated", "ok"]
 
 
-def test_the_shell_replays_a_lua_error_although_it_loads_the_file_by_another_path(tmp_path, monkeypatch, capfd):
+def test_the_shell_replays_a_lua_error_from_another_path(tmp_path, monkeypatch, capfd):
     monkeypatch.chdir(tmp_path)
     (tmp_path / "slip.lua").write_text('return { name = "Slip", on_propose = function() error "oh" end }')
     run_lua('require "quorate".campaign { protocol = require "slip", seeds = 1, events = 300, save = "." }')

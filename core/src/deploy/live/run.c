@@ -217,8 +217,10 @@ static int run(struct process *p, uint16_t node, const char *key, uint8_t begin,
     say_begun(p);
     int code = serve(p, e);
     cluster_free(p->cluster); /* finishes pending work and closes the store */
-    if (code == DEPLOY_FINE) say(p, "stopped");
-    return code;
+    if (code != DEPLOY_FINE) return code;
+    *e = (struct error){0}; /* it may tell of damage that the node has repaired */
+    say(p, "stopped");
+    return DEPLOY_FINE;
 }
 
 int deploy_run(const char *path, uint16_t node, const char *key, uint8_t begin, const struct machine_class *machine,

@@ -243,12 +243,19 @@ int contents_allocate(struct node_disk *d, struct inode *file, int mode, int64_t
     return error;
 }
 
+static void note_mapped(struct disk_account *a, const struct inode *file) {
+    char path[DISK_PATH_MAX];
+    inode_path(file, path);
+    for (size_t i = 0; i < DISK_MAPPED_MAX; i++) {
+        if (!a->mapped[i]) a->mapped[i] = mem_string(path);
+        if (!strcmp(a->mapped[i], path)) return;
+    }
+}
+
 /* An undo of an earlier change could take the writes that we do not see, so a mapping saves the contents. It saves
  * no name. */
 void contents_map(struct node_disk *d, struct inode *file) {
-    char path[DISK_PATH_MAX];
-    inode_path(file, path);
-    if (!d->account.mapped && file->links && !inode_is_in_memory(file)) d->account.mapped = mem_string(path);
+    if (file->links && !inode_is_in_memory(file)) note_mapped(&d->account, file);
     file->mapped = true;
     contents_notice(d, file);
     contents_sync(d, file, UINT64_MAX);

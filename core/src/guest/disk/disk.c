@@ -28,7 +28,7 @@ void node_disk_free(struct node_disk *d) {
     if (d->export_prefix && d->backing.owner == getpid()) export_files(d);
     clear(d);
     for (size_t i = 0; i < DISK_LOSSES_MAX; i++) free(d->account.losses[i].path);
-    free(d->account.mapped);
+    for (size_t i = 0; i < DISK_MAPPED_MAX; i++) free(d->account.mapped[i]);
     free(d->account.inherited);
     free(d->renamings);
     free(d->export_prefix);

@@ -44,11 +44,13 @@ struct disk_loss { /* what one power cut took from one file */
     const char *change; /* "creation", "removal", "renaming" or "truncation"; NULL: bytes */
 };
 
+#define DISK_MAPPED_MAX 5
+
 struct disk_account {
-    uint64_t files, syncs, cuts; /* files: those that it has made or copied */
-    char *mapped;                /* the first file that was mapped for shared writing; may be NULL */
-    char *inherited;             /* the first file of the host whose data it has used and changed; may be NULL */
-    size_t loss_count, listed;   /* all; those below, of which the second half is reserved for bytes */
+    uint64_t files, syncs, cuts;   /* files: those that it has made or copied */
+    char *mapped[DISK_MAPPED_MAX]; /* the first files that were mapped for shared writing; then NULL */
+    char *inherited;               /* the first file of the host whose data it has used and changed; may be NULL */
+    size_t loss_count, listed;     /* all; those below, of which the second half is reserved for bytes */
     struct disk_loss losses[DISK_LOSSES_MAX];
 };
 

@@ -222,6 +222,14 @@ static const char *allowed_losses(const json_t *r) {
     return "";
 }
 
+static void say_spared(const json_t *r, struct buffer *line) {
+    const json_t *disks = json_object_get(json_object_get(r, "workload"), "disks");
+    size_t i;
+    json_t *path;
+    json_array_foreach(json_object_get(disks, "spared"), i, path) buffer_printf(
+        line, "%s%s", i ? ", " : "; but power cuts cannot hit mapped files, such as ", json_string_value(path));
+}
+
 static void write_check_headline(struct sheet *s, const json_t *r) {
     const char *verdict = text_at(r, "verdict");
     struct buffer line = {0};
@@ -234,6 +242,7 @@ static void write_check_headline(struct sheet *s, const json_t *r) {
         buffer_printf(&line, ", %s %.*s, as this mode allows", joint, (int)strcspn(lost, ";"), lost);
     else if (!has(r, "idle"))
         say_summary(r, &line);
+    if (strcmp(verdict, "violated")) say_spared(r, &line);
     sheet_headline(s, verdict, "%s", buffer_text(&line));
     buffer_free(&line);
 }

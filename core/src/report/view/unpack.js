@@ -1,8 +1,8 @@
 /* The only uncompressed script of a page. It unpacks the main script, which the page's policy allows by its hash. */
 'use strict';
 
-function unpacked(id) {
-  const bytes = Uint8Array.from(atob(document.getElementById(id).textContent), c => c.charCodeAt(0));
+function unpacked(id, decode = text => Uint8Array.from(atob(text), c => c.charCodeAt(0))) {
+  const bytes = decode(document.getElementById(id).textContent);
   return new Response(new Blob([bytes]).stream().pipeThrough(new DecompressionStream('gzip')));
 }
 function giveUp(error) {

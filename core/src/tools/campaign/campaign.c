@@ -370,7 +370,8 @@ static uint64_t next_seed(const struct campaign *c) {
 static bool repeats(const struct campaign *c, const struct run_result *r) {
     uint64_t place = c->first + c->pool.done;
     if (!c->asked.grade) return runs_twice(c, place, r);
-    return grade_repeats(place) && !r->real_time && !verdicts_find(&r->verdicts, DETERMINISM) && !r->late;
+    bool wanted = grade_repeats(place) || grade_lacks_repeat(c->asked.grade, r);
+    return wanted && !r->real_time && !verdicts_find(&r->verdicts, DETERMINISM) && !r->late;
 }
 
 static bool is_over(const struct campaign *c) {

@@ -386,6 +386,11 @@ void grade_enter(struct grade *g, uint64_t place, const struct runner *r) {
     result_free(s);
 }
 
+bool grade_lacks_repeat(struct grade *g, const struct run_result *s) {
+    const struct row *row = row_named(g, DETERMINISM);
+    return row->total.judged && !row->seeds && has_worked(g, s);
+}
+
 void grade_compare(struct grade *g, uint64_t place, const struct run_result *first, const struct run_result *second,
                    const char *why) {
     struct row *row = row_named(g, DETERMINISM);

@@ -42,6 +42,8 @@ void grade_enter(struct grade *g, uint64_t place, const struct runner *r);
 /* Compares two runs of a seed. The first has been entered. */
 void grade_compare(struct grade *g, uint64_t place, const struct run_result *first, const struct run_result *second,
                    const char *why /* if they differ; NULL: the usual text */);
+/* Whether the nodes have worked in this seed, but in none of those that ran twice. */
+bool grade_lacks_repeat(struct grade *g, const struct run_result *s);
 /* Reads from the report of the whole campaign what the seeds have reached of `must_reach`. */
 void grade_reached(struct grade *g, const json_t *report);
 bool grade_ended(const struct grade *g); /* no more seeds are to run */

@@ -462,8 +462,10 @@ static void say_stuck(struct runner *r) {
     const char *what = c->config.shards.count ? "a shard's leader committed nothing"
                        : r->reader            ? "no node answered a read"
                                               : "no node answered a proposal";
-    text_format(r->stuck, sizeof r->stuck, "%s within %.4g s, although all faults were healed and %u of %u node(s) ran",
-                what, (double)(r->probe_deadline - r->probe_began) / 1e9, running, r->result.nodes);
+    const char *advice = r->own ? "; if the nodes answer, but too late, give a `workload` with fewer clients" : "";
+    text_format(r->stuck, sizeof r->stuck,
+                "%s within %.4g s, although all faults were healed and %u of %u node(s) ran%s", what,
+                (double)(r->probe_deadline - r->probe_began) / 1e9, running, r->result.nodes, advice);
 }
 
 /* Whether a node of a user's protocol has refused the last proposal that probes. */
