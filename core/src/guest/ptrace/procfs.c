@@ -1,5 +1,6 @@
 /* What /proc and sysinfo say of the machine and of the program's processes. The real figures differ from run to run, so
  * these are those of an idle machine, with the node's own clock and chance. The formats are in proc(5). */
+#include "base/text.h"
 #include "guest/ptrace/disk.h"
 
 #ifdef PROGRAM_TRACING
