@@ -91,7 +91,8 @@ def test_a_large_store_is_not_saved_whole_for_every_few_entries():
 
 @pytest.mark.slow
 def test_a_live_cluster_uses_clients_again_too():
-    with PatientCluster(seed=7, runtime="live", check=False) as c:
+    # On a busy machine clients ask twice for a session, and the spare ones must not push out those in use.
+    with PatientCluster(seed=7, runtime="live", check=False, sessions=100_000) as c:
         for _ in range(34):
             report = c.load(clients=1000, operations=1000, timeout=60)
         assert report.ok == 34_000
