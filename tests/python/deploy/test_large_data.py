@@ -108,7 +108,7 @@ def test_a_node_that_has_repaired_itself_stops_without_an_error(tmp_path):
             file.write_bytes(bytes(512))
         hand.start(3)
         r.put("k", "after the repair")
-        commit = max(node.commit for node in r.status().nodes)
-        assert eventually(lambda: r.status().nodes[2].applied >= commit)
+        assert eventually(lambda: (n := r.status().nodes[2]).restarts and n.ready)
+        assert eventually(lambda: r.value(3, "k") == "after the repair")
         assert hand.kill(3, signal.SIGTERM) == 0
         assert hand.said(3).rstrip().endswith("stopped")

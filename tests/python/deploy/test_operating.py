@@ -7,6 +7,7 @@ import signal
 import socket
 import subprocess
 from collections.abc import Iterator
+from contextlib import closing
 from pathlib import Path
 
 import pytest
@@ -109,20 +110,21 @@ def test_a_taken_metrics_port_stops_nobody(tmp_path: Path) -> None:
         hand.close()
 
 
-def written(folder: Path, value: str) -> tuple[ByHand, int]:
-    """Three nodes that have one value and are stopped, and the term in which it was written."""
-    folder.mkdir()
-    hand = ByHand(folder)
-    try:
-        with hand.connect() as r:
+def written(folder: Path, value: str) -> ByHand:
+    """Three stopped nodes whose logs are always alike: a leader's first entry, a session and the value."""
+    for _ in range(10):  # a busy machine may add an election, or a write that was sent again
+        folder.mkdir()
+        with closing(ByHand(folder)) as hand, hand.connect() as r:
             r.put("x", value, timeout=PATIENCE)
             assert eventually(lambda: all(r.value(node, "x") == value for node in (1, 2, 3)))
-            term = r.status().nodes[0].term
-        for node in (1, 2, 3):
-            assert hand.kill(node, signal.SIGTERM) == 0
-    finally:
-        hand.close()
-    return hand, term
+            assert eventually(lambda: all(node.commit >= 3 for node in r.status().nodes))
+            ends = {(node.term, node.last) for node in r.status().nodes}
+            for node in (1, 2, 3):
+                assert hand.kill(node, signal.SIGTERM) == 0
+        if ends == {(1, 3)}:
+            return hand
+        shutil.rmtree(folder)
+    pytest.fail(f"the logs end at {ends}")
 
 
 @pytest.mark.slow
@@ -130,11 +132,7 @@ def test_a_folder_of_another_cluster_is_noticed(tmp_path: Path) -> None:
     """Folders of 0.1.0 have no other records, so only the data shows the mix-up. The node that differs
     stops.
     """
-    hand, term = written(tmp_path / "ours", "1")
-    for attempt in range(10):  # the same indices in the same term, or the leader would repair the log
-        other, same = written(tmp_path / f"other{attempt}", "2")
-        if same == term:
-            break
+    hand, other = written(tmp_path / "ours", "1"), written(tmp_path / "other", "2")
     data = hand.folder / "data"
     shutil.rmtree(data / "n3")
     shutil.copytree(other.folder / "data" / "n3", data / "n3")
