@@ -297,7 +297,6 @@ static void test_store_names_the_damaged_record(void **state) {
                  "wal-0000000000000001 is damaged at offset %llu, in the record of index %llu,",
                  (unsigned long long)offset, (unsigned long long)index);
         if (!strstr(e.text, expected)) fail_msg("expected '%s' in '%s'", expected, e.text);
-        assert_non_null(strstr(e.text, "empty folder: it catches up from its peers"));
         copy->class->free(copy);
         offset += (40 + model_payload_size(0, index) + 495) / 496 * 512;
     }

@@ -2,28 +2,30 @@
  * operator decides. */
 #include "node/opening.h"
 
-#include <string.h>
-
 #include "components/store/root.h"
 
-static qrt_status say_why_not(const struct protocol *protocol, uint16_t members, struct error *e) {
+bool opening_repairs(const struct protocol *protocol, uint16_t members) {
+    return members > 1 && protocol->model && protocol->model->crash_wipes;
+}
+
+/* The store says what is damaged. This adds what to do. */
+static qrt_status advise(const struct protocol *protocol, uint16_t members, struct error *e) {
     struct error said = *e;
-    const char *advice = strstr(said.text, "; " STORE_ADVICE);
-    int size = advice ? (int)(advice - said.text) : (int)strlen(said.text);
+    if (opening_repairs(protocol, members))
+        return error_set(
+            e, QRT_ECORRUPT,
+            "%s; move this folder away, and start the node on an empty folder: it catches up from its peers",
+            said.text);
     const char *who = members > 1 ? protocol->name : "a single node";
     const char *why = members > 1 ? "does not tolerate a lost disk" : "has no peers to fetch it from";
     return error_set(e, QRT_ECORRUPT,
-                     "%.*s; nothing was changed or repaired, because %s %s; restore an undamaged copy of this folder",
-                     size, said.text, who, why);
-}
-
-static bool is_repaired(const struct protocol *protocol, uint16_t members) {
-    return members > 1 && protocol->model && protocol->model->crash_wipes;
+                     "%s; nothing was changed or repaired, because %s %s; restore an undamaged copy of this folder",
+                     said.text, who, why);
 }
 
 qrt_status opening_check(struct disk *disk, struct store_identity id, const struct protocol *protocol, uint16_t members,
                          struct error *e) {
-    if (is_repaired(protocol, members)) { /* then only the owner and the format count */
+    if (opening_repairs(protocol, members)) { /* then only the owner and the format count */
         struct error why = {0};
         qrt_status status = root_read(disk, id, &(struct root){0}, &why);
         disk->class->free(disk);
@@ -32,16 +34,16 @@ qrt_status opening_check(struct disk *disk, struct store_identity id, const stru
     struct store *store;
     qrt_status status = store_open_unchanged(&store, disk, id, e);
     store_free(&store);
-    return status == QRT_ECORRUPT ? say_why_not(protocol, members, e) : status;
+    return status == QRT_ECORRUPT ? advise(protocol, members, e) : status;
 }
 
 qrt_status opening_store(struct store **out, struct disk *disk, struct store_identity id,
                          const struct protocol *protocol, uint16_t members, uint8_t *how, struct error *e) {
-    bool repairs = is_repaired(protocol, members), wiped = false, damaged = false;
+    bool repairs = opening_repairs(protocol, members), wiped = false, damaged = false;
     struct error own;
     if (!e) e = &own;
     qrt_status status =
         repairs ? store_open_repaired(out, disk, id, &wiped, &damaged, e) : store_open(out, disk, id, false, &wiped, e);
     *how = damaged ? QRT_START_DAMAGED : wiped ? QRT_START_WIPED : QRT_START_RECOVERED;
-    return status == QRT_ECORRUPT && !repairs ? say_why_not(protocol, members, e) : status;
+    return status == QRT_ECORRUPT ? advise(protocol, members, e) : status;
 }

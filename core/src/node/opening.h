@@ -4,6 +4,8 @@
 #include "components/store/store.h"
 #include "protocol/protocol.h"
 
+/* Whether a node can fetch damaged data from its peers. */
+bool opening_repairs(const struct protocol *protocol, uint16_t members);
 /* Takes the disk, also when it fails. how: qrt_start. Damage is repaired from peers if there are peers and the
  * protocol tolerates a lost disk. Otherwise the result is QRT_ECORRUPT; the error names the record and says why it
  * is not repaired. */

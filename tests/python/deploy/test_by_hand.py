@@ -379,7 +379,7 @@ def test_a_second_start_and_an_empty_folder_are_refused(hand: ByHand) -> None:
     before = sorted(data.iterdir())
     ended = subprocess.run(node_command("format", hand.file, 1), capture_output=True, text=True, check=False)
     assert ended.returncode == 2
-    assert "already holds a store" in ended.stderr
+    assert "already holds a store" in ended.stderr and "--lost-data" not in ended.stderr
     assert sorted(data.iterdir()) == before  # a format mark there would make the node start as a new member
     shutil.rmtree(hand.folder / "data" / "n1")
     ended = subprocess.run(node_command("run", hand.file, 1), capture_output=True, text=True, check=False)

@@ -79,22 +79,21 @@ static qrt_status content_read(struct reader fields, struct bytes file, const ch
     uint32_t meta_size = read_u32(&fields), blob_size = read_u32(&fields);
     uint64_t meta_hash = read_u64(&fields), blob_hash = read_u64(&fields);
     if (group != f->group || index != f->index || from_log != f->from_log)
-        return error_set(e, QRT_ECORRUPT, "the content of %s belongs to another checkpoint; " STORE_ADVICE, name);
+        return error_set(e, QRT_ECORRUPT, "the content of %s belongs to another checkpoint", name);
     if ((uint64_t)SECTOR_SIZE + meta_size + blob_size != file.size)
         return error_set(e, QRT_ECORRUPT,
                          "%s is %u bytes long and should be %llu: it was cut off at offset %u or "
-                         "grew; " STORE_ADVICE,
+                         "grew",
                          name, file.size, (unsigned long long)SECTOR_SIZE + meta_size + blob_size, file.size);
     struct bytes meta = {file.data + SECTOR_SIZE, meta_size}, content = {meta.data + meta_size, blob_size};
     if (hash_bytes(meta.data, meta.size, 0) != meta_hash)
         return error_set(e, QRT_ECORRUPT,
                          "%s is damaged between offsets %d and %u: its protocol data does not match "
-                         "its checksum; " STORE_ADVICE,
+                         "its checksum",
                          name, SECTOR_SIZE, SECTOR_SIZE + meta_size);
     if (has_blob && hash_bytes(content.data, content.size, 0) != blob_hash)
-        return error_set(e, QRT_ECORRUPT,
-                         "%s is damaged after offset %u: its snapshot does not match its checksum; " STORE_ADVICE, name,
-                         SECTOR_SIZE + meta_size);
+        return error_set(e, QRT_ECORRUPT, "%s is damaged after offset %u: its snapshot does not match its checksum",
+                         name, SECTOR_SIZE + meta_size);
     *loaded = (struct checkpoint_loaded){.index = index, .term = term, .commit = commit, .group = group};
     buffer_append(&loaded->meta, meta.data, meta.size);
     loaded->blob = has_blob ? blob_new(content) : NULL;

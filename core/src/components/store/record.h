@@ -86,6 +86,3 @@ qrt_status head_open(struct reader *fields, struct bytes file, const char magic[
 /* The same for a file of any node. Returns its identity in id. */
 qrt_status head_whose(struct reader *fields, struct bytes file, const char magic[8], struct store_identity *id,
                       const char *name, struct error *e);
-
-#define STORE_ADVICE \
-    "nothing was changed; move this folder away, and start the node on an empty folder: it catches up from its peers"

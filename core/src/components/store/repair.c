@@ -121,9 +121,7 @@ static qrt_status cut_find(const struct repair *r, struct cut *cut, struct error
 /* ---- the mark ---------------------------------------------------------------------------- */
 
 static void root_text(const struct repair *r, const struct cut *cut, char text[STORE_DAMAGE_MAX]) {
-    const char *advice = strstr(r->why, "; " STORE_ADVICE);
-    int size = advice ? (int)(advice - r->why) : (int)strlen(r->why);
-    if (size > STORE_DAMAGE_MAX - 100) size = STORE_DAMAGE_MAX - 100;
+    int size = STORE_DAMAGE_MAX - 100;
     unsigned long long first = cut->lost[0], last = cut->lost[1];
     if (cut->goes_on)
         memcpy(text, r->root.text, STORE_DAMAGE_MAX); /* keep the first description */

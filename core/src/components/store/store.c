@@ -205,8 +205,7 @@ static qrt_status log_reaches_back(const struct store *s, struct error *e) {
     if (s->loaded_count && oldest->first <= covered + 1) return QRT_OK;
     /* A repair restarted the log after the lost part, based on what was then the newest checkpoint. */
     if (s->root.begin == ROOT_DAMAGED && oldest->first == s->root.commit && covered >= s->root.covered) return QRT_OK;
-    return error_set(e, QRT_ECORRUPT,
-                     "the log files before wal-%016llx are missing, and no checkpoint covers them; " STORE_ADVICE,
+    return error_set(e, QRT_ECORRUPT, "the log files before wal-%016llx are missing, and no checkpoint covers them",
                      (unsigned long long)oldest->number);
 }
 
@@ -255,7 +254,7 @@ static qrt_status log_has_its_end(const struct store *s, const struct folder *f,
         uint64_t span[2] = {0};
         if (f->ids[i] <= f->numbers[f->count - 1] || !wal_ids_span(s->disk, s->id, f->ids[i], 0, span)) continue;
         return error_set(e, QRT_ECORRUPT,
-                         "the log file wal-%016llx is missing, which held records of index %llu to %llu; " STORE_ADVICE,
+                         "the log file wal-%016llx is missing, which held records of index %llu to %llu",
                          (unsigned long long)f->ids[i], (unsigned long long)span[0], (unsigned long long)span[1]);
     }
     return QRT_OK;
@@ -274,7 +273,7 @@ static qrt_status folder_empty(struct store *s, struct folder *f, bool *empty, s
         if (*empty) return QRT_OK;
     }
     f->ours = folder_is_ours(s, f);
-    return error_set(e, QRT_ECORRUPT, "the file root is missing beside a log and checkpoints; " STORE_ADVICE);
+    return error_set(e, QRT_ECORRUPT, "the file root is missing beside a log and checkpoints");
 }
 
 static qrt_status store_begin(struct store *s, const struct folder *f, enum root_begin begin, struct error *e) {
@@ -294,7 +293,7 @@ static bool store_wiped(const struct store *s) {
 static qrt_status store_load(struct store *s, struct folder *f, bool *wiped, struct error *e) {
     qrt_status status = root_read(s->disk, s->id, &s->root, e);
     f->ours = !status || (status == QRT_ECORRUPT && folder_is_ours(s, f));
-    if (!status && f->count == 0) status = error_set(e, QRT_ECORRUPT, "the log files are missing; " STORE_ADVICE);
+    if (!status && f->count == 0) status = error_set(e, QRT_ECORRUPT, "the log files are missing");
     if (!status) status = log_has_its_end(s, f, e);
     if (!status) status = wal_scan(&s->wal, f->numbers, f->count, e);
     f->scanned = !status;
@@ -389,7 +388,7 @@ static qrt_status store_try(struct store *s, bool *wiped, bool *again, struct er
         status = store_repair(&r, e);
         *again = !status;
     } else if (status) {
-        error_set(e, status, "%s", why.text);
+        error_set(e, status, "%s%s", why.text, status == QRT_ECORRUPT ? "; nothing was changed" : "");
     }
     folder_free(&f);
     return status;

@@ -47,7 +47,7 @@ struct store_visitor {
 /* Takes the disk, also when it fails. `format` true: the explicit first start; refuses a folder that already holds a
  * store. false: opens; an empty folder gives *wiped = true and a store that starts empty, and so do later openings
  * until its first record or checkpoint is durable: until then it holds no more than a wiped store. QRT_EFOREIGN,
- * QRT_ENEWER, QRT_ECORRUPT say which file, where and what to do; the folder is then left as it was. */
+ * QRT_ENEWER, QRT_ECORRUPT say which file and where; the folder is then left as it was. */
 qrt_status store_open(struct store **out, struct disk *disk, struct store_identity identity, bool format, bool *wiped,
                       struct error *e);
 /* The same for a node that can fetch lost data from its peers. QRT_ECORRUPT in the log or the checkpoints is repaired

@@ -51,14 +51,14 @@ static qrt_status scan_fault(const struct scan *s, uint32_t offset, const char *
     if (scan_identify(s, offset, &entry))
         return error_set(e, QRT_ECORRUPT,
                          "%s is damaged at offset %u, in the record of index %llu, term %llu, "
-                         "group %u (commit %llu): %s; " STORE_ADVICE,
+                         "group %u (commit %llu): %s",
                          s->name, offset, (unsigned long long)entry.index, (unsigned long long)entry.term, entry.group,
                          commit, what);
     const struct wal *w = s->w;
     unsigned long long last = w->found_count ? w->found[w->found_count - 1].index : 0;
     return error_set(e, QRT_ECORRUPT,
                      "%s is damaged at offset %u, in the first record of commit %llu, which "
-                     "follows the record of index %llu: %s; " STORE_ADVICE,
+                     "follows the record of index %llu: %s",
                      s->name, offset, commit, last, what);
 }
 
@@ -198,11 +198,11 @@ static qrt_status head_read(const struct wal *w, struct bytes file, uint64_t num
     if (h->size != file.size)
         return error_set(e, QRT_ECORRUPT,
                          "%s is %u bytes long and should be %u: it was cut off at offset %u or "
-                         "grew; " STORE_ADVICE,
+                         "grew",
                          name, file.size, h->size, file.size);
     if (h->number != number || h->start < SECTOR_SIZE || h->start > h->size || h->start % SECTOR_SIZE ||
         h->size % SECTOR_SIZE || h->first == 0)
-        return error_set(e, QRT_ECORRUPT, "the header of %s belongs to another file; " STORE_ADVICE, name);
+        return error_set(e, QRT_ECORRUPT, "the header of %s belongs to another file", name);
     return QRT_OK;
 }
 
@@ -216,7 +216,7 @@ static qrt_status head_follows(struct wal *w, const struct wal_head *h, struct e
     if (h->first == w->commit && h->chain == w->chain) return QRT_OK;
     return error_set(e, QRT_ECORRUPT,
                      "wal-%016llx does not follow the file before it: it begins with commit %llu "
-                     "and commit %llu was expected; " STORE_ADVICE,
+                     "and commit %llu was expected",
                      (unsigned long long)h->number, (unsigned long long)h->first, (unsigned long long)w->commit);
 }
 
@@ -272,7 +272,7 @@ static qrt_status scan_all(struct wal *w, const uint64_t *numbers, size_t count,
             status = w->disk->class->read(w->disk, name, &b->now, e);
             if (!status) status = head_read(w, bytes_of(b->now.data, b->now.size), numbers[i], &head, e);
             if (!status && i && numbers[i] != numbers[i - 1] + 1)
-                status = error_set(e, QRT_ECORRUPT, "the log file before %s is missing; " STORE_ADVICE, name);
+                status = error_set(e, QRT_ECORRUPT, "the log file before %s is missing", name);
             if (status) w->damaged = numbers[i];
         }
         if (!status && i) status = scan_file(w, numbers[i - 1], head.first, b, e);

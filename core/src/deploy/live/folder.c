@@ -45,13 +45,16 @@ static qrt_status make_folder(const char *data, struct error *e) {
 }
 
 /* The store's errors name only files. This adds the folder and what to do. */
-static qrt_status say_where(const struct deploy_config *c, struct error *e) {
+static qrt_status say_where(const struct deploy_config *c, const char *if_damaged, struct error *e) {
     struct error said = *e;
-    const char *advice = strstr(said.text, "empty folder") ? ", with --lost-data"
-                         : strstr(said.text, "has no peers")
-                             ? ", or start a new cluster from the intact part: quorate rebuild"
-                             : "";
-    return error_set(e, said.status, "%.140s/n%u: %.310s%s", c->data, deploy_own(c), said.text, advice);
+    return error_set(e, said.status, "%.140s/n%u: %.310s%s", c->data, deploy_own(c), said.text,
+                     said.status == QRT_ECORRUPT ? if_damaged : "");
+}
+
+/* Continues the advice of node/opening.c with the commands of a standalone node. */
+static const char *damage_advice(const struct live *l) {
+    if (opening_repairs(l->config.protocol, live_there(l))) return ", with --lost-data";
+    return live_there(l) > 1 ? "" : ", or start a new cluster from the intact part: quorate rebuild";
 }
 
 /* ---- format ---- */
@@ -99,7 +102,8 @@ qrt_status deploy_format(const struct deploy_config *c, struct error *e) {
     }
     status = store_open(&store, disk, (struct store_identity){c->cluster_id, deploy_own(c)}, true, &wiped, e);
     store_free(&store);
-    return status ? say_where(c, e) : QRT_OK;
+    return status ? say_where(c, "; nothing was changed; this node has run before, so start it without format", e)
+                  : QRT_OK;
 }
 
 /* ---- the folder's owner ---- */
@@ -209,7 +213,7 @@ static qrt_status check_unopened(const struct live *l, const struct deploy_confi
         return status;
     }
     struct store_identity id = {f->member.store, deploy_own(c)};
-    if (opening_check(disk, id, l->config.protocol, live_there(l), e)) return say_where(c, e);
+    if (opening_check(disk, id, l->config.protocol, live_there(l), e)) return say_where(c, damage_advice(l), e);
     return try_data(l, c, &recorded, path, id, e);
 }
 
@@ -236,7 +240,7 @@ static qrt_status open_disk(struct live *l, struct live_node *n, const struct de
         return e->status;
     }
     l->store_id = f->member.store;
-    return node_store(l, c->self, disk, &n->start, e) ? say_where(c, e) : QRT_OK;
+    return node_store(l, c->self, disk, &n->start, e) ? say_where(c, damage_advice(l), e) : QRT_OK;
 }
 
 qrt_status folder_open(struct live *l, struct live_node *n, const struct deploy_config *c, struct folder *f,
