@@ -36,7 +36,7 @@ warning. The fields of [workloads](workloads.md), [plans](faults.md) and
 [what does not work together](#what-does-not-work-together).
 
 A *fixed* option keeps its value once the nodes have data; the pages on
-[live clusters](live.md#what-a-folder-records) and
+[live clusters](live.md#what-a-data-directory-records) and
 [nodes by hand](deployment.md#configuration-changes) have the exceptions. All others may change."""
 CHANGES = {"no": ". *Fixed*", "together": ". *Fixed* for nodes by hand"}
 REFUSALS = """Quorate refuses these combinations; `q.refusals()` returns them. Options have
