@@ -10,7 +10,6 @@
 
 #include "base/text.h"
 #include "check/checker.h"
-#include "check/cut_short.h"
 #include "check/unjudged.h"
 #include "check/uptime.h"
 

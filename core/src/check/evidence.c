@@ -7,7 +7,6 @@
 
 #include "base/memory.h"
 #include "base/text.h"
-#include "check/cut_short.h"
 
 static void print_count(struct buffer *out, uint64_t count, const char *unit) {
     if (count)
@@ -24,10 +23,11 @@ struct evidence_words evidence_words(struct evidence e) {
     struct evidence_words words = {""};
     struct buffer out = {0};
     if (!e.unit) return words;
-    if (evidence_is_cut_short(e))
-        buffer_printf(&out, "%s", e.unit);
+    if (e.cut_short)
+        buffer_printf(&out, "a run that stops early, as at a violation, does not test it");
     else
         print_count(&out, e.judged, e.unit);
+    if (e.silent && !e.cut_short) buffer_printf(&out, " in which it returned nothing");
     if (e.judged && e.among_unit) {
         buffer_printf(&out, " in ");
         print_count(&out, e.among, e.among_unit);

@@ -6,8 +6,6 @@
 #include <stdint.h>
 
 #define EVIDENCE_TEXT_MAX 120
-#define EVIDENCE_RUNS "run(s)" /* the unit of a property that is judged once, at the end of a run */
-#define EVIDENCE_SILENT " in which it returned nothing" /* ends the unit of a user's function that did so */
 
 /* A unit is written for any number, as in "append(s) by a leader". It lives as long as the process. */
 struct evidence {
@@ -15,7 +13,12 @@ struct evidence {
     const char *unit;
     uint64_t among;         /* in how many instances, transactions, ... */
     const char *among_unit; /* NULL: the text has no such part */
+    bool of_runs;           /* the property is checked once, at the end of a run */
+    bool silent;            /* it is a user's function that has only returned nothing */
+    bool cut_short;         /* it is checked at the end, as liveness is, but the run stopped early */
 };
+
+#define EVIDENCE_CUT_SHORT ((struct evidence){.unit = "", .cut_short = true})
 
 struct evidence_words {
     char text[EVIDENCE_TEXT_MAX];
@@ -24,6 +27,10 @@ struct evidence_words {
 /* Of a checker of histories. */
 static inline struct evidence evidence_of_operations(uint64_t judged) {
     return (struct evidence){.judged = judged, .unit = "operation(s)"};
+}
+
+static inline struct evidence evidence_of_runs(uint64_t judged) {
+    return (struct evidence){.judged = judged, .unit = "run(s)", .of_runs = true};
 }
 
 /* "1 decision in 1 instance", "no decisions". */

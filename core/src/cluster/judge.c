@@ -175,7 +175,7 @@ struct property property_of_run(struct cluster *c, enum judged_by judge, const c
                          .says = rule_of(name),
                          .event = t->count ? t->count - 1 : EXPLAIN_NONE,
                          .time = cluster_now(c),
-                         .evidence = {1, EVIDENCE_RUNS},
+                         .evidence = evidence_of_runs(1),
                          .judge = (uint8_t)judge,
                          .at_end = true};
     if (text) property_set(&p, VERDICT_VIOLATED, text);

@@ -5,7 +5,6 @@
 #include <string.h>
 
 #include "base/unicode.h"
-#include "check/cut_short.h"
 #include "cluster/cluster.h"
 #include "cluster/json/values.h"
 #include "cluster/returned.h"
@@ -436,11 +435,8 @@ void specified_put(struct cluster *c, struct verdicts *v) {
     look(c);
     for (size_t i = 0; s && i < s->of->count; i++) {
         struct property *p = property_of(c, i);
-        bool silent = returned_only_nothing(&s->heard) & claim_bit(i);
-        if (s->of->claims[i].kind == CLAIM_STEP)
-            p->evidence.unit = silent ? "step(s)" EVIDENCE_SILENT : "step(s)";
-        else if (!evidence_is_cut_short(p->evidence))
-            p->evidence.unit = silent ? "state(s)" EVIDENCE_SILENT : "state(s)";
+        p->evidence.silent = returned_only_nothing(&s->heard) & claim_bit(i);
+        p->evidence.unit = s->of->claims[i].kind == CLAIM_STEP ? "step(s)" : "state(s)";
         if ((claims_of_safety(s->of) | claims_of_progress(s->of)) & claim_bit(i) || p->failed) verdicts_put(v, p);
     }
 }

@@ -186,7 +186,7 @@ static void note_difference(const struct campaign *c, struct run_result *first, 
         first->differed = true;
         return;
     }
-    struct property p = {DETERMINISM, .time = program ? 0 : result_time(first), .evidence = {1, EVIDENCE_RUNS},
+    struct property p = {DETERMINISM, .time = program ? 0 : result_time(first), .evidence = evidence_of_runs(1),
                          .judge = BY_CALLER};
     property_set(&p, VERDICT_VIOLATED,
                  program

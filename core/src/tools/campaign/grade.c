@@ -134,8 +134,7 @@ static qrt_status list_scenarios(struct grade *g, json_t *scenarios, struct erro
         name = row->name;
         row->scenario = true;
         row->held = row->seeds = runs > 0 ? (uint64_t)runs : 0;
-        for (uint64_t k = 0; k < row->seeds && k < 1000; k++)
-            total_count(&row->total, (struct evidence){1, EVIDENCE_RUNS});
+        for (uint64_t k = 0; k < row->seeds && k < 1000; k++) total_count(&row->total, evidence_of_runs(1));
         json_object_foreach(json_object_get(one, "violated"), property, why) {
             const char *text = json_is_string(why) ? json_string_value(why) : "it does not hold";
             struct row *lost = row_named(g, property);
@@ -395,7 +394,7 @@ void grade_compare(struct grade *g, uint64_t place, const struct run_result *fir
                    const char *why) {
     struct row *row = row_named(g, DETERMINISM);
     char text[PROPERTY_TEXT_MAX];
-    total_count(&row->total, (struct evidence){1, EVIDENCE_RUNS});
+    total_count(&row->total, evidence_of_runs(1));
     if (first->hash != second->hash) {
         text_format(text, sizeof text,
                     "two runs of the seed hash %016" PRIx64 " and %016" PRIx64 "; twice() names the first event that "
@@ -417,7 +416,7 @@ void grade_reached(struct grade *g, const json_t *report) {
         for (size_t i = 0; i < json_array_size(missed); i++)
             if (!strcmp(text_of(json_array_get(missed, i)), r->name)) r->held = 0;
         r->total = (struct total){0};
-        for (uint64_t i = 0; i < r->held; i++) total_count(&r->total, (struct evidence){1, EVIDENCE_RUNS});
+        for (uint64_t i = 0; i < r->held; i++) total_count(&r->total, evidence_of_runs(1));
     }
 }
 
@@ -475,7 +474,7 @@ static bool is_progress(const struct row *r) {
 
 /* What the property has judged. A property of whole runs counts the runs in which it held. */
 static uint64_t evidence_of(const struct row *r) {
-    return !*r->total.unit || strstr(r->total.unit, EVIDENCE_RUNS) == r->total.unit ? r->held : r->total.judged;
+    return !*r->total.unit || r->total.of_runs ? r->held : r->total.judged;
 }
 
 /* Whether nodes share variables, and that has no points of its own. Such runs prove nothing about separate machines. */
@@ -520,7 +519,7 @@ static bool earns_nothing(const struct grade *g, const struct row *r, const char
         return true;
     }
     if (evidence_of(r) >= r->least) return false;
-    struct evidence found = {evidence_of(r), *r->total.unit ? r->total.unit : EVIDENCE_RUNS};
+    struct evidence found = {evidence_of(r), *r->total.unit ? r->total.unit : "run(s)", .silent = r->total.silent};
     text_format(why, size, "too little evidence: %s; the points need %" PRIu64, evidence_words(found).text, r->least);
     return true;
 }

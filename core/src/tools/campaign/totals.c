@@ -2,17 +2,17 @@
 #include "tools/campaign/totals.h"
 
 #include <inttypes.h>
-#include <string.h>
 
 #include "base/json.h"
 #include "base/text.h"
-#include "check/cut_short.h"
 
-static void add_judged(struct total *t, uint64_t judged, uint64_t seeds, const char *unit) {
-    t->judged += judged;
+static void add_judged(struct total *t, struct evidence e, uint64_t seeds) {
+    t->judged += e.judged;
     t->seeds += seeds;
-    bool open = !*t->unit || strstr(t->unit, EVIDENCE_SILENT); /* that is said only if it is true of all seeds */
-    if (open && unit && *unit) text_format(t->unit, sizeof t->unit, "%s", unit);
+    if (!e.unit || !*e.unit || (*t->unit && !t->silent)) return;
+    text_format(t->unit, sizeof t->unit, "%s", e.unit);
+    t->of_runs = e.of_runs;
+    t->silent = e.silent;
 }
 
 static void add_unknown(struct total *t, uint64_t seeds, uint64_t first, const char *why) {
@@ -24,10 +24,10 @@ static void add_unknown(struct total *t, uint64_t seeds, uint64_t first, const c
 }
 
 void total_count(struct total *t, struct evidence e) {
-    if (evidence_is_cut_short(e))
+    if (e.cut_short)
         t->cut_short = true;
     else
-        add_judged(t, e.judged, e.judged > 0, e.unit);
+        add_judged(t, e, e.judged > 0);
 }
 
 void total_enter(struct total *t, const struct property *p, uint64_t seed) {
@@ -36,26 +36,28 @@ void total_enter(struct total *t, const struct property *p, uint64_t seed) {
 }
 
 json_t *total_part(const struct total *t) {
-    return json_pack("[I, I, s, I, I, o, b]", (json_int_t)t->judged, (json_int_t)t->seeds, t->unit,
-                     (json_int_t)t->unknown, (json_int_t)t->first_unknown, words_value(t->why), t->cut_short);
+    return json_pack("[I, I, s, I, I, o, b, b, b]", (json_int_t)t->judged, (json_int_t)t->seeds, t->unit,
+                     (json_int_t)t->unknown, (json_int_t)t->first_unknown, words_value(t->why), t->cut_short,
+                     t->of_runs, t->silent);
 }
 
 bool total_add(struct total *t, json_t *part) {
     json_int_t judged, seeds, unknown, first;
     const char *unit, *why;
-    int cut_short;
-    if (json_unpack(part, "[I, I, s, I, I, s, b]", &judged, &seeds, &unit, &unknown, &first, &why, &cut_short))
+    int cut_short, of_runs, silent;
+    if (json_unpack(part, "[I, I, s, I, I, s, b, b, b]", &judged, &seeds, &unit, &unknown, &first, &why, &cut_short,
+                    &of_runs, &silent))
         return false;
     t->cut_short = t->cut_short || cut_short;
-    add_judged(t, (uint64_t)judged, (uint64_t)seeds, unit);
+    add_judged(t, (struct evidence){(uint64_t)judged, unit, .of_runs = of_runs, .silent = silent}, (uint64_t)seeds);
     if (unknown) add_unknown(t, (uint64_t)unknown, (uint64_t)first, why);
     return true;
 }
 
 struct evidence total_evidence(const struct total *t) {
     if (t->cut_short && !t->judged) return EVIDENCE_CUT_SHORT;
-    const char *unit = *t->unit ? t->unit : EVIDENCE_RUNS;
-    return (struct evidence){t->judged, unit, t->seeds, strstr(unit, EVIDENCE_RUNS) == unit ? NULL : "seed(s)"};
+    if (!*t->unit) return evidence_of_runs(t->judged);
+    return (struct evidence){t->judged, t->unit, t->seeds, t->of_runs ? NULL : "seed(s)", t->of_runs, t->silent};
 }
 
 void total_why(const struct total *t, uint64_t seed, char why[TOTAL_WHY_MAX]) {

@@ -228,9 +228,7 @@ static struct evidence evidence_of(const struct invariants *v, size_t i) {
     uint8_t kind = v->of->claims[i].kind;
     uint64_t count = v->evidence[i - (kind == CLAIM_THEN)];
     bool silent = returned_only_nothing(&v->heard) & claim_bit(i);
-    if (kind == CLAIM_STEP)
-        return (struct evidence){count, silent ? "different step(s)" EVIDENCE_SILENT : "different step(s)"};
-    return (struct evidence){count, silent ? "different state(s)" EVIDENCE_SILENT : "different state(s)"};
+    return (struct evidence){count, kind == CLAIM_STEP ? "different step(s)" : "different state(s)", .silent = silent};
 }
 
 static const char *why_unknown(const struct invariants *v, size_t i, uint64_t cut) {

@@ -5,7 +5,6 @@
 
 #include "base/json.h"
 #include "base/unicode.h"
-#include "check/cut_short.h"
 #include "check/unjudged.h"
 #include "check/versioned.h"
 #include "cluster/json/directives.h"
@@ -91,9 +90,9 @@ static void tell_progress(struct runner *r) {
     struct property p = property_of_run(r->cluster, BY_RUN, PROGRESS, *r->stuck && !r->passive ? r->stuck : NULL);
     p.time = r->probe_deadline;
     if (r->passive)
-        p.evidence = (struct evidence){0, EVIDENCE_RUNS " with proposals"};
+        p.evidence = (struct evidence){0, "run(s) with proposals", .of_runs = true};
     else
-        p.evidence = r->result.probed ? (struct evidence){1, EVIDENCE_RUNS} : EVIDENCE_CUT_SHORT;
+        p.evidence = r->result.probed ? evidence_of_runs(1) : EVIDENCE_CUT_SHORT;
     cluster_tell(r->cluster, &p);
 }
 
@@ -104,7 +103,7 @@ static void tell_raised(struct runner *r, struct runtime_counts *n) {
     if (!protocol_is_program(r->cluster->config.protocol)) /* its text names the node, as the program does */
         memcpy(r->result.raisers, n->raisers, sizeof n->raisers);
     text_format(r->result.why_raised, sizeof r->result.why_raised, "%s", n->why_raised);
-    tell(r, NO_EXCEPTION, raised ? n->why_raised : NULL, (struct evidence){1, EVIDENCE_RUNS});
+    tell(r, NO_EXCEPTION, raised ? n->why_raised : NULL, evidence_of_runs(1));
 }
 
 /* Replicas of the user's machine may diverge although they give the same answers to all commands. */
@@ -191,7 +190,7 @@ void runner_end(struct runner *r) {
 
 static void amend(struct runner *r, enum judged_by judge, const char *name, const char *violation, bool silent) {
     struct property p = property_of_run(r->cluster, judge, name, violation);
-    if (silent) p.evidence.unit = EVIDENCE_RUNS EVIDENCE_SILENT;
+    p.evidence.silent = silent;
     cluster_tell(r->cluster, &p);
     result_put(&r->result, &p);
 }
