@@ -251,11 +251,13 @@ static qrt_status check_names(const struct reading *r, json_t *object, const str
             return refuse(r, QRT_EINVAL, "'%s' has no field '%s'%s", verb->word, name,
                           option_hint(name, known, count, ""));
         char cut[64];
-        const char *hint = option_hint(name, known, count, "");
-        return refuse(r, QRT_EOPTION, "field '%s' is not known%s%s", word_text(name, cut), hint,
-                      strstr(hint, "'for'")    ? " In a call, write for_"
-                      : strstr(hint, "'from'") ? " In a call, write from_"
-                                               : "");
+        const char *meant = option_nearest(name, known, count);
+        const char *in_call = !meant                   ? ""
+                              : !strcmp(meant, "for")  ? " In a call, write for_"
+                              : !strcmp(meant, "from") ? " In a call, write from_"
+                                                       : "";
+        return refuse(r, QRT_EOPTION, "field '%s' is not known%s%s", word_text(name, cut),
+                      option_hint(name, known, count, ""), in_call);
     }
     return QRT_OK;
 }

@@ -516,14 +516,14 @@ static void inspect_plans(struct sweep *s, uint64_t point, const struct cluster 
     if (begins < heals) s->healed = link_axis;
 }
 
-/* If the error is about an axis that has the name of a workload's field, says how to write that axis. */
-static void hint_at_field(const struct sweep *s, struct error *e) {
-    char unknown[96];
-    for (size_t i = 0; i < s->axis_count; i++) {
+/* If an axis is no option but has the name of a workload's field, says how to write that axis. */
+static void hint_at_field(const struct sweep *s, uint64_t point, struct error *e) {
+    const struct protocol *p = script_of(s, point) ? script_of(s, point) : protocol_find(protocol_name(s, point));
+    for (size_t i = 0; p && e->status == QRT_EOPTION && i < s->axis_count; i++) {
         const char *name = s->axes[i].name;
-        text_format(unknown, sizeof unknown, "no option '%s'", name);
-        if (strstr(e->text, unknown) && option_find(&workload_table, name))
-            error_set(e, QRT_EOPTION, "there is %s; did you mean 'workload.%s'?", unknown, name);
+        if (option_find(&cluster_option_table, name) || option_find(&p->options, name)) continue;
+        if (option_find(&workload_table, name))
+            error_set(e, QRT_EOPTION, "there is no option '%s'; did you mean 'workload.%s'?", name, name);
     }
 }
 
@@ -536,7 +536,7 @@ static qrt_status try_points(struct sweep *s, struct error *e) {
         if (is_foreign(s, point)) continue;
         struct cluster *c = begin(s, point * s->seeds, &census, e);
         if (!c) {
-            hint_at_field(s, e);
+            hint_at_field(s, point, e);
             name_point(s, point, e);
             return e->status;
         }
