@@ -254,7 +254,7 @@ qrt_status program_markable(bool differed, struct error *e) {
 qrt_status program_host_failed(struct cluster *c, struct error *e) {
     struct runtime_counts counts;
     c->class->counts(c->runtime, &counts);
-    if (!counts.untested || !strstr(counts.why_raised, PROGRAM_NOT_HERE)) return QRT_OK;
+    if (!counts.host_failed) return QRT_OK;
     return error_set(e, QRT_EUNSUPPORTED, "a program cannot be marked: %.450s", counts.why_raised);
 }
 

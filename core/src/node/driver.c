@@ -80,7 +80,8 @@ void driver_raise(struct host *h, const char *text) {
 }
 
 /* excused: a program could not be run, which is not its fault. */
-static void raise_effect(struct host *h, struct bytes text, bool excused) {
+static void raise_effect(struct host *h, struct bytes text, bool excused, bool cannot_run) {
+    h->cannot_run = cannot_run;
     char *why = mem_format("%.*s", (int)text.size, (const char *)text.data);
     raise_as(h, excused ? QRT_EUNSUPPORTED : QRT_ESCRIPT, why);
     free(why);
@@ -111,7 +112,7 @@ HOT static void carry_out_other(struct host *h, struct instance *in, struct effe
     case FX_RESTORE: service_restore(h, in, e, data); break;
     case FX_LOCAL: local_message(h, in, e, data); break;
     case FX_ANSWER: tell(h, e, data); break;
-    case FX_RAISE: raise_effect(h, data, e->a); break;
+    case FX_RAISE: raise_effect(h, data, e->a, e->b); break;
     default: CHECK(false && "an effect of a known kind");
     }
     if (e->blob) blob_unref(&e->blob);

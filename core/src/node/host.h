@@ -176,6 +176,7 @@ struct host {
     uint64_t effects_done; /* in the current input */
     uint64_t crash_after;  /* the next input with more effects crashes after this many; HOST_NO_CRASH: not armed */
     bool dying;
+    bool cannot_run; /* the real host has failed to run its program */
     /* One for each group that the node is a member of. Without any, instances[0] is an idle instance of group 0,
      * which is not counted. */
     struct instance *instances;

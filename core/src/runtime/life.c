@@ -60,7 +60,10 @@ void life_died(struct life *n, qrt_status why, const char *text) {
     uint16_t node = n->host->config.node;
     bool untested = why == QRT_EUNSUPPORTED && protocol_is_program(n->host->config.protocol);
     bool raised = why == QRT_ESCRIPT || untested;
-    if (untested && !n->counts->raised) n->counts->untested = true;
+    if (untested && !n->counts->raised) {
+        n->counts->untested = true;
+        n->counts->host_failed = n->host->cannot_run;
+    }
     if (raised) n->counts->raisers[(node - 1) / 64] |= UINT64_C(1) << (node - 1) % 64;
     if (raised && !*n->counts->why_raised) text_fit(n->counts->why_raised, sizeof n->counts->why_raised, "%s", text);
     snprintf(n->death_text, sizeof n->death_text, "%s", text);

@@ -124,6 +124,7 @@ struct runtime_counts {
     uint64_t raisers[SIM_NODE_WORDS]; /* bit i - 1: node i has died of an exception */
     char why_raised[ERROR_TEXT_MAX];  /* the first time */
     bool untested;                    /* that was no finding: a server or its client could not be run */
+    bool host_failed;                 /* and the cause was the real host, not a limit of ours */
     struct limits_met *limits;        /* of programs; else NULL. The runtime owns them */
     /* Live: directives that were carried out more than 0.1 s late, and crashes and pauses that were left out. */
     uint64_t late, left_out;

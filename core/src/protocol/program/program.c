@@ -66,13 +66,14 @@ static void end_run(struct program *p, struct outbox *out, const char *what, str
     size_t offset = out->arena.size;
     if (p->raised) return;
     p->raised = true;
-    buffer_printf(&out->arena, "%s %s%s%s", p->name.text, excuse == QRT_EIO ? PROGRAM_NOT_HERE ": it " : "", what,
+    buffer_printf(&out->arena, "%s %s%s%s", p->name.text, excuse == QRT_EIO ? "cannot run on this host: it " : "", what,
                   shown.size ? ": " : "");
     unicode_brief(&out->arena, shown, SHOWN_MAX, 0);
     struct effect *e = outbox_add(out, FX_RAISE);
     e->offset = (uint32_t)offset;
     e->size = (uint32_t)(out->arena.size - offset);
     e->a = excuse != QRT_OK;
+    e->b = excuse == QRT_EIO;
 }
 
 static void fail(struct program *p, struct outbox *out, const char *what, struct bytes shown) {

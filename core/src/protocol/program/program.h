@@ -16,7 +16,6 @@
 #include "protocol/rpc.h"
 
 #define PROGRAM_NEVER INT64_MAX
-#define PROGRAM_NOT_HERE "cannot run on this host" /* in the text of each failure of the host */
 
 enum determinism { DETERMINISM_REQUIRE = 0, DETERMINISM_WARN, DETERMINISM_SKIP };
 
