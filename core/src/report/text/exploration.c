@@ -42,29 +42,27 @@ void write_findings(struct sheet *s, const json_t *r) {
     }
 }
 
-static void write_run(struct sheet *s, const json_t *r, const char *text) {
-    const char *first = s->html ? strstr(text, "\n  1. ") : NULL, *rest = first;
-    if (!first) return sheet_line(s, "%s", text);
-    while (*rest && (rest[1] == ' ' || (rest[1] >= '0' && rest[1] <= '9'))) rest += 1 + strcspn(rest + 1, "\n");
-    sheet_line(s, "%.*s", (int)(first - text), text);
-    write_steps(s, json_object_get(r, "steps"));
-    sheet_line(s, "%s", rest + (*rest != 0));
+static const char *skip_lines(const char *text, long long count) {
+    for (; *text && count > 0; text++) count -= *text == '\n';
+    return text;
 }
 
-/* The first line from `text` on that contains these words, or the end of the text. */
-static const char *line_with(const char *text, const char *words) {
-    const char *at = strstr(text, words);
-    if (!at) return text + strlen(text);
-    while (at > text && at[-1] != '\n') at--;
-    return at;
+static void write_run(struct sheet *s, const json_t *r, const char *text) {
+    const char *steps = skip_lines(text, 1), *rest = skip_lines(steps, whole_at(json_object_get(r, "layout"), "steps"));
+    if (!s->html || steps == rest) return sheet_line(s, "%s", text);
+    sheet_line(s, "%.*s", (int)(steps - text) - 1, text);
+    write_steps(s, json_object_get(r, "steps"));
+    sheet_line(s, "%s", rest);
 }
 
 /* `text` has a line of bounds, the answer, the figures, and any run (tools/explore/found.c). A reader needs the answer
- * and the run first. */
+ * and the run first. `layout` has the lengths of these parts; a report that was stored without it is shown as it is. */
 void write_exploration(struct sheet *s, const json_t *r) {
     const char *bounds = text_at(r, "text"), *answer = strchr(bounds, '\n');
-    if (!answer++) return sheet_line(s, "%s", bounds);
-    const char *figures = line_with(answer, " of them distinct; "), *run = line_with(figures, " run that does this:");
+    const json_t *layout = json_object_get(r, "layout");
+    if (!layout || !answer++) return sheet_line(s, "%s", bounds);
+    const char *figures = skip_lines(answer, 1 + whole_at(layout, "answer"));
+    const char *run = has(layout, "figures") ? skip_lines(figures, whole_at(layout, "figures")) : strchr(figures, 0);
     sheet_headline(s, text_at(r, "verdict"), "%.*s", (int)(figures - answer) - (*figures != 0), answer);
     sheet_line(s, "%.*s", (int)(answer - bounds), bounds);
     write_run(s, r, run);

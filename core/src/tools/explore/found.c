@@ -210,6 +210,12 @@ static void put_figures(const struct search *s, double seconds, json_t *root) {
     put_real(root, "seconds", seconds);
 }
 
+void found_measure(json_t *report, const char *part, const struct buffer *text, size_t from) {
+    size_t breaks = 0;
+    for (size_t i = from; i < text->size; i++) breaks += text->data[i] == '\n';
+    put_int(json_object_get(report, "layout"), part, breaks);
+}
+
 /* Adds the run to the violation, and has the simulator repeat it. */
 static void put_run(const struct wanted *w, struct search *s, const struct stall *stall, const struct verdicts *v,
                     json_t *root, struct buffer *text) {
@@ -223,7 +229,9 @@ static void put_run(const struct wanted *w, struct search *s, const struct stall
                   !w->eventually             ? "the shortest"
                   : run.kind == STALL_UNSAFE ? "a"
                                              : "a fair");
+    size_t from = text->size;
     json_t *steps = steps_of(s, run.path, run.count, text);
+    found_measure(root, "steps", text, from);
     size_t hidden = run.count - json_array_size(steps);
     json_object_set_new(root, "steps", steps);
     eventually_say_rest(&run, hidden, text);
@@ -242,6 +250,8 @@ struct pass found_in_pass(const struct wanted *w, struct search *s, const struct
     say_title(w, s, &text);
     p.headline = text.size;
     headline_report(&p.extent, &p.verdicts, root, &text);
+    json_object_set_new(root, "layout", json_object());
+    found_measure(root, "answer", &text, p.headline);
     p.details = text.size;
     say_size(s, &text);
     put_figures(s, seconds, root);
@@ -257,7 +267,10 @@ struct pass found_in_pass(const struct wanted *w, struct search *s, const struct
     json_object_set_new(root, "bug", *w->bug ? json_string(w->bug) : json_null());
     json_object_set_new(root, "never", never);
     if (w->own) warn_of_unjudged(s, root);
-    if (s->end == SEARCH_VIOLATED) put_run(w, s, stall, &p.verdicts, root, &text);
+    if (s->end == SEARCH_VIOLATED) {
+        found_measure(root, "figures", &text, p.details);
+        put_run(w, s, stall, &p.verdicts, root, &text);
+    }
     put_text(root, "text", buffer_text(&text));
     buffer_free(&text);
     p.finished = ended && (!s->cut || verdicts_worst(&p.verdicts) == VERDICT_OK);

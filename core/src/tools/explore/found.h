@@ -17,4 +17,6 @@ struct pass {
 
 /* stall: what a search of progress has found. Its path is freed. */
 struct pass found_in_pass(const struct wanted *w, struct search *s, const struct stall *stall, double seconds);
+/* Notes in the report's "layout" how many line breaks a part of its text has. The part is the text from `from` on. */
+void found_measure(json_t *report, const char *part, const struct buffer *text, size_t from);
 void pass_free(struct pass *f);

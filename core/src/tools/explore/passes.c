@@ -63,8 +63,9 @@ static void write_text(struct pass passes[PASSES], struct buffer *text) {
     const char *own = text_at(shown->report, "text");
     buffer_append(text, own, shown->headline);
     headline_report(&first->extent, &first->verdicts, first->report, text);
+    found_measure(shown->report, "answer", text, shown->headline);
     buffer_printf(text, "%s", own + shown->details);
-    if (shown > first) return take(first->report, shown->report, "steps repeats_after violations confirmed");
+    if (shown > first) return take(first->report, shown->report, "steps repeats_after violations confirmed layout");
     for (size_t i = 1; i < PASSES; i++)
         if (passes[i].report)
             buffer_printf(text, "\n\n%s: %s", i == PASS_DEBTS ? "in the end" : "progress",
