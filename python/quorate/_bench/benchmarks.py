@@ -11,10 +11,17 @@ COLUMNS = ("name", "value", "unit", "baseline", "ratio", "note")
 
 
 def bench(name: str = "sim") -> Table:
-    """Runs a benchmark: a group ("sim", "paxos", "store", "checkpoint", "live", "large", "failover", "place",
-    "detect", "check", "explore") or one result, such as "schedule/64".
+    """Runs built-in benchmarks, and compares their results with a baseline.
 
-    Returns a table: name, value and its unit, baseline, ratio of the two, note. Raises NotFoundError.
+    Args:
+        name: One benchmark, such as "schedule/64", or a group of benchmarks. The groups are "sim", "paxos",
+            "store", "checkpoint", "live", "large", "failover", "place", "detect", "check" and "explore".
+
+    Returns:
+        One row for each benchmark, with its name, value, unit, baseline, ratio to the baseline, and a note.
+
+    Raises:
+        NotFoundError: No benchmark has that name.
     """
     if name == "failover":
         return Table([failover()], COLUMNS)

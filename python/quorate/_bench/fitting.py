@@ -27,29 +27,36 @@ _UNBATCHED = {"max_in_flight": 4096}
 
 @dataclass(frozen=True)
 class Work(Result):
-    """The work of the busiest node for one operation under load, and the goodput of the clients.
+    """The cost of one operation at the busiest node of a cluster under load.
 
-    `seconds` is processor time, `messages` counts those sent and received, and `goodput` is in operations a
-    second.
+    Attributes:
+        seconds: The node's CPU time per operation, in seconds.
+        messages: The number of messages that the node sends and receives per operation.
+        goodput: The number of successful client operations per second.
     """
 
-    seconds: float  # processor time
-    messages: float  # sent and received
-    goodput: float  # operations a second
+    seconds: float
+    messages: float
+    goodput: float
 
     @property
     def capacity(self) -> float:
-        """Operations a second, if that node has a processor of its own."""
+        """The operations per second that the busiest node could handle with a dedicated CPU core."""
         return 1 / self.seconds
 
 
 @dataclass(frozen=True)
 class Fit(Result):
-    """The result of :func:`fit`.
+    """The result of :func:`~quorate.fit`.
 
-    `options` make a simulated cluster behave as the live one did: ``q.Cluster("raft", **fit.options)``.
-    `live` and `simulated` are the work of both under the `workload`. `latency` is that of a single live
-    client, in seconds.
+    Attributes:
+        protocol: The name of the measured protocol.
+        options: The options that make a simulated cluster behave like the live cluster. Use them as in
+            ``q.Cluster("raft", **fit.options)``.
+        workload: The fields of the workload that was used for the measurement.
+        live: The cost of an operation in the live cluster.
+        simulated: The cost of an operation in the simulated cluster.
+        latency: The latency that a single client saw in the live cluster, in seconds.
     """
 
     protocol: ProtocolName
@@ -60,7 +67,11 @@ class Fit(Result):
     latency: float
 
     def predict(self, nodes: int) -> Work:
-        """Predicts the work for the same load on a cluster of that size, by simulating it."""
+        """Predicts the cost of an operation in a cluster of another size, by simulating the same workload.
+
+        Args:
+            nodes: The number of nodes.
+        """
         return _simulate(self.protocol, nodes, self.workload, self.options)
 
     def __str__(self) -> str:
@@ -81,15 +92,24 @@ def fit(
     seconds: Seconds = 3,
     transport: str = "tcp",
 ) -> Fit:
-    """Loads a live cluster of processes on this machine for that many `seconds`, and finds the options of a
-    simulated one that works alike.
+    """Calibrates the simulator against a live cluster of processes on this host.
 
-    `message_time` is the busiest node's processor time for an operation, divided by the messages that it
-    takes in the simulator. `delay` comes from the latency of a single client. `workload` has fields of a
-    Workload; the default is 64 clients that write. Disks are in memory.
+    The call measures a live cluster whose disks are in memory, and computes options for a simulated cluster.
+    The option `message_time` is the busiest node's CPU time per operation, divided by that node's messages
+    per operation in the simulator. The option `delay`, the network delay, is derived from the latency that a
+    single live client sees.
 
-    Raises ArgumentError for a transport without processes, UnsupportedError for a protocol without a leader,
-    FailedError if no operation succeeds.
+    Args:
+        protocol: The name of a built-in protocol.
+        nodes: The number of nodes.
+        workload: A dict with arguments of :class:`~quorate.Workload`. None means 64 clients that only write.
+        seconds: The duration of the live load, in seconds. The maximum is one hour.
+        transport: The transport between the processes, "tcp" or "ipc".
+
+    Raises:
+        ArgumentError: The transport is neither "tcp" nor "ipc".
+        UnsupportedError: The protocol has no leader.
+        FailedError: No operation succeeded.
     """
     if transport not in ("tcp", "ipc"):
         raise ArgumentError(f"fit measures processes: transport is 'tcp' or 'ipc', not {transport!r}")

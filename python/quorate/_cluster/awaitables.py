@@ -190,7 +190,7 @@ class AwaitableCluster:
         return self._cluster._transaction_result(ticket)
 
     async def check(self, seconds: Seconds = 60.0, memory: int = 0) -> CheckResult:
-        """Judges the run so far."""
+        """Checks the run so far."""
         c = self._cluster
         await self._turns.judge(
             lambda: c._call(lib.qrt_cluster_check, to_seconds(seconds), memory) == lib.QRT_MORE

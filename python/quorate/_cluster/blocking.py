@@ -20,8 +20,12 @@ _ITS_OWN_END = NEVER - 1  # as a deadline: the operation has its time limit in t
 
 
 class Change(NamedTuple):
-    """What :meth:`quorate.Client.wait` returns: the key's `value` (None: it is absent), and the log `index`
-    to pass as `since` to the next call."""
+    """The result of :meth:`quorate.Client.wait`.
+
+    Attributes:
+        value: The key's value, or None if the key is absent.
+        index: The log index to pass as `since` to the next call of `wait`.
+    """
 
     value: str | None
     index: int  # type: ignore[assignment]

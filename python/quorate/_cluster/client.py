@@ -82,8 +82,20 @@ class Operations:
         read: str | None = None,
         token: int | None = None,
     ) -> Pending[Any]:
-        """Sends an operation of a built-in machine without waiting. `result()` returns what the method of
-        that name returns."""
+        """Sends an operation to a built-in state machine without waiting for the answer.
+
+        Args:
+            operation: The name of the client's method for the operation, such as "put" or "get".
+            key: The key on which the operation acts.
+            value: The value to write, if the operation writes.
+            expected: The value that a "cas" operation expects to find.
+            read: The consistency of the read: "linearizable", "leased", "follower", "stale" or "cached". None
+                means "linearizable".
+            token: The fencing token of a lock. The write raises FencedError if that lock is no longer held.
+
+        Returns:
+            A pending request. Its ``result()`` returns the same value as the blocking method would.
+        """
         if operation not in _CONVERT:
             raise NotFoundError(f"there is no operation {operation!r}; there are {', '.join(_CONVERT)}")
         if operation in ("acquire", "release") and not value:
@@ -92,21 +104,40 @@ class Operations:
 
     @property
     def owner(self) -> str:
-        """The default owner of its locks: its name. With :func:`quorate.connect` a random part follows, so
-        that no other connection has it."""
+        """The name under which this client holds locks by default.
+
+        It is the client's name. A connection from :func:`~quorate.connect` adds a random suffix, so that no
+        two connections have the same owner.
+        """
         client = self._as_client()
         return client.cluster._handle.text(lib.qrt_client_owner, client._open_id())
 
     # --- keys ---
 
     def get(self, key: Value, timeout: Seconds | None = None, *, read: str | None = None) -> str | None:
-        """Reads a key as text; for binary data use `get_bytes`. Returns None if the key is absent."""
+        """Returns a key's value as a string, or None if the key is absent.
+
+        For binary data, use :meth:`get_bytes`.
+
+        Args:
+            key: The key to read.
+            timeout: The longest time to wait, in seconds. None uses the cluster's option `timeout`.
+            read: The consistency of the read: "linearizable", "leased", "follower", "stale" or "cached". None
+                means "linearizable".
+        """
         return self._finish(self._as_client()._start_get(key, read, _decoded), timeout)
 
     def get_bytes(
         self, key: Value, timeout: Seconds | None = None, *, read: str | None = None
     ) -> bytes | None:
-        """Reads a key as bytes. Returns None if the key is absent."""
+        """Returns a key's value as bytes, or None if the key is absent.
+
+        Args:
+            key: The key to read.
+            timeout: The longest time to wait, in seconds. None uses the cluster's option `timeout`.
+            read: The consistency of the read: "linearizable", "leased", "follower", "stale" or "cached". None
+                means "linearizable".
+        """
         return self._finish(self._as_client()._start_get(key, read, lambda data: data), timeout)
 
     def put(
@@ -114,19 +145,35 @@ class Operations:
     ) -> None:
         """Sets a key to a value.
 
-        With the `token` of a :meth:`lock`, this and every other write is executed only if that lock is still
-        held, and otherwise raises FencedError.
+        Args:
+            key: The key to write.
+            value: The new value.
+            timeout: The longest time to wait, in seconds. None uses the cluster's option `timeout`.
+            token: The fencing token of a lock. The write raises FencedError if that lock is no longer held.
         """
         return self._finish(self._submit("put", _done, key, value, token=token), timeout)
 
     def delete(self, key: Value, timeout: Seconds | None = None, *, token: int | None = None) -> bool:
-        """Removes a key. Returns whether it existed."""
+        """Removes a key, and returns whether the key existed.
+
+        Args:
+            key: The key to remove.
+            timeout: The longest time to wait, in seconds. None uses the cluster's option `timeout`.
+            token: The fencing token of a lock. The write raises FencedError if that lock is no longer held.
+        """
         return self._finish(self._submit("delete", _found, key, token=token), timeout)
 
     def append(
         self, key: Value, value: Value, timeout: Seconds | None = None, *, token: int | None = None
     ) -> int:
-        """Appends to a key's value; an absent key counts as empty. Returns the new length in bytes."""
+        """Appends to a key's value, and returns the new length in bytes.
+
+        Args:
+            key: The key to write. An absent key counts as an empty value.
+            value: The data to append.
+            timeout: The longest time to wait, in seconds. None uses the cluster's option `timeout`.
+            token: The fencing token of a lock. The write raises FencedError if that lock is no longer held.
+        """
         return self._finish(self._submit("append", _integer, key, value, token=token), timeout)
 
     def cas(
@@ -138,10 +185,14 @@ class Operations:
         *,
         token: int | None = None,
     ) -> bool:
-        """Compare and set: puts `value` if the key holds `expected` (None: if the key is absent). Returns
-        whether it did.
+        """Sets a key only if it has the expected value (compare-and-set), and returns whether it did.
 
-        A register has the empty key: ``cas("", "1", "2")``.
+        Args:
+            key: The key to write. For a register, pass the empty key, as in ``cas("", "1", "2")``.
+            expected: The value that the key must have. None means that the key must be absent.
+            value: The new value.
+            timeout: The longest time to wait, in seconds. None uses the cluster's option `timeout`.
+            token: The fencing token of a lock. The write raises FencedError if that lock is no longer held.
         """
         return self._finish(self._submit("cas", _swapped, key, value, expected, token=token), timeout)
 
@@ -154,86 +205,179 @@ class Operations:
         *,
         read: str | None = None,
     ) -> list[tuple[str, str]]:
-        """Returns pairs of key and value in key order, from `start` up to but not including `end`.
+        """Returns the keys of a range with their values, as pairs in key order.
 
-        An empty `end` means no upper bound. `limit` is the largest number of pairs.
+        Args:
+            start: The lower bound of the range, inclusive.
+            end: The upper bound of the range, exclusive. An empty string means no upper bound.
+            limit: The maximum number of pairs to return.
+            timeout: The longest time to wait, in seconds. None uses the cluster's option `timeout`.
+            read: The consistency of the read: "linearizable", "leased", "follower", "stale" or "cached". None
+                means "linearizable".
         """
         limit_text = "" if limit is None else str(int(limit))
         return self._finish(self._submit("scan", _pairs, start, limit_text, end, read), timeout)
 
     def wait(self, key: Value, since: int | None = None, timeout: Seconds | None = None) -> Change:
-        """Waits until a key is written or deleted after the log index `since`. Returns its value, and the
-        index for the next call (docs/guides/locks.md). Without `since` it returns at once.
+        """Waits until a key is written or deleted (docs/guides/locks.md).
 
-        It may return without a change, but never misses one. Raises WaitTimeout after `timeout` seconds; by
-        default it has no limit.
+        The call never misses a change, but it may return although the key has not changed.
+
+        Args:
+            key: The key to watch.
+            since: The log index after which changes count, usually the `index` of the previous result. None
+                returns the current value at once.
+            timeout: The longest time to wait, in seconds. None waits without a limit.
+
+        Returns:
+            The key's value, and the log index to pass to the next call.
+
+        Raises:
+            WaitTimeout: The key did not change in time.
         """
         return self._block(self.start_wait(key, since, timeout))
 
     def start_wait(
         self, key: Value, since: int | None = None, timeout: Seconds | None = None
     ) -> Pending[Change]:
-        """Like :meth:`wait`, but returns a :class:`quorate.Pending` at once."""
+        """Watches a key like :meth:`wait`, but returns a :class:`~quorate.Pending` at once.
+
+        Args:
+            key: The key to watch.
+            since: The log index after which changes count, usually the `index` of the previous result. None
+                returns the current value at once.
+            timeout: The longest time to wait, in seconds. None waits without a limit.
+        """
         return start_wait(self._as_client(), key, since, timeout)
 
     def lock(self, name: Value, ttl: Seconds = 10, timeout: Seconds | None = None) -> Lock:
-        """Takes a lock that expires `ttl` seconds after its last renewal (docs/guides/locks.md)::
+        """Takes a lock that expires unless it is renewed (docs/guides/locks.md).
 
-            with client.lock("leader", ttl=10) as lock:
-                client.put("plan", "a", token=lock.token)
+        If the lock is held, the call waits. Waiting clients get the lock in the order of their arrival.
 
-        Waits while the lock is held, in order of arrival. Raises WaitTimeout after `timeout` seconds; by
-        default it has no limit.
+        Args:
+            name: The name of the lock.
+            ttl: The time to live, in seconds. The lock expires this long after its last renewal.
+            timeout: The longest time to wait, in seconds. None waits without a limit.
+
+        Raises:
+            WaitTimeout: The client did not get the lock in time.
+
+        Example:
+            >>> with client.lock("leader", ttl=10) as lock:
+            ...     client.put("plan", "a", token=lock.token)
         """
         return self._block(self.start_lock(name, ttl, timeout))
 
     def start_lock(self, name: Value, ttl: Seconds = 10, timeout: Seconds | None = None) -> Pending[Lock]:
-        """Like :meth:`lock`, but returns a :class:`quorate.Pending` at once."""
+        """Requests a lock like :meth:`lock`, but returns a :class:`~quorate.Pending` at once.
+
+        Args:
+            name: The name of the lock.
+            ttl: The time to live, in seconds. The lock expires this long after its last renewal.
+            timeout: The longest time to wait, in seconds. None waits without a limit.
+        """
         return start_lock(self._as_client(), name, ttl, timeout)
 
     def locks(self, timeout: Seconds | None = None) -> list[HeldLock]:
-        """Lists the locks that are held now, by name, with their owners."""
+        """Lists the locks that are currently held, with their owners, in the order of their names.
+
+        Args:
+            timeout: The longest time to wait, in seconds. None uses the cluster's option `timeout`.
+        """
         return self._finish(start_list(self._as_client()), timeout)
 
     # --- register, counter, lock ---
 
     def read(self, timeout: Seconds | None = None, *, read: str | None = None) -> str | None:
-        """The value of a register or counter as text; None if the register was never written."""
+        """Returns the value of a register or a counter, or None if the register was never written.
+
+        Args:
+            timeout: The longest time to wait, in seconds. None uses the cluster's option `timeout`.
+            read: The consistency of the read: "linearizable", "leased", "follower", "stale" or "cached". None
+                means "linearizable".
+        """
         return self._finish(self._submit("read", _text, read=read), timeout)
 
     def write(self, value: Value, timeout: Seconds | None = None) -> None:
-        """Sets a register to a value."""
+        """Sets a register to a value.
+
+        Args:
+            value: The new value.
+            timeout: The longest time to wait, in seconds. None uses the cluster's option `timeout`.
+        """
         return self._finish(self._submit("write", _done, b"", value), timeout)
 
     def acquire(self, lock: Value, owner: Value = "", timeout: Seconds | None = None) -> int | None:
-        """Takes a lock for `owner` (default: the client's own). Returns its fencing token, or None if it is
-        held."""
+        """Tries to take a lock for an owner, without waiting for the lock to become free.
+
+        Args:
+            lock: The name of the lock.
+            owner: The name of the new holder. An empty string means this client's :attr:`owner`.
+            timeout: The longest time to wait, in seconds. None uses the cluster's option `timeout`.
+
+        Returns:
+            The lock's fencing token, or None if the lock is already held.
+        """
         return self._finish(self._submit("acquire", _token, lock, owner or self.owner), timeout)
 
     def release(self, lock: Value, owner: Value = "", timeout: Seconds | None = None) -> bool:
-        """Releases a lock. Returns False if it is free or has another owner."""
+        """Releases a lock that :meth:`acquire` has taken.
+
+        Args:
+            lock: The name of the lock.
+            owner: The name of the holder. An empty string means this client's :attr:`owner`.
+            timeout: The longest time to wait, in seconds. None uses the cluster's option `timeout`.
+
+        Returns:
+            False if the lock is free or has another owner, and otherwise True.
+        """
         return self._finish(self._submit("release", _swapped, lock, owner or self.owner), timeout)
 
     # --- transactions over several keys ---
 
     def get_many(self, keys: Iterable[Value], timeout: Seconds | None = None) -> list[str | None]:
-        """Reads keys of any shards atomically. The value of an absent key is None."""
+        """Reads several keys atomically, and returns their values. The value of an absent key is None.
+
+        Args:
+            keys: The keys to read. They may be in different shards.
+            timeout: The longest time to wait, in seconds. None uses the cluster's option `timeout`.
+        """
         return self._finish(start_reads(self._as_client(), keys), timeout)
 
     def transact(self, work: Callable[[KeyTransaction], T], timeout: Seconds | None = None) -> T:
-        """Runs ``work(t)`` in a transaction, again after each conflict, and returns its result. It is never
-        committed twice: after UnknownOutcome it is not tried again."""
+        """Runs a function in a transaction, retries after each conflict, and returns the function's result.
+
+        The call does not retry after UnknownOutcome, so the transaction is never committed twice.
+
+        Args:
+            work: A function that takes a :class:`~quorate.KeyTransaction`, and reads and writes keys through
+                it.
+            timeout: The longest time to wait, in seconds. None uses the cluster's option `timeout`.
+        """
         return transact(self._as_client(), work, timeout)
 
     # --- a machine of your own ---
 
     def call(self, command: Value, *, read: bool | str = False, timeout: Seconds | None = None) -> bytes:
-        """Sends a command through the log, or as a query with `read` (true: linearizable). Returns the
-        machine's answer."""
+        """Sends a command or a query to the state machine, and returns the machine's answer.
+
+        Args:
+            command: The command or query for the state machine.
+            read: False replicates the command through the log. True sends it as a linearizable query. A
+                string, such as "stale", sends it as a query with that consistency.
+            timeout: The longest time to wait, in seconds. None uses the cluster's option `timeout`.
+        """
         return self._finish(self.start_call(command, read=read), timeout)
 
     def start_call(self, command: Value, *, read: bool | str = False) -> Pending[bytes]:
-        """Like :meth:`call`, but returns a :class:`quorate.Pending` without waiting."""
+        """Sends a command like :meth:`call`, but returns a :class:`~quorate.Pending` at once.
+
+        Args:
+            command: The command or query for the state machine.
+            read: False replicates the command through the log. True sends it as a linearizable query. A
+                string, such as "stale", sends it as a query with that consistency.
+        """
         data = encode_value(command)
         how = "linearizable" if read is True else read or None
         client, ticket = self._as_client(), ffi.new("uint64_t *")
@@ -247,19 +391,17 @@ KeyValue = Operations  # its released name
 
 
 class Client(Operations, ClientSlips, Finalized):
-    """Sends operations to the cluster's state machine and waits for the answer, in the cluster's time.
+    """A client of the cluster's replicated state machine. :meth:`quorate.Cluster.client` creates one.
 
-    Keys and values are text (UTF-8) or bytes; a number is stored as its text.
-    Reads take `read`, the guarantee: "linearizable" (the default),
-    "leased", "follower", "stale" or "cached" (docs/guides/reads.md). Every call takes `timeout` in seconds
-    (default: the cluster's option). It raises FailedError if the operation was certainly not executed, and
-    UnknownOutcome if it may have been; the client is then busy until it knows. Other errors: NoLeaderError,
-    TooLargeError, SessionError.
+    Each operation runs the cluster until the answer arrives. To have operations of several clients in flight
+    at once, use :meth:`start`. Keys and values are strings (UTF-8) or bytes, and a number is stored as a
+    string. Reads are linearizable by default (docs/guides/reads.md).
 
-    ``client.start("put", key, value)`` sends without waiting and returns a :class:`quorate.Pending`, so that
-    several clients can have operations under way at once.
+    An operation raises FailedError if it was certainly not executed, and UnknownOutcome if it may have been
+    executed. After UnknownOutcome, the client stays busy until it learns the outcome. Operations can also
+    raise NoLeaderError, TooLargeError and SessionError.
 
-    `close()`, or the end of a ``with`` block, frees the client's place. So does dropping the client.
+    A client is closed by :meth:`close`, at the end of a `with` block, or when it is garbage-collected.
     """
 
     _owner = "client"
@@ -271,10 +413,10 @@ class Client(Operations, ClientSlips, Finalized):
         self._finalize = NOTHING  # see `Cluster.client`
 
     def close(self) -> None:
-        """Frees the client's place for a later client. You can call it again.
+        """Closes the client, so that it no longer counts towards the cluster's limit on clients.
 
-        An operation that is under way goes on, unless it waits for a key or a lock. The client neither
-        releases nor renews its locks. Later calls raise ClosedError.
+        An operation in flight continues, unless it is waiting for a key or a lock. A closed client neither
+        releases nor renews its locks. Later operations raise ClosedError, but a second `close` does nothing.
         """
         if not self._closed:
             with suppress(ClosedError, NotFoundError):  # its cluster was closed, or rolled back
@@ -320,16 +462,26 @@ class Client(Operations, ClientSlips, Finalized):
     # --- a connection has these two names from Cluster ---
 
     def add(self, delta: int = 1, timeout: Seconds | None = None) -> int:
-        """Adds to a counter. Returns its new value."""
+        """Adds to a counter, and returns the counter's new value.
+
+        Args:
+            delta: The amount to add.
+            timeout: The longest time to wait, in seconds. None uses the cluster's option `timeout`.
+        """
         return self._finish(self._submit("add", _integer, b"", str(int(delta))), timeout)
 
     def transaction(self, timeout: Seconds | None = None) -> KeyTransaction:
-        """Reads and writes keys of any shards atomically (docs/guides/shards.md)::
+        """Begins a transaction that reads and writes keys of any shards atomically (docs/guides/shards.md).
 
-            with client.transaction() as t:
-                t["a"] = str(int(t["a"]) - 1)
+        Args:
+            timeout: The longest time to wait, in seconds. None uses the cluster's option `timeout`.
 
-        Raises Conflict if another client has changed what `t` has read; nothing is written then.
+        Raises:
+            Conflict: Another client has changed a key that the transaction read. Nothing is written.
+
+        Example:
+            >>> with client.transaction() as t:
+            ...     t["a"] = str(int(t["a"]) - 1)
         """
         return KeyTransaction(self, timeout)
 

@@ -112,34 +112,58 @@ class _WithOptions:
 
 
 class Cluster(Faults, Led, ClusterSlips):
-    """A running cluster of `nodes` members with the given `protocol`.
+    """A running cluster of nodes, either simulated or live.
 
-    >>> with q.Cluster("raft", nodes=5, seed=7) as c:
-    ...     c.wait_leader()
-    ...     c.propose("x = 1")
+    In a simulated cluster, time is virtual and a run is deterministic. The protocol, the options, the seed
+    and your script decide every event. A live cluster runs on ZeroMQ in real time. Each live node is a
+    thread, or a process if the option `transport` is "ipc" or "tcp".
 
-    With ``runtime="sim"`` (the default), time is virtual, and protocol, options, seed and script decide every
-    event. With ``runtime="live"``, the cluster runs on ZeroMQ in real time. Each node is then a thread, or
-    with ``transport="ipc"`` or ``"tcp"`` a process.
+    Each kind of fault has a method, such as :meth:`crash` or :meth:`loss` (docs/reference/python/faults.md).
+    The arguments from `invariants` to `settle` add to the specification of a custom protocol, which
+    :meth:`check` checks.
 
-    `machine` is the replicated state machine: "kv", "register", "counter", "lock", or your own class (see
-    :class:`quorate.StateMachine`). `protocol` may also be your own class (see :class:`quorate.Node`).
-    `invariants`, `eventually`, `sometimes`, `must_reach`, `steps`, `leads_to` and `settle` add to its
-    specification, which ``check()`` judges. `plan` is applied at the start.
-    `repair` may be a function that takes a :class:`quorate.RepairRequest` and returns "restart", "replace",
-    "hand-over" or None. Every other keyword is an option; ``q.options("raft")`` lists them. Times are
-    seconds, or text with a unit: ``delay="2ms"``.
+    Threads can share a live cluster. A simulated cluster raises BusyError if two threads use it at the same
+    time. To free a cluster, call :meth:`close` or use a `with` block.
 
-    Each fault has a method, such as ``crash`` or ``loss``; ``q.verbs()`` lists them. Without `link`, a link
-    fault applies to every link. With ``link=(1, 2)`` it applies to messages from n1 to n2, and with
-    ``both=True`` in both directions. Link faults last until ``heal()``. A fault begins now, or `at` a time
-    from now, and `for_` ends it after a time. A node is its number, its name ("n1"), "leader" or "follower";
-    a fault also takes a list of nodes.
+    Args:
+        protocol: The name of a built-in protocol, a subclass of :class:`~quorate.Node`, or a
+            :class:`~quorate.Program`.
+        nodes: The number of nodes.
+        seed: The seed of all random choices.
+        runtime: "sim" for a deterministic simulation, or "live" for real time.
+        machine: The replicated state machine: "kv", "register", "counter", "lock", or a subclass of
+            :class:`~quorate.StateMachine`.
+        repair: The policy for repairing failed nodes, as a name or a function (docs/guides/repair.md). A
+            function takes a :class:`~quorate.RepairRequest`, and returns "restart", "replace", "hand-over" or
+            None.
+        plan: A fault plan to apply at the start, as a :class:`~quorate.Plan` or as JSON.
+        byzantine: The Byzantine nodes of a custom protocol, as a dict from a node's id to the class that it
+            runs.
+        invariants: Functions of the nodes that must be true in every state (docs/guides/specification.md).
+        eventually: Functions of the nodes that must become true after the last fault, and stay true.
+        sometimes: Functions of the nodes that should be true in at least one state. A function that is never
+            true gives a warning.
+        must_reach: Functions of the nodes that must be true in at least one state. A function that is never
+            true is reported as missed.
+        steps: Functions ``f(before, after)`` that compare the nodes before and after each step, and must
+            return True.
+        leads_to: Pairs of functions of the nodes. Whenever the first function is true, the second must be
+            true then or later.
+        settle: The time that `eventually` and `leads_to` have to become true, in seconds. None uses the
+            `settle` of the protocol's class, which is 5 by default.
+        **options: Further options, such as ``delay="2ms"``. ``q.options("raft")`` lists the options with
+            their types, defaults and units (docs/reference/options.md).
 
-    Raises OptionError for an unknown option (the message names the nearest one), WrongTypeError and
-    RangeError for a bad value, and NotFoundError for an unknown protocol, machine or bug. Threads can share a
-    live cluster; a simulated one raises BusyError if two threads use it at the same time. ``close()``, or the
-    end of a ``with`` block, frees it.
+    Raises:
+        OptionError: An option is unknown. The message suggests the most similar name.
+        WrongTypeError: A value has the wrong type.
+        RangeError: A value is out of range.
+        NotFoundError: The protocol, the state machine or the bug is unknown.
+
+    Example:
+        >>> with q.Cluster("raft", nodes=5, seed=7) as c:
+        ...     c.wait_leader()
+        ...     c.propose("x = 1")
     """
 
     __signature__ = _WithOptions()
@@ -253,7 +277,10 @@ class Cluster(Faults, Led, ClusterSlips):
         self.close()
 
     def close(self) -> None:
-        """Frees the cluster. You can call it again. Traces, histories and arrays taken from it stay valid."""
+        """Frees the cluster. A second call does nothing.
+
+        Traces, histories and arrays that you took from the cluster stay valid.
+        """
         if not self._handle.closed and run_report.wanted():
             run_report.note(self.hash, {})
         was_open = not self._handle.closed
@@ -287,10 +314,15 @@ class Cluster(Faults, Led, ClusterSlips):
         return fork
 
     def rollback(self, to: Cluster) -> None:
-        """Returns to the state of `to`, a fork of this cluster: time, clients, logs and trace.
+        """Restores the state of a fork of this cluster, including its time, clients, logs and trace.
 
-        `to` does not change, so you can return to it again. Proposals made after the fork are no longer
-        known. Raises ArgumentError if `to` is not a fork of this cluster.
+        The cluster forgets the proposals that were made after the fork.
+
+        Args:
+            to: A result of :meth:`fork`. The fork does not change, so you can roll back to it again.
+
+        Raises:
+            ArgumentError: `to` is not a fork of this cluster.
         """
         with to._handle.held() as there:
             self._call(lib.qrt_cluster_rollback, there)
@@ -300,11 +332,16 @@ class Cluster(Faults, Led, ClusterSlips):
 
     @property
     def now(self) -> float:
-        """Seconds since the run began: virtual when simulated, real when live."""
+        """The time since the run began, in seconds. In a simulated cluster, this is virtual time."""
         return self._now_ns() / 1e9
 
     def run(self, seconds: Seconds) -> None:
-        """Runs the cluster for that time: virtual time if it is simulated, real time if it is live."""
+        """Runs the cluster for a given time.
+
+        Args:
+            seconds: The time to run, in seconds. It is virtual time in a simulated cluster, and real time in
+                a live cluster.
+        """
         self._run(self._run_deadline(seconds))
 
     def run_until(
@@ -314,15 +351,22 @@ class Cluster(Faults, Led, ClusterSlips):
         *,
         every: Seconds = 0.01,
     ) -> None:
-        """Runs until the condition holds.
+        """Runs the cluster until a condition holds.
 
-        A condition as text is checked after every event: ``"leader"``, ``"leader != 3"``, ``"commit >= 10"``,
-        ``"applied >= 10"``, ``"term >= 4"``, ``"events >= 1000"``, ``"idle"`` (the load is done),
-        ``"replicated"``, ``"violated"`` (a property is violated), ``"violated >= 2"`` (two are). A function
-        is called every `every` seconds, with the cluster if it takes an argument.
+        A condition that is a string is checked after every event. It has one of these forms: "leader",
+        "leader != 3", "commit >= 10", "applied >= 10", "term >= 4", "events >= 1000", "idle" (the workload
+        has finished), "replicated" (all replicas are up), "violated" (a property is violated) or
+        "violated >= 2" (at least two properties are violated).
 
-        Raises WaitTimeout, with a likely reason, after `timeout` seconds. The default is the option
-        `timeout`. Without a limit, a simulated cluster stops after an hour of virtual time.
+        Args:
+            condition: A string, or a function that returns True to end the wait. The function may take the
+                cluster as its argument.
+            timeout: The longest time to wait, in seconds. None uses the cluster's option `timeout`. With an
+                infinite timeout, a simulated cluster stops after one hour of virtual time.
+            every: The time between two calls of a condition function, in seconds.
+
+        Raises:
+            WaitTimeout: The condition did not hold in time. The message gives a likely reason.
         """
         deadline = self._deadline(timeout)
         if isinstance(condition, str):
@@ -339,7 +383,11 @@ class Cluster(Faults, Led, ClusterSlips):
                 self._run(min(now + pause, deadline))
 
     def step(self, count: int = 1) -> int:
-        """Runs `count` events of a simulated cluster. Returns how many ran."""
+        """Runs the next events of a simulated cluster, and returns how many events ran.
+
+        Args:
+            count: The number of events to run.
+        """
         if type(count) is int and 0 <= count <= self._fast_steps_max:
             done: int = _step(self._pointer, count)
             if done < 0:
@@ -367,9 +415,14 @@ class Cluster(Faults, Led, ClusterSlips):
             return None
 
     def wait_leader(self, timeout: Seconds | None = None, other_than: NodeName | None = None) -> int:
-        """Runs until there is a leader, and returns its id. With `other_than`, waits for a different leader.
+        """Runs the cluster until there is a leader, and returns the leader's id.
 
-        Raises NoLeaderError, with the reason, after `timeout`.
+        Args:
+            timeout: The longest time to wait, in seconds. None uses the cluster's option `timeout`.
+            other_than: A node that must not be the leader. Pass the old leader to wait for a failover.
+
+        Raises:
+            NoLeaderError: No leader was elected in time. The message says why.
         """
         condition = "leader" if other_than is None else f"leader != {self._id(other_than)}"
         deadline = self._deadline(timeout)
@@ -389,28 +442,45 @@ class Cluster(Faults, Led, ClusterSlips):
         return self._number(lib.qrt_cluster_leader, "uint16_t")
 
     def elect(self, node: NodeName | None = None, timeout: Seconds | None = None) -> Elected:
-        """Requests an election at `node` (default: any running node) and runs until that node knows the
-        leader.
+        """Starts an election at a node, and runs the cluster until that node knows the winner.
 
-        Raises the errors of `propose`, and UnsupportedError if the protocol has no elections to request; the
-        message names the protocols that have.
+        This call can also raise the errors of :meth:`propose`.
+
+        Args:
+            node: The node that starts the election. None means any running node.
+            timeout: The longest time to wait, in seconds. None uses the cluster's option `timeout`.
+
+        Raises:
+            UnsupportedError: The protocol cannot start an election on request. The message lists the
+                protocols that can.
         """
         return self.elect_later(node).result(timeout)
 
     def elect_later(self, node: NodeName | None = None) -> Pending[Elected]:
-        """Requests an election without waiting; ``result()`` or ``await`` gets the outcome."""
+        """Starts an election like :meth:`elect`, but returns a :class:`~quorate.Pending` at once.
+
+        Args:
+            node: The node that starts the election. None means any running node.
+        """
         ticket = ffi.new("uint64_t *")
         self._call(lib.qrt_cluster_elect, self._id(node), ticket)
         return Pending(self, int(ticket[0]), elected)
 
     def transfer(self, to: NodeName | None = None, timeout: Seconds | None = None) -> int:
-        """Transfers leadership to node `to` (default: the node that can take over first) and runs until there
-        is a leader. Returns the new leader's id.
+        """Transfers leadership to another node, and returns the new leader's id.
 
-        The leader takes no proposals until that node has its whole log. If this takes longer than an election
-        timeout, the leader cancels the transfer and continues. Raises FailedError if the transfer was
-        cancelled or another node was elected; NodeDownError, NoLeaderError; UnsupportedError if the protocol
-        cannot transfer leadership.
+        The leader accepts no proposals until the target node has the whole log. If that takes longer than an
+        election timeout, the leader cancels the transfer and stays the leader.
+
+        Args:
+            to: The target node. None means the node that can take over first.
+            timeout: The longest time to wait, in seconds. None uses the cluster's option `timeout`.
+
+        Raises:
+            FailedError: The transfer was cancelled, or a different node was elected.
+            NodeDownError: The target node is down.
+            NoLeaderError: The cluster has no leader.
+            UnsupportedError: The protocol cannot transfer leadership.
         """
         leader = ffi.new("uint16_t *")
         self._call_until_done(lib.qrt_cluster_transfer, self._id(to), self._deadline(timeout), leader)
@@ -421,16 +491,30 @@ class Cluster(Faults, Led, ClusterSlips):
     def propose(
         self, value: Value, node: NodeName | None = None, timeout: Seconds | None = None
     ) -> Committed:
-        """Proposes a value (at `node`, or at the leader as soon as there is one) and runs until it is
-        committed. A number is proposed as its text.
+        """Proposes a value, and runs the cluster until the value is committed.
 
-        Raises NoLeaderError (never proposed), NotLeaderError (`node` does not lead), NodeDownError,
-        FailedError (certainly not committed), UnknownOutcome (may be committed, now or later), TooLargeError.
+        Args:
+            value: The value to propose. A number is converted to a string.
+            node: The node that proposes. None means the leader, as soon as there is one.
+            timeout: The longest time to wait, in seconds. None uses the cluster's option `timeout`.
+
+        Raises:
+            NoLeaderError: There was no leader, so the value was never proposed.
+            NotLeaderError: `node` is not the leader.
+            NodeDownError: `node` is down.
+            FailedError: The value was certainly not committed.
+            UnknownOutcome: The value may have been committed, or may be committed later.
+            TooLargeError: The value exceeds the size limit.
         """
         return self.propose_later(value, node).result(timeout)
 
     def propose_later(self, value: Value, node: NodeName | None = None) -> Pending[Committed]:
-        """Proposes without waiting; ``result()`` or ``await`` gets the outcome."""
+        """Proposes a value like :meth:`propose`, but returns a :class:`~quorate.Pending` at once.
+
+        Args:
+            value: The value to propose. A number is converted to a string.
+            node: The node that proposes. None means the leader, as soon as there is one.
+        """
         data = encode_value(value)
         ticket = ffi.new("uint64_t *")
         self._call(lib.qrt_cluster_propose, self._proposer(node), data, len(data), ticket)
@@ -443,12 +527,17 @@ class Cluster(Faults, Led, ClusterSlips):
     def propose_many(
         self, values: Iterable[Value], node: NodeName | None = None, timeout: Seconds | None = None
     ) -> list[Committed]:
-        """Proposes all values at once and runs until each has ended. Returns the results in the order of the
-        values.
+        """Proposes several values at once, and returns their results in the same order.
 
-        If one value cannot be proposed, no value is proposed. If values fail later, this raises the error of
-        the first failure after all have ended. `error.outcomes` then has the outcome of each value, a
-        :class:`Committed` or an error. `timeout` counts from the call.
+        If one value cannot be proposed, no value is proposed. If a proposal fails later, the call waits for
+        the other proposals and then raises the first error. The error's attribute `outcomes` holds a
+        :class:`~quorate.Committed` or an error for each value.
+
+        Args:
+            values: The values to propose.
+            node: The node that proposes. None means the leader, as soon as there is one.
+            timeout: The longest time to wait for all values together, in seconds. None uses the cluster's
+                option `timeout`.
         """
         pending = self._start_proposals(values, node)
         deadline = self._deadline(timeout)
@@ -487,15 +576,23 @@ class Cluster(Faults, Led, ClusterSlips):
         coordinator: NodeName | None = None,
         timeout: Seconds | None = None,
     ) -> Transaction:
-        """Runs a transaction: all participants commit, or no participant does.
+        """Runs an atomic commit, in which either all participants commit or no participant does.
 
-        `work` maps each participant to its task (text or bytes), or just lists the participants. Nodes in
-        `refuse` vote no; nodes in `read_only` leave after their vote. `coordinator`: default, the first
-        participant. If it crashes before it answers, the cluster runs on until every running participant has
-        decided, or for `timeout`; the result says which nodes are blocked.
+        If the coordinator crashes before it answers, the cluster runs until every running participant has
+        decided or the timeout expires. The result then says which nodes are blocked.
 
-        Raises NotFoundError for a node id that does not exist, NodeDownError for a node that is down or
-        paused, UnsupportedError if the protocol has no transactions.
+        Args:
+            work: The participants, as a list of nodes or as a dict from each node to its task (a string or
+                bytes).
+            refuse: The participants that vote no.
+            read_only: The participants that only read. They leave the transaction after they have voted.
+            coordinator: The node that coordinates the transaction. None means the first participant.
+            timeout: The longest time to wait, in seconds. None uses the cluster's option `timeout`.
+
+        Raises:
+            NotFoundError: One of the given nodes does not exist.
+            NodeDownError: One of the given nodes is down or paused.
+            UnsupportedError: The protocol has no transactions.
         """
         later = self.transaction_later(work, refuse=refuse, read_only=read_only, coordinator=coordinator)
         return later.result(timeout)
@@ -508,7 +605,15 @@ class Cluster(Faults, Led, ClusterSlips):
         read_only: Nodes = (),
         coordinator: NodeName | None = None,
     ) -> Pending[Transaction]:
-        """Starts a transaction without waiting; ``result()`` or ``await`` gets the outcome."""
+        """Starts a transaction like :meth:`transaction`, but returns a :class:`~quorate.Pending` at once.
+
+        Args:
+            work: The participants, as a list of nodes or as a dict from each node to its task (a string or
+                bytes).
+            refuse: The participants that vote no.
+            read_only: The participants that only read. They leave the transaction after they have voted.
+            coordinator: The node that coordinates the transaction. None means the first participant.
+        """
         return PendingTransaction(self, self._begin_transaction(work, refuse, read_only, coordinator))
 
     def _transaction_result(self, ticket: int) -> Transaction:
@@ -534,7 +639,7 @@ class Cluster(Faults, Led, ClusterSlips):
     # --- clients ---
 
     def client(self) -> Client:
-        """Makes a client with its own id, links and session; see :class:`quorate.Client`."""
+        """Creates a :class:`~quorate.Client` with its own id, network links and session."""
         if self._live:
             self._close_dropped()
         try:
@@ -554,10 +659,17 @@ class Cluster(Faults, Led, ClusterSlips):
     def load(
         self, workload: Workload | None = None, *, wait: bool = True, **fields: Unpack[WorkloadFields]
     ) -> LoadReport:
-        """Starts a workload's clients and, with `wait`, runs until they are done.
+        """Puts the cluster under load from concurrent clients.
 
-        ``c.load(clients=4, duration=2)`` is short for a Workload with these fields. The report covers all
-        workloads so far. In a cluster with the option `workload`, ``c.load()`` runs that workload to its end.
+        If the cluster has the option `workload`, ``c.load()`` runs that named workload to its end.
+
+        Args:
+            workload: The load to generate. None builds a :class:`~quorate.Workload` from `fields`.
+            wait: Whether to run the cluster until the clients have finished.
+            **fields: Arguments of :class:`~quorate.Workload`, as in ``c.load(clients=4, duration=2)``.
+
+        Returns:
+            A report that covers all workloads of this cluster so far.
         """
         if isinstance(workload, str):
             raise WrongTypeError(
@@ -574,8 +686,10 @@ class Cluster(Faults, Led, ClusterSlips):
         return self.load_report()
 
     def stop_load(self) -> LoadReport:
-        """Tells every client of a workload to stop after its current operation. Returns the results so far,
-        in which these operations are `pending`.
+        """Tells every client of a workload to stop after its current operation.
+
+        Returns:
+            The results so far. Operations that are still in flight count as `pending`.
         """
         self._call(lib.qrt_cluster_load_stop)
         return self.load_report()
@@ -587,7 +701,11 @@ class Cluster(Faults, Led, ClusterSlips):
     # --- faults; the base class has one method for each verb ---
 
     def apply(self, plan: Plan | str) -> None:
-        """Starts a fault plan, given as a :class:`quorate.Plan` or as JSON. Its times count from now."""
+        """Starts a fault plan. The times in the plan count from now.
+
+        Args:
+            plan: The plan, as a :class:`~quorate.Plan` or as JSON.
+        """
         text = (plan._to_use() if len(plan) else plan.to_json()) if isinstance(plan, Plan) else plan
         self._call(lib.qrt_cluster_plan, c_text(text))
         warn()
@@ -605,7 +723,7 @@ class Cluster(Faults, Led, ClusterSlips):
 
     @property
     def nodes(self) -> list[int]:
-        """The members' ids: 1, 2, ..."""
+        """The ids of the nodes, starting at 1."""
         return list(self._nodes)
 
     @property
@@ -617,31 +735,50 @@ class Cluster(Faults, Led, ClusterSlips):
         return {node: part for node, part in parts.items() if part}
 
     def add(self, timeout: Seconds | None = None) -> int:
-        """Starts the next spare node and adds it as a learner, which gets all data and has no vote. Returns
-        its id. With shards, returns when the node has its share of their replicas.
+        """Starts the next spare node, adds it as a learner, and returns its id.
 
-        The cluster needs the option `spares`: the number of nodes by which it may grow. Each change of
-        members runs until it is committed; after an election it waits for the new leader.
+        A learner receives all data, but does not vote. The cluster needs the option `spares`, which is the
+        number of nodes that may be added.
 
-        Raises BusyError if another change is in progress, FailedError if the change was cancelled, and
-        ArgumentError if the change is impossible.
+        The call runs the cluster until the membership change is committed, even if a new leader is elected
+        meanwhile. In a cluster with shards, the call returns when the new node holds its share of the
+        replicas.
+
+        Args:
+            timeout: The longest time to wait, in seconds. None uses the cluster's option `timeout`.
+
+        Raises:
+            BusyError: Another membership change is in progress.
+            FailedError: The membership change was cancelled.
+            ArgumentError: The membership change is impossible.
         """
         node = self._change(lib.QRT_CHANGE_ADD, (), timeout)
         self._nodes = list(range(1, max(node, len(self._nodes)) + 1))
         return node
 
     def promote(self, *nodes: Nodes, timeout: Seconds | None = None) -> None:
-        """Makes learners voters, as soon as they have caught up. Several change at once, by joint consensus.
+        """Turns learners into voters, as soon as they have caught up with the log.
 
-        Raises the errors of :meth:`add`.
+        This call raises the same errors as :meth:`add`.
+
+        Args:
+            *nodes: The learners to promote. Several learners are promoted together, by joint consensus.
+            timeout: The longest time to wait, in seconds. None uses the cluster's option `timeout`.
         """
         self._change(lib.QRT_CHANGE_PROMOTE, nodes, timeout)
 
     def remove(self, *nodes: Nodes, timeout: Seconds | None = None) -> None:
-        """Removes members permanently. A leader transfers its leadership first. Removed nodes keep running,
-        without a vote.
+        """Removes members from the cluster permanently.
 
-        Raises the errors of :meth:`add`; ArgumentError for the last voter.
+        A leader transfers its leadership before it is removed. Removed nodes keep running, but do not vote.
+        This call can also raise the errors of :meth:`add`.
+
+        Args:
+            *nodes: The members to remove.
+            timeout: The longest time to wait, in seconds. None uses the cluster's option `timeout`.
+
+        Raises:
+            ArgumentError: The change would remove the last voter.
         """
         self._change(lib.QRT_CHANGE_REMOVE, nodes, timeout)
 
@@ -657,11 +794,18 @@ class Cluster(Faults, Led, ClusterSlips):
     # --- checkpoints ---
 
     def checkpoint(self, timeout: Seconds | None = None) -> int:
-        """Makes every running node save what it has applied, and runs until this is durable. Returns the
-        index of the last log entry that all of them have saved.
+        """Makes every running node save a snapshot of its state machine, and waits until it is durable.
 
-        Raises NodeDownError if no node is up, FullError if a disk has no room, UnsupportedError if nodes take
-        no checkpoints.
+        Args:
+            timeout: The longest time to wait, in seconds. None uses the cluster's option `timeout`.
+
+        Returns:
+            The index of the last log entry that all running nodes have saved.
+
+        Raises:
+            NodeDownError: No node is up.
+            FullError: A node's disk is full.
+            UnsupportedError: The nodes of this cluster take no checkpoints.
         """
         index, deadline = ffi.new("uint64_t *"), self._deadline(timeout)
         self._call_until_done(lib.qrt_cluster_checkpoint, deadline, index)
@@ -670,10 +814,13 @@ class Cluster(Faults, Led, ClusterSlips):
     # --- verdicts and records of the run ---
 
     def check(self, seconds: Seconds = 60.0, memory: int = 0) -> CheckResult:
-        """Judges the run so far: each property of the protocol, and the linearizability of what clients saw.
+        """Checks the protocol's properties and the linearizability of the clients' history so far.
 
-        A property that cannot be decided within `seconds` of work and `memory` bytes (0: 256 MiB) is
-        "unknown".
+        A property has the verdict "unknown" if its check reaches the time limit or the memory limit.
+
+        Args:
+            seconds: The time limit of the check, in seconds.
+            memory: The memory limit of the check, in bytes. 0 means 256 MiB.
         """
         with self._handle.held(), Progress("check") as progress:
             elapsed = 0
@@ -691,13 +838,11 @@ class Cluster(Faults, Led, ClusterSlips):
         return result
 
     def measures(self) -> Measures:
-        """Measures of the run so far. Times are in seconds; a value is None if its event never happened.
+        """Returns measurements of the run so far, such as `elections`, `messages`, `p99` and `goodput`.
 
-        Of leaders: leaderless (time without a leader), first_leader (time until the first leader), elections.
-        Of nodes: messages, bytes, writes, syncs, events. Of clients: operations, ok, failed, unknown (by
-        reason: aborted, refused, timed_out), pending (still under way), availability (the share of the ended
-        ones that is ok), p50, p99, p999 and max of the latency of successes, unavailable (the longest time
-        without a success), goodput (successes a second). Needs the whole trace recorded.
+        The result is a dict from each measure's name to its value (docs/reference/sweeps.md defines all
+        measures). Times are in seconds. A value is None if the event that it measures never happened. The
+        cluster must have recorded its whole trace.
         """
         return Measures(self._handle.json(lib.qrt_cluster_measures))
 
@@ -711,8 +856,12 @@ class Cluster(Faults, Led, ClusterSlips):
         return plot_of(self._handle, lib.qrt_cluster_plot, between)
 
     def diagnose(self) -> Diagnosis:
-        """Faults that the nodes observe: dead, cut off, slow, full or skewed nodes, and faulty links with
-        their direction. Needs the option `detector`. Raises ArgumentError, UnsupportedError."""
+        """Reports which nodes and links are faulty, based on what the nodes observe.
+
+        The diagnosis finds nodes that are dead, cut off or slow, or that have a full disk or a skewed clock.
+        It also finds faulty links and their direction. The cluster needs the option `detector`. A cluster
+        that cannot be diagnosed raises ArgumentError or UnsupportedError.
+        """
         return quorate.Diagnosis.from_report(self._handle.json(lib.qrt_cluster_diagnose))
 
     @property
@@ -730,9 +879,10 @@ class Cluster(Faults, Led, ClusterSlips):
 
     @property
     def hash(self) -> str:
-        """The hash of all events so far, in hexadecimal, recorded or not.
+        """The trace hash, in hexadecimal. It covers all events so far, including unrecorded events.
 
-        Zeros for a live cluster with ``record="none"`` and ``check=False``, which only counts its events.
+        The hash is all zeros in a live cluster with ``record="none"`` and ``check=False``, because such a
+        cluster only counts its events.
         """
         place = ffi.new("uint64_t *")
         self._call(lib.qrt_cluster_hash, place, ffi.NULL)
@@ -746,26 +896,34 @@ class Cluster(Faults, Led, ClusterSlips):
         return int(place[0])
 
     def tell(self, first: int = 0) -> Table:
-        """Describes the events from number `first` on, so that you can follow a run while it continues.
+        """Describes events in words, so that you can follow a run while it continues.
 
-        Each row has number, time, node, kind, says ("appends 2"), all (every field of a message), message
-        ("#10000000005") and more; quorate.h lists them. If you continue after the last row, the call costs
-        only as much as the new events.
+        Args:
+            first: The number of the first event to describe. If you continue after the last row of the
+                previous call, only the new events are processed.
+
+        Returns:
+            One row for each event. The columns include `number`, `time`, `node`, `kind`, `says` (a short
+            description), `message` (a message's id) and `all` (every field of that message). The header
+            quorate.h lists the other columns.
         """
         return Table(self._handle.json(lib.qrt_cluster_tell, first), ("time", "node", "kind", "says"))
 
     def under_way(self) -> Table:
-        """The messages in flight in a simulated cluster, in the order in which they will arrive.
+        """Lists the messages in flight in a simulated cluster, in the order in which they will arrive.
 
-        Each row has message ("#10000000005"), from, to, sent, arrives, says and all.
+        Returns:
+            One row for each message. The columns are `message` (its id, such as "#10000000005"), `from`,
+            `to`, `sent`, `arrives`, `says` (a short description) and `all` (every field).
         """
         shown = ("message", "from", "to", "arrives", "says")
         return Table(self._handle.json(lib.qrt_cluster_under_way), shown)
 
     @property
     def fingerprint(self) -> int:
-        """A 64-bit hash of the state, without absolute time. A fork and its parent have the same fingerprint
-        as long as they do the same.
+        """A 64-bit hash of the cluster's state, which leaves out the absolute time.
+
+        A fork and its parent have the same fingerprint as long as they run the same events.
         """
         return self._number(lib.qrt_cluster_fingerprint, "uint64_t")
 
@@ -780,19 +938,29 @@ class Cluster(Faults, Led, ClusterSlips):
 
     @property
     def tracebacks(self) -> list[str]:
-        """Errors that your own state machine or protocol has raised, with tracebacks."""
+        """The tracebacks of the exceptions that a custom state machine or protocol has raised."""
         own = list(self._user_code.tracebacks) if self._user_code else []
         return own + list(self._handle.json(lib.qrt_cluster_tracebacks))
 
     # --- the data of one node ---
 
     def value(self, node: NodeName, key: str | bytes | int = "") -> str | None:
-        """Reads a key, or the only value, from one node's state machine. Returns None if there is no value.
-        Other nodes may have applied more.
+        """Reads a value directly from one node's state machine, without running the cluster.
 
-        In a protocol that decides values, returns the node's decision for the instance `key`, or its last
-        decision. The cluster does not run. Raises NodeDownError if the node is down, and Conflict if a node
-        of "versions" has several values.
+        The value may be stale, because other nodes may have applied more of the log. In a protocol that
+        decides single values, such as Paxos, the call returns the node's decision.
+
+        Args:
+            node: The node's id, name or role, such as 2, "n2" or "leader".
+            key: The key to read, or the number of a consensus instance. An empty key selects the machine's
+                only value, or the node's last decision.
+
+        Returns:
+            The value, or None if there is no value.
+
+        Raises:
+            NodeDownError: The node is down.
+            Conflict: The node holds several concurrent values, which can happen in the protocol "versions".
         """
         data, size = ffi.new("uint8_t **"), ffi.new("size_t *")
         name, node = encode_value(key), self._id(node)
@@ -806,17 +974,33 @@ class Cluster(Faults, Led, ClusterSlips):
             return bytes_at(data[0], int(size[0])).decode("utf-8", "surrogateescape")
 
     def log(self, node: NodeName, first: int = 0, last: int = 0) -> Table:
-        """The log of one node from entry `first` to `last` (0: all), or the decisions that it knows.
+        """Returns one node's log, or the decisions that the node knows, without running the cluster.
 
-        Each row has index, term, committed, kind, says ("put x = 1"), operation, key and value. The cluster
-        does not run. Raises NodeDownError if the node is down.
+        Args:
+            node: The node's id, name or role, such as 2, "n2" or "leader".
+            first: The index of the first entry to return. 0 means the start of the log.
+            last: The index of the last entry to return. 0 means the end of the log.
+
+        Returns:
+            One row for each entry. The columns are `index`, `term`, `committed`, `kind`, `operation`, `key`,
+            `value` and `says` (a description such as "put x = 1").
+
+        Raises:
+            NodeDownError: The node is down.
         """
         report = self._handle.json(lib.qrt_cluster_log, self._id(node), first, last)
         return Table(report["entries"], tuple(report["columns"]))
 
     def state(self, node: NodeName) -> Any:
-        """A copy of a node's ``self.state`` in a protocol of your own. For a built-in protocol, use
-        :meth:`node`. Raises NodeDownError if the node is down.
+        """Returns a copy of ``self.state`` of one node of a custom protocol.
+
+        For a built-in protocol, use :meth:`node`.
+
+        Args:
+            node: The node's id, name or role, such as 2, "n2" or "leader".
+
+        Raises:
+            NodeDownError: The node is down.
         """
         if not self._has_user_protocol:
             return dict(self._handle.json(lib.qrt_cluster_inspect, self._id(node)))
@@ -831,10 +1015,18 @@ class Cluster(Faults, Led, ClusterSlips):
             return plain.decode(bytes_at(data[0], int(size[0])))
 
     def node(self, node: NodeName) -> NodeStatus:
-        """The state of one node now: ``c.node(1).term``, ``c.node("leader").commit``. A running node also has
-        the protocol's own fields, with numbers as numbers. A simulated node of your own class has a
-        copy of each of its attributes, even if a field has that name. Only `node`, `up`, `paused` and `state`
-        keep their meaning: :meth:`state` returns ``self.state``. Raises NotFoundError.
+        """Returns the current status of one node, as in ``c.node(1).term``.
+
+        The status of a running node also has the fields that are specific to its protocol. For a simulated
+        custom protocol, the status has a copy of each attribute of the node. Such an attribute replaces the
+        standard field of the same name, except for `node`, `up`, `paused` and `state`. To read the node's
+        ``self.state``, call :meth:`state`.
+
+        Args:
+            node: The node's id, name or role, such as 2, "n2" or "leader".
+
+        Raises:
+            NotFoundError: The node does not exist.
         """
         report = self._handle.json(lib.qrt_cluster_node, self._id(node))
         report["suspects"] = tuple(report["suspects"])
@@ -865,10 +1057,13 @@ class Cluster(Faults, Led, ClusterSlips):
         return dict(self._handle.json(lib.qrt_cluster_inspect, self._id(node)))
 
     def balance(self, by: str = "load") -> ShardBalance:
-        """The load, keys and bytes of each shard and node, and the moves that would even them out.
+        """Reports the load, keys and bytes of each shard and node, and suggests how to rebalance them.
 
-        `by` is the quantity to even out: "load", "keys" or "bytes". Raises UnsupportedError in a cluster
-        without shards.
+        Args:
+            by: The quantity to balance: "load", "keys" or "bytes".
+
+        Raises:
+            UnsupportedError: The cluster has no shards.
         """
         return ShardBalance.from_report(self._handle.json(lib.qrt_cluster_balance, c_text(by)))
 

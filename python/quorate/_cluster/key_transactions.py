@@ -67,7 +67,11 @@ class KeyTransaction(_ReadWriteSet):
     """
 
     def get(self, key: Value) -> str | None:
-        """The value of a key as text; None if the key is absent."""
+        """Returns a key's value as a string, or None if the key is absent.
+
+        Args:
+            key: The key to read.
+        """
         name = encode_value(key)
         if self._is_unread(name):
             self._reads[name] = self._client.get_bytes(name, self._timeout)

@@ -20,8 +20,15 @@ _NUMBERS = struct.Struct("<QqI")  # of a listed lock; see qrt_client_locks
 
 
 class HeldLock(NamedTuple):
-    """An entry of :meth:`quorate.Client.locks`. `owner` is the `owner` of the client or connection that holds
-    the lock, or None if the leader does not know it. `ttl` is in seconds. `waiters` counts its queue."""
+    """One lock in the result of :meth:`quorate.Client.locks`.
+
+    Attributes:
+        name: The name of the lock.
+        owner: The `owner` name of the client that holds the lock, or None if the leader does not know it.
+        token: The holder's fencing token.
+        ttl: The lock's time to live, in seconds.
+        waiters: The number of clients that are waiting for the lock.
+    """
 
     name: str
     owner: str | None
@@ -31,10 +38,14 @@ class HeldLock(NamedTuple):
 
 
 class Lock:
-    """A lock that :meth:`quorate.Client.lock` has taken (docs/guides/locks.md). It has its `name`, and a
-    `token` that is greater than all earlier ones.
+    """A lock that :meth:`quorate.Client.lock` has taken (docs/guides/locks.md).
 
-    ``with`` and ``async with`` renew it, and release it at the end. Otherwise it expires after its ttl.
+    A `with` or ``async with`` block renews the lock, and releases it at the end. A lock that is not renewed
+    expires after its time to live.
+
+    Attributes:
+        name: The name of the lock.
+        token: The fencing token, an integer that is greater than all earlier tokens.
     """
 
     def __init__(self, client: Client, name: Value, token: int) -> None:
@@ -44,7 +55,10 @@ class Lock:
 
     @property
     def left(self) -> float:
-        """For how many seconds the lock is certainly still held; 0 if it may be lost. This asks no node."""
+        """The time for which the lock is certainly still held, in seconds, or 0 if it may be lost.
+
+        The client computes this time without contacting a node.
+        """
         left = ffi.new("int64_t *")
         self._client.cluster._call(lib.qrt_lock_left, self.token, left)
         return int(left[0]) / 1e9
@@ -56,20 +70,34 @@ class Lock:
         return self.left > 0
 
     def keep(self, renewed: bool = True) -> Lock:
-        """Has its client renew the lock from now on, whatever your code does meanwhile; with False, no
-        longer. Returns the lock."""
+        """Turns the automatic renewal of the lock on or off, and returns the lock.
+
+        Args:
+            renewed: Whether the client renews the lock in the background from now on.
+        """
         self._client.cluster._call(lib.qrt_lock_keep, self.token, bool(renewed))
         return self
 
     def renew(self, timeout: Seconds | None = None) -> None:
-        """Begins the ttl again. Raises FencedError if the lock has expired or was released."""
+        """Renews the lock, so that its time to live starts again.
+
+        Args:
+            timeout: The longest time to wait, in seconds. None uses the cluster's option `timeout`.
+
+        Raises:
+            FencedError: The lock has expired or was released.
+        """
         self._start_renew().result(timeout)
 
     def _start_renew(self) -> Pending[None]:
         return start(self._client, _renewed, lib.qrt_client_renew, self.token)
 
     def release(self, timeout: Seconds | None = None) -> bool:
-        """Frees the lock for other clients. Returns False if it had expired or was released."""
+        """Releases the lock. Returns False if the lock had already expired or been released.
+
+        Args:
+            timeout: The longest time to wait, in seconds. None uses the cluster's option `timeout`.
+        """
         return self._start_release().result(timeout)
 
     def _start_release(self) -> Pending[bool]:

@@ -31,11 +31,11 @@ def _fetch_abandoned(cluster: Cluster) -> None:
 
 
 class Pending(Finalized, Generic[T]):
-    """A request to the cluster that may not have an answer yet.
+    """A request to the cluster that may not have an answer yet, similar to a future.
 
-    ``result()`` runs the cluster until the answer is there; ``await pending`` does the same in turns with the
-    other tasks of an event loop. Both raise the errors of the blocking call. After a timeout you can wait
-    again: an unknown outcome may become known.
+    :meth:`result` runs the cluster until the answer arrives. ``await pending`` also waits for the answer, but
+    lets the other tasks of the event loop run. Both forms raise the same errors as the blocking call. After a
+    timeout you can wait again, because an unknown outcome may become known.
     """
 
     __slots__ = ("_client", "_cluster", "_convert", "_error", "_value", "ticket")
@@ -81,8 +81,9 @@ class Pending(Finalized, Generic[T]):
     def result(self, timeout: Seconds | None = None) -> T:
         """Runs the cluster until the request has ended, and returns its result.
 
-        Waits at most `timeout` seconds; the default is the option `timeout`. A client keeps trying for that
-        time, also if it is above the option.
+        Args:
+            timeout: The longest time to wait, in seconds. None uses the cluster's option `timeout`. A client
+                retries for the whole time, even if that time is longer than the cluster's option.
         """
         if self._value:
             return self._value[0]
@@ -95,7 +96,11 @@ class Pending(Finalized, Generic[T]):
         return self._cluster._deadline(timeout)
 
     def await_until(self, deadline_ns: int) -> T:
-        """Like :meth:`result`, with a deadline in nanoseconds of the cluster's time."""
+        """Waits like :meth:`result`, but until an absolute time.
+
+        Args:
+            deadline_ns: The time at which the wait ends, in nanoseconds since the run began.
+        """
         with self._cluster._exclusive():
             while not self._value and not self._poll(lib.qrt_cluster_await, deadline_ns):
                 pass

@@ -85,19 +85,25 @@ def _canonical(directives: list[dict[str, Any]]) -> list[dict[str, Any]]:
 
 
 class Plan(PlanFaults, Hinted, Finalized):
-    """An immutable list of directives. `at`, `after`, `every` and `during` return a longer plan, so keep
-    their result. So does each fault of :class:`quorate.Cluster`: ``q.Plan().crash("leader", at=1)``. Without
-    a time, it begins with the plan.
+    """A fault plan, which is an immutable list of steps that inject or end faults.
 
-    >>> plan = (
-    ...     Plan()
-    ...     .at(1.0, "crash", node="leader")
-    ...     .after(0.5, "restart", node="all")
-    ...     .every(2.0, "pause", node="random", for_="300ms")
-    ...     .during(3.0, 4.0, "loss", probability=0.1)
-    ... )
+    :meth:`at`, :meth:`after`, :meth:`every` and :meth:`during` each return a new plan with one more step, so
+    you must keep their result. A plan also has every fault method of a cluster, as in
+    ``q.Plan().crash("leader", at=1)``. A fault without a time begins when the plan is applied. A malformed
+    step raises an error as soon as you add it.
 
-    :func:`quorate.verbs` lists the verbs and their fields. A malformed directive raises at once.
+    Args:
+        directives: The initial steps, as dicts such as ``{"at": 1, "do": "crash", "node": 2}``
+            (docs/reference/faults.md).
+
+    Example:
+        >>> plan = (
+        ...     Plan()
+        ...     .at(1.0, "crash", node="leader")
+        ...     .after(0.5, "restart", node="all")
+        ...     .every(2.0, "pause", node="random", for_="300ms")
+        ...     .during(3.0, 4.0, "loss", probability=0.1)
+        ... )
     """
 
     # _parts holds the earlier plan and the added directives, so that adding one takes constant time.
@@ -144,11 +150,25 @@ class Plan(PlanFaults, Hinted, Finalized):
     # --- building ---
 
     def at(self, time: Seconds, verb: Verb, *given: Any, **fields: Unpack[Fields]) -> Plan:
-        """Adds a directive that takes effect once, `time` seconds after the plan is applied."""
+        """Returns the plan with an added fault that happens once, at a given time.
+
+        Args:
+            time: The time of the fault, in seconds after the plan is applied.
+            verb: The kind of fault, such as "crash". :func:`~quorate.verbs` lists all kinds.
+            *given: The positional arguments of the fault, as for the cluster's method of the same name.
+            **fields: The keyword arguments of the fault, such as ``node="leader"`` or ``for_="300ms"``.
+        """
         return self._add({"at": time}, verb, fields, given)
 
     def after(self, time: Seconds, verb: Verb, *given: Any, **fields: Unpack[Fields]) -> Plan:
-        """Adds a directive that takes effect once, `time` seconds after the previous directive began."""
+        """Returns the plan with an added fault that happens once, some time after the previous step.
+
+        Args:
+            time: The time of the fault, in seconds after the previous step began.
+            verb: The kind of fault, such as "crash". :func:`~quorate.verbs` lists all kinds.
+            *given: The positional arguments of the fault, as for the cluster's method of the same name.
+            **fields: The keyword arguments of the fault, such as ``node="leader"`` or ``for_="300ms"``.
+        """
         return self._add({"after": time}, verb, fields, given)
 
     def every(
@@ -160,13 +180,30 @@ class Plan(PlanFaults, Hinted, Finalized):
         until: Seconds | None = None,
         **fields: Unpack[Fields],
     ) -> Plan:
-        """Adds a directive that repeats every `period`, from `start` (default: one period) until `until`
-        (default: no end).
+        """Returns the plan with an added fault that repeats.
+
+        Args:
+            period: The time between repetitions, in seconds, or a distribution such as
+                ``{"exponential": 10}``.
+            verb: The kind of fault, such as "crash". :func:`~quorate.verbs` lists all kinds.
+            *given: The positional arguments of the fault, as for the cluster's method of the same name.
+            start: The time at which the repetitions begin, in seconds. With None, the first fault comes after
+                one period.
+            until: The time at which the repetitions end, in seconds. With None, they never end.
+            **fields: The keyword arguments of the fault, such as ``node="leader"`` or ``for_="300ms"``.
         """
         return self._add({"every": period, "start": start, "until": until}, verb, fields, given)
 
     def during(self, begin: Seconds, end: Seconds, verb: Verb, *given: Any, **fields: Unpack[Fields]) -> Plan:
-        """Adds a directive that takes effect at `begin` and is undone at `end`."""
+        """Returns the plan with an added fault that lasts from one time to another.
+
+        Args:
+            begin: The time at which the fault begins, in seconds after the plan is applied.
+            end: The time at which the fault is undone, in seconds after the plan is applied.
+            verb: The kind of fault, such as "crash". :func:`~quorate.verbs` lists all kinds.
+            *given: The positional arguments of the fault, as for the cluster's method of the same name.
+            **fields: The keyword arguments of the fault, such as ``node="leader"`` or ``for_="300ms"``.
+        """
         return self._add({"during": [begin, end]}, verb, fields, given)
 
     def _fault(self, verb: str, /, *given: Any, **fields: Any) -> Plan:
@@ -204,7 +241,14 @@ class Plan(PlanFaults, Hinted, Finalized):
         seed: int = 1,
         duration: Seconds = 10.0,
     ) -> Plan:
-        """Draws a plan from a seed, within the protocol's fault model. Every fault has healed by its end."""
+        """Generates a plan of random faults that the protocol tolerates.
+
+        Args:
+            protocol: The name of a built-in protocol, or a subclass of :class:`~quorate.Node`.
+            nodes: The number of nodes.
+            seed: The seed that decides the faults.
+            duration: The length of the plan, in seconds. Every fault has healed by the end of the plan.
+        """
         if isinstance(protocol, str):
             drawn = library_text(lib.qrt_plan_draw(c_text(protocol), nodes, seed, to_ns(duration)))
         else:
@@ -225,10 +269,21 @@ class Plan(PlanFaults, Hinted, Finalized):
         start: Seconds | None = None,
         until: Seconds | None = None,
     ) -> Plan:
-        """A plan in which `of` ("nodes", "links" or "disks") fail at random and independently, after `mttf`
-        seconds on average, and are repaired after `mttr`. `nodes`: how many nodes fail; default: all.
-        `distribution`: "exponential", "fixed", "weibull", "lognormal", or ``{"weibull": shape}``; `repair`:
-        that of repairs, if different. The seed of the run draws the times."""
+        """Returns a plan in which nodes, links or disks fail and recover independently, at random times.
+
+        The seed of the cluster that runs the plan decides the times.
+
+        Args:
+            mttf: The mean time to failure, in seconds.
+            mttr: The mean time to repair, in seconds.
+            of: The components that fail: "nodes", "links" or "disks".
+            nodes: The number of nodes that can fail. None means all nodes.
+            distribution: The distribution of the times to failure: "exponential", "fixed", "weibull",
+                "lognormal" or ``{"weibull": shape}``.
+            repair: The distribution of the times to repair. None uses the same distribution as for failures.
+            start: The time at which failures begin, in seconds. None means the start of the plan.
+            until: The time at which failures stop, in seconds. With None, they never stop.
+        """
         given = {"mttf": mttf, "mttr": mttr, "of": of, "distribution": distribution}
         more = {"nodes": nodes, "repair": repair, "start": start, "until": until}
         given |= {name: value for name, value in more.items() if value is not None}
@@ -236,8 +291,12 @@ class Plan(PlanFaults, Hinted, Finalized):
 
     @classmethod
     def from_json(cls, text: str, nodes: int = 0) -> Plan:
-        """A plan from JSON. Errors name line and column, or the directive and its field. `nodes`, if not 0,
-        is the highest node id allowed."""
+        """Reads a plan from JSON. An error names the line and column, or the step and its field.
+
+        Args:
+            text: The JSON string.
+            nodes: The highest node id that the plan may use. 0 turns this check off.
+        """
         plan = cls()
         plan._set_directives(
             json.loads(library_text(lib.qrt_plan_canonical(c_text(text), nodes)))["directives"]
@@ -246,16 +305,24 @@ class Plan(PlanFaults, Hinted, Finalized):
 
     @classmethod
     def load(cls, path: str | Path) -> Plan:
-        """Reads a plan from a JSON file."""
+        """Reads a plan from a JSON file.
+
+        Args:
+            path: The file to read.
+        """
         with of_file(path):
             return cls.from_json(file_text(path))
 
     def to_json(self) -> str:
-        """Canonical JSON: a plan that is read and written again gives the same text."""
+        """Returns the plan as canonical JSON, which stays the same if it is read and written again."""
         return library_text(lib.qrt_plan_canonical(encode(_dump(self._directives)), 0))
 
     def save(self, path: str | Path) -> None:
-        """Writes the plan to a file as JSON."""
+        """Writes the plan to a file as JSON.
+
+        Args:
+            path: The file to write.
+        """
         with open(os.fspath(path), "w", encoding="utf-8", newline="\n") as file:
             file.write(self.to_json() + "\n")
 

@@ -17,17 +17,21 @@ if TYPE_CHECKING:
 
 @dataclass(frozen=True)
 class RepairRequest(Report, kind="ill"):
-    """A node that needs repair, as the function `repair` of a :class:`quorate.Cluster` receives it.
+    """A node that needs repair. The `repair` function of a :class:`~quorate.Cluster` receives this object.
 
-    `what` is "dead" if a majority suspects the node. For a leader it may also be "slow", "losing" (messages)
-    or "full" (its disk). `runs` is false if the node has crashed. `tried` is true if it was restarted and is
-    still suspected. `text` is the evidence.
+    Attributes:
+        node: The node's id.
+        what: The kind of failure. It is "dead" if a majority suspects the node. For a leader, it may also be
+            "slow", "losing" (it loses messages) or "full" (its disk is full).
+        runs: False if the node has crashed.
+        tried: True if the node was already restarted and is still suspected.
+        text: A description of the evidence for the failure.
     """
 
     node: int
     what: str
-    runs: bool  # false: it has crashed
-    tried: bool  # it was restarted, and is still suspected
+    runs: bool
+    tried: bool
     text: str
 
 

@@ -13,19 +13,29 @@ from quorate.errors import ArgumentError, NotFoundError
 
 
 class Topology:
-    """A network, for the option ``network=`` of clusters, sweeps, campaigns and comparisons.
+    """A simulated wide-area network (docs/reference/networks.md).
 
-    >>> wan = q.Topology({"virginia": [1, 2], "tokyo": [3]}, {"virginia": {"tokyo": "160ms"}})
+    Pass it as the option `network` of a cluster, a sweep, a campaign or a comparison.
 
-    `regions` gives the nodes of each region. `round_trips` has a time for every two regions, by name as
-    above, or as a square matrix in the order of `regions`. `clients`: their region, or several to take in
-    turn; None: beside the node that they talk to. `jitter` is added to each message: a time (uniform up to
-    it), a distribution as in plans, a measured sample (a list or an array), or ``{"csv": path, "column":
-    name}``. `bursts` of loss: ``{"every": "10s", "lasts": "200ms"}``, or a list of such; see
-    docs/reference/networks.md. `unit` is that of all times that are plain numbers.
-    Tables show the network as `name`.
+    Args:
+        regions: A dict from each region's name to the ids of its nodes.
+        round_trips: The round-trip time of every pair of regions. Give nested dicts as in the example, or a
+            square matrix in the order of `regions`.
+        clients: The region of all clients, or a list of regions that are assigned to the clients in turn.
+            With None, a client is in the region of the node that it talks to.
+        jitter: A random delay that is added to each message. Give a maximum time for uniform jitter, a
+            distribution such as ``{"exponential": "2ms"}``, a list of measured delays, or
+            ``{"csv": path, "column": name}``.
+        bursts: Periods of message loss, such as ``{"every": "10s", "lasts": "200ms"}``, or a list of such
+            dicts.
+        unit: The unit of times that are plain numbers, such as "ms". None means seconds.
+        name: The name of this network in tables of results.
 
-    Raises ArgumentError, RangeError and the like with the reason, such as a pair without a round trip.
+    Raises:
+        UsageError: The topology is invalid, for example because a pair of regions has no round-trip time.
+
+    Example:
+        >>> wan = q.Topology({"virginia": [1, 2], "tokyo": [3]}, {"virginia": {"tokyo": "160ms"}})
     """
 
     _order: tuple[str, ...] = ()  # of the regions as given; the JSON sorts them, so runs do not depend on it
@@ -55,7 +65,11 @@ class Topology:
         return {name: regions[name] for name in self._order or regions}
 
     def apart(self, *names: str) -> list[list[int]]:
-        """Returns two groups for a partition: the nodes of these regions, and all other nodes."""
+        """Returns two groups for a network partition: the nodes of the given regions, and all other nodes.
+
+        Args:
+            *names: The names of the regions to cut off.
+        """
         regions = self.regions
         for name in names:
             if name not in regions:

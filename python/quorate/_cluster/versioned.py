@@ -17,10 +17,11 @@ Merge: TypeAlias = Callable[[Sequence[str]], str]
 
 @dataclass(frozen=True)
 class Siblings(Result):
-    """The values of a key in a versioned store.
+    """The concurrent values of one key in a versioned store.
 
-    `values` were written concurrently; the latest comes first. An absent key has no values. A write with this
-    `context` replaces them all.
+    Attributes:
+        values: The values that were written concurrently, with the latest first. An absent key has no values.
+        context: The causal context of these values. A write that passes this context replaces all of them.
     """
 
     values: tuple[str, ...]
@@ -37,19 +38,26 @@ class Siblings(Result):
 
 
 class VersionedClient(Client):
-    """The client of a versioned store, which ``cluster.client()`` returns.
+    """The client that ``cluster.client()`` returns for the protocol "versions", a versioned store.
 
-    Its operations take the `context` of an earlier answer for the same key, and return :class:`Siblings`. A
-    write that is resent may be stored twice.
+    Its operations take the causal `context` of an earlier answer for the same key, and return
+    :class:`~quorate.Siblings`. A write that is resent may be stored twice. The other methods are inherited
+    from :class:`~quorate.Client`.
     """
 
     def get(  # type: ignore[override]
         self, key: Value, timeout: Seconds | None = None, *, context: str = "", read: str | None = None
     ) -> Siblings:
-        """Reads a key. With `context`, the answer is not older than that context.
+        """Reads all concurrent values of a key.
 
-        If the cluster has a `merge` function, it combines several values into one. If that function raises an
-        error, this call raises it, and the siblings stay.
+        If the cluster has a `merge` function, that function combines the values into one. An exception in the
+        function is raised by this call, and leaves the stored values unchanged.
+
+        Args:
+            key: The key to read.
+            timeout: The longest time to wait, in seconds. None uses the cluster's option `timeout`.
+            context: The context of an earlier answer. The new answer is at least as recent as that answer.
+            read: The read mode, as for :meth:`quorate.Client.get`.
         """
         found: Siblings = self.start("get", key, context=context, read=read).result(timeout)
         merge = self.cluster._merge
@@ -58,13 +66,28 @@ class VersionedClient(Client):
     def put(  # type: ignore[override]
         self, key: Value, value: Value, timeout: Seconds | None = None, *, context: str = ""
     ) -> Siblings:
-        """Replaces the values that `context` has seen; all others become siblings of this one."""
+        """Writes a value that replaces the values of an earlier answer.
+
+        Args:
+            key: The key to write.
+            value: The new value.
+            timeout: The longest time to wait, in seconds. None uses the cluster's option `timeout`.
+            context: The context of the earlier answer. Values that the context does not cover are kept as
+                siblings of the new value.
+        """
         return self._submit("put", _siblings, key, value, context).result(timeout)
 
     def delete(  # type: ignore[override]
         self, key: Value, timeout: Seconds | None = None, *, context: str | None = None
     ) -> Siblings:
-        """Removes the values that `context` has seen. Without a context, it reads the key first."""
+        """Removes the values of an earlier answer from a key.
+
+        Args:
+            key: The key whose values are removed.
+            timeout: The longest time to wait, in seconds. None uses the cluster's option `timeout`.
+            context: The context of the earlier answer. None reads the key first, and removes the values that
+                it finds.
+        """
         if context is None:
             context = self.start("get", key).result(timeout).context
         return self._submit("delete", _siblings, key, b"", context).result(timeout)
@@ -80,7 +103,19 @@ class VersionedClient(Client):
         token: int | None = None,
         context: str | None = None,
     ) -> Pending[Any]:
-        """Sends "get", "put" or "delete" without waiting. It neither merges nor reads first."""
+        """Sends an operation without waiting for the answer.
+
+        Unlike the blocking methods, this call does not merge siblings, and does not read before a delete.
+
+        Args:
+            operation: "get", "put" or "delete".
+            key: The key on which the operation acts.
+            value: The value that a "put" writes.
+            expected: This argument is ignored by "get", "put" and "delete".
+            read: The read mode, as for :meth:`quorate.Client.start`.
+            token: A fencing token, as for :meth:`quorate.Client.start`.
+            context: The context of an earlier answer for the same key.
+        """
         if operation in ("get", "put", "delete"):
             return self._submit(operation, _siblings, key, value, context, read, token)
         # The cluster refuses it, and says why.

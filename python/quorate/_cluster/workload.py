@@ -17,31 +17,44 @@ class Standard(int):
 
 @dataclass(frozen=True)
 class Workload:
-    """A load for a cluster: `clients` clients (default: 8) run `operations` operations in all (0: until
-    ``stop_load``; default: 2,000, in a sweep until the run's end), overlapping in time. With a `duration`,
-    they begin operations until that time has passed; `operations` then limits them only if you give it.
+    """The load that concurrent clients put on a cluster (docs/guides/workloads.md).
 
-    `mix` gives each operation's weight, such as ``{"get": .5, "put": .3, "cas": .2}``; None: the machine's
-    own mix. Keys are drawn from `keys` names, uniformly or with the Zipf-like exponent `key_skew`; values
-    have `value_size` bytes and are all different. An operation without an answer within `timeout` seconds
-    ends unknown. `retry`: True, False, or the seconds after which the client asks the next node, which
-    `retry_after` sets as well (None: the cluster's `client_retry`, if given). `think` is the mean pause
-    between two operations, in seconds.
-
-    `read`: "linearizable", "leased", "follower", "stale", "cached", or weights of these.
-
-    `transactions`, in a cluster with shards, instead of the mix: "bank" (transfers between `keys` accounts,
-    and reads of all) or "list-append" (reads of and appends to `keys` lists).
-
-    `waiters`: this many of the clients wait for changes of a key instead (docs/guides/locks.md). With a
-    `ttl`, the others take locks that expire, and their writes carry the tokens.
-
-    `commands` and `queries` are the texts that clients send to a state machine of your own, such as
-    ``["pay {key} {number}"]``; they fill in {key}, {value}, {number} and {client}.
-
-    `rate` is the number of operations that all clients together start in a second. If a client is still busy,
-    its operation starts late, but its latency counts from the planned start, so that an outage shows in full.
-    None: the core's default.
+    Args:
+        clients: The number of concurrent clients.
+        operations: The total number of operations. 0 means that the clients run until ``stop_load()``. The
+            default limit does not apply in a sweep, or if you give a `duration`.
+        mix: The weight of each operation, such as ``{"get": 5, "put": 3, "cas": 2}``. None uses the state
+            machine's default weights.
+        keys: The number of different keys. None means 5.
+        key_skew: The exponent of a Zipf-like distribution of the keys. None or 0 makes all keys equally
+            likely.
+        value_size: The size of each written value, in bytes. None means 8. All written values are different.
+        timeout: The time after which a client gives up an unanswered operation, in seconds. None means 1.
+        retry: Whether a client resends an unanswered request to the next node. None means True. A number sets
+            `retry_after`.
+        think: The mean pause between two operations of a client, in seconds. None means no pause.
+        machine: The name of the state machine whose operations the clients send. None means the cluster's
+            machine.
+        rate: The number of operations that all clients together start per second. If a client is busy, its
+            operation starts late, but the latency counts from the planned start. The latencies therefore
+            include outages in full. None sets no fixed rate.
+        read: The consistency of reads: "linearizable", "leased", "follower", "stale", "cached", or a dict
+            with a weight for each mode. None means "linearizable".
+        retry_after: The time without an answer after which a client asks the next node, in seconds. None uses
+            the cluster's option `client_retry` if you set it, and otherwise 0.2 or a quarter of `timeout`,
+            whichever is less.
+        transactions: The transactions to run instead of `mix`, in a cluster with shards. "bank" transfers
+            amounts between accounts and reads all accounts. "list-append" reads lists and appends to them.
+            `keys` is the number of accounts or lists.
+        commands: Templates of the commands for a custom state machine, such as ``["pay {key} {number}"]``.
+            The clients fill in {key}, {value}, {number} and {client}.
+        queries: Templates of the read-only queries for a custom state machine, in the same form as
+            `commands`.
+        duration: The time after which the clients start no more operations, in seconds.
+        waiters: The number of clients that watch a key for changes instead of running `mix`
+            (docs/guides/locks.md).
+        ttl: The time to live of locks, in seconds. If it is set, the clients that are not `waiters` take
+            locks, and their writes carry the fencing tokens.
     """
 
     clients: int = 8
@@ -88,7 +101,12 @@ class Workload:
 
     @classmethod
     def from_json(cls, text: str) -> Workload:
-        """Reads the JSON of :meth:`to_json`. An unknown field raises TypeError. Ranges are checked when a
-        cluster runs the workload.
+        """Reads a workload from the JSON that :meth:`to_json` returns.
+
+        An unknown field raises TypeError. The ranges of the values are checked when a cluster runs the
+        workload.
+
+        Args:
+            text: The JSON string.
         """
         return cls(**read(text))

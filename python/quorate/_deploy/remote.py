@@ -25,15 +25,19 @@ Path = str | os.PathLike[str]
 
 
 class Remote(Operations, Cluster):
-    """A client of a cluster whose nodes run elsewhere; :func:`quorate.connect` makes one.
+    """A connection to a deployment of standalone nodes. :func:`~quorate.connect` creates one.
 
-    It has what a live cluster offers to clients: `leader`, `status`, `node`, `wait_leader`, `propose`,
-    `client`, `load`, the verbs that inject faults. It also has the operations of a client: `put`, `get` and
-    the like, but `add` and `transaction` are those of a cluster. Threads and tasks can share it.
-    Raises DeniedError if the key does not permit the call, or if no node knows the key. Raises NodeDownError
-    if a verb's node does not answer; the other nodes have received the verb.
+    A connection has the operations of a :class:`~quorate.Client`, such as `put` and `get`. It also has these
+    members of a live :class:`~quorate.Cluster`: `leader`, `status`, `node`, `wait_leader`, `propose`,
+    `client`, `load` and the fault methods. `add` and `transaction` exist in both classes, and a connection
+    has the methods of Cluster. Threads and asyncio tasks can share a connection.
 
-    `crash` stops a node inside its process, which can restart it; use ``kill -9`` yourself to end a process.
+    A call raises DeniedError if your key does not permit the call, or if no node knows the key. A fault
+    method raises NodeDownError if a target node does not answer. The other target nodes still receive the
+    fault.
+
+    `crash` stops a node but leaves its process running, so that `restart` can start the node again. To end
+    the process, use ``kill -9``.
     """
 
     def __enter__(self) -> Remote:
@@ -47,28 +51,46 @@ class Remote(Operations, Cluster):
 
     @property
     def aio(self) -> AwaitableRemote:
-        """Awaitable forms of its operations and of a cluster's calls: ``await r.aio.put("k", "v")``."""
+        """The awaitable forms of the connection's methods, as in ``await r.aio.put("k", "v")``."""
         from quorate._cluster.awaitables import AwaitableRemote
 
         return AwaitableRemote(self)
 
     def fault(self, verb: str, /, **fields: Any) -> None:
-        """Applies one directive of a plan now: ``r.fault("pause", node=2)``; see :class:`quorate.Plan`."""
+        """Injects one fault now, as in ``r.fault("pause", node=2)``.
+
+        Args:
+            verb: The kind of fault. :func:`~quorate.verbs` lists all kinds.
+            **fields: The keyword arguments of the fault.
+        """
         self._fault(verb, **fields)
 
     def last_events(self, node: NodeName, count: int = 50) -> list[NodeEvent]:
-        """The last events of a node's own trace, at most 2,000."""
+        """Returns the most recent events of one node's trace.
+
+        Args:
+            node: The node's id, name or role, such as 2, "n2" or "leader".
+            count: The number of events to return, at most 2,000.
+        """
         last = whole("last_events takes a number of events", count)
         events = self._ask(node, ask="trace", last=last)["events"]
         return [quorate.NodeEvent.from_report({**e, "time": e["time"] / 1e9}) for e in events]
 
     def backup(self, file: Path) -> Backup:
-        """Writes all data of the running cluster into one file, with everything that was acknowledged before
-        the call. The file is complete or not written; an existing one is replaced. :func:`quorate.restore`
-        makes a new cluster from it.
+        """Writes all data of the running cluster into one file, for :func:`~quorate.restore`.
 
-        Raises NoLeaderError or FailedError if no node can say what is committed; DeniedError for a key
-        without the role admin; FullError, StorageError if the file cannot be written.
+        The backup has every write that was acknowledged before the call. The file is written completely or
+        not at all.
+
+        Args:
+            file: The file to write. An existing file is replaced.
+
+        Raises:
+            NoLeaderError: The cluster has no leader.
+            FailedError: No node can confirm which entries are committed.
+            DeniedError: Your key does not have the role "admin".
+            FullError: The disk has no room for the file.
+            StorageError: The file cannot be written.
         """
         from quorate._deploy.backups import read_backup
 
@@ -77,7 +99,11 @@ class Remote(Operations, Cluster):
         return read_backup(file)
 
     def stop(self, node: NodeName) -> None:
-        """Stops a node after its pending writes are on disk. Returns when its process has ended."""
+        """Stops a node after its pending writes are on disk, and waits until its process has ended.
+
+        Args:
+            node: The node's id, name or role, such as 2, "n2" or "leader".
+        """
         self._ask(node, ask="stop")
 
     def _ask(self, node: NodeName, **question: Any) -> Any:
@@ -86,18 +112,25 @@ class Remote(Operations, Cluster):
 
 
 def connect(file: Path, key: Path | None = None, *, history: Literal["last", "all"] = "last") -> Remote:
-    """Connects to the cluster that the file describes. `key` is the file of your secret key (None if the
-    cluster has no keys).
+    """Connects to a deployment of standalone nodes (docs/guides/deploy.md).
 
-    >>> with q.connect("cluster.toml", key="keys/alice.key") as r:
-    ...     r.put("x", "1")
-    ...     print(r.status())
+    The call waits at most 1.5 seconds for the first answer of every node.
 
-    The connection keeps only its latest operations, up to 8 MiB. With ``history="all"`` it keeps every one,
-    so that ``r.history()`` can be judged.
+    Args:
+        file: The path of the cluster file.
+        key: The path of your secret key. Pass None if the cluster uses no keys.
+        history: The operations that the connection records. "last" keeps the latest operations, up to 8 MiB.
+            "all" keeps every operation, so that you can check ``r.history()``.
 
-    Waits at most 1.5 s for every node's first answer. Raises StorageError for a file that cannot be read,
-    ParseError for a mistake in it, with the line, and DeniedError for a key that is not in it.
+    Raises:
+        StorageError: A file cannot be read.
+        ParseError: The cluster file is malformed. The message names the line.
+        DeniedError: The cluster file does not list your key.
+
+    Example:
+        >>> with q.connect("cluster.toml", key="keys/alice.key") as r:
+        ...     r.put("x", "1")
+        ...     print(r.status())
     """
     if not isinstance(history, str) or history not in ("last", "all"):
         raise ArgumentError(f'history is "last" or "all", not {history!r}')
@@ -118,14 +151,25 @@ def serve(
     key: Path | None = None,
     lost_data: bool = False,
 ) -> None:
-    """Runs a node of a cluster file in this process, as ``quorate-node run`` does, with a state machine of
-    your own.
+    """Runs a standalone node in this process, optionally with a custom state machine.
 
-    >>> q.serve("cluster.toml", 1, machine=Bank)
+    The call works like ``quorate-node run``. It returns when Ctrl-C, SIGTERM or :meth:`quorate.Remote.stop`
+    has stopped the node. If the node ends for any other reason, the call raises an error.
 
-    Returns when Ctrl-C, SIGTERM or ``r.stop(1)`` has stopped the node. Anything else that ends it raises an
-    error: ScriptError if the machine did, with its traceback in the error's ``__cause__``. The machine is
-    called on a thread of the node. `machine` None: the machine that the file names.
+    Args:
+        file: The path of the cluster file.
+        node: The node's id in the cluster file.
+        machine: A subclass of :class:`~quorate.StateMachine`, whose methods run on a thread of the node. None
+            uses the machine that the cluster file names.
+        key: The path of the node's secret key, if the key is not in its default location.
+        lost_data: Whether the node has lost its data. Such a node catches up with the cluster before it
+            votes.
+
+    Raises:
+        ScriptError: The state machine raised an exception, which is in the error's `__cause__`.
+
+    Example:
+        >>> q.serve("cluster.toml", 1, machine=Bank)
     """
     from quorate._user.machine import Machines
 
@@ -140,10 +184,14 @@ def serve(
 
 
 def keygen(file: Path, name: str | None = None) -> list[NewKey]:
-    """Makes the missing keys for the nodes and clients of a cluster file. Returns the new keys.
+    """Creates the missing keys for the nodes and clients of a cluster file, and returns the new keys.
 
-    With `name`, makes a new key for that node or client ("n2" is node 2). Secret keys go to ``keys/NAME.key``
-    beside the file, with mode 0600. Public keys go into the file.
+    Each secret key is written to ``keys/NAME.key`` next to the cluster file, with mode 0600. The public keys
+    are written into the cluster file.
+
+    Args:
+        file: The path of the cluster file.
+        name: One node or client that gets a new key, such as "n2" for node 2. None creates all missing keys.
     """
     given = ffi.NULL if name is None else c_text(name)
     made = json.loads(library_text(lib.qrt_keygen(c_text(os.fspath(file)), given)))

@@ -44,11 +44,17 @@ def scenario(function: F, /) -> F: ...
 @overload
 def scenario(*, nodes: int | None = None, seeds: int = 1) -> Callable[[F], F]: ...
 def scenario(function: Any = None, /, *, nodes: int | None = None, seeds: int = 1) -> Any:
-    """Makes a function of an exam a scripted scenario: ``@q.scenario``, or ``@q.scenario(nodes=5, seeds=3)``.
+    """Declares a function of an exam as a scripted scenario, which earns its own points.
 
-    For each of the `seeds`, the function gets a new :class:`quorate.Cluster` of the hand-in. The scenario has
-    points of its own. It loses them if the function fails as a property does, if a checker is violated, or if
-    a handler raises an error. `nodes`: by default those of the exam, or 3.
+    Use it as ``@q.scenario`` or as ``@q.scenario(nodes=5, seeds=3)``. A submission loses the points if a
+    property is violated, if a handler raises an exception, or if the function fails. The function fails by
+    raising an exception, or by returning False or a string with the reason.
+
+    Args:
+        function: The decorated function. For each seed, it receives a new :class:`~quorate.Cluster` that runs
+            the submission.
+        nodes: The number of nodes. None uses the exam's setting, or 3 if the exam does not set it.
+        seeds: The number of seeds on which the scenario runs.
     """
     if not isinstance(seeds, int) or seeds < 1:
         raise RangeError(f"a scenario runs on at least one seed, not {seeds!r}")

@@ -41,10 +41,13 @@ PathName = str | os.PathLike[str]
 
 @dataclass(frozen=True, repr=False)
 class Marks(Report, kind="marks"):
-    """The grades of a class, all out of the same total. ``marks["anna"]`` gives one :class:`Grade`.
+    """The result of :func:`~quorate.mark`. ``marks["anna"]`` returns one student's :class:`~quorate.Grade`.
 
-    `unchanged` counts the hand-ins whose grades come from an earlier call. `skipped` has the files in the
-    class's folder that are not hand-ins. `pages` has the file of each student's feedback, by name.
+    Attributes:
+        grades: One grade for each submission. All grades have the same maximum.
+        unchanged: The number of unchanged submissions whose grades were reused from an earlier call.
+        skipped: The files in the directory that were skipped because they are not submissions.
+        pages: A dict from each student's name to the path of the student's feedback page.
     """
 
     grades: tuple[Grade, ...]
@@ -87,21 +90,37 @@ def mark(
     properties: Iterable[PropertyFunction] = (),
     progress: Callable[[int, int, Grade], object] | None = None,
 ) -> Marks:
-    """Marks a class by the exam in the file `checks`, each hand-in in a process of its own
-    (docs/guides/marking.md).
+    """Grades the submissions of all students, each in a separate process (docs/guides/marking.md).
 
-    `hand_ins` is the folder or the zip of a class, or a list of hand-ins: Python files, Lua files, programs,
-    notebooks, zips, folders. `layout` says what each path is, "student" or "class"; without it, a folder that
-    could be either gives a warning.
-    `marks` is a CSV file to write; a second call with it marks only what has changed. `gradescope` is a file
-    for Gradescope's format, and `feedback` a folder for each student's page.
+    A bug in a submission raises no error here. The submission's grade reports it instead.
 
-    `timeout` limits the seconds of processor time of each hand-in, and `memory` its bytes (1 GiB). `jobs`:
-    processes at a time; None: one for each core. `seeds`, `events`, `nodes` and `secret` replace the exam's;
-    `points` and `properties` are added to it. ``progress(done, total, grade)`` is called after each hand-in.
+    Args:
+        hand_ins: A directory or zip file with all submissions, or a list of submissions. A submission is a
+            Python file, a Lua file, a program, a notebook, a zip file or a directory.
+        checks: The path of the exam, a Python file that defines the checks and their points.
+        marks: A CSV file to write the grades to. A later call with the same file grades only the submissions
+            that have changed.
+        gradescope: A file to write the results to, in Gradescope's format.
+        feedback: A directory in which to write a feedback page for each student.
+        layout: "student" if each path is one student's submission, or "class" if each path holds many
+            submissions. None detects the layout, and warns if a directory is ambiguous.
+        timeout: The limit on each submission's CPU time, in seconds. None uses the exam's setting.
+        memory: The limit on each submission's memory, in bytes. None uses the exam's setting, which is 1 GiB
+            by default.
+        jobs: The number of processes that run at a time. None means one for each CPU core.
+        seeds: The number of seeds, or a range of seeds. None uses the exam's setting.
+        events: The minimum number of events in each run. None uses the exam's setting.
+        nodes: The number of nodes. None uses the exam's setting.
+        secret: A string from which the seeds are derived, so that students cannot predict them. None uses the
+            exam's setting.
+        points: A dict from a property's name to its points, which is merged into the exam's points.
+        properties: Custom properties to check in addition to the exam's. Each is a function of a
+            :class:`~quorate.SeedRun`.
+        progress: A function that is called as ``progress(done, total, grade)`` after each submission.
 
-    Raises UsageError for a mistake in the exam, and StorageError for a missing file. A mistake in a hand-in
-    raises nothing: its grade has the reason.
+    Raises:
+        UsageError: The exam is invalid.
+        StorageError: A file is missing.
     """
     given: dict[str, Any] = {"checks": checks and os.fspath(checks), "timeout": timeout, "memory": memory}
     given |= {"seeds": seeds, "events": events, "nodes": nodes, "secret": secret, "points": points}

@@ -22,10 +22,14 @@ from quorate.errors import ArgumentError
 
 @dataclass(frozen=True)
 class Mutant(Result):
-    """The model solution with one change: in `line`, the code `old` became `new`, or was dropped.
+    """A copy of the model solution with one small change.
 
-    `lost` is the first reason for lost points, or empty with full marks. `same_runs` is true if every seed
-    had the same events as with the model.
+    Attributes:
+        line: The number of the changed line.
+        old: The original code.
+        new: The code that replaced the original code, unless the mutation only deleted code.
+        lost: The first reason for which the mutant lost points. It is empty if the mutant got full marks.
+        same_runs: Whether every seed produced the same events as with the model solution.
     """
 
     line: int
@@ -37,7 +41,13 @@ class Mutant(Result):
 
 @dataclass(frozen=True, repr=False)
 class Mutants(Report, kind="mutants"):
-    """The mutants of a `file`: the `survivors` keep full marks, and the `caught` lose points."""
+    """The result of :func:`~quorate.mutants`.
+
+    Attributes:
+        file: The file of the model solution.
+        survivors: The mutants that still got full marks.
+        caught: The mutants that lost points.
+    """
 
     file: str
     survivors: tuple[Mutant, ...]
@@ -55,10 +65,20 @@ def mutants(
     secret: str | None = None,
     jobs: int | None = None,
 ) -> Mutants:
-    """Makes small changes to a model solution in Python, and marks each by the exam in the file `checks`.
+    """Tests an exam by mutation testing, which grades slightly changed copies of a model solution.
 
-    A mutant that keeps full marks is harmless, or shows a gap in the exam. The other arguments are those of
-    :func:`mark`. Raises UsageError if the model itself loses points.
+    A mutant that still gets full marks is either harmless or shows a gap in the exam.
+
+    Args:
+        model: The path of the model solution, which must be written in Python.
+        checks: The path of the exam, a Python file that defines the checks and their points.
+        seeds: The number of seeds, or a range of seeds. None uses the exam's setting.
+        secret: A string from which the seeds are derived, so that students cannot predict them. None uses the
+            exam's setting.
+        jobs: The number of processes that run at a time. None means one for each CPU core.
+
+    Raises:
+        UsageError: The model solution itself loses points.
     """
     given = {"checks": os.fspath(checks), "seeds": seeds, "secret": secret, "properties": ()}
     return mark_mutants(os.fspath(model), given, jobs)

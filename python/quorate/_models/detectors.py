@@ -41,9 +41,11 @@ __all__ = [
 
 @dataclass(frozen=True)
 class Opinions(Result):
-    """A detector's opinions at many times, as read-only arrays with one entry for each time.
+    """A failure detector's output at many times, as read-only arrays with one entry for each time.
 
-    `suspicion` has type float64. `suspected` says whether the peer is suspected.
+    Attributes:
+        suspicion: The levels of suspicion, as float64.
+        suspected: Whether the detector suspects the peer at each time.
     """
 
     suspicion: Any
@@ -51,14 +53,19 @@ class Opinions(Result):
 
 
 class Detector:
-    """A failure detector of any kind, by name: "timeout", "polling", "phi", "phi-exponential", "nfd-s",
-    "nfd-e", "bertier", "threshold"; ``q.detector_options("phi")`` lists the options of one.
+    """A failure detector that monitors one peer, for use without a cluster (docs/guides/detectors.md).
 
-    `unit` applies to times that are given and returned as numbers: "ns", "us", "ms", "s", "min" or "h".
-    Options stay seconds, or text with a unit of its own ("150ms").
+    A method raises ArgumentError if the times that you pass run backwards.
 
-    An unknown option raises OptionError and names the nearest; a time that runs backwards raises
-    ArgumentError.
+    Args:
+        kind: The algorithm: "timeout", "polling", "phi", "phi-exponential", "nfd-s", "nfd-e", "bertier" or
+            "threshold".
+        unit: The unit of the times that the methods take and return: "ns", "us", "ms", "s", "min" or "h".
+        **options: The options of the algorithm, which :func:`~quorate.detector_options` lists. `unit` does
+            not apply to options, whose times are seconds or strings such as "150ms".
+
+    Raises:
+        OptionError: An option is unknown. The message suggests the most similar name.
     """
 
     _handle: Handle
@@ -78,17 +85,29 @@ class Detector:
         self.close()
 
     def close(self) -> None:
-        """Frees the detector. You can call it again."""
+        """Frees the detector. A second call does nothing."""
         self._handle.close()
 
     def observe(self, time: Time, value: float = math.nan) -> None:
-        """Reports an arrival. `value` is the heartbeat's number, for kinds that count them (default: that of
-        the heartbeat due nearest to this time)."""
+        """Reports that a heartbeat or a sample has arrived.
+
+        Args:
+            time: The time of arrival, in the detector's unit.
+            value: The heartbeat's sequence number, or the sample for a threshold detector. With NaN, a
+                detector that uses sequence numbers assumes the heartbeat that was due closest to `time`.
+        """
         self._handle.call(lib.qrt_detector_observe, time_ns(time, self.unit), float(value))
 
     def observe_many(self, times: Any, values: Any = None) -> Opinions:
-        """Reports many arrivals. Returns the opinion just before each arrival; a threshold detector returns
-        its opinion of the sample itself.
+        """Reports many arrivals at once.
+
+        Args:
+            times: The times of arrival, in the detector's unit.
+            values: One sequence number or sample for each arrival, as for :meth:`observe`.
+
+        Returns:
+            The suspicion just before each arrival. A threshold detector returns the suspicion that each
+            sample causes.
         """
         given = times_ns(times, self.unit)
         numbers = None if values is None else InputArray(values, "d")
@@ -108,7 +127,11 @@ class Detector:
         return Opinions(suspicion.result(), suspected.result("bool"))
 
     def evaluate_many(self, times: Any) -> Opinions:
-        """Returns the opinions at many times, assuming that nothing more arrives."""
+        """Returns the suspicion at many times, assuming that no more heartbeats arrive.
+
+        Args:
+            times: The times to evaluate, in the detector's unit.
+        """
         given = times_ns(times, self.unit)
         suspicion, suspected = OutputArray("d", given.count), OutputArray("B", given.count)
         self._handle.call(
@@ -117,28 +140,46 @@ class Detector:
         return Opinions(suspicion.result(), suspected.result("bool"))
 
     def suspicion(self, now: Time) -> float:
-        """The level of suspicion at `now`. Depending on the kind, it is phi, elapsed time divided by allowed
-        time, a sample divided by its limit, or a probability.
+        """Returns the level of suspicion.
+
+        Depending on the kind of detector, the level is phi, the elapsed time divided by the allowed time, a
+        sample divided by its limit, or a probability.
+
+        Args:
+            now: The current time, in the detector's unit.
         """
         place = ffi.new("double *")
         self._handle.call(lib.qrt_detector_evaluate, time_ns(now, self.unit), place, ffi.NULL)
         return float(place[0])
 
     def suspected(self, now: Time) -> bool:
-        """Whether it suspects the peer at `now`."""
+        """Returns whether the detector suspects the peer.
+
+        Args:
+            now: The current time, in the detector's unit.
+        """
         place = ffi.new("bool *")
         self._handle.call(lib.qrt_detector_evaluate, time_ns(now, self.unit), ffi.NULL, place)
         return bool(place[0])
 
     def poll(self, now: Time) -> bool:
-        """Like `suspected`; a phi-exponential detector also notices a pause of its own process."""
+        """Returns whether the detector suspects the peer, like :meth:`suspected`.
+
+        A phi-exponential detector also uses these calls to notice that its own process was paused.
+
+        Args:
+            now: The current time, in the detector's unit.
+        """
         place = ffi.new("bool *")
         self._handle.call(lib.qrt_detector_poll, time_ns(now, self.unit), place)
         return bool(place[0])
 
     @property
     def deadline(self) -> float | None:
-        """When the detector will suspect the peer if nothing more arrives, in its unit. None: never."""
+        """The time at which the peer will be suspected if nothing more arrives, or None for never.
+
+        The time is in the detector's unit.
+        """
         place = ffi.new("int64_t *")
         self._handle.call(lib.qrt_detector_deadline, place)
         return None if place[0] == NEVER else place[0] / time_ns(1, self.unit)
@@ -153,8 +194,12 @@ class Detector:
         return twin
 
     def fingerprint(self, now: Time) -> int:
-        """A 64-bit hash of the state. It is equal for detectors that will decide alike at the same times
-        after `now`.
+        """Returns a 64-bit hash of the detector's state.
+
+        The hash is equal for two detectors that will make the same decisions at the same times after `now`.
+
+        Args:
+            now: The current time, in the detector's unit.
         """
         place = ffi.new("uint64_t *")
         self._handle.call(lib.qrt_detector_fingerprint, time_ns(now, self.unit), place)
@@ -175,8 +220,15 @@ class Detector:
 
     @staticmethod
     def load(saved: bytes, *, unit: str = "s") -> Detector:
-        """A detector from the bytes of :meth:`save`. Raises CorruptError if they are damaged or
-        incomplete."""
+        """Restores a saved detector.
+
+        Args:
+            saved: The bytes that :meth:`save` returned.
+            unit: The unit of times that are plain numbers: "ns", "us", "ms", "s", "min" or "h".
+
+        Raises:
+            CorruptError: The bytes are damaged or incomplete.
+        """
         time_ns(0, unit)
         detector = object.__new__(Detector)
         detector._handle = Handle.make(
@@ -187,9 +239,11 @@ class Detector:
 
 
 class TimeoutDetector(Detector):
-    """Suspects a peer after a fixed time of silence.
+    """A :class:`~quorate.Detector` that suspects a peer after a fixed time of silence.
 
-    Options: timeout; or interval and nodes, for the rule timeout = interval x nodes.
+    Args:
+        **options: Either `timeout`, or `interval` and `nodes`, whose product is then the timeout
+            (docs/reference/options.md).
     """
 
     kind = "timeout"
@@ -199,10 +253,12 @@ class TimeoutDetector(Detector):
 
 
 class PollingDetector(Detector):
-    """Suspects a peer that does not answer a ping in time.
+    """A :class:`~quorate.Detector` that suspects a peer that does not answer a ping in time.
 
-    ``ping(t)`` starts the timer, and ``observe(t)`` reports an answer. The options are those of
-    :class:`TimeoutDetector`.
+    Call :meth:`ping` when you send a ping, and `observe` when an answer arrives.
+
+    Args:
+        **options: The same options as for :class:`~quorate.TimeoutDetector`.
     """
 
     kind = "polling"
@@ -211,7 +267,11 @@ class PollingDetector(Detector):
         super().__init__(self.kind, **options)
 
     def ping(self, time: Time) -> None:
-        """Reports that a ping was sent; the timer runs from the oldest unanswered one."""
+        """Reports that a ping was sent. The timeout counts from the oldest unanswered ping.
+
+        Args:
+            time: The time of sending, in the detector's unit.
+        """
         self._handle.call(lib.qrt_detector_ping, time_ns(time, self.unit))
 
 
@@ -225,9 +285,13 @@ class Window:
 
 
 class PhiDetector(Detector):
-    """The phi accrual detector for normally distributed intervals, in Akka's logistic form.
+    """The phi accrual :class:`~quorate.Detector` for normally distributed heartbeat intervals.
 
-    Options: threshold, window, min_deviation, pause, first_interval, learn_late.
+    It approximates the normal distribution by a logistic function, as Akka does.
+
+    Args:
+        **options: The options `threshold`, `window`, `min_deviation`, `pause`, `first_interval` and
+            `learn_late` (docs/reference/options.md).
     """
 
     kind = "phi"
@@ -246,16 +310,22 @@ class PhiDetector(Detector):
 
 
 class PhiExponentialDetector(PhiDetector):
-    """The phi accrual detector for exponentially distributed intervals, as in Cassandra.
+    """A :class:`~quorate.PhiDetector` for exponentially distributed heartbeat intervals, as in Cassandra.
 
-    Options: threshold, window, interval, max_interval, local_pause.
+    Args:
+        **options: The options `threshold`, `window`, `interval`, `max_interval` and `local_pause`
+            (docs/reference/options.md).
     """
 
     kind = "phi-exponential"
 
 
 class NfdSDetector(Detector):
-    """Chen's detector NFD-S, for synchronised clocks. Options: interval, shift, origin."""
+    """Chen's :class:`~quorate.Detector` NFD-S, which needs synchronised clocks.
+
+    Args:
+        **options: The options `interval`, `shift` and `origin` (docs/reference/options.md).
+    """
 
     kind = "nfd-s"
 
@@ -264,7 +334,11 @@ class NfdSDetector(Detector):
 
 
 class NfdEDetector(Detector):
-    """Chen's detector NFD-E, which estimates the next arrival. Options: interval, shift, window."""
+    """Chen's :class:`~quorate.Detector` NFD-E, which estimates when the next heartbeat will arrive.
+
+    Args:
+        **options: The options `interval`, `shift` and `window` (docs/reference/options.md).
+    """
 
     kind = "nfd-e"
 
@@ -273,9 +347,12 @@ class NfdEDetector(Detector):
 
 
 class BertierDetector(Detector):
-    """Bertier's detector: Chen's estimate of the next arrival, plus Jacobson's margin.
+    """Bertier's :class:`~quorate.Detector`, which adapts its safety margin to the network.
 
-    Options: interval, window, gamma, beta, phi.
+    It estimates the next arrival as NFD-E does, and computes the margin by Jacobson's algorithm.
+
+    Args:
+        **options: The options `interval`, `window`, `gamma`, `beta` and `phi` (docs/reference/options.md).
     """
 
     kind = "bertier"
@@ -285,9 +362,13 @@ class BertierDetector(Detector):
 
 
 class ThresholdDetector(Detector):
-    """Compares samples of any metric with the limit alpha x parameter + beta.
+    """A :class:`~quorate.Detector` that compares samples of any metric with a limit.
 
-    Options: alpha, parameter, beta, hysteresis, below.
+    The limit is ``alpha * parameter + beta``.
+
+    Args:
+        **options: The options `alpha`, `parameter`, `beta`, `hysteresis` and `below`
+            (docs/reference/options.md).
     """
 
     kind = "threshold"
@@ -296,13 +377,21 @@ class ThresholdDetector(Detector):
         super().__init__(self.kind, **options)
 
     def set_parameter(self, parameter: float) -> None:
-        """Sets the parameter that alpha multiplies, such as a number of nodes or a load."""
+        """Changes `parameter` in the limit ``alpha * parameter + beta``.
+
+        Args:
+            parameter: The new value, such as the current number of nodes or the current load.
+        """
         self._handle.call(lib.qrt_detector_set_parameter, float(parameter))
 
 
 class MixtureDetector(Detector):
-    """Suspects a peer when a fitted and labelled :class:`GaussianMixture` gives it a failure probability of
-    `threshold`.
+    """A :class:`~quorate.Detector` that classifies a peer's metrics with a Gaussian mixture model.
+
+    Args:
+        mixture: A fitted model whose components are labelled as failed or healthy.
+        threshold: The failure probability at which the peer is suspected, from 0 to 1.
+        unit: The unit of times that are plain numbers: "ns", "us", "ms", "s", "min" or "h".
     """
 
     def __init__(self, mixture: GaussianMixture, threshold: float = 0.5, *, unit: str = "s") -> None:
@@ -317,7 +406,12 @@ class MixtureDetector(Detector):
         warn()
 
     def observe_sample(self, time: Time, sample: Sequence[float]) -> None:
-        """Reports a sample: a vector with one number for each dimension of the mixture."""
+        """Reports a sample of the peer's metrics.
+
+        Args:
+            time: The time of the sample, in the detector's unit.
+            sample: One number for each dimension of the mixture.
+        """
         given = InputArray(sample, "d")
         self._handle.call(
             lib.qrt_detector_observe_vector, time_ns(time, self.unit), given.pointer, given.count
@@ -325,8 +419,13 @@ class MixtureDetector(Detector):
 
 
 def phi(elapsed: Seconds, mean: Seconds, deviation: Seconds | None = None) -> float:
-    """Computes phi after `elapsed` time of silence. Intervals are normally distributed if you give a
-    `deviation`, otherwise exponentially.
+    """Computes the suspicion level phi of an accrual failure detector.
+
+    Args:
+        elapsed: The time since the last heartbeat, in seconds.
+        mean: The mean interval between heartbeats, in seconds.
+        deviation: The standard deviation of normally distributed intervals, in seconds. None assumes
+            exponentially distributed intervals.
     """
     if deviation is None:
         return float(lib.qrt_phi_exponential(to_seconds(elapsed), to_seconds(mean)))

@@ -15,8 +15,13 @@ from quorate.errors import ArgumentError
 
 @dataclass(frozen=True)
 class Network(Result):
-    """The loss and the delays of a network, in seconds. `interval` is the time between the measured
-    heartbeats.
+    """The loss and delay of a network, as :func:`~quorate.measure_network` returns them.
+
+    Attributes:
+        loss: The probability that a message is lost, from 0 to 1.
+        delay_variance: The variance of the message delay, in seconds squared.
+        delay_mean: The mean message delay, in seconds.
+        interval: The time between the measured heartbeats, in seconds.
     """
 
     loss: float
@@ -27,11 +32,16 @@ class Network(Result):
 
 @dataclass(frozen=True)
 class Heartbeats(Result):
-    """The heartbeat settings that :func:`nfd_configure` chose, in seconds.
+    """The heartbeat settings that :func:`~quorate.nfd_configure` chose.
 
-    If clocks agree, use ``q.NfdSDetector(interval=h.interval, shift=h.shift)``. Otherwise use
-    ``q.NfdEDetector(interval=h.interval, shift=h.margin)``. In a cluster, set ``detector="nfd-e"``,
-    ``detector_interval=h.interval`` and ``detector_timeout=h.margin``.
+    With synchronised clocks, use the settings `h` as ``q.NfdSDetector(interval=h.interval, shift=h.shift)``.
+    Otherwise use ``q.NfdEDetector(interval=h.interval, shift=h.margin)``. In a cluster, set
+    ``detector="nfd-e"``, ``detector_interval=h.interval`` and ``detector_timeout=h.margin``.
+
+    Attributes:
+        interval: The time between two heartbeats, in seconds.
+        shift: The time that NFD-S waits for a heartbeat after it was sent, in seconds.
+        margin: The time that NFD-E waits for a heartbeat after its expected arrival, in seconds.
     """
 
     interval: float
@@ -40,8 +50,16 @@ class Heartbeats(Result):
 
 
 def measure_network(times: Any, numbers: Any = None, *, unit: str = "s") -> Network:
-    """Measures loss and the variance of delays from the arrivals of heartbeats that were sent at even
-    intervals, and from their numbers if they have any. Raises RangeError for fewer than three."""
+    """Estimates a network's loss and delay variance from heartbeats that were sent at regular intervals.
+
+    Args:
+        times: The times at which the heartbeats arrived.
+        numbers: The sequence numbers of the heartbeats, if they have any.
+        unit: The unit of times that are plain numbers: "ns", "us", "ms", "s", "min" or "h".
+
+    Raises:
+        RangeError: There are fewer than three heartbeats.
+    """
     given = times_ns(times, unit)
     counted = None if numbers is None else InputArray(numbers, "d")
     if counted is not None and counted.count != given.count:
@@ -55,11 +73,18 @@ def measure_network(times: Any, numbers: Any = None, *, unit: str = "s") -> Netw
 def nfd_configure(
     network: Network, *, detection: Seconds, recurrence: Seconds, duration: Seconds = inf
 ) -> Heartbeats:
-    """Finds the longest heartbeat interval with which NFD meets a quality of service.
+    """Finds the longest heartbeat interval with which the detectors NFD-S and NFD-E meet your requirements.
 
-    A crash is detected within `detection`. On average, mistakes are at least `recurrence` apart and last at
-    most `duration`. This holds for any distribution of delays (Chen, Toueg and Aguilera, 2002, section 5).
-    Raises RangeError if no interval can do that.
+    The result holds for any distribution of delays (Chen, Toueg and Aguilera, 2002, section 5).
+
+    Args:
+        network: The loss and delay of the network.
+        detection: The maximum time to detect a crash, in seconds.
+        recurrence: The minimum mean time between two false suspicions, in seconds.
+        duration: The maximum mean duration of a false suspicion, in seconds.
+
+    Raises:
+        RangeError: No interval meets the requirements.
     """
     place = ffi.new("qrt_heartbeats *")
     given = ffi.new(

@@ -12,10 +12,14 @@ from quorate.errors import ArgumentError, WrongTypeError
 
 
 class GaussianMixture:
-    """A Gaussian mixture model of a node's samples, like scikit-learn's GaussianMixture.
+    """A Gaussian mixture model of a node's metrics, like scikit-learn's GaussianMixture.
 
-    From the same initial parameters, the log-likelihoods of both agree to 1e-9. `covariance` is "full" or
-    "diag". Samples are rows: an array of shape n x dimensions, or a flat one.
+    From the same initial parameters, its log-likelihood agrees with scikit-learn's to within 1e-9.
+
+    Args:
+        components: The number of Gaussian components.
+        dimensions: The number of values in each sample.
+        covariance: "full" for full covariance matrices, or "diag" for diagonal matrices.
     """
 
     def __init__(self, components: int, dimensions: int, covariance: str = "full") -> None:
@@ -33,12 +37,14 @@ class GaussianMixture:
         self.close()
 
     def close(self) -> None:
-        """Frees the mixture. You can call it again."""
+        """Frees the mixture. A second call does nothing."""
         self._handle.close()
 
     def to_json(self) -> str:
-        """Its parameters and labels, for :meth:`from_json`. The option `detector` of a cluster takes the
-        mixture itself."""
+        """Returns the mixture's parameters and labels as JSON, for :meth:`from_json`.
+
+        To use the mixture in a cluster, pass the mixture object itself as the option `detector`.
+        """
         return self._handle.text(lib.qrt_mixture_text)
 
     def __reduce__(self) -> tuple[Any, ...]:
@@ -46,7 +52,11 @@ class GaussianMixture:
 
     @staticmethod
     def from_json(text: str) -> GaussianMixture:
-        """Reads a mixture from the text of :meth:`to_json`."""
+        """Reads a mixture from the JSON that :meth:`to_json` returns.
+
+        Args:
+            text: The JSON string.
+        """
         mixture = object.__new__(GaussianMixture)
         mixture._handle = Handle.make("mixture", lib.qrt_mixture_free, lib.qrt_mixture_read, c_text(text))
         info = mixture._info()
@@ -66,8 +76,15 @@ class GaussianMixture:
         return self.dimensions if self.covariance == "diag" else self.dimensions**2
 
     def set(self, weights: Any, means: Any, covariances: Any) -> None:
-        """Sets the parameters from which a fit starts. Their shapes are those of the properties with the same
-        names. Raises RangeError if a covariance is singular.
+        """Sets the parameters from which :meth:`fit` starts.
+
+        Args:
+            weights: The weight of each component.
+            means: The means, as an array of shape components x dimensions.
+            covariances: The covariances, in the same shape as the property :attr:`covariances`.
+
+        Raises:
+            RangeError: A covariance matrix is singular.
         """
         w, m, c = InputArray(weights, "d"), InputArray(means, "d"), InputArray(covariances, "d")
         wanted = (self.components, self.components * self.dimensions, self.components * self._block())
@@ -86,8 +103,20 @@ class GaussianMixture:
         iterations: int = 100,
         seed: int = 0,
     ) -> GaussianMixture:
-        """Fits the mixture by expectation maximisation, and returns it. Starts from the present parameters if
-        there are any, otherwise from k-means. Warns if a component loses its weight on the way from them.
+        """Fits the mixture by expectation maximisation, and returns the mixture.
+
+        A mixture without parameters is initialised by k-means. Otherwise the fit starts from the current
+        parameters, and warns if a component loses all its weight.
+
+        Args:
+            samples: An array with one row for each sample and one column for each dimension, or the same
+                numbers as a flat array.
+            regularisation: A small number that is added to each variance, so that no covariance becomes
+                singular.
+            tolerance: The fit ends when an iteration changes the mean log-likelihood by less than this
+                number.
+            iterations: The maximum number of iterations.
+            seed: The seed of the k-means initialisation.
         """
         given, count = self._rows(samples)
         self._handle.call(
@@ -133,17 +162,17 @@ class GaussianMixture:
 
     @property
     def weights_(self) -> Any:
-        """`weights` as in scikit-learn: a NumPy array, or a list if NumPy is not installed."""
+        """The weights under scikit-learn's name, as a NumPy array, or as a list without NumPy."""
         return _readable(self.weights)
 
     @property
     def means_(self) -> Any:
-        """`means` in the form of `weights_`."""
+        """The means under scikit-learn's name, as a NumPy array, or as a list without NumPy."""
         return _readable(self.means)
 
     @property
     def covariances_(self) -> Any:
-        """`covariances` in the form of `weights_`."""
+        """The covariances under scikit-learn's name, as a NumPy array, or as a list without NumPy."""
         return _readable(self.covariances)
 
     @property
@@ -177,26 +206,49 @@ class GaussianMixture:
         return html_table(self._cells(), ("weight", "mean", "label"), repr(self)[1:-1])
 
     def score(self, samples: Any) -> Any:
-        """The log-density of each sample: a read-only array. Raises ArgumentError for NaN, naming sample and
-        dimension."""
+        """Returns the log-density of each sample, as a read-only array.
+
+        Args:
+            samples: An array with one row for each sample and one column for each dimension, or the same
+                numbers as a flat array.
+
+        Raises:
+            ArgumentError: A sample contains NaN. The message names the sample and the dimension.
+        """
         given, count = self._rows(samples)
         made = OutputArray("d", count)
         self._handle.call(lib.qrt_mixture_score, given.pointer, count, made.pointer)
         return made.result()
 
     def bic(self, samples: Any) -> float:
-        """The Bayesian information criterion on these samples. The mixture with the lowest is the best."""
+        """Returns the Bayesian information criterion on the samples. A lower value means a better model.
+
+        Args:
+            samples: An array with one row for each sample and one column for each dimension, or the same
+                numbers as a flat array.
+        """
         given, count = self._rows(samples)
         place = ffi.new("double *")
         self._handle.call(lib.qrt_mixture_bic, given.pointer, count, place)
         return float(place[0])
 
     def label(self, component: int, failed: bool = True) -> None:
-        """Labels a component as one that describes failed nodes, or healthy ones."""
+        """Labels one component as describing failed nodes or healthy nodes.
+
+        Args:
+            component: The index of the component, starting at 0.
+            failed: True if the component describes failed nodes.
+        """
         self._handle.call(lib.qrt_mixture_label, max(0, component), _flag(failed))
 
     def label_by(self, samples: Any, failed: Any) -> None:
-        """Labels components by samples of nodes that are known to have failed or not."""
+        """Labels the components from samples of nodes that are known to be failed or healthy.
+
+        Args:
+            samples: An array with one row for each sample and one column for each dimension, or the same
+                numbers as a flat array.
+            failed: For each sample, whether its node had failed.
+        """
         given, count = self._rows(samples)
         flags = InputArray([_flag(f) for f in failed], "B")
         if flags.count != count:
@@ -211,8 +263,15 @@ class GaussianMixture:
         return tuple(bool(f) for f in made)
 
     def failure_probability(self, samples: Any) -> Any:
-        """For each sample, the weighted likelihood of the components labelled failed, divided by that of the
-        mixture."""
+        """Returns, for each sample, the probability that it belongs to a component labelled as failed.
+
+        The probability is the weighted likelihood of those components, divided by the likelihood of the whole
+        mixture.
+
+        Args:
+            samples: An array with one row for each sample and one column for each dimension, or the same
+                numbers as a flat array.
+        """
         given, count = self._rows(samples)
         made = OutputArray("d", count)
         self._handle.call(lib.qrt_mixture_failure, given.pointer, count, made.pointer)

@@ -19,12 +19,19 @@ from quorate.errors import ArgumentError, WrongTypeError
 
 @dataclass(frozen=True)
 class Quality(Result):
-    """The quality of service of a detector (Chen, Toueg and Aguilera, 2002). Times are seconds.
+    """The quality of service of a failure detector (Chen, Toueg and Aguilera, 2002).
 
-    `detection` is the time to detect the crash (T_D), `recurrence` the time between mistakes (T_MR), and
-    `duration` the length of a mistake (T_M). `accuracy` is the share of time in which the peer was rightly
-    trusted (P_A), and `rate` the number of mistakes a second (lambda_M). A value is NaN if there were too few
-    mistakes.
+    A value is NaN if there were too few false suspicions to compute it. The paper's symbols are given in
+    parentheses.
+
+    Attributes:
+        detection: The time to detect the crash, in seconds (T_D).
+        recurrence: The mean time between two false suspicions, in seconds (T_MR).
+        duration: The mean duration of a false suspicion, in seconds (T_M).
+        accuracy: The fraction of time in which the detector correctly trusted the peer (P_A).
+        rate: The number of false suspicions per second (lambda_M).
+        mistakes: The number of false suspicions.
+        detected: Whether the crash was detected.
     """
 
     detection: float
@@ -58,10 +65,16 @@ def measure(
     crash: Time | None = None,
     unit: str | None = None,
 ) -> Quality:
-    """Feeds arrivals to a detector, and measures its quality of service exactly.
+    """Feeds heartbeat arrivals to a failure detector, and computes its exact quality of service.
 
-    The measurement lasts from `begin` (default: the first arrival) to `end`. `crash` is when the peer
-    crashed, if it did. Numbers are in `unit`, by default the detector's own.
+    Args:
+        detector: The detector to measure.
+        times: The times at which the heartbeats arrived.
+        values: One sequence number or sample for each arrival, as for :meth:`quorate.Detector.observe`.
+        end: The time at which the measurement ends.
+        begin: The time at which the measurement begins. None means the first of the `times`.
+        crash: The time at which the peer crashed. None means that it did not crash.
+        unit: The unit of times that are plain numbers, such as "ms". None uses the detector's unit.
     """
     unit = unit or detector.unit
     same_zones(times, end, begin, crash)
@@ -90,10 +103,18 @@ def measure_opinions(
     crash: Time | None = None,
     unit: str = "s",
 ) -> Quality:
-    """Measures the quality of service of a detector of your own.
+    """Computes the quality of service of a custom failure detector from its recorded output.
 
-    At ``times[i]`` the detector starts to suspect the peer if ``suspected[i]`` is true, and to trust it
-    otherwise. It trusts the peer at first. The other arguments are those of :func:`measure`.
+    The detector is assumed to trust the peer at the start.
+
+    Args:
+        times: The times at which the detector's output changed.
+        suspected: For each time, True if the detector suspects the peer from then on, and False if it trusts
+            the peer.
+        end: The time at which the measurement ends.
+        begin: The time at which the measurement begins. None means the first of the `times`.
+        crash: The time at which the peer crashed. None means that it did not crash.
+        unit: The unit of times that are plain numbers: "ns", "us", "ms", "s", "min" or "h".
     """
     same_zones(times, end, begin, crash)
     given = times_ns(times, unit)
@@ -119,13 +140,21 @@ def compare_detectors(
     end: Time | None = None,
     unit: str | None = None,
 ) -> Table:
-    """Compares detectors on the same heartbeats: one row for each. Its mistakes are those on all arrivals, up
-    to `end` (the last one): their number, their rate per second, their duration, and the share of time
-    without a mistake. `detection` and `slowest` are the median and the longest time until it would have
-    detected a crash of the peer at each of `crashes`. In seconds; None: not defined.
+    """Compares failure detectors on the same heartbeat arrivals.
 
-    `detectors`: kinds, or detectors, which do not change; or a mapping from your own names to either. `unit`:
-    of times that are numbers ("ms"); None: that of each detector, which is seconds for a kind.
+    Args:
+        arrivals: The times at which the heartbeats arrived.
+        detectors: A list of detectors or of kinds such as "phi". To name the rows yourself, pass a dict with
+            the names as keys. The call does not modify the detectors.
+        crashes: The times of hypothetical crashes of the peer. The detection time is computed for each crash.
+        end: The time at which the measurement ends. None means the last arrival.
+        unit: The unit of times that are plain numbers, such as "ms". None uses each detector's unit, or
+            seconds for a detector that is given by its kind.
+
+    Returns:
+        One row for each detector. A row has the number, rate per second and duration of false suspicions, and
+        the fraction of time without a false suspicion. The column `detection` is the median detection time,
+        and `slowest` is the longest. Times are in seconds, and an undefined value is None.
     """
     if isinstance(detectors, Mapping):
         named = {name: _as_detector(d, unit) for name, d in detectors.items()}
@@ -188,8 +217,15 @@ def _read(meter: Handle, end: int) -> Quality:
 
 
 def nfd_quality(interval: Seconds, shift: Seconds, loss: float, delay_mean: Seconds) -> Quality:
-    """Computes the quality of service of NFD-S with losses and exponentially distributed delays (Chen, Toueg
-    and Aguilera, 2002, theorem 5).
+    """Computes the theoretical quality of service of the detector NFD-S.
+
+    The formula assumes exponentially distributed delays (Chen, Toueg and Aguilera, 2002, theorem 5).
+
+    Args:
+        interval: The time between two heartbeats, in seconds.
+        shift: The time that the detector waits for a heartbeat after it was sent, in seconds.
+        loss: The probability that a heartbeat is lost, from 0 to 1.
+        delay_mean: The mean message delay, in seconds.
     """
     place = ffi.new("qrt_quality *")
     check(lib.qrt_nfd_quality(to_seconds(interval), to_seconds(shift), loss, to_seconds(delay_mean), place))

@@ -17,10 +17,16 @@ from quorate.errors import ArgumentError, RangeError
 
 @dataclass(frozen=True)
 class Quorum(Result):
-    """A quorum rule over `nodes` nodes; the result of :func:`quorum`.
+    """A quorum system, as :func:`~quorate.quorum` returns it.
 
-    `read` and `write` are the sizes of its smallest read and write quorums. It tolerates any `crashes`
-    crashed nodes, and any `liars` Byzantine nodes.
+    Attributes:
+        rule: The rule that defines the quorums, such as "majority".
+        nodes: The number of nodes.
+        read: The size of the smallest read quorum.
+        write: The size of the smallest write quorum.
+        crashes: The number of crashed nodes that the quorum system always tolerates.
+        liars: The number of Byzantine nodes that the quorum system always tolerates.
+        text: A readable summary of the quorum system.
     """
 
     rule: str
@@ -33,11 +39,16 @@ class Quorum(Result):
 
     @property
     def size(self) -> int:
-        """The size of a quorum that decides (writes)."""
+        """The size of the smallest write quorum, which is the same as `write`."""
         return self.write
 
     def met(self, members: Iterable[int | str], *, phase: str = "write") -> bool:
-        """Whether these nodes (ids from 1) form a quorum to "write" or to "read"."""
+        """Returns whether the given nodes form a quorum.
+
+        Args:
+            members: The ids of the nodes, starting at 1.
+            phase: The kind of quorum, "write" or "read".
+        """
         flags, place = bytearray(self.nodes), ffi.new("bool *")
         for member in (node_id(one) if isinstance(one, str) else one for one in members):
             if not 1 <= member <= self.nodes:
@@ -56,15 +67,22 @@ class Quorum(Result):
 
 
 def quorum(rule: str, nodes: int, *, reads_meet: bool = False, writes_meet: bool = False) -> Quorum:
-    """Computes the quorums of a number of nodes under a rule, and the faults that they tolerate.
+    """Computes the quorum sizes of a rule, and the number of faulty nodes that the rule tolerates.
 
-    `rule` is "majority", "two-thirds" (or "byzantine"), "all", "weighted:3,1,1", "flexible:2,4" or
-    "grid:2x3". The Byzantine nodes that it counts are those that the quorums could bear; no built-in
-    protocol tolerates one.
+    Every read quorum must intersect every write quorum. To elect a single leader in each term, the quorums of
+    an election must also intersect each other. The number of tolerated Byzantine nodes describes only the
+    quorums, because no built-in protocol tolerates a Byzantine node.
 
-    A read quorum and a write quorum must always intersect. With `reads_meet` or `writes_meet`, two quorums of
-    that kind must intersect too; an election needs this to choose a single leader in each term. Raises
-    ArgumentError, with the arithmetic, if the rule does not guarantee it.
+    Args:
+        rule: "majority", "two-thirds" (also called "byzantine"), "all", or a rule with parameters, such as
+            "weighted:3,1,1", "flexible:2,4" or "grid:2x3".
+        nodes: The number of nodes.
+        reads_meet: Whether any two read quorums must intersect.
+        writes_meet: Whether any two write quorums must intersect.
+
+    Raises:
+        ArgumentError: The rule does not guarantee the required intersections. The message shows the
+            calculation.
     """
     place = ffi.new("qrt_quorum *")
     needs = lib.QRT_QUORUM_READS_MEET * reads_meet | lib.QRT_QUORUM_WRITES_MEET * writes_meet

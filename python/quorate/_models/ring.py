@@ -34,11 +34,15 @@ _slot = lib.qrt_ring_slot
 
 @dataclass(frozen=True)
 class Balance(Result):
-    """How evenly a ring spreads keys, computed exactly from its arcs.
+    """How evenly a hash ring spreads keys, computed exactly from the lengths of its arcs.
 
-    A node's load is its share divided by its fair share. `sigma_over_mu` is the standard deviation of the
-    loads divided by their mean. `least` and `most` are the extreme loads. `shares` has every node's share of
-    the circle.
+    A node's load is its share of the ring divided by its fair share, so the ideal load is 1.
+
+    Attributes:
+        sigma_over_mu: The standard deviation of the loads, divided by their mean.
+        least: The lowest load of any node.
+        most: The highest load of any node.
+        shares: A dict from each node's name to the fraction of the ring that it owns.
     """
 
     sigma_over_mu: float
@@ -54,7 +58,14 @@ class Balance(Result):
 
 @dataclass(frozen=True)
 class Move(Result):
-    """Keys at positions `first` to `last` (of 2**64, both inclusive) leave `source` for `target`."""
+    """An arc of a hash ring whose keys move to another node. Positions are 64-bit unsigned integers.
+
+    Attributes:
+        first: The first position of the arc, inclusive.
+        last: The last position of the arc, inclusive.
+        source: The name of the node that loses the keys.
+        target: The name of the node that receives the keys.
+    """
 
     first: int
     last: int
@@ -102,17 +113,29 @@ class Ring(Result):
         self.close()
 
     def close(self) -> None:
-        """Frees the ring. You can call it again."""
+        """Frees the ring. A second call does nothing."""
         self._handle.close()
 
     def add(self, node: str, weight: float = 1.0, zone: str = "") -> None:
-        """Adds one node. Keys move to it from the other nodes, but not between those."""
+        """Adds one node. Some keys move to the new node, but no key moves between the existing nodes.
+
+        Args:
+            node: The name of the node.
+            weight: The node's relative capacity. A node with twice the weight gets about twice as many keys.
+            zone: The node's failure zone, such as a rack. Replicas are spread over zones.
+        """
         self.add_many({node: weight}, zones={node: zone})
 
     def add_many(
         self, nodes: Iterable[str] | Mapping[str, float], *, zones: Mapping[str, str] | None = None
     ) -> None:
-        """Adds all of the nodes; if one is refused, adds no node."""
+        """Adds several nodes. If one node is invalid, no node is added.
+
+        Args:
+            nodes: The names of the nodes, or a dict from each name to the node's weight.
+            zones: A dict from a node's name to its failure zone, such as a rack. Replicas are spread over
+                zones.
+        """
         names = several("a ring takes a list of nodes' names", nodes)
         weights = InputArray(
             [float(nodes[n]) for n in names] if isinstance(nodes, Mapping) else [1.0] * len(names), "d"
@@ -124,21 +147,31 @@ class Ring(Result):
         self._names = ()
 
     def remove(self, node: str) -> None:
-        """Removes a node. Its keys move to other nodes; all other keys stay. Raises NotFoundError."""
+        """Removes a node. Its keys move to other nodes, and all other keys stay where they are.
+
+        Args:
+            node: The name of the node.
+
+        Raises:
+            NotFoundError: The ring has no node of that name.
+        """
         self._handle.call(lib.qrt_ring_remove, c_text(node))
         self._zones.pop(node, None)
         self._names = ()
 
     @property
     def slots(self) -> tuple[str | None, ...]:
-        """Names by slot: `lookup_many` returns slots. A node keeps its slot until it is removed."""
+        """The names of the nodes, at the indexes that :meth:`lookup_many` returns.
+
+        A node keeps its index until it is removed.
+        """
         with self._handle.held() as pointer:
             names = (lib.qrt_ring_node(pointer, i) for i in range(lib.qrt_ring_slots(pointer)))
             return tuple(None if name == ffi.NULL else text_at(name) for name in names)
 
     @property
     def nodes(self) -> dict[str, float]:
-        """Names and weights, in order of name."""
+        """A dict from each node's name to its weight, sorted by name."""
         with self._handle.held() as pointer:
             slots = range(lib.qrt_ring_slots(pointer))
             names = {i: lib.qrt_ring_node(pointer, i) for i in slots}
@@ -162,7 +195,12 @@ class Ring(Result):
         return str(self._names[slot])
 
     def lookup(self, key: str | bytes | int) -> str:
-        """The node of a key. MD5 dialects hash a number's digits, others its 8 bytes."""
+        """Returns the name of the node that owns a key.
+
+        Args:
+            key: The key to look up. For an integer key, the MD5 dialects hash its decimal digits, and the
+                other dialects hash its 8 bytes.
+        """
         if isinstance(key, int) or (type(key) is not str and isinstance(key, Integral)):
             slot = ffi.new("uint32_t *")
             self._handle.call(lib.qrt_ring_lookup_many, ffi.new("uint64_t *", _number(key)), 1, slot)
@@ -175,9 +213,14 @@ class Ring(Result):
         return names[found] if found < len(names) else self._name(found)
 
     def lookup_many(self, keys: Any) -> Any:
-        """The slots of many keys, an array of uint32: ``ring.slots[i]`` is the name.
+        """Looks up the nodes that own many keys.
 
-        `keys`: integers (NumPy's, array.array, a list), or a sequence of text or bytes.
+        Args:
+            keys: A list or an array of integers, or a sequence of strings or bytes.
+
+        Returns:
+            An array of uint32 with one index `i` for each key. ``ring.slots[i]`` is the name of the key's
+            node.
         """
         if not hasattr(keys, "__getitem__") or isinstance(keys, Mapping):
             keys = list(keys)
@@ -205,7 +248,12 @@ class Ring(Result):
         return _number(key).to_bytes(8, "little") if binary else b"%d" % _number(key)
 
     def replicas(self, key: str | bytes | int, count: int) -> list[str]:
-        """The first `count` distinct nodes after a key on the circle, in distinct zones if possible."""
+        """Returns the first distinct nodes that follow a key on the ring, from distinct zones if possible.
+
+        Args:
+            key: The key to look up.
+            count: The number of nodes to return.
+        """
         data, slots = self._hashed(key), ffi.new("uint32_t[]", max(1, min(count, 64)))
         self._handle.call(lib.qrt_ring_replicas, data, len(data), max(count, 0), slots)
         return [self._name(slots[i]) for i in range(count)]
@@ -220,20 +268,28 @@ class Ring(Result):
         return Table([{name: row[name] for name in fields} for row in rows], fields)
 
     def points(self) -> Table:
-        """The virtual nodes: rows of position and node, ascending. The circle has length 1."""
+        """Lists the virtual nodes in ring order. Each row has a `position` from 0 to 1, and a `node`."""
         return self._rows(("position", "node"), lib.qrt_ring_points)
 
     def position(self, key: str | bytes | int) -> float:
-        """The position of a key on the circle, from 0 to 1."""
+        """Returns the position of a key on the ring, from 0 to 1.
+
+        Args:
+            key: The key to look up.
+        """
         data, place = self._hashed(key), ffi.new("double *")
         self._rows((), lib.qrt_ring_distances, data, len(data), place)
         return float(place[0])
 
     def distances(self, key: str | bytes | int) -> Table:
-        """The distance from a key to each node, by the ring's rule.
+        """Returns the distance from a key to each node, as the ring's option `rule` defines it.
 
-        Each row has node, distance, and the position of the virtual node that it is measured to. The key's
-        own node comes first.
+        Args:
+            key: The key to look up.
+
+        Returns:
+            One row for each node, beginning with the key's owner. The columns are `node`, `distance`, and the
+            `position` of the virtual node to which the distance is measured.
         """
         data = self._hashed(key)
         fields = ("node", "distance", "position")
@@ -248,7 +304,11 @@ class Ring(Result):
         return Balance(place.sigma_over_mu, place.least, place.most, dict(sorted(named.items())))
 
     def moves(self, after: Ring) -> tuple[Move, ...]:
-        """The keys whose node differs between this ring and another: see :func:`moves`."""
+        """Lists the arcs whose owner differs between this ring and another, like :func:`quorate.moves`.
+
+        Args:
+            after: The ring after the change.
+        """
         return moves(self, after)
 
     def copy(self) -> Self:
@@ -286,7 +346,7 @@ class Ring(Result):
         return int(place[0])
 
     def svg(self) -> str:
-        """A picture as SVG: the circle in the colours of its nodes, and their shares."""
+        """Returns an SVG picture of the ring, with each node's arcs in one colour and each node's share."""
         return self._handle.text(lib.qrt_ring_svg)
 
     def _repr_svg_(self) -> str | None:
@@ -297,17 +357,22 @@ class Ring(Result):
 
 
 class HashRing(Ring):
-    """Consistent hashing with virtual nodes (Karger and others, 1997).
+    """A ring for consistent hashing with virtual nodes (Karger and others, 1997).
 
-    `nodes` are names, or names with weights. Options: dialect ("xxh3", "xxh3-twice", "md5-index",
-    "libmemcached", "libmemcached-unweighted", "libmemcached-ketama", "libketama", "spymemcached", "nginx"),
-    hash (of keys, as memcached's clients are set to), rule ("clockwise", "nearest"), vnodes (points of a node
-    of weight 1), bits (precision of a position), bug ("ring-order-dependent").
+    The option `dialect` selects how nodes and keys are hashed. The default, "xxh3-twice", spreads keys evenly
+    whatever the names of the nodes are. Other dialects place keys as memcached clients or nginx do
+    (docs/reference/hash-rings.md).
 
-    The default dialect is "xxh3-twice", which spreads keys evenly, whatever the names of the nodes.
+    Args:
+        nodes: The names of the nodes, or a dict from each name to the node's weight.
+        zones: A dict from a node's name to its failure zone, such as a rack. Replicas are spread over zones.
+        **options: The options `dialect`, `hash` (the hash function for keys), `rule` ("clockwise" or
+            "nearest"), `vnodes` (virtual nodes per unit of weight), `bits` (the precision of a position) and
+            `bug` (docs/reference/options.md).
 
-    Raises ArgumentError for a name that is empty or already in the ring, RangeError for a weight that is not
-    positive.
+    Raises:
+        ArgumentError: A name is empty, or is already in the ring.
+        RangeError: A weight is not positive.
     """
 
     _defaults: ClassVar[Mapping[str, object]] = {"dialect": "xxh3-twice"}
@@ -339,8 +404,14 @@ def _numbers(keys: Any) -> InputArray:
 
 
 def moves(before: Ring, after: Ring) -> tuple[Move, ...]:
-    """Lists the arcs whose node differs between two rings, ascending by position. Raises ArgumentError if the
-    rings hash keys differently.
+    """Lists the arcs whose owner differs between two rings, in ring order.
+
+    Args:
+        before: The ring before the change.
+        after: The ring after the change.
+
+    Raises:
+        ArgumentError: The two rings hash keys differently.
     """
     if before is after:
         return ()
@@ -356,13 +427,24 @@ def moves(before: Ring, after: Ring) -> tuple[Move, ...]:
 
 
 def jump(key: int, buckets: int) -> int:
-    """Jump hash (Lamping and Veach, 2014): the bucket of an integer key, from 0. A new bucket only takes keys
-    from others."""
+    """Returns a key's bucket by jump consistent hashing (Lamping and Veach, 2014).
+
+    When you add a bucket, keys move only into the new bucket.
+
+    Args:
+        key: An integer key.
+        buckets: The number of buckets. They are numbered from 0.
+    """
     return int(jump_many([key], buckets)[0])
 
 
 def jump_many(keys: Any, buckets: int) -> Any:
-    """Like :func:`jump` for many keys. Returns an array of uint32."""
+    """Computes :func:`~quorate.jump` for many keys, and returns their buckets as an array of uint32.
+
+    Args:
+        keys: The integer keys, as a list or an array.
+        buckets: The number of buckets. They are numbered from 0.
+    """
     given = _numbers(keys)
     made = OutputArray("I", given.count)
     check(lib.qrt_jump_many(given.pointer, given.count, max(0, buckets), made.pointer))
@@ -370,10 +452,14 @@ def jump_many(keys: Any, buckets: int) -> Any:
 
 
 def maglev(names: Sequence[str] | Mapping[str, float], size: int = 65537) -> Any:
-    """Builds Maglev's lookup table (Eisenbud and others, 2016).
+    """Builds the lookup table of Maglev hashing (Eisenbud and others, 2016).
 
-    The entry at hash(key) mod `size` is the index of the key's name. `names` may map names to weights. `size`
-    must be a prime.
+    Args:
+        names: The names of the nodes, or a dict from each name to the node's weight.
+        size: The number of entries in the table. It must be a prime.
+
+    Returns:
+        An array of indexes into `names`. The entry at ``hash(key) % size`` identifies the key's node.
     """
     texts, made = StringArray(several("maglev takes a list of names", names)), OutputArray("I", max(0, size))
     weights = _weights(names)
@@ -388,7 +474,15 @@ def _weights(nodes: Sequence[str] | Mapping[str, float]) -> InputArray:
 
 
 def rendezvous_many(nodes: Sequence[str] | Mapping[str, float], keys: Any) -> Any:
-    """Rendezvous hashing: the index, in the order of `nodes`, of the node for each integer key."""
+    """Assigns keys to nodes by rendezvous hashing.
+
+    Args:
+        nodes: The names of the nodes, or a dict from each name to the node's weight.
+        keys: The integer keys, as a list or an array.
+
+    Returns:
+        An array with the index in `nodes` of each key's node.
+    """
     texts = StringArray(several("rendezvous hashing takes a list of nodes' names", nodes))
     weights, given = _weights(nodes), _numbers(keys)
     made = OutputArray("I", given.count)
