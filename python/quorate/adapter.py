@@ -1,17 +1,21 @@
-"""Makes the client of a server from a small class. See docs/guides/servers.md.
+"""Turns a small class into the client through which Quorate tests a server (docs/guides/servers.md).
 
->>> class Client:
-...     def __init__(self, node):
-...         self.db = connect(node.address, timeout=node.timeout)
-...     def read(self, key):
-...         return self.db.get(key)
-...     def write(self, key, value):
-...         self.db.put(key, value)
->>> serve(Client)
+Each method of the class is named after a type of request, and takes the request's fields. ``read(key)``
+returns None if the key is missing. ``cas(key, old, new)`` returns whether it wrote the new value. Leave `cas`
+out if the store has no compare-and-set.
 
-A method has the name of a request, and takes its fields. `read` of a key returns None if the key is missing.
-``cas(key, old, new)`` returns whether it has written; leave it out if the store has none. After an exception
-or a timeout the outcome is unknown, and the next request gets a new object, with a new connection.
+After an exception or a timeout, the outcome of the request is unknown. The next request then gets a new
+instance of the class, with a new connection.
+
+Example:
+    >>> class Client:
+    ...     def __init__(self, node):
+    ...         self.db = connect(node.address, timeout=node.timeout)
+    ...     def read(self, key):
+    ...         return self.db.get(key)
+    ...     def write(self, key, value):
+    ...         self.db.put(key, value)
+    >>> serve(Client)
 """
 
 from __future__ import annotations
@@ -33,16 +37,23 @@ _RENAMED = {"from": "old", "to": "new"}
 
 
 class Node(NamedTuple):
-    """The server that a client belongs to."""
+    """The server to which a client connects.
+
+    Attributes:
+        name: The name of the server's node.
+        address: The network address of this server.
+        addresses: The network addresses of all servers.
+        timeout: The time that a request may take, in seconds.
+    """
 
     name: str
     address: str
-    addresses: list[str]  # of all servers
-    timeout: float  # seconds that a request may take
+    addresses: list[str]
+    timeout: float
 
 
 class NothingHappened(Exception):  # noqa: N818
-    """Raise it if the request has certainly had no effect, and never will."""
+    """Raise this exception if the request has certainly had no effect, and never will."""
 
 
 class _Late(BaseException):
@@ -50,7 +61,11 @@ class _Late(BaseException):
 
 
 def serve(connect: Callable[[Node], object]) -> None:
-    """Answers the requests on standard input, with objects that `connect` makes."""
+    """Reads Quorate's requests from standard input, and answers them by calling your client.
+
+    Args:
+        connect: Your client class, or a function that takes a :class:`Node` and returns a client.
+    """
     node = _own_node()
     replies = os.fdopen(os.dup(1), "w")
     os.dup2(2, 1)  # what the client and its child processes print goes to the log

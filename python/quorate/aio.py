@@ -1,19 +1,20 @@
-"""Awaitable forms of every call that waits: put ``aio.`` before its name.
+"""Awaitable forms of the calls that wait, for asyncio. Put ``aio.`` before the name of a call.
 
->>> async with q.aio.cluster("raft", nodes=5, runtime="live", transport="tcp") as c:
-...     await c.aio.wait_leader()
-...     await c.aio.propose("x = 1")
-...     await c.client().aio.put("k", "v")
-...     print(await c.aio.check())
+An awaitable call has the same arguments, results and errors as the blocking call. It does not block the event
+loop, so a notebook stays responsive. A live cluster runs by itself, and the call polls it. A simulated
+cluster runs in batches of about a thousand events, and the batches are the same in every run. Work that
+cannot be split runs on another thread. This applies to creating and closing a cluster, and to `bench`,
+`compare`, `sweep` and `twice`.
 
-Arguments, answers and errors are those of the call without ``aio.``. Nothing blocks the event loop, so a
-notebook stays responsive. A live cluster runs by itself and is checked from time to time; a simulated one
-runs about a thousand events at a time, in the same pieces in every run. Another thread is used only for calls
-that the core cannot split: making and closing a cluster, a measurement of `bench`, a protocol of `compare`,
-`twice`.
+Cancelling a task only ends its wait. The cluster stays usable, and a proposal that was already made may still
+be committed. Several tasks may wait for one cluster at the same time.
 
-Cancelling a task stops the waiting and nothing else: the cluster stays usable, and a proposal that was made
-may still be committed. Several tasks may wait for one cluster at the same time.
+Example:
+    >>> async with q.aio.cluster("raft", nodes=5, runtime="live", transport="tcp") as c:
+    ...     await c.aio.wait_leader()
+    ...     await c.aio.propose("x = 1")
+    ...     await c.client().aio.put("k", "v")
+    ...     print(await c.aio.check())
 """
 
 from __future__ import annotations
@@ -127,7 +128,7 @@ async def replay(
 async def shrink(
     run: str | Path | Run, keep: str | None = None, *, seconds: Seconds | None = None, **own: Unpack[OwnCode]
 ) -> Run:
-    """Like :func:`quorate.shrink`, in short slices."""
+    """Like :func:`quorate.shrink`, but regularly yields to the event loop."""
     return await _run_steps(shrinking.shrink_steps(run, keep, BRIEF_NS, seconds=seconds, **own))
 
 

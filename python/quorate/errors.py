@@ -12,8 +12,13 @@ from __future__ import annotations
 
 
 class QuorateError(Exception):
-    """The base of all errors of the library. `status` is its number in quorate.h, `name` its short name.
-    After `propose_many`, `outcomes` has the outcome of each value."""
+    """The base class of all errors of the library.
+
+    Attributes:
+        status: The error's numeric code in quorate.h.
+        name: The error's short name, such as "no-leader", which Lua also returns.
+        outcomes: The outcome of each value, if :meth:`quorate.Cluster.propose_many` raised the error.
+    """
 
     status = -62
     name = "internal"
@@ -41,7 +46,7 @@ class ArgumentError(UsageError, ValueError, status=-1, name="invalid"):
 
 
 class OptionError(UsageError, ValueError, status=-2, name="no-option"):
-    """There is no option of that name; the message names the nearest one."""
+    """An option is unknown. The message suggests the most similar name."""
 
 
 class WrongTypeError(UsageError, TypeError, status=-3, name="type"):
@@ -61,11 +66,11 @@ class BusyError(UsageError, status=-7, name="busy"):
 
 
 class ForkedError(UsageError, status=-8, name="forked"):
-    """The object was made by another process, before fork."""
+    """The object was created by the parent process before a fork, and the child cannot use it."""
 
 
 class UnsupportedError(UsageError, status=-9, name="unsupported"):
-    """This build, runtime or protocol cannot do that."""
+    """This build, runtime or protocol does not support the call."""
 
 
 class NotFoundError(UsageError, LookupError, status=-10, name="not-found"):
@@ -73,7 +78,7 @@ class NotFoundError(UsageError, LookupError, status=-10, name="not-found"):
 
 
 class DeniedError(UsageError, PermissionError, status=-11, name="denied"):
-    """The key does not permit that; the message says what it permits."""
+    """Your key does not permit the call. The message says what the key permits."""
 
 
 # --- the cluster could not do it ---
@@ -88,7 +93,7 @@ class NoLeaderError(OperatingError, status=-20, name="no-leader"):
 
 
 class NotLeaderError(OperatingError, status=-21, name="not-leader"):
-    """The node that was asked does not lead."""
+    """The node that received the request is not the leader."""
 
 
 class NodeDownError(OperatingError, status=-22, name="down"):
@@ -124,7 +129,7 @@ class Conflict(OperatingError, status=-30, name="conflict"):  # noqa: N818 - exp
 
 
 class FencedError(OperatingError, status=-31, name="fenced"):
-    """The lock of that token has expired or was released; nothing was written."""
+    """The lock that issued the fencing token has expired or was released. Nothing was written."""
 
 
 class SessionError(OperatingError, status=-29, name="session"):
@@ -139,7 +144,7 @@ class DataError(QuorateError):
 
 
 class ParseError(DataError, ValueError, status=-5, name="parse"):
-    """Malformed text; the message names line and column."""
+    """The input is malformed. The message names the line and the column."""
 
 
 class CorruptError(DataError, status=-40, name="corrupt"):
@@ -166,8 +171,10 @@ class ScriptError(QuorateError, status=-60, name="script"):
 
 
 class OutOfMemory(QuorateError, MemoryError, status=-61, name="no-memory"):  # noqa: N818
-    """A cluster has reached its budget of memory, or the process has too little left. The message names what
-    grew and what helps. The cluster can still be read."""
+    """A cluster has reached its memory limit, or the process has too little memory left.
+
+    The message says which data grew, and what to do. You can still inspect the cluster.
+    """
 
 
 class InternalError(QuorateError, status=-62, name="internal"):

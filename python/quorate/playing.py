@@ -24,7 +24,11 @@ class Play:
         self.html = html
 
     def save(self, path: str | Path) -> None:
-        """Writes the page to a file. The file is self-contained, and opens without a network."""
+        """Writes the page to a self-contained file, which opens without a network.
+
+        Args:
+            path: The file to write.
+        """
         Path(path).write_text(self.html, encoding="utf-8", newline="\n")
 
     def open(self) -> Path:
@@ -53,14 +57,24 @@ def play(
     touches: str = "",
     **options: Unpack[PlayOptions],
 ) -> Play:
-    """Makes a page with a cluster to click: crash nodes, lose messages, cut links, go back in time.
+    """Creates an interactive web page in which you can crash nodes, cut links and go back in time.
 
-    >>> q.play("raft", nodes=3, bug="vote-before-sync").open()
-    >>> q.play(challenge="two-leaders").open()  # a task that the page judges; it has a cluster of its own
+    In a source checkout, the first call compiles the page.
 
-    `options` are those of :class:`quorate.Cluster`, for up to 25 simulated nodes. `touches` lists actions to
-    replay on the cluster, in the form of "touch=" in the page's address. In a checkout, the first call
-    builds the page. Raises UnsupportedError if this build cannot have one.
+    Args:
+        protocol: The name of a built-in protocol.
+        nodes: The number of simulated nodes, at most 25.
+        seed: The seed of the simulation.
+        touches: User actions to replay on the cluster, in the format that follows "touch=" in the page's URL.
+        **options: Options of the :class:`~quorate.Cluster`. The further option `challenge` opens an exercise
+            with a prepared cluster, and the page checks your solution.
+
+    Raises:
+        UnsupportedError: This build of Quorate cannot provide the page.
+
+    Example:
+        >>> q.play("raft", nodes=3, bug="vote-before-sync").open()
+        >>> q.play(challenge="two-leaders").open()
     """
     given = option_array({"nodes": nodes, "seed": seed, **options})
     arguments = c_text(protocol), given, len(given), c_text(touches)

@@ -40,15 +40,27 @@ def _plans(draw: DrawFn, protocol: ProtocolName | type[Node], nodes: int, durati
 def plans(
     protocol: ProtocolName | type[Node] = "raft", nodes: int = 5, duration: Seconds = 5.0
 ) -> SearchStrategy[Plan]:
-    """Plans within the protocol's fault model, as a campaign draws them, with some of their directives.
+    """Returns a strategy for fault plans within the protocol's fault model.
 
-    A smaller plan has fewer directives; those that remain do not change.
+    Each plan is a subset of the faults that a campaign would generate. Shrinking removes faults, and leaves
+    the remaining faults unchanged.
+
+    Args:
+        protocol: The name of a built-in protocol, or a subclass of :class:`~quorate.Node`.
+        nodes: The number of nodes.
+        duration: The length of each plan, in seconds.
     """
     return _plans(protocol, nodes, duration)
 
 
 def workloads(machine: str = "kv", clients: int = 8, operations: int = 200) -> SearchStrategy[Workload]:
-    """Workloads with at most that many clients and operations, on few keys."""
+    """Returns a strategy for workloads that use only a few keys.
+
+    Args:
+        machine: The name of a built-in state machine.
+        clients: The maximum number of clients.
+        operations: The maximum number of operations.
+    """
     known = {m["name"]: list(m["operations"]) for m in machines()}
     if machine not in known:
         raise NotFoundError(f"workloads are for one of {', '.join(known)}, not {machine!r}")

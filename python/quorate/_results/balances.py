@@ -11,14 +11,22 @@ from quorate._results.display import Report, report_text
 
 @dataclass(frozen=True)
 class ShardBalance(Report, kind="balance"):
-    """How load and data are spread over shards and nodes; the result of ``cluster.balance()``.
+    """The distribution of load and data over shards and nodes, from :meth:`quorate.Cluster.balance`.
 
-    Each row of `shards`, `nodes` and `moves` has "load", "keys" and "bytes". Load counts the uses of keys by
-    the last `operations` client operations. Apply a move with ``c.move(m["slot"], to=m["to"])``.
+    Keys are hashed into slots, and a slot is the unit that moves between shards. Each row of `shards`,
+    `nodes` and `moves` has the columns "load", "keys" and "bytes".
 
-    `before` is the size of the largest shard divided by the mean, measured `by` one of the three. `after` is
-    the same after the moves. No moves are proposed while slots are `unserved`: they are moving, or their
-    shard is down. `cancelled` lists the slots whose last move was cancelled, with "slot", "from" and "to".
+    Attributes:
+        by: The quantity that the moves balance: "load", "keys" or "bytes".
+        operations: The number of recent client operations whose key accesses are counted as load.
+        shards: One row for each shard.
+        nodes: One row for each node.
+        moves: The suggested moves. Apply a move `m` with ``c.move(m["slot"], to=m["to"])``.
+        before: The current imbalance, which is the size of the largest shard divided by the mean size.
+        after: The imbalance that would remain after the suggested moves.
+        unserved: The number of slots that are moving or whose shard is down. No moves are suggested unless
+            this number is 0.
+        cancelled: The slots whose last move was cancelled, as rows with "slot", "from" and "to".
     """
 
     by: str

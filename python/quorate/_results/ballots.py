@@ -11,15 +11,21 @@ from quorate._results.display import Report
 
 @dataclass(frozen=True)
 class Ballot(Report, kind="ballot"):
-    """One ballot of one instance of consensus: a numbered proposal (Lamport 2001).
+    """A numbered proposal in one instance of consensus (Lamport 2001).
 
-    `ballot` is round << 16 | node, where `node` is its proposer; `value` the hash of the proposed bytes
-    (hexadecimal); `proposed` the value itself as text (None: no longer known); `quorum` the acceptors that
-    accepted it; `time` when enough of them had accepted it, so that the value was chosen, in seconds (None:
-    never).
-
-    In Multi-Paxos, `instance` is a slot, `ballot` equals `round`, and `value` is the hash of the log up to
-    that slot. `time` is when the leader learned of its quorum. `proposed` is None: `log()` has the entries.
+    Attributes:
+        instance: The number of the consensus instance. In Multi-Paxos, it is the slot in the log.
+        ballot: The ballot number, ``round << 16 | node``. In Multi-Paxos, it equals `round`.
+        round: The round of the ballot.
+        node: The id of the proposer.
+        value: The hash of the proposed value, in hexadecimal. In Multi-Paxos, it is the hash of the log up to
+            this slot.
+        quorum: The ids of the acceptors that accepted the ballot.
+        time: The time at which the value was chosen, in seconds, or None if it was never chosen. In
+            Multi-Paxos, it is the time at which the leader learned that a quorum had accepted.
+        group: The replication group of the ballot, in a cluster with shards.
+        proposed: The proposed value, or None if it is no longer known. It is always None in Multi-Paxos,
+            where :meth:`quorate.Cluster.log` returns the values.
     """
 
     instance: int

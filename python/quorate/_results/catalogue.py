@@ -95,27 +95,37 @@ class Measures(dict[str, float | None], Result):
 def protocols() -> Table:
     """Lists the built-in protocols.
 
-    Each row has name, summary, fault_model (what the protocol tolerates), bugs, and busy (options that keep
-    its bound on delays on a busy machine).
+    Returns:
+        One row for each protocol, with its `name`, `summary`, `fault_model` (the faults that it tolerates)
+        and `bugs`. For a protocol that assumes bounded delays, `busy` has options under which that assumption
+        also holds on a busy host.
     """
     return Table(json.loads(library_text(lib.qrt_protocols())), ("name", "summary"))
 
 
 def options(protocol: str = "raft") -> Table:
-    """Lists the options of a cluster of that protocol.
+    """Lists the options of a cluster.
 
-    Each row has section, name, type, unit, low, high, default, choices, needs (other options, without which
-    it has no effect), help, and change: whether it may change on existing data, as "yes", "no", or "together"
-    (only while all nodes are stopped).
+    Args:
+        protocol: The protocol that the cluster runs.
+
+    Returns:
+        One row for each option, with its `section`, `name`, `type`, `unit`, `low` and `high` limits,
+        `default`, `choices` and `help`. The column `needs` names other options without which this option has
+        no effect. The column `change` says whether you may change the option once nodes have data: "yes",
+        "no", or "together" (only while all nodes are stopped).
     """
     return _options(lib.qrt_options(c_text(protocol)))
 
 
 def verbs() -> Table:
-    """Lists the verbs of fault plans.
+    """Lists the kinds of faults and other steps that a plan can contain.
 
-    Each row has verb, method (its name on a cluster; None if that call waits for the outcome), help and
-    fields. Each field has name, type, unit, default, required, choices, positional and help.
+    Returns:
+        One row for each kind, with its name as `verb`, its `help` and its `fields`. The column `method` names
+        the cluster's method that injects the fault without waiting, or is None if there is no such method.
+        Each field has a `name`, `type`, `unit`, `default`, `choices` and `help`, and the flags `required` and
+        `positional`.
     """
     return Table(json.loads(library_text(lib.qrt_verbs())), ("verb", "method", "help"))
 
@@ -131,7 +141,11 @@ def detector_kinds() -> list[str]:
 
 
 def detector_options(kind: str) -> Options:
-    """Lists the options of a detector of that kind, with the same columns as :func:`options`."""
+    """Lists the options of a failure detector, with the same columns as :func:`~quorate.options`.
+
+    Args:
+        kind: The kind of detector, such as "phi".
+    """
     return _options(lib.qrt_detector_options(c_text(kind)))
 
 
@@ -140,19 +154,34 @@ def _options(text: Any) -> Options:
 
 
 def machines() -> Table:
-    """Lists the built-in state machines: name, summary, and operations with their share of a workload."""
+    """Lists the built-in state machines.
+
+    Returns:
+        One row for each machine, with its `name`, its `summary`, and its `operations` with their default
+        weights in a workload.
+    """
     return Table(json.loads(library_text(lib.qrt_machines())), ("name", "summary"))
 
 
 def refusals() -> Table:
-    """Lists what does not work together: each `feature`, what it is refused `with`, and the `reason`."""
+    """Lists the pairs of features that cannot be combined.
+
+    Returns:
+        One row for each pair. The columns `feature` and `with` name the two features, and `reason` says why
+        they conflict.
+    """
     return Table(json.loads(library_text(lib.qrt_refusals())), ("feature", "with"))
 
 
 def bugs(protocol: str | None = None) -> Table:
-    """Lists the published bugs that the option `bug` can switch on, for one protocol or for all.
+    """Lists the published bugs that you can inject with the option `bug`.
 
-    Each row has name, protocol, mistake, property and source.
+    Args:
+        protocol: The protocol whose bugs are listed. None lists the bugs of all protocols.
+
+    Returns:
+        One row for each bug, with its `name`, `protocol`, `mistake` (a description), the `property` that it
+        violates, and the `source` that published it.
     """
     if protocol is not None:
         options(protocol)  # raises NotFoundError for an unknown protocol
@@ -166,12 +195,16 @@ def bugs(protocol: str | None = None) -> Table:
 
 
 def fault_model(protocol: str = "raft") -> Mapping[str, Any]:
-    """What a protocol tolerates, as data: crashes, Byzantine nodes, loss, and so on."""
+    """Returns the faults that a protocol tolerates, such as crashes and message loss, as a mapping.
+
+    Args:
+        protocol: The name of a built-in protocol.
+    """
     options(protocol)  # raises NotFoundError for an unknown protocol
     found: Mapping[str, Any] = protocols()[protocol]["fault_model"]
     return found
 
 
 def version() -> str:
-    """The version of the library, as text."""
+    """Returns the version of the library, as a string."""
     return text_at(lib.qrt_version())

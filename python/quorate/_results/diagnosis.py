@@ -13,12 +13,15 @@ from quorate._results.display import Report
 class Finding(Report, kind="text"):
     """One fault that the nodes observe.
 
-    `what` is "dead" (or cut off from all other nodes, which looks the same), "cut", "slow", "losing"
-    (messages), "failing" (its machine), "full" (its disk) or "skewed" (its clock). `node` is the faulty node,
-    or None if links are the cause.
-
-    "cut", "slow" and "losing" are about the links from each of `from_` to each of `to`, and back if `both` is
-    true. `text` describes the fault, with the evidence.
+    Attributes:
+        what: The kind of fault. A node is "dead", "failing" (its host is degrading), "full" (its disk is
+            full) or "skewed" (its clock is wrong). Links are "cut", "slow" or "losing" (they lose messages).
+            A node that is cut off from all other nodes is reported as "dead".
+        node: The id of the faulty node, or None if links are the cause.
+        from_: The nodes at the sending end of the faulty links.
+        to: The nodes at the receiving end of the faulty links.
+        both: Whether the links are faulty in both directions.
+        text: A description of the fault and of the evidence for it.
     """
 
     what: str
@@ -37,8 +40,11 @@ class Finding(Report, kind="text"):
 
 @dataclass(frozen=True)
 class Diagnosis(Report, kind="text"):
-    """The result of ``cluster.diagnose()``: all findings, the most serious first. It is true if there is a
-    finding. ``print`` shows a line for each.
+    """The result of :meth:`quorate.Cluster.diagnose`. It is truthy if there is at least one finding.
+
+    Attributes:
+        findings: The faults that were found, with the most serious first.
+        text: One line for each finding, as `print` shows it.
     """
 
     findings: tuple[Finding, ...]

@@ -52,7 +52,7 @@ class Result:
         return {name: value for name, value in vars(self).items() if not name.startswith("_")}
 
     def to_json(self) -> str:
-        """The result as JSON text. A number that is not finite becomes null, and bytes become text."""
+        """Returns the result as JSON. NaN and infinity become null, and bytes become strings."""
         return json.dumps(_json_data(self), allow_nan=False)
 
 
@@ -85,7 +85,7 @@ class Printed(Result):
         return vars(self)
 
     def details(self) -> str:
-        """Its text, with the statistics and rows that ``print`` leaves out."""
+        """Returns the full report as a string, with the statistics and rows that `print` leaves out."""
         return report_details(self._kind, self._data())
 
     def __str__(self) -> str:

@@ -39,10 +39,10 @@ def dress(ax: Any) -> Any:
 
 
 def plot_style() -> dict[str, Any]:
-    """The colours and the type of Quorate's pictures, as a style for your own plots with matplotlib.
+    """Returns the colours and fonts of Quorate's pictures as a matplotlib style.
 
-    Use it as ``plt.style.use(q.plot_style())``. Then "C0" to "C5" are six colours that colour-blind readers
-    can tell apart.
+    Use it as ``plt.style.use(q.plot_style())``. The colours "C0" to "C5" are then six colours that
+    colour-blind readers can tell apart.
     """
     return {
         "font.sans-serif": look()["font"].split(","),

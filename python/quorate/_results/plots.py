@@ -30,12 +30,17 @@ class Plotted:
         return Intervals(plot[kind], kind, plot["missing"], plot.get("idle") if kind == "faults" else None)
 
     def plot(self, path: str | os.PathLike[str] | None = None, *, between: Between | None = None) -> PlotAxes:
-        """Plots throughput and latency over time with matplotlib, by outcome. Each fault is a labelled band,
-        and a strip shows which node leads.
+        """Plots throughput and latency over time with matplotlib, split by the outcome of the operations.
 
-        Returns the axes: a tuple of `throughput` and `latency`, and then `faults` and `leaders` if the run
-        has any. It also has them by these names, and their `figure`. With a `path`, also saves the figure
-        there, as PNG, SVG or PDF. `between` takes two times, and shows only that part of the run.
+        Each fault is drawn as a labelled band, and a strip shows which node is the leader.
+
+        Args:
+            path: A .png, .svg or .pdf file in which to save the figure. None saves nothing.
+            between: The start and end of the part to plot, in seconds. None plots the whole run.
+
+        Returns:
+            A named tuple of the Axes `throughput` and `latency`, followed by `faults` and `leaders` if the
+            run has any. Its attribute `figure` is the whole figure.
         """
         from quorate._results.plot_axes import draw
 
@@ -47,15 +52,23 @@ class Plotted:
         return axes
 
     def plot_svg(self, *, between: Between | None = None) -> str:
-        """The same plot as SVG text. It needs no matplotlib."""
+        """Returns the picture of :meth:`plot` as an SVG string. This call does not need matplotlib.
+
+        Args:
+            between: The start and end of the part to plot, in seconds. None plots the whole run.
+        """
         return library_text(lib.qrt_plot_svg(c_text(self._plot_json(between))))
 
     def faults(self) -> Table:
-        """The faults so far, in the order in which they began.
+        """Lists the faults so far, in the order in which they began.
 
-        Each row has fault ("crash"), says ("crash n3"), nodes, start, end, duration, ongoing and effect
-        ("dropped 41 messages"). Times are seconds; an ongoing fault ends with the run. The faults of a
-        history are the entries of its nemesis. A fault that never happened has no row, but is printed.
+        In a history, the faults are the entries of the `nemesis` process. A planned fault that never happened
+        has no row, but the printed table mentions it.
+
+        Returns:
+            One row for each fault. The columns are `fault` (such as "crash"), `says` (such as "crash n3"),
+            `nodes`, `start`, `end`, `duration`, `ongoing` and `effect` (such as "dropped 41 messages"). Times
+            are in seconds. For an ongoing fault, `end` is the end of the run.
         """
         return self._intervals("faults")
 
@@ -64,9 +77,14 @@ class Led(Plotted):
     """The base of runs whose leaders are known."""
 
     def leaders(self) -> Table:
-        """Which node led when. Each row has node, term, start, end, duration and ongoing; with shards also
-        shard. A leader that is down or paused does not lead. Two rows overlap while a leader that is cut off
-        has not noticed its successor.
+        """Lists the periods in which each node was the leader.
+
+        A node that is down or paused does not count as the leader. Two periods overlap while an isolated
+        leader has not yet noticed its successor.
+
+        Returns:
+            One row for each period, with `node`, `term`, `start`, `end`, `duration` and `ongoing`. A cluster
+            with shards adds the column `shard`.
         """
         return self._intervals("leaders")
 

@@ -11,8 +11,49 @@ from quorate._results.display import Report
 
 @dataclass(frozen=True)
 class NodeStatus(Report, kind="node"):
-    """The state of one node: its role ("leader", "follower", "down", ...), log and counters. You can pass it
-    wherever a node is expected.
+    """The status of one node. You can pass this object to any call that expects a node.
+
+    Attributes:
+        node: The node's id.
+        up: Whether the node is up.
+        paused: Whether the node is paused.
+        role: The node's role, such as "leader", "follower" or "down".
+        term: The node's current term.
+        leader: The id of the leader that this node knows, or 0 if it knows no leader.
+        first: The index of the first entry in the node's log.
+        last: The index of the last entry in the node's log.
+        commit: The highest log index that the node knows to be committed.
+        applied: The highest log index that the node has applied to its state machine.
+        sent: The number of messages that the node has sent.
+        received: The number of messages that the node has received.
+        rejected: The number of incoming messages that the node has rejected as invalid.
+        persisted: The number of writes that the node has made to its disk.
+        pid: The id of the node's process, with the transport "ipc" or "tcp".
+        refused: The number of connections that were refused because their key is unknown.
+        shut: The number of connections that were closed because they used too much memory.
+        unaccepted: The number of connections that were not accepted because the system had no free file
+            descriptor.
+        memory: The node's resident memory, in bytes.
+        memory_budget: The memory that the node may use in addition to its log and its state machine, in
+            bytes.
+        disk: Whether the disk is full, how many bytes are in reserve, and how many proposals and checkpoints
+            a full disk has prevented.
+        capture: The size of the node's capture in bytes, the number of inputs that it missed, and the reason
+            why it stopped. It is None without a capture.
+        metrics_port: The port on 127.0.0.1 at which the node serves its metrics, or 0 if it serves no
+            metrics.
+        other_version: The number of messages from nodes or clients that run another version of Quorate.
+        warning: A description of a problem of a running node.
+        why_down: The reason why the node is down.
+        injected: The faults that are injected into a standalone node, with their start times and how to end
+            them.
+        suspects: The ids of the peers that the node's failure detector suspects.
+        sample: The host metrics that the node sends with its heartbeats, if it sends any.
+        ready: Whether the node serves requests, or knows which node does.
+        restarts: The number of times that the node was restarted, with the transport "ipc" or "tcp".
+        part: The node's membership, "voter" or "learner". It is empty if the node was removed or has not been
+            added yet.
+        removed: Whether a standalone node has been removed from the cluster.
     """
 
     _owner = "node"
@@ -31,25 +72,25 @@ class NodeStatus(Report, kind="node"):
     received: int = 0
     rejected: int = 0
     persisted: int = 0
-    pid: int = 0  # of the node's own process, with transport "ipc" or "tcp"
-    refused: int = 0  # connections refused because their key is unknown
-    shut: int = 0  # connections closed because they took too much memory
-    unaccepted: int = 0  # connections for which the system had no descriptor
-    memory: int = 0  # bytes, resident
-    memory_budget: int = 0  # bytes that it may use in addition to its log and its machine's data
-    disk: Mapping[str, Any] | None = None  # full; bytes of reserve; proposals refused; checkpoints skipped
-    capture: Mapping[str, Any] | None = None  # bytes, lost inputs, why it stopped; None: no capture
-    metrics_port: int = 0  # the port of 127.0.0.1 that serves its metrics; 0: no port
-    other_version: int = 0  # frames that came from nodes or clients of another version
-    warning: str = ""  # what is wrong with a node that is up
+    pid: int = 0
+    refused: int = 0
+    shut: int = 0
+    unaccepted: int = 0
+    memory: int = 0
+    memory_budget: int = 0
+    disk: Mapping[str, Any] | None = None
+    capture: Mapping[str, Any] | None = None
+    metrics_port: int = 0
+    other_version: int = 0
+    warning: str = ""
     why_down: str = ""
-    injected: str = ""  # faults injected into a deployed node: since when, and how to end each
+    injected: str = ""
     suspects: tuple[int, ...] = ()
-    sample: Mapping[str, float | None] | None = None  # machine metrics from its heartbeats, if any
-    ready: bool = False  # it serves requests, or knows which node does
-    restarts: int = 0  # how often it was started again, with transport "ipc" or "tcp"
-    part: str = "voter"  # or "learner"; "": it was removed, or not yet added
-    removed: bool = False  # a deployed node that is no longer a member
+    sample: Mapping[str, float | None] | None = None
+    ready: bool = False
+    restarts: int = 0
+    part: str = "voter"
+    removed: bool = False
 
     def _data(self) -> Mapping[str, Any]:
         """Without the attributes of a user's node, which may be anything."""
@@ -67,14 +108,29 @@ class NodeStatus(Report, kind="node"):
 
     @property
     def state(self) -> str:
-        """The role in one word; "paused" or "down" take precedence."""
+        """The string "down" or "paused" if the node is not running, and otherwise the node's role."""
         return "down" if not self.up else "paused" if self.paused else self.role
 
 
 @dataclass(frozen=True, repr=False)
 class Status(Report, kind="status"):
-    """The state of a cluster. `headline` names the leader, or gives the `reason` why there is no leader.
-    `summary` is in the protocol's own terms: which value is chosen, or which nodes are blocked.
+    """The result of :meth:`quorate.Cluster.status`.
+
+    Attributes:
+        protocol: The name of the protocol.
+        runtime: The name of the runtime, such as "sim" or "live".
+        machine: The name of the state machine.
+        now: The time since the run began, in seconds.
+        leader: The leader's id, or 0 if there is no leader.
+        reason: The reason why there is no leader.
+        nodes: The status of each node.
+        counts: Counters of the network and the faults, such as dropped messages and crashes.
+        options: The values of the cluster's options, as strings.
+        headline: One line that names the leader, or says why there is no leader.
+        ready: Whether the cluster serves requests. That needs a leader, or enough running nodes in a
+            leaderless protocol.
+        writable: Whether the cluster is ready and enough disks have free space for writes.
+        summary: A summary that is specific to the protocol, such as the chosen value or the blocked nodes.
     """
 
     protocol: str
@@ -87,8 +143,8 @@ class Status(Report, kind="status"):
     counts: Mapping[str, int]
     options: Mapping[str, str]
     headline: str
-    ready: bool = False  # it serves requests: it has a leader, or needs no leader and has enough nodes
-    writable: bool = False  # it also serves writes: enough disks have free space
+    ready: bool = False
+    writable: bool = False
     summary: str = ""
 
     @classmethod

@@ -43,16 +43,21 @@ CELL = "grid-area:1/1;height:700px;"  # the page covers the picture, which shows
 
 
 class Trace(Result):
-    """An immutable snapshot of the recorded events.
+    """An immutable snapshot of the recorded events of a run, from :attr:`quorate.Cluster.trace`.
 
-    ``trace["time"]`` and the like are read-only NumPy arrays of shape ``(len(trace),)`` over the trace's own
-    memory, which they keep alive: time (int64, ns since the run began), node, group, peer (uint16; clients
-    from 32769 on), kind and detail (uint8; see `kinds`), term, index, link, value (uint64). Their meaning
-    depends on the kind: see quorate.h. Without NumPy they are memoryviews. `first` is the number of the first
-    event that is kept.
+    Index a trace by a column's name, as in ``trace["time"]``, to get a read-only NumPy array with one entry
+    for each event. Without NumPy, you get a memoryview.
 
-    There is no close(): the memory is freed with the trace and the last array over it. A pickled trace
-    keeps its columns, its lines and the diagram of ``svg()``.
+    The column `time` (int64) is in nanoseconds since the run began. The columns `node`, `group` and `peer`
+    (uint16) hold ids, and the ids of clients start at 32769. The column `kind` (uint8) is a key of
+    :attr:`kinds`. The meaning of `detail` (uint8) and of `term`, `index`, `link` and `value` (uint64) depends
+    on the kind of event, as the header quorate.h describes.
+
+    The arrays share the trace's memory, which is freed when the trace and all its arrays are
+    garbage-collected. A pickled trace keeps its columns, its lines and the default diagram of :meth:`svg`.
+
+    Attributes:
+        first: The number of the oldest event that the trace holds.
     """
 
     def __init__(self, handle: Handle, own: Callbacks | None = None) -> None:
@@ -76,7 +81,14 @@ class Trace(Result):
             yield NodeEvent(first + i, time / 1e9, node, kinds[kind], peer, term, index, self.line(i))
 
     def column(self, name: str) -> memoryview:
-        """One column as a read-only memoryview. Raises KeyError for an unknown name."""
+        """Returns one column as a read-only memoryview.
+
+        Args:
+            name: The name of the column, such as "time".
+
+        Raises:
+            KeyError: There is no column of that name.
+        """
         if name not in COLUMNS:
             raise KeyError(f"a trace has no column {name!r}; there are {', '.join(COLUMNS)}")
         return self._memory(name)
@@ -96,12 +108,12 @@ class Trace(Result):
 
     @property
     def kinds(self) -> dict[int, str]:
-        """The name of each kind of event."""
+        """A dict from each number in the column `kind` to the name of that kind of event."""
         return _names(lib.qrt_kind_name)
 
     @property
     def messages(self) -> dict[int, str]:
-        """The name of each kind of message: the detail of "send" and "receive"."""
+        """The names of the kinds of messages, by their number in the `detail` of a send or receive event."""
         return _names(lib.qrt_message_name)
 
     def to_numpy(self) -> numpy.ndarray[Any, Any]:
@@ -115,10 +127,10 @@ class Trace(Result):
         return array
 
     def to_pandas(self) -> pandas.DataFrame:
-        """A DataFrame whose columns are the trace's own, without a copy. `what` is added: the kind's name, as
-        a category; and `which`: the name of a role, or the kind of a message.
+        """Returns the trace as a DataFrame that is indexed by event number, without copying the columns.
 
-        Its index is the event's number.
+        The DataFrame has two more columns. The column `what` names the kind of event, as a category. The
+        column `which` names the role or the kind of message that the event is about.
         """
         need("pandas")
         import pandas
@@ -157,7 +169,11 @@ class Trace(Result):
         return codes, names
 
     def line(self, i: int) -> str:
-        """The i-th kept event as a line of text."""
+        """Returns a one-line description of an event.
+
+        Args:
+            i: The position of the event in this trace, starting at 0.
+        """
         if not -self._count <= i < self._count:
             raise IndexError(f"the trace holds {counted(self._count, 'event')}; there is no number {i}")
         return self._line(i % self._count)
@@ -169,7 +185,12 @@ class Trace(Result):
         return text_at(out)
 
     def lines(self, start: int = 0, stop: int | None = None) -> Iterator[str]:
-        """The lines of the kept events from start to stop, as in a slice."""
+        """Yields a one-line description of each event in a range, which works like a slice.
+
+        Args:
+            start: The position of the first event.
+            stop: The position after the last event. None means the end of the trace.
+        """
         for i in range(*slice(start, stop).indices(self._count)):
             yield self.line(i)
 
@@ -180,14 +201,21 @@ class Trace(Result):
         between: tuple[int, int] | tuple[Seconds, Seconds] | None = None,
         wide: bool = False,
     ) -> str:
-        """A space-time diagram: of the whole run if it has at most 300 events, otherwise of a part. It says
+        """Returns a space-time diagram of the run as an SVG string.
+
+        A run with at most 300 events is shown in full. For a longer run, the diagram shows a part, and says
         how many messages it leaves out.
 
-        `around` is the number of an event: the diagram shows its causes. None: the first violation, otherwise
-        the last election, otherwise the beginning of the run. `between`: all that happened from one time to
-        another, ``("10ms", "40ms")``; two whole numbers are the numbers of events. `wide`: for a slide of
-        1280 by 720 pixels. Raises NotFoundError if that event was not recorded, RangeError for more events
-        than there is room for.
+        Args:
+            around: The number of the event whose causes are shown. None selects the first violation, or else
+                the last election, or else the start of the run.
+            between: The part of the run that the diagram shows, as two times such as ``("10ms", "40ms")``.
+                Two integers are read as event numbers.
+            wide: Whether to lay the diagram out for a slide of 1280 by 720 pixels.
+
+        Raises:
+            NotFoundError: The requested event was not recorded.
+            RangeError: The requested part has too many events for one diagram.
         """
         if between is not None and (isinstance(between, str) or len(between) != 2):
             raise ArgumentError(f'`between` takes two times, such as ("10ms", "40ms"), not {between!r}')
@@ -205,14 +233,22 @@ class Trace(Result):
     def html(
         self, around: int | None = None, *, events: int = 0, beside: Trace | None = None, play: bool = False
     ) -> str:
-        """The view of the run: one HTML page that needs no network, with the verdict, the messages step by
-        step, and the state of each node.
+        """Returns an interactive view of the run, as one HTML page that needs no network.
 
-        `around` as for `svg`. `events`: how many it has at most (default and limit: 200,000); the page says
-        what it leaves out. `beside`: another run; the page shows where the two differ. By default, a run with
-        a mistake switched on is compared with the same run without it. `play`: the page has the simulator
-        too, and you can take the run over at any step, as in the page of `quorate.play`. Raises
-        UnsupportedError for runs that this page cannot repeat.
+        The page shows the verdict, the messages step by step, and the state of each node.
+
+        Args:
+            around: The number of the event whose causes are shown. None selects the first violation, or else
+                the last election, or else the start of the run.
+            events: The maximum number of events in the page. 0 means 200,000, which is also the limit. The
+                page says which events it leaves out.
+            beside: The trace of a second run. The page shows where the two runs differ. With None, a run with
+                an injected bug is compared with the same run without the bug.
+            play: Whether the page includes the simulator, so that you can continue the run interactively from
+                any step.
+
+        Raises:
+            UnsupportedError: `play` is True, but the simulator in the page cannot repeat this run.
         """
         draw = lib.qrt_trace_page_play if play else lib.qrt_trace_page_beside
         number = 2**64 - 1 if around is None else around
@@ -233,9 +269,22 @@ class Trace(Result):
         wide: bool = False,
         play: bool = False,
     ) -> None:
-        """Writes to a file: the diagram if its name ends in .svg, .png or .pdf, the page if it ends in .html
-        or has no ending; `beside` and `play` as for `html`, `between` and `wide` as for `svg`. PNG and PDF
-        need ``pip install cairosvg``. Raises ArgumentError for other endings."""
+        """Writes the diagram of :meth:`svg` or the page of :meth:`html` to a file.
+
+        Args:
+            path: The file to write. A name that ends in .svg, .png or .pdf selects the diagram. A name that
+                ends in .html or has no extension selects the page. PNG and PDF need ``pip install cairosvg``.
+            between: The part of the run that the diagram shows, as two times such as ``("10ms", "40ms")``.
+                Two integers are read as event numbers.
+            wide: Whether to lay the diagram out for a slide of 1280 by 720 pixels.
+            beside: The trace of a second run. The page shows where the two runs differ. With None, a run with
+                an injected bug is compared with the same run without the bug.
+            play: Whether the page includes the simulator, so that you can continue the run interactively from
+                any step.
+
+        Raises:
+            ArgumentError: The file name has an unsupported extension.
+        """
         form = Path(path).suffix.lower()
         if form not in (*PICTURES, ".html", ".htm", ""):
             forms = f"a picture ({', '.join(PICTURES)}) or as a page (.html)"
@@ -248,23 +297,27 @@ class Trace(Result):
             Path(path).write_text(self.html(beside=beside, play=play), encoding="utf-8", newline="\n")
 
     def ballots(self) -> list[Ballot]:
-        """The ballots whose value was proposed or accepted, in the order of their first events.
+        """Lists the ballots in which a value was proposed or accepted, in the order in which they began.
 
-        Needs the whole trace recorded. See :class:`quorate.Ballot`. It is empty for a protocol without
-        ballots, such as Raft.
+        The cluster must have recorded its whole trace. The list is empty for a protocol without ballots, such
+        as Raft.
         """
         rows = self._handle.json(lib.qrt_trace_ballots)
         return [Ballot.from_report(row) for row in rows]
 
     def agreement(self) -> Table:
-        """When the logs or known decisions of all nodes were the same, and when not.
+        """Lists the times at which the logs or decisions of all nodes became equal or began to differ.
 
-        Rows of `time` (s) and `same` for the start, each change and the last event, ready to plot::
+        The cluster must have recorded its whole trace. The table is empty if the protocol has neither a log
+        nor decisions.
 
-            rows = c.trace.agreement()
-            plt.step([r["time"] for r in rows], [r["same"] for r in rows], where="post")
+        Returns:
+            One row for the start, for each change, and for the last event. The column `time` is in seconds,
+            and `same` says whether all nodes agree.
 
-        Needs the whole trace recorded; empty if the protocol replicates and decides nothing.
+        Example:
+            >>> rows = c.trace.agreement()
+            >>> plt.step([r["time"] for r in rows], [r["same"] for r in rows], where="post")
         """
         return Table(self._handle.json(lib.qrt_trace_agreement), ("time", "same"))
 

@@ -56,7 +56,10 @@ _ROWS = {
 
 
 class Comparison(dict[str, dict[str, Any]], Result):
-    """One report for each protocol, by its name. Prints as a table with one column for each protocol."""
+    """The result of :func:`~quorate.compare`, a dict from each protocol's name to its measurements.
+
+    It prints as a table with one column for each protocol.
+    """
 
     def _fields(self) -> Any:
         return dict(self)
@@ -97,14 +100,29 @@ def compare(
     ratios: bool = False,
     **options: Unpack[CompareOptions],
 ) -> Comparison:
-    """Compares the costs of protocols.
+    """Compares the costs of protocols, such as their messages and latency (docs/guides/costs.md).
 
-    Runs each protocol with the same seed, load and plan. Then measures single proposals without faults, where
-    every message takes one delay. Each of the `options` goes to the protocols that have it; `machine` may be
-    your own class. The fields of `workload` replace those of the load. With `ratios`, the table also shows
-    the coordinator's share of the costs. ``qrt_compare`` in quorate.h describes each figure.
+    Each protocol first runs with the same seed, workload and fault plan. The call then measures single
+    proposals without faults, on a network where all messages have the same delay. The comment on
+    `qrt_compare` in quorate.h defines each measurement.
 
-    Raises NotFoundError, OptionError, RangeError; ScriptError if your state machine raises an error.
+    Args:
+        protocols: The names of the built-in protocols to compare.
+        nodes: The number of nodes.
+        seed: The seed of each run.
+        clients: The number of concurrent clients.
+        operations: The total number of client operations in each run.
+        plan: The fault plan of each run. None injects no faults.
+        workload: Fields of a :class:`~quorate.Workload` that override the default load.
+        ratios: Whether the table also shows the coordinator's share of the costs.
+        **options: Options of the clusters. Each option applies only to the protocols that have it. The option
+            `machine` may be a custom state machine.
+
+    Raises:
+        NotFoundError: A protocol is unknown.
+        OptionError: An option is unknown.
+        RangeError: A value is out of range.
+        ScriptError: A custom state machine raised an exception.
     """
     if lasting := next((name for name in ("duration", "time", "seconds") if name in options), None):
         instead = "give operations=, or workload={'operations': 0, 'duration': 2}"

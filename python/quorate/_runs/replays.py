@@ -53,19 +53,44 @@ def replay(
     record: int | None = None,
     **own: Unpack[OwnCode],
 ) -> Cluster | CaptureReplay:
-    """Repeats a failing run from its run file (path, JSON text or data) and returns the Cluster at the end,
-    for inspection.
+    """Repeats a saved simulated run exactly, or replays a capture of live nodes.
 
-    If a protocol, state machine or properties are your own, the run file names their files. They are loaded
-    from there, with a warning if a file has changed since; or pass `protocol`, `machine` and `properties`.
-    The run keeps its specification, such as `invariants` and `settle`; what you pass replaces that part.
+    A run file names the source files of a custom protocol, state machine or property. The code is loaded from
+    these files, with a warning if a file has changed. The run also keeps its specification. Each argument
+    from `protocol` to `settle` replaces the saved part of the same name.
 
-    For the folder of a capture (option ``capture``), feeds the captured inputs to the nodes again, with the
-    mistake `bug` switched on if given, and returns a :class:`CaptureReplay`, which says what differs. Its
-    `trace` has the last `record` events (default: 20,000).
+    The call raises FailedError if the trace hash differs from the hash in the run file.
 
-    Raises ParseError, NewerError, FailedError if the trace hash differs from the file's, CorruptError for a
-    damaged capture, or NotFoundError if your code is gone.
+    Args:
+        run: A saved run, as a path, a JSON string or a dict. For a capture, pass the directory that the
+            cluster's option `capture` named.
+        bug: For a capture, the name of a published bug to inject during the replay.
+        record: For a capture, the number of final events to keep in the result's `trace`. None means 20,000.
+        protocol: The class of the run's custom protocol. None loads the class that the run file names.
+        properties: The run's custom properties. None loads the functions that the run file names.
+        machine: The run's custom state machine. None loads the class that the run file names.
+        invariants: Functions of the nodes that must be true in every state (docs/guides/specification.md).
+        eventually: Functions of the nodes that must become true after the last fault, and stay true.
+        sometimes: Functions of the nodes that should be true in at least one state. A function that is never
+            true gives a warning.
+        must_reach: Functions of the nodes that must be true in at least one state. A function that is never
+            true is reported as missed.
+        steps: Functions ``f(before, after)`` that compare the nodes before and after each step, and must
+            return True.
+        leads_to: Pairs of functions of the nodes. Whenever the first function is true, the second must be
+            true then or later.
+        settle: The time that `eventually` and `leads_to` have to become true, in seconds. None uses the
+            `settle` of the protocol's class, which is 5 by default.
+
+    Returns:
+        For a saved run, the cluster at the end of the run. For a capture, a :class:`~quorate.CaptureReplay`
+        that reports any difference from the recording.
+
+    Raises:
+        ParseError: The run file is malformed.
+        NewerError: The file has the format of a newer version of Quorate.
+        CorruptError: The capture is damaged.
+        NotFoundError: The run's custom code cannot be found.
     """
     return Progress("replay").through(file_steps(run, bug, record, **own))
 

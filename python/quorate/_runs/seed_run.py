@@ -26,9 +26,16 @@ PropertyFunction = Callable[["SeedRun"], Any]
 
 @dataclass(frozen=True)
 class Decision(Result):
-    """A decision of a node, in ``run.decisions``.
+    """One decision of a node, in :attr:`quorate.SeedRun.decisions`.
 
-    `value` is the argument of ``decide()``, or its hash if another process decided. `time` is in seconds.
+    Attributes:
+        time: The time of the decision, in seconds.
+        node: The id of the node that decided.
+        instance: The number of the consensus instance or the transaction.
+        ballot: The ballot in which the value was decided.
+        outcome: For a transaction, the numeric code of "commit" or "abort".
+        value: The value that the node passed to ``decide()``. If the node ran in another process, this is the
+            value's hash.
     """
 
     time: float
@@ -41,7 +48,14 @@ class Decision(Result):
 
 @dataclass(frozen=True)
 class Entered(Result):
-    """A state that a node entered, in ``run.entered``. A node reports it by ``note("state")``."""
+    """A change of state that a node reported with ``note("state")``, in :attr:`quorate.SeedRun.entered`.
+
+    Attributes:
+        time: The time of the change, in seconds.
+        node: The id of the node.
+        instance: The number of the consensus instance or the transaction whose state changed.
+        state: The numeric code of the new state.
+    """
 
     time: float
     node: int
@@ -50,11 +64,15 @@ class Entered(Result):
 
 
 class SeedRun:
-    """One finished run of a campaign, as your properties receive it.
+    """One finished run of a campaign. Each custom property receives this object as its argument.
 
-    A run has three phases: faults, then healing with a demand for progress, then draining. `seed` is its
-    seed, and `cluster` the cluster at its end. `report` is the core's report: verdict, violated, events,
-    faults and hash.
+    A run has three phases. First, faults are injected. Then all faults heal, and the cluster must make
+    progress. Finally, the cluster finishes the work that is still in flight.
+
+    Attributes:
+        seed: The seed of the run.
+        cluster: The :class:`~quorate.Cluster` at the end of the run.
+        report: A dict with the run's `verdict`, `violated` properties, `events`, `faults` and `hash`.
     """
 
     def __init__(self, kind: type[Node], spec: Mapping[str, Any], seed: int, *, record: bool = True) -> None:
@@ -80,7 +98,12 @@ class SeedRun:
 
     @classmethod
     def ended(cls, handle: Handle, scripts: Scripts | Machines | None) -> SeedRun:
-        """Wraps a cluster whose run has ended. `scripts` holds your own nodes or state machines."""
+        """Wraps a cluster whose run has ended. Only the library calls this method.
+
+        Args:
+            handle: The handle of the cluster in the C library.
+            scripts: The custom nodes or state machines of the cluster.
+        """
         run = cls.__new__(cls)
         run._scripts = scripts if isinstance(scripts, Scripts) else None
         run._end(handle, scripts)
@@ -114,15 +137,18 @@ class SeedRun:
 
     @property
     def states(self) -> dict[int, Any]:
-        """The state of each honest node that runs, by its id, as `cluster.state` returns it."""
+        """A dict from the id of each running, non-Byzantine node to a copy of its ``self.state``."""
         up = [n.node for n in self.cluster.status().nodes if n.up and n.role != "byzantine"]
         if self._scripts is None:
             return {node: self.cluster.state(node) for node in up}
         return {node: own.state for node in up if (own := self.cluster._own_node(node)) is not None}
 
     def events(self, kind: str) -> list[dict[str, int]]:
-        """The events of a kind ("crash", "decide", "state", ...) as dicts of the trace's columns, with their
-        number."""
+        """Lists the events of one kind. Each is a dict with the event's number and the trace's columns.
+
+        Args:
+            kind: The kind of event, such as "crash", "decide" or "state".
+        """
         known = {name: i for i, name in self.trace.kinds.items()}
         if kind not in known:
             raise NotFoundError(f"there is no kind of event {kind!r}; there are {', '.join(known)}")
@@ -137,7 +163,11 @@ class SeedRun:
         ]
 
     def notes(self, name: str) -> list[dict[str, int]]:
-        """The events of ``note(name)`` with a name of your own, as `events` gives them."""
+        """Lists the custom events that nodes recorded with `note`, in the same form as :meth:`events`.
+
+        Args:
+            name: The name that the nodes passed to :meth:`quorate.Node.note`.
+        """
         _, detail, link = note_numbers(name)
         return [e for e in self.events("note") if (e["detail"], e["link"]) == (detail, link)]
 
@@ -156,14 +186,19 @@ class SeedRun:
         return [Entered(e["time"] / 1e9, e["node"], e["index"], e["detail"]) for e in self.events("state")]
 
     def close(self) -> None:
-        """Frees the run's cluster. You can call it again."""
+        """Frees the run's cluster. A second call does nothing."""
         self.cluster.close()
 
     def judge(self, properties: Iterable[PropertyFunction] = ()) -> dict[str, str]:
-        """Judges the run. Returns the name of each property with its violation, or with "" if it holds.
+        """Checks the run's built-in properties and the given custom properties.
 
-        A property is a function of the run. It reports a violation by raising an error, or by returning False
-        or a text. Its name is the function's name, with hyphens for underscores.
+        Args:
+            properties: Functions that take this run. A function reports a violation by raising an exception,
+                or by returning False or a string with the reason.
+
+        Returns:
+            A dict from each property's name to a description of its violation, which is empty if the property
+            holds.
         """
         found = {name: self.report["texts"].get(name, "") for name in self.report["properties"]}
         for function in properties:
@@ -171,8 +206,14 @@ class SeedRun:
         return found
 
     def own_name(self, function: PropertyFunction) -> str:
-        """The name of a property. Raises ArgumentError if a checker has the same name, because the property
-        would hide it."""
+        """Returns the name of a custom property, which is its function's name with hyphens for underscores.
+
+        Args:
+            function: The function that checks the property.
+
+        Raises:
+            ArgumentError: A built-in property has the same name, and would be hidden.
+        """
         name = name_of(function)
         if name in self.report["properties"]:
             raise ArgumentError(f"{name} is judged already: give the property of your own another name")

@@ -29,19 +29,43 @@ def shrink(
     seconds: Seconds | None = None,
     **own: Unpack[OwnCode],
 ) -> Run:
-    """Finds a smaller run with the same failure, as data for :func:`quorate.replay`.
+    """Reduces a failing run to a smaller run with the same failure.
 
-    `run` is a failing run's file, its data, or its JSON text. Directives of its plan are dropped, and the
-    others made shorter and simpler (delta debugging; Zeller and Hildebrandt 2002). There are fewer clients,
-    keys, operations, nodes and options, and another seed if it fails sooner. The property `keep` stays
-    violated: by default the one that the run's mistake is known for, otherwise the first violated one.
-    ``result["shrunk"]`` has the numbers of directives before (`from`) and after (`to`), the `tries`, the
-    property that was `kept`, and the numbers of `events` up to its violation, before and after. Finds or
-    takes your own code as :func:`quorate.replay` does. After `seconds` it returns the smallest run so far,
-    with `spent` in ``result["shrunk"]``; 0 is no limit, which is the default except for a Program (60).
+    Shrinking removes faults from the plan, and makes the remaining faults shorter and simpler (delta
+    debugging; Zeller and Hildebrandt 2002). It also tries fewer clients, keys, operations, nodes and options,
+    and other seeds that fail sooner. It loads custom code as :func:`~quorate.replay` does, and raises the
+    same errors for an unreadable file.
 
-    Raises ArgumentError if the run does not violate `keep`; ParseError, NewerError or CorruptError as
-    `replay` does.
+    Args:
+        run: The failing run, as a path, a JSON string or a dict.
+        keep: The name of the property that must stay violated. None selects the property that the run's
+            injected bug is known to violate, or else the first violated property.
+        seconds: The real time after which the smallest run so far is returned, in seconds. 0 sets no limit.
+            None means 60 for a :class:`~quorate.Program`, and otherwise no limit.
+        protocol: The class of the run's custom protocol. None loads the class that the run file names.
+        properties: The run's custom properties. None loads the functions that the run file names.
+        machine: The run's custom state machine. None loads the class that the run file names.
+        invariants: Functions of the nodes that must be true in every state (docs/guides/specification.md).
+        eventually: Functions of the nodes that must become true after the last fault, and stay true.
+        sometimes: Functions of the nodes that should be true in at least one state. A function that is never
+            true gives a warning.
+        must_reach: Functions of the nodes that must be true in at least one state. A function that is never
+            true is reported as missed.
+        steps: Functions ``f(before, after)`` that compare the nodes before and after each step, and must
+            return True.
+        leads_to: Pairs of functions of the nodes. Whenever the first function is true, the second must be
+            true then or later.
+        settle: The time that `eventually` and `leads_to` have to become true, in seconds. None uses the
+            `settle` of the protocol's class, which is 5 by default.
+
+    Returns:
+        The smaller run, as a dict for :func:`~quorate.replay`. Its entry "shrunk" holds statistics. There,
+        `from` and `to` are the plan's length before and after shrinking, and `events` has the number of
+        events up to the violation before and after shrinking. `tries` counts the runs that were tried, and
+        `kept` names the property. `spent` is present if the time limit was reached.
+
+    Raises:
+        ArgumentError: The run does not violate the property `keep`.
     """
     return Progress("shrink", unit=" runs").through(shrink_steps(run, keep, seconds=seconds, **own))
 

@@ -192,12 +192,18 @@ class Rows:
 
 
 class SweepResult(Printed, Hinted, metaclass=HintedClass):
-    """What a sweep measured: one row for each run, in the order of the options and then of the seeds.
+    """The measurements of a sweep, with one row for each run, ordered by options and then by seed.
 
-    ``result["leaderless"]`` is a column. ``result.median("leaderless")`` has one number for each combination
-    of options, in an array with an axis for each option, ready for ``imshow`` and ``plot``. A value that a
-    run never reached (nan: no leader, no answer) counts as longer than all others. `hash` covers the trace
-    hashes of all runs; `version` and `commit` are those of Quorate.
+    ``result["leaderless"]`` returns the column of one measure. A value is NaN if the measured event never
+    happened, for example if no leader was elected. Medians treat NaN as greater than all other values.
+
+    Attributes:
+        over: A dict from the name of each axis to its values, as strings.
+        columns: The names of the measures.
+        seeds: The range of the seeds.
+        hash: A hash of the trace hashes of all runs.
+        version: The version of Quorate that produced the result.
+        commit: The Git commit from which Quorate was built.
     """
 
     _owner = "SweepResult"
@@ -232,11 +238,15 @@ class SweepResult(Printed, Hinted, metaclass=HintedClass):
 
     @classmethod
     def load(cls, file: str | Path, *, axes: Iterable[str] | None = None) -> SweepResult:
-        """Reads the rows that a sweep of any release has saved with ``save=``. Runs that an interrupted sweep
-        lacks are left out.
+        """Reads the rows that a sweep of any release has saved. An interrupted sweep has fewer rows.
 
-        Files from before 0.4.0 do not record the order of the axes in ``over``. Give it as `axes`; otherwise
-        it is taken as alphabetical, with a warning. Raises StorageError, or another DataError.
+        Args:
+            file: The file that was passed to the sweep as `save`.
+            axes: The names of the axes in their original order, which files from before 0.4.0 do not record.
+                For such a file, None assumes alphabetical order and gives a warning.
+
+        Raises:
+            DataError: The file cannot be read, or is invalid.
         """
         order = ffi.NULL if axes is None else encode(written(several("axes takes a list of names", axes)))
         path = c_text(os.fspath(file))
@@ -269,16 +279,29 @@ class SweepResult(Printed, Hinted, metaclass=HintedClass):
         return numpy.array(found, dtype=float).reshape(shape)
 
     def median(self, name: str) -> numpy.ndarray[Any, Any]:
-        """The median over the seeds, with an axis for each option of `over`."""
+        """Returns a measure's medians over the seeds, as an array with one dimension for each axis.
+
+        Args:
+            name: The name of a measure, such as "leaderless".
+        """
         return self._grid(name, 0)
 
     def interval(self, name: str) -> tuple[numpy.ndarray[Any, Any], numpy.ndarray[Any, Any]]:
-        """Lower and upper end of the medians' 95 % intervals (nan for fewer than 6 seeds)."""
+        """Returns the lower and upper bounds of the 95 % confidence intervals of the medians.
+
+        The bounds are NaN if the sweep has fewer than 6 seeds.
+
+        Args:
+            name: The name of a measure, such as "leaderless".
+        """
         return self._grid(name, 1), self._grid(name, 2)
 
     def to_pandas(self, *, numeric: bool = False) -> pandas.DataFrame:
-        """One row for each run: its options as categories of text, its seed, and its measures. With
-        `numeric`, an axis of numbers or times has numbers, with times in seconds.
+        """Returns a DataFrame with the options, the seed and the measures of each run.
+
+        Args:
+            numeric: If True, an axis of numbers or times becomes a numeric column, with times in seconds. If
+                False, every axis is a categorical column of strings.
         """
         need("pandas")
         import numpy
@@ -303,7 +326,11 @@ class SweepResult(Printed, Hinted, metaclass=HintedClass):
         return made
 
     def to_csv(self, path: str | Path | None = None) -> str:
-        """The rows of :meth:`to_pandas` as CSV text. With a path, also writes them to that file."""
+        """Returns the rows of :meth:`to_pandas` as a CSV string.
+
+        Args:
+            path: A file to which the CSV is also written. None writes no file.
+        """
         text = self._csv or self._handle.text(lib.qrt_sweep_csv)
         if path is not None:
             Path(path).write_text(text, encoding="utf-8", newline="\n")
@@ -312,13 +339,19 @@ class SweepResult(Printed, Hinted, metaclass=HintedClass):
     def plot(
         self, name: str | None = None, ax: Any = None, *, against: str | None = None, label: str | None = None
     ) -> Any:
-        """Plots the medians over the sweep's last option with matplotlib, and returns the Axes.
+        """Plots a measure's medians against the sweep's last axis with matplotlib, and returns the Axes.
 
-        Each choice of the other options has a colour. Numbers and times are joined by a line, with the 95 %
-        interval as a band; names get points with bars. A setting without a median is marked "never".
-        `against` puts another measure on the x axis, such as "goodput" for a latency. Without a `name`, it
-        plots the first measure; if that is the goodput, it plots the second against it. Without `ax`, it
-        uses the current axes if they are empty, and else a new figure. `label` is its name in the legend.
+        Each combination of the other axes has its own colour. A numeric axis gives a line, with the 95 %
+        confidence interval as a band. An axis of names gives points with error bars. A point without a median
+        is labelled "never".
+
+        Args:
+            name: The measure to plot. None plots the first measure. If the first measure is "goodput", None
+                plots the second measure against the goodput.
+            ax: The matplotlib Axes to draw on. None uses the current Axes if they are empty, and otherwise a
+                new figure.
+            against: Another measure to put on the x axis, such as "goodput".
+            label: The name of this sweep in the legend.
         """
         if not self.over:
             raise ArgumentError("plot() needs an option with several values, and over= has no option")
@@ -331,7 +364,13 @@ class SweepResult(Printed, Hinted, metaclass=HintedClass):
         return ax
 
     def heatmap(self, name: str, ax: Any = None) -> Any:
-        """Draws the medians over the two options of the sweep, with matplotlib. Returns the Axes."""
+        """Draws the medians of a sweep with two axes as a matplotlib heat map, and returns the Axes.
+
+        Args:
+            name: The name of a measure, such as "leaderless".
+            ax: The matplotlib Axes to draw on. None uses the current Axes if they are empty, and otherwise a
+                new figure.
+        """
         if len(self.over) != 2:
             counted = f"this sweep has {len(self.over)}: use plot()"
             raise ArgumentError(f"a heat map needs two options, and {counted}")
@@ -365,23 +404,38 @@ def sweep(
     byzantine: Mapping[int, type[Node]] | None = None,
     **options: Unpack[Options],
 ) -> SweepResult:
-    """Measures runs: every combination of the axes in `over`, on the same seeds, each for `time` seconds of
-    virtual time, or to the end of a named workload. Operations that end in the first `warmup` seconds do not
-    count. An axis is an option, "protocol", a field of the workload ("workload.rate"), an attribute of your
-    class ("protocol.fanout"), a fault (``"loss": [0, 0.1]``), or "plan": a list of plans, or plans by name.
+    """Runs a parameter sweep, which measures every combination of the given values on the same seeds.
 
-    `measure` lists names of :meth:`quorate.Cluster.measures`, and functions that take the cluster at the end
-    of the run and return a number. `plan` is applied at the beginning; "drawn": one for each seed, within the
-    fault model. `workload`: the load during each run; without ``operations``, until the end. `options` apply
-    to every cluster. `machine` may be your own class, and `byzantine` gives some nodes of your own protocol
-    other classes: ``{4: Liar}``. Both may be axes too.
+    The sweep validates all combinations before it starts (docs/reference/sweeps.md).
 
-    `jobs`: threads, None: all cores; a class of your own needs a number above 1, and then runs in that many
-    processes. `executor`: any ``concurrent.futures.Executor`` runs it instead, on other machines too. The
-    result is the same with each. `save`: a file that keeps the rows as they come. After Ctrl-C, the same call
-    continues from it, also with more seeds.
+    Args:
+        protocol: The name of a built-in protocol, a subclass of :class:`~quorate.Node`, or a
+            :class:`~quorate.Program`.
+        over: The axes of the sweep, as a dict from a name to a list of values. The name is an option,
+            "protocol", "plan", "byzantine", a workload field such as "workload.rate", a class attribute such
+            as "protocol.fanout", or a fault such as "loss". The axis "plan" also takes a dict of named plans.
+        seeds: The number of seeds for each combination, or a range of seeds.
+        measure: The quantities to measure. Each is a name from :meth:`quorate.Cluster.measures`, or a
+            function that takes the cluster at the end of a run and returns a number.
+        time: The virtual time of each run, in seconds. A named workload runs to its own end instead.
+        warmup: The time at the start of each run in which completed operations are not counted, in seconds.
+        plan: The fault plan of each run. "drawn" generates a plan for each seed, within the protocol's fault
+            model.
+        workload: The load during each run. It lasts for the whole run, unless it sets `operations`.
+        jobs: The number of threads, which does not affect the result. None uses all CPU cores. A custom class
+            runs in parallel only if `jobs` is above 1, and then uses that many processes.
+        executor: A ``concurrent.futures.Executor`` whose workers make the runs, possibly on other hosts.
+        save: A file to which each row is written when its run ends. The same call resumes from this file
+            after an interruption, even if you ask for more seeds.
+        byzantine: The Byzantine nodes of a custom protocol, as a dict from a node's id to the class that it
+            runs.
+        **options: Cluster options that have the same value in all runs, such as ``nodes=5``. The option
+            `machine` may be a custom state machine.
 
-    Raises OptionError, RangeError and the like before it runs, and names options that do not go together.
+    Raises:
+        OptionError: An option is unknown.
+        RangeError: A value is out of range.
+        UsageError: Some options cannot be combined. The message names them.
     """
     wanted = several("measure takes a list of names and functions", measure)
     for one in wanted:
@@ -511,12 +565,18 @@ def curve(
     over: Mapping[str, Iterable[Any]] | None = None,
     **others: Any,
 ) -> SweepResult:
-    """Measures goodput and latency under a growing load. ``print`` shows the table, ``plot()`` the curve.
+    """Measures goodput and latency under increasing load. The result's ``plot()`` draws the curve.
 
-    The load is each number of `clients` (1, 2, 4, ... 128), or each of the `rates`, in operations a second.
-    `over` gives a curve for each combination of further axes. The `others` are those of :func:`sweep`, with
-    other defaults: 6 seeds, a time of 2 s, of which 1 s is warmup, and the measures goodput, p50 and p99.
-    Protocols saturate only if messages cost time: give ``message_time``.
+    A simulated protocol saturates only if messages cost CPU time, so set the option `message_time`.
+
+    Args:
+        protocol: The name of a built-in protocol, a subclass of :class:`~quorate.Node`, or a
+            :class:`~quorate.Program`.
+        clients: The numbers of clients to try. None means 1, 2, 4 and so on up to 128.
+        rates: The request rates to try instead of `clients`, in operations per second.
+        over: Further axes, as for :func:`~quorate.sweep`. Each combination of their values gives one curve.
+        **others: Further arguments of :func:`~quorate.sweep`. The defaults here are ``seeds=6``, ``time=2``,
+            ``warmup=1``, and the measures "goodput", "p50" and "p99".
     """
     if rates is not None and clients is not None:
         raise ArgumentError("a curve varies clients or rates; with rates, write workload={'clients': 100}")

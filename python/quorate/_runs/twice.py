@@ -31,10 +31,13 @@ _IN_CHILD = "QUORATE_TWICE"
 
 @dataclass(frozen=True)
 class Twice(Result):
-    """The result of :func:`twice`. It is true if both runs were the `same`.
+    """The result of :func:`~quorate.twice`. It is truthy if both runs were identical.
 
-    `hashes` are their trace hashes. If they differ, `event` is the number of the first event that differs,
-    and `lines` describes that event in each run.
+    Attributes:
+        same: Whether both runs had the same events.
+        hashes: The trace hashes of the two runs.
+        event: The number of the first event that differs, or None if no event differs.
+        lines: The description of the first differing event in each run.
     """
 
     same: bool
@@ -44,7 +47,7 @@ class Twice(Result):
 
     @property
     def text(self) -> str:
-        """The result in words; "" if both runs were the same."""
+        """A description of the difference between the runs. It is empty if the runs were identical."""
         if self.same:
             return ""
         return f"event {self.event} differs: {self.lines[0] or 'no event'}; {self.lines[1] or 'no event'}"
@@ -59,11 +62,16 @@ def importable(kind: type[Node]) -> bool:
 
 
 def twice(kind: type[Node], seed: int = 1, *, spec: Mapping[str, Any] | None = None) -> Twice:
-    """Checks that a class derived from Node is deterministic: runs one seed twice, each time in a new
-    process.
+    """Checks that a custom protocol is deterministic, by running one seed in two fresh processes.
 
-    The run is drawn as in a campaign; `spec` may set events, nodes and plan. The class must be at the top
-    level of a file. Raises ArgumentError if it is not, and ScriptError if a run fails.
+    Args:
+        kind: A subclass of :class:`~quorate.Node` that is defined at the top level of a file.
+        seed: The seed from which the run is generated, as in a campaign.
+        spec: A dict that may set the arguments `events`, `nodes` and `plan` of :func:`~quorate.campaign`.
+
+    Raises:
+        ArgumentError: The class is not defined at the top level of a file.
+        ScriptError: One of the runs failed.
     """
     if not importable(kind):
         raise ArgumentError(

@@ -54,25 +54,32 @@ _METHODS = ("apply", "query", "snapshot", "restore")
 
 
 class StateMachine:
-    """The base class of a replicated state machine of your own: ``q.Cluster("raft", machine=Stack)``.
+    """The base class of a custom replicated state machine, as in ``q.Cluster("raft", machine=Stack)``.
 
-    Override `apply`, and `query` for reads. Both must be deterministic, and must not call the cluster. An
-    error in `query` fails that read; an error in any other method crashes its node.
+    Override :meth:`apply` for commands and :meth:`query` for reads. Both methods must be deterministic, and
+    must not call the cluster. An exception in `query` fails that read. An exception in any other method
+    crashes the node.
 
-    A cluster's snapshots keep the machine's fields exactly: containers with their order, objects of your own
-    classes, and objects that are held twice. What they cannot keep, such as a generator, is refused with the
-    field's name. For such data, override `snapshot` and `restore`; the cluster then calls these.
+    The cluster's snapshots preserve the machine's attributes exactly, including the order of containers,
+    instances of your classes, and shared references. A value that cannot be saved, such as a generator,
+    raises an error that names the attribute. For such values, override :meth:`snapshot` and :meth:`restore`,
+    which the cluster then calls.
 
-    In a deployed cluster, increase `version` whenever the meaning of commands changes; see `migrate`.
-    A data folder opens only with the machine that made it. If you rename the class, set `stored_as` to its
-    old name.
+    Attributes:
+        state: The machine's data. You can also keep data in other attributes.
+        time_limit: The CPU time that one call of a method may take in a live node, in seconds. The default is
+            10.
+        version: The version of the machine in a deployment. Increase it whenever the meaning of commands
+            changes, and see :meth:`migrate`.
+        stored_as: The machine's name in data directories. None uses the name of the class. A data directory
+            opens only with a machine of the same name, so set this to the old name if you rename the class.
     """
 
     state: Any = None
     _begun: dict[str, bytes | None] | None = None  # the fields beside `state`, as __init__ left them
-    time_limit: float = 10.0  # seconds of processor time that a method may take in a live node
-    version: int | str | None = None  # of nodes by hand: increase it when the same log means more
-    stored_as: str | None = None  # its name in data folders; None: that of the class
+    time_limit: float = 10.0
+    version: int | str | None = None
+    stored_as: str | None = None
 
     def __new__(cls, /, *args: Any, **named: Any) -> Self:
         new = super().__new__
@@ -85,26 +92,40 @@ class StateMachine:
         note_import(cls.__module__)
 
     def apply(self, index: int, command: bytes) -> bytes | str | None:
-        """Executes the committed command at log index `index`. The client that proposed it gets the
-        answer."""
+        """Executes a committed command, and returns the answer for the client that sent it.
+
+        Args:
+            index: The command's index in the log.
+            command: The command, as the client sent it.
+        """
         raise NotImplementedError(f"{type(self).__name__} has no apply(index, command)")
 
     def query(self, command: bytes) -> bytes | str | None:
-        """Answers a read without changing anything."""
+        """Answers a read without changing the state.
+
+        Args:
+            command: The query, as the client sent it.
+        """
         raise NotImplementedError(f"{type(self).__name__} has no query(command)")
 
     def migrate(self, version: int) -> None:
-        """Converts the state of an earlier `version` to this version; 0 means that it had no version.
+        """Converts the state of an earlier version of the machine to the current version.
 
-        Every node of a deployed cluster calls it at the same place in the log, once all nodes run this
-        version. Until then, `apply` must behave as in the earlier version. By default the state stays as it
-        is.
+        Every node of a deployment calls this method at the same log index, once all nodes run the current
+        version. Until then, :meth:`apply` must behave as in the earlier version. The default implementation
+        leaves the state unchanged.
+
+        Args:
+            version: The earlier version. 0 means that the machine had no version.
         """
 
     def snapshot(self) -> bytes:
-        """Returns the state as bytes: canonical JSON of ``self.state``. Other fields that have changed follow
-        on a second line. All must be plain data: None, bool, int, finite float, str, lists, and dicts with
-        str keys. This is format 1, which sorts dicts; clusters use the exact format 2.
+        """Returns the machine's state as bytes.
+
+        The default implementation writes ``self.state`` as canonical JSON, with sorted dicts (snapshot format
+        1). Other changed attributes follow on a second line. It accepts only None, bool, int, finite float,
+        str, lists, and dicts with str keys. Unless you override this method, a cluster uses its own exact
+        encoding instead (snapshot format 2).
         """
         begun = self._begun
         others = {} if begun is None else fields_beside(self)
@@ -112,7 +133,11 @@ class StateMachine:
         return _json(self.state, "state") + (b"\n" + _json(changed, "self") if changed else b"")
 
     def restore(self, data: bytes) -> None:
-        """Restores the state from the bytes of `snapshot`."""
+        """Restores the machine's state from a snapshot.
+
+        Args:
+            data: The bytes that :meth:`snapshot` returned.
+        """
         state, _, others = data.partition(b"\n")
         self.state = json.loads(state)
         vars(self).update(json.loads(others or b"{}"))

@@ -66,30 +66,49 @@ class _Provided(cached_property[T]):
 
 
 class Node:
-    """The base class of a protocol of your own. Every node of a cluster runs one instance
-    (docs/guides/scripts.md).
+    """The base class of a custom protocol. Each node runs one instance (docs/guides/scripts.md).
 
-    Override the handlers ``on_start``, ``on_message``, ``on_timer`` and ``on_propose``. `id` counts from 1,
-    and `peers` are the ids of the other nodes. Keep what a node knows in ordinary attributes, or in
-    ``self.state``. A crash loses them, so `persist` what must survive. That and messages are plain data:
+    Override handlers such as :meth:`on_start`, :meth:`on_message`, :meth:`on_timer` and :meth:`on_propose`.
+    Keep the node's state in ordinary attributes, or in ``self.state``. A crash loses all attributes, so call
+    :meth:`persist` for data that must survive. Messages and persisted values must be plain data, which means
     None, bool, int, float, str, bytes, lists and dicts.
 
-    A handler must be deterministic. Its only randomness is ``self.random``, its only clocks are ``self.now``
-    and ``self.wall``, and it must not depend on the order of a set. It must not call the cluster. An error in
-    a handler crashes its node.
+    A handler must be deterministic. It may take randomness only from ``self.random``, and time only from
+    ``self.now`` and ``self.wall``. It must not depend on the order of a set, and must not call the cluster.
+    An exception in a handler crashes the node.
 
-    In `on_start`, `how` is "format" (the first start), "recovered", "wiped" (the disk is gone) or "damaged"
-    (a part of it is gone). `stored` is the last persisted value that survived, or None.
+    Quorate sets `id`, `peers`, `random` and `how` in each instance. The attributes from `judged_by` onwards
+    are class attributes that you may set.
 
-    Class attributes: `judged_by` names the checkers, separated by spaces. `fault_model` says what the
-    protocol does not tolerate, such as ``{"loss": False}``. `time_limit` limits the seconds of one handler.
-    `byzantine` maps node ids to other classes. ``{"links": "reliable fifo"}`` in the fault model, or one of
-    these words, says what the protocol assumes of links. `symmetric` tells a search which nodes are alike.
-    `workload` names what its clients ask, such as "broadcast";
-    or `model` is a class whose methods are operations of your own. `clients` gives options of the workload
-    other defaults (docs/guides/requests.md).
-    `invariants`, `steps`, `eventually`, `leads_to`, `sometimes`, `must_reach`, `settle` and `deadlock` say
-    what must hold (docs/guides/specification.md).
+    Attributes:
+        id: The node's id, starting at 1.
+        peers: The ids of the other nodes.
+        random: The node's seeded random number generator.
+        how: How the node started: "format" (its first start), "recovered" (a restart with its disk), "wiped"
+            (the disk was lost) or "damaged" (a part of the disk was lost).
+        state: Your data, which :meth:`quorate.Cluster.state` returns.
+        judged_by: The names of the built-in checkers to apply, separated by spaces. The default is
+            "consensus".
+        fault_model: Restrictions on the faults that the protocol tolerates. For example, ``{"loss": False}``
+            rules out message loss. The key "links" declares links as "reliable", "fifo" or "reliable fifo".
+        time_limit: The CPU time that one call of a handler may take, in seconds. The default is 10.
+        byzantine: A dict from the id of each Byzantine node to the class that it runs.
+        symmetric: The ids of the nodes that differ only in their ids, or True for all nodes. The model
+            checker uses this for symmetry reduction.
+        workload: The name of the workload that the clients run, such as "broadcast"
+            (docs/guides/requests.md).
+        model: A class whose methods define custom client operations, as an alternative to `workload`.
+        clients: A dict that overrides the defaults of the workload's options.
+        signed_requests: Whether each client request has a field "signature" that signs its other fields.
+        invariants: Functions of the nodes that must be true in every state (docs/guides/specification.md).
+        eventually: Functions of the nodes that must become true after the last fault, and stay true.
+        sometimes: Functions of the nodes that should be true in at least one state.
+        must_reach: Functions of the nodes that must be true in at least one state.
+        steps: Functions ``f(before, after)`` that must be true of every step.
+        leads_to: Pairs of functions of the nodes. Whenever the first function is true, the second must be
+            true then or later.
+        settle: The time that `eventually` and `leads_to` have to become true, in seconds. The default is 5.
+        deadlock: Whether the model checker looks for deadlocks.
     """
 
     __slots__ = {
@@ -102,20 +121,16 @@ class Node:
         "random": "Its only randomness: a random.Random with a stream of its own, which cannot be seeded.",
     }
 
-    judged_by: ClassVar[str] = "consensus"  # checkers that judge its decisions, separated by spaces
-    fault_model: ClassVar[dict[str, Any]] = {}  # what it does not stand: {"loss": False, "crashes": "0"}
-    time_limit: ClassVar[float] = 10.0  # seconds of processor time that a handler may take
-    byzantine: ClassVar[Mapping[int, type[Node]]] = {}  # nodes that run other classes: {4: Liar}
-    symmetric: ClassVar[bool | Sequence[int]] = (
-        False  # True: all nodes are alike; or the ids of those that are
-    )
-    invariants: ClassVar[Any] = None  # functions of the nodes, by id, that hold in every state
-    eventually: ClassVar[Any] = None  # such functions that become true after the last fault, and stay true
-    sometimes: ClassVar[Any] = None  # such functions that must be true in some state
+    judged_by: ClassVar[str] = "consensus"
+    fault_model: ClassVar[dict[str, Any]] = {}
+    time_limit: ClassVar[float] = 10.0
+    byzantine: ClassVar[Mapping[int, type[Node]]] = {}
+    symmetric: ClassVar[bool | Sequence[int]] = False
+    invariants: ClassVar[Any] = None
+    eventually: ClassVar[Any] = None
+    sometimes: ClassVar[Any] = None
 
-    signed_requests: ClassVar[bool] = (
-        False  # whether a request has the client's "signature" of its other fields
-    )
+    signed_requests: ClassVar[bool] = False
 
     state: Any
     id: int
@@ -136,42 +151,74 @@ class Node:
         """Called when the node starts or restarts."""
 
     def on_message(self, sender: int, message: Any) -> None:
-        """Called when a message arrives."""
+        """Called when a message arrives.
+
+        Args:
+            sender: The id of the node that sent the message.
+            message: The message, as plain data.
+        """
         _warn_missing_handler(self, "on_message", "a message came")
 
     def on_timer(self, name: str) -> None:
-        """Called when the timer of that name expires."""
+        """Called when a timer expires.
+
+        Args:
+            name: The name that was passed to :meth:`set_timer`.
+        """
         _warn_missing_handler(self, "on_timer", f"the timer {name!r} rang")
 
     def on_propose(self, value: str | bytes, ticket: int) -> None:
-        """A client proposes a value (text, or bytes if they are not UTF-8); `reply` ends the proposal.
+        """Called when a client proposes a value.
 
-        Clients send a request again if they get no answer, and networks duplicate it. `session` and
-        `sequence` are then the same.
+        A proposal may arrive more than once, because clients retry and the network duplicates messages. All
+        copies have the same :attr:`session` and :attr:`sequence`.
+
+        Args:
+            value: The proposed value. It is a string, or bytes if it is not valid UTF-8.
+            ticket: The request's identifier. Pass it to `reply`, `refuse` or `fail` to answer the request.
         """
         _answer(self, ticket, lib.QRT_EUNSUPPORTED, 0, 0, 0, b"")
 
     def on_read(self, ticket: int) -> None:
-        """A client reads the register: `reply` with the value, or with None if nothing was written yet.
+        """Called when a client reads the register. Reply with the value, or with None if it is unwritten.
 
-        A class with this handler and without `on_propose` is a register: the history of its clients is
+        A class that has this handler and no `on_propose` implements a register. The history of its clients is
         checked for linearizability.
+
+        Args:
+            ticket: The request's identifier. Pass it to `reply`, `refuse` or `fail` to answer the request.
         """
         _answer(self, ticket, lib.QRT_EUNSUPPORTED, 0, 0, 0, b"")
 
     def on_write(self, value: str | bytes, ticket: int) -> None:
-        """A client writes the register: `reply` when that is done. A write arrives at most once, unless a
-        node has refused it."""
+        """Called when a client writes the register. Reply when the write is complete.
+
+        A write arrives at most once, unless a node has refused it.
+
+        Args:
+            value: The value to write.
+            ticket: The request's identifier. Pass it to `reply`, `refuse` or `fail` to answer the request.
+        """
         _answer(self, ticket, lib.QRT_EUNSUPPORTED, 0, 0, 0, b"")
 
     def on_cas(self, expected: str | bytes | None, value: str | bytes, ticket: int) -> None:
-        """A client asks to write the value if the register has `expected`. `reply` with whether it had."""
+        """Called when a client requests a compare-and-set. Reply with True if you wrote, and else False.
+
+        Args:
+            expected: The value that the register must have.
+            value: The value to write.
+            ticket: The request's identifier. Pass it to `reply`, `refuse` or `fail` to answer the request.
+        """
         _answer(self, ticket, lib.QRT_EUNSUPPORTED, 0, 0, 0, b"")
 
     def on_request(self, request: dict[str, Any]) -> None:
-        """A client of the workload asks for something: ``{"type": "add", "delta": 3, "client": "c1",
-        "msg_id": 7}``. Any node may `reply`, now or later. By default this calls ``on_add(request)``, by the
-        request's type.
+        """Called when a client of a named workload sends a request. Any node may reply, now or later.
+
+        The default implementation dispatches on the request's type. For the type "add", it calls
+        ``self.on_add(request)``.
+
+        Args:
+            request: The request, such as ``{"type": "add", "delta": 3, "client": "c1", "msg_id": 7}``.
         """
         name = f"on_{request['type']}"
         if getattr(type(self), name, None) is getattr(Node, name, None):
@@ -182,18 +229,35 @@ class Node:
         getattr(self, name)(request)
 
     def on_answer(self, answer: dict[str, Any], context: Any) -> None:
-        """A service answers a `call`: ``{"type": "read_ok", "value": 3}``, or ``{"type": "error", "code":
-        20}``. `context` is that of the call."""
+        """Called when a service answers a request that the node sent with :meth:`call`.
+
+        Args:
+            answer: The answer, such as ``{"type": "read_ok", "value": 3}`` or
+                ``{"type": "error", "code": 20}``.
+            context: The `context` that was passed to :meth:`call`.
+        """
         _warn_missing_handler(self, "on_answer", "a service answered")
 
     def on_opinion(self, peer: int, suspected: bool, suspicion: float) -> None:
-        """Called when the failure detector (option `detector`) starts or stops suspecting a peer."""
+        """Called when the failure detector (the option `detector`) starts or stops suspecting a peer.
+
+        Args:
+            peer: The id of the peer.
+            suspected: Whether the peer is now suspected.
+            suspicion: The detector's level of suspicion, such as phi.
+        """
 
     # --- effects and clocks, which handlers use ---
 
     def send(self, to: int, message: Any, *, at_once: bool = False) -> None:
-        """Sends plain data to a node, which may be this one, once everything persisted before is durable
-        (with `at_once`: without waiting for that)."""
+        """Sends a message to one node.
+
+        Args:
+            to: The id of the receiver. A node may send to itself.
+            message: The message, as plain data.
+            at_once: Whether to send immediately. If False, the message waits until the node's earlier
+                `persist` calls are durable.
+        """
         x = self._x or context_of(self, "send")
         try:
             data = plain_encode(message)  # most messages need no more, so they save a call
@@ -203,31 +267,52 @@ class Node:
         (_send_now if at_once else _send)(x, to, data, len(data))
 
     def send_all(self, message: Any, *, at_once: bool = False) -> None:
-        """Sends the same message to all other nodes; see `send`."""
+        """Sends the same message to all other nodes.
+
+        Args:
+            message: The message, as plain data.
+            at_once: Whether to send immediately. If False, the message waits until the node's earlier
+                `persist` calls are durable.
+        """
         _method(self, "send")(0, message, at_once=at_once)
 
     def set_timer(self, name: str, seconds: Seconds) -> None:
-        """Calls on_timer(name) after that time by the node's own clock. Replaces an earlier timer of that
-        name."""
+        """Starts a timer that calls :meth:`on_timer` once.
+
+        Args:
+            name: The name of the timer. A running timer with the same name is replaced.
+            seconds: The delay by the node's own clock, in seconds.
+        """
         lib.qrt_ctx_timer(context_of(self, "set_timer"), c_text(name), to_ns(seconds))
 
     def clear_timer(self, name: str) -> None:
-        """Cancels the timer of that name."""
+        """Cancels a timer.
+
+        Args:
+            name: The name that was passed to :meth:`set_timer`.
+        """
         lib.qrt_ctx_timer(context_of(self, "clear_timer"), c_text(name), NEVER)
 
     def persist(self, value: Any) -> None:
-        """Writes plain data to disk and replaces what was persisted before; a restart finds it in `stored`.
+        """Writes a value to the node's disk. After a restart, the value is in :attr:`stored`.
 
-        Later messages, replies and decisions wait until it is durable.
+        Later messages, replies and decisions of the node wait until the write is durable.
+
+        Args:
+            value: Plain data that replaces the previously persisted value.
         """
         data = plain.encode(value, "the persisted value")
         lib.qrt_ctx_persist(context_of(self, "persist"), data, len(data))
 
     def reply(self, ticket: Ticket, answer: Any = b"", *, index: int = 0, term: int = 0) -> None:
-        """Ends a proposal or an operation made at this node, at that index and term if it has them. Only
-        operations are answered with None, True or False.
+        """Answers a proposal or an operation that this node received.
 
-        For a request of a workload, `answer` is the one value of the reply, such as the messages of a read.
+        Args:
+            ticket: The ticket that the handler received. For a named workload, pass the request itself.
+            answer: The result for the client. A proposal cannot be answered with None, True or False. For a
+                named workload, pass only the result value, such as the list of messages for a read.
+            index: The log index to report to the client, if the protocol has a log.
+            term: The term to report to the client, if the protocol has terms.
         """
         if isinstance(ticket, dict):
             text = written(None if answer == b"" else answer)
@@ -238,7 +323,12 @@ class Node:
             _answer(self, ticket, lib.QRT_OK, 0, term, index, encode(answer))
 
     def refuse(self, ticket: Ticket, leader: int | None = None) -> None:
-        """Ends a proposal or a request: this node does not lead. `leader`, if given, is the node to ask."""
+        """Rejects a proposal or a request because this node is not the leader.
+
+        Args:
+            ticket: The ticket that the handler received. For a named workload, pass the request itself.
+            leader: The id of the node that the client should ask instead, if this node knows it.
+        """
         if isinstance(ticket, dict):
             error = (b"temporarily-unavailable", b"not the leader", leader or 0)
             lib.qrt_ctx_error(context_of(self, "refuse"), *address_of(ticket), *error)
@@ -246,10 +336,12 @@ class Node:
             _answer(self, ticket, lib.QRT_ENOTLEADER, leader or 0, 0, 0, b"")
 
     def fail(self, ticket: Ticket, answer: str | bytes | int = b"") -> None:
-        """Ends a proposal: it was certainly not executed. The caller reads `answer` as the reason.
+        """Tells the client that its proposal or request was certainly not executed.
 
-        For a request of a workload, `answer` is the error: a name such as "key-does-not-exist", or its code.
-        The default is "abort".
+        Args:
+            ticket: The ticket that the handler received. For a named workload, pass the request itself.
+            answer: The reason for the failure. For a named workload, pass an error's code or its name, such
+                as "key-does-not-exist". The default error is "abort".
         """
         if isinstance(ticket, dict):
             error = c_text("abort" if answer == b"" else str(answer))
@@ -258,14 +350,25 @@ class Node:
             _answer(self, ticket, lib.QRT_EFAILED, 0, 0, 0, encode(answer))  # type: ignore[arg-type]
 
     def call(self, service: str, request: Mapping[str, Any], context: Any = None) -> None:
-        """Sends a request to a service of the workload: "lin-kv", "seq-kv", "lww-kv" or "lin-tso". Its answer
-        comes to `on_answer`, together with `context`, which is any plain data."""
+        """Sends a request to a built-in service of a named workload. :meth:`on_answer` gets the answer.
+
+        Args:
+            service: "lin-kv", "seq-kv", "lww-kv" or "lin-tso".
+            request: The request, such as ``{"type": "read", "key": "x"}``.
+            context: Any plain data, which is passed to :meth:`on_answer` together with the answer.
+        """
         x, data = context_of(self, "call"), plain.encode(context, "the context")
         lib.qrt_ctx_call(x, c_text(service), written(request).encode(), data, len(data))
 
     def decide(self, instance: int, value: Any, *, ballot: int = 0, outcome: int | str = 0) -> None:
-        """Decides a value (text and bytes as they were proposed, or plain data) in an instance. Checkers
-        judge this event. `outcome` of a transaction: "commit" or "abort"."""
+        """Records that the node has decided a value. The checkers verify these decisions.
+
+        Args:
+            instance: The number of the consensus instance or the transaction.
+            value: The decided value, as plain data. Pass a proposed string or bytes unchanged.
+            ballot: The ballot in which the value was decided, if the protocol has ballots.
+            outcome: For a transaction, "commit" or "abort".
+        """
         x = context_of(self, "decide")
         data = encode(value) if isinstance(value, str | bytes) else plain.encode(value, "the decided value")
         self._scripts.values[int(lib.qrt_hash(data, len(data)))] = value
@@ -274,8 +377,19 @@ class Node:
 
     def note(self, kind: str, *, detail: int | str = 0, peer: int = 0, term: int = 0, index: int = 0,
              link: int = 0, value: int = 0) -> None:  # fmt: skip
-        """Adds an event to the trace. `kind` is a name of your own, such as "enters", or a kind that checkers
-        read: "term", "vote", "append", "commit", "state", ... Its `detail` has a name too: "yes"."""
+        """Adds an event to the trace (docs/reference/own-protocols.md lists the events that checkers read).
+
+        Args:
+            kind: A custom name such as "enters", or a kind that checkers read, such as "term", "vote",
+                "append", "commit" or "state".
+            detail: The variant of the event, as a number or a name, such as "yes" for a vote. A custom kind
+                takes no detail.
+            peer: The id of another node that the event refers to.
+            term: The term or ballot that the event refers to.
+            index: The log index or instance that the event refers to.
+            link: A number for the trace's column `link`. A custom kind takes no link.
+            value: A number for the trace's column `value`, such as the :meth:`hash` of a log entry.
+        """
         x = context_of(self, "note")
         number, named, name = _numbers(kind, detail if isinstance(detail, str) else None)
         if name and (link or (detail and not isinstance(detail, str))):
@@ -284,17 +398,33 @@ class Node:
                          name or link, value)  # fmt: skip
 
     def become(self, role: str, *, term: int = 0, leader: int | None = None) -> None:
-        """Reports the node's role, and the leader that it knows. Checkers know "leader", "follower" and
-        "candidate". A name of your own, such as "coordinator", counts as a follower."""
+        """Reports the node's current role.
+
+        Args:
+            role: "leader", "follower", "candidate", or a custom name such as "coordinator". The checkers
+                treat a custom role as a follower.
+            term: The term in which the node has this role.
+            leader: The id of the leader, if the node knows it.
+        """
         _method(self, "note")("role", detail=role, term=term, peer=leader or 0)
 
     def note_broadcast(self, message: Any) -> None:
-        """Tells the checkers of broadcasts that the node broadcasts this message. Call it before you send.
-        Each broadcast needs a different message, such as ``[self.id, count, value]``."""
+        """Tells the broadcast checkers that the node broadcasts a message. Call this before you send.
+
+        Args:
+            message: The message. It must differ from every other broadcast, as ``[self.id, count, value]``
+                does.
+        """
         _note_value(self, "note_broadcast", lib.QRT_KIND_BROADCAST, message)
 
     def note_delivery(self, message: Any) -> None:
-        """Tells them that the node delivers the message to its application. The sender does that too."""
+        """Tells the broadcast checkers that the node delivers a message to its application.
+
+        The sender must also report the delivery of its own messages.
+
+        Args:
+            message: The message, as it was passed to :meth:`note_broadcast`.
+        """
         _note_value(self, "note_delivery", lib.QRT_KIND_DELIVER, message)
 
     def note_enter(self) -> None:
@@ -302,23 +432,39 @@ class Node:
         _note_critical(self, "note_enter", lib.QRT_CRITICAL_ENTER)
 
     def note_leave(self) -> None:
-        """Tells it that the node leaves the critical section."""
+        """Tells the checker "mutual-exclusion" that the node leaves the critical section."""
         _note_critical(self, "note_leave", lib.QRT_CRITICAL_LEAVE)
 
     def note_replica(self, value: Any, seen: Any = None) -> None:
-        """Tells the checker "convergence" the value of this replica: in `on_start`, and after each change.
-        `seen` says which updates the replica has, as a version vector or a sorted list."""
+        """Tells the checker "convergence" this replica's value. Call it in `on_start` and after each change.
+
+        Args:
+            value: The value that a user of the replica sees.
+            seen: The updates that the replica has applied, as a version vector or a sorted list.
+        """
         _note_value(self, "note_replica", lib.QRT_KIND_REPLICA, value, seen)
 
     def sign(self, value: Any) -> int:
-        """This node's signature of plain data. No other node can make it, not even a Byzantine one."""
+        """Returns this node's signature of a value. No other node can forge it, not even a Byzantine node.
+
+        Args:
+            value: The plain data to sign.
+        """
         data = plain.encode(value, "the signed value")
         return int(lib.qrt_ctx_sign(context_of(self, "sign"), data, len(data)))
 
     @staticmethod
     def verify(signer: Any, value: Any, signature: Any) -> bool:
-        """Whether the node with that id, or a "client", has signed the value. False also for a signer or a
-        signature of another type, as a Byzantine node may send."""
+        """Returns whether a signature is valid.
+
+        A signer or a signature of the wrong type gives False instead of an error, because a Byzantine node
+        may send anything.
+
+        Args:
+            signer: The id of the node that is claimed to have signed, or "client".
+            value: The plain data that was signed.
+            signature: The signature to verify.
+        """
         number = 0 if signer == "client" else signer or None
         if any(type(each) is not int or not 0 <= each < 1 << 63 for each in (number, signature)):
             return False
@@ -327,36 +473,38 @@ class Node:
 
     @staticmethod
     def hash(value: Any) -> int:
-        """The 64-bit hash that represents a value in events. Text and bytes are hashed as they are, other
-        plain data after encoding.
+        """Returns the 64-bit hash that represents a value in the trace.
+
+        Args:
+            value: Any plain data. Strings and bytes are hashed directly, and other values are encoded first.
         """
         data = encode(value) if isinstance(value, str | bytes) else plain.encode(value, "the value")
         return int(lib.qrt_hash(data, len(data)))
 
     @_Provided
     def stored(self) -> Any:
-        """In `on_start`: the last persisted value that survived, or None."""
+        """The last persisted value that survived a restart, or None. Read it in :meth:`on_start`."""
         return None if self._x is None else self._scripts.stored
 
     @_Provided
     def neighbors(self) -> list[int]:
-        """The ids of the node's neighbors by the option `topology`."""
+        """The ids of the node's neighbors in the graph that the option `topology` defines."""
         x = context_of(self, "neighbors")
         return [peer for peer in self.peers if lib.qrt_ctx_is_neighbor(x, peer)]
 
     @_Provided
     def session(self) -> int:
-        """In `on_propose`: the id of the client; 0: the caller of ``cluster.propose()``."""
+        """The id of the proposing client, during :meth:`on_propose`. It is 0 for ``cluster.propose()``."""
         return int(lib.qrt_ctx_session(context_of(self, "session")))
 
     @_Provided
     def sequence(self) -> int:
-        """In `on_propose`: the number of the client's request; the same when it is sent again."""
+        """The number of the client's request, during :meth:`on_propose`. A retry has the same number."""
         return int(lib.qrt_ctx_sequence(context_of(self, "sequence")))
 
     @_Provided
     def now(self) -> float:
-        """Seconds by the node's own clock, which drifts but never jumps. Use it to measure durations."""
+        """The node's monotonic clock, in seconds. It may drift but never jumps, so use it for durations."""
         return float(lib.qrt_ctx_mono(context_of(self, "now")) / 1e9)
 
     @_Provided

@@ -14,16 +14,25 @@ Word = str | os.PathLike[str]
 
 
 class Program(str):
-    """A program in any language as the nodes of a simulated cluster. It reads and prints one JSON message a
-    line, as for Jepsen's Maelstrom, and stands wherever the name of a protocol does.
+    """An executable, written in any language, that runs as each node of a simulated cluster.
 
-    >>> q.campaign(q.Program("./node"), seeds=20, workload="broadcast", nemesis="partition")
+    The program reads and prints one JSON message per line, as for Jepsen's Maelstrom. It is not sandboxed.
 
-    `command` is a path, or a list of the path and its arguments; `arguments` follow it. The program gets a
-    small fixed environment, to which `env` adds, and runs in the folder `cwd` (default: the current one). It
-    is not sandboxed. As text, a Program is its name in reports. ``q.options(program)`` lists its options.
+    Pass a Program to any call that takes the name of a protocol. ``str(program)`` is its name in reports, and
+    ``q.options(program)`` lists its options.
 
-    Raises NotFoundError if the file or its interpreter is missing, and ArgumentError if it is not executable.
+    Args:
+        command: The path of the executable, or a list of the path and its arguments.
+        *arguments: Further command-line arguments.
+        env: Environment variables to add to the small, fixed environment of each node.
+        cwd: The program's working directory. None means the current directory.
+
+    Raises:
+        NotFoundError: The file or its interpreter is missing.
+        ArgumentError: The file is not executable.
+
+    Example:
+        >>> q.campaign(q.Program("./node"), seeds=20, workload="broadcast", nemesis="partition")
     """
 
     _given: tuple[list[str], dict[str, str], str]

@@ -14,16 +14,25 @@ from quorate.errors import WrongTypeError
 
 
 class Server(Program):
-    """A server that talks TCP and writes files, as the nodes of a simulated cluster. It stands wherever a
-    Program does, and is not sandboxed.
+    """An unmodified server that uses TCP and files, and runs as each node of a simulated cluster.
 
-    >>> q.campaign(q.Server("etcd.toml"), nodes=3, seeds=20, workload="lin-kv", nemesis="partition,power")
+    Pass a Server to any call that takes a :class:`~quorate.Program`. The server is not sandboxed. In the
+    commands of its definition, `python3` means the current Python interpreter.
 
-    `file` describes it, and `fields` replace those of the file: `command`, `client`, `test`, `leader` and
-    the others of docs/reference/servers.md. `arguments` are added to the command, and `env` to the
-    environment. The commands run in `cwd` (default: the file's folder), where ``python3`` is this Python.
+    Args:
+        file: The path of the server definition, a TOML file (docs/reference/servers.md). With None, `fields`
+            is the whole definition.
+        *arguments: Further command-line arguments of the server.
+        env: Environment variables to add to the small, fixed environment of each node.
+        cwd: The working directory of the commands. None means the directory of `file`.
+        **fields: Fields that override the server definition, such as `command`, `client`, `test` and
+            `leader`.
 
-    Raises UnsupportedError where there is no virtual time.
+    Raises:
+        UnsupportedError: This platform cannot run programs in virtual time.
+
+    Example:
+        >>> q.campaign(q.Server("etcd.toml"), nodes=3, seeds=20, workload="lin-kv", nemesis="partition,power")
     """
 
     _fields: dict[str, Any]
