@@ -9,17 +9,17 @@
 ---@class quorate
 ---@field version string
 ---@field cluster fun(options: quorate.Options?): quorate.Cluster?, string?, string? `q.options()` lists the options. `machine`, `protocol` and `repair` accept your own code
----@field connect fun(file: string, named: { key: string?, history: string? }?): quorate.Remote?, string?, string? a client of the nodes by hand in a cluster file; `key`: the file of your secret key; `history = "all"` keeps every operation, not only the latest
+---@field connect fun(file: string, named: { key: string?, history: string? }?): quorate.Remote?, string?, string? a client of the standalone nodes in a cluster file; `key`: the file of your secret key; `history = "all"` keeps every operation, not only the latest
 ---@field serve fun(file: string, node: integer, named: { machine: any?, key: string?, lost_data: boolean? }?): true?, string?, string? runs such a node in this process until it is stopped
 ---@field keygen fun(file: string, name: string?): table[]?, string?, string? new keys, with name, public and file
 ---@field read_backup fun(file: string): table?, string?, string? the checked contents of a backup
----@field restore fun(file: string, backup: string): table?, string?, string? writes the data folders of a new cluster from a backup
+---@field restore fun(file: string, backup: string): table?, string?, string? writes the data directories of a new cluster from a backup
 ---@field campaign fun(spec: table?, progress: function?): quorate.CampaignResult?, string?, string? runs many seeds with random faults
 ---@field run_file fun(spec: table, seed: integer): string?, string?, string? the run file of one seed of a campaign
 ---@field replay fun(run: any, bug: string?, record: integer?, named: { protocol: any?, machine: any?, properties: table? }?): quorate.Cluster|quorate.CaptureReplay?, string?, string? a run file (path, text or data) repeated to its end, or a capture
 ---@field shrink fun(run: any, progress: function?, named: { keep: string?, seconds: number?, protocol: any?, machine: any?, properties: table? }?): string?, string?, string? a smaller run with the same violation
 ---@field compare fun(spec: table): quorate.Comparison?, string?, string? protocols on the same load: `{ "raft", "paxos", nodes = 5, clients = 4, plan = p }`
----@field explore fun(spec: table, progress: function?): table?, string?, string? every order of events: `{ protocol = "paxos", proposals = { "a", "b" } }`
+---@field explore fun(spec: table, progress: function?): table?, string?, string? model checking: `{ protocol = "paxos", proposals = { "a", "b" } }`
 ---@field sweep fun(spec: table, progress: function?): quorate.SweepResult?, string?, string? measures combinations of options
 ---@field load_sweep fun(file: string, named: { axes: string[]? }?): quorate.SweepResult?, string?, string? the rows that a sweep of any release has saved; a missing run is nan
 ---@field curve fun(spec: table, progress: function?): quorate.SweepResult?, string?, string? goodput and latency over a list of `clients` or `rates`
@@ -27,7 +27,7 @@
 ---@field server fun(file: string): string?, string?, string? a server as a protocol: `"etcd.toml"`, or `{ "etcd.toml", "an argument", env = {} }`
 ---@field topology fun(fields: table): quorate.Topology?, string?, string? a network, for the option `network`
 ---@field bench fun(name: string?): table[]?, string?, string? speed, compared with a baseline
----@field grade fun(class: any, named: { seeds: integer?, properties: table?, points: table?, evidence: table?, secret: string?, nodes: integer?, events: integer?, outside: boolean?, plan: quorate.Plan|string|table?, workload: quorate.Workload|table? }?): quorate.Grade points for a protocol, or for the file of a hand-in
+---@field grade fun(class: any, named: { seeds: integer?, properties: table?, points: table?, evidence: table?, secret: string?, nodes: integer?, events: integer?, outside: boolean?, plan: quorate.Plan|string|table?, workload: quorate.Workload|table? }?): quorate.Grade points for a protocol, or for the file of a submission
 ---@field play fun(options: quorate.Options?): string?, string?, string? the path of a page to play with, written as `html`, or else opened in the browser
 ---@field twice fun(path: string, named: { seed: integer? }?): boolean whether the protocol in a file is deterministic; if not, also the first event that differs, in both runs
 ---@field plan quorate.plan
@@ -51,7 +51,7 @@
 ---@field detector_kinds fun(): string[]
 ---@field detector_options fun(kind: any): table[]
 ---@field compare_detectors fun(times: number[], detectors: table, crashes: number[]?): table<string, quorate.Quality> named detectors on the same arrivals
----@field measure_opinions fun(times: number[], suspected: boolean[], named: { begin: number?, stop: number?, crash: number?, unit: string? }?): quorate.Quality of a detector of your own
+---@field measure_opinions fun(times: number[], suspected: boolean[], named: { begin: number?, stop: number?, crash: number?, unit: string? }?): quorate.Quality of a custom detector
 ---@field measure_network fun(times: number[], named: { numbers: number[]?, unit: string? }?): quorate.Network from arrivals of heartbeats sent at even intervals
 ---@field nfd_configure fun(network: table, named: { detection: number?, recurrence: number?, duration: number? }?): table interval, shift and margin
 ---@field nfd_quality fun(interval: number, shift: number, loss: number, delay: number): quorate.Quality of NFD-S
@@ -66,7 +66,7 @@
 ---@field load fun(path: string): quorate.Plan?, string?, string?
 
 ---@class quorate.history
----@field parse fun(text: string): quorate.History?, string?, string? a history of your own
+---@field parse fun(text: string): quorate.History?, string?, string? an external history
 ---@field load fun(path: string): quorate.History?, string?, string?
 
 ---@class quorate.Cluster
@@ -80,9 +80,9 @@
 ---@field tracebacks string[]
 ---@field apply fun(self, plan: quorate.Plan|string|table): true?, string?, string? starts a plan; its times count from now
 ---@field run fun(self, time: quorate.Seconds): true?, string?, string?
----@field run_until fun(self, condition: any, timeout: quorate.Seconds?, named: { every: quorate.Seconds? }?): true?, string?, string? text: "leader", "leader != 3", "commit >= 10", "applied >= 10", "term >= 4", "events >= 1000", "idle" (the load is done), "replicated" (all replicas are up), "violated" (a property is; "violated >= 2": two are). A function is called with the cluster every 0.01 s, or `every`
----@field step fun(self, count: integer?): integer runs so many events of a simulation (1); how many there were
----@field between fun(self, each: function?, slice: number?) calls `each` while calls wait, after at most `slice` seconds (0.004; 0: only look for results)
+---@field run_until fun(self, condition: any, timeout: quorate.Seconds?, named: { every: quorate.Seconds? }?): true?, string?, string? the condition is a function or a string: "leader", "leader != 3", "commit >= 10", "applied >= 10", "term >= 4", "events >= 1000", "idle" (the load is done), "replicated" (all replicas are up), "violated" (a property is; "violated >= 2": two are). A function is called with the cluster every 0.01 s, or `every`
+---@field step fun(self, count: integer?): integer runs `count` events of a simulation (default: 1), and returns how many ran
+---@field between fun(self, each: function?, slice: number?) calls `each` repeatedly while another call waits, after at most `slice` seconds (0.004; 0: only look for results)
 ---@field wait_leader fun(self, named: { timeout: quorate.Seconds?, other_than: quorate.Node? }?): integer?, string?, string? the leader's id
 ---@field propose fun(self, value: string, named: { node: quorate.Node?, timeout: quorate.Seconds? }?): quorate.Committed?, string?, string? at `node`, or at the leader as soon as there is one
 ---@field propose_later fun(self, value: string, named: { node: quorate.Node? }?): quorate.Pending?, string?, string?
@@ -112,10 +112,10 @@
 ---@field diagnose fun(self): quorate.Diagnosis?, string?, string? faults that the nodes observe
 ---@field node fun(self, node: quorate.Node): quorate.NodeStatus with the protocol's own fields
 ---@field tell fun(self, first: integer?): table[] the events from number `first` on in words, to follow a run: `number`, `time`, `node`, `kind`, `says`, `all` (every field of a message), `message` ("#10000000005"), and others that `quorate.h` lists
----@field under_way fun(self): table[] the messages of a simulated cluster that are under way: `message`, `from`, `to`, `sent`, `arrives`, `says`, `all`
+---@field under_way fun(self): table[] the messages of a simulated cluster that are in flight: `message`, `from`, `to`, `sent`, `arrives`, `says`, `all`
 ---@field value fun(self, node: quorate.Node, key: any?): string?, string?, string? of the node's own state machine; or its decision for instance `key`
 ---@field log fun(self, node: quorate.Node, first: integer?, last: integer?): table[]?, string?, string? index, term, committed, kind, says, operation, key, value
----@field state fun(self, node: quorate.Node): any a copy of `self.state` of your own protocol
+---@field state fun(self, node: quorate.Node): any a copy of `self.state` of a custom protocol
 ---@field fork fun(self): quorate.Cluster a copy of a simulation
 ---@field rollback fun(self, fork: quorate.Cluster): true returns to the state of a fork
 ---@field close fun(self) traces and histories stay valid
@@ -129,7 +129,7 @@
 ---@field put fun(self, key: string, value: string, named: { timeout: quorate.Seconds?, token: integer? }?): true?, string?, string?
 ---@field delete fun(self, key: string, named: { timeout: quorate.Seconds?, token: integer? }?): boolean?, string?, string? whether the key existed
 ---@field append fun(self, key: string, value: string, named: { timeout: quorate.Seconds?, token: integer? }?): integer?, string?, string? the new length
----@field cas fun(self, key: string, expected: string?, value: string, named: { timeout: quorate.Seconds?, token: integer? }?): boolean?, string?, string? false: the value found follows. Expected `nil`: the key is absent. A register has the key ""
+---@field cas fun(self, key: string, expected: string?, value: string, named: { timeout: quorate.Seconds?, token: integer? }?): boolean?, string?, string? after false, the second result is the value found. Expected `nil`: the key is absent. A register has the key ""
 ---@field scan fun(self, start: string?, finish: string?, limit: integer?, named: { read: any?, timeout: quorate.Seconds? }?): string[][]?, string?, string? keys and values from `start` to before `finish`
 ---@field wait fun(self, key: string, since: integer?, named: { timeout: quorate.Seconds? }?): string|false?, string?, string? and the next `since`: waits until the key changes after that log index; false: it is absent. `timeout` has no limit by default
 ---@field start_wait fun(self, key: string, since: integer?, named: { timeout: quorate.Seconds? }?): quorate.Pending?, string?, string?
@@ -139,11 +139,11 @@
 ---@field read fun(self, named: { read: any?, timeout: quorate.Seconds? }?): string?, string?, string? of a register or counter
 ---@field write fun(self, value: string, named: { timeout: quorate.Seconds? }?): true?, string?, string? sets a register
 ---@field add fun(self, delta: integer?, named: { timeout: quorate.Seconds? }?): integer?, string?, string? the counter's new value
----@field acquire fun(self, lock: string, owner: string?, named: { timeout: quorate.Seconds? }?): integer|false?, string?, string? the fencing token; false: the owner follows. The default is `client.owner`
+---@field acquire fun(self, lock: string, owner: string?, named: { timeout: quorate.Seconds? }?): integer|false?, string?, string? the fencing token; after false, the second result is the current owner. The default owner is `client.owner`
 ---@field release fun(self, lock: string, owner: string?, named: { timeout: quorate.Seconds? }?): boolean?, string?, string? false: it is free or has another owner
 ---@field get_many fun(self, keys: table, named: { timeout: quorate.Seconds? }?): table?, string?, string? the values of keys of any shards at one moment; false for an absent key
----@field transact fun(self, work: function): any what `work(t)` returns, or true. `t.a` reads and `t.a = "1"` writes a key, all in one transaction; after a conflict `work` runs again. After an error or `return nil, "why"` nothing is written. `t` cannot list keys, and ends with `work`
----@field call fun(self, command: string, named: { read: any?, timeout: quorate.Seconds? }?): string?, string?, string? the answer of your own state machine
+---@field transact fun(self, work: function): any what `work(t)` returns, or true. `t.a` reads and `t.a = "1"` writes a key, all in one transaction; after a conflict `work` runs again. After an error or `return nil, "why"` nothing is written. `t` cannot list keys, and is valid only until `work` returns
+---@field call fun(self, command: string, named: { read: any?, timeout: quorate.Seconds? }?): string?, string?, string? the answer of a custom state machine
 ---@field start fun(self, operation: string, key: string?, value: string?, expected: string?, named: { read: any?, token: integer? }?): quorate.Pending?, string?, string? any of these operations by name, without waiting
 ---@field start_call fun(self, command: string, named: { read: any? }?): quorate.Pending?, string?, string?
 ---@field close fun(self) frees its place for a later client, as `<close>` and the collector do
@@ -164,17 +164,17 @@
 ---@field result fun(self, timeout: quorate.Seconds?): any waits, and returns what the blocking call would
 
 ---@class quorate.Remote: quorate.Cluster
----@field fault fun(self, verb: string, fields: table?): true?, string?, string? one directive of a plan, now
----@field last_events fun(self, node: integer, count: integer?): table[]?, string?, string? of the node's own trace (50), with text
+---@field fault fun(self, verb: string, fields: table?): true?, string?, string? injects one fault now
+---@field last_events fun(self, node: integer, count: integer?): table[]?, string?, string? the last events of the node's own trace (default: 50), with text
 ---@field backup fun(self, file: string): table?, string?, string? writes a backup, and returns what `q.read_backup` does
 ---@field stop fun(self, node: integer): true?, string?, string? ends the node's process, with its data on disk
 
 ---@class quorate.Plan
 ---@field at fun(self, time: quorate.Seconds, verb: string, fields: table?): quorate.Plan
----@field after fun(self, time: quorate.Seconds, verb: string, fields: table?): quorate.Plan counted from the start of the previous directive
+---@field after fun(self, time: quorate.Seconds, verb: string, fields: table?): quorate.Plan counted from the start of the previous step
 ---@field every fun(self, period: quorate.Seconds, verb: string, fields: table?): quorate.Plan fields `start` and `until` limit it
 ---@field during fun(self, begin: quorate.Seconds, finish: quorate.Seconds, verb: string, fields: table?): quorate.Plan
----@field each fun(self): function iterates over the directives
+---@field each fun(self): function iterates over the steps
 ---@field to_json fun(self): string
 ---@field save fun(self, path: string): true?, string?, string?
 
@@ -220,8 +220,8 @@
 ---@field close fun(self)
 
 ---@class quorate.Detector
----@field observe fun(self, time: number, value: any?): quorate.Detector the value is a heartbeat's number, or what the detector judges
----@field observe_many fun(self, times: number[], values: any?): number[], boolean[] suspicion and opinion just before each
+---@field observe fun(self, time: number, value: any?): quorate.Detector the value is a heartbeat's number, or the measurement that the detector evaluates
+---@field observe_many fun(self, times: number[], values: any?): number[], boolean[] the suspicion level, and whether the peer was suspected, just before each arrival
 ---@field evaluate_many fun(self, times: number[]): number[], boolean[]
 ---@field suspicion fun(self, now: number): number
 ---@field suspected fun(self, now: number): boolean
