@@ -149,12 +149,12 @@ play: $(page)
 
 # --- The docs as a website --------------------------------------------------------------------------------------
 
-$(STAMPS)/site-tools: $(STAMPS)/venv
-	$(INSTALL) 'furo>=2024.8' 'myst-parser>=4'
+$(STAMPS)/site-tools: $(STAMPS)/venv Makefile
+	$(INSTALL) 'furo>=2024.8' 'myst-parser>=4' 'sphinx-argparse>=0.5'
 	@touch $@
 
 # Pages of protocols link to runs in the page of `quorate play`. Without that page, the site has no such links.
-site: $(STAMPS)/site-tools
+site: python $(STAMPS)/test-tools $(STAMPS)/site-tools
 	@rm -rf $(BUILD)/site
 	@if $(MAKE) -s $(page); then play=(-D "html_extra_path=$(call absolute,$(page))"); else play=(); \
 	  echo "== the site is built without the page of \`quorate play\`, which cannot be built here; see above"; fi; \

@@ -3,27 +3,61 @@
 from __future__ import annotations
 
 import re
+import sys
 from pathlib import Path
+from typing import Any
 
 from docutils import nodes
+from quorate.cli.families import FAMILIES, LIVE_FAMILIES
 from sphinx.application import Sphinx
 
+DOCS = Path(__file__).parent
+sys.path.append(str(DOCS))  # for the extension api.py
+
 project = html_title = "Quorate"
-extensions = ["myst_parser"]
+extensions = ["myst_parser", "sphinx.ext.autodoc", "sphinx.ext.napoleon", "sphinxarg.ext", "api"]
 root_doc = "README"
 include_patterns = ["README.md", "CHANGELOG.md", "CONTRIBUTING.md", "docs/*/*.md", "examples/*/README.md"]
-include_patterns += ["examples/assignments/*/handout.md", "tests/data/README.md"]
+include_patterns += ["examples/assignments/*/handout.md", "tests/data/README.md", "docs/reference/python/*.md"]
 exclude_patterns = ["build", ".*"]  # else Sphinx walks through them, and follows Wine's link to /
 myst_heading_anchors = 4  # as many levels of headings can be linked to
 myst_enable_extensions = ["html_image"]
 html_theme = "furo"
 html_copy_source = html_use_index = html_show_copyright = html_show_sphinx = False
 html_show_search_summary = False  # needs a server
+html_static_path = html_css_files = ["site.css"]
+default_role = "literal"
+smartquotes = False  # they would change "strings" and --flags in docstrings and help
+autodoc_typehints = "none"  # api.py puts them into the entries
+napoleon_custom_sections = [("Attributes", "params_style")]
+toc_object_entries_show_parents = "hide"
+
+ITEM = r"^(?:\d+\.|-) \[[^]]+\]\(([\w./-]+)\.md\)"  # a page in the list of an index page
+# The heading of each group in the index pages, by the group's first page.
+GROUPS = {
+    f"docs/{index.parent.name}/{first[1]}": group.partition("\n")[0]
+    for index in DOCS.glob("*/README.md")
+    for group in index.read_text(encoding="utf-8").split("\n## ")[1:]
+    if (first := re.search(ITEM, group, re.M))
+}
 
 
 def menu(pages: list[str]) -> str:
     """Makes these pages the entries below the current one."""
     return "\n".join(["\n```{toctree}", ":hidden:", "", *pages, "```\n"])
+
+
+def commands(live: bool) -> str:
+    """A section for each command, which sphinx-argparse fills from the command's parser."""
+    parts = []
+    for family, (heading, names) in FAMILIES.items():
+        if (family in LIVE_FAMILIES) == live:
+            parts.append(f"\n## {heading[0].upper()}{heading[1:]}")
+            for name in names:
+                options = [":ref: quorate.cli.parser", f":path: {name}", ":noepilog:", ":nodefault:"]
+                directive = "\n   ".join([".. argparse::", *options])
+                parts.append(f"### quorate {name}\n\n```{{eval-rst}}\n{directive}\n```")
+    return "\n\n".join(parts)
 
 
 def prepare(app: Sphinx, page: str, source: list[str]) -> None:
@@ -32,8 +66,10 @@ def prepare(app: Sphinx, page: str, source: list[str]) -> None:
     if page == root_doc:
         folders = re.findall(r"\((docs/\w+/README)\.md\)", text)
         text += menu([*folders, "CHANGELOG", "CONTRIBUTING"])
-    elif re.fullmatch(r"docs/\w+/README", page):
-        text += menu(re.findall(r"^(?:\d+\.|-) \[[^]]+\]\(([\w./-]+)\.md\)", text, re.M))
+    elif re.fullmatch(r"docs/\w+/README|docs/reference/python", page):
+        text += menu(re.findall(ITEM, text, re.M))
+    elif page in ("docs/reference/commands", "docs/reference/live-commands"):
+        text += commands(live="live" in page)
     elif page == "CONTRIBUTING":
         text += menu(["tests/data/README"])
     elif page == "docs/guides/servers":
@@ -57,7 +93,19 @@ def link_runs(app: Sphinx, tree: nodes.document, page: str) -> None:
                 code.replace_self(nodes.reference("", "", code.deepcopy(), refuri=address))
 
 
+def group_menu(app: Sphinx, page: str, template: str, context: dict[str, Any], tree: object) -> None:
+    """Puts the headings of the groups into the sidebar. Sphinx shows captions only at the top level."""
+    for first, heading in GROUPS.items():
+        link = re.escape(context["pathto"](first))
+        context["furo_navigation_tree"] = re.sub(
+            rf'(?=<li class="toctree-l2[^>]*><a [^>]*href="{link}")',
+            f'<li class="caption">{heading}</li>',
+            context["furo_navigation_tree"],
+        )
+
+
 def setup(app: Sphinx) -> None:
     """Called by Sphinx."""
     app.connect("source-read", prepare)
     app.connect("doctree-resolved", link_runs)
+    app.connect("html-page-context", group_menu, priority=600)  # after the theme has made the sidebar

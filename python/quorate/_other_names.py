@@ -1,7 +1,7 @@
 """Names that keep working, although another name does their job.
 
-Completion and hints leave them out, docs/python.py lists them in docs/reference/other-names.md, and a test
-keeps them out of the rest of the manual and the examples.
+Completion and hints leave them out, docs/reference/other-names.md lists them, and a test keeps them out of
+the rest of the manual and the examples.
 """
 
 # Its owner ("q": the module), the name in Python and in Lua ("": it is no other name there), and what to use.

@@ -21,6 +21,10 @@ class PlanFaults(PlanVerbs):
     """The same for Plan."""
 
 
+def _parameter(field: Mapping[str, Any]) -> str:
+    return "from_" if field["name"] == "from" else str(field["name"])  # `from` is a Python keyword
+
+
 def _signature_stub(fields: list[Mapping[str, Any]]) -> Any:
     """An empty function with the verb's signature, for ``help`` and editors. This avoids
     loading `inspect`.
@@ -29,16 +33,18 @@ def _signature_stub(fields: list[Mapping[str, Any]]) -> Any:
     for field in fields:
         if not field["positional"] and "*" not in words:
             words.append("*")
-        name = field["name"] + "_" * (field["name"] == "from")  # `from` is a Python keyword
+        name = _parameter(field)
         words.append(name if field["required"] else f"{name}={field['default']!r}")
     return eval(f"lambda {', '.join(words)}: None")
 
 
-def _timing(verb: Mapping[str, Any]) -> str:
-    """The line of a verb's help that says how to time it."""
-    ends = "; `for_` (how long)" * verb["ends"]
-    aims = '; `on` (at a moment, such as "send:KIND")' * verb["aims"]
-    return f"When: `at` (seconds from now), `after` or `every`{ends}{aims}."
+def _docstring(verb: Mapping[str, Any]) -> str:
+    """The verb's help, how to time it, and an entry for each field."""
+    timing = "Schedule it with `at` (seconds from now), `after` or `every`."
+    timing += " End it after `for_` seconds." * verb["ends"]
+    timing += ' Trigger it with `on`, such as "send:vote".' * verb["aims"]
+    entries = "".join(f"\n    {_parameter(f)} ({f['type']}): {f['help']}" for f in verb["fields"])
+    return f"{verb['help']}\n\n{timing}" + (entries and f"\n\nArgs:{entries}")
 
 
 def _method(verb: Mapping[str, Any]) -> Any:
@@ -48,9 +54,8 @@ def _method(verb: Mapping[str, Any]) -> Any:
     def fault(self: Any, /, *given: Any, **named: Any) -> Any:
         return self._fault(name, *given, **named)
 
-    fields = "\n".join(f"`{field['name']}`: {field['help']}" for field in verb["fields"])
     fault.__name__, fault.__qualname__ = name, f"Faults.{name}"
-    fault.__doc__ = "\n\n".join(filter(None, (verb["help"], fields, _timing(verb))))
+    fault.__doc__ = _docstring(verb)
     fault.__wrapped__ = _signature_stub(verb["fields"])  # type: ignore[attr-defined]
     return fault
 

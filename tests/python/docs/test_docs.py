@@ -20,7 +20,7 @@ from checkout import ROOT
 from live_support import ByHand, by_hand, eventually
 from lua_support import lua_environment
 from manual import DOCS, MANUAL, blocks, name_of
-from quorate._other_names import OTHER_NAMES, other_names
+from quorate._other_names import OTHER_NAMES
 from quorate.cli import main, parser
 from quorate.remote import node_command
 
@@ -77,29 +77,12 @@ def test_the_types_of_lua_are_current() -> None:
     assert runpy.run_path(str(ROOT / "docs/lua.py"))["meta"]() == there
 
 
-@pytest.mark.parametrize("name", ["python", "options"])
+@pytest.mark.parametrize("name", ["options"])
 def test_generated_references_are_current(name: str) -> None:
-    """If this fails, run python docs/python.py and python docs/options.py."""
+    """If this fails, run python docs/options.py."""
     written = runpy.run_path(str(ROOT / f"docs/{name}.py"))["page"]()
     current = written == text(ROOT / f"docs/reference/{name}.md")  # pytest's diff of such texts takes minutes
     assert current, f"docs/reference/{name}.md is out of date: run python docs/{name}.py"
-
-
-def test_the_python_reference_names_what_there_is() -> None:
-    """Every public name has a section or a row, and every public member of a class is in a section."""
-    page = text(ROOT / "docs/reference/python.md")
-    head = page.partition("\n## ")[0]
-    sections = dict(re.findall(r"^### `(\w+)`\n(.*?)(?=^##)", page, re.M | re.S))
-    assert {*sections, *re.findall(r"^\| `(\w+)` \|", page, re.M)} == set(dir(q))
-    for name in sections:
-        if isinstance(cls := getattr(q, name), type):
-            foreign = [base for base in cls.__mro__ if not base.__module__.startswith("quorate")]
-            members = {*dir(cls), *getattr(cls, "__dataclass_fields__", ())}.difference(*map(dir, foreign))
-            members -= other_names(*(base.__name__ for base in cls.__mro__))
-            said = head + "".join(sections.get(base.__name__, "") for base in cls.__mro__)
-            for member in (member for member in members if not member.startswith("_")):
-                assert re.search(rf"`(\w+\.)?{member}[`(:]", said), f"{name}.{member}"
-    assert not re.search(r"quorate\._| at 0x", page)
 
 
 def test_the_reference_of_options_names_what_there_is() -> None:

@@ -49,7 +49,5 @@ def test_the_manual_and_the_examples_use_one_name():
 
 
 def test_the_table_is_current():
-    """If this fails, run python docs/python.py."""
-    assert runpy.run_path(str(ROOT / "docs/python.py"))["other_names_page"]() == PAGE.read_text(
-        encoding="utf-8"
-    )
+    """If this fails, run python docs/other_names.py."""
+    assert runpy.run_path(str(ROOT / "docs/other_names.py"))["page"]() == PAGE.read_text(encoding="utf-8")

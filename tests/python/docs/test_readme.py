@@ -17,7 +17,7 @@ import pytest
 import quorate as q
 from checkout import ROOT
 from lua_support import lua_environment
-from manual import DOCS, FIRST_CLUSTER, MANUAL, README, blocks, examples, name_of
+from manual import API, DOCS, FIRST_CLUSTER, MANUAL, README, blocks, examples, name_of
 from program_support import virtual
 from sizes import LONG_FORM
 
@@ -168,7 +168,7 @@ def test_every_directive_of_the_plans_page_is_one():
 def test_links_and_examples():
     """Every link to a file has its file, and every example is mentioned somewhere."""
     everything = ""
-    for page in DOCS:
+    for page in [*DOCS, *API]:
         text = page.read_text(encoding="utf-8")
         everything += text
         for target in re.findall(r"(?:\]\(|src=\")(?!https?:)([^)#\"]+)", text):
@@ -180,7 +180,7 @@ def test_links_and_examples():
 def test_links_to_headings():
     """Every link to a heading has its heading. test_site.py checks that too, but only after `make site`."""
     others = [ROOT / "CHANGELOG.md", ROOT / "CONTRIBUTING.md", *ROOT.glob("examples/**/*.md")]
-    texts = {page.resolve(): page.read_text(encoding="utf-8") for page in [*DOCS, *others]}
+    texts = {page.resolve(): page.read_text(encoding="utf-8") for page in [*DOCS, *API, *others]}
     wrong = []
     for page, text in texts.items():
         for file, anchor in re.findall(r"\]\(((?:[\w./-]+\.md)?)#([^)]+)\)", text):

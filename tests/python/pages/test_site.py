@@ -3,18 +3,45 @@
 from __future__ import annotations
 
 import re
+from contextlib import closing
+from html import unescape
 from html.parser import HTMLParser
 from pathlib import Path
-from urllib.parse import unquote, urlsplit
+from urllib.parse import quote, unquote, urlsplit
 
 import pytest
 from browser import Browser
 from checkout import ROOT
+from quorate.cli.families import COMMANDS
 
 SITE = ROOT / "build/site"
 PLAY = SITE / "play.html"
 if not (SITE / "index.html").exists():
     pytest.skip("there is no website in build/site: make site", allow_module_level=True)
+
+# Standard terms of the field, each with the pages that explain it.
+TERMS = {
+    "model checking": "guides/explore guides/explore-own reference/searches",
+    "counterexample": "guides/explore guides/explore-own reference/searches",
+    "liveness": "guides/progress",
+    "deterministic simulation": "guides/campaigns start/first-cluster",
+    "fault injection": "guides/plans reference/faults",
+    "network partition": "guides/plans reference/faults",
+    "linearizability": "guides/histories reference/consistency",
+    "snapshot isolation": "guides/histories reference/consistency",
+    "invariant": "guides/specification reference/specification",
+    "Byzantine fault": "guides/byzantine",
+    "leader election": "protocols/elections",
+    "two-phase commit": "protocols/two-phase-commit",
+    "state machine replication": "guides/machines reference/state-machines",
+    "failure detector": "guides/detectors reference/detectors",
+    "consistent hashing": "guides/placement reference/hash-rings",
+    "sharding": "guides/shards reference/shards",
+    "stale read": "guides/reads reference/reads",
+    "fencing token": "guides/locks reference/locks",
+    "membership change": "guides/operate protocols/raft reference/deployment",
+    "rolling upgrade": "guides/operate reference/stored-formats",
+}
 
 
 class Page(HTMLParser):
@@ -56,7 +83,42 @@ def test_menu() -> None:
     menu = re.findall(r'class="toctree-l(\d)[^>]*><a [^>]*href="([^"]+)"', html)
     folders = ["start", "guides", "protocols", "reference", "internals"]
     assert [link for level, link in menu if level == "1"][:5] == [f"docs/{f}/README.html" for f in folders]
-    assert set(SITE.glob("docs/*/*.html")) <= {SITE / link for _, link in menu}
+    assert set(SITE.glob("docs/**/*.html")) <= {SITE / link for _, link in menu}
+
+
+def test_menu_has_the_groups_of_the_indexes() -> None:
+    html = (SITE / "docs/guides/plans.html").read_text(encoding="utf-8")
+    indexes = [ROOT / f"docs/{part}/README.md" for part in ("guides", "protocols", "reference")]
+    groups = [group for index in indexes for group in re.findall("(?m)^## (.*)", index.read_text("utf-8"))]
+    assert re.findall('<li class="caption">(.*?)</li>', html) == groups
+
+
+def text_of(page: str) -> str:
+    return unescape(re.sub("<[^>]*>", "", (SITE / f"docs/reference/{page}.html").read_text(encoding="utf-8")))
+
+
+def test_entries_show_types_and_defaults() -> None:
+    assert "seeds (int | range | None, default None)" in text_of("python/campaigns")
+    assert "violations (tuple[Violation, ...])" in text_of("python/campaigns")
+    assert "within (Seconds, default 10.0)" in text_of("python/faults")
+
+
+def test_every_command_is_described() -> None:
+    described = re.findall(r"usage: quorate (\w+)", text_of("commands") + text_of("live-commands"))
+    assert sorted(described) == sorted(COMMANDS)
+
+
+def test_search_finds_standard_terms() -> None:
+    """One of a term's pages is among the first three hits."""
+    missed = {}
+    with closing(Browser()) as browser:
+        for term, pages in TERMS.items():
+            browser.page.goto(f"{(SITE / 'search.html').as_uri()}?q={quote(term)}")
+            browser.page.get_by_role("heading", name="Search Results").wait_for()
+            hits = [hit.get_attribute("href") for hit in browser.page.locator("ul.search > li > a").all()[:3]]
+            if not any(f"docs/{page}.html" in hit for page in pages.split() for hit in hits):
+                missed[term] = hits
+    assert not missed
 
 
 def test_no_other_host() -> None:

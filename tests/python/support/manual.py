@@ -8,6 +8,7 @@ from checkout import ROOT
 README = ROOT / "README.md"
 FIRST_CLUSTER = ROOT / "docs/start/first-cluster.md"
 MANUAL = sorted((ROOT / "docs").glob("*/*.md"))
+API = sorted((ROOT / "docs/reference/python").glob("*.md"))
 DOCS = [README, *MANUAL]
 
 
