@@ -96,8 +96,11 @@ static qrt_status server_fits(const void *options, uint16_t members, struct erro
     if (o->rpc.revision == 1) why = "Quorate 0.4 ran no servers: leave out revision";
     if (o->rpc.resend_after || strcmp(o->rpc.replies, "1"))
         why = "its own client decides which node it asks: leave out resend_after and replies";
-    return why ? error_set(e, QRT_EUNSUPPORTED, "a server cannot run with these options, because %s", why)
-               : fits(options, members, e);
+    if (why) return error_set(e, QRT_EUNSUPPORTED, "a server cannot run with these options, because %s", why);
+    bool is_new = !os_about(o->logs, &(struct os_about){0});
+    if (fits(options, members, e)) return e->status;
+    if (*o->logs) program_mark_results(o->logs, is_new);
+    return QRT_OK;
 }
 
 /* ---- defining ---- */

@@ -3,6 +3,7 @@
 
 #include <stdlib.h>
 
+#include "base/file.h"
 #include "base/text.h"
 #include "cluster/json/values.h"
 #include "guest/disk/disk.h"
@@ -38,6 +39,18 @@ void program_choose_files(struct program_options *o, bool repeated) {
     o->rpc.files = !excluded_by(o) && (repeated || needed_by(&o->rpc)) ? FILES_PRIVATE : FILES_SHARED;
 }
 
+void program_mark_results(const char *folder, bool made) {
+    static const char text[] = "This file hides Quorate's results from the servers that it tests.\n";
+    char *only = mem_format("%s/" MARK_RESULTS_ONLY, folder), *too = mem_format("%s/" MARK_RESULTS_TOO, folder);
+    struct os_about about;
+    bool marked = os_about(only, &about) || os_about(too, &about);
+    int fd = marked ? -1 : os_open(made ? only : too, OS_REPLACE, OS_PUBLIC);
+    if (fd >= 0) file_write(fd, text, sizeof text - 1);
+    if (fd >= 0) os_close(fd);
+    free(only);
+    free(too);
+}
+
 #ifdef __linux__
 /* ---- the disks ---- */
 
@@ -47,7 +60,8 @@ static struct node_disk *make(const struct runtime_config *c, uint16_t node) {
     bool strict = o->rpc.disk_model == DISK_MODEL_POSIX;
     struct node_disk *d = node_disk_new(&(struct node_disk_config){
         (uint64_t)c->options.seed, node, strict, !strict && o->rpc.revision > 2, c->options.sync,
-        c->options.disk_jitter, protocol_server(c->protocol) ? PREPARED : NULL});
+        c->options.disk_jitter, protocol_server(c->protocol) ? PREPARED : NULL,
+        protocol_server(c->protocol) ? program_folder(c->protocol) : NULL});
     char *prefix = mem_format("%s/%s", o->logs, rpc_node_name(o->rpc.node_names, node).text);
     if (*o->logs && node < QRT_CLIENT) node_disk_export_later(d, prefix, program_folder(c->protocol));
     free(prefix);

@@ -27,6 +27,11 @@
 #define DISK_PATH_MAX 4096
 #define DISK_LOSSES_MAX 64
 
+/* A run must not depend on the results of earlier runs. So no server sees a directory of the host that has the first of
+ * these files, nor Quorate's own files in a directory that has the second. */
+#define MARK_RESULTS_ONLY ".quorate-results"
+#define MARK_RESULTS_TOO ".quorate-results-too"
+
 struct node_disk_config {
     uint64_t seed;
     uint16_t node;
@@ -35,6 +40,7 @@ struct node_disk_config {
     int64_t sync_ns, jitter_ns; /* a sync takes the first, and up to the second more */
     /* Of a server: the file that is made at the end of its setup. A power cut takes newer files from /run. Else NULL. */
     const char *prepared;
+    const char *home; /* of a server: its directory, which no mark hides. NULL: marks hide nothing */
 };
 
 struct disk_loss { /* what one power cut took from one file */

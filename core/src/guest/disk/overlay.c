@@ -2,6 +2,7 @@
  * program has touched. Paths are resolved as in path_resolution(7). */
 #include <dirent.h>
 #include <errno.h>
+#include <fnmatch.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/sysmacros.h>
@@ -160,6 +161,23 @@ size_t overlay_slot(struct inode *folder, const char *name) {
     return folder->name_count++;
 }
 
+static bool has_mark(const char *folder, const char *mark) {
+    char path[DISK_PATH_MAX + 1];
+    text_format(path, sizeof path, "%s/%s", folder, mark);
+    return !access(path, F_OK);
+}
+
+static bool is_result(const struct node_disk *d, const char *folder, const char *name, const char *path) {
+    static const char *const ours[] = {"run.json",  "*.run.json", "history.edn",   "plot.svg",
+                                       "view.html", "test.log",   "leader.log",    "[nc][0-9]*.log",
+                                       "*.files",   "*.root",     MARK_RESULTS_TOO};
+    const char *below = d->config.home;
+    if (text_skip(&below, path) && (!*below || *below == '/')) return false;
+    for (size_t i = 0; i < sizeof ours / sizeof *ours; i++)
+        if (!fnmatch(ours[i], name, 0) && has_mark(folder, MARK_RESULTS_TOO)) return true;
+    return has_mark(path, MARK_RESULTS_ONLY);
+}
+
 static int look_up(struct node_disk *d, struct inode *folder, const char *name, struct inode **out) {
     const struct name *known = known_name(folder, name);
     char path[DISK_PATH_MAX + 1]; /* if it is cut, it is too long for the kernel */
@@ -168,6 +186,7 @@ static int look_up(struct node_disk *d, struct inode *folder, const char *name, 
     if (!strcmp(name, "..")) *out = folder->parent ? folder->parent : folder;
     if (*out || known || !folder->host) return 0;
     text_format(path, sizeof path, "%s/%s", folder->parent ? folder->host : "", name);
+    if (d->config.home && is_result(d, folder->host, name, path)) return 0;
     struct inode *inode = inode_of_host(d, path);
     if (!inode) return errno == ENOENT ? 0 : -errno;
     inode->parent = folder;

@@ -208,6 +208,7 @@ qrt_status arguments_read(struct campaign_arguments *c, struct bytes text, const
     if (!s) s = reached_begin(&c->reach, c->request.protocol, json_object_get(c->root, "reach"), e);
     if (!s) warn_of_fields(&c->request);
     if (!s) s = judge_options(c, e);
+    if (!s && protocol_server(c->request.protocol)) save_hide(&c->save);
     return s;
 }
 
