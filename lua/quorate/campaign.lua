@@ -182,7 +182,7 @@ function campaign.run(given, progress)
    local report = made:_report()
    report.rows = made:_rows()
    results.each("violation", report.violations)
-   return results.as("campaign", report)
+   return results.as("campaign", results.checked(report))
 end
 
 function campaign.run_file(given, seed)

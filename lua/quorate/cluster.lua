@@ -73,11 +73,12 @@ end
 local REPORT <const> = (os.getenv "QUORATE_REPORT" or ""):match ".+"
 local judged = false
 
-local function note(hash, verdicts)
+local function note(hash, verdicts, outcome)
    if REPORT and (verdicts or not judged) then
       judged = judged or verdicts ~= nil
-      local text = '{"hash": "%s", "verdicts": %s}\n'
-      arguments.write_file(REPORT, text:format(hash, core.json_encode(verdicts or {}, true)))
+      local text = '{"hash": "%s", "verdicts": %s%s}\n'
+      local more = outcome and ', "outcome": ' .. results.to_json(outcome) or ""
+      arguments.write_file(REPORT, text:format(hash, core.json_encode(verdicts or {}, true), more))
    end
 end
 
@@ -485,7 +486,7 @@ function Cluster:check(named)
    end
    return results.through(function()
       local result = results.check(self:_report())
-      note(result.hash, result.verdicts)
+      note(result.hash, result.verdicts, result.outcome)
       return result
    end, self:_check(named.seconds, named.memory))
 end

@@ -157,7 +157,7 @@ local function search(given, progress, affirms, spent)
       end
       return search(given, progress, known, spent + report.seconds)
    end
-   return results.as("exploration", report, message, name)
+   return results.as("exploration", report and results.checked(report), message, name)
 end
 
 --- If `progress(distinct, depth)` returns false, the search ends early.

@@ -5,6 +5,7 @@ local plot = require "quorate.plot"
 local results = require "quorate.results"
 
 results.kind "history".__index = arguments.guard {
+   assert_ok = results.assert_ok,
    details = results.details,
    to_json = results.to_json,
    --- The operation that fits no order, and the one that it contradicts. nil: no violation.
@@ -32,9 +33,7 @@ end
 function History:check(model, named)
    named = arguments.named(named, "check", "initial", "isolation", "memory", "seconds")
    return results.through(function()
-      local report = self:_report()
-      report.ok = report.verdict == "ok"
-      return results.as("history", report)
+      return results.as("history", results.checked(self:_report()))
    end, self:_judge(model or "kv", named.isolation, named.initial, named.seconds, named.memory))
 end
 

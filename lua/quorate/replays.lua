@@ -12,6 +12,7 @@ local captured = { -- the metatable of a replay of a capture
    __tostring = function(replay) return replay.text end,
    __index = {
       plot = plot.plot, faults = plot.faults, leaders = plot.leaders, to_json = results.to_json,
+      assert_ok = results.assert_ok,
       _plot = function(replay, from, to)
          arguments.need(from == 0 and to == 0, "a capture is plotted whole: leave out `between`")
          return replay._plotted
@@ -35,8 +36,8 @@ local function replay_capture(folder, bug, record)
    if not done then
       return nil, why, what
    end
-   local report = made:_report()
-   report.ok, report.trace = report.verdict == "ok", made:_trace()
+   local report = results.checked(made:_report())
+   report.trace = made:_trace()
    report._plotted = made:_plot()
    return setmetatable(report, captured)
 end

@@ -48,6 +48,15 @@ function results.details(report)
    return core.report_details(metatable.kind, metatable.data(report))
 end
 
+--- The method `assert_ok` of a result with a verdict. Raises unless the verdict is "ok" and has no caveat.
+function results.assert_ok(result)
+   arguments.need(type(result) == "table" and result.verdict, "assert_ok is called with a colon, as result:assert_ok()")
+   local outcome = result.outcome or core.json_decode(core.report_text("outcome", { parts = { result } }))
+   if outcome.failure ~= "" then
+      error(("%s\n\n%s"):format(outcome.failure, result), 0)
+   end
+end
+
 --- A metatable for reports of a kind. Its function `data` returns what the core gets of a report.
 function results.printed(kind, data)
    local metatable = { kind = kind, data = data or function(report) return report end }
@@ -76,6 +85,16 @@ function results.each(kind, reports)
       results.as(kind, report)
    end
    return reports
+end
+
+--- Gives a report the fields `ok` and `caveats` of its outcome, which the core has decided.
+function results.checked(report)
+   report.ok, report.caveats = report.outcome.ok, results.each("text", report.outcome.caveats)
+   return report
+end
+
+for _, kind in ipairs { "campaign", "exploration", "property" } do
+   results.kind(kind).__index.assert_ok = results.assert_ok
 end
 
 --- True where a call has done its work; or nil, message, name.
@@ -153,7 +172,7 @@ results.kind "transaction".__index = function(transaction, key)
    return field and found or key == "to_json" and results.to_json or nil
 end
 
-local Check = { to_json = results.to_json, details = results.details }
+local Check = { to_json = results.to_json, details = results.details, assert_ok = results.assert_ok }
 
 --- Default: the property that a replay's bug is known for, otherwise the first violated one.
 function Check:explain(name)
@@ -181,12 +200,12 @@ results.kind "check".__index = function(check, key)
 end
 
 function results.check(report)
-   report.ok, report.verdicts, report.violations = report.verdict == "ok", {}, {}
+   report.verdicts, report.violations = {}, {}
    for _, p in ipairs(results.each("property", report.properties)) do
       report.verdicts[p.name] = p.verdict
       report.violations[#report.violations + 1] = p.verdict == "violated" and p or nil
    end
-   return results.as("check", report)
+   return results.as("check", results.checked(report))
 end
 
 return results

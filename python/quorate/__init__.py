@@ -57,6 +57,7 @@ _OFFERED = {
     ),
     "_results.diagnosis": "Diagnosis Finding",
     "_results.explanation": "Explanation Moment Property",
+    "_results.outcome": "Caveat",
     "_results.history": "AwaitableHistory History HistoryVerdict",
     "_results.look": "plot_style",
     "_results.results": "CheckResult Committed Elected LoadReport NewKey NodeEvent Transaction",
@@ -175,6 +176,7 @@ if TYPE_CHECKING:
     )
     from quorate._results.history import History as History, HistoryVerdict as HistoryVerdict
     from quorate._results.look import plot_style as plot_style
+    from quorate._results.outcome import Caveat as Caveat
     from quorate._results.results import (
         CheckResult as CheckResult,
         Committed as Committed,

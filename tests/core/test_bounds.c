@@ -36,8 +36,8 @@ static void tell(struct bounds *b, int64_t at, uint8_t kind, uint8_t detail, uin
 }
 
 static void assert_breach(struct bounds *b, int64_t at, const char *how) {
-    assert_int_equal(bounds_first(b)->at, at);
-    if (how) assert_string_equal(bounds_first(b)->how, how);
+    assert_int_equal(bounds_first(b, true)->at, at);
+    if (how) assert_string_equal(bounds_first(b, true)->how, how);
     bounds_free(b);
 }
 
@@ -48,7 +48,7 @@ static void test_a_late_message_is_named(void **state) {
     tell(b, 0, QRT_KIND_SEND, 1, 2, 3, 7);
     tell(b, 1 * MS, QRT_KIND_SEND, 1, 1, 3, 8);
     tell(b, 50 * MS, QRT_KIND_RECEIVE, 1, 3, 2, 7);
-    assert_int_equal(bounds_first(b)->at, -1);
+    assert_int_equal(bounds_first(b, true)->at, -1);
     tell(b, 60 * MS, QRT_KIND_SEND, 1, 2, 3, 9);
     tell(b, 72 * MS, QRT_KIND_RECEIVE, 1, 3, 1, 8);
     tell(b, 200 * MS, QRT_KIND_RECEIVE, 1, 3, 2, 9);
@@ -76,7 +76,7 @@ static void test_a_slow_write_is_named(void **state) {
     tell(b, 30 * MS, QRT_KIND_PERSIST, 0, 2, 0, 1);
     tell(b, 40 * MS, QRT_KIND_PERSIST, 0, 2, 0, 2);
     tell(b, 60 * MS, QRT_KIND_STORED, 0, 2, 0, 2);
-    assert_int_equal(bounds_first(b)->at, -1);
+    assert_int_equal(bounds_first(b, true)->at, -1);
     tell(b, 61 * MS, QRT_KIND_STORED, 0, 2, 0, 1);
     assert_breach(b, 61 * MS, "delay bound 50 ms, n2 took 61 ms until the records that a message caused were durable");
 }
@@ -89,17 +89,17 @@ static void test_the_earliest_breach_counts(void **state) {
     tell(b, 10 * MS, QRT_KIND_CRASH, QRT_DISK_UNSYNCED_LOST, 1, 0, 0); /* the model allows it */
     tell(b, 10 * MS, QRT_KIND_FAULT, FAULT_HEAL, 0, 0, 0);
     tell(b, 10 * MS, QRT_KIND_DROP, QRT_DROP_DOWN, 1, 2, 4);
-    assert_int_equal(bounds_first(b)->at, -1);
+    assert_int_equal(bounds_first(b, true)->at, -1);
     tell(b, 30 * MS, QRT_KIND_FAULT, FAULT_LOSS, 0, 0, 0);
-    assert_string_equal(bounds_first(b)->assumes, "no message is lost");
-    assert_string_equal(bounds_first(b)->how, "a fault of the plan: loss");
+    assert_string_equal(bounds_first(b, true)->assumes, "no message is lost");
+    assert_string_equal(bounds_first(b, true)->how, "a fault of the plan: loss");
     bounds_late(b, 3, 71 * MS, 25 * MS);
-    assert_string_equal(bounds_first(b)->how, "delay bound 50 ms, a timer of n3 rang 71 ms late");
+    assert_string_equal(bounds_first(b, true)->how, "delay bound 50 ms, a timer of n3 rang 71 ms late");
     tell(b, 20 * MS, QRT_KIND_DROP, QRT_DROP_FULL, 1, 2, 5);
     assert_breach(b, 20 * MS, "n2 to n1 lost one: its queue was full, or its link was not connected");
     b = watch();
     tell(b, 5 * MS, QRT_KIND_CRASH, QRT_DISK_WIPED, 2, 0, 0);
-    assert_string_equal(bounds_first(b)->assumes, "no disk is lost");
+    assert_string_equal(bounds_first(b, true)->assumes, "no disk is lost");
     assert_breach(b, 5 * MS, "the crash of n2");
 }
 

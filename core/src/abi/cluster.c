@@ -5,6 +5,8 @@
 
 #include "client/client.h"
 #include "cluster/bind.h"
+#include "cluster/breach.h"
+#include "cluster/json/check.h"
 #include "cluster/json/faces.h"
 #include "cluster/measure.h"
 #include "cluster/transaction.h"
@@ -631,11 +633,12 @@ QRT_API qrt_status qrt_cluster_verdict(qrt_cluster *c, qrt_verdict *verdict) {
     *verdict = QRT_VERDICT_UNKNOWN;
     ENTER(c);
     qrt_status s = QRT_OK;
+    if (c->runner) s = abi_run_step(c, 0);
     bool judged = c->checked.done && c->checked.events == cluster_trace(c->cluster)->count;
     if (c->cluster->specified) judged = false; /* `eventually` depends on the time too */
-    if (c->runner)
-        s = abi_run_step(c, 0);
-    else if (!judged)
+    if (!s && c->runner)
+        cluster_write_report(c->cluster);
+    else if (!s && !judged)
         s = check(c, c->checked.seconds, c->checked.memory, 0);
     if (!s) *verdict = c->runner ? (qrt_verdict)c->runner->result.verdict : (qrt_verdict)cluster_verdict(c->cluster);
     LEAVE(c, s);

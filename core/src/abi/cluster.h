@@ -2,6 +2,7 @@
 #pragma once
 
 #include "abi/handle.h"
+#include "check/outcome.h"
 #include "cluster/cluster.h"
 #include "tools/shrink/shrink.h"
 #include "tools/sweep/sweep.h"
@@ -94,7 +95,7 @@ struct view_run cluster_words(const struct cluster *c);
 qrt_status play_page(uint16_t nodes, struct bytes *page, struct error *e);
 /* A snapshot of that cluster's trace. bad: the event that a diagram shows by default; UINT64_MAX: a violation, or else
  * an event that the diagram chooses. */
-qrt_trace *trace_snapshot(const struct trace *from, const struct cluster *c, uint64_t bad);
+qrt_trace *trace_snapshot(const struct trace *from, const struct cluster *c, uint64_t bad, struct outcome outcome);
 /* Sets the capture from which the run can be replayed, for details that events do not hold. */
 void trace_of_capture(qrt_trace *t, const char *folder, const char *bug);
 /* plot.c: the JSON of a plot, in `out`; NULL on error. */

@@ -2,6 +2,7 @@
 #include "abi/judgement.h"
 
 #include "base/json.h"
+#include "check/outcome.h"
 #include "cluster/cluster.h"
 #include "cluster/json/values.h"
 #include "cluster/json/workloads.h"
@@ -112,6 +113,17 @@ static void put_measures(json_t *root, const struct judgement *j) {
     put_buffer(root, "measured", &text);
 }
 
+static void put_outcome(json_t *root, const struct judgement *j) {
+    struct outcome o = {OF_HISTORY};
+    struct property p = {"the history", .evidence = {j->result.judged}, .judge = BY_HISTORY};
+    property_set(&p, j->result.verdict, j->result.text);
+    outcome_properties(&o, &(struct verdicts){&p, 1, 1});
+    if (*j->level && p.verdict == VERDICT_OK && !j->transactions.exact)
+        outcome_caveat(&o, CAVEAT_PARTLY_CHECKED,
+                       "only cycles were checked\n  the history is too large to search for an order");
+    outcome_put(&o, root);
+}
+
 json_t *judgement_value(const struct history *h, const struct judgement *j) {
     static const struct linear_result unsearched;
     const struct workloads_result *r = &j->result;
@@ -122,7 +134,7 @@ json_t *judgement_value(const struct history *h, const struct judgement *j) {
     struct buffer text = {0};
     struct explanation x;
     json_t *root = json_object(), *order = json_array();
-    put_text(root, "verdict", verdict_name(r->verdict));
+    put_outcome(root, j);
     put_real(root, "seconds", r->seconds);
     put_int(root, "operations", h->count);
     put_int(root, "prefix", l->prefix_count);

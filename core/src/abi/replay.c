@@ -59,7 +59,8 @@ QRT_API qrt_status qrt_replay_trace(qrt_replay *r, qrt_trace **out) {
     if (!out) return handle_leave(&r->handle, error_set(&r->handle.error, QRT_EINVAL, "out must not be NULL"));
     const struct replay *p = r->replay->replay;
     capture_replay_judge(r->replay);
-    *out = trace_snapshot(&p->kept, r->replay->cluster, p->first.node && p->events ? p->events - 1 : UINT64_MAX);
+    *out = trace_snapshot(&p->kept, r->replay->cluster, p->first.node && p->events ? p->events - 1 : UINT64_MAX,
+                          capture_replay_outcome(r->replay));
     trace_of_capture(*out, r->folder, r->bug);
     return handle_leave(&r->handle, QRT_OK);
 }

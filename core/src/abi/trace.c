@@ -4,6 +4,7 @@
 
 #include "abi/cluster.h"
 #include "check/ballots.h"
+#include "cluster/caveats.h"
 #include "protocol/acts.h"
 #include "record/trace/explain.h"
 #include "report/view/cause.h"
@@ -92,6 +93,7 @@ static void trace_end(struct handle *h) {
     buffer_free(&t->ballots);
     buffer_free(&t->agreement);
     json_decref(t->proposed);
+    json_decref(t->run.outcome);
     buffer_free(&t->page);
     buffer_free(&t->touches);
     verdicts_free(&t->verdicts);
@@ -139,7 +141,7 @@ static void describe(qrt_trace *t, const struct cluster *c) {
     if (c->runtime && c->class->rerun) t->rerun = c->class->rerun(c->runtime);
 }
 
-qrt_trace *trace_snapshot(const struct trace *from, const struct cluster *c, uint64_t bad) {
+qrt_trace *trace_snapshot(const struct trace *from, const struct cluster *c, uint64_t bad, struct outcome outcome) {
     qrt_trace *t = handle_new(sizeof *t, HANDLE_TRACE, trace_end);
     uint64_t first = trace_first(from);
     size_t n = (size_t)(from->count - first);
@@ -151,6 +153,7 @@ qrt_trace *trace_snapshot(const struct trace *from, const struct cluster *c, uin
     verdicts_copy(&t->verdicts, &c->judged.verdicts);
     t->first_bad = bad != UINT64_MAX ? bad : first_violation(&t->verdicts);
     describe(t, c);
+    t->run.outcome = outcome_end(&outcome);
     return t;
 }
 
@@ -167,7 +170,7 @@ QRT_API qrt_status qrt_cluster_trace(qrt_cluster *c, qrt_trace **out) {
         return handle_leave(&c->handle, QRT_ENOMEM);
     const struct trace *events = cluster_trace(c->cluster);
     cluster_verdicts(c->cluster);
-    *out = trace_snapshot(events, c->cluster, UINT64_MAX);
+    *out = trace_snapshot(events, c->cluster, UINT64_MAX, cluster_outcome(c->cluster));
     (*out)->slots = (*out)->run.replicates && !strcmp(face_term_name(c->cluster->config.protocol), "ballot");
     (*out)->run.values = (*out)->proposed = cluster_proposed(c->cluster);
     (*out)->own = own_code_share(c->own);
@@ -510,6 +513,7 @@ static void compare_rerun(const qrt_trace *t, const struct telling *main, struct
     p->run.property_count = p->run.explained_count = p->run.story_count = 0;
     p->run.history = NULL;
     p->run.standstill = NULL;
+    p->run.outcome = NULL;
     begin_at(&p->run, other->parting);
     acts = (struct acts){.without = t->act.from, .until = t->act.until};
     p->run.rerun = tell_again(t, &again->trace, &p->run, VIEW_OTHER_BEFORE + VIEW_OTHER_EVENTS, &acts);

@@ -8,3 +8,5 @@ enum verdict {
     VERDICT_VIOLATED = QRT_VERDICT_VIOLATED,
     VERDICT_UNKNOWN = QRT_VERDICT_UNKNOWN
 };
+
+const char *verdict_name(unsigned v); /* any qrt_verdict */

@@ -33,7 +33,8 @@ struct bounds {
     int64_t bound;
     uint16_t nodes;
     struct sent sent[SENT_MAX];
-    struct breach first;
+    struct breach first, first_fault;
+    uint64_t read;                  /* events, by bounds_read */
     struct watched_bound watched[]; /* [1..nodes] */
 };
 
@@ -90,7 +91,9 @@ static void on_stored(struct bounds *b, const qrt_event *e) {
 static void on_fault(struct bounds *b, const qrt_event *e) {
     if (e->detail == FAULT_CRASH || e->detail == FAULT_RESTART) return;
     const char *assumes = directive_breaks(&(struct directive){.verb = e->detail}, b->model);
-    if (assumes) breach(b, assumes, e->time, "a fault of the plan: %s", fault_verb_name(e->detail));
+    if (!assumes || b->first_fault.assumes) return;
+    b->first_fault = (struct breach){.at = e->time, .assumes = assumes};
+    text_format(b->first_fault.how, BOUNDS_TEXT_MAX, "a fault of the plan: %s", fault_verb_name(e->detail));
 }
 
 static void on_crash(struct bounds *b, const qrt_event *e) {
@@ -141,6 +144,11 @@ void bounds_late(struct bounds *b, uint16_t node, int64_t late, int64_t at) {
         breach(b, bounded, at, "delay bound %.4g ms, a timer of n%u rang %.4g ms late", ms(b->bound), node, ms(late));
 }
 
-const struct breach *bounds_first(const struct bounds *b) {
-    return &b->first;
+void bounds_read(struct bounds *b, const struct trace *t) {
+    for (; b->read < t->count; b->read++) watch_bounds(b, trace_at(t, b->read), b->read);
+}
+
+const struct breach *bounds_first(const struct bounds *b, bool faults) {
+    bool earlier = b->first_fault.assumes && (!b->first.assumes || b->first_fault.at <= b->first.at);
+    return faults && earlier ? &b->first_fault : &b->first;
 }

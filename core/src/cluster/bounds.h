@@ -1,4 +1,4 @@
-/* Finds in the trace of a live run where it broke the assumptions of a protocol that needs bounded delays. A busy
+/* Finds in the trace of a run where it broke the assumptions of a protocol that needs bounded delays. A busy
  * machine, a long pause or a planned fault can break them, and a violation is then not the protocol's fault. The
  * verdict does not change, as in a campaign beyond the fault model; the report says which assumption was broken
  * first, how, and when.
@@ -28,4 +28,7 @@ void bounds_free(struct bounds *b);
 struct trace_sink bounds_sink(struct bounds *b);
 /* Reports that a node's timer fired `late` ns late. Delays within the bound are ignored. */
 void bounds_late(struct bounds *b, uint16_t node, int64_t late, int64_t at);
-const struct breach *bounds_first(const struct bounds *b);
+/* Instead of the sink: shows it the events of a whole trace that it has not read yet. */
+void bounds_read(struct bounds *b, const struct trace *t);
+/* faults: those of plans count too. Their events do not tell a loss of 0 from a real one, so the caller must know. */
+const struct breach *bounds_first(const struct bounds *b, bool faults);

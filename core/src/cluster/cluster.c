@@ -320,6 +320,7 @@ struct cluster *cluster_fork(struct cluster *c, struct error *e) {
     f->machine.name = f->machine_name;
     begin_budget(f);
     network_ref(f->config.network);
+    f->bounds = NULL;
     f->checkers = c->checkers ? checkers_clone(c->checkers) : NULL;
     ledger_clone(&f->proposals, &c->proposals);
     for (uint64_t i = 1; i <= f->proposals.last; i = ledger_next(&f->proposals, i)) {

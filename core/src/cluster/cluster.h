@@ -58,7 +58,7 @@ struct cluster {
     void *runtime;
     struct checkers *checkers;
     struct broken_assumption broken; /* see cluster_note_assumptions */
-    struct bounds *bounds;           /* live, and in replays, of protocols that need a bound on delays; else NULL */
+    struct bounds *bounds;           /* of protocols that need a bound on delays (breach.h); else NULL */
     struct ledger proposals;         /* by ticket */
     uint64_t told[TOLD_KEPT]; /* a ring of the latest tickets whose result was returned: they can be asked again */
     uint64_t told_first, told_next;
@@ -250,9 +250,6 @@ qrt_status cluster_submit(struct cluster *c, uint16_t client, uint8_t operation,
                           struct error *e);
 /* Whether its machine has the operations of the built-in ones (enum command_operation). */
 qrt_status cluster_commands(struct cluster *c, uint8_t operation, struct error *e);
-/* reads.c: notes whether a plan lets clocks drift more than leases tolerate, or breaks what a user's protocol assumes
- * of links. */
-void cluster_note_assumptions(struct cluster *c, const struct plan *plan);
 /* Refuses a load whose kinds of reads the cluster does not offer. */
 qrt_status cluster_reads_of(const struct cluster *c, const struct workload *w, struct error *e);
 /* The operation (enum client_operation) for a kind of read, such as "stale"; NULL: linearizable. */

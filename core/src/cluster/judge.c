@@ -6,6 +6,7 @@
 
 #include "base/unicode.h"
 #include "check/histories/judge.h"
+#include "check/outcome.h"
 #include "check/versioned.h"
 #include "cluster/anomalies.h"
 #include "cluster/own_machine.h"
@@ -148,7 +149,9 @@ qrt_status cluster_judge(struct cluster *c, struct check_budget budget, int64_t 
 }
 
 enum verdict cluster_verdict(const struct cluster *c) {
-    return c->judged.verdicts.count ? verdicts_worst(&c->judged.verdicts) : VERDICT_UNKNOWN;
+    struct outcome o = {OF_CHECK};
+    outcome_properties(&o, &c->judged.verdicts);
+    return (enum verdict)outcome_end_verdict(&o);
 }
 
 /* ---- whole runs ---- */

@@ -1,4 +1,4 @@
-/* Kinds of reads by name, and the clock assumptions of leased and cached reads. */
+/* Kinds of reads by name. */
 #include "client/reading.h"
 #include "cluster/cluster.h"
 
@@ -21,16 +21,4 @@ qrt_status cluster_reads_of(const struct cluster *c, const struct workload *w, s
     for (uint32_t i = 0; i < w->read_count; i++)
         if (cluster_reads(c, w->reads[i].operation, e)) return e->status;
     return QRT_OK;
-}
-
-void cluster_note_assumptions(struct cluster *c, const struct plan *plan) {
-    const struct protocol *p = c->config.protocol;
-    bool leased = p->reads && p->reads->lease && p->reads->lease(c->config.protocol_options);
-    bool timed = c->config.options.cache_lease || leased;
-    if (c->broken.assumes || !(timed || p->user)) return;
-    struct broken_assumption b = (p->user ? assumption_broken_links : assumption_broken)(plan, &c->config);
-    int64_t now = cluster_now(c);
-    if (!b.assumes || !(p->user || b.verb == FAULT_SKEW)) return;
-    c->broken = b;
-    if (b.at < now) c->broken.at = now;
 }

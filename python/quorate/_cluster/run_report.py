@@ -1,7 +1,7 @@
 """Tells `quorate run` what a script found: its last check, or the hash of the last cluster that it closed.
 
 If the script runs in another process, the environment variable QUORATE_REPORT names a file. The script writes
-the same JSON there: {"hash": .., "verdicts": {..}}.
+the same JSON there: {"hash": .., "verdicts": {..}, "outcome": {..}}.
 """
 
 from __future__ import annotations
@@ -10,7 +10,7 @@ import json
 import os
 from typing import Any
 
-last: dict[str, Any] = {}  # {"hash", "verdicts"} of this process
+last: dict[str, Any] = {}  # {"hash", "verdicts", "outcome"} of this process
 
 
 def wanted() -> bool:
@@ -24,14 +24,14 @@ def watch() -> None:
     last["watching"] = True
 
 
-def note(trace_hash: str, verdicts: dict[str, str]) -> None:
+def note(trace_hash: str, verdicts: dict[str, str], **more: object) -> None:
     """Notes the result of a check. A closed cluster gives no verdicts, and never replaces the result of a
     check.
     """
     if not verdicts and last.get("verdicts"):
         return
-    last.update(hash=trace_hash, verdicts=verdicts)
+    last.update(hash=trace_hash, verdicts=verdicts, **more)
     path = os.environ.get("QUORATE_REPORT")
     if path:
         with open(path, "w", encoding="utf-8", newline="\n") as file:
-            file.write(json.dumps({"hash": trace_hash, "verdicts": verdicts}) + "\n")
+            file.write(json.dumps({"hash": trace_hash, "verdicts": verdicts, **more}) + "\n")

@@ -7,6 +7,7 @@ from dataclasses import dataclass, field
 from typing import Any
 
 from quorate._results.display import Report
+from quorate._results.outcome import Checked
 
 
 @dataclass(frozen=True)
@@ -59,7 +60,7 @@ class Explanation(Report, kind="text"):
 
 
 @dataclass(frozen=True)
-class Property(Report, kind="property"):
+class Property(Report, Checked, kind="property"):
     """One property of a check: its name, its rule, and its verdict ("ok", "violated", "unknown").
 
     If it is violated, `text` is the shortest explanation, `event` the number of the first bad event in the

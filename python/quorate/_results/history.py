@@ -25,6 +25,7 @@ from quorate._bridge.hinted import Hinted, HintedClass
 from quorate._bridge.progress import Progress
 from quorate._results.display import Report, counted, report_html, report_text
 from quorate._results.explanation import Explanation
+from quorate._results.outcome import Checked
 from quorate._results.plots import Between, Plotted, plot_of
 
 if TYPE_CHECKING:
@@ -34,7 +35,7 @@ _OTHER_FORMATS = ".csv .tsv .xlsx .xls .pkl .pickle .parquet .html .png .svg .pd
 
 
 @dataclass(frozen=True)
-class HistoryVerdict(Report, kind="history"):
+class HistoryVerdict(Report, Checked, kind="history"):
     """Whether a history is linearizable, or has an isolation level: "ok", "violated" or, at the limit of time
     or memory, "unknown".
 
@@ -95,7 +96,7 @@ class HistoryVerdict(Report, kind="history"):
     @property
     def ok(self) -> bool:
         """Whether the history is linearizable, or has the isolation level."""
-        return self.verdict == "ok"
+        return bool(self._outcome()["ok"])
 
     def __bool__(self) -> bool:
         return self.ok

@@ -8,6 +8,7 @@ from typing import Any
 
 from quorate._results.display import Report, Result, counted
 from quorate._results.explanation import Explanation, Property
+from quorate._results.outcome import Checked
 
 
 @dataclass(frozen=True)
@@ -42,7 +43,7 @@ class Elected(Report, kind="elected"):
 
 
 @dataclass(frozen=True, repr=False)
-class CheckResult(Report, kind="check"):
+class CheckResult(Report, Checked, kind="check"):
     """The verdict on the run so far.
 
     ``result["linearizability"]`` is one property; iterating gives all. `hash` is the hash of the whole trace,
@@ -97,7 +98,7 @@ class CheckResult(Report, kind="check"):
     @property
     def ok(self) -> bool:
         """Whether every property holds: no verdict is "violated" or "unknown"."""
-        return self.verdict == "ok"
+        return bool(self._outcome()["ok"])
 
     @property
     def verdicts(self) -> dict[str, str]:

@@ -21,6 +21,7 @@ from quorate._bridge.progress import Progress
 from quorate._cluster.plan import Plan
 from quorate._cluster.workload import Workload
 from quorate._results.display import Report
+from quorate._results.outcome import Checked, Outcome, joined
 from quorate._runs.executors import in_order, ranges, spread
 from quorate._runs.workers import in_workers, workers_for
 from quorate.errors import ArgumentError, WrongTypeError
@@ -90,7 +91,7 @@ class Violation(Report, kind="violation"):
 
 
 @dataclass(frozen=True, repr=False)
-class CampaignResult(Report, kind="campaign"):
+class CampaignResult(Report, Checked, kind="campaign"):
     """The result of a campaign. `properties` counts violations by name. `evidence` says, by name, how much
     each property judged ("4120 decisions in 10 seeds"), and `judged` has the first of these numbers.
     `not_judged` has the properties that are left out, each with the reason. `sometimes` counts the seeds that
@@ -143,6 +144,9 @@ class CampaignResult(Report, kind="campaign"):
     def _fields(self) -> Any:
         return self.report
 
+    def _outcome(self) -> Outcome:
+        return vars(self).get("outcome") or joined("campaign", [{"ok": True, **self.report}])
+
     def __getstate__(self) -> dict[str, Any]:
         return {**vars(self), "_rows": bytes(self._rows)}
 
@@ -150,7 +154,7 @@ class CampaignResult(Report, kind="campaign"):
     def ok(self) -> bool:
         """Whether no seed violated a property or got stuck, the checkers could judge every event, and nothing
         is `missed`."""
-        return not self.violations and not self.stuck and bool(self.report.get("ok", True))
+        return bool(self._outcome()["ok"])
 
     @property
     def rows(self) -> numpy.ndarray[Any, Any]:

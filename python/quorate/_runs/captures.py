@@ -13,6 +13,7 @@ from quorate._bridge.ffi import Handle, c_text, ffi, lib
 from quorate._bridge.progress import Progress
 from quorate._results.display import Report
 from quorate._results.explanation import Property
+from quorate._results.outcome import Checked
 from quorate._results.plots import Between, Led
 from quorate._results.trace import Trace
 from quorate.errors import ArgumentError
@@ -26,9 +27,12 @@ class _Judged(dict[str, Any]):
             raise AttributeError(name)
         return getattr(Property.from_report(self), name)
 
+    def __bool__(self) -> bool:
+        return bool(Property.from_report(self))
+
 
 @dataclass(frozen=True, repr=False)
-class CaptureReplay(Report, Led, kind="text"):
+class CaptureReplay(Report, Checked, Led, kind="capture"):
     """The result of replaying a capture. ``print`` shows a full report.
 
     `verdict` is "ok", "violated" (a property), "differs" (a step did something else) or "unknown" (neither,
@@ -61,7 +65,7 @@ class CaptureReplay(Report, Led, kind="text"):
         """Whether every step that could be compared matched, nothing is missing, and no property
         is violated.
         """
-        return self.verdict == "ok"
+        return bool(self._outcome()["ok"])
 
     @property
     def last_line(self) -> str:

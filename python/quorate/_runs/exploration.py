@@ -23,6 +23,7 @@ from quorate._bridge.ffi import Seconds, encode, ffi, lib, library_text, shown
 from quorate._bridge.json import written
 from quorate._bridge.progress import Progress
 from quorate._results.display import Report
+from quorate._results.outcome import Checked
 from quorate._runs.campaigns import Violation
 from quorate._runs.seed_run import name_of
 from quorate._user.attributes import form_of
@@ -45,7 +46,7 @@ if TYPE_CHECKING:
 
 
 @dataclass(frozen=True)
-class Exploration(Report, kind="exploration"):
+class Exploration(Report, Checked, kind="exploration"):
     """What :func:`explore` found. ``print`` shows it in words.
 
     `verdict`: "ok" if every order was tried, "violated", or "unknown" if the memory or the time was used up,
@@ -96,7 +97,7 @@ class Exploration(Report, kind="exploration"):
     @property
     def ok(self) -> bool:
         """Whether every order of events within the bounds was tried, and none violates a property."""
-        return self.verdict == "ok"
+        return bool(self._outcome()["ok"])
 
 
 def explore(

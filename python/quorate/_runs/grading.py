@@ -18,6 +18,7 @@ from quorate._bridge.ffi import checked_path
 from quorate._bridge.keywords import Specification, spelled_out, take_specification
 from quorate._cluster.plan import Plan
 from quorate._results.display import Report, Result
+from quorate._results.outcome import Checked, Outcome, joined
 from quorate._runs.campaigns import Campaign, list_plan
 from quorate._runs.seed_run import PropertyFunction, names_of
 from quorate._runs.twice import enough
@@ -35,7 +36,7 @@ if TYPE_CHECKING:
 
 
 @dataclass(frozen=True)
-class Points(Result):
+class Points(Result, Checked):
     """The points for one property: `points` of `of`.
 
     A property earns its points if it `held` on all `seeds` that could have violated it, and there was at
@@ -57,7 +58,7 @@ class Points(Result):
 
 
 @dataclass(frozen=True, repr=False)
-class Grade(Report, kind="grade"):
+class Grade(Report, Checked, kind="grade"):
     """The grade of an implementation: `points` of `of`.
 
     ``grade["agreement"]`` gives the :class:`Points` for one property. `ok` is true if nothing was violated,
@@ -88,6 +89,9 @@ class Grade(Report, kind="grade"):
             if p.name == name:
                 return p
         raise KeyError(f"no property {name!r} was judged; there are {[p.name for p in self.properties]}")
+
+    def _outcome(self) -> Outcome:
+        return joined("check", [{"ok": self.ok}, *(() if self.ok else map(vars, self.properties))])
 
     def data(self) -> dict[str, Any]:
         """The whole grade as plain data."""

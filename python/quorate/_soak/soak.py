@@ -34,6 +34,7 @@ from quorate._cluster.plan import Plan
 from quorate._cluster.workload import Workload
 from quorate._results.catalogue import fault_model, protocols
 from quorate._results.display import Result
+from quorate._results.outcome import Checked, Outcome, joined
 from quorate._results.results import CheckResult, LoadReport
 from quorate._runs.captures import CaptureReplay, replay_capture
 from quorate.errors import (
@@ -203,7 +204,7 @@ LOOK = 0.001  # seconds between two polls of a condition
 
 
 @dataclass(frozen=True)
-class Soak(Result):
+class Soak(Result, Checked):
     """The result of :func:`soak`.
 
     `result` is the check of the whole run, and `load` the clients' report. `outages` has, for each round, the
@@ -230,7 +231,15 @@ class Soak(Result):
         """Whether nothing was lost or violated, and the replay of the capture, if any, matched
         at every step.
         """
-        return not self.lost and self.result.verdict == "ok" and (self.replay is None or self.replay.ok)
+        return bool(self._outcome()["ok"])
+
+    def _outcome(self) -> Outcome:
+        parts: list[Any] = [{"outcome": self.result._outcome()}]
+        if self.lost:
+            parts.append({"verdict": "violated"})
+        elif self.replay is not None and self.result.ok:  # a step that differs must not hide a violation
+            parts.append(self.replay.report)
+        return joined("check", parts)
 
     def __str__(self) -> str:
         ordered = sorted(self.outages) or [0.0]
@@ -241,7 +250,7 @@ class Soak(Result):
         what = "write" if "linearizability" in self.result.verdicts else "answer"
         counts = self.result.counts
         done = ", ".join(f"{counts.get(name, 0)} {name}" for name in COUNTED)
-        replayed = f"\n{self.replay.last_line}" if self.replay else ""
+        replayed = f"\n{self.replay.last_line}" if self.replay is not None else ""
         return (
             f"{self.result}\n{self.load}\n{self.protocol}: {self.rounds} rounds of {', '.join(self.faults)}: "
             f"{self.kills} processes killed, {done}, in {self.seconds:.1f} s\n"

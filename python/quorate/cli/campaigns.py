@@ -26,7 +26,7 @@ from quorate.cli.flags import (
     option_values,
 )
 from quorate.cli.lua_runs import is_lua, repeated
-from quorate.cli.output import EXIT, NOT_DONE, check_data, show, tell, typed, worded, worst
+from quorate.cli.output import EXIT, check_data, exit_code, show, tell, typed, worded
 from quorate.errors import (
     ArgumentError,
     NotFoundError,
@@ -34,7 +34,6 @@ from quorate.errors import (
     UnsupportedError,
 )
 
-LARGE = 1000  # a campaign of this many seeds must exercise every condition
 LOOKED_AT = 1_000_000  # events that the replay of a capture records, to show the last ones: 48 MB
 
 
@@ -55,6 +54,7 @@ def campaign_arguments(sub: Parser) -> None:
     sub.add_argument("--transactions", metavar="KIND", help="with shards: bank, list-append or none")
     sub.add_argument("--save", metavar="DIR", default=".", help="folder for failing runs (default: here)")
     flags.add_verbose(sub)
+    flags.add_strict(sub)
     add_option(
         sub, "option of the clusters, instead of a drawn one; if repeated, each seed draws one of the values"
     )
@@ -80,30 +80,17 @@ def campaign(arguments: argparse.Namespace) -> int:
         result, interrupted = whole.stop(), True
     files = [one["file"] for one in [*result.report["violations"], *result.stuck] if "file" in one]
     missed = [name for name, seeds in result.sometimes.items() if not seeds]
-    code = _campaign_code(result, missed)
     text = worded(arguments, result, next=files and f"quorate shrink {typed(files[0])}")
-    show(arguments, _campaign_data(result), text, code)
+    show(arguments, _campaign_data(result), text, result._outcome())
     for file in files:
         tell(f"replay it: {_replay_line(file)}")
     if result.report["unsaved"]:
         tell(f"quorate: {result.report['unsaved']}")
     if interrupted:
         raise KeyboardInterrupt
-    if missed and code != EXIT["violated"]:
+    if missed and not (result.violations or result.stuck):
         tell(f"never exercised: {', '.join(missed)}")
-    return code
-
-
-def _campaign_code(result: campaigns.CampaignResult, missed: list[str]) -> int:
-    if result.violations or result.stuck:
-        return EXIT["violated"]
-    if result.idle.get("impossible"):
-        return EXIT["unknown"]
-    return (
-        EXIT["unknown"]
-        if result.unknown or result.missed or (missed and result.seeds >= LARGE)
-        else EXIT["ok"]
-    )
+    return exit_code(arguments, result._outcome())
 
 
 def _replay_line(path: object) -> str:
@@ -136,6 +123,7 @@ def explore_arguments(sub: Parser) -> None:
         "--invariant", metavar="F", action="append", default=[], help="of your class: [FILE.py:]FUNCTION"
     )
     sub.add_argument("--save", metavar="DIR", nargs="?", const=".", help="write a violating run's file there")
+    flags.add_strict(sub)
 
 
 def explore(arguments: argparse.Namespace) -> int:
@@ -160,17 +148,17 @@ def explore(arguments: argparse.Namespace) -> int:
     try:
         result = q.explore(protocol, **options)
     except KeyboardInterrupt as stop:
-        if so_far := getattr(stop, "result", None):
+        if (so_far := getattr(stop, "result", None)) is not None:
             show(arguments, vars(so_far), so_far)
         raise
     data = {**vars(result), "violations": [vars(v) for v in result.violations]}
-    show(arguments, data, result, EXIT[result.verdict])
+    show(arguments, data, result, result._outcome())
     for violation in result.violations:
         if violation.file:
             tell(f"replay it: quorate replay {typed(violation.file)}")
         elif not arguments.save:
             tell("with --save, this run is written to a file for `quorate replay` and `quorate view`")
-    return NOT_DONE if result.confirmed is False else EXIT[result.verdict]
+    return exit_code(arguments, result._outcome())
 
 
 def replay_arguments(sub: Parser) -> None:
@@ -182,6 +170,7 @@ def replay_arguments(sub: Parser) -> None:
     sub.add_argument("--id", metavar="N", type=flags.node, help="with --last: those of node N only")
     add_picture(sub, "what is violated or differs")
     flags.add_verbose(sub)
+    flags.add_strict(sub)
 
 
 def replay(arguments: argparse.Namespace) -> int:
@@ -196,8 +185,8 @@ def replay(arguments: argparse.Namespace) -> int:
             raise NotFoundError(f"there is no node {arguments.id}; nodes are 1 to {len(replayed.nodes)}")
         lines = _last_events(replayed.trace, arguments.id, arguments.last or 0)
         data = {**replayed.report, "last": lines} if arguments.last else dict(replayed.report)
-        show(arguments, data, "\n".join([*lines, str(replayed)]))
-        return EXIT.get(replayed.verdict, NOT_DONE)
+        show(arguments, data, "\n".join([*lines, str(replayed)]), None if lines else replayed._outcome())
+        return exit_code(arguments, replayed._outcome())
     for name in ("bug", "last", "id"):
         if getattr(arguments, name) is not None:
             raise ArgumentError(f"--{name} is for captures, and {arguments.file} is not a capture's folder")
@@ -205,9 +194,8 @@ def replay(arguments: argparse.Namespace) -> int:
     if is_lua(arguments.file):
         text, report = repeated(arguments, "replay", arguments.picture)
         result = q.CheckResult.from_report(json.loads(text))
-        code = EXIT[worst(list(report["verdicts"].values()))]
-        show(arguments, report, worded(arguments, result, next=then), code)
-        return code
+        show(arguments, report, worded(arguments, result, next=then), result._outcome())
+        return exit_code(arguments, result._outcome())
     with q.replay(Path(arguments.file)) as cluster:
         result = cluster.check()
         faults = cluster.faults() if result.violations else None
@@ -217,8 +205,8 @@ def replay(arguments: argparse.Namespace) -> int:
     same = int(str(expected or 0), 16) in (0, int(result.hash, 16))  # 0: the file has no hash
     text, why = worded(arguments, result, next=then, faults=faults), result.explain()
     data = {**check_data(result), "same": same, "explained": [p.explained for p in result.violations]}
-    show(arguments, data, f"{text}\n\n{why}" if why else text, EXIT[result.verdict])
-    return EXIT[result.verdict]  # the replay has refused another hash, or has warned of changed code
+    show(arguments, data, f"{text}\n\n{why}" if why else text, result._outcome())
+    return exit_code(arguments, result._outcome())
 
 
 def _last_events(trace: q.Trace, node: int | None, count: int) -> list[str]:

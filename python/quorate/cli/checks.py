@@ -12,13 +12,14 @@ from pathlib import Path
 from typing import Any
 
 import quorate as q
+from quorate._results.outcome import joined
 from quorate._system import split_place, system
 from quorate.cli import flags
 from quorate.cli.command import Parser
 from quorate.cli.flags import (
     add_picture,
 )
-from quorate.cli.output import EXIT, coloured, show, tell, worst
+from quorate.cli.output import EXIT, coloured, exit_code, show, tell
 from quorate.errors import (
     ArgumentError,
     DataError,
@@ -48,6 +49,7 @@ def check_arguments(sub: Parser) -> None:
         "--seconds", type=flags.seconds, default=60.0, help="processor time for each history (default: 60)"
     )
     sub.add_argument("--memory", type=int, default=0, help="budget in bytes (default: 256 MiB)")
+    flags.add_strict(sub)
 
 
 def check(arguments: argparse.Namespace) -> int:
@@ -56,14 +58,18 @@ def check(arguments: argparse.Namespace) -> int:
     """
     model, initial = _model(arguments.model, arguments.initial)
     entries = [_check_file(arguments, path, model, initial) for path in system.expanded(arguments.histories)]
-    verdicts = [str(entry["verdict"]) for entry in entries if entry["verdict"]]
-    verdict = worst(verdicts) if verdicts else None
-    if arguments.json and verdict:
+    read = [entry for entry in entries if entry["verdict"]]
+    outcome = joined("history", read)
+    if arguments.json and read:
         single = {name: entries[0][name] for name in entries[0] if name != "file"}
-        several = {"verdict": verdict, "seconds": sum(e["seconds"] for e in entries if e["verdict"])}
+        several = {
+            "verdict": outcome["verdict"],
+            "outcome": outcome,
+            "seconds": sum(e["seconds"] for e in read),
+        }
         print(json.dumps({**(single if len(entries) == 1 else several), "files": entries}))
-    refused = len(verdicts) < len(entries) and verdict != "violated"
-    return REFUSED if refused or verdict is None else EXIT[verdict]
+    refused = len(read) < len(entries) and outcome["verdict"] != "violated"
+    return REFUSED if refused or not read else exit_code(arguments, outcome)
 
 
 def _model(model: str, initial: str | None) -> tuple[str, str | None]:
@@ -123,12 +129,12 @@ def _check_file(arguments: argparse.Namespace, path: str, model: str, initial: s
         Path(arguments.picture).write_text(verdict.picture, encoding="utf-8", newline="\n")
     if not arguments.json:
         more = str(verdict.explain()).splitlines()[1:] if verdict.explained and not verdict.anomalies else []
-        print(coloured(f"{path}: {verdict}", EXIT[verdict.verdict]), *more, sep="\n")
+        print(coloured(f"{path}: {verdict}", verdict._outcome()), *more, sep="\n")
     return {"file": path, **_verdict_data(verdict)}
 
 
 def _verdict_data(verdict: q.HistoryVerdict) -> dict[str, Any]:
-    names = ["verdict", "seconds", "operations", "prefix", "bad", "event", "line", "key"]
+    names = ["verdict", "outcome", "seconds", "operations", "prefix", "bad", "event", "line", "key"]
     names += ["explanation", "explained", "unread", "isolation", "violates", "anomalies"]
     names += ["evidence", "judged", "exact", *(["model", "measures"] if verdict.model else [])]
     return {name: getattr(verdict, name) for name in names}

@@ -90,6 +90,13 @@ def add_verbose(sub: Parser) -> None:
     sub.add_argument("--verbose", action="store_true", help="also print statistics and counters of coverage")
 
 
+def add_strict(sub: Parser) -> None:
+    """Adds --strict, which `output.exit_code` reads."""
+    sub.add_argument(
+        "--strict", action="store_true", help="exit with 3 if the verdict is ok, but has a caveat"
+    )
+
+
 def add_picture(sub: Parser, text: str) -> None:
     """Adds --picture FILE; `text` says what the diagram shows."""
     sub.add_argument(

@@ -11,9 +11,10 @@ from typing import Any
 
 import quorate as q
 from quorate._bridge.ffi import file_text
+from quorate._results.outcome import joined
 from quorate.cli import flags
 from quorate.cli.command import Parser
-from quorate.cli.output import EXIT, show, worst
+from quorate.cli.output import exit_code, show
 from quorate.errors import (
     ParseError,
     QuorateError,
@@ -36,7 +37,7 @@ def compare(arguments: argparse.Namespace) -> int:
     names = [name for word in arguments.protocols for name in word.split(",") if name]
     result = q.compare(names, **{"plan": plan, **fields, **options})
     show(arguments, {"protocols": result}, result)
-    return EXIT[worst([report["verdict"] for report in result.values()])]
+    return exit_code(arguments, joined("check", result.values()))
 
 
 def sweep_arguments(sub: Parser) -> None:

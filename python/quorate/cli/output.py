@@ -13,17 +13,18 @@ from quorate._system import system
 
 if TYPE_CHECKING:
     from quorate._results.display import Printed
+    from quorate._results.outcome import Outcome
     from quorate._results.results import CheckResult
 
-EXIT = {"ok": 0, "violated": 1, "unknown": 3}
+EXIT = {"ok": 0, "violated": 1}  # of commands that check no run
 NOT_SO, NOT_DONE = 1, 4  # exit codes: a failed comparison or a missing key; a failed operation
 _COLOURS = {0: 32, 1: 31, 3: 33}  # by exit code: green, red, yellow
 
 
-def show(arguments: argparse.Namespace, data: object, text: object, code: int | None = None) -> None:
+def show(arguments: argparse.Namespace, data: object, text: object, outcome: Outcome | None = None) -> None:
     """Prints `data` with --json, otherwise `text`. Bytes are written unchanged, and None prints nothing.
-    Control characters in text are escaped, because users' names and values may contain them. With the
-    exit `code` of a verdict, a terminal shows the first line in its colour.
+    Control characters in text are escaped, because users' names and values may contain them. With an
+    `outcome`, a terminal shows the first line in its colour.
     """
     if arguments.json:
         print(json.dumps(data))
@@ -31,7 +32,7 @@ def show(arguments: argparse.Namespace, data: object, text: object, code: int | 
         sys.stdout.buffer.write(text)
     elif text is not None:
         whole = text.details() if hasattr(text, "details") else text  # `worded` gives the short form
-        print(coloured(shown(whole), code))
+        print(coloured(shown(whole), outcome))
 
 
 def worded(arguments: argparse.Namespace, result: Printed, **more: object) -> str:
@@ -41,8 +42,9 @@ def worded(arguments: argparse.Namespace, result: Printed, **more: object) -> st
     return (report_details if arguments.verbose else report_text)(result._kind, {**result._data(), **more})
 
 
-def coloured(text: str, code: int | None) -> str:
-    """The text with its first line in the colour of an exit code, if standard output shows colours."""
+def coloured(text: str, outcome: Outcome | None) -> str:
+    """The text with its first line in the colour of an outcome, if standard output shows colours."""
+    code = outcome["strict_exit_code"] if outcome else -1
     terminal = sys.stdout is not None and sys.stdout.isatty() and os.environ.get("TERM", "dumb") != "dumb"
     if code not in _COLOURS or not terminal or os.environ.get("NO_COLOR"):
         return text
@@ -70,11 +72,14 @@ def text_of(value: bytes) -> str:
     return value.decode("utf-8", "surrogateescape")
 
 
-def worst(verdicts: list[str]) -> str:
-    """The overall verdict: "violated" if any verdict is, otherwise "unknown" if any is, otherwise "ok"."""
-    return next((v for v in ("violated", "unknown") if v in verdicts), "ok")
+def exit_code(arguments: argparse.Namespace, outcome: Outcome) -> int:
+    """The exit code of an outcome. Says why, if only --strict makes it a failure."""
+    code = int(outcome["strict_exit_code" if getattr(arguments, "strict", False) else "exit_code"])
+    if code != outcome["exit_code"]:
+        tell(f"quorate: --strict: {outcome['failure']}")
+    return code
 
 
 def check_data(result: CheckResult) -> dict[str, Any]:
     """The part of a check's result that --json shows."""
-    return {"hash": result.hash, "verdicts": result.verdicts}
+    return {"hash": result.hash, "verdicts": result.verdicts, "outcome": result._outcome()}

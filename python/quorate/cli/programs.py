@@ -5,6 +5,7 @@ from __future__ import annotations
 import argparse
 import json
 import warnings
+from collections.abc import Mapping
 from concurrent.futures import ThreadPoolExecutor
 from contextlib import closing
 from pathlib import Path
@@ -15,12 +16,13 @@ import quorate as q
 from quorate._bridge.ffi import Handle, encode, lib
 from quorate._bridge.progress import Progress
 from quorate._cluster.plan import Plan
-from quorate._results.display import counted
+from quorate._results.display import counted, report_details, report_text
+from quorate._results.outcome import joined
 from quorate._runs import campaigns
 from quorate._runs.replays import replay_begun, replay_steps
 from quorate.cli import flags
 from quorate.cli.command import Parser
-from quorate.cli.output import EXIT, check_data, show, tell, typed, worded, worst
+from quorate.cli.output import check_data, exit_code, show, tell, typed
 from quorate.errors import ArgumentError, RangeError
 
 # The flags that set the option of the same name: metavar and help.
@@ -81,6 +83,7 @@ def test_arguments(sub: Parser) -> None:
     )
     sub.add_argument("--save", metavar="DIR", help="folder for logs and results (default: store/WORKLOAD)")
     flags.add_verbose(sub)
+    flags.add_strict(sub)
     flags.add_option(sub, "any other option of the cluster")
 
 
@@ -141,29 +144,32 @@ def test(arguments: argparse.Namespace) -> int:
     run = campaigns.run_file(spec, arguments.seed)  # refuses wrong flags before anything is written
     folder.mkdir(parents=True, exist_ok=True)
     many = _campaign({**spec, "save": str(folder)}) if arguments.seeds > 1 else None
-    failures = sorted([*many.report["violations"], *many.stuck], key=lambda f: f["seed"]) if many else []
+    failures = [] if many is None else [*many.report["violations"], *many.stuck]
+    failures.sort(key=lambda f: f["seed"])
     if failures:
         run = {**failures[0]["run"], "hash": run["hash"], "violated": []}  # it is judged afresh
-    data, lines = _one_seed(arguments, run, folder, twice=many is None)
-    if many:
+    data, report, lines = _one_seed(arguments, run, folder, twice=many is None)
+    parts = [report]
+    if many is not None:
+        # The campaign includes the seed that is shown. But in real time, its second run may be the worse one.
+        agrees = data["outcome"]["ok"] or data["verdict"] == many.report["verdict"]
+        parts = [many.report] if agrees else [many.report, report]
         differed = many.report.get("differed") or any("determinism" in f["properties"] for f in failures)
-        data["verdict"] = worst([data["verdict"], "violated" if failures else "ok"])
-        data["verdict"] = worst([data["verdict"], "unknown" if many.unknown else "ok"])
         data["deterministic"] = data["deterministic"] and not differed
         data["campaign_hash"], data["unknown"] = many.hash, many.unknown
         data["directives"], data["idle"] = many.directives, many.idle
         data["limits"] = data["limits"] or many.limits
         lines += _campaign_lines(many, failures, data["seed"])
-    if data["idle"].get("impossible"):
-        data["verdict"] = worst([data["verdict"], "unknown"])
+    outcome = data["outcome"] = joined("test", parts)
+    data["verdict"] = outcome["verdict"]
     data["seeds"] = arguments.seeds
     data["violations"] = [{k: v for k, v in f.items() if k != "run"} for f in failures] or data["violations"]
-    lines.append(f"{data['verdict']}: {_summary(data)}")
-    if not lines[0].startswith(data["verdict"]) or many:  # the first line is only that of the seed
-        shown = [line for line in lines[0].split("\n") if line not in data["limits"]]
-        lines[:1] = [lines[-1], *data["limits"], *shown]
-    show(arguments, data, "\n".join(lines), EXIT[data["verdict"]])
-    return EXIT[data["verdict"]]
+    summary = _summary(data)
+    if many is not None or data["verdict"] != report["verdict"]:
+        report = {**report, "headline": summary, "limits": data["limits"]}
+    text = (report_details if arguments.verbose else report_text)("check", report)
+    show(arguments, data, "\n".join([text, *lines, summary]), outcome)
+    return exit_code(arguments, outcome)
 
 
 def _campaign(spec: dict[str, Any]) -> campaigns.CampaignResult:
@@ -188,13 +194,12 @@ def _campaign_lines(many: campaigns.CampaignResult, failures: list[dict[str, Any
 
 
 def _summary(data: dict[str, Any]) -> str:
-    if data["verdict"] == "unknown":
-        impossible = data["idle"].get("impossible")
-        return str(data["idle"]["says"]) if impossible else "not everything could be judged"
     if data["verdict"] == "violated":
-        return ", ".join(dict.fromkeys(name for one in data["violations"] for name in one["properties"]))
-    seeds = f" in {data['seeds']} seeds" if data["seeds"] > 1 else ""
-    return f"every property holds{seeds}" + (f", but {data['idle']['says']}" if data["idle"] else "")
+        names = dict.fromkeys(name for one in data["violations"] for name in one["properties"])
+        return f"violated: {', '.join(names)}"
+    if data["outcome"]["caveats"]:
+        return str(data["outcome"]["headline"])
+    return "ok: every property holds" + (f" in {data['seeds']} seeds" if data["seeds"] > 1 else "")
 
 
 # --- the seed that is shown ---
@@ -202,8 +207,10 @@ def _summary(data: dict[str, Any]) -> str:
 
 def _one_seed(
     arguments: argparse.Namespace, run: q.Run, folder: Path, twice: bool
-) -> tuple[dict[str, Any], list[str]]:
-    """Runs a seed with its logs, and saves its files. Returns the data for --json, and the text."""
+) -> tuple[dict[str, Any], Mapping[str, Any], list[str]]:
+    """Runs a seed with its logs, and saves its files. Returns the data for --json, the report to print, and
+    the lines that follow it.
+    """
     directions = {"log_sent": arguments.log_net_send, "log_received": arguments.log_net_recv}
     logged = {"logs": str(folder), **{name: "true" for name, wanted in directions.items() if wanted}}
     handle, _ = replay_begun({**run, "options": {**run["options"], **logged}})
@@ -231,8 +238,7 @@ def _one_seed(
     nodes = counted(count, "node")
     title = f"{run['protocol']}: {arguments.workload} on {nodes}, seed {seed}, in {kind} time"
     then = f"open {typed(files['view'])}" if real_time else f"quorate shrink {typed(files['run'])}"
-    lines = [worded(arguments, result, title=title, next=then)]
-    lines.append(f"logs, history, plot and view are in {typed(folder)}")
+    lines = [f"logs, history, plot and view are in {typed(folder)}"]
     if arguments.workload == "test":
         lines.append(f"the test's whole output is in {typed(folder / 'test.log')}")
     else:
@@ -241,7 +247,7 @@ def _one_seed(
     if broken and not real_time:
         lines += [f"{word} it: quorate {word} {typed(files['run'])}" for word in ("replay", "shrink")]
     found = {"seed": seed, "properties": broken, "file": files["run"]}
-    return {
+    data = {
         "verdict": result.verdict,
         "seed": seed,
         **check_data(result),
@@ -255,7 +261,8 @@ def _one_seed(
         "deterministic": not (real_time or differs),
         "files": files,
         "violations": [{**found, "text": result.violations[0].text}] if broken else [],
-    }, lines
+    }
+    return data, {**result._data(), "title": title, "next": then}, lines
 
 
 def _run_beside(handle: Handle, again: q.Run | None) -> tuple[q.Cluster, q.CheckResult | None]:

@@ -17,7 +17,7 @@ from quorate.cli.flags import (
     add_option,
     add_protocol,
 )
-from quorate.cli.output import EXIT, NOT_DONE, check_data, show
+from quorate.cli.output import EXIT, check_data, exit_code, show
 from quorate.errors import (
     ArgumentError,
 )
@@ -85,14 +85,11 @@ def soak(arguments: argparse.Namespace) -> int:
     data.update(
         protocol=done.protocol, faults=done.faults, memory=done.memory, memory_budget=done.memory_budget
     )
-    if done.replay:
+    data["outcome"] = done._outcome()
+    if done.replay is not None:
         data["replay"] = dict(done.replay.report)
     show(arguments, data, done)
-    if done.lost:
-        return EXIT["violated"]
-    if done.replay and not done.replay.ok and done.result.verdict == "ok":
-        return EXIT.get(done.replay.verdict, NOT_DONE)
-    return EXIT[done.result.verdict]
+    return exit_code(arguments, done._outcome())
 
 
 def _mistakes(arguments: argparse.Namespace) -> int:

@@ -15,13 +15,15 @@ from typing import Any
 import quorate as q
 from quorate._bridge.ffi import checked_path
 from quorate._cluster import run_report
+from quorate._results.outcome import joined
 from quorate.cli.command import Parser
 from quorate.cli.flags import (
     add_picture,
+    add_strict,
     add_verbose,
 )
 from quorate.cli.lua_runs import run_lua
-from quorate.cli.output import EXIT, NOT_DONE, check_data, show, tell, typed, worded, worst
+from quorate.cli.output import EXIT, NOT_DONE, check_data, exit_code, show, tell, typed, worded
 from quorate.errors import (
     ArgumentError,
 )
@@ -57,8 +59,8 @@ def demo(arguments: argparse.Namespace) -> int:
         tell(f"the picture is in {arguments.picture}")
     data = {**check_data(story.result), "whole": story.whole, "sha256": story.sha256}
     text = f"{worded(arguments, story.result)}\n\n{story.conclusion}"
-    show(arguments, data, text, EXIT[story.result.verdict])
-    return EXIT[story.result.verdict] if story.whole else EXIT["violated"]
+    show(arguments, data, text, story.result._outcome())
+    return exit_code(arguments, story.result._outcome()) if story.whole else EXIT["violated"]
 
 
 def play_arguments(sub: Parser) -> None:
@@ -98,6 +100,7 @@ def play(arguments: argparse.Namespace) -> int:
 
 def run_arguments(sub: Parser) -> None:
     sub.advice = _TRY_A_PROTOCOL.format("raft")
+    add_strict(sub)
     sub.add_argument("script", metavar="SCRIPT", help="a file that ends in .py or .lua")
     sub.add_argument(
         "arguments", metavar="ARGUMENT", nargs=argparse.REMAINDER, help="arguments for the script"
@@ -117,10 +120,11 @@ def run(arguments: argparse.Namespace) -> int:
     if script.suffix not in runners:
         raise ArgumentError(f"{script} is neither a Python (.py) nor a Lua (.lua) script")
     code, report = runners[script.suffix](script, arguments.arguments, arguments.json)
-    data = {"hash": report.get("hash"), "verdicts": report.get("verdicts", {})}
+    outcome = joined("script", [report] if "outcome" in report else [])
+    data = {"hash": report.get("hash"), "verdicts": report.get("verdicts", {}), "outcome": outcome}
     if arguments.json:
         print(json.dumps(data))
-    return code or EXIT[worst(list(data["verdicts"].values()))]
+    return code or exit_code(arguments, outcome)
 
 
 @contextlib.contextmanager

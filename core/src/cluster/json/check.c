@@ -5,6 +5,8 @@
 
 #include "base/text.h"
 #include "check/unjudged.h"
+#include "cluster/breach.h"
+#include "cluster/caveats.h"
 #include "cluster/json/availability.h"
 #include "cluster/json/directives.h"
 #include "cluster/json/evidence.h"
@@ -79,25 +81,14 @@ json_t *counts_value(const struct runtime_counts *n) {
     return o;
 }
 
-static void add_lateness(struct cluster *c) {
-    for (uint16_t i = 1; i <= c->config.options.nodes; i++) {
-        struct node_view v = cluster_view(c, i);
-        bounds_late(c->bounds, i, v.late, v.late_at);
-    }
-}
-
 bool report_assumption(struct cluster *c, json_t *root, char *text, size_t size) {
-    struct breach planned = {.at = c->broken.at, .assumes = c->broken.assumes};
-    if (!c->bounds && !planned.assumes) return false;
-    text_format(planned.how, sizeof planned.how, "a fault of the plan: %s", fault_verb_name(c->broken.verb));
-    if (c->bounds && c->runtime) add_lateness(c); /* a replay has no runtime */
-    const struct breach *b = c->bounds ? bounds_first(c->bounds) : &planned;
-    if (b->at < 0) return false;
-    text_format(text, size, "assumption broken: %s at %.4g s; %s assumes that %s", b->how, (double)b->at / 1e9,
-                c->config.protocol->name, b->assumes);
+    struct breach b = cluster_breach(c);
+    if (!b.assumes) return false;
+    size_t used = text_format(text, size, "assumption broken: ");
+    breach_say(c, &b, text + used, size - used);
     json_object_set_new(root, "assumption",
-                        json_pack("{s:s, s:s, s:o, s:o}", "assumes", b->assumes, "broken_by", b->how, "time",
-                                  seconds_value(b->at), "text", words_value(text)));
+                        json_pack("{s:s, s:s, s:o, s:o}", "assumes", b.assumes, "broken_by", b.how, "time",
+                                  seconds_value(b.at), "text", words_value(text)));
     return true;
 }
 
@@ -179,14 +170,15 @@ static void add_notes(struct cluster *c, const struct runtime_counts *counts, js
     json_object_set_new(root, "notes", notes);
 }
 
-static void report_check(struct cluster *c) {
+void cluster_write_report(struct cluster *c) {
     const struct trace *t = cluster_trace(c);
     struct runtime_counts counts; /* taken once: a live cluster goes on */
     char title[128];
     json_t *root = json_object();
     c->class->counts(c->runtime, &counts);
     cluster_verdicts(c); /* the trace of a live cluster may have grown */
-    put_text(root, "verdict", verdict_name(cluster_verdict(c)));
+    struct outcome outcome = cluster_outcome(c);
+    outcome_put(&outcome, root);
     cluster_title(c, title, sizeof title);
     json_object_set_new(root, "title", words_value(title));
     json_object_set_new(root, "hash", hash_value(trace_hash(t)));
@@ -216,6 +208,6 @@ static void report_check(struct cluster *c) {
 qrt_status cluster_check(struct cluster *c, double seconds, size_t memory, int64_t slice_ns, struct error *e) {
     struct check_budget budget = {seconds > 0 ? seconds : CHECK_SECONDS, memory, .refuses = true};
     qrt_status s = cluster_judge(c, budget, slice_ns, e);
-    if (!s) report_check(c);
+    if (!s) cluster_write_report(c);
     return s;
 }

@@ -2,17 +2,6 @@
 
 #include "base/text.h"
 
-const char *verdict_name(unsigned v) {
-    switch ((qrt_verdict)v) {
-    case QRT_VERDICT_OK: return "ok";
-    case QRT_VERDICT_VIOLATED: return "violated";
-    case QRT_VERDICT_UNKNOWN: return "unknown";
-    case QRT_VERDICT_STUCK: return "stuck";
-    case QRT_VERDICT_DIFFERS: return "differs";
-    }
-    return "unknown";
-}
-
 void add_options(json_t *out, const struct option_table *table, const void *values, bool (*wanted)(const char *name)) {
     struct buffer text = {0};
     for (const struct option_spec *s = table->specs; s && s->name; s++) {

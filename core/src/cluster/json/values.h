@@ -3,9 +3,9 @@
 
 #include "base/json.h"
 #include "base/option.h"
+#include "check/verdict.h"
 
 /* Every option of a table for which `wanted` is true (NULL: of every one), as text that option_set reads back. */
 void add_options(json_t *out, const struct option_table *table, const void *values, bool (*wanted)(const char *name));
-const char *verdict_name(unsigned v); /* any qrt_verdict */
 /* "version" and "commit" of this library; the commit is "" if it was not built in a Git checkout. */
 void add_build(json_t *report);

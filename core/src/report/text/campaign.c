@@ -3,6 +3,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "check/outcome.h"
 #include "report/text/report.h"
 #include "report/text/words.h"
 
@@ -86,16 +87,17 @@ static void write_campaign_headline(struct sheet *s, const json_t *r) {
     long long violated = (long long)json_array_size(json_object_get(r, "violations"));
     long long stuck = (long long)json_array_size(json_object_get(r, "stuck")), seeds = whole_at(r, "seeds");
     long long bad = violated ? violated : stuck ? stuck : whole_at(r, "unknown");
-    const char *verdict = violated ? "violated" : stuck ? "stuck" : has(r, "ok") && !bad ? "ok" : "unknown";
+    json_t *outcome = outcome_at(r, OF_CAMPAIGN);
     struct buffer line = {0};
-    say_verdict(r, verdict, &line);
+    buffer_printf(&line, "%s", text_at(outcome, bad ? "verdict" : "headline"));
     if (bad)
         buffer_printf(&line, ": %lld of", bad);
     else
         buffer_printf(&line, ": no violation in");
     buffer_printf(&line, " %lld seed(s)", seeds);
     if (violated && stuck) buffer_printf(&line, ", and %lld stuck", stuck);
-    sheet_headline(s, stuck ? "violated" : verdict, "%s", buffer_text(&line));
+    sheet_headline(s, outcome_colour(outcome), "%s", buffer_text(&line));
+    json_decref(outcome);
     buffer_free(&line);
 }
 
@@ -111,10 +113,10 @@ void write_campaign(struct sheet *s, const json_t *r) {
     double seconds = real_at(r, "seconds"), events = real_at(r, "events");
     write_campaign_headline(s, r);
     write_remarks(s, r, "limits");
-    write_idle(s, r);
     write_failures(s, violations, false);
     write_failures(s, stuck, true);
     write_unknown(s, json_object_get(r, "why_unknown"));
+    write_idle(s, r);
     write_remarks(s, r, "warnings");
     if (has(r, "violations") || has(r, "stuck"))
         sheet_line(s, "  next: %s",

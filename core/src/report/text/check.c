@@ -3,6 +3,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "check/outcome.h"
 #include "report/text/report.h"
 #include "report/text/words.h"
 
@@ -16,12 +17,16 @@ void write_property(struct sheet *s, const json_t *r) {
 }
 
 void write_history(struct sheet *s, const json_t *r) {
-    const char *level = text_at(r, "isolation"), *evidence = text_at(r, "evidence"), *verdict = text_at(r, "verdict");
-    bool empty = *evidence && !whole_at(r, "judged") && !strcmp(verdict, "ok");
+    const char *level = text_at(r, "isolation"), *evidence = text_at(r, "evidence");
+    json_t *outcome = outcome_at(r, OF_HISTORY);
+    bool empty = *evidence && !whole_at(r, "judged") && has(outcome, "ok");
+    const char *verdict = text_at(outcome, has(outcome, "ok") ? "headline" : "verdict");
     const char *name = *level ? level : *text_at(r, "model") ? text_at(r, "model") : "linearizability";
-    sheet_headline(s, verdict, "%s: %s (%lld %s, judged in %s)%s%s", name, empty ? "nothing to judge" : verdict,
-                   whole_at(r, "operations"), *level ? "transactions" : "operations",
-                   seconds_words(real_at(r, "seconds")).text, *evidence ? "; evidence: " : "", evidence);
+    sheet_headline(s, outcome_colour(outcome), "%s: %s (%lld %s, judged in %s)%s%s", name,
+                   empty ? "nothing to judge" : verdict, whole_at(r, "operations"),
+                   *level ? "transactions" : "operations", seconds_words(real_at(r, "seconds")).text,
+                   *evidence ? "; evidence: " : "", evidence);
+    json_decref(outcome);
     sheet_line(s, "%s", text_at(r, "explanation"));
     if (*text_at(r, "measured")) sheet_line(s, "%s", text_at(r, "measured"));
     if (*text_at(r, "unread")) sheet_line(s, "columns that were not read: %s", text_at(r, "unread"));
@@ -212,39 +217,15 @@ static void say_summary(const json_t *r, struct buffer *line) {
     buffer_printf(line, ")");
 }
 
-/* The answered writes that a protocol was allowed to lose, in words; or "". */
-static const char *allowed_losses(const json_t *r) {
-    size_t i;
-    json_t *p;
-    json_array_foreach(json_object_get(r, "properties"), i, p) {
-        if (!strcmp(text_at(p, "name"), "lost-window")) return text_at(p, "text");
-    }
-    return "";
-}
-
-static void say_spared(const json_t *r, struct buffer *line) {
-    const json_t *disks = json_object_get(json_object_get(r, "workload"), "disks");
-    size_t i;
-    json_t *path;
-    json_array_foreach(json_object_get(disks, "spared"), i, path) buffer_printf(
-        line, "%s%s", i ? ", " : "; but power cuts cannot hit mapped files, such as ", json_string_value(path));
-}
-
 static void write_check_headline(struct sheet *s, const json_t *r) {
-    const char *verdict = text_at(r, "verdict");
+    json_t *outcome = outcome_at(r, OF_CHECK);
     struct buffer line = {0};
-    say_verdict(r, verdict, &line);
-    const char *lost = allowed_losses(r), *joint = has(r, "idle") ? "and" : "but";
-    size_t dead = json_array_size(json_object_get(r, "raised"));
-    if (dead && !strcmp(verdict, "ok")) /* dead nodes violate nothing */
-        buffer_printf(&line, ", %s %zu node(s) died of an exception", joint, dead);
-    else if (*lost && !strcmp(verdict, "ok"))
-        buffer_printf(&line, ", %s %.*s, as this mode allows", joint, (int)strcspn(lost, ";"), lost);
-    else if (!has(r, "idle"))
-        say_summary(r, &line);
-    if (strcmp(verdict, "violated")) say_spared(r, &line);
-    sheet_headline(s, verdict, "%s", buffer_text(&line));
+    bool by_caveats = has(outcome, "caveats") && (has(outcome, "ok") || !has(r, "properties"));
+    buffer_printf(&line, "%s", text_at(outcome, by_caveats ? "headline" : "verdict"));
+    if (!by_caveats) say_summary(r, &line);
+    sheet_headline(s, outcome_colour(outcome), "%s", buffer_text(&line));
     buffer_free(&line);
+    json_decref(outcome);
 }
 
 static void write_faults_counted(struct sheet *s, const json_t *counts) {
@@ -281,10 +262,14 @@ void write_check(struct sheet *s, const json_t *r) {
     const char *hash = text_at(r, "hash");
     struct words time = seconds_words(real_at(r, "time"));
     bool violated = !strcmp(text_at(r, "verdict"), "violated");
-    write_check_headline(s, r);
+    if (has(r, "headline")) /* of a test, of which this run is one seed */
+        sheet_line(s, "%s", text_at(r, "headline"));
+    else
+        write_check_headline(s, r);
     write_remarks(s, r, "limits");
-    write_idle(s, r);
+    if (has(r, "headline")) sheet_line(s, "the run that is shown: %s", text_at(r, "title"));
     write_texts(s, r, false);
+    write_idle(s, r);
     write_raised(s, r);
     write_remarks(s, r, "warnings");
     write_remarks(s, r, "notes");

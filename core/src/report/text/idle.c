@@ -1,15 +1,8 @@
 /* Lays out what fault/idle.h says of faults that never happened. */
 #include "fault/idle.h"
 
-#include <string.h>
-
 #include "report/text/report.h"
 #include "report/text/words.h"
-
-void say_verdict(const json_t *r, const char *verdict, struct buffer *out) {
-    const char *idle = text_at(json_object_get(r, "idle"), "says");
-    buffer_printf(out, "%s%s%s", verdict, !*idle ? "" : strcmp(verdict, "ok") ? ", and " : ", but ", idle);
-}
 
 void write_idle(struct sheet *s, const json_t *r) {
     size_t i;

@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "base/text.h"
+#include "check/outcome.h"
 #include "report/text/words.h"
 
 static void write_cell(struct sheet *s, const json_t *cell) {
@@ -28,6 +29,21 @@ static void write_text(struct sheet *s, const json_t *report) {
     sheet_line(s, "%s", text_at(report, has(report, "text") ? "text" : "says"));
 }
 
+/* The `text` of a capture's replay begins with its headline. */
+static void write_capture(struct sheet *s, const json_t *report) {
+    json_t *outcome = outcome_at(report, OF_CAPTURE);
+    const char *text = text_at(report, "text");
+    size_t first = strcspn(text, "\n");
+    sheet_headline(s, outcome_colour(outcome), "%.*s", (int)first, text);
+    sheet_line(s, "%s", text + first + (text[first] != 0));
+    json_decref(outcome);
+}
+
+/* JSON, for a front end that combines several runs. */
+static void print_outcome(struct sheet *s, const json_t *request) {
+    print_value(outcome_join(request), 0, s->out);
+}
+
 static const struct {
     const char *kind;
     report_writer *write;
@@ -36,6 +52,7 @@ static const struct {
     {"balance-picture", draw_balance},
     {"ballot", write_ballot},
     {"campaign", write_campaign},
+    {"capture", write_capture},
     {"check", write_check},
     {"committed", write_committed},
     {"comparison", write_comparison},
@@ -57,6 +74,7 @@ static const struct {
     {"node", write_node_status},
     {"load", write_load},
     {"operations", write_operations},
+    {"outcome", print_outcome},
     {"property", write_property},
     {"status", write_status},
     {"sweep", write_sweep},

@@ -27,8 +27,6 @@ report_writer write_balance, draw_balance;                                      
 /* Appends what a writer makes of a report to a text. A newline comes before each line but the text's first. */
 void report_append(report_writer *write, const struct json_t *report, struct buffer *out);
 
-/* The beginning of a headline: "ok", or "ok, but 1 of 2 faults never happened". */
-void say_verdict(const struct json_t *r, const char *verdict, struct buffer *out);
 report_writer write_idle; /* each fault that never happened, with its reason */
 void write_remarks(struct sheet *s, const struct json_t *r,
                    const char *list); /* its lines, without those of write_idle */

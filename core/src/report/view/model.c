@@ -16,6 +16,7 @@
  *   other              a run to compare with: name; parting: the number of the first event that differs; holds: the
  *                      property violated only in this run; model: the other run's, from shortly before the parting
  *   play               run: in the URL format of `quorate play`; hashes: 16 bits of the trace's hash after each step
+ *   headline           of its outcome (check/outcome.h), as are colour and ok; missing if the run was not checked
  *   standstill         why the run makes no progress at its end; "": no reason
  *   properties         what was checked; points: [mark, position, words] of the events that contradict each other,
  *                      and of the event in which a mistake mattered */
@@ -23,7 +24,9 @@
 #include <string.h>
 
 #include "base/bytes.h"
+#include "base/json.h"
 #include "base/unicode.h"
+#include "check/outcome.h"
 #include "protocol/rpc.h"
 #include "report/view/scene.h"
 
@@ -341,6 +344,12 @@ static void write_verdict(struct model *m) {
         write_property(m, &m->run->properties[i]);
     }
     buffer_printf(m->out, "],");
+    if (m->run->outcome) {
+        write_name(m->out, "headline", text_at(m->run->outcome, "headline"));
+        buffer_append(m->out, ",", 1);
+        write_name(m->out, "colour", outcome_colour(m->run->outcome));
+        buffer_printf(m->out, ",\"ok\":%s,", has(m->run->outcome, "ok") ? "true" : "false");
+    }
     write_name(m->out, "standstill", m->run->standstill ? m->run->standstill : "");
     buffer_printf(m->out, ",\"focus\":");
     write_position(m, m->run->focus);

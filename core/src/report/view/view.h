@@ -66,6 +66,7 @@ struct view_run { /* what the events do not say */
     bool own;                      /* its protocol is a user's: pictures show what steps change */
     bool ballots;                  /* its terms are ballots: a round and a node */
     uint64_t hash;
+    struct json_t *outcome; /* check/outcome.h; NULL: the run was not checked */
     const char *standstill; /* of view_standstill */
     const struct property *properties;
     size_t property_count;

@@ -196,13 +196,16 @@ function view(element, model, from, back) {
     const unknown = run.properties.filter(p => p.verdict === 'unknown').length, fine = run.properties.filter(p => p.shown === 'ok').length;
     const idle = run.properties.filter(p => p.shown === 'nothing to judge').length;
     const outside = run.total - run.count;
-    const judged = run.properties.length > 0 || run.holds, stuck = judged && run.standstill;
-    return html('header', {class: violated.length ? 'bad' : stuck ? 'stuck' : 'good'},
+    const {headline = run.holds ? 'ok' : 'not judged', colour = run.holds ? 'ok' : 'unknown'} = run;
+    const stuck = run.ok && run.standstill, good = colour === 'ok' && !stuck;
+    const says = good ? '✓ ok' : stuck ? `safe, but ${stuck}` : headline;
+    return html('header', {class: colour === 'violated' ? 'bad' : good ? 'good' : 'stuck'},
       html('h1', {}, html('bdi', {}, run.run), html('small', {}, ` trace ${run.hash}`), back && [' ', html('button', {onclick: back}, 'Back to the run')]),
       violated.map(p => html('p', {class: 'verdict'}, html('b', {}, '✗ ' + p.name), ' ', html('bdi', {}, p.text),
         html('span', {class: 'rule'}, `The rule: ${p.says}.`), html('span', {class: 'jumps'}, (p.points.length ? p.points : [['2', p.event, '']]).map(jump)))),
-      !violated.length && html('p', {class: 'verdict'}, html('b', {}, stuck ? `safe, but ${stuck}` : judged ? '✓ ok' : 'not judged'), run.holds && ` ${run.holds} holds`,
-        run.properties.length ? ` ${number(fine)} ${fine === 1 ? 'property holds' : 'properties hold'}${unknown ? `, ${unknown} unknown` : ''}${idle ? `, ${idle} had nothing to judge` : ''}` : ''),
+      !violated.length && html('p', {class: 'verdict'}, html('b', {}, html('bdi', {}, says)), run.holds && ` ${run.holds} holds`,
+        fine ? ` ${number(fine)} ${fine === 1 ? 'property holds' : 'properties hold'}${unknown ? `, ${unknown} unknown` : ''}${idle ? `, ${idle} had nothing to judge` : ''}` : ''),
+      stuck && colour !== 'ok' && html('p', {class: 'note'}, html('bdi', {}, `The verdict is ${headline}.`)),
       run.properties.length > 0 && html('details', {}, html('summary', {}, 'What was judged'), html('table', {}, run.properties.map(p =>
         html('tr', {}, html('th', {}, p.name), html('td', {}, p.shown), html('td', {}, p.evidence), html('td', {}, p.says))))),
       outside > 0 && run.count > 0 && html('p', {class: 'note'}, `This page has events ${number(run.first)} to ${number(run.first + run.count - 1)} of ${number(run.total)}; the others are not in it.`),

@@ -10,6 +10,7 @@
 #include "base/pool.h"
 #include "base/stopwatch.h"
 #include "base/text.h"
+#include "check/outcome.h"
 #include "check/unjudged.h"
 #include "cluster/json/directives.h"
 #include "cluster/json/evidence.h"
@@ -25,6 +26,7 @@
 #define TWICE_PROGRAMS 10 /* the same for programs, where the first seed does so too */
 #define SLICE_NS 20000000
 #define FAILURES_LISTED 1000 /* failures that the report lists with their run files */
+#define SEEDS_LARGE 1000     /* a campaign of so many seeds must exercise every condition */
 #define ROW_BITS 64          /* properties that qrt_campaign_row.violated has a bit for */
 
 static const uint8_t badness[] = {[RUN_UNKNOWN] = 1, [RUN_STUCK] = 2, [RUN_VIOLATED] = 3};
@@ -70,6 +72,7 @@ struct campaign {
     json_t *directives;                         /* their sum: fault/idle.h */
     json_t *limits;                             /* of the first seed that has met any and is not ok */
     uint64_t limits_seed;
+    json_t *caveats; /* by kind: that of the first seed that has one, with its "seed" */
     struct counted *properties;
     size_t property_count, property_capacity;
     char error[ERROR_TEXT_MAX]; /* why a seed could not be set up */
@@ -102,6 +105,7 @@ static struct campaign *make(struct bytes text, const struct protocol *own, cons
                              struct error *e) {
     struct campaign *c = mem_zero(1, sizeof *c);
     c->directives = json_object();
+    c->caveats = json_object();
     thread_pool_init(&c->pool, 0, work, c);
     os_condition_init(&c->turned);
     if (arguments_read(&c->asked, text, own, machine, e) || begin_learning(c, e)) {
@@ -269,6 +273,14 @@ static void enter_limits(struct campaign *c, uint64_t seed, const json_t *limits
     c->limits_seed = seed;
 }
 
+static void enter_caveat(struct campaign *c, uint64_t seed, const json_t *caveat) {
+    const json_t *known = json_object_get(c->caveats, text_at(caveat, "kind"));
+    if (known && (uint64_t)whole_at(known, "seed") <= seed) return;
+    json_t *copy = json_deep_copy(caveat);
+    put_int(copy, "seed", seed);
+    json_object_set_new(c->caveats, text_at(caveat, "kind"), copy);
+}
+
 /* Records a finished seed. Called with the lock held. text: what its failure is listed with. */
 static void enter_seed(struct campaign *c, uint64_t i, const struct run_result *r, const char *text, double seconds) {
     qrt_campaign_row *row = &c->rows[i];
@@ -288,6 +300,7 @@ static void enter_seed(struct campaign *c, uint64_t i, const struct run_result *
     c->differed += r->differed;
     idle_add_run(c->directives, r->directives, row->seed, "");
     if (r->verdict != RUN_OK) enter_limits(c, row->seed, r->limits);
+    for (size_t k = 0; k < json_array_size(r->caveats); k++) enter_caveat(c, row->seed, json_array_get(r->caveats, k));
     reached_wire(&c->asked.reach, r->received);
     if (!c->asked.grade && (row->verdict == RUN_VIOLATED || row->verdict == RUN_STUCK))
         note_failure(c, row, failure_value(c, row->seed, r, text), !r->real_time && !r->differed);
@@ -464,6 +477,7 @@ void campaign_free(struct campaign *c) {
     }
     free(c->properties);
     json_decref(c->directives);
+    json_decref(c->caveats);
     json_decref(c->limits);
     result_free(&c->first_run);
     free(c->failures);
@@ -508,6 +522,7 @@ const char *campaign_part(struct campaign *c) {
     put_int(root, "differed", c->differed);
     json_object_set(root, "directives", c->directives);
     json_object_set(root, "limits", c->limits);
+    json_object_set(root, "caveats", c->caveats);
     put_int(root, "limits_seed", c->limits_seed);
     json_object_set_new(root, "unreached", reached_value(&c->asked.reach));
     if (c->learner) json_object_set_new(root, "situations", learner_reached(c->learner));
@@ -543,7 +558,7 @@ static bool add_failure(struct campaign *c, json_t *given) {
 
 static bool add_part(struct campaign *c, json_t *root) {
     json_t *rows, *failures, *names, *hits, *sometimes, *one;
-    const char *version, *error;
+    const char *version, *error, *kind;
     uint64_t bits[ROW_BITS] = {0};
     size_t i;
     if (json_unpack(root, "{s:s, s:o, s:o, s:o, s:o, s:o, s:s}", "version", &version, "rows", &rows, "failures",
@@ -566,6 +581,8 @@ static bool add_part(struct campaign *c, json_t *root) {
     c->differed += (uint64_t)json_integer_value(json_object_get(root, "differed"));
     idle_add_sum(c->directives, json_object_get(root, "directives"));
     enter_limits(c, (uint64_t)whole_at(root, "limits_seed"), json_object_get(root, "limits"));
+    json_object_foreach(json_object_get(root, "caveats"), kind, one)
+        enter_caveat(c, (uint64_t)whole_at(one, "seed"), one);
     reached_add(&c->asked.reach, json_object_get(root, "unreached"));
     if (*error) text_format(c->error, sizeof c->error, "%s", error);
     if (c->learner && !learner_add(c->learner, json_object_get(root, "situations"))) return false;
@@ -646,10 +663,9 @@ static bool is_claim(const struct campaign *c, const char *property) {
     return false;
 }
 
-/* Adds what each property has judged. False: a checker met an event that it could not judge. */
-static bool add_totals(const struct campaign *c, json_t *root) {
+/* Adds what each property has judged. */
+static void add_totals(const struct campaign *c, json_t *root) {
     json_t *judged = json_object(), *evidence = json_object(), *why_unknown = json_object();
-    bool known = true;
     for (size_t i = 0; i < c->property_count; i++) {
         const char *name = c->properties[i].name;
         const struct total *t = &c->properties[i].total;
@@ -659,12 +675,43 @@ static bool add_totals(const struct campaign *c, json_t *root) {
         if (!t->unknown) continue;
         total_why(t, t->first_unknown, why);
         put_text(why_unknown, name, why);
-        known = known && !checkers_acts(name) && !is_claim(c, name);
     }
     json_object_set_new(root, "judged", judged);
     json_object_set_new(root, "evidence", evidence);
     json_object_set_new(root, "why_unknown", why_unknown);
-    return known;
+}
+
+/* Each property as if all seeds were one run. Violations are left to the rows, which tell stuck seeds from others. */
+static void add_properties(const struct campaign *c, const json_t *root, struct outcome *o) {
+    struct verdicts all = {0};
+    for (size_t i = 0; i < c->property_count; i++) {
+        const char *name = c->properties[i].name, *why = text_at(json_object_get(root, "why_unknown"), name);
+        struct property p = {name, .evidence = {c->properties[i].total.judged},
+                             .judge = checkers_acts(name) || is_claim(c, name) ? BY_CHECKER : BY_HISTORY};
+        if (*why) property_set(&p, VERDICT_UNKNOWN, why);
+        verdicts_put(&all, &p);
+    }
+    if (!c->asked.grade) outcome_properties(o, &all); /* a grade counts its properties itself */
+    verdicts_free(&all);
+}
+
+/* root: has the fields of add_counts and add_totals. */
+static struct outcome outcome_of_seeds(const struct campaign *c, const json_t *root) {
+    struct outcome o = {OF_CAMPAIGN};
+    const char *name, **kinds = names_of(c->caveats);
+    json_t *seeds;
+    for (uint64_t i = 0; i < c->seeds; i++)
+        if (c->rows[i].verdict != RUN_UNKNOWN || c->asked.grade) outcome_found(&o, (qrt_verdict)c->rows[i].verdict);
+    outcome_idle(&o, json_object_get(root, "idle"));
+    add_properties(c, root, &o);
+    outcome_missed(&o, json_object_get(root, "missed"));
+    json_object_foreach(json_object_get(root, "sometimes"), name, seeds) {
+        if (c->seeds >= SEEDS_LARGE && !json_integer_value(seeds))
+            outcome_caveat(&o, CAVEAT_NEVER_EXERCISED, "%s was never exercised", name);
+    }
+    for (size_t i = 0; kinds[i]; i++) outcome_add_caveat(&o, json_object_get(c->caveats, kinds[i]));
+    free(kinds);
+    return o;
 }
 
 /* The properties that the checkers leave out, by the configuration of the first seed. */
@@ -690,9 +737,11 @@ const char *campaign_report(struct campaign *c) {
                   violations, "stuck", stuck, "seconds", (double)(c->ended - c->started) / 1e9, "jobs",
                   (json_int_t)c->pool.jobs, "error", c->error, "unsaved", words_value(c->asked.save.why));
     uint64_t events = add_counts(c, root);
-    bool known = add_totals(c, root);
+    add_totals(c, root);
+    struct outcome outcome = outcome_of_seeds(c, root);
+    outcome_put(&outcome, root);
     json_t *left_out = left_out_of(c);
-    put_bool(root, "ok", known && !c->failure_count && !json_object_get(root, "missed"));
+    put_bool(root, "ok", has(json_object_get(root, "outcome"), "ok"));
     if (json_is_true(json_object_get(root, "ok")) && can_be_searched(c)) put_bool(root, "searchable", true);
     json_object_set_new(root, "not_judged", left_out);
     json_object_set_new(root, "unreached", reached_value(&c->asked.reach));
@@ -708,10 +757,12 @@ const char *campaign_report(struct campaign *c) {
 }
 
 qrt_verdict campaign_verdict(const struct campaign *c) {
-    uint8_t worst = RUN_OK;
-    for (uint64_t i = 0; i < c->seeds; i++)
-        if (badness[c->rows[i].verdict] > badness[worst]) worst = c->rows[i].verdict;
-    return (qrt_verdict)worst;
+    json_t *root = json_object();
+    add_counts(c, root);
+    add_totals(c, root);
+    struct outcome outcome = outcome_of_seeds(c, root);
+    json_decref(root);
+    return outcome_end_verdict(&outcome);
 }
 
 const qrt_campaign_row *campaign_rows(const struct campaign *c, size_t *count) {

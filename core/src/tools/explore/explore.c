@@ -165,6 +165,7 @@ qrt_status explore_for(const struct explore_caller *caller, struct bytes spec_js
     if (!status && goals && found[PASS_DEBTS].extent.end != SEARCH_INTERRUPTED)
         status = run_pass(&pass, spec_json, &found[PASS_PROGRESS]);
     if (!status && caller->own) passes_join(own, &pass.heard, found);
+    if (!status) headline_confirm(found[PASS_FIRST].report);
     if (!status) print_value(json_incref(found[PASS_FIRST].report), JSON_INDENT(1), report);
     for (size_t i = 0; i < PASSES; i++) pass_free(&found[i]);
     return status;

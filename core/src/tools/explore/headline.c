@@ -3,7 +3,7 @@
 
 #include "base/json.h"
 #include "base/text.h"
-#include "cluster/json/values.h"
+#include "check/outcome.h"
 
 #define CUTS 8
 
@@ -77,15 +77,33 @@ static void say_cut(const struct extent *e, const struct left_out *list, size_t 
     for (size_t i = 0; i < count; i++) buffer_printf(text, ", %s%s", i ? "and " : "", list[i].remedy);
 }
 
+static struct outcome outcome_of_search(const struct extent *e, const struct verdicts *v, const struct left_out *list,
+                                        size_t count) {
+    struct outcome o = {OF_SEARCH};
+    if (e->end == SEARCH_VIOLATED) {
+        outcome_found(&o, QRT_VERDICT_VIOLATED);
+    } else if (e->end != SEARCH_COMPLETE) { /* every property that is not violated is unknown for this reason */
+        outcome_caveat(&o, CAVEAT_INCOMPLETE, "model checking stopped before its end");
+        if (verdicts_first(v)) outcome_found(&o, QRT_VERDICT_VIOLATED);
+    } else {
+        outcome_properties(&o, v);
+        for (size_t i = 0; i < count; i++)
+            outcome_caveat(&o, CAVEAT_PARTLY_CHECKED, "runs beyond %s were left out\n  to try them, %s", list[i].what,
+                           list[i].remedy);
+    }
+    return o;
+}
+
 void headline_report(const struct extent *e, const struct verdicts *v, json_t *report, struct buffer *text) {
     struct left_out list[CUTS];
     size_t count = list_left_out(e, list);
     json_t *cuts = json_array();
-    enum verdict verdict = e->end == SEARCH_VIOLATED ? VERDICT_VIOLATED : verdicts_worst(v);
-    if (verdict == VERDICT_OK && e->end != SEARCH_COMPLETE) verdict = VERDICT_UNKNOWN;
+    struct outcome o = outcome_of_search(e, v, list, count);
+    enum verdict verdict = (enum verdict)outcome_verdict(&o);
     for (size_t i = 0; i < count; i++) json_array_append_new(cuts, json_string(list[i].what));
-    put_text(report, "verdict", verdict_name(verdict));
-    put_bool(report, "ok", verdict == VERDICT_OK);
+    outcome_put(&o, report);
+    const json_t *outcome = json_object_get(report, "outcome");
+    put_bool(report, "ok", has(outcome, "ok"));
     put_bool(report, "complete", extent_is_complete(e));
     json_object_set_new(report, "cut", cuts);
     if (verdict == VERDICT_VIOLATED)
@@ -96,7 +114,17 @@ void headline_report(const struct extent *e, const struct verdicts *v, json_t *r
         say_cut(e, list, count, verdict == VERDICT_UNKNOWN, text);
     else if (verdict == VERDICT_UNKNOWN)
         buffer_printf(text, "unknown: every order was tried, but a property could not be judged in all of them");
+    else if (has(outcome, "caveats"))
+        buffer_printf(text, "complete: %s", text_at(outcome, "headline"));
     else
         buffer_printf(text, "complete: %s%s", e->shown ? e->shown : "no order of events violates a property",
                       e->floats ? ", if drawn floats only set the delays of timers, as they did in all samples" : "");
+}
+
+void headline_confirm(json_t *report) {
+    struct outcome o = {OF_SEARCH};
+    if (!json_is_false(json_object_get(report, "confirmed"))) return;
+    outcome_add_report(&o, report);
+    outcome_caveat(&o, CAVEAT_NOT_CONFIRMED, "the simulator could not repeat the counterexample");
+    outcome_put(&o, report);
 }

@@ -20,5 +20,7 @@ static inline bool extent_is_complete(const struct extent *e) {
 }
 /* Adds a later pass of the same search. */
 void extent_add(struct extent *e, const struct extent *later);
-/* Sets the fields "verdict", "ok", "complete" and "cut" of a report, and appends the headline. */
+/* Sets the fields "outcome", "verdict", "ok", "complete" and "cut" of a report, and appends the headline. */
 void headline_report(const struct extent *e, const struct verdicts *v, json_t *report, struct buffer *text);
+/* Adds a caveat to the final report if its "confirmed" is false. */
+void headline_confirm(json_t *report);

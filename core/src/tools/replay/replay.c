@@ -10,6 +10,8 @@
 #include "base/option_list.h"
 #include "base/text.h"
 #include "check/checker.h"
+#include "cluster/breach.h"
+#include "cluster/caveats.h"
 #include "cluster/json/check.h"
 #include "cluster/json/values.h"
 #include "protocol/revision.h"
@@ -238,16 +240,21 @@ static const char *other_version(const struct replay *r) {
     return r->first.node && strcmp(r->first.version, version_text()) ? r->first.version : NULL;
 }
 
-/* The overall verdict: "differs" if a step differs, else the checkers' verdict, where a gap turns "ok" into "unknown".
- * A differing step of another version is not a fault of either version, so it gives "unknown" unless a property is
- * violated. */
-static qrt_verdict whole_verdict(const struct replay *r, struct verdicts v) {
-    if (r->inherited && v.count && v.all[v.count - 1].judge == BY_HISTORY) v.count--; /* it cannot be known */
-    enum verdict properties = verdicts_worst(&v);
-    if (other_version(r)) return properties == VERDICT_VIOLATED ? QRT_VERDICT_VIOLATED : QRT_VERDICT_UNKNOWN;
-    if (r->first.node) return QRT_VERDICT_DIFFERS;
-    if (properties == VERDICT_OK && r->gaps) return QRT_VERDICT_UNKNOWN;
-    return (qrt_verdict)properties;
+/* A differing step of another version is not a fault of either version. */
+struct outcome capture_replay_outcome(const struct capture_replay *r) {
+    const struct replay *p = r->replay;
+    struct outcome o = {OF_CAPTURE};
+    struct verdicts v = r->cluster->judged.verdicts;
+    if (p->inherited && v.count && v.all[v.count - 1].judge == BY_HISTORY && v.all[--v.count].verdict != VERDICT_OK)
+        outcome_caveat(&o, CAVEAT_PARTLY_CHECKED, "the history was not checked\n  the nodes began with unknown data");
+    if (other_version(p))
+        outcome_caveat(&o, CAVEAT_INCOMPLETE, "Quorate %s made the capture, and its steps differ", other_version(p));
+    else if (p->first.node)
+        outcome_found(&o, QRT_VERDICT_DIFFERS);
+    if (p->gaps) outcome_caveat(&o, CAVEAT_INCOMPLETE, "the capture has %zu gap(s)", p->gaps);
+    outcome_properties(&o, &v);
+    if (!r->of_nodes) caveat_of_breach(r->cluster, cluster_breach(r->cluster), &o); /* clocks may differ */
+    return o;
 }
 
 /* ---- the report as text ---- */
@@ -310,6 +317,7 @@ static void say_properties(struct buffer *out, const struct capture_replay *r, c
 static json_t *summary_value(const struct capture_replay *r, const json_t *root, const char *assumption) {
     const struct replay *p = r->replay;
     struct buffer out = {0};
+    buffer_printf(&out, "%s\n", text_at(json_object_get(root, "outcome"), "headline"));
     for (uint16_t i = 1; i <= p->config.options.nodes; i++)
         for (size_t k = 0; k < p->nodes[i].count; k++) say_incarnation(&out, i, &p->nodes[i].incarnations[k]);
     for (size_t i = 0; i < p->note_count; i++) buffer_printf(&out, "n%u: %s\n", p->notes[i].node, p->notes[i].text);
@@ -342,7 +350,8 @@ const char *capture_replay_report(struct capture_replay *r) {
     uint64_t steps = 0, matched = 0, uncompared = 0;
     capture_replay_judge(r);
     json_t *properties = properties_value(r->cluster, &p->kept), *nodes = nodes_value(p, &steps, &matched, &uncompared);
-    r->verdict = whole_verdict(p, r->cluster->judged.verdicts);
+    struct outcome outcome = capture_replay_outcome(r);
+    r->verdict = outcome_verdict(&outcome);
     json_t *until = p->blind_from == INT64_MAX ? json_null() : seconds_value(p->blind_from > 0 ? p->blind_from : 0);
     json_t *root =
         json_pack("{s:s, s:s, s:I, s:I, s:I, s:I, s:o, s:o, s:o, s:I, s:o, s:o, s:o}", "verdict",
@@ -350,6 +359,7 @@ const char *capture_replay_report(struct capture_replay *r) {
                   "matched", (json_int_t)matched, "uncompared", (json_int_t)uncompared, "gaps", (json_int_t)p->gaps,
                   "differs", difference_value(&p->first), "nodes", nodes, "notes", notes_value(p), "events",
                   (json_int_t)p->events, "hash", hash_value(p->hash), "judged_until", until, "properties", properties);
+    outcome_put(&outcome, root);
     json_object_set_new(root, "history", history_value(r));
     char assumption[ERROR_TEXT_MAX] = "";
     if (!r->of_nodes) report_assumption(r->cluster, root, assumption, sizeof assumption); /* clocks may differ */

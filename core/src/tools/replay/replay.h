@@ -2,6 +2,7 @@
  * cluster's verdicts on the result and on its clients' history (cluster/judge.h), and a report. */
 #pragma once
 
+#include "check/outcome.h"
 #include "cluster/cluster.h"
 #include "record/capture/history.h"
 #include "tools/replay/steps.h"
@@ -28,3 +29,4 @@ bool capture_rerun(const char *folder, const char *bug, const struct onlooker *o
 void capture_replay_free(struct capture_replay *r);
 /* What the clients captured, or else what the nodes received and answered. */
 const struct history *capture_replay_history(const struct capture_replay *r);
+struct outcome capture_replay_outcome(const struct capture_replay *r); /* after capture_replay_judge */

@@ -7,6 +7,7 @@
 #include "base/unicode.h"
 #include "check/unjudged.h"
 #include "check/versioned.h"
+#include "cluster/caveats.h"
 #include "cluster/json/directives.h"
 #include "cluster/own_machine.h"
 #include "cluster/program.h"
@@ -25,7 +26,8 @@ void result_free(struct run_result *r) {
     verdicts_free(&r->verdicts);
     json_decref(r->directives);
     json_decref(r->limits);
-    r->directives = r->limits = NULL;
+    json_decref(r->caveats);
+    r->directives = r->limits = r->caveats = NULL;
 }
 
 void result_copy(struct run_result *to, const struct run_result *from) {
@@ -33,6 +35,7 @@ void result_copy(struct run_result *to, const struct run_result *from) {
     *to = *from;
     json_incref(to->directives);
     json_incref(to->limits);
+    json_incref(to->caveats);
     verdicts_copy(&to->verdicts, &from->verdicts);
 }
 
@@ -168,6 +171,7 @@ void runner_end(struct runner *r) {
     s->faults = counts.faults;
     if (counts.limits) s->limits = limits_lines(counts.limits);
     if (r->spec.whole_plan || protocol_server(c->config.protocol)) s->directives = directives_value(c);
+    s->caveats = cluster_seed_caveats(c);
     s->events = cluster_trace(c)->count;
     s->hash = trace_hash(cluster_trace(c));
     s->sometimes = r->coverage.seen;

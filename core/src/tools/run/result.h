@@ -30,6 +30,7 @@ struct run_result {
     bool differed;                   /* its second run differed, and that is only a warning */
     json_t *directives;              /* of a user's plan (cluster/json/directives.h); else NULL */
     json_t *limits;                  /* the lines of guest/process/limits_met.h, or NULL */
+    json_t *caveats;                 /* of cluster_seed_caveats */
     bool late;                       /* the caller's code took more time than it had */
     uint64_t received[4];            /* bit per kind of the messages that arrived */
     uint64_t kinds;                  /* bit per kind of the events that were judged */

@@ -5,6 +5,7 @@
 #include "check/versioned.h"
 #include "client/own_commands.h"
 #include "cluster/bind.h"
+#include "cluster/breach.h"
 #include "cluster/program.h"
 #include "cluster/rpc.h"
 #include "fault/at_start.h"
@@ -124,6 +125,7 @@ struct runner *runner_new_with(struct run_spec *spec, const struct protocol *own
     r->heals = last > r->end ? last : r->end;
     r->result.nodes = (uint16_t)r->cluster->config.options.nodes;
     r->result.clients = (uint16_t)r->spec.workload.clients;
+    cluster_note_assumptions(r->cluster, &r->spec.plan);
     r->result.broken = assumption_broken(&r->spec.plan, &r->cluster->config);
     const struct network *network = r->cluster->config.network;
     const char *lossless =

@@ -1,0 +1,236 @@
+/* See outcome.h. */
+#include "check/outcome.h"
+
+#include <stdarg.h>
+#include <string.h>
+
+#include "base/json.h"
+#include "base/text.h"
+
+enum { CODE_OK = 0, CODE_VIOLATED = 1, CODE_UNKNOWN = 3, CODE_NOT_DONE = 4 };
+
+/* What a caveat does to a run without a violation. Each effect includes those before it. */
+enum effect {
+    EFFECT_PASS,  /* only a strict check fails */
+    EFFECT_EXIT,  /* the exit code is CODE_UNKNOWN */
+    EFFECT_DOUBT, /* the verdict is unknown */
+    EFFECT_FAIL,  /* "ok" is false */
+    EFFECT_ERROR, /* the exit code is CODE_NOT_DONE, also after a violation */
+};
+
+static const struct {
+    const char *name;
+    enum effect on[OF_COUNT];
+} CAVEAT_ROWS[] = {
+#define X(id, name, a, b, c, d, e, f, g) \
+    {name, {EFFECT_##a, EFFECT_##b, EFFECT_##c, EFFECT_##d, EFFECT_##e, EFFECT_##f, EFFECT_##g}},
+    CAVEAT_KINDS(X)
+#undef X
+};
+
+static const struct {
+    const char *name;
+    int rank, exit_code;
+} VERDICT_ROWS[] = {
+    [QRT_VERDICT_OK] = {"ok", 0, CODE_OK},
+    [QRT_VERDICT_UNKNOWN] = {"unknown", 1, CODE_UNKNOWN},
+    [QRT_VERDICT_STUCK] = {"stuck", 2, CODE_VIOLATED},
+    [QRT_VERDICT_VIOLATED] = {"violated", 3, CODE_VIOLATED},
+    [QRT_VERDICT_DIFFERS] = {"differs", 4, CODE_NOT_DONE},
+};
+
+const char *verdict_name(unsigned v) {
+    return VERDICT_ROWS[v <= QRT_VERDICT_DIFFERS ? v : QRT_VERDICT_UNKNOWN].name;
+}
+
+static qrt_verdict verdict_named(const char *name) {
+    for (unsigned v = 0; v <= QRT_VERDICT_DIFFERS; v++)
+        if (!strcmp(name, verdict_name(v))) return (qrt_verdict)v;
+    return QRT_VERDICT_UNKNOWN;
+}
+
+/* ---- facts ---- */
+
+void outcome_found(struct outcome *o, qrt_verdict verdict) {
+    if (verdict == QRT_VERDICT_STUCK && o->of != OF_CAMPAIGN) verdict = QRT_VERDICT_VIOLATED;
+    if (VERDICT_ROWS[verdict].rank > VERDICT_ROWS[o->found].rank) o->found = verdict;
+}
+
+static void add_caveat(struct outcome *o, const char *kind, const char *text) {
+    if (!o->caveats) o->caveats = json_array();
+    json_array_append_new(o->caveats, json_pack("{s:s, s:o}", "kind", kind, "text", words_value(text)));
+}
+
+void outcome_add_caveat(struct outcome *o, const json_t *caveat) {
+    add_caveat(o, text_at(caveat, "kind"), text_at(caveat, "text"));
+}
+
+void outcome_caveat(struct outcome *o, enum caveat_kind kind, const char *format, ...) {
+    char text[2 * PROPERTY_TEXT_MAX];
+    va_list args;
+    va_start(args, format);
+    text_print(text, sizeof text, format, args);
+    va_end(args);
+    add_caveat(o, CAVEAT_ROWS[kind].name, text);
+}
+
+/* These properties count runs, so they have evidence even if the nodes did nothing. */
+static bool is_of_every_run(const struct property *p) {
+    return text_lists(NO_EXCEPTION " " DETERMINISM " " NO_SHARING " " PROGRESS, p->name);
+}
+
+void outcome_properties(struct outcome *o, const struct verdicts *v) {
+    bool checked = false, progressed = false;
+    VERDICTS_EACH(p, v) {
+        bool of_history = p->judge == BY_HISTORY || p->judge == BY_WORKLOAD;
+        if (p->verdict == VERDICT_VIOLATED) outcome_found(o, QRT_VERDICT_VIOLATED);
+        if (p->verdict == VERDICT_UNKNOWN)
+            outcome_caveat(o, of_history ? CAVEAT_HISTORY_UNKNOWN : CAVEAT_PROPERTY_UNKNOWN,
+                           "%s could not be checked\n  %s", p->name, p->text);
+        checked |= p->verdict != VERDICT_OK || (p->evidence.judged && !is_of_every_run(p));
+        progressed |= p->evidence.judged && !strcmp(p->name, PROGRESS);
+    }
+    if (!v->count)
+        outcome_caveat(o, CAVEAT_NO_PROPERTY, "no property was checked");
+    else if (!checked && o->found == QRT_VERDICT_OK)
+        outcome_caveat(o, CAVEAT_NOTHING_CHECKED,
+                       "%s was checked\n  nothing happened that could violate a safety property",
+                       progressed ? "only progress" : "nothing");
+}
+
+void outcome_idle(struct outcome *o, const json_t *idle) {
+    struct buffer text = {0};
+    size_t i;
+    json_t *line;
+    if (!has(idle, "says")) return;
+    enum caveat_kind kind = has(idle, "impossible") ? CAVEAT_FAULT_IMPOSSIBLE : CAVEAT_FAULT_NEVER_HAPPENED;
+    buffer_printf(&text, "%s", text_at(idle, "says"));
+    json_array_foreach(json_object_get(idle, "lines"), i, line) buffer_printf(&text, "\n  %s", text_of(line));
+    add_caveat(o, CAVEAT_ROWS[kind].name, buffer_text(&text));
+    buffer_free(&text);
+}
+
+void outcome_missed(struct outcome *o, const json_t *names) {
+    size_t i;
+    json_t *name;
+    json_array_foreach(names, i, name)
+        outcome_caveat(o, CAVEAT_NEVER_REACHED, "%s was never reached\n  it is in must_reach", text_of(name));
+}
+
+/* A report of a release before 0.7 has no outcome, and that of a campaign has no verdict. */
+static void add_old_report(struct outcome *o, const json_t *r) {
+    if (has(r, "verdict"))
+        outcome_found(o, verdict_named(text_at(r, "verdict")));
+    else if (has(r, "violations") || has(r, "stuck"))
+        outcome_found(o, has(r, "violations") ? QRT_VERDICT_VIOLATED : QRT_VERDICT_STUCK);
+    else if (!has(r, "ok"))
+        outcome_found(o, QRT_VERDICT_UNKNOWN);
+    else if (has(r, "unknown"))
+        outcome_caveat(o, CAVEAT_HISTORY_UNKNOWN, "a history could not be checked");
+    outcome_idle(o, json_object_get(r, "idle"));
+}
+
+/* Whether a part is unknown follows from its caveats again, because their effects depend on the kind of run. */
+void outcome_add_report(struct outcome *o, const json_t *report) {
+    const json_t *part = json_object_get(report, "outcome");
+    qrt_verdict verdict = verdict_named(text_at(part, "verdict"));
+    size_t i;
+    json_t *caveat;
+    if (!has(report, "outcome"))
+        add_old_report(o, report);
+    else if (verdict != QRT_VERDICT_UNKNOWN || !has(part, "caveats"))
+        outcome_found(o, verdict);
+    json_array_foreach(json_object_get(part, "caveats"), i, caveat) outcome_add_caveat(o, caveat);
+}
+
+/* ---- the decision ---- */
+
+static enum effect worst_effect(const struct outcome *o) {
+    enum effect worst = EFFECT_PASS;
+    size_t i;
+    json_t *caveat;
+    json_array_foreach(o->caveats, i, caveat) {
+        for (size_t k = 0; k < CAVEAT_KIND_COUNT; k++)
+            if (!strcmp(CAVEAT_ROWS[k].name, text_at(caveat, "kind")) && CAVEAT_ROWS[k].on[o->of] > worst)
+                worst = CAVEAT_ROWS[k].on[o->of];
+    }
+    return worst;
+}
+
+qrt_verdict outcome_verdict(const struct outcome *o) {
+    return o->found == QRT_VERDICT_OK && worst_effect(o) >= EFFECT_DOUBT ? QRT_VERDICT_UNKNOWN : o->found;
+}
+
+static int exit_code_of(const struct outcome *o) {
+    if (worst_effect(o) == EFFECT_ERROR) return CODE_NOT_DONE;
+    if (o->found == QRT_VERDICT_OK && worst_effect(o) >= EFFECT_EXIT) return CODE_UNKNOWN;
+    return VERDICT_ROWS[o->found].exit_code;
+}
+
+/* A failure is the news of its headline, so that has no caveats. */
+static json_t *headline_value(const struct outcome *o) {
+    qrt_verdict verdict = outcome_verdict(o);
+    const char *joint = verdict == QRT_VERDICT_OK ? ", but " : verdict == QRT_VERDICT_UNKNOWN ? ": " : NULL;
+    struct buffer line = {0};
+    buffer_printf(&line, "%s", verdict_name(verdict));
+    for (size_t i = 0; joint && i < json_array_size(o->caveats); i++) {
+        const char *text = text_at(json_array_get(o->caveats, i), "text");
+        buffer_printf(&line, "%s%.*s", i ? ", and " : joint, (int)strcspn(text, "\n"), text);
+    }
+    json_t *value = words_value(buffer_text(&line));
+    buffer_free(&line);
+    return value;
+}
+
+json_t *outcome_end(struct outcome *o) {
+    json_t *value = json_object(), *headline = headline_value(o);
+    int code = exit_code_of(o), strict = code == CODE_OK && o->caveats ? CODE_UNKNOWN : code;
+    put_text(value, "verdict", verdict_name(outcome_verdict(o)));
+    put_bool(value, "ok", o->found == QRT_VERDICT_OK && worst_effect(o) < EFFECT_FAIL);
+    put_int(value, "exit_code", code);
+    put_int(value, "strict_exit_code", strict);
+    json_object_set_new(value, "failure",
+                        strict ? json_pack("s+", "the verdict is ", text_of(headline)) : json_string(""));
+    json_object_set_new(value, "headline", headline);
+    json_object_set_new(value, "caveats", o->caveats ? o->caveats : json_array());
+    o->caveats = NULL;
+    return value;
+}
+
+qrt_verdict outcome_end_verdict(struct outcome *o) {
+    qrt_verdict verdict = outcome_verdict(o);
+    json_decref(o->caveats);
+    o->caveats = NULL;
+    return verdict;
+}
+
+void outcome_put(struct outcome *o, json_t *report) {
+    put_text(report, "verdict", verdict_name(outcome_verdict(o)));
+    json_object_set_new(report, "outcome", outcome_end(o));
+}
+
+/* ---- readers ---- */
+
+json_t *outcome_join(const json_t *request) {
+    static const char *const names[OF_COUNT] = {"check",   "campaign", "exploration", "history",
+                                                "capture", "test",     "script"};
+    struct outcome o = {OF_CHECK};
+    size_t i;
+    json_t *part;
+    for (i = 0; i < OF_COUNT; i++)
+        if (!strcmp(names[i], text_at(request, "of"))) o.of = (enum outcome_of)i;
+    json_array_foreach(json_object_get(request, "parts"), i, part) outcome_add_report(&o, part);
+    if (!has(request, "parts")) outcome_properties(&o, &(struct verdicts){0});
+    return outcome_end(&o);
+}
+
+json_t *outcome_at(const json_t *report, enum outcome_of of) {
+    struct outcome o = {of};
+    outcome_add_report(&o, report);
+    return outcome_end(&o);
+}
+
+const char *outcome_colour(const json_t *outcome) {
+    long long code = whole_at(outcome, "strict_exit_code");
+    return code == CODE_OK ? "ok" : code == CODE_UNKNOWN ? "unknown" : "violated";
+}

@@ -1,0 +1,65 @@
+/* See breach.h. */
+#include "cluster/breach.h"
+
+#include "base/text.h"
+#include "fault/outcome.h"
+
+static bool has_leases(const struct cluster *c) {
+    const struct protocol *p = c->config.protocol;
+    return c->config.options.cache_lease ||
+           (p->reads && p->reads->lease && p->reads->lease(c->config.protocol_options));
+}
+
+void cluster_note_assumptions(struct cluster *c, const struct plan *plan) {
+    const struct protocol *p = c->config.protocol;
+    for (size_t i = 0; i < plan->count; i++) {
+        struct directive *d = &plan->directives[i];
+        bool counts = p->user || p->model->bound || (d->verb == FAULT_SKEW && has_leases(c));
+        if (!counts || !directive_harms(d)) continue;
+        const struct plan one = {.directives = d, .count = 1};
+        struct broken_assumption b = (p->user ? assumption_broken_links : assumption_broken)(&one, &c->config);
+        if (b.at < cluster_now(c)) b.at = cluster_now(c);
+        if (b.assumes && (!c->broken.assumes || b.at < c->broken.at)) c->broken = b;
+    }
+}
+
+struct breach cluster_planned_breach(const struct cluster *c) {
+    struct breach b = {.at = c->broken.at, .assumes = c->broken.assumes};
+    if (!b.assumes || b.at > cluster_now(c)) return (struct breach){0};
+    text_format(b.how, sizeof b.how, "a fault of the plan: %s", fault_verb_name(c->broken.verb));
+    return b;
+}
+
+/* The monitor reads the trace only when it is asked, so it does not slow campaigns and forks. */
+static void monitor_simulated(struct cluster *c) {
+    const struct trace *t = cluster_trace(c);
+    const struct fault_model *m = c->config.protocol->model;
+    if (!c->bounds)
+        c->bounds =
+            bounds_new(m, (uint16_t)c->config.options.nodes, m->bound(c->protocol_options), (struct trace_sink){0});
+    bounds_read(c->bounds, t);
+}
+
+static void monitor_timers(struct cluster *c) {
+    for (uint16_t i = 1; c->bounds && i <= (uint16_t)c->config.options.nodes; i++) {
+        struct node_view v = cluster_view(c, i);
+        bounds_late(c->bounds, i, v.late, v.late_at);
+    }
+}
+
+struct breach cluster_breach(struct cluster *c) {
+    if (!c->runtime)
+        return c->bounds ? *bounds_first(c->bounds, true) : (struct breach){0}; /* a capture has no plans */
+    if (c->config.options.runtime == RUNTIME_LIVE)
+        monitor_timers(c);
+    else if (c->config.protocol->model->bound && trace_at(cluster_trace(c), 0))
+        monitor_simulated(c);
+    else
+        return cluster_planned_breach(c);
+    return c->bounds ? *bounds_first(c->bounds, c->broken.assumes) : cluster_planned_breach(c);
+}
+
+void breach_say(const struct cluster *c, const struct breach *b, char *out, size_t size) {
+    text_format(out, size, "%s at %.4g s; %s assumes that %s", b->how, (double)b->at / 1e9, c->config.protocol->name,
+                b->assumes);
+}

@@ -1,0 +1,92 @@
+/* See caveats.h. */
+#include "cluster/caveats.h"
+
+#include <string.h>
+
+#include "base/json.h"
+#include "check/atomic.h"
+#include "cluster/breach.h"
+#include "cluster/json/directives.h"
+#include "cluster/program.h"
+#include "cluster/specified.h"
+#include "fault/idle.h"
+
+static void add_idle_faults(struct cluster *c, struct outcome *o) {
+    json_t *rows = directives_value(c), *idle = idle_value(rows);
+    outcome_idle(o, idle);
+    json_decref(idle);
+    json_decref(rows);
+}
+
+/* A dead node violates nothing. The workload of a program has a property for it. */
+static void add_dead_nodes(struct cluster *c, struct outcome *o) {
+    struct runtime_counts n;
+    int dead = 0;
+    if (c->judged.workload && protocol_is_program(c->config.protocol)) return;
+    c->class->counts(c->runtime, &n);
+    for (size_t i = 0; i < SIM_NODE_WORDS; i++) dead += __builtin_popcountll(n.raisers[i]);
+    if (dead)
+        outcome_caveat(o, CAVEAT_NODE_DIED, "%d node(s) died of an exception\n  %.*s", dead,
+                       (int)strcspn(n.why_raised, "\n"), n.why_raised);
+}
+
+static void add_lost_writes(const struct cluster *c, struct outcome *o) {
+    const struct property *p = verdicts_find(&c->judged.verdicts, "lost-window");
+    if (p && p->verdict == VERDICT_OK && *p->text)
+        outcome_caveat(o, CAVEAT_WRITES_LOST, "%.*s, as this mode allows", (int)strcspn(p->text, ";"), p->text);
+}
+
+static void add_blocked(const struct cluster *c, struct outcome *o) {
+    struct atomic_episode e;
+    for (size_t i = 0; c->checkers && atomic_episode_at(c->checkers, i, &e); i++) {
+        if (e.until != INT64_MAX) continue;
+        outcome_caveat(o, CAVEAT_BLOCKED,
+                       "a transaction is blocked\n  n%u has voted yes, and cannot learn the decision", e.node);
+        return;
+    }
+}
+
+static void add_unreached(const struct cluster *c, struct outcome *o) {
+    json_t *claims = json_object();
+    specified_report(c, claims);
+    outcome_missed(o, json_object_get(claims, "missed"));
+    json_decref(claims);
+}
+
+static void add_mapped_files(const struct cluster *c, struct outcome *o) {
+    struct buffer paths = {0};
+    size_t i;
+    json_t *path;
+    json_array_foreach(json_object_get(json_object_get(c->judged.workload, "disks"), "spared"), i, path)
+        buffer_printf(&paths, "%s%s", i ? ", " : "", text_of(path));
+    if (paths.size)
+        outcome_caveat(o, CAVEAT_NOT_MODELLED, "power cuts cannot hit mapped files, such as %s", buffer_text(&paths));
+    buffer_free(&paths);
+}
+
+void caveat_of_breach(const struct cluster *c, struct breach b, struct outcome *o) {
+    char text[ERROR_TEXT_MAX];
+    if (!b.assumes) return;
+    breach_say(c, &b, text, sizeof text);
+    outcome_caveat(o, CAVEAT_ASSUMPTION_BROKEN, "an assumption was broken\n  %s", text);
+}
+
+struct outcome cluster_outcome(struct cluster *c) {
+    struct outcome o = {OF_CHECK};
+    add_idle_faults(c, &o);
+    add_dead_nodes(c, &o);
+    add_lost_writes(c, &o);
+    add_blocked(c, &o);
+    outcome_properties(&o, &c->judged.verdicts);
+    add_unreached(c, &o);
+    caveat_of_breach(c, cluster_breach(c), &o);
+    add_mapped_files(c, &o);
+    return o;
+}
+
+json_t *cluster_seed_caveats(const struct cluster *c) {
+    struct outcome o = {OF_CAMPAIGN};
+    caveat_of_breach(c, cluster_planned_breach(c), &o);
+    add_mapped_files(c, &o);
+    return o.caveats;
+}

@@ -1,0 +1,60 @@
+"""Reads the outcome of a result: its verdict and its caveats. The core decides both (check/outcome.h)."""
+
+from __future__ import annotations
+
+import json
+from collections.abc import Iterable, Mapping
+from dataclasses import dataclass
+from typing import Any
+
+from quorate._bridge.ffi import warn
+from quorate._results.display import Report, report_text
+
+Outcome = Mapping[str, Any]
+
+
+def joined(of: str, reports: Iterable[Mapping[str, Any]]) -> Outcome:
+    """The outcome of a run of the kind `of`, such as "test", that consists of these reports."""
+    parts = [{"outcome": one["outcome"]} if "outcome" in one else one for one in reports]
+    return dict(json.loads(report_text("outcome", {"of": of, "parts": parts})))
+
+
+@dataclass(frozen=True)
+class Caveat(Report, kind="text"):
+    """A fact that limits what a verdict shows.
+
+    Attributes:
+        kind: A stable name, such as "fault-never-happened".
+        text: What happened, and why.
+    """
+
+    kind: str
+    text: str
+
+
+class Checked:
+    """The base of results that pass or fail."""
+
+    def _outcome(self) -> Outcome:
+        fields = vars(self)
+        return fields.get("outcome") or joined("check", [{k: fields.get(k) for k in ("verdict", "idle")}])
+
+    @property
+    def caveats(self) -> tuple[Caveat, ...]:
+        """The facts that limit what the verdict shows, such as a fault that never happened."""
+        return tuple(map(Caveat.from_report, self._outcome()["caveats"]))
+
+    def assert_ok(self) -> None:
+        """Raises AssertionError, with the printed result, unless the verdict is "ok" and has no caveat."""
+        __tracebackhide__ = True
+        if failure := self._outcome()["failure"]:
+            raise AssertionError(f"{failure}\n\n{self}")
+
+    def __bool__(self) -> bool:
+        """Always true, because released programs write ``if result:`` to test for None."""
+        if (outcome := self._outcome())["exit_code"]:
+            warn(
+                f"{outcome['failure']}, but every {type(self).__name__} counts as true. "
+                "Call assert_ok() to check it, or compare it with None"
+            )
+        return True
