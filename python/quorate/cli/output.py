@@ -18,7 +18,7 @@ if TYPE_CHECKING:
 
 EXIT = {"ok": 0, "violated": 1}  # of commands that check no run
 NOT_SO, NOT_DONE = 1, 4  # exit codes: a failed comparison or a missing key; a failed operation
-_COLOURS = {0: 32, 1: 31, 3: 33}  # by exit code: green, red, yellow
+_COLOURS = {0: 32, 1: 31, 3: 33, 4: 31}  # by exit code: green, red, yellow
 
 
 def show(arguments: argparse.Namespace, data: object, text: object, outcome: Outcome | None = None) -> None:

@@ -1,6 +1,7 @@
 /* What a search has found. Its `text` has the steps as indented lines; a notebook shows them as a table. */
 #include <string.h>
 
+#include "check/outcome.h"
 #include "report/text/report.h"
 #include "report/text/words.h"
 
@@ -63,7 +64,9 @@ void write_exploration(struct sheet *s, const json_t *r) {
     if (!layout || !answer++) return sheet_line(s, "%s", bounds);
     const char *figures = skip_lines(answer, 1 + whole_at(layout, "answer"));
     const char *run = has(layout, "figures") ? skip_lines(figures, whole_at(layout, "figures")) : strchr(figures, 0);
-    sheet_headline(s, text_at(r, "verdict"), "%.*s", (int)(figures - answer) - (*figures != 0), answer);
+    json_t *outcome = outcome_at(r, OF_SEARCH);
+    sheet_headline(s, outcome_colour(outcome), "%.*s", (int)(figures - answer) - (*figures != 0), answer);
+    json_decref(outcome);
     sheet_line(s, "%.*s", (int)(answer - bounds), bounds);
     write_run(s, r, run);
     sheet_gap(s);
