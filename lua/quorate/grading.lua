@@ -13,6 +13,8 @@ local workers = require "quorate.workers"
 local grading = {}
 
 results.kind "grade".__index = arguments.guard {
+   assert_ok = results.assert_ok,
+   caveats = {},
    details = results.details,
    to_json = function(grade) return core.json_encode(grade, true) end,
 }

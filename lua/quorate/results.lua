@@ -50,7 +50,7 @@ end
 
 --- The method `assert_ok` of a result with a verdict. Raises unless the verdict is "ok" and has no caveat.
 function results.assert_ok(result)
-   arguments.need(type(result) == "table" and result.verdict, "assert_ok is called with a colon, as result:assert_ok()")
+   arguments.need(type(result) == "table", "assert_ok is called with a colon, as result:assert_ok()")
    local outcome = result.outcome or core.json_decode(core.report_text("outcome", { parts = { result } }))
    if outcome.failure ~= "" then
       error(("%s\n\n%s"):format(outcome.failure, result), 0)
@@ -96,6 +96,7 @@ end
 for _, kind in ipairs { "campaign", "exploration", "property" } do
    results.kind(kind).__index.assert_ok = results.assert_ok
 end
+results.kind "property".__index.caveats = {}
 
 --- True where a call has done its work; or nil, message, name.
 function results.done(value, message, name)

@@ -74,25 +74,26 @@ void outcome_caveat(struct outcome *o, enum caveat_kind kind, const char *format
     add_caveat(o, CAVEAT_ROWS[kind].name, text);
 }
 
-/* These properties count runs, so they have evidence even if the nodes did nothing. */
+/* These properties have evidence even if the nodes did nothing. That counts only if the run has no others. */
 static bool is_of_every_run(const struct property *p) {
     return text_lists(NO_EXCEPTION " " DETERMINISM " " NO_SHARING " " PROGRESS, p->name);
 }
 
 void outcome_properties(struct outcome *o, const struct verdicts *v) {
-    bool checked = false, progressed = false;
+    bool has_others = false, checked = false, progressed = false;
     VERDICTS_EACH(p, v) {
         bool of_history = p->judge == BY_HISTORY || p->judge == BY_WORKLOAD;
         if (p->verdict == VERDICT_VIOLATED) outcome_found(o, QRT_VERDICT_VIOLATED);
         if (p->verdict == VERDICT_UNKNOWN)
             outcome_caveat(o, of_history ? CAVEAT_HISTORY_UNKNOWN : CAVEAT_PROPERTY_UNKNOWN,
                            "%s could not be checked\n  %s", p->name, p->text);
+        has_others |= !is_of_every_run(p);
         checked |= p->verdict != VERDICT_OK || (p->evidence.judged && !is_of_every_run(p));
         progressed |= p->evidence.judged && !strcmp(p->name, PROGRESS);
     }
     if (!v->count)
         outcome_caveat(o, CAVEAT_NO_PROPERTY, "no property was checked");
-    else if (!checked && o->found == QRT_VERDICT_OK)
+    else if (has_others && !checked && o->found == QRT_VERDICT_OK)
         outcome_caveat(o, CAVEAT_NOTHING_CHECKED,
                        "%s was checked\n  nothing happened that could violate a safety property",
                        progressed ? "only progress" : "nothing");
@@ -117,8 +118,13 @@ void outcome_missed(struct outcome *o, const json_t *names) {
         outcome_caveat(o, CAVEAT_NEVER_REACHED, "%s was never reached\n  it is in must_reach", text_of(name));
 }
 
-/* A report of a release before 0.7 has no outcome, and that of a campaign has no verdict. */
-static void add_old_report(struct outcome *o, const json_t *r) {
+/* A property, a grade and a report of a release before 0.7 have no outcome. A grade or a campaign has no verdict. */
+static void add_without_outcome(struct outcome *o, const json_t *r) {
+    size_t i;
+    json_t *p;
+    json_array_foreach(json_object_get(r, "properties"), i, p) {
+        if (!strcmp(text_at(p, "verdict"), "violated")) outcome_found(o, QRT_VERDICT_VIOLATED);
+    }
     if (has(r, "verdict"))
         outcome_found(o, verdict_named(text_at(r, "verdict")));
     else if (has(r, "violations") || has(r, "stuck"))
@@ -137,7 +143,7 @@ void outcome_add_report(struct outcome *o, const json_t *report) {
     size_t i;
     json_t *caveat;
     if (!has(report, "outcome"))
-        add_old_report(o, report);
+        add_without_outcome(o, report);
     else if (verdict != QRT_VERDICT_UNKNOWN || !has(part, "caveats"))
         outcome_found(o, verdict);
     json_array_foreach(json_object_get(part, "caveats"), i, caveat) outcome_add_caveat(o, caveat);

@@ -83,11 +83,10 @@ static void write_unreached(struct sheet *s, const json_t *unreached, const char
     buffer_free(&names);
 }
 
-static void write_campaign_headline(struct sheet *s, const json_t *r) {
+static void write_campaign_headline(struct sheet *s, const json_t *r, const json_t *outcome) {
     long long violated = (long long)json_array_size(json_object_get(r, "violations"));
     long long stuck = (long long)json_array_size(json_object_get(r, "stuck")), seeds = whole_at(r, "seeds");
     long long bad = violated ? violated : stuck ? stuck : whole_at(r, "unknown");
-    json_t *outcome = outcome_at(r, OF_CAMPAIGN);
     struct buffer line = {0};
     buffer_printf(&line, "%s", text_at(outcome, bad ? "verdict" : "headline"));
     if (bad)
@@ -97,7 +96,6 @@ static void write_campaign_headline(struct sheet *s, const json_t *r) {
     buffer_printf(&line, " %lld seed(s)", seeds);
     if (violated && stuck) buffer_printf(&line, ", and %lld stuck", stuck);
     sheet_headline(s, outcome_colour(outcome), "%s", buffer_text(&line));
-    json_decref(outcome);
     buffer_free(&line);
 }
 
@@ -111,12 +109,14 @@ static void write_unknown(struct sheet *s, const json_t *why) {
 void write_campaign(struct sheet *s, const json_t *r) {
     const json_t *violations = json_object_get(r, "violations"), *stuck = json_object_get(r, "stuck");
     double seconds = real_at(r, "seconds"), events = real_at(r, "events");
-    write_campaign_headline(s, r);
+    json_t *outcome = outcome_at(r, OF_CAMPAIGN);
+    write_campaign_headline(s, r, outcome);
     write_remarks(s, r, "limits");
     write_failures(s, violations, false);
     write_failures(s, stuck, true);
     write_unknown(s, json_object_get(r, "why_unknown"));
-    write_idle(s, r);
+    write_caveats(s, outcome, "property-unknown history-unknown never-reached");
+    json_decref(outcome);
     write_remarks(s, r, "warnings");
     if (has(r, "violations") || has(r, "stuck"))
         sheet_line(s, "  next: %s",

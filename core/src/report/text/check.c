@@ -217,15 +217,13 @@ static void say_summary(const json_t *r, struct buffer *line) {
     buffer_printf(line, ")");
 }
 
-static void write_check_headline(struct sheet *s, const json_t *r) {
-    json_t *outcome = outcome_at(r, OF_CHECK);
+static void write_check_headline(struct sheet *s, const json_t *r, const json_t *outcome) {
     struct buffer line = {0};
     bool by_caveats = has(outcome, "caveats") && (has(outcome, "ok") || !has(r, "properties"));
     buffer_printf(&line, "%s", text_at(outcome, by_caveats ? "headline" : "verdict"));
     if (!by_caveats) say_summary(r, &line);
     sheet_headline(s, outcome_colour(outcome), "%s", buffer_text(&line));
     buffer_free(&line);
-    json_decref(outcome);
 }
 
 static void write_faults_counted(struct sheet *s, const json_t *counts) {
@@ -262,14 +260,16 @@ void write_check(struct sheet *s, const json_t *r) {
     const char *hash = text_at(r, "hash");
     struct words time = seconds_words(real_at(r, "time"));
     bool violated = !strcmp(text_at(r, "verdict"), "violated");
+    json_t *outcome = outcome_at(r, OF_CHECK);
     if (has(r, "headline")) /* of a test, of which this run is one seed */
         sheet_line(s, "%s", text_at(r, "headline"));
     else
-        write_check_headline(s, r);
+        write_check_headline(s, r, outcome);
     write_remarks(s, r, "limits");
     if (has(r, "headline")) sheet_line(s, "the run that is shown: %s", text_at(r, "title"));
     write_texts(s, r, false);
-    write_idle(s, r);
+    write_caveats(s, outcome, "property-unknown history-unknown never-reached node-died assumption-broken");
+    json_decref(outcome);
     write_raised(s, r);
     write_remarks(s, r, "warnings");
     write_remarks(s, r, "notes");

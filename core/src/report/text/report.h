@@ -28,6 +28,8 @@ report_writer write_balance, draw_balance;                                      
 void report_append(report_writer *write, const struct json_t *report, struct buffer *out);
 
 report_writer write_idle; /* each fault that never happened, with its reason */
+/* The reasons of the caveats, except for these kinds, which the report shows in another place. */
+void write_caveats(struct sheet *s, const struct json_t *outcome, const char *elsewhere);
 void write_remarks(struct sheet *s, const struct json_t *r,
                    const char *list); /* its lines, without those of write_idle */
 report_writer write_idle_parts;       /* the notes of a sweep whose parts ran elsewhere, from a list of their sums */

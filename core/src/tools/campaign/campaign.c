@@ -709,7 +709,9 @@ static struct outcome outcome_of_seeds(const struct campaign *c, const json_t *r
         if (c->seeds >= SEEDS_LARGE && !json_integer_value(seeds))
             outcome_caveat(&o, CAVEAT_NEVER_EXERCISED, "%s was never exercised", name);
     }
-    for (size_t i = 0; kinds[i]; i++) outcome_add_caveat(&o, json_object_get(c->caveats, kinds[i]));
+    /* A failure names its own broken assumption. */
+    for (size_t i = 0; kinds[i] && !c->failure_count; i++)
+        outcome_add_caveat(&o, json_object_get(c->caveats, kinds[i]));
     free(kinds);
     return o;
 }
