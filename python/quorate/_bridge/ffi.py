@@ -7,6 +7,7 @@ from __future__ import annotations
 import json
 import os
 import sys
+from collections import Counter
 from collections.abc import Callable, Iterable, Iterator
 from contextlib import contextmanager
 from functools import partial
@@ -43,6 +44,14 @@ __all__ = [
 NEVER = 2**63 - 1  # in ns: no deadline
 
 Seconds = float | str  # a number of seconds, or text with a unit: "150ms"
+
+made: Counter[str] = Counter()  # how many clusters, campaigns and so on this process has made
+RUNS = ("cluster", "campaign", "search", "sweep", "bench", "replay")
+
+
+def note_made(noun: str) -> None:
+    sys.audit("quorate.make", noun)  # see _marking/cells.py
+    made[noun] += 1
 
 
 def to_ns(seconds: Seconds) -> int:
@@ -257,7 +266,7 @@ class Handle(Finalized):
         cls, noun: str, free: Callable[[Any], None], function: Any, *args: Any, keep: object = None
     ) -> Handle:
         """Calls a C constructor, ``function(place, *args)``, and owns the handle that it makes."""
-        sys.audit("quorate.make", noun)  # see _marking/cells.py
+        note_made(noun)
         place = ffi.new(f"qrt_{noun} **")
         status = function(place, *args)
         warn()

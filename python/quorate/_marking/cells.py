@@ -13,12 +13,12 @@ from itertools import groupby
 from pathlib import Path
 from typing import Any
 
+from quorate._bridge.ffi import RUNS
 from quorate._marking.guards import Stopped
 
 Skip = tuple[int, int, str]  # the cell, the line (0: all), and why
 SKIPPED: dict[str, list[Skip]] = {}  # by the name of each notebook that this process has loaded
 
-_RUNS = ("cluster", "campaign", "search", "sweep", "bench", "replay")
 _PROCESSES = ("subprocess.Popen", "os.system", "os.fork", "os.posix_spawn")
 
 
@@ -37,7 +37,7 @@ class Notebook:
         sys.addaudithook(lambda event, given: self._audit(event, given) if self._running else None)
 
     def _audit(self, event: str, given: tuple[Any, ...]) -> None:
-        if event == "quorate.make" and given[0] in _RUNS:
+        if event == "quorate.make" and given[0] in RUNS:
             raise _Trial(f"it starts a {given[0]}")
         if event in _PROCESSES:
             raise _Trial("it starts a process")

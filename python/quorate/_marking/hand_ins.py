@@ -276,4 +276,4 @@ def _python_class(home: Home, chosen: str) -> type[Node]:
         home = home._replace(module="hand_in")
     standard = [path for path in sys.path if path.startswith(_STANDARD) and "-packages" not in path]
     sys.path[:] = dict.fromkeys([*standard, str(home.root), *sys.path])  # a neighbour may be called queue.py
-    return class_in(execute(home, whole=True), str(main), chosen, handed_in=True)
+    return class_in(execute(home, as_is=True), str(main), chosen, handed_in=True)

@@ -10,7 +10,6 @@ from __future__ import annotations
 import json
 import math
 import os
-import sys
 import traceback
 from collections.abc import Callable, Iterable, Mapping
 from dataclasses import dataclass, field
@@ -19,7 +18,7 @@ from types import FunctionType
 from typing import TYPE_CHECKING, Any, Literal, TypeVar
 
 from quorate._bridge.convert import several, with_byzantine, with_specification
-from quorate._bridge.ffi import Seconds, encode, ffi, lib, library_text, shown
+from quorate._bridge.ffi import Seconds, encode, ffi, lib, library_text, note_made, shown
 from quorate._bridge.json import written
 from quorate._bridge.progress import Progress
 from quorate._results.display import Report
@@ -178,7 +177,7 @@ def explore(
     `repeats`: how many copies of a message that is sent again and again are under way in a fair run.
     A long search shows its progress. Ctrl-C ends it; the KeyboardInterrupt's ``result`` says how far it got.
     """
-    sys.audit("quorate.make", "search")  # see _marking/cells.py
+    note_made("search")
     spec = {
         "protocol": protocol,
         "proposals": [

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Generator, Iterable, Mapping
-from contextlib import nullcontext
+from contextlib import ExitStack
 from pathlib import Path
 from typing import TYPE_CHECKING, Any, cast, overload
 
@@ -15,6 +15,7 @@ from quorate._cluster.cluster import Cluster
 from quorate._runs.campaigns import Run, own_runs
 from quorate._runs.captures import CaptureReplay, capture_steps, is_capture
 from quorate._user.locate import recall
+from quorate._user.unguarded import preserved
 from quorate.errors import ArgumentError
 
 if TYPE_CHECKING:
@@ -144,7 +145,10 @@ def replay_begun(
         text = run
     else:
         text, beside = file_text(run), Path(run).resolve().parent
-    with nullcontext() if beside is None else of_file(str(run)):
+    with ExitStack() as contexts:
+        if beside:
+            contexts.enter_context(of_file(str(run)))
+            contexts.enter_context(preserved(Path(str(run)).resolve()))
         text, kind, judges, machine = recall(text, beside, protocol, properties, machine, **specification)
         own = own_runs(kind, judges, machine)
         if own:

@@ -73,6 +73,7 @@ def twice(kind: type[Node], seed: int = 1, *, spec: Mapping[str, Any] | None = N
         ArgumentError: The class is not defined at the top level of a file.
         ScriptError: One of the runs failed.
     """
+    enough()
     if not importable(kind):
         raise ArgumentError(
             f"twice() runs {kind.__qualname__} in fresh processes: put it at the top of a file, "

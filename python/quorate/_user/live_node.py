@@ -29,6 +29,7 @@ from quorate._system.interpreter import OPTIMIZED, interpreter
 from quorate._user.callbacks import explain
 from quorate._user.project import home_of, load, was_loaded
 from quorate._user.state import CACHE, parts_of
+from quorate._user.unguarded import unguarded
 from quorate.errors import UnsupportedError, UsageError
 
 _CARGO = "/proc/self/fd/7"
@@ -106,7 +107,7 @@ def pack_by_value(pickler: Any, kind: object) -> bytes:
 
 def _importable(module: ModuleType | None) -> bool:
     """Whether another interpreter with the same path finds the same file under its name."""
-    if module is None or module.__name__ == "__main__":
+    if module is None or module.__name__ == "__main__" or module in unguarded:
         return False
     parent = module.__name__.rpartition(".")[0]
     if parent and not _importable(sys.modules.get(parent)):

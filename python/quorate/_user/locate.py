@@ -199,7 +199,7 @@ def load_file(path: str, name: str = "") -> ModuleType:
     """Runs a whole file again, such as an exam, with its folder as the root."""
     file = Path(os.path.abspath(path))
     enter(file.parent)
-    return execute(Home(file.parent, name or file.stem, file), whole=True)
+    return execute(Home(file.parent, name or file.stem, file), as_is=True)
 
 
 def class_of(where: str) -> type[Node]:

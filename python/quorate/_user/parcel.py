@@ -27,6 +27,7 @@ from quorate._user.project import Home, enter, forget, home_of, load, member
 from quorate._user.settings import Variable, adopt, has_name, module_of, settings_of
 from quorate._user.shared_code import Shared
 from quorate._user.state import HOLDERS
+from quorate._user.unguarded import unguarded
 from quorate.errors import ScriptError
 
 _loading = threading.Lock()  # a worker of Dask has several threads
@@ -78,7 +79,7 @@ class Parcel:
         for home in missing:
             enter(home.root)  # they may import each other
         for home in missing:
-            load(home, whole=True)
+            load(home, as_is=True)
 
     def _check_modules(self) -> None:
         for name in self._differing():
@@ -111,6 +112,8 @@ def parcel_of(call: Callable[[], Any], by_name: bool = False) -> Parcel:
     with suppress(Exception):  # cloudpickle is missing, or the code uses a file or a lock
         import cloudpickle
 
+        for script in [one for one in unguarded if sys.modules.get(one.__name__) is one]:
+            cloudpickle.register_pickle_by_value(script)
         data = pack_by_value(noting(cloudpickle.CloudPickler), call)
         by_value = tuple(f"{name}." for name in cloudpickle.list_registry_pickle_by_value())
         found = {} if by_name else _settings_of(code, ("__main__.", *by_value))

@@ -6,7 +6,6 @@ import importlib
 import importlib.util
 import os
 import sys
-import traceback
 from collections.abc import Iterable
 from contextlib import nullcontext, redirect_stdout
 from importlib.machinery import SourceFileLoader
@@ -17,8 +16,8 @@ from typing import Any, NamedTuple
 from quorate._bridge.ffi import checked_path
 from quorate._user.code_hash import code_hash, imported_for, imported_names, is_from, kept_source, read_source
 from quorate._user.contents import is_installed
-from quorate._user.experiment import without_experiment
 from quorate._user.imports import files_of, module_name
+from quorate._user.unguarded import aside, error_in
 from quorate.errors import ArgumentError
 
 _LOADED_HERE = "__quorate_loaded__"  # an attribute of such modules
@@ -111,7 +110,7 @@ def member(module: ModuleType | None, qualified_name: str) -> Any:
     return found
 
 
-def load(home: Home, *, whole: bool = False) -> ModuleType:
+def load(home: Home, *, as_is: bool = False) -> ModuleType:
     """The module at that home. If this process has it, it is loaded again only if its code has changed, and
     never if the user has imported it. See `execute`.
     """
@@ -122,7 +121,7 @@ def load(home: Home, *, whole: bool = False) -> ModuleType:
         homes = [home_of(one) for one in modules if was_loaded(one)]  # they may use the same modules
         forget(one for h in homes if h and h.root == home.root for one in imported_for(h.root, h.file))
     enter(home.root)
-    return execute(home, whole=whole)
+    return execute(home, as_is=as_is)
 
 
 def was_loaded(module: object) -> bool:
@@ -130,29 +129,27 @@ def was_loaded(module: object) -> bool:
     return _LOADED_HERE in getattr(module, "__dict__", ())
 
 
-def execute(home: Home, *, whole: bool) -> ModuleType:
-    """Runs a file whose root is in ``sys.path``. Unless it runs `whole`, its experiment is left out, and it
-    prints to standard error. Raises ArgumentError with the line that has failed.
+def execute(home: Home, *, as_is: bool) -> ModuleType:
+    """Runs a file whose root is in ``sys.path``. Unless it runs `as_is`, it prints to standard error, and
+    may be a script (unguarded.py). Raises ArgumentError with the line that has failed.
     """
     path = str(home.file)
     checked_path(path)
     if home.file.suffix.lower() != ".py":
         raise ArgumentError(f"{path} is not a Python file")
     try:
-        with nullcontext() if whole else redirect_stdout(sys.stderr):
-            module = _import(home, whole)
+        with nullcontext() if as_is else redirect_stdout(sys.stderr):
+            module = _import(home, as_is)
     except (Exception, SystemExit) as error:
         if is_from(sys.modules.get(home.module), home.file):
             del sys.modules[home.module]
-        own = [f for f in traceback.extract_tb(error.__traceback__) if f.filename == path]
-        where = f" (line {own[-1].lineno}: {own[-1].line})" if own else ""
-        raise ArgumentError(f"{path} cannot be loaded: {type(error).__name__}: {error}{where}") from error
+        raise ArgumentError(f"{path} cannot be loaded: {error_in(path, error)}") from error
     setattr(module, _LOADED_HERE, True)
     home.hash(module)
     return module
 
 
-def _import(home: Home, whole: bool) -> ModuleType:
+def _import(home: Home, as_is: bool) -> ModuleType:
     name, path, package = home.module, str(home.file), None
     if "." in name and _has_package(home):
         package = importlib.import_module(name.rpartition(".")[0])
@@ -164,9 +161,8 @@ def _import(home: Home, whole: bool) -> ModuleType:
     spec = importlib.util.spec_from_file_location(name, path, loader=loader)
     assert spec is not None
     module = sys.modules[name] = importlib.util.module_from_spec(spec)
-    source = home.file.read_bytes()
-    code = None if whole else without_experiment(source, path)
-    exec(code or compile(source, path, "exec", dont_inherit=True), vars(module))
+    with nullcontext() if as_is else aside(module):
+        exec(compile(home.file.read_bytes(), path, "exec", dont_inherit=True), vars(module))
     if package:
         setattr(package, name.rpartition(".")[2], module)
     return module

@@ -13,7 +13,6 @@ import pytest
 import quorate as q
 from hand_ins import write
 from quorate._user.code_hash import hash_of_bytes
-from quorate._user.experiment import without_experiment
 from quorate._user.locate import class_of, place_of
 from quorate._user.project import home_of_file
 from quorate.cli import main
@@ -129,23 +128,44 @@ def test_an_old_run_file_keeps_the_hash_of_its_one_file(tmp_path):
         q.replay({**run, "hash": "1"})
 
 
+SCRIPT = """
+import pathlib, shutil, sys
+if pathlib.Path("runs").exists():
+    shutil.rmtree("runs")
+    print("arguments:", sys.argv[1:])
+    %s
+"""
+
+
+@pytest.mark.filterwarnings("default:.*ran as a whole")
 @pytest.mark.parametrize(
-    ("script", "names"),
+    "end",
     [
-        ("A = 1\nr = q.campaign()\nassert r.ok\nn = r.seeds\nB = 2\ndef f(): pass", "A B f"),
-        ("def f(): q.campaign()\ndef main(): f()\nmain()", "f main"),
-        ("from quorate import sweep as s\nwith open('out', 'w') as f: f.write(s())", "s"),
-        ("r = q.campaign()\ndef f(): return r", None),
-        ("f = open('out', 'w')\nf.write(q.campaign())", None),
-        ("if __name__ == '__main__': q.campaign()", None),
+        "assert q.campaign(Chooser, 1, events=100).ok",
+        "sys.exit(5)",
+        "q.Cluster(Chooser).crash(99)",
+        "q.campaign(Chooser, 1, nodes=4, events=100, save='runs')",
     ],
 )
-def test_what_remains_of_a_script(script, names):
-    code, found = without_experiment(f"import quorate as q\n{script}".encode(), "script.py"), {}
-    assert (code is None) == (names is None)
-    if code:
-        exec(code, found)
-        assert found.keys() - {"q", "__builtins__"} == {*names.split()} and not os.listdir()
+def test_a_replay_outlasts_a_script_without_a_guard(tmp_path, capsys, end):
+    write(tmp_path, {"chooser.py": RULES + CHOOSER + SCRIPT % end})
+    file = Path(q.campaign(class_of("chooser.py"), 1, nodes=3, events=100, save="runs").violations[0].file)
+    saved = file.read_bytes()
+    del sys.modules["chooser"]
+    assert main(["replay", "--json", str(file)]) == 1
+    printed = capsys.readouterr()
+    assert json.loads(printed.out)["same"] and file.read_bytes() == saved
+    assert "arguments: []" in printed.err and 'if __name__ == "__main__"' in printed.err
+
+
+@pytest.mark.slow
+@pytest.mark.skipif(sys.platform != "linux", reason="live clusters need Linux")
+def test_the_live_nodes_of_such_a_script_do_not_run_it(tmp_path):
+    start = "open('once', 'x').close()\nwith q.Cluster(Chooser, runtime='live') as c: DONE = c.propose('a')"
+    write(tmp_path, {"chooser.py": RULES + CHOOSER + start})
+    with pytest.warns(UserWarning, match="when it was loaded: put"):
+        class_of("chooser.py")
+    assert sys.modules["chooser"].DONE.status == "ok"
 
 
 @pytest.fixture(scope="module")
@@ -247,7 +267,9 @@ def test_a_script_runs_whole_if_it_changes_its_settings_after_a_run(tmp_path):
         "class Late(q.Node):\n    def on_start(self): self.state = dict(LIMITS)\n"
         "q.Cluster(Late).close()\nLIMITS.update(quorum=2)\n"
     )
-    with q.Cluster(class_of(str(tmp_path / "late_settings.py"))) as c:
+    with pytest.warns(UserWarning, match="ran as a whole"):
+        kind = class_of(str(tmp_path / "late_settings.py"))
+    with q.Cluster(kind) as c:
         assert c.state(1) == {"quorum": 2}
 
 

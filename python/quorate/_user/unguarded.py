@@ -1,0 +1,66 @@
+"""Loads a script for its classes, although it may have no ``__main__`` guard. It then runs whole."""
+
+from __future__ import annotations
+
+import sys
+import traceback
+import warnings
+from collections.abc import Iterator
+from contextlib import contextmanager
+from pathlib import Path
+from types import ModuleType
+
+from quorate._bridge.ffi import RUNS, made
+
+# Such scripts, and those that are loading. Another process must get their code by value, as that of
+# ``__main__``: an import would run them again, and might start further processes.
+unguarded: set[ModuleType] = set()
+
+
+def error_in(path: str, error: BaseException) -> str:
+    """An error, with its last line in that file."""
+    own = [f for f in traceback.extract_tb(error.__traceback__) if f.filename == path]
+    where = f" (line {own[-1].lineno}: {own[-1].line})" if own else ""
+    return f"{type(error).__name__}: {error}{where}"
+
+
+def _runs() -> int:
+    return sum(made[noun] for noun in RUNS)
+
+
+@contextmanager
+def aside(module: ModuleType) -> Iterator[None]:
+    """The context in which a script runs. It gets no arguments. After its first definition, it may end with a
+    failed assertion or an exit; after its first run, with any error."""
+    path, before, ended = str(module.__file__), _runs(), ""
+    arguments, sys.argv = sys.argv, [path]
+    unguarded.add(module)
+    try:
+        yield
+    except (Exception, SystemExit) as error:
+        defines = any(getattr(one, "__module__", "") == module.__name__ for one in vars(module).values())
+        if not defines or (_runs() == before and not isinstance(error, AssertionError | SystemExit)):
+            raise
+        ended = f", and ended with {error_in(path, error)}"
+    finally:
+        sys.argv = arguments
+        unguarded.remove(module)
+    if ended or _runs() > before:
+        unguarded.add(module)
+        warnings.warn(
+            f"{path} ran as a whole when it was loaded{ended}: put its experiment below "
+            'if __name__ == "__main__":',
+            stacklevel=1,
+        )
+
+
+@contextmanager
+def preserved(file: Path) -> Iterator[None]:
+    """Writes a file back if a script removes or replaces it."""
+    content = file.read_bytes()
+    try:
+        yield
+    finally:
+        if not file.is_file() or file.read_bytes() != content:
+            file.parent.mkdir(parents=True, exist_ok=True)
+            file.write_bytes(content)
