@@ -219,7 +219,8 @@ class Campaign:
 
             if not isinstance(own, OwnRuns):
                 raise WrongTypeError("pass your own class or properties to campaign(), not to Campaign()")
-        self.spec, self._user_runs = {**spec, **(own.fields() | own.reach() if own else {})}, own
+        described = own.fields(spec.get("code")) | own.reach() if own else {}
+        self.spec, self._user_runs = {**spec, **described}, own
         if own is not None and "grade" in spec:
             own.repeats(spec)
         text = encode(written(self.spec))
@@ -314,15 +315,19 @@ def run_part(spec: Mapping[str, Any], seeds: range, own: tuple[Any, ...] | None 
     return text, watch.warning if watch else ""
 
 
+def property_list(given: Iterable[PropertyFunction]) -> tuple[PropertyFunction, ...]:
+    if callable(given) or not all(map(callable, properties := tuple(given))):
+        raise WrongTypeError(f"properties are a list of functions, not {given!r:.80}")
+    return properties
+
+
 def own_runs(
     protocol: str | type[Node] | None,
     properties: Iterable[PropertyFunction],
     machine: MachineFactory | None = None,
 ) -> OwnRuns | None:
     """The object that runs a user's protocol, properties or state machine. None if there is no such code."""
-    given = properties
-    if callable(properties) or not all(map(callable, properties := tuple(properties))):
-        raise WrongTypeError(f"properties are a list of functions, not {given!r:.80}")
+    properties = property_list(properties)
     if not properties and machine is None and (protocol is None or isinstance(protocol, str)):
         return None
     from quorate._runs.user_runs import OwnRuns

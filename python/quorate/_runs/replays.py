@@ -12,9 +12,10 @@ from quorate._bridge.json import written
 from quorate._bridge.keywords import OwnCode, spelled_out
 from quorate._bridge.progress import Progress
 from quorate._cluster.cluster import Cluster
-from quorate._runs.campaigns import Run, own_runs
+from quorate._runs.campaigns import Run, own_runs, property_list
 from quorate._runs.captures import CaptureReplay, capture_steps, is_capture
-from quorate._user.locate import recall
+from quorate._user.locate import recall, recall_settings
+from quorate._user.saved_settings import applied
 from quorate._user.unguarded import preserved
 from quorate.errors import ArgumentError
 
@@ -150,8 +151,12 @@ def replay_begun(
             contexts.enter_context(of_file(str(run)))
             contexts.enter_context(preserved(Path(str(run)).resolve()))
         text, kind, judges, machine = recall(text, beside, protocol, properties, machine, **specification)
-        own = own_runs(kind, judges, machine)
+        judges, kind = property_list(judges), None if isinstance(kind, str) else kind
+        settings = recall_settings(text, kind, judges, machine) if kind or judges or machine else []
+        with applied(settings):
+            own = own_runs(kind, judges, machine)
         if own:
+            own.restore(settings)
             replayer = own.choose(lib.qrt_cluster_replay_script, lib.qrt_cluster_replay_machine)
             return own.make(*replayer, c_text(text)), own
         return Handle.make("cluster", lib.qrt_cluster_free, lib.qrt_cluster_replay, c_text(text)), None

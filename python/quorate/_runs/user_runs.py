@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Generator, Iterable, Iterator, Mapping
+from collections.abc import Generator, Iterable, Iterator, Mapping, Sequence
 from contextlib import AbstractContextManager, closing, nullcontext, redirect_stdout
 from functools import partial
 from io import StringIO
@@ -16,6 +16,7 @@ from quorate._user.machine import MachineFactory, Machines
 from quorate._user.node import Node
 from quorate._user.reachable import reachable
 from quorate._user.returns import meaning_of_none
+from quorate._user.saved_settings import Change, applied
 from quorate._user.scripts import Scripts
 from quorate._user.shared_state import Sharing, state_form
 from quorate.errors import ArgumentError
@@ -43,15 +44,24 @@ class OwnRuns:
         self._silent: set[str] = set()  # the properties without a source that returned None in this run
         self.scripts = Scripts(kind) if kind is not None else None
         self.callbacks = self.scripts if machine is None else Machines(machine)
+        self._settings: Sequence[Change] = ()
+
+    def restore(self, settings: Sequence[Change]) -> None:
+        """The user's code sees these settings whenever these runs or their clusters call it."""
+        self._settings = settings
+        if settings and self.callbacks:
+            self.callbacks.settings = partial(applied, settings)
+            self.callbacks.watch = None  # it would blame the nodes for these changes
 
     def choose(self, for_script: Any, for_machine: Any) -> tuple[Any, Any]:
         """Of two functions of the core, the one that takes this code; and the code as it takes it."""
         struct = self.callbacks.struct if self.callbacks else ffi.NULL
         return for_script if self.machine is None else for_machine, struct
 
-    def fields(self) -> dict[str, Any]:
-        """The fields that describe the user's code in a campaign's specification."""
-        code = {"code": code_of(self.kind, self.properties, self.machine)}
+    def fields(self, known: Any = None) -> dict[str, Any]:
+        """The fields that describe the user's code in a campaign's specification. A part of a campaign has
+        the `known` entry "code" of the whole."""
+        code = {"code": known or code_of(self.kind, self.properties, self.machine)}
         return {"protocol": self.kind.__name__, **code} if self.kind else code
 
     def reach(self) -> dict[str, Any]:
@@ -110,7 +120,8 @@ class OwnRuns:
         if "properties" in asks:
             for function in self.properties:
                 run._forget()
-                name, (what, text) = run.own_name(function), property_answer(function, run)
+                with applied(self._settings):
+                    name, (what, text) = run.own_name(function), property_answer(function, run)
                 if what == self._none_means[name] == lib.QRT_RETURNED_NOTHING:
                     self._silent.add(name)
                 yield name, violation(name, what, text)

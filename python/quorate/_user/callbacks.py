@@ -8,8 +8,8 @@ import os
 import signal
 import threading
 import traceback
-from collections.abc import Iterator
-from contextlib import contextmanager
+from collections.abc import Callable, Iterator
+from contextlib import AbstractContextManager, contextmanager
 from typing import Any
 
 from quorate._bridge.ffi import encode, hint, lib
@@ -33,6 +33,7 @@ class Callbacks:
         self.apart = False  # this process is a live node
         self.quiet = False  # discard what the user's code prints
         self.watch: Any = None  # the SharedWatch of the user's code
+        self.settings: Callable[[], AbstractContextManager[None]] = contextlib.nullcontext  # of a replay
 
     def keep(self, error: BaseException) -> None:
         """Keeps the traceback of a callback's error. A live node also sends it to the cluster's process."""
@@ -73,7 +74,8 @@ class Callbacks:
 
             signal.signal(signal.SIGINT, note)
         try:
-            with contextlib.redirect_stdout(io.StringIO()) if self.quiet else contextlib.nullcontext():
+            output = contextlib.redirect_stdout(io.StringIO()) if self.quiet else contextlib.nullcontext()
+            with output, self.settings():
                 yield
         finally:
             if callable(before):

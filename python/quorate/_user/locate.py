@@ -8,7 +8,7 @@ import json
 import os
 import sys
 import warnings
-from collections.abc import Callable, Iterable, Mapping
+from collections.abc import Callable, Iterable, Mapping, Sequence
 from contextlib import suppress
 from pathlib import Path, PureWindowsPath
 from types import ModuleType
@@ -32,12 +32,17 @@ from quorate._user.project import (
     member,
     other_version,
 )
+from quorate._user.saved_settings import Change, to_restore, to_save
 from quorate._user.specification import KINDS, claims_of, regrouped, specified
 from quorate.errors import ArgumentError, NotFoundError, ParseError
 
 # Where a class or function is: "name"; and if it is in a file, also "file" and "module", which give its root,
 # and "sources", the hash of its code. Up to 0.5.0, run files have "hash" instead, of that file alone.
 Place = Mapping[str, str]
+
+_CODE_MAX = 8000  # bytes; a little less than the core's RUN_CODE_MAX
+# With another of these, the code has changed. That is not so with a further property.
+_MAIN = {"protocol": "protocol", "machine": "state machine"}
 
 # Lambdas and local functions of this process's specifications. No file has them under a name.
 _met: dict[tuple[str, str, str], Callable[..., Any]] = {}
@@ -54,7 +59,34 @@ def place_of(what: Callable[..., Any]) -> dict[str, str]:
 def code_of(
     kind: type | None, properties: Iterable[Callable[..., Any]], machine: Callable[..., Any] | None = None
 ) -> dict[str, Any]:
-    """The entry "code" of a run file, which locates the user's code."""
+    """The entry "code" of a run file, which locates the user's code and has its settings."""
+    code = _places_of(kind, properties := tuple(properties), machine)
+    room = _CODE_MAX - len(json.dumps(code))
+    return {**code, "settings": to_save(_parts(kind, properties, machine), room)}
+
+
+def _parts(kind: type | None, properties: Iterable[Any], machine: Any) -> list[Any]:
+    return [kind, machine, *properties, *(claim.function for claim in (claims_of(kind) if kind else ()))]
+
+
+def recall_settings(text: str, kind: type | None, properties: Sequence[Any], machine: Any) -> list[Change]:
+    """What gives this code the settings of a run file. Files up to 0.6.0 have none."""
+    saved = json.loads(text).get("code") or {}
+    if "settings" not in saved:
+        return []
+    then, now = _hashes(saved), _hashes(_places_of(kind, properties, machine))
+    entries = [key[0] for key, one in now.items() if then.get(key, "" if key[0] in _MAIN else one) != one]
+    changed = _MAIN.get(entries[0], "code") if entries else ""
+    return to_restore(saved["settings"], _parts(kind, properties, machine), changed)
+
+
+def _hashes(code: Mapping[str, Any]) -> dict[tuple[str, str], str | None]:
+    """The hash of each place, by its entry and its name."""
+    lists = {entry: one if isinstance(one, list) else [one] for entry, one in code.items()}
+    return {(entry, p["name"]): p.get("sources") for entry in lists for p in lists[entry] if _is_place(p)}
+
+
+def _places_of(kind: type | None, properties: Iterable[Any], machine: Any) -> dict[str, Any]:
     places = [place_of(function) for function in properties]
     code = {
         "language": "python",

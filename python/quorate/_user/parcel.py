@@ -132,7 +132,7 @@ def parcel_of(call: Callable[[], Any], by_name: bool = False) -> Parcel:
 def _settings_of(code: list[Any], copied: tuple[str, ...]) -> dict[Variable, Any]:
     """Modules that are `copied` take their variables along."""
     own = {"__main__", *_modules_of(code)}
-    found = settings_of(one for one in code if module_of(one) in own)
+    found = settings_of(Shared(one for one in code if module_of(one) in own))
     return {key: value for key, value in found.items() if not f"{key[0]}.".startswith(copied)}
 
 

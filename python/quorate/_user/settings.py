@@ -1,4 +1,5 @@
-"""The simple variables of a user's modules and classes. A worker that imports these has other values."""
+"""The plain variables of a user's modules and classes. A process that imports these has other values, so
+workers and run files (saved_settings.py) receive them."""
 
 from __future__ import annotations
 
@@ -6,17 +7,20 @@ import enum
 import importlib
 import numbers
 import sys
-from collections.abc import Iterable
 from types import FunctionType, ModuleType
 from typing import Any
 
-from quorate._user.contents import is_bookkeeping
+from quorate._user.contents import contents, is_bookkeeping
 from quorate._user.project import member
 from quorate._user.shared_code import Shared
 
 Variable = tuple[str, str, str]  # a module; a class or function in it, or ""; and a name
 
 _added: dict[Variable, Any] = {}  # what earlier work has added to a class, where it hides a base's value
+_adopted: dict[Variable, tuple[Any, Any]] = {}  # each value that earlier work has brought, and its contents
+
+ATOMS = (numbers.Number, str, bytes, enum.Enum)
+_DEPTH_MAX = 20  # it also ends a cycle
 
 
 def module_of(one: Any) -> str:
@@ -28,17 +32,16 @@ def has_name(one: Any) -> bool:
     return isinstance(one, ModuleType) or member(sys.modules.get(one.__module__), one.__qualname__) is one
 
 
-def _is_simple(value: Any) -> bool:
-    if type(value) is tuple:
-        return all(map(_is_simple, value))
-    return value is None or (
-        isinstance(value, numbers.Number | str | bytes | enum.Enum) and has_name(type(value))
-    )
+def _is_plain(value: Any, depth: int = 0) -> bool:
+    if type(value) in (tuple, list, dict, set, frozenset):
+        items = [*value, *value.values()] if type(value) is dict else value
+        return depth < _DEPTH_MAX and all(_is_plain(one, depth + 1) for one in items)
+    return value is None or (isinstance(value, ATOMS) and has_name(type(value)))
 
 
-def settings_of(code: Iterable[Any]) -> dict[Variable, Any]:
-    """The simple variables that this code reaches, and never assigns."""
-    shared, found = Shared(code), {}
+def settings_of(shared: Shared) -> dict[Variable, Any]:
+    """The plain variables that this code reaches, and never assigns."""
+    found = {}
     for holder, variables in shared.holders.values():
         for (where, name), value in variables.items():
             if where == "global":
@@ -50,13 +53,14 @@ def settings_of(code: Iterable[Any]) -> dict[Variable, Any]:
             else:
                 continue
             fixed = shared.assigned.isdisjoint([("global", name), ("attribute", name)])
-            if fixed and module and shared.is_own(module) and not is_bookkeeping(name) and _is_simple(value):
+            if fixed and module and shared.is_own(module) and not is_bookkeeping(name) and _is_plain(value):
                 found[module, owner, name] = value
     return found
 
 
 def adopt(settings: dict[Variable, Any]) -> None:
-    """Gives the variables of this process these values."""
+    """Gives the variables of this process these values. A container stays if earlier work has brought the
+    same: it may be a cache that another thread is using."""
     for variable in _added.keys() - settings.keys():
         delattr(_added.pop(variable), variable[2])
     for (module, owner, name), value in settings.items():
@@ -64,6 +68,10 @@ def adopt(settings: dict[Variable, Any]) -> None:
             imported = importlib.import_module(module)
         except ImportError:  # the work will raise it, if it needs the module
             continue
+        sent = contents(value)[0]
+        if (earlier := _adopted.get((module, owner, name))) and earlier[1] == sent:
+            value = earlier[0]
+        _adopted[module, owner, name] = value, sent
         holder = member(imported, owner) if owner else imported
         if isinstance(holder, FunctionType):
             holder.__globals__[name] = value

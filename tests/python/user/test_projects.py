@@ -8,12 +8,14 @@ import os
 import subprocess
 import sys
 from pathlib import Path
+from unittest.mock import patch
 
 import pytest
 import quorate as q
 from hand_ins import write
 from quorate._user.code_hash import hash_of_bytes
-from quorate._user.locate import class_of, place_of
+from quorate._user.locate import class_of, loaded, place_of
+from quorate._user.parcel import parcel_of
 from quorate._user.project import home_of_file
 from quorate.cli import main
 
@@ -354,3 +356,65 @@ def test_the_advice_for_a_moved_package_works(tmp_path):
     with pytest.raises(q.NotFoundError, match="the folder that holds the package mine to PYTHONPATH"):
         q.replay("run.json")
     assert "agreement" in python("-m", "quorate", "replay", "run.json", path="src", code=1).stdout
+
+
+VARIANTS = """
+import enum, fractions
+Mode = enum.Enum("Mode", "SAFE EAGER")
+CONFIG = {"modes": [Mode.SAFE]}
+""" + CHOOSER.replace("EAGER", "Mode.EAGER in CONFIG['modes']").replace(
+    "(1, value)", "(1, [value, str(CONFIG)])"
+)
+
+
+def run_of_a_variant(tmp_path, more="0"):
+    write(tmp_path, {"chooser.py": VARIANTS})
+    kind, module = class_of("chooser.py"), sys.modules["chooser"]
+    with patch.dict(module.CONFIG, modes=[module.Mode.EAGER], more=eval(more, vars(module))):
+        return failing_run(kind), module
+
+
+def test_a_replay_borrows_the_settings_of_its_run(tmp_path):
+    more = "{2: (-0.1,), (): b'\\0', 'é': [None, 1e999, -2**70, fractions.Fraction(1, 3), {1}, frozenset()]}"
+    run, module = run_of_a_variant(tmp_path, more)
+    with pytest.warns(UserWarning, match="uses the saved values: CONFIG was"):
+        c, small = q.replay(run), q.shrink(run)
+    assert c.hash == run["hash"] and small["code"] == run["code"]
+    decisions = c.check()["agreement"].judged
+    c.propose("later")
+    assert c.check()["agreement"].judged == decisions + 1
+    assert module.CONFIG["modes"] == [module.Mode.SAFE]
+
+
+def test_a_replay_of_changed_code_only_names_the_settings(tmp_path):
+    run, _ = run_of_a_variant(tmp_path)
+    write(tmp_path, {"chooser.py": VARIANTS + "# edited"})
+    with pytest.warns(UserWarning, match="has changed"), pytest.warns(match="present values: CONFIG was"):
+        assert not q.replay(run).check().violations
+
+
+def test_a_large_setting_is_only_named(tmp_path):
+    run, _ = run_of_a_variant(tmp_path, "'x' * 9000")
+    with pytest.warns(UserWarning, match="CONFIG was too large"), pytest.raises(q.FailedError):
+        q.replay(run)
+
+
+def test_a_replay_restores_an_inherited_setting_or_that_of_a_property(tmp_path):
+    rest = (
+        "    eager = True\nclass Sub(Chooser): pass\ndef short(run): return len(run.trace) < LIMIT\nLIMIT = 1"
+    )
+    write(tmp_path, {"chooser.py": CHOOSER.replace("EAGER", "self.eager") + rest})
+    kind, module = class_of("chooser.py"), sys.modules["chooser"]
+    run = q.campaign(kind, 1, nodes=3, events=100, properties=[module.short]).violations[0].run
+    kind.eager, module.LIMIT = False, 10**9
+    with pytest.warns(UserWarning, match="LIMIT was 1 and is 1000000000; Sub.eager was not set and is False"):
+        assert "short" in [one.name for one in q.replay(run).check().violations]
+
+
+def test_a_parcel_brings_the_dicts_of_its_module(tmp_path):
+    write(tmp_path, {"rules.py": "CONFIG = {'n': [1]}\ndef read(): return CONFIG['n']"})
+    rules = loaded("rules.py")
+    first = parcel_of(rules.read)
+    rules.CONFIG["n"].append(2)
+    second = parcel_of(rules.read)
+    assert [first(), second(), first()] == [[1], [1, 2], [1]]
