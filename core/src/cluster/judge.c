@@ -197,14 +197,16 @@ static const char *mistake_of(const struct cluster *c) {
     return b ? b->mistake : NULL;
 }
 
-void cluster_explain(const struct cluster *c, const struct trace *t, const struct property *p,
-                     struct explanation *out) {
+void cluster_explain(struct cluster *c, const struct trace *t, const struct property *p, struct explanation *out) {
     const struct explanation *kept = !strcmp(p->name, BANK_TOTAL) ? &c->judged.audit : &c->judged.unordered;
     bool of_history = p->judge == BY_HISTORY || p->judge == BY_WORKLOAD;
     if (of_history && kept->property && !strcmp(kept->property, p->name))
         *out = *kept;
     else
         explain_violation(t, p, out);
+    json_t *values = cluster_proposed(c);
+    explain_values(t, values, out);
+    json_decref(values);
     if (c->act.property && !strcmp(c->act.property, p->name)) out->act = c->act.point;
     if (of_history || out->event.node > QRT_CLIENT) out->mistake = mistake_of(c);
     if (p->judge == BY_CHECKER && !c->config.protocol->user) {

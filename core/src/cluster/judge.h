@@ -55,7 +55,7 @@ struct property property_of_run(struct cluster *c, enum judged_by judge, const c
 void cluster_tell(struct cluster *c, const struct property *p);
 
 /* Explains a violated property of the list. t: the cluster's trace. */
-void cluster_explain(const struct cluster *c, const struct trace *t, const struct property *p, struct explanation *out);
+void cluster_explain(struct cluster *c, const struct trace *t, const struct property *p, struct explanation *out);
 
 /* The model of its state machine; 0: it has no model, or histories need not be linearizable. */
 enum linear_model cluster_linear_model(const struct cluster *c);

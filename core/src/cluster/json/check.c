@@ -23,7 +23,7 @@
 #define CHECK_SECONDS 60
 #define BYZANTINE_NAMED 10 /* in a note; more are counted */
 
-static json_t *property_value(const struct cluster *c, const struct trace *t, const struct property *p) {
+static json_t *property_value(struct cluster *c, const struct trace *t, const struct property *p) {
     bool bad = p->verdict == VERDICT_VIOLATED;
     struct explanation x;
     json_t *value = json_pack("{s:s, s:s, s:s, s:o, s:n, s:n, s:i}", "name", p->name, "says", p->says, "verdict",
@@ -38,7 +38,7 @@ static json_t *property_value(const struct cluster *c, const struct trace *t, co
     return value;
 }
 
-json_t *properties_value(const struct cluster *c, const struct trace *t) {
+json_t *properties_value(struct cluster *c, const struct trace *t) {
     json_t *list = json_array();
     VERDICTS_EACH(p, &c->judged.verdicts) json_array_append_new(list, property_value(c, t, p));
     return list;

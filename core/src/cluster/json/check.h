@@ -5,7 +5,7 @@
 
 void cluster_write_report(struct cluster *c); /* of its verdicts as they are, into c->report */
 /* The cluster's verdicts (judge.h) as the field "properties" has them. t: the trace that explains violations. */
-json_t *properties_value(const struct cluster *c, const struct trace *t);
+json_t *properties_value(struct cluster *c, const struct trace *t);
 /* The fields of endings_put. */
 json_t *outcomes_value(const struct history *h);
 json_t *counts_value(const struct runtime_counts *n);

@@ -165,6 +165,22 @@ static void know_decisions(struct cluster *c, json_t *known) {
     buffer_free(&answer);
 }
 
+static bool know_call(void *known, const struct call *call, struct bytes data, const struct plan *plan) {
+    if (call && call->kind == CALL_PROPOSE) know(known, data);
+    for (size_t i = 0; plan && i < plan->count; i++)
+        if (plan->directives[i].verb == FAULT_PROPOSE) know(known, bytes_text(plan->directives[i].value));
+    return true;
+}
+
+/* Plans propose values too, as in a counterexample. And the cluster forgets its old proposals. */
+static void know_calls(struct cluster *c, json_t *known) {
+    struct sim_rerun *r = c->class->rerun ? c->class->rerun(c->runtime) : NULL;
+    if (!r) return;
+    know_call(known, NULL, (struct bytes){0}, c->class->setup(r)->plan);
+    c->class->calls(r, know_call, known);
+    c->class->forget_rerun(r);
+}
+
 json_t *cluster_proposed(struct cluster *c) {
     if (!c->runtime || !c->config.protocol->values || c->config.protocol->elects) return NULL;
     const struct history *h = cluster_history(c);
@@ -175,6 +191,7 @@ json_t *cluster_proposed(struct cluster *c) {
     }
     for (size_t i = 0; i < h->count; i++) know(known, h->operations[i].value);
     if (c->config.options.runtime != RUNTIME_LIVE) know_decisions(c, known); /* do not burden live nodes */
+    know_calls(c, known);
     return known;
 }
 

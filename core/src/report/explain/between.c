@@ -37,10 +37,7 @@ static void show_entry(const struct trace *t, uint64_t index, struct explain_poi
 }
 
 static void add_joining(const struct trace *t, uint64_t number, struct explanation *x) {
-    const qrt_event *e = trace_at(t, number);
-    struct explain_point *p = e ? add_between(t, number, x) : NULL;
-    if (!p || e->kind != QRT_KIND_BALLOT) return;
-    if (e->value) text_format(p->shows, sizeof p->shows, ", with value %08" PRIx64, e->value >> 32);
+    if (trace_at(t, number)) add_between(t, number, x);
 }
 
 static void show_kept(const qrt_event *promise, const qrt_event *start, struct explain_point *p) {

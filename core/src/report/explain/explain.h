@@ -3,19 +3,22 @@
  * words that can be used without the trace. */
 #pragma once
 
+#include <jansson.h>
+
 #include "check/check.h"
 #include "check/linear/linear.h"
 
 #define EXPLAIN_NONE UINT64_MAX
 #define EXPLAIN_SAYS_MAX 256
+#define EXPLAIN_VALUE_MAX 160
 #define EXPLAIN_BETWEEN_MAX 4
 
 struct explain_point {
     uint64_t number; /* the event's number in the trace, or the operation's in a history; EXPLAIN_NONE: absent */
     int64_t time;
-    uint16_t node;               /* above QRT_CLIENT: a client */
-    char says[EXPLAIN_SAYS_MAX]; /* "n2 votes for n3 in term 4" */
-    char shows[80];              /* what the printed list adds to that: "; it has no entry 7" */
+    uint16_t node;                /* above QRT_CLIENT: a client */
+    char says[EXPLAIN_SAYS_MAX];  /* "n2 votes for n3 in term 4" */
+    char shows[EXPLAIN_SAYS_MAX]; /* what the printed list adds to that: "; it has no entry 7" */
 };
 
 enum explain_quorums {
@@ -46,6 +49,8 @@ struct explanation {
 void explain_point_fill(struct explain_point *p, uint64_t number, const qrt_event *e);
 /* p is a property that was violated in the run of that trace. */
 void explain_violation(const struct trace *t, const struct property *p, struct explanation *out);
+/* Shows the values of its decisions and ballots. values: those of cluster_proposed, or NULL. */
+void explain_values(const struct trace *t, const json_t *values, struct explanation *x);
 /* The return that no order explains, and the operation that had shown something else before. */
 void explain_history(const struct history *h, const struct linear_result *r, struct explanation *out);
 /* Points an explanation of a history at the return events of its operations in a trace. */

@@ -3,10 +3,14 @@
 #include <stdio.h>
 
 #include "base/text.h"
+#include "base/unicode.h"
 #include "base/version_events.h"
 #include "protocol/message.h"
 #include "record/trace/named.h"
 #include "report/explain/explain.h"
+
+#define HASH_DIGITS 8
+#define QUOTED_MAX 32 /* characters of a value */
 
 static const char *name_of(uint16_t node, char out[16]) {
     if (node > QRT_CLIENT)
@@ -34,10 +38,27 @@ static void say_vote(const qrt_event *e, char *out, size_t size) {
         text_format(out, size, "votes for %s in term %" PRIu64, name_of(e->peer, peer), e->term);
 }
 
+/* The value in quotes, or else the beginning of its hash. */
+static void name_value(const json_t *values, uint64_t hash, char out[EXPLAIN_VALUE_MAX]) {
+    struct buffer shown = {0};
+    text_format(out, EXPLAIN_VALUE_MAX, "%016" PRIx64, hash);
+    const json_t *known = json_object_get(values, out);
+    out[HASH_DIGITS] = 0;
+    if (!json_is_string(known)) return;
+    struct bytes value = bytes_of(json_string_value(known), json_string_length(known));
+    unicode_brief(&shown, value, QUOTED_MAX, '"');
+    if (value.size <= QUOTED_MAX)
+        text_fit(out, EXPLAIN_VALUE_MAX, "\"%s\"", buffer_text(&shown));
+    else /* long values may begin alike */
+        text_fit(out + HASH_DIGITS, EXPLAIN_VALUE_MAX - HASH_DIGITS, " \"%s\"", buffer_text(&shown));
+    buffer_free(&shown);
+}
+
 /* An election decides the leader of an epoch, which is also the index. Atomic commit decides an outcome. All other
  * decisions are those of consensus. */
-static void say_decision(const qrt_event *e, char *out, size_t size) {
-    char term[40], index[40];
+static void say_decision(const qrt_event *e, const json_t *values, char *out, size_t size) {
+    char term[40], index[40], value[EXPLAIN_VALUE_MAX];
+    name_value(values, e->value, value);
     trace_print_term(term, sizeof term, e->term, true);
     trace_print_index(index, sizeof index, e->index);
     if (e->detail)
@@ -45,10 +66,9 @@ static void say_decision(const qrt_event *e, char *out, size_t size) {
     else if (e->index == e->term && e->value && e->value < QRT_CLIENT)
         text_format(out, size, "takes n%" PRIu64 " for the leader of epoch %" PRIu64, e->value, e->term);
     else if (e->term >> 16)
-        text_format(out, size, "decides instance %" PRIu64 " by ballot %s: value %08" PRIx64, e->index, term,
-                    e->value >> 32);
+        text_format(out, size, "decides instance %" PRIu64 " by ballot %s: value %s", e->index, term, value);
     else
-        text_format(out, size, "decides instance %" PRIu64 ": value %08" PRIx64, e->index, e->value >> 32);
+        text_format(out, size, "decides instance %" PRIu64 ": value %s", e->index, value);
 }
 
 static void say_ballot(const qrt_event *e, char *out, size_t size) {
@@ -160,7 +180,7 @@ static void say_kind(const qrt_event *e, char *out, size_t size) {
         break;
     case QRT_KIND_LOCK: say_lock(e, out, size); break;
     case QRT_KIND_BALLOT: say_ballot(e, out, size); break;
-    case QRT_KIND_DECIDE: say_decision(e, out, size); break;
+    case QRT_KIND_DECIDE: say_decision(e, NULL, out, size); break;
     case QRT_KIND_STATE:
         trace_print_index(index, sizeof index, e->index);
         if (e->detail == QRT_TRANSACTION_BEGUN)
@@ -180,6 +200,25 @@ void explain_event(const qrt_event *e, char *out, size_t size) {
     else
         say_kind(e, does, sizeof does);
     text_format(out, size, "%s %s", name_of(e->node, name), does);
+}
+
+static void show_value(const struct trace *t, const json_t *values, struct explain_point *p) {
+    const qrt_event *e = trace_at(t, p->number);
+    char value[EXPLAIN_VALUE_MAX];
+    if (e && e->kind == QRT_KIND_DECIDE) {
+        size_t at = text_format(p->says, sizeof p->says, "n%u ", e->node);
+        say_decision(e, values, p->says + at, sizeof p->says - at);
+    } else if (e && e->kind == QRT_KIND_BALLOT && e->value) {
+        name_value(values, e->value, value);
+        text_format(p->shows, sizeof p->shows, ", with value %s", value);
+    }
+}
+
+void explain_values(const struct trace *t, const json_t *values, struct explanation *x) {
+    if (x->of_history) return;
+    show_value(t, values, &x->event);
+    show_value(t, values, &x->against);
+    for (size_t i = 0; i < x->between_count; i++) show_value(t, values, &x->between[i]);
 }
 
 /* The point with the lowest number from `from` on, or NULL. The act is often one of the others, which say more. */
