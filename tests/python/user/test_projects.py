@@ -163,7 +163,8 @@ def test_a_replay_outlasts_a_script_without_a_guard(tmp_path, capsys, end):
 @pytest.mark.slow
 @pytest.mark.skipif(sys.platform != "linux", reason="live clusters need Linux")
 def test_the_live_nodes_of_such_a_script_do_not_run_it(tmp_path):
-    start = "open('once', 'x').close()\nwith q.Cluster(Chooser, runtime='live') as c: DONE = c.propose('a')"
+    start = "open('once', 'x').close()\nwith q.Cluster(Chooser, runtime='live', transport='ipc') as c:"
+    start += " DONE = c.propose('a')"
     write(tmp_path, {"chooser.py": RULES + CHOOSER + start})
     with pytest.warns(UserWarning, match="when it was loaded: put"):
         class_of("chooser.py")
