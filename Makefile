@@ -250,6 +250,7 @@ lint: $(STAMPS)/dev-tools $(STAMPS)/eslint
 	try $(BIN)/ruff check -q .; \
 	try $(BIN)/mypy; \
 	try clang-format --dry-run --Werror $(c_files); \
+	echo "== clang-tidy"; $(PYTHON) tests/style/tidy.py || failed=1; \
 	[[ -z "$(lua_files)" ]] || try luacheck -q $(lua_files); \
 	try shellcheck -x $(shell_files); \
 	NODE_PATH="$(call absolute,$(ESLINT))/node_modules" try $(ESLINT)/node_modules/.bin/eslint $(js_files); \

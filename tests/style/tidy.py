@@ -1,0 +1,34 @@
+"""Runs clang-tidy on every C file that tidy_exempt.txt does not list. It needs no build, and no history."""
+
+from __future__ import annotations
+
+import os
+import subprocess
+import sys
+from concurrent.futures import ThreadPoolExecutor
+
+from project import FILES, ROOT, read
+
+FLAGS = [
+    *("-std=gnu11", "-w", "-D_GNU_SOURCE", "-DQRT_HAVE_LIVE=1", '-DQUORATE_SOURCE_DIR="."'),
+    *("-Icore/src", "-Icore/include", "-Itests/core", "-Itests/core/support", "-Ibindings/lua"),
+    *subprocess.run(["pkg-config", "--cflags", "lua5.4"], capture_output=True, text=True).stdout.split(),
+    *("-Xclang", "-analyzer-config", "-Xclang", "max-nodes=20000"),  # a tenth of the default, for speed
+]
+
+
+def exempt() -> set[str]:
+    rows = [line.split() for line in read("tests/style/tidy_exempt.txt").splitlines() if line[:1] not in "#"]
+    return {f"{directory}{name}.c" for directory, *names in rows for name in names}
+
+
+def findings(path: str) -> str:
+    command = ["clang-tidy", "--quiet", path, "--", *FLAGS]
+    done = subprocess.run(command, cwd=ROOT, capture_output=True, text=True)
+    return f"{done.stdout or done.stderr}clang-tidy fails on {path}\n" if done.returncode else ""
+
+
+if __name__ == "__main__":
+    paths = sorted({path for path in FILES if path.endswith(".c")} - exempt())
+    with ThreadPoolExecutor(os.cpu_count()) as pool:
+        sys.exit("".join(pool.map(findings, paths)) or 0)
