@@ -12,10 +12,13 @@ from quorate._results.outcome import Checked
 
 @dataclass(frozen=True)
 class Moment(Report, kind="text"):
-    """An event in an explanation.
+    """An event in an :class:`~quorate.Explanation`.
 
-    `number` is its number in the trace, or the operation's number in a history. `time` is in seconds, `node`
-    is a node's id (above 32768: a client), and `says` describes the event.
+    Attributes:
+        number: The event's number in the trace, or the operation's number in a history.
+        time: The time of the event, in seconds.
+        node: The id of the node at which the event happened. Ids above 32768 belong to clients.
+        says: A description of the event.
     """
 
     number: int | None
@@ -26,12 +29,18 @@ class Moment(Report, kind="text"):
 
 @dataclass(frozen=True)
 class Explanation(Report, kind="text"):
-    """Why a property is violated: `event` broke the rule, `against` is the earlier event that it contradicts.
+    """The reason why a property is violated. An explanation is falsy if there is no violation.
 
-    `act` is where the mistake that is switched on mattered, if known. If the events rest on two quorums,
-    `quorums` is "shared" or "apart", `shared` the first node in both, and `members` lists the nodes of each.
-    `text` is the whole explanation in at most ten lines, as ``print`` shows it. An explanation is false if
-    there is no violation.
+    Attributes:
+        property: The name of the violated property.
+        event: The event that violated the property.
+        against: The earlier event that `event` contradicts.
+        act: The event at which an injected bug took effect, if that is known.
+        quorums: If each of the two events relied on a quorum, "shared" if these quorums intersect and "apart"
+            if they do not.
+        shared: The first node that is in both quorums.
+        members: A description of the nodes in each quorum.
+        text: The whole explanation in at most ten lines, as `print` shows it.
     """
 
     property: str = ""
@@ -61,12 +70,20 @@ class Explanation(Report, kind="text"):
 
 @dataclass(frozen=True)
 class Property(Report, Checked, kind="property"):
-    """One property of a check: its name, its rule, and its verdict ("ok", "violated", "unknown").
+    """The verdict on one property, as a part of a :class:`~quorate.CheckResult`.
 
-    If it is violated, `text` is the shortest explanation, `event` the number of the first bad event in the
-    trace, `time` its time, and `node` its node (above 32768: a client). If it is unknown, `text` says why.
-    `evidence` says how much it judged ("412 decisions in 97 instances"), and `judged` is the first of these
-    numbers. With `judged` 0 the verdict "ok" means that there was nothing to judge.
+    Attributes:
+        name: The name of the property, such as "election-safety".
+        says: The rule that the property states, in words.
+        verdict: "ok", "violated" or "unknown". The verdict is also "ok" if there was nothing to check.
+        text: A short explanation of the violation, or the reason why the verdict is "unknown".
+        event: The number of the first violating event in the trace.
+        time: The time of the first violating event, in seconds.
+        node: The node of the first violating event. Ids above 32768 belong to clients.
+        explained: The raw data from which :meth:`explain` builds its result.
+        evidence: A description of how much was checked, such as "412 decisions in 97 instances".
+        judged: The number of items that were checked, such as decisions. 0 means that there was nothing to
+            check.
     """
 
     name: str
@@ -81,5 +98,5 @@ class Property(Report, Checked, kind="property"):
     evidence: str = ""
 
     def explain(self) -> Explanation:
-        """Explains why it is violated: the rule, and the events that contradict each other."""
+        """Explains a violation by the property's rule and the events that contradict each other."""
         return Explanation.from_report(self.name, self.explained, str(self))

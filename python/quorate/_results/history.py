@@ -36,29 +36,42 @@ _OTHER_FORMATS = ".csv .tsv .xlsx .xls .pkl .pickle .parquet .html .png .svg .pd
 
 @dataclass(frozen=True)
 class HistoryVerdict(Report, Checked, kind="history"):
-    """Whether a history is linearizable, or has an isolation level: "ok", "violated" or, at the limit of time
-    or memory, "unknown".
+    """The result of :meth:`quorate.History.check`. Linearizability is checked for each key separately.
 
-    Each key is judged by itself. `operations` is the number of operations in the history, `prefix` the length
-    of the longest legal prefix found of one key, `order` the numbers of its operations. `bad` is the number
-    of the first operation that cannot be explained, `key` its key, `explanation` the reason, `event`
-    (numbered as in the file) and `line` its end in a file of events. `unread` names the columns of the file
-    that were not understood.
-
-    `evidence` says how much was judged, such as "412 operations on 7 keys", and `judged` is that count. With
-    0 there was nothing to judge, and the text says so in place of "ok".
-
-    For transactions, `isolation` is the level that was asked for and `violates` the weakest level that is
-    violated. `anomalies` has one of each kind that was found, the worst first: its `name`, the level that it
-    `violates`, its `transactions` (`number`, `event`, `line`, `client`, `value`) and the `reasons`. If it is
-    a `cycle`, each transaction comes before the next one, and the last before the first, for these reasons.
-    `picture` is the first of them as SVG, which a notebook displays. `exact` is false if "ok" rests on cycles
-    alone, in a history that is too large to search for an order.
-
-    For a workload, `model` is its name. `measures` has the "availability", counts such as "lost-count", and
-    for sets the "stable-latencies" in milliseconds, by quantile; `measured` is the same in words. Each of
-    its `anomalies` has a `name`, a `count`, the first `elements`, and for the first of them a `text` and the
-    `operations` (`number`, `event`, `line`, `client`, `node`).
+    Attributes:
+        verdict: "ok", "violated" or "unknown". A check that reaches its time or memory limit is "unknown".
+        seconds: The duration of the check, in seconds.
+        operations: The number of operations in the history.
+        evidence: A description of how much was checked, such as "412 operations on 7 keys".
+        judged: The number of operations that were checked. If it is 0, the printed result says that there was
+            nothing to check.
+        prefix: The length of the longest linearizable prefix that was found for one key.
+        order: The numbers of the operations in that prefix, in their linearization order.
+        bad: The number of the first operation that fits no valid order.
+        key: The key of the operation `bad`.
+        explanation: The reason why the operation `bad` fits no valid order.
+        event: The number, as in the history's file, of the event that completes the operation `bad`.
+        line: The line of the history's file that completes the operation `bad`.
+        explained: The raw data from which :meth:`explain` builds its result.
+        partitions: The number of independent parts, such as keys, into which the checker split the history.
+        states: The number of states that the checker visited.
+        unread: The columns of the history's file that were not recognised.
+        isolation: For transactions, the isolation level that was checked.
+        violates: For transactions, the weakest isolation level that is violated.
+        anomalies: One dict for each kind of anomaly that was found. For transactions, the worst anomaly comes
+            first, and each has a `name`, the level that it `violates`, its `transactions` and its `reasons`.
+            If `cycle` is true, the transactions form a dependency cycle, and `reasons` explains each edge.
+            For a named workload, an anomaly has a `name`, a `count` and the first affected `elements`, and
+            its `text` and `operations` describe the first element. Each transaction or operation has a
+            `number`, `event`, `line` and `client`. A transaction also has a `value`, and an operation also
+            has a `node`.
+        picture: An SVG picture of the first transaction anomaly, which a notebook displays.
+        exact: False if the history was too large to search for a valid order of its transactions. The verdict
+            "ok" then means only that no dependency cycle was found.
+        model: For a named workload, the name of that workload.
+        measures: For a named workload, the "availability" and counts such as "lost-count". A set workload
+            also has "stable-latencies", in milliseconds for each quantile.
+        measured: A readable summary of `measures`.
     """
 
     verdict: str
@@ -87,8 +100,10 @@ class HistoryVerdict(Report, Checked, kind="history"):
     measured: str = field(default="", repr=False)
 
     def explain(self) -> Explanation:
-        """Explains a violation: the operation that fits no order, and the operation that it contradicts; or
-        the transactions of an anomaly.
+        """Explains a violation.
+
+        The explanation shows the operation that fits no valid order and the operation that it contradicts.
+        For transactions, it shows the transactions of an anomaly.
         """
         name = self.isolation or self.model or "linearizability"
         return Explanation.from_report(name, self.explained, str(self))
@@ -106,10 +121,11 @@ class HistoryVerdict(Report, Checked, kind="history"):
 
 
 class History(Plotted, Hinted, metaclass=HintedClass):
-    """The requests and answers of clients: a snapshot from ``cluster.history()``, or a history of your own.
+    """A history of client operations, with the request and the answer of each.
 
-    :meth:`parse` and :meth:`load` read EDN, JSON, Jepsen's log lines, or Quorate's JSON, and detect the
-    format. docs/reference/histories.md describes all formats.
+    Get a history from :meth:`quorate.Cluster.history`, or read one that another system has recorded.
+    :meth:`parse` and :meth:`load` detect the format, such as EDN, JSON or Jepsen's log lines
+    (docs/reference/histories.md).
     """
 
     def __init__(self, handle: Handle) -> None:
@@ -117,13 +133,27 @@ class History(Plotted, Hinted, metaclass=HintedClass):
 
     @classmethod
     def parse(cls, text: str | bytes) -> History:
-        """Parses a history from text. Raises ParseError with line and column."""
+        """Parses a history from a string.
+
+        Args:
+            text: The history, in any supported format.
+
+        Raises:
+            ParseError: The history is malformed. The message names the line and the column.
+        """
         data = encode(text)
         return cls(Handle.make("history", lib.qrt_history_free, lib.qrt_history_parse, data, len(data)))
 
     @classmethod
     def load(cls, path: str | Path) -> History:
-        """Reads a history from a file. Raises StorageError if the file cannot be read."""
+        """Reads a history from a file.
+
+        Args:
+            path: The file to read.
+
+        Raises:
+            StorageError: The file cannot be read.
+        """
         with of_file(path):
             return cls.parse(checked_path(path).read_bytes())
 
@@ -133,7 +163,7 @@ class History(Plotted, Hinted, metaclass=HintedClass):
 
     @property
     def dropped(self) -> int:
-        """How many earlier operations a connection has not kept. If there are any, a check is "unknown"."""
+        """The number of old operations that a connection has discarded. Above 0, a check is "unknown"."""
         return int(self._handle.json(lib.qrt_history_summary)["dropped"])
 
     def edn(self) -> str:
@@ -155,8 +185,11 @@ class History(Plotted, Hinted, metaclass=HintedClass):
         return plot_of(self._handle, lib.qrt_history_plot, between)
 
     def save(self, path: str | Path) -> None:
-        """Writes the history to a file: EDN if the name ends in .edn, otherwise JSON. Warns if the name
-        promises another format, such as .csv.
+        """Writes the history to a file.
+
+        Args:
+            path: The file to write. The format is EDN if the name ends in .edn, and otherwise JSON. An
+                extension of another format, such as .csv, gives a warning.
         """
         if (ending := Path(path).suffix.lower()) in _OTHER_FORMATS.split():
             warn(f"save() writes JSON, not {ending}: end the name in .json or .edn, or use to_pandas()")
@@ -165,8 +198,10 @@ class History(Plotted, Hinted, metaclass=HintedClass):
 
     @property
     def operations(self) -> list[Mapping[str, Any]]:
-        """The operations as plain data: process, f, key, value, expected, result, outcome, invoke_ns,
-        return_ns.
+        """The operations, as a list of dicts.
+
+        Each dict has the keys `process`, `f` (the kind of operation), `key`, `value`, `expected`, `result`,
+        `outcome`, `invoke_ns` and `return_ns`.
         """
         return list(json.loads(self.to_json())["history"])
 
@@ -188,23 +223,35 @@ class History(Plotted, Hinted, metaclass=HintedClass):
         memory: int = 0,
         isolation: str | None = None,
     ) -> HistoryVerdict:
-        """Checks linearizability under a model: "cas-register", "append-kv", "kv", "counter", "lock".
+        """Checks the history for linearizability, an isolation level or another consistency model.
 
-        `initial` is the first value (None: nil; "any": unknown). The verdict is "unknown" after `seconds` of
-        work or beyond `memory` bytes (0: 256 MiB). Raises NotFoundError for an unknown model.
-
-        Transactions have the models "list-append" and "rw-register", and an `isolation` level:
-        "read-uncommitted", "read-committed", "snapshot-isolation" or "serializable", each also with
-        "strong-session-" or "strong-" before it; "repeatable-read"; or "strict-serializable" (None).
-        `seconds` and `memory` do not limit their check. Without `initial`, each register's first value is
-        inferred. "kv" also judges a cluster's history that has transactions. Raises ParseError, with the
-        line, for a history that does not fit the model.
+        The models "kv", "cas-register", "append-kv", "counter" and "lock" check linearizability. "kv" also
+        checks the transactions in a cluster's history. "sequential" and "causal" check registers for these
+        weaker kinds of consistency. "list-append" and "rw-register" check transactions for an isolation
+        level, without a time or memory limit.
 
         The workloads of Maelstrom and Jepsen are models too: "echo", "unique-ids", "broadcast", "g-set",
-        "g-counter", "pn-counter", "lin-kv", "txn-list-append", "txn-rw-register", "kafka", "set",
-        "set-full", "bank" and "counter-bounds". "sequential" and "causal" judge registers by these two
-        weaker kinds of consistency. If such a workload of Quorate made the history, "kv" and "cas-register"
-        stand for that workload, with the isolation levels of its run.
+        "g-counter", "pn-counter", "lin-kv", "txn-list-append", "txn-rw-register", "kafka", "set", "set-full",
+        "bank" and "counter-bounds". If Quorate recorded the history with one of these workloads, "kv" and
+        "cas-register" select that workload's model and isolation levels.
+
+        The verdict is "unknown" if the check reaches its time limit or its memory limit.
+
+        Args:
+            model: The name of the model to check against (docs/reference/consistency.md).
+            initial: The initial value of each key, or "any" if that value is unknown. None means that keys
+                are absent at first. For transactions, None infers each register's initial value from the
+                history.
+            seconds: The time limit of the check, in seconds.
+            memory: The memory limit of the check, in bytes. 0 means 256 MiB.
+            isolation: The isolation level of transactions. The levels "read-uncommitted", "read-committed",
+                "snapshot-isolation" and "serializable" may have the prefix "strong-session-" or "strong-".
+                The other levels are "repeatable-read" and "strict-serializable". None means
+                "strict-serializable".
+
+        Raises:
+            NotFoundError: The model is unknown.
+            ParseError: The history does not fit the model. The message names the line.
         """
         more = self._checking(model, initial, seconds, memory, isolation)
         with self._handle.held(), Progress("check") as progress:
@@ -233,7 +280,7 @@ class History(Plotted, Hinted, metaclass=HintedClass):
         return AwaitableHistory(self)
 
     def close(self) -> None:
-        """Frees the history. You can call it again."""
+        """Frees the history. A second call does nothing."""
         self._handle.close()
 
     def __enter__(self) -> History:

@@ -15,11 +15,18 @@ from quorate._results.outcome import Checked
 class Committed(Report, kind="committed"):
     """A proposal that was committed.
 
-    `index` and `term` are its place in the log, `latency` the seconds from the call to the answer, `node` the
-    node that proposed it, and `status` its result: "ok". `answer` comes from your own state machine. It is
-    b"" from a built-in one, which does not execute a proposed value, and b"commit" or b"abort" from a
-    transaction. In Paxos, Ben-Or and FloodSet, `answer` is the decided value, and `chosen` says whether
-    that is the proposed one.
+    In Paxos, Ben-Or and FloodSet, the further attribute `chosen` says whether the decided value is the value
+    that you proposed.
+
+    Attributes:
+        index: The index of the proposal's log entry.
+        term: The term of the proposal's log entry.
+        latency: The time from the call to the answer, in seconds.
+        node: The id of the node that proposed the value.
+        answer: The answer of a custom state machine. A built-in machine does not execute proposals, so its
+            answer is empty. In Paxos, Ben-Or and FloodSet, the answer is the decided value. For a
+            transaction, it is ``b"commit"`` or ``b"abort"``.
+        status: The status of the proposal, which is "ok".
     """
 
     index: int
@@ -32,8 +39,15 @@ class Committed(Report, kind="committed"):
 
 @dataclass(frozen=True)
 class Elected(Report, kind="elected"):
-    """The result of an election: `leader` has won `epoch`. The node that was asked, `node`, learned this
-    after `latency` seconds. The winner may lead only later: `wait_leader()` waits for that.
+    """The result of :meth:`quorate.Cluster.elect`.
+
+    The winner may not have taken over yet. To wait until it has, call :meth:`quorate.Cluster.wait_leader`.
+
+    Attributes:
+        leader: The id of the node that won the election.
+        epoch: The epoch, or term, for which the winner was elected.
+        latency: The time until `node` learned the winner, in seconds.
+        node: The id of the node that was asked to start the election.
     """
 
     leader: int
@@ -44,23 +58,44 @@ class Elected(Report, kind="elected"):
 
 @dataclass(frozen=True, repr=False)
 class CheckResult(Report, Checked, kind="check"):
-    """The verdict on the run so far.
+    """The result of :meth:`quorate.Cluster.check`, with a verdict for each property.
 
-    ``result["linearizability"]`` is one property; iterating gives all. `hash` is the hash of the whole trace,
-    in hexadecimal: the same seed and script give the same hash. `consistency` has the share of time during
-    which the nodes agreed, and the first moment when they did not; `consensus` the time when all had agreed;
-    `history` the numbers of client operations by outcome; `counts` those of what the network and the faults
-    did. `transactions`, for atomic commit, has their number, and for how long each node was blocked.
-    `availability` has the share of the time and of operations, and the prediction for independent failures.
-    `assumption`, for a live protocol that needs a bound on delays, has the first assumption that was broken
-    (assumes, broken_by, time, text). `not_judged` has the properties that are left out of the verdict, each
-    with the reason. `raised` has the nodes that died of an exception, and `why_raised` one such exception.
-    `workload` has the figures of a named workload: messages per operation, stable latencies, availability.
-    `sometimes` has 1 for each such function of yours that was reached, else 0, and `warnings` a line for each
-    0. `missed` names those of `must_reach` with a 0. `settles_in`: the seconds that the cluster must still
-    run to show that your `eventually` stays true, and that no `leads_to` waits too long.
-    `directives` has what each of your directives did, and `idle` the faults that never happened.
-    `limits` has a line for each limit of Quorate that a program met, if the run has failed.
+    ``result["linearizability"]`` returns one :class:`~quorate.Property`, and iterating over the result yields
+    all properties.
+
+    Attributes:
+        verdict: The overall verdict: "ok", "violated" or "unknown".
+        hash: The trace hash, in hexadecimal. The same seed and script give the same hash.
+        events: The number of events so far.
+        time: The cluster's time at the check, in seconds.
+        properties: The verdict on each property.
+        consistency: The fraction of time in which all nodes agreed, and the first time at which they
+            differed.
+        consensus: The time by which all nodes had agreed.
+        history: The number of client operations with each outcome.
+        counts: Counters of the network and the faults, such as dropped messages and crashes.
+        transactions: For atomic commit, the number of transactions and the time for which each node was
+            blocked.
+        writes: For a versioned store, statistics of the writes (docs/protocols/versions.md).
+        availability: The measured availability, as a fraction of time and of operations, and the predicted
+            availability if nodes failed independently.
+        assumption: For a live protocol that assumes bounded delays, the first assumption that the run broke.
+            It has the keys `assumes`, `broken_by`, `time` and `text`.
+        notes: Remarks on the run, for example that a plan started late.
+        not_judged: The properties that were not checked, as a dict from each name to the reason.
+        raised: The ids of the nodes that crashed because their code raised an exception.
+        why_raised: The description of one exception that crashed a node.
+        workload: For a named workload, the messages per operation, the stable latencies and the availability.
+        sometimes: For each of your `sometimes` functions, 1 if it was true in some state, and otherwise 0.
+        warnings: The warnings, such as one for each `sometimes` function that was never true.
+        settles_in: How much longer the cluster must run before your `eventually` and `leads_to` properties
+            are fully checked, in seconds.
+        missed: The names of your `must_reach` functions that were never true.
+        directives: One row for each step of your fault plan, with the effect that the step had
+            (docs/reference/faults.md).
+        idle: A report on the faults of your plan that never happened.
+        limits: If the run of a :class:`~quorate.Program` failed, one line for each limit of Quorate that the
+            program reached.
     """
 
     verdict: str
@@ -73,10 +108,10 @@ class CheckResult(Report, Checked, kind="check"):
     history: Mapping[str, Any] = field(default_factory=dict)
     counts: Mapping[str, Any] = field(default_factory=dict)
     transactions: Mapping[str, Any] = field(default_factory=dict)
-    writes: Mapping[str, Any] = field(default_factory=dict)  # versioned stores: docs/protocols/versions.md
+    writes: Mapping[str, Any] = field(default_factory=dict)
     availability: Mapping[str, Any] | None = None
     assumption: Mapping[str, Any] | None = None
-    notes: Sequence[str] = ()  # remarks, such as a broken assumption or a plan that started late
+    notes: Sequence[str] = ()
     not_judged: Mapping[str, str] = field(default_factory=dict)
     raised: Sequence[int] = ()
     why_raised: str = ""
@@ -102,7 +137,7 @@ class CheckResult(Report, Checked, kind="check"):
 
     @property
     def verdicts(self) -> dict[str, str]:
-        """Each property's name with its verdict."""
+        """A dict from each property's name to its verdict."""
         return {p.name: p.verdict for p in self.properties}
 
     @property
@@ -111,10 +146,14 @@ class CheckResult(Report, Checked, kind="check"):
         return tuple(p for p in self.properties if p.verdict == "violated")
 
     def explain(self, name: str | None = None) -> Explanation:
-        """Explains why a property is violated. Default: the property that a replay's mistake is known for,
-        otherwise the first violated one.
+        """Explains why a property is violated.
 
-        >>> print(c.check().explain())  # doctest: +SKIP
+        Args:
+            name: The name of the property. None selects the first violated property. In a replay with an
+                injected bug, None prefers the property that the bug is known to violate.
+
+        Example:
+            >>> print(c.check().explain())
         """
         if name is not None:
             return self[name].explain()
@@ -149,13 +188,32 @@ class CheckResult(Report, Checked, kind="check"):
 
 @dataclass(frozen=True)
 class LoadReport(Report, kind="load"):
-    """The results of a workload's clients.
+    """The results of a workload's clients (docs/reference/sweeps.md defines the outcomes).
 
-    `operations` counts all operations; each ended `ok`, `failed` or `unknown`, or is `pending`: still under
-    way. `aborted`, `refused` and `timed_out` say why operations were not ok. `latency` has percentiles
-    in seconds, and `by_operation` the count of each kind. `goodput` is the number of
-    successful operations a second. Where proposals compete, as in Paxos, each that learns a decision is
-    `ok`, and `chosen` counts those whose own value was decided.
+    Attributes:
+        clients: The number of clients.
+        operations: The number of all operations. It is the sum of `ok`, `failed`, `unknown` and `pending`.
+        ok: The number of successful operations. If proposals compete, as in Paxos, a proposal succeeds when
+            it learns the decision.
+        failed: The number of operations that certainly had no effect.
+        unknown: The number of operations that may or may not have taken effect.
+        pending: The number of operations that are still in flight.
+        aborted: The number of transactions that were aborted or met a conflict.
+        refused: The number of operations that the cluster rejected.
+        timed_out: The number of operations that got no answer in time and had no effect.
+        latency: The percentiles of the latency, in seconds.
+        by_operation: The number of operations of each kind, such as "put".
+        availability: The availability of the cluster, as in :class:`~quorate.CheckResult`.
+        goodput: The number of successful operations per second.
+        throughput: The number of answers that the clients received per second.
+        resent: The number of requests that were sent again because no answer came in time.
+        busiest: The busiest simulated resource, with its `node`, the kind of `resource`, the fraction of time
+            that it was `busy`, and whether it is a `bottleneck`.
+        transactions: Counts of transactions, under the keys `begun`, `committed`, `first_try` and
+            `conflicts`.
+        backlog: The fraction of the latest workload's operations that were due but never started. It is
+            reported only above 1 %.
+        chosen: If proposals compete, the number of proposals whose own value was decided.
     """
 
     clients: int
@@ -170,25 +228,31 @@ class LoadReport(Report, kind="load"):
     throughput: float | None = None
     resent: int = 0
     busiest: Mapping[str, Any] | None = None
-    transactions: Mapping[str, int] | None = None  # begun, committed, first_try, conflicts
+    transactions: Mapping[str, int] | None = None
     pending: int = 0
     aborted: int = 0
     refused: int = 0
     timed_out: int = 0
-    backlog: float = 0  # the share of the latest load that was due but never began, if above 1 %
+    backlog: float = 0
     chosen: int | None = None
 
 
 @dataclass(frozen=True)
 class Transaction(Report, kind="transaction"):
-    """The result of a transaction, or its state.
+    """The outcome or the current state of an atomic commit.
 
-    `outcome` is "commit", "abort", or "unknown" if its coordinator crashed before it answered. `why` has
-    the reason for an abort or an unknown outcome. `index` is its number, `latency` the seconds from the call
-    to the answer (unknown: until now).
-    `votes` has the vote of each participant ("yes", "no", "read-only", "none"), `states` its state
-    ("committed", "aborted", "prepared", "blocked", "down", "none"). `blocked` has the seconds for which a
-    participant was blocked so far: it voted yes and then found no node that knew the decision.
+    Attributes:
+        outcome: "commit", "abort", or "unknown" if the coordinator crashed before it answered.
+        index: The number of the transaction.
+        latency: The time from the call to the answer, in seconds. For an unknown outcome, it is the time
+            since the call.
+        coordinator: The id of the coordinator.
+        votes: The vote of each participant: "yes", "no", "read-only" or "none".
+        states: The state of each participant: "committed", "aborted", "prepared", "blocked", "down" or
+            "none".
+        blocked: The time for which each participant has been blocked, in seconds. A participant is blocked if
+            it voted yes and finds no node that knows the decision.
+        why: The reason for an abort or an unknown outcome.
     """
 
     outcome: str
@@ -219,8 +283,18 @@ class Transaction(Report, kind="transaction"):
 
 @dataclass(frozen=True)
 class NodeEvent(Report, kind="text"):
-    """One event in a node's own trace: its `number` there, `time` in seconds since 1970 by that host's clock,
-    `kind`, and `text`, a line that describes it."""
+    """One event in the result of :meth:`quorate.Remote.last_events`.
+
+    Attributes:
+        number: The event's number in the node's trace.
+        time: The time of the event by the clock of the node's host, in seconds since 1970.
+        node: The id of the node.
+        kind: The kind of event, such as "send".
+        peer: The id of the other node that is involved, such as the receiver of a message.
+        term: The term that the event refers to.
+        index: The log index that the event refers to.
+        text: A one-line description of the event.
+    """
 
     number: int
     time: float
@@ -234,8 +308,12 @@ class NodeEvent(Report, kind="text"):
 
 @dataclass(frozen=True)
 class NewKey(Result):
-    """A key that :func:`quorate.keygen` made: its owner's `name`, the `public` key, and the `file` with the
-    secret.
+    """A key pair that :func:`~quorate.keygen` created.
+
+    Attributes:
+        name: The name of the node or client that owns the key.
+        public: The public key.
+        file: The path of the file that holds the secret key.
     """
 
     name: str

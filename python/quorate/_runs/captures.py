@@ -33,17 +33,30 @@ class _Judged(dict[str, Any]):
 
 @dataclass(frozen=True, repr=False)
 class CaptureReplay(Report, Checked, Led, kind="capture"):
-    """The result of replaying a capture. ``print`` shows a full report.
+    """The result of replaying a capture, which is a recording of the inputs of live nodes.
 
-    `verdict` is "ok", "violated" (a property), "differs" (a step did something else) or "unknown" (neither,
-    but a part of the capture is missing, or another version made it, whose steps differed). `steps` counts
-    those of all nodes, `matched` those that were the same, `uncompared` those cut short by a kill, or after a
-    gap or difference. `differs` is the first step that differs: node, incarnation, step, time (s), input, and
-    both fingerprints. `notes` say what is missing, and where. `history` has the client operations that were
-    judged: operations, ok, failed, unknown, whether it is whole, and its source: "clients" (captured by them)
-    or "nodes" (captured requests and answers); None if it is missing. `trace` has the last events of the
-    replay (20,000 by default, or `record`): those before the difference, if a step differs. `properties`
-    are those that ``check()`` has for the cluster.
+    `print` shows a full report. The replay checks the same `properties` as :meth:`quorate.Cluster.check`.
+
+    Attributes:
+        verdict: "ok", "violated", "differs" or "unknown". "differs" means that a replayed step did not match
+            the recorded step. "unknown" means that a part of the capture is missing, or that steps differ in
+            a capture from another version of Quorate.
+        steps: The total number of steps of all nodes.
+        matched: The number of replayed steps that matched the recording.
+        uncompared: The number of steps that could not be compared, because a kill interrupted them or because
+            they follow a gap or a difference.
+        gaps: The number of places at which inputs are missing from the capture.
+        differs: The first step that differs, with its node, incarnation, step number, time in seconds, input,
+            and the recorded and replayed fingerprints.
+        nodes: One row for each node, with the size, gaps, version and incarnations of its capture.
+        notes: Remarks that say which parts of the capture are missing.
+        verdicts: A dict from each property's name to its verdict.
+        history: The number of checked client operations by outcome, and whether the history is complete. Its
+            `source` says whether "clients" or "nodes" recorded the operations. It is None if the capture has
+            no history.
+        hash: The trace hash of the replay, in hexadecimal.
+        trace: The last events of the replay. If a step differs, these are the events before that step.
+        report: The complete report as plain data.
     """
 
     verdict: str

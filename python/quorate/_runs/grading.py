@@ -37,12 +37,23 @@ if TYPE_CHECKING:
 
 @dataclass(frozen=True)
 class Points(Result, Checked):
-    """The points for one property: `points` of `of`.
+    """The points that an implementation earned for one property.
 
-    A property earns its points if it `held` on all `seeds` that could have violated it, and there was at
-    least one such seed. `first` is the first seed that violates it; with a secret, it is the seed's number,
-    from 1. `text` explains the violation, or why a property without a violation earns no points. `verdict` is
-    "ok", "violated" or "unknown". `evidence` says how much it judged, and `judged` is its first number.
+    A property earns its points if at least one seed exercised it, and it held in all such seeds.
+
+    Attributes:
+        name: The name of the property.
+        points: The points that were earned.
+        of: The maximum points for this property.
+        held: The number of seeds in which the property held.
+        seeds: The number of seeds that could have violated the property.
+        first: The first seed that violated the property. If the seeds are secret, this is the seed's
+            position, starting at 1.
+        text: An explanation of the violation, or of another reason why the property earned no points.
+        verdict: "ok", "violated" or "unknown".
+        evidence: A description of how much was checked, such as "412 decisions in 97 instances".
+        judged: The number of items that were checked, such as decisions. 0 means that there was nothing to
+            check.
     """
 
     name: str
@@ -59,14 +70,27 @@ class Points(Result, Checked):
 
 @dataclass(frozen=True, repr=False)
 class Grade(Report, Checked, kind="grade"):
-    """The grade of an implementation: `points` of `of`.
+    """The grade of an implementation. ``grade["agreement"]`` returns the points for one property.
 
-    ``grade["agreement"]`` gives the :class:`Points` for one property. `ok` is true if nothing was violated,
-    every seed has run and every event could be judged. `hints` lists names that may be misspelt, and why a
-    file could not be loaded. `not_judged` has the properties that the checkers leave out, with the reasons.
-    `raised` has the nodes that died of an exception in the first seed that violates no-exception, and
-    `why_raised` one such exception. `excluded` has the faults that the class's `fault_model` has kept out of
-    the runs. `cause` is the likely cause of the first failure, if :func:`mark` has written feedback.
+    Attributes:
+        name: The name of the implementation or the submission.
+        seeds: The number of seeds that ran.
+        properties: The points for each property.
+        events: The total number of events in all runs.
+        seconds: The time that grading took, in seconds.
+        points: The total points that were earned.
+        of: The maximum total points.
+        ok: Whether every seed ran, every event could be checked, and no property was violated.
+        hints: Hints for the author, such as names that may be misspelt, or the reason why a file could not be
+            loaded.
+        not_judged: The properties that were not checked, as a dict from each name to the reason.
+        raised: The ids of the nodes that an exception crashed, in the first seed that violated
+            "no-exception".
+        why_raised: The description of one exception that crashed a node.
+        excluded: The kinds of faults that were not injected, because the class's `fault_model` rules them
+            out.
+        cause: The likely cause of the first failure. It is set only when :func:`~quorate.mark` writes
+            feedback.
     """
 
     name: str
@@ -122,26 +146,53 @@ def grade(
     executor: Executor | None = None,
     **claims: Unpack[Specification],
 ) -> Grade:
-    """Grades a class derived from Node: runs `seeds` seeds as a campaign does, with faults drawn inside its
-    `fault_model` (with `outside`, beyond it), and gives points for each property that held on all of them.
+    """Grades a custom protocol by a campaign, with points for each property that held in all seeds.
 
-    `implementation` may be the path of a hand-in: a file, a folder, or ``FILE:CLASS``. It runs in a process
-    of its own, as with :func:`mark`, unless there is an `executor` or a property cannot be pickled. A file
-    that cannot be loaded earns no points; `hints` says why.
+    The grade covers the checkers that the class names, the class's specification, and your `properties`. It
+    also covers three standard properties. "progress" requires that a class that takes proposals answers a
+    proposal after all faults have healed. "no-exception" requires that no handler raises an exception.
+    "determinism" requires that a seed gives the same run twice, and tests the first seed in two fresh
+    processes.
 
-    Judged properties: the checkers that the class names; "progress" (after healing, a proposal is answered;
-    for classes that take proposals); "no-exception"; "determinism" (a seed runs twice, the first in two fresh
-    processes); and your own `properties`, functions of a :class:`quorate.SeedRun`. "no-sharing" is added, as
-    violated, if nodes share variables of the class or its module, which separate machines cannot; that
-    forfeits all points, unless it has points itself. `points` sets the points of each property (default: 1),
-    and `evidence` the least that it must judge to earn them. With a `secret`, seeds are drawn from it, and
-    the grade does not name them. `executor`: any ``concurrent.futures.Executor`` runs the seeds; its workers
-    must be able to import the class. With a `workload`, such as "broadcast", its properties are judged.
-    Each of the class's `invariants` and `eventually`, and of those given here, is a property too.
+    If nodes share variables of the class or its module, the property "no-sharing" is violated, because
+    separate hosts cannot share memory. That violation forfeits all points, unless `points` assigns points to
+    "no-sharing".
 
-    A property that nothing could have violated earns no points: code that answers no request earns none. The
-    grade ends without points at the first seed on which the handlers take longer than 10 s plus a millisecond
-    for each of the `events`.
+    A property that no run exercised earns no points, so code that answers no request earns nothing. Grading
+    stops with zero points if the handlers of one seed take longer than 10 seconds plus `events` milliseconds.
+
+    Args:
+        implementation: A subclass of :class:`~quorate.Node`, or the path of a submission as a file, a
+            directory or ``FILE:CLASS``. A submission runs in a separate process, unless you pass an
+            `executor` or a property that cannot be pickled. A file that cannot be loaded earns no points, and
+            the grade's `hints` say why.
+        seeds: The number of seeds, or a range of seeds.
+        properties: Custom properties to check after each run. Each is a function of a
+            :class:`~quorate.SeedRun`.
+        points: A dict from a property's name to its points. A property is worth 1 point by default.
+        evidence: A dict from a property's name to the minimum number of items, such as decisions, that must
+            be checked to earn its points.
+        secret: A string from which the seeds are derived. The grade then does not reveal the seeds.
+        nodes: The number of nodes. With None, each seed picks a number.
+        events: The minimum number of events in each run.
+        plan: A fault plan that replaces the generated faults.
+        outside: Whether to also generate faults that are outside the class's `fault_model`.
+        workload: The name of a workload, such as "broadcast". The grade then includes the properties of that
+            workload.
+        executor: A ``concurrent.futures.Executor`` whose workers run the seeds. The workers must be able to
+            import the class.
+        invariants: Functions of the nodes that must be true in every state (docs/guides/specification.md).
+        eventually: Functions of the nodes that must become true after the last fault, and stay true.
+        sometimes: Functions of the nodes that should be true in at least one state. A function that is never
+            true gives a warning.
+        must_reach: Functions of the nodes that must be true in at least one state. A function that is never
+            true is reported as missed.
+        steps: Functions ``f(before, after)`` that compare the nodes before and after each step, and must
+            return True.
+        leads_to: Pairs of functions of the nodes. Whenever the first function is true, the second must be
+            true then or later.
+        settle: The time that `eventually` and `leads_to` have to become true, in seconds. None uses the
+            `settle` of the protocol's class, which is 5 by default.
     """
     given: dict[str, Any] = {"properties": list(properties), "points": points, "evidence": evidence}
     given |= {"secret": secret, "nodes": nodes, "events": events, "plan": plan, "outside": outside}

@@ -205,12 +205,21 @@ LOOK = 0.001  # seconds between two polls of a condition
 
 @dataclass(frozen=True)
 class Soak(Result, Checked):
-    """The result of :func:`soak`.
+    """The result of :func:`~quorate.soak`.
 
-    `result` is the check of the whole run, and `load` the clients' report. `outages` has, for each round, the
-    seconds from its kills to the next acknowledged write. `lost` has the keys of acknowledged writes that
-    could not be read back. `memory` is the most bytes that a node used. `replay` is the replay of the
-    capture, if there is one.
+    Attributes:
+        result: The verdicts on the whole run.
+        load: The results of the clients.
+        rounds: The number of rounds.
+        faults: The kinds of faults that the test used.
+        kills: The number of times that a node was killed.
+        seconds: The duration of the test, in seconds.
+        outages: For each round, the time from its kills to the next acknowledged write, in seconds.
+        lost: The keys of acknowledged writes that could not be read back.
+        memory: The highest memory use that was observed at any node, in bytes.
+        memory_budget: The memory that a node is allowed to use, in bytes.
+        replay: The result of replaying the capture, or None if the test made no capture.
+        protocol: The name of the protocol.
     """
 
     result: CheckResult
@@ -220,10 +229,10 @@ class Soak(Result, Checked):
     kills: int
     seconds: float
     outages: tuple[float, ...]
-    lost: tuple[str, ...]  # keys of acknowledged writes that could not be read back
-    memory: int = 0  # bytes: the most that a node was seen to use
-    memory_budget: int = 0  # bytes that it may take
-    replay: CaptureReplay | None = None  # only with a capture
+    lost: tuple[str, ...]
+    memory: int = 0
+    memory_budget: int = 0
+    replay: CaptureReplay | None = None
     protocol: str = "raft"
 
     @property
@@ -435,20 +444,27 @@ def soak(
     capture: str | None = None,
     **options: Unpack[SoakOptions],
 ) -> Soak:
-    """Kills the processes of a live cluster and injects faults, for `rounds` rounds, under the load of
-    `clients`.
+    """Runs a soak test, which repeatedly kills processes and injects faults in a live cluster under load.
 
-    `faults` selects from "kill", "pause", "cut" (one way), "loss", "corrupt", "delay", "reorder",
-    "duplicate", "bandwidth", "skew" (a wrong clock), "damage" (bits of a log flip while its node is down) and
-    "fill" (a full disk). None selects all that the protocol tolerates. The seed decides the faults, but the
-    run is in real time.
+    Args:
+        rounds: The number of rounds of faults.
+        protocol: The name of a built-in protocol.
+        faults: The kinds of faults to inject: "kill", "pause", "cut" (a link fails in one direction), "loss",
+            "corrupt", "delay", "reorder", "duplicate", "bandwidth", "skew" (a wrong clock), "damage" (bits
+            flip in the log of a crashed node) and "fill" (a full disk). None selects all kinds that the
+            protocol tolerates.
+        transport: The ZeroMQ transport between the nodes, such as "tcp" or "ipc".
+        nodes: The number of nodes.
+        clients: The number of concurrent clients.
+        seed: The seed that decides the faults. The run is in real time, so it does not repeat exactly.
+        capture: A directory in which the nodes record their inputs. The recording is replayed at the end.
+            None records nothing.
+        **options: Further options of the cluster, such as ``form="presumed-commit"`` for 2pc. With
+            ``spares=20``, a member joins or leaves after each of the first 40 rounds.
 
-    `options` are further options of the cluster, such as ``form="presumed-commit"`` for 2pc. With
-    ``spares=20``, a member joins or leaves after each of the first 40 rounds. With `capture`, a folder, the
-    nodes' inputs are captured there and replayed at the end.
-
-    Raises UnsupportedError if this build has no live runtime, and RangeError for a fault outside the
-    protocol's model.
+    Raises:
+        UnsupportedError: This build of Quorate has no live runtime.
+        RangeError: A fault is outside the protocol's fault model.
     """
     plan = plan_soak(rounds, protocol, faults, transport, nodes, clients, seed, capture, dict(options))
     with Cluster(**plan.options) as c, closing(plan.steps(c)) as steps:
