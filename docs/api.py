@@ -12,16 +12,19 @@ import runpy
 from functools import cached_property
 from operator import attrgetter
 from pathlib import Path
+from types import FunctionType
 from typing import Any
 
 import quorate as q
-from quorate._cluster.faults import Faults
+from quorate._cluster.faults import Faults, PlanFaults
 from quorate._other_names import other_names
 
+ROOT = Path(__file__).parents[1]
+ALIASES = re.findall(r"^\| `(\w+)`", (ROOT / "docs/reference/python/types.md").read_text("utf-8"), re.M)
 SOURCE = re.compile(r"^\[Docstrings? of `?([\w. ]+)`?\]\((.*)\)$", re.M)
-ENTRY = re.compile(r"    (?P<stars>\**)(?P<name>\w+)(?: \((?P<type>\w+)\))?: (?P<text>.+)")
+ENTRY = re.compile(r"    (?P<stars>\**)(?P<name>\w+)(?: \((?P<type>.+?)\))?: (?P<text>.+)")
 FAULTS = {name: method for name, method in vars(Faults).items() if name[0] != "_"}
-FIELD_TYPES = runpy.run_path(str(Path(__file__).parents[1] / "bindings/verbs.py"))["TYPES"]
+FIELD_TYPES = runpy.run_path(str(ROOT / "bindings/verbs.py"))["TYPES"]
 # Other calls return these classes. Only the library calls their constructors.
 RETURNED = (q.Client, q.History, q.KeyTransaction, q.Lock, q.Pending, q.Play, q.Remote, q.SeedRun)
 RETURNED += (q.SweepResult, q.Trace, q.VersionedClient)
@@ -30,15 +33,13 @@ RETURNED += (q.SweepResult, q.Trace, q.VersionedClient)
 def members(cls: type) -> list[str]:
     """The methods and properties that are described with a class, and not with another class."""
     public = [base for base in cls.__mro__[1:] if base.__name__ in dir(q)] + [q.Client] * (cls is q.Remote)
-    kinds = property | cached_property | staticmethod | classmethod
-    found = [
-        name
-        for base in cls.__mro__
-        if base.__module__.startswith("quorate") and not any(base in other.__mro__ for other in public)
-        for name, member in vars(base).items()
-        if (inspect.isfunction(member) or isinstance(member, kinds)) and member is not FAULTS.get(name)
-        if name[0] != "_" and name not in ("from_report", *other_names(base.__name__))
-    ]
+    elsewhere = {Faults, PlanFaults, *(base for other in public for base in other.__mro__)}
+    kinds = FunctionType | property | cached_property | staticmethod | classmethod
+    found = []
+    for base in cls.__mro__:
+        if base.__module__.startswith("quorate") and base not in elsewhere:
+            names = [name for name, one in vars(base).items() if name[0] != "_" and isinstance(one, kinds)]
+            found += [name for name in names if name not in ("from_report", *other_names(base.__name__))]
     return list(dict.fromkeys(found))
 
 
@@ -82,9 +83,9 @@ def insert_docstrings(app: Any, page: str, source: list[str]) -> None:
     source[0] = SOURCE.sub(lambda link: block.format(directives(link[1])), source[0])
 
 
-def short_signature(app: Any, what: str, name: str, thing: Any, *_: Any) -> tuple[str, str] | None:
+def short_signature(app: Any, what: str, name: str, thing: Any, options: Any, found: str, _: str) -> Any:
     """A signature without the types of its parameters, because their entries show these."""
-    if not callable(thing):
+    if not found or not callable(thing):
         return None
     call = str(inspect.Signature([p.replace(annotation=p.empty) for p in parameters(thing).values()]))
     if inspect.isclass(thing):
@@ -92,12 +93,14 @@ def short_signature(app: Any, what: str, name: str, thing: Any, *_: Any) -> tupl
     return call, inspect.get_annotations(thing).get("return", "")
 
 
-def facts(thing: Any, section: str, name: str, field_type: str | None) -> str:
-    """The type and the default of an entry. The field of a fault has its type in the docstring."""
+def facts(thing: Any, section: str, name: str, written: str | None) -> str:
+    """The type and the default of an entry. A type that is `written` in the docstring takes precedence."""
     if section == "Attributes:":
         return fields(thing).get(name, "")
     p = parameters(thing)[name]
-    kind = FIELD_TYPES[field_type][0] if field_type else getattr(p.annotation, "__forward_arg__", p.annotation)
+    kind = written or getattr(p.annotation, "__forward_arg__", p.annotation)
+    if written in FIELD_TYPES:  # the core's name for the type of a fault's field
+        kind = FIELD_TYPES[written][0]
     if p.kind in (p.VAR_POSITIONAL, p.VAR_KEYWORD):
         return kind if p.kind is p.VAR_POSITIONAL else "keywords"
     return f"{kind}, " + ("required" if p.default is p.empty else f"default {p.default!r}")
@@ -114,8 +117,18 @@ def complete_entries(app: Any, what: str, name: str, thing: Any, options: Any, l
         lines[i] = re.sub(r"\b(docs/[\w/-]+)\.md", r":doc:`/\1`", line)
 
 
+def link_alias(app: Any, env: Any, reference: Any, shown: Any) -> Any:
+    """Links a type such as `Seconds` to the table of aliases."""
+    from sphinx.util.nodes import make_refnode  # tests read this file without Sphinx
+
+    if reference["reftarget"] not in ALIASES:
+        return None
+    return make_refnode(app.builder, "docs/reference/python/", "docs/reference/python/types", None, shown)
+
+
 def setup(app: Any) -> None:
     """Called by Sphinx."""
     app.connect("source-read", insert_docstrings)
     app.connect("autodoc-process-signature", short_signature)
     app.connect("autodoc-process-docstring", complete_entries, priority=400)  # before napoleon reads them
+    app.connect("missing-reference", link_alias)

@@ -28,7 +28,6 @@ html_show_search_summary = False  # needs a server
 html_static_path = html_css_files = ["site.css"]
 default_role = "literal"
 smartquotes = False  # they would change "strings" and --flags in docstrings and help
-autodoc_typehints = "none"  # api.py puts them into the entries
 napoleon_custom_sections = [("Attributes", "params_style")]
 toc_object_entries_show_parents = "hide"
 

@@ -46,7 +46,7 @@ def plans(
     the remaining faults unchanged.
 
     Args:
-        protocol: The name of a built-in protocol, or a subclass of :class:`~quorate.Node`.
+        protocol (ProtocolName | type[quorate.Node]): The name of a built-in protocol, or a custom class.
         nodes: The number of nodes.
         duration: The length of each plan, in seconds.
     """

@@ -582,8 +582,8 @@ class Cluster(Faults, Led, ClusterSlips):
         decided or the timeout expires. The result then says which nodes are blocked.
 
         Args:
-            work: The participants, as a list of nodes or as a dict from each node to its task (a string or
-                bytes).
+            work (Nodes | Mapping): The participants, as a list of nodes or as a dict from each node to its
+                task (a string or bytes).
             refuse: The participants that vote no.
             read_only: The participants that only read. They leave the transaction after they have voted.
             coordinator: The node that coordinates the transaction. None means the first participant.
@@ -608,8 +608,8 @@ class Cluster(Faults, Led, ClusterSlips):
         """Starts a transaction like :meth:`transaction`, but returns a :class:`~quorate.Pending` at once.
 
         Args:
-            work: The participants, as a list of nodes or as a dict from each node to its task (a string or
-                bytes).
+            work (Nodes | Mapping): The participants, as a list of nodes or as a dict from each node to its
+                task (a string or bytes).
             refuse: The participants that vote no.
             read_only: The participants that only read. They leave the transaction after they have voted.
             coordinator: The node that coordinates the transaction. None means the first participant.

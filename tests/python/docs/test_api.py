@@ -11,7 +11,7 @@ from manual import API, blocks
 
 api = SimpleNamespace(**runpy.run_path(str(ROOT / "docs/api.py")))
 OPENING = ROOT / "docs/reference/python.md"
-ALIASES = {"Merge", "Run"}  # rows of types.md
+ALIASES = set(api.ALIASES)
 
 
 def public():
