@@ -59,6 +59,15 @@ def test_both_scripts_of_the_readme_make_the_run_of_its_plot():
     assert printed.split()[-1].encode() in (ROOT / "docs/diagrams/readme.png").read_bytes()
 
 
+@pytest.mark.slow
+@pytest.mark.skipif(sys.platform != "linux", reason="needs Linux: live clusters")
+def test_the_script_of_the_readme_runs_on_processes():
+    [live] = re.findall(r"`(runtime=.*?)`", README.read_text("utf-8"))
+    program = blocks(README, "python")[0].replace("seed=7", f"seed=7, {live}")
+    assert live in program
+    assert re.fullmatch(r"committed .*\nok\n", run([sys.executable, "-c", program]))
+
+
 @virtual
 @pytest.mark.slow
 @pytest.mark.skipif(not shutil.which("redis-server"), reason="this machine has no Redis")
