@@ -219,8 +219,8 @@ class Campaign:
 
             if not isinstance(own, OwnRuns):
                 raise WrongTypeError("pass your own class or properties to campaign(), not to Campaign()")
-        described = own.fields(spec.get("code")) | own.reach() if own else {}
-        self.spec, self._user_runs = {**spec, **described}, own
+        code = own.fields() if own and "code" not in spec else {}  # a part has that of its whole campaign
+        self.spec, self._user_runs = {**spec, **code, **(own.reach() if own else {})}, own
         if own is not None and "grade" in spec:
             own.repeats(spec)
         text = encode(written(self.spec))

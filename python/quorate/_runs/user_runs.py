@@ -58,10 +58,9 @@ class OwnRuns:
         struct = self.callbacks.struct if self.callbacks else ffi.NULL
         return for_script if self.machine is None else for_machine, struct
 
-    def fields(self, known: Any = None) -> dict[str, Any]:
-        """The fields that describe the user's code in a campaign's specification. A part of a campaign has
-        the `known` entry "code" of the whole."""
-        code = {"code": known or code_of(self.kind, self.properties, self.machine)}
+    def fields(self) -> dict[str, Any]:
+        """The fields that describe the user's code in a campaign's specification."""
+        code = {"code": code_of(self.kind, self.properties, self.machine)}
         return {"protocol": self.kind.__name__, **code} if self.kind else code
 
     def reach(self) -> dict[str, Any]:
