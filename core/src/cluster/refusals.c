@@ -85,13 +85,13 @@ static const struct refusal REFUSALS[] = {
     INVALID(REPAIR_REPLACE, NO_SPARES, "repair=replace needs replacement nodes: set spares=, or use repair=restart"),
     ONLY(REPAIR_HAND_OVER, protocol_changes, "{protocol} cannot transfer leadership: use repair=restart"),
     WITH(DETECTOR_PEERS, BUILT_IN,
-         "{protocol} relies on a detector that monitors all nodes: detector_peers is for protocols of your own"),
+         "{protocol} relies on a detector that monitors all nodes: detector_peers is for custom protocols"),
 
     ONLY(CACHES, protocol_caches, WITHOUT_CACHES),
     WITH(CACHES, SHARDS,
          "cache_lease= does not work with shards: a lease does not follow its key to another shard; leave out one of them"),
     WITH(CACHES, OWN_MACHINE,
-         "cache_lease= does not work with a state machine of your own: the leader cannot tell which reads a command "
+         "cache_lease= does not work with a custom state machine: the leader cannot tell which reads a command "
          "changes; use kv, register or counter"),
 
     INVALID(PROCESSES, SIMULATED, "transport=ipc and transport=tcp run nodes as processes: they need runtime=live"),
@@ -99,7 +99,7 @@ static const struct refusal REFUSALS[] = {
     INVALID(FOLDER, SIMULATED, "disk=folder works only in live clusters: it needs runtime=live"),
     WITH(NETWORK, LIVE, "network= works only in simulated clusters; in a live one, use the faults delay and loss"),
     WITH(OWN_CODE, CAPTURE,
-         "a protocol or state machine of your own cannot be captured: a replay would not have its code"),
+         "a custom protocol or state machine cannot be captured: a replay would not have its code"),
     WITH(INTERPRETED, THREADS,
          "the nodes of a live cluster with transport=inproc are threads, and your code runs only on your own thread; "
          "use transport=\"tcp\" or \"ipc\", where each node has its own interpreter, or runtime=\"sim\""),
@@ -111,7 +111,7 @@ static const struct refusal REFUSALS[] = {
 
     WITH(PROPOSALS, PROGRAM, "a program takes no proposals: give workload=\"echo\", for example, and call load()"),
     WITH(PROPOSALS, SHARDS, NO "proposals, as they have no key that says which shard is meant: write through a client"),
-    WITH(PROPOSALS_AT, BY_HAND, "nodes by hand take proposals only at their leader: leave out the node"),
+    WITH(PROPOSALS_AT, BY_HAND, "standalone nodes take proposals only at their leader: leave out the node"),
     WITH(COMMANDS, VERSIONED, "{protocol} runs no state machine: use get, put and delete"),
     WITH(ORDERED_OPERATIONS, VERSIONED,
          "{protocol} has no {this}, because its replicas agree on no order of writes: use get, put and delete"),
@@ -136,17 +136,17 @@ static const struct refusal REFUSALS[] = {
     WITH(LOAD, OWN_MACHINE,
          "workloads support only the built-in state machines, unless they say what to send: give the workload "
          "commands=[\"add {number}\"], for example, or use c.client().call()"),
-    ONLY(OWN_LOAD, runs_machine, "{protocol} runs no state machine: a machine of your own works with {others}"),
+    ONLY(OWN_LOAD, runs_machine, "{protocol} runs no state machine: a custom state machine works with {others}"),
     WITH(OWN_LOAD, BUILT_IN_MACHINE,
-         "a workload's commands are for a state machine of your own, and this cluster runs {machine}: give machine="),
+         "a workload's commands are for a custom state machine, and this cluster runs {machine}: give machine="),
     ONLY(TRANSACTIONS, protocol_shards, WITHOUT_SHARDS),
     WITH(TRANSACTIONS, BY_HAND,
-         "transactions of clients need a cluster with shards, which nodes by hand lack: keep the values in one key, and use cas"),
+         "transactions of clients need a cluster with shards, which standalone nodes lack: keep the values in one key, and use cas"),
     WITH(TRANSACTIONS, NO_SHARDS, "transactions of clients need a cluster with shards: use shards=1 or more"),
     WITH(TRANSACTIONS, NOT_KV, "machine={machine} has no transactions: use kv"),
     ONLY(ATOMIC_COMMIT, commits, "{protocol} has no transactions; {others} have"),
     WITH(ATOMIC_COMMIT, BY_HAND,
-         "transactions need the nodes' traces, which nodes by hand do not send: propose instead; all nodes take part, "
+         "transactions need the nodes' traces, which standalone nodes do not send: propose instead; all nodes take part, "
          "and the answer says commit or abort"),
 
     ONLY(ELECTIONS, elects, "{protocol} has no elections on request; {others} have{this}"),

@@ -14,7 +14,7 @@
     X(SIMULATED, "a simulated cluster")                                       \
     X(LIVE, "a live cluster")                                                 \
     X(THREADS, "a live cluster of threads")                                   \
-    X(BY_HAND, "nodes by hand")                                               \
+    X(BY_HAND, "standalone nodes")                                            \
     X(PROCESSES, "`transport=ipc` or `tcp`")                                  \
     X(OBSERVED, "`log=` or `metrics=`")                                       \
     X(FOLDER, "`disk=folder`")                                                \
@@ -40,7 +40,7 @@
     X(NO_LEASE, "a cluster without `lease=`")                                 \
     X(WITNESSES, "`witnesses=`")                                              \
     X(EARLY_ANSWERS, "`mode=semi-sync` or `async`")                           \
-    X(OWN_MACHINE, "a state machine of your own")                             \
+    X(OWN_MACHINE, "a custom state machine")                                  \
     X(BUILT_IN_MACHINE, "a built-in state machine")                           \
     X(KEYLESS_MACHINE, "a state machine without keys")                        \
     X(NOT_KV, "a state machine other than `kv`")                              \
@@ -74,9 +74,9 @@
     X(NODE_DATA, "the log and the values of one node")                        \
     X(NODE_STATE, "the state of one node")                                    \
     X(MESSAGE_FAULTS, "faults of single messages")                            \
-    X(AIMED_FAULTS, "faults that wait for a moment (`on`)")                   \
+    X(AIMED_FAULTS, "triggered faults (`on`)")                                \
     X(ORDERED_STEPS, "plans that order single steps")                         \
-    X(OWN_CODE, "a protocol or state machine of your own")                    \
+    X(OWN_CODE, "a custom protocol or state machine")                         \
     X(INTERPRETED, "your code in Python or Lua")                              \
     X(FORK, "`fork`")                                                         \
     X(FINGERPRINT, "`fingerprint`")                                           \
@@ -91,7 +91,7 @@ enum feature { FEATURES(X) };
 
 /* Messages that are also given where there is no cluster to ask. */
 #define VERSIONED_NOT_BY_HAND(name) \
-    name " does not run on nodes by hand, whose clients carry no contexts: use runtime=\"live\""
+    name " does not run on standalone nodes, whose clients carry no contexts: use runtime=\"live\""
 #define NO_DIAGNOSIS \
     "clusters whose members can change have no diagnosis yet: it would take a removed node for a dead one"
 

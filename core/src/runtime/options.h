@@ -36,9 +36,9 @@ struct cluster_options {
     int64_t metrics;
 };
 
-#define CACHES_NOT_BY_HAND                                                                              \
-    "nodes by hand have no caches: nothing ensures that all nodes and clients use the same lease; use " \
-    "read=\"leased\", "                                                                                 \
+#define CACHES_NOT_BY_HAND                                                                                 \
+    "standalone nodes have no caches: nothing ensures that all nodes and clients use the same lease; use " \
+    "read=\"leased\", "                                                                                    \
     "or a simulated or live cluster"
 
 extern const struct option_table cluster_option_table;

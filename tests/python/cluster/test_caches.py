@@ -228,5 +228,5 @@ def test_a_lease_that_outlasts_the_timeout_warns():
 def test_nodes_by_hand_have_no_caches(tmp_path):
     file = tmp_path / "cluster.toml"
     file.write_text('[cluster]\nname = "x"\ncache_lease = "1s"\n')
-    with pytest.raises(q.ParseError, match="nodes by hand have no caches"):
+    with pytest.raises(q.ParseError, match="standalone nodes have no caches"):
         q.keygen(file)

@@ -233,7 +233,7 @@ def test_what_it_cannot_do_is_refused():
 
 def test_nodes_by_hand_are_refused(tmp_path):
     (file := tmp_path / "cluster.toml").write_text('[cluster]\nprotocol = "versions"\n')
-    with pytest.raises(q.QuorateError, match="does not run on nodes by hand"):
+    with pytest.raises(q.QuorateError, match="does not run on standalone nodes"):
         q.connect(file)
 
 

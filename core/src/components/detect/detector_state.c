@@ -11,10 +11,10 @@
 #define DURATION(name, field, standard, help) \
     {name, OPTION_DURATION, FIELD(field), 0, 1e6, standard, NULL, help}
 #define INTERVAL {"interval", OPTION_DURATION, FIELD(interval_ns), 1e-9, 1e6, "1", NULL, \
-    "between two heartbeats"}
+    "time between two heartbeats"}
 #define TIMEOUT  DURATION("timeout", timeout_ns, "0", "silence after which a peer is suspected; 0: interval x nodes")
 #define NODES    {"nodes", OPTION_INTEGER, FIELD(nodes), 1, 65536, "3", NULL, \
-    "nodes, for timeout = interval x nodes"}
+    "number of nodes, for timeout = interval x nodes"}
 #define WINDOW   {"window", OPTION_INTEGER, FIELD(window), 1, WINDOW_MAX, "1000", NULL, \
     "number of arrivals to remember"}
 #define PHI      {"threshold", OPTION_REAL, FIELD(threshold), 1e-3, 1e6, "8", NULL, "phi at which a peer is suspected"}
@@ -29,7 +29,7 @@ static const struct option_spec phi_specs[] = {
     {"first_interval", OPTION_DURATION, FIELD(first_ns), 1e-9, 1e5, "1", NULL,
      "expected interval before any is measured"},
     {"learn_late", OPTION_BOOL, FIELD(learn_late), 0, 1, "false", NULL,
-     "learn intervals that ended a suspicion"},
+     "also learn from heartbeats that arrive while the peer is suspected"},
     {0}};
 static const struct option_spec exponential_specs[] = {
     INTERVAL, PHI, WINDOW,

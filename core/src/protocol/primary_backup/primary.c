@@ -317,7 +317,7 @@ static qrt_status primary_fits(const void *options, uint16_t members, struct err
     {#name, type, offsetof(struct primary_options, name), low, high, standard, NULL, help, .change = OPTION_##how}
 static const struct option_spec option_specs[] = {
     {"mode", OPTION_CHOICE, offsetof(struct primary_options, mode), 0, 0, "sync", "sync|semi-sync|async",
-     "when a write is answered: all backups in sync have it, one backup has it, the primary has it", .change = OPTION_FIXED, .may_weaken = true},
+     "when a write is answered: once it is on all backups in the view (sync), on one backup (semi-sync), or on the primary (async)", .change = OPTION_FIXED, .may_weaken = true},
     OPTION(witnesses, FIXED, OPTION_INTEGER, 0, 31, "0",
            "nodes beside `nodes` that grant epochs and views, and hold no data; with one, two nodes can fail over"),
     TIMING_OPTIONS(struct primary_options,
@@ -329,7 +329,7 @@ static const struct option_spec option_specs[] = {
     OPTION(check_quorum, MAY_CHANGE, OPTION_BOOL, 0, 1, "true",
            "a primary that hears no quorum for an election timeout steps down"),
     OPTION(max_append_bytes, MAY_CHANGE, OPTION_SIZE, 1, 524288, "64KiB",
-           "entries in one message to a backup, in bytes (one entry always goes)"),
+           "entries in one message to a backup, in bytes (at least one entry is sent)"),
     OPTION(max_in_flight, MAY_CHANGE, OPTION_INTEGER, 0, 1e9, "0",
            "entries sent to one backup and not yet answered; 0: 1,024, and up to 16,384 on a long link"),
     OPTION(max_pending, MAY_CHANGE, OPTION_INTEGER, 1, 16777216, "65536",

@@ -404,7 +404,7 @@ static const struct option_spec option_specs[] = {
     OPTION(check_quorum, MAY_CHANGE, OPTION_BOOL, 0, 1, "true",
            "a leader that hears no quorum steps down, and followers of a live leader ignore candidates"),
     OPTION(max_append_bytes, MAY_CHANGE, OPTION_SIZE, 1, 524288, "64KiB",
-           "entries in one append request, in bytes (one entry always goes)"),
+           "entries in one append request, in bytes (at least one entry is sent)"),
     OPTION(max_in_flight, MAY_CHANGE, OPTION_INTEGER, 1, 4096, "64",
            "append requests in transit to one follower"),
     OPTION(max_in_flight_bytes, MAY_CHANGE, OPTION_SIZE, 0, 1073741824, "0",
@@ -416,8 +416,8 @@ static const struct option_spec option_specs[] = {
     OPTION(max_reads, MAY_CHANGE, OPTION_INTEGER, 1, 16777216, "65536",
            "unconfirmed reads that a leader holds before it refuses more"),
     OPTION(snapshot_threshold, MAY_CHANGE, OPTION_INTEGER, 1, 1e15, "8192",
-           "entries applied since the last snapshot after which a node takes the next one; if the last one is over 1 "
-           "MiB, also half its size"),
+           "entries applied since the last snapshot after which a node takes the next one; if the last one is "
+           "over 1 MiB, the entries must also add up to half its size"),
     OPTION(snapshot_bytes, MAY_CHANGE, OPTION_SIZE, 4096, 1e15, "32MiB",
            "bytes of applied entries after which a node takes a snapshot earlier"),
     OPTION(snapshot_interval, MAY_CHANGE, OPTION_DURATION, 0, 31536000, "0s",

@@ -172,7 +172,7 @@ static void *three_phase_create(const struct protocol_config *c) {
     {#name, type, offsetof(struct three_phase_options, name), low, high, standard, NULL, help, .change = OPTION_##how}
 static const struct option_spec option_specs[] = {
     OPTION(refuse, MAY_CHANGE, OPTION_REAL, 0, 1, "0",
-           "share of opaque proposals that each participant refuses"),
+           "share of plain proposals on which each participant votes no"),
     OPTION(phase_timeout, MAY_CHANGE, OPTION_DURATION, 0.001, 3600, "150ms",
            "longest duration of a round, including the disk; a node that is silent for longer counts as crashed"),
     OPTION(max_transactions, MAY_CHANGE, OPTION_INTEGER, 1, 1048576, "1024",

@@ -226,9 +226,9 @@ static qrt_status two_phase_fits(const void *options, uint16_t members, struct e
     {#name, type, offsetof(struct two_phase_options, name), low, high, standard, choices, __VA_ARGS__, .change = OPTION_##how}
 static const struct option_spec option_specs[] = {
     OPTION(form, FIXED, OPTION_CHOICE, 0, 0, "presumed-abort", "presumed-nothing|presumed-abort|participant-initiated|presumed-commit",
-           "the variant: what is forced and acknowledged, and which node starts"),
+           "the variant: which records are synced and acknowledged, and which node starts"),
     OPTION(refuse, MAY_CHANGE, OPTION_REAL, 0, 1, "0", NULL,
-           "share of opaque proposals that each participant refuses"),
+           "share of plain proposals on which each participant votes no"),
     OPTION(vote_timeout, MAY_CHANGE, OPTION_DURATION, 0.001, 3600, "150ms", NULL,
            "a manager that has waited this long for a vote aborts"),
     OPTION(retry_interval, MAY_CHANGE, OPTION_DURATION, 0.001, 3600, "50ms", NULL,

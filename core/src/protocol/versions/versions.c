@@ -339,7 +339,7 @@ static const struct option_spec option_specs[] = {
     OPTION(merge, FIXED, OPTION_CHOICE, 0, 0, "siblings", "siblings|last|union",
            "what a read returns of concurrent writes: all, the latest by the clock, or the union of their comma-separated items"),
     OPTION(dialect, FIXED, OPTION_CHOICE, 0, 0, "xxh3", "xxh3|xxh3-twice",
-           "how the ring places the nodes; if not given: that of the data folder, or xxh3-twice for more than 10 nodes"),
+           "how the ring places the nodes; if not given: that of the data directory, or xxh3-twice for more than 10 nodes"),
     OPTION(sloppy, FIXED, OPTION_BOOL, 0, 1, "false", NULL,
            "other nodes take the writes of silent replicas, and hand them off later"),
     OPTION(read_repair, MAY_CHANGE, OPTION_BOOL, 0, 1, "true", NULL, "a read updates the stale replicas that it finds"),
