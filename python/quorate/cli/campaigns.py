@@ -46,18 +46,22 @@ def campaign_arguments(sub: Parser) -> None:
         metavar="FUNCTION",
         action="append",
         default=[],
-        help="of that file (or FILE.py:FUNCTION): judges each run too; repeatable",
+        help="also check each run with this function of the protocol's file, or FILE.py:FUNCTION; repeatable",
     )
     flags.add_fields(sub, "campaign", seeds=1000)
     sub.set_defaults(seeds=None)  # --seconds may take their place
-    sub.add_argument("--plan", metavar="FILE", help="a plan of faults (JSON) instead of drawn ones")
-    sub.add_argument("--transactions", metavar="KIND", help="with shards: bank, list-append or none")
-    sub.add_argument("--save", metavar="DIR", default=".", help="folder for failing runs (default: here)")
+    sub.add_argument("--plan", metavar="FILE", help="a fault plan (JSON) to use instead of generated faults")
+    sub.add_argument(
+        "--transactions",
+        metavar="KIND",
+        help="the transactional workload of a sharded cluster: bank, list-append or none",
+    )
+    sub.add_argument(
+        "--save", metavar="DIR", default=".", help="directory for failing runs (default: the current one)"
+    )
     flags.add_verbose(sub)
     flags.add_strict(sub)
-    add_option(
-        sub, "option of the clusters, instead of a drawn one; if repeated, each seed draws one of the values"
-    )
+    add_option(sub, "set a cluster option; if you give it several times, each seed picks one of the values")
 
 
 def campaign(arguments: argparse.Namespace) -> int:
@@ -113,16 +117,33 @@ def explore_arguments(sub: Parser) -> None:
     sub.add_argument(
         "protocol", metavar="P", help="one from docs/guides/explore.md, FILE.py[:CLASS] or MODULE:CLASS"
     )
-    sub.add_argument("proposals", metavar="VALUE", nargs="*", help="what is proposed; raft needs none")
+    sub.add_argument("proposals", metavar="VALUE", nargs="*", help="the values to propose; optional for raft")
     flags.add_fields(sub, "exploration")
-    sub.add_argument("--constraint", metavar="F", help="cut runs off where [FILE.py:]FUNCTION is false")
     sub.add_argument(
-        "--client", metavar="OPS", action="append", help="of your register: its operations, as 'write a,read'"
+        "--constraint",
+        metavar="F",
+        help="state constraint: do not explore beyond states in which [FILE.py:]FUNCTION is false",
     )
     sub.add_argument(
-        "--invariant", metavar="F", action="append", default=[], help="of your class: [FILE.py:]FUNCTION"
+        "--client",
+        metavar="OPS",
+        action="append",
+        help="the operations of one client of a custom register, as in 'write a,read'; repeatable",
     )
-    sub.add_argument("--save", metavar="DIR", nargs="?", const=".", help="write a violating run's file there")
+    sub.add_argument(
+        "--invariant",
+        metavar="F",
+        action="append",
+        default=[],
+        help="an invariant of a custom protocol, as [FILE.py:]FUNCTION; repeatable",
+    )
+    sub.add_argument(
+        "--save",
+        metavar="DIR",
+        nargs="?",
+        const=".",
+        help="save the counterexample as a run file in this directory",
+    )
     flags.add_strict(sub)
 
 
@@ -162,13 +183,15 @@ def explore(arguments: argparse.Namespace) -> int:
 
 
 def replay_arguments(sub: Parser) -> None:
-    sub.add_argument("file", metavar="FILE", help="written by a campaign; or a capture's folder")
+    sub.add_argument("file", metavar="FILE", help="a saved run file, or a capture's directory")
     sub.add_argument(
-        "--bug", metavar="B", help="of a capture: switch on a bug, and show the first step that differs"
+        "--bug", metavar="B", help="replay a capture with this bug, and show the first step that differs"
     )
-    sub.add_argument("--last", metavar="K", type=int, help="of a capture: print its last K events first")
-    sub.add_argument("--id", metavar="N", type=flags.node, help="with --last: those of node N only")
-    add_picture(sub, "what is violated or differs")
+    sub.add_argument("--last", metavar="K", type=int, help="first print the last K events of a capture")
+    sub.add_argument(
+        "--id", metavar="N", type=flags.node, help="with --last: print only the events of node N"
+    )
+    add_picture(sub, "the violation or difference")
     flags.add_verbose(sub)
     flags.add_strict(sub)
 
@@ -216,9 +239,13 @@ def _last_events(trace: q.Trace, node: int | None, count: int) -> list[str]:
 
 
 def view_arguments(sub: Parser) -> None:
-    sub.add_argument("file", metavar="RUN", help="written by a campaign; or a capture's folder")
+    sub.add_argument("file", metavar="RUN", help="a saved run file, or a capture's directory")
     sub.add_argument("--html", metavar="FILE", help="write the page to this file, and do not open it")
-    sub.add_argument("--play", action="store_true", help="let people take the run over at any step")
+    sub.add_argument(
+        "--play",
+        action="store_true",
+        help="embed the simulator, so that you can take over the run at any step",
+    )
 
 
 def view(arguments: argparse.Namespace) -> int:
@@ -254,7 +281,7 @@ def _new_page() -> str:
 
 
 def shrink_arguments(sub: Parser) -> None:
-    sub.add_argument("file", metavar="FILE", help="written by a campaign")
+    sub.add_argument("file", metavar="FILE", help="a run file that a campaign has saved")
     sub.add_argument("--out", metavar="FILE", help="file for the smaller run (default: beside the run)")
     sub.add_argument(
         "--keep",

@@ -33,22 +33,27 @@ JEPSEN = ("history.edn", "history.txt", "jepsen.log")
 
 
 def check_arguments(sub: Parser) -> None:
-    sub.add_argument("histories", metavar="HISTORY", nargs="+", help="etcd's Jepsen log, EDN or JSON")
+    sub.add_argument(
+        "histories", metavar="HISTORY", nargs="+", help="history files: EDN, JSON, CSV or a Jepsen log"
+    )
     models = "cas-register, append-kv, kv, ...; or a workload: broadcast, g-counter, kafka, set-full, ..."
     models += " (default: the workload that the file names, or else cas-register)"
     sub.add_argument("--model", metavar="M", default="cas-register", help=models)
     level = (
-        "of transactions, for --model list-append or rw-register: read-committed, snapshot-isolation,"
+        "isolation level for --model list-append or rw-register: read-committed, snapshot-isolation,"
         " serializable, strong-session-serializable, ... (default: strict-serializable)"
     )
     sub.add_argument("--isolation", metavar="LEVEL", help=level)
-    add_picture(sub, "the transactions that violate it")
-    first = "the first value (default: nil; rw-register infers it); any: unknown"
+    add_picture(sub, "the transactions that violate the isolation level")
+    first = "the initial value, or any if it is unknown (default: nil; rw-register infers it)"
     sub.add_argument("--initial", metavar="V", help=first)
     sub.add_argument(
-        "--seconds", type=flags.seconds, default=60.0, help="processor time for each history (default: 60)"
+        "--seconds",
+        type=flags.seconds,
+        default=60.0,
+        help="CPU time for each history, in seconds (default: 60)",
     )
-    sub.add_argument("--memory", type=int, default=0, help="budget in bytes (default: 256 MiB)")
+    sub.add_argument("--memory", type=int, default=0, help="memory budget in bytes (default: 256 MiB)")
     flags.add_strict(sub)
 
 
@@ -145,32 +150,49 @@ _SETTINGS = ("timeout", "memory", "seeds", "secret", "nodes", "events")  # flags
 
 def grade_arguments(sub: Parser) -> None:
     several: Any = {"action": "append", "default": []}
-    what = "hand-ins: code, FILE:CLASS, notebooks, zips, folders; or the one folder or zip of a class"
+    what = "submissions: code, FILE:CLASS, notebooks, zips, directories; or one directory or zip with all"
     sub.add_argument("file", metavar="FILE", nargs="*", help=what)
     sub.add_argument(
         "--layout", choices=("student", "class"), help="what each FILE is (default: by its content)"
     )
     sub.add_argument("--checks", metavar="EXAM.py", help="the exam: faults, checkers, properties, points")
-    sub.add_argument("--property", metavar="FILE.py:FUNCTION", help="checks each run; repeatable", **several)
-    sub.add_argument("--points", metavar="PROPERTY=K", help="its value (default: 1); repeatable", **several)
+    sub.add_argument(
+        "--property",
+        metavar="FILE.py:FUNCTION",
+        help="a function that checks each run; repeatable",
+        **several,
+    )
+    sub.add_argument(
+        "--points", metavar="PROPERTY=K", help="the points for a property (default: 1); repeatable", **several
+    )
     sub.add_argument("--seeds", metavar="K", type=int, help="how many seeds (default: 400)")
-    sub.add_argument("--secret", metavar="TEXT", help="derive the seeds from this text, and do not show them")
+    sub.add_argument("--secret", metavar="TEXT", help="derive the seeds from this string, and hide them")
     flags.add_fields(sub, "campaign", "nodes", "events")
-    sub.add_argument("--marks", metavar="FILE.csv", help="write the marks; a second run marks only changes")
+    sub.add_argument(
+        "--marks",
+        metavar="FILE.csv",
+        help="write the marks to this file; a second run marks only changed submissions",
+    )
     sub.add_argument("--gradescope", metavar="FILE.json", help="write the marks in Gradescope's format")
-    pages = "write a page for each student (default: the folder feedback beside the marks)"
-    sub.add_argument("--feedback", metavar="FOLDER", help=pages)
-    sub.add_argument("--no-feedback", action="store_true", help="write no pages")
-    sub.add_argument("--timeout", metavar="S", type=flags.seconds, help="processor time for each hand-in")
-    sub.add_argument("--memory", metavar="SIZE", help="memory for each hand-in (default: 1GB)")
-    sub.add_argument("--jobs", metavar="J", type=int, help="hand-ins at a time (default: one for each core)")
+    pages = "write a page for each student into this directory (default: feedback, beside the marks)"
+    sub.add_argument("--feedback", metavar="DIR", help=pages)
+    sub.add_argument("--no-feedback", action="store_true", help="write no feedback pages")
+    sub.add_argument("--timeout", metavar="S", type=flags.seconds, help="CPU seconds for each submission")
+    sub.add_argument("--memory", metavar="SIZE", help="memory for each submission (default: 1GB)")
+    sub.add_argument(
+        "--jobs", metavar="J", type=int, help="submissions to mark in parallel (default: one for each core)"
+    )
     instead = sub.add_mutually_exclusive_group()
     instead.add_argument(
-        "--mutants", metavar="MODEL.py", help="list small changes to it that keep full marks"
+        "--mutants",
+        metavar="MODEL.py",
+        help="mutation testing: list small changes to this model solution that keep full marks",
     )
     instead.add_argument("--autograder", metavar="FILE.zip", help="write an autograder for Gradescope")
     sub.add_argument(
-        "--wheel", metavar="FILE.whl", help="Quorate for the autograder (default: this installation)"
+        "--wheel",
+        metavar="FILE.whl",
+        help="the Quorate wheel for the autograder (default: this installation)",
     )
 
 
@@ -258,7 +280,7 @@ def _points(given: str) -> tuple[str, float]:
 
 def twice_arguments(sub: Parser) -> None:
     sub.add_argument("file", metavar="FILE", help="the Python file; FILE:CLASS if it has several classes")
-    sub.add_argument("--seed", metavar="S", type=int, default=1, help="default: 1")
+    sub.add_argument("--seed", metavar="S", type=int, default=1, help="the random seed (default: 1)")
 
 
 def twice(arguments: argparse.Namespace) -> int:

@@ -113,7 +113,7 @@ def append(remote: q.Remote, arguments: argparse.Namespace) -> Answer:
 def cas_arguments(sub: Parser) -> None:
     _add_key_name(sub)
     sub.add_argument("expected", metavar="EXPECTED", nargs="?", help="the expected current value")
-    sub.add_argument("--absent", action="store_true", help="the key has no value now")
+    sub.add_argument("--absent", action="store_true", help="set the key only if it has no value")
     _add_value(sub)
 
 
@@ -152,11 +152,13 @@ def delete(remote: q.Remote, arguments: argparse.Namespace) -> Answer:
 def scan_arguments(sub: Parser) -> None:
     add_timeout(sub)
     _add_read_mode(sub)
-    sub.add_argument("start", metavar="START", nargs="?", default="", help="the first key (default: of all)")
+    sub.add_argument(
+        "start", metavar="START", nargs="?", default="", help="the first key (default: the smallest)"
+    )
     sub.add_argument("end", metavar="END", nargs="?", default="", help="end before this key")
-    sub.add_argument("--prefix", metavar="TEXT", help="instead: all keys that begin with this text")
+    sub.add_argument("--prefix", metavar="TEXT", help="list the keys with this prefix, instead of a range")
     sub.add_argument("--limit", metavar="K", type=int, help="largest number of keys")
-    sub.add_argument("--keys", action="store_true", help="no values")
+    sub.add_argument("--keys", action="store_true", help="print only the keys")
 
 
 @client_command

@@ -16,12 +16,12 @@ from quorate.cli.command import CODES, Command, Parser, Version
 FAMILIES = {
     "start": ("get started", {
         "demo": "load a text into a replicated store while leaders crash and links fail",
-        "play": "click a cluster in the browser: crash nodes, lose messages, go back",
+        "play": "control a cluster in the browser: crash nodes, lose messages, go back",
         "run": "run a Python or Lua script",
     }),
     "campaigns": ("find and study failures", {
-        "campaign": "run many seeds with random faults, and check every run",
-        "explore": "try every order of events in a small cluster",
+        "campaign": "simulate many seeds with random faults, and check every run",
+        "explore": "model-check a small cluster: try every order of events",
         "replay": "repeat a failing run or a captured run",
         "view": "show a failing or captured run as a page in the browser",
         "shrink": "reduce a failing run to the few faults that cause the failure",
@@ -32,9 +32,9 @@ FAMILIES = {
     "programs": ("test a program in any language", {
         "test": "run a program as the nodes of a cluster, with the flags of `maelstrom test`",
     }),
-    "checks": ("check histories and your own protocols", {
-        "check": "check whether histories are linearizable, or isolated",
-        "grade": "grade a protocol, or mark the hand-ins of a class, with points for each property",
+    "checks": ("check histories and custom protocols", {
+        "check": "check histories for linearizability or an isolation level",
+        "grade": "grade a protocol, or students' submissions, with points for each property",
         "twice": "check that a Python class is deterministic: run a seed twice in fresh processes",
     }),
     "soak": ("test a live cluster", {
@@ -52,8 +52,8 @@ FAMILIES = {
     }),
     "nodes": ("run a cluster on your hosts", {
         "keygen": "create missing keys for the nodes and clients of a cluster file",
-        "format": "create a node's data folder, once, before its first start",
-        "node": "run a node of a cluster file, in the foreground",
+        "format": "create a node's data directory, once, before its first start",
+        "node": "run a standalone node of a cluster file, in the foreground",
         "member": "list, add and remove members",
         "wait": "wait until all members have caught up, and the next can be restarted",
         "transfer": "make another node the leader",

@@ -77,7 +77,7 @@ def add_protocol(sub: Parser, text: str) -> None:
     """Adds a protocol, which may be given with or without --protocol."""
     either = sub.add_mutually_exclusive_group()
     either.add_argument("protocol", metavar="P", nargs="?", default=argparse.SUPPRESS, help=text)
-    either.add_argument("--protocol", metavar="P", default="raft", help="the same")
+    either.add_argument("--protocol", metavar="P", default="raft", help="the same as the positional argument")
 
 
 def add_option(sub: Parser, text: str) -> None:
@@ -87,7 +87,7 @@ def add_option(sub: Parser, text: str) -> None:
 
 def add_verbose(sub: Parser) -> None:
     """Adds --verbose, which `output.worded` reads."""
-    sub.add_argument("--verbose", action="store_true", help="also print statistics and counters of coverage")
+    sub.add_argument("--verbose", action="store_true", help="also print statistics and coverage counters")
 
 
 def add_strict(sub: Parser) -> None:
@@ -146,7 +146,9 @@ def add_key(sub: Parser) -> None:
 def add_timeout(sub: Parser) -> None:
     """Adds --config, --key and --timeout."""
     add_key(sub)
-    sub.add_argument("--timeout", metavar="S", type=seconds, help="seconds (default: the file's `timeout`)")
+    sub.add_argument(
+        "--timeout", metavar="S", type=seconds, help="seconds to wait (default: the cluster file's `timeout`)"
+    )
 
 
 def add_node_id(sub: Parser) -> None:

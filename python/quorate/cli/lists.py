@@ -24,7 +24,7 @@ def protocols(arguments: argparse.Namespace) -> int:
 
 
 def options_arguments(sub: Parser) -> None:
-    sub.add_argument("protocol", metavar="P", nargs="?", default="raft", help="default: raft")
+    sub.add_argument("protocol", metavar="P", nargs="?", default="raft", help="the protocol (default: raft)")
 
 
 def options(arguments: argparse.Namespace) -> int:
@@ -33,10 +33,18 @@ def options(arguments: argparse.Namespace) -> int:
 
 
 def bugs_arguments(sub: Parser) -> None:
-    sub.add_argument("protocol", metavar="P", nargs="?", help="of one protocol, or museum (default: of all)")
-    sub.add_argument("--prove", action="store_true", help="run each until its property is violated")
-    sub.add_argument("--only", metavar="B", action="append", default=[], help="prove that one; repeatable")
-    sub.add_argument("--seeds", metavar="K", type=int, default=1000, help="at most (default: 1000)")
+    sub.add_argument("protocol", metavar="P", nargs="?", help="a protocol, or museum (default: all bugs)")
+    sub.add_argument("--prove", action="store_true", help="run each bug until its property is violated")
+    sub.add_argument(
+        "--only", metavar="B", action="append", default=[], help="prove only this bug; repeatable"
+    )
+    sub.add_argument(
+        "--seeds",
+        metavar="K",
+        type=int,
+        default=1000,
+        help="maximum number of seeds for each bug (default: 1000)",
+    )
     sub.add_argument("--jobs", metavar="J", type=int, help="threads of a campaign (default: all cores)")
 
 

@@ -25,7 +25,7 @@ from quorate.errors import (
 def compare_arguments(sub: Parser) -> None:
     sub.add_argument("protocols", metavar="P", nargs="+", help="see `quorate protocols`")
     flags.add_fields(sub, "comparison")
-    sub.add_argument("--plan", metavar="FILE", help="a plan of faults (JSON; default: none)")
+    sub.add_argument("--plan", metavar="FILE", help="a fault plan (JSON; default: none)")
     flags.add_option(sub, "option of every cluster; repeatable")
 
 

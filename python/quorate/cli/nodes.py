@@ -96,7 +96,10 @@ def member(arguments: argparse.Namespace) -> int:
 def wait_arguments(sub: Parser) -> None:
     add_key(sub)
     sub.add_argument(
-        "--timeout", metavar="S", type=flags.seconds, help="seconds; then exit with 4 (default: 60)"
+        "--timeout",
+        metavar="S",
+        type=flags.seconds,
+        help="seconds to wait before exiting with 4 (default: 60)",
     )
 
 
@@ -171,8 +174,8 @@ def restore(arguments: argparse.Namespace) -> int:
 
 def rebuild_arguments(sub: Parser) -> None:
     add_config(sub)
-    sub.add_argument("folders", metavar="FOLDER", nargs="+", help="the data folder of an old node")
-    sub.add_argument("--yes", action="store_true", help="do not ask")
+    sub.add_argument("folders", metavar="DIR", nargs="+", help="the data directory of an old node")
+    sub.add_argument("--yes", action="store_true", help="do not ask for confirmation")
 
 
 def rebuild(arguments: argparse.Namespace) -> int:

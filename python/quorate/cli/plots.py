@@ -21,8 +21,8 @@ from quorate.errors import ArgumentError
 
 
 def plot_arguments(sub: Parser) -> None:
-    sub.add_argument("file", metavar="FILE", help="a run file, a capture's folder, or a history")
-    where = "the SVG file to write (default: FILE's name with .svg, in this folder)"
+    sub.add_argument("file", metavar="FILE", help="a run file, a capture's directory, or a history")
+    where = "the SVG file to write (default: FILE's name with .svg, in the current directory)"
     sub.add_argument("-o", "--output", "--picture", metavar="SVG", type=svg_name, help=where)
     sub.add_argument("--between", metavar="TIME", nargs=2, help="show only this part of the run")
 

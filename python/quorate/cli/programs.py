@@ -29,16 +29,16 @@ from quorate.errors import ArgumentError, RangeError
 OPTIONS = {
     "time-limit": ("S", "seconds in which clients send requests (default: 60)"),
     "rate": ("R", "requests a second, of all clients together (default: 5)"),
-    "concurrency": ("N", "clients; 2n: two at each node (default: 1n, for lin-kv 2n)"),
+    "concurrency": ("N", "number of clients; 2n means two at each node (default: 1n, for lin-kv 2n)"),
     "latency": ("MS", "mean delay between nodes, in milliseconds (default: 0.25)"),
     "latency-dist": ("D", "constant, uniform or exponential (default: constant)"),
     "nemesis": (
         "FAULTS",
-        "with commas: partition, kill, power, pause, loss, duplicate, reorder, skew, jump; "
+        "faults, separated by commas: partition, kill, power, pause, loss, duplicate, reorder, skew, jump; "
         "kill-leader and the like",
     ),
     "nemesis-interval": ("S", "mean length of a fault, and of the gap after it (default: 10)"),
-    "files": ("F", "private: each node has its own disk (default); shared: all write to your folder"),
+    "files": ("F", "private: each node has its own disk (default); shared: all write to your directory"),
     "disk-model": ("M", "what a power cut may lose: ext4, or the stricter posix (default: ext4)"),
     "topology": ("T", "broadcast: grid, line, total, tree, tree2, tree3 or tree4 (default: grid)"),
     "availability": ("A", "the share of operations that must succeed: 0 to 1, or total"),
@@ -46,9 +46,9 @@ OPTIONS = {
     "key-count": ("N", "keys in use at one time (default: 10)"),
     "max-txn-length": ("N", "most reads and writes in a transaction (default: 4)"),
     "max-writes-per-key": ("N", "a new key replaces a key after this many writes (default: 16)"),
-    "determinism": ("D", "if a second run differs: require fails, warn says so; skip (default: warn)"),
-    "batch": ("MS", "a node gets the messages of this time at once; 10 is faster (default: 0.001)"),
-    "watchdog": ("S", "processor time that the program may use without waiting (default: 3)"),
+    "determinism": ("D", "repeat the run, and fail (require) or warn (default) if it differs; or skip"),
+    "batch": ("MS", "deliver messages in batches of this many milliseconds; 10 is faster (default: 0.001)"),
+    "watchdog": ("S", "CPU seconds that the program may use without waiting (default: 3)"),
 }
 LISTED = 10  # failing seeds that the verdict names
 
@@ -56,13 +56,17 @@ LISTED = 10  # failing seeds that the verdict names
 def test_arguments(sub: Parser) -> None:
     tested = sub.add_mutually_exclusive_group(required=True)
     tested.add_argument("--bin", metavar="FILE", help="the program that each node runs")
-    tested.add_argument("--server", metavar="FILE", help="or the description of a server that talks TCP")
-    sub.add_argument("arguments", metavar="ARGUMENT", nargs="*", help="for the program; put -- before them")
+    tested.add_argument("--server", metavar="FILE", help="a server definition (TOML), instead of --bin")
+    sub.add_argument(
+        "arguments", metavar="ARGUMENT", nargs="*", help="arguments for the program; put -- before them"
+    )
     offered = q.options("script")["workload"]["choices"].split("|")
     workloads = [name for name in offered if name not in ("none", "model")]  # only a class has a model
     listed = f"{', '.join(workloads)} (default: a server's own test, or else lin-kv)"
     sub.add_argument("-w", "--workload", metavar="W", choices=workloads, help=listed)
-    sub.add_argument("--node-count", metavar="N", type=int, help="nodes, from n0 (default: 5; servers: 3)")
+    sub.add_argument(
+        "--node-count", metavar="N", type=int, help="number of nodes, named from n0 (default: 5; servers: 3)"
+    )
     sub.add_argument(
         "--nodes", "--node", "-n", metavar="NAMES", action="append", help="the nodes' names, with commas"
     )
@@ -77,11 +81,15 @@ def test_arguments(sub: Parser) -> None:
     )
     sub.add_argument("--jobs", metavar="J", type=int, help="seeds at a time (default: all cores)")
     sub.add_argument("--real-time", action="store_true", help="run by the wall clock, which shows data races")
-    sub.add_argument("--plan", metavar="FILE", help="a plan of faults (JSON) instead of --nemesis")
+    sub.add_argument("--plan", metavar="FILE", help="a fault plan (JSON) instead of --nemesis")
     sub.add_argument(
-        "--env", metavar="NAME=VALUE", action="append", default=[], help="a variable for the program"
+        "--env",
+        metavar="NAME=VALUE",
+        action="append",
+        default=[],
+        help="an environment variable for the program",
     )
-    sub.add_argument("--save", metavar="DIR", help="folder for logs and results (default: store/WORKLOAD)")
+    sub.add_argument("--save", metavar="DIR", help="directory for logs and results (default: store/WORKLOAD)")
     flags.add_verbose(sub)
     flags.add_strict(sub)
     flags.add_option(sub, "any other option of the cluster")

@@ -37,7 +37,9 @@ def completion(arguments: argparse.Namespace) -> int:
 
 
 def help_arguments(sub: Parser) -> None:
-    sub.add_argument("name", metavar="COMMAND", nargs="?", choices=list(COMMANDS), help="of one command")
+    sub.add_argument(
+        "name", metavar="COMMAND", nargs="?", choices=list(COMMANDS), help="the command to describe"
+    )
 
 
 def help(arguments: argparse.Namespace) -> int:

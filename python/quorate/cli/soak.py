@@ -27,28 +27,33 @@ NAMED = ("protocol", "transport", "nodes", "clients", "seed", "capture")
 
 
 def soak_arguments(sub: Parser) -> None:
-    sub.add_argument("--rounds", metavar="R", type=int, default=100, help="how many (default: 100)")
+    sub.add_argument("--rounds", metavar="R", type=int, default=100, help="number of rounds (default: 100)")
     add_protocol(sub, "see `quorate protocols` (default: raft)")
     add_option(sub, "option of the cluster, see `quorate options P`; repeatable")
-    sub.add_argument("--transport", choices=("ipc", "tcp"), default="tcp", help="default: tcp")
+    sub.add_argument(
+        "--transport",
+        choices=("ipc", "tcp"),
+        default="tcp",
+        help="how the nodes are connected (default: tcp)",
+    )
     sub.add_argument("--nodes", metavar="N", type=int, default=5, help="processes (default: 5)")
     sub.add_argument("--clients", metavar="C", type=int, default=8, help="number of clients (default: 8)")
     sub.add_argument(
         "--seed", metavar="S", type=int, default=1, help="seed that selects the victims (default: 1)"
     )
     sub.add_argument(
-        "--capture", metavar="DIR", help="folder for a capture of the run, which is then replayed"
+        "--capture", metavar="DIR", help="directory for a capture of the run, which is then replayed"
     )
     sub.add_argument(
         "--faults",
         metavar="LIST",
-        help=f"of {','.join(FAULTS)}, with commas between them (default: all that the protocol "
-        "tolerates); or mistakes: operator mistakes with nodes by hand",
+        help=f"any of {','.join(FAULTS)}, separated by commas (default: all that the protocol "
+        "tolerates); or mistakes, which simulates operator errors on standalone nodes",
     )
     sub.add_argument(
         "--growth",
         action="store_true",
-        help="instead: measure file descriptors, threads and memory over this many rounds",
+        help="look for leaks instead: measure file descriptors, threads and memory over this many rounds",
     )
 
 

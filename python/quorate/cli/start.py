@@ -34,7 +34,7 @@ _TRY_A_PROTOCOL = "this command runs a script; to run a protocol, use `quorate c
 def demo_arguments(sub: Parser) -> None:
     sub.add_argument("--nodes", type=int, default=5, help="members of the cluster (default: 5)")
     sub.add_argument("--clients", type=int, default=6, help="concurrent clients (default: 6)")
-    sub.add_argument("--seed", type=int, default=7, help="of everything random (default: 7)")
+    sub.add_argument("--seed", type=int, default=7, help="the random seed (default: 7)")
     sub.add_argument(
         "--transport",
         choices=("inproc", "ipc", "tcp"),
@@ -66,14 +66,16 @@ def demo(arguments: argparse.Namespace) -> int:
 def play_arguments(sub: Parser) -> None:
     protocol = "see `quorate protocols` (default: raft)"
     sub.add_argument("protocol", metavar="P", nargs="?", default="raft", help=protocol)
-    sub.add_argument("--nodes", metavar="N", type=int, default=5, help="1 to 25 (default: 5)")
-    sub.add_argument("--seed", metavar="S", type=int, default=7, help="of everything random (default: 7)")
+    sub.add_argument(
+        "--nodes", metavar="N", type=int, default=5, help="number of nodes, 1 to 25 (default: 5)"
+    )
+    sub.add_argument("--seed", metavar="S", type=int, default=7, help="the random seed (default: 7)")
     sub.add_argument("--bug", metavar="B", help="switch on a published bug; see `quorate bugs`")
     challenge = "open a challenge with its own cluster: two-leaders, blocked, ... (see docs/start/play.md)"
     sub.add_argument("--challenge", metavar="C", help=challenge)
     option = "option of the cluster, see `quorate options P`; repeatable"
     sub.add_argument("--option", metavar="NAME=VALUE", action="append", default=[], help=option)
-    touches = "what is done to the cluster, as `touch=` of the page's address has it"
+    touches = "actions to replay, in the format of `touch=` in the page's address"
     sub.add_argument("--touches", metavar="LIST", default="", help=touches)
     sub.add_argument("--html", metavar="FILE", help="write the page to this file, and do not open it")
 

@@ -122,10 +122,10 @@ static qrt_status read_plan(const struct reading *r, const char *name, json_t *v
 /* clang-format off */
 static const struct option_spec fields[] = {
     {"protocol", OPTION_DOCUMENT, AT(protocol), .required = true, .help = "the name of a protocol"},
-    {"nodes", OPTION_INTEGER, AT(nodes), 1, FAULT_NODES_MAX, "5", .flag = "N", .help = "members"},
-    {"seed", OPTION_INTEGER, AT(seed), 0, 0x1p63, "1", .flag = "S", .help = "of everything random"},
+    {"nodes", OPTION_INTEGER, AT(nodes), 1, FAULT_NODES_MAX, "5", .flag = "N", .help = "number of nodes"},
+    {"seed", OPTION_INTEGER, AT(seed), 0, 0x1p63, "1", .flag = "S", .help = "the random seed"},
     {"clients", OPTION_INTEGER, AT(clients), 1, 1000, "4", .flag = "C", .help = "number of clients"},
-    {"operations", OPTION_INTEGER, AT(operations), 1, 1e6, "400", .flag = "K", .help = "altogether"},
+    {"operations", OPTION_INTEGER, AT(operations), 1, 1e6, "400", .flag = "K", .help = "total number of operations"},
     {"ratios", OPTION_BOOL, AT(ratios), 0, 0, "false", .flag = "", .help = "also show the coordinator's share of the costs"},
     {"among", OPTION_LIST, AT(among), .internal = true, .help = "the names of all protocols that are compared"},
     {"options", OPTION_OBJECT, .read = read_options, .help = "options of the clusters"},
