@@ -19,7 +19,7 @@ from typing import Any
 
 ROOT = Path(__file__).resolve().parents[1]
 HASHES = {  # as Linux prints them; a test compares them with the development build
-    "readme": "0e9367454feb7a30",
+    "readme": "cc08cc3f30836cae",
     "demo": "3248284093394494",
     "campaign": "b96b87e901d6f7b3",
     "own": "9270091c43caccf1",
