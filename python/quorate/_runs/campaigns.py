@@ -56,14 +56,18 @@ _ROW_FIELDS = {
 
 @dataclass(frozen=True)
 class Violation(Report, kind="violation"):
-    """A seed that violated properties.
+    """A run that violated at least one property.
 
-    `properties` are their names, `time` is when, and `run` is the run as data for :func:`replay`. `file` is
-    the run file, if the campaign has saved one. `raised` has the nodes that died of an exception, and
-    `why_raised` one such exception.
-
-    If the plan went beyond the protocol's fault model, `assumption` has the first assumption that it broke:
-    assumes, broken_by (a verb) and time (s).
+    Attributes:
+        seed: The seed of the run.
+        properties: The names of the violated properties.
+        time: The time of the violation, in seconds since the run began.
+        run: The run as a dict, for :func:`~quorate.replay` and :func:`~quorate.shrink`.
+        assumption: If the faults exceeded the protocol's fault model, the first assumption that they broke.
+            Its keys are `assumes`, `broken_by` (the kind of fault) and `time` (in seconds).
+        file: The path of the run file, if the run was saved.
+        raised: The ids of the nodes that crashed because their code raised an exception.
+        why_raised: The description of one exception that crashed a node.
     """
 
     seed: int
@@ -84,7 +88,11 @@ class Violation(Report, kind="violation"):
         return {**vars(self), "run": None}
 
     def save(self, path: str | Path) -> Path:
-        """Writes the run to a file for ``quorate replay``."""
+        """Writes the run to a file for ``quorate replay``, and returns the file's path.
+
+        Args:
+            path: The file to write.
+        """
         path = Path(path)
         path.write_text(json.dumps(self.run, indent=1) + "\n", encoding="utf-8", newline="\n")
         return path
@@ -92,16 +100,39 @@ class Violation(Report, kind="violation"):
 
 @dataclass(frozen=True, repr=False)
 class CampaignResult(Report, Checked, kind="campaign"):
-    """The result of a campaign. `properties` counts violations by name. `evidence` says, by name, how much
-    each property judged ("4120 decisions in 10 seeds"), and `judged` has the first of these numbers.
-    `not_judged` has the properties that are left out, each with the reason. `sometimes` counts the seeds that
-    met each condition; a condition with 0 was never exercised. `unknown` counts the seeds in which a
-    property is unknown, and `why_unknown` has the reason for each such property. `hash` covers all trace
-    hashes, in the order of the seeds, and does not depend on `jobs`. `version` and `commit` are Quorate's.
-    `unreached` lists the "handlers" and the kinds of "messages" that no seed reached, and `missed` such
-    functions of your `must_reach`.
-    `directives` has what each of your directives did, and `idle` the faults that never happened.
-    `limits` has the limits of Quorate that a program met, in the first seed that met any and is not ok."""
+    """The result of :func:`~quorate.campaign`.
+
+    Attributes:
+        seeds: The number of seeds that ran.
+        violations: The runs that violated a property.
+        stuck: The runs that made no progress after all faults had healed, which is a liveness failure.
+        unknown: The number of seeds in which a property has the verdict "unknown".
+        why_unknown: For each property with the verdict "unknown", the reason for that verdict.
+        properties: A dict from each property's name to the number of its violations.
+        sometimes: For each coverage condition, such as your `sometimes` functions, the number of seeds that
+            reached it. A condition with the count 0 was never exercised.
+        events: The total number of events in all runs.
+        seconds: The real time that the campaign took, in seconds.
+        hash: A hash of all trace hashes, in the order of the seeds. It does not depend on `jobs`.
+        report: The complete report as plain data.
+        version: The version of Quorate that produced the result.
+        commit: The Git commit from which Quorate was built.
+        evidence: For each property, a description of how much was checked, such as "4120 decisions".
+        judged: For each property, the number of items that were checked, such as decisions.
+        not_judged: The properties that were not checked, as a dict from each name to the reason.
+        warnings: The warnings, such as one for each `sometimes` function that was never true.
+        unreached: The parts of a custom protocol that no seed exercised, under the keys "handlers" and
+            "messages".
+        unreached_names: The unreached kinds of messages, under the names that diagrams show.
+        missed: The names of your `must_reach` functions that were never true.
+        searchable: True if no violation was found and :func:`~quorate.explore` may be able to model-check the
+            protocol.
+        directives: One row for each step of your fault plan, with the effect that the step had
+            (docs/reference/faults.md).
+        idle: A report on the faults of your plan that never happened.
+        limits: The limits of Quorate that a :class:`~quorate.Program` reached, from the first unsuccessful
+            seed that reached a limit.
+    """
 
     seeds: int
     violations: tuple[Violation, ...]
@@ -120,13 +151,13 @@ class CampaignResult(Report, Checked, kind="campaign"):
     evidence: Mapping[str, str] = field(default_factory=dict)
     why_unknown: Mapping[str, str] = field(default_factory=dict)
     not_judged: Mapping[str, str] = field(default_factory=dict)
-    warnings: Sequence[str] = ()  # a line for each `sometimes` of yours that no seed has reached
+    warnings: Sequence[str] = ()
     unreached: Mapping[str, Sequence[str]] = field(default_factory=dict)
     missed: Sequence[str] = ()
-    searchable: bool = False  # nothing was found, and `explore` may take the protocol
+    searchable: bool = False
     directives: Sequence[Mapping[str, Any]] = ()
     idle: Mapping[str, Any] = field(default_factory=dict)
-    unreached_names: Sequence[str] = ()  # the messages of `unreached`, as diagrams name them
+    unreached_names: Sequence[str] = ()
     limits: Sequence[str] = ()
 
     @classmethod
@@ -152,15 +183,16 @@ class CampaignResult(Report, Checked, kind="campaign"):
 
     @property
     def ok(self) -> bool:
-        """Whether no seed violated a property or got stuck, the checkers could judge every event, and nothing
-        is `missed`."""
+        """Whether no seed was violated or stuck, every event could be checked, and `missed` is empty."""
         return bool(self._outcome()["ok"])
 
     @property
     def rows(self) -> numpy.ndarray[Any, Any]:
-        """One row for each seed, as a read-only structured array of shape ``(seeds,)`` over the campaign's
-        own memory: seed, hash, events, faults, violated (a bit for each of the first 64 properties), seconds,
-        nodes, clients, verdict (0 ok, 1 violated, 2 unknown, 3 stuck).
+        """A read-only NumPy structured array with one row for each seed.
+
+        The fields are `seed`, `hash`, `events`, `faults`, `violated`, `seconds`, `nodes`, `clients` and
+        `verdict`. The field `violated` has one bit for each of the first 64 properties. The `verdict` is 0
+        for ok, 1 for violated, 2 for unknown and 3 for stuck. The array shares the campaign's memory.
         """
         need("numpy")
         import numpy
@@ -178,8 +210,10 @@ class CampaignResult(Report, Checked, kind="campaign"):
         return numpy.frombuffer(self._rows, dtype=dtype)
 
     def to_pandas(self) -> pandas.DataFrame:
-        """The rows as a DataFrame with the seed as its index, the verdict in words and, as `violates`, the
-        names of the properties that the seed violates.
+        """Returns :attr:`rows` as a DataFrame that is indexed by seed.
+
+        The column `verdict` holds strings, and the column `violates` names the properties that each seed
+        violated.
         """
         need("pandas")
         import numpy
@@ -205,12 +239,13 @@ class CampaignResult(Report, Checked, kind="campaign"):
 
 
 class Campaign:
-    """A campaign that you can run in steps or stop early; :func:`campaign` is the short form. Closing it ends
-    its threads. `spec` is a dict with the arguments of :func:`campaign`, as in
-    ``{"protocol": "raft", "seeds": 100}``.
+    """A campaign that you can run in steps or stop early. Most programs call :func:`~quorate.campaign`.
 
-    If its runs call your own code, `own` holds that code. They then run in this thread, one after another;
-    with the field "jobs", :meth:`run` spreads them over that many processes.
+    Args:
+        spec: A dict with the arguments of :func:`~quorate.campaign`, such as
+            ``{"protocol": "raft", "seeds": 100}``.
+        own: The custom code of the runs, which only :func:`~quorate.campaign` passes. Runs with custom code
+            execute in the calling thread, unless ``spec["jobs"]`` asks for several processes.
     """
 
     def __init__(self, spec: Mapping[str, Any], own: OwnRuns | None = None) -> None:
@@ -230,8 +265,11 @@ class Campaign:
         self._handle = Handle.make("campaign", lib.qrt_campaign_free, *make, text, keep=own)
 
     def run(self, executor: Executor | None = None) -> CampaignResult:
-        """Runs every seed, in this process or in an executor's workers, and returns the result. Ctrl-C stops
-        it at once.
+        """Runs every seed, and returns the result. Ctrl-C stops the campaign at once.
+
+        Args:
+            executor: A ``concurrent.futures.Executor`` whose workers run the seeds. None runs the seeds
+                locally.
         """
         if executor is not None:
             return self._run_in_parts(partial(spread, executor))
@@ -243,7 +281,7 @@ class Campaign:
         return self._result()
 
     def steps(self) -> Iterator[int]:
-        """Runs every seed, and yields from time to time how many are done."""
+        """Runs every seed, and periodically yields the number of seeds that have finished."""
         done, total = ffi.new("uint64_t *"), ffi.new("uint64_t *")
         while self._handle.more(lib.qrt_campaign_run, done, total):
             yield int(done[0])
@@ -298,7 +336,7 @@ class Campaign:
         return CampaignResult.from_report({**report, "report": report, "_rows": memory})
 
     def close(self) -> None:
-        """Stops the campaign's threads and frees it. Do not call it while arrays over its rows are in use."""
+        """Stops the campaign's threads and frees it. Do not call this while you use the result's `rows`."""
         self._handle.close()
 
 
@@ -390,34 +428,74 @@ def campaign(
     settle: Seconds | None = None,
     **options: Unpack[CampaignOptions],
 ) -> CampaignResult:
-    """Runs that many seeds (or a range of them) and judges every run. Each has at least `events` events, and
-    faults drawn inside the protocol's fault model (with `outside`, beyond it). Some seeds aim their faults at
-    what nodes do (docs/reference/campaigns.md); with `aim` True all do, with False none. Some seeds of a
-    built-in protocol take the least values of options. With `draws` "0.4" or "0.5", each seed draws as in
-    that release.
+    """Runs a campaign, which is a randomized simulation test over many seeds.
 
-    Without `seeds`, 1,000 run, or as many as begin within `seconds`. With `fail_fast`, the campaign ends with
-    its first seed that fails. With `learn`, some seeds of your own protocol continue earlier runs that
-    reached something rare.
+    Each seed generates a cluster, a workload and faults that the protocol should tolerate. The campaign
+    simulates each run and checks its properties. For a built-in protocol, some seeds also set options to
+    their minimum values (docs/reference/campaigns.md).
 
-    `nodes`: None draws mostly 3 to 7. `bug` switches on a published mistake; see :func:`bugs`. `damage` also
-    draws damaged disks, if the fault model tolerates a lost disk. `changes` also draws changes of members,
-    leases, and every kind of read. `plan` replaces the drawn faults. `jobs`: threads, None: all cores; the
-    result is the same with any number. `save`: a folder for failing runs. `workload`: the load during each
-    run; fields that it leaves out are drawn; for a class or a program, the name of a workload, such as
-    "broadcast". `options` of the clusters are fixed, ``election_timeout="50ms"``, or a list from which each
-    seed draws a value. `executor`: any ``concurrent.futures.Executor`` runs the seeds, with the same result.
+    The arguments from `invariants` to `settle` add to the specification of a custom protocol.
 
-    `protocol` may be a class derived from Node. `properties` are your own functions of a
-    :class:`quorate.SeedRun`, which judge each run in addition to the protocol's properties. A function
-    reports a violation by an AssertionError, by False or by a text. Both run here, one seed after another.
-    With `jobs` above 1 they run in that many copies of this process, so what they change stays there. The
-    workers of an `executor` must be able to import them. `byzantine` gives some nodes classes
-    of their own: ``{4: Liar}``. The option `machine` may be your own class too; the workload's `commands` say
-    what clients send to it. `invariants`, `eventually`, `sometimes`, `must_reach`, `steps`, `leads_to` and
-    `settle` add to the specification of your class (docs/guides/specification.md).
+    Args:
+        protocol: The name of a built-in protocol, a subclass of :class:`~quorate.Node`, or a
+            :class:`~quorate.Program`.
+        seeds: The number of seeds, or a range of seeds. None runs 1,000 seeds, or as many as fit into
+            `seconds`.
+        seconds: The real time after which no further seed starts, in seconds. None sets no limit.
+        fail_fast: If True, the campaign ends at the first seed that fails.
+        nodes: The number of nodes. With None, each seed picks a number, usually from 3 to 7.
+        bug: The name of a published bug to inject. :func:`~quorate.bugs` lists the names.
+        plan: A fault plan that replaces the generated faults.
+        jobs: The number of threads, which does not affect the result. None uses all CPU cores. Custom Python
+            code runs in the calling thread, unless `jobs` is above 1. In that case it runs in that many
+            worker processes, and its changes to variables stay in the workers.
+        outside: If True, the campaign also generates faults that are outside the protocol's fault model.
+        damage: If True, the campaign also damages disks, provided that the protocol tolerates a lost disk.
+        changes: If True, the campaign also generates membership changes, leases and every kind of read.
+        aim: Whether faults are triggered by events in the nodes, such as a vote. True uses triggered faults
+            in all seeds, False in no seed, and None in some seeds.
+        learn: If True, some seeds of a custom protocol repeat an earlier run up to a rare state, and continue
+            with new faults.
+        draws: With "0.4" or "0.5", each seed generates the same run as in that release. None means "latest".
+        events: The minimum number of events in each run. With None, most runs have at least 10,000 events.
+        save: A directory in which to save the failing runs. None saves nothing.
+        workload: The load during each run. Each seed generates the fields that you leave out. For a custom
+            protocol or a program, you can pass the name of a workload, such as "broadcast".
+        properties: Custom properties to check after each run. Each is a function that takes a
+            :class:`~quorate.SeedRun`. It reports a violation by a failed assertion, or by returning False or
+            a string with the reason.
+        executor: A ``concurrent.futures.Executor`` whose workers run the seeds. The workers must be able to
+            import your custom code.
+        byzantine: The Byzantine nodes of a custom protocol, as a dict from a node's id to the class that it
+            runs.
+        invariants: Functions of the nodes that must be true in every state (docs/guides/specification.md).
+        eventually: Functions of the nodes that must become true after the last fault, and stay true.
+        sometimes: Functions of the nodes that should be true in at least one state. A function that is never
+            true gives a warning.
+        must_reach: Functions of the nodes that must be true in at least one state. A function that is never
+            true is reported as missed.
+        steps: Functions ``f(before, after)`` that compare the nodes before and after each step, and must
+            return True.
+        leads_to: Pairs of functions of the nodes. Whenever the first function is true, the second must be
+            true then or later.
+        settle: The time that `eventually` and `leads_to` have to become true, in seconds. None uses the
+            `settle` of the protocol's class, which is 5 by default.
+        **options: Options of the clusters, such as ``election_timeout="50ms"`` (docs/reference/options.md).
+            If a value is a list, each seed picks one item. The option `machine` may be a custom state
+            machine, whose commands come from the workload's `commands`.
 
-    Raises NotFoundError, ArgumentError, RangeError; StorageError if no file can be written to `save`.
+    Returns:
+        The result, with a replayable run for each violation.
+
+    Raises:
+        NotFoundError: The protocol or the bug is unknown.
+        ArgumentError: An argument is invalid.
+        RangeError: A value is out of range.
+        StorageError: No file can be written to the directory `save`.
+
+    Example:
+        >>> found = q.campaign("raft", seeds=5, bug="step-down-clears-vote")
+        >>> print(q.replay(found.violations[0].run).check().explain())
     """
     whole = campaign_of(**{name: value for name, value in locals().items() if name != "executor"})
     try:

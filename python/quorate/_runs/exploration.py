@@ -46,22 +46,40 @@ if TYPE_CHECKING:
 
 @dataclass(frozen=True)
 class Exploration(Report, Checked, kind="exploration"):
-    """What :func:`explore` found. ``print`` shows it in words.
+    """The result of model checking with :func:`~quorate.explore`. `print` shows a readable report.
 
-    `verdict`: "ok" if every order was tried, "violated", or "unknown" if the memory or the time was used up,
-    or a checker could not judge some run.
-    No run of up to `depth` steps violates a property. `steps`: the shortest run that does, each step with
-    ``says`` and ``then``. `collision`: the probability that the search took two different states for one.
-    With ``eventually``, ``steps[repeats_after:]`` repeat for ever. If that list is empty, the run ends.
-    `violations` has that run as a campaign would have it, for :func:`replay`.
-    `confirmed`: whether the simulator has repeated it with the same violation; if not, there is no run.
-    `evidence` and `judged`: what each property had to judge, in words and as a count. `bug`: the one that
-    was on. `never`: what never happened in a complete search, and which bound would allow it.
-    `cut`: all that has left runs out, such as "depth 5" or "the constraint". Then "ok" holds only within
-    these, and `complete` is false. A goal that is still open where they cut is "unknown".
-    `within`: the states that meet the constraint; `distinct` also counts those that are cut off.
-    `traceback`: of the exception that violates ``no-exception``. `sometimes` has 1 for each such function
-    that was reached, else 0, and `warnings` a line for each 0.
+    Attributes:
+        verdict: "ok" if no run within the bounds violates a property, and "violated" if there is a
+            counterexample. It is "unknown" if the time or memory ran out, or if a property could not be
+            checked in some run.
+        complete: Whether every reachable state was explored. It is False if a bound in `cut` ended runs
+            early.
+        states: The number of generated states, including repeated states.
+        distinct: The number of distinct states, including the states at which runs were cut off.
+        within: The number of distinct states that satisfy the constraint.
+        depth: The depth that was fully explored. No run with at most this many steps violates a property.
+        collision: The probability that two different states had the same hash and were treated as one.
+        seconds: The real time that the model checker took, in seconds.
+        properties: A dict from each property's name to its verdict.
+        steps: The steps of the shortest counterexample. In each step, `says` describes the event and `then`
+            describes its effects.
+        repeats_after: For a liveness violation, the index at which the counterexample's cycle begins.
+            ``steps[repeats_after:]`` repeats forever. If that slice is empty, the run stops without reaching
+            its goal.
+        text: The report that `print` shows.
+        violations: The counterexample as a :class:`~quorate.Violation`, whose `run` you can pass to
+            :func:`~quorate.replay`.
+        confirmed: Whether the simulator reproduced the counterexample. If it did not, `violations` is empty.
+        traceback: The traceback of the exception that violated the property "no-exception".
+        evidence: For each property, a description of how much was checked, such as "4120 decisions".
+        judged: For each property, the number of items that were checked, such as decisions.
+        bug: The name of the injected bug, if there was one.
+        never: The events that occurred in no run of a complete exploration, each with the bound to raise so
+            that it can occur.
+        cut: The bounds that ended runs early, such as "depth 5". The verdict "ok" holds only within these
+            bounds. A liveness property is "unknown" if it was not yet satisfied where a run was cut off.
+        sometimes: For each of your `sometimes` functions, 1 if it was true in some state, and otherwise 0.
+        warnings: The warnings, such as one for each `sometimes` function that was never true.
     """
 
     verdict: str
@@ -95,7 +113,7 @@ class Exploration(Report, Checked, kind="exploration"):
 
     @property
     def ok(self) -> bool:
-        """Whether every order of events within the bounds was tried, and none violates a property."""
+        """Whether every order of events within the bounds was tried without finding a violation."""
         return bool(self._outcome()["ok"])
 
 
@@ -138,44 +156,86 @@ def explore(
     clients: Iterable[str | Iterable[str]] | None = None,
     **options: Unpack[ExploreOptions],
 ) -> Exploration:
-    """Tries every order in which messages, proposals, crashes and timeouts can meet, with the protocol's real
-    code: paxos, benor, 2pc, 3pc or raft. Any message may be late, lost or repeated. In 3pc, a timer fires
-    only when no message is under way, unless `early_timeouts` is set.
+    """Model-checks a small cluster, by trying every order of messages, proposals, crashes and timeouts.
 
-    With `anywhere`, any node may receive any proposal; that is the default for raft and for your own class.
-    Otherwise the first proposal is made at n1, the second at n2, and so on. At most `crashes`
-    nodes crash and restart, and at most `timeouts` timers fire, or "any" number. `memory` (bytes) and
-    `seconds` (0: no limit) are budgets. `save`: a folder for the run file of a violation.
-    `options`: those of the protocol that decide an outcome. Raises UnsupportedError for a
-    protocol that cannot be explored or a bug that no search can reach, OptionError, RangeError.
+    The model checker runs the protocol's real code. By default, any message may be delayed, lost or
+    duplicated. For Ben-Or, every outcome of every coin toss is tried. docs/reference/searches.md defines the
+    runs and the bounds.
 
-    benor: every outcome of every coin is tried, in up to `rounds` rounds (default: 2).
-    ``eventually="decided"`` checks progress instead of safety: no fair run leaves a running node waiting for
-    ever. With `fixed_coins`, each node's coin then always has the same outcome.
+    Functions such as `invariants` take a dict of the nodes by id, and add to the specification that a custom
+    protocol declares (docs/guides/specification.md).
 
-    `duplicates`: how many messages may arrive once more; None: any number. `disk_loss`: one of the crashes
-    may find its disk wiped or damaged. `symmetry` and `partial_order` leave fewer states and the same answer.
-    `jobs`: threads, None: all cores; the result is the same for any number.
+    A long exploration shows its progress. If you stop it with Ctrl-C, the attribute `result` of the
+    KeyboardInterrupt holds the result so far.
 
-    `links`: "fifo", "reliable", "reliable fifo" or "any"; None: as the fault model of your class says.
-    Three bounds cut runs off, and the result says if they did: `depth` (steps), `capacity` (messages on a
-    FIFO link) and `constraint` (a function of the nodes that is true for the states whose steps are to be
-    tried).
+    Args:
+        protocol: "paxos", "benor", "2pc", "3pc", "raft", or a subclass of :class:`~quorate.Node`.
+        proposals: The values to propose. Each value is proposed once.
+        anywhere: If True, any node may receive any proposal. If False, n1 receives the first proposal, n2 the
+            second, and so on. None means True for Raft and custom protocols, and otherwise False.
+        nodes: The number of nodes.
+        crashes: The maximum number of crashes in a run. A crashed node may restart.
+        timeouts: The maximum number of times that timers fire in a run, or "any" for no limit.
+        duplicates: The maximum number of duplicate deliveries in a run. None sets no limit.
+        disk_loss: Whether one of the crashes may wipe or damage the node's disk.
+        early_timeouts: Whether timers may fire while messages are in flight, in a protocol that assumes
+            bounded delays, such as 3pc.
+        symmetry: Whether to use symmetry reduction, which explores fewer states and gives the same verdict.
+            None uses it where it applies.
+        partial_order: Whether to use partial-order reduction, which explores fewer states and gives the same
+            verdict. None uses it where it applies.
+        rounds: The maximum number of rounds of Ben-Or. None means 2.
+        eventually: The liveness property. "decided" checks, instead of safety, that no fair run leaves a
+            running node waiting forever. For a custom protocol, you can pass functions of the nodes that must
+            become true and stay true in every fair run.
+        fixed_coins: Whether all coin tosses of one node have the same outcome, in a liveness check.
+        bug: The name of a published bug to inject. :func:`~quorate.bugs` lists the names.
+        memory: The memory limit, in bytes. The default is 1 GiB.
+        seconds: The limit on real time, in seconds. 0 sets no limit.
+        jobs: The number of threads, which does not affect the result. None uses all CPU cores.
+        save: A directory in which to save the run file of a counterexample. None saves nothing.
+        invariants: Functions of the nodes that must be true in every state.
+        sometimes: Functions of the nodes that should be true in at least one state. A function that is never
+            true gives a warning.
+        must_reach: Functions of the nodes that must be true in at least one state. A function that is never
+            true is a violation.
+        steps: Functions ``f(before, after)`` that compare the nodes before and after each step, and must
+            return True.
+        leads_to: Pairs of functions of the nodes. Whenever the first function is true, the second must be
+            true then or later, in every fair run.
+        settle: This argument is ignored, because the model checker has no clock.
+        deadlock: If True, the property "no-deadlock" is checked. A deadlock is a state in which a request is
+            unanswered and no step is possible.
+        ordered: If True, states that differ only in the order of a dict's keys are always distinct. If False,
+            they are distinct only once the model checker finds that the order matters.
+        inputs: The maximum number of consecutive inputs that each take one node to a new state. Beyond this
+            number, the state space seems infinite, and the call raises an error. None means 100 plus
+            `timeouts`.
+        repeats: In a liveness check, the maximum number of copies of a retransmitted message that are in
+            flight together. None usually means 1.
+        byzantine: The Byzantine nodes of a custom protocol, as a dict from a node's id to the class that it
+            runs.
+        links: The guarantees of the network: "any", "fifo", "reliable" or "reliable fifo". None uses the
+            protocol's fault model.
+        capacity: A run is cut off when a FIFO link holds more than this number of messages. None sets no
+            limit.
+        depth: A run is cut off after this number of steps. None sets no limit.
+        constraint: A state constraint, as a function of the nodes. A run is cut off at a state for which the
+            function returns False.
+        clients: For a protocol that implements a register, the operations of each client. None means
+            ``[["write a"], ["read", "read"]]``.
+        **options: Options of the protocol that can affect its decisions, such as `acceptors` for Paxos.
 
-    `protocol` may be a class derived from Node, with `byzantine` as in a cluster;
-    see docs/reference/searches.md.
-    `invariants` are functions of its nodes, by id, that must hold in every state. `eventually` may be such
-    functions too, which must become true and stay true in every fair run, and `sometimes` those that must be
-    reached. With `deadlock`, a state violates ``no-deadlock`` if nothing can happen while a request is open.
-    `must_reach` is violated if no run reaches it. `steps` are functions of the nodes before and after each
-    step. `leads_to` has pairs: after the first function is true, the second becomes true in every fair run.
-    All add to what the class declares (docs/guides/specification.md). A search ignores `settle`.
-    `clients`: for a register, the operations of each client: ``[["write a"], ["read", "read"]]``, which is
-    the default.
-    `ordered`: the order of a dict is part of a state, even if no test has shown that it matters.
-    `inputs`: how many inputs in a row may each lead a node to a new state; None: 100, and the timeouts.
-    `repeats`: how many copies of a message that is sent again and again are under way in a fair run.
-    A long search shows its progress. Ctrl-C ends it; the KeyboardInterrupt's ``result`` says how far it got.
+    Returns:
+        The verdict, with a counterexample if a property is violated.
+
+    Raises:
+        UnsupportedError: The protocol cannot be model-checked, or the model checker cannot reach the bug.
+        OptionError: An option is unknown.
+        RangeError: A value is out of range.
+
+    Example:
+        >>> print(q.explore("paxos", proposals=["a", "b"]))
     """
     note_made("search")
     spec = {
