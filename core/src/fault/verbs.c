@@ -27,62 +27,82 @@ enum { /* places in `fields` */
 #define AT(member) offsetof(struct directive, member)
 static const struct field fields[] = {
     [GROUPS] = {"groups", FIELD_GROUPS, .choices = shapes,
-     .help = "lists of nodes, or a shape; a node in no list is cut off from all others"},
+     .help = "The groups, as lists of nodes, or the name of a shape. A node that is in no list is cut off from all "
+             "others."},
     [SHAPE] = {"shape", FIELD_CHOICE, AT(shape), FAULT_HALVES, .choices = shapes,
-     .help = "instead of groups: halves, one (a node alone), leader or candidate (alone), ring (every node reaches a "
-             "majority, and no two the same one), bridge (two halves connected by one node)"},
+     .help = "A standard partition to use instead of `groups`. \"halves\" splits the cluster in two. \"one\", "
+             "\"leader\" and \"candidate\" isolate a single node. In a \"ring\", every node reaches a different "
+             "majority. In a \"bridge\", one node connects two halves."},
     [NODE] = {"node", FIELD_NODE, .low = FAULT_LEADER, .choices = anybody, .aimed = true,
-     .help = "its number, or leader, follower, random, all, majority or minority"},
+     .help = "The target node: its id, a role such as \"leader\" or \"follower\", or \"random\", \"all\", "
+             "\"majority\" or \"minority\"."},
     [STEADY] = {"node", FIELD_NODE, .low = FAULT_RANDOM, .choices = anybody + 2,
-     .help = "its number, or leader, follower, random, all, majority or minority"},
-    [NUMBER] = {"node", FIELD_NODE, .help = "its number"},
-    [NODES] = {"node", FIELD_NODES, .help = "its number, or a list of several"},
-    [CENTRE] = {"node", FIELD_ID, AT(node), .help = "of the shapes one and bridge: which node; if not given, a random one"},
+     .help = "The target node: its id, a role such as \"leader\" or \"follower\", or \"random\", \"all\", "
+             "\"majority\" or \"minority\"."},
+    [NUMBER] = {"node", FIELD_NODE, .help = "The node's id."},
+    [NODES] = {"node", FIELD_NODES, .help = "A node's id, or a list of ids."},
+    [CENTRE] = {"node", FIELD_ID, AT(node),
+     .help = "The isolated node of the shape \"one\", or the connecting node of the shape \"bridge\". By default, a "
+             "random node is chosen."},
     [ALONE] = {"node", FIELD_ID, AT(node), FAULT_ONE, .choices = loners, .aimed = true, .unwritten = true,
-     .help = "its number, or leader, follower or random"},
+     .help = "The node to isolate: its id, or \"leader\", \"follower\" or \"random\"."},
     [DISK] = {"disk", FIELD_CHOICE, AT(disk), QRT_DISK_KEPT, .choices = disks,
-     .help = "what the crash leaves: kept (everything written), unsynced (unsynced writes are lost, though some may survive, and "
-             "the last one may be torn), lost (all unsynced writes are lost), wiped (nothing), damaged (as unsynced, with flipped bits in the log), gone (the host is lost, and no "
-             "restart brings the node back). If it is not given, the files of a program are kept"},
+     .help = "The data that survives the crash. The choices are kept (all writes), lost (only synced writes), "
+             "unsynced (synced writes and possibly some others, of which the last may be torn), damaged (like "
+             "unsynced, with flipped bits in the log), wiped (nothing) and gone (nothing, and the node can never "
+             "restart). If you omit this argument, the files of a program are kept."},
     [EFFECT] = {"effect", FIELD_WHOLE, AT(effect), -1, EFFECT_MAX,
-     .help = "the node dies in the middle of its next step, after that many effects of it; if not given, now"},
+     .help = "The node crashes in the middle of its next step, after this number of actions such as sends and writes. "
+             "By default, it crashes immediately."},
     [GUARDED] = {"guarded", FIELD_FLAG, AT(guarded),
-     .help = "do not wipe or damage the disk if more than a minority would then have to catch up"},
-    [ONE_WAY] = {"one_way", FIELD_FLAG, AT(one_way), .help = "cut only what the first group, or the sender, sends to the others"},
-    [LIAR] = {"node", FIELD_ID, AT(from), .unwritten = true, .help = "the number of the Byzantine node"},
-    [LINK] = {"link", FIELD_LINK, .unwritten = true, .help = "one link: the sender and the receiver, as from and to"},
-    [FROM] = {"from", FIELD_END, AT(from), .help = "the sender: a node's number, a client (\"c3\" is the third), or any"},
-    [TOLD] = {"from", FIELD_ID, AT(from), .help = "the same as node"},
-    [TO] = {"to", FIELD_END, AT(to), .help = "the receiver: a node's number, a client, or any"},
-    [BOTH] = {"both", FIELD_FLAG, AT(both), .help = "also in the other direction"},
+     .help = "If true, the disk is not wiped or damaged when more than a minority of the nodes would then have to "
+             "recover lost data."},
+    [ONE_WAY] = {"one_way", FIELD_FLAG, AT(one_way),
+     .help = "If true, only the messages from the first group, or from the sender of the link, are affected."},
+    [LIAR] = {"node", FIELD_ID, AT(from), .unwritten = true, .help = "The id of the Byzantine node."},
+    [LINK] = {"link", FIELD_LINK, .unwritten = true,
+     .help = "The affected link, as a pair of the sender and the receiver."},
+    [FROM] = {"from", FIELD_END, AT(from),
+     .help = "The sender of the affected messages: a node's id, a client such as \"c3\", or \"any\"."},
+    [TOLD] = {"from", FIELD_ID, AT(from), .help = "Another name for the argument `node`."},
+    [TO] = {"to", FIELD_END, AT(to),
+     .help = "The receiver of the affected messages: a node's id, a client such as \"c3\", or \"any\"."},
+    [BOTH] = {"both", FIELD_FLAG, AT(both), .help = "If true, the fault also applies in the opposite direction."},
     [PROBABILITY] = {"probability", FIELD_REAL, AT(probability), 0, 1, .aimed = true,
-     .help = "of each message, from 0 to 1; 0 ends the fault"},
+     .help = "The probability that a message is affected, from 0 to 1. The value 0 ends the fault."},
     [DELAY] = {"delay", FIELD_DELAY, AT(delay), 0, DAY_NS,
-     .help = "a time, or a distribution: {\"uniform\": [a, b]}, {\"normal\": [mean, deviation]}, {\"exponential\": mean}, "
-             "{\"pareto\": [scale, shape]}, {\"weibull\": [scale, shape]}, {\"lognormal\": [median, deviation]}"},
-    [PACE] = {"delay", FIELD_SPAN, AT(delay), 0, DAY_NS, .help = "how long each step is delayed"},
+     .help = "The added delay in seconds, or a distribution: {\"uniform\": [a, b]}, {\"normal\": [mean, deviation]}, "
+             "{\"exponential\": mean}, {\"pareto\": [scale, shape]}, {\"weibull\": [scale, shape]} or {\"lognormal\": "
+             "[median, deviation]}."},
+    [PACE] = {"delay", FIELD_SPAN, AT(delay), 0, DAY_NS, .help = "The delay of each step, in seconds."},
     [SPREAD] = {"spread", FIELD_SPREAD, AT(delay), 0, DAY_NS,
-     .help = "how late a message may be; or a distribution, as of delay"},
-    [RATE] = {"rate", FIELD_COUNT, AT(rate), 1, RATE_MAX, .unit = "B/s", .help = "bytes a second"},
-    [WITHIN] = {"within", FIELD_SPAN, AT(delay), 1000000, FAULT_TIME_MAX_NS, .help = "how long until the node fails"},
+     .help = "The maximum extra delay of an affected message, in seconds, or a distribution of that delay."},
+    [RATE] = {"rate", FIELD_COUNT, AT(rate), 1, RATE_MAX, .unit = "B/s", .help = "The bandwidth, in bytes per second."},
+    [WITHIN] = {"within", FIELD_SPAN, AT(delay), 1000000, FAULT_TIME_MAX_NS,
+     .help = "The time until the node fails, in seconds."},
     [OFFSET] = {"offset", FIELD_TIME, AT(offset_ns), -FAULT_TIME_MAX_NS, FAULT_TIME_MAX_NS,
-     .help = "how far the wall clock is ahead; negative: it lags behind"},
+     .help = "The time by which the wall clock is ahead, in seconds. A negative value sets the clock back."},
     [DRIFT] = {"drift", FIELD_REAL, AT(drift_ppm), -DRIFT_MAX, DRIFT_MAX, .unit = "ppm",
-     .help = "how much too fast both clocks run, in parts per million"},
+     .help = "The rate at which the wall clock and the monotonic clock gain time, in parts per million."},
     [MESSAGE] = {"message", FIELD_MESSAGE, AT(message), .aimed = true,
-     .help = "its name in the trace, such as \"#10000000005\"; under_way lists those that are under way"},
-    [SLOT] = {"slot", FIELD_SLOT, AT(slot), 0, KEY_SLOTS - 1, .help = "a key, as text: all keys of its slot move; or the number of a slot"},
-    [SHARD] = {"to", FIELD_COUNT, AT(shard), 1, 64, .help = "the number of the shard that shall have it"},
-    [LATER] = {"delay", FIELD_DELAY, AT(delay), 0, DAY_NS, .help = "how much later it arrives: a time, or a distribution"},
-    [COPY] = {"copy", FIELD_FLAG, AT(copy), .help = "a copy stays under way"},
-    [TIMER] = {"timer", FIELD_COUNT, AT(timer), 0, UINT32_MAX, .help = "its number in the trace"},
-    [VALUE] = {"value", FIELD_TEXT, AT(value), 0, FAULT_VALUE_MAX, .help = "a short text"},
-    [REFUSE] = {"refuse", FIELD_SET, .help = "in a commit protocol: the nodes that vote no"},
+     .help = "The message's id in the trace, such as \"#10000000005\". `under_way` lists the messages in flight."},
+    [SLOT] = {"slot", FIELD_SLOT, AT(slot), 0, KEY_SLOTS - 1,
+     .help = "The number of the slot to move, or a key as a string. A key moves together with all other keys of its "
+             "slot."},
+    [SHARD] = {"to", FIELD_COUNT, AT(shard), 1, 64, .help = "The number of the shard that receives the slot."},
+    [LATER] = {"delay", FIELD_DELAY, AT(delay), 0, DAY_NS,
+     .help = "The added delay in seconds, or a distribution of that delay."},
+    [COPY] = {"copy", FIELD_FLAG, AT(copy), .help = "If true, a copy of the message stays in flight."},
+    [TIMER] = {"timer", FIELD_COUNT, AT(timer), 0, UINT32_MAX, .help = "The timer's number in the trace."},
+    [VALUE] = {"value", FIELD_TEXT, AT(value), 0, FAULT_VALUE_MAX, .help = "The value to propose, as a short string."},
+    [REFUSE] = {"refuse", FIELD_SET, .help = "The nodes that vote no, in a commit protocol."},
     [ASKER] = {"client", FIELD_END, AT(from),
-     .help = "of a register: this client, such as \"c1\", sends the value as an operation, such as \"write a\""},
-    [DRAW] = {"draw", FIELD_WHOLE, AT(draw), 0, 255, .help = "the outcome of the step's coins"},
+     .help = "The client of a register, such as \"c1\", that sends the value as an operation, such as \"write a\"."},
+    [DRAW] = {"draw", FIELD_WHOLE, AT(draw), 0, 255,
+     .help = "The outcome of the step's random choices, numbered from 0."},
     [RELEASE] = {"release", FIELD_MOMENT, AT(release), 0, FAULT_MOMENT_MAX - 1,
-     .help = "with on: the message first waits for this moment of its receiver, such as role, start or again"},
+     .help = "Together with `on`, holds the message until this trigger occurs at the receiver. Examples are \"role\", "
+             "\"start\" and \"again\"."},
 };
 #undef AT
 #define FIELDS (sizeof fields / sizeof *fields)
