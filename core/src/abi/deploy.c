@@ -81,7 +81,7 @@ QRT_API const char *qrt_node_ask(qrt_cluster *c, uint16_t node, const char *json
     if (!json)
         error_set(e, QRT_EINVAL, "question_json must not be NULL");
     else if (!c->cluster->remote)
-        error_set(e, QRT_EUNSUPPORTED, "this works only for nodes by hand; see qrt_connect");
+        error_set(e, QRT_EUNSUPPORTED, "this works only for standalone nodes; see qrt_connect");
 #ifdef QRT_HAVE_LIVE
     else
         answer = deploy_ask(c->cluster->runtime, node, json, e);
@@ -97,7 +97,7 @@ QRT_API qrt_status qrt_backup(qrt_cluster *c, const char *file, uint64_t *progre
     if (!file || !progress)
         status = error_set(e, QRT_EINVAL, "qrt_backup needs the name of a file, and a pointer for its progress");
     else if (!c->cluster->remote)
-        status = error_set(e, QRT_EUNSUPPORTED, "only nodes by hand have backups; see qrt_connect");
+        status = error_set(e, QRT_EUNSUPPORTED, "only standalone nodes have backups; see qrt_connect");
 #ifdef QRT_HAVE_LIVE
     else
         status = deploy_backup(c->cluster, file, progress, c->handle.slice_ns, e);

@@ -128,7 +128,7 @@ qrt_status cluster_takes(const struct cluster *c, const struct plan *plan, struc
 static qrt_status begin_change(struct cluster *c, const struct wish *w, uint16_t *node, struct error *e) {
     struct directive d = {.verb = (uint8_t)(FAULT_TRANSFER + w->what - CHANGE_LEADER), .timing = FAULT_AT};
     uint16_t leader;
-    if (c->remote) return error_set(e, QRT_EUNSUPPORTED, "members of nodes by hand change with `quorate member`");
+    if (c->remote) return error_set(e, QRT_EUNSUPPORTED, "add or remove standalone nodes with `quorate member`");
     if (cluster_refuses(c, FEATURE_MEMBER_CHANGES, e)) return e->status;
     if (cluster_leader(c, &leader, e)) return e->status;
     d.group_count = w->count > 0;

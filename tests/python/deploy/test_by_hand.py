@@ -130,7 +130,7 @@ def test_three_nodes_serve_and_survive_kill_and_restart(hand: ByHand) -> None:
         assert placed.index > 0 and placed.node in hand.running
         with pytest.raises(q.UnsupportedError, match="raft has no transactions"):
             r.transaction({1: "a"})
-        with pytest.raises(q.UnsupportedError, match="nodes by hand send no traces"):
+        with pytest.raises(q.UnsupportedError, match="standalone nodes send no traces"):
             r.run_until("violated")
         hand.start(first)
         assert eventually(lambda: all(n.pid == hand.running[n.node].pid for n in r.status().nodes))

@@ -320,7 +320,7 @@ static qrt_status all_can(const struct live *l, uint16_t leaves, bool far, struc
     const struct members *m = members_of(l);
     const struct protocol *protocol = l->config.protocol;
     if (!protocol_changes_by_hand(protocol))
-        return error_set(e, QRT_EUNSUPPORTED, "%s cannot change its members on nodes by hand", protocol->name);
+        return error_set(e, QRT_EUNSUPPORTED, "%s cannot change its members on standalone nodes", protocol->name);
     if (!m->can)
         return error_set(e, QRT_EUNSUPPORTED,
                          "this cluster cannot change its members: that needs quorum = \"majority\" and no `capture`");
