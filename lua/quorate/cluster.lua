@@ -274,7 +274,7 @@ function Cluster:members()
          parts[node.node] = node.part or "voter"
       end
    end
-   return parts
+   return setmetatable(parts, { __tostring = results.fields })
 end
 
 -- Faults: the verbs of plans, as the core lists them. Each takes effect now. Positional values follow the order of the
@@ -446,7 +446,7 @@ function Cluster:transaction(work, named)
    return pending.wait(timeout, self:transaction_later(work, named))
 end
 
-local measured = { __index = { to_json = results.to_json } }
+local measured = { __index = { to_json = results.to_json }, __tostring = results.fields }
 
 function Cluster:measures()
    local measures, message, name = self:_measures()

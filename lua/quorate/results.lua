@@ -79,12 +79,22 @@ function results.as(kind, report, message, name)
    return setmetatable(report, results.kind(kind))
 end
 
---- The same for each of a list.
+local list = {}
+
+function list:__tostring()
+   local lines = {}
+   for i, report in ipairs(self) do
+      lines[i] = tostring(report)
+   end
+   return #lines > 0 and table.concat(lines, "\n") or "{}"
+end
+
+--- The same for each of a list. The list prints its reports, one below the other.
 function results.each(kind, reports)
    for _, report in ipairs(reports) do
       results.as(kind, report)
    end
-   return reports
+   return setmetatable(reports, list)
 end
 
 --- Gives a report the fields `ok` and `caveats` of its outcome, which the core has decided.
@@ -97,6 +107,20 @@ for _, kind in ipairs { "campaign", "exploration", "property" } do
    results.kind(kind).__index.assert_ok = results.assert_ok
 end
 results.kind "property".__index.caveats = {}
+
+--- The `__tostring` of a table of plain values, whose keys are all names or all numbers.
+function results.fields(values)
+   local keys, parts = {}, {}
+   for key in pairs(values) do
+      keys[#keys + 1] = key
+   end
+   table.sort(keys)
+   for i, key in ipairs(keys) do
+      local name = math.type(key) and ("[%d]"):format(key) or key
+      parts[i] = (type(values[key]) == "string" and "%s = %q" or "%s = %s"):format(name, values[key])
+   end
+   return "{ " .. table.concat(parts, ", ") .. " }"
+end
 
 --- True where a call has done its work; or nil, message, name.
 function results.done(value, message, name)

@@ -81,6 +81,17 @@ function TestElections:test_members()
    lu.assertErrorMsgContains("n1 was removed", function() c:remove(1) end)
 end
 
+-- print shows the content of these tables, not their address.
+function TestElections:test_members_measures_and_ballots_print()
+   local c <close> = q.cluster { protocol = "multi-paxos", nodes = 2 }
+   lu.assertEquals(tostring(c:trace():ballots()), "{}")
+   assert(c:propose "x")
+   lu.assertEquals(tostring(c:members()), '{ [1] = "voter", [2] = "voter" }')
+   lu.assertStrContains(tostring(c:measures()), ", elections = 1")
+   local ballots = c:trace():ballots()
+   lu.assertEquals(tostring(ballots), ("%s\n%s"):format(ballots[1], ballots[2]))
+end
+
 function TestElections:test_only_protocols_that_elect_are_asked_to()
    local c <close> = q.cluster { protocol = "raft", nodes = 3 }
    lu.assertErrorMsgContains("here, call wait_leader", function() assert(c:elect()) end)
