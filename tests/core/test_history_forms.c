@@ -169,7 +169,7 @@ static void test_forms_of_outcomes(void **state) {
                 {"a cas that says no",
                  "{\"process\":1,\"type\":\"invoke\",\"f\":\"cas\",\"value\":[1,2]}\n"
                  "{\"process\":1,\"type\":\"ok\",\"f\":\"cas\",\"value\":false}",
-                 "line 2, column 44: a cas that did not swap ends with :fail"});
+                 "line 2, column 44: a cas that did not swap ends with fail"});
 }
 
 /* Any value can name a client, and two names are two clients. */
@@ -382,7 +382,7 @@ static void test_forms_among_lines(void **state) {
          WRITE_READ},
         {"half an event",
          "{\"process\":0,\"type\":\"invoke\",\"f\":\"write\",\"value\":1}\nstarted\n\"type\":\"ok\",\"value\":1}\n",
-         "line 3, column 1: an event is a map"},
+         "line 3, column 1: an event is an object"},
         {"Jepsen's logger since 0.3.12",
          "2026-07-14 09:00:02,000{GMT}\tINFO\t[jepsen worker 0] jepsen.print: 0\t:invoke\t:write\t1\n",
          "[0,-1] 0 write -- -- 1 -- pending ok\n"},

@@ -100,7 +100,8 @@ qrt_status error_no_live(struct error *e) {
 #ifdef __linux__
     return error_set(e, QRT_EUNSUPPORTED, "this build has no live runtime: build it with -DQUORATE_LIVE=ON and libzmq");
 #else
-    return error_set(e, QRT_EUNSUPPORTED,
-                     "live clusters, standalone nodes and programs as nodes, in virtual or real time, need Linux or WSL");
+    return error_set(
+        e, QRT_EUNSUPPORTED,
+        "live clusters, standalone nodes and programs as nodes, in virtual or real time, need Linux or WSL");
 #endif
 }

@@ -440,8 +440,8 @@ qrt_status cluster_run(struct cluster *c, int64_t until, const char *text, int64
                          "a limited time");
     if (condition.kind == CONDITION_VIOLATED) {
         if (c->remote)
-            return error_set(e, QRT_EUNSUPPORTED, "'%s': standalone nodes send no traces, so this program checks nothing",
-                             text);
+            return error_set(e, QRT_EUNSUPPORTED,
+                             "'%s': standalone nodes send no traces, so this program checks nothing", text);
         if (!c->checkers)
             return error_set(e, QRT_EINVAL, "'%s': this cluster checks nothing; make it with check=true", text);
         condition.violations = violations;

@@ -108,8 +108,12 @@ static bool is_called(struct bytes name, const char *letter, const char *word) {
 
 static qrt_status malformed(const struct reading *s, struct bytes text) {
     struct buffer why = {0};
-    buffer_printf(&why, "an operation of a transaction is [function key value], such as %s; this is ",
-                  s->t->registers ? "[:w :x 1] or [:r :x nil]" : "[:append :x 1] or [:r :x nil]");
+    buffer_printf(&why, "an operation of a transaction is ");
+    buffer_printf(&why,
+                  s->t->history->json
+                      ? "[function, key, value], such as [\"%s\", \"x\", 1] or [\"r\", \"x\", null]; this is "
+                      : "[function key value], such as [:%s :x 1] or [:r :x nil]; this is ",
+                  s->t->registers ? "w" : "append");
     unicode_brief(&why, text, SHOWN_MAX, 0);
     return wrong(s, &why);
 }
@@ -118,8 +122,9 @@ static qrt_status malformed(const struct reading *s, struct bytes text) {
 static qrt_status strange(const struct reading *s, struct bytes function) {
     struct buffer why = {0};
     bool other = s->t->registers ? is_called(function, "append", "append") : is_called(function, "w", "write");
-    buffer_printf(&why, "%s has the functions %s, not ", s->t->registers ? "rw-register" : "list-append",
-                  s->t->registers ? ":r and :w" : ":r and :append");
+    const char *colon = s->t->history->json ? "" : ":";
+    buffer_printf(&why, "%s has the functions %sr and %s%s, not ", s->t->registers ? "rw-register" : "list-append",
+                  colon, colon, s->t->registers ? "w" : "append");
     unicode_brief(&why, function, SHOWN_MAX, 0);
     if (other) buffer_printf(&why, "; %s has it", s->t->registers ? "list-append" : "rw-register");
     return wrong(s, &why);
@@ -209,7 +214,9 @@ static qrt_status action_take(const struct reading *s, const struct edn_reader *
     if (*recent != NONE && *recent >= t->items[s->transaction].first) a.before = *recent;
     *recent = (uint32_t)t->action_count;
     if (writes)
-        status = of[2].kind == EDN_NIL ? malformed(s, bytes_text("a write of nil")) : version_write(s, &a, of[2].text);
+        status = of[2].kind == EDN_NIL
+                     ? malformed(s, bytes_text(s->t->history->json ? "a write of null" : "a write of nil"))
+                     : version_write(s, &a, of[2].text);
     else if (!t->registers)
         status = list_take(s, r, &of[2], &a);
     else if (of[2].kind != EDN_NIL)

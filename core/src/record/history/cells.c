@@ -115,8 +115,9 @@ qrt_status cell_consent_check(const struct edn_reader *r, const struct edn_form 
     const char *name = history_function_name(function);
     if (!has_text(answer) || cell_is_success(answer)) return QRT_OK;
     if (cell_answers(answer, TRUTH_FALSE))
-        return edn_error(e, r, answer->text.data, "%s ends with :fail, not with :ok and false",
-                         cas ? "a cas that did not swap" : "a refused acquire or release");
+        return edn_error(e, r, answer->text.data, "%s ends with %s and false",
+                         cas ? "a cas that did not swap" : "a refused acquire or release",
+                         r->json ? "fail, not with ok" : ":fail, not with :ok");
     return edn_error(e, r, answer->text.data,
                      "did this %s %s? Its result is neither true nor false: write one of these, or leave it out and "
                      "give the outcome ok or fail",

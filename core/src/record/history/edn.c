@@ -98,7 +98,8 @@ static qrt_status collection_read(struct edn_reader *r, bool map, int depth, str
         if (status != QRT_OK) return status;
         if (r->at == r->end) return not_closed(r, start, e);
         if (*r->at == closing_of(*start)) {
-            if (map && count % 2) return edn_error(e, r, r->at, "the last key of the map has no value");
+            if (map && count % 2)
+                return edn_error(e, r, r->at, "the last key of the %s has no value", r->json ? "object" : "map");
             r->at++;
             return QRT_OK;
         }

@@ -112,7 +112,8 @@ static bool has_client(const struct event *v, enum event_type type) {
 static qrt_status client_find(struct events *s, const struct edn_reader *r, const struct event *v, uint32_t *process,
                               struct error *e) {
     int64_t number;
-    if (!v->process.kind) return edn_error(e, r, v->at, "the event has no :process");
+    if (!v->process.kind)
+        return edn_error(e, r, v->at, "the event has no %s", r->json ? "process or client" : ":process");
     bool numbered = edn_number(&v->process, 0, &number) && number >= 0 && number < HISTORY_NAMED;
     if (!numbered) return name_client(s, r, &v->process, process, e);
     *process = (uint32_t)number;
@@ -135,19 +136,21 @@ static qrt_status text_keep(struct events *s, const struct edn_reader *r, const 
 
 static qrt_status cas_take(struct events *s, const struct edn_reader *r, const struct event *v,
                            struct history_operation *op, struct error *e) {
-    static const char wanted[] = "a cas needs :value [expected new]";
+    const char *wanted = r->json ? "the value [expected, new], or both expected and value" : ":value [expected new]";
     bool creates = v->expected.kind == EDN_NIL && is_there(&v->value) && v->value.kind != EDN_SEQUENCE;
     if (is_there(&v->expected) || creates) { /* which has a column of its own */
         qrt_status status = text_keep(s, r, &v->expected, &op->expected, op, HISTORY_EXPECTED, e);
         return status == QRT_OK ? text_keep(s, r, &v->value, &op->value, op, HISTORY_VALUE, e) : status;
     }
-    if (v->value.kind != EDN_SEQUENCE) return edn_error(e, r, v->value.kind ? v->value.text.data : v->at, wanted);
+    if (v->value.kind != EDN_SEQUENCE)
+        return edn_error(e, r, v->value.kind ? v->value.text.data : v->at, "a cas needs %s", wanted);
     struct edn_reader inside = edn_inside(r, &v->value);
     struct edn_form forms[3];
     for (int i = 0; i < 3; i++) {
         qrt_status status = edn_next(&inside, &forms[i], e);
         if (status != QRT_OK) return status;
-        if ((forms[i].kind == EDN_END) != (i == 2)) return edn_error(e, r, v->value.text.data, wanted);
+        if ((forms[i].kind == EDN_END) != (i == 2))
+            return edn_error(e, r, v->value.text.data, "a cas needs %s", wanted);
     }
     qrt_status status = text_keep(s, r, &forms[0], &op->expected, op, HISTORY_EXPECTED, e);
     return status == QRT_OK ? text_keep(s, r, &forms[1], &op->value, op, HISTORY_VALUE, e) : status;
@@ -486,7 +489,9 @@ static qrt_status completion_take(struct events *s, const struct edn_reader *r, 
 /* ---- One event ---- */
 
 static qrt_status function_error(const struct edn_reader *r, const struct event *v, struct error *e) {
-    if (!is_there(&v->function)) return edn_error(e, r, v->at, "the event has no function, such as :f :read");
+    if (!is_there(&v->function))
+        return edn_error(e, r, v->at, "the event has no function, such as %s",
+                         r->json ? "read in f or op" : ":f :read");
     struct buffer known = {0};
     for (uint8_t i = 1; history_function_name(i); i++)
         buffer_printf(&known, "%s%s", i > 1 ? ", " : "", history_function_name(i));
@@ -552,8 +557,8 @@ qrt_status events_take(struct events *s, const struct edn_reader *r, const struc
     }
     if (!function && (type == TYPE_INVOKE || is_there(&v->function) || !open)) return function_error(r, v, e);
     if (type == TYPE_NONE)
-        return edn_error(e, r, v->type.kind ? v->type.text.data : v->at,
-                         "an event's :type is :invoke, :ok, :fail or :info");
+        return edn_error(e, r, v->type.kind ? v->type.text.data : v->at, "an event's %s",
+                         r->json ? "type is invoke, ok, fail or info" : ":type is :invoke, :ok, :fail or :info");
     if (type == TYPE_INVOKE) return invocation_take(s, r, v, &at, process, function, true, e);
     if (!open && !s->whole && function == HISTORY_TRANSACTION) /* Elle takes completions alone */
         status = invocation_take(s, r, v, &at, process, function, false, e);

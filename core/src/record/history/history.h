@@ -140,6 +140,7 @@ struct history {
     void *arena;         /* owned text, see history.c */
     uint64_t text_size;  /* of all text in it */
     struct bytes unread; /* the file's ignored columns, separated by commas */
+    bool json;           /* the file is JSON or a table, so errors must not use the words of EDN */
     struct bytes *names; /* of the clients from HISTORY_NAMED on */
     size_t name_count, name_capacity;
     struct nemesis_entry *nemesis; /* in the order of the file */

@@ -107,7 +107,8 @@ static qrt_status by_time(struct events *s, const struct event_syntax *syntax, s
     for (size_t i = 0; i < s->place_count; i++)
         if (!s->places[i].timed)
             return history_error(e, s->start.whole, s->places[i].at,
-                                 "this event has no :time, and those of others are out of order");
+                                 "this event has no %s, and those of others are out of order",
+                                 s->start.json ? "time" : ":time");
     sort_stable(s->places, s->place_count, sizeof *s->places, time_order);
     positions_by_time(s);
     return places_read(s, syntax, e);

@@ -103,20 +103,21 @@ static struct evidence evidence_find(struct events *s) {
 
 static qrt_status evidence_judge(const struct history *h, const struct evidence *found, bool *keyed, struct error *e) {
     const size_t *reads = found->reads;
+    const char *pair = h->json ? "[key, null]" : "[key nil]";
     bool plain = reads[ASKED_NOTHING] != SIZE_MAX;
     *keyed = reads[ASKED_KEY] != SIZE_MAX || (!plain && found->swaps && !found->against);
     if (found->adds && found->elements) *keyed = false;
     if (reads[ASKED_STRANGE] != SIZE_MAX)
-        return error_set(e, QRT_EPARSE,
-                         "line %" PRIu32
-                         ": what does this read ask for? One of a single register begins with nil, one of "
-                         "several with [key nil]",
-                         h->operations[reads[ASKED_STRANGE]].line);
+        return error_set(
+            e, QRT_EPARSE,
+            "line %" PRIu32
+            ": what does this read ask for? One of a single register begins with %s, one of several with %s",
+            h->operations[reads[ASKED_STRANGE]].line, h->json ? "null" : "nil", pair);
     if (plain && reads[ASKED_KEY] != SIZE_MAX)
         return error_set(e, QRT_EPARSE,
-                         "line %" PRIu32 ": this read begins with [key nil], and the one on line %" PRIu32
+                         "line %" PRIu32 ": this read begins with %s, and the one on line %" PRIu32
                          " does not: is there one register, or are there several?",
-                         h->operations[reads[ASKED_KEY]].line, h->operations[reads[ASKED_NOTHING]].line);
+                         h->operations[reads[ASKED_KEY]].line, pair, h->operations[reads[ASKED_NOTHING]].line);
     return QRT_OK;
 }
 

@@ -99,6 +99,7 @@ static enum element element_look(struct edn_reader r) {
 static qrt_status json_parse(struct history *h, struct bytes text, struct columns *columns, struct error *e) {
     struct edn_reader r = edn_reader_of(text, true);
     bool listed;
+    h->json = true;
     qrt_status status = list_find(&r, &listed, e);
     if (status != QRT_OK) return status;
     enum element element = element_look(r);
@@ -185,6 +186,7 @@ static qrt_status form_parse(struct history *h, struct bytes text, bool table, s
     size_t count = h->count, names = h->name_count, nemesis = h->nemesis_count;
     uint64_t order = h->order;
     struct bytes unread = h->unread;
+    bool json = h->json;
     qrt_status status = table ? json_parse(h, text, columns, e) : text_parse(h, text, columns, e);
     if (status == QRT_OK) return QRT_OK;
     h->count = count;
@@ -192,6 +194,7 @@ static qrt_status form_parse(struct history *h, struct bytes text, bool table, s
     h->nemesis_count = nemesis;
     h->order = order;
     h->unread = unread;
+    h->json = json;
     return status;
 }
 

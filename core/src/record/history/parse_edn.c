@@ -91,7 +91,8 @@ static qrt_status map_take(struct events *s, struct edn_reader *r, struct event 
         }
         status = edn_next(r, &value, e);
         if (status != QRT_OK) return status;
-        if (value.kind == EDN_END) return edn_error(e, r, r->at, "the last key of the map has no value");
+        if (value.kind == EDN_END)
+            return edn_error(e, r, r->at, "the last key of the %s has no value", r->json ? "object" : "map");
         const struct column_name *column = column_of(s, &key, count, &found);
         if (column == &found) {
             spare[found.role] = found;
@@ -127,8 +128,9 @@ static qrt_status event_take(struct events *s, struct edn_reader *r, bool *more,
         *more = false;
         return status != QRT_OK || other.kind == EDN_END
                    ? status
-                   : edn_error(e, r, other.text.data,
-                               "an event is a map, such as {:process 0, :type :invoke, :f :read}");
+                   : edn_error(e, r, other.text.data, "an event is %s",
+                               r->json ? "an object, such as {\"process\": 0, \"type\": \"invoke\", \"f\": \"read\"}"
+                                       : "a map, such as {:process 0, :type :invoke, :f :read}");
     }
     struct event v = {.at = inside.opened};
     status = kind == EDN_MAP ? map_take(s, &inside, &v, e) : tuple_take(s, &inside, &v, e);
