@@ -31,7 +31,7 @@ struct rpc_options {
     char concurrency[RPC_WORD_MAX], availability[RPC_WORD_MAX], replies[RPC_WORD_MAX];
     char nemesis[RPC_LIST_MAX], consistency_models[2 * RPC_LIST_MAX];
     bool skips_audit; /* no option: the run of a class is one of release 0.5 or earlier, which did not read all keys */
-    /* Only programs have these options. A class has revision 0, so its runs are those of revision 1. */
+    /* Only programs have these options. A class has revision 0: it passes a test `!= 1`, but no test `> 1`. */
     int64_t revision;
     int32_t files, disk_model; /* a cluster replaces FILES_AUTO before it starts */
     char node_names[RPC_NAMES_MAX];
