@@ -451,7 +451,7 @@ static void propose(struct host *h, uint16_t group, uint8_t kind, struct bytes d
     capture(h, CAPTURE_PROPOSE, kind == ENTRY_REPAIR, group, ticket, data);
     input_begin(h);
     bool room = service_has_room(h, in);
-    uint64_t token = room ? service_pend(in, 0, 0, ticket, (struct bytes){0}) : 0;
+    uint64_t token = room ? service_pend(h, in, 0, 0, ticket, (struct bytes){0}) : 0;
     if (token) {
         service_propose(h, in, kind, 0, 0, data, token);
     } else {

@@ -135,6 +135,7 @@ struct host_config {
     struct limits_met *limits; /* likewise */
     const struct machine_class *machine;
     uint32_t sessions_limit;
+    uint32_t tables;                      /* see base/table_limit.h */
     bool inline_store;                    /* the store completes inline (memory) */
     bool bursts;                          /* see protocol_config */
     bool remembers;                       /* report through port.proved what messages prove about their senders */
@@ -297,7 +298,8 @@ void service_request(struct host *h, struct instance *in, const struct message *
 HOT void service_propose(struct host *h, struct instance *in, uint8_t kind, uint64_t session, uint64_t sequence,
                          struct bytes data, uint64_t token);
 bool service_has_room(const struct host *h, const struct instance *in); /* for a proposal of a client */
-uint64_t service_pend(struct instance *in, uint8_t operation, uint16_t client, uint64_t number, struct bytes command);
+uint64_t service_pend(const struct host *h, struct instance *in, uint8_t operation, uint16_t client, uint64_t number,
+                      struct bytes command);
 size_t service_waiting(const struct instance *in);             /* requests that are not answered yet */
 void service_begin(const struct host *h, struct instance *in); /* creates an empty machine, sessions and shard state */
 void service_end(struct instance *in);                         /* frees them */

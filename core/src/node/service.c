@@ -12,6 +12,7 @@
 
 #include "base/check.h"
 #include "base/hash.h"
+#include "base/table_limit.h"
 #include "components/machine/command.h"
 #include "node/expiry.h"
 #include "node/lineage.h"
@@ -24,9 +25,9 @@
 #define NO_INDEX UINT32_MAX
 #define ANSWER_MAX (WIRE_FRAME_MAX - WIRE_HEADER - WIRE_CLIENT_REPLY_FIXED_SIZE - 4u) /* bytes that a reply holds */
 
-static uint32_t pending_take(struct instance *in) {
+static uint32_t pending_take(const struct host *h, struct instance *in) {
     if (in->pending_free == NO_INDEX) {
-        if (in->pending_count >= PENDING_MAX) return NO_INDEX;
+        if (in->pending_count >= table_limit(h->config.tables, PENDING_MAX)) return NO_INDEX;
         uint32_t old = in->pending_count, grown = old ? old * 2 : 16;
         in->pending = mem_resize(in->pending, grown * sizeof *in->pending);
         memset(in->pending + old, 0, (grown - old) * sizeof *in->pending);
@@ -49,8 +50,9 @@ bool service_has_room(const struct host *h, const struct instance *in) {
     return !in->protocol->leaderless && st.role != QRT_ROLE_LEADER;
 }
 
-uint64_t service_pend(struct instance *in, uint8_t operation, uint16_t client, uint64_t number, struct bytes command) {
-    uint32_t index = pending_take(in);
+uint64_t service_pend(const struct host *h, struct instance *in, uint8_t operation, uint16_t client, uint64_t number,
+                      struct bytes command) {
+    uint32_t index = pending_take(h, in);
     if (index == NO_INDEX) return 0;
     struct pending *p = &in->pending[index];
     p->used = true;
@@ -223,7 +225,7 @@ static void request_operation(struct host *h, struct instance *in, const struct 
     }
     uint8_t command = operations_admit(h, r, &status);
     bool room = command == COMMAND_READ || service_has_room(h, in);
-    uint64_t token = command && room ? service_pend(in, r->operation, m->from, r->number, bytes_of(&command, 1)) : 0;
+    uint64_t token = command && room ? service_pend(h, in, r->operation, m->from, r->number, bytes_of(&command, 1)) : 0;
     if (token)
         service_propose(h, in, ENTRY_COMMAND, r->session, r->sequence, r->data, token);
     else
@@ -254,8 +256,8 @@ void service_request(struct host *h, struct instance *in, const struct message *
         if (h->dying) return;
     }
     bool cached = r->operation == CLIENT_READ && r->sequence == READ_CACHED;
-    uint64_t token =
-        service_pend(in, cached ? CLIENT_CACHED : r->operation, m->from, r->number, read ? r->data : (struct bytes){0});
+    uint64_t token = service_pend(h, in, cached ? CLIENT_CACHED : r->operation, m->from, r->number,
+                                  read ? r->data : (struct bytes){0});
     if (!token) {
         refuse(h, in, m, QRT_EFULL, h->config.node);
         return;

@@ -18,6 +18,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/table_limit.h"
 #include "node/expiry.h"
 #include "node/lock_queue.h"
 #include "protocol/coordination.h"
@@ -39,9 +40,9 @@ struct parked_wait {
 struct waits {
     uint64_t known_after;
     struct key_change *changes; /* a ring */
-    size_t capacity;
-    uint64_t count;     /* of all changes so far */
-    struct tree parked; /* u8 kind, u32 size, key, u16 client -> struct parked_wait */
+    size_t capacity, ring;      /* allocated so far; at most */
+    uint64_t count;             /* of all changes so far */
+    struct tree parked;         /* u8 kind, u32 size, key, u16 client -> struct parked_wait */
     int64_t swept;
     struct lock_queue queue;
 };
@@ -58,7 +59,7 @@ void waits_free(struct waits **w) {
 struct waits *waits_clone(const struct waits *w) {
     if (!w) return NULL;
     struct waits *to = mem_copy(w, sizeof *w);
-    size_t kept = w->count < CHANGES_MAX ? (size_t)w->count : CHANGES_MAX;
+    size_t kept = w->count < w->ring ? (size_t)w->count : w->ring;
     to->changes = mem_copy_array(w->changes, kept, &to->capacity, sizeof *w->changes);
     tree_clone(&to->parked, &w->parked);
     to->queue = lock_queue_clone(&w->queue);
@@ -75,9 +76,9 @@ uint64_t waits_fold(uint64_t hash, const struct waits *w) {
 /* ---- what has changed ---- */
 
 static void remember_change(struct waits *w, struct bytes key, uint64_t index) {
-    size_t at = (size_t)(w->count % CHANGES_MAX);
+    size_t at = (size_t)(w->count % w->ring);
     w->changes = mem_grow(w->changes, &w->capacity, at + 1, sizeof *w->changes);
-    if (w->count++ >= CHANGES_MAX) w->known_after = w->changes[at].index;
+    if (w->count++ >= w->ring) w->known_after = w->changes[at].index;
     w->changes[at] = (struct key_change){hash_bytes(key.data, key.size, 0), index};
 }
 
@@ -86,8 +87,8 @@ static bool may_have_changed(const struct instance *in, struct bytes key, uint64
     const struct waits *w = in->waits;
     uint64_t hash = hash_bytes(key.data, key.size, 0);
     if (since < w->known_after || since > in->applied) return true;
-    for (uint64_t back = 1; back <= w->count && back <= CHANGES_MAX; back++) {
-        const struct key_change *change = &w->changes[(w->count - back) % CHANGES_MAX];
+    for (uint64_t back = 1; back <= w->count && back <= w->ring; back++) {
+        const struct key_change *change = &w->changes[(w->count - back) % w->ring];
         if (change->index <= since) break;
         if (change->key == hash) return true;
     }
@@ -127,7 +128,8 @@ static qrt_status park(const struct host *h, struct waits *w, struct asker who, 
     struct parked_wait p = {who.number, parked_until(h, c)};
     struct buffer place = place_of(c->kind, c->rest, who.client);
     if (h->mono - w->swept > SWEEP_NS) sweep(w, h->mono);
-    if (w->parked.count < PARKED_MAX) tree_put(&w->parked, bytes_of(place.data, place.size), bytes_of(&p, sizeof p));
+    if (w->parked.count < table_limit(h->config.tables, PARKED_MAX))
+        tree_put(&w->parked, bytes_of(place.data, place.size), bytes_of(&p, sizeof p));
     buffer_free(&place);
     return COORDINATION_PARKED;
 }
@@ -225,7 +227,10 @@ bool waits_answer(struct host *h, struct instance *in, struct asker who, struct 
     struct coordination c;
     if (!coordination_decode(request, &c) || c.kind > COORDINATION_WAIT_FREE || !waits_served(in)) return false;
     if (!in->waits && c.kind != COORDINATION_LIST)
-        in->waits = mem_copy(&(struct waits){.known_after = in->applied, .swept = h->mono}, sizeof *in->waits);
+        in->waits = mem_copy(&(struct waits){.known_after = in->applied,
+                                             .ring = table_limit(h->config.tables, CHANGES_MAX),
+                                             .swept = h->mono},
+                             sizeof *in->waits);
     if (c.kind == COORDINATION_WAIT)
         *status = may_have_changed(in, c.rest, c.index) ? get(in, c.rest) : park(h, in->waits, who, &c);
     else if (c.kind == COORDINATION_WAIT_FREE)

@@ -179,29 +179,31 @@ static void answer(struct question *q) {
               version_text());
 }
 
-void deploy_serve(struct live *l, struct request *r) {
-    if (r->node) {
-        join_hear(l, r);
-        return;
-    }
+char *control_answer(struct live *l, struct request *r) {
     struct question q = {.live = l, .request = r};
     q.asked = text_to_json(r->text.data, r->text.size, 0, NULL);
     if (!json_is_object(q.asked)) { /* our clients never send this */
         json_decref(q.asked);
-        return;
+        return NULL;
     }
     q.answer = json_object();
     answer(&q);
     json_object_set(q.answer, "number", json_object_get(q.asked, "number"));
     put_int(q.answer, "status", q.error.status);
     if (q.error.status) put_text(q.answer, "error", q.error.text);
-    deploy_reply_to(l, r, q.answer);
+    char *text = text_of_json(q.answer, JSON_COMPACT);
     json_decref(q.answer);
     json_decref(q.asked);
+    return text;
 }
 
 void deploy_reply_to(struct live *l, const struct request *r, const json_t *answer) {
     char *text = text_of_json(answer, JSON_COMPACT);
+    control_reply(l, r, text);
+    free(text);
+}
+
+void control_reply(struct live *l, const struct request *r, const char *text) {
     struct order *o = mem_zero(1, sizeof *o);
     uint8_t size = (uint8_t)r->route_size;
     o->kind = ORDER_CALL;
@@ -211,6 +213,5 @@ void deploy_reply_to(struct live *l, const struct request *r, const json_t *answ
     buffer_append(&o->data, r->route, r->route_size);
     buffer_append(&o->data, text, strlen(text) + (r->bytes.size > 0));
     buffer_append(&o->data, r->bytes.data, r->bytes.size);
-    free(text);
     order_give(&l->nodes[deploy_of(l)->self].actor, o);
 }

@@ -823,7 +823,7 @@ static bool hear_answers(struct actor *a, uint16_t peer) {
         r->node = peer;
         buffer_append(&r->text, data + sizeof head, size - sizeof head);
         if (head.kind == DEPLOY_CONTROL)
-            any |= deploy_queue(deploy_of(l), r);
+            any |= inbox_add(l, r);
         else
             request_free(r);
     }

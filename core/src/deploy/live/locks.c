@@ -3,6 +3,7 @@
 
 #include <time.h>
 
+#include "deploy/live/admission.h"
 #include "node/expiry.h"
 #include "node/waits.h"
 
@@ -33,26 +34,14 @@ static uint16_t first_unready(struct deploy *h) {
     return node;
 }
 
-static void refuse(struct actor *a, const struct message *asked, qrt_status status, const char *why) {
-    struct message m = {.kind = WIRE_CLIENT_REPLY, .from = asked->to, .to = asked->from};
-    struct buffer frame = {0};
-    m.as.client_reply.number = asked->as.client_request.number;
-    m.as.client_reply.status = (uint32_t)(int32_t)status;
-    m.as.client_reply.data = bytes_text(why);
-    if (wire_append(&m, &frame)) {
-        wire_seal(frame.data, frame.size, 0, a->live->net.cluster_id);
-        deploy_reply(a, &(struct envelope){a->id, asked->from, 0, live_now(a->live)}, frame.data, (uint32_t)frame.size);
-    }
-    buffer_free(&frame);
-}
-
-static void refuse_unready(struct actor *a, const struct message *asked, uint16_t unready) {
+static void refuse_unready(struct actor *a, const struct connection_to *c, const struct message *asked,
+                           uint16_t unready) {
     char why[192];
     text_format(why, sizeof why,
                 "this cluster cannot begin to use locks: n%u is down, or runs an earlier release; start it with this "
                 "release, or remove it",
                 unready);
-    refuse(a, asked, QRT_EUNSUPPORTED, why);
+    admission_refuse(a, c, asked, QRT_EUNSUPPORTED, why);
 }
 
 /* The epoch is the time, because the data cannot tell how often its backup has been restored. */
@@ -76,15 +65,14 @@ static bool opening_may_follow(const struct instance *in) {
     return false;
 }
 
-bool lock_gate_admits(struct live_node *n, const struct arrival *arrival) {
+bool lock_gate_admits(struct live_node *n, const struct connection_to *c, const struct message *m) {
     struct deploy *h = deploy_of(n->actor.live);
     const struct instance *in = n->host.instances;
     struct protocol_status status;
-    struct message m;
-    if (arrival->from <= QRT_CLIENT || !n->host.up || !waits_served(in)) return true;
+    if (!n->host.up || !waits_served(in)) return true;
     if (in->expiry && (!h->locks.life || in->machine->locks(in->machine_state)->life == h->locks.life)) return true;
-    const struct wire_client_request *r = &m.as.client_request;
-    if (!wire_decode_unsealed(arrival->frame, &m) || !coordination_begins(r->data)) return true;
+    const struct wire_client_request *r = &m->as.client_request;
+    if (!coordination_begins(r->data)) return true;
     bool sees_old_locks =
         in->expiry && (coordination_is(r->data, COORDINATION_QUEUE) || coordination_is(r->data, COORDINATION_LIST));
     if (r->operation != CLIENT_WRITE && !sees_old_locks) return true;
@@ -92,11 +80,11 @@ bool lock_gate_admits(struct live_node *n, const struct arrival *arrival) {
     if (status.role != QRT_ROLE_LEADER) return true;
     uint16_t unready = in->expiry ? 0 : first_unready(h);
     if (unready && opening_may_follow(in))
-        refuse(&n->actor, &m, QRT_EBUSY, "");
+        admission_refuse(&n->actor, c, m, QRT_EBUSY, "");
     else if (unready)
-        refuse_unready(&n->actor, &m, unready);
+        refuse_unready(&n->actor, c, m, unready);
     else if (h->locks.life)
         begin_epoch(n, h->locks.life);
-    if (sees_old_locks) refuse(&n->actor, &m, QRT_EBUSY, ""); /* a read would overtake the new epoch */
+    if (sees_old_locks) admission_refuse(&n->actor, c, m, QRT_EBUSY, ""); /* a read would overtake the new epoch */
     return !unready && !sees_old_locks;
 }

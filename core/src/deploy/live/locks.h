@@ -11,4 +11,4 @@ void lock_gate_hear(struct live *l, uint16_t node, const json_t *o); /* NULL: th
 void lock_gate_begin(struct live *l, uint64_t life);                 /* before the node starts */
 
 /* The node's thread, before the host gets the message. False: it was refused. */
-bool lock_gate_admits(struct live_node *n, const struct arrival *arrival);
+bool lock_gate_admits(struct live_node *n, const struct connection_to *c, const struct message *m);

@@ -14,6 +14,7 @@
  * others (runtime/live/net/guard.c), and messages still queued from it are rejected. When a peer's key changes, this
  * node reconnects to it. */
 #include "base/text.h"
+#include "deploy/live/admission.h"
 #include "deploy/live/busy.h"
 #include "deploy/live/folder.h"
 #include "deploy/live/join.h"
@@ -97,6 +98,7 @@ static void number_frames(struct live_node *n) {
 }
 
 static void prepare(struct live_node *n) {
+    n->host.config.tables = n->actor.live->net.tables;
     number_frames(n);
     verify_begin(n);
     skips_begin(n);
@@ -183,7 +185,6 @@ static qrt_status start(struct live *l, struct error *e) {
     struct deploy *h = l->own = mem_zero(1, sizeof *h);
     h->config = mem_copy(l->config.place, sizeof *h->config);
     h->self = h->config->self;
-    h->routes = routes_new();
     h->verify = verify_new(l);
     h->wake = eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK);
     pthread_mutex_init(&h->mutex, NULL);
@@ -193,43 +194,12 @@ static qrt_status start(struct live *l, struct error *e) {
     l->net.stands = log_reach;
     l->net.cluster_id = h->config->cluster_id;
     l->client_bytes = LIVE_LINK_BYTES * h->config->client_count;
+    const char *tables = getenv("QUORATE_TEST_TABLES");
+    l->net.tables = tables ? (uint32_t)strtoul(tables, NULL, 10) : 0;
     begin_time(l);
+    admission_begin(l);
     take_peers(l, h->config);
     return h->wake < 0 ? error_set(e, QRT_EIO, "no event descriptor: %s", strerror(errno)) : begin(l, e);
-}
-
-static struct request *next_request(struct deploy *h) {
-    pthread_mutex_lock(&h->mutex);
-    struct request *r = h->requests;
-    if (r) {
-        h->requests = r->next;
-        h->request_count--;
-    }
-    if (!h->requests) h->last = NULL;
-    pthread_mutex_unlock(&h->mutex);
-    return r;
-}
-
-void request_free(struct request *r) {
-    buffer_free(&r->text);
-    buffer_free(&r->bytes);
-    free(r);
-}
-
-bool deploy_queue(struct deploy *h, struct request *r) {
-    pthread_mutex_lock(&h->mutex);
-    bool taken = h->request_count < DEPLOY_WAITING_MAX && r->text.size;
-    if (taken) {
-        *(h->last ? &h->last->next : &h->requests) = r;
-        h->last = r;
-        h->request_count++;
-    }
-    pthread_mutex_unlock(&h->mutex);
-    if (taken)
-        eventfd_write(h->wake, 1);
-    else
-        request_free(r);
-    return taken;
 }
 
 /* The inbox's monitor ends before its socket does. State changes of the other sockets, which close later, are not
@@ -239,7 +209,7 @@ static void stop(struct live *l) {
     void *inbox = l->nodes[h->self].actor.sockets.inbox;
     if (inbox) auth_stop(&l->net, inbox);
     l->net.stands = NULL;
-    for (struct request *r; (r = next_request(h));) request_free(r);
+    inbox_free(h);
     copy_close(&h->copy);
     join_free(h);
     members_free(h);
@@ -250,7 +220,7 @@ static void stop(struct live *l) {
     journal_free(&l->clients.actor.journal);
     if (h->wake >= 0) close(h->wake);
     pthread_mutex_destroy(&h->mutex);
-    free(h->routes);
+    aliases_free(&h->aliases);
     free(h->config);
     free(h);
 }
@@ -298,10 +268,7 @@ enum deploy_state deploy_tick(void *runtime, struct error *e) {
     eventfd_t wakes;
     eventfd_read(h->wake, &wakes);
     live_merge(l, false);
-    for (struct request *r; (r = next_request(h));) {
-        deploy_serve(l, r);
-        request_free(r);
-    }
+    inbox_serve(l);
     members_tick(l);
     copy_tick(l);
     if (join_tick(l, e)) return DEPLOY_DEAD;
@@ -447,7 +414,8 @@ const struct hosting deploy_node_hosting = {
     .leader = leader,
     .arrivals = deploy_arrivals,
     .down = live_down,
-    .reply = deploy_reply,
+    .reply = admission_reply,
+    .replied = admission_replied,
     .tick = tick,
     .answer = live_answer,
     .begin = prepare,

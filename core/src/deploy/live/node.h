@@ -19,6 +19,7 @@
 
 #include <jansson.h>
 
+#include "deploy/aliases.h"
 #include "deploy/config.h"
 #include "deploy/leave.h"
 #include "deploy/live/copy.h"
@@ -28,6 +29,12 @@
 #define DEPLOY_CONTROL_MAX 65536 /* bytes of a request */
 /* The most queued requests, and messages while paused (up to LIVE_DELAYED_BYTES). More are dropped and counted. */
 #define DEPLOY_WAITING_MAX 256
+#define DEPLOY_POLL "{\"number\":0,\"ask\":\"status\"" /* how the status polls of all releases begin */
+
+struct connection_to { /* a client or a peer, as the inbox knows it */
+    struct bytes route;
+    int fd;
+};
 
 struct request { /* a request to the process, passed from the node's thread to the main thread */
     struct request *next;
@@ -39,6 +46,13 @@ struct request { /* a request to the process, passed from the node's thread to t
     char name[DEPLOY_NAME_MAX];
     struct buffer text;
     struct buffer bytes; /* what the answer carries after its JSON and a zero byte */
+};
+
+enum lane { LANE_PEERS, LANE_QUESTIONS, LANE_POLLS, LANES }; /* inbox.c */
+
+struct request_queue {
+    struct request *first, *last;
+    size_t count;
 };
 
 struct deploy_sessions {                  /* sessions.h */
@@ -102,8 +116,7 @@ struct deploy {
     struct deploy_config *config; /* replaced by a reload on the main thread; other threads must hold `mutex` */
     pthread_mutex_t mutex;
     int wake;
-    struct request *requests, *last;
-    size_t request_count;
+    struct request_queue lanes[LANES];
     struct error death; /* why the node's thread has no sockets any more */
     int64_t stops;      /* when to stop, after an admin's request; 0: not requested */
     struct leave leave;
@@ -120,7 +133,9 @@ struct deploy {
     atomic_int_fast64_t struck;  /* when a fault crashed or paused the node, or 0 */
     atomic_uchar disk;           /* what the crash has left of its disk: qrt_disk_fate */
     /* Used only by the node's thread. */
-    struct routes *routes;
+    struct aliases aliases;
+    uint64_t era;   /* the host's incarnation and term at the last request, as a hash */
+    int64_t polled; /* when the last poll arrived */
     struct parked *parked, *parked_last;
     size_t parked_count, parked_bytes;
     int64_t awake, told_busy; /* busy.h: the last wake-up; the earliest time for the next warning */
@@ -143,22 +158,31 @@ qrt_status deploy_order(struct live *l, struct order *o, struct error *e);
 /* The same with a cluster change (enum change), which the protocol may refuse. Waits until it has accepted or
  * refused. */
 qrt_status deploy_wish(struct live *l, uint8_t what, struct error *e);
-/* Takes ownership of the request. False: the queue is full, or the request is empty. Any thread may call it. */
-bool deploy_queue(struct deploy *h, struct request *r);
+
+/* inbox.c: control messages for the main thread */
+enum lane inbox_lane(uint16_t node, struct bytes text);
+bool inbox_add(struct live *l, struct request *r); /* takes ownership of the request; false: its lane is full */
+void inbox_serve(struct live *l);
+void inbox_free(struct deploy *h);
 void request_free(struct request *r);
 
-/* access.c: access control, and routes back to clients */
-struct routes *routes_new(void);
+/* access.c: access control */
 void deploy_unpark(struct deploy *h); /* drops the parked messages */
 /* Callbacks of struct net and struct hosting. User-Id is the key, then "3" for node 3 or "=alice" for a client. */
 bool deploy_knows(struct net *n, const char *public_key, char user[USER_TEXT]);
 size_t deploy_arrivals(struct actor *a, void (*each)(void *self, const struct arrival *arrival), void *self);
 bool deploy_park(struct live_node *n); /* while paused: accepts control requests, queues all else in order */
-void deploy_reply(struct actor *a, const struct envelope *head, const uint8_t *frame, uint32_t size);
+
+/* outgoing.c: answers */
+/* Builds the message and returns the address of its body. NULL: out of memory, or the connection's backlog is full. */
+uint8_t *outgoing_pack(struct live *l, int fd, zmq_msg_t *m, const struct envelope *head, struct bytes body);
+bool outgoing_route(struct actor *a, struct bytes route, zmq_msg_t *m); /* takes m; false: the client is gone */
+bool outgoing_send(struct actor *a, const struct connection_to *c, const struct envelope *head, struct bytes body);
 void deploy_answer(struct actor *a, struct order *o); /* ORDER_CALL: int fd, u8 size, route, text */
 
 /* control.c: what clients may ask of the process */
-void deploy_serve(struct live *l, struct request *r);
+char *control_answer(struct live *l, struct request *r); /* the caller frees it; NULL: the request is malformed */
+void control_reply(struct live *l, const struct request *r, const char *text);
 void deploy_reply_to(struct live *l, const struct request *r, const json_t *answer);
 
 /* injected.c: the faults that operators have injected */

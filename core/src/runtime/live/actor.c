@@ -154,6 +154,7 @@ static bool is_vacant(const struct actor *a, uint16_t to) {
 
 static void send_parcel(struct actor *a, const struct parcel *p) {
     if (is_vacant(a, p->head.to)) return;
+    if (p->head.to > QRT_CLIENT && a->live->hosting->replied) a->live->hosting->replied(a, bytes_of(p->frame, p->size));
     struct link *k = link_of(a, p->head.from, p->head.to);
     k->sequence++;
     if (!atomic_load_explicit(&a->live->calm, memory_order_acquire))

@@ -62,6 +62,8 @@ static uint64_t peers_of(const struct live *l) {
 uint64_t live_budget(const struct live *l) {
     uint64_t peers = peers_of(l), limits = (peers + 1) * LIVE_LINK_BYTES + l->client_bytes;
     uint64_t in = LIVE_HELD_COST * limits + (uint64_t)GUARD_STRANGERS * 65536;
+    if (l->net.answers)
+        in += (l->client_bytes / LIVE_LINK_BYTES + 1) * GUARD_CLIENTS * 65536; /* connections' buffers */
     uint64_t out = (peers + 1) * LIVE_HIGH_WATER * 65536;
     return BASE_BYTES + in + out + LIVE_DELAYED_BYTES + option_of(l, "max_pending_bytes");
 }

@@ -34,7 +34,8 @@ struct hosting {
     bool (*down)(const struct live *l, uint16_t peer); /* NULL: a node that is down drops its own messages */
     /* Sends to a client that has no address. */
     void (*reply)(struct actor *a, const struct envelope *head, const uint8_t *frame, uint32_t size);
-    int64_t (*tick)(struct actor *a); /* after each burst; returns when to call it next */
+    void (*replied)(struct actor *a, struct bytes frame); /* sees each such frame before faults delay or drop it */
+    int64_t (*tick)(struct actor *a);                     /* after each burst; returns when to call it next */
 
     /* Called by a node's thread. */
     void (*answer)(struct live *l, const struct answer *a, int64_t time); /* of a ticket */

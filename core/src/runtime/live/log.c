@@ -308,7 +308,11 @@ void log_look(struct live_node *n, const struct node_view *v) {
     struct live *l = n->actor.live;
     if (!l->log || n->actor.time - n->logged.at < LOOK_NS) return;
     n->logged.at = n->actor.time;
-    look_at(n, &n->logged.refused, v->refused, "connections refused without an allowed key");
+    look_at(n, &n->logged.refused, atomic_load(&l->net.keyless), "connections refused without an allowed key");
+#define L(name, warning) \
+    look_at(n, &n->logged.limited[LIMIT_##name], atomic_load(&l->net.limited[LIMIT_##name]), warning);
+    NET_LIMITS(L)
+#undef L
     look_at(n, &n->logged.rejected, v->counts.rejected, "messages rejected");
     look_at_versions(n, v);
     look_at(n, &n->logged.full, n->actor.drops[QRT_DROP_FULL],

@@ -67,11 +67,12 @@ static void judge_key(struct auth *a) {
     int64_t who;
     bool known = curve && known_key(a, &parts[6], user, &who);
     struct bytes address = known ? bytes_of(zmq_msg_data(&parts[3]), zmq_msg_size(&parts[3])) : (struct bytes){0};
-    bool due = known && guard_admitted(a->guard, who, address, net_now(a->net));
+    bool crowded = known && user[KEY_TEXT - 1] == '=' && !guard_has_room(a->guard, who); /* '=' marks a client */
+    bool due = known && !crowded && guard_admitted(a->guard, who, address, net_now(a->net));
     send_words(a->zap, "1.0", true);
     send_part(a->zap, zmq_msg_data(&parts[count > 1]), zmq_msg_size(&parts[count > 1]), true);
-    send_words(a->zap, due ? "200" : known ? "300" : "400", true); /* after 300 a peer tries again */
-    send_words(a->zap, due ? "OK" : known ? "too many handshakes" : "no key of this cluster", true);
+    send_words(a->zap, due ? "200" : crowded ? "500" : known ? "300" : "400", true); /* after 300 a peer tries again */
+    send_words(a->zap, due ? "OK" : known ? "too many connections" : "no key of this cluster", true);
     send_words(a->zap, user, true);
     send_words(a->zap, "", false);
     for (size_t i = 0; i < count; i++) zmq_msg_close(&parts[i]);
@@ -88,8 +89,10 @@ static bool hear_socket(struct auth *a) {
     address[size < 0 ? 0 : size < (int)sizeof address ? size : (int)sizeof address - 1] = 0;
     memcpy(&kind, event, sizeof kind);
     memcpy(&value, event + sizeof kind, sizeof value);
-    if (kind & (ZMQ_EVENT_HANDSHAKE_FAILED_PROTOCOL | ZMQ_EVENT_HANDSHAKE_FAILED_AUTH))
-        atomic_fetch_add(&a->net->refused, 1);
+    if (kind == ZMQ_EVENT_HANDSHAKE_FAILED_AUTH && value != 400)
+        atomic_fetch_add(&a->net->refused, 1); /* the guard has named its limit */
+    else if (kind & (ZMQ_EVENT_HANDSHAKE_FAILED_PROTOCOL | ZMQ_EVENT_HANDSHAKE_FAILED_AUTH))
+        net_key_refused(a->net);
     if (kind & (ZMQ_EVENT_HANDSHAKE_FAILED_AUTH | ZMQ_EVENT_HANDSHAKE_FAILED_NO_DETAIL)) guard_turned_away(a->guard);
     if (kind == ZMQ_EVENT_ACCEPT_FAILED && value != EAGAIN) atomic_fetch_add(&a->net->unaccepted, 1);
     if (kind == ZMQ_EVENT_ACCEPTED) guard_accepted(a->guard, value, address);

@@ -35,6 +35,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/resource.h>
 #include <sys/socket.h>
 #include <sys/stat.h>
 #include <sys/un.h>
@@ -67,6 +68,7 @@ struct connection {
  * key's. */
 struct key_count {
     int64_t who;
+    bool client; /* of a standalone node; many processes may share such a key */
     uint64_t admitted, named;
     int64_t next; /* when the next handshake is due; a limited burst may come earlier (guard_admitted) */
     /* Hashes of the addresses from which the key was admitted. Beyond PLACES addresses, every address matches. */
@@ -82,6 +84,7 @@ struct guard {
     uint64_t handshake_bytes, orders;
     uint64_t unclaimed;   /* handshakes granted to connections that have not sent a message yet */
     uint64_t turned_away; /* connections that were refused and counted, but not yet closed */
+    size_t room, named;   /* descriptors that connections may take; those of known keys at the last check */
     int top;              /* descriptors below it are or were watched */
     struct connection connections[GUARD_DESCRIPTORS]; /* by descriptor */
     struct {
@@ -101,7 +104,7 @@ static size_t key_of(struct guard *g, int64_t who) {
     for (size_t i = 0; i < g->key_count; i++)
         if (g->keys[i].who == who) return i;
     g->keys = mem_grow(g->keys, &g->key_capacity, g->key_count + 1, sizeof *g->keys);
-    g->keys[g->key_count] = (struct key_count){.who = who};
+    g->keys[g->key_count] = (struct key_count){.who = who, .client = who == GUARD_KEYLESS};
     return g->key_count++;
 }
 
@@ -109,6 +112,9 @@ struct guard *guard_new(struct net *n) {
     struct guard *g = mem_zero(1, sizeof *g);
     g->net = n;
     g->handshake_bytes = n->peers.curve ? CURVE_BYTES : PLAIN_BYTES;
+    struct rlimit files;
+    bool few = !getrlimit(RLIMIT_NOFILE, &files) && files.rlim_cur < GUARD_DESCRIPTORS;
+    g->room = (few ? (size_t)files.rlim_cur : GUARD_DESCRIPTORS) / 4 * 3; /* the rest is for peers and files */
     key_of(g, -1);
     pthread_mutex_init(&g->mutex, NULL);
     return g;
@@ -207,7 +213,7 @@ void guard_accepted(struct guard *g, int fd, const char *address) {
     if (!w.local) w.received = 0; /* tcp also counts earlier bytes */
     w.inode = inode_of(fd);
     if (fd >= GUARD_DESCRIPTORS) {
-        shut(fd, w.inode);
+        if (shut(fd, w.inode)) net_limit_met(g->net, LIMIT_DESCRIPTORS);
         return;
     }
     w.order = g->orders++;
@@ -236,11 +242,32 @@ static void see_shaken(struct guard *g) {
     }
 }
 
+static size_t connections_most(const struct guard *g, size_t key) {
+    return g->keys[key].client ? table_limit(g->net->tables, GUARD_CLIENTS) : GUARD_CONNECTIONS;
+}
+
+/* All clients of a standalone node connect at once when it has restarted. */
+static size_t strangers_most(const struct guard *g) {
+    size_t left = g->net->answers && g->room > g->named ? g->room - g->named : 0;
+    return left < GUARD_STRANGERS ? GUARD_STRANGERS : left < GUARD_CLIENTS ? left : GUARD_CLIENTS;
+}
+
+bool guard_has_room(struct guard *g, int64_t who) {
+    size_t key = key_of(g, who);
+    g->keys[key].client = true;
+    if (g->named < g->room && g->keys[key].open < connections_most(g, key)) return true;
+    net_limit_met(g->net, g->named < g->room ? LIMIT_CONNECTIONS : LIMIT_DESCRIPTORS);
+    return false;
+}
+
 bool guard_admitted(struct guard *g, int64_t who, struct bytes address, int64_t now) {
     size_t key = key_of(g, who);
     struct key_count *k = &g->keys[key];
     uint64_t place = hash_bytes(address.data, address.size, 0);
-    if (k->next > now + GUARD_AHEAD * GUARD_HANDSHAKE_NS) return false;
+    if (k->next > now + GUARD_AHEAD * GUARD_HANDSHAKE_NS) {
+        net_limit_met(g->net, LIMIT_HANDSHAKE_RATE);
+        return false;
+    }
     k->next = (k->next > now ? k->next : now) + GUARD_HANDSHAKE_NS;
     k->admitted++;
     g->unclaimed++;
@@ -294,7 +321,7 @@ void guard_closed(struct guard *g, int fd) {
     else if ((w->shaken || !w->seen) && g->unclaimed)
         g->unclaimed--;
     else
-        atomic_fetch_add(&g->net->refused, 1);
+        net_key_refused(g->net);
 }
 
 /* ---- periodic checks ---- */
@@ -311,23 +338,27 @@ static void measure(struct guard *g, int fd, uint64_t received, int64_t now) {
     w->since = now;
 }
 
-static void shut_offender(struct guard *g, int fd, int64_t now) {
+static void shut_offender(struct guard *g, int fd, enum net_limit limit, int64_t now) {
     struct connection *w = &g->connections[fd];
     bool quiet = w->held && (double)(now - w->since) * 1e-9 * QUIET_RATE > (double)w->held;
-    if (shut(fd, w->inode) && !quiet) atomic_fetch_add(&g->net->shut, 1);
+    if (shut(fd, w->inode) && !quiet) {
+        atomic_fetch_add(&g->net->shut, 1);
+        net_limit_met(g->net, limit);
+    }
     w->used = false;
     if (w->key == UNNAMED && g->unclaimed) g->unclaimed--;
     g->keys[w->key].open--;
     g->keys[w->key].held -= w->held;
 }
 
-/* The key's connection that holds most, or its oldest. -1: the key has no connection. */
-static int worst(const struct guard *g, size_t key, bool oldest) {
+/* The key's connection that holds most, or the first to go by age. A node's old connections are dead, but those
+ * of clients are in use. -1: the key has no connection. */
+static int worst(const struct guard *g, size_t key, bool by_age) {
     int found = -1;
     for (int fd = 0; fd < g->top; fd++) {
         const struct connection *w = &g->connections[fd], *other = found < 0 ? NULL : &g->connections[found];
         if (!w->used || w->key != key) continue;
-        if (!other || (oldest ? w->order < other->order : w->held > other->held)) found = fd;
+        if (!other || (by_age ? (w->order > other->order) == g->keys[key].client : w->held > other->held)) found = fd;
     }
     return found;
 }
@@ -335,18 +366,21 @@ static int worst(const struct guard *g, size_t key, bool oldest) {
 /* Limits the memory and the number of each key's connections. */
 static void limit_keys(struct guard *g, int64_t now) {
     for (size_t i = 0; i < g->key_count; i++) g->keys[i].open = g->keys[i].held = 0;
+    g->named = 0;
     for (int fd = 0; fd < g->top; fd++) {
         const struct connection *w = &g->connections[fd];
         if (!w->used) continue;
+        g->named += w->key != UNNAMED;
         g->keys[w->key].open++;
         g->keys[w->key].held += w->held;
     }
     for (size_t i = 0; i < g->key_count; i++) {
         const struct key_count *k = &g->keys[i];
-        size_t most = i == UNNAMED ? GUARD_STRANGERS + g->net->nodes : GUARD_CONNECTIONS;
+        size_t most = i == UNNAMED ? strangers_most(g) + g->net->nodes : connections_most(g, i);
         for (int fd; k->held > (k->who ? LIVE_LINK_BYTES : LIVE_OWNER_BYTES) && (fd = worst(g, i, false)) >= 0;)
-            shut_offender(g, fd, now);
-        for (int fd; k->open > most && (fd = worst(g, i, true)) >= 0;) shut_offender(g, fd, now);
+            shut_offender(g, fd, LIMIT_BYTES, now);
+        for (int fd; k->open > most && (fd = worst(g, i, true)) >= 0;)
+            shut_offender(g, fd, i == UNNAMED ? LIMIT_HANDSHAKES : LIMIT_CONNECTIONS, now);
     }
 }
 
@@ -371,16 +405,19 @@ static void expel(struct guard *g) {
     pthread_mutex_unlock(&g->mutex);
 }
 
-/* Closes the oldest connections that have not finished their handshake, until GUARD_STRANGERS are left. */
+/* Closes the oldest connections that have not finished their handshake, until few enough are left. */
 static void thin_out(struct guard *g, const int *fds, size_t count) {
-    for (size_t left = count; left > GUARD_STRANGERS; left--) {
+    for (size_t left = count; left > strangers_most(g); left--) {
         int oldest = -1;
         for (size_t i = 0; i < count; i++)
             if (g->connections[fds[i]].used &&
                 (oldest < 0 || g->connections[fds[i]].order < g->connections[oldest].order))
                 oldest = fds[i];
         if (oldest < 0) return;
-        if (shut(oldest, g->connections[oldest].inode)) atomic_fetch_add(&g->net->refused, 1);
+        if (shut(oldest, g->connections[oldest].inode)) {
+            atomic_fetch_add(&g->net->refused, 1);
+            net_limit_met(g->net, LIMIT_HANDSHAKES);
+        }
         g->connections[oldest].used = false;
     }
 }

@@ -7,6 +7,8 @@
 #define GUARD_LOOK_MS 20                     /* between two checks of all connections */
 #define GUARD_STRANGERS 64                   /* connections that have not finished their handshake */
 #define GUARD_CONNECTIONS 64                 /* of one key, at once */
+#define GUARD_CLIENTS 512                    /* the same for a client's key on a standalone node */
+#define GUARD_KEYLESS INT64_MAX              /* stands for the key of all clients, if there are no keys */
 #define GUARD_DESCRIPTORS 4096               /* a connection with a higher descriptor is closed */
 #define GUARD_HANDSHAKE_NS INT64_C(20000000) /* between two handshakes of one key, in the long run */
 #define GUARD_AHEAD 200                      /* the burst of handshakes that may come sooner */
@@ -25,6 +27,8 @@ void guard_look(struct guard *g);
 /* Also called by auth.c's thread, before granting a handshake. address: the peer's, as libzmq gives it. False: the key
  * has made too many handshakes lately. */
 bool guard_admitted(struct guard *g, int64_t who, struct bytes address, int64_t now);
+/* Before that, for a client of a standalone node. False: its key or the node has no room for another connection. */
+bool guard_has_room(struct guard *g, int64_t who);
 /* Closes this key's connections at the next check. Any thread may call it. */
 void guard_expel(struct guard *g, int64_t who);
 /* Called by the node's thread: it has taken a message of this size from a connection. who: the sender's key; -1:

@@ -6,6 +6,8 @@
 
 #include "base/os/linux.h"
 #include "base/stopwatch.h"
+#include "base/table_limit.h"
+#include "runtime/live/net/limits.h"
 #include "runtime/options.h"
 
 #define NEVER INT64_MAX
@@ -46,7 +48,19 @@ struct net {
     atomic_uint_fast64_t shut;            /* connections closed for holding too much memory */
     atomic_uint_fast64_t unaccepted;      /* connections that the system failed to accept */
     atomic_uint_fast64_t *owed;           /* bytes of unsent answers, by descriptor; NULL: not counted */
+    atomic_uint_fast64_t limited[NET_LIMIT_COUNT]; /* how often each limit was met */
+    atomic_uint_fast64_t keyless;                  /* the part of `refused` that no limit explains */
+    uint32_t tables;                               /* see base/table_limit.h */
 };
+
+static inline void net_limit_met(struct net *n, enum net_limit limit) {
+    atomic_fetch_add(&n->limited[limit], 1);
+}
+
+static inline void net_key_refused(struct net *n) {
+    atomic_fetch_add(&n->keyless, 1);
+    atomic_fetch_add(&n->refused, 1);
+}
 
 static inline int64_t net_now(const struct net *n) { /* ns since the start */
     return stopwatch_sleepless_ns() - n->epoch;

@@ -5,6 +5,7 @@
  *   absent   connecting failed, or an open connection was lost; also: the name has no address (name.c)
  *   open     the handshake succeeded
  *   refused  the handshake failed with the peer's "400": our key is not in its cluster file (auth.c)
+ *   crowded  the handshake failed with the peer's "500": it has too many connections
  *   strange  the handshake failed otherwise, or ended: the other side lacks the peer's secret key, or is not a node
  *
  * If a peer answers but cannot prove its key, libzmq retries every 10 ms, forever. After SLOW_AFTER such handshakes in
@@ -23,6 +24,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "runtime/live/net/guard.h"
 #include "runtime/live/net/name.h"
 
 #define NAME_LOOK_NS INT64_C(5000000) /* between two checks during a lookup, or while addresses are untried */
@@ -37,7 +39,8 @@ struct reach {
     struct name *names[FAULT_NODES_MAX + 1];  /* NULL: its endpoint has an address */
     bool missed[FAULT_NODES_MAX + 1];         /* since the last check, no node answered at the address */
     atomic_bool unnamed[FAULT_NODES_MAX + 1]; /* its name does not resolve */
-    uint32_t watches;                         /* monitors created so far; makes their names unique in the context */
+    uint32_t breaks[FAULT_NODES_MAX + 1];
+    uint32_t watches; /* monitors created so far; makes their names unique in the context */
 };
 
 struct reach *reach_new(void) {
@@ -86,12 +89,13 @@ void reach_leave(struct sockets *s, uint16_t peer) {
     zmq_socket_monitor(s->out[peer], NULL, 0);
     zmq_close(r->watch[peer]);
     r->watch[peer] = NULL;
+    r->breaks[peer]++;
 }
 
-static uint8_t state_after(uint8_t before, uint16_t event) {
+static uint8_t state_after(uint8_t before, uint16_t event, uint32_t value) {
     switch (event) {
     case ZMQ_EVENT_HANDSHAKE_SUCCEEDED: return REACH_OPEN;
-    case ZMQ_EVENT_HANDSHAKE_FAILED_AUTH: return REACH_REFUSED;
+    case ZMQ_EVENT_HANDSHAKE_FAILED_AUTH: return value == 500 ? REACH_CROWDED : REACH_REFUSED;
     case ZMQ_EVENT_HANDSHAKE_FAILED_PROTOCOL:
     case ZMQ_EVENT_HANDSHAKE_FAILED_NO_DETAIL: return REACH_STRANGE;
     case ZMQ_EVENT_CLOSED: return REACH_ABSENT;
@@ -122,10 +126,13 @@ void reach_look(struct sockets *s, uint16_t peer) {
     uint8_t data[6], before = atomic_load(&r->state[peer]), now = before;
     char address[ENDPOINT_MAX];
     uint16_t event;
+    uint32_t value;
     while (r->watch[peer] && zmq_recv(r->watch[peer], data, sizeof data, ZMQ_DONTWAIT) == (int)sizeof data) {
         zmq_recv(r->watch[peer], address, sizeof address, ZMQ_DONTWAIT);
         memcpy(&event, data, sizeof event);
-        now = state_after(now, event);
+        memcpy(&value, data + sizeof event, sizeof value);
+        r->breaks[peer] += event == ZMQ_EVENT_DISCONNECTED;
+        now = state_after(now, event, value);
         count_failures(r, peer, event);
     }
     if (before == REACH_NONE && now == REACH_ABSENT && has_untried(r, peer)) return;
@@ -184,7 +191,8 @@ void reach_failed(struct sockets *s, uint16_t peer) {
     r->last[peer] = now;
     if (now - r->since[peer] < REACH_NS) return;
     r->since[peer] = now;
-    if (!r->slow[peer]) recreate_socket(s, peer);
+    bool only_full = s->net->hears && reach_state(s, peer) == REACH_OPEN; /* a client would lose its answers */
+    if (!r->slow[peer] && !only_full) recreate_socket(s, peer);
 }
 
 void reach_other(struct sockets *s, uint16_t peer, bool other) {
@@ -195,11 +203,21 @@ enum reach_state reach_state(const struct sockets *s, uint16_t peer) {
     return s->reach ? (enum reach_state)atomic_load(&s->reach->state[peer]) : REACH_NONE;
 }
 
+uint32_t reach_breaks(const struct sockets *s, uint16_t peer) {
+    return s->reach->breaks[peer];
+}
+
 void reach_why(const struct sockets *s, uint16_t peer, char *out, size_t size) {
     const char *at = s->net->peers.endpoints[peer];
     switch (reach_state(s, peer)) {
     case REACH_REFUSED:
         snprintf(out, size, "it refuses this key: its cluster file has no key, or a different one, for this client");
+        break;
+    case REACH_CROWDED:
+        snprintf(out, size,
+                 "it accepts no more connections: the limits are %d for each key, and 3/4 of its `ulimit -n`; "
+                 "close some, or add keys",
+                 GUARD_CLIENTS);
         break;
     case REACH_STRANGE:
         snprintf(out, size,

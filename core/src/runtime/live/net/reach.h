@@ -16,6 +16,7 @@ enum reach_state {
     REACH_REFUSED = 3, /* the peer does not know our key */
     REACH_STRANGE = 4, /* something answers, but cannot prove the peer's key */
     REACH_OTHER = 5,   /* the peer is in another cluster (reach_other) */
+    REACH_CROWDED = 6, /* the peer has no room for another connection */
 };
 
 /* Only the sockets' thread may call these, except reach_state and reach_why, which any thread may call. */
@@ -38,5 +39,6 @@ void reach_pace(struct sockets *s, uint16_t peer);
 int64_t reach_tick(struct sockets *s);
 void reach_other(struct sockets *s, uint16_t peer, bool other); /* other: it reports a different cluster */
 enum reach_state reach_state(const struct sockets *s, uint16_t peer);
+uint32_t reach_breaks(const struct sockets *s, uint16_t peer); /* how often the connection was lost */
 /* "it does not answer: ..." */
 void reach_why(const struct sockets *s, uint16_t peer, char *out, size_t size);

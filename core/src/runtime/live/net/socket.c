@@ -117,8 +117,10 @@ static bool set_inbox(const struct sockets *s, int listener) {
     if (!set_apart(s->net, in) || !set_keepalive(s->net, in) || !set_own_user(s) ||
         (listener >= 0 && !set_number(in, ZMQ_USE_FD, listener)))
         return false;
-    /* Answers to clients go through the ROUTER. It lingers on close, so that the last answer is delivered. */
-    if (s->net->answers && (!set_number(in, ZMQ_ROUTER_MANDATORY, 1) || !set_number(in, ZMQ_LINGER, LAST_WORD_MS)))
+    /* Answers to clients go through the ROUTER. It lingers on close, so that the last answer is delivered. Its
+     * queues are limited in bytes (net.owed), not in messages. */
+    if (s->net->answers && (!set_number(in, ZMQ_ROUTER_MANDATORY, 1) || !set_number(in, ZMQ_SNDHWM, 0) ||
+                            !set_number(in, ZMQ_LINGER, LAST_WORD_MS)))
         return false;
     return !p->curve || (set_number(in, ZMQ_CURVE_SERVER, 1) && set_text(in, ZMQ_CURVE_SECRETKEY, p->secret_key) &&
                          set_text(in, ZMQ_ZAP_DOMAIN, domain) && set_number(in, ZMQ_ZAP_ENFORCE_DOMAIN, 1));
