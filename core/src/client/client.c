@@ -24,12 +24,14 @@
  *     it; if that expires, the operation has failed.
  *  7. Only the copies of an operation's own request decide whether it may have been executed. Their effects carry
  *     the exchange's number. Openings, renewals and other side requests carry none.
+ *  8. On standalone nodes, a user's proposal is sent again only if its last copy was refused, or never left. After such
+ *     a refusal a request gets a new number, so that a duplicate of the refusal says nothing about the next copy.
  *
  * A workload's rate is a schedule: each operation has its start time. An operation that finds the client busy begins
  * late, and the delay is part of its latency. Otherwise the operations that an outage has delayed would seem not to
  * have waited (Tene's coordinated omission).
  *
- * An opaque proposal has no session, so a resend after silence may commit it twice (section 6.3's at-least-once).
+ * Other opaque proposals have no session, so a resend after silence may commit them twice (section 6.3).
  * Opaque proposals, scans and bytes that are not a command are not in the history, because no model judges them. */
 #include "client/client.h"
 
@@ -56,6 +58,7 @@ enum client_phase { PHASE_REST = 1, PHASE_OPENING = 2, PHASE_WORKING = 3, PHASE_
 #define EXTRA (UINT64_C(1) << 63) /* in the numbers of a role's extra requests */
 #define PROCESS_STEP 100000u      /* client 7 continues as process 100007, 200007, ...; no client has such a number */
 #define GENERATIONS 40000u        /* then its numbers begin again, below HISTORY_NAMED */
+#define PATIENT_RETRIES 20        /* the longest wait for a node that answers other requests, in retry_ns */
 
 struct exchange {
     uint64_t number; /* the request counter */
@@ -64,11 +67,15 @@ struct exchange {
     bool pausing;       /* TIMER_RESEND ends a pause, not a silence */
     bool restarts;      /* TIMER_RESEND begins the operation again: its slot is between two groups */
     uint32_t redirects; /* refusals followed since the last pause: two stale hints must not spin */
+    bool in_flight;     /* the last copy has left, and has no answer */
+    int64_t sent;
+    uint64_t breaks; /* of the target's link at that time */
 };
 
 struct copies {       /* of one request of an operation; invariant 7 */
     uint32_t sent;    /* they have left, or may have */
     uint32_t refused; /* only for the history */
+    uint32_t spent;   /* of those sent, these were certainly not executed; invariant 8 */
     bool doubled;     /* an injected fault has duplicated one */
 };
 
@@ -93,7 +100,7 @@ struct client {
     uint64_t session, sequence; /* of its last write */
     int64_t epoch_us;           /* see client_config */
     uint64_t left;              /* nodes that have left; see client_grow */
-    bool once, apart;           /* see client_config */
+    bool once, apart, elects;   /* see client_config */
 
     const struct role *role;
     struct role_state work;
@@ -216,6 +223,22 @@ static void group_enter(struct client *c) {
     group_meet(c);
 }
 
+/* NULL, unless this is a user's client of standalone nodes. */
+static struct client_link *link_to(const struct client *c, const struct client_io *io, uint16_t node) {
+    for (uint16_t i = 0; io->links && is_manual(c) && i < c->node_count; i++)
+        if (c->nodes[i] == node) return &io->links[i];
+    return NULL;
+}
+
+static bool proposes_once(const struct client *c, const struct client_io *io) {
+    return io->links && is_manual(c) && c->exchange.operation == CLIENT_RAW && !c->elects;
+}
+
+/* The copies that may have been executed. */
+static uint32_t copies_open(const struct client *c) {
+    return c->operation.copies.sent - c->operation.copies.spent;
+}
+
 static void exchange_send(struct client *c, struct client_io *io) {
     struct exchange *x = &c->exchange;
     struct message m = {.kind = WIRE_CLIENT_REQUEST};
@@ -232,6 +255,11 @@ static void exchange_send(struct client *c, struct client_io *io) {
     }
     if (is_opaque(c)) r->operation = CLIENT_RAW;
     x->pausing = false;
+    const struct client_link *link = link_to(c, io, x->target);
+    x->in_flight = link && (link->serves || !proposes_once(c, io)); /* it does not waste its only copy */
+    if (link && !x->in_flight) return outbox_timer(io->out, TIMER_RESEND, c->work.retry_ns / 8 + 1);
+    x->sent = io->now;
+    x->breaks = link ? link->breaks : 0;
     c->seat.unheard = (uint16_t)(c->seat.unheard + (c->seat.unheard < UINT16_MAX));
     if (is_sharded(c) && (c->seat.silent || c->seat.unheard > c->asked)) /* others may know that the slot has moved */
         routes_ask(&c->routes, &c->timing, c->routes.group, slot_wanted(c), x->number, io->out);
@@ -274,6 +302,16 @@ static void exchange_silent(struct client *c, struct client_io *io) {
     if (c->role->silent) c->role->silent(&c->work);
     c->exchange.target = node_next(c);
     if (io->history && c->exchange.operation != CLIENT_OPEN) io->history->resent++;
+}
+
+/* Whether the last copy may still be answered, and another one would do harm. A node that answers other requests is only
+ * busy. */
+static bool exchange_is_patient(const struct client *c, const struct client_io *io) {
+    const struct exchange *x = &c->exchange;
+    const struct client_link *link = x->operation && x->in_flight ? link_to(c, io, x->target) : NULL;
+    if (!link || link->breaks != x->breaks) return false;
+    if (proposes_once(c, io)) return true;
+    return io->now - link->answered < c->work.retry_ns && (io->now - x->sent) / PATIENT_RETRIES < c->work.retry_ns;
 }
 
 /* The asked node did not execute it. */
@@ -739,7 +777,7 @@ static void operation_send_next(struct client *c, struct client_io *io) {
  * client draws a new operation instead. */
 static bool may_repeat(const struct client *c) {
     const struct operation *op = &c->operation;
-    return is_manual(c) && !c->txn_client && op->kind == CLIENT_WRITE && op->copies.sent == 1 && !op->copies.doubled;
+    return is_manual(c) && !c->txn_client && op->kind == CLIENT_WRITE && copies_open(c) == 1 && !op->copies.doubled;
 }
 
 /* Whether an operation that blocks needs another request. Otherwise *r is its answer. */
@@ -757,6 +795,22 @@ static bool blocking_goes_on(struct client *c, struct client_io *io, struct wire
         operation_send_next(c, io);
     }
     return turn != BLOCKING_ENDS;
+}
+
+static void on_refusal_of_request(struct client *c, struct client_io *io, const struct message *m) {
+    struct exchange *x = &c->exchange;
+    int32_t status = (int32_t)m->as.client_reply.status;
+    bool definite = status != QRT_EUNKNOWN && status != QRT_ETIMEOUT;
+    bool writes = x->operation == CLIENT_WRITE || x->operation == CLIENT_RAW;
+    c->operation.copies.refused += definite && x->operation != CLIENT_OPEN;
+    if (definite && writes && copies_open(c) == 1 && link_to(c, io, m->from)) { /* invariant 8 */
+        c->operation.copies.spent++;
+        x->number++;
+    }
+    if (proposes_once(c, io) && copies_open(c))
+        operation_expire(c, io);
+    else
+        exchange_refused(c, io, m);
 }
 
 static void on_operation_reply(struct client *c, struct client_io *io, const struct wire_client_reply *r) {
@@ -829,6 +883,7 @@ struct client *client_new(const struct client_config *config) {
     c->apart = config->apart;
     c->cache = cache_new(&config->cache);
     c->once = config->once;
+    c->elects = config->elects;
     routes_init(&c->routes, &config->shards, c->asked);
     if (is_sharded(c)) {
         c->session = session_of(config->first, c->id);
@@ -1008,12 +1063,11 @@ void client_message(struct client *c, struct client_io *io, const struct message
         return;
     }
     c->seat.silent = 0;
-    if ((c->exchange.operation != CLIENT_STALE || r->data.size == sizeof(struct shard_nodes)) && reply_refuses(r)) {
-        bool definite = (int32_t)r->status != QRT_EUNKNOWN && (int32_t)r->status != QRT_ETIMEOUT;
-        c->operation.copies.refused += definite && c->exchange.operation != CLIENT_OPEN;
-        exchange_refused(c, io, m);
-        return;
-    }
+    if (m->from == c->exchange.target) c->exchange.in_flight = false;
+    if ((c->exchange.operation != CLIENT_STALE || r->data.size == sizeof(struct shard_nodes)) && reply_refuses(r))
+        return on_refusal_of_request(c, io, m);
+    struct client_link *link = link_to(c, io, m->from);
+    if (link && c->exchange.operation != CLIENT_STALE) link->answered = io->now;
     c->seat.unheard = 0;
     if (!any_node_answers(c->exchange.operation)) {
         uint16_t known = c->apart && node_is_known(c, r->leader) ? r->leader : m->from;
@@ -1034,6 +1088,8 @@ void client_timer(struct client *c, struct client_io *io, uint32_t id) {
             work_expire(c, io);
             break;
         }
+        if (exchange_is_patient(c, io)) return outbox_timer(io->out, TIMER_RESEND, c->work.retry_ns);
+        if (proposes_once(c, io) && copies_open(c)) return operation_expire(c, io);
         work_count_wait(c, io);
         if (c->exchange.operation && !c->exchange.pausing && !c->exchange.restarts) exchange_silent(c, io);
         if (c->exchange.restarts)
@@ -1084,6 +1140,7 @@ static bool is_copy(const struct client *c, const struct effect *send) {
 }
 
 void client_unsent(struct client *c, const struct effect *send) {
+    if (is_copy(c, send) || c->exchange.operation == CLIENT_OPEN) c->exchange.in_flight = false;
     if (is_copy(c, send)) c->operation.copies.sent--;
 }
 

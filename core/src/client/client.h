@@ -19,6 +19,7 @@ struct client_config {
     int64_t timeout_ns, retry_ns; /* manual clients; a workload has its own */
     bool apart;                   /* reads go to another node than writes (protocol_reads.apart) */
     bool once;                    /* a write is sent again only after a refusal: the nodes would execute it twice */
+    bool elects;                  /* a proposal only asks for an election, so it may be repeated */
     bool versioned;               /* it asks a versioned store (client/roles/versioned.c) */
     /* The first request number, since other clients may have had its id. With shards it identifies the run. */
     uint64_t first;
@@ -27,11 +28,19 @@ struct client_config {
     struct cache_config cache;
 };
 
+/* What a connection knows of one standalone node. All its clients share this. */
+struct client_link {
+    bool serves;      /* by its last status, it is up and not paused */
+    uint64_t breaks;  /* changes when the connection or the node's host ends, and with it all pending requests */
+    int64_t answered; /* when it last executed a request */
+};
+
 /* What the runtime passes in with each call; now is the client's own clock. */
 struct client_io {
     struct outbox *out;
     struct history *history;
     int64_t now;
+    struct client_link *links; /* in the order of client_config.nodes; NULL: the nodes are not standalone */
 };
 
 struct client_result { /* of the last manual operation */

@@ -30,6 +30,7 @@ struct client_config clients_config(const struct runtime_config *c, const uint16
         .retry_ns = c->options.client_retry,
         .apart = c->protocol->reads && c->protocol->reads->apart,
         .once = protocol_operations(c->protocol),
+        .elects = c->protocol->elects,
         .versioned = c->protocol->versioned,
         .shards = c->shards,
         .cache = cache_config_of(c->protocol, c->options.cache_lease, c->bugs, c->acts),

@@ -40,6 +40,8 @@ struct remote {
     int64_t heard[FAULT_NODES_MAX + 1];
     /* By place: the enum reach_state that the view shows; REACH_OPEN: it has answered. */
     atomic_uchar shown[FAULT_NODES_MAX + 1];
+    struct client_link links[FAULT_NODES_MAX];
+    uint64_t crashes[FAULT_NODES_MAX + 1]; /* of a node's host, as far as its statuses show them */
     struct taking *taking;
     struct buffer text; /* the last answer */
     pthread_mutex_t mutex;
@@ -84,6 +86,12 @@ static void send_question(struct actor *a, struct order *o) {
     if (o->status) reach_look(&a->sockets, o->client); /* updates the reason */
 }
 
+static void update_link(struct actor *a, uint16_t node, bool serves) {
+    struct remote *r = remote_of(a->live);
+    r->links[node - 1].serves = serves;
+    r->links[node - 1].breaks = r->crashes[node] + reach_breaks(&a->sockets, node);
+}
+
 static void show_silent(struct actor *a, uint16_t node) {
     struct shown *shown = a->live->nodes[node].shown;
     const struct deploy_node *who = &remote_of(a->live)->config->nodes[node];
@@ -93,6 +101,7 @@ static void show_silent(struct actor *a, uint16_t node) {
         text_format(v.why_down, sizeof v.why_down, "it was removed from the cluster");
     else
         reach_why(&a->sockets, node, v.why_down, sizeof v.why_down);
+    update_link(a, node, false);
     robust_lock(&shown->mutex);
     bool news = shown->view.up;
     shown->view = v;
@@ -108,13 +117,14 @@ static int64_t tick(struct actor *a) {
     if (now < r->polled + POLL_NS) return r->polled + POLL_NS;
     r->polled = now - POLL_NS + r->pause; /* poll soon again at first: sends fail until connected */
     r->pause = 2 * r->pause < POLL_NS ? 2 * r->pause : POLL_NS;
-    int size = snprintf(ask, sizeof ask, "{\"number\":0,\"ask\":\"status\",\"members_since\":\"%016llx\"}",
-                        (unsigned long long)r->config->since);
+    int size =
+        snprintf(ask, sizeof ask, DEPLOY_POLL ",\"members_since\":\"%016llx\"}", (unsigned long long)r->config->since);
     for (uint16_t i = 1; i <= live_there(a->live); i++) {
         if (!a->sockets.out[i]) continue;
         reach_look(&a->sockets, i);
         reach_pace(&a->sockets, i);
         if (!control_send(a, QRT_CLIENT + 1, i, ask, (size_t)size)) reach_failed(&a->sockets, i);
+        update_link(a, i, r->links[i - 1].serves && reach_state(&a->sockets, i) == REACH_OPEN);
         if (!r->heard[i] || now >= r->heard[i] + SILENT_NS) show_silent(a, i);
     }
     return r->polled + POLL_NS;
@@ -168,6 +178,8 @@ static bool show(struct actor *a, uint16_t node, const json_t *answer) {
     if (!a->sockets.out[node]) return true; /* it was just removed */
     robust_lock(&shown->mutex);
     bool news = v.up != shown->view.up || v.status.role != shown->view.status.role;
+    remote_of(a->live)->crashes[node] += shown->view.up && (!v.up || v.restarts != shown->view.restarts);
+    update_link(a, node, v.up && !v.paused);
     shown->view = v;
     shown->counts.restarts = v.restarts;
     pthread_mutex_unlock(&shown->mutex);
@@ -222,6 +234,8 @@ static bool take(struct actor *a, uint16_t node, struct bytes message, void (*ea
     if (head.from != node) return false;
     if (head.kind == DEPLOY_CONTROL) return on_control(a, node, body);
     if (head.kind || body.size < WIRE_HEADER || head.to <= QRT_CLIENT) return false;
+    if (remote_of(a->live)->links[node - 1].serves) /* under load, a poll may find the queue full */
+        remote_of(a->live)->heard[node] = a->time;
     each(self, &(struct arrival){node, head.to, 0, body});
     return true;
 }
@@ -512,8 +526,8 @@ static bool settled(struct live *l) {
     for (uint16_t i = 1; i <= live_there(l); i++) {
         uint8_t state = atomic_load(&remote_of(l)->shown[i]);
         if (!remote_of(l)->awaited[i]) continue;
-        all = all &&
-              (state == REACH_OPEN || state == REACH_REFUSED || state == REACH_OTHER || (led && state == REACH_ABSENT));
+        all = all && (state == REACH_OPEN || state == REACH_REFUSED || state == REACH_OTHER || state == REACH_CROWDED ||
+                      (led && state == REACH_ABSENT));
     }
     return all;
 }
@@ -528,7 +542,8 @@ static qrt_status start(struct live *l, struct error *e) {
     pthread_mutex_init(&r->mutex, NULL);
     os_condition_init(&r->changed);
     l->net.cluster_id = r->config->cluster_id;
-    l->clients.first = draw(l);
+    l->clients.first = draw(l) >> 1;
+    l->clients.links = r->links;
     l->net.spread = l->net.hears = true;
     for (uint16_t i = 1; i <= r->config->last; i++) {
         r->awaited[i] = deploy_is_member(r->config, i);

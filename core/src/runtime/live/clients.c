@@ -76,7 +76,7 @@ static void carry_out(struct live_clients *all, struct live_client *c) {
 static struct client_io input_begin(struct live_clients *all, struct live_client *c, int64_t after) {
     all->actor.time = journal_open(&all->actor.journal, all->actor.live, after);
     pthread_mutex_lock(&all->mutex);
-    return (struct client_io){c ? &c->out : NULL, &all->history, all->actor.time};
+    return (struct client_io){c ? &c->out : NULL, &all->history, all->actor.time, all->links};
 }
 
 static void look_at_capture(struct live_clients *all) {
@@ -138,7 +138,8 @@ static void add_client(struct live_clients *all, struct order *o) {
     if (place == CLIENTS_MAX) return;
     o->client = id_at(all, place);
     struct client_config config = clients_config(&l->config, l->members, live_there(l), o->client, o->job);
-    config.first = all->first;
+    /* Nodes up to 0.6.0 may send an answer to the wrong client, which then recognises it by its number. */
+    config.first = all->first + (l->hosting->remote ? (uint64_t)place << 44 : 0);
     config.epoch_us = all->epoch_us;
     if (place == all->count) {
         all->clients = mem_grow(all->clients, &all->capacity, all->count + 1, sizeof *all->clients);

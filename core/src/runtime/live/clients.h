@@ -22,10 +22,11 @@ struct live_clients {
     size_t count, capacity;
     struct client_places places;
     size_t own; /* how many of the clients the cluster has started for itself: they come first, and have the last ids */
-    int64_t epoch_us;      /* see client_config */
-    uint64_t first;        /* request numbers start here */
-    atomic_size_t busy;    /* clients that are not idle */
-    pthread_mutex_t mutex; /* guards history and counts */
+    int64_t epoch_us;          /* see client_config */
+    uint64_t first;            /* request numbers start here */
+    struct client_link *links; /* see client_io */
+    atomic_size_t busy;        /* clients that are not idle */
+    pthread_mutex_t mutex;     /* guards history and counts */
     struct history history;
     uint64_t history_limit;  /* bytes; 0: it keeps all operations */
     struct capture *capture; /* of the history, or NULL */
