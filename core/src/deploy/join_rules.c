@@ -79,18 +79,22 @@ static uint16_t first_other(const struct join_facts *j, const uint64_t *numbers)
 
 /* ---- a cluster that has begun ---- */
 
-static bool enough_answered(const struct join_facts *j) {
-    uint64_t set[QUORUM_WORDS] = {0};
+bool join_is_quorum(const struct join_facts *j, const uint64_t set[QUORUM_WORDS]) {
     int voters = 0, there_of = 0;
-    for (uint16_t i = 1; i <= j->members; i++) {
-        bool there = i == j->self || j->state[i] == JOIN_HEARD || j->state[i] == JOIN_SILENT;
-        set[(i - 1) / 64] |= (uint64_t)there << (i - 1) % 64;
-    }
     for (size_t i = 0; i < QUORUM_WORDS; i++) {
         voters += __builtin_popcountll(j->voters[i]);
         there_of += __builtin_popcountll(j->voters[i] & set[i]);
     }
     return voters ? 2 * there_of > voters : quorum_rule_met(j->quorum, QUORUM_READ, set);
+}
+
+static bool enough_answered(const struct join_facts *j) {
+    uint64_t set[QUORUM_WORDS] = {0};
+    for (uint16_t i = 1; i <= j->members; i++) {
+        bool there = i == j->self || j->state[i] == JOIN_HEARD || j->state[i] == JOIN_SILENT;
+        set[(i - 1) / 64] |= (uint64_t)there << (i - 1) % 64;
+    }
+    return join_is_quorum(j, set);
 }
 
 static struct join_verdict too_few(const struct join_facts *j) {

@@ -70,6 +70,8 @@ struct join_verdict {
 
 /* patient: peers that have not answered may still do so. Otherwise they have had enough time. */
 struct join_verdict join_judge(const struct join_facts *j, bool patient);
+/* Whether these places could elect a leader. */
+bool join_is_quorum(const struct join_facts *j, const uint64_t set[QUORUM_WORDS]);
 /* Whether a peer's last answer still counts. An answer that makes this node wait for another process counts only while
  * the peer is connected: a peer that has ended can never take it back. */
 bool join_answer_counts(const struct join_answer *a, bool connected);

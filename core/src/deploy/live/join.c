@@ -32,6 +32,7 @@
 #include "deploy/live/folder.h"
 #include "deploy/live/locks.h"
 #include "deploy/live/members.h"
+#include "deploy/live/quarantine.h"
 #include "deploy/live/sessions.h"
 #include "deploy/live/skips.h"
 #include "deploy/live/upgrade.h"
@@ -60,6 +61,7 @@ struct join {
     struct folder folder;
     struct join_facts joining;
     struct recall recall;
+    struct quarantine *quarantine;
     int64_t began, told, synced, said_why;
     int64_t doubled_until;                 /* the last time that another process was known to be this node; 0: never */
     int64_t answered[FAULT_NODES_MAX + 1]; /* when; 0: never */
@@ -72,7 +74,6 @@ struct join {
     bool unreached;   /* the log has said that too few peers accept this start */
     /* Since when a second process has asked to be that node. 0: there is no second process; -1: it has been logged. */
     int64_t doubled[FAULT_NODES_MAX + 1];
-    uint64_t parted[FAULT_NODES_MAX + 1];   /* the first entry at which its data differs (lineage.h), or 0 */
     uint64_t question[FAULT_NODES_MAX + 1]; /* a hash of its last question while it started, and of the connection */
     /* Guarded by the mutex of struct deploy. */
     enum phase phase;
@@ -181,17 +182,12 @@ static void hear_founders(const struct live *l, uint16_t node, const json_t *o) 
     free(theirs);
 }
 
-/* Compares what the peer's folder has applied with what ours has. Only `whole` messages carry the lineage. */
-static void hear_lineage(const struct live *l, uint16_t node, const json_t *o) {
-    if (json_is_true(json_object_get(o, "whole"))) deploy_of(l)->join->parted[node] = verify_parts(l, o);
-}
-
 /* Whether the peer belongs to our cluster. A node from before a rebuild may still run under the old name, and the
  * members that it reports are not ours. */
 static bool is_of_ours(const struct live *l, uint16_t node, const json_t *o) {
     const struct standing *own = &deploy_of(l)->join->folder.member.standing;
     const char *cluster = json_string_value(json_object_get(o, "cluster"));
-    if (deploy_of(l)->join->alien[node] || deploy_of(l)->join->parted[node]) return false;
+    if (deploy_of(l)->join->alien[node] || quarantine_conflicts(deploy_of(l)->join->quarantine, node)) return false;
     if (own->begun) return hash_at(o, "life") == own->life;
     return !cluster || !strcmp(cluster, deploy_of(l)->config->cluster);
 }
@@ -271,17 +267,6 @@ static bool same_founders(const struct live *l, uint16_t node) {
     return false;
 }
 
-static bool same_lineage(const struct live *l, uint16_t node) {
-    struct join *j = deploy_of(l)->join;
-    if (!j->parted[node]) return true;
-    snprintf(
-        j->differs, sizeof j->differs,
-        "its data differs from that of n%u since entry %llu, because a copy of the cluster ran on its own, or disks "
-        "lost writes: decide which data is right, move the other folder away, and start that node with --lost-data",
-        deploy_of(l)->config->nodes[node].node, (unsigned long long)j->parted[node]);
-    return false;
-}
-
 /* ---- which process is a node ------------------------------------------------------------- */
 
 /* Whether the peer's address differs from the one that we send to, because our cluster file is out of date. */
@@ -355,31 +340,49 @@ static bool is_doubled(struct live *l, uint16_t node) {
 
 /* ---- questions and answers --------------------------------------------------------------- */
 
+/* Copies the membership, as far as this node knows it, into the facts for the join rules. */
+static void see_members(const struct live *l) {
+    struct join_facts *j = &deploy_of(l)->join->joining;
+    const struct deploy_config *c = deploy_of(l)->config;
+    j->members = c->last;
+    j->added = (uint16_t)(c->last - c->node_count);
+    memset(j->gone, 0, sizeof j->gone);
+    memset(j->voters, 0, sizeof j->voters);
+    for (uint16_t i = 1; i <= c->last; i++) {
+        uint64_t bit = UINT64_C(1) << (i - 1) % 64;
+        if (!deploy_is_member(c, i)) j->gone[(i - 1) / 64] |= bit;
+        if (c->since && c->nodes[i].part == DEPLOY_VOTER) j->voters[(i - 1) / 64] |= bit;
+    }
+}
+
 static void hear_answer(struct live *l, uint16_t node, const json_t *o) {
     struct join *j = deploy_of(l)->join;
     if (!is_who_we_mean(l, node, o)) return;
     hear_founders(l, node, o);
-    hear_lineage(l, node, o);
+    if (!j->alien[node]) quarantine_hear(j->quarantine, node, o);
     hear_holder(l, node, o);
     struct join_answer *a = &j->joining.answers[node];
     const json_t *you = json_object_get(o, "you");
     struct proof p = {hash_at(you, "term"), hash_at(you, "index"), hash_at(you, "hash")};
     j->answered[node] = live_now(l);
+    if (is_of_ours(l, node, o) || quarantine_conflicts(j->quarantine, node)) verify_hear(l, node, o);
     if (is_of_ours(l, node, o)) {
         j->known[node] = hash_at(you, "incarnation");
         sessions_hear(l, node, o);
         upgrade_hear(l, node, o);
         lock_gate_hear(l, node, o);
-        verify_hear(l, node, o);
         skips_hear(l, node, o);
         members_hear(l, node, o);
     }
     if (j->phase != ASKS || !json_is_true(json_object_get(o, "whole"))) return;
+    see_members(l);
+    quarantine_decide(j->quarantine, &j->joining);
     hear_standing(o, &a->standing);
     a->incarnation = j->known[node];
     a->doubled = json_is_true(json_object_get(you, "doubled"));
     a->misses = hash_at(you, "reached_in") >= j->folder.member.caught_up && p.term && !recall_holds(&j->recall, &p);
-    bool same = same_founders(l, node) && same_life(l, node, o) && same_lineage(l, node) && agrees(l, node, o);
+    bool same = same_founders(l, node) && same_life(l, node, o) &&
+                !quarantine_holds_peer(j->quarantine, node, j->differs) && agrees(l, node, o);
     j->joining.state[node] = same ? JOIN_HEARD : JOIN_DIFFERS;
 }
 
@@ -398,7 +401,7 @@ static void hear_voice(struct live *l, const struct request *r, uint64_t incarna
 static void hear_question(struct live *l, const struct request *r, const json_t *o) {
     struct join *j = deploy_of(l)->join;
     if (is_who_we_mean(l, r->node, o)) hear_founders(l, r->node, o);
-    if (is_who_we_mean(l, r->node, o)) hear_lineage(l, r->node, o);
+    if (is_who_we_mean(l, r->node, o) && !j->alien[r->node]) quarantine_hear(j->quarantine, r->node, o);
     bool ours = is_of_ours(l, r->node, o) && is_who_we_mean(l, r->node, o);
     uint64_t incarnation = ours ? hash_at(o, "incarnation") : 0;
     struct heard heard = {0};
@@ -417,6 +420,9 @@ static void hear_question(struct live *l, const struct request *r, const json_t 
     if (j->folder.file && is_who_we_mean(l, r->node, o)) heard = member_heard(j->folder.file, r->node);
     pthread_mutex_unlock(&deploy_of(l)->mutex);
     if (!heard.incarnation) heard.incarnation = j->holders[r->node].start; /* there was no room for the file */
+    char why[ERROR_TEXT_MAX];
+    if (quarantine_holds_self(j->quarantine, why)) heard = (struct heard){0}; /* earlier releases would believe it */
+    quarantine_say(j->quarantine, r);
     json_t *answer = say(l, json_is_true(json_object_get(o, "whole"))), *you = json_object();
     json_object_set_new(you, "incarnation", hash_value(heard.incarnation));
     json_object_set_new(you, "reached_in", hash_value(heard.reached.incarnation));
@@ -438,6 +444,8 @@ void join_hear(struct live *l, struct request *r) {
         hear_answer(l, r->node, o);
     else if (json_is_object(o))
         hear_question(l, r, o);
+    else
+        quarantine_hear_provenance(deploy_of(l)->join->quarantine, r->node, o);
     json_decref(o);
 }
 
@@ -460,21 +468,6 @@ static void look_at_peers(struct live *l, int64_t now) {
     }
 }
 
-/* Copies the membership, as far as this node knows it, into the facts for the join rules. */
-static void see_members(const struct live *l) {
-    struct join_facts *j = &deploy_of(l)->join->joining;
-    const struct deploy_config *c = deploy_of(l)->config;
-    j->members = c->last;
-    j->added = (uint16_t)(c->last - c->node_count);
-    memset(j->gone, 0, sizeof j->gone);
-    memset(j->voters, 0, sizeof j->voters);
-    for (uint16_t i = 1; i <= c->last; i++) {
-        uint64_t bit = UINT64_C(1) << (i - 1) % 64;
-        if (!deploy_is_member(c, i)) j->gone[(i - 1) / 64] |= bit;
-        if (c->since && c->nodes[i].part == DEPLOY_VOTER) j->voters[(i - 1) / 64] |= bit;
-    }
-}
-
 bool join_met(const struct live *l, uint16_t node) {
     const struct join *j = deploy_of(l)->join;
     return j->folder.file && member_heard(j->folder.file, node).incarnation;
@@ -490,7 +483,7 @@ void join_meet(struct live *l, uint16_t place, uint16_t node) {
     memset(j->voices[place], 0, sizeof j->voices[place]);
     j->holders[place] = (struct holder){0};
     j->mute[place] = j->moved[place] = false;
-    j->parted[place] = 0;
+    quarantine_forget(j->quarantine, place);
     if (j->folder.file) member_meet(j->folder.file, place, node);
     pthread_mutex_unlock(&deploy_of(l)->mutex);
 }
@@ -618,6 +611,7 @@ static qrt_status ask(struct live *l, int64_t now, struct error *e) {
     bool patient = now - j->began < PATIENCE_NS;
     look_at_peers(l, now);
     struct join_verdict v = join_judge(&j->joining, patient), was = j->verdict;
+    if (quarantine_holds_self(j->quarantine, j->differs)) v = (struct join_verdict){JOIN_WAITS, JOIN_DISAGREES, 0};
     if (v.why == JOIN_DOUBLED) j->doubled_until = now;
     /* The peer that knew the other process may be down, and a peer that has just started may not have heard it yet. */
     if (v.why == JOIN_OLDER && j->doubled_until && now - j->doubled_until < 2 * HOLDER_NS) return QRT_OK;
@@ -742,6 +736,7 @@ qrt_status join_tick(struct live *l, struct error *e) {
     verify_save(l);
     if (now - j->synced < TELL_NS) return QRT_OK;
     j->synced = now;
+    if (quarantine_outvoted(j->quarantine, j->differs)) verify_stop(l, j->differs);
     sessions_tick(l);
     upgrade_tick(l);
     prove_fixed_options(l);
@@ -780,6 +775,7 @@ qrt_status join_new(struct live *l, struct error *e) {
     char folder[DEPLOY_FOLDER_MAX];
     deploy_folder(h->config, deploy_own(h->config), "", folder);
     verify_load(l, folder, j->recall.last);
+    j->quarantine = quarantine_new(l, &j->folder);
     deploy_of(l)->upgrade.empty = !j->recall.last;
     j->joining.self = h->self;
     j->joining.joins = deploy_own(h->config) > h->config->node_count;
@@ -802,6 +798,7 @@ void join_free(struct deploy *h) {
     member_close(&j->folder.file);
     recall_free(&j->recall);
     buffer_free(&j->word);
+    free(j->quarantine);
     free(j);
     h->join = NULL;
 }
@@ -817,7 +814,7 @@ static bool hear_answers(struct actor *a, uint16_t peer) {
         struct envelope head;
         size_t size = zmq_msg_size(&m);
         const uint8_t *data = zmq_msg_data(&m);
-        if (zmq_msg_more(&m) || size < sizeof head) continue;
+        if (zmq_msg_more(&m) || size <= sizeof head) continue;
         memcpy(&head, data, sizeof head);
         struct request *r = mem_zero(1, sizeof *r);
         r->node = peer;
@@ -886,7 +883,7 @@ bool join_trusts(struct deploy *h, uint16_t node, struct bytes route) {
     uint64_t own = hash_bytes(route.data, route.size, 0);
     pthread_mutex_lock(&h->mutex);
     uint64_t start = j->holders[node].start;
-    bool other = j->alien[node];
+    bool other = j->alien[node] || quarantine_conflicts(j->quarantine, node);
     for (size_t i = 0; i < VOICES && start; i++)
         other = other || (j->voices[node][i].route == own && j->voices[node][i].incarnation != start);
     pthread_mutex_unlock(&h->mutex);

@@ -74,18 +74,22 @@ static void say(const struct live *l, struct replicas_verdict v, char *out, size
     replicas_text(&v, machine_find(machine->name) == machine ? NULL : machine->name, out, size);
 }
 
-static void act(struct live *l, const struct replicas_verdict *v) {
+void verify_stop(struct live *l, const char *why) {
     struct verify *c = deploy_of(l)->verify;
+    if (*c->why) return;
+    log_line(l->log, LOG_ERROR, deploy_of(l)->self, "stops: %s", why);
+    text_format(c->why, sizeof c->why, "%s", why);
+    join_contradicted(l, why);
+    deploy_call(l, stop_host);
+}
+
+static void act(struct live *l, const struct replicas_verdict *v) {
     char text[ERROR_TEXT_MAX / 2];
     say(l, *v, text, sizeof text);
-    if (v->step != REPLICAS_SELF) {
+    if (v->step == REPLICAS_SELF)
+        verify_stop(l, text);
+    else
         log_line(l->log, LOG_WARN, deploy_of(l)->self, "%s", text);
-        return;
-    }
-    log_line(l->log, LOG_ERROR, deploy_of(l)->self, "stops: %s", text);
-    memcpy(c->why, text, sizeof text);
-    join_contradicted(l, text);
-    deploy_call(l, stop_host);
 }
 
 static void judge(struct live *l) {
@@ -169,12 +173,11 @@ void verify_say_lineage(const struct live *l, json_t *o) {
     free(now);
 }
 
-uint64_t verify_parts(const struct live *l, const json_t *o) {
-    struct lineage *own = deploy_of(l)->verify ? applied(l) : NULL, *theirs = mem_alloc(sizeof *theirs);
-    uint64_t parts = own && lineage_from_json(o, theirs) ? lineage_parts(own, theirs) : 0;
-    free(theirs);
-    free(own);
-    return parts;
+void verify_lineage(const struct live *l, struct lineage *out) {
+    struct deploy *h = deploy_of(l);
+    pthread_mutex_lock(&h->mutex);
+    *out = h->verify ? h->verify->applied : (struct lineage){0};
+    pthread_mutex_unlock(&h->mutex);
 }
 
 void verify_show(const struct live *l, struct node_view *v) {

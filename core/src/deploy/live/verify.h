@@ -4,6 +4,7 @@
 #pragma once
 
 #include "deploy/live/node.h"
+#include "node/lineage.h"
 
 struct verify;
 
@@ -24,7 +25,8 @@ void verify_load(const struct live *l, const char *folder, uint64_t last);
  * own only briefly. */
 void verify_save(const struct live *l);
 void verify_say_lineage(const struct live *l, json_t *o);
-uint64_t verify_parts(const struct live *l, const json_t *o); /* the first entry at which the peer differs, or 0 */
+void verify_lineage(const struct live *l, struct lineage *out); /* zeroed if replicas are not compared */
+void verify_stop(struct live *l, const char *why); /* the node never takes part with this directory again */
 
 /* ---- the node's thread ---- */
 

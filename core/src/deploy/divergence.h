@@ -1,0 +1,38 @@
+/* Decides whether a starting node's data belongs to the cluster, or to a copy of the cluster that ran on its own.
+ *
+ * If both have applied entries since they were copied, their lineages conflict (node/lineage.h). But a quiet cluster has
+ * applied nothing, so the copy's log merely looks longer, and would win an election. Its starts give it away: the copy
+ * knows starts of its peers that never happened here, and no peer has heard of its own last start.
+ *
+ *  1. A peer contradicts the data if their lineages conflict.
+ *  2. Otherwise it vouches for the data if it knows the node's last start, or has applied all of it.
+ *  3. Otherwise it contradicts data that is ahead of its own, if
+ *      - the node knows a start of the peer that the peer has not had. The peer's directory might be an old copy instead.
+ *        So the peer must be running, which other nodes have accepted, or only the node must come from another address; or
+ *      - the node has applied an entry of a term that so many running peers have not reached that it had no leader.
+ *  4. Contradicted data is in doubt, until the peers that vouch for it form a quorum with the node. So one foreign
+ *     directory does not keep healthy nodes out.
+ *  5. A node whose data is in doubt takes no part, and its peers ignore its answers. The doubt is durable, because the
+ *     evidence of rule 3 is lost when the peer restarts. */
+#pragma once
+
+#include "node/lineage.h"
+
+struct provenance {      /* what one node says to another */
+    uint64_t start;      /* the incarnation of its last start */
+    uint64_t your_start; /* the last one of the other node that it has heard of */
+    uint64_t term;       /* its current term, if it runs; 0: not known */
+    bool runs;           /* it takes part, and is not recovering lost data */
+    bool moved;          /* its directory last ran at another address */
+    struct lineage lineage;
+};
+
+enum testimony {
+    TESTIMONY_NONE,
+    TESTIMONY_VOUCHES,
+    TESTIMONY_CONTRADICTS,
+    TESTIMONY_LACKS_TERM, /* it contradicts, if the other nodes are no quorum */
+};
+
+/* Rules 1 to 3: what the peer says of the node's data. */
+enum testimony divergence_testimony(const struct provenance *node, const struct provenance *peer);

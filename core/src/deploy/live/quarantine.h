@@ -1,0 +1,28 @@
+/* Keeps nodes with diverged histories apart; deploy/divergence.h has the rules.
+ *
+ * Before each answer of join.h, a node sends its provenance: ["provenance-1", {...}]. Earlier releases ignore an array.
+ * Their own provenance is taken from their answers, as far as these have it.
+ *
+ * The file `doubted` in the data directory lists the peers that have contradicted the data, while it is in doubt. */
+#pragma once
+
+#include "deploy/join_rules.h"
+#include "deploy/live/folder.h"
+#include "deploy/live/node.h"
+
+/* The main thread. f: kept. The caller frees the result with free. */
+struct quarantine *quarantine_new(struct live *l, const struct folder *f);
+/* Answers the peer's question with this node's provenance. */
+void quarantine_say(struct quarantine *q, const struct request *question);
+void quarantine_hear_provenance(struct quarantine *q, uint16_t peer, json_t *message);
+void quarantine_hear(struct quarantine *q, uint16_t peer, const json_t *message); /* a question or answer of join.h */
+void quarantine_forget(struct quarantine *q, uint16_t place);                     /* another node has it now */
+/* While the node starts, after each answer: decides whether its data is in doubt, and stores that. */
+void quarantine_decide(struct quarantine *q, const struct join_facts *facts);
+/* These write the reason for the operator, if they return true. */
+bool quarantine_holds_self(const struct quarantine *q, char why[ERROR_TEXT_MAX]);
+bool quarantine_holds_peer(const struct quarantine *q, uint16_t peer, char why[ERROR_TEXT_MAX]);
+bool quarantine_outvoted(const struct quarantine *q, char why[ERROR_TEXT_MAX]); /* most members conflict with it */
+
+/* Any thread: whether the peer's lineage conflicts with this node's. */
+bool quarantine_conflicts(const struct quarantine *q, uint16_t peer);
