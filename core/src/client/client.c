@@ -58,7 +58,9 @@ enum client_phase { PHASE_REST = 1, PHASE_OPENING = 2, PHASE_WORKING = 3, PHASE_
 #define EXTRA (UINT64_C(1) << 63) /* in the numbers of a role's extra requests */
 #define PROCESS_STEP 100000u      /* client 7 continues as process 100007, 200007, ...; no client has such a number */
 #define GENERATIONS 40000u        /* then its numbers begin again, below HISTORY_NAMED */
-#define PATIENT_RETRIES 20        /* the longest wait for a node that answers other requests, in retry_ns */
+#define IN_FLIGHT_MAX (1u << 20)  /* bytes on a connection; then requests of more than SMALL_REQUEST bytes wait */
+#define SMALL_REQUEST 256
+#define PATIENT_RETRIES 20 /* the longest wait for a node that answers other requests, in retry_ns */
 
 struct exchange {
     uint64_t number; /* the request counter */
@@ -254,10 +256,12 @@ static void exchange_send(struct client *c, struct client_io *io) {
         r->sequence = reading_how(x->operation);
     }
     if (is_opaque(c)) r->operation = CLIENT_RAW;
-    x->pausing = false;
     const struct client_link *link = link_to(c, io, x->target);
-    x->in_flight = link && (link->serves || !proposes_once(c, io)); /* it does not waste its only copy */
-    if (link && !x->in_flight) return outbox_timer(io->out, TIMER_RESEND, c->work.retry_ns / 8 + 1);
+    bool wasted = link && !link->serves && proposes_once(c, io);
+    x->pausing = link && !wasted && io->in_flight > IN_FLIGHT_MAX && r->data.size > SMALL_REQUEST;
+    x->in_flight = link && !wasted && !x->pausing;
+    if (link && !x->in_flight)
+        return outbox_timer(io->out, TIMER_RESEND, random_between(&c->timing, 1, c->work.retry_ns / 4 + 1));
     x->sent = io->now;
     x->breaks = link ? link->breaks : 0;
     c->seat.unheard = (uint16_t)(c->seat.unheard + (c->seat.unheard < UINT16_MAX));
@@ -309,9 +313,10 @@ static void exchange_silent(struct client *c, struct client_io *io) {
 static bool exchange_is_patient(const struct client *c, const struct client_io *io) {
     const struct exchange *x = &c->exchange;
     const struct client_link *link = x->operation && x->in_flight ? link_to(c, io, x->target) : NULL;
-    if (!link || link->breaks != x->breaks) return false;
-    if (proposes_once(c, io)) return true;
-    return io->now - link->answered < c->work.retry_ns && (io->now - x->sent) / PATIENT_RETRIES < c->work.retry_ns;
+    if (!link) return false;
+    bool unbroken = link->breaks == x->breaks, recent = (io->now - x->sent) / PATIENT_RETRIES < c->work.retry_ns;
+    if (proposes_once(c, io)) return unbroken || recent; /* the break may be older than the copy */
+    return unbroken && recent && io->now - link->answered < c->work.retry_ns;
 }
 
 /* The asked node did not execute it. */
@@ -1180,6 +1185,10 @@ void client_call(struct client *c, struct client_io *io, struct client_call *cal
         c->operation.blocking.released |= is_busy_with(c, COORDINATION_RENEW, call->number);
         break;
     }
+}
+
+size_t client_in_flight(const struct client *c) {
+    return c->exchange.in_flight && c->exchange.operation > CLIENT_OPEN ? c->operation.request.size : 0;
 }
 
 const struct client_result *client_result(const struct client *c) {

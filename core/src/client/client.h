@@ -41,6 +41,7 @@ struct client_io {
     struct history *history;
     int64_t now;
     struct client_link *links; /* in the order of client_config.nodes; NULL: the nodes are not standalone */
+    size_t in_flight;          /* the sum of client_in_flight over the connection's other clients */
 };
 
 struct client_result { /* of the last manual operation */
@@ -104,6 +105,7 @@ void client_withdraw(struct client *c, struct client_io *io);
 /* ticket: of the client's operation under way. */
 bool client_is_called(const struct client *c, uint64_t ticket, const struct client_call *call);
 void client_call(struct client *c, struct client_io *io, struct client_call *call); /* only if it is called */
+size_t client_in_flight(const struct client *c); /* bytes of its unanswered request to a standalone node */
 const struct client_result *client_result(const struct client *c);
 void client_stop(struct client *c); /* finishes what is under way, begins nothing new */
 bool client_idle(

@@ -33,6 +33,7 @@ struct last_request { /* of a client, to recognise its copies; zeroed for a new 
     uint64_t number, hash;
     uint8_t operation;
     bool pending;
+    uint64_t term;        /* the node's, when the host got it */
     struct buffer answer; /* the frame, if it is kept */
 };
 

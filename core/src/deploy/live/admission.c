@@ -12,6 +12,7 @@
 #define REQUEST_NUMBER_AT (WIRE_HEADER + 2 * sizeof(uint64_t))
 #define REPLY_NUMBER_AT WIRE_HEADER
 #define KEPT_ANSWER_MAX 256 /* bytes of its frame */
+#define READ_BACKLOG_MAX (1u << 20)
 
 /* All servers of a chain answer the head's aliases. So the numbers differ from those of other nodes, and from those of
  * this node's earlier processes. */
@@ -38,25 +39,11 @@ void admission_refuse(struct actor *a, const struct connection_to *c, const stru
     buffer_free(&frame);
 }
 
-static bool reply_to_alias(struct actor *a, struct envelope head, struct bytes frame) {
-    uint64_t number;
-    zmq_msg_t m;
-    memcpy(&number, frame.data + REPLY_NUMBER_AT, sizeof number);
-    const struct alias *to = aliases_find(&deploy_of(a->live)->aliases, head.to, number);
-    if (!to || !wire_is_sealed(frame, a->live->net.cluster_id)) return false; /* a fault may have corrupted it */
-    head.to = to->client;
-    uint8_t *own = outgoing_pack(a->live, to->fd, &m, &head, frame);
-    if (!own) return false;
-    number = alias_number_out(to, number);
-    memcpy(own + WIRE_TO, &to->client, sizeof to->client);
-    memcpy(own + REPLY_NUMBER_AT, &number, sizeof number);
-    wire_seal(own, frame.size, wire_id(frame.data), a->live->net.cluster_id);
-    return outgoing_route(a, alias_route(to), &m);
-}
-
-void admission_reply(struct actor *a, const struct envelope *head, const uint8_t *frame, uint32_t size) {
-    if (size < REPLY_NUMBER_AT + sizeof(uint64_t) || !reply_to_alias(a, *head, bytes_of(frame, size)))
-        actor_drop(a, head->from, head->to, QRT_DROP_DOWN, wire_id(frame));
+/* A client takes the refusal of a stale read for its result, so that request is dropped instead. */
+static bool push_back(struct actor *a, const struct connection_to *c, const struct message *m, enum net_limit limit) {
+    net_limit_met(&a->live->net, limit);
+    if (m->as.client_request.operation != CLIENT_STALE) admission_refuse(a, c, m, QRT_EFULL, "");
+    return false;
 }
 
 /* Waits keep at most half of the aliases, so that the writes for which they wait get in. The other waits only poll. */
@@ -66,6 +53,46 @@ static enum alias_state state_after_reply(const struct aliases *t, uint8_t opera
     if (operation == CLIENT_OPEN && status == QRT_OK) return ALIAS_OPENING;
     bool parked = operation == CLIENT_READ && status == COORDINATION_PARKED;
     return parked && t->in[ALIAS_PARKED].count < t->limit / 2 ? ALIAS_PARKED : ALIAS_IDLE;
+}
+
+static bool is_read(uint8_t operation) {
+    return operation == CLIENT_READ || operation == CLIENT_STALE;
+}
+
+/* Whether further reads have to wait until the client has taken its answers. */
+static bool is_behind(const struct actor *a, int fd) {
+    return outgoing_backlog(a->live, fd) > READ_BACKLOG_MAX;
+}
+
+static bool reply_to_alias(struct actor *a, struct envelope head, struct bytes frame) {
+    struct aliases *t = &deploy_of(a->live)->aliases;
+    struct message reply;
+    const struct wire_client_reply *r = &reply.as.client_reply;
+    zmq_msg_t m;
+    if (!wire_decode(frame, a->live->net.cluster_id, &reply) || reply.kind != WIRE_CLIENT_REPLY) return false;
+    struct alias *to = aliases_find(t, head.to, r->number);
+    if (!to) return false;
+    uint64_t number = alias_number_out(to, r->number);
+    bool last = r->number == to->last.number && !to->last.pending;
+    if (last) aliases_set_state(t, to, state_after_reply(t, to->last.operation, r), a->time);
+    if (last && is_read(to->last.operation) && frame.size > KEPT_ANSWER_MAX && is_behind(a, to->fd)) {
+        struct message asked = {.from = to->client,
+                                .to = reply.from,
+                                .as.client_request = {.number = number, .operation = to->last.operation}};
+        return push_back(a, &(struct connection_to){alias_route(to), to->fd}, &asked, LIMIT_READS);
+    }
+    head.to = to->client;
+    uint8_t *own = outgoing_pack(a->live, to->fd, &m, &head, frame);
+    if (!own) return false;
+    memcpy(own + WIRE_TO, &to->client, sizeof to->client);
+    memcpy(own + REPLY_NUMBER_AT, &number, sizeof number);
+    wire_seal(own, frame.size, wire_id(frame.data), a->live->net.cluster_id);
+    return outgoing_route(a, alias_route(to), &m);
+}
+
+void admission_reply(struct actor *a, const struct envelope *head, const uint8_t *frame, uint32_t size) {
+    if (!reply_to_alias(a, *head, bytes_of(frame, size)))
+        actor_drop(a, head->from, head->to, QRT_DROP_DOWN, wire_id(frame));
 }
 
 void admission_replied(struct actor *a, struct bytes frame) {
@@ -79,29 +106,20 @@ void admission_replied(struct actor *a, struct bytes frame) {
     bool sessionless = to->last.operation == CLIENT_OPEN || to->last.operation == CLIENT_RAW;
     if (sessionless && !reply_refuses(r) && frame.size <= KEPT_ANSWER_MAX)
         buffer_append(&to->last.answer, frame.data, frame.size);
-    aliases_set_state(t, to, state_after_reply(t, to->last.operation, r), a->time);
 }
 
 /* ---- requests ---- */
 
-/* A host that has restarted, or is in another term, may never answer its earlier requests. */
+/* A host that has restarted has lost its requests. */
 static void forget_pending(struct live_node *n, int64_t now) {
     struct deploy *h = deploy_of(n->actor.live);
-    uint64_t era = hash_fold(n->host.incarnation, n->shown->view.status.term);
-    if (era == h->era) return;
-    h->era = era;
+    if (n->host.incarnation == h->incarnation) return;
+    h->incarnation = n->host.incarnation;
     for (size_t i = 0; i < h->aliases.count; i++) {
         struct alias *a = h->aliases.all[i];
         a->last.pending = false;
         if (a->state != ALIAS_IDLE) aliases_set_state(&h->aliases, a, ALIAS_IDLE, now);
     }
-}
-
-/* A client takes the refusal of a stale read for its result, so that request is dropped instead. */
-static bool push_back(struct actor *a, const struct connection_to *c, const struct message *m, enum net_limit limit) {
-    net_limit_met(&a->live->net, limit);
-    if (m->as.client_request.operation != CLIENT_STALE) admission_refuse(a, c, m, QRT_EFULL, "");
-    return false;
 }
 
 /* Each new session evicts the one used least recently. It must not evict those whose first writes are on their way. */
@@ -113,7 +131,7 @@ static bool may_open(const struct live_node *n, const struct alias *from) {
 static bool handles_copy(struct live_node *n, const struct alias *from, const struct last_request *r) {
     const struct last_request *last = &from->last;
     if (r->number != last->number || r->hash != last->hash) return false;
-    if (!last->answer.size) return last->pending;
+    if (!last->answer.size) return last->pending && last->term == r->term; /* an election may have lost it */
     node_input(n, 0);
     actor_send(&n->actor, n->host.config.node, from->id, last->answer.data, (uint32_t)last->answer.size);
     return true;
@@ -133,10 +151,12 @@ bool admission_take(struct live_node *n, const struct connection_to *c, struct a
     struct last_request request = {.number = alias_number_in(from, r->number),
                                    .hash = hash_bytes(r->data.data, r->data.size, r->operation),
                                    .operation = r->operation,
-                                   .pending = true};
+                                   .pending = true,
+                                   .term = n->shown->view.status.term};
     bool arrives = n->host.up && !live_cut(a->live, from->id, a->id);
     if (arrives && !(r->number & HOLDS_NUMBER) && request.number >= from->last.number) {
         if (handles_copy(n, from, &request)) return false;
+        if (is_read(r->operation) && is_behind(a, c->fd)) return push_back(a, c, &m, LIMIT_READS);
         if (r->operation == CLIENT_OPEN && !may_open(n, from)) return push_back(a, c, &m, LIMIT_SESSIONS);
         buffer_free(&from->last.answer);
         from->last = request;

@@ -134,8 +134,8 @@ struct deploy {
     atomic_uchar disk;           /* what the crash has left of its disk: qrt_disk_fate */
     /* Used only by the node's thread. */
     struct aliases aliases;
-    uint64_t era;   /* the host's incarnation and term at the last request, as a hash */
-    int64_t polled; /* when the last poll arrived */
+    uint32_t incarnation; /* of the host, at the last request */
+    int64_t polled;       /* when the last poll arrived */
     struct parked *parked, *parked_last;
     size_t parked_count, parked_bytes;
     int64_t awake, told_busy; /* busy.h: the last wake-up; the earliest time for the next warning */
@@ -174,6 +174,7 @@ size_t deploy_arrivals(struct actor *a, void (*each)(void *self, const struct ar
 bool deploy_park(struct live_node *n); /* while paused: accepts control requests, queues all else in order */
 
 /* outgoing.c: answers */
+uint64_t outgoing_backlog(const struct live *l, int fd); /* bytes that libzmq has not sent yet */
 /* Builds the message and returns the address of its body. NULL: out of memory, or the connection's backlog is full. */
 uint8_t *outgoing_pack(struct live *l, int fd, zmq_msg_t *m, const struct envelope *head, struct bytes body);
 bool outgoing_route(struct actor *a, struct bytes route, zmq_msg_t *m); /* takes m; false: the client is gone */

@@ -21,8 +21,16 @@ static void answer_left(void *data, void *leaving) {
     free(w);
 }
 
+static atomic_uint_fast64_t *owed_to(const struct live *l, int fd) {
+    return &l->net.owed[fd > 0 && fd < GUARD_DESCRIPTORS ? fd : 0];
+}
+
+uint64_t outgoing_backlog(const struct live *l, int fd) {
+    return atomic_load(owed_to(l, fd));
+}
+
 uint8_t *outgoing_pack(struct live *l, int fd, zmq_msg_t *m, const struct envelope *head, struct bytes body) {
-    atomic_uint_fast64_t *owed = &l->net.owed[fd > 0 && fd < GUARD_DESCRIPTORS ? fd : 0];
+    atomic_uint_fast64_t *owed = owed_to(l, fd);
     if (atomic_load(owed) > LIVE_LINK_BYTES) {
         net_limit_met(&l->net, LIMIT_ANSWERS);
         return NULL;

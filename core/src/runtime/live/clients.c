@@ -62,6 +62,8 @@ static void carry_out(struct live_clients *all, struct live_client *c) {
         if (e->kind == FX_NOTE) clients_note(&p, e);
     }
     outbox_clear(&c->out);
+    all->in_flight -= c->in_flight;
+    all->in_flight += c->in_flight = client_in_flight(c->client);
     if (clients_answer(c->client, &c->ticket, &answer)) live_answer(a->live, &answer, a->time);
     bool idle = client_idle(c->client);
     if (idle == c->idle) return;
@@ -76,7 +78,8 @@ static void carry_out(struct live_clients *all, struct live_client *c) {
 static struct client_io input_begin(struct live_clients *all, struct live_client *c, int64_t after) {
     all->actor.time = journal_open(&all->actor.journal, all->actor.live, after);
     pthread_mutex_lock(&all->mutex);
-    return (struct client_io){c ? &c->out : NULL, &all->history, all->actor.time, all->links};
+    return (struct client_io){c ? &c->out : NULL, &all->history, all->actor.time, all->links,
+                              c ? all->in_flight - c->in_flight : 0};
 }
 
 static void look_at_capture(struct live_clients *all) {

@@ -13,6 +13,7 @@ struct live_client {
     struct client *client;
     struct outbox out;
     uint64_t sends, ticket;
+    size_t in_flight; /* client_in_flight after its last input */
     bool manual, idle, closed;
 };
 
@@ -25,6 +26,7 @@ struct live_clients {
     int64_t epoch_us;          /* see client_config */
     uint64_t first;            /* request numbers start here */
     struct client_link *links; /* see client_io */
+    size_t in_flight;          /* of all clients */
     atomic_size_t busy;        /* clients that are not idle */
     pthread_mutex_t mutex;     /* guards history and counts */
     struct history history;

@@ -8,6 +8,7 @@
     L(DESCRIPTORS, "connections turned away, because clients use 3/4 of `ulimit -n`, or 3,072 file descriptors")     \
     L(BYTES, "connections closed, because their key's unread messages exceeded its limit of memory")                 \
     L(ANSWERS, "answers dropped, because their client has 8 MiB of answers to read")                                 \
+    L(READS, "reads postponed, because their client has 1 MiB of answers to read")                                   \
     L(CLIENTS, "requests postponed, because 32,767 clients have requests in flight")                                 \
     L(SESSIONS, "new writers postponed, because they would take more than half of the option `sessions` at once")    \
     L(CONTROL, "control requests refused, because their queue is full")
