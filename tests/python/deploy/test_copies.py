@@ -4,12 +4,14 @@ from __future__ import annotations
 
 import re
 import shutil
+import signal
 import subprocess
 import time
+from contextlib import closing
 from pathlib import Path
 
 import pytest
-from live_support import PATIENCE, ByHand, eventually, ports
+from live_support import PATIENCE, ByHand, eventually, ports, transfer
 from quorate.remote import node_command
 
 
@@ -135,3 +137,51 @@ def test_a_copy_that_ran_apart(tmp_path: Path) -> None:
         rebuild_from_what_agrees(hand, tmp_path)
     finally:
         hand.close()
+
+
+def all_have(r, value):
+    return eventually(lambda: all(n.ready and r.value(n.node, "x") == value for n in r.status().nodes))
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("protocol", ["raft", "multi-paxos"])
+@pytest.mark.parametrize("down", [(), (2,), (1, 2)], ids=["running", "one-down", "cold"])
+def test_a_copy_stays_out_of_a_quiet_cluster(tmp_path, protocol, down):
+    """The cluster has written nothing since it was copied, so the copy's log only looks longer."""
+    (tmp_path / "production").mkdir()
+    settings = (f'protocol = "{protocol}"', "[options]", 'election_timeout = "1s"')
+    with closing(ByHand(tmp_path / "production", more=settings)) as hand, hand.connect() as r:
+        r.put("x", "production")
+        assert all_have(r, "production")
+        transfer(r, 1)
+        hand.pause()
+        staging = Copied(hand, tmp_path / "staging", r"127\.0\.0\.1:\d+", "127.0.0.1:{}")
+        for process in hand.running.values():
+            process.send_signal(signal.SIGCONT)
+        with closing(staging):
+            for node in (1, 2, 3):
+                staging.start(node)
+            with staging.connect() as s:
+                s.put("x", "staging")
+                assert all_have(s, "staging")
+            staging.kill(3, signal.SIGTERM)
+        for node in (3, *down):
+            hand.kill(node)
+        shutil.rmtree(hand.folder / "data" / "n3")
+        shutil.copytree(staging.folder / "data" / "n3", hand.folder / "data" / "n3")
+        hand.start(3)
+        if 1 in down:
+            hand.start(1)
+        assert eventually(lambda: "a copy of the cluster ran on its own" in r.status().nodes[2].why_down)
+        for order in ((3, 1, 2), (2, 3, 1)):
+            hand.close()
+            for node in order:
+                hand.start(node)
+                time.sleep(0.5)
+            assert r.get("x") == "production"
+            assert not r.status().nodes[2].up
+        assert "old copy" not in hand.said(1) + hand.said(2)
+        hand.kill(3)
+        shutil.rmtree(hand.folder / "data" / "n3")
+        hand.start(3, "--lost-data")
+        assert all_have(r, "production")

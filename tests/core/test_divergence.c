@@ -1,0 +1,69 @@
+/* What a peer says of a starting node's data (deploy/divergence.h). */
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stdlib.h>
+
+#include <cmocka.h>
+
+#include "deploy/divergence.h"
+#include "protocol/protocol.h"
+
+#define START(count, random) ((uint64_t)(count) << 16 | (random))
+
+static struct provenance node, peer;
+
+static void apply(struct provenance *p, uint64_t term) {
+    lineage_note(&p->lineage, &(struct entry){.index = p->lineage.to + 1, .term = term, .hash = term});
+}
+
+/* Both ran together. Then the node started again and applied an entry of term 2, unknown to the peer. */
+static int set_up(void **state) {
+    (void)state;
+    peer = (struct provenance){.start = START(1, 7), .your_start = START(1, 8), .runs = true};
+    node = (struct provenance){.start = START(2, 9), .your_start = peer.start};
+    apply(&peer, 1);
+    apply(&node, 1);
+    apply(&node, 2);
+    return 0;
+}
+
+static void test_divergence_of_a_peer_that_only_lags(void **state) {
+    (void)state;
+    assert_int_equal(divergence_testimony(&node, &peer), TESTIMONY_NONE);
+    peer.start = START(2, 5);
+    peer.term = 1;
+    assert_int_equal(divergence_testimony(&node, &peer), TESTIMONY_LACKS_TERM);
+    apply(&peer, 2);
+    assert_int_equal(divergence_testimony(&node, &peer), TESTIMONY_VOUCHES);
+}
+
+static void test_divergence_by_a_start_that_never_happened(void **state) {
+    (void)state;
+    node.your_start = START(2, 3);
+    assert_int_equal(divergence_testimony(&node, &peer), TESTIMONY_CONTRADICTS);
+    peer.start = START(2, 4);
+    assert_int_equal(divergence_testimony(&node, &peer), TESTIMONY_CONTRADICTS);
+    peer.runs = false; /* its own directory may be an old copy */
+    assert_int_equal(divergence_testimony(&node, &peer), TESTIMONY_NONE);
+    node.moved = true;
+    assert_int_equal(divergence_testimony(&node, &peer), TESTIMONY_CONTRADICTS);
+    peer.moved = true;
+    assert_int_equal(divergence_testimony(&node, &peer), TESTIMONY_NONE);
+}
+
+static void test_divergence_of_logs_outweighs_a_known_start(void **state) {
+    (void)state;
+    peer.your_start = node.start;
+    assert_int_equal(divergence_testimony(&node, &peer), TESTIMONY_VOUCHES);
+    apply(&peer, 1);
+    assert_int_equal(divergence_testimony(&node, &peer), TESTIMONY_CONTRADICTS);
+}
+
+int main(void) {
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test_setup(test_divergence_of_a_peer_that_only_lags, set_up),
+        cmocka_unit_test_setup(test_divergence_by_a_start_that_never_happened, set_up),
+        cmocka_unit_test_setup(test_divergence_of_logs_outweighs_a_known_start, set_up),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
