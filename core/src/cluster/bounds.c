@@ -61,10 +61,11 @@ static struct sent *place_of(struct bounds *b, uint64_t link) {
 }
 
 static void on_receive(struct bounds *b, const qrt_event *e) {
-    const struct sent *s = place_of(b, e->link);
+    struct sent *s = place_of(b, e->link);
     struct watched_bound *w = &b->watched[e->node];
     w->received = w->sent = e->time;
     if (s->link != e->link) return;
+    s->link = 0; /* a copy that arrives later is no late message */
     w->sent = s->at;
     if (e->time - s->at > b->bound)
         breach(b, bounded, e->time, "delay bound %.4g ms, n%u to n%u took %.4g ms", ms(b->bound), e->peer, e->node,

@@ -15,6 +15,8 @@ void cluster_note_assumptions(struct cluster *c, const struct plan *plan) {
     for (size_t i = 0; i < plan->count; i++) {
         struct directive *d = &plan->directives[i];
         bool counts = p->user || p->model->bound || (d->verb == FAULT_SKEW && has_leases(c));
+        /* A built-in protocol that tolerates copies also tolerates late ones. */
+        if (!p->user && d->verb == FAULT_DUPLICATE && p->model->tolerates_duplicates) continue;
         if (!counts || !directive_harms(d)) continue;
         const struct plan one = {.directives = d, .count = 1};
         struct broken_assumption b = (p->user ? assumption_broken_links : assumption_broken)(&one, &c->config);
