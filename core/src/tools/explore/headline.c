@@ -97,6 +97,7 @@ static struct outcome outcome_of_search(const struct extent *e, const struct ver
 void headline_report(const struct extent *e, const struct verdicts *v, json_t *report, struct buffer *text) {
     struct left_out list[CUTS];
     size_t count = list_left_out(e, list);
+    const char *shown = e->shown ? e->shown : "no order of events violates a property";
     json_t *cuts = json_array();
     struct outcome o = outcome_of_search(e, v, list, count);
     enum verdict verdict = (enum verdict)outcome_verdict(&o);
@@ -114,10 +115,8 @@ void headline_report(const struct extent *e, const struct verdicts *v, json_t *r
         say_cut(e, list, count, verdict == VERDICT_UNKNOWN, text);
     else if (verdict == VERDICT_UNKNOWN)
         buffer_printf(text, "unknown: every order was tried, but a property could not be judged in all of them");
-    else if (has(outcome, "caveats"))
-        buffer_printf(text, "complete: %s", text_at(outcome, "headline"));
     else
-        buffer_printf(text, "complete: %s%s", e->shown ? e->shown : "no order of events violates a property",
+        buffer_printf(text, "complete: %s%s", has(outcome, "caveats") ? text_at(outcome, "headline") : shown,
                       e->floats ? ", if drawn floats only set the delays of timers, as they did in all samples" : "");
 }
 
