@@ -44,7 +44,7 @@ static uint64_t send_before(const struct trace *t, uint64_t lost) {
 static size_t find_losses(const struct trace *t, uint64_t from, uint64_t to, uint64_t *numbers, size_t max) {
     struct losses losses = {0};
     size_t found = 0, pairs = max / 2;
-    for (uint64_t i = trace_first(t); i <= to && pairs; i++) {
+    for (uint64_t i = trace_first(t); i <= to && i < t->count && pairs; i++) {
         const qrt_event *e = trace_at(t, i);
         if ((losses_begin(&losses, e) || cuts_links(e)) && i >= from) numbers[found++ % pairs] = i;
     }
