@@ -1,0 +1,459 @@
+"""Each verdict and caveat, by each kind of run, by each front end."""
+
+from __future__ import annotations
+
+import json
+import re
+import runpy
+import shutil
+import warnings
+from dataclasses import dataclass
+from pathlib import Path
+
+import pytest
+import quorate as q
+from captures import live
+from checkout import ROOT
+from lua_support import run_lua
+from program_support import PYTHON, virtual
+from quorate._bridge.ffi import ffi, lib
+from quorate._results.outcome import joined
+from quorate.cli import main
+from viewing import model_of
+
+COLOURS = {0: ("ok", "#2e8b57", 32), 3: ("unknown", "#b7791f", 33)}  # of a page, a notebook and a terminal
+RED = ("violated", "#c0392b", 31)
+
+
+@dataclass
+class Want:
+    verdict: str
+    caveats: str = ""
+    code: int = 0
+
+    def __post_init__(self):
+        self.ok, self.kinds = self.verdict == "ok", set(self.caveats.split())
+        self.strict = self.code or (3 if self.caveats else 0)
+        self.page, self.html, self.terminal = COLOURS.get(self.strict, RED)
+
+
+OK, VIOLATED = Want("ok"), Want("violated", code=1)
+
+
+def table(*rows):
+    ids = ["+".join([want.verdict, *want.caveats.split()]) for want, _ in rows]
+    return pytest.mark.parametrize(("want", "given"), rows, ids=ids)
+
+
+# --- the front ends ---
+
+
+def in_json(want, outcome):
+    assert (outcome["verdict"], {one["kind"] for one in outcome["caveats"]}) == (want.verdict, want.kinds)
+    assert (outcome["ok"], outcome["exit_code"], outcome["strict_exit_code"]) == (
+        want.ok,
+        want.code,
+        want.strict,
+    )
+    assert bool(outcome["failure"]) == bool(want.strict)
+
+
+def in_text(want, text):
+    first = text.partition("\n")[0]
+    plain = re.match(r"ok$|ok: |complete: (?!ok, but)|(\S+: )+ok \(", first)
+    assert bool(plain) == (not want.strict), first
+    assert want.ok or re.search(f"{want.verdict}|not complete", first), first
+
+
+def in_asserts(want, result):
+    assert {one.kind for one in result.caveats} == want.kinds
+    if want.strict:
+        with pytest.raises(AssertionError, match=f"^the verdict is {want.verdict}") as raised:
+            result.assert_ok()
+        assert str(result) in str(raised.value)
+    else:
+        result.assert_ok()
+    with warnings.catch_warnings(record=True) as warned:
+        warnings.simplefilter("always")
+        truth = bool(result)
+    by_ok = isinstance(result, q.CheckResult | q.HistoryVerdict)
+    assert (truth, bool(warned)) == ((want.ok, False) if by_ok else (True, bool(want.code)))
+
+
+def in_python(want, result):
+    in_json(want, json.loads(result.to_json())["outcome"])
+    assert (result.verdict, result.ok) == (want.verdict, want.ok)
+    in_asserts(want, result)
+    in_text(want, str(result))
+    assert re.search("color:(#.{6})", result._repr_html_())[1] == want.html
+
+
+def in_page(want, trace):
+    model = model_of(trace.html(events=10))
+    assert (model["colour"], model["ok"]) == (want.page, want.ok)
+    in_text(want, model["headline"])
+
+
+def in_lua(want, given, source):
+    """`source` makes `result` from the data `given`."""
+    done = run_lua(f"""
+        local q = require "quorate"
+        local given = require "quorate.core".json_decode [==[{json.dumps(given)}]==]
+        {source}
+        print(result.verdict, result.ok, (pcall(result.assert_ok, result)))
+        for _, one in ipairs(result.caveats) do io.write(one.kind, " ") end
+        print("\\n" .. tostring(result))""")
+    fields, kinds, text = done.stdout.split("\n", 2)
+    assert fields.split() == [want.verdict, json.dumps(want.ok), json.dumps(not want.strict)]
+    assert set(kinds.split()) == want.kinds
+    in_text(want, text)
+
+
+@pytest.fixture
+def in_shell(tmp_path, monkeypatch, capsys):
+    monkeypatch.chdir(tmp_path)
+    monkeypatch.setenv("TERM", "xterm")
+    monkeypatch.delenv("NO_COLOR", raising=False)
+
+    def check(want, command, *words):
+        code = main([command, "--json", *words])
+        data = json.loads(capsys.readouterr().out)
+        in_json(want, data["outcome"])
+        assert (code, data.get("verdict", want.verdict)) == (want.code, want.verdict)
+        monkeypatch.setattr("sys.stdout.isatty", lambda: True)
+        assert main([command, "--strict", *words]) == want.strict
+        text, told = capsys.readouterr()
+        assert ("--strict" in told) == (want.strict != want.code)
+        if command != "run":  # that prints only what its script prints
+            assert text.startswith(f"\x1b[1;{want.terminal}m")
+            in_text(want, re.sub("\x1b.*?m", "", text))
+
+    return check
+
+
+# --- the kinds of run ---
+
+CLASSES = """
+import quorate as q
+
+class Silent(q.Node):
+    def on_propose(self, value, ticket):
+        self.reply(ticket)
+
+class Agrees(q.Node):
+    def on_propose(self, value, ticket):
+        self.decide(ticket * 8 + self.id, value)
+        self.reply(ticket)
+
+class Dies(Agrees):
+    def on_start(self):
+        self.set_timer("t", 0.5)
+
+    def on_timer(self, timer):
+        assert self.id != 2
+
+class Misses(Agrees):
+    must_reach = {"far": lambda nodes: False}
+
+class Waits(q.Node):
+    def on_propose(self, value, ticket):
+        pass
+
+class Unsure(q.Node):
+    judged_by = "atomic-commit"
+
+    def on_propose(self, value, ticket):
+        self.decide(ticket, value)  # without an outcome
+        self.reply(ticket)
+"""
+EARLY = [{"do": "crash", "node": "leader", "at": 0}]
+SPLIT = [{"do": "partition", "groups": [[1], [2, 3]], "at": 0}]
+LOSSY = [{"do": "loss", "probability": 1e-9, "at": 0}]
+pytestmark = pytest.mark.filterwarnings("ignore:.*(has no|never|leader):UserWarning")
+
+
+def protocol_of(name):
+    """The protocol for a call, and for a command."""
+    Path("classes.py").write_text(CLASSES)
+    return (runpy.run_path("classes.py")[name], f"classes.py:{name}") if name.istitle() else (name, name)
+
+
+SCRIPT = """
+def run(cluster, protocol, plan=None, proposals=(1,), memory=0, **options):
+    c = cluster(globals().get(protocol, protocol), nodes=3, **options)
+    if plan:
+        c.apply(q.Plan(plan))
+    for node in proposals:
+        c.propose_later(f"v{node}", node=node)
+    if memory:
+        c.load(clients=4, operations=100, keys=1)
+    c.run(1)
+    return c, c.check(memory=memory)
+"""
+LUA_SCRIPT = """
+local c = q.cluster { protocol = given.protocol, nodes = 3, check = given.check, delay = given.delay,
+   mode = given.mode }
+if given.plan then c:apply(require "quorate.core".json_encode(given.plan)) end
+for _, node in ipairs(given.proposals or { 1 }) do c:propose_later("v" .. node, { node = node }) end
+if given.memory then c:load { clients = 4, operations = 100, keys = 1 } end
+c:run(1)
+local result = c:check { memory = given.memory }
+"""
+CHECKS = table(
+    (OK, {"protocol": "raft"}),
+    (OK, {"protocol": "floodset", "plan": [{**LOSSY[0], "probability": 0}]}),
+    (Want("violated", "assumption-broken", 1), {"protocol": "floodset", "plan": SPLIT, "proposals": [1, 2]}),
+    (Want("unknown", "history-unknown", 3), {"protocol": "raft", "memory": 1000}),
+    (Want("unknown", "property-unknown", 3), {"protocol": "Unsure"}),
+    (Want("unknown", "no-property", 3), {"protocol": "paxos", "check": False}),
+    (Want("ok", "fault-never-happened"), {"protocol": "raft", "plan": EARLY}),
+    (Want("ok", "fault-never-happened"), {"protocol": "floodset", "plan": [{**SPLIT[0], "at": 9}]}),
+    (Want("ok", "fault-impossible"), {"protocol": "2pc", "plan": EARLY}),
+    (Want("ok", "nothing-checked"), {"protocol": "paxos", "proposals": []}),
+    (Want("ok", "assumption-broken"), {"protocol": "floodset", "plan": LOSSY}),
+    (Want("ok", "assumption-broken"), {"protocol": "floodset", "delay": "200ms"}),
+    (
+        Want("ok", "blocked nothing-checked"),
+        {"protocol": "2pc", "plan": [{"do": "crash", "node": 1, "on": "receive:vote"}]},
+    ),
+    (
+        Want("ok", "writes-lost"),
+        {"protocol": "primary-backup", "mode": "async", "plan": [{**SPLIT[0], "on": "append"}]},
+    ),
+    (Want("ok", "node-died"), {"protocol": "Dies"}),
+    (Want("ok", "never-reached"), {"protocol": "Misses"}),
+)
+
+
+@CHECKS
+def test_a_check(want, given, in_shell):
+    Path("script.py").write_text(f"{CLASSES}{SCRIPT}\nc, result = run(q.Cluster, **{given})")
+    made, verdict = runpy.run_path("script.py"), ffi.new("qrt_verdict *")
+    with made["c"] as c:
+        in_python(want, made["result"])
+        in_page(want, c.trace)
+        c._handle.call(lib.qrt_cluster_verdict, verdict)
+        assert ffi.string(lib.qrt_verdict_name(verdict[0])).decode() == want.verdict
+    for one in made["result"]:
+        in_asserts({"ok": OK, "violated": VIOLATED, "unknown": Want("unknown", code=3)}[one.verdict], one)
+    in_shell(Want("ok", "no-property") if "no-property" in want.kinds else want, "run", "script.py")
+    if not given["protocol"].istitle():
+        in_lua(want, given, LUA_SCRIPT)
+
+
+def flags(given):
+    if "plan" in given:
+        Path("plan.json").write_text(json.dumps(given["plan"]))
+    named = {name: "plan.json" if name == "plan" else value for name, value in given.items()}
+    return [f"--{name}={value}" for name, value in named.items() if name not in ("protocol", "proposals")]
+
+
+BUGGY = {"protocol": "raft", "bug": "follower-commit-uncapped", "seeds": 1, "events": 100}
+BRIEF = {"seeds": 2, "events": 100}
+
+
+@table(
+    (OK, {"protocol": "raft", **BRIEF}),
+    (VIOLATED, BUGGY),
+    (Want("stuck", code=1), {"protocol": "Waits", **BRIEF}),
+    (Want("unknown", "property-unknown", 3), {"protocol": "Unsure", **BRIEF}),
+    (Want("unknown", "never-reached", 3), {"protocol": "Misses", **BRIEF}),
+    (Want("ok", "fault-never-happened"), {"protocol": "raft", "plan": EARLY, **BRIEF}),
+    (Want("ok", "fault-impossible", 3), {"protocol": "2pc", "plan": EARLY, **BRIEF}),
+    (Want("ok", "nothing-checked"), {"protocol": "Silent", **BRIEF}),
+    (Want("ok", "assumption-broken"), {"protocol": "floodset", "plan": LOSSY, **BRIEF}),
+)
+def test_a_campaign(want, given, in_shell):
+    protocol, word = protocol_of(given["protocol"])
+    plan = q.Plan(given["plan"]) if "plan" in given else None
+    in_python(want, q.campaign(**{**given, "protocol": protocol, "plan": plan, "jobs": 1}))
+    in_shell(want, "campaign", word, "--jobs=1", *flags(given))
+    if protocol == word:
+        in_lua(want, given, "local result = assert(q.campaign(given))")
+
+
+@table(
+    (OK, {"protocol": "2pc", "proposals": ["a"]}),
+    (VIOLATED, {"protocol": "2pc", "nodes": 2, "proposals": ["a"], "crashes": 1, "eventually": "decided"}),
+    (
+        Want("unknown", "incomplete", 3),
+        {"protocol": "paxos", "proposals": ["a", "b"], "timeouts": 2, "memory": 1 << 20},
+    ),
+    (Want("unknown", "property-unknown", 3), {"protocol": "Unsure", "proposals": ["a"]}),
+    (Want("ok", "partly-checked"), {"protocol": "2pc", "proposals": ["a"], "depth": 7}),
+    (Want("ok", "nothing-checked"), {"protocol": "Silent", "proposals": ["a"]}),
+)
+def test_model_checking(want, given, in_shell):
+    protocol, word = protocol_of(given["protocol"])
+    in_python(want, q.explore(**{**given, "protocol": protocol}))
+    in_shell(want, "explore", word, *given["proposals"], *flags(given))
+    if protocol == word:
+        in_lua(want, given, "local result = assert(q.explore(given))")
+
+
+def history(*operations):
+    """Each operation is its function, its value and its end."""
+    line = "{{:process 0 :type :{} :f :{} :value {}}}\n".format
+    return "".join(line("invoke", f, value) + line(end, f, value) for f, value, end in operations)
+
+
+WRITE = ("write", 1, "ok")
+
+
+@table(
+    (OK, (history(WRITE, ("read", 1, "ok")), 0)),
+    (VIOLATED, (history(WRITE, ("read", 2, "ok")), 0)),
+    (Want("unknown", "history-unknown", 3), (history(*[WRITE, ("read", 1, "ok")] * 50), 1)),
+    (Want("ok", "nothing-checked"), (history(("read", "nil", "ok")), 0)),
+)
+def test_a_history(want, given, in_shell):
+    text, memory = given
+    Path("h.edn").write_text(text)
+    Path("fine.edn").write_text(history(WRITE, ("read", 1, "ok")))
+    in_python(want, q.History.parse(text).check("cas-register", memory=memory))
+    in_shell(want, "check", f"--memory={memory}", "h.edn")
+    in_shell(want, "check", f"--memory={memory}", "h.edn", "fine.edn")
+    in_lua(
+        want, given, 'local result = q.history.parse(given[1]):check("cas-register", { memory = given[2] })'
+    )
+
+
+@table(
+    (OK, ({"protocol": "raft", "events": 100}, [])),
+    (VIOLATED, (BUGGY, [])),
+    (Want("unknown", "property-unknown", 3), ({"protocol": "raft", "events": 100}, ["mine"])),
+    (Want("ok", "fault-never-happened"), ({"protocol": "raft", "events": 100, "plan": EARLY}, [])),
+    (Want("ok", "assumption-broken"), ({"protocol": "floodset", "events": 100, "plan": LOSSY}, [])),
+)
+def test_a_replay(want, given, in_shell):
+    spec, violated = given
+    run = json.loads(ffi.string(lib.qrt_campaign_run_file(json.dumps(spec).encode(), 1)))
+    Path("run.json").write_text(json.dumps({**run, "violated": violated}))
+    with q.replay("run.json") as c:
+        c._handle.call(lib.qrt_cluster_verdict, ffi.new("qrt_verdict *"))
+        in_json(want, c._handle.json(lib.qrt_cluster_report)["outcome"])
+        in_python(want, c.check())
+        in_page(want, c.trace)
+    in_shell(want, "replay", "run.json")
+    in_lua(want, [], 'local result = assert(q.replay "run.json"):check()')
+
+
+@pytest.fixture(scope="module")
+def capture(tmp_path_factory):
+    folder = tmp_path_factory.mktemp("outcomes") / "capture"
+    with live(folder, "inproc") as c:
+        c.client().put("k", "v")
+    return folder
+
+
+@table(
+    (OK, {}),
+    (Want("differs", code=4), {"bug": "vote-before-sync"}),
+    (Want("unknown", "incomplete", 3), {}),
+)
+def test_a_capture(want, given, capture, in_shell):
+    shutil.copytree(capture, "capture")
+    if "incomplete" in want.kinds:
+        for file in Path("capture").glob("n1*"):
+            shutil.rmtree(file) if file.is_dir() else file.unlink()
+    result = q.replay("capture", **given)
+    in_python(want, result)
+    in_page(want, result.trace)
+    in_shell(want, "replay", "capture", *flags(given))
+    in_lua(want, given, 'local result = assert(q.replay("capture", given.bug))')
+
+
+NODE = r"""
+import os, sys
+if sys.argv[1] == "maps":
+    import mmap
+    os.write(file := os.open("data", os.O_RDWR | os.O_CREAT), b"x")
+    page = mmap.mmap(file, 1)
+for line in sys.stdin:
+    message = eval(line)
+    body = message["body"]
+    body.update(type=body["type"] + "_ok", in_reply_to=body.pop("msg_id"))
+    if "echo" in body and sys.argv[1] == "lies":
+        body["echo"] = "no"
+    if "echo" not in body or sys.argv[1] != "sleeps":
+        print(str({"src": message["dest"], "dest": message["src"], "body": body}).replace("'", '"'), flush=True)
+"""
+
+
+@virtual
+@pytest.mark.parametrize("seeds", [1, 2])
+@table(
+    (OK, ("echoes", {})),
+    (VIOLATED, ("lies", {})),
+    (Want("unknown", "history-unknown", 3), ("sleeps", {})),
+    (Want("unknown", "fault-impossible", 3), ("echoes", {"plan": EARLY})),
+    (Want("ok", "fault-never-happened"), ("echoes", {"plan": [{"do": "lose", "on": "send:gossip"}]})),
+    (
+        Want("ok", "not-modelled"),
+        ("maps", {"plan": [{"do": "crash", "node": 1, "disk": "lost", "at": 0.5, "for": 0.1}]}),
+    ),
+)
+def test_a_program(want, given, seeds, in_shell):
+    Path("node.py").write_text(NODE)
+    words = f"-w echo --node-count 1 --time-limit 1 --determinism skip --jobs 1 --seeds {seeds}".split()
+    in_shell(
+        want, "test", *words, *flags(given[1]), "--bin", PYTHON[0], "--", *PYTHON[1:], "node.py", given[0]
+    )
+
+
+def test_a_counterexample_that_the_simulator_does_not_repeat(in_shell):
+    objections = [False]
+
+    def fickle(nodes):
+        return objections.pop() if objections else True
+
+    result = q.explore(protocol_of("Agrees")[0], proposals=["a"], invariants=[fickle])
+    in_python(Want("violated", "not-confirmed", 4), result)
+
+
+def test_a_large_campaign():
+    want = Want("ok", "never-exercised", 3)
+    in_python(want, q.campaign("bully", 1000, nodes=2, events=1, plan=q.Plan().crash(1, at=0), jobs=1))
+
+
+@table((OK, "Agrees"), (VIOLATED, "Waits"), (Want("unknown", code=3), "Unsure"))
+def test_a_grade(want, given, in_shell):
+    in_asserts(want, q.grade(protocol_of(given)[0], 1, events=100))
+
+
+@table((OK, ()), (VIOLATED, ("k",)))
+def test_a_soak(want, given):
+    with q.Cluster() as c:
+        load = c.load(operations=2)
+        result = q.Soak(c.check(), load, 1, (), 0, 1.0, (), lost=given)
+    assert result.ok == want.ok
+    in_asserts(want, result)
+
+
+# --- every cell of the manual's table ---
+
+RUNS = ["check", "campaign", "exploration", "history", "capture", "test", "script"]
+CELLS = {
+    "": ("ok", True, 0),
+    "exit code 3": ("ok", True, 3),
+    "fails, but `ok` is true": ("unknown", True, 3),
+    "fails": ("unknown", False, 3),
+    "exit code 4": ("unknown", False, 4),
+}
+
+
+def test_each_caveat_has_the_effect_that_the_manual_says():
+    page = (ROOT / "docs/reference/verdicts.md").read_text()
+    rows = [[cell.strip() for cell in line.split("|")[1:-1]] for line in page.splitlines()]
+    effects = {row[0].strip("`"): row[1:] for row in rows if len(row) == len(RUNS) + 1}
+    kinds = re.findall(r'X\(\w+, +"(.+?)"', (ROOT / "core/src/check/outcome.h").read_text())
+    assert len(kinds) > 15 and all(f"\n| `{kind}` | " in page for kind in kinds)
+    for kind in kinds:
+        for of, cell in zip(RUNS, effects.get(kind, [""] * len(RUNS)), strict=True):
+            part = {"outcome": {"verdict": "ok", "caveats": [{"kind": kind, "text": "this\n  why"}]}}
+            got, failed = joined(of, [part]), joined(of, [part, {"verdict": "violated"}])
+            assert (got["verdict"], got["ok"], got["exit_code"]) == CELLS[cell], (kind, of)
+            assert got["strict_exit_code"] == (got["exit_code"] or 3)
+            assert got["headline"] == ("ok, but this" if got["verdict"] == "ok" else "unknown: this")
+            assert (failed["headline"], failed["ok"]) == ("violated", False)
+            assert failed["exit_code"] == (4 if got["exit_code"] == 4 else 1)
