@@ -337,6 +337,8 @@
 ---@class quorate.CheckResult
 ---@field verdict string
 ---@field ok boolean
+---@field caveats quorate.Caveat[]
+---@field assert_ok fun(self)
 ---@field hash string
 ---@field events integer
 ---@field time number
@@ -358,10 +360,15 @@
 ---@field explain fun(self, name: string?): quorate.Explanation?
 ---@field details fun(self): string
 
+---@class quorate.Caveat
+---@field kind string
+---@field text string
+
 ---@class quorate.Property
 ---@field name string
 ---@field says string
 ---@field verdict string
+---@field assert_ok fun(self)
 ---@field judged integer
 ---@field evidence string
 ---@field text string
@@ -438,6 +445,8 @@
 ---@class quorate.HistoryVerdict
 ---@field verdict string
 ---@field ok boolean
+---@field caveats quorate.Caveat[]
+---@field assert_ok fun(self)
 ---@field seconds number
 ---@field operations integer
 ---@field prefix integer
@@ -458,7 +467,10 @@
 ---@field explain fun(self): quorate.Explanation?
 
 ---@class quorate.CampaignResult
+---@field verdict string
 ---@field ok boolean
+---@field caveats quorate.Caveat[]
+---@field assert_ok fun(self)
 ---@field seeds integer
 ---@field violations table[]
 ---@field stuck table[]
@@ -496,6 +508,7 @@
 ---@field points number
 ---@field of number
 ---@field ok boolean
+---@field assert_ok fun(self)
 ---@field hints table
 ---@field excluded string[]
 ---@field properties table[]
@@ -507,6 +520,8 @@
 ---@class quorate.CaptureReplay
 ---@field verdict string
 ---@field ok boolean
+---@field caveats quorate.Caveat[]
+---@field assert_ok fun(self)
 ---@field steps integer
 ---@field matched integer
 ---@field uncompared integer
