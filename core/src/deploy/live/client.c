@@ -431,7 +431,7 @@ static qrt_status resolve(struct live *l, const struct directive *d, struct plan
     struct cluster_seen seen;
     if (directive_has_roles(d))
         return error_set(e, QRT_EUNSUPPORTED,
-                         "each node by hand applies its part of a plan alone, so '%s' cannot follow a role: name a "
+                         "each standalone node applies its part of a plan alone, so '%s' cannot follow a role: name a "
                          "node, or inject the fault at once",
                          fault_verb_name(d->verb));
     if (!directive_is_drawn(d)) {
@@ -439,9 +439,10 @@ static qrt_status resolve(struct live *l, const struct directive *d, struct plan
         return QRT_OK;
     }
     if (d->timing != FAULT_AT || d->at)
-        return error_set(e, QRT_EUNSUPPORTED,
-                         "each node by hand applies its part of a plan alone: name a node, \"leader\" or \"all\", or "
-                         "inject the fault at once");
+        return error_set(
+            e, QRT_EUNSUPPORTED,
+            "each standalone node applies its part of a plan alone: name a node, \"leader\" or \"all\", or "
+            "inject the fault at once");
     live_look(l, 0, &seen);
     uint16_t count = director_targets(d, draw(l), &seen, who);
     for (uint16_t i = 0; i < count; i++) {

@@ -111,12 +111,12 @@ static void ask_trace(struct question *q) {
 static bool each_can_tell(const struct plan *p, struct error *e) {
     for (size_t i = 0; i < p->count; i++) {
         if (p->directives[i].verb >= FAULT_ADD && p->directives[i].verb <= FAULT_REMOVE) {
-            error_set(e, QRT_EUNSUPPORTED, "members of nodes by hand change with `quorate member`");
+            error_set(e, QRT_EUNSUPPORTED, "add or remove standalone nodes with `quorate member`");
             return false;
         }
         if (directive_is_drawn(&p->directives[i]) || p->directives[i].shape == FAULT_RUNNER) {
             error_set(e, QRT_EUNSUPPORTED,
-                      "each node by hand applies faults alone: name a node, \"leader\" or \"all\"");
+                      "each standalone node applies faults alone: name a node, \"leader\" or \"all\"");
             return false;
         }
     }

@@ -64,7 +64,7 @@ static void on_signal(int number) {
 static qrt_status take_signals(struct process *p, bool script, struct error *e) {
     if (atomic_exchange(&taken, true))
         return error_set(e, QRT_EBUSY,
-                         "this process already runs a node by hand: start another process for another node");
+                         "this process already runs a standalone node: start another process for another node");
     atomic_store(&ends, false);
     atomic_store(&reads, false);
     atomic_store(&scripted, script);
