@@ -18,13 +18,15 @@ project = html_title = "Quorate"
 extensions = ["myst_parser", "sphinx.ext.autodoc", "sphinx.ext.napoleon", "sphinxarg.ext", "api"]
 root_doc = "README"
 include_patterns = ["README.md", "CHANGELOG.md", "CONTRIBUTING.md", "docs/*/*.md", "examples/*/README.md"]
-include_patterns += ["examples/assignments/*/handout.md", "tests/data/README.md", "docs/reference/python/*.md"]
+include_patterns += ["examples/assignments/*/handout.md", "tests/data/README.md"]
+include_patterns += ["docs/reference/python/*.md"]
 exclude_patterns = ["build", ".*"]  # else Sphinx walks through them, and follows Wine's link to /
 myst_heading_anchors = 4  # as many levels of headings can be linked to
 myst_enable_extensions = ["html_image"]
 html_theme = "furo"
 html_copy_source = html_use_index = html_show_copyright = html_show_sphinx = False
 html_show_search_summary = False  # needs a server
+html_search_scorer = str(DOCS / "scorer.js")
 html_static_path = html_css_files = ["site.css"]
 default_role = "literal"
 smartquotes = False  # they would change "strings" and --flags in docstrings and help
