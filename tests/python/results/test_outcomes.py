@@ -376,7 +376,8 @@ for line in sys.stdin:
     if "echo" in body and sys.argv[1] == "lies":
         body["echo"] = "no"
     if "echo" not in body or sys.argv[1] != "sleeps":
-        print(str({"src": message["dest"], "dest": message["src"], "body": body}).replace("'", '"'), flush=True)
+        answer = {"src": message["dest"], "dest": message["src"], "body": body}
+        print(str(answer).replace("'", '"'), flush=True)
 """
 
 

@@ -78,7 +78,10 @@ def test_a_check_names_dead_nodes_first():
 
     with q.Cluster(Peer) as c:
         c.run(1)
-        assert str(c.check()).startswith("ok, but 3 nodes died of an exception\nn1, n2, n3 died")
+        first, second, *_ = str(c.check()).splitlines()
+        assert first.startswith("ok, but 3 nodes died of an exception") and second.startswith(
+            "n1, n2, n3 died"
+        )
 
 
 @pytest.mark.parametrize("library", ["loguru", "structlog"])

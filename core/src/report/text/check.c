@@ -268,9 +268,9 @@ void write_check(struct sheet *s, const json_t *r) {
     write_remarks(s, r, "limits");
     if (has(r, "headline")) sheet_line(s, "the run that is shown: %s", text_at(r, "title"));
     write_texts(s, r, false);
+    write_raised(s, r);
     write_caveats(s, outcome, "property-unknown history-unknown never-reached node-died assumption-broken");
     json_decref(outcome);
-    write_raised(s, r);
     write_remarks(s, r, "warnings");
     write_remarks(s, r, "notes");
     if (violated) write_faults_and_next(s, r);
