@@ -142,6 +142,9 @@ static int explain(lua_State *L) {
         lua_pushvalue(L, 3);
         if (count < TRACEBACKS_MAX) lua_rawseti(L, -2, count + 1);
     }
+    luaL_traceback(L, L, NULL, 1);
+    bool endless = step.main && step.instructions >= INSTRUCTIONS_MAX; /* it is stopped in any of its lines */
+    qrt_failed_at("error", endless ? "" : lua_tostring(L, -1));
     lua_settop(L, 3);
     return 1;
 }

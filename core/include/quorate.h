@@ -931,6 +931,9 @@ typedef enum qrt_returned {
 } qrt_returned;
 /* Within a callback `judge`: the text in the reply belongs to this answer. */
 QRT_API void qrt_reply_returned(qrt_reply *r, qrt_returned what);
+/* Says where your code has failed, right before this thread reports that failure. Shrinking then keeps the same type
+ * and place, which may be any strings. type: of the exception; NULL: an assertion has failed. */
+QRT_API void qrt_failed_at(const char *type, const char *place);
 /* What violates a campaign's property that gave this answer; "": it holds. Thread-local. May set qrt_last_warning. */
 QRT_API const char *qrt_returned_violation(const char *property, qrt_returned what, const char *text);
 
@@ -1168,6 +1171,9 @@ QRT_API qrt_status qrt_cluster_replay_machine(qrt_cluster **out, const qrt_machi
 QRT_API qrt_status qrt_cluster_replay_script(qrt_cluster **out, const qrt_script *script, const char *run_json);
 /* QRT_MORE: call again. QRT_EFAILED: the trace differs from that of the file; the error says why that may be. */
 QRT_API qrt_status qrt_cluster_replay_run(qrt_cluster *c);
+/* After that QRT_EFAILED: goes on with the other trace, and sets qrt_last_warning. second: the trace hash of a second
+ * replay in a new process, which shows whether the code is deterministic; 0: there is none. */
+QRT_API qrt_status qrt_cluster_replay_accept(qrt_cluster *c, uint64_t second);
 /* The cluster of one seed of a campaign over a script, for qrt_cluster_replay_run. spec: the campaign's, without
  * jobs. record: keep the trace. */
 QRT_API qrt_status qrt_cluster_seed(qrt_cluster **out, const qrt_script *script, const char *spec_json, uint64_t seed,

@@ -131,11 +131,21 @@ local function claims_of(class)
 end
 
 local RETURNED <const> = core.returned
+local STACK_MAX <const> = 20 -- levels that say where a function has failed
 
 --- Tells an assertion, which says that a claim is false, from a mistake in its function.
 local function caught(why)
    local raiser = debug.getinfo(2, "f").func
-   return { text = tostring(why), meant = raiser == assert or raiser == error }
+   local meant, lines = raiser == assert or raiser == error, {}
+   for level = 2, STACK_MAX do
+      local info = debug.getinfo(level, "fSl")
+      if not info or info.func == xpcall then
+         break
+      end
+      lines[#lines + 1] = info.short_src .. ":" .. info.currentline
+   end
+   core.failed_at(not meant and "error" or nil, table.concat(lines, " "))
+   return { text = tostring(why), meant = meant }
 end
 
 local function described(name, f, done, ...)

@@ -7,6 +7,7 @@
 #include "cluster/returned.h"
 #include "tools/campaign/campaign.h"
 #include "tools/campaign/marks.h"
+#include "tools/run/divergence.h"
 #include "tools/run/run.h"
 #include "tools/sweep/compare.h"
 
@@ -260,20 +261,21 @@ qrt_status abi_run_step(qrt_cluster *c, int64_t slice_ns) {
     if (!runner_step(c->runner, slice_ns)) return QRT_MORE;
     if (runner_spent(c->runner, &c->handle.error)) return QRT_ENOMEM;
     tell_late(c);
-    uint64_t recorded = c->runner->spec.hash, hash = c->runner->result.hash;
-    if (!recorded || recorded == hash || c->runner->result.real_time) return QRT_OK;
-    if (verdicts_violate(&c->runner->result.verdicts, DETERMINISM)) return QRT_OK; /* as the saved run did */
-    if (protocol_is_program(c->cluster->config.protocol))
-        return error_set(
-            &c->handle.error, QRT_EFAILED,
-            "the replay's trace hash is %016llx, the run's was %016llx: the program is not deterministic, or "
-            "its interpreter, its libraries or Quorate have changed%s",
-            (unsigned long long)hash, (unsigned long long)recorded, program_replay_advice());
-    return error_set(&c->handle.error, QRT_EFAILED,
-                     "the replay's trace hash is %016llx, the run's was %016llx: the run comes from another version of "
-                     "Quorate or of the state machine. Or it comes from another system, and code of your own uses "
-                     "log, exp or pow, whose last digits differ there",
-                     (unsigned long long)hash, (unsigned long long)recorded);
+    if (c->accepted || !replay_diverges(c->runner)) return QRT_OK;
+    return replay_say_why(c->runner, 0, &c->handle.error);
+}
+
+QRT_API qrt_status qrt_cluster_replay_accept(qrt_cluster *c, uint64_t second) {
+    ENTER(c);
+    struct error why = {0};
+    if (!c->runner || c->runner->phase != RUN_DONE || !replay_diverges(c->runner))
+        return handle_leave(
+            &c->handle, error_set(&c->handle.error, QRT_EINVAL, "this is no replay that has ended with another hash"));
+    replay_say_why(c->runner, second, &why);
+    warning_set("%s", why.text);
+    c->accepted = true;
+    c->cluster->unreproduced = !replay_fails_again(c->runner);
+    return handle_leave(&c->handle, QRT_OK);
 }
 
 QRT_API qrt_status qrt_cluster_replay_run(qrt_cluster *c) {

@@ -30,6 +30,7 @@ struct qrt_cluster {
     struct own_code own;
     struct buffer result;      /* the answer returned last */
     struct runner *runner;     /* a replay; owns the cluster until the handle is freed */
+    bool accepted;             /* that replay has gone on with another hash */
     struct shrinker *shrinker; /* of that replay; NULL: shrinking has not begun */
     struct {                   /* the last check */
         bool done;

@@ -92,6 +92,10 @@ QRT_API void qrt_reply_returned(qrt_reply *r, qrt_returned what) {
     if (r) r->told = true, r->returned = what;
 }
 
+QRT_API void qrt_failed_at(const char *type, const char *place) {
+    origin_note(type, place ? place : "");
+}
+
 qrt_returned reply_returned(const struct qrt_reply *r) {
     if (r->raised) buffer_printf(r->out, "%s", r->text);
     return r->raised      ? QRT_RETURNED_MISUSE

@@ -3,6 +3,7 @@
 #pragma once
 
 #include "base/memory.h"
+#include "base/origin.h"
 #include "check/evidence.h"
 #include "check/verdict.h"
 #include "record/trace/trace.h"
@@ -47,6 +48,8 @@ struct property {
     bool failed;      /* violated: the user's function itself is wrong, so it has not said that the run is */
     bool measured;    /* it reports a figure in `text`, and is never violated */
     bool at_end;      /* it is about the end of a run, which therefore must not be cut short; see enum debts */
+
+    struct failure_origin origin; /* violated: where the user's code has failed */
 };
 
 struct check_config {

@@ -69,6 +69,7 @@ enum claim_answer returned_claim(const struct specification *s, size_t i, const 
                                  struct claims_heard *h, struct buffer *why) {
     const struct claim *c = &s->claims[i];
     uint64_t bit = claim_bit(i);
+    origin_take(); /* of an earlier call */
     qrt_returned what = s->judge(s->context, (uint32_t)i, nodes, count, why);
     h->valued |= what <= QRT_RETURNED_FALSY ? bit : s->affirms & bit;
     if (what == QRT_RETURNED_TEXT) h->worded |= bit;

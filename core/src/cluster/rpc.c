@@ -344,6 +344,7 @@ static void judge_command(const char *name, const char *says, const struct rpc_c
     if (command->state == COMMAND_OPEN)
         return property_set(p, VERDICT_UNKNOWN, "it has not ended yet: load() runs the workload to its end");
     p->time = command->time;
+    p->origin.hash = command->origin;
     if (command->state != COMMAND_PASSED) property_set(p, judged ? VERDICT_VIOLATED : VERDICT_UNKNOWN, command->text);
 }
 

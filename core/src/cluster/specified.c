@@ -32,9 +32,10 @@ struct specified {
     uint64_t ended; /* the claims that are no longer judged */
     struct claimed {
         struct property property;
-        char why[PROPERTY_TEXT_MAX]; /* an `eventually` is false, or the second function of a `leads_to` */
-        int64_t since;               /* it waits */
-        int64_t served, longest;     /* of the waits that have ended: when the last began; the longest in calm */
+        char why[PROPERTY_TEXT_MAX];  /* an `eventually` is false, or the second function of a `leads_to` */
+        struct failure_origin origin; /* of that answer */
+        int64_t since;                /* it waits */
+        int64_t served, longest;      /* of the waits that have ended: when the last began; the longest in calm */
     } claims[];
 };
 
@@ -55,6 +56,7 @@ static void violate(struct cluster *c, size_t i, int64_t time, uint16_t node, co
     p->event = c->specified->events ? c->specified->events - 1 : EXPLAIN_NONE;
     p->time = time;
     p->node = node;
+    p->origin = c->specified->claims[i].origin;
     unicode_trim(p->text); /* the caller may have cut it */
 }
 
@@ -204,10 +206,11 @@ void specified_recur(struct cluster *c, int64_t since) {
 
 /* Violates the claim for good. */
 static void refute(struct cluster *c, size_t i, int64_t now, uint16_t node, enum claim_answer answer,
-                   const struct buffer *why) {
+                   const struct buffer *why, struct failure_origin origin) {
     struct buffer shown = {0};
     unicode_show_lines(&shown, bytes_of(why->data, why->size));
     violate(c, i, now, node, buffer_text(&shown));
+    property_of(c, i)->origin = origin;
     property_of(c, i)->failed = answer == CLAIM_FAILED;
     c->specified->ended |= claim_bit(i);
     buffer_free(&shown);
@@ -216,6 +219,7 @@ static void refute(struct cluster *c, size_t i, int64_t now, uint16_t node, enum
 static void keep_reason(struct claimed *claim, const struct buffer *why) {
     struct buffer shown = {0};
     unicode_show_lines(&shown, bytes_of(why->data, why->size));
+    claim->origin = origin_take();
     text_format(claim->why, sizeof claim->why, "%s", buffer_text(&shown));
     buffer_free(&shown);
 }
@@ -236,7 +240,7 @@ static void judge_wait(struct cluster *c, size_t i, int64_t now, uint16_t node) 
         if (answer == CLAIM_FALSE) keep_reason(&s->claims[i], &why);
         s->waiting = answer == CLAIM_FALSE ? s->waiting | claim_bit(i) : s->waiting & ~claim_bit(i);
     }
-    if (answer == CLAIM_FAILED) refute(c, i, now, node, answer, &why);
+    if (answer == CLAIM_FAILED) refute(c, i, now, node, answer, &why, origin_take());
     buffer_free(&why);
 }
 
@@ -253,7 +257,7 @@ static void judge_claim(struct cluster *c, size_t i, int64_t now, uint16_t node)
     }
     if (kind != CLAIM_SOMETIMES) property_of(c, i)->evidence.judged++;
     if (answer == CLAIM_FAILED || (answer == CLAIM_FALSE && kind == CLAIM_INVARIANT)) {
-        refute(c, i, now, node, answer, &why);
+        refute(c, i, now, node, answer, &why, origin_take());
     } else if (answer == CLAIM_TRUE) {
         s->unmet &= ~claim_bit(i);
     } else if (kind == CLAIM_EVENTUALLY) {
@@ -306,6 +310,7 @@ static void judge_step(struct cluster *c, const struct step_seen *seen, const vo
         buffer_clear(&why);
         const struct claims_heard heard = s->heard;
         enum claim_answer answer = ask_step(s, i, seen->node, before, &why);
+        struct failure_origin origin = origin_take();
         bool novel = answer == CLAIM_TRUE && memcmp(&heard, &s->heard, sizeof heard) != 0;
         bool needs_change =
             answer != CLAIM_TRUE && ask_step(s, i, seen->node, s->nodes[seen->node - 1].copy, NULL) != CLAIM_TRUE;
@@ -319,7 +324,7 @@ static void judge_step(struct cluster *c, const struct step_seen *seen, const vo
             continue;
         }
         property_of(c, i)->evidence.judged++;
-        if (answer != CLAIM_TRUE) refute(c, i, seen->now, seen->node, answer, &why);
+        if (answer != CLAIM_TRUE) refute(c, i, seen->now, seen->node, answer, &why, origin);
     }
     buffer_free(&why);
 }

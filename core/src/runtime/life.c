@@ -65,6 +65,7 @@ void life_died(struct life *n, qrt_status why, const char *text) {
         n->counts->host_failed = n->host->cannot_run;
     }
     if (raised) n->counts->raisers[(node - 1) / 64] |= UINT64_C(1) << (node - 1) % 64;
+    if (raised && !*n->counts->why_raised) n->counts->origin = origin_take();
     if (raised && !*n->counts->why_raised) text_fit(n->counts->why_raised, sizeof n->counts->why_raised, "%s", text);
     snprintf(n->death_text, sizeof n->death_text, "%s", text);
     driver_die(n->host);

@@ -3,6 +3,7 @@
 
 #include "base/blob.h"
 #include "base/ledger.h"
+#include "base/origin.h"
 #include "client/client.h"
 #include "fault/log.h"
 #include "node/host.h"
@@ -123,6 +124,7 @@ struct runtime_counts {
     uint64_t to_clients;              /* messages to the clients of a named workload */
     uint64_t raisers[SIM_NODE_WORDS]; /* bit i - 1: node i has died of an exception */
     char why_raised[ERROR_TEXT_MAX];  /* the first time */
+    struct failure_origin origin;     /* of that error */
     bool untested;                    /* that was no finding: a server or its client could not be run */
     bool host_failed;                 /* and the cause was the real host, not a limit of ours */
     struct limits_met *limits;        /* of programs; else NULL. The runtime owns them */

@@ -12,7 +12,7 @@ from collections.abc import Callable, Iterator
 from contextlib import AbstractContextManager, contextmanager
 from typing import Any
 
-from quorate._bridge.ffi import encode, hint, lib
+from quorate._bridge.ffi import encode, ffi, hint, lib
 
 _TRACEBACKS_MAX = 100
 _PACKAGE = os.path.dirname(os.path.dirname(__file__))
@@ -111,10 +111,19 @@ def place_in_code(error: BaseException) -> str:
     return place if last[0].filename in UNQUOTED else f"{place}: {last[0].line}"
 
 
+def note_origin(error: BaseException, *, asserted: bool = False) -> None:
+    """Tells the core where the failure that follows has happened: in which lines of the stack."""
+    stopped = not isinstance(error, Exception)  # an endless loop is stopped in any of its lines
+    frames = traceback.walk_tb(None if stopped else error.__traceback__)
+    lines = {(f.f_code.co_filename, line or 0) for f, line in frames if not is_library(f.f_code.co_filename)}
+    lib.qrt_failed_at(ffi.NULL if asserted else encode(type(error).__name__), encode(ascii(sorted(lines))))
+
+
 def explain(method: str, error: BaseException) -> str:
     """Describes an error, then its place in the user's code. The error comes first, because the core
-    truncates long text.
+    truncates long text. It also notes the origin.
     """
+    note_origin(error)
     place = place_in_code(error)
     where = f" ({place})" if place else ""
     return f"{method}() raised {type(error).__name__}: {error}{_meant(error)}{where}"

@@ -16,6 +16,7 @@ from types import CodeType, FunctionType
 from typing import Any
 
 from quorate._bridge.ffi import lib
+from quorate._user.callbacks import note_origin
 
 _TRUE = lib.QRT_RETURNED_TRUE, ""  # the usual answer
 
@@ -37,6 +38,7 @@ def answer_of(function: Any, argument: object, none: int, *, shown: bool = True)
     try:
         answer = function(argument)
     except AssertionError as error:
+        note_origin(error, asserted=True)
         return lib.QRT_RETURNED_ASSERTION, str(error)
     if answer is True:
         return _TRUE

@@ -57,6 +57,7 @@ struct rpc_command { /* what became of a server's command `test` or `check` */
     enum { COMMAND_OPEN, COMMAND_PASSED, COMMAND_FAILED, COMMAND_UNJUDGED } state;
     int64_t time;
     char text[RPC_COMPLAINT_MAX];
+    uint64_t origin; /* of its failure: base/origin.h */
 };
 
 struct rpc_own_test {

@@ -3,6 +3,7 @@
 
 #include <string.h>
 
+#include "base/hash.h"
 #include "base/text.h"
 #include "base/unicode.h"
 
@@ -22,6 +23,7 @@ void task_take_line(struct task *t, struct bytes line) {
     const char *rest = text;
     text_fit(text, sizeof text, "%.*s", (int)line.size, (const char *)line.data);
     keep_line(&t->last, text);
+    failure_take_line(&t->failure, line);
     bool explains = text_skip(&rest, "E  ");
     if (explains && !t->in_reason) t->reason.count = 0;
     if (explains && t->reason.count < TASK_LINES) keep_line(&t->reason, rest);
@@ -34,6 +36,11 @@ void task_take_line(struct task *t, struct bytes line) {
 
 bool task_is_missing(const struct task *t) {
     return t->code == EXIT_NOT_FOUND || t->code == EXIT_NOT_EXECUTABLE;
+}
+
+uint64_t task_origin(const struct task *t) {
+    size_t name = strstr(t->failed, "::") ? strlen(t->failed) : 0; /* a line of a log may begin with ERROR too */
+    return hash_bytes(t->failed, name, hash_fold(failure_hash(&t->failure), (uint64_t)t->code));
 }
 
 void task_tell(const struct task *t, const char *remark, struct buffer *out) {

@@ -3,6 +3,7 @@
 
 #include "base/bytes.h"
 #include "base/memory.h"
+#include "guest/server/failure.h"
 
 #define EXIT_NOT_EXECUTABLE 126 /* exit codes of the shell */
 #define EXIT_NOT_FOUND 127
@@ -25,9 +26,11 @@ struct task {
     bool in_reason;
     bool named; /* a line with FAILED has followed the reason */
     char failed[TASK_LINE_MAX];
+    struct failure failure;
 };
 
 void task_take_line(struct task *t, struct bytes line); /* of its output */
 bool task_is_missing(const struct task *t);             /* the shell could not run a program */
+uint64_t task_origin(const struct task *t); /* the hash of its exit code, its failed test, and where that failed */
 /* Appends a sentence: "the command 'init' exited with code 1: ...". `remark` stands before the quoted output. */
 void task_tell(const struct task *t, const char *remark, struct buffer *out);

@@ -60,6 +60,7 @@ void own_test_take_end(struct sim *s, const struct task *t) {
     struct buffer text = {0};
     task_tell(t, why ? why : "", &text);
     *command = (struct rpc_command){why ? COMMAND_UNJUDGED : t->code ? COMMAND_FAILED : COMMAND_PASSED, s->now};
+    command->origin = task_origin(t);
     text_fit(command->text, sizeof command->text, "%s", buffer_text(&text));
     buffer_free(&text);
     own->calls = false;

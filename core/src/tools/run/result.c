@@ -14,6 +14,7 @@
 #include "cluster/rpc.h"
 #include "guest/process/limits_met.h"
 #include "protocol/shard_bugs.h"
+#include "tools/run/divergence.h"
 #include "tools/run/run.h"
 #include "tools/run/together.h"
 
@@ -106,7 +107,9 @@ static void tell_raised(struct runner *r, struct runtime_counts *n) {
     if (!protocol_is_program(r->cluster->config.protocol)) /* its text names the node, as the program does */
         memcpy(r->result.raisers, n->raisers, sizeof n->raisers);
     text_format(r->result.why_raised, sizeof r->result.why_raised, "%s", n->why_raised);
-    tell(r, NO_EXCEPTION, raised ? n->why_raised : NULL, evidence_of_runs(1));
+    struct property p = property_of_run(r->cluster, BY_RUN, NO_EXCEPTION, raised ? n->why_raised : NULL);
+    p.origin = n->raised ? n->origin : origin_take(); /* the error of a query ends no node */
+    cluster_tell(r->cluster, &p);
 }
 
 /* Replicas of the user's machine may diverge although they give the same answers to all commands. */
@@ -186,6 +189,7 @@ void runner_end(struct runner *r) {
     json_array_foreach(r->spec.violated, i, name) {
         if (!verdicts_find(v, text_of(name))) tell_saved(r, property_kept_name(text_of(name)));
     }
+    origin_take(); /* it is not that of a property which the caller adds */
     verdicts_copy(&s->verdicts, v);
     sum_up(s);
 }
@@ -194,9 +198,11 @@ void runner_end(struct runner *r) {
 
 static void amend(struct runner *r, enum judged_by judge, const char *name, const char *violation, bool silent) {
     struct property p = property_of_run(r->cluster, judge, name, violation);
+    p.origin = origin_take();
     p.evidence.silent = silent;
     cluster_tell(r->cluster, &p);
     result_put(&r->result, &p);
+    if (replay_fails_again(r)) r->cluster->unreproduced = false;
 }
 
 qrt_status runner_judge(struct runner *r, const char *property, const char *text, bool silent, struct error *e) {

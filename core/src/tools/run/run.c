@@ -87,6 +87,7 @@ struct runner *runner_new_with(struct run_spec *spec, const struct protocol *own
     r->own = own;
     r->asks = RUN_ASKS_PROPERTIES;
     r->began = stopwatch_ns();
+    origin_take(); /* of an earlier run */
     *spec = (struct run_spec){0};
     struct option_list options = option_list_copy(&r->spec.options);
     option_list_add(&options, "record", keep ? "all" : "none");

@@ -5,8 +5,10 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/json.h"
 #include "base/option_json.h"
 #include "base/text.h"
+#include "base/unicode.h"
 #include "cluster/json/values.h"
 #include "cluster/program.h"
 #include "protocol/revision.h"
@@ -286,6 +288,7 @@ qrt_status spec_parse(struct run_spec *spec, struct bytes text, struct error *e)
     if (!s && json_is_object(json_object_get(root, "program")) && !spec_get(spec, "revision"))
         spec_replace(spec, "revision", "1");
     if (!s && lacks_revision(spec)) spec_replace(spec, "revision", REVISION_RELEASED);
+    if (!s) text_fit(spec->version, sizeof spec->version, "%s", text_at(root, "quorate"));
     if (!spec->aims && spec->hash) spec->aims = 1;
     if (!s) spec->workload.unqueued = spec->workload.ttl_ns && !json_is_true(json_object_get(root, "lock_queue"));
     if (!s) parse_violated(spec, json_object_get(root, "violated"));

@@ -45,6 +45,7 @@ struct run_spec {
     int64_t aims;            /* 1: it was saved by 0.5 or earlier; see runtime_config.old_aims */
     bool read_all_keys;      /* of a class: after faults, a client reads every key. For programs, `revision` says it */
     uint64_t hash;           /* of the recorded run; 0 unknown */
+    char version[32];        /* of the Quorate that recorded it; "": unknown */
     char code[RUN_CODE_MAX]; /* JSON from the binding that finds the user's code, kept as it is; "": no such code */
     int64_t snapshots;       /* the format of that machine's snapshots; 0: the latest that it has */
     const struct machine_class *machine; /* the user's own, which outlives the run and is not in its file; else NULL */

@@ -82,26 +82,17 @@ static const struct property *choose(const struct runner *of, const char *wanted
     return NULL;
 }
 
-/* The bindings describe an error in the user's code as "f() raised KeyError: 5". Returns the part up to ": ", or
- * nothing if the text is not about such an error. */
-static struct bytes raised_in(const char *text) {
-    const char *begin = strstr(text, "() raised "), *end = begin ? strstr(begin, ": ") : NULL;
-    if (!begin) return bytes_text("");
-    while (begin > text && begin[-1] != ' ') begin--;
-    return bytes_of(begin, end ? (size_t)(end - begin) : strlen(begin));
-}
-
-/* Whether a violation is in that list too, with the same error of the user's code or with none. */
+/* Whether a violation is in that list too, with the same origin in the user's code or with none. */
 static bool is_among(const struct property *p, const struct verdicts *v) {
     const struct property *there = verdicts_find(v, p->name);
     return there && there->verdict == VERDICT_VIOLATED && there->failed == p->failed &&
-           bytes_equal(raised_in(there->text), raised_in(p->text));
+           there->origin.hash == p->origin.hash;
 }
 
 /* A smaller run may lack a node that a function reads. The error that follows is another failure. */
 static bool fails_alike(const struct shrinker *s, const struct verdicts *trial) {
     VERDICTS_EACH(p, trial) {
-        bool raises = p->verdict == VERDICT_VIOLATED && (p->failed || raised_in(p->text).size);
+        bool raises = p->verdict == VERDICT_VIOLATED && (p->failed || p->origin.raised);
         if (raises && !is_among(p, &s->result.verdicts)) return false;
     }
     return is_among(&s->keep, trial);

@@ -1,6 +1,6 @@
 /* Shrinks a failing run. It tries smaller plans (fault/shrink.h), and fewer clients, nodes, operations and options, and
- * earlier faults (simplify.h). It keeps a change if the run fails in the same way: one property stays violated, and
- * the user's code raises no error that it did not raise before. */
+ * earlier faults (simplify.h). It keeps a change if the run fails in the same way: one property stays violated with
+ * the same origin (base/origin.h), and the user's code raises no error that it did not raise before. */
 #pragma once
 
 #include "tools/run/run.h"

@@ -1,0 +1,63 @@
+/* See failure.h. */
+#include "guest/server/failure.h"
+
+#include <string.h>
+
+#include "base/hash.h"
+#include "base/text.h"
+
+#define SCANNED_MAX 1024 /* bytes of a line */
+#define NUMERALS "0123456789"
+#define LOWER_CASE "abcdefghijklmnopqrstuvwxyz"
+#define VALUE_STARTS NUMERALS "\"'([{="
+
+static uint64_t first_word_of(const char *text) {
+    text += strspn(text, " \t");
+    return hash_bytes(text, strcspn(text, VALUE_STARTS ": "), 0);
+}
+
+/* The hash of the first "name.ending:12:", or 0. */
+static uint64_t single_place_in(const char *text) {
+    for (const char *dot = strchr(text, '.'); dot; dot = strchr(dot + 1, '.')) {
+        const char *begin = dot;
+        const char *end = dot + 1 + strspn(dot + 1, LOWER_CASE);
+        if (end == dot + 1 || !text_skip(&end, ":") || !text_is_digit(*end)) continue;
+        end += strspn(end, NUMERALS);
+        while (begin > text && !strchr(" /", begin[-1])) begin--;
+        if (*end == ':') return hash_bytes(begin, (size_t)(end - begin), 0);
+    }
+    return 0;
+}
+
+/* pytest heads each failure with ___, explains it in lines that begin with E, and heads the rest with --- or ===. */
+static void follow_pytest(struct failure *f, const char *text) {
+    if (text_skip(&text, "___")) *f = (struct failure){.in_section = true};
+    if (text_skip(&text, "---") || text_skip(&text, "===")) f->captured = f->explained;
+    if (f->explained || !text_skip(&text, "E  ")) return;
+    f->explained = true;
+    f->type = first_word_of(text);
+}
+
+void failure_take_line(struct failure *f, struct bytes line) {
+    char text[SCANNED_MAX];
+    text_format(text, sizeof text, "%.*s", (int)line.size, (const char *)line.data);
+    const char *rest = text + strspn(text, " \t\r");
+    bool indented = rest > text;
+    follow_pytest(f, text);
+    if (!*rest || f->captured) return;
+    f->first_word = first_word_of(rest);
+    f->words = hash_bytes(rest, strcspn(rest, VALUE_STARTS), 0);
+    if (indented && (text_skip(&rest, "File \"") || text_skip(&rest, "at "))) {
+        f->place = hash_bytes(rest, strlen(rest), f->in_stack ? f->place : 0);
+        f->in_stack = true;
+    } else if (f->in_stack && !indented) {
+        f->type = f->first_word;
+        f->in_stack = false;
+    } else if (!f->in_stack && single_place_in(rest)) { /* pytest names the callers of a helper too */
+        f->place = hash_fold(f->in_section ? f->place : 0, single_place_in(rest));
+    }
+}
+
+uint64_t failure_hash(const struct failure *f) {
+    return f->place ? hash_fold(hash_fold(f->place, f->type), f->first_word) : f->words;
+}

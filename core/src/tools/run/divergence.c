@@ -1,0 +1,48 @@
+/* See divergence.h. */
+#include "tools/run/divergence.h"
+
+#include <inttypes.h>
+#include <string.h>
+
+#include "base/json.h"
+#include "cluster/program.h"
+
+bool replay_diverges(const struct runner *r) {
+    if (!r->spec.hash || r->spec.hash == r->result.hash || r->result.real_time) return false;
+    return !verdicts_violate(&r->result.verdicts, DETERMINISM); /* as the saved run did */
+}
+
+bool replay_fails_again(const struct runner *r) {
+    for (size_t i = 0; i < json_array_size(r->spec.violated); i++)
+        if (verdicts_violate(&r->result.verdicts, text_of(json_array_get(r->spec.violated, i)))) return true;
+    return false;
+}
+
+static const char *likely_cause(const struct runner *r) {
+    if (protocol_is_program(r->cluster->config.protocol))
+        return "the program is not deterministic, or its files, its interpreter or its libraries have changed";
+    if (r->own || r->spec.machine)
+        return "your code is not deterministic, or data or a library that it uses has changed. On another system, the "
+               "last digits of log, exp and pow differ too";
+    return "the file was edited: then set its \"hash\" to \"0\"";
+}
+
+qrt_status replay_say_why(const struct runner *r, uint64_t second, struct error *e) {
+    const struct protocol *p = r->cluster->config.protocol;
+    struct buffer why = {0};
+    if (second && second != r->result.hash) {
+        buffer_printf(&why, "a second replay had %016" PRIx64 ", so the code is not deterministic", second);
+        if (!protocol_is_program(p))
+            buffer_printf(&why, ". Look for the real clock, global random numbers, and the order of a set or a table");
+    } else {
+        if (second) buffer_printf(&why, "a second replay agreed with the first. Perhaps ");
+        if (*r->spec.version && strcmp(r->spec.version, version_text()) != 0)
+            buffer_printf(&why, "the run comes from another version of Quorate (%s; this is %s), or ", r->spec.version,
+                          version_text());
+        buffer_printf(&why, "%s", likely_cause(r));
+    }
+    error_set(e, QRT_EFAILED, "the replay's trace hash is %016" PRIx64 ", the run's was %016" PRIx64 ": %s%s",
+              r->result.hash, r->spec.hash, buffer_text(&why), protocol_is_program(p) ? program_replay_advice() : "");
+    buffer_free(&why);
+    return QRT_EFAILED;
+}
