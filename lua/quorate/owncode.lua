@@ -3,15 +3,21 @@ local arguments = require "quorate.arguments"
 local core = require "quorate.core"
 local node = require "quorate.node"
 local project = require "quorate.project"
+local settings = require "quorate.settings"
 local specification = require "quorate.specification"
 local system = require "quorate.system"
 
 local owncode = {}
 
 local UNSOUND <const> = "the run file's \"code\" does not say where its protocol and properties are found"
+local CODE_MAX <const> = 8000 -- bytes; a little less than the core's RUN_CODE_MAX
 
+local experiments = 0 -- the campaigns and searches of your own code so far
 local met = setmetatable({}, { __mode = "v" }) -- what this Lua state's campaigns were given, by place
 local hashes = setmetatable({}, { __mode = "k" }) -- of their code when it was first used; files may be edited later
+
+local things = setmetatable({}, { __mode = "k" }) -- the object at each place that was made or found
+local found_as = setmetatable({}, { __mode = "k" }) -- of a place whose file was loaded: "same" or "changed"
 
 local read = arguments.read_file
 
@@ -48,12 +54,14 @@ end
 local function place_of(name, thing)
    local path = file_of(name, thing)
    met[(path or "") .. ":" .. name] = thing
-   if not (path and read(path)) then
-      return { name = name }
+   local place = { name = name }
+   if path and read(path) then
+      place.file, place.module = path, project.module_of(path)
+      hashes[thing] = hashes[thing] or project.hash(path, place.module)
+      place.sources = hashes[thing]
    end
-   local module = project.module_of(path)
-   hashes[thing] = hashes[thing] or project.hash(path, module)
-   return { name = name, file = path, module = module, sources = hashes[thing] }
+   things[place] = thing
+   return place
 end
 
 --- The places of the claims that a protocol carries as arguments, or nil.
@@ -66,6 +74,20 @@ local function places_of_claims(given)
       end
    end
    return places[1] and places
+end
+
+--- The objects at a run's places, by the names with which their settings begin; and the set of their `found_as`.
+local function roots_of(code)
+   local places, roots, how = { protocol = code.protocol, machine = code.machine }, {}, {}
+   for _, entry in ipairs { "properties", "specification", "byzantine" } do
+      for i, place in ipairs(type(code[entry]) == "table" and code[entry] or {}) do
+         places[("%s[%d]"):format(entry, i)] = place
+      end
+   end
+   for name, place in pairs(places) do
+      roots[name], how[found_as[place] or "met"] = things[place], true
+   end
+   return roots, how
 end
 
 --- The entry about your own code in a run file. specified: the protocol as node.specified returns it.
@@ -83,11 +105,14 @@ function owncode.code(class, names, functions, byzantine, machine, specified)
       end
       entry_of[liar].nodes = (entry_of[liar].nodes and entry_of[liar].nodes .. " " or "") .. id
    end
-   return {
+   local code = {
       language = "lua", protocol = class and place_of(class.name or "script", class), properties = places,
       byzantine = liars[1] and liars, specification = places_of_claims(given), affirms = given.affirms,
       machine = machine and place_of(type(machine) == "table" and machine.name or "machine", machine),
    }
+   code.settings = settings.to_save(roots_of(code), CODE_MAX - #core.json_encode(code))
+   experiments = experiments + 1
+   return code
 end
 
 --- The object at a place, and whether its code is unchanged.
@@ -96,6 +121,7 @@ local function find(place, beside)
       UNSOUND)
    local thing = met[(place.file or "") .. ":" .. place.name]
    local path = place.file
+   things[place] = thing
    if not path then
       return thing or arguments.misuse("the run needs %s, which was in no file: pass it as protocol or properties",
          place.name), true
@@ -110,10 +136,15 @@ local function find(place, beside)
    end
    arguments.need(text, "the run needs %s in %s, and that file is gone: put it back, or beside the run's file",
       place.name, place.file)
+   local before = experiments
    local found = assert(project.loadfile(path, place.module))(place.module)
+   if experiments > before then
+      core.warn(path .. " ran as a whole when it was loaded: put its experiment into another file")
+   end
    thing = type(found) == "table" and (rawget(found, place.name) or found.name == place.name and found)
       or place.name == "machine" and (type(found) == "function" or type(found) == "table" and found.apply) and found
    arguments.need(thing, "%s returns neither %s nor a table that has it under that name", path, place.name)
+   things[place], found_as[place] = thing, same and "same" or "changed"
    return thing, same
 end
 
@@ -197,6 +228,12 @@ function owncode.recall(run, given, beside)
       end
    end
    return class, properties, same, machine
+end
+
+--- After `recall`: the settings that differ from the run's, and whether files were loaded: { same, changed }.
+function owncode.settings(run)
+   local roots, loaded = roots_of(run.code or {})
+   return settings.differing((run.code or {}).settings, roots), loaded
 end
 
 return owncode

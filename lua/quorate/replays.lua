@@ -50,8 +50,26 @@ local function has_raised(run)
    end
 end
 
+--- Closes by a function.
+local function finally(close)
+   return setmetatable({}, { __close = close })
+end
+
+--- As owncode.recall. A script that it loads may remove or replace the run's file, which is then written back.
+local function recall(data, own, beside, path)
+   local content = beside and arguments.read_file(path)
+   local _ <close> = finally(function()
+      if content and arguments.read_file(path) ~= content then
+         local file <close> = io.open(path, "wb") or system.make_folder(beside) and io.open(path, "wb") or nil
+         assert(file, path .. " was removed by your script, and cannot be written again"):write(content)
+      end
+   end)
+   return owncode.recall(data, own, beside)
+end
+
 --- The replay of a run file, its text or its data, at its end; and the runs of your own code in it, if any.
-local function repeated(given, what, own)
+--- scope.changes gets the settings that the caller undoes. scope.differs(cluster) may accept another hash.
+local function repeated(given, what, own, scope)
    arguments.is(given, "string table", what .. " takes a run file's path, its text or its data, not a")
    local text, beside = type(given) == "table" and core.json_encode(given, true) or given, nil
    if not text:match "^%s*{" then
@@ -66,9 +84,16 @@ local function repeated(given, what, own)
       called = called or own[kind]
    end
    local data, class, properties, machine = called and core.json_decode(text), nil, nil, nil
+   local loaded = {}
    if type(data) == "table" then -- else the core says what is wrong with it
       local same
-      class, properties, same, machine = owncode.recall(data, own, beside)
+      class, properties, same, machine = recall(data, own, beside, given)
+      scope.changes, loaded = owncode.settings(data)
+      if loaded.changed then
+         scope.changes:warn "present"
+      elseif loaded.same then
+         scope.changes:restore()
+      end
       if not same or own.properties or own.sometimes or own.must_reach then
          data.hash = same and data.hash or "0"
          text = core.json_encode(data, true)
@@ -81,16 +106,37 @@ local function repeated(given, what, own)
       return arguments.of_file(beside and given or "", nil, message, name)
    end
    local done, why, kind = runs:finish(made)
+   -- The caller's own variables may count or record what runs do. So they are only touched if that is needed.
+   local untouched = scope.changes and scope.changes[1] and not (loaded.changed or loaded.same)
+   if untouched and (kind == "failed" or done and #made:_seed_report().violated < #(data.violated or {})) then
+      scope.changes:restore()
+      runs = ownruns.new(class, properties, nil, machine)
+      made = assert(replayer(runs.driver, text))
+      done, why, kind = runs:finish(made)
+   end
    if kind == "failed" and has_raised(data) then
       core.warn "the replay has another hash. That is expected if it loads your files in another way than the run \z
          did, because the hash includes the paths in Lua's errors"
       data.hash, runs = "0", ownruns.new(class, properties, nil, machine)
       done, why, kind = runs:finish(assert(replayer(runs.driver, core.json_encode(data, true))))
+   elseif kind == "failed" and scope.differs and scope.differs(made) then
+      done, why, kind = runs:finish(made)
    end
    return done, done and called and runs or why, kind
 end
 
+local function undo_settings(scope)
+   if scope.changes then
+      scope.changes:undo()
+   end
+end
+
 local replays = {}
+
+--- For the command line, whose process ends afterwards: the saved settings stay. differs: see `repeated`.
+function replays.for_command(path, differs)
+   return repeated(path, "replay", {}, { differs = differs })
+end
 
 function replays.replay(given, bug, record, named)
    if type(bug) == "table" and named == nil then
@@ -103,7 +149,8 @@ function replays.replay(given, bug, record, named)
    end
    arguments.need(bug == nil and record == nil, "bug and record are for captures: a run file has its own")
    named = arguments.named(named, "replay", "machine", "properties", "protocol", specification.arguments "settle")
-   local made, message, name = repeated(given, "replay", named)
+   local scope <close> = finally(undo_settings)
+   local made, message, name = repeated(given, "replay", named, scope)
    if not made then
       return nil, message, name
    end
@@ -116,7 +163,8 @@ function replays.shrink(given, progress, named)
       specification.arguments "settle")
    arguments.need(not is_capture(given),
       "a capture cannot be shrunk: a live run cannot be repeated with a smaller plan")
-   local c <close>, runs, what = repeated(given, "shrink", named)
+   local scope <close> = finally(undo_settings)
+   local c <close>, runs, what = repeated(given, "shrink", named, scope)
    if not c then
       return nil, runs, what
    end

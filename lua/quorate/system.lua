@@ -35,6 +35,11 @@ function system.start(command, mode)
    return io.popen(WINDOWS and '"' .. command .. '"' or command, mode) -- cmd.exe removes the outer quotes
 end
 
+--- Also makes its parents.
+function system.make_folder(path)
+   return os.execute((WINDOWS and "mkdir " or "mkdir -p -- ") .. system.quoted(path))
+end
+
 --- Shows a file in the program that the user has for it, and does not wait.
 function system.show(path)
    os.execute(WINDOWS and 'start "" ' .. system.quoted(path)

@@ -16,12 +16,15 @@ from quorate._runs.captures import is_capture
 from quorate.cli.output import NOT_DONE
 from quorate.errors import ArgumentError, FailedError
 
+_DIFFERS = 3  # the exit code of a first replay whose hash, its answer, is not that of the file
+
 _PROGRAM = """
 local q = require "quorate"
+local replay = require "quorate.replays".for_command
 local answer <close> = assert(io.open(arg[1], "wb"))
-local done, text = pcall(function(run, more)
+local done, text = pcall(function(run, first, more)
    %s
-end, arg[2], arg[3])
+end, arg[2], arg[3], arg[4])
 answer:write(done and text or tostring(text):match "^.-again%%.lua:%%d+: (.*)" or tostring(text))
 if not done then
    answer:close()
@@ -29,17 +32,23 @@ if not done then
 end"""
 
 _WORK = {
-    "replay": """local c = assert(q.replay(run))
+    "replay": """local c = assert(replay(run, function(made)
+      if first == "" then
+         answer:write(made.hash):close()
+         os.exit(3)
+      end
+      return made:_replay_accept(tonumber(first, 16))
+   end))
    local result = assert(c:check())
    if more then
       local picture <close> = assert(io.open(more, "wb"))
       picture:write(assert(c.trace:svg()))
    end
    return result:to_json()""",
-    "view": """local c = assert(q.replay(run))
+    "view": """local c = assert(replay(run))
    assert(c:check())
    return c.trace:html()""",
-    "plot": "return assert(assert(q.replay(run)):_plot(0, 0))",
+    "plot": "return assert(assert(replay(run)):_plot(0, 0))",
     "shrink": "return assert(q.shrink(run, nil, { keep = more }))",
 }
 
@@ -55,16 +64,20 @@ def is_lua(path: str | Path) -> bool:
     return bool(code.get("language") == "lua")
 
 
-def repeated(arguments: argparse.Namespace, what: str, more: str | None = None) -> tuple[str, dict[str, Any]]:
+def repeated(
+    arguments: argparse.Namespace, what: str, more: str | None = None, first: str = ""
+) -> tuple[str, dict[str, Any]]:
     """Repeats a run in Lua; `what` is "replay", "view", "plot" or "shrink". Returns the resulting text, and
-    the report of its last check. Raises Lua's error message.
+    the report of its last check. Raises Lua's error message. `first`: the hash of an earlier replay.
     """
     with tempfile.TemporaryDirectory() as folder:
         program, answer = Path(folder, "again.lua"), Path(folder, "answer")
         program.write_text(_PROGRAM % _WORK[what], encoding="utf-8", newline="\n")
-        given = [str(word) for word in (answer, arguments.file, more) if word is not None]
+        given = [str(word) for word in (answer, arguments.file, first, more) if word is not None]
         code, report = run_lua(program, given, arguments.json)
         text = answer.read_text(encoding="utf-8") if answer.exists() else ""
+    if code == _DIFFERS and text and not first:
+        return repeated(arguments, what, more, text)
     if code:
         raise (ArgumentError if code == 2 else FailedError)(text or f"Lua has ended with code {code}")
     return text, report

@@ -1,0 +1,175 @@
+--- The settings of your code in a run file: the booleans, numbers and strings that it reaches through fields and
+--- upvalues, as in { ["protocol.eager"] = "true", ["protocol.on_propose&LIMITS.n"] = "3" }.
+local arguments = require "quorate.arguments"
+local core = require "quorate.core"
+local state = require "quorate.state"
+local system = require "quorate.system"
+
+local settings = {}
+
+local MORE <const> = "..." -- a name that stands for the settings for which the file has no room
+local HOLDER <const> = "{}" -- is saved for a table at its first path
+local VARIABLES_MAX <const> = 2000 -- that are looked at
+local NAMED_MAX <const> = 5 -- settings in a warning
+
+--- A literal in ASCII, or nil if the value is no setting.
+local function written(value)
+   if type(value) == "string" then
+      return '"' .. value:gsub('[\0-\31"\\\127-\255]', function(c) return ("\\%03d"):format(c:byte()) end) .. '"'
+   end
+   return (type(value) == "number" or type(value) == "boolean") and ("%q"):format(value) or nil
+end
+
+local function read(text)
+   local done, value = pcall(load("return " .. tostring(text), "=a setting", "t", {}))
+   arguments.need(done, "the run file has a setting that is no value: %s", text)
+   return value
+end
+
+--- The keys of a table or the upvalues of a function, by the steps that lead to them.
+local function steps_of(holder)
+   local steps = {}
+   if type(holder) == "table" then
+      for key in next, holder do
+         if written(key) then
+            local is_name = type(key) == "string" and key:find "^[A-Za-z0-9_]+$"
+            steps[is_name and "." .. key or "[" .. written(key) .. "]"] = key
+         end
+      end
+   elseif debug.getinfo(holder, "S").what ~= "C" and not system.is_library(debug.getinfo(holder, "S").source) then
+      for i = 1, debug.getinfo(holder, "u").nups do
+         steps["&" .. debug.getupvalue(holder, i)] = i
+      end
+   end
+   return steps
+end
+
+local function get(holder, key)
+   if type(holder) == "table" then
+      return rawget(holder, key)
+   end
+   return (select(2, debug.getupvalue(holder, key)))
+end
+
+--- Adds the variables that a root reaches, nearest first, each { holder, key, path }; also by their paths.
+local function walk(roots, root, found)
+   local at, seen = #found + 1, { [_G] = true, [package] = true, [math] = true, [core.Node] = true }
+   for name, module in next, package.loaded do
+      seen[module] = seen[module] or tostring(name):match "^[^.]*" == "quorate"
+   end
+   local function add(holder, key, path, above)
+      local id = type(holder) == "function" and debug.upvalueid(holder, key) or path
+      if not seen[id] and #found < VARIABLES_MAX then
+         found[path], seen[id] = { holder = holder, key = key, path = path, above = above }, true
+         found[#found + 1] = found[path]
+      end
+   end
+   add(roots, root, root)
+   while found[at] do
+      local variable = found[at]
+      local value = get(variable.holder, variable.key)
+      if (type(value) == "table" or type(value) == "function") and not seen[value] then
+         local steps = steps_of(value)
+         seen[value], variable.is_table = true, type(value) == "table"
+         for _, step in ipairs(arguments.names(steps)) do
+            add(value, steps[step], variable.path .. step, variable.path)
+         end
+         add({ debug.getmetatable(value) }, 1, variable.path .. "^")
+      end
+      at = at + 1
+   end
+end
+
+--- Each root has its own walk, because a replay loads a file once for each of its roots.
+local function variables_of(roots)
+   local found = {}
+   for _, root in ipairs(arguments.names(roots)) do
+      walk(roots, root, found)
+   end
+   return found
+end
+
+--- The settings of the named roots, in at most `room` bytes of JSON.
+function settings.to_save(roots, room)
+   local variables = variables_of(roots)
+   local saved = { [MORE] = #variables == VARIABLES_MAX and "" or nil }
+   for _, variable in ipairs(variables) do
+      local text = variable.is_table and HOLDER or written(get(variable.holder, variable.key))
+      local size = text and #core.json_encode { [variable.path] = text } or 0
+      if size <= room then
+         saved[variable.path], room = text, room - size
+      else
+         saved[MORE] = ""
+      end
+   end
+   return saved
+end
+
+--- The variable for a field that its table no longer has, or nil.
+local function missing(variables, path)
+   local above, key = path:match "^(.*)%.([%w_]+)$"
+   if not above then
+      above, key = path:match "^(.*)(%b[])$"
+      key = variables[above] and read(key:sub(2, -2))
+   end
+   local holder = variables[above] and get(variables[above].holder, variables[above].key)
+   return type(holder) == "table" and key ~= nil and { holder = holder, key = key, path = path } or nil
+end
+
+--- Whether a field that is not among the saved ones was nil. Its table may also have had another path.
+local function was_nil(saved, variable)
+   return not saved[MORE] and saved[variable.above] == HOLDER
+end
+
+local Changes = {}
+Changes.__index = Changes
+
+--- The settings that differ from the saved ones. saved may be nil, as in files up to 0.6.0.
+function settings.differing(saved, roots)
+   arguments.need(type(saved or {}) == "table", "the run file's \"settings\" must be an object of strings")
+   local variables, changes = saved and variables_of(roots) or {}, setmetatable({}, Changes)
+   for _, path in ipairs(arguments.names(saved or {})) do
+      variables[#variables + 1] = not variables[path] and missing(variables, tostring(path)) or nil
+   end
+   for _, variable in ipairs(variables) do
+      local now, text = get(variable.holder, variable.key), saved[variable.path]
+      if state.SCALAR[type(now)] and written(now) ~= text and text ~= HOLDER and (text or was_nil(saved, variable)) then
+         variable.now, variable.was, changes[#changes + 1] = now, read(text), variable
+      end
+   end
+   return changes
+end
+
+--- which: the values that the replay uses, "saved" or "present".
+function Changes:warn(which)
+   local named = {}
+   for i = 1, math.min(#self, NAMED_MAX) do
+      named[i] = ("%s was %.60s and is %.60s"):format(self[i].path:match "[^&]*$", core.format("%s", self[i].was),
+         core.format("%s", self[i].now))
+   end
+   named[#named + 1] = #self > NAMED_MAX and ("and %d more"):format(#self - NAMED_MAX) or nil
+   if named[1] then
+      core.warn(("settings have changed since this run was saved, and the replay uses the %s values: %s"):format(which,
+         table.concat(named, "; ")))
+   end
+end
+
+local function assign(changes, which)
+   for _, one in ipairs(changes) do
+      local set = type(one.holder) == "table" and rawset or debug.setupvalue
+      set(one.holder, one.key, one[which])
+   end
+end
+
+--- Gives the variables their saved values, until `undo`.
+function Changes:restore()
+   self:warn "saved"
+   self.restored = true
+   assign(self, "was")
+end
+
+function Changes:undo()
+   assign(self.restored and self or {}, "now")
+end
+
+return settings
