@@ -28,6 +28,7 @@ enum outcome_of { OF_CHECK, OF_CAMPAIGN, OF_SEARCH, OF_HISTORY, OF_CAPTURE, OF_T
     X(NEVER_REACHED,        "never-reached",        PASS, FAIL,    PASS,  PASS,   PASS,   PASS, PASS) \
     X(NEVER_EXERCISED,      "never-exercised",      PASS, EXIT,    PASS,  PASS,   PASS,   PASS, PASS) \
     X(NOT_CONFIRMED,        "not-confirmed",        PASS, PASS,    ERROR, PASS,   PASS,   PASS, PASS) \
+    X(NOT_REPRODUCED,       "not-reproduced",       ERROR, PASS,   PASS,  PASS,   PASS,   PASS, PASS) \
     X(FAULT_NEVER_HAPPENED, "fault-never-happened", PASS, PASS,    PASS,  PASS,   PASS,   PASS, PASS) \
     X(NOTHING_CHECKED,      "nothing-checked",      PASS, PASS,    PASS,  PASS,   PASS,   PASS, PASS) \
     X(PARTLY_CHECKED,       "partly-checked",       PASS, PASS,    PASS,  PASS,   PASS,   PASS, PASS) \

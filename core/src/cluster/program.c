@@ -11,6 +11,7 @@
 #include "base/text.h"
 #include "cluster/program_command.h"
 #include "cluster/program_disks.h"
+#include "cluster/results_folder.h"
 #include "cluster/server.h"
 #include "guest/process/child.h"
 
@@ -83,7 +84,7 @@ static qrt_status fits(const void *options, uint16_t members, struct error *e) {
         if (!strcmp(fault, "skew"))
             return error_set(e, QRT_EUNSUPPORTED,
                              "a program in real time reads the host's clock: leave out the fault skew");
-    if (*o->logs && !os_folder_make(o->logs, OS_PRIVATE) && errno != EEXIST)
+    if (*o->logs && !results_folder_make(o->logs, OS_PRIVATE, false))
         return error_set(e, QRT_EIO, "the folder %.300s for the logs cannot be made: %s", o->logs, strerror(errno));
     return QRT_OK;
 }
@@ -97,10 +98,8 @@ static qrt_status server_fits(const void *options, uint16_t members, struct erro
     if (o->rpc.resend_after || strcmp(o->rpc.replies, "1"))
         why = "its own client decides which node it asks: leave out resend_after and replies";
     if (why) return error_set(e, QRT_EUNSUPPORTED, "a server cannot run with these options, because %s", why);
-    bool is_new = !os_about(o->logs, &(struct os_about){0});
-    if (fits(options, members, e)) return e->status;
-    if (*o->logs) program_mark_results(o->logs, is_new);
-    return QRT_OK;
+    if (*o->logs) results_folder_make(o->logs, OS_PRIVATE, true); /* `fits` reports an error */
+    return fits(options, members, e);
 }
 
 /* ---- defining ---- */

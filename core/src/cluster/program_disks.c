@@ -3,7 +3,6 @@
 
 #include <stdlib.h>
 
-#include "base/file.h"
 #include "base/text.h"
 #include "cluster/json/values.h"
 #include "guest/disk/disk.h"
@@ -37,18 +36,6 @@ qrt_status program_disks_fit(const struct program_options *o, struct error *e) {
 
 void program_choose_files(struct program_options *o, bool repeated) {
     o->rpc.files = !excluded_by(o) && (repeated || needed_by(&o->rpc)) ? FILES_PRIVATE : FILES_SHARED;
-}
-
-void program_mark_results(const char *folder, bool made) {
-    static const char text[] = "This file hides Quorate's results from the servers that it tests.\n";
-    char *only = mem_format("%s/" MARK_RESULTS_ONLY, folder), *too = mem_format("%s/" MARK_RESULTS_TOO, folder);
-    struct os_about about;
-    bool marked = os_about(only, &about) || os_about(too, &about);
-    int fd = marked ? -1 : os_open(made ? only : too, OS_REPLACE, OS_PUBLIC);
-    if (fd >= 0) file_write(fd, text, sizeof text - 1);
-    if (fd >= 0) os_close(fd);
-    free(only);
-    free(too);
 }
 
 #ifdef __linux__

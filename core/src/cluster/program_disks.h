@@ -12,5 +12,3 @@ void program_choose_files(struct program_options *o, bool repeated);
  * "spared" lists mapped files of a node that had a power cut, if there are any.
  * With shared files: {"model": null, "crashes"}. */
 json_t *program_disks_value(struct cluster *c);
-/* Hides the results in that directory from servers (guest/disk/disk.h). made: it is new, and so is hidden as a whole. */
-void program_mark_results(const char *folder, bool made);

@@ -16,6 +16,7 @@ from quorate._cluster.plan import Plan
 from quorate._results.display import counted
 from quorate._runs import campaigns
 from quorate._runs.captures import is_capture, replay_capture
+from quorate._runs.divergence import replay_anyway
 from quorate._runs.shrinking import shrink_steps
 from quorate._system import split_place
 from quorate.cli import flags
@@ -27,6 +28,7 @@ from quorate.cli.flags import (
 )
 from quorate.cli.lua_runs import is_lua, repeated
 from quorate.cli.output import EXIT, check_data, exit_code, show, tell, typed, worded
+from quorate.cli.programs import save_results
 from quorate.errors import (
     ArgumentError,
     NotFoundError,
@@ -182,6 +184,34 @@ def explore(arguments: argparse.Namespace) -> int:
     return exit_code(arguments, result._outcome())
 
 
+def _add_save(sub: Parser, what: str) -> None:
+    sub.add_argument(
+        "--save", metavar="DIR", help=f"for a program or server: write the logs and files of {what} there"
+    )
+
+
+def _check_save(arguments: argparse.Namespace) -> None:
+    file = arguments.file
+    if arguments.save and (is_capture(file) or is_lua(file) or not _is_program(Path(file))):
+        raise ArgumentError(
+            f"--save is for the logs of a program or a server, and {file} has neither: leave it out"
+        )
+
+
+def _replayed(file: Path, save: str | None) -> q.Cluster:
+    """The nodes' files are written when the cluster is closed."""
+    if not save:
+        return replay_anyway(file)
+    run = json.loads(file_text(file))
+    if isinstance(run.get("options"), dict):  # else the core says what is wrong
+        run["options"]["logs"] = save
+    cluster = replay_anyway(file, run)
+    cluster.check()
+    save_results(cluster, Path(save))
+    tell(f"logs, history, plot and view are in {typed(save)}")
+    return cluster
+
+
 def replay_arguments(sub: Parser) -> None:
     sub.add_argument("file", metavar="FILE", help="a saved run file, or a capture's directory")
     sub.add_argument(
@@ -191,6 +221,7 @@ def replay_arguments(sub: Parser) -> None:
     sub.add_argument(
         "--id", metavar="N", type=flags.node, help="with --last: print only the events of node N"
     )
+    _add_save(sub, "the run")
     add_picture(sub, "the violation or difference")
     flags.add_verbose(sub)
     flags.add_strict(sub)
@@ -198,6 +229,7 @@ def replay_arguments(sub: Parser) -> None:
 
 def replay(arguments: argparse.Namespace) -> int:
     """Repeats a run, shows its verdict, and compares its hash with the file's. A folder is a capture."""
+    _check_save(arguments)
     if is_capture(arguments.file):
         if arguments.last is not None and arguments.last < 1:
             raise RangeError(f"--last takes a number of events from 1 on, not {arguments.last}")
@@ -219,10 +251,11 @@ def replay(arguments: argparse.Namespace) -> int:
         result = q.CheckResult.from_report(json.loads(text))
         show(arguments, report, worded(arguments, result, next=then), result._outcome())
         return exit_code(arguments, result._outcome())
-    with q.replay(Path(arguments.file)) as cluster:
+    saved = file_text(arguments.file)
+    with _replayed(Path(arguments.file), arguments.save) as cluster:
         result = cluster.check()
         faults = cluster.faults() if result.violations else None
-        expected = json.loads(file_text(arguments.file)).get("hash")
+        expected = json.loads(saved).get("hash")
         if arguments.picture:
             Path(arguments.picture).write_text(cluster.trace.svg(), encoding="utf-8", newline="\n")
     same = int(str(expected or 0), 16) in (0, int(result.hash, 16))  # 0: the file has no hash
@@ -291,6 +324,7 @@ def shrink_arguments(sub: Parser) -> None:
     sub.add_argument(
         "--seconds", metavar="S", type=flags.seconds, help="time budget (default: no limit; for a program 60)"
     )
+    _add_save(sub, "the smaller run")
 
 
 def _is_program(path: Path) -> bool:
@@ -332,6 +366,7 @@ def _shrink_aloud(path: Path, arguments: argparse.Namespace) -> q.Run:
 def shrink(arguments: argparse.Namespace) -> int:
     """Writes the smaller run's file beside the original, and prints what is left of its plan."""
     path = checked_path(arguments.file)
+    _check_save(arguments)
     name = f"{path.name.removesuffix('.json').removesuffix('.run').removesuffix('.small')}.small.run.json"
     out = Path(arguments.out) if arguments.out else path.with_name(name)
     if is_lua(path):
@@ -343,6 +378,8 @@ def shrink(arguments: argparse.Namespace) -> int:
     else:
         run = q.shrink(path, arguments.keep, seconds=arguments.seconds)
     out.write_text(json.dumps(run, indent=1) + "\n", encoding="utf-8", newline="\n")
+    if arguments.save:
+        _replayed(out, arguments.save).close()
     counts = run["shrunk"]
     runs = counted(counts["tries"], "run")
     lines = [f"{counted(counts['from'], 'directive')}, now {counts['to']}, after {runs}"]

@@ -150,6 +150,7 @@ def test(arguments: argparse.Namespace) -> int:
     fields |= {"options": _options(arguments), "plan": arguments.plan and Plan.load(arguments.plan)}
     spec = campaigns.campaign_spec(program, arguments.seeds, fields)
     run = campaigns.run_file(spec, arguments.seed)  # refuses wrong flags before anything is written
+    campaigns.Campaign({**spec, "save": str(folder)}).close()  # it hides the directory from servers
     folder.mkdir(parents=True, exist_ok=True)
     many = _campaign({**spec, "save": str(folder)}) if arguments.seeds > 1 else None
     failures = [] if many is None else [*many.report["violations"], *many.stuck]
@@ -295,12 +296,18 @@ def _result_of(run: q.Run, abandoned: Event) -> q.CheckResult | None:
 
 
 def _save(cluster: q.Cluster, run: q.Run, folder: Path) -> dict[str, str]:
-    names = {"run": "run.json", "history": "history.edn", "plot": "plot.svg", "view": "view.html"}
+    (folder / "run.json").write_text(json.dumps(run, indent=1) + "\n", encoding="utf-8", newline="\n")
+    return {"logs": str(folder), "run": str(folder / "run.json"), **save_results(cluster, folder)}
+
+
+def save_results(cluster: q.Cluster, folder: Path) -> dict[str, str]:
+    """Writes the history, the plot and the view. Returns their paths."""
+    names = {"history": "history.edn", "plot": "plot.svg", "view": "view.html"}
     with cluster.history() as history:
-        texts = [json.dumps(run, indent=1) + "\n", history.edn(), cluster.plot_svg(), cluster.trace.html()]
+        texts = [history.edn(), cluster.plot_svg(), cluster.trace.html()]
     for name, text in zip(names.values(), texts, strict=True):
         (folder / name).write_text(text, encoding="utf-8", errors="surrogateescape", newline="\n")
-    return {"logs": str(folder), **{kind: str(folder / name) for kind, name in names.items()}}
+    return {kind: str(folder / name) for kind, name in names.items()}
 
 
 def _print_logs(folder: Path, names: list[str]) -> None:

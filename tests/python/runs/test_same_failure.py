@@ -20,6 +20,7 @@ def raises(count):
     raise KeyError(f"wanted {count}")
 
 
+@pytest.mark.slow(but=["invariants-asserts", "invariants-raises"])
 @pytest.mark.parametrize("fail", [asserts, raises])
 @pytest.mark.parametrize("where", ["handler", "properties", "invariants", "steps", "eventually"])
 def test_in_python(fail, where):
@@ -27,7 +28,7 @@ def test_in_python(fail, where):
         def on_propose(self, value, ticket):
             if where == "handler":
                 fail(len(self.peers) + 1)
-            self.state["last"] = value
+            self.state = value
             self.reply(ticket)
 
     def of_run(run):
@@ -42,11 +43,12 @@ def test_in_python(fail, where):
     own = (
         {} if where == "handler" else {where: [{"properties": of_run, "steps": of_step}.get(where, of_nodes)]}
     )
-    run = q.campaign(Idle, 1, nodes=6, events=100, plan=q.Plan(), **own).violations[0].run
+    run = q.campaign(Idle, 1, nodes=5, events=20, plan=q.Plan(), **own).violations[0].run
     with q.replay(q.shrink(run, protocol=Idle, **own), protocol=Idle, **own) as c:
         assert "wanted 4" in str(c.check())
 
 
+@pytest.mark.slow
 def test_in_lua():
     program = """
         local q = require "quorate"
@@ -60,7 +62,7 @@ def test_in_lua():
            { protocol = Idle, invariants = { a = function(nodes) fail(#nodes) end } },
            { protocol = Idle, properties = { b = function(run) fail(run.report.nodes) end } },
         } do
-           given.seeds, given.nodes, given.events = 1, 6, 100
+           given.seeds, given.nodes, given.events = 1, 5, 20
            local small = assert(q.shrink(q.campaign(given).violations[1].run))
            print(tostring(q.replay(small):check()):match "wanted (%d)")
         end

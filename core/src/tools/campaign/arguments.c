@@ -8,6 +8,7 @@
 #include "base/text.h"
 #include "cluster/bind.h"
 #include "cluster/program.h"
+#include "cluster/results_folder.h"
 #include "cluster/rpc.h"
 #include "tools/draw/rpc_run.h"
 #include "tools/run/unused_options.h"
@@ -208,7 +209,8 @@ qrt_status arguments_read(struct campaign_arguments *c, struct bytes text, const
     if (!s) s = reached_begin(&c->reach, c->request.protocol, json_object_get(c->root, "reach"), e);
     if (!s) warn_of_fields(&c->request);
     if (!s) s = judge_options(c, e);
-    if (!s && protocol_server(c->request.protocol)) save_hide(&c->save);
+    if (!s && *c->save.folder && protocol_server(c->request.protocol))
+        results_folder_make(c->save.folder, OS_PUBLIC, true); /* the first write reports an error */
     return s;
 }
 

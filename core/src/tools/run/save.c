@@ -7,7 +7,7 @@
 #include <string.h>
 
 #include "base/file.h"
-#include "cluster/program_disks.h"
+#include "cluster/results_folder.h"
 
 qrt_status save_begin(struct save *s, const char *folder, const char *protocol, const char *bug, struct error *e) {
     struct os_about about;
@@ -33,31 +33,9 @@ char *save_path(const struct save *s, uint64_t seed) {
     return buffer_text(&path);
 }
 
-static bool make_last(const char *folder, bool hidden) {
-    if (!os_folder_make(folder, OS_PUBLIC)) return errno == EEXIST;
-    if (hidden) program_mark_results(folder, true);
-    return true;
-}
-
-/* Also creates its parents. */
-static bool make_folder(const char *folder, bool hidden) {
-    char parent[sizeof((struct save *)0)->folder];
-    if (make_last(folder, hidden)) return true;
-    size_t size = strlen(folder);
-    while (size && strchr(OS_SEPARATORS, folder[size - 1])) size--;
-    while (size && !strchr(OS_SEPARATORS, folder[size - 1])) size--;
-    if (errno != ENOENT || !size) return false;
-    snprintf(parent, sizeof parent, "%.*s", (int)size, folder);
-    return make_folder(parent, hidden) && make_last(folder, hidden);
-}
-
-void save_hide(const struct save *s) {
-    if (*s->folder && make_folder(s->folder, true)) program_mark_results(s->folder, false);
-}
-
 bool save_write(struct save *s, uint64_t seed, const char *run) {
     char *path = save_path(s, seed);
-    int fd = make_folder(s->folder, false) ? os_open(path, OS_REPLACE, OS_PUBLIC) : -1;
+    int fd = results_folder_make(s->folder, OS_PUBLIC, false) ? os_open(path, OS_REPLACE, OS_PUBLIC) : -1;
     bool written = fd >= 0 && file_write(fd, run, strlen(run)) && file_write(fd, "\n", 1);
     if (fd >= 0 && !os_close(fd)) written = false;
     if (!written && !*s->why) snprintf(s->why, sizeof s->why, "%.300s cannot be written: %s", path, strerror(errno));

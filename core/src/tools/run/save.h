@@ -14,8 +14,6 @@ struct save {
 
 /* QRT_EIO if the path exists and is not a writable folder. The first write creates the folder and its parents. */
 qrt_status save_begin(struct save *s, const char *folder, const char *protocol, const char *bug, struct error *e);
-/* Creates the folder now, and hides it from servers. An error is left to the first write. */
-void save_hide(const struct save *s);
 /* The path of the run's file, for free(). */
 char *save_path(const struct save *s, uint64_t seed);
 /* False: `why` has the reason. */

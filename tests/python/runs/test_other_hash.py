@@ -1,0 +1,98 @@
+"""A replay whose trace differs from that of its file; and the settings of Lua, which prevent that."""
+
+import json
+from pathlib import Path
+
+import pytest
+import quorate as q
+from lua_support import run_lua
+from quorate.cli import main
+
+pytestmark = pytest.mark.filterwarnings("default:the replay's trace hash")
+
+
+@pytest.fixture(autouse=True)
+def _in_a_directory(tmp_path, monkeypatch):
+    monkeypatch.chdir(tmp_path)
+
+
+@pytest.fixture(scope="module")
+def run():
+    return {**q.campaign("raft", 5, bug="step-down-clears-vote", jobs=1).violations[0].run, "hash": "1"}
+
+
+@pytest.mark.parametrize("version", [q.__version__, "0.1.0"])
+def test_only_another_version_is_blamed(run, version):
+    with pytest.raises(q.FailedError) as raised:
+        q.replay({**run, "quorate": version})
+    assert ("another version" in str(raised.value)) == (version == "0.1.0")
+
+
+@pytest.mark.parametrize(("fixed", "code"), [(False, 1), (True, 4)])
+def test_the_command_shows_the_new_verdict(run, capsys, fixed, code):
+    options = {name: value for name, value in run["options"].items() if name != "bug" or not fixed}
+    Path("run.json").write_text(json.dumps({**run, "options": options}))
+    assert main(["replay", "run.json"]) == code
+    printed = capsys.readouterr()
+    assert (
+        printed.out.startswith("unknown" if fixed else "violated") and "second replay agreed" in printed.err
+    )
+
+
+BY_PROCESS = """
+import os
+import quorate as q
+class ByProcess(q.Node):
+    def on_propose(self, value, ticket):
+        self.note("process", value=os.getpid())
+        self.reply(ticket)
+def never(run):
+    return False
+"""
+
+
+@pytest.mark.slow
+def test_the_command_detects_code_that_differs_between_processes(capsys):
+    Path("by_process.py").write_text(BY_PROCESS)
+    main(["campaign", "--protocol=by_process.py", "--property=never", "--seeds=1", "--events=100"])
+    (file,) = Path().glob("*.json")
+    file.write_text(json.dumps({**json.loads(file.read_text()), "hash": "1"}))
+    assert main(["replay", str(file)]) == 1
+    assert "so the code is not deterministic" in capsys.readouterr().err
+
+
+VOTE = """
+local config = { modes = {}, off = true }
+%s
+return { name = "Vote", config = config, on_propose = function(self, value, ticket)
+   if config.modes[1] == "eager" and not config.off then self:decide(1, value .. %s) end
+   self:reply(ticket)
+end }
+"""
+VARIANT = """
+local q, Vote = require "quorate", require "vote"
+Vote.config.modes[1], Vote.config.off = "eager", nil
+local found = q.campaign { protocol = Vote, seeds = 1, events = 100, save = "runs" }
+Vote.config.off = true
+local c = q.replay(found.violations[1].run)
+print(c and c:check().verdict, Vote.config.off)
+"""
+
+
+def test_lua_restores_its_settings_or_names_them(capfd):
+    file = Path("runs/Vote-1.run.json")
+    Path("vote.lua").write_text(VOTE % (f"os.remove '{file.as_posix()}' os.remove 'runs'", "''"))
+    assert run_lua(VARIANT).stdout.split() == ["violated", "true"]
+    assert main(["replay", str(file)]) == 1 and file.exists()
+    assert "saved values: protocol.config.off was nil and is true" in capfd.readouterr().err
+    Path("vote.lua").write_text(VOTE % ("", "''"))
+    assert main(["replay", str(file)]) == 0
+    assert "present values: protocol.config.off" in capfd.readouterr().err
+
+
+def test_lua_is_replayed_twice(capfd):
+    count = "local f = io.open('loads', 'a') f:write 'x' LOADS = f:seek 'end' f:close()"
+    Path("vote.lua").write_text(VOTE % (count, "LOADS"))
+    run_lua(VARIANT)
+    assert main(["replay", "runs/Vote-1.run.json"]) == 1
+    assert "so the code is not deterministic" in capfd.readouterr().err

@@ -1,0 +1,37 @@
+"""The saved run of a server's own test: it replays, shrinks, and writes its logs."""
+
+import json
+from pathlib import Path
+
+import pytest
+from program_support import virtual
+from quorate.cli import main
+
+pytestmark = virtual
+CALL = "bash -c ': </dev/tcp/{address}/1' 2>/dev/null || :; "
+
+
+def fail(test, *flags):
+    fields = {"command": "touch mine; sleep 1000", "ready": "true", "test": CALL + test + "; exit 1"}
+    Path("app.toml").write_text("".join(f"{k} = {json.dumps(v)}\n" for k, v in fields.items()))
+    assert (
+        main(["test", "--server=app.toml", "--node-count=1", "--time-limit=8", "--determinism=skip", *flags])
+        == 1
+    )
+
+
+@pytest.mark.parametrize("save", ["store/test", "."])
+def test_a_test_never_sees_the_results(tmp_path, monkeypatch, save):
+    monkeypatch.chdir(tmp_path)
+    fail("echo sees $(ls -A) only", "--save", save)
+    assert main(["replay", f"{save}/run.json", "--save", "again/here"]) == 1
+    assert "sees app.toml only" in Path("again/here/test.log").read_text()
+    assert Path("again/here/view.html").exists() and list(Path("again").rglob("mine"))
+
+
+@pytest.mark.slow
+def test_shrinking_keeps_the_complaint(tmp_path, monkeypatch):
+    monkeypatch.chdir(tmp_path)
+    fail("n=$QUORATE_TIME_LIMIT_MS; [ $n -lt 3000 ] && echo too few || echo twice in $n")
+    assert main(["shrink", "store/test/run.json", "--save", "small"]) == 0
+    assert 3000 <= int(Path("small/test.log").read_text().partition("twice in ")[2].split()[0]) < 8000
