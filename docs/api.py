@@ -90,7 +90,7 @@ def short_signature(app: Any, what: str, name: str, thing: Any, options: Any, fo
     call = str(inspect.Signature([p.replace(annotation=p.empty) for p in parameters(thing).values()]))
     if inspect.isclass(thing):
         return call.removeprefix("()"), ""
-    return call, inspect.get_annotations(thing).get("return", "")
+    return call, inspect.get_annotations(inspect.unwrap(thing)).get("return", "")
 
 
 def facts(thing: Any, section: str, name: str, written: str | None) -> str:

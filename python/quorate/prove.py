@@ -1,7 +1,7 @@
 """Proves that known bugs are caught: each must violate its property within a given number of seeds.
 
 Bugs that are switched on in built-in protocols run as campaigns. The museum's exhibits run seed by seed. If
-an exhibit has a right version, that must hold on the same seeds.
+an exhibit has a correct version, that version must hold on the same seeds.
 """
 
 from __future__ import annotations
@@ -27,8 +27,8 @@ class Proof:
     """The result for one bug: `hits` of `seeds` seeds violated its property, and `first` is the first of
     them.
 
-    `right` is the number of these seeds on which the right version violated it; None if there is no right
-    version.
+    `right` is the number of these seeds on which the correct version violated the property. It is None if
+    there is no correct version.
     """
 
     name: str
@@ -43,7 +43,7 @@ class Proof:
 
     @property
     def caught(self) -> bool:
-        """Whether the bug violated its property, and the right version did not."""
+        """Whether the bug violated its property, and the correct version did not."""
         return self.hits > 0 and not self.right
 
     @property
@@ -88,9 +88,11 @@ def prove(
     jobs: int | None = None,
     executor: Executor | None = None,
 ) -> Iterator[Proof]:
-    """Yields a Proof for each mistake: those named, all of a protocol, or all. Each runs in rounds of 100
-    seeds (a script of 10) until its property has failed, for at most `seeds`. `executor`: any
-    ``concurrent.futures.Executor`` proves them, each in one worker. Raises KeyError for an unknown name."""
+    """Yields a Proof for each of the named bugs, for each bug of a protocol, or for every bug.
+
+    A bug runs in rounds of 100 seeds (10 for a Python class) until its property is violated, for at most
+    `seeds` seeds. With an `executor`, each bug runs in one worker. Raises KeyError for an unknown name.
+    """
     known = listed(protocol)
     wanted = [known[name] for name in names] or list(known)
     if executor is None:

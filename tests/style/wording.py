@@ -65,7 +65,7 @@ def strings(path: str, code: str) -> Iterator[tuple[int, str]]:
     if path.endswith(".py"):
         for node in ast.walk(ast.parse(code)):
             if isinstance(node, ast.Constant) and isinstance(node.value, str) and node.value.count(" ") > 1:
-                yield node.lineno, node.value
+                yield node.lineno, re.sub(r"(?m)^ {8,}\w+:", "", node.value)  # an entry's name is code
         return
     if path.endswith(".lua"):
         for found in re.finditer(r"^[ \t]*---.*(?:\n[ \t]*---.*)*", code, re.M):

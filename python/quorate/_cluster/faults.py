@@ -40,9 +40,9 @@ def _signature_stub(fields: list[Mapping[str, Any]]) -> Any:
 
 def _docstring(verb: Mapping[str, Any]) -> str:
     """The verb's help, how to time it, and an entry for each field."""
-    timing = "Schedule it with `at` (seconds from now), `after` or `every`."
-    timing += " End it after `for_` seconds." * verb["ends"]
-    timing += ' Trigger it with `on`, such as "send:vote".' * verb["aims"]
+    timing = "You can schedule this call with `at` (seconds from now), `after` or `every`."
+    timing += "\nWith `for_`, the fault ends after that many seconds." * verb["ends"]
+    timing += '\nWith `on`, the fault waits for a trigger, such as "send:vote_reply".' * verb["aims"]
     entries = "".join(f"\n    {_parameter(f)} ({f['type']}): {f['help']}" for f in verb["fields"])
     return f"{verb['help']}\n\n{timing}" + (entries and f"\n\nArgs:{entries}")
 

@@ -71,7 +71,7 @@ class CheckResult(Report, Checked, kind="check"):
         properties: The verdict on each property.
         consistency: The fraction of time in which all nodes agreed, and the first time at which they
             differed.
-        consensus: The time by which all nodes had agreed.
+        consensus: The time by which all nodes had agreed, in seconds, under the key "at".
         history: The number of client operations with each outcome.
         counts: Counters of the network and the faults, such as dropped messages and crashes.
         transactions: For atomic commit, the number of transactions and the time for which each node was

@@ -17,7 +17,8 @@ ALIASES = set(api.ALIASES)
 def public():
     """Each public function, class, method and property, with its name."""
     names = {name: getattr(q, name) for name in sorted(set(dir(q)) - ALIASES)} | api.FAULTS
-    names |= {f"{m.__name__}.{name}": getattr(m, name) for m in (q.adapter, q.strategies) for name in m.__all__}
+    for module in (q.adapter, q.strategies):
+        names |= {f"{module.__name__}.{name}": getattr(module, name) for name in module.__all__}
     for name, thing in names.items():
         yield name, thing
         if inspect.isclass(thing):
