@@ -32,8 +32,9 @@ static size_t memory_of(const struct proposal *p) {
     return sizeof *p + sizeof(struct ticket) + blob_bytes(p->data).size;
 }
 
-static uint64_t add_proposal(struct cluster *c, uint16_t node, uint64_t inner, struct bytes data) {
-    struct proposal p = {.inner = inner, .node = node, .made = cluster_now(c), .tried = -1};
+/* made: the time before the runtime got it. A live node may have answered since. */
+static uint64_t add_proposal(struct cluster *c, uint16_t node, uint64_t inner, int64_t made, struct bytes data) {
+    struct proposal p = {.inner = inner, .node = node, .made = made, .tried = -1};
     if (data.size) {
         p.data = blob_room(data.size);
         memcpy(p.data->data, data.data, data.size);
@@ -98,9 +99,10 @@ static qrt_status propose(struct cluster *c, uint16_t node, struct bytes data, u
     if (denied(c, e)) return QRT_EDENIED;
     uint16_t target = node ? node : proposal_target(c);
     uint64_t inner = 0;
+    int64_t made = cluster_now(c);
     if (target && c->class->propose(c->runtime, target, data, &inner) && node)
         return error_set(e, QRT_EDOWN, "n%u is down or paused and takes no proposals", node);
-    *ticket = add_proposal(c, node, inner, data);
+    *ticket = add_proposal(c, node, inner, made, data);
     warn_of_order(c, data);
     return QRT_OK;
 }
@@ -179,6 +181,7 @@ qrt_status cluster_submit(struct cluster *c, uint16_t client, uint8_t operation,
     if (operation == CLIENT_WRITE && cluster_refuses(c, FEATURE_COMMANDS, e)) return e->status;
     bool one = command_decode(command, &decoded) ? decoded.operation != COMMAND_SCAN : transaction_is_whole(command);
     if (!one && cluster_refuses(c, FEATURE_SCANS, e)) return e->status;
+    int64_t made = cluster_now(c);
     qrt_status s = c->class->submit(c->runtime, client, operation, command, &inner);
     if (s == QRT_EFULL)
         return error_set(e, s, "%d operations are under way on this connection, which is the maximum", CLIENTS_MAX);
@@ -189,7 +192,7 @@ qrt_status cluster_submit(struct cluster *c, uint16_t client, uint8_t operation,
             client - QRT_CLIENT);
     if (s == QRT_ENOTFOUND) return no_client(client, e);
     if (s) return error_set(e, s, "client %u cannot send that: %s", client, status_text(s));
-    *ticket = add_proposal(c, 0, inner, (struct bytes){0});
+    *ticket = add_proposal(c, 0, inner, made, (struct bytes){0});
     cluster_proposal(c, *ticket, e)->operation = true;
     return QRT_OK;
 }
@@ -341,7 +344,6 @@ qrt_status cluster_result(struct cluster *c, uint64_t ticket, qrt_result *result
         c->class->ticket(c->runtime, p->inner, &t, &data);
     }
     if (!t.done || !p->inner) return QRT_MORE;
-    /* Live, all that is answered within a burst has the time of its beginning. */
     int64_t latency = t.answered > p->made ? t.answered - p->made : 0;
     uint16_t who = c->remote && t.leader ? t.leader : t.node; /* a client proposed it, but users expect the node */
     *result = (qrt_result){t.status, who, t.leader, t.term, t.index, latency, data.data, data.size};

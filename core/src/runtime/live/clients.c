@@ -64,7 +64,7 @@ static void carry_out(struct live_clients *all, struct live_client *c) {
     outbox_clear(&c->out);
     all->in_flight -= c->in_flight;
     all->in_flight += c->in_flight = client_in_flight(c->client);
-    if (clients_answer(c->client, &c->ticket, &answer)) live_answer(a->live, &answer, a->time);
+    if (clients_answer(c->client, &c->ticket, &answer)) live_answer(a->live, &answer);
     bool idle = client_idle(c->client);
     if (idle == c->idle) return;
     c->idle = idle;
@@ -204,7 +204,7 @@ static void submit(struct live_clients *all, struct order *o) {
     refusal.status = client_submit(c->client, &io, o->detail, bytes_of(o->data.data, o->data.size), deadline);
     c->ticket = refusal.status ? 0 : o->ticket;
     input_end(all, c);
-    if (refusal.status) live_answer(l, &refusal, io.now);
+    if (refusal.status) live_answer(l, &refusal);
 }
 
 static void withdraw(struct live_clients *all, const struct order *o) {

@@ -38,9 +38,9 @@ struct hosting {
     int64_t (*tick)(struct actor *a);                     /* after each burst; returns when to call it next */
 
     /* Called by a node's thread. */
-    void (*answer)(struct live *l, const struct answer *a, int64_t time); /* of a ticket */
-    struct order *(*take)(struct actor *a);                               /* NULL: orders come by its queue */
-    void (*done)(struct actor *a, struct order *o); /* notifies the order's sender, before it is freed */
+    void (*answer)(struct live *l, const struct answer *a); /* of a ticket */
+    struct order *(*take)(struct actor *a);                 /* NULL: orders come by its queue */
+    void (*done)(struct actor *a, struct order *o);         /* notifies the order's sender, before it is freed */
     /* Records what a peer has acknowledged (protocol_deployment.proves). NULL: it need not be remembered. */
     void (*proved)(struct live *l, uint16_t peer, const struct proof *p);
     /* Between host_init and host_start: attaches state that outlives an incarnation. */

@@ -34,7 +34,9 @@ static void give_back(struct live *l, const struct ticket *t) {
     l->spare[l->spare_count++] = t->node;
 }
 
-void live_answer(struct live *l, const struct answer *a, int64_t time) {
+/* It reads the clock, because an actor's time is that of its burst, which may have begun before the request. */
+void live_answer(struct live *l, const struct answer *a) {
+    int64_t time = live_now(l);
     pthread_mutex_lock(&l->ticket_mutex);
     give_back(l, tickets_at(&l->tickets, a->ticket));
     tickets_answer(&l->tickets, a, time);

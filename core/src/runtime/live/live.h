@@ -120,9 +120,9 @@ static inline int64_t live_now(const struct live *l) { /* ns since the start */
     return net_now(&l->net);
 }
 
-void live_notify(struct live *l); /* something that run() may wait for has happened */
-void live_answer(struct live *l, const struct answer *a, int64_t time); /* answers a ticket of this process */
-bool live_down(const struct live *l, uint16_t node);                    /* according to its view */
+void live_notify(struct live *l);                         /* something that run() may wait for has happened */
+void live_answer(struct live *l, const struct answer *a); /* answers a ticket of this process */
+bool live_down(const struct live *l, uint16_t node);      /* according to its view */
 void *live_new(const struct runtime_config *config, struct trace_sink sink, struct error *e);
 bool live_inherited(void *runtime); /* as in struct runtime_class */
 void live_free(void *runtime);

@@ -44,7 +44,7 @@ static void port_answer(void *runtime, struct host *h, const struct answer *a) {
     if (a->ticket & LOAD_TICKET)
         load_answered(live_node_of(h), a);
     else
-        l->hosting->answer(l, a, h->time);
+        l->hosting->answer(l, a);
 }
 
 static void port_died(void *runtime, struct host *h, qrt_status why, const char *text) {

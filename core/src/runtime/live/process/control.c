@@ -179,8 +179,7 @@ static void pause_or_resume(struct process *p, struct order *o) {
 
 static void propose(struct live *l, uint16_t node, struct order *o) {
     struct answer a = {.ticket = o->ticket, .status = QRT_ENOTLEADER};
-    if (!order_send(process_of(l, node), o, false))
-        live_answer(l, &a, live_now(l)); /* it died meanwhile: certainly not proposed */
+    if (!order_send(process_of(l, node), o, false)) live_answer(l, &a); /* it died meanwhile: certainly not proposed */
     order_free(o);
 }
 

@@ -292,7 +292,7 @@ static void on_done(struct process *p, const struct ipc_message *head, struct by
 
 static void on_answer(struct live *l, const struct ipc_message *head, struct bytes data) {
     struct answer a = {head->ticket, (qrt_status)head->status, head->leader, head->term, head->index, data};
-    live_answer(l, &a, head->time);
+    live_answer(l, &a);
 }
 
 /* dead: the process was seen dead before its last IPC messages are read. */

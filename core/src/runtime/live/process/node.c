@@ -104,14 +104,13 @@ static void done(struct actor *a, struct order *o) {
     flush(owner_of(a->live));
 }
 
-static void answer(struct live *l, const struct answer *a, int64_t time) {
+static void answer(struct live *l, const struct answer *a) {
     struct ipc_message head = {.kind = IPC_ANSWER,
                                .ticket = a->ticket,
                                .status = a->status,
                                .leader = a->leader,
                                .term = a->term,
-                               .index = a->index,
-                               .time = time};
+                               .index = a->index};
     tell(owner_of(l), &head, a->data);
 }
 
