@@ -176,7 +176,7 @@ local INTEGERS = { -- the range that Lua may pass
    uint16_t = { "0", "UINT16_MAX" }, uint32_t = { "0", "UINT32_MAX" }, uint64_t = { "0", "INT64_MAX" },
    size_t = { "0", "INT64_MAX" },
 }
-local BITS = { seed = true, hash = true, link = true, value = true } -- these accept any 64 bits
+local BITS = { seed = true, hash = true, second = true, link = true, value = true } -- these accept any 64 bits
 local TIMES = set "seconds elapsed mean deviation interval shift delay_mean detection recurrence duration" -- or "150ms"
 local LISTS = { double = "DOUBLE", int64_t = "INT64", uint64_t = "UINT64", uint32_t = "UINT32", uint16_t = "UINT16",
    uint8_t = "FLAG", char = "TEXT" }

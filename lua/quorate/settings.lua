@@ -149,8 +149,8 @@ function Changes:warn(which)
    end
    named[#named + 1] = #self > NAMED_MAX and ("and %d more"):format(#self - NAMED_MAX) or nil
    if named[1] then
-      core.warn(("settings have changed since this run was saved, and the replay uses the %s values: %s"):format(which,
-         table.concat(named, "; ")))
+      core.warn(("%s changed since this run was saved, and the replay uses the %s values: %s"):format(
+         which == "saved" and "settings have" or "the code has", which, table.concat(named, "; ")))
    end
 end
 
