@@ -21,7 +21,7 @@ ERRORS = {
     "has no function": "process,type,f\n0,invoke,read\n1,invoke,\n",
     "needs the value [expected, new]": "process,type,f,value\n0,invoke,cas,1\n",
     "has no process": event() + '{"type": "invoke", "f": "read"}',
-    "an event is an object": event() + "3",
+    "an event is an object": f"[{event().strip()}, 3]",
     "last key of the object": event() + '{"process": 0, "type"}',
     "ends with fail": event("cas", value=[1, 2]) + event("cas", "ok", value=False),
     "[key, null]": event(value=["k", None]) + event(process=1, value=None),
