@@ -210,7 +210,7 @@ function Cluster:reconnect(link, named)
 end
 
 --- Ends all partitions and link faults. Crashed nodes stay down, and paused nodes stay paused. Faults that repeat
---- begin again, and those with `on` still wait for their moments or messages; cancel prevents that.
+--- begin again, and those with `on` still wait for their triggers or messages; cancel prevents that.
 ---@param named? quorate.When
 function Cluster:heal(named)
 end
@@ -233,7 +233,7 @@ end
 function Cluster:reorder(probability, named)
 end
 
---- Delivers messages twice, the copy later; with `on`, the next ones of a kind.
+--- Delivers a second copy of messages later. With `on`, it copies the next messages of a given kind.
 ---@param probability number
 ---@param named? quorate.WhenAndHowLong|{ spread: quorate.Delay?, link: quorate.End[]?, both: boolean?, from: quorate.End?, to: quorate.End?, release: string? }
 function Cluster:duplicate(probability, named)
@@ -245,14 +245,15 @@ end
 function Cluster:corrupt(probability, named)
 end
 
---- Loses one message that is under way in a simulated cluster; with `on`, the next ones of a kind.
+--- Loses one message that is in flight in a simulated cluster. With `on`, it loses the next messages of a given
+--- kind.
 ---@param message string|integer
 ---@param named? quorate.WhenAndHowLong|{ link: quorate.End[]?, both: boolean?, from: quorate.End?, to: quorate.End? }
 function Cluster:lose(message, named)
 end
 
---- Delays one message that is under way in a simulated cluster; with `on`, the next ones of a kind. Later ones may
---- overtake it.
+--- Delays one message that is in flight in a simulated cluster, so that later messages may overtake it. With `on`,
+--- it delays the next messages of a given kind.
 ---@param message string|integer
 ---@param delay quorate.Delay
 ---@param named? quorate.WhenAndHowLong|{ link: quorate.End[]?, both: boolean?, from: quorate.End?, to: quorate.End?, release: string? }
@@ -273,7 +274,7 @@ function Cluster:slow(node, delay, named)
 end
 
 --- A Byzantine fault (Lamport, Shostak and Pease 1982): falsifies a randomly chosen field of what a node tells
---- other nodes, and seals the message again. No built-in protocol tolerates it. Clients receive correct answers.
+--- other nodes, with a valid checksum. No built-in protocol tolerates it. Clients receive correct answers.
 ---@param node quorate.Node|quorate.Node[]
 ---@param probability number
 ---@param named? quorate.WhenAndHowLong|{ to: quorate.End?, from: quorate.Node|quorate.Node[]? }
@@ -305,7 +306,7 @@ end
 function Cluster:leak(node, named)
 end
 
---- Other programs use a node's processor: steps take longer and longer, until the node makes no progress.
+--- Overloads a node's CPU. Its steps take longer and longer, until the node makes no progress.
 ---@param node quorate.Node|quorate.Node[]
 ---@param named? quorate.WhenAndHowLong|{ within: quorate.Seconds? }
 function Cluster:hog(node, named)
@@ -323,14 +324,14 @@ end
 function Cluster:relieve(node, named)
 end
 
---- Moves a slot of keys to another shard. If that shard stays silent, the slot stays where it is.
+--- Moves a slot of keys to another shard. If that shard does not answer, the slot stays where it is.
 ---@param slot string|integer
 ---@param to integer
 ---@param named? quorate.When
 function Cluster:move(slot, to, named)
 end
 
---- Cancels all directives that have not begun, and the repetition of others. Active faults end as planned.
+--- Cancels all planned faults that have not begun, and the repetition of others. Active faults end as planned.
 ---@param named? quorate.When
 function Cluster:cancel(named)
 end
