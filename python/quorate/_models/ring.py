@@ -224,6 +224,7 @@ class Ring(Result):
         """
         if not hasattr(keys, "__getitem__") or isinstance(keys, Mapping):
             keys = list(keys)
+        keys = _column(keys)
         if _are_texts(keys):
             return self._lookup_texts(keys)
         given = _numbers(keys)
@@ -378,10 +379,15 @@ class HashRing(Ring):
     _defaults: ClassVar[Mapping[str, object]] = {"dialect": "xxh3-twice"}
 
 
+def _column(keys: Any) -> Any:
+    """A column of pandas, polars or Arrow as a NumPy array, whose dtype tells strings from integers."""
+    return keys.__array__() if hasattr(keys, "__array__") else keys
+
+
 def _are_texts(keys: Any) -> bool:
     kind = getattr(getattr(keys, "dtype", None), "kind", None)
     if kind is not None:
-        return kind in "USO"
+        return kind in "USOT"
     return isinstance(keys, list | tuple) and len(keys) > 0 and isinstance(keys[0], str | bytes)
 
 
@@ -394,8 +400,9 @@ def _number(key: Any) -> int:
 
 def _numbers(keys: Any) -> InputArray:
     """Converts integer keys for C. A negative key becomes its two's complement, as with NumPy's int64."""
-    if hasattr(keys, "to_numpy"):  # a column of pandas
-        keys = keys.to_numpy()
+    keys = _column(keys)
+    if _are_texts(keys):  # NumPy would parse strings of digits
+        keys = list(keys)
     if getattr(getattr(keys, "dtype", None), "kind", None) == "i":
         keys = keys.astype("int64").view("uint64")
     if isinstance(keys, list | tuple) and any(isinstance(key, str | bytes) for key in keys):

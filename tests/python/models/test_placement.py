@@ -292,3 +292,19 @@ def test_hints_fit_a_hash_ring():
 def test_the_first_replica_of_a_number_is_its_node(dialect):
     ring = q.Ring(["a", "b", "c"], dialect=dialect)
     assert [ring.replicas(key, 2)[0] for key in range(50)] == [ring.lookup(key) for key in range(50)]
+
+
+def test_strings_of_digits_stay_strings_in_any_column():
+    keys = [str(number) for number in range(1000, 1020)]
+
+    class Column:  # as of polars, whose dtype is not NumPy's
+        __getitem__ = keys.__getitem__
+
+        def __array__(self, *_, **__):
+            return np.array(keys, dtype=object)
+
+    ring = q.Ring(list("abcde"))
+    for column in (Column(), np.array(keys)):
+        assert [ring.slots[i] for i in ring.lookup_many(column)] == [ring.lookup(key) for key in keys]
+        with pytest.raises(q.WrongTypeError, match="keys must be integers"):
+            q.jump_many(column, 5)
