@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import json
+import re
 from collections.abc import Iterable, Mapping, Sequence
 from typing import Any, TypeVar, cast
 
@@ -30,7 +31,14 @@ def report_details(kind: str, report: object) -> str:
 
 def report_html(kind: str, report: object) -> str:
     """The HTML that a notebook shows for a report of that kind."""
-    return library_text(lib.qrt_report_html(kind.encode(), _json(report)))
+    return without_math(library_text(lib.qrt_report_html(kind.encode(), _json(report))))
+
+
+def without_math(html: str) -> str:
+    """Keeps a notebook from typesetting a user's text, such as "$5 or $7", as a formula."""
+    if not re.search(r"\$|\\(\(|\[|begin|ref|eqref)", html):
+        return html
+    return f'<div class="mathjax_ignore tex2jax_ignore">{html}</div>'
 
 
 def _json(report: object) -> bytes:

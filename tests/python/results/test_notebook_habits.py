@@ -78,3 +78,10 @@ def test_the_key_of_a_completion_counts(key, verdict):
     {{:process 2, :type :invoke, :f :get, :key "x"}}
     {{:process 2, :type :ok, :f :get, :key "x", :value "1"}}"""
     assert q.History.parse(text).check("kv").verdict == verdict
+
+
+@pytest.mark.parametrize("value", ["$5 or $7", r"\(x\)"])
+def test_a_value_is_no_formula(value):
+    with q.Cluster("raft") as c:
+        c.propose(value)
+        assert c.log(c.wait_leader())._repr_html_().startswith('<div class="mathjax_ignore')
