@@ -9,11 +9,11 @@ from pathlib import Path
 from typing import TYPE_CHECKING, Any
 
 from quorate._bridge.extras import need
-from quorate._bridge.ffi import Handle, Seconds, ffi, lib, shown, text_at, to_ns, view
+from quorate._bridge.ffi import Handle, Seconds, ffi, lib, shown, text_at, to_ns, view, warn
 from quorate._bridge.page import with_page
 from quorate._results.ballots import Ballot
 from quorate._results.catalogue import Table
-from quorate._results.display import Result, counted, html_table
+from quorate._results.display import Result, counted, html_table, without_math
 from quorate._results.pictures import PICTURES, converted
 from quorate._results.results import NodeEvent
 from quorate.errors import ArgumentError
@@ -224,6 +224,8 @@ class Trace(Result):
         if events and wide:
             wrong = f"not the events {first} to {last}"
             raise ArgumentError(f'a slide takes times, such as between=("10ms", "40ms"), {wrong}')
+        if events and self._count and 0 < to_ns(last) < self.column("time")[-1] + to_ns(1):  # fits as a time
+            warn(f'between={between} means numbers of events; for times, write "{last}s" or {last}.0')
         with self._user_code.silent_rerun() if self._user_code else nullcontext():
             if events:
                 return self._handle.text(lib.qrt_trace_svg_between, first, last)
@@ -343,7 +345,8 @@ class Trace(Result):
             return html_table([], ("event",), "an empty trace")
         page = escape(self.html(events=CELL_EVENTS))
         frame = f'<iframe sandbox="allow-scripts" srcdoc="{page}" style="{CELL}width:100%;border:0"></iframe>'
-        return f'<div style="display:grid"><div style="{CELL}overflow:auto">{self.svg()}</div>{frame}</div>'
+        diagram = without_math(self.svg())
+        return f'<div style="display:grid"><div style="{CELL}overflow:auto">{diagram}</div>{frame}</div>'
 
     def __repr__(self) -> str:
         return f"<Trace of {counted(self._count, 'event')} from number {self.first}>"

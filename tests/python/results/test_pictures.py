@@ -204,3 +204,11 @@ def test_png_and_pdf(tmp_path: Path) -> None:
     assert [int.from_bytes(png[at : at + 4], "big") for at in (16, 20)] == [2560, 1440]
     trace.save(tmp_path / "duel.PDF", between=("0ms", "1ms"))
     assert (tmp_path / "duel.PDF").read_bytes().startswith(b"%PDF")
+
+
+def test_numbers_of_events_that_could_be_seconds_warn():
+    with q.Cluster("raft") as c:
+        c.run(2)
+        with pytest.warns(UserWarning, match='numbers of events; for times, write "2s"'):
+            c.trace.svg(between=(1, 2))
+        assert "<svg" in c.trace.svg(between=(1, 20))
