@@ -323,3 +323,9 @@ def test_the_first_fencing_token_may_be_zero():
 def test_an_error_in_a_table_names_its_cell():
     with pytest.raises(q.ParseError, match="line 2, column 14: "):
         q.History.parse("client,op,key,value,start,end\nanna,put,k,1,late,2\n")
+
+
+def test_a_spent_budget_counts_operations_in_the_plural():
+    with q.Cluster("raft") as c:
+        c.load(clients=4, operations=100, keys=1)
+        assert " operations on key " in str(c.history().check(memory=1000))

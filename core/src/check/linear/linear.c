@@ -19,6 +19,7 @@
 #include "base/check.h"
 #include "base/order.h"
 #include "base/stopwatch.h"
+#include "base/text.h"
 #include "base/unicode.h"
 #include "check/evidence.h"
 #include "check/linear/beginning.h"
@@ -185,9 +186,9 @@ static void take_unfinished(struct linear *l, const char *why) {
         const struct history_operation *op = &l->history.operations[l->numbers[l->parts[l->next].start]];
         model_print_text(l->result.key, op->flags & HISTORY_KEY, &key);
     }
-    snprintf(l->result.explanation, sizeof l->result.explanation,
-             "%s; a legal order of %zu of the %zu operation(s)%s was found until then", why, l->result.prefix_count,
-             l->partition.call_count, buffer_text(&key));
+    text_format(l->result.explanation, sizeof l->result.explanation,
+                "%s; a legal order of %zu of the %zu operation(s)%s was found until then", why, l->result.prefix_count,
+                l->partition.call_count, buffer_text(&key));
     buffer_free(&key);
 }
 
