@@ -33,6 +33,7 @@ uint16_t cluster_winner(struct cluster *c) {
 
 struct presence {
     uint16_t members, needed; /* needed: for an election */
+    bool acceptors;           /* the members are only the acceptors of Paxos */
     uint16_t up, paused, recovering;
     bool electing;                         /* a running node asks for votes */
     uint16_t usable[SIM_NODES_MAX], count; /* the places that are up, run and vote */
@@ -93,6 +94,12 @@ static void presence_take(struct cluster *c, uint16_t group, struct presence *s)
     if (!place || cluster_view(c, place).up) s->followed = 0;
 }
 
+/* How many nodes are no acceptors. They are the first nodes. */
+static uint16_t nonvoting(const struct cluster *c) {
+    const struct protocol_members *m = c->config.protocol->members;
+    return m && m->voters ? (uint16_t)(c->config.options.nodes - c->config.quorum.nodes) : 0;
+}
+
 static bool holds_quorum_to_elect(const struct cluster *c, const struct presence *s) {
     if (c->config.quorum.kind == QUORUM_MAJORITY || protocol_overseers(c->config.protocol)) return true; /* counted */
     return quorum_rule_met(&c->config.quorum, QUORUM_READ, s->voters);
@@ -100,8 +107,11 @@ static bool holds_quorum_to_elect(const struct cluster *c, const struct presence
 
 /* "2 of 5 nodes are up" */
 static size_t say_up(const struct cluster *c, const struct presence *s, char *out, size_t size) {
-    return text_format(out, size, c->remote ? "%u of %u node(s) answer" : "%u of %u node(s) (are) up", s->up,
-                       s->members);
+    return text_format(out, size,
+                       s->acceptors ? "%u of %u acceptor(s) (are) up"
+                       : c->remote  ? "%u of %u node(s) answer"
+                                    : "%u of %u node(s) (are) up",
+                       s->up, s->members);
 }
 
 /* False: enough nodes are up, run and vote. */
@@ -198,15 +208,33 @@ bool cluster_one_copy(struct cluster *c) {
     return leader && __builtin_popcountll(cluster_view(c, leader).status.in_sync) == 1;
 }
 
+/* False unless only some nodes are acceptors, and the other nodes cannot get a quorum of them. */
+static bool say_acceptors(struct cluster *c, const struct presence *all, char *out, size_t size) {
+    uint16_t others = nonvoting(c), askers = 0;
+    if (!others) return false;
+    struct presence s = {.members = c->config.quorum.nodes, .needed = all->needed, .acceptors = true};
+    for (uint16_t i = 0, node = others + 1; i < s.members; i++, node++)
+        presence_add(c, &s, node, i, cluster_view(c, node).status.role != QRT_ROLE_RECOVERING);
+    if (say_too_few(c, &s, out, size)) return true;
+    size_t at = say_up(c, &s, out, size);
+    if (!holds_quorum_to_elect(c, &s))
+        return text_format(out + at, size - at, ", but they hold no quorum of quorum=%s", c->config.options.quorum);
+    while (askers < all->count && all->usable[askers] <= others) askers++;
+    uint16_t most = reach_most(c, &(struct reach){all->usable, askers, s.usable, s.count, s.needed});
+    text_format(out + at, size - at, ", but no proposer reaches more than %u of them, %u (are) needed", most, s.needed);
+    return askers && most < s.needed;
+}
+
 /* As cluster_no_leader, for one group. */
 static bool say_unled(struct cluster *c, const struct presence *s, char *out, size_t size) {
     const struct protocol *p = c->config.protocol;
     if (p->versioned) return say_store(c, s, out, size);
+    if (say_acceptors(c, s, out, size)) return false;
     if (say_too_few(c, s, out, size)) return add_witness_advice(c, s, out, size);
     if (say_stale(c, s, out, size)) return false;
     enum obstacle found = say_apart(c, s, 0, out, size);
     if (found == OBSTACLE_PARTITION || found == OBSTACLE_ALL_LOST) return add_witness_advice(c, s, out, size);
-    if (!holds_quorum_to_elect(c, s)) {
+    if (!nonvoting(c) && !holds_quorum_to_elect(c, s)) {
         text_format(out, size, "the %u of %u nodes that %s hold no quorum of quorum=%s", s->up, s->members,
                     c->remote ? "answer" : "are up", c->config.options.quorum);
         return false;
@@ -403,7 +431,7 @@ static bool write_quorum_of(struct cluster *c, uint16_t group, bool (*test)(cons
         count = cluster_voters(c, group, &seen, nodes);
         needed = count / 2 + 1;
     } else {
-        for (; count < c->config.options.nodes; count++) nodes[count] = count + 1;
+        for (uint16_t node = nonvoting(c) + 1; node <= c->config.options.nodes; node++) nodes[count++] = node;
     }
     for (uint16_t i = 0; i < count; i++) {
         if (nodes[i] > seen.nodes || (c->remote && strcmp(cluster_part(c, nodes[i]), "voter") != 0)) continue;

@@ -137,3 +137,18 @@ def test_a_lua_subclass_without_functions_is_found_again(tmp_path):
         command = [sys.executable, "-m", "quorate", "run", script]
         done = subprocess.run(command, cwd=tmp_path, capture_output=True, text=True, check=False)
     assert done.stdout.startswith("violated: one-leader-an-epoch"), done.stderr
+
+
+@pytest.mark.parametrize(
+    ("fault", "nodes", "says"),
+    [
+        ("crash", [6, 7], "1 of 3 acceptors .* up, 2 are needed"),
+        ("pause", [6, 7], "3 of 3 acceptors are up but 2 of them are paused"),
+        ("partition", [[1, 2, 3, 4, 5], [6, 7]], "no proposer reaches more than 1 of them, 2 are needed"),
+    ],
+)
+def test_paxos_counts_only_its_acceptors(fault, nodes, says):
+    with q.Cluster("paxos", nodes=7, acceptors=3) as c:
+        getattr(c, fault)(nodes)
+        with pytest.raises(q.UnknownOutcome, match=says):
+            c.propose("a", timeout=1)
