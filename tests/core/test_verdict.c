@@ -125,7 +125,7 @@ static void test_verdict_of_a_campaign(void **unused) {
     must(qrt_campaign_new_script(&own, NULL, RIGHT), NULL);
     assert_int_equal(qrt_campaign_verdict(own, &v), QRT_EINVAL);
     assert_int_equal(v, QRT_VERDICT_UNKNOWN);
-    assert_non_null(strstr(qrt_last_error(own), "still running"));
+    assert_non_null(strstr(qrt_last_error(own), "still running; run each seed from qrt_campaign_next"));
     qrt_campaign_free(&own);
 }
 

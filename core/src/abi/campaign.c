@@ -115,7 +115,9 @@ QRT_API qrt_status qrt_campaign_stop(qrt_campaign *c) {
 
 static bool is_over(qrt_campaign *c) {
     if (campaign_run(c->campaign, 0, NULL, NULL) != QRT_MORE) return true;
-    error_set(&c->handle.error, QRT_EINVAL, "the campaign is still running; call qrt_campaign_run until it is done");
+    error_set(&c->handle.error, QRT_EINVAL, "the campaign is still running; %s",
+              c->apart ? "run each seed from qrt_campaign_next, and pass it to qrt_campaign_enter"
+                       : "call qrt_campaign_run until it is done");
     return false;
 }
 
