@@ -327,9 +327,9 @@ class Marking:
 
     def _keep(self, hand_in: HandIn, state: Mapping[str, str], told: Mapping[str, Any], grade: Any) -> None:
         """A missing module, or a process that was killed from outside, may not be the hand-in's fault."""
-        missing = "ModuleNotFoundError" in json.dumps(grade) or "cannot load the Lua" in str(told)
+        missing = "ModuleNotFoundError" in json.dumps(grade) or told.get("missing")
         missing = missing and grade["points"] < grade["of"]  # a notebook may do without it
-        died = told.get("stopped", {}).get("why") == "died" or "no interpreter" in told.get("unloaded", "")
+        died = told.get("stopped", {}).get("why") == "died"
         if (place := self._place(hand_in)) and not missing and not died and "mistake" not in told:
             kept = {"key": self._key, "files": {**_hashes(told.get("files", ())), **state}, "grade": grade}
             _write(place, json.dumps({**kept, "explained": "feedback" in self._files}))

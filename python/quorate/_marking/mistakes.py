@@ -62,7 +62,7 @@ class Blame:
             case TypeError() if call := _WRONG_CALL.search(str(error)):
                 return call[1].encode() not in self._defined
             case UsageError():  # a refused value may be a leader that this hand-in lacks
-                return isinstance(error, OptionError | ClosedError) or "kind of event" in str(error)
+                return isinstance(error, OptionError | ClosedError) or hasattr(error, "_misspelt")
         return isinstance(error, ImportError | FileNotFoundError)
 
 

@@ -27,6 +27,7 @@ from quorate._marking.hand_ins import HandIn, HandInRuns
 from quorate._marking.mistakes import Blame, ExamMistake, checked
 from quorate._marking.processes import worker_command
 from quorate._marking.scenarios import play_all
+from quorate._results.results import NodeEvent
 from quorate._runs.campaigns import Campaign
 from quorate._runs.seed_run import SeedRun
 from quorate._system import system
@@ -133,16 +134,16 @@ class MarkedRuns(HandInRuns):
             by_hashes = self._other_events(run, hash_seed=0) is None  # this process has that seed too
         except subprocess.CalledProcessError:
             return "the seed failed when it ran again in another process"
-        return first_difference(list(run.trace.lines()), events, by_hashes)
+        return first_difference(list(run.trace), events, by_hashes)
 
-    def _other_events(self, run: SeedRun, hash_seed: int) -> list[str] | None:
+    def _other_events(self, run: SeedRun, hash_seed: int) -> list[NodeEvent] | None:
         """The events of the seed in a new process, if they differ."""
         self._tell(loads_notebook=bool(cells.SKIPPED))
         command, environment = worker_command(hash_seed)
-        (lines := self._tell.folder / "events").unlink(missing_ok=True)
+        (file := self._tell.folder / "events").unlink(missing_ok=True)
         words = [str(self._tell.folder), str(run.seed), run.hash]
         subprocess.run([*command, *words], env=environment, stdin=subprocess.DEVNULL, check=True)
-        return lines.read_text("utf-8").splitlines() if lines.exists() else None
+        return pickle.loads(file.read_bytes()) if file.exists() else None
 
 
 def _end_with_parent(pipe: int) -> None:
@@ -221,7 +222,8 @@ def _mark(request: Mapping[str, Any], exam: Exam, tell: Reporter) -> None:
     except (QuorateError, TypeError) as error:
         if isinstance(error.__cause__, MemoryError):
             raise error.__cause__ from None
-        tell(unloaded=str(error).replace(str(hand_in.folder) + os.sep, ""))
+        missing = isinstance(error, NotFoundError) and hand_in.main is not None  # such as an interpreter
+        tell(unloaded=str(error).replace(str(hand_in.folder) + os.sep, ""), missing=missing)
         return
     played = []
     for one in play_all(kind, exam, tell, blame):
@@ -233,12 +235,11 @@ def _mark(request: Mapping[str, Any], exam: Exam, tell: Reporter) -> None:
     )
     try:
         with _refusing(hand_ins.is_program(main)):
-            report = Campaign(spec, runs).run().report
-    except ArgumentError as error:
-        if not str(error).startswith("there are points for"):
-            raise
-        tell(mistake=str(error), unloaded=str(error))
-        return
+            try:
+                campaign = Campaign(spec, runs)
+            except ArgumentError as error:  # the class was accepted above, so the exam's points are wrong
+                raise ExamMistake(str(error)) from None
+            report = campaign.run().report
     except ScriptError as error:
         tell(unloaded=f"a node cannot start: {error}")
         return
@@ -262,7 +263,7 @@ def _run_again(request: Mapping[str, Any], exam: Exam, folder: Path, seed: str, 
     Scripts.unlimited = True
     run = SeedRun(with_specification(kind, **exam.claims), exam.drawn(), int(seed))
     if run.hash != first_hash:
-        (folder / "events").write_bytes("".join(line + "\n" for line in run.trace.lines()).encode())
+        (folder / "events").write_bytes(pickle.dumps(list(run.trace)))
 
 
 def main() -> None:
