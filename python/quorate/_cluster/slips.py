@@ -6,7 +6,7 @@ from collections.abc import Callable
 from types import FunctionType
 from typing import TYPE_CHECKING, Any, NoReturn
 
-from quorate._bridge.ffi import example, warn
+from quorate._bridge.ffi import example, hint, warn
 from quorate._bridge.hinted import Hinted
 from quorate._results.catalogue import options, protocols
 from quorate.errors import WrongTypeError
@@ -26,8 +26,10 @@ class ClusterSlips(Hinted):
             warn(f"assigning to {name} does not call it, and hides the method{call}")
         elif any(name == option["name"] for one in protocols() for option in options(one["name"])):
             warn(f"assigning to {name} changes nothing: give an option at the start, q.Cluster({name}=...)")
-        elif "For example" in (meant := self._hint(name)):
-            warn(f"assigning to {name} changes nothing{meant}")
+        elif nearest := hint(name, (known for known in dir(self) if known[0] != "_")):
+            meant = self._hint(name)
+            if meant != nearest and meant.startswith(nearest):  # only a call's synonym gets an example too
+                warn(f"assigning to {name} changes nothing{meant}")
 
     if not TYPE_CHECKING:  # a type checker must still report these
         __iter__ = None
