@@ -1,7 +1,23 @@
 """What every Python test needs of its process."""
 
 import signal
+import sys
+
+import pytest
 
 # Shells start background jobs with SIGINT ignored, and children inherit that: no Ctrl-C would reach them.
 if signal.getsignal(signal.SIGINT) == signal.SIG_IGN:
     signal.signal(signal.SIGINT, signal.default_int_handler)
+
+
+@pytest.fixture
+def pytester(pytester, monkeypatch):
+    """Forgets only the inner suite's modules. A second import of ours would define each class twice."""
+
+    def restore(_):
+        for name, module in list(sys.modules.items()):
+            if str(getattr(module, "__dict__", {}).get("__file__")).startswith(str(pytester.path)):
+                del sys.modules[name]
+
+    monkeypatch.setattr("_pytest.pytester.SysModulesSnapshot.restore", restore)
+    return pytester
