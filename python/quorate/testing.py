@@ -6,13 +6,17 @@ A failing seed is run again with fewer and fewer of the test's faults, as long a
 
 from __future__ import annotations
 
+import bdb
 import json
 import re
+import signal
 import sys
 import tempfile
-import warnings
-from collections.abc import Collection, Iterable, Iterator, Mapping
-from contextlib import contextmanager
+import traceback
+import unittest
+import zlib
+from collections.abc import Collection, Hashable, Iterable, Iterator, Mapping
+from contextlib import ExitStack, contextmanager
 from dataclasses import dataclass
 from pathlib import Path
 from typing import Any
@@ -21,13 +25,18 @@ import pytest
 
 from quorate._cluster.cluster import Cluster
 from quorate._cluster.plan import Plan, directive
+from quorate._pytest_item import RepeatedItem
 from quorate._results.catalogue import verbs, version
+from quorate._results.display import report_text
+from quorate._results.results import CheckResult
 from quorate._system import relative_path, system
 
 TRIES = 200  # the most runs of a test while its failure is shrunk
 SETTLINGS = 3  # how often a cluster runs on for `eventually`; a fault or a request begins the wait again
-# Exceptions that end a test without a failure.
-ENDS = (pytest.skip.Exception, pytest.xfail.Exception, pytest.exit.Exception)
+# Exceptions that end a seed without a failure.
+ENDS = (pytest.skip.Exception, pytest.xfail.Exception, unittest.SkipTest)
+# In a traceback of Python: each frame, and after the last the exception's type.
+_RAISED = re.compile(r'^  File (".*", line \d+).*\n(?:  (?!File ).*\n)*([\w.<>]*)', re.MULTILINE)
 
 
 @contextmanager
@@ -43,19 +52,19 @@ def hidden() -> Iterator[None]:
             vars(module).pop("__tracebackhide__", None)  # some modules have two names
 
 
-def _violations(cluster: Cluster, reached: dict[str, int], required: set[str]) -> str:
-    """What a cluster has violated, in words. First it gets the time that its `eventually` needs."""
+def _settled(cluster: Cluster) -> CheckResult:
+    """Checks a cluster, after the time that its `eventually` needs."""
     result = cluster.check()
     for _ in range(SETTLINGS):
         if result.violations or not result.settles_in:
             break
         cluster.run(result.settles_in)
         result = cluster.check()
-    for name, count in result.sometimes.items():
-        reached[name] = reached.get(name, 0) + count
-    required.update(result.missed)
-    if not result.violations:
-        return ""
+    return result
+
+
+def _violations(result: CheckResult) -> str:
+    """The violations, in words."""
     first = str(result.explain())
     others = [
         f"{p.name} is violated too: {p.text}" for p in result.violations if not first.startswith(f"{p.name} ")
@@ -105,8 +114,7 @@ class Clusters:
     """
 
     def __init__(self, seed: int) -> None:
-        self.reached: dict[str, int] = {}  # how many clusters of the test have reached each `sometimes`
-        self.required: set[str] = set()  # those of `must_reach` that some cluster has missed
+        self._sum: dict[str, Any] = {}  # of the runs that have passed; the core keeps it
         self.begin(seed)
 
     def begin(self, seed: int, without: Collection[int] = (), draw: bool = False) -> None:
@@ -116,10 +124,12 @@ class Clusters:
         self.seed = seed
         self.faults: list[str] = []  # in the order in which the test asked for them
         self.harm = ""  # the first violation, in words
+        self.cause: Hashable = None  # its property, or the origin of a node's exception
         self.page = ""  # the view of the cluster with the violation, or of the last one
         self.told = False  # the violation has already failed the test
         self._without, self._draw = without, draw
         self._made: list[Watched] = []
+        self._checks: dict[Cluster, CheckResult] = {}
 
     def __call__(self, protocol: Any = "raft", **options: Any) -> Cluster:
         return self.take(Watched(protocol, **{"seed": self.seed, **options}))
@@ -139,145 +149,215 @@ class Clusters:
         """Judges a cluster, and keeps its violation, unless there already is one."""
         if self.harm:
             return
-        if not cluster.tracebacks:
-            self.harm = _violations(cluster, self.reached, self.required)
-        if cluster.tracebacks:
+        checked = cluster in self._checks and self._checks[cluster].time == cluster.now
+        if not cluster.tracebacks and not checked:
+            result = self._checks[cluster] = _settled(cluster)
+            if result.verdict == "violated":
+                self.harm, self.cause = _violations(result), result.violations[0].name
+        if cluster.tracebacks:  # a live node sends only this text
             self.harm = "code of the test's own has failed on a node:\n" + cluster.tracebacks[0].rstrip()
+            self.cause = tuple(_RAISED.findall(cluster.tracebacks[0]))
         if self._draw:
             self.page = cluster.trace.html(events=20000)
 
     def close(self) -> None:
         """Judges and closes them all."""
+        with ExitStack() as stack:
+            for cluster in reversed(self._made):
+                stack.callback(cluster.close)
+
+    def check(self) -> None:
+        """Checks the open clusters. Fails the test, once, if any cluster has violated a property."""
         for cluster in self._made:
-            cluster.close()
-
-    def warn_of_unreached(self) -> None:
-        """Warns of each `sometimes` that no seed of a test has reached. Fails for one of `must_reach`."""
-        __tracebackhide__ = True
-        for name in () if self.harm else [name for name, count in self.reached.items() if not count]:
-            if name in self.required:
-                pytest.fail(f"{name} is in must_reach, but was never reached in this test", pytrace=False)
-            warnings.warn(f"{name} was never reached in this test", stacklevel=2)
-
-    def judge(self) -> None:
-        """Closes all clusters, and fails the test if one of them has violated a property."""
-        __tracebackhide__ = True
-        self.close()
+            if not cluster._handle.closed:
+                self.look_at(cluster)
         if self.harm and not self.told:
             self.told = True
             pytest.fail(self.harm, pytrace=False)
 
+    def judge(self) -> None:
+        """Closes all clusters, and fails the test if one of them has violated a property."""
+        self.close()
+        self.check()
+
+    def count_run(self) -> None:
+        """Adds a run that has passed to the outcome of the test."""
+        names = ("outcome", "directives", "sometimes", "missed")
+        checks = [{name: getattr(result, name) for name in names} for result in self._checks.values()]
+        request = {"sum": self._sum, "seed": str(self.seed), "checks": checks}
+        self._sum = json.loads(report_text("seeds", request))
+
+    def conclude(self, item: pytest.Item) -> None:
+        """Fails the test, or warns of its caveats, as the outcome of all its runs says."""
+        outcome = self._sum["outcome"]
+        caveats = [caveat["text"] for caveat in outcome["caveats"]]
+        if outcome["exit_code"]:
+            pytest.fail("\n".join(caveats), pytrace=False)
+        if outcome["strict_exit_code"] and item.config.getoption("--quorate-strict"):
+            pytest.fail("--quorate-strict: " + "\n".join(caveats), pytrace=False)
+        for text in caveats:
+            item.warn(UserWarning(text))
+
+
+def _origin(error: BaseException) -> Hashable:
+    """An exception's type, and the lines of the user's code that it has passed."""
+    lines = frozenset(
+        (frame.f_code.co_filename, line)
+        for frame, line in traceback.walk_tb(error.__traceback__)
+        if frame.f_globals.get("__name__", "").partition(".")[0] not in ("quorate", "_pytest", "pluggy")
+    )
+    grouped = error.exceptions if type(error).__name__.endswith("ExceptionGroup") else ()  # type: ignore[attr-defined]
+    return type(error), lines, frozenset(map(_origin, grouped))
+
+
+def _alarm_is_set() -> bool:
+    return hasattr(signal, "getitimer") and signal.getitimer(signal.ITIMER_REAL)[0] > 0
+
+
+def _numbers(count: int | Iterable[int]) -> list[int]:
+    """The seeds that the marker's argument names."""
+    given = range(1, count + 1) if isinstance(count, int) else count
+    numbers = list(given) if isinstance(given, Iterable) else []
+    return numbers if all(isinstance(number, int) for number in numbers) else []
+
 
 @dataclass
 class Failure:
-    """How a run of a test has failed."""
+    """How a run of a test has failed, or was skipped."""
 
     error: BaseException
     faults: list[str]
     harm: str
     page: str
-
-    @property
-    def kind(self) -> tuple[type, str]:
-        """The part of a failure that stays the same while the run is made smaller: a message without its
-        numbers."""
-        says = self.harm or str(self.error)
-        return type(self.error), re.sub(r"[\d.]+", "", says.partition("\n")[0])
+    kind: Hashable = None  # what shrinking must keep
 
 
 class Seeds:
-    """A test that runs for many seeds."""
+    """A test that runs for the seeds of its marker, or as in the file of a failure that is `replayed`."""
 
-    def __init__(self, item: pytest.Function, clusters: Clusters | None) -> None:
-        self._item = item
-        self._clusters = clusters or Clusters(1)
-        self._given = {name: item.funcargs[name] for name in item._fixtureinfo.argnames}
+    def __init__(self, item: pytest.Function, marker: pytest.Mark, replayed: Mapping[str, Any] | None):
+        self._item, self._replayed = item, replayed
+        if (count := item.config.getoption("--quorate-seeds")) is not None:
+            self._numbers, self._refusal = _numbers(count), f"--quorate-seeds takes how many, not {count}"
+        else:
+            given = [*marker.args, *marker.kwargs.values()]
+            self._numbers = _numbers(*given) if len(given) == 1 and set(marker.kwargs) <= {"count"} else []
+            shown = ", ".join([*map(repr, marker.args), *(f"{k}={v!r}" for k, v in marker.kwargs.items())])
+            self._refusal = f"the marker seeds takes how many, or which, not {shown or '()'}"
+        self.repeated = RepeatedItem(item)
+        self.clusters = Clusters(self._numbers[0] if self._numbers else 1)
+        if replayed:
+            self._numbers = [replayed["seed"]]
+            self.clusters.begin(replayed["seed"], replayed.get("without", ()))
+        self.setup_error: BaseException | None = None  # of a fixture of the first seed
+        self.begun = False
+        self.used = False  # the test or a fixture has requested the seed
+        self.note = ""  # for the report of a failure
+        self._timed = _alarm_is_set()
 
-    def run(self, instead: int | None, count: int | Iterable[int] = ()) -> bool:
-        """Runs the test for each seed until one fails. `count` is a number of seeds, or the seeds. `instead`,
-        from the command line, overrides it.
-        """
-        __tracebackhide__ = True
-        count = count if instead is None else instead
-        given = range(1, count + 1) if isinstance(count, int) else count
-        numbers = list(given) if isinstance(given, Iterable) else []
-        if not numbers or not all(isinstance(number, int) for number in numbers):
-            if instead is not None:
-                pytest.fail(f"--quorate-seeds takes how many, not {count}", pytrace=False)
-            pytest.fail(f"the marker seeds takes how many, or which, not {count!r}", pytrace=False)
-        for number in numbers:
+    def run(self) -> None:
+        """Runs the test for each seed until one fails."""
+        self._timed |= _alarm_is_set()
+        if not self._numbers:
+            pytest.fail(self._refusal, pytrace=False)
+        ended = []
+        for number in self._numbers:
+            self.note = f"seed {number} fails"
             failure = self._fails(number)
-            if failure:
-                self._report(number, failure)
-        return True
+            if failure is None:
+                self.clusters.count_run()
+            elif isinstance(failure.error, ENDS):
+                ended.append(failure.error)
+            else:
+                raise failure.error if self._replayed else self._report(number, failure)
+        self.note = ""
+        expected = [error for error in ended if isinstance(error, pytest.xfail.Exception)]
+        if expected or len(ended) == len(self._numbers):
+            raise (expected or ended)[0]
+        if ended:
+            self._item.warn(UserWarning(f"skipped {len(ended)} of {len(self._numbers)} seeds: {ended[0]}"))
+        if not self.used and "seed" not in self._item.funcargs:
+            self._item.warn(UserWarning("no seed reaches this test: use the fixture cluster or seed"))
+        self.clusters.conclude(self._item)
 
-    def replay(self, file: Mapping[str, Any]) -> bool:
-        """Runs the test with the seed and the faults of a saved failure."""
-        __tracebackhide__ = True
-        failure = self._fails(file["seed"], file.get("without", ()))
-        if failure:
-            raise failure.error
-        return True
+    def _timed_out(self) -> bool:
+        """Whether an alarm, as of pytest-timeout, has fired. Nothing would then end a run that hangs."""
+        return self._timed and not _alarm_is_set()
+
+    def _call(self) -> None:
+        error, self.setup_error = self.setup_error, None
+        if error:
+            raise error
+        self.repeated.set_up()
+        if "seed" in self._item.funcargs:  # also if the suite has its own fixture of that name
+            self._item.funcargs["seed"] = self.clusters.seed
+        self.repeated.call()
 
     def _fails(self, number: int, without: Collection[int] = (), draw: bool = False) -> Failure | None:
-        __tracebackhide__ = True
-        clusters = self._clusters
-        clusters.begin(number, without, draw)
-        given = {**self._given, **({"seed": number} if "seed" in self._given else {})}
-        try:
-            self._item.obj(**given)
-            clusters.judge()
-        except ENDS:
-            raise
-        except (Exception, pytest.fail.Exception) as error:
-            clusters.close()
-            clusters.told = True
-            return Failure(error, clusters.faults, clusters.harm, clusters.page)
-        finally:
-            clusters.close()
-        return None
+        clusters = self.clusters
+        if self.begun:  # the first run began with pytest's setup
+            clusters.begin(number, without, draw)
+        self.begun = True
+        errors = []
+        for step in (self._call, self.repeated.tear_down, clusters.judge):
+            try:
+                step()
+            except (pytest.exit.Exception, bdb.BdbQuit):
+                raise
+            except (Exception, pytest.fail.Exception, pytest.skip.Exception) as raised:
+                errors.append(raised)
+        if not errors:
+            return None
+        error = next((one for one in errors if not isinstance(one, ENDS)), errors[0])
+        return Failure(error, clusters.faults, clusters.harm, clusters.page, (_origin(error), clusters.cause))
 
-    def _report(self, number: int, first: Failure) -> None:
-        """Shrinks the failure, saves it, says how to repeat it, and raises it."""
-        __tracebackhide__ = True
-        last = self._fails(number)
-        if last is None or last.kind != first.kind:
-            text = f"seed {number} failed, but not in the same way again: part of the test ignores the seed"
-            self._item.add_report_section("call", "quorate", text)
-            raise first.error
-        without, tries = self._shrink(number, last)
-        last = self._fails(number, without, draw=True) or last
-        lines = [f"seed {number} fails"]
-        if last.faults:
-            kept = [text for i, text in enumerate(last.faults, 1) if i not in without]
-            lines[0] += f"; {len(kept)} of its {len(last.faults)} faults are enough ({tries} runs tried)"
-            lines += [f"  {text}" for text in kept[:20]]
+    def _fails_alike(
+        self, first: Failure, number: int, without: Collection[int] = (), draw: bool = False
+    ) -> Failure | None:
+        found = None if self._timed_out() else self._fails(number, without, draw)
+        return found if found and found.kind == first.kind else None
+
+    def _report(self, number: int, first: Failure) -> BaseException:
+        """Shrinks the failure, saves it, and says how to repeat it. Returns the exception to show."""
+        last, lines = first, [f"seed {number} fails"]
+        without: list[int] = []
+        if self._fails_alike(first, number):
+            last, without, tries = self._shrink(number, first)
+            last = self._fails_alike(first, number, without, draw=True) or last
+            if last.faults:
+                kept = [text for i, text in enumerate(last.faults, 1) if i not in without]
+                lines[0] += f"; {len(kept)} of its {len(last.faults)} faults are enough ({tries} runs tried)"
+                lines += [f"  {text}" for text in kept[:20]]
+        elif not self._timed_out():
+            why = "part of the test ignores the seed"
+            lines = [f"seed {number} failed, but not in the same way again: {why}"]
+        if self._timed_out():
+            lines.append("the timeout, which is for all runs of the test together, left no time to shrink it")
         if last.harm and last.harm not in str(last.error):
             lines.append(last.harm)
-        lines += self._save(number, without, last)
-        self._item.add_report_section("call", "quorate", "\n".join(lines))
-        raise last.error
+        self.note = "\n".join(lines + self._save(number, without, last))
+        return last.error
 
-    def _shrink(self, number: int, failure: Failure) -> tuple[list[int], int]:
-        """Finds the faults that can be left out, in chunks that halve down to single faults. Also returns the
-        number of runs.
+    def _shrink(self, number: int, failure: Failure) -> tuple[Failure, list[int], int]:
+        """Leaves out faults, in chunks that halve down to single faults. Returns the smallest failure, the
+        faults that it lacks, and the number of runs.
         """
         kept, tries = list(range(1, len(failure.faults) + 1)), 0
         without: list[int] = []
         size = len(kept)
         while size and tries < TRIES:
             start = 0
-            while start < len(kept) and tries < TRIES:
+            while start < len(kept) and tries < TRIES and not self._timed_out():
                 some = kept[start : start + size]
-                found = self._fails(number, {*without, *some})
                 tries += 1
-                if found and found.kind == failure.kind:
+                if found := self._fails_alike(failure, number, {*without, *some}):
+                    failure = found
                     without += some
                     del kept[start : start + size]
                 else:
                     start += size
             size //= 2
-        return sorted(without), tries
+        return failure, sorted(without), tries
 
     def _save(self, number: int, without: list[int], failure: Failure) -> list[str]:
         """Writes the files of a failure. Returns the lines that tell the user about them."""
@@ -285,7 +365,7 @@ class Seeds:
         cache = getattr(item.config, "cache", None)
         folder = Path(cache.mkdir("quorate") if cache else tempfile.mkdtemp(prefix="quorate-"))
         name = re.sub(r"[^-.\w]+", "-", item.name).strip("-")
-        file = folder / f"{name}-{number}.json"
+        file = folder / f"{name[:60]}-{zlib.crc32(item.nodeid.encode()):08x}-{number}.json"
         data = {"quorate": version(), "test": item.nodeid, "seed": number, "without": without}
         data["failure"] = failure.harm or repr(failure.error)
         file.write_text(json.dumps(data, indent=1) + "\n", encoding="utf-8", newline="\n")

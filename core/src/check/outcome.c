@@ -22,8 +22,8 @@ static const struct {
     const char *name;
     enum effect on[OF_COUNT];
 } CAVEAT_ROWS[] = {
-#define X(id, name, a, b, c, d, e, f, g) \
-    {name, {EFFECT_##a, EFFECT_##b, EFFECT_##c, EFFECT_##d, EFFECT_##e, EFFECT_##f, EFFECT_##g}},
+#define X(id, name, a, b, c, d, e, f, g, h) \
+    {name, {EFFECT_##a, EFFECT_##b, EFFECT_##c, EFFECT_##d, EFFECT_##e, EFFECT_##f, EFFECT_##g, EFFECT_##h}},
     CAVEAT_KINDS(X)
 #undef X
 };
@@ -151,13 +151,17 @@ void outcome_add_report(struct outcome *o, const json_t *report) {
 
 /* ---- the decision ---- */
 
+bool caveat_is(const json_t *caveat, enum caveat_kind kind) {
+    return !strcmp(CAVEAT_ROWS[kind].name, text_at(caveat, "kind"));
+}
+
 static enum effect worst_effect(const struct outcome *o) {
     enum effect worst = EFFECT_PASS;
     size_t i;
     json_t *caveat;
     json_array_foreach(o->caveats, i, caveat) {
         for (size_t k = 0; k < CAVEAT_KIND_COUNT; k++)
-            if (!strcmp(CAVEAT_ROWS[k].name, text_at(caveat, "kind")) && CAVEAT_ROWS[k].on[o->of] > worst)
+            if (caveat_is(caveat, (enum caveat_kind)k) && CAVEAT_ROWS[k].on[o->of] > worst)
                 worst = CAVEAT_ROWS[k].on[o->of];
     }
     return worst;
@@ -219,7 +223,7 @@ void outcome_put(struct outcome *o, json_t *report) {
 
 json_t *outcome_join(const json_t *request) {
     static const char *const names[OF_COUNT] = {"check",   "campaign", "exploration", "history",
-                                                "capture", "test",     "script"};
+                                                "capture", "test",     "script",      "pytest"};
     struct outcome o = {OF_CHECK};
     size_t i;
     json_t *part;

@@ -13,30 +13,30 @@
 
 #include "check/verdicts.h"
 
-enum outcome_of { OF_CHECK, OF_CAMPAIGN, OF_SEARCH, OF_HISTORY, OF_CAPTURE, OF_TEST, OF_SCRIPT, OF_COUNT };
+enum outcome_of { OF_CHECK, OF_CAMPAIGN, OF_SEARCH, OF_HISTORY, OF_CAPTURE, OF_TEST, OF_SCRIPT, OF_PYTEST, OF_COUNT };
 
 /* Each kind of caveat, its stable name, and its effect (outcome.c) on each kind of run, in the order of outcome_of.
  * Released programs depend on these effects, so a new kind has PASS in every column. */
 /* clang-format off */
 #define CAVEAT_KINDS(X) \
-    /*                                              check campaign search history capture test script */ \
-    X(PROPERTY_UNKNOWN,     "property-unknown",     FAIL, FAIL,    FAIL,  FAIL,   FAIL,   FAIL, FAIL) \
-    X(HISTORY_UNKNOWN,      "history-unknown",      FAIL, DOUBT,   FAIL,  FAIL,   FAIL,   FAIL, FAIL) \
-    X(INCOMPLETE,           "incomplete",           FAIL, FAIL,    FAIL,  FAIL,   FAIL,   FAIL, FAIL) \
-    X(NO_PROPERTY,          "no-property",          FAIL, PASS,    PASS,  PASS,   PASS,   FAIL, PASS) \
-    X(FAULT_IMPOSSIBLE,     "fault-impossible",     PASS, EXIT,    PASS,  PASS,   PASS,   FAIL, PASS) \
-    X(NEVER_REACHED,        "never-reached",        PASS, FAIL,    PASS,  PASS,   PASS,   PASS, PASS) \
-    X(NEVER_EXERCISED,      "never-exercised",      PASS, EXIT,    PASS,  PASS,   PASS,   PASS, PASS) \
-    X(NOT_CONFIRMED,        "not-confirmed",        PASS, PASS,    ERROR, PASS,   PASS,   PASS, PASS) \
-    X(NOT_REPRODUCED,       "not-reproduced",       ERROR, PASS,   PASS,  PASS,   PASS,   PASS, PASS) \
-    X(FAULT_NEVER_HAPPENED, "fault-never-happened", PASS, PASS,    PASS,  PASS,   PASS,   PASS, PASS) \
-    X(NOTHING_CHECKED,      "nothing-checked",      PASS, PASS,    PASS,  PASS,   PASS,   PASS, PASS) \
-    X(PARTLY_CHECKED,       "partly-checked",       PASS, PASS,    PASS,  PASS,   PASS,   PASS, PASS) \
-    X(ASSUMPTION_BROKEN,    "assumption-broken",    PASS, PASS,    PASS,  PASS,   PASS,   PASS, PASS) \
-    X(NOT_MODELLED,         "not-modelled",         PASS, PASS,    PASS,  PASS,   PASS,   PASS, PASS) \
-    X(NODE_DIED,            "node-died",            PASS, PASS,    PASS,  PASS,   PASS,   PASS, PASS) \
-    X(WRITES_LOST,          "writes-lost",          PASS, PASS,    PASS,  PASS,   PASS,   PASS, PASS) \
-    X(BLOCKED,              "blocked",              PASS, PASS,    PASS,  PASS,   PASS,   PASS, PASS)
+    /*                                              check campaign search history capture test script pytest */ \
+    X(PROPERTY_UNKNOWN,     "property-unknown",     FAIL, FAIL,    FAIL,  FAIL,   FAIL,   FAIL, FAIL,  PASS) \
+    X(HISTORY_UNKNOWN,      "history-unknown",      FAIL, DOUBT,   FAIL,  FAIL,   FAIL,   FAIL, FAIL,  PASS) \
+    X(INCOMPLETE,           "incomplete",           FAIL, FAIL,    FAIL,  FAIL,   FAIL,   FAIL, FAIL,  PASS) \
+    X(NO_PROPERTY,          "no-property",          FAIL, PASS,    PASS,  PASS,   PASS,   FAIL, PASS,  PASS) \
+    X(FAULT_IMPOSSIBLE,     "fault-impossible",     PASS, EXIT,    PASS,  PASS,   PASS,   FAIL, PASS,  PASS) \
+    X(NEVER_REACHED,        "never-reached",        PASS, FAIL,    PASS,  PASS,   PASS,   PASS, PASS,  FAIL) \
+    X(NEVER_EXERCISED,      "never-exercised",      PASS, EXIT,    PASS,  PASS,   PASS,   PASS, PASS,  PASS) \
+    X(NOT_CONFIRMED,        "not-confirmed",        PASS, PASS,    ERROR, PASS,   PASS,   PASS, PASS,  PASS) \
+    X(NOT_REPRODUCED,       "not-reproduced",       ERROR, PASS,   PASS,  PASS,   PASS,   PASS, PASS,  PASS) \
+    X(FAULT_NEVER_HAPPENED, "fault-never-happened", PASS, PASS,    PASS,  PASS,   PASS,   PASS, PASS,  PASS) \
+    X(NOTHING_CHECKED,      "nothing-checked",      PASS, PASS,    PASS,  PASS,   PASS,   PASS, PASS,  PASS) \
+    X(PARTLY_CHECKED,       "partly-checked",       PASS, PASS,    PASS,  PASS,   PASS,   PASS, PASS,  PASS) \
+    X(ASSUMPTION_BROKEN,    "assumption-broken",    PASS, PASS,    PASS,  PASS,   PASS,   PASS, PASS,  PASS) \
+    X(NOT_MODELLED,         "not-modelled",         PASS, PASS,    PASS,  PASS,   PASS,   PASS, PASS,  PASS) \
+    X(NODE_DIED,            "node-died",            PASS, PASS,    PASS,  PASS,   PASS,   PASS, PASS,  FAIL) \
+    X(WRITES_LOST,          "writes-lost",          PASS, PASS,    PASS,  PASS,   PASS,   PASS, PASS,  PASS) \
+    X(BLOCKED,              "blocked",              PASS, PASS,    PASS,  PASS,   PASS,   PASS, PASS,  PASS)
 /* clang-format on */
 
 #define X(id, ...) CAVEAT_##id,
@@ -69,4 +69,5 @@ void outcome_put(struct outcome *o, json_t *report); /* sets "outcome" and "verd
 json_t *outcome_join(const json_t *request);
 /* A new reference to a report's outcome. For a report of a release before 0.7, it is made from the other fields. */
 json_t *outcome_at(const json_t *report, enum outcome_of of);
+bool caveat_is(const json_t *caveat, enum caveat_kind kind);
 const char *outcome_colour(const json_t *outcome); /* "ok" (green), "violated" (red) or "unknown" (yellow) */

@@ -166,9 +166,9 @@ def test_every_cluster_of_a_test_is_judged(suite: pytest.Pytester) -> None:
 
 
 def test_the_page(suite: pytest.Pytester) -> None:
-    """Its first example passes."""
-    suite.makepyfile(blocks(ROOT / "docs/guides/testing.md", "python")[0])
-    suite.runpytest("--quorate-seeds=20").assert_outcomes(passed=1)
+    """Its examples of the marker pass."""
+    suite.makepyfile("\n".join(blocks(ROOT / "docs/guides/testing.md", "python")[:2]))
+    suite.runpytest("--quorate-seeds=10", "--quorate-strict").assert_outcomes(passed=2)
 
 
 def test_files_that_are_none(suite: pytest.Pytester) -> None:

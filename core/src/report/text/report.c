@@ -76,6 +76,7 @@ static const struct {
     {"operations", write_operations},
     {"outcome", print_outcome},
     {"property", write_property},
+    {"seeds", write_seeds},
     {"status", write_status},
     {"sweep", write_sweep},
     {"table", write_table},

@@ -21,6 +21,7 @@ report_writer write_exploration, write_findings;                                
 report_writer write_comparison, write_sweep, write_measure;                                /* measures.c */
 report_writer write_grade, write_excluded, write_marks, print_marks_csv, print_gradescope; /* marks.c */
 report_writer write_mutants;                                                               /* mutants.c */
+report_writer write_seeds;                                                                 /* seeds.c */
 report_writer draw_feedback;                                                               /* feedback.c */
 report_writer write_balance, draw_balance;                                                 /* balance.c */
 
