@@ -160,7 +160,31 @@ def mixed(tmp_path: Path) -> Iterator[ByHand]:
     yield from by_hand(tmp_path, kind=Mixed)
 
 
+EARLIER_CLIENT = """
+import select, sys, quorate as q
+with q.connect("cluster.toml", key="keys/bob.key") as r:
+    count = 0
+    while not count or not select.select([sys.stdin], [], [], 0)[0]:
+        r.append("earlier", ".")
+        count += 1
+        assert len(r.get("earlier")) == count
+"""
+
+
+@pytest.fixture
+def earlier_client(mixed):
+    """If QUORATE_EARLIER_SOURCE names a built checkout, its client writes and reads during the test."""
+    if not (source := os.environ.get("QUORATE_EARLIER_SOURCE")):
+        yield
+        return
+    command = [f"{source}/.venv/bin/python", "-c", EARLIER_CLIENT]
+    with subprocess.Popen(command, cwd=mixed.folder, stdin=subprocess.PIPE) as client:
+        yield
+    assert client.returncode == 0
+
+
 @pytest.mark.slow
+@pytest.mark.usefixtures("earlier_client")
 def test_an_upgrade_node_by_node_and_back(mixed: Mixed) -> None:
     """Under load: no write is lost, all nodes count as up again, and no node reports another version."""
     written: list[int] = []
