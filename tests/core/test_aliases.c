@@ -16,7 +16,7 @@ struct made {
     uint64_t own, inside;
 };
 
-/* All clients use the same few numbers, in any order. An answer of any age reaches its own request, or nobody. */
+/* All clients use the same few numbers, in any order. An answer of any age reaches its own request, or is dropped. */
 static void test_aliases_never_confuse_requests(void **state) {
     (void)state;
     static struct made made[REQUESTS];

@@ -6,8 +6,8 @@
  *
  * Invariants
  *  1. An alias never gives out a number twice, and only an answer from low to high is delivered. So an answer reaches the
- *     request that caused it, or nobody, however late it comes.
- *  2. An alias passes to another client only when it is idle. If none is idle, the new client has to wait.
+ *     request that caused it, or is dropped, however late it comes.
+ *  2. An alias passes to another client only when it is idle. If no alias is idle, the new client has to wait.
  *  3. A client that has been silent for ALIAS_SILENT_NS has given up, and its alias is idle. */
 #pragma once
 
@@ -63,7 +63,7 @@ struct aliases { /* zero it, and set the first two fields */
 void aliases_free(struct aliases *t);
 /* The alias of the client on that connection. route: at most 255 bytes. NULL: all aliases are in use. */
 struct alias *aliases_take(struct aliases *t, struct bytes route, uint16_t client, int64_t now);
-/* The alias whose current client has sent that number; NULL: there is none. */
+/* The alias whose current client has sent that number; NULL: that client is gone. */
 struct alias *aliases_find(const struct aliases *t, uint16_t id, uint64_t number);
 void aliases_set_state(struct aliases *t, struct alias *a, enum alias_state state, int64_t now);
 

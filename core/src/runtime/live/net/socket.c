@@ -42,7 +42,8 @@
 #define RECONNECT_MS 10
 #define RECONNECT_MAX_MS 100
 #define LAST_WORD_MS 2000
-#define KEEPALIVE_S 2 /* idle, and between two probes */
+#define PEER_ANSWERS 8 /* queued from a standalone peer; more than arrive between two looks (deploy/live/join.c) */
+#define KEEPALIVE_S 2  /* idle, and between two probes */
 #define KEEPALIVE_COUNT 3
 #define CONNECT_MS 2000        /* for one attempt, if a host does not answer */
 #define HOST_GONE_MS 5000      /* for unacknowledged data; by hand, a pause does not stop the process */
@@ -134,7 +135,11 @@ static bool set_outbox(const struct sockets *s, void *out, uint16_t peer) {
     if (!set_apart(s->net, out) || !set_number(out, ZMQ_IMMEDIATE, 1) ||
         !set_number(out, ZMQ_RECONNECT_IVL, slow ? slow : RECONNECT_MS) ||
         !set_number(out, ZMQ_RECONNECT_IVL_MAX, slow ? slow : RECONNECT_MAX_MS) ||
-        !set_number(out, ZMQ_RCVHWM, s->net->hears ? LIVE_HIGH_WATER : 1) || !set_keepalive(s->net, out))
+        !set_number(out, ZMQ_RCVHWM,
+                    s->net->hears     ? LIVE_HIGH_WATER
+                    : s->net->answers ? PEER_ANSWERS
+                                      : 1) ||
+        !set_keepalive(s->net, out))
         return false;
     return !p->curve || (set_text(out, ZMQ_CURVE_SERVERKEY, p->public_keys[peer]) &&
                          set_text(out, ZMQ_CURVE_PUBLICKEY, p->public_keys[s->id]) &&
