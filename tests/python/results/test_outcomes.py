@@ -21,6 +21,8 @@ from quorate._results.outcome import joined
 from quorate.cli import main
 from viewing import model_of
 
+pytest_plugins = ["pytester"]
+
 COLOURS = {0: ("ok", "#2e8b57", 32), 3: ("unknown", "#b7791f", 33)}  # of a page, a notebook and a terminal
 RED = ("violated", "#c0392b", 31)
 
@@ -239,6 +241,23 @@ def test_a_check(want, given, in_shell):
     in_shell(Want("ok", "no-property") if "no-property" in want.kinds else want, "run", "script.py")
     if not given["protocol"].istitle():
         in_lua(want, given, LUA_SCRIPT)
+
+
+@pytest.mark.parametrize("strict", [False, True])
+def test_the_checks_in_pytest(strict, pytester, monkeypatch):
+    rows = [row for row in CHECKS.args[1] if "memory" not in row[1]]  # the fixture has its own budget
+    tests = [f"def test_{i}(cluster): run(cluster, **{given})" for i, (_, given) in enumerate(rows)]
+    pytester.makepyfile("\n".join([CLASSES, SCRIPT, *tests]))
+    monkeypatch.setenv("PYTEST_DISABLE_PLUGIN_AUTOLOAD", "1")
+    done = pytester.inline_run(
+        "-pquorate.pytest_plugin", "-Walways", "--tb=no", *["--quorate-strict"] * strict
+    )
+    failed = {one.head_line for one in done.getfailures()}
+    warned = {one.nodeid.rpartition(":")[2] for one in done.getcalls("pytest_warning_recorded")}
+    for i, (want, given) in enumerate(rows):
+        always = want.verdict == "violated" or want.kinds & {"node-died", "never-reached"}
+        assert (f"test_{i}" in failed) == bool(always or (strict and want.strict)), given
+        assert (f"test_{i}" in failed | warned) == bool(want.strict), given
 
 
 def flags(given):
