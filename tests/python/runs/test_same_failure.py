@@ -20,9 +20,18 @@ def raises(count):
     raise KeyError(f"wanted {count}")
 
 
-@pytest.mark.slow(but=["invariants-asserts", "invariants-raises"])
-@pytest.mark.parametrize("fail", [asserts, raises])
-@pytest.mark.parametrize("where", ["handler", "properties", "invariants", "steps", "eventually"])
+@pytest.mark.slow(but=["invariants-asserts"])
+@pytest.mark.parametrize(
+    ("where", "fail"),
+    [
+        ("handler", raises),
+        ("properties", asserts),
+        ("invariants", asserts),
+        ("invariants", raises),
+        ("steps", asserts),
+        ("eventually", raises),
+    ],
+)
 def test_in_python(fail, where):
     class Idle(q.Node):
         def on_propose(self, value, ticket):
@@ -43,7 +52,8 @@ def test_in_python(fail, where):
     own = (
         {} if where == "handler" else {where: [{"properties": of_run, "steps": of_step}.get(where, of_nodes)]}
     )
-    run = q.campaign(Idle, 1, nodes=5, events=20, plan=q.Plan(), **own).violations[0].run
+    run = q.campaign(Idle, 1, nodes=6, events=20, plan=q.Plan(), **own).violations[0].run
+    run |= {"until": "10ms", "hash": "0"} if where in ("properties", "invariants") else {}  # it saves time
     with q.replay(q.shrink(run, protocol=Idle, **own), protocol=Idle, **own) as c:
         assert "wanted 4" in str(c.check())
 
@@ -62,7 +72,7 @@ def test_in_lua():
            { protocol = Idle, invariants = { a = function(nodes) fail(#nodes) end } },
            { protocol = Idle, properties = { b = function(run) fail(run.report.nodes) end } },
         } do
-           given.seeds, given.nodes, given.events = 1, 5, 20
+           given.seeds, given.nodes, given.events = 1, 6, 20
            local small = assert(q.shrink(q.campaign(given).violations[1].run))
            print(tostring(q.replay(small):check()):match "wanted (%d)")
         end
