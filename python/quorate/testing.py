@@ -15,7 +15,7 @@ import tempfile
 import traceback
 import unittest
 import zlib
-from collections.abc import Collection, Hashable, Iterable, Iterator, Mapping
+from collections.abc import Collection, Iterable, Iterator, Mapping
 from contextlib import ExitStack, contextmanager
 from dataclasses import dataclass
 from pathlib import Path
@@ -124,7 +124,7 @@ class Clusters:
         self.seed = seed
         self.faults: list[str] = []  # in the order in which the test asked for them
         self.harm = ""  # the first violation, in words
-        self.cause: Hashable = None  # its property, or the origin of a node's exception
+        self.cause: object = None  # its property, or the origin of a node's exception
         self.page = ""  # the view of the cluster with the violation, or of the last one
         self.told = False  # the violation has already failed the test
         self._without, self._draw = without, draw
@@ -199,7 +199,7 @@ class Clusters:
             item.warn(UserWarning(text))
 
 
-def _origin(error: BaseException) -> Hashable:
+def _origin(error: BaseException) -> object:
     """An exception's type, and the lines of the user's code that it has passed."""
     lines = frozenset(
         (frame.f_code.co_filename, line)
@@ -229,7 +229,7 @@ class Failure:
     faults: list[str]
     harm: str
     page: str
-    kind: Hashable = None  # what shrinking must keep
+    kind: object = None  # what shrinking must keep
 
 
 class Seeds:
@@ -252,6 +252,7 @@ class Seeds:
         self.setup_error: BaseException | None = None  # of a fixture of the first seed
         self.begun = False
         self.used = False  # the test or a fixture has requested the seed
+        self._shadowed = False  # the suite has its own fixture or parameter `seed`
         self.note = ""  # for the report of a failure
         self._timed = _alarm_is_set()
 
@@ -276,7 +277,9 @@ class Seeds:
             raise (expected or ended)[0]
         if ended:
             self._item.warn(UserWarning(f"skipped {len(ended)} of {len(self._numbers)} seeds: {ended[0]}"))
-        if not self.used and "seed" not in self._item.funcargs:
+        if self._shadowed:
+            self._item.warn(UserWarning("your own `seed` hides the marker's seeds from fixtures: rename it"))
+        elif not self.used:
             self._item.warn(UserWarning("no seed reaches this test: use the fixture cluster or seed"))
         self.clusters.conclude(self._item)
 
@@ -289,7 +292,8 @@ class Seeds:
         if error:
             raise error
         self.repeated.set_up()
-        if "seed" in self._item.funcargs:  # also if the suite has its own fixture of that name
+        if self._item.funcargs.get("seed", self.clusters.seed) is not self.clusters.seed:
+            self._shadowed = True
             self._item.funcargs["seed"] = self.clusters.seed
         self.repeated.call()
 

@@ -107,6 +107,17 @@ def test_a_skip_ends_one_seed(run):
     result.stdout.fnmatch_lines(["*skipped 1 of 3 seeds: too early", "*no seed reaches this test*"])
 
 
+def test_another_seed_of_the_suite_warns(run):
+    source = """
+        @pytest.mark.seeds(2)
+        @pytest.mark.parametrize("seed", [50])
+        def test_it(seed): assert seed in (1, 2)
+    """
+    result = run(source)
+    result.assert_outcomes(passed=1)
+    result.stdout.fnmatch_lines(["*your own `seed` hides the marker's seeds*"])
+
+
 def test_unittest(run):
     source = """
         @pytest.mark.seeds(3)
