@@ -33,7 +33,7 @@ uint16_t cluster_winner(struct cluster *c) {
 
 struct presence {
     uint16_t members, needed; /* needed: for an election */
-    bool acceptors;           /* the members are only the acceptors of Paxos */
+    bool acceptors;           /* the members are only the acceptors */
     uint16_t up, paused, recovering;
     bool electing;                         /* a running node asks for votes */
     uint16_t usable[SIM_NODES_MAX], count; /* the places that are up, run and vote */
@@ -94,7 +94,7 @@ static void presence_take(struct cluster *c, uint16_t group, struct presence *s)
     if (!place || cluster_view(c, place).up) s->followed = 0;
 }
 
-/* How many nodes are no acceptors. They are the first nodes. */
+/* How many nodes are not acceptors. They are the first nodes. */
 static uint16_t nonvoting(const struct cluster *c) {
     const struct protocol_members *m = c->config.protocol->members;
     return m && m->voters ? (uint16_t)(c->config.options.nodes - c->config.quorum.nodes) : 0;
