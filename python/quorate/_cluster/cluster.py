@@ -146,7 +146,7 @@ class Cluster(Faults, Led, ClusterSlips):
         must_reach: Functions of the nodes that must be true in at least one state. A function that is never
             true is reported as missed.
         steps: Functions ``f(before, after)`` that compare the nodes before and after each step, and must
-            return True.
+            hold.
         leads_to: Pairs of functions of the nodes. Whenever the first function is true, the second must be
             true then or later.
         settle: The time that `eventually` and `leads_to` have to become true, in seconds. None uses the

@@ -57,7 +57,7 @@ class VersionedClient(Client):
             key: The key to read.
             timeout: The longest time to wait, in seconds. None uses the cluster's option `timeout`.
             context: The context of an earlier answer. The new answer is at least as recent as that answer.
-            read: The read mode, as for :meth:`quorate.Client.get`.
+            read: Leave this out. The store has no read modes; for monotonic reads, pass `context`.
         """
         found: Siblings = self.start("get", key, context=context, read=read).result(timeout)
         merge = self.cluster._merge
@@ -112,7 +112,7 @@ class VersionedClient(Client):
             key: The key on which the operation acts.
             value: The value that a "put" writes.
             expected: This argument is ignored by "get", "put" and "delete".
-            read: The read mode, as for :meth:`quorate.Client.start`.
+            read: Leave this out. The store has no read modes.
             token: A fencing token, as for :meth:`quorate.Client.start`.
             context: The context of an earlier answer for the same key.
         """

@@ -29,8 +29,8 @@ class Remote(Operations, Cluster):
 
     A connection has the operations of a :class:`~quorate.Client`, such as `put` and `get`. It also has these
     members of a live :class:`~quorate.Cluster`: `leader`, `status`, `node`, `wait_leader`, `propose`,
-    `client`, `load` and the fault methods. `add` and `transaction` exist in both classes, and a connection
-    has the methods of Cluster. Threads and asyncio tasks can share a connection.
+    `client`, `load` and the fault methods. Its `add` and `transaction` are those of Cluster, not those of
+    Client. Threads and asyncio tasks can share a connection.
 
     A call raises DeniedError if your key does not permit the call, or if no node knows the key. A fault
     method raises NodeDownError if a target node does not answer. The other target nodes still receive the
@@ -118,7 +118,8 @@ def connect(file: Path, key: Path | None = None, *, history: Literal["last", "al
 
     Args:
         file: The path of the cluster file.
-        key: The path of your secret key. Pass None if the cluster uses no keys.
+        key: The path of your secret key. None works if the cluster uses no keys, or if only one client has a
+            key in ``keys/`` beside the cluster file.
         history: The operations that the connection records. "last" keeps the latest operations, up to 8 MiB.
             "all" keeps every operation, so that you can check ``r.history()``.
 

@@ -20,7 +20,8 @@ class Network(Result):
     Attributes:
         loss: The probability that a message is lost, from 0 to 1.
         delay_variance: The variance of the message delay, in seconds squared.
-        delay_mean: The mean message delay, in seconds.
+        delay_mean: The mean message delay, in seconds. `measure_network` leaves it at 0, because arrival
+            times alone do not show it.
         interval: The time between the measured heartbeats, in seconds.
     """
 

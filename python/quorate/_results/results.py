@@ -79,7 +79,7 @@ class CheckResult(Report, Checked, kind="check"):
         writes: For a versioned store, statistics of the writes (docs/protocols/versions.md).
         availability: The measured availability, as a fraction of time and of operations, and the predicted
             availability if nodes failed independently.
-        assumption: For a live protocol that assumes bounded delays, the first assumption that the run broke.
+        assumption: The first of the protocol's assumptions that the run broke, such as a bound on delays.
             It has the keys `assumes`, `broken_by`, `time` and `text`.
         notes: Remarks on the run, for example that a plan started late.
         not_judged: The properties that were not checked, as a dict from each name to the reason.

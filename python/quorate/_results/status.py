@@ -42,7 +42,8 @@ class NodeStatus(Report, kind="node"):
             why it stopped. It is None without a capture.
         metrics_port: The port on 127.0.0.1 at which the node serves its metrics, or 0 if it serves no
             metrics.
-        other_version: The number of messages from nodes or clients that run another version of Quorate.
+        other_version: The number of messages that were rejected because they use another version of the
+            message format.
         warning: A description of a problem of a running node.
         why_down: The reason why the node is down.
         injected: The faults that are injected into a standalone node, with their start times and how to end

@@ -456,7 +456,8 @@ def campaign(
             in all seeds, False in no seed, and None in some seeds.
         learn: If True, some seeds of a custom protocol repeat an earlier run up to a rare state, and continue
             with new faults.
-        draws: With "0.4" or "0.5", each seed generates the same run as in that release. None means "latest".
+        draws: With "0.4" or "0.5", each seed generates its options, workload and faults as in that release.
+            None means "latest".
         events: The minimum number of events in each run. With None, most runs have at least 10,000 events.
         save: A directory in which to save the failing runs. None saves nothing.
         workload: The load during each run. Each seed generates the fields that you leave out. For a custom
@@ -464,8 +465,8 @@ def campaign(
         properties: Custom properties to check after each run. Each is a function that takes a
             :class:`~quorate.SeedRun`. It reports a violation by a failed assertion, or by returning False or
             a string with the reason.
-        executor: A ``concurrent.futures.Executor`` whose workers run the seeds. The workers must be able to
-            import your custom code.
+        executor: A ``concurrent.futures.Executor`` whose workers run the seeds, with the same result. The
+            workers must be able to import your custom code.
         byzantine: The Byzantine nodes of a custom protocol, as a dict from a node's id to the class that it
             runs.
         invariants: Functions of the nodes that must be true in every state (docs/guides/specification.md).
@@ -475,7 +476,7 @@ def campaign(
         must_reach: Functions of the nodes that must be true in at least one state. A function that is never
             true is reported as missed.
         steps: Functions ``f(before, after)`` that compare the nodes before and after each step, and must
-            return True.
+            hold.
         leads_to: Pairs of functions of the nodes. Whenever the first function is true, the second must be
             true then or later.
         settle: The time that `eventually` and `leads_to` have to become true, in seconds. None uses the

@@ -52,8 +52,7 @@ class Exploration(Report, Checked, kind="exploration"):
         verdict: "ok" if no run within the bounds violates a property, and "violated" if there is a
             counterexample. It is "unknown" if the time or memory ran out, or if a property could not be
             checked in some run.
-        complete: Whether every reachable state was explored. It is False if a bound in `cut` ended runs
-            early.
+        complete: Whether every reachable state was explored. It is False if a bound in `cut` left runs out.
         states: The number of generated states, including repeated states.
         distinct: The number of distinct states, including the states at which runs were cut off.
         within: The number of distinct states that satisfy the constraint.
@@ -61,8 +60,8 @@ class Exploration(Report, Checked, kind="exploration"):
         collision: The probability that two different states had the same hash and were treated as one.
         seconds: The real time that the model checker took, in seconds.
         properties: A dict from each property's name to its verdict.
-        steps: The steps of the shortest counterexample. In each step, `says` describes the event and `then`
-            describes its effects.
+        steps: The steps of the counterexample. For a safety property, it is a shortest one. In each step,
+            `says` describes the event and `then` describes its effects.
         repeats_after: For a liveness violation, the index at which the counterexample's cycle begins.
             ``steps[repeats_after:]`` repeats forever. If that slice is empty, the run stops without reaching
             its goal.
@@ -76,8 +75,9 @@ class Exploration(Report, Checked, kind="exploration"):
         bug: The name of the injected bug, if there was one.
         never: The events that occurred in no run of a complete exploration, each with the bound to raise so
             that it can occur.
-        cut: The bounds that ended runs early, such as "depth 5". The verdict "ok" holds only within these
-            bounds. A liveness property is "unknown" if it was not yet satisfied where a run was cut off.
+        cut: The bounds that left runs out, such as "depth 5" or "some orders of dicts". The verdict "ok"
+            holds only within these bounds. A liveness property is "unknown" if it was not yet satisfied where
+            a run was cut off.
         sometimes: For each of your `sometimes` functions, 1 if it was true in some state, and otherwise 0.
         warnings: The warnings, such as one for each `sometimes` function that was never true.
     """
@@ -200,7 +200,7 @@ def explore(
         must_reach: Functions of the nodes that must be true in at least one state. A function that is never
             true is a violation.
         steps: Functions ``f(before, after)`` that compare the nodes before and after each step, and must
-            return True.
+            hold.
         leads_to: Pairs of functions of the nodes. Whenever the first function is true, the second must be
             true then or later, in every fair run.
         settle: This argument is ignored, because the model checker has no clock.

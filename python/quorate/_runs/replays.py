@@ -78,11 +78,11 @@ def replay(
         must_reach: Functions of the nodes that must be true in at least one state. A function that is never
             true is reported as missed.
         steps: Functions ``f(before, after)`` that compare the nodes before and after each step, and must
-            return True.
+            hold.
         leads_to: Pairs of functions of the nodes. Whenever the first function is true, the second must be
             true then or later.
-        settle: The time that `eventually` and `leads_to` have to become true, in seconds. None uses the
-            `settle` of the protocol's class, which is 5 by default.
+        settle: The time that `eventually` and `leads_to` have to become true, in seconds. None keeps the
+            run's saved value.
 
     Returns:
         For a saved run, the cluster at the end of the run. For a capture, a :class:`~quorate.CaptureReplay`

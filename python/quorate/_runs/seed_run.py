@@ -137,7 +137,7 @@ class SeedRun:
 
     @property
     def states(self) -> dict[int, Any]:
-        """A dict from the id of each running, non-Byzantine node to a copy of its ``self.state``."""
+        """A dict from the id of each running, non-Byzantine node to its ``self.state``."""
         up = [n.node for n in self.cluster.status().nodes if n.up and n.role != "byzantine"]
         if self._scripts is None:
             return {node: self.cluster.state(node) for node in up}

@@ -52,11 +52,11 @@ def shrink(
         must_reach: Functions of the nodes that must be true in at least one state. A function that is never
             true is reported as missed.
         steps: Functions ``f(before, after)`` that compare the nodes before and after each step, and must
-            return True.
+            hold.
         leads_to: Pairs of functions of the nodes. Whenever the first function is true, the second must be
             true then or later.
-        settle: The time that `eventually` and `leads_to` have to become true, in seconds. None uses the
-            `settle` of the protocol's class, which is 5 by default.
+        settle: The time that `eventually` and `leads_to` have to become true, in seconds. None keeps the
+            run's saved value.
 
     Returns:
         The smaller run, as a dict for :func:`~quorate.replay`. Its entry "shrunk" holds statistics. There,

@@ -424,7 +424,8 @@ def sweep(
         workload: The load during each run. It lasts for the whole run, unless it sets `operations`.
         jobs: The number of threads, which does not affect the result. None uses all CPU cores. A custom class
             runs in parallel only if `jobs` is above 1, and then uses that many processes.
-        executor: A ``concurrent.futures.Executor`` whose workers make the runs, possibly on other hosts.
+        executor: A ``concurrent.futures.Executor`` whose workers make the runs, possibly on other hosts. It
+            does not affect the result.
         save: A file to which each row is written when its run ends. The same call resumes from this file
             after an interruption, even if you ask for more seeds.
         byzantine: The Byzantine nodes of a custom protocol, as a dict from a node's id to the class that it
