@@ -1,5 +1,5 @@
 #!/bin/bash
-# Three nodes by hand in three network namespaces of one host, each with an address of its own, and a client in a fourth, which
+# Three standalone nodes in three network namespaces of one host, each with its own address, and a client in a fourth, which
 # holds the bridge between them; the leader is disconnected and connected again. The host's own network is not changed.
 # Needs root, ip (iproute2) and permission to create namespaces; without it the exit code is 77.
 #   QUORATE=.venv/bin/quorate examples/namespaces.sh

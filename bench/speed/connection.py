@@ -1,7 +1,7 @@
 """The memory of a program that stays connected: how much it grows after the first tenth of the work.
 
 ``python bench/speed/connection.py [OPERATIONS] [CLIENTS]`` (default: 1,000,000 operations through one
-connection, and 100,000 clients that come, write once, and go). One node by hand serves them, 200 at a time.
+connection, and 100,000 clients that come, write once, and go). A standalone node serves them, 200 at a time.
 """
 
 from __future__ import annotations

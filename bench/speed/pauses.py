@@ -1,6 +1,6 @@
 """How long a large machine of your own holds up its nodes: python bench/speed/pauses.py [OBJECTS...]
 
-Three nodes by hand fill a machine with small objects, and then serve 1,500 commands. A pause is the processor
+Three standalone nodes fill a machine with small objects, then serve 1,500 commands. A pause is the processor
 time of the leader's thread between two commands. Run it on a quiet machine.
 The exit code is 1 after an election.
 """

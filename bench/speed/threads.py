@@ -1,4 +1,4 @@
-"""What it costs that threads share a connection: eight of them write to three nodes by hand over TCP, through
+"""What it costs that threads share a connection: eight write to three standalone nodes over TCP, through
 one connection and through one each, in turn.
 
 ``python bench/speed/threads.py [SECONDS] [TURNS]`` (default: 2 s a turn, seven turns each). It also checks

@@ -7,7 +7,7 @@
  * Contents
  *   Every program     Status codes and errors; The library; Clusters; Running; Proposals; Clients and workloads;
  *                     Transactions; Faults; Verdicts; The trace
- *   More of clusters  Looking into nodes; Leaders, members, snapshots; Nodes started by hand
+ *   More of clusters  Looking into nodes; Leaders, members, snapshots; Standalone nodes
  *   Your own code     State machines of your own; Protocols of your own
  *   Many runs         Histories; Plots; Campaigns; Failing runs; Sweeps; Captures; Comparisons and benchmarks
  *   No cluster        Placement; Quorum rules; Failure detectors
@@ -173,7 +173,7 @@ QRT_API qrt_status qrt_cluster_rollback(qrt_cluster *c, qrt_cluster *to);
  *   Nodes that are processes also have "pid", "restarts", "refused" (unauthenticated connections), "shut"
  *     (connections closed for using too much memory), "unaccepted" (connections for which the system had no
  *     descriptor), "memory" and "memory_budget" (bytes). With metrics there is "metrics_port"; with a capture
- *     "capture": {"bytes", "lost" (inputs), "why"}. Nodes by hand have "injected": the faults that operators have
+ *     "capture": {"bytes", "lost" (inputs), "why"}. Standalone nodes have "injected": the faults that operators have
  *     injected, since when, and what ends each.
  *   With a detector that uses samples each node has "sample": {"processor","memory" (shares),"queue" (requests),
  *     "disk" (seconds for a sync)}, from its last heartbeat; null: not known. */
@@ -216,7 +216,7 @@ typedef struct qrt_result {
     /* QRT_OK: executed. QRT_ECAS, QRT_ENOTFOUND: executed, with that answer. QRT_EUNKNOWN: it may have been
      * executed, or may yet be. Any other error: not executed. */
     qrt_status status;
-    uint16_t node; /* the node that proposed it, or the client; for nodes started by hand: the node that answered */
+    uint16_t node; /* the node that proposed it, or the client; for standalone nodes: the node that answered */
     uint16_t leader;
     uint64_t term, index;
     int64_t latency_ns;
@@ -690,7 +690,7 @@ QRT_API const char *qrt_trace_cause(qrt_trace *t, const char *property);
 
 /* --- Looking into nodes ----------------------------------------------------------------------- */
 
-/* What a node that is up holds now. Asking changes nothing. Not for nodes started by hand.
+/* What a node that is up holds now. Asking changes nothing. Not for standalone nodes.
  *
  * The log's entries from index `first` (0: its first) to `last` (0: its last), in protocols that decide or replicate:
  *   {"committed","applied","entries":[{"index","term","committed","kind":"command"|"value"|"leader"|"session"|
@@ -770,7 +770,7 @@ QRT_API int64_t qrt_reply_time_left(const qrt_reply *r);
  *
  * This struct has no size field and never grows. New callbacks will come with a new struct and a new function. */
 struct qrt_machine {
-    const char *name;                  /* nodes started by hand must agree on it: put a version into it, "bank 2" */
+    const char *name;                  /* standalone nodes must agree on it: put a version into it, "bank 2" */
     void *context;                     /* passed to every callback */
     uint64_t (*create)(void *context); /* a new machine; returns its id, not 0 */
     void (*destroy)(void *context, uint64_t machine);
@@ -784,11 +784,11 @@ struct qrt_machine {
 /* Exact snapshots (format 2), for a machine whose `snapshot` loses something, such as an order, and cannot change
  * because other nodes compare its bytes. The callbacks get the machine's context.
  *
- * Simulated and live clusters call `save` in place of `snapshot`. Nodes by hand do so from one log entry on, once all
+ * Simulated and live clusters call `save` instead of `snapshot`. Standalone nodes do so from one log entry on, once all
  * members have these callbacks. A run file that was saved without them is replayed without them. */
 typedef struct qrt_exact {
     /* As `snapshot`, with qrt_reply_forks. Equal states give equal bytes, which differ from any of `snapshot`.
-     * If they end with "\n#values " and 16 characters, nodes by hand compare only these characters. */
+     * If they end with "\n#values " and 16 characters, standalone nodes compare only these characters. */
     void (*save)(void *context, uint64_t machine, qrt_reply *reply);
     /* Takes the place of `restore`, for the bytes of `save` and of `snapshot`. */
     void (*load)(void *context, uint64_t machine, const uint8_t *snapshot, size_t size, qrt_reply *reply);
@@ -977,9 +977,9 @@ QRT_API const char *qrt_program(const char *program_json);
  * file. Fails if this host has no virtual time. */
 QRT_API const char *qrt_server(const char *server_json);
 
-/* --- Nodes started by hand -------------------------------------------------------------------- */
+/* --- Standalone nodes ------------------------------------------------------------------------- */
 
-/* Connects as a client to a cluster whose nodes were started by hand (quorate-node run), on any hosts. file: the
+/* Connects as a client to a cluster of standalone nodes (quorate-node run), on any hosts. file: the
  * cluster file. key: the file of the client's secret key; NULL: the cluster has no keys, or the folder keys/ beside
  * the file has those of one client alone. The handle does what a client of a live cluster can do: leader, status,
  * inspect, propose, clients, loads, conditions, faults. QRT_EDENIED: the key has no right to that. The trace has only

@@ -1,4 +1,4 @@
---- A client's view of a cluster whose nodes were started by hand, each on its host: the cluster, a client of its own
+--- A client's view of a cluster of standalone nodes, each on its host: the cluster, a client of its own
 --- for `put`, `get` and the like, and what only such nodes answer.
 local arguments = require "quorate.arguments"
 local client = require "quorate.client"
