@@ -73,7 +73,10 @@ void caveat_of_breach(const struct cluster *c, struct breach b, struct outcome *
 
 struct outcome cluster_outcome(struct cluster *c) {
     struct outcome o = {OF_CHECK};
-    if (c->unreproduced) outcome_caveat(&o, CAVEAT_NOT_REPRODUCED, "the replay did not reproduce the saved run");
+    if (c->unreproduced)
+        outcome_caveat(&o, CAVEAT_NOT_REPRODUCED,
+                       "the replay did not reproduce the saved run\n  its trace hash differs, and no saved violation "
+                       "occurred again");
     add_idle_faults(c, &o);
     add_dead_nodes(c, &o);
     add_lost_writes(c, &o);

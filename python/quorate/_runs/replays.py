@@ -61,6 +61,9 @@ def replay(
     these files, with a warning if a file has changed. The run also keeps its specification. Each argument
     from `protocol` to `settle` replaces the saved part of the same name.
 
+    Unchanged code runs with the settings that it had then (docs/reference/own-protocols.md). A script without
+    a ``__main__`` guard runs whole when it is loaded.
+
     The call raises FailedError if the trace hash differs from the hash in the run file.
 
     Args:

@@ -84,7 +84,8 @@ def _hashed(text: str) -> str:
 
 def to_save(code: Iterable[Any], room: int) -> dict[str, str]:
     """The settings of this code, in at most `room` bytes of JSON. The shortest values get room first."""
-    texts, saved = _texts(Shared(code)), {}
+    texts = _texts(Shared(code))
+    saved: dict[str, str] = {}
     for path, text in texts.items():
         short = min(text, _hashed(text), key=len)
         if (room := room - len(json.dumps({path: short}))) < 0:

@@ -34,6 +34,7 @@ def test_the_command_shows_the_new_verdict(run, capsys, fixed, code):
     Path("run.json").write_text(json.dumps({**run, "options": options}))
     assert main(["replay", "run.json"]) == code
     printed = capsys.readouterr()
+    assert ("no saved violation" in printed.out) == fixed
     assert (
         printed.out.startswith("unknown" if fixed else "violated") and "second replay agreed" in printed.err
     )
