@@ -1172,7 +1172,7 @@ QRT_API qrt_status qrt_cluster_replay_script(qrt_cluster **out, const qrt_script
 /* QRT_MORE: call again. QRT_EFAILED: the trace differs from that of the file; the error says why that may be. */
 QRT_API qrt_status qrt_cluster_replay_run(qrt_cluster *c);
 /* After that QRT_EFAILED: goes on with the other trace, and sets qrt_last_warning. second: the trace hash of a second
- * replay in a new process, which shows whether the code is deterministic; 0: there is none. */
+ * replay in a new process, which shows whether the code is deterministic; 0: unknown. */
 QRT_API qrt_status qrt_cluster_replay_accept(qrt_cluster *c, uint64_t second);
 /* The cluster of one seed of a campaign over a script, for qrt_cluster_replay_run. spec: the campaign's, without
  * jobs. record: keep the trace. */

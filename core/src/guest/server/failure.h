@@ -8,7 +8,7 @@
 #include "base/bytes.h"
 
 struct failure {
-    uint64_t place, type;       /* hashes; 0: there is none */
+    uint64_t place, type;       /* hashes; 0: unknown */
     uint64_t first_word, words; /* those of the last line */
     bool in_stack;
     bool in_section, explained,

@@ -5,5 +5,5 @@
 
 bool replay_diverges(const struct runner *r);    /* r has ended */
 bool replay_fails_again(const struct runner *r); /* it violates a property that its file names */
-/* Sets QRT_EFAILED, and says why. second: the hash of a second replay; 0: there is none. */
+/* Sets QRT_EFAILED, and says why. second: the hash of a second replay; 0: unknown. */
 qrt_status replay_say_why(const struct runner *r, uint64_t second, struct error *e);
