@@ -218,7 +218,8 @@ local function attempt(client, work, again, timeout)
       end,
    })
    local returned, given = pcall(function() return table.pack(work(keys)) end)
-   local worked = returned and (given[1] ~= nil or given[2] == nil) -- `nil, message` is a failure
+   -- `nil, message` is a failure. A boolean is no message: `return old, created` commits.
+   local worked = returned and (given[1] ~= nil or given[2] == nil or type(given[2]) == "boolean")
    ended = true
    if failed then
       return table.unpack(failed, 1, 3)
