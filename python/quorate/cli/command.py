@@ -45,6 +45,18 @@ class Parser(argparse.ArgumentParser):
             self._refuse(rest, flags)
         return given, rest
 
+    def _match_arguments_partial(
+        self, actions: Sequence[argparse.Action], arg_strings_pattern: str
+    ) -> list[int]:
+        """Lets an optional word come after a flag. Older Pythons treat it as absent at the first flag.
+
+        The pattern has a letter for each remaining word: "O" for a flag.
+        """
+        counts = super()._match_arguments_partial(actions, arg_strings_pattern)
+        while counts[-1:] == [0] and arg_strings_pattern.startswith("O", sum(counts)):
+            counts.pop()
+        return counts
+
     def _refuse(self, unknown: list[str], flags: list[str]) -> NoReturn:
         word = next((one for one in unknown if one.startswith("--")), unknown[0]).split("=")[0]
         ending = _flag_hint(word, flags) or (self.advice and f"; {self.advice}")

@@ -10,6 +10,7 @@ from collections.abc import Iterator
 import pytest
 from commands import said, said_here
 from live_support import ByHand, by_hand, eventually
+from quorate.cli import parser
 
 
 @pytest.fixture(scope="module")
@@ -110,3 +111,11 @@ def test_health_and_status(hand: ByHand) -> None:
     assert out == b"" and "0 of 3 nodes answer" in err
     assert said_here(hand, "status")[0] == 0
     assert said_here(hand, "status", "--fail")[0] == 4
+
+
+@pytest.mark.parametrize("line", ["member remove 2", "member list", "scan a b", "cas k old new", "put k v"])
+def test_flags_may_stand_between_the_words(line: str) -> None:
+    words, flags = line.split(), ["--config", "my.toml"]
+    parse = parser(words[0]).parse_args
+    for at in range(1, len(words)):
+        assert parse([*words[:at], *flags, *words[at:]]) == parse([*words, *flags])
