@@ -25,6 +25,7 @@
 #include "base/text.h"
 #include "deploy/backup.h"
 #include "deploy/rebuild.h"
+#include "guest/server/server.h"
 #include "runtime/live/log.h"
 #include "runtime/live/process/share.h"
 
@@ -226,10 +227,14 @@ static void show_members(const struct buffer *list) {
 }
 
 static void show_change(const char *path, const struct asked *a) {
+    struct buffer quoted = {0};
+    bool plain = !path[strspn(path, "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789_-./")];
+    script_quote(&quoted, path);
     if (a->what == DEPLOY_ADD)
         printf("n%u is a member, and votes once it has all data. Start it on its host, with %s and keys/n%u.key:\n"
                "  quorate node --config %s --id %u\n",
-               a->node, path, a->node, path, a->node);
+               a->node, path, a->node, plain ? path : buffer_text(&quoted), a->node);
+    buffer_free(&quoted);
     if (a->what == DEPLOY_REMOVE) printf("n%u is no longer a member: stop its process on its host\n", a->node);
 }
 

@@ -3,13 +3,16 @@
 from __future__ import annotations
 
 import json
+import shlex
 import subprocess
 import sys
 from collections.abc import Iterator
+from contextlib import closing
+from pathlib import Path
 
 import pytest
 from commands import said, said_here
-from live_support import ByHand, by_hand, eventually
+from live_support import ByHand, by_hand, eventually, ports
 from quorate.cli import parser
 
 
@@ -119,3 +122,12 @@ def test_flags_may_stand_between_the_words(line: str) -> None:
     parse = parser(words[0]).parse_args
     for at in range(1, len(words)):
         assert parse([*words[:at], *flags, *words[at:]]) == parse([*words, *flags])
+
+
+@pytest.mark.slow
+def test_member_add_prints_a_command_for_a_shell(tmp_path: Path) -> None:
+    (folder := tmp_path / "Ann's $HOME").mkdir()
+    with closing(ByHand(folder, nodes=1)) as hand:
+        code, out, errors = said(hand, "member", "add", f"tcp://127.0.0.1:{ports(1)[0]}")
+    assert code == 0, errors
+    assert shlex.split(out.decode().splitlines()[-1])[2:] == ["--config", str(hand.file), "--id", "2"]
