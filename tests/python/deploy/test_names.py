@@ -7,6 +7,7 @@ import socket
 import subprocess
 import sys
 import tempfile
+from contextlib import closing
 from pathlib import Path
 
 import pytest
@@ -126,3 +127,15 @@ def test_names_have_no_case(tmp_path: Path) -> None:
     file.write_text(f'{text % port}[node.2]\nendpoint = "tcp://localhost:{port}"\n', encoding="utf-8")
     with pytest.raises(q.QuorateError, match="the same endpoint"):
         q.connect(file)
+
+
+def test_a_node_listens_on_the_ipv4_address_of_its_interface(tmp_path: Path) -> None:
+    class OnInterface(ByHand):
+        def places(self, node: int, port: int) -> list[str]:
+            self.port = port
+            return [*super().places(node, port), f'bind = "tcp://lo:{port}"']
+
+    with closing(OnInterface(tmp_path, nodes=1)) as hand:
+        assert eventually(lambda: "listening" in hand.said(1))
+        socket.create_connection(("127.0.0.1", hand.port)).close()
+        assert not listens_everywhere(str(hand.port))

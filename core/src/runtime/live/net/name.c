@@ -6,6 +6,7 @@
  * resolved again, because the peer may have moved. If the lookup fails, the old addresses remain. */
 #include "runtime/live/net/name.h"
 
+#include <ifaddrs.h>
 #include <net/if.h>
 #include <netdb.h>
 #include <stdio.h>
@@ -44,7 +45,7 @@ static bool split(const char *endpoint, char host[ENDPOINT_MAX], const char **po
     return true;
 }
 
-/* False if the host is an address or one of this host's interfaces, which libzmq can listen on by itself. */
+/* False if the host is an address or one of this host's interfaces. */
 static bool has_name(const char *endpoint) {
     char host[ENDPOINT_MAX];
     const char *port;
@@ -55,12 +56,14 @@ static bool has_name(const char *endpoint) {
     return false;
 }
 
-static void take(const struct addrinfo *a, struct addresses *out) {
-    char host[NI_MAXHOST], port[NI_MAXSERV], text[NI_MAXHOST + NI_MAXSERV + 16];
-    if (out->count == ADDRESSES_MAX ||
-        getnameinfo(a->ai_addr, a->ai_addrlen, host, sizeof host, port, sizeof port, NI_NUMERICHOST | NI_NUMERICSERV))
+static void take(const struct sockaddr *a, const char *port, struct addresses *out) {
+    char host[NI_MAXHOST], text[NI_MAXHOST + NI_MAXSERV + 16];
+    bool six = a->sa_family == AF_INET6;
+    socklen_t length = six ? sizeof(struct sockaddr_in6) : sizeof(struct sockaddr_in);
+    if (out->count == ADDRESSES_MAX || (!six && a->sa_family != AF_INET) ||
+        getnameinfo(a, length, host, sizeof host, NULL, 0, NI_NUMERICHOST))
         return;
-    int size = snprintf(text, sizeof text, a->ai_family == AF_INET6 ? "tcp://[%s]:%s" : "tcp://%s:%s", host, port);
+    int size = snprintf(text, sizeof text, six ? "tcp://[%s]:%s" : "tcp://%s:%s", host, port);
     if (size < 0 || size >= ENDPOINT_MAX) return;
     for (size_t i = 0; i < out->count; i++)
         if (!strcmp(out->text[i], text)) return;
@@ -73,8 +76,19 @@ void addresses_find(const char *endpoint, struct addresses *out) {
     struct addrinfo *found = NULL, wanted = {.ai_socktype = SOCK_STREAM};
     *out = (struct addresses){0};
     if (!has_name(endpoint) || !split(endpoint, host, &port) || getaddrinfo(host, port, &wanted, &found)) return;
-    for (const struct addrinfo *a = found; a; a = a->ai_next) take(a, out);
+    for (const struct addrinfo *a = found; a; a = a->ai_next) take(a->ai_addr, port, out);
     freeaddrinfo(found);
+}
+
+void addresses_of_interface(const char *endpoint, struct addresses *out) {
+    char host[ENDPOINT_MAX];
+    const char *port;
+    struct ifaddrs *all;
+    *out = (struct addresses){0};
+    if (!split(endpoint, host, &port) || getifaddrs(&all)) return;
+    for (const struct ifaddrs *a = all; a; a = a->ifa_next)
+        if (a->ifa_addr && !strcmp(a->ifa_name, host)) take(a->ifa_addr, port, out);
+    freeifaddrs(all);
 }
 
 /* ---- looking up ---- */

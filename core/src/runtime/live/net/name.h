@@ -13,6 +13,8 @@ struct addresses { /* as endpoints */
 /* Blocks until the name server answers. Finds no address if the name is unknown, or if the endpoint has an address, a
  * path or an interface instead of a name. */
 void addresses_find(const char *endpoint, struct addresses *out);
+/* For an endpoint such as tcp://eth0:7001. libzmq itself would take only the interface's first IPv6 address. */
+void addresses_of_interface(const char *endpoint, struct addresses *out);
 
 struct name;
 struct name *name_new(const char *endpoint); /* NULL: there is no name to look up */

@@ -176,18 +176,20 @@ static bool names_localhost(const char *endpoint) {
     return *endpoint;
 }
 
-/* Binds all addresses that the name has on this host, because peers may use any of them. If all are loopback addresses,
- * it listens on every address of the host instead, unless the name is localhost. */
+/* Binds all addresses that the name or interface has on this host, because peers may use any of them. If a name other
+ * than localhost has only loopback addresses, it listens on every address of the host instead. */
 static bool listen_on(struct sockets *s, const char *endpoint) {
     struct addresses found;
     int why = 0, bound = 0;
     size_t inside = 0;
     char all[ENDPOINT_MAX];
     addresses_find(endpoint, &found);
+    bool named = found.count > 0;
+    if (!named) addresses_of_interface(endpoint, &found);
     if (!found.count) return !zmq_bind(s->inbox, endpoint);
     snprintf(all, sizeof all, "tcp://*%s", strrchr(endpoint, ':'));
     for (size_t i = 0; i < found.count; i++) inside += is_loopback(found.text[i]);
-    s->everywhere = inside == found.count && !names_localhost(endpoint);
+    s->everywhere = named && inside == found.count && !names_localhost(endpoint);
     if (s->everywhere) return !zmq_bind(s->inbox, all);
     for (size_t i = 0; i < found.count; i++) {
         if (!zmq_bind(s->inbox, found.text[i]))
