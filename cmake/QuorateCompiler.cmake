@@ -33,6 +33,10 @@ target_compile_options(quorate_flags INTERFACE -ffp-contract=off -fno-math-errno
 if(CMAKE_SYSTEM_NAME STREQUAL Linux)
   target_compile_options(quorate_flags INTERFACE -fno-semantic-interposition)
   target_link_options(quorate_flags INTERFACE -Wl,--as-needed)
+  # dlclose() must not unmap the code of threads and signal handlers that may still run.
+  foreach(kind SHARED MODULE)
+    string(APPEND CMAKE_${kind}_LINKER_FLAGS " -Wl,-z,nodelete")
+  endforeach()
 elseif(APPLE)
   target_compile_options(quorate_flags INTERFACE -Werror=unguarded-availability-new)
 endif()
