@@ -1,30 +1,23 @@
 /* The main loop of a node's process, started by hand. TERM and INT end it. HUP makes it reopen its log and reload the
- * cluster file. A change of the file also causes a reload. Messages for the operator go to standard error.
- *
- * The process may be the user's own program, whose threads may also receive signals. Its signal handlers are restored
- * at the end. */
-#include <errno.h>
+ * cluster file. A change of the file also causes a reload. Messages for the operator go to standard error. */
 #include <poll.h>
-#include <signal.h>
-#include <stdatomic.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/eventfd.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
 #include "deploy/deploy.h"
+#include "deploy/live/signals.h"
 #include "runtime/live/log.h"
 
-#define TICK_MS 20 /* how often the trace is merged */
+#define TICK_MS 20 /* how often the trace is merged, and signals that other threads took are noticed */
 #define LOOKS 25   /* ticks between two checks of the file */
 
 struct process {
     const char *path;
     struct deploy_file *file;
     struct cluster *cluster;
-    struct sigaction before[4];
     struct stat about; /* of the file, when it was last read */
     bool quit;
     bool mute; /* the log file is gone, and could not be created again */
@@ -44,42 +37,6 @@ static void say_begun(const struct process *p) {
     say(p, text);
     const char *doubt = warning_take(); /* about a value in the file */
     if (doubt) say(p, doubt);
-}
-
-/* ---- signals: they are per process, so a process runs only one node ---- */
-
-static const int signals[4] = {SIGTERM, SIGINT, SIGHUP, SIGPIPE};
-static atomic_bool taken, ends, reads; /* the handlers are installed; a signal asked to end; to reload */
-static atomic_bool scripted;           /* the user's code runs here, and may never return */
-static int rung = -1;                  /* becomes readable when a signal arrives */
-
-static void on_signal(int number) {
-    int before = errno;
-    bool again = atomic_exchange(number == SIGHUP ? &reads : &ends, true);
-    if (again && number != SIGHUP && atomic_load(&scripted)) _exit(128 + number); /* like kill -9 */
-    eventfd_write(rung, 1);
-    errno = before;
-}
-
-static qrt_status take_signals(struct process *p, bool script, struct error *e) {
-    if (atomic_exchange(&taken, true))
-        return error_set(e, QRT_EBUSY,
-                         "this process already runs a standalone node: start another process for another node");
-    atomic_store(&ends, false);
-    atomic_store(&reads, false);
-    atomic_store(&scripted, script);
-    rung = eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK);
-    for (int i = 0; i < 4; i++) {
-        struct sigaction ours = {.sa_handler = signals[i] == SIGPIPE ? SIG_IGN : on_signal};
-        sigaction(signals[i], &ours, &p->before[i]);
-    }
-    return QRT_OK;
-}
-
-static void leave_signals(const struct process *p) {
-    for (int i = 0; i < 4; i++) sigaction(signals[i], &p->before[i], NULL);
-    close(rung);
-    atomic_store(&taken, false);
 }
 
 static void add_name(struct buffer *names, bool changed, const char *name) {
@@ -152,10 +109,8 @@ static void look_at_log(struct process *p) {
 }
 
 static void hear_signals(struct process *p) {
-    eventfd_t count;
-    eventfd_read(rung, &count);
-    p->quit |= atomic_load(&ends);
-    if (!atomic_exchange(&reads, false)) return;
+    p->quit |= node_signals_stop();
+    if (!node_signals_reload()) return;
     reopen_log(p);
     stat(p->path, &p->about);
     reload(p);
@@ -172,9 +127,9 @@ static int died(const struct process *p, struct error *e) {
 }
 
 static int serve(struct process *p, struct error *e) {
-    struct pollfd waits[] = {{rung, POLLIN, 0}, {deploy_wake(p->cluster->runtime), POLLIN, 0}};
+    struct pollfd wake = {deploy_wake(p->cluster->runtime), POLLIN, 0};
     for (unsigned tick = 1; !p->quit || deploy_leaves(p->cluster->runtime); tick++) {
-        poll(waits, 2, TICK_MS);
+        poll(&wake, 1, TICK_MS);
         hear_signals(p);
         if (tick % LOOKS == 0) look_at_log(p);
         if (tick % LOOKS == 0 && file_changed(p)) reload(p);
@@ -226,10 +181,10 @@ static int run(struct process *p, uint16_t node, const char *key, uint8_t begin,
 int deploy_run(const char *path, uint16_t node, const char *key, uint8_t begin, const struct machine_class *machine,
                struct error *e) {
     struct process p = {.path = path};
-    if (take_signals(&p, machine != NULL, e)) return DEPLOY_FAILED;
+    if (node_signals_take(machine != NULL, e)) return DEPLOY_FAILED;
     p.file = mem_zero(1, sizeof *p.file);
     int code = run(&p, node, key, begin, machine, e);
-    leave_signals(&p);
+    node_signals_leave();
     free(p.file);
     return code;
 }

@@ -1,0 +1,18 @@
+/* The signals of a standalone node, whose process may be the user's own program: the host.
+ *
+ * TERM and INT stop the node, HUP makes it reload, and PIPE does nothing. Each also reaches the host's handler, except
+ * INT while the node runs on the main thread. There the call's return answers Ctrl-C, and an interpreter's handler
+ * would turn that return into an error. */
+#pragma once
+
+#include <stdbool.h>
+
+#include "base/status.h"
+
+/* Installs the handlers. They are per process, so a second node gets QRT_EBUSY. script: the node runs user code, which
+ * may never return, so a second TERM or INT ends the process. */
+qrt_status node_signals_take(bool script, struct error *e);
+/* Restores the host's handlers, unless it has installed others since. */
+void node_signals_leave(void);
+bool node_signals_stop(void);   /* a signal has asked the node to stop */
+bool node_signals_reload(void); /* a signal has asked for a reload since the last call */
