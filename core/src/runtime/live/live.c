@@ -8,6 +8,7 @@
 #include "runtime/live/log.h"
 #include "runtime/live/net/auth.h"
 #include "runtime/live/net/guard.h"
+#include "runtime/live/net/ports.h"
 
 #define SPARE_DESCRIPTORS 64 /* for everything else in the process */
 
@@ -162,6 +163,7 @@ void live_free(void *runtime) {
         node_free(&l->nodes[i]);
     }
     if (l->net.context) zmq_ctx_term(l->net.context);
+    ports_forget(&l->net);
     free(l->net.owed);
     journal_free(&l->director.journal);
     pthread_mutex_destroy(&l->director.mutex);

@@ -17,6 +17,7 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
+#include "runtime/live/net/ports.h"
 #include "runtime/live/log.h"
 
 #define REQUEST_MAX 4096
@@ -275,9 +276,16 @@ static void publish(const struct metrics *m, uint16_t port, int why) {
     }
 }
 
+static int open_port(const struct metrics *m, uint16_t port, uint16_t *got) {
+    ports_begin();
+    int fd = net_listen(port, got);
+    ports_end(&m->live->net, fd);
+    return fd;
+}
+
 static void listen_again(struct metrics *m) {
     uint16_t got;
-    m->listener = net_listen(m->port, &got);
+    m->listener = open_port(m, m->port, &got);
     if (m->listener < 0) return;
     publish(m, got, 0);
     log_line(m->live->log, LOG_WARN, m->first, "its metrics are available now, on 127.0.0.1:%u", got);
@@ -313,8 +321,8 @@ qrt_status metrics_start(struct live *l, uint16_t first, uint16_t last, int64_t 
     m->last = last;
     m->port = (uint16_t)port;
     m->wake = eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK);
-    m->listener = !port && before ? net_listen(before, &got) : -1; /* the previous incarnation's port */
-    if (m->listener < 0) m->listener = net_listen(m->port, &got);
+    m->listener = !port && before ? open_port(m, before, &got) : -1; /* the previous incarnation's port */
+    if (m->listener < 0) m->listener = open_port(m, m->port, &got);
     int why = m->listener < 0 ? errno : 0;
     if (m->wake < 0 || (why && !patient))
         return error_set(e, QRT_EIO,
@@ -335,6 +343,7 @@ void metrics_stop(struct live *l) {
     ssize_t n = write(m->wake, &one, sizeof one);
     (void)n;
     if (m->running) pthread_join(m->thread, NULL);
+    if (m->listener >= 0) shutdown(m->listener, SHUT_RDWR); /* a new child may not have closed its copy yet */
     if (m->listener >= 0) close(m->listener);
     if (m->wake >= 0) close(m->wake);
     free(m);

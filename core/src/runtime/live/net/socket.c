@@ -36,6 +36,7 @@
 #include "runtime/live/net/auth.h"
 #include "runtime/live/net/guard.h"
 #include "runtime/live/net/name.h"
+#include "runtime/live/net/ports.h"
 #include "runtime/live/net/reach.h"
 
 #define HANDSHAKE_MS 2000
@@ -186,13 +187,13 @@ static bool listen_on(struct sockets *s, const char *endpoint) {
     addresses_find(endpoint, &found);
     bool named = found.count > 0;
     if (!named) addresses_of_interface(endpoint, &found);
-    if (!found.count) return !zmq_bind(s->inbox, endpoint);
+    if (!found.count) return ports_bind(s->net, s->inbox, endpoint);
     snprintf(all, sizeof all, "tcp://*%s", strrchr(endpoint, ':'));
     for (size_t i = 0; i < found.count; i++) inside += is_loopback(found.text[i]);
     s->everywhere = named && inside == found.count && !names_localhost(endpoint);
-    if (s->everywhere) return !zmq_bind(s->inbox, all);
+    if (s->everywhere) return ports_bind(s->net, s->inbox, all);
     for (size_t i = 0; i < found.count; i++) {
-        if (!zmq_bind(s->inbox, found.text[i]))
+        if (ports_bind(s->net, s->inbox, found.text[i]))
             bound++;
         else if ((why = zmq_errno()) == EADDRINUSE)
             return false;
@@ -212,7 +213,7 @@ qrt_status sockets_bind(struct sockets *s, int listener, struct error *e) {
         !set_inbox(s, listener) || zmq_getsockopt(s->inbox, ZMQ_FD, &s->signal, &size))
         return socket_fail(s, "the making", e);
     if (n->apart && auth_start(n, s->inbox, e)) return e->status;
-    if (listener == LISTEN_BY_NAME ? !listen_on(s, address) : zmq_bind(s->inbox, address) != 0)
+    if (listener == LISTEN_BY_NAME ? !listen_on(s, address) : !ports_bind(n, s->inbox, address))
         return socket_fail(s, "the binding", e);
     if (n->answers) return QRT_OK;
     if (!n->apart) return waker_open(s, address, e);

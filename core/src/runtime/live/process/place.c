@@ -24,6 +24,7 @@
 
 #include "base/file.h"
 #include "base/os/linux.h"
+#include "runtime/live/net/ports.h"
 #include "runtime/live/process/share.h"
 
 #define LEVELS_UP 4 /* how many folders above the library the program may be */
@@ -157,7 +158,9 @@ static int listen_ipc(const char *folder, uint16_t id, char *endpoint) {
 
 int place_listen(struct live *l, uint16_t id, struct error *e) {
     char *endpoint = l->net.peers.endpoints[id];
+    ports_begin();
     int fd = l->config.options.transport == TRANSPORT_TCP ? listen_tcp(endpoint) : listen_ipc(l->folder, id, endpoint);
+    ports_end(&l->net, fd);
     if (fd < 0) error_set(e, QRT_EIO, "node %u gets no socket to listen on: %s", id, strerror(errno));
     return fd;
 }

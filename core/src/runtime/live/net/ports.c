@@ -1,0 +1,121 @@
+/* See ports.h. */
+#include "runtime/live/net/ports.h"
+
+#include <netdb.h>
+#include <string.h>
+#include <sys/socket.h>
+#include <sys/un.h>
+#include <unistd.h>
+#include <zmq.h>
+
+#include "base/text.h"
+#include "runtime/live/net/net.h"
+
+struct own_port {
+    const struct net *owner;
+    char endpoint[ENDPOINT_MAX];
+};
+
+static struct {
+    pthread_mutex_t mutex;
+    struct own_port *all;
+    size_t count, capacity;
+} ports = {.mutex = PTHREAD_MUTEX_INITIALIZER};
+
+/* The local address of a stream socket, as libzmq writes it. False: the descriptor is something else. */
+static bool local_endpoint(int fd, char out[ENDPOINT_MAX]) {
+    union {
+        struct sockaddr_storage room;
+        struct sockaddr any;
+        struct sockaddr_un local;
+    } a = {0};
+    char host[ENDPOINT_MAX], port[NI_MAXSERV];
+    socklen_t size = sizeof a;
+    int type;
+    if (getsockopt(fd, SOL_SOCKET, SO_TYPE, &type, &(socklen_t){sizeof type}) || type != SOCK_STREAM ||
+        getsockname(fd, &a.any, &size))
+        return false;
+    if (a.any.sa_family == AF_UNIX) {
+        bool abstract = !a.local.sun_path[0];
+        text_format(out, ENDPOINT_MAX, "ipc://%s%s", abstract ? "@" : "", a.local.sun_path + abstract);
+        return true;
+    }
+    if (getnameinfo(&a.any, size, host, sizeof host, port, sizeof port, NI_NUMERICHOST | NI_NUMERICSERV)) return false;
+    text_format(out, ENDPOINT_MAX, a.any.sa_family == AF_INET6 ? "tcp://[%s]:%s" : "tcp://%s:%s", host, port);
+    return true;
+}
+
+/* Whether a listener on `bound` gets the connections to `endpoint`. */
+static bool port_covers(const char *bound, const char *endpoint) {
+    static const char *const wildcards[][2] = {
+        {"tcp://[::]:", "tcp://["}, {"tcp://[::ffff:0.0.0.0]:", "tcp://[::ffff:"}, {"tcp://0.0.0.0:", "tcp://"}};
+    for (size_t i = 0; i < sizeof wildcards / sizeof *wildcards; i++)
+        if (strstr(bound, wildcards[i][0]) == bound && strstr(endpoint, wildcards[i][1]) == endpoint)
+            return !strcmp(strrchr(bound, ':'), strrchr(endpoint, ':'));
+    return !strcmp(bound, endpoint);
+}
+
+static bool has_own_port(int fd) {
+    char endpoint[ENDPOINT_MAX];
+    if (!local_endpoint(fd, endpoint)) return false;
+    for (size_t i = 0; i < ports.count; i++)
+        if (port_covers(ports.all[i].endpoint, endpoint)) return true;
+    return false;
+}
+
+static void ports_lock(void) {
+    pthread_mutex_lock(&ports.mutex);
+}
+
+static void ports_unlock(void) {
+    pthread_mutex_unlock(&ports.mutex);
+}
+
+static void ports_close_in_child(void) {
+    int64_t end = ports.count ? number_in("/proc/self/status", "FDSize:", 0) : 0;
+    if (end < 0) end = sysconf(_SC_OPEN_MAX);
+    for (int fd = 0; fd < end; fd++)
+        if (has_own_port(fd)) close(fd);
+    ports.count = 0;
+    ports_unlock();
+}
+
+static void ports_watch_forks(void) {
+    pthread_atfork(ports_lock, ports_unlock, ports_close_in_child);
+}
+
+static void ports_add(const struct own_port *p) {
+    ports.all = mem_grow(ports.all, &ports.capacity, ports.count + 1, sizeof *ports.all);
+    ports.all[ports.count++] = *p;
+}
+
+void ports_begin(void) {
+    static pthread_once_t once = PTHREAD_ONCE_INIT;
+    pthread_once(&once, ports_watch_forks);
+    ports_lock();
+}
+
+void ports_end(const struct net *owner, int listener) {
+    struct own_port p = {.owner = owner};
+    if (listener >= 0 && local_endpoint(listener, p.endpoint)) ports_add(&p);
+    ports_unlock();
+}
+
+bool ports_bind(const struct net *owner, void *socket, const char *endpoint) {
+    struct own_port p = {.owner = owner};
+    ports_begin();
+    bool bound = !zmq_bind(socket, endpoint);
+    if (bound && owner->apart && !zmq_getsockopt(socket, ZMQ_LAST_ENDPOINT, p.endpoint, &(size_t){sizeof p.endpoint}))
+        ports_add(&p);
+    ports_unlock();
+    return bound;
+}
+
+void ports_forget(const struct net *owner) {
+    size_t kept = 0;
+    ports_begin();
+    for (size_t i = 0; i < ports.count; i++)
+        if (ports.all[i].owner != owner) ports.all[kept++] = ports.all[i];
+    ports.count = kept;
+    ports_unlock();
+}
