@@ -17,7 +17,8 @@ static qrt_status judge(const char *path, const struct os_about *about, uint64_t
 }
 
 static qrt_status unreadable(const char *path, struct error *e) {
-    return error_set(e, QRT_EIO, "%.300s cannot be read: %s", path, strerror(errno));
+    return error_set(e, QRT_EIO, "%.300s cannot be read: %s%s", path, strerror(errno),
+                     errno == EMFILE ? "; raise the limit (ulimit -n)" : "");
 }
 
 qrt_status file_check(const char *path, uint64_t most, struct error *e) {

@@ -50,6 +50,12 @@ int file_high(int fd) {
     return high;
 }
 
+uint64_t descriptors_left(uint64_t enough) {
+    uint64_t left = 0;
+    for (int fd = getdtablesize() - 1; fd >= 0 && left < enough; fd--) left += fcntl(fd, F_GETFD) < 0;
+    return left;
+}
+
 bool folder_sync(const char *path) {
     int fd = file_open(path, O_RDONLY | O_DIRECTORY, 0);
     bool synced = fd >= 0 && !fsync(fd);

@@ -16,6 +16,8 @@ int file_open_in(int folder, const char *name, int flags);
 /* Moves a descriptor to a number above 9, clear of those that a child process is given. Closes fd. Returns -1 for
  * -1. */
 int file_high(int fd);
+/* How many more descriptors this process can open; it stops counting at `enough`. */
+uint64_t descriptors_left(uint64_t enough);
 /* Makes a folder's directory entries durable; false with errno. */
 bool folder_sync(const char *path);
 /* Creates the folder if it is missing, accessible only to its owner, and makes its name durable; false with errno. */

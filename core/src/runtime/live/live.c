@@ -11,6 +11,7 @@
 #include "runtime/live/net/ports.h"
 
 #define SPARE_DESCRIPTORS 64 /* for everything else in the process */
+#define BASE_DESCRIPTORS 24  /* libzmq's threads, the handler of keys, the log, metrics */
 
 /* ticket 0: wakes all waiters. */
 static void wake_waiters(struct live *l, uint64_t ticket) {
@@ -61,16 +62,25 @@ static uint64_t descriptors(const struct runtime_config *c) {
     return o->transport == TRANSPORT_INPROC ? (n + 1) * (n + 2) + files : 8 * n + GUARD_STRANGERS + files;
 }
 
+/* libzmq aborts if it gets no descriptor for its threads, so those that are in use count too. */
 static qrt_status check_config(const struct runtime_config *config, struct error *e) {
     struct rlimit limit;
     uint64_t n = (uint64_t)(config->options.nodes + (config->hosting ? 0 : config->options.spares));
     if (getrlimit(RLIMIT_NOFILE, &limit)) return QRT_OK;
     uint64_t need = descriptors(config) + SPARE_DESCRIPTORS;
-    if (limit.rlim_cur == RLIM_INFINITY || need <= limit.rlim_cur) return QRT_OK;
-    return error_set(
-        e, QRT_ERANGE,
-        "%llu live nodes need about %llu file descriptors, and this process may open %llu: raise the limit (ulimit -n)",
-        (unsigned long long)n, (unsigned long long)need, (unsigned long long)limit.rlim_cur);
+    if (need > limit.rlim_cur)
+        return error_set(e, QRT_ERANGE,
+                         "%llu live nodes need about %llu file descriptors, and this process may open %llu: raise the "
+                         "limit (ulimit -n)",
+                         (unsigned long long)n, (unsigned long long)need, (unsigned long long)limit.rlim_cur);
+    need = descriptors(config) + BASE_DESCRIPTORS;
+    if (config->options.transport != TRANSPORT_INPROC) need -= GUARD_STRANGERS; /* it starts without them */
+    uint64_t left = descriptors_left(need);
+    if (left == need) return QRT_OK;
+    return error_set(e, QRT_EIO,
+                     "the cluster needs about %llu file descriptors, and this process has %llu of its %llu left: close "
+                     "files, or raise the limit (ulimit -n)",
+                     (unsigned long long)need, (unsigned long long)left, (unsigned long long)limit.rlim_cur);
 }
 
 static struct live *live_empty(const struct runtime_config *config, struct trace_sink sink) {
