@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import threading
 from collections.abc import Callable, Generator
 from contextlib import nullcontext, suppress
 from functools import partial
@@ -101,7 +102,12 @@ class Pending(Finalized, Generic[T]):
         Args:
             deadline_ns: The time at which the wait ends, in nanoseconds since the run began.
         """
-        with self._cluster._exclusive():
+        cluster = self._cluster
+        if cluster._live and not self._value and threading.current_thread() is not threading.main_thread():
+            # Only the main thread needs slices, for Ctrl-C.
+            self._poll(lib.qrt_cluster_await_for, max(deadline_ns - cluster._now_ns(), 0))
+            return self._outcome()
+        with cluster._exclusive():
             while not self._value and not self._poll(lib.qrt_cluster_await, deadline_ns):
                 pass
         return self._outcome()

@@ -107,7 +107,7 @@ static void show_silent(struct actor *a, uint16_t node) {
     shown->view = v;
     pthread_mutex_unlock(&shown->mutex);
     atomic_store(&remote_of(a->live)->shown[node], (uint8_t)(state == REACH_OPEN ? REACH_NONE : state));
-    if (news) live_notify(a->live);
+    if (news || (v.denied && !live_leader(a->live))) live_notify(a->live); /* a refused key ends waits */
 }
 
 static int64_t tick(struct actor *a) {

@@ -26,6 +26,7 @@ static void wake_waiters(struct live *l, uint64_t ticket) {
 }
 
 void live_notify(struct live *l) {
+    l->changes++;
     wake_waiters(l, 0);
 }
 

@@ -33,6 +33,7 @@ struct waiter { /* a call that runs the cluster until something happens */
     struct waiter *next;
     uint64_t ticket; /* the ticket that it waits for; 0: it waits for something else */
     bool told;       /* something has happened since it last checked */
+    bool idle;       /* it has slept for a whole period of merges */
     pthread_cond_t woken;
 };
 
@@ -82,7 +83,9 @@ struct live {
 
     pthread_mutex_t notice_mutex;
     struct waiter *waiters;
+    struct waiter *merger; /* the idle waiter that still wakes to merge the journals, or NULL */
     uint64_t notices;
+    atomic_uint_fast64_t changes; /* calls of live_notify */
 
     struct trace trace; /* merged; the handle's thread only */
     int64_t merged;

@@ -1,13 +1,15 @@
 /* Waits in real time for a condition on what the nodes publish. Answers, elections and idle clients notify the waiter;
  * everything else is polled every millisecond. Meanwhile the journals are merged, so that they stay short and the
- * checkers get their events. */
+ * checkers get their events. Of the calls that wait long for a ticket, only one wakes for that. */
 #include <time.h>
 
 #include "base/os/os.h"
 #include "runtime/live/hosting.h"
 
-#define LOOK_NS 1000000   /* how often a condition without notifications is polled */
-#define MERGE_NS 10000000 /* how often the journals are merged */
+#define LOOK_NS 1000000                   /* how often a condition without notifications is polled */
+#define MERGE_NS 10000000                 /* how often the journals are merged */
+#define CONNECTION_MERGE_NS 100000000     /* the same on an idle connection, which has no checkers */
+#define SLEEP_MAX_NS INT64_C(60000000000) /* a timed wait does not count the time that the host is suspended */
 
 /* A node by hand sees only itself. Of the other nodes it knows only which one leads. */
 static void see_leader(struct cluster_seen *s, uint16_t leader) {
@@ -62,8 +64,16 @@ static bool ticket_ended(void *runtime, uint64_t ticket) {
 
 static const struct witness witness = {live_look, events, clients_idle, ticket_ended};
 
-static int64_t look_after(const struct condition *c) {
-    return c->kind == CONDITION_IDLE || c->kind == CONDITION_TICKET ? MERGE_NS : LOOK_NS;
+/* How long the waiter may sleep without a notice. An idle one becomes the merger, if there is none. */
+static int64_t look_after(struct live *l, struct waiter *w, const struct condition *c) {
+    if (!w->ticket) return c->kind == CONDITION_IDLE ? MERGE_NS : LOOK_NS;
+    if (!w->idle) return MERGE_NS;
+    pthread_mutex_lock(&l->notice_mutex);
+    if (!l->merger) l->merger = w;
+    bool merges = l->merger == w;
+    pthread_mutex_unlock(&l->notice_mutex);
+    if (!merges) return SLEEP_MAX_NS;
+    return l->hosting->remote ? CONNECTION_MERGE_NS : MERGE_NS;
 }
 
 static void wait_for_notice(struct live *l, struct waiter *w, int64_t until) {
@@ -71,9 +81,20 @@ static void wait_for_notice(struct live *l, struct waiter *w, int64_t until) {
     live_recess(l, false);
     pthread_mutex_lock(&l->notice_mutex);
     if (!w->told) pthread_cond_timedwait(&w->woken, &l->notice_mutex, &deadline);
+    w->idle |= !w->told;
     w->told = false;
     pthread_mutex_unlock(&l->notice_mutex);
     live_recess(l, true);
+}
+
+/* The next idle waiter takes over the merges. */
+static void pass_merges_on(struct live *l) {
+    struct waiter *w = l->waiters;
+    while (w && !(w->ticket && w->idle)) w = w->next;
+    l->merger = w;
+    if (!w) return;
+    w->told = true;
+    pthread_cond_signal(&w->woken);
 }
 
 static void waiter_enlist(struct live *l, struct waiter *w) {
@@ -89,6 +110,7 @@ static void waiter_strike(struct live *l, struct waiter *w) {
     pthread_mutex_lock(&l->notice_mutex);
     while (*at != w) at = &(*at)->next;
     *at = w->next;
+    if (l->merger == w) pass_merges_on(l);
     pthread_mutex_unlock(&l->notice_mutex);
     pthread_cond_destroy(&w->woken);
 }
@@ -118,13 +140,15 @@ static qrt_status run(struct live *l, struct waiter *w, int64_t until, const str
                       int64_t slice_ns) {
     bool conditional = condition && condition->kind != CONDITION_NONE;
     int64_t slice_end = slice_ns ? live_now(l) + slice_ns : NEVER;
-    for (;;) {
+    for (uint64_t changes = l->changes;;) {
         if (conditional && condition_holds(condition, &witness, l)) return QRT_OK;
-        int64_t now = live_now(l), next = now + (conditional ? look_after(condition) : MERGE_NS);
+        int64_t now = live_now(l), next = now + (conditional ? look_after(l, w, condition) : MERGE_NS);
         if (now >= l->merged + MERGE_NS) live_merge(l, false);
         if (is_spent(l, now)) return QRT_ENOMEM;
         if (now >= until || l->ending) return conditional ? QRT_ETIMEOUT : QRT_OK;
         if (now >= slice_end) return QRT_MORE;
+        /* The nodes may now refuse the connection's key. The caller checks that, and the ticket. */
+        if (w->ticket && l->hosting->remote && l->changes != changes) return QRT_OK;
         if (next > until) next = until;
         if (next > slice_end) next = slice_end;
         wait_for_notice(l, w, next);
