@@ -30,7 +30,7 @@ local BY_HAND = set [[
 local LEFT_OUT = set [[
    qrt_close qrt_hold qrt_release
    qrt_script_extend qrt_machine_exact qrt_returned_violation
-   qrt_cluster_run_for qrt_cluster_await_for
+   qrt_cluster_run_for qrt_cluster_await_for qrt_cluster_notify
    qrt_cluster_verdict qrt_history_check qrt_history_verdict qrt_campaign_verdict qrt_replay_verdict
    qrt_event_line
    qrt_cluster_replay qrt_serve qrt_maglev_fill qrt_sweep_put qrt_ring_lookup_texts qrt_explore]]

@@ -1554,6 +1554,11 @@ QRT_API qrt_status qrt_release(void *handle); /* keeps the handle's last error *
  * rest. So another thread may safely still use the pointer. QRT_EBUSY: a call is under way. In a shared live cluster,
  * the other threads' calls end first, as if they had timed out. Closing twice, or NULL, does nothing. */
 QRT_API qrt_status qrt_close(void *handle);
+/* For event loops. Writes the ticket's 8 bytes to fd, a non-blocking pipe, when qrt_cluster_await may have its result,
+ * or the cluster is closed. It writes once. A full pipe loses tickets, so check all of them if it held
+ * PIPE_BUF bytes or more. Ticket 0 cancels all calls with that fd; do so before you close it. QRT_MORE: nothing will be
+ * written, because the cluster is simulated or no node has the proposal yet; call qrt_cluster_await again soon. */
+QRT_API qrt_status qrt_cluster_notify(qrt_cluster *c, uint64_t ticket, int fd);
 
 /* The text of a user, safe for a terminal: control characters, changes of direction and bytes that are not UTF-8
  * become escapes; line ends and tabs stay. Error messages are safe already. Thread-local. */

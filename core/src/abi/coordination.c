@@ -135,3 +135,16 @@ QRT_API qrt_status qrt_lock_left(qrt_cluster *c, uint64_t token, int64_t *left_n
     *left_ns = until > now ? until - now : 0;
     return handle_leave(&c->handle, QRT_OK);
 }
+
+QRT_API qrt_status qrt_cluster_notify(qrt_cluster *c, uint64_t ticket, int fd) {
+    ENTER(c);
+    struct handle *h = &c->handle;
+    struct cluster *k = c->cluster;
+    const struct proposal *p = ticket ? cluster_proposal(k, ticket, &h->error) : NULL;
+    if (ticket && !p) return handle_leave(h, QRT_ENOTFOUND);
+    if (fd < 0)
+        return handle_leave(h, error_set(&h->error, QRT_ERANGE, "a file descriptor must not be negative: %d", fd));
+    if (!k->class->bell || (p && !p->inner)) return handle_leave(h, p ? QRT_MORE : QRT_OK);
+    k->class->bell(k->runtime, p ? p->inner : 0, fd, ticket);
+    return handle_leave(h, QRT_OK);
+}

@@ -291,6 +291,8 @@ struct runtime_class {
      * only one thread can use the runtime. */
     void (*share)(void *runtime, void (*recess)(void *handle, bool back), void *handle);
     void (*hurry)(void *runtime);
+    /* Writes the message to the pipe when the ticket may have ended; see qrt_cluster_notify. NULL: not live. */
+    void (*bell)(void *runtime, uint64_t ticket, int pipe, uint64_t message);
     /* Times of the directives count from now; a directive at 0 takes effect at once. */
     qrt_status (*fault)(void *runtime, const struct plan *plan, struct error *e);
     /* What a cluster that repairs itself asks, and the answer: see runtime/repair.h. */

@@ -1,6 +1,7 @@
 """Lets the awaitable forms wait in short turns on the event loop's thread, so that other tasks can run.
 
-A live cluster runs by itself. Its turns only poll for results, with a pause that grows while nothing happens.
+A live cluster runs by itself, so its turns only look for results. In between, a task that waits for an answer
+sleeps until it is woken. Other waits poll, with a pause that grows while nothing happens.
 A simulated cluster runs about a thousand events in a turn. Between two turns, other tasks run, and a task can
 be cancelled.
 """
@@ -12,6 +13,7 @@ from collections.abc import Callable
 from typing import TYPE_CHECKING, Any, TypeVar
 
 from quorate._bridge.ffi import Handle, ffi, lib
+from quorate._cluster import sleepers
 from quorate.errors import WaitTimeout
 
 if TYPE_CHECKING:
@@ -112,8 +114,8 @@ class Turns:
         self.work(function, *args)
         await asyncio.sleep(0)
 
-    async def reach(self, deadline: int, more: Callable[[int], bool]) -> None:
-        """Calls `more` with the end of each turn, until it returns False."""
+    async def reach(self, deadline: int, more: Callable[[int], bool], ticket: int = 0) -> None:
+        """Calls `more` with the end of each turn, until it returns False. `ticket`: what it waits for."""
         rest = Rest(self.live)
         again = True
         while again:
@@ -122,6 +124,8 @@ class Turns:
                 again = brief(self.cluster._handle, LOOK_NS, lambda: more(deadline))
             else:
                 again = more(self._until(deadline))
+            if again and ticket and await sleepers.sleep(self.cluster, ticket, deadline):
+                continue
             await (rest() if again else asyncio.sleep(0))
 
     async def _wait_until_free(self) -> None:

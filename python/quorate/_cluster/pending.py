@@ -153,7 +153,7 @@ class AwaitablePending(Generic[T]):
         turns = Turns(p._cluster)
         if turns.live:
             if not p._value:
-                await turns.reach(deadline_ns, lambda until: not p._poll(lib.qrt_cluster_await, until))
+                await turns.reach(deadline_ns, lambda end: not p._poll(lib.qrt_cluster_await, end), p.ticket)
             return p._outcome()
         while not p.done and (now := p._cluster._now_ns()) < deadline_ns:
             until = min(now + STEP_NS, deadline_ns)

@@ -442,6 +442,7 @@ const struct runtime_class live_class = {
     .stop_clients = stop_clients,
     .share = share,
     .hurry = hurry,
+    .bell = live_bell,
     .fault = fault,
     .question = question,
     .advise = advise,

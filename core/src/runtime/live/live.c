@@ -17,6 +17,7 @@
 static void wake_waiters(struct live *l, uint64_t ticket) {
     pthread_mutex_lock(&l->notice_mutex);
     l->notices++;
+    bells_ring(&l->bells, ticket);
     for (struct waiter *w = l->waiters; w; w = w->next) {
         if (ticket && w->ticket != ticket) continue;
         w->told = true;
@@ -166,6 +167,7 @@ void live_free(void *runtime) {
     signals_hold(&before);
     metrics_stop(l);
     stop_threads(l);
+    live_notify(l); /* rings the remaining bells */
     if (l->clients.actor.sockets.inbox) auth_stop(&l->net, l->clients.actor.sockets.inbox);
     clients_free(&l->clients);
     if (l->hosting->stop) l->hosting->stop(l);

@@ -23,6 +23,7 @@
 #pragma once
 
 #include "base/os/linux.h"
+#include "runtime/live/bells.h"
 #include "runtime/live/clients.h"
 #include "runtime/live/director.h"
 #include "runtime/live/node.h"
@@ -84,6 +85,7 @@ struct live {
     pthread_mutex_t notice_mutex;
     struct waiter *waiters;
     struct waiter *merger; /* the idle waiter that still wakes to merge the journals, or NULL */
+    struct tree bells;
     uint64_t notices;
     atomic_uint_fast64_t changes; /* calls of live_notify */
 
@@ -140,3 +142,4 @@ void live_weigh(void *live, struct memory_use *use); /* from any thread */
 void live_look(void *live, uint16_t group, struct cluster_seen *out);
 uint16_t live_leader(struct live *l);
 qrt_status live_run(void *runtime, int64_t until, const struct condition *condition, int64_t slice_ns);
+void live_bell(void *runtime, uint64_t ticket, int pipe, uint64_t message); /* as in struct runtime_class */

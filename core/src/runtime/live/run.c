@@ -115,6 +115,20 @@ static void waiter_strike(struct live *l, struct waiter *w) {
     pthread_cond_destroy(&w->woken);
 }
 
+void live_bell(void *runtime, uint64_t ticket, int pipe, uint64_t message) {
+    struct live *l = runtime;
+    pthread_mutex_lock(&l->notice_mutex);
+    if (ticket)
+        bells_add(&l->bells, ticket, pipe, message);
+    else
+        bells_remove(&l->bells, pipe);
+    pthread_mutex_unlock(&l->notice_mutex);
+    if (!ticket || !ticket_ended(l, ticket)) return;
+    pthread_mutex_lock(&l->notice_mutex);
+    bells_ring(&l->bells, ticket);
+    pthread_mutex_unlock(&l->notice_mutex);
+}
+
 void live_weigh(void *runtime, struct memory_use *use) {
     struct live *l = runtime;
     uint64_t merged = atomic_load(&l->merged_count), events = l->silent ? 0 : live_events(l);
