@@ -9,7 +9,7 @@
 static const int numbers[] = {SIGTERM, SIGINT, SIGHUP, SIGPIPE};
 static struct sigaction hosts[NSIG];
 static atomic_bool passing[NSIG]; /* the host's handler runs; it may pass the signal back */
-static atomic_int server; /* the process that runs a node, or 0 */
+static atomic_int server;         /* the process that runs a node, or 0 */
 static atomic_bool stops, reloads, scripted, on_main_thread;
 
 static void on_signal(int number, siginfo_t *info, void *context);

@@ -17,8 +17,8 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
-#include "runtime/live/net/ports.h"
 #include "runtime/live/log.h"
+#include "runtime/live/net/ports.h"
 
 #define REQUEST_MAX 4096
 #define BUSY_MS 100
