@@ -28,6 +28,7 @@
 #include "runtime/live/net/name.h"
 
 #define NAME_LOOK_NS INT64_C(5000000) /* between two checks during a lookup, or while addresses are untried */
+#define SOCKET_DESCRIPTORS 8 /* a socket, its connection and its monitor need four; other threads may take some */
 
 struct reach {
     int64_t since[FAULT_NODES_MAX + 1], last[FAULT_NODES_MAX + 1]; /* first and last failed send; [i]: to node i */
@@ -36,6 +37,7 @@ struct reach {
     int64_t look;                             /* the next check of all peers */
     uint8_t failures[FAULT_NODES_MAX + 1];    /* failed handshakes in a row, up to SLOW_AFTER */
     bool slow[FAULT_NODES_MAX + 1];           /* its socket is made with SLOW_MS */
+    bool postponed[FAULT_NODES_MAX + 1];      /* its socket is recreated once descriptors are free */
     struct name *names[FAULT_NODES_MAX + 1];  /* NULL: its endpoint has an address */
     bool missed[FAULT_NODES_MAX + 1];         /* since the last check, no node answered at the address */
     atomic_bool unnamed[FAULT_NODES_MAX + 1]; /* its name does not resolve */
@@ -139,10 +141,13 @@ void reach_look(struct sockets *s, uint16_t peer) {
     set_state(s, peer, now);
 }
 
+/* Without free descriptors the old socket stays, because a peer without a socket counts as removed. */
 static void recreate_socket(struct sockets *s, uint16_t peer) {
     struct error e = {0};
+    s->reach->postponed[peer] = descriptors_left(SOCKET_DESCRIPTORS) < SOCKET_DESCRIPTORS;
+    if (s->reach->postponed[peer]) return;
     sockets_disconnect(s, peer);
-    sockets_connect_to(s, peer, &e); /* a failure is retried later */
+    sockets_connect_to(s, peer, &e);
 }
 
 /* Advances to the next address of the peer's name if necessary. True: the address has changed. */
@@ -162,7 +167,7 @@ static bool turns(struct sockets *s, uint16_t peer) {
 /* Recreates the socket, because libzmq cannot change the interval of a socket that is connecting. */
 void reach_pace(struct sockets *s, uint16_t peer) {
     struct reach *r = s->reach;
-    bool other = turns(s, peer), slow = r->failures[peer] == SLOW_AFTER;
+    bool other = turns(s, peer) || (r->postponed[peer] && s->out[peer]), slow = r->failures[peer] == SLOW_AFTER;
     if (!other && (slow == r->slow[peer] || (!slow && r->failures[peer]))) return;
     r->slow[peer] = slow;
     recreate_socket(s, peer);
