@@ -6,6 +6,7 @@
 #include "base/hash.h"
 
 #define PERIOD_RETRIES 5
+#define ASK_TOGETHER 128                /* clients; their requests must fit into a socket's queue */
 #define LIMIT_MAX_NS (INT64_C(1) << 60) /* a longer time is no limit */
 #define LATE_RENEWALS 3                 /* if all are late, the ttl is too short for this cluster */
 
@@ -122,6 +123,13 @@ enum blocking_turn blocking_hear(struct blocking *b, struct blocking_place p, st
         outbox_note(p.io->out, QRT_KIND_LOCK, QRT_LOCK_WROTE, 0, c.token, 0, (uint64_t)b->sent, 0);
     return c.kind == COORDINATION_WAIT || c.kind == COORDINATION_FENCED ? BLOCKING_ENDS
                                                                         : on_lock_reply(b, p, &c, reply);
+}
+
+/* The clients of a connection ask in batches. So threads wake once for a batch, and the leader confirms it at once. */
+int64_t blocking_pause(const struct blocking *b, const struct client_io *io) {
+    if (!io->links) return b->period_ns;
+    uint64_t phase = hash_fold(1, io->out->node / ASK_TOGETHER) >> 1;
+    return b->period_ns - (int64_t)(((uint64_t)io->now + phase) % (uint64_t)b->period_ns);
 }
 
 static bool is_told_to_wait(const struct blocking *b, int64_t now) {

@@ -63,3 +63,5 @@ static inline bool blocking_may_end(const struct blocking *b) {
 /* Call for the answer to any operation: notes what the checkers need to know of it. */
 void blocking_note(const struct blocking *b, struct client_io *io, struct bytes request,
                    const struct wire_client_reply *reply);
+/* The time until a parked request is sent again: at most its period. */
+int64_t blocking_pause(const struct blocking *b, const struct client_io *io);

@@ -792,7 +792,7 @@ static bool blocking_goes_on(struct client *c, struct client_io *io, struct wire
     c->exchange.target = c->seat.leader;
     c->exchange.pausing = turn == BLOCKING_SLEEPS;
     c->exchange.redirects = 0;
-    if (turn == BLOCKING_SLEEPS) outbox_timer(io->out, TIMER_RESEND, op->blocking.period_ns);
+    if (turn == BLOCKING_SLEEPS) outbox_timer(io->out, TIMER_RESEND, blocking_pause(&op->blocking, io));
     if (turn == BLOCKING_ASKS) exchange_send(c, io);
     if (turn == BLOCKING_SENDS) {
         if ((int32_t)r->status == QRT_ESESSION) c->seat.session = 0;

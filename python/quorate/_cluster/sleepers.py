@@ -8,13 +8,15 @@ from contextlib import suppress
 from typing import TYPE_CHECKING
 from weakref import WeakValueDictionary
 
-from quorate._bridge.ffi import Handle, lib
+import quorate
+from quorate._bridge.ffi import lib
 from quorate.errors import ClosedError, ForkedError
 
 if TYPE_CHECKING:
     from quorate._cluster.cluster import Cluster
 
-MERGE = 0.1  # seconds between two calls of the core, which merges its trace and checks its memory in them
+# Seconds between two calls of the core, which merges its trace in them. A connection has few events.
+MERGE, CONNECTION_MERGE = 0.1, 1.0
 PIPE_BUF = 4096  # a pipe with fewer bytes was not full, so it has lost no ticket
 
 
@@ -26,12 +28,13 @@ def _wake(future: asyncio.Future[None]) -> None:
 class _Sleepers:
     """The tasks of one event loop that wait for one cluster. The last to leave closes the pipe."""
 
-    def __init__(self, handle: Handle, loop: asyncio.AbstractEventLoop) -> None:
-        self._handle, self._loop = handle, loop
+    def __init__(self, cluster: Cluster, loop: asyncio.AbstractEventLoop) -> None:
+        self._handle, self._loop = cluster._handle, loop
+        self._period = CONNECTION_MERGE if isinstance(cluster, quorate.Remote) else MERGE
         self._by_ticket: dict[int, list[asyncio.Future[None]]] = {}
         self._reader, self._writer = os.pipe2(os.O_NONBLOCK | os.O_CLOEXEC)
         loop.add_reader(self._reader, self._read)
-        self._timer = loop.call_later(MERGE, self._wake_one)
+        self._timer = loop.call_later(self._period, self._wake_one)
 
     def _read(self) -> None:
         data = os.read(self._reader, PIPE_BUF)
@@ -41,7 +44,7 @@ class _Sleepers:
 
     def _wake_one(self) -> None:
         _wake(next(iter(self._by_ticket.values()))[0])
-        self._timer = self._loop.call_later(MERGE, self._wake_one)
+        self._timer = self._loop.call_later(self._period, self._wake_one)
 
     async def sleep(self, ticket: int, seconds: float) -> bool:
         future: asyncio.Future[None] = self._loop.create_future()
@@ -81,7 +84,7 @@ async def sleep(cluster: Cluster, ticket: int, deadline_ns: int) -> bool:
     key = id(cluster._handle), id(loop)
     if (sleepers := _all.get(key)) is None:
         try:
-            sleepers = _all[key] = _Sleepers(cluster._handle, loop)
+            sleepers = _all[key] = _Sleepers(cluster, loop)
         except OSError:  # no file descriptor is left
             return False
     return await sleepers.sleep(ticket, seconds)

@@ -8,7 +8,7 @@
 
 #define LOOK_NS 1000000                   /* how often a condition without notifications is polled */
 #define MERGE_NS 10000000                 /* how often the journals are merged */
-#define CONNECTION_MERGE_NS 100000000     /* the same on an idle connection, which has no checkers */
+#define CONNECTION_MERGE_NS 1000000000    /* the same on an idle connection, which has no checkers */
 #define SLEEP_MAX_NS INT64_C(60000000000) /* a timed wait does not count the time that the host is suspended */
 
 /* A node by hand sees only itself. Of the other nodes it knows only which one leads. */
