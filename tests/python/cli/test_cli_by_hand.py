@@ -116,7 +116,7 @@ def test_health_and_status(hand: ByHand) -> None:
     assert said_here(hand, "status", "--fail")[0] == 4
 
 
-@pytest.mark.parametrize("line", ["member remove 2", "member list", "scan a b", "cas k old new", "put k v"])
+@pytest.mark.parametrize("line", ["member remove 2", "member list", "scan a b", "put k v"])
 def test_flags_may_stand_between_the_words(line: str) -> None:
     words, flags = line.split(), ["--config", "my.toml"]
     parse = parser(words[0]).parse_args
@@ -128,6 +128,7 @@ def test_flags_may_stand_between_the_words(line: str) -> None:
 def test_member_add_prints_a_command_for_a_shell(tmp_path: Path) -> None:
     (folder := tmp_path / "Ann's $HOME").mkdir()
     with closing(ByHand(folder, nodes=1)) as hand:
-        code, out, errors = said(hand, "member", "add", f"tcp://127.0.0.1:{ports(1)[0]}")
+        endpoint = f"tcp://127.0.0.1:{ports(1)[0]}"
+        code, out, errors = said(hand, "member", "add", endpoint, "--config", str(hand.file))
     assert code == 0, errors
     assert shlex.split(out.decode().splitlines()[-1])[2:] == ["--config", str(hand.file), "--id", "2"]

@@ -184,3 +184,16 @@ def test_a_revoked_key_ends_its_waits(single: ByHand) -> None:
         for waiting in waits:
             with pytest.raises(q.DeniedError, match="refuses this key"):
                 waiting.result(PATIENCE)
+
+
+@pytest.mark.slow
+def test_a_revoked_key_wakes_sleeping_threads_and_tasks(single: ByHand) -> None:
+    async def main(bob: q.Remote) -> list[object]:
+        index = bob.wait("k").index
+        waits = [bob.aio.wait("k", index) for _ in range(2)]
+        waits += [asyncio.to_thread(bob.wait, "k", index, timeout=PATIENCE) for _ in range(2)]
+        asyncio.get_running_loop().call_later(0.1, q.keygen, single.file, "bob")
+        return await asyncio.wait_for(asyncio.gather(*waits, return_exceptions=True), PATIENCE / 4)
+
+    with single.connect("bob") as bob:
+        assert [type(error) for error in asyncio.run(main(bob))] == [q.DeniedError] * 4
