@@ -1,7 +1,7 @@
 """Awaitable forms of the calls that wait, for asyncio. Put ``aio.`` before the name of a call.
 
 An awaitable call has the same arguments, results and errors as the blocking call. It does not block the event
-loop, so a notebook stays responsive. A live cluster runs by itself, and the call polls it. A simulated
+loop, so a notebook stays responsive. A live cluster runs by itself while the task sleeps. A simulated
 cluster runs in batches of about a thousand events, and the batches are the same in every run. Work that
 cannot be split runs on another thread. This applies to creating and closing a cluster, and to `bench`,
 `compare`, `sweep` and `twice`.

@@ -155,7 +155,8 @@ def serve(
     """Runs a standalone node in this process, optionally with a custom state machine.
 
     The call works like ``quorate-node run``. It returns when Ctrl-C, SIGTERM or :meth:`quorate.Remote.stop`
-    has stopped the node. If the node ends for any other reason, the call raises an error.
+    has stopped the node. If the node ends for any other reason, the call raises an error. SIGTERM also
+    reaches a handler that you installed before the call.
 
     Args:
         file: The path of the cluster file.
