@@ -217,11 +217,23 @@ static void say_summary(const json_t *r, struct buffer *line) {
     buffer_printf(line, ")");
 }
 
+/* After a summary, which has named the unknown properties. */
+static void say_other_caveats(const json_t *outcome, struct buffer *line) {
+    size_t i;
+    json_t *caveat;
+    json_array_foreach(json_object_get(outcome, "caveats"), i, caveat) {
+        const char *text = text_at(caveat, "text");
+        if (!caveat_is(caveat, CAVEAT_PROPERTY_UNKNOWN) && !caveat_is(caveat, CAVEAT_HISTORY_UNKNOWN))
+            buffer_printf(line, "; %.*s", (int)strcspn(text, "\n"), text);
+    }
+}
+
 static void write_check_headline(struct sheet *s, const json_t *r, const json_t *outcome) {
     struct buffer line = {0};
     bool by_caveats = has(outcome, "caveats") && (has(outcome, "ok") || !has(r, "properties"));
     buffer_printf(&line, "%s", text_at(outcome, by_caveats ? "headline" : "verdict"));
     if (!by_caveats) say_summary(r, &line);
+    if (!by_caveats && !strcmp(text_at(outcome, "verdict"), "unknown")) say_other_caveats(outcome, &line);
     sheet_headline(s, outcome_colour(outcome), "%s", buffer_text(&line));
     buffer_free(&line);
 }
