@@ -32,6 +32,9 @@ class Caveat(Report, kind="text"):
     text: str
 
 
+Caveat.__module__ = "quorate"  # reprs and pickles name no private module
+
+
 class Checked:
     """The base of results that pass or fail."""
 

@@ -16,7 +16,7 @@ if TYPE_CHECKING:
     from quorate._results.outcome import Outcome
     from quorate._results.results import CheckResult
 
-EXIT = {"ok": 0, "violated": 1}  # of commands that check no run
+EXIT = {"ok": 0, "violated": 1, "unknown": 3}  # of commands that check no run
 NOT_SO, NOT_DONE = 1, 4  # exit codes: a failed comparison or a missing key; a failed operation
 _COLOURS = {0: 32, 1: 31, 3: 33, 4: 31}  # by exit code: green, red, yellow
 
@@ -78,6 +78,13 @@ def exit_code(arguments: argparse.Namespace, outcome: Outcome) -> int:
     if code != outcome["exit_code"]:
         tell(f"quorate: --strict: {outcome['failure']}")
     return code
+
+
+def worst(verdicts: list[str]) -> str:
+    """The overall verdict of several. Only programs of earlier releases call this."""
+    from quorate._results.outcome import joined
+
+    return str(joined("script", [{"verdict": verdict} for verdict in verdicts])["verdict"])
 
 
 def check_data(result: CheckResult) -> dict[str, Any]:
