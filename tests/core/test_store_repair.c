@@ -272,7 +272,7 @@ static void test_repair_misses_the_newest_log_file(void **state) {
         assert_int_equal(model_try(d, &seen, &e), QRT_ECORRUPT);
         assert_non_null(strstr(e.text, newest.name));
         assert_non_null(strstr(e.text, " is missing, which held records of index "));
-        assert_non_null(strstr(e.text, " to 200; "));
+        assert_string_equal(strrchr(e.text, ' '), " 200");
         for (int i = 0; i < 2; i++) {
             struct opened o = open_repaired(d, saves);
             assert_true(o.damaged && o.last > 150 && o.last < RECORDS && says(o.store, newest.name));

@@ -33,7 +33,6 @@ NOT_REACHED = {
         "qrt_client_submit_raw": "qrt_client_read_raw, likewise",
         "qrt_serve": "qrt_serve_upgrade, with no upgrade",
         "qrt_cluster_run_for": SLICED,
-        "qrt_cluster_await_for": SLICED,
         "qrt_cluster_verdict": REPORTED,
         "qrt_history_check": "qrt_history_judge, with no isolation level",
         "qrt_history_verdict": REPORTED,

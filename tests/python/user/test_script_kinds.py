@@ -304,7 +304,7 @@ def test_all_of_many_nodes_suspect_a_crashed_one():
         (lambda: q.campaign("raft", nodes=129), "raft has at most 128 nodes"),
         (lambda: q.Cluster(Listener, nodes=129, runtime="live"), "a live cluster has at most 128"),
         (lambda: q.Cluster(Listener, nodes=1000, detector="phi"), "set detector_peers to 100 or less"),
-        (lambda: q.Cluster("raft", detector="phi", detector_peers=1), "is for protocols of your own"),
+        (lambda: q.Cluster("raft", detector="phi", detector_peers=1), "is for custom protocols"),
     ],
 )
 def test_limits_of_large_clusters(make, says):

@@ -64,7 +64,7 @@ static bool ticket_ended(void *runtime, uint64_t ticket) {
 
 static const struct witness witness = {live_look, events, clients_idle, ticket_ended};
 
-/* How long the waiter may sleep without a notice. An idle one becomes the merger, if there is none. */
+/* How long the waiter may sleep without a notice. An idle one becomes the merger, unless another is. */
 static int64_t look_after(struct live *l, struct waiter *w, const struct condition *c) {
     if (!w->ticket) return c->kind == CONDITION_IDLE ? MERGE_NS : LOOK_NS;
     if (!w->idle) return MERGE_NS;
