@@ -66,6 +66,7 @@ class Page(HTMLParser):
                     heading = " > ".join(self.headings)
                     self.sentences.append(Sentence(self.name, heading, self.before, sentence))
                 self.before = sentence
+            self.text = ""  # the description of a command is in two nested paragraphs
 
 
 def sentences(site: Path) -> list[Sentence]:

@@ -10,7 +10,7 @@ PAGE = """<nav><p>This is the menu.</p></nav><article role="main">
 <h1>Locks<a class="headerlink" href="#locks">¶</a></h1>
 <p>A lock lasts 0.5 s. Call <code class="literal"><span>a. B</span></code> to
 <a href="x.html">renew</a> it.</p><table><tr><td><p>This is a cell.</p></td></tr></table>
-<dl><dt>lock(ttl)</dt><dd><p>Takes a lock.</p></dd></dl><p>This follows the entry.</p></article>"""
+<dl><dt>lock(ttl)</dt><dd><p><p>Takes a lock.</p></p></dd></dl><p>This follows the entry.</p></article>"""
 
 
 def sample(site: Path, seed: int) -> subprocess.CompletedProcess[str]:
