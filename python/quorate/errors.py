@@ -1,4 +1,4 @@
-"""The exceptions of the library, as a small tree.
+"""This module defines the library's exceptions, which all derive from :class:`QuorateError`.
 
 Every message is a sentence from the core that says what happened, why, and what to do, the same in C, Python
 and Lua. ``error.name`` is the short name of the status ("no-leader"), ``error.status`` its number in
@@ -16,8 +16,8 @@ class QuorateError(Exception):
 
     Attributes:
         status: The error's numeric code in quorate.h.
-        name: The error's short name, such as "no-leader", which Lua also returns.
-        outcomes: The outcome of each value, if :meth:`quorate.Cluster.propose_many` raised the error.
+        name: The error's short name, such as "no-leader". Lua calls return the same name.
+        outcomes: The outcome of each proposal, if :meth:`quorate.Cluster.propose_many` raised the error.
     """
 
     status = -62
@@ -46,7 +46,7 @@ class ArgumentError(UsageError, ValueError, status=-1, name="invalid"):
 
 
 class OptionError(UsageError, ValueError, status=-2, name="no-option"):
-    """An option is unknown. The message suggests the most similar name."""
+    """No option has the name that you gave. The error message suggests the most similar option name."""
 
 
 class WrongTypeError(UsageError, TypeError, status=-3, name="type"):
@@ -54,19 +54,19 @@ class WrongTypeError(UsageError, TypeError, status=-3, name="type"):
 
 
 class RangeError(UsageError, ValueError, status=-4, name="range"):
-    """A value is outside its range; the message says the range."""
+    """A value is outside its allowed range. The error message states that range."""
 
 
 class ClosedError(UsageError, status=-6, name="closed"):
-    """The object was closed."""
+    """You used a cluster, a client or another object after it was closed."""
 
 
 class BusyError(UsageError, status=-7, name="busy"):
-    """The object is in use: on another thread, or by the call that is running this callback."""
+    """You called an object that another thread is using, or called it from one of its own callbacks."""
 
 
 class ForkedError(UsageError, status=-8, name="forked"):
-    """The object was created by the parent process before a fork, and the child cannot use it."""
+    """A child process used an object that its parent process had created before the fork."""
 
 
 class UnsupportedError(UsageError, status=-9, name="unsupported"):
@@ -74,11 +74,11 @@ class UnsupportedError(UsageError, status=-9, name="unsupported"):
 
 
 class NotFoundError(UsageError, LookupError, status=-10, name="not-found"):
-    """There is no node, protocol, machine or file of that name."""
+    """The node, protocol, state machine or file that you named does not exist."""
 
 
 class DeniedError(UsageError, PermissionError, status=-11, name="denied"):
-    """Your key does not permit the call. The message says what the key permits."""
+    """Your client key does not permit the call. The error message says what the key permits."""
 
 
 # --- the cluster could not do it ---
@@ -89,7 +89,7 @@ class OperatingError(QuorateError):
 
 
 class NoLeaderError(OperatingError, status=-20, name="no-leader"):
-    """There is no leader; the message says why ("2 of 5 nodes are up, 3 are needed")."""
+    """The cluster has no leader. The error says why, such as "2 of 5 nodes are up, 3 are needed"."""
 
 
 class NotLeaderError(OperatingError, status=-21, name="not-leader"):
@@ -97,7 +97,7 @@ class NotLeaderError(OperatingError, status=-21, name="not-leader"):
 
 
 class NodeDownError(OperatingError, status=-22, name="down"):
-    """The node is down."""
+    """The node that the call needs is down."""
 
 
 class FailedError(OperatingError, status=-23, name="failed"):
@@ -105,15 +105,15 @@ class FailedError(OperatingError, status=-23, name="failed"):
 
 
 class UnknownOutcome(OperatingError, status=-24, name="unknown"):  # noqa: N818 - the operation may have succeeded
-    """The operation may or may not have been executed, now or later."""
+    """The operation may or may not have been executed. It may also still be executed later."""
 
 
 class TooLargeError(OperatingError, ValueError, status=-25, name="too-large"):
-    """The value is larger than the stated limit."""
+    """A value exceeds a size limit. The error message states that limit."""
 
 
 class WaitTimeout(OperatingError, TimeoutError, status=-26, name="timeout"):  # noqa: N818 - TimeoutError is taken
-    """The condition did not become true in time; the message gives a likely reason."""
+    """The condition that you waited for did not become true in time. The error gives a likely reason."""
 
 
 class FullError(OperatingError, status=-27, name="full"):
@@ -121,7 +121,7 @@ class FullError(OperatingError, status=-27, name="full"):
 
 
 class CasError(OperatingError, status=-28, name="cas-mismatch"):
-    """Compare-and-set found a different value; nothing was changed."""
+    """Compare-and-set found a value other than the expected one, and so changed nothing."""
 
 
 class Conflict(OperatingError, status=-30, name="conflict"):  # noqa: N818 - expected under contention: retry
@@ -133,7 +133,7 @@ class FencedError(OperatingError, status=-31, name="fenced"):
 
 
 class SessionError(OperatingError, status=-29, name="session"):
-    """The client's session has expired or is unknown."""
+    """The client's session has expired, or the cluster does not know that session."""
 
 
 # --- bytes from a peer, a disk or a file ---
@@ -148,7 +148,7 @@ class ParseError(DataError, ValueError, status=-5, name="parse"):
 
 
 class CorruptError(DataError, status=-40, name="corrupt"):
-    """A checksum or a structure is wrong."""
+    """Stored or received data is damaged: its checksum does not match, or its structure is invalid."""
 
 
 class ForeignError(DataError, status=-41, name="foreign"):
@@ -156,11 +156,11 @@ class ForeignError(DataError, status=-41, name="foreign"):
 
 
 class NewerError(DataError, status=-42, name="newer"):
-    """The data was written by a newer version."""
+    """The data was written by a newer version of Quorate."""
 
 
 class StorageError(DataError, OSError, status=-43, name="io"):
-    """Reading, writing or syncing failed: a full disk, a path that is not a file, or missing permissions."""
+    """File I/O failed, for example because a disk is full, a path is not a file, or access was denied."""
 
 
 # --- errors in user code and in the library ---
@@ -178,7 +178,7 @@ class OutOfMemory(QuorateError, MemoryError, status=-61, name="no-memory"):  # n
 
 
 class InternalError(QuorateError, status=-62, name="internal"):
-    """A bug in Quorate: please report it with the message."""
+    """Quorate has run into a bug of its own. Please report the bug, and include the error message."""
 
 
 def error_from(status: int, message: str) -> QuorateError:
