@@ -56,6 +56,7 @@ class Router:
         context = ctypes.c_void_p(zmq.zmq_ctx_new())
         router = ctypes.c_void_p(zmq.zmq_socket(context, ROUTER))
         zmq.zmq_setsockopt(router, RCVHWM, ctypes.byref(ctypes.c_int(HIGH_WATER)), ctypes.c_size_t(4))
+        zmq.zmq_bind(router, b"ipc://@prove-libzmq-%d" % os.getpid())
         zmq.zmq_bind(router, b"tcp://127.0.0.1:*")
         text, size = ctypes.create_string_buffer(64), ctypes.c_size_t(64)
         zmq.zmq_getsockopt(router, LAST_ENDPOINT, text, ctypes.byref(size))
@@ -171,7 +172,15 @@ def short_ping(router: Router) -> None:
             return
 
 
-ATTACKS = (ping_of_the_gone, name_of_the_next, names_without_end, short_ping)
+def ipc_without_descriptors(router: Router) -> None:
+    """A local connection arrives while the process can open no further file."""
+    resource.prlimit(router.process, resource.RLIMIT_NOFILE, (3, 3))
+    with socket.socket(socket.AF_UNIX) as s:
+        s.connect(f"\0prove-libzmq-{router.process}")
+        router.take()
+
+
+ATTACKS = (ping_of_the_gone, name_of_the_next, names_without_end, short_ping, ipc_without_descriptors)
 
 
 def main(library: str, expected: str = "") -> None:
