@@ -14,6 +14,8 @@
  * primary can come back only as a backup of this log. Where a log is not known (an entry known only by its hash), the
  * property is unknown. Acknowledged means the primary's own commit: every message about it, to a client or a backup,
  * leaves later. */
+#include "check/primary.h"
+
 #include <inttypes.h>
 #include <stdlib.h>
 
@@ -362,6 +364,16 @@ static void *primary_clone(const void *state) {
 
 static uint64_t primary_memory(const void *state) {
     return ((const struct primary *)state)->budget.taken;
+}
+
+struct primary_losses primary_losses_of(const struct checkers *checkers) {
+    const struct primary *c = checkers_state(checkers, &primary_checker);
+    struct primary_losses sum = {0};
+    for (size_t i = 0; c && i < c->group_count; i++) {
+        sum.entries += c->groups[i].loss.entries;
+        sum.switch_overs += c->groups[i].loss.switch_overs;
+    }
+    return sum;
 }
 
 const struct checker primary_checker = {

@@ -5,6 +5,7 @@
 
 #include "base/json.h"
 #include "check/atomic.h"
+#include "check/primary.h"
 #include "cluster/breach.h"
 #include "cluster/json/directives.h"
 #include "cluster/program.h"
@@ -31,9 +32,11 @@ static void add_dead_nodes(struct cluster *c, struct outcome *o) {
 }
 
 static void add_lost_writes(const struct cluster *c, struct outcome *o) {
-    const struct property *p = verdicts_find(&c->judged.verdicts, "lost-window");
-    if (p && p->verdict == VERDICT_OK && *p->text)
-        outcome_caveat(o, CAVEAT_WRITES_LOST, "%.*s, as this mode allows", (int)strcspn(p->text, ";"), p->text);
+    struct primary_losses lost = primary_losses_of(c->checkers);
+    if (lost.entries)
+        outcome_caveat(o, CAVEAT_WRITES_LOST,
+                       "%llu answered entr(ies) (were) lost in %llu switch-over(s), as this mode allows", lost.entries,
+                       lost.switch_overs);
 }
 
 static void add_blocked(const struct cluster *c, struct outcome *o) {
