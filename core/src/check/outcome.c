@@ -56,7 +56,15 @@ void outcome_found(struct outcome *o, qrt_verdict verdict) {
     if (VERDICT_ROWS[verdict].rank > VERDICT_ROWS[o->found].rank) o->found = verdict;
 }
 
+/* Several parts of a run may have the same caveat. The first one gives the reasons. */
 static void add_caveat(struct outcome *o, const char *kind, const char *text) {
+    size_t length = strcspn(text, "\n");
+    for (size_t i = 0; i < json_array_size(o->caveats); i++) {
+        const json_t *known = json_array_get(o->caveats, i);
+        const char *says = text_at(known, "text");
+        if (!strcmp(text_at(known, "kind"), kind) && strcspn(says, "\n") == length && !strncmp(says, text, length))
+            return;
+    }
     if (!o->caveats) o->caveats = json_array();
     json_array_append_new(o->caveats, json_pack("{s:s, s:o}", "kind", kind, "text", words_value(text)));
 }
@@ -230,7 +238,9 @@ json_t *outcome_join(const json_t *request) {
     for (i = 0; i < OF_COUNT; i++)
         if (!strcmp(names[i], text_at(request, "of"))) o.of = (enum outcome_of)i;
     json_array_foreach(json_object_get(request, "parts"), i, part) outcome_add_report(&o, part);
-    if (!has(request, "parts")) outcome_properties(&o, &(struct verdicts){0});
+    if (!has(request, "parts"))
+        outcome_caveat(&o, CAVEAT_NO_PROPERTY,
+                       "no cluster's check() was called; other results count only through assert_ok()");
     return outcome_end(&o);
 }
 

@@ -9,8 +9,9 @@ from __future__ import annotations
 import json
 import os
 from typing import Any
+from weakref import ref
 
-last: dict[str, Any] = {}  # {"hash", "verdicts", "outcome"} of this process
+last: dict[str, Any] = {}  # {"hash", "verdicts", "outcome", "clusters"} of this process
 
 
 def wanted() -> bool:
@@ -22,6 +23,12 @@ def watch() -> None:
     """Starts to collect the report in `last`."""
     last.clear()
     last["watching"] = True
+
+
+def note_outcome(cluster: object, outcome: object) -> None:
+    """Keeps the outcome of each cluster's last check, for --strict."""
+    if last.get("watching"):
+        last.setdefault("clusters", {})[ref(cluster)] = {"outcome": outcome}
 
 
 def note(trace_hash: str, verdicts: dict[str, str], **more: object) -> None:

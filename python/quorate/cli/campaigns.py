@@ -247,9 +247,9 @@ def replay(arguments: argparse.Namespace) -> int:
             raise ArgumentError(f"--{name} is for captures, and {arguments.file} is not a capture's folder")
     then = f"quorate view {typed(arguments.file)}"
     if is_lua(arguments.file):
-        text, report = repeated(arguments, "replay", arguments.picture)
+        text, _ = repeated(arguments, "replay", arguments.picture)
         result = q.CheckResult.from_report(json.loads(text))
-        show(arguments, report, worded(arguments, result, next=then), result._outcome())
+        show(arguments, check_data(result), worded(arguments, result, next=then), result._outcome())
         return exit_code(arguments, result._outcome())
     saved = file_text(arguments.file)
     with _replayed(Path(arguments.file), arguments.save) as cluster:

@@ -84,17 +84,21 @@ def repeated(
 
 
 def run_lua(script: Path, arguments: list[str], to_stderr: bool) -> tuple[int, dict[str, Any]]:
-    """Runs a Lua script. Returns its exit code, and the report of its last check."""
+    """Runs a Lua script. Returns its exit code, and its report, as `run_report.last` has that of Python."""
     lua, environment = interpreter()
     with tempfile.TemporaryDirectory() as folder:
-        path = Path(folder) / "report.json"
+        path, checks = Path(folder, "report.json"), Path(folder, "checks.jsonl")
         done = subprocess.run(
             [lua, str(script), *arguments],
-            env={**environment, "QUORATE_REPORT": str(path)},
+            env={**environment, "QUORATE_REPORT": str(path), "QUORATE_CHECKS": str(checks)},
             stdout=sys.stderr if to_stderr else None,
             check=False,
         )
         report = json.loads(path.read_text(encoding="utf-8")) if path.exists() else {}
+        if checks.exists():
+            report["clusters"] = {
+                one["cluster"]: one for one in map(json.loads, checks.read_bytes().splitlines())
+            }
     code = done.returncode
     if code < 0:
         return 128 - code, report

@@ -161,8 +161,7 @@ def test(arguments: argparse.Namespace) -> int:
     parts = [report]
     if many is not None:
         # The campaign includes the seed that is shown. But in real time, its second run may be the worse one.
-        agrees = data["outcome"]["ok"] or data["verdict"] == many.report["verdict"]
-        parts = [many.report] if agrees else [many.report, report]
+        parts = [many.report] if data["outcome"]["ok"] else [many.report, report]
         differed = many.report.get("differed") or any("determinism" in f["properties"] for f in failures)
         data["deterministic"] = data["deterministic"] and not differed
         data["campaign_hash"], data["unknown"] = many.hash, many.unknown

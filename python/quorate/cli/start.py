@@ -110,7 +110,9 @@ def run_arguments(sub: Parser) -> None:
 
 
 def run(arguments: argparse.Namespace) -> int:
-    """Runs a script. The exit code is the script's own, or else that of its last check."""
+    """Runs a script. The exit code is the script's own, or else that of its last check.
+    With --strict, the last check of every cluster counts.
+    """
     script = Path(arguments.script)
     # Directly after the script's name, this flag is for `quorate run`.
     if arguments.arguments[:1] == ["--json"]:
@@ -122,7 +124,8 @@ def run(arguments: argparse.Namespace) -> int:
     if script.suffix not in runners:
         raise ArgumentError(f"{script} is neither a Python (.py) nor a Lua (.lua) script")
     code, report = runners[script.suffix](script, arguments.arguments, arguments.json)
-    outcome = joined("script", [report] if "outcome" in report else [])
+    last = [report] if "outcome" in report else []
+    outcome = joined("script", report.get("clusters", {}).values() if arguments.strict else last)
     data = {"hash": report.get("hash"), "verdicts": report.get("verdicts", {}), "outcome": outcome}
     if arguments.json:
         print(json.dumps(data))
