@@ -2,10 +2,12 @@
 
 from __future__ import annotations
 
+import copy
 import json
 import re
 import runpy
 import shutil
+import sys
 import warnings
 from dataclasses import dataclass
 from pathlib import Path
@@ -14,11 +16,13 @@ import pytest
 import quorate as q
 from captures import live
 from checkout import ROOT
-from lua_support import run_lua
+from live_support import PatientCluster
+from lua_support import lua_environment, run_lua
 from program_support import PYTHON, virtual
 from quorate._bridge.ffi import ffi, lib
 from quorate._results.outcome import joined
 from quorate.cli import main
+from quorate.demo import Story
 from viewing import model_of
 
 pytest_plugins = ["pytester"]
@@ -57,6 +61,8 @@ def in_json(want, outcome):
         want.code,
         want.strict,
     )
+    clauses = [one["text"].partition("\n")[0] for one in outcome["caveats"]]
+    assert len(set(clauses)) == len(clauses)
     assert bool(outcome["failure"]) == bool(want.strict)
 
 
@@ -87,6 +93,12 @@ def in_python(want, result):
     assert (result.verdict, result.ok) == (want.verdict, want.ok)
     in_asserts(want, result)
     in_text(want, str(result))
+    if want.kinds <= {"fault-never-happened"}:  # as an earlier release has pickled it
+        old = copy.copy(result)
+        vars(old).update(
+            outcome=None, report={k: v for k, v in vars(old).get("report", {}).items() if k != "outcome"}
+        )
+        assert (old.ok, old.caveats) == (result.ok, result.caveats)
     assert re.search("color:(#.{6})", result._repr_html_())[1] == want.html
 
 
@@ -202,7 +214,7 @@ c:run(1)
 local result = c:check { memory = given.memory }
 """
 CHECKS = table(
-    (OK, {"protocol": "raft"}),
+    (OK, {"protocol": "raft", "plan": [{"do": "skew", "node": 1, "drift": 50000, "at": 0}]}),
     (OK, {"protocol": "floodset", "plan": [{**LOSSY[0], "probability": 0}]}),
     (Want("violated", "assumption-broken", 1), {"protocol": "floodset", "plan": SPLIT, "proposals": [1, 2]}),
     (Want("unknown", "history-unknown", 3), {"protocol": "raft", "memory": 1000}),
@@ -228,7 +240,7 @@ CHECKS = table(
 
 
 @CHECKS
-def test_a_check(want, given, in_shell):
+def test_a_check(want, given, in_shell, monkeypatch):
     Path("script.py").write_text(f"{CLASSES}{SCRIPT}\nc, result = run(q.Cluster, **{given})")
     made, verdict = runpy.run_path("script.py"), ffi.new("qrt_verdict *")
     with made["c"] as c:
@@ -237,8 +249,11 @@ def test_a_check(want, given, in_shell):
         c._handle.call(lib.qrt_cluster_verdict, verdict)
         assert ffi.string(lib.qrt_verdict_name(verdict[0])).decode() == want.verdict
     for one in made["result"]:
+        assert (f" {one.name} " in repr(made["result"])) == (one.verdict != "ok")
         in_asserts({"ok": OK, "violated": VIOLATED, "unknown": Want("unknown", code=3)}[one.verdict], one)
     in_shell(Want("ok", "no-property") if "no-property" in want.kinds else want, "run", "script.py")
+    monkeypatch.setattr("quorate.demo.play", lambda *_: Story(made["result"], True, "", ""))
+    assert main(["demo"]) == want.code  # it has no --strict
     if not given["protocol"].istitle():
         in_lua(want, given, LUA_SCRIPT)
 
@@ -258,6 +273,58 @@ def test_the_checks_in_pytest(strict, pytester, monkeypatch):
         always = want.verdict == "violated" or want.kinds & {"node-died", "never-reached"}
         assert (f"test_{i}" in failed) == bool(always or (strict and want.strict)), given
         assert (f"test_{i}" in failed | warned) == bool(want.strict), given
+
+
+def test_a_node_that_dies_under_a_named_workload():
+    class Raises(q.Node):
+        def on_request(self, request):
+            raise ValueError
+
+    with q.Cluster(Raises, nodes=1, workload="echo", time_limit=1) as c:
+        c.load()
+        assert "node-died" in {one.kind for one in c.check().caveats}
+
+
+@pytest.fixture
+def script(tmp_path, monkeypatch, capsys):
+    """Runs Python statements, or the same in Lua. Returns the exit code and the JSON."""
+
+    def run(language, source, *flags):
+        if language == "lua":
+            for name, value in lua_environment().items():
+                monkeypatch.setenv(name, value)
+            source = re.sub(r"q:Cluster\((.*?)\)", r"q.cluster { protocol = \1 }", source.replace(".", ":"))
+            source = re.sub(r"node=\d", r"{ \g<0> }", source)
+        head = 'q = require "quorate"' if language == "lua" else "import quorate as q"
+        (path := tmp_path / f"script.{language}").write_text(f"{head}\n{source}")
+        with monkeypatch.context() as patch:
+            patch.setattr("sys.stderr", sys.__stderr__)  # Lua needs a real file
+            return main(["run", "--json", *flags, str(path)]), json.loads(capsys.readouterr().out)
+
+    return run
+
+
+DISAGREES = """
+a = q.Cluster("floodset"); a.isolate(1); a.propose("x", node=1); a.propose("y", node=2)
+a.check(); a.close()
+"""
+
+
+@pytest.mark.parametrize("language", ["py", "lua"])
+def test_a_script_reports_its_last_check_or_else_its_hash(language, script):
+    code, data = script(language, DISAGREES)
+    assert (code, data["verdicts"]["agreement"]) == (1, "violated")
+    code, unchecked = script(language, DISAGREES.replace("a.check(); ", ""))
+    assert (code, unchecked["verdicts"], unchecked["hash"]) == (0, {}, data["hash"])
+
+
+@pytest.mark.parametrize("language", ["py", "lua"])
+def test_strict_reads_the_last_check_of_every_cluster(language, script):
+    agrees = 'a = q.Cluster("paxos"); a.check(); a.propose("x"); a.check()'  # the first check has a caveat
+    assert script(language, agrees, "--strict")[0] == script(language, DISAGREES + agrees)[0] == 0
+    assert script(language, DISAGREES + agrees, "--strict")[0] == 1
+    code, data = script(language, "", "--strict")
+    assert code == 3 and "assert_ok()" in data["outcome"]["failure"]
 
 
 def flags(given):
@@ -308,6 +375,12 @@ def test_model_checking(want, given, in_shell):
     in_shell(want, "explore", word, *given["proposals"], *flags(given))
     if protocol == word:
         in_lua(want, given, "local result = assert(q.explore(given))")
+
+
+def test_a_violation_of_a_later_pass_is_that_of_the_whole_search(in_shell):
+    result = q.explore(protocol_of("Agrees")[0], proposals=["a"], eventually={"never": lambda nodes: False})
+    in_python(VIOLATED, result)
+    assert not result.complete
 
 
 def history(*operations):
@@ -382,6 +455,18 @@ def test_a_capture(want, given, capture, in_shell):
     in_lua(want, given, 'local result = assert(q.replay("capture", given.bug))')
 
 
+def test_a_capture_with_a_violation(in_shell):
+    with PatientCluster("floodset", nodes=2, runtime="live", transport="inproc", capture="capture") as c:
+        c.isolate(1)
+        c.propose("a", node=1)
+        c.propose("b", node=2)
+    result = q.replay("capture")
+    want = Want("violated", "assumption-broken" if "assumption" in result.report else "", 1)  # on a busy host
+    in_python(want, result)
+    in_shell(want, "replay", "capture")
+    assert "agreement is violated" in str(result)
+
+
 NODE = r"""
 import os, sys
 if sys.argv[1] == "maps":
@@ -429,6 +514,25 @@ def test_a_counterexample_that_the_simulator_does_not_repeat(in_shell):
 
     result = q.explore(protocol_of("Agrees")[0], proposals=["a"], invariants=[fickle])
     in_python(Want("violated", "not-confirmed", 4), result)
+
+
+def test_transactions_that_are_checked_only_for_cycles():
+    text = history(
+        *[("txn", f"[[:r :x {i or 'nil'}] [:w :x {i + 1}]]", "ok") for i in range(2)],
+        *[("txn", f"[[:w :z {i}]]", "ok") for i in range(70)],
+    )
+    in_python(
+        Want("ok", "partly-checked"), q.History.parse(text).check("rw-register", isolation="serializable")
+    )
+
+
+def test_reads_that_succeed_count_as_exercised():
+    calm = q.Plan().loss(0)
+    assert q.campaign("raft", 1, events=100, plan=calm).sometimes["read-served"] == 1
+
+
+def test_a_grade_repeats_only_some_seeds(in_shell):
+    assert q.grade(protocol_of("Agrees")[0], 3, events=100)["determinism"].seeds == 1
 
 
 def test_a_large_campaign():
