@@ -1,4 +1,4 @@
-"""Awaitable forms of the calls that wait, for asyncio. Put ``aio.`` before the name of a call.
+"""This module makes Quorate's blocking calls awaitable with asyncio. Put ``aio.`` before the name of a call.
 
 An awaitable call has the same arguments, results and errors as the blocking call. It does not block the event
 loop, so a notebook stays responsive. A live cluster runs by itself while the task sleeps. A simulated
@@ -107,7 +107,7 @@ def _like(
 
 @_like(campaigns.campaign)
 async def campaign(executor: Executor | None, **given: Any) -> CampaignResult:
-    """Like :func:`quorate.campaign`. Cancelling it stops its threads."""
+    """Runs a campaign like :func:`quorate.campaign`. Cancelling the task stops the campaign's threads."""
     whole = campaigns.campaign_of(**given)
     try:
         return await (in_thread(lambda: whole.run(executor)) if executor else whole.aio.run())
@@ -120,7 +120,7 @@ async def campaign(executor: Executor | None, **given: Any) -> CampaignResult:
 async def replay(
     run: str | Path | Run, bug: str | None = None, record: int | None = None, **own: Unpack[OwnCode]
 ) -> Any:
-    """Like :func:`quorate.replay`, for a run or a capture."""
+    """Replays a saved run or a capture (a recording of live nodes), like :func:`quorate.replay`."""
     return await _run_steps(replays.file_steps(run, bug, record, BRIEF_NS, **own))
 
 
@@ -128,7 +128,7 @@ async def replay(
 async def shrink(
     run: str | Path | Run, keep: str | None = None, *, seconds: Seconds | None = None, **own: Unpack[OwnCode]
 ) -> Run:
-    """Like :func:`quorate.shrink`, but regularly yields to the event loop."""
+    """Shrinks a failing run like :func:`quorate.shrink`, but regularly yields to the event loop."""
     return await _run_steps(shrinking.shrink_steps(run, keep, BRIEF_NS, seconds=seconds, **own))
 
 
@@ -144,7 +144,7 @@ async def _run_steps(steps: Generator[Any, None, T]) -> T:
 
 
 async def bench(name: str = "sim") -> Table:
-    """Like :func:`quorate.bench`, one measurement at a time, on another thread."""
+    """Runs benchmarks like :func:`quorate.bench`. The measurements run one at a time on another thread."""
     handle = Handle.make("bench", lib.qrt_bench_free, lib.qrt_bench_new, c_text(name))
     while await in_thread(lambda: handle.more(lib.qrt_bench_run)):
         pass
@@ -152,7 +152,7 @@ async def bench(name: str = "sim") -> Table:
 
 
 async def compare(protocols: Iterable[str], **fields: Any) -> Comparison:
-    """Like :func:`quorate.compare`, one protocol at a time, on another thread."""
+    """Compares protocols like :func:`quorate.compare`. The protocols run one at a time on another thread."""
     result = Comparison()
     names = several("compare takes a list of protocols", protocols)
     if not names:
@@ -163,7 +163,7 @@ async def compare(protocols: Iterable[str], **fields: Any) -> Comparison:
 
 
 async def sweep(*args: Any, **fields: Any) -> SweepResult:
-    """Like :func:`quorate.sweep`, on another thread."""
+    """Runs a parameter sweep like :func:`quorate.sweep`, but on another thread."""
     return await in_thread(lambda: run_sweep(*args, **fields))
 
 
@@ -174,7 +174,7 @@ async def grade(
     executor: Executor | None = None,
     **fields: Any,
 ) -> Grade:
-    """Like :func:`quorate.grade`, one seed at a time."""
+    """Grades a custom protocol like :func:`quorate.grade`, and runs one seed at a time."""
     if not isinstance(implementation, type):
         return await in_thread(lambda: grading.grade(implementation, seeds, executor=executor, **fields))
     whole = grading.graded(implementation, seeds, **fields)
@@ -194,7 +194,7 @@ async def soak(
     capture: str | None = None,
     **options: Any,
 ) -> Soak:
-    """Like :func:`quorate.soak`. Cancelling it ends its processes."""
+    """Runs a soak test like :func:`quorate.soak`. Cancelling the task ends the test's processes."""
     plan = plan_soak(rounds, protocol, faults, transport, nodes, clients, seed, capture, options)
     async with cluster(**plan.options) as c:
         waited: Any = None
@@ -212,7 +212,7 @@ async def soak(
 
 
 async def twice(kind: type[Node], seed: int = 1, *, spec: Mapping[str, Any] | None = None) -> Twice:
-    """Like :func:`quorate.twice`; another thread waits for its two processes."""
+    """Checks determinism like :func:`quorate.twice`, but waits for the two runs on another thread."""
     return await in_thread(lambda: run_twice(kind, seed, spec=spec))
 
 

@@ -1,4 +1,4 @@
-"""Strategies for Hypothesis: plans of faults and workloads, which shrink.
+"""These Hypothesis strategies generate fault plans and workloads, which Hypothesis can shrink.
 
 >>> @given(plan=plans("raft", nodes=5), workload=workloads())
 ... def test_nothing_is_lost(plan, workload):

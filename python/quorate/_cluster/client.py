@@ -454,7 +454,7 @@ class Client(Operations, ClientSlips, Finalized):
 
     @property
     def aio(self) -> AwaitableClient:
-        """Awaitable forms of every operation: ``await client.aio.put("k", "v")``; see :mod:`quorate.aio`."""
+        """Makes every operation awaitable, as in ``await client.aio.put("k", "v")`` (:mod:`quorate.aio`)."""
         from quorate._cluster.awaitables import AwaitableClient
 
         return AwaitableClient(self)

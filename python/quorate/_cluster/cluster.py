@@ -294,7 +294,7 @@ class Cluster(Faults, Led, ClusterSlips):
 
     @property
     def aio(self) -> AwaitableCluster:
-        """Awaitable forms of every call that waits: ``await c.aio.wait_leader()``; see :mod:`quorate.aio`."""
+        """Makes every blocking call awaitable, as in ``await c.aio.wait_leader()`` (:mod:`quorate.aio`)."""
         from quorate._cluster.awaitables import AwaitableCluster
 
         return AwaitableCluster(self)
@@ -695,7 +695,7 @@ class Cluster(Faults, Led, ClusterSlips):
         return self.load_report()
 
     def load_report(self) -> LoadReport:
-        """The results of all workload clients so far."""
+        """Returns the results of all workload clients so far."""
         return quorate.LoadReport.from_report(self._handle.json(lib.qrt_cluster_load_report))
 
     # --- faults; the base class has one method for each verb ---
@@ -728,7 +728,7 @@ class Cluster(Faults, Led, ClusterSlips):
 
     @property
     def members(self) -> dict[int, str]:
-        """The role of each member, as the leader knows it: "voter" or "learner"."""
+        """A dict from each member's id to its role ("voter" or "learner"), as the leader knows it."""
         nodes = self._handle.json(lib.qrt_cluster_status)["nodes"]
         parts = {n["node"]: n.get("part", "voter") for n in nodes}
         self._nodes = list(parts)
@@ -929,12 +929,12 @@ class Cluster(Faults, Led, ClusterSlips):
         return self._number(lib.qrt_cluster_fingerprint, "uint64_t")
 
     def status(self) -> Status:
-        """The state of every node, the options, and the reason if there is no leader."""
+        """Returns the state of every node and the options. If there is no leader, the result says why."""
         return quorate.Status.from_report(self._handle.json(lib.qrt_cluster_status))
 
     @property
     def metrics(self) -> dict[str, int]:
-        """Counts of what the network and the faults did so far: delivered, dropped, crashes, ..."""
+        """Counters of the network and the faults so far, such as dropped messages and crashes."""
         return dict(self.status().counts)
 
     @property

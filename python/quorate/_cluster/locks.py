@@ -110,7 +110,7 @@ class Lock:
 
     @property
     def aio(self) -> AwaitableLock:
-        """The awaitable forms: ``await lock.aio.renew()`` and ``await lock.aio.release()``."""
+        """Provides ``await lock.aio.renew()`` and ``await lock.aio.release()``."""
         return AwaitableLock(self)
 
     def __enter__(self) -> Lock:

@@ -120,9 +120,7 @@ class Pending(Finalized, Generic[T]):
 
     @property
     def aio(self) -> AwaitablePending[T]:
-        """The awaitable forms: ``await pending.aio.result(timeout)``. ``await pending`` uses the default
-        timeout.
-        """
+        """Provides ``await pending.aio.result(timeout)``. ``await pending`` uses the default timeout."""
         return AwaitablePending(self)
 
     def __await__(self) -> Generator[Any, None, T]:

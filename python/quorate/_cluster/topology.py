@@ -80,7 +80,7 @@ class Topology:
         ]
 
     def to_json(self) -> str:
-        """The network as JSON for the option ``network``. Samples from a CSV file are included."""
+        """Returns the network as JSON for the option ``network``. Samples from a CSV file are included."""
         return self._text
 
     def __eq__(self, other: object) -> bool:

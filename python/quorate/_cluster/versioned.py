@@ -29,7 +29,7 @@ class Siblings(Result):
 
     @property
     def value(self) -> str | None:
-        """The only value; None if the key is absent. Raises Conflict if there are several."""
+        """The key's value, or None if the key is absent. Raises Conflict if the key has several values."""
         if len(self.values) > 1:
             raise Conflict(
                 f"the key has {len(self.values)} concurrent values: use `values`, or set the option `merge`"
@@ -66,7 +66,7 @@ class VersionedClient(Client):
     def put(  # type: ignore[override]
         self, key: Value, value: Value, timeout: Seconds | None = None, *, context: str = ""
     ) -> Siblings:
-        """Writes a value that replaces the values of an earlier answer.
+        """Writes a value that replaces the values which an earlier operation on the key returned.
 
         Args:
             key: The key to write.
@@ -80,7 +80,7 @@ class VersionedClient(Client):
     def delete(  # type: ignore[override]
         self, key: Value, timeout: Seconds | None = None, *, context: str | None = None
     ) -> Siblings:
-        """Removes the values of an earlier answer from a key.
+        """Removes from a key the values that an earlier operation on that key returned.
 
         Args:
             key: The key whose values are removed.

@@ -22,7 +22,7 @@ class Workload:
     Args:
         clients: The number of concurrent clients.
         operations: The total number of operations. 0 means that the clients run until ``stop_load()``. The
-            default limit does not apply in a sweep, or if you give a `duration`.
+            default of 2,000 does not apply in a sweep, or if you give a `duration`.
         mix: The weight of each operation, such as ``{"get": 5, "put": 3, "cas": 2}``. None uses the state
             machine's default weights.
         keys: The number of different keys. None means 5.
@@ -31,8 +31,8 @@ class Workload:
         value_size: The size of each written value, in bytes. None means 8. All written values are different.
         timeout: The time after which a client gives up an unanswered operation, in seconds. None means 1. The
             outcome of such a write is unknown.
-        retry: Whether a client resends an unanswered request to the next node. None means True. A number sets
-            `retry_after`.
+        retry: Whether a client resends an unanswered request to the next node. None means True. A duration
+            turns retries on, and is used as `retry_after`.
         think: The mean pause between two operations of a client, in seconds. None means no pause.
         machine: The name of the state machine whose operations the clients send. None means the cluster's
             machine.
@@ -86,7 +86,7 @@ class Workload:
         return cls(**{**(vars(workload) if workload else {}), **fields})
 
     def to_json(self) -> str:
-        """The workload as JSON, without the fields that have their default."""
+        """Returns the workload as JSON, without the fields that have their default."""
         values = asdict(self)
         if isinstance(self.mix, Iterable) and not isinstance(self.mix, str):
             values["mix"] = dict(self.mix)

@@ -94,7 +94,8 @@ class Detector:
         Args:
             time: The time of arrival, in the detector's unit.
             value: The heartbeat's sequence number, or the sample for a threshold detector. With NaN, a
-                detector that uses sequence numbers assumes the heartbeat that was due closest to `time`.
+                detector that uses sequence numbers assumes that this is the heartbeat that was due closest to
+                `time`.
         """
         self._handle.call(lib.qrt_detector_observe, time_ns(time, self.unit), float(value))
 
@@ -185,7 +186,7 @@ class Detector:
         return None if place[0] == NEVER else place[0] / time_ns(1, self.unit)
 
     def copy(self) -> Detector:
-        """An independent detector in the same state."""
+        """Returns an independent copy of the detector, in the same state."""
         twin = object.__new__(type(self))
         place = ffi.new("qrt_detector **")
         self._handle.call(lib.qrt_detector_clone, place)
@@ -301,9 +302,7 @@ class PhiDetector(Detector):
 
     @property
     def window(self) -> Window:
-        """Count, mean and variance of the remembered intervals. Raises ArgumentError before the first
-        interval.
-        """
+        """The count, mean and variance of recent intervals. Raises ArgumentError if there is no interval."""
         count, mean, variance = ffi.new("size_t *"), ffi.new("double *"), ffi.new("double *")
         self._handle.call(lib.qrt_detector_window, count, mean, variance)
         return Window(count[0], mean[0] / 1e9, variance[0] / 1e18)

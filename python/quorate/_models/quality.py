@@ -21,8 +21,8 @@ from quorate.errors import ArgumentError, WrongTypeError
 class Quality(Result):
     """The quality of service of a failure detector (Chen, Toueg and Aguilera, 2002).
 
-    A value is NaN if there were too few false suspicions to compute it. The paper's symbols are given in
-    parentheses.
+    A value is NaN if there were too few false suspicions to compute it. Each attribute's symbol in that paper
+    is given in parentheses.
 
     Attributes:
         detection: The time to detect the crash, in seconds (T_D).

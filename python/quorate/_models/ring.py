@@ -74,7 +74,7 @@ class Move(Result):
 
     @property
     def share(self) -> float:
-        """The share of the circle that moves."""
+        """The fraction of the hash ring that this arc covers."""
         return (self.last - self.first + 1) / _CIRCLE
 
 
@@ -313,7 +313,7 @@ class Ring(Result):
         return moves(self, after)
 
     def copy(self) -> Self:
-        """An independent ring with the same nodes and options."""
+        """Returns an independent copy of the ring, with the same nodes and options."""
         twin = object.__new__(type(self))
         place = ffi.new("qrt_ring **")
         self._handle.call(lib.qrt_ring_clone, place)

@@ -97,8 +97,8 @@ def protocols() -> Table:
 
     Returns:
         One row for each protocol, with its `name`, `summary`, `fault_model` (the faults that it tolerates)
-        and `bugs`. For a protocol that assumes bounded delays, `busy` has options under which that assumption
-        also holds on a busy host.
+        and `bugs`. For a protocol that assumes bounded delays, the column `busy` has option values under
+        which that assumption holds even on a heavily loaded host.
     """
     return Table(json.loads(library_text(lib.qrt_protocols())), ("name", "summary"))
 

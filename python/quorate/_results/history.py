@@ -110,7 +110,7 @@ class HistoryVerdict(Report, Checked, kind="history"):
 
     @property
     def ok(self) -> bool:
-        """Whether the history is linearizable, or has the isolation level."""
+        """Whether the history is linearizable, or satisfies the model or isolation level that was checked."""
         return bool(self._outcome()["ok"])
 
     def __bool__(self) -> bool:
@@ -163,15 +163,15 @@ class History(Plotted, Hinted, metaclass=HintedClass):
 
     @property
     def dropped(self) -> int:
-        """The number of old operations that a connection has discarded. Above 0, a check is "unknown"."""
+        """The number of old operations that a connection discarded. If it is not 0, checks are "unknown"."""
         return int(self._handle.json(lib.qrt_history_summary)["dropped"])
 
     def edn(self) -> str:
-        """The history as EDN for Jepsen's tools, with one map on each line."""
+        """Returns the history as EDN for Jepsen's tools, with one map on each line."""
         return self._handle.text(lib.qrt_history_print, b"edn")
 
     def to_json(self) -> str:
-        """The history in Quorate's own JSON, which reads back to exactly the same history."""
+        """Returns the history in Quorate's own JSON, which reads back to exactly the same history."""
         return self._handle.text(lib.qrt_history_print, b"json")
 
     def json(self) -> str:
@@ -206,7 +206,7 @@ class History(Plotted, Hinted, metaclass=HintedClass):
         return list(json.loads(self.to_json())["history"])
 
     def to_pandas(self) -> pandas.DataFrame:
-        """The operations as a DataFrame, with `latency` in seconds (missing where there was no answer)."""
+        """Returns the operations as a DataFrame. `latency` is in seconds, and missing without an answer."""
         need("pandas")
         import pandas
 
@@ -276,7 +276,7 @@ class History(Plotted, Hinted, metaclass=HintedClass):
 
     @property
     def aio(self) -> AwaitableHistory:
-        """The awaitable form of :meth:`check`: ``await history.aio.check("kv")``; see :mod:`quorate.aio`."""
+        """The awaitable form of :meth:`check` is ``await history.aio.check("kv")`` (:mod:`quorate.aio`)."""
         return AwaitableHistory(self)
 
     def close(self) -> None:

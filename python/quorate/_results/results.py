@@ -85,7 +85,8 @@ class CheckResult(Report, Checked, kind="check"):
         not_judged: The properties that were not checked, as a dict from each name to the reason.
         raised: The ids of the nodes that crashed because their code raised an exception.
         why_raised: The description of one exception that crashed a node.
-        workload: For a named workload, the messages per operation, the stable latencies and the availability.
+        workload: For a named workload, the messages per operation, the availability, and the stable latencies
+            (the time until an element appears in all later reads).
         sometimes: For each of your `sometimes` functions, 1 if it was true in some state, and otherwise 0.
         warnings: The warnings, such as one for each `sometimes` function that was never true.
         settles_in: How much longer the cluster must run before your `eventually` and `leads_to` properties
@@ -132,7 +133,7 @@ class CheckResult(Report, Checked, kind="check"):
 
     @property
     def ok(self) -> bool:
-        """Whether every property holds: no verdict is "violated" or "unknown"."""
+        """Whether every property holds, which means that no verdict is "violated" or "unknown"."""
         return bool(self._outcome()["ok"])
 
     @property

@@ -38,8 +38,8 @@ class NodeStatus(Report, kind="node"):
             bytes.
         disk: Whether the disk is full, how many bytes are in reserve, and how many proposals and checkpoints
             a full disk has prevented.
-        capture: The size of the node's capture in bytes, the number of inputs that it missed, and the reason
-            why it stopped. It is None without a capture.
+        capture: The size in bytes of the node's capture (the recording of its inputs), the number of inputs
+            that it missed, and the reason why it stopped. It is None without a capture.
         metrics_port: The port on 127.0.0.1 at which the node serves its metrics, or 0 if it serves no
             metrics.
         other_version: The number of messages that were rejected because they use another version of the

@@ -117,7 +117,7 @@ class Trace(Result):
         return _names(lib.qrt_message_name)
 
     def to_numpy(self) -> numpy.ndarray[Any, Any]:
-        """All columns as one structured array (a copy)."""
+        """Returns a copy of all columns as one structured array."""
         need("numpy")
         import numpy
 

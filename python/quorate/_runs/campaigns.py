@@ -322,7 +322,7 @@ class Campaign:
 
     @property
     def aio(self) -> AwaitableCampaign:
-        """The awaitable form of :meth:`run`: ``await campaign.aio.run()``; see :mod:`quorate.aio`."""
+        """The awaitable form of :meth:`run` is ``await campaign.aio.run()`` (:mod:`quorate.aio`)."""
         from quorate._cluster.awaitables import AwaitableCampaign
 
         return AwaitableCampaign(self)

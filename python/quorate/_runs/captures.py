@@ -82,7 +82,7 @@ class CaptureReplay(Report, Checked, Led, kind="capture"):
 
     @property
     def last_line(self) -> str:
-        """The last line of the report: the number of steps, and how many of them matched."""
+        """The report's last line, which gives the number of steps and how many of them matched."""
         return str(self.report["text"]).rsplit("\n", 1)[-1]
 
     def _data(self) -> Mapping[str, Any]:

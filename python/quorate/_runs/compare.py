@@ -73,8 +73,7 @@ class Comparison(dict[str, dict[str, Any]], Result):
         return report_html("comparison", list(self.values()))
 
     def to_pandas(self) -> Any:
-        """The table as a DataFrame: one row for each figure, one column for each protocol. Times are
-        seconds."""
+        """Returns a DataFrame with a row per measure and a column per protocol. Times are in seconds."""
         need("pandas")
         import pandas
 

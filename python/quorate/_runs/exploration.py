@@ -52,7 +52,8 @@ class Exploration(Report, Checked, kind="exploration"):
         verdict: "ok" if no run within the bounds violates a property, and "violated" if there is a
             counterexample. It is "unknown" if the time or memory ran out, or if a property could not be
             checked in some run.
-        complete: Whether every reachable state was explored. It is False if a bound in `cut` left runs out.
+        complete: Whether every reachable state was explored. It is False if a bound excluded some runs; `cut`
+            lists such bounds.
         states: The number of generated states, including repeated states.
         distinct: The number of distinct states, including the states at which runs were cut off.
         within: The number of distinct states that satisfy the constraint.
@@ -75,9 +76,9 @@ class Exploration(Report, Checked, kind="exploration"):
         bug: The name of the injected bug, if there was one.
         never: The events that occurred in no run of a complete exploration, each with the bound to raise so
             that it can occur.
-        cut: The bounds that left runs out, such as "depth 5" or "some orders of dicts". The verdict "ok"
-            holds only within these bounds. A liveness property is "unknown" if it was not yet satisfied where
-            a run was cut off.
+        cut: The bounds that excluded some runs from the exploration, such as "depth 5" or "some orders of
+            dicts". The verdict "ok" holds only within these bounds. A liveness property is "unknown" if it
+            was not yet satisfied where a run was cut off.
         sometimes: For each of your `sometimes` functions, 1 if it was true in some state, and otherwise 0.
         warnings: The warnings, such as one for each `sometimes` function that was never true.
     """

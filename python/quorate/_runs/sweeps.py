@@ -419,8 +419,8 @@ def sweep(
             function that takes the cluster at the end of a run and returns a number.
         time: The virtual time of each run, in seconds. A named workload runs to its own end instead.
         warmup: The time at the start of each run in which completed operations are not counted, in seconds.
-        plan: The fault plan of each run. "drawn" generates a plan for each seed, within the protocol's fault
-            model.
+        plan: The fault plan of each run. The value "drawn" generates a random plan for each seed, within the
+            protocol's fault model.
         workload: The load during each run. It lasts for the whole run, unless it sets `operations`.
         jobs: The number of threads, which does not affect the result. None uses all CPU cores. A custom class
             runs in parallel only if `jobs` is above 1, and then uses that many processes.

@@ -218,7 +218,8 @@ class Soak(Result, Checked):
         lost: The keys of acknowledged writes that could not be read back.
         memory: The highest memory use that was observed at any node, in bytes.
         memory_budget: The memory that a node is allowed to use, in bytes.
-        replay: The result of replaying the capture, or None if the test made no capture.
+        replay: The result of replaying the capture (the nodes' recorded inputs), or None if the test made no
+            capture.
         protocol: The name of the protocol.
     """
 

@@ -123,9 +123,9 @@ class StateMachine:
         """Returns the machine's state as bytes.
 
         The default implementation writes ``self.state`` as canonical JSON, with sorted dicts (snapshot format
-        1). Other changed attributes follow on a second line. It accepts only None, bool, int, finite float,
-        str, lists, and dicts with str keys. Unless you override this method, a cluster uses its own exact
-        encoding instead (snapshot format 2).
+        1). It writes any other changed attributes on a second line. It accepts only None, bool, int, finite
+        float, str, lists, and dicts with str keys. Unless you override this method, a cluster uses its own
+        exact encoding instead (snapshot format 2).
         """
         begun = self._begun
         others = {} if begun is None else fields_beside(self)
