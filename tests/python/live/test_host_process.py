@@ -106,11 +106,15 @@ def listeners():
             s.detach()
     return found
 
+def holds_a_lock():
+    infos = [f"/proc/self/fdinfo/{fd}" for fd in os.listdir("/proc/self/fd")]
+    return any("FLOCK" in open(info).read() for info in infos if os.path.exists(info))
+
 def check_a_child():
     with socket.create_server(("127.0.0.1", 0)) as own:
         assert len(listeners()) > 1
         if not os.fork():
-            sys.exit(listeners() != [own.fileno()])
+            sys.exit(listeners() != [own.fileno()] or holds_a_lock())
         print(os.wait()[1])
 """
 

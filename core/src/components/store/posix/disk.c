@@ -48,9 +48,10 @@ struct posix {
     struct disk base;
     char *path;
     int folder, lock;
-    bool broken;  /* a sync has failed */
-    bool full;    /* a fault: there is no room, whatever the file system says */
-    bool no_room; /* for the file that prepare was asked for last */
+    struct posix *next; /* in `locking` */
+    bool broken;        /* a sync has failed */
+    bool full;          /* a fault: there is no room, whatever the file system says */
+    bool no_room;       /* for the file that prepare was asked for last */
     struct handle handles[HANDLES];
     unsigned oldest; /* the handle that is given up next */
     struct zeros ahead;
@@ -112,7 +113,49 @@ static int handle_keep(struct posix *p, const char *name, int fd) {
 
 /* ---- the lock ---------------------------------------------------------------------------- */
 
-/* Unlocks explicitly. After only a close, forked children would still hold the lock. */
+/* A forked child closes its copies of the locks. Otherwise a killed node could not restart until its children end. */
+static struct posix *locking;
+static pthread_mutex_t locking_mutex = PTHREAD_MUTEX_INITIALIZER;
+
+static void locking_enter(void) {
+    pthread_mutex_lock(&locking_mutex);
+}
+
+static void locking_leave(void) {
+    pthread_mutex_unlock(&locking_mutex);
+}
+
+static void locking_close_in_child(void) {
+    for (; locking; locking = locking->next) {
+        close(locking->folder);
+        close(locking->lock);
+        locking->folder = locking->lock = -1;
+    }
+    locking_leave();
+}
+
+static void locking_watch_forks(void) {
+    pthread_atfork(locking_enter, locking_leave, locking_close_in_child);
+}
+
+static void locking_add(struct posix *p) {
+    static pthread_once_t once = PTHREAD_ONCE_INIT;
+    pthread_once(&once, locking_watch_forks);
+    locking_enter();
+    p->next = locking;
+    locking = p;
+    locking_leave();
+}
+
+static void locking_remove(const struct posix *p) {
+    locking_enter();
+    struct posix **at = &locking;
+    while (*at && *at != p) at = &(*at)->next;
+    if (*at) *at = p->next;
+    locking_leave();
+}
+
+/* Unlocks explicitly, because a new child may not have closed its copy yet. */
 static void unlock(int fd) {
     if (fd < 0) return;
     flock(fd, LOCK_UN);
@@ -443,6 +486,7 @@ static void posix_free(struct disk *d) {
     restorable_free(&p->kept);
     buffer_free(&p->told);
     for (int i = 0; i < HANDLES; i++) handle_close(&p->handles[i]);
+    locking_remove(p);
     unlock(p->lock);
     unlock(p->folder);
     free(p->path);
@@ -488,6 +532,7 @@ static struct posix *posix_new(const char *folder) {
 
 struct disk *disk_posix_new(const char *folder, struct error *e) {
     struct posix *p = posix_new(folder);
+    locking_add(p);
     if (posix_open(p, e) == QRT_OK) return &p->base;
     posix_free(&p->base);
     return NULL;
