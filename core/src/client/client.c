@@ -60,6 +60,8 @@ enum client_phase { PHASE_REST = 1, PHASE_OPENING = 2, PHASE_WORKING = 3, PHASE_
 #define GENERATIONS 40000u        /* then its numbers begin again, below HISTORY_NAMED */
 #define IN_FLIGHT_MAX (1u << 20)  /* bytes on a connection; then requests of more than SMALL_REQUEST bytes wait */
 #define SMALL_REQUEST 256
+#define LARGE_REQUEST 16384 /* it gets the time that a link of 1 MB/s needs */
+#define SLOW_BYTE_NS 1000
 #define PATIENT_RETRIES 20 /* the longest wait for a node that answers other requests, in retry_ns */
 
 struct exchange {
@@ -316,7 +318,10 @@ static bool exchange_is_patient(const struct client *c, const struct client_io *
     if (!link) return false;
     bool unbroken = link->breaks == x->breaks, recent = (io->now - x->sent) / PATIENT_RETRIES < c->work.retry_ns;
     if (proposes_once(c, io)) return unbroken || recent; /* the break may be older than the copy */
-    return unbroken && recent && io->now - link->answered < c->work.retry_ns;
+    int64_t transfer_ns = (int64_t)(io->in_flight + client_in_flight(c)) * SLOW_BYTE_NS;
+    int64_t silent_ns = io->now - (link->answered > x->sent ? link->answered : x->sent);
+    bool uploads = client_in_flight(c) > LARGE_REQUEST && silent_ns < transfer_ns;
+    return unbroken && recent && (uploads || io->now - link->answered < c->work.retry_ns);
 }
 
 /* The asked node did not execute it. */
