@@ -11,7 +11,8 @@
  *        So the peer must be running, which other nodes have accepted, or only the node must come from another address; or
  *      - the node has applied an entry of a term that so many running peers have not reached that it had no leader.
  *  4. Contradicted data is in doubt, until the peers that vouch for it form a quorum with the node. So one foreign
- *     directory does not keep healthy nodes out.
+ *     directory does not keep healthy nodes out. But directories that have all come from other addresses cannot
+ *     overrule one that has stayed, however many they are.
  *  5. A node whose data is in doubt takes no part, and its peers ignore its answers. The doubt is durable, because the
  *     evidence of rule 3 is lost when the peer restarts. */
 #pragma once

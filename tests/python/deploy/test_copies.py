@@ -143,6 +143,25 @@ def all_have(r, value):
     return eventually(lambda: all(n.ready and r.value(n.node, "x") == value for n in r.status().nodes))
 
 
+def run_a_copy(hand, r, tmp_path):
+    r.put("x", "production")
+    assert all_have(r, "production")
+    transfer(r, 1)
+    hand.pause()
+    staging = Copied(hand, tmp_path / "staging", r"127\.0\.0\.1:\d+", "127.0.0.1:{}")
+    for process in hand.running.values():
+        process.send_signal(signal.SIGCONT)
+    with closing(staging):
+        for node in (1, 2, 3):
+            staging.start(node)
+        with staging.connect() as s:
+            s.put("x", "staging")
+            assert all_have(s, "staging")
+        for node in (2, 3):
+            staging.kill(node, signal.SIGTERM)
+    return staging
+
+
 @pytest.mark.slow
 @pytest.mark.parametrize("protocol", ["raft", "multi-paxos"])
 @pytest.mark.parametrize("down", [(), (2,), (1, 2)], ids=["running", "one-down", "cold"])
@@ -151,20 +170,7 @@ def test_a_copy_stays_out_of_a_quiet_cluster(tmp_path, protocol, down):
     (tmp_path / "production").mkdir()
     settings = (f'protocol = "{protocol}"', "[options]", 'election_timeout = "1s"')
     with closing(ByHand(tmp_path / "production", more=settings)) as hand, hand.connect() as r:
-        r.put("x", "production")
-        assert all_have(r, "production")
-        transfer(r, 1)
-        hand.pause()
-        staging = Copied(hand, tmp_path / "staging", r"127\.0\.0\.1:\d+", "127.0.0.1:{}")
-        for process in hand.running.values():
-            process.send_signal(signal.SIGCONT)
-        with closing(staging):
-            for node in (1, 2, 3):
-                staging.start(node)
-            with staging.connect() as s:
-                s.put("x", "staging")
-                assert all_have(s, "staging")
-            staging.kill(3, signal.SIGTERM)
+        staging = run_a_copy(hand, r, tmp_path)
         for node in (3, *down):
             hand.kill(node)
         shutil.rmtree(hand.folder / "data" / "n3")
@@ -185,3 +191,23 @@ def test_a_copy_stays_out_of_a_quiet_cluster(tmp_path, protocol, down):
         shutil.rmtree(hand.folder / "data" / "n3")
         hand.start(3, "--lost-data")
         assert all_have(r, "production")
+
+
+@pytest.mark.slow
+def test_a_majority_of_copies_does_not_overrule_the_original(tmp_path):
+    (tmp_path / "production").mkdir()
+    settings = ("[options]", 'election_timeout = "1s"')
+    with closing(ByHand(tmp_path / "production", more=settings)) as hand, hand.connect() as r:
+        staging = run_a_copy(hand, r, tmp_path)
+        for node in (3, 2):
+            hand.kill(node)
+            (hand.folder / f"data/n{node}").rename(tmp_path / f"n{node}")
+            shutil.copytree(staging.folder / f"data/n{node}", hand.folder / f"data/n{node}")
+            hand.start(node)
+            assert eventually(lambda node=node: "a copy of the cluster ran on its own" in hand.said(node))
+        assert [node.up for node in r.status().nodes] == [True, False, False]
+        hand.kill(2)
+        shutil.rmtree(hand.folder / "data/n2")
+        (tmp_path / "n2").rename(hand.folder / "data/n2")
+        hand.start(2)
+        assert r.get("x") == "production"

@@ -22,6 +22,7 @@ struct objection {
     uint64_t entry;     /* from which on the data differs; 0: the peer has no objection */
     uint64_t directory; /* its number; the objection ends with that directory */
     uint16_t node;
+    bool at_home; /* that directory last ran at its present address */
 };
 
 struct peer_data {
@@ -29,7 +30,7 @@ struct peer_data {
     uint64_t caught_up;            /* see struct member */
     uint64_t directory, applied;
     enum testimony testimony;
-    bool doubted; /* its own data */
+    bool doubted, moved; /* its own data */
     struct objection objection;
     struct provenance said; /* before its next answer, if `has_said` */
     bool has_said, said_doubted;
@@ -66,7 +67,7 @@ static void objections_load(struct quarantine *q) {
         if (node < 1 || node > NODE_LAST) continue;
         q->objector = live_place(q->live, (uint16_t)node);
         q->peers[q->objector].objection =
-            (struct objection){hash_at(one, "entry"), hash_at(one, "directory"), (uint16_t)node};
+            (struct objection){hash_at(one, "entry"), hash_at(one, "directory"), (uint16_t)node, has(one, "at_home")};
     }
     q->saved = objections_hash(q);
     json_decref(all);
@@ -83,8 +84,8 @@ static void objections_save(struct quarantine *q) {
     for (uint16_t i = 1; i <= live_node_count(q->live); i++) {
         const struct objection *o = &q->peers[i].objection;
         if (!o->entry) continue;
-        json_array_append_new(all, json_pack("{s:i, s:o, s:o}", "node", o->node, "entry", hash_value(o->entry),
-                                             "directory", hash_value(o->directory)));
+        json_array_append_new(all, json_pack("{s:i, s:b, s:o, s:o}", "node", o->node, "at_home", o->at_home, "entry",
+                                             hash_value(o->entry), "directory", hash_value(o->directory)));
     }
     print_value(all, JSON_COMPACT, &text);
     bool done = q->objector ? file_save(new, text.data, text.size) && !rename(new, path) : !unlink(path);
@@ -174,6 +175,7 @@ void quarantine_hear(struct quarantine *q, uint16_t peer, const json_t *message)
     if (answer && whole) {
         p->directory = hash_at(message, "number");
         p->applied = theirs ? theirs->lineage.to : 0;
+        p->moved = theirs && theirs->moved;
         p->testimony = theirs ? divergence_testimony(own, theirs) : TESTIMONY_NONE;
         p->doubted = theirs && ((p->has_said && p->said_doubted) ||
                                 (!theirs->runs && divergence_testimony(theirs, own) == TESTIMONY_CONTRADICTS));
@@ -192,26 +194,39 @@ void quarantine_forget(struct quarantine *q, uint16_t place) {
 
 /* ---- decisions ---- */
 
-/* Whether this node has a quorum with the peers that give that testimony, or with those that do not. */
-static bool has_quorum_with(const struct quarantine *q, const struct join_facts *facts, enum testimony t, bool give) {
+static bool may_have_term(const struct peer_data *p) {
+    return p->testimony != TESTIMONY_LACKS_TERM;
+}
+
+static bool vouches(const struct peer_data *p) {
+    return p->testimony == TESTIMONY_VOUCHES;
+}
+
+static bool vouches_at_home(const struct peer_data *p) {
+    return vouches(p) && !p->moved;
+}
+
+static bool has_quorum_with(const struct quarantine *q, const struct join_facts *facts,
+                            bool (*counts)(const struct peer_data *p)) {
     uint64_t set[QUORUM_WORDS] = {0};
     for (uint16_t i = 1; i <= facts->members; i++)
-        set[(i - 1) / 64] |= (uint64_t)(i == facts->self || (q->peers[i].testimony == t) == give) << (i - 1) % 64;
+        set[(i - 1) / 64] |= (uint64_t)(i == facts->self || counts(&q->peers[i])) << (i - 1) % 64;
     return join_is_quorum(facts, set);
 }
 
 void quarantine_decide(struct quarantine *q, const struct join_facts *facts) {
     const struct deploy_config *c = deploy_of(q->live)->config;
-    bool vouched = has_quorum_with(q, facts, TESTIMONY_VOUCHES, true);
-    bool electable = has_quorum_with(q, facts, TESTIMONY_LACKS_TERM, false);
+    bool electable = has_quorum_with(q, facts, may_have_term);
     q->objector = 0;
     for (uint16_t i = c->last; i >= 1; i--) {
         struct peer_data *p = &q->peers[i];
+        struct objection *o = &p->objection;
         uint64_t conflict = atomic_load(&p->conflict);
         if (p->testimony == TESTIMONY_CONTRADICTS || (p->testimony == TESTIMONY_LACKS_TERM && !electable))
-            p->objection = (struct objection){conflict ? conflict : p->applied + 1, p->directory, c->nodes[i].node};
-        if (vouched || !deploy_is_member(c, i) || p->objection.node != c->nodes[i].node) p->objection.entry = 0;
-        if (p->objection.entry) q->objector = i;
+            *o = (struct objection){conflict ? conflict : p->applied + 1, p->directory, c->nodes[i].node, !p->moved};
+        bool overruled = has_quorum_with(q, facts, o->at_home && q->own.moved ? vouches_at_home : vouches);
+        if (overruled || !deploy_is_member(c, i) || o->node != c->nodes[i].node) o->entry = 0;
+        if (o->entry) q->objector = i;
     }
     objections_save(q);
 }
