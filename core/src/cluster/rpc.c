@@ -337,9 +337,10 @@ static void judge_progress(struct cluster *c, const struct rpc_summary *s, struc
         text_format(p->text, sizeof p->text, "no node answered a final request, %s", although);
 }
 
-static void judge_command(const char *name, const char *says, const struct rpc_command *command,
+/* A command that passes is evidence only if a server has answered. */
+static void judge_command(const char *name, const char *says, const struct rpc_command *command, bool answered,
                           struct rpc_verdicts *v) {
-    bool judged = command->state == COMMAND_PASSED || command->state == COMMAND_FAILED;
+    bool judged = (command->state == COMMAND_PASSED && answered) || command->state == COMMAND_FAILED;
     struct property *p = add(v, name, says, (struct evidence){judged, "command(s)"});
     if (command->state == COMMAND_OPEN)
         return property_set(p, VERDICT_UNKNOWN, "it has not ended yet: load() runs the workload to its end");
@@ -352,12 +353,15 @@ static void judge_command(const char *name, const char *says, const struct rpc_c
 static void judge_own_test(const struct server *server, const struct rpc_own_test *own, bool cut_short,
                            struct rpc_verdicts *v) {
     if (cut_short && own->test.state == COMMAND_OPEN) return;
-    judge_command("test", "your test passes while the faults happen", &own->test, v);
+    judge_command("test", "your test passes while the faults happen", &own->test, own->answered, v);
     if (cut_short || own->test.state != COMMAND_PASSED) return;
-    if (server->check) judge_command("check", "your check passes after the faults have healed", &own->check, v);
+    if (server->check)
+        judge_command("check", "your check passes after the faults have healed", &own->check, own->answered, v);
     if (own->early)
         v->note =
             "the test ended before the faults did: let it run for QUORATE_TIME_LIMIT_MS, or let the faults come sooner";
+    else if (!own->answered)
+        v->note = "no server accepted a connection from the test, or sent it data: check the test's address and port";
 }
 
 /* ---- figures ---- */

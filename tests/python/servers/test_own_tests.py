@@ -56,6 +56,12 @@ def test_the_check_reads_what_the_test_wrote_after_the_faults():
     assert result.time >= result.workload["faults"][-1]["end"] + 1 and not Path("notes").exists()
 
 
+def test_a_test_that_no_server_answers_has_checked_nothing():
+    result = checked(CALL + "true")
+    assert result.ok and [caveat.kind for caveat in result.caveats] == ["nothing-checked"]
+    assert "address and port" in str(result)
+
+
 def test_no_check_follows_a_failed_test():
     result = checked(CALL + "seq 8; printf 9; exit 2", "true")
     assert result.verdicts == {"no-exception": "ok", "test": "violated"}

@@ -62,7 +62,8 @@ struct rpc_command { /* what became of a server's command `test` or `check` */
 
 struct rpc_own_test {
     struct rpc_command test, check;
-    bool early; /* the test has ended while faults were still to come */
+    bool early;    /* the test has ended while faults were still to come */
+    bool answered; /* a server has accepted a connection of either command, or has sent it data */
 };
 
 struct rpc_summary {

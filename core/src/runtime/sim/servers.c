@@ -98,7 +98,7 @@ static void send_segment(void *sim, const struct segment *g) {
     struct sim *s = sim;
     struct message m = message_of_segment(g);
     struct buffer frame = {0};
-    if (s->own_test) own_test_see(s, m.from, m.to, g->data.size);
+    if (s->own_test) own_test_see(s, m.from, m.to, g);
     if (m.from > QRT_CLIENT) return sim_rpc_post(s, &m);
     struct host *h = &s->nodes[m.from].host;
     struct effect e = {.peer = m.to, .size = (uint32_t)wire_append(&m, &frame)};

@@ -55,5 +55,5 @@ void leader_take_answer(struct sim *s, const struct task *t);
 
 /* servers_test.c */
 void own_test_begin(struct sim *s);
-void own_test_see(struct sim *s, uint16_t from, uint16_t to, size_t bytes); /* a computer sends */
+void own_test_see(struct sim *s, uint16_t from, uint16_t to, const struct segment *g); /* a computer sends */
 void own_test_take_end(struct sim *s, const struct task *t);
