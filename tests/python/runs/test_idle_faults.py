@@ -34,6 +34,7 @@ def test_the_verdict_begins_with_the_fault_that_never_happened():
         (lambda c: (c.crash(1), c.pause(1)), "already stopped"),
         (lambda c: c.slow("leader", "1ms", at=0.001), "no node that was the leader"),
         (lambda c: c.partition([[1, 2, 3]]), "no link"),
+        (lambda c: (c.isolate(1), c.heal()), "no time passed"),
         (lambda c: c.lose(on="send:hand over"), "no node sent hand_over"),
         (lambda c: c.apply(q.Plan().at(0.9, "promote", node=1)), "refused"),
     ],
@@ -62,6 +63,14 @@ def test_the_counts_are_the_drops_of_the_trace(transport):
 
         c.run_until(agree, timeout=60)
         assert not c.check().idle and "met no message" in str(c.faults())
+
+
+def test_a_link_fault_happens_once_time_passes():
+    with q.Cluster("paxos") as c:
+        c.isolate(1)
+        assert c.check().ok and c.check().idle
+        c.run(0.001)
+        assert not c.check().idle
 
 
 def test_a_fork_counts_for_itself():

@@ -75,15 +75,24 @@ static void say_effects(uint8_t verb, uint64_t count, struct buffer *out) {
         buffer_printf(out, "took effect %llu time(s)", (unsigned long long)count);
 }
 
-/* messages: those that its conditions have hit. */
-static json_t *directive_value(struct cluster *c, const struct fault_outcome *o, uint64_t messages) {
+struct in_force {      /* the conditions of one directive */
+    uint64_t messages; /* that they have hit */
+    uint64_t instants; /* how many of them have lasted no time */
+};
+
+static json_t *directive_value(struct cluster *c, const struct fault_outcome *o, struct in_force force) {
     struct buffer says = {0}, effect = {0};
-    bool single = o->message || (*o->on && fault_takes_messages(o->verb)), happened = o->effects || messages;
+    bool single = o->message || (*o->on && fault_takes_messages(o->verb));
+    bool of_links = verb_of(o->verb)->did && !single;
+    bool instant = of_links && o->harms && o->effects && force.instants == o->firings;
+    bool happened = force.messages || (o->effects && !instant);
     bool waited = *o->on && o->at <= cluster_now(c) && o->at <= o->cancelled;
-    uint64_t effects = verb_of(o->verb)->did && !single ? messages : o->effects;
+    uint64_t effects = of_links ? force.messages : o->effects;
     say_directive(c, o, &says);
     if (happened)
         say_effects(o->verb, effects, &effect);
+    else if (instant)
+        buffer_printf(&effect, "no time passed while it was in force");
     else if (o->cannot)
         say_proof(c->config.protocol, o->cannot, &effect);
     else if (o->firings)
@@ -112,12 +121,17 @@ static json_t *directive_value(struct cluster *c, const struct fault_outcome *o,
 
 json_t *directives_value(struct cluster *c) {
     struct fault_log log = c->class->fault_log(c->runtime);
-    uint64_t *messages = mem_zero(log.outcomes.count + 1, sizeof *messages);
+    struct in_force *force = mem_zero(log.outcomes.count + 1, sizeof *force);
     json_t *rows = json_array();
-    for (size_t i = 0; i < log.count; i++) messages[log.records[i].outcome] += log.records[i].messages;
+    int64_t now = cluster_now(c);
+    for (size_t i = 0; i < log.count; i++) {
+        const struct fault_record *r = &log.records[i];
+        force[r->outcome].messages += r->messages;
+        force[r->outcome].instants += r->since == (r->until == INT64_MAX ? now : r->until);
+    }
     for (size_t i = 0; i < log.outcomes.count; i++)
-        json_array_append_new(rows, directive_value(c, &log.outcomes.all[i], messages[i + 1]));
-    free(messages);
+        json_array_append_new(rows, directive_value(c, &log.outcomes.all[i], force[i + 1]));
+    free(force);
     fault_log_free(&log);
     return rows;
 }
