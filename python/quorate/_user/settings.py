@@ -52,7 +52,7 @@ def settings_of(shared: Shared) -> dict[Variable, Any]:
                 module, owner = module_of(holder), holder.__qualname__ if isinstance(holder, type) else ""
             else:
                 continue
-            fixed = shared.assigned.isdisjoint([("global", name), ("attribute", name)])
+            fixed = ("outside self", name) not in shared.assigned
             if fixed and module and shared.is_own(module) and not is_bookkeeping(name) and _is_plain(value):
                 found[module, owner, name] = value
     return found

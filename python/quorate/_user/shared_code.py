@@ -47,6 +47,12 @@ class _Mentions(NamedTuple):
     imports: list[tuple[str, tuple[str, ...]]]  # a module, and the names that are taken from it
 
 
+def _loads_self(step: dis.Instruction) -> bool:
+    """From Python 3.13 on, one instruction may load two variables."""
+    names = step.argval if type(step.argval) is tuple else (step.argval,)
+    return "LOAD" in step.opname and names[-1:] == ("self",)
+
+
 @functools.lru_cache(maxsize=4096)
 def mentions(code: CodeType) -> _Mentions:
     """Reads a function's bytecode, because generated functions have no source."""
@@ -60,6 +66,8 @@ def mentions(code: CodeType) -> _Mentions:
                 found.globals.append(step.argval)
             if verb in ("STORE", "DELETE") and place in _PLACES:
                 found.assigned.add((_PLACES[place], step.argval))
+                if place != "DEREF" and not (place == "ATTR" and _loads_self(steps[at - 1])):
+                    found.assigned.add(("outside self", step.argval))
             if step.opname == "IMPORT_NAME":
                 level, names = steps[at - 2].argval, steps[at - 1].argval
                 found.imports.append(("." * level + step.argval, names if type(names) is tuple else ()))

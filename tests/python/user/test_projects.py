@@ -394,6 +394,12 @@ def test_a_replay_of_changed_code_only_names_the_settings(tmp_path):
         assert not q.replay(run).check().violations
 
 
+def test_a_setting_may_have_the_name_of_an_attribute(tmp_path):
+    source = VARIANTS.replace("self.decide(", "self.CONFIG = 0; self.decide(")
+    write(tmp_path, {"chooser.py": source.replace("[Mode.SAFE]", "[Mode.EAGER]")})
+    assert source != VARIANTS and "chooser:CONFIG" in failing_run(class_of("chooser.py"))["code"]["settings"]
+
+
 def test_a_large_setting_is_only_named(tmp_path):
     run, _ = run_of_a_variant(tmp_path, "'x' * 9000")
     with pytest.warns(UserWarning, match="CONFIG was too large"), pytest.raises(q.FailedError):
