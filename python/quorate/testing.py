@@ -15,10 +15,11 @@ import tempfile
 import traceback
 import unittest
 import zlib
-from collections.abc import Collection, Iterable, Iterator, Mapping
+from collections.abc import Collection, Iterable, Iterator, Mapping, Sequence
 from contextlib import ExitStack, contextmanager
 from dataclasses import dataclass
 from pathlib import Path
+from types import FrameType
 from typing import Any
 
 import pytest
@@ -76,6 +77,16 @@ class Watched(Cluster):
     """A cluster that is judged before it closes, and whose faults can be left out one by one."""
 
     _fixture: Clusters
+    _calls: tuple[str, ...] = ()  # for each directive, the lines of the test that have asked for it
+
+    def _note_call(self, directives: int) -> None:
+        lines = hash(_own_lines(traceback.walk_stack(sys._getframe())))
+        self._calls += tuple(f"{lines} {step}" for step in range(directives))
+
+    def _with_calls(self, rows: Sequence[Mapping[str, Any]]) -> list[dict[str, Any]]:
+        """Adds its call to each row of `directives`; or its position, if the core has other rows."""
+        calls = self._calls if len(self._calls) == len(rows) else range(len(rows))
+        return [{**row, "call": str(call)} for row, call in zip(rows, calls, strict=True)]
 
     def _fault(self, verb: str, /, *given: Any, **fields: Any) -> None:
         taken = verbs()[verb]["fields"]
@@ -84,6 +95,7 @@ class Watched(Cluster):
         named = {field["name"]: value for field, value in zip(taken, values, strict=False)}
         if self._fixture.happens(self.now, directive(verb, named | fields)):
             super()._fault(verb, *given, **fields)
+            self._note_call(1)
 
     def apply(self, plan: Plan | str) -> None:
         """Starts a plan, without the directives that this run leaves out."""
@@ -91,11 +103,13 @@ class Watched(Cluster):
         kept = [d for d in directives if self._fixture.happens(self.now, d)]
         if kept or not directives:  # the core warns of an empty plan
             super().apply(Plan(kept))
+            self._note_call(len(kept))
 
     def fork(self) -> Cluster:
         """Forks the cluster. The copy is judged too."""
         other = super().fork()
         assert isinstance(other, Watched)
+        other._calls = self._calls
         self._fixture.take(other)
         return other
 
@@ -129,7 +143,7 @@ class Clusters:
         self.told = False  # the violation has already failed the test
         self._without, self._draw = without, draw
         self._made: list[Watched] = []
-        self._checks: dict[Cluster, CheckResult] = {}
+        self._checks: dict[Watched, CheckResult] = {}
 
     def __call__(self, protocol: Any = "raft", **options: Any) -> Cluster:
         return self.take(Watched(protocol, **{"seed": self.seed, **options}))
@@ -145,7 +159,7 @@ class Clusters:
         self.faults.append(json.dumps(fault if "id" in fault else {"at": now, **fault}))
         return len(self.faults) not in self._without
 
-    def look_at(self, cluster: Cluster) -> None:
+    def look_at(self, cluster: Watched) -> None:
         """Judges a cluster, and keeps its violation, unless there already is one."""
         if self.harm:
             return
@@ -182,8 +196,12 @@ class Clusters:
 
     def count_run(self) -> None:
         """Adds a run that has passed to the outcome of the test."""
-        names = ("outcome", "directives", "sometimes", "missed")
-        checks = [{name: getattr(result, name) for name in names} for result in self._checks.values()]
+        names = ("outcome", "idle", "sometimes", "missed")
+        checks = [
+            {name: getattr(result, name) for name in names}
+            | {"directives": cluster._with_calls(result.directives)}
+            for cluster, result in self._checks.items()
+        ]
         request = {"sum": self._sum, "seed": str(self.seed), "checks": checks}
         self._sum = json.loads(report_text("seeds", request))
 
@@ -199,13 +217,17 @@ class Clusters:
             item.warn(UserWarning(text))
 
 
-def _origin(error: BaseException) -> object:
-    """An exception's type, and the lines of the user's code that it has passed."""
-    lines = frozenset(
+def _own_lines(frames: Iterable[tuple[FrameType, int]]) -> frozenset[tuple[str, int]]:
+    return frozenset(
         (frame.f_code.co_filename, line)
-        for frame, line in traceback.walk_tb(error.__traceback__)
+        for frame, line in frames
         if frame.f_globals.get("__name__", "").partition(".")[0] not in ("quorate", "_pytest", "pluggy")
     )
+
+
+def _origin(error: BaseException) -> object:
+    """An exception's type, and the lines of the user's code that it has passed."""
+    lines = _own_lines(traceback.walk_tb(error.__traceback__))
     grouped = error.exceptions if type(error).__name__.endswith("ExceptionGroup") else ()  # type: ignore[attr-defined]
     return type(error), lines, frozenset(map(_origin, grouped))
 

@@ -265,6 +265,32 @@ CAVEATS = """
 """
 
 
+CALLS = """
+    @pytest.mark.seeds(3)
+    class TestSeeds:
+        def test_moves(self, cluster, seed):
+            c = cluster()
+            for i in range(seed): c.crash(1, at=i / 5, for_=0.1)
+            c.isolate(seed, at=90)
+            c.run(1)
+        def test_branches(self, cluster, seed):
+            c = cluster()
+            if seed == 1: c.crash(1, at=90)
+            else: c.pause(2, at=90)
+            c.run(1)
+        def test_takes_turns(self, cluster, seed):
+            c = cluster()
+            c.pause(1, at=90 if seed == 1 else 0.1, for_=0.1)
+            c.pause(1, at=0.1 if seed == 1 else 90, for_=0.1)
+            c.run(1)
+"""
+
+
+def test_a_fault_is_known_by_its_call(run):
+    calls = run(CALLS).reprec.getcalls("pytest_warning_recorded")
+    assert [call.nodeid.rpartition("::test_")[2] for call in calls if call.nodeid] == ["moves", "branches"]
+
+
 def test_a_caveat_warns_once_for_each_test(run):
     result = run(CAVEATS)
     result.assert_outcomes(passed=9, failed=1)

@@ -3,8 +3,6 @@
  * The request is {"sum": the last answer or {}, "seed": its text, "checks": [reports]}. The answer is the new sum, as
  * JSON, with its "outcome". As in a campaign, something is missing only if all seeds lack it: a fault, evidence, or a
  * state of `sometimes`. Of each other kind of caveat, the sum keeps the first. */
-#include <string.h>
-
 #include "base/json.h"
 #include "check/outcome.h"
 #include "fault/idle.h"
@@ -15,26 +13,46 @@ static json_t *object_at(json_t *sum, const char *name) {
     return json_object_get(sum, name);
 }
 
-/* A test may choose a fault's node or time by the seed, so the same fault has the same position or the same words. */
-static bool is_idle_again(const json_t *rows, size_t position, const char *says) {
+/* A test may choose a fault's node or time by the seed, so a fault is known by the "call" that has asked for it.
+ * Returns for each call whether one of its faults was idle. An impossible fault has its own caveat. */
+static json_t *idle_calls(const json_t *rows) {
+    json_t *calls = json_object(), *row;
     size_t i;
-    json_t *row;
     json_array_foreach(rows, i, row) {
-        bool same = i == position || !strcmp(text_at(row, "says"), says);
-        if (same && has(row, "fault") && !has(row, "happened")) return true;
+        bool idle = has(row, "fault") && !has(row, "happened") && !has(row, "impossible");
+        put_bool(calls, text_at(row, "call"), idle || has(calls, text_at(row, "call")));
     }
-    return false;
+    return calls;
 }
 
-/* The sum has the faults of the first seed. An impossible fault has its own caveat. */
-static void add_faults(json_t *sum, json_t *rows) {
+/* The sum has the faults of each call from the first seed that made it. */
+static void add_faults(json_t *sum, const json_t *rows) {
+    if (!json_object_get(sum, "directives")) json_object_set_new(sum, "directives", json_array());
+    json_t *kept = json_object_get(sum, "directives"), *known = idle_calls(kept), *idle = idle_calls(rows), *row;
     size_t i;
-    json_t *row;
-    if (!json_object_get(sum, "directives")) json_object_set_new(sum, "directives", json_deep_copy(rows));
-    json_array_foreach(json_object_get(sum, "directives"), i, row) {
-        put_int(row, "runs", whole_at(row, "runs") + 1);
-        if (has(row, "impossible") || !is_idle_again(rows, i, text_at(row, "says"))) put_bool(row, "happened", true);
+    json_array_foreach(rows, i, row) {
+        if (!json_object_get(known, text_at(row, "call"))) json_array_append_new(kept, json_deep_copy(row));
     }
+    json_array_foreach(kept, i, row) {
+        if (!json_object_get(idle, text_at(row, "call"))) continue;
+        put_int(row, "runs", whole_at(row, "runs") + 1);
+        if (has(row, "impossible") || !has(idle, text_at(row, "call"))) put_bool(row, "happened", true);
+    }
+    json_decref(known);
+    json_decref(idle);
+}
+
+/* Whether a fault of the check never happened. A nemesis has no rows, so the sum keeps its caveat. */
+static bool add_idle(json_t *sum, const json_t *check) {
+    size_t i;
+    json_t *caveat;
+    if (has(json_object_get(check, "idle"), "says")) return true;
+    json_array_foreach(json_object_get(json_object_get(check, "outcome"), "caveats"), i, caveat) {
+        if (!caveat_is(caveat, CAVEAT_FAULT_NEVER_HAPPENED)) continue;
+        json_object_set(sum, "nemesis", caveat);
+        return true;
+    }
+    return false;
 }
 
 static void add_caveats(json_t *sum, const json_t *check, const char *seed) {
@@ -70,7 +88,10 @@ static void put_outcome(json_t *sum) {
     struct outcome o = {OF_PYTEST};
     json_t *idle = idle_value(json_object_get(sum, "directives")), *one;
     const char *name;
-    outcome_idle(&o, idle);
+    if (!has(sum, "all_happened")) {
+        outcome_idle(&o, idle);
+        if (has(sum, "nemesis")) outcome_add_caveat(&o, json_object_get(sum, "nemesis"));
+    }
     json_decref(idle);
     if (has(sum, "unchecked") && !has(sum, "checked")) outcome_add_caveat(&o, json_object_get(sum, "unchecked"));
     json_object_foreach(object_at(sum, "reached"), name, one) {
@@ -86,14 +107,17 @@ static void put_outcome(json_t *sum) {
 
 void write_seeds(struct sheet *s, const json_t *r) {
     json_t *sum = json_object(), *rows = json_array(), *check;
+    bool idle = false;
     size_t i;
     json_object_update_new(sum, json_deep_copy(json_object_get(r, "sum")));
     json_array_foreach(json_object_get(r, "checks"), i, check) {
         json_array_extend(rows, json_object_get(check, "directives"));
         add_caveats(sum, check, text_at(r, "seed"));
         add_reached(sum, check);
+        idle |= add_idle(sum, check);
     }
-    if (has(r, "checks")) add_faults(sum, rows);
+    if (has(r, "checks") && !idle) put_bool(sum, "all_happened", true);
+    add_faults(sum, rows);
     json_decref(rows);
     put_outcome(sum);
     print_value(sum, 0, s->out);
