@@ -159,8 +159,11 @@ def find(place: Place, beside: Path | None = None) -> tuple[Any, bool]:
     if file is None:
         found = member(sys.modules.get("__main__"), name)
         if found is None:
+            why = "was in no file (in a notebook, for example): define it again"
+            if "<locals>" in name:
+                why = "was defined inside a function: define it at the top level and save a new run"
             raise NotFoundError(
-                f"the run needs {name}, which was in no file (in a notebook, for example): define it again, "
+                f"the run needs {name}, which {why}, "
                 f"or pass it as {place.get('kind', 'protocol= or properties= or machine')}="
             )
         return found, True

@@ -17,11 +17,14 @@ from quorate._bridge.ffi import RUNS, made
 unguarded: set[ModuleType] = set()
 
 
-def error_in(path: str, error: BaseException) -> str:
-    """An error, with its last line in that file."""
+def error_in(path: str, error: BaseException, brief: bool = False) -> str:
+    """An error, with its last line in that file. `brief` keeps only the first line of its message."""
     own = [f for f in traceback.extract_tb(error.__traceback__) if f.filename == path]
     where = f" (line {own[-1].lineno}: {own[-1].line})" if own else ""
-    return f"{type(error).__name__}: {error}{where}"
+    message = str(error).partition("\n")[0] if brief else str(error)
+    if own and "argv" in (own[-1].line or ""):
+        where += "; a script gets no arguments when it is loaded, as for a replay"
+    return f"{type(error).__name__}: {message}{where}"
 
 
 def _runs() -> int:
@@ -41,7 +44,7 @@ def aside(module: ModuleType) -> Iterator[None]:
         defines = any(getattr(one, "__module__", "") == module.__name__ for one in vars(module).values())
         if not defines or (_runs() == before and not isinstance(error, AssertionError | SystemExit)):
             raise
-        ended = f", and ended with {error_in(path, error)}"
+        ended = f", and ended with {error_in(path, error, brief=True)}"
     finally:
         sys.argv = arguments
         unguarded.remove(module)

@@ -22,8 +22,9 @@ static const char *likely_cause(const struct runner *r) {
     if (protocol_is_program(r->cluster->config.protocol))
         return "the program is not deterministic, or its files, its interpreter or its libraries have changed";
     if (r->own || r->spec.machine)
-        return "your code is not deterministic, or data or a library that it uses has changed. On another system, the "
-               "last digits of log, exp and pow differ too";
+        return "your code is not deterministic, or data or a library that it uses has changed, such as a dataclass or "
+               "another object, which is not saved as a setting. On another system, the last digits of log, exp and "
+               "pow differ too";
     return "the file was edited: then set its \"hash\" to \"0\"";
 }
 
