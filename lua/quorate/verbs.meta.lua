@@ -157,7 +157,7 @@ local Cluster = {}
 ---@field count? integer
 ---@field by? quorate.Node
 
---- Kills a node. If the node is already down, only the contents of its disk may change.
+--- Kills a node. If it is already down, only the files of a program or server may change.
 ---@param node quorate.Node|quorate.Node[]
 ---@param named? quorate.WhenAndHowLong|{ disk: "kept"|"unsynced"|"wiped"|"damaged"|"gone"|"lost"?, effect: integer?, guarded: boolean? }
 function Cluster:crash(node, named)

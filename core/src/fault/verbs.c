@@ -115,7 +115,7 @@ static const struct field fields[] = {
 #define ENDS NAMED(BOTH, "false"), END(FROM), END(TO)
 static const struct verb verbs[] = {
     {FAULT_CRASH, FAULT_RESTART, 0, "crash", "crash",
-     "Kills a node. If the node is already down, only the contents of its disk may change.",
+     "Kills a node. If it is already down, only the files of a program or server may change.",
      {NEEDS(NODE), TAKES(DISK, "\"unsynced\""), TAKES(EFFECT, NULL), NAMED(GUARDED, "false")},
      SCOPE_NODE, ASSUMES_SAFE_CRASH, .stops = true},
     {FAULT_RESTART, 0, 0, "restart", "restart",
