@@ -91,10 +91,11 @@ local function repeated(given, what, own, scope)
       scope.changes, loaded = owncode.settings(data)
       if loaded.changed then
          scope.changes:warn "present"
+         data.other_settings = scope.changes[1] and true
       elseif loaded.same then
          scope.changes:restore()
       end
-      if not same or own.properties or own.sometimes or own.must_reach then
+      if not same or data.other_settings or own.properties or own.sometimes or own.must_reach then
          data.hash = same and data.hash or "0"
          text = core.json_encode(data, true)
       end

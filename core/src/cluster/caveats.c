@@ -80,6 +80,10 @@ struct outcome cluster_outcome(struct cluster *c) {
         outcome_caveat(&o, CAVEAT_NOT_REPRODUCED,
                        "the replay did not reproduce the saved run\n  its trace hash differs, and no saved violation "
                        "occurred again");
+    if (c->other_settings)
+        outcome_caveat(&o, CAVEAT_OTHER_SETTINGS,
+                       "the replay used other settings than the saved run\n  to test a fix, give them their saved "
+                       "values in your code");
     add_idle_faults(c, &o);
     add_dead_nodes(c, &o);
     add_lost_writes(c, &o);

@@ -85,6 +85,7 @@ struct cluster {
     struct buffer report;        /* JSON of the last complete check */
     struct act_found act;        /* of a replay */
     bool unreproduced;           /* it is a replay with another hash, and without the saved violation */
+    bool other_settings;         /* it is a replay without the saved settings */
     const char *differs;         /* the warning that another run of this seed was different, or NULL */
     struct specified *specified; /* specified.h; NULL: no claims are judged */
     struct buffer text;          /* JSON handed out by other calls */

@@ -155,7 +155,8 @@ def replay_begun(
             contexts.enter_context(preserved(Path(str(run)).resolve()))
         text, kind, judges, machine = recall(text, beside, protocol, properties, machine, **specification)
         judges, kind = property_list(judges), None if isinstance(kind, str) else kind
-        settings = recall_settings(text, kind, judges, machine) if kind or judges or machine else []
+        is_custom = kind or judges or machine
+        text, settings = recall_settings(text, kind, judges, machine) if is_custom else (text, [])
         with applied(settings):
             own = own_runs(kind, judges, machine)
         if own:

@@ -69,15 +69,19 @@ def _parts(kind: type | None, properties: Iterable[Any], machine: Any) -> list[A
     return [kind, machine, *properties, *(claim.function for claim in (claims_of(kind) if kind else ()))]
 
 
-def recall_settings(text: str, kind: type | None, properties: Sequence[Any], machine: Any) -> list[Change]:
-    """What gives this code the settings of a run file. Files up to 0.6.0 have none."""
-    saved = json.loads(text).get("code") or {}
+def recall_settings(
+    text: str, kind: type | None, properties: Sequence[Any], machine: Any
+) -> tuple[str, list[Change]]:
+    """The run for the core, and what gives this code its settings. Files up to 0.6.0 have none."""
+    run = json.loads(text)
+    saved = run.get("code") or {}
     if "settings" not in saved:
-        return []
+        return text, []
     then, now = _hashes(saved), _hashes(_places_of(kind, properties, machine))
     entries = [key[0] for key, one in now.items() if then.get(key, "" if key[0] in _MAIN else one) != one]
     changed = _MAIN.get(entries[0], "code") if entries else ""
-    return to_restore(saved["settings"], _parts(kind, properties, machine), changed)
+    changes, differs = to_restore(saved["settings"], _parts(kind, properties, machine), changed)
+    return json.dumps({**run, "other_settings": True}) if differs else text, changes
 
 
 def _hashes(code: Mapping[str, Any]) -> dict[tuple[str, str], str | None]:

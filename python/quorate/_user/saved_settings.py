@@ -123,9 +123,9 @@ def _differing(saved: dict[str, str], shared: Shared) -> Iterator[tuple[str, Any
             yield path, holder, name, text
 
 
-def to_restore(saved: Any, code: Iterable[Any], changed: str) -> list[Change]:
+def to_restore(saved: Any, code: Iterable[Any], changed: str) -> tuple[list[Change], bool]:
     """The changes that give the code its saved settings, unless a part of it has `changed`, such as its
-    "protocol". Warns of each setting that differs."""
+    "protocol"; and whether a setting still differs then. Warns of each setting that differs."""
     if not isinstance(saved, dict) or not all(isinstance(text, str) for text in saved.values()):
         raise ParseError('the run file\'s "settings" must be an object of strings')
     changes, restored, left = [], [], []
@@ -143,7 +143,7 @@ def to_restore(saved: Any, code: Iterable[Any], changed: str) -> list[Change]:
             more = f"; and {len(named) - _NAMED_MAX} more" * (len(named) > _NAMED_MAX)
             told = f"{why} changed since this run was saved, and the replay uses the {which} values"
             warnings.warn(f"{told}: {'; '.join(named[:_NAMED_MAX])}{more}", stacklevel=2)
-    return changes
+    return changes, bool(left)
 
 
 def _change(holder: Any, name: str, text: str | None) -> Change | None:

@@ -88,7 +88,9 @@ def test_lua_restores_its_settings_or_names_them(capfd):
     assert "saved values: protocol.config.off was nil and is true" in capfd.readouterr().err
     Path("vote.lua").write_text(VOTE % ("", "''"))
     assert main(["replay", str(file)]) == 0
-    assert "present values: protocol.config.off" in capfd.readouterr().err
+    printed = capfd.readouterr()
+    assert "present values: protocol.config.off" in printed.err
+    assert printed.out.startswith("ok, but the replay used other settings")
 
 
 def test_lua_is_replayed_twice(capfd):

@@ -391,7 +391,8 @@ def test_a_replay_of_changed_code_only_names_the_settings(tmp_path):
     run, _ = run_of_a_variant(tmp_path)
     write(tmp_path, {"chooser.py": VARIANTS + "# edited"})
     with pytest.warns(UserWarning, match="has changed"), pytest.warns(match="present values: CONFIG was"):
-        assert not q.replay(run).check().violations
+        result = q.replay(run).check()
+    assert result.ok and "other-settings" in [caveat.kind for caveat in result.caveats]
 
 
 def test_a_setting_may_have_the_name_of_an_attribute(tmp_path):

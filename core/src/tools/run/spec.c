@@ -229,6 +229,7 @@ static const struct option_spec fields[] = {
     {"repeats_from", OPTION_DURATION, AT(repeats_from), 1e-9, TIME_MAX, .help = "the steps from then until decided_by repeat for ever"},
     {"settle", OPTION_DURATION, AT(settle), 1e-9, SETTLE_MAX_NS / 1e9, .help = "the time that `eventually` has"},
     {"lasts", OPTION_DURATION, AT(lasts), 1e-9, TIME_MAX, .help = "the run is neither healed nor ended before this time"},
+    {"other_settings", OPTION_BOOL, AT(other_settings), .help = "this replay does not use the saved settings"},
     {"unprobed", OPTION_BOOL, AT(unprobed), .help = "the run is judged after its faults, without healing"},
     {"until", OPTION_DURATION, AT(until), 1e-9, TIME_MAX, .help = "then the run is judged, without healing"},
     {"catch_up", OPTION_BOOL, AT(catch_up), .help = "at the end, every member must catch up"},

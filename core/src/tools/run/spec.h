@@ -40,6 +40,7 @@ struct run_spec {
     int64_t lasts;           /* ns: the plan counts as at least so long; shrinking has removed its end */
     bool catch_up;           /* at the end, every member must catch up (tools/run/catch_up.h) */
     bool slow_link;          /* before that, one member must catch up over a slow link, under load */
+    bool other_settings;     /* a binding sets it for one replay; it is never saved */
     bool unprobed;           /* the run is judged where it would be healed and probed for progress */
     bool whole_plan;         /* the faults are healed only after every `for` and `until` of the plan */
     int64_t aims;            /* 1: it was saved by 0.5 or earlier; see runtime_config.old_aims */
