@@ -9,14 +9,41 @@
 #include "cluster/breach.h"
 #include "cluster/json/directives.h"
 #include "cluster/program.h"
+#include "cluster/rpc.h"
 #include "cluster/specified.h"
 #include "fault/idle.h"
+#include "runtime/nemesis.h"
 
 static void add_idle_faults(struct cluster *c, struct outcome *o) {
     json_t *rows = directives_value(c), *idle = idle_value(rows);
     outcome_idle(o, idle);
     json_decref(idle);
     json_decref(rows);
+}
+
+/* Whether no fault has hit a node or a link, and no row of `directives` can say so. */
+static bool lacks_faults(const struct cluster *c) {
+    struct runtime_counts n;
+    c->class->counts(c->runtime, &n);
+    if (n.crashes || n.pauses) return false;
+    struct fault_log log = c->class->fault_log(c->runtime);
+    bool lacks = !log.outcomes.count;
+    for (size_t i = 0; lacks && i < log.count; i++) {
+        const struct fault_record *r = &log.records[i];
+        lacks = !fault_verb_undo(r->verb) || (r->shape == FAULT_SOLO && !r->leader);
+    }
+    fault_log_free(&log);
+    return lacks;
+}
+
+static void add_idle_nemesis(const struct cluster *c, struct outcome *o) {
+    const struct rpc_options *w = cluster_workload(c);
+    if (!w || c->replaces_nemesis || !nemesis_has_faults(w)) return;
+    if (c->config.options.nodes == 1 && strstr(w->nemesis, "partition"))
+        outcome_caveat(o, CAVEAT_FAULT_NEVER_HAPPENED, "the nemesis made no partition\n  there is only one node");
+    else if (lacks_faults(c))
+        outcome_caveat(o, CAVEAT_FAULT_NEVER_HAPPENED,
+                       "the nemesis injected no fault\n  the run ended too early, or no node had the named role");
 }
 
 /* A dead node violates nothing. The workload of a program has a property for it. */
@@ -85,6 +112,7 @@ struct outcome cluster_outcome(struct cluster *c) {
                        "the replay used other settings than the saved run\n  to test a fix, give them their saved "
                        "values in your code");
     add_idle_faults(c, &o);
+    add_idle_nemesis(c, &o);
     add_dead_nodes(c, &o);
     add_lost_writes(c, &o);
     add_blocked(c, &o);
@@ -97,6 +125,7 @@ struct outcome cluster_outcome(struct cluster *c) {
 
 json_t *cluster_seed_caveats(const struct cluster *c) {
     struct outcome o = {OF_CAMPAIGN};
+    add_idle_nemesis(c, &o);
     caveat_of_breach(c, cluster_planned_breach(c), &o);
     add_mapped_files(c, &o);
     return o.caveats;

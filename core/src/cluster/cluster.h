@@ -86,6 +86,7 @@ struct cluster {
     struct act_found act;        /* of a replay */
     bool unreproduced;           /* it is a replay with another hash, and without the saved violation */
     bool other_settings;         /* it is a replay without the saved settings */
+    bool replaces_nemesis;       /* its plan is that of the user, or of a failure that may have been shrunk */
     const char *differs;         /* the warning that another run of this seed was different, or NULL */
     struct specified *specified; /* specified.h; NULL: no claims are judged */
     struct buffer text;          /* JSON handed out by other calls */

@@ -102,6 +102,11 @@ static qrt_status read_kinds(const char *list, bool wanted[KINDS][AIMS], struct 
     return QRT_OK;
 }
 
+bool nemesis_has_faults(const struct rpc_options *o) {
+    bool wanted[KINDS][AIMS] = {{false}};
+    return !read_kinds(o->nemesis, wanted, &(struct error){0}) && memchr(wanted, true, sizeof wanted);
+}
+
 bool nemesis_cuts_power(const struct rpc_options *o) {
     bool wanted[KINDS][AIMS] = {{false}};
     return !read_kinds(o->nemesis, wanted, &(struct error){0}) && memchr(wanted[POWER], true, sizeof *wanted);

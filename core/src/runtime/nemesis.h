@@ -6,6 +6,7 @@
 #include "fault/plan.h"
 #include "protocol/rpc.h"
 
+bool nemesis_has_faults(const struct rpc_options *o);
 bool nemesis_cuts_power(const struct rpc_options *o);
 bool nemesis_needs_leader(const struct rpc_options *o);
 /* `plan` is empty before. An error names a fault that does not exist. */

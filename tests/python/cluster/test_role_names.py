@@ -87,6 +87,24 @@ def test_one_node_has_no_partition():
         q.campaign(Echo, seeds=1, nodes=1, workload="echo", nemesis="partition")
 
 
+class Answers(q.Node):
+    def on_request(self, request):
+        self.reply(request, request["echo"])
+
+
+@pytest.mark.filterwarnings("ignore:.*only one node")
+@pytest.mark.parametrize(
+    ("nodes", "nemesis", "idle"),
+    [(1, "partition", True), (2, "kill-leader", True), (2, "partition", False), (1, "none", False)],
+)
+def test_a_nemesis_without_a_fault_is_a_caveat(nodes, nemesis, idle):
+    options = {"nodes": nodes, "workload": "echo", "nemesis": nemesis, "time_limit": 2}
+    c = q.Cluster(Answers, **options)
+    c.load()
+    for result in c.check(), q.campaign(Answers, seeds=2, jobs=1, **options):
+        assert result.ok and [one.kind for one in result.caveats] == ["fault-never-happened"] * idle
+
+
 def test_an_unknown_outcome_says_what_participants_decided():
     c = q.Cluster("3pc")
     c.crash(1, on="receive:vote")

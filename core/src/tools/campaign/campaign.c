@@ -72,7 +72,7 @@ struct campaign {
     json_t *directives;                         /* their sum: fault/idle.h */
     json_t *limits;                             /* of the first seed that has met any and is not ok */
     uint64_t limits_seed;
-    json_t *caveats; /* by kind: that of the first seed that has one, with its "seed" */
+    json_t *caveats; /* by kind: that of the first seed that has one, with its "seed" and the number of "seeds" */
     struct counted *properties;
     size_t property_count, property_capacity;
     char error[ERROR_TEXT_MAX]; /* why a seed could not be set up */
@@ -273,11 +273,14 @@ static void enter_limits(struct campaign *c, uint64_t seed, const json_t *limits
     c->limits_seed = seed;
 }
 
-static void enter_caveat(struct campaign *c, uint64_t seed, const json_t *caveat) {
-    const json_t *known = json_object_get(c->caveats, text_at(caveat, "kind"));
+static void enter_caveat(struct campaign *c, uint64_t seed, long long seeds, const json_t *caveat) {
+    json_t *known = json_object_get(c->caveats, text_at(caveat, "kind"));
+    seeds += whole_at(known, "seeds");
+    if (known) put_int(known, "seeds", seeds);
     if (known && (uint64_t)whole_at(known, "seed") <= seed) return;
     json_t *copy = json_deep_copy(caveat);
     put_int(copy, "seed", seed);
+    put_int(copy, "seeds", seeds);
     json_object_set_new(c->caveats, text_at(caveat, "kind"), copy);
 }
 
@@ -300,7 +303,8 @@ static void enter_seed(struct campaign *c, uint64_t i, const struct run_result *
     c->differed += r->differed;
     idle_add_run(c->directives, r->directives, row->seed, "");
     if (r->verdict != RUN_OK) enter_limits(c, row->seed, r->limits);
-    for (size_t k = 0; k < json_array_size(r->caveats); k++) enter_caveat(c, row->seed, json_array_get(r->caveats, k));
+    for (size_t k = 0; k < json_array_size(r->caveats); k++)
+        enter_caveat(c, row->seed, 1, json_array_get(r->caveats, k));
     reached_wire(&c->asked.reach, r->received);
     if (!c->asked.grade && (row->verdict == RUN_VIOLATED || row->verdict == RUN_STUCK))
         note_failure(c, row, failure_value(c, row->seed, r, text), !r->real_time && !r->differed);
@@ -582,7 +586,7 @@ static bool add_part(struct campaign *c, json_t *root) {
     idle_add_sum(c->directives, json_object_get(root, "directives"));
     enter_limits(c, (uint64_t)whole_at(root, "limits_seed"), json_object_get(root, "limits"));
     json_object_foreach(json_object_get(root, "caveats"), kind, one)
-        enter_caveat(c, (uint64_t)whole_at(one, "seed"), one);
+        enter_caveat(c, (uint64_t)whole_at(one, "seed"), whole_at(one, "seeds"), one);
     reached_add(&c->asked.reach, json_object_get(root, "unreached"));
     if (*error) text_format(c->error, sizeof c->error, "%s", error);
     if (c->learner && !learner_add(c->learner, json_object_get(root, "situations"))) return false;
@@ -710,8 +714,11 @@ static struct outcome outcome_of_seeds(const struct campaign *c, const json_t *r
             outcome_caveat(&o, CAVEAT_NEVER_EXERCISED, "%s was never exercised", name);
     }
     /* A failure names its own broken assumption. */
-    for (size_t i = 0; kinds[i] && !c->failure_count; i++)
-        outcome_add_caveat(&o, json_object_get(c->caveats, kinds[i]));
+    for (size_t i = 0; kinds[i] && !c->failure_count; i++) {
+        const json_t *caveat = json_object_get(c->caveats, kinds[i]);
+        if (!caveat_is(caveat, CAVEAT_FAULT_NEVER_HAPPENED) || (uint64_t)whole_at(caveat, "seeds") == c->seeds)
+            outcome_add_caveat(&o, caveat);
+    }
     free(kinds);
     return o;
 }

@@ -118,6 +118,7 @@ struct runner *runner_new_with(struct run_spec *spec, const struct protocol *own
     if (acts) acts->events = &trace_of(r)->count;
     if (by_call) cluster_apply(r->cluster, &r->spec.plan, &(struct error){0});
     r->cluster->other_settings = r->spec.other_settings;
+    r->cluster->replaces_nemesis = r->spec.whole_plan || json_array_size(r->spec.violated);
     r->phase = RUN_FAULTS;
     r->result.real_time = program_in_real_time(r->cluster);
     r->result.determinism = (uint8_t)cluster_determinism(r->cluster);
