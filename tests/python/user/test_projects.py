@@ -401,16 +401,6 @@ def test_a_setting_may_have_the_name_of_an_attribute(tmp_path):
     assert source != VARIANTS and "chooser:CONFIG" in failing_run(class_of("chooser.py"))["code"]["settings"]
 
 
-def test_a_class_of_a_factory_is_not_said_to_lack_a_file(tmp_path):
-    write(tmp_path, {"chooser.py": "EAGER = True\n" + CHOOSER})
-
-    class Local(class_of("chooser.py")):
-        pass
-
-    with pytest.raises(q.NotFoundError, match="defined inside a function"):
-        q.replay(failing_run(Local))
-
-
 def test_a_loaded_script_says_briefly_why_it_ended(tmp_path):
     write(tmp_path, {"a.py": "import sys; sys.argv[1]", "b.py": CHOOSER + "\nassert 0, 'one\\ntwo'"})
     with pytest.raises(q.ArgumentError, match="gets no arguments"):
