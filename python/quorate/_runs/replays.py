@@ -55,14 +55,15 @@ def replay(
     record: int | None = None,
     **own: Unpack[OwnCode],
 ) -> Cluster | CaptureReplay:
-    """Repeats a saved simulated run exactly, or replays a capture of live nodes.
+    """Repeats a saved simulated run exactly, or replays a capture (a recording of live nodes' inputs).
 
     A run file names the source files of a custom protocol, state machine or property. The code is loaded from
-    these files, with a warning if a file has changed. The run also keeps its specification. Each argument
-    from `protocol` to `settle` replaces the saved part of the same name.
+    these files, with a warning if a file has changed. The run file also records the specification, such as
+    the invariants. Each argument from `protocol` to `settle` replaces the saved part of the same name.
 
-    Unchanged code runs with the settings that it had then (docs/reference/own-protocols.md). A script without
-    a ``__main__`` guard runs whole when it is loaded.
+    If the code is unchanged, the module and class variables that it reads get the values that were saved with
+    the run (docs/reference/own-protocols.md). A script without a ``__main__`` guard is executed from top to
+    bottom when it is loaded.
 
     The call raises FailedError if the trace hash differs from the hash in the run file.
 
