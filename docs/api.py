@@ -117,6 +117,11 @@ def complete_entries(app: Any, what: str, name: str, thing: Any, options: Any, l
         lines[i] = re.sub(r"\b(docs/[\w/-]+)\.md", r":doc:`/\1`", line)
 
 
+def skip_field(app: Any, what: str, name: str, thing: Any, skip: bool, options: Any) -> bool | None:
+    """The field of a named tuple has its entry in the docstring of its class."""
+    return type(thing).__name__ == "_tuplegetter" or None
+
+
 def link_alias(app: Any, env: Any, reference: Any, shown: Any) -> Any:
     """Links a type such as `Seconds` to the table of aliases."""
     from sphinx.util.nodes import make_refnode  # tests read this file without Sphinx
@@ -131,4 +136,5 @@ def setup(app: Any) -> None:
     app.connect("source-read", insert_docstrings)
     app.connect("autodoc-process-signature", short_signature)
     app.connect("autodoc-process-docstring", complete_entries, priority=400)  # before napoleon reads them
+    app.connect("autodoc-skip-member", skip_field)
     app.connect("missing-reference", link_alias)
