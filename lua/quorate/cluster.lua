@@ -82,19 +82,6 @@ local function note(hash, verdicts, outcome)
    end
 end
 
--- For `quorate run --strict`: the file QUORATE_CHECKS gets a line for each check, with its cluster's number.
-local CHECKS <const> = (os.getenv "QUORATE_CHECKS" or ""):match ".+"
-local numbers, checks = setmetatable({}, { __mode = "k" }), 0
-
-local function note_outcome(checked, outcome)
-   if CHECKS then
-      checks = checks + 1
-      numbers[checked] = numbers[checked] or checks
-      local file <close> = assert(io.open(CHECKS, "ab"))
-      assert(file:write(results.to_json { cluster = numbers[checked], outcome = outcome }, "\n"))
-   end
-end
-
 function Cluster:close()
    if watches[self] then
       watches[self]:catch_up()
@@ -498,9 +485,8 @@ function Cluster:check(named)
       watches[self]:catch_up()
    end
    return results.through(function()
-      local result = results.check(self:_report())
+      local result = results.check(self:_report(), self)
       note(result.hash, result.verdicts, result.outcome)
-      note_outcome(self, result.outcome)
       return result
    end, self:_check(named.seconds, named.memory))
 end

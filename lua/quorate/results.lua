@@ -97,8 +97,22 @@ function results.each(kind, reports)
    return setmetatable(reports, list)
 end
 
+-- For `quorate run --strict`: the file QUORATE_CHECKS gets a line for each outcome. Checks of one cluster share an id.
+local CHECKS <const> = (os.getenv "QUORATE_CHECKS" or ""):match ".+"
+local ids, noted = setmetatable({}, { __mode = "k" }), 0
+
+local function note_outcome(owner, outcome)
+   noted = noted + 1
+   ids[owner] = ids[owner] or ("%p %d"):format(ids, noted) -- workers write to the same file
+   local file <close> = assert(io.open(CHECKS, "ab"))
+   assert(file:write(json_of { id = ids[owner], outcome = outcome } .. "\n"))
+end
+
 --- Gives a report the fields `ok` and `caveats` of its outcome, which the core has decided.
-function results.checked(report)
+function results.checked(report, cluster)
+   if CHECKS then
+      note_outcome(cluster or report, report.outcome)
+   end
    report.ok, report.caveats = report.outcome.ok, results.each("text", report.outcome.caveats)
    return report
 end
@@ -224,13 +238,13 @@ results.kind "check".__index = function(check, key)
    return Check[key]
 end
 
-function results.check(report)
+function results.check(report, cluster)
    report.verdicts, report.violations = {}, {}
    for _, p in ipairs(results.each("property", report.properties)) do
       report.verdicts[p.name] = p.verdict
       report.violations[#report.violations + 1] = p.verdict == "violated" and p or nil
    end
-   return results.as("check", results.checked(report))
+   return results.as("check", results.checked(report, cluster))
 end
 
 return results

@@ -238,9 +238,7 @@ json_t *outcome_join(const json_t *request) {
     for (i = 0; i < OF_COUNT; i++)
         if (!strcmp(names[i], text_at(request, "of"))) o.of = (enum outcome_of)i;
     json_array_foreach(json_object_get(request, "parts"), i, part) outcome_add_report(&o, part);
-    if (!has(request, "parts"))
-        outcome_caveat(&o, CAVEAT_NO_PROPERTY,
-                       "no cluster's check() was called; other results count only through assert_ok()");
+    if (!has(request, "parts")) outcome_caveat(&o, CAVEAT_NO_PROPERTY, "no cluster's check() was called");
     return outcome_end(&o);
 }
 

@@ -832,7 +832,7 @@ class Cluster(Faults, Led, ClusterSlips):
     def _check_result(self) -> CheckResult:
         result = quorate.CheckResult.from_report(self._handle.json(lib.qrt_cluster_report))
         run_report.note(result.hash, result.verdicts, outcome=result._outcome())
-        run_report.note_outcome(self, result._outcome())
+        run_report.note_outcome(vars(result), ref(self))
         self._warn_of_sharing()
         if result.violations:
             vars(result)["_view"] = partial(_notebook_view, ref(self), result.events)

@@ -8,10 +8,10 @@ from __future__ import annotations
 
 import json
 import os
+from collections.abc import Hashable, Mapping
 from typing import Any
-from weakref import ref
 
-last: dict[str, Any] = {}  # {"hash", "verdicts", "outcome", "clusters"} of this process
+last: dict[str, Any] = {}  # {"hash", "verdicts", "outcome", "results"} of this process
 
 
 def wanted() -> bool:
@@ -25,10 +25,10 @@ def watch() -> None:
     last["watching"] = True
 
 
-def note_outcome(cluster: object, outcome: object) -> None:
-    """Keeps the outcome of each cluster's last check, for --strict."""
-    if last.get("watching"):
-        last.setdefault("clusters", {})[ref(cluster)] = {"outcome": outcome}
+def note_outcome(report: Mapping[str, Any], cluster: Hashable = None) -> None:
+    """Keeps the outcome of every result, for --strict. A cluster's check replaces its earlier one."""
+    if last.get("watching") and "outcome" in report:
+        last.setdefault("results", {})[cluster or object()] = {"outcome": report["outcome"]}
 
 
 def note(trace_hash: str, verdicts: dict[str, str], **more: object) -> None:

@@ -23,6 +23,7 @@ from quorate._bridge.ffi import (
 )
 from quorate._bridge.hinted import Hinted, HintedClass
 from quorate._bridge.progress import Progress
+from quorate._cluster.run_report import note_outcome
 from quorate._results.display import Report, counted, report_html, report_text, without_math
 from quorate._results.explanation import Explanation
 from quorate._results.outcome import Checked
@@ -272,6 +273,7 @@ class History(Plotted, Hinted, metaclass=HintedClass):
 
     def _verdict(self) -> HistoryVerdict:
         report = self._handle.json(lib.qrt_history_report)
+        note_outcome(report)
         return HistoryVerdict.from_report({**report, "order": tuple(report.get("order", ()))})
 
     @property

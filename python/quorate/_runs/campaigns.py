@@ -19,6 +19,7 @@ from quorate._bridge.json import written
 from quorate._bridge.keywords import take_specification
 from quorate._bridge.progress import Progress
 from quorate._cluster.plan import Plan
+from quorate._cluster.run_report import note_outcome
 from quorate._cluster.workload import Workload
 from quorate._results.display import Report
 from quorate._results.outcome import Checked, Outcome, joined
@@ -163,6 +164,7 @@ class CampaignResult(Report, Checked, kind="campaign"):
     @classmethod
     def from_report(cls, report: Mapping[str, Any]) -> CampaignResult:
         """From the JSON of ``qrt_campaign_report``, with its `report` and `_rows`."""
+        note_outcome(report)
         found = tuple(map(Violation.from_report, report["violations"]))
         return super().from_report({**report, "violations": found, "stuck": tuple(report["stuck"])})
 

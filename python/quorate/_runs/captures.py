@@ -11,6 +11,7 @@ from typing import Any
 
 from quorate._bridge.ffi import Handle, c_text, ffi, lib
 from quorate._bridge.progress import Progress
+from quorate._cluster.run_report import note_outcome
 from quorate._results.display import Report
 from quorate._results.explanation import Property
 from quorate._results.outcome import Checked
@@ -135,6 +136,7 @@ def capture_handle(folder: str | os.PathLike[str], bug: str | None, record: int 
 def capture_report(handle: Handle) -> CaptureReplay:
     """The result of a finished replay."""
     report = handle.json(lib.qrt_replay_report)
+    note_outcome(report)
     place = ffi.new("qrt_trace **")
     handle.call(lib.qrt_replay_trace, place)
     return CaptureReplay.from_report(

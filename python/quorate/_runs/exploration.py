@@ -21,6 +21,7 @@ from quorate._bridge.convert import several, with_byzantine, with_specification
 from quorate._bridge.ffi import Seconds, encode, ffi, lib, library_text, note_made, shown
 from quorate._bridge.json import written
 from quorate._bridge.progress import Progress
+from quorate._cluster.run_report import note_outcome
 from quorate._results.display import Report
 from quorate._results.outcome import Checked
 from quorate._runs.campaigns import Violation
@@ -109,6 +110,7 @@ class Exploration(Report, Checked, kind="exploration"):
     @classmethod
     def from_report(cls, report: Mapping[str, Any]) -> Exploration:
         """From the JSON of ``qrt_explore``."""
+        note_outcome(report)
         found = tuple(map(Violation.from_report, report["violations"]))
         return super().from_report({**report, "violations": found})
 

@@ -96,9 +96,7 @@ def run_lua(script: Path, arguments: list[str], to_stderr: bool) -> tuple[int, d
         )
         report = json.loads(path.read_text(encoding="utf-8")) if path.exists() else {}
         if checks.exists():
-            report["clusters"] = {
-                one["cluster"]: one for one in map(json.loads, checks.read_bytes().splitlines())
-            }
+            report["results"] = {one["id"]: one for one in map(json.loads, checks.read_bytes().splitlines())}
     code = done.returncode
     if code < 0:
         return 128 - code, report

@@ -111,7 +111,7 @@ def run_arguments(sub: Parser) -> None:
 
 def run(arguments: argparse.Namespace) -> int:
     """Runs a script. The exit code is the script's own, or else that of its last check.
-    With --strict, the last check of every cluster counts.
+    With --strict, all its results count.
     """
     script = Path(arguments.script)
     # Directly after the script's name, this flag is for `quorate run`.
@@ -125,7 +125,7 @@ def run(arguments: argparse.Namespace) -> int:
         raise ArgumentError(f"{script} is neither a Python (.py) nor a Lua (.lua) script")
     code, report = runners[script.suffix](script, arguments.arguments, arguments.json)
     last = [report] if "outcome" in report else []
-    outcome = joined("script", report.get("clusters", {}).values() if arguments.strict else last)
+    outcome = joined("script", report.get("results", {}).values() if arguments.strict else last)
     data = {"hash": report.get("hash"), "verdicts": report.get("verdicts", {}), "outcome": outcome}
     if arguments.json:
         print(json.dumps(data))

@@ -295,6 +295,8 @@ def script(tmp_path, monkeypatch, capsys):
                 monkeypatch.setenv(name, value)
             source = re.sub(r"q:Cluster\((.*?)\)", r"q.cluster { protocol = \1 }", source.replace(".", ":"))
             source = re.sub(r"node=\d", r"{ \g<0> }", source)
+            source = re.sub(r"q:(campaign|explore)\((.*)\)", r"q.\1 { \2 }", source)
+            source = source.replace('["a"]', '{ "a" }').replace("q:History:", "q.history.")
         head = 'q = require "quorate"' if language == "lua" else "import quorate as q"
         (path := tmp_path / f"script.{language}").write_text(f"{head}\n{source}")
         with monkeypatch.context() as patch:
@@ -323,8 +325,20 @@ def test_strict_reads_the_last_check_of_every_cluster(language, script):
     agrees = 'a = q.Cluster("paxos"); a.check(); a.propose("x"); a.check()'  # the first check has a caveat
     assert script(language, agrees, "--strict")[0] == script(language, DISAGREES + agrees)[0] == 0
     assert script(language, DISAGREES + agrees, "--strict")[0] == 1
-    code, data = script(language, "", "--strict")
-    assert code == 3 and "assert_ok()" in data["outcome"]["failure"]
+    assert script(language, "", "--strict")[0] == 3
+
+
+@pytest.mark.parametrize("language", ["py", "lua"])
+@table(
+    (OK, 'q.campaign(protocol="2pc", seeds=1, events=100)'),
+    (VIOLATED, 'q.campaign(protocol="2pc", seeds=1, events=100, bug="refuse-after-yes")'),
+    (VIOLATED, 'q.explore(protocol="2pc", nodes=2, proposals=["a"], crashes=1, eventually="decided")'),
+    (VIOLATED, 'q.History.parse("[0 :invoke :read nil] [0 :ok :read 1]").check("cas-register")'),
+)
+def test_strict_reads_the_other_results_of_a_script(want, given, language, script):
+    code, data = script(language, given, "--strict")
+    in_json(want, data["outcome"])
+    assert code == want.strict
 
 
 def flags(given):
