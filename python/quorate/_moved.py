@@ -57,7 +57,7 @@ MOVED = {
     "pending": "_cluster.pending",
     "plan": "_cluster.plan",
     "repairs": "_cluster.repairs",
-    "_report": "_cluster.run_report",
+    "_report": "_results.run_report",
     "topology": "_cluster.topology",
     "versioned": "_cluster.versioned",
     "workload": "_cluster.workload",

@@ -43,12 +43,12 @@ from quorate._bridge.ffi import (
     warn,
 )
 from quorate._bridge.progress import Progress
-from quorate._cluster import run_report
 from quorate._cluster.client import Client, Value, client_class
 from quorate._cluster.faults import Faults
 from quorate._cluster.pending import Pending, PendingTransaction, all_committed, committed, elected, worded
 from quorate._cluster.plan import Plan, typed_directive
 from quorate._cluster.slips import ClusterSlips, of_cluster
+from quorate._results import run_report
 from quorate._results.balances import ShardBalance
 from quorate._results.catalogue import Measures, Table
 from quorate._results.display import counted, report_html

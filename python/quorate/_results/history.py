@@ -23,11 +23,11 @@ from quorate._bridge.ffi import (
 )
 from quorate._bridge.hinted import Hinted, HintedClass
 from quorate._bridge.progress import Progress
-from quorate._cluster.run_report import note_outcome
 from quorate._results.display import Report, counted, report_html, report_text, without_math
 from quorate._results.explanation import Explanation
 from quorate._results.outcome import Checked
 from quorate._results.plots import Between, Plotted, plot_of
+from quorate._results.run_report import note_outcome
 
 if TYPE_CHECKING:
     import pandas

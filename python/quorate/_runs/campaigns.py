@@ -19,10 +19,10 @@ from quorate._bridge.json import written
 from quorate._bridge.keywords import take_specification
 from quorate._bridge.progress import Progress
 from quorate._cluster.plan import Plan
-from quorate._cluster.run_report import note_outcome
 from quorate._cluster.workload import Workload
 from quorate._results.display import Report
 from quorate._results.outcome import Checked, Outcome, joined
+from quorate._results.run_report import note_outcome
 from quorate._runs.executors import in_order, ranges, spread
 from quorate._runs.workers import in_workers, workers_for
 from quorate.errors import ArgumentError, WrongTypeError

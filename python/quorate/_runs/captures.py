@@ -11,11 +11,11 @@ from typing import Any
 
 from quorate._bridge.ffi import Handle, c_text, ffi, lib
 from quorate._bridge.progress import Progress
-from quorate._cluster.run_report import note_outcome
 from quorate._results.display import Report
 from quorate._results.explanation import Property
 from quorate._results.outcome import Checked
 from quorate._results.plots import Between, Led
+from quorate._results.run_report import note_outcome
 from quorate._results.trace import Trace
 from quorate.errors import ArgumentError
 

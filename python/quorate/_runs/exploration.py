@@ -21,9 +21,9 @@ from quorate._bridge.convert import several, with_byzantine, with_specification
 from quorate._bridge.ffi import Seconds, encode, ffi, lib, library_text, note_made, shown
 from quorate._bridge.json import written
 from quorate._bridge.progress import Progress
-from quorate._cluster.run_report import note_outcome
 from quorate._results.display import Report
 from quorate._results.outcome import Checked
+from quorate._results.run_report import note_outcome
 from quorate._runs.campaigns import Violation
 from quorate._runs.seed_run import name_of
 from quorate._user.attributes import form_of

@@ -14,7 +14,7 @@ from typing import Any
 
 import quorate as q
 from quorate._bridge.ffi import checked_path
-from quorate._cluster import run_report
+from quorate._results import run_report
 from quorate._results.outcome import joined
 from quorate.cli.command import Parser
 from quorate.cli.flags import (
