@@ -162,17 +162,26 @@ class GaussianMixture:
 
     @property
     def weights_(self) -> Any:
-        """The weights under scikit-learn's name, as a NumPy array, or as a list without NumPy."""
+        """The weights as a NumPy array, or as a list if NumPy is not installed.
+
+        scikit-learn's GaussianMixture has an attribute of the same name.
+        """
         return _readable(self.weights)
 
     @property
     def means_(self) -> Any:
-        """The means under scikit-learn's name, as a NumPy array, or as a list without NumPy."""
+        """The means as a NumPy array, or as a list if NumPy is not installed.
+
+        scikit-learn's GaussianMixture has an attribute of the same name.
+        """
         return _readable(self.means)
 
     @property
     def covariances_(self) -> Any:
-        """The covariances under scikit-learn's name, as a NumPy array, or as a list without NumPy."""
+        """The covariances as a NumPy array, or as a list if NumPy is not installed.
+
+        scikit-learn's GaussianMixture has an attribute of the same name.
+        """
         return _readable(self.covariances)
 
     @property
