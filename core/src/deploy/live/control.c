@@ -56,6 +56,7 @@ static void ask_status(struct question *q) {
     put_text(q->answer, "version", version_text());
     put_text(q->answer, "cluster", deploy_of(q->live)->config->cluster);
     json_object_set_new(q->answer, "node", view_write(&v, live_there(q->live)));
+    if (!whole_at(q->asked, "number")) view_drop_zeros(json_object_get(q->answer, "node")); /* a poll */
 }
 
 static void add_field(void *fields, const char *name, const char *value) {

@@ -124,6 +124,14 @@ json_t *view_write(const struct node_view *v, uint16_t nodes) {
     return o;
 }
 
+void view_drop_zeros(json_t *view) {
+    for (size_t i = 0; i < FIELDS; i++) {
+        const json_t *value = json_object_get(view, fields[i].name);
+        if (!json_is_true(value) && !json_integer_value(value) && !json_string_length(value))
+            json_object_del(view, fields[i].name);
+    }
+}
+
 /* ---- reading ---- */
 
 static bool read_number(const json_t *value, void *place, size_t size) {
