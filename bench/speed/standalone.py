@@ -20,14 +20,14 @@ from pathlib import Path
 import quorate as q
 from quorate.remote import Remote, node_command
 
-ROUNDS, SECONDS, IDLE = 7, 1.5, 60
+ROUNDS, SECONDS, IDLE = 11, 1.0, 60
 
 
 def cluster_file(folder: Path) -> Path:
     """Writes the cluster file and its keys, and formats the nodes."""
     file, text = (
         folder / "cluster.toml",
-        '[cluster]\nname = "a"\ntimeout = "60s"\n[client.a]\nrole = "admin"\n',
+        '[cluster]\nname = "a"\nlog = "info"\ntimeout = "60s"\n[client.a]\nrole = "admin"\n',
     )
     with ExitStack() as free:
         for i in (1, 2, 3):
@@ -54,27 +54,29 @@ def measure(file: Path, stack: ExitStack) -> dict[str, float]:
     """One round with the imported package."""
 
     def start(node: int) -> subprocess.Popen[bytes]:
-        process = subprocess.Popen(node_command("run", file, node), stderr=subprocess.DEVNULL)
+        process = subprocess.Popen(node_command("run", file, node), stderr=subprocess.PIPE)
         stack.callback(stack.enter_context(process).kill)
         return process
 
-    def rejoin() -> float:
+    def rejoin(idle: int) -> dict[str, float]:
         r.run_until(lambda: all(n.ready for n in r.status().nodes))
         node = r.wait_leader() % 3 + 1
         nodes[node].kill()
         nodes[node].wait()
         nodes[node], began = start(node), time.perf_counter()
+        next(line for line in nodes[node].stderr or () if b" started" in line)
+        figures = {f"ms to rejoin, {idle} idle": 1000 * (time.perf_counter() - began)}
         while (status := r.status().nodes[node - 1]).pid != nodes[node].pid or not status.ready:
             time.sleep(0.01)
-        return 1000 * (time.perf_counter() - began)
+        return figures | {f"ms until a client sees it, {idle} idle": 1000 * (time.perf_counter() - began)}
 
     nodes = {i: start(i) for i in (1, 2, 3)}
     r = stack.enter_context(q.connect(file))
-    figures = {"ms to rejoin": rejoin()}
-    with ExitStack() as idle:
+    figures = rejoin(0)
+    with ExitStack() as connections:
         for _ in range(IDLE):
-            idle.enter_context(q.connect(file))
-        figures[f"ms to rejoin, {IDLE} idle connections"] = rejoin()
+            connections.enter_context(q.connect(file))
+        figures |= rejoin(IDLE)
     return figures | {f"writes a second, {n} in flight": writes(r, n) for n in (1, 64, 512)}
 
 

@@ -13,6 +13,9 @@
  * handshake succeeds. A node that is still starting refuses the connection, which is not a handshake and slows nothing
  * down.
  *
+ * A client reconnects after CLIENT_MS, so that a restarted node hears its peers before the handshakes of all its clients.
+ * Only a client that has started before its node tries as often as a peer.
+ *
  * libzmq treats a refused handshake as final, so a peer that learns our key later would never be reached. Therefore a
  * socket whose sends have failed for REACH_NS is recreated.
  *
@@ -27,6 +30,7 @@
 #include "runtime/live/net/guard.h"
 #include "runtime/live/net/name.h"
 
+#define CLIENT_MS 200                 /* libzmq adds a random time up to the same */
 #define NAME_LOOK_NS INT64_C(5000000) /* between two checks during a lookup, or while addresses are untried */
 #define SOCKET_DESCRIPTORS 8 /* a socket, its connection and its monitor need four; other threads may take some */
 
@@ -37,6 +41,8 @@ struct reach {
     int64_t look;                             /* the next check of all peers */
     uint8_t failures[FAULT_NODES_MAX + 1];    /* failed handshakes in a row, up to SLOW_AFTER */
     bool slow[FAULT_NODES_MAX + 1];           /* its socket is made with SLOW_MS */
+    bool opened[FAULT_NODES_MAX + 1];         /* a handshake has ever succeeded */
+    bool early[FAULT_NODES_MAX + 1];          /* this client has started before that node */
     bool postponed[FAULT_NODES_MAX + 1];      /* its socket is recreated once descriptors are free */
     struct name *names[FAULT_NODES_MAX + 1];  /* NULL: its endpoint has an address */
     bool missed[FAULT_NODES_MAX + 1];         /* since the last check, no node answered at the address */
@@ -57,7 +63,8 @@ void reach_free(struct reach *r) {
 /* ---- monitors ---- */
 
 int reach_patience(const struct sockets *s, uint16_t peer) {
-    return s->reach && s->reach->slow[peer] ? SLOW_MS : 0;
+    if (!s->reach) return 0;
+    return s->reach->slow[peer] ? SLOW_MS : s->net->hears && !s->reach->early[peer] ? CLIENT_MS : 0;
 }
 
 const char *reach_place(struct sockets *s, uint16_t peer) {
@@ -133,6 +140,7 @@ void reach_look(struct sockets *s, uint16_t peer) {
         zmq_recv(r->watch[peer], address, sizeof address, ZMQ_DONTWAIT);
         memcpy(&event, data, sizeof event);
         memcpy(&value, data + sizeof event, sizeof value);
+        r->opened[peer] |= event == ZMQ_EVENT_HANDSHAKE_SUCCEEDED;
         r->breaks[peer] += event == ZMQ_EVENT_DISCONNECTED;
         now = state_after(now, event, value);
         count_failures(r, peer, event);
@@ -168,6 +176,8 @@ static bool turns(struct sockets *s, uint16_t peer) {
 void reach_pace(struct sockets *s, uint16_t peer) {
     struct reach *r = s->reach;
     bool other = turns(s, peer) || (r->postponed[peer] && s->out[peer]), slow = r->failures[peer] == SLOW_AFTER;
+    if (s->net->hears && !r->early[peer] && !r->opened[peer] && reach_state(s, peer) == REACH_ABSENT)
+        other = r->early[peer] = true;
     if (!other && (slow == r->slow[peer] || (!slow && r->failures[peer]))) return;
     r->slow[peer] = slow;
     recreate_socket(s, peer);
