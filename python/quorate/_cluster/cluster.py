@@ -290,7 +290,8 @@ class Cluster(Faults, Led, ClusterSlips):
 
     def _warn_of_sharing(self, may_skip: bool = False) -> None:
         if self._user_code and self._user_code.watch:
-            self._user_code.watch.look(may_skip)
+            with self._user_code.settings():  # a replay's watch began with these
+                self._user_code.watch.look(may_skip)
 
     @property
     def aio(self) -> AwaitableCluster:

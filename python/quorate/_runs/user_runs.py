@@ -51,7 +51,6 @@ class OwnRuns:
         self._settings = settings
         if settings and self.callbacks:
             self.callbacks.settings = partial(applied, settings)
-            self.callbacks.watch = None  # it would blame the nodes for these changes
 
     def choose(self, for_script: Any, for_machine: Any) -> tuple[Any, Any]:
         """Of two functions of the core, the one that takes this code; and the code as it takes it."""
@@ -104,7 +103,8 @@ class OwnRuns:
                 more = handle.more(lib.qrt_cluster_replay_run)
             yield
         if self.callbacks and self.callbacks.watch:
-            self.callbacks.watch.look(may_skip=True)
+            with self.callbacks.settings():
+                self.callbacks.watch.look(may_skip=True)
         run = SeedRun.ended(handle, self.callbacks)
         for name, text in self.verdicts(run):
             silent = not text and name in self._silent

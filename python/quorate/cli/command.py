@@ -7,6 +7,7 @@ import itertools
 import re
 import sys
 from collections.abc import Iterable, Sequence
+from functools import partial
 from typing import Any, NamedTuple, NoReturn
 
 CODES = "exit codes: 0 ok, 1 violated or no, 2 usage, 3 unknown, 4 could not be done, 130 interrupted"
@@ -16,6 +17,14 @@ class Parser(argparse.ArgumentParser):
     """An argument parser whose error messages are safe for a terminal, whatever the command line contains."""
 
     advice = ""  # what to do about unknown arguments that are like none of the flags
+
+    def add_argument(self, *names: Any, **details: Any) -> argparse.Action:
+        """argparse checks it with a formatter, which would import shutil for the terminal's width."""
+        usual, self.formatter_class = self.formatter_class, partial(argparse.HelpFormatter, width=80)
+        try:
+            return super().add_argument(*names, **details)
+        finally:
+            self.formatter_class = usual
 
     def error(self, message: str) -> NoReturn:
         from quorate._bridge.ffi import shown

@@ -117,7 +117,9 @@ def parser(only: str | Iterable[str] | None = None) -> Parser:
         description="Build clusters of fault-tolerance protocols, inject failures, and check the result.",
     )
     top.add_argument("--version", action=Version)
-    known = top.add_subparsers(dest="command", required=True, metavar="COMMAND", parser_class=Parser)
+    known = top.add_subparsers(
+        prog=top.prog, dest="command", required=True, metavar="COMMAND", parser_class=Parser
+    )
     for name in wanted:
         command = COMMANDS[name]
         described = command.text[0].upper() + command.text[1:] + "."
