@@ -152,6 +152,7 @@ def test_run_finds_the_lua_that_loads_the_module(tmp_path, monkeypatch, capfd):
 
 
 @pytest.mark.slow
+@pytest.mark.filterwarnings("default:the replay.s trace hash")
 def test_campaign_and_replay(tmp_path):
     """A failing seed is written and replayed by the command that is printed; a clean campaign ends with 0."""
     clean = spoken(here("campaign", "--seeds", 20, "--events", 2000, "--json", cwd=tmp_path), 0)
@@ -189,7 +190,8 @@ def test_campaign_and_replay(tmp_path):
     run = json.loads((tmp_path / command[2]).read_text())
     run["hash"] = "1" * 16
     (tmp_path / "other.json").write_text(json.dumps(run))
-    assert here("replay", "other.json", cwd=tmp_path).returncode in (2, 4)
+    other = here("replay", "other.json", cwd=tmp_path)
+    assert other.returncode == 1 and "the run's was 1111111111111111" in other.stderr  # it fails again
 
 
 def test_campaign_with_a_plan(tmp_path):

@@ -243,7 +243,8 @@ def test_a_replay_warns_too():
         return False
 
     run = q.campaign(Shares, 1, events=200, properties=[fails]).violations[0].run
-    (warning,) = warned(lambda: q.replay(run, protocol=Shares, properties=[fails]).close())
+    said = warned(lambda: q.replay(run, protocol=Shares, properties=[fails]).close())
+    (warning,) = [one for one in said if "all nodes share it" in one]  # the list also counts as a setting
     assert "Shares.items" in warning
 
 
