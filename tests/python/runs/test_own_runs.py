@@ -147,7 +147,7 @@ def test_a_class_of_a_notebook_is_handed_over():
         """Defined in a function, so it cannot be imported."""
 
     run = q.campaign(Local, seeds=range(2, 3), events=300).violations[0].run
-    with pytest.raises(q.NotFoundError, match="defined inside a function: .*, or pass it"):
+    with pytest.raises(q.NotFoundError, match=r"defined inside a function: .*, or pass it"):
         q.replay(run)
     assert q.replay(run, protocol=Local).hash == run["hash"]
 
