@@ -159,6 +159,8 @@ static qrt_status set_options(struct cluster *c, const qrt_option *settings, siz
         qrt_status s = option_set(tables, places, tables[1].specs ? 2 : 1, settings[i].name, settings[i].value, e);
         if (s) return s == QRT_EOPTION ? name_owners(c->config.protocol, settings[i].name, e) : s;
     }
+    const struct protocol *p = c->config.protocol;
+    if (p->user && p->user->serves) rpc_options_revise(c->protocol_options, p, c->config.options.revision);
     keep_last(&c->config.options, settings, count);
     c->retries = is_set(settings, count, "client_retry");
     c->delay_given = is_set(settings, count, "delay");

@@ -94,7 +94,7 @@ static qrt_status server_fits(const void *options, uint16_t members, struct erro
     const char *why = NULL;
     if (o->real_time) why = "its network is simulated: leave out real_time";
     if (o->rpc.files == FILES_SHARED) why = "it has its own disk: leave out files";
-    if (o->rpc.revision == 1) why = "Quorate 0.4 ran no servers: leave out revision";
+    if (!revision_has(o->rpc.revision, BEHAVIOUR_SERVERS)) why = "Quorate 0.4 ran no servers: leave out revision";
     if (o->rpc.resend_after || strcmp(o->rpc.replies, "1"))
         why = "its own client decides which node it asks: leave out resend_after and replies";
     if (why) return error_set(e, QRT_EUNSUPPORTED, "a server cannot run with these options, because %s", why);

@@ -23,7 +23,7 @@ static const char *needed_by(const struct rpc_options *o) {
 /* The option that rules them out, or NULL. */
 static const char *excluded_by(const struct program_options *o) {
     if (o->real_time) return "real time";
-    if (o->rpc.revision == 1) return "revision=1";
+    if (!revision_has(o->rpc.revision, BEHAVIOUR_PRIVATE_DISKS)) return "revision=1";
     return o->rpc.files == FILES_SHARED ? "files=shared" : NULL;
 }
 
@@ -46,8 +46,8 @@ static struct node_disk *make(const struct runtime_config *c, uint16_t node) {
     if (o->rpc.files != FILES_PRIVATE) return NULL;
     bool strict = o->rpc.disk_model == DISK_MODEL_POSIX;
     struct node_disk *d = node_disk_new(&(struct node_disk_config){
-        (uint64_t)c->options.seed, node, strict, !strict && o->rpc.revision > 2, c->options.sync,
-        c->options.disk_jitter, protocol_server(c->protocol) ? PREPARED : NULL,
+        (uint64_t)c->options.seed, node, strict, !strict && revision_has(o->rpc.revision, BEHAVIOUR_EXT4_JOURNAL),
+        c->options.sync, c->options.disk_jitter, protocol_server(c->protocol) ? PREPARED : NULL,
         protocol_server(c->protocol) ? program_folder(c->protocol) : NULL});
     char *prefix = mem_format("%s/%s", o->logs, rpc_node_name(o->rpc.node_names, node).text);
     if (*o->logs && node < QRT_CLIENT) node_disk_export_later(d, prefix, program_folder(c->protocol));

@@ -241,6 +241,7 @@ void driver_init(struct host *h, struct instance *in) {
         .succession = h->config.succession,
         .seed = h->config.seed + h->incarnation + ((uint64_t)in->group << 32),
         .options = h->config.protocol_options,
+        .revision = h->config.revision,
         .bugs = h->config.bugs,
         .acts = h->config.acts,
         .disk = h->config.disk,

@@ -19,6 +19,7 @@
 #include "base/memory.h"
 #include "base/option.h"
 #include "base/random.h"
+#include "base/revision.h"
 #include "protocol/acts.h"
 #include "protocol/message.h"
 #include "protocol/places.h"
@@ -272,6 +273,7 @@ struct protocol_config {
     bool second;         /* another member should be the first leader, so this node delays its first election */
     uint64_t seed;       /* the protocol derives its stream: random_stream(seed, node, RANDOM_PROTOCOL) */
     const void *options; /* the protocol's own options struct, validated */
+    int64_t revision;    /* see base/revision.h */
     uint64_t bugs;       /* bit set of enabled bugs, by position in the protocol's list */
     struct acts *acts;   /* numbers the bugs' acts (protocol/acts.h); NULL: they are not numbered */
     /* The runtime delivers all pending input before it fires a timer with delay 0, so batching is worthwhile. */

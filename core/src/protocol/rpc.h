@@ -21,7 +21,6 @@ enum rpc_disk_model { DISK_MODEL_EXT4 = 0, DISK_MODEL_POSIX };
 #define RPC_LIST_MAX 64
 #define RPC_NAME_MAX 32
 #define RPC_NAMES_MAX 1024
-#define RPC_REVISION 3 /* the default of that option */
 
 struct rpc_options {
     int32_t workload, latency_dist, topology;
@@ -30,9 +29,12 @@ struct rpc_options {
     double rate;
     char concurrency[RPC_WORD_MAX], availability[RPC_WORD_MAX], replies[RPC_WORD_MAX];
     char nemesis[RPC_LIST_MAX], consistency_models[2 * RPC_LIST_MAX];
-    bool skips_audit; /* no option: the run of a class is one of release 0.5 or earlier, which did not read all keys */
-    /* Only programs have these options. A class has revision 0: it passes a test `!= 1`, but no test `> 1`. */
+    /* These four are no options: rpc_options_revise sets them. A class's run file overrides the last two. */
     int64_t revision;
+    bool program;
+    bool skips_audit;    /* it lacks BEHAVIOUR_FINAL_READS */
+    bool short_recovery; /* it lacks BEHAVIOUR_FULL_RECOVERY */
+    /* Only programs have these options. */
     int32_t files, disk_model; /* a cluster replaces FILES_AUTO before it starts */
     char node_names[RPC_NAMES_MAX];
 };
@@ -64,8 +66,7 @@ struct rpc_options {
 #define RPC_OPTIONS_PROGRAM RPC_OPTIONS("60", RPC_PROGRAM_RATE, "none", "10", "0", "10"), \
     {"node_names", OPTION_TEXT, RPC_AT(node_names), 0, RPC_NAMES_MAX, "", NULL, "the names that the programs get, with commas; default: n0, n1, and so on", .change = OPTION_MAY_CHANGE}, \
     {"files", OPTION_CHOICE, RPC_AT(files), 0, 0, "auto", "auto|private|shared", "private: each node has its own disk; shared: all write to your folder; auto: shared in real time, and in a single cluster without the nemesis power", .change = OPTION_MAY_CHANGE}, \
-    {"disk_model", OPTION_CHOICE, RPC_AT(disk_model), 0, 0, "ext4", "ext4|posix", "what a power cut may take from a private disk; posix: all that POSIX does not promise", .change = OPTION_MAY_CHANGE}, \
-    {"revision", OPTION_INTEGER, RPC_AT(revision), 1, RPC_REVISION, "3", NULL, "1: programs run as in Quorate 0.4; 2: as in 0.5. The saved runs of those releases need that", .change = OPTION_MAY_CHANGE}
+    {"disk_model", OPTION_CHOICE, RPC_AT(disk_model), 0, 0, "ext4", "ext4|posix", "what a power cut may take from a private disk; posix: all that POSIX does not promise", .change = OPTION_MAY_CHANGE}
 #define RPC_OPTIONS_CLASS RPC_OPTIONS("5", "40", "", "500ms", "1", "5")
 /* clang-format on */
 
@@ -73,6 +74,17 @@ struct rpc_options {
 static inline const struct rpc_options *rpc_options_of(const struct protocol *p, const void *options) {
     const struct rpc_options *o = p->user && p->user->serves ? options : NULL;
     return o && o->workload ? o : NULL;
+}
+/* Tells the options of a protocol that can serve workloads which revision their run has. */
+static inline void rpc_options_revise(struct rpc_options *o, const struct protocol *p, int64_t revision) {
+    o->revision = revision;
+    o->program = protocol_is_program(p);
+    o->skips_audit = !revision_has(revision, BEHAVIOUR_FINAL_READS);
+    o->short_recovery = !revision_has(revision, BEHAVIOUR_FULL_RECOVERY);
+}
+/* For a behaviour that no class has, in any revision. o may be NULL. */
+static inline bool rpc_program_has(const struct rpc_options *o, enum behaviour behaviour) {
+    return o && o->program && revision_has(o->revision, behaviour);
 }
 const char *rpc_workload_name(int32_t workload);
 

@@ -17,6 +17,7 @@ struct host_config life_config(const struct runtime_config *c, const uint16_t *m
         .spares = (uint16_t)(c->founders ? places - c->founders : 0),
         .protocol = c->protocol,
         .protocol_options = c->protocol_options,
+        .revision = c->options.revision,
         .bugs = c->bugs,
         .machine = c->machine,
         .sessions_limit = (uint32_t)o->sessions,

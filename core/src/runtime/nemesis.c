@@ -74,7 +74,7 @@ static void print_kind(int kind, int aim, const struct rpc_options *o, uint16_t 
             buffer_printf(out, "%s, \"node\": \"%s\"", at_role[kind], aim_names[aim]);
         else
             print_fault(kind, nodes, &r, out);
-        if (kind == KILL && o->revision > 1) buffer_printf(out, ", \"disk\": \"kept\"");
+        if (kind == KILL && rpc_program_has(o, BEHAVIOUR_PRIVATE_DISKS)) buffer_printf(out, ", \"disk\": \"kept\"");
         buffer_printf(out, "}");
         at += length + random_between(&r, 1, 2 * mean);
     }

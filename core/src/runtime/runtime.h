@@ -62,6 +62,10 @@ struct runtime_config {
     void *watcher;
 };
 
+static inline bool runtime_has(const struct runtime_config *c, enum behaviour behaviour) {
+    return revision_has(c->options.revision, behaviour);
+}
+
 /* INT64_MAX if the protocol has no election timeout. */
 static inline int64_t runtime_election_timeout(const struct runtime_config *c) {
     int64_t timeout = INT64_MAX;

@@ -13,6 +13,7 @@
 
 #include "base/bytes.h"
 #include "base/memory.h"
+#include "base/revision.h"
 #include "base/status.h"
 #include "guest/process/limits_met.h"
 

@@ -245,7 +245,7 @@ static void await_stop(struct tracer *p, struct thread *t) {
         } else if (status >> 16 == PTRACE_EVENT_EXEC) {
             return on_exec(p, process);
         } else if (status >> 16 == PTRACE_EVENT_EXIT) {
-            if (id == own && p->revision > 2) signal_note_death(p, t);
+            if (id == own && revision_has(p->revision, BEHAVIOUR_FATAL_SIGNALS)) signal_note_death(p, t);
             on_last_stop(p, id);
             if (id != own || !leaves) continue;
             while (!thread_has_ended(t)) sched_yield();

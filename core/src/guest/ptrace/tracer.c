@@ -99,10 +99,10 @@ static void stop(void *tracer) {
 
 static unsigned features_of(const struct child_config *config) {
     unsigned features = 0;
-    if (config->revision > 1) features |= FEATURE_REVISED;
+    if (revision_has(config->revision, BEHAVIOUR_EXACT_SYSTEM_CALLS)) features |= FEATURE_REVISED;
     if (config->disk) features |= FEATURE_DISK;
     if (config->tcp) features |= FEATURE_SOCKETS;
-    if (config->tcp && config->revision > 2) features |= FEATURE_NETWORK;
+    if (config->tcp && revision_has(config->revision, BEHAVIOUR_FULL_NETWORK)) features |= FEATURE_NETWORK;
     return features;
 }
 
@@ -118,7 +118,7 @@ static void *start(const struct child_config *config, struct pipes *pipes, struc
     p->disk = config->disk;
     p->origin = BOOT_NS - (p->disk ? p->disk->last_cut : 0);
     p->revision = config->revision;
-    p->first_revision = config->revision == 1;
+    p->first_revision = !revision_has(config->revision, BEHAVIOUR_EXACT_SYSTEM_CALLS);
     p->chance = random_stream(config->seed, config->node, RANDOM_SCRIPT);
     p->order = random_stream(config->seed, config->node, RANDOM_PROTOCOL);
     p->first_id = PIDS_FROM + config->node * 100000 + (pid_t)random_below(&p->chance, 90000);

@@ -15,7 +15,6 @@
  *
  * A leader picks an epoch that no other node can pick, above all that it has seen. A node that knows a later epoch
  * reports it, and the leader announces itself again. */
-#include "protocol/revision.h"
 #include "protocol/shared/election.h"
 #include "protocol/shared/faces.h"
 
@@ -27,7 +26,6 @@ enum bully_bug { BULLY_LEADS_AT_ONCE = 0 };
 
 struct bully_options {
     struct election_options base;
-    int64_t revision;
 };
 
 struct bully {
@@ -169,7 +167,7 @@ static const struct election_algorithm algorithm = {.size = sizeof(struct bully)
 
 static void *bully_create(const struct protocol_config *c) {
     struct bully *b = election_create(c, &algorithm);
-    b->drops_duplicates = ((const struct bully_options *)c->options)->revision > 2;
+    b->drops_duplicates = revision_has(c->revision, BEHAVIOUR_DROPS_DUPLICATES);
     return b;
 }
 
@@ -224,7 +222,6 @@ static const struct option_spec option_specs[] = {
     {"reply_timeout", OPTION_DURATION, offsetof(struct election_options, timeout), 0.0001, 3600, "50ms", NULL,
      "longest time for a message and its answer; a node that is silent for longer counts as crashed",
      .change = OPTION_MAY_CHANGE},
-    REVISION_OPTION(struct bully_options, "a duplicated announcement makes the winner begin again"),
     {0},
 };
 

@@ -14,7 +14,6 @@
  * only once its ELECTED message has returned. Without the bound, parts of the ring form separate rings, and two nodes
  * can lead. */
 #include "protocol/draw.h"
-#include "protocol/revision.h"
 #include "protocol/shared/election.h"
 #include "protocol/shared/faces.h"
 
@@ -32,7 +31,7 @@ enum ring_bug { RING_LEADS_AT_ONCE = 0 };
 struct ring_options {
     struct election_options base;
     int32_t arrangement;
-    int64_t shuffle, revision;
+    int64_t shuffle;
 };
 
 struct flight {
@@ -261,7 +260,7 @@ static void *ring_create(const struct protocol_config *c) {
     arrange(&r->base, o, order);
     while (order[place] != c->node) place++;
     for (uint16_t i = 0; i + 1 < n; i++) r->next[i] = order[(place + 1 + i) % n];
-    r->drops_duplicates = o->revision > 2;
+    r->drops_duplicates = revision_has(c->revision, BEHAVIOUR_DROPS_DUPLICATES);
     r->number = random_u64(&r->base.random) >> 1; /* so that confirmations for an earlier incarnation do not match */
     return r;
 }
@@ -324,7 +323,6 @@ static const struct option_spec option_specs[] = {
      "ascending|descending|shuffled", "order of the ids in the ring", .change = OPTION_TOGETHER},
     {"shuffle", OPTION_INTEGER, offsetof(struct ring_options, shuffle), 0, 1e15, "1", NULL, "seed of a shuffled order",
      "arrangement=shuffled", .change = OPTION_TOGETHER},
-    REVISION_OPTION(struct ring_options, "a node takes a duplicate for a new message"),
     {0},
 };
 

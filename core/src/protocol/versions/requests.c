@@ -263,7 +263,7 @@ static bool write_here(struct versions *v, struct request *r, const struct place
 /* A sloppy write goes to N nodes, although its client waits only for W. So an answered write stays until each replica
  * has it, or a substitute. New requests come first if there is little room. */
 static bool owes_copies(struct versions *v, const struct request *r, const struct place *p) {
-    if (!v->options.sloppy || v->options.revision < 3 || v->options.ask != ASK_ALL) return false;
+    if (!v->options.sloppy || !v->late_hints || v->options.ask != ASK_ALL) return false;
     if (v->request_count > REQUESTS_MAX / 2 || r->age > TICKS_MAX || !copy_of(v, p).set.size) return false;
     struct member_set to = targets_of(v, r, p);
     for (uint16_t i = 0; i < v->members.count; i++)

@@ -5,7 +5,6 @@
 
 #include "base/check.h"
 #include "protocol/draw.h"
-#include "protocol/revision.h"
 #include "protocol/shared/models.h"
 #include "protocol/shared/view.h"
 
@@ -171,6 +170,7 @@ static void make_ring(struct versions *v) {
 static void *versions_create(const struct protocol_config *c) {
     struct versions *v = mem_zero(1, sizeof *v);
     v->options = *(const struct versions_options *)c->options;
+    v->late_hints = revision_has(c->revision, BEHAVIOUR_LATE_HINTS);
     v->node = c->node;
     v->partner = v->slot = members_init(&v->members, c);
     v->bugs = c->bugs;
@@ -353,7 +353,6 @@ static const struct option_spec option_specs[] = {
     OPTION(ask, MAY_CHANGE, OPTION_CHOICE, 0, 0, "all", "all|quorum", "a request goes to all replicas, or to a random quorum only"),
     OPTION(forward, FIXED, OPTION_BOOL, 0, 1, "true", NULL,
            "a node that is no replica of a key forwards its writes to one; false: it coordinates them itself"),
-    REVISION_OPTION(struct versions_options, "a write that has its quorum leaves no more hints"),
     {0},
 };
 #undef OPTION

@@ -51,7 +51,7 @@ enum ask_rule { ASK_ALL, ASK_QUORUM };
 
 struct versions_options {
     int64_t copies, read_quorum, write_quorum;
-    int64_t peer_timeout, upkeep, anti_entropy, revision;
+    int64_t peer_timeout, upkeep, anti_entropy;
     int32_t merge, ask, dialect;
     bool sloppy, read_repair, forward, collect;
 };
@@ -113,6 +113,7 @@ enum walk { WALK_ANNOUNCE, WALK_REWRITE, WALK_HINTS, WALK_TOMBSTONES, WALKS };
 
 struct versions {
     struct versions_options options;
+    bool late_hints; /* BEHAVIOUR_LATE_HINTS */
     struct members members;
     uint16_t node, slot;
     uint64_t bugs;

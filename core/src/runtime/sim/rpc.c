@@ -20,7 +20,7 @@ void sim_rpc_send(struct sim *s, uint16_t from, uint16_t to, const uint8_t *fram
                     ? distribution_draw(&s->delay, random_keyed(sim_cluster_id(s), RANDOM_LINK, wire_id(frame)))
                     : cluster_link_delay(&s->config.options).a;
     s->counts.to_clients += to > QRT_CLIENT && to < RPC_SERVICES;
-    if (s->servers && runtime_workload(&s->config)->revision > 2)
+    if (s->servers && runtime_has(&s->config, BEHAVIOUR_SERVER_CLIENT_LINKS))
         sim_send_in(s, from, to, frame, size, delay);
     else
         sim_put(s, from, to, frame, size, s->now + delay);
@@ -89,7 +89,7 @@ static bool port_heal(void *sim) {
     if (troubled) add_verb(&plan, FAULT_HEAL, FAULT_NODE);
     if (strained) add_verb(&plan, FAULT_FREE, FAULT_ALL);
     if (strained) add_verb(&plan, FAULT_RELIEVE, FAULT_ALL);
-    if (runtime_workload(&s->config)->revision != 1 && stays_slow(s)) add_verb(&plan, FAULT_SLOW, FAULT_ALL);
+    if (!runtime_workload(&s->config)->short_recovery && stays_slow(s)) add_verb(&plan, FAULT_SLOW, FAULT_ALL);
     if (troubled) add_verb(&plan, FAULT_RESUME, FAULT_ALL);
     if (troubled && s->config.protocol->model->crash_recovers) add_verb(&plan, FAULT_RESTART, FAULT_ALL);
     faults_add(s->faults, &plan, s->now);

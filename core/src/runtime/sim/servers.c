@@ -37,8 +37,8 @@ static struct computer *computer_for(struct sim *s, uint16_t id, uint16_t node) 
     if (*place) return *place;
     computer_init(*place = mem_alloc(sizeof **place), id, at, o, (uint64_t)s->config.options.seed);
     (*place)->limits = s->counts.limits;
-    tcp_join((*place)->tcp,
-             (struct tcp_network){o->rpc.revision > 2, at.server->shared_localhost, find_tcp, s->servers});
+    tcp_join((*place)->tcp, (struct tcp_network){revision_has(o->rpc.revision, BEHAVIOUR_FULL_NETWORK),
+                                                 at.server->shared_localhost, find_tcp, s->servers});
     (*place)->disk = id == node ? s->nodes[id].host.config.disk : s->config.protocol->user->disks->make(&s->config, id);
     return *place;
 }
@@ -202,7 +202,7 @@ static void step(struct sim *s, struct computer *c) {
     enum computer_trouble trouble = computer_step(c, mono, c->at.server->date + mono + clock.offset,
                                                   &(struct computer_port){on_log, on_reply, s}, &due, &e);
     if (trouble) return tell_trouble(s, c, trouble, e.text);
-    if (n && s->watch && c->options->rpc.revision > 2) sim_watch_sync(s, c->id);
+    if (n && s->watch && runtime_has(&s->config, BEHAVIOUR_SILENT_SYNCS)) sim_watch_sync(s, c->id);
     if (c->input.size) due = mono; /* its answer has caused its next request */
     if (due != CHILD_NEVER) servers_alarm(s, ALARM_STEP, c->id, clock_due(&clock, s->now, due > mono ? due - mono : 1));
 }

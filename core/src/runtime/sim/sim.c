@@ -208,7 +208,7 @@ struct sim *sim_new(const struct runtime_config *config, struct trace_sink sink,
     for (uint16_t i = 0; i < s->room; i++) s->members[i] = (uint16_t)(i + 1);
     sim_links_begin(s);
     bool plan_waits =
-        protocol_server(config->protocol) || (runtime_workload(config) && runtime_workload(config)->revision > 1);
+        protocol_server(config->protocol) || rpc_program_has(runtime_workload(config), BEHAVIOUR_AWAITS_SETUP);
     if (plan_waits && config->plan) plan_clone(&s->waiting_plan, config->plan);
     s->faults = faults_new(plan_waits ? NULL : config->plan, (uint64_t)o->seed, (uint16_t)o->nodes);
     const struct directive *first =

@@ -95,7 +95,7 @@ static const struct option_spec fields[] = {
     {"damage", OPTION_BOOL, AT(request.damage), 0, 0, "false", .flag = "", .help = "also damage disks, if the protocol tolerates a lost disk"},
     {"aim", OPTION_BOOL, .flag = "", .help = "use triggered faults in all seeds, or in no seed (default: in some)"},
     {"learn", OPTION_BOOL, AT(learn), 0, 0, "false", .flag = "", .help = "continue those runs of a custom protocol that reached a rare situation"},
-    {"draws", OPTION_CHOICE, AT(request.draws), 0, 0, "latest", "latest|0.4|0.5", .flag = "RELEASE", .help = "0.4 or 0.5: each seed generates the same run as in that release"},
+    {"draws", OPTION_CHOICE, AT(request.draws), 0, 0, "latest", "latest|0.4|0.5|0.6", .flag = "RELEASE", .help = "0.4, 0.5 or 0.6: each seed generates the same run as in that release"},
     {"options", OPTION_OBJECT, .read = read_options, .help = "options of the clusters: a value, or a list to draw from"},
     {"code", OPTION_ANY, AT(code), .read = read_code, .internal = true, .help = "copied into the file of every run"},
     {"workload", OPTION_ANY, .read = read_workload, .help = "fields that replace those of the drawn workload, or a workload's name"},

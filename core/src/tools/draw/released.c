@@ -1,6 +1,5 @@
 /* See released.h. */
 #include "tools/draw/released.h"
-#include "protocol/revision.h"
 
 bool release_has(const struct draw_request *request, enum draw_part part) {
     static const unsigned parts[] = {
@@ -8,16 +7,18 @@ bool release_has(const struct draw_request *request, enum draw_part part) {
         [DRAWS_0_4] = 0,
         [DRAWS_0_5] = 1u << PART_STORMS | 1u << PART_CORNERS | 1u << PART_FLAPPING | 1u << PART_LAST_ANSWERS |
                       1u << PART_EVEN_RING,
+        [DRAWS_0_6] = (2u << PART_SLOW_SPLITS) - 1, /* all up to that one */
     };
     return parts[request->draws] >> part & 1;
 }
 
 void release_restore(struct run_spec *spec, const struct draw_request *request) {
     if (request->draws == DRAWS_LATEST) return;
+    if (!spec_get(spec, "revision"))
+        spec_replace(spec, "revision", request->draws == DRAWS_0_6 ? REVISION_OF_0_6 : REVISION_OF_0_5);
+    if (request->draws == DRAWS_0_6) return;
     spec->workload.race = spec->read_all_keys = false;
     spec->workload.unqueued = spec->workload.ttl_ns != 0;
-    bool revised = protocol_is_program(request->protocol) || protocol_is_revised(request->protocol);
-    if (revised && !spec_get(spec, "revision")) spec_set(spec, "revision", REVISION_RELEASED);
     if (request->draws == DRAWS_0_4) spec->grace = 0;
     /* 0.5 also restricted the crashes of `outside` and of a nemesis. */
     if (request->draws == DRAWS_0_5 && !request->plan) spec_fit_crashes(spec, request->protocol);

@@ -1,10 +1,10 @@
-/* What `draws="0.4"` and `draws="0.5"` change, so that each seed runs as it did in that release. All other files draw as
+/* What `draws="0.4"`, "0.5" and "0.6" change, so that each seed runs as it did in that release. All other files draw as
  * of today, and name no release. */
 #pragma once
 
 #include "tools/run/spec.h"
 
-/* The parts of the draw that some release lacks. */
+/* The parts of the draw that some release lacks, oldest first. */
 enum draw_part {
     PART_STORMS,
     PART_CORNERS,

@@ -24,6 +24,7 @@ bool spec_workload(const struct run_spec *spec, const struct protocol *p, struct
             sound = !option_set(&p->options, &options, 1, o.name, o.value, &(struct error){0});
     }
     memcpy(out, options, sizeof *out);
+    rpc_options_revise(out, p, REVISION_MAX); /* what is drawn depends on `draws` alone */
     free(options);
     return sound && out->workload;
 }

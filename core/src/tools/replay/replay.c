@@ -14,7 +14,6 @@
 #include "cluster/caveats.h"
 #include "cluster/json/check.h"
 #include "cluster/json/values.h"
-#include "protocol/revision.h"
 #include "report/text/report.h"
 #include "report/text/words.h"
 
@@ -55,8 +54,7 @@ static struct cluster *configure(json_t *root, const char *bug, struct error *e)
         }
         if (capture_has_option(name)) option_list_add(&options, name, json_string_value(value));
     }
-    if (protocol && protocol_is_revised(protocol_find(protocol)) && !option_list_get(&options, "revision"))
-        option_list_add(&options, "revision", REVISION_RELEASED);
+    if (!option_list_get(&options, "revision")) option_list_add(&options, "revision", REVISION_OF_0_5);
     if (bug) option_list_put(&options, "bug", bug);
     struct cluster *c = cluster_configured(protocol, options.all, options.count, NULL, &(struct cluster_extras){0}, e);
     option_list_free(&options);

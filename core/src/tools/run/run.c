@@ -113,8 +113,10 @@ struct runner *runner_new_with(struct run_spec *spec, const struct protocol *own
         return NULL;
     }
     struct rpc_options *served = cluster_workload(r->cluster) ? r->cluster->protocol_options : NULL;
-    if (served && !served->revision) served->skips_audit = !r->spec.read_all_keys;
-    if (served && !served->revision && !r->spec.whole_plan) served->revision = 1; /* a class then heals as in 0.4 */
+    if (served && !served->program) {
+        served->skips_audit = !r->spec.read_all_keys;
+        served->short_recovery = !r->spec.whole_plan;
+    }
     if (acts) acts->events = &trace_of(r)->count;
     if (by_call) cluster_apply(r->cluster, &r->spec.plan, &(struct error){0});
     r->cluster->other_settings = r->spec.other_settings;

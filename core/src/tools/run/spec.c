@@ -11,7 +11,6 @@
 #include "base/unicode.h"
 #include "cluster/json/values.h"
 #include "cluster/program.h"
-#include "protocol/revision.h"
 #include "tools/run/run.h"
 
 #define TIME_MAX 9e9                                 /* seconds */
@@ -70,8 +69,9 @@ static json_t *parsed(struct buffer *b) {
     return v;
 }
 
-static bool lacks_revision(const struct run_spec *spec) {
-    return !*spec->code && protocol_is_revised(protocol_find(spec->protocol)) && !spec_get(spec, "revision");
+bool spec_has(const struct run_spec *spec, enum behaviour behaviour) {
+    const char *revision = spec_get(spec, "revision");
+    return revision_has(revision ? atoll(revision) : 0, behaviour);
 }
 
 void spec_print(const struct run_spec *spec, uint64_t hash, json_t *violated, struct buffer *out) {
@@ -121,9 +121,7 @@ void spec_print(const struct run_spec *spec, uint64_t hash, json_t *violated, st
     if (*spec->code) json_object_set_new(root, "code", text_to_json(spec->code, strlen(spec->code), 0, NULL));
     json_t *program = program_value(protocol_find(spec->protocol));
     if (program) json_object_set_new(root, "program", program);
-    text_format(hex, sizeof hex, "%d", RPC_REVISION);
-    if (program && !spec_get(spec, "revision")) put_text(options, "revision", hex);
-    if (lacks_revision(spec)) put_text(options, "revision", REVISION_LATEST);
+    if (!spec_get(spec, "revision")) put_text(options, "revision", REVISION_LATEST);
     print_value(root, JSON_INDENT(1), out);
     buffer_free(&part);
 }
@@ -286,9 +284,10 @@ qrt_status spec_parse(struct run_spec *spec, struct bytes text, struct error *e)
     if (!s) drop_notes(root);
     if (!s) s = option_read_json(&run_file_table, spec, root, e);
     if (!s) s = spec_parse_code(spec->code, json_object_get(root, "code"), e);
-    if (!s && json_is_object(json_object_get(root, "program")) && !spec_get(spec, "revision"))
-        spec_replace(spec, "revision", "1");
-    if (!s && lacks_revision(spec)) spec_replace(spec, "revision", REVISION_RELEASED);
+    /* Releases 0.5 and 0.6 recorded the revision only where it made a difference. */
+    if (!s && !spec_get(spec, "revision"))
+        spec_replace(spec, "revision",
+                     json_is_object(json_object_get(root, "program")) ? REVISION_OF_0_4 : REVISION_OF_0_5);
     if (!s) text_fit(spec->version, sizeof spec->version, "%s", text_at(root, "quorate"));
     if (!spec->aims && spec->hash) spec->aims = 1;
     if (!s) spec->workload.unqueued = spec->workload.ttl_ns && !json_is_true(json_object_get(root, "lock_queue"));

@@ -20,7 +20,6 @@
 #include "fault/at_start.h"
 #include "fault/idle.h"
 #include "fault/verbs.h"
-#include "protocol/revision.h"
 #include "tools/draw/rpc_run.h"
 #include "tools/run/run.h"
 #include "tools/run/unused_options.h"
@@ -474,7 +473,8 @@ static void rows_since(struct sweep *s, enum sweep_rows release) {
 /* Whether 0.5.0 may have given other rows. It had no queue for locks and no audit of named workloads, and some protocols
  * were corrected since. */
 static bool differs_from_0_5(const struct cluster *c) {
-    return c->workload.ttl_ns || runtime_workload(&c->config) || protocol_is_revised(c->config.protocol);
+    return c->workload.ttl_ns || runtime_workload(&c->config) ||
+           text_lists("bully ring versions", c->config.protocol->name);
 }
 
 /* Whether 0.4.0 may have given other rows. It counted aborts as ok, missed outages at the beginning, and counted the

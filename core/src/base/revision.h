@@ -1,0 +1,59 @@
+/* What changed between the revisions of a run. Every run has the option `revision`, and run files, captures and play
+ * addresses record it, so that they keep their hashes in later releases.
+ *
+ * A change that alters the trace or the verdict of a stored run gets a name here, and a row in revision.c. No other
+ * file compares the number of a revision. */
+#pragma once
+
+#include <stdbool.h>
+#include <stdint.h>
+
+/* The default of each release, as the text of the option. */
+#define REVISION_OF_0_4 "1"
+#define REVISION_OF_0_5 "2"
+#define REVISION_OF_0_6 "3"
+#define REVISION_LATEST "4"
+#define REVISION_MAX 4
+
+enum behaviour {
+    /* Programs and their workloads. */
+    BEHAVIOUR_EXACT_SYSTEM_CALLS, /* futexes, timers, signals and process ids are simulated as Linux has them */
+    BEHAVIOUR_SERVERS,            /* unmodified servers can run */
+    BEHAVIOUR_PRIVATE_DISKS,      /* a node may have its own disk, which the nemesis `kill` keeps */
+    BEHAVIOUR_AWAITS_SETUP,       /* load and faults begin when all nodes have answered init and topology */
+    BEHAVIOUR_BATCHES,            /* the option `batch` has an effect */
+    BEHAVIOUR_COUNTS_LOCAL,       /* a message of a node to itself is counted */
+    BEHAVIOUR_EXACT_SERVICES,     /* the services answer as those of Maelstrom */
+    BEHAVIOUR_FINAL_READS,        /* after faults every key is read, with a timeout for each */
+    BEHAVIOUR_FULL_RECOVERY,      /* healing also ends `slow`; the recovery begins after the last delayed message */
+    BEHAVIOUR_EXT4_JOURNAL,
+    BEHAVIOUR_BUSY_WAITS,         /* the longer a program polls or spins, the more time passes */
+    BEHAVIOUR_FATAL_SIGNALS,      /* the signal that kills a process is noted */
+    BEHAVIOUR_MAPPED_WRITES_LOST, /* a power cut takes unsynced writes to mapped files too */
+
+    /* Servers. */
+    BEHAVIOUR_FULL_NETWORK,         /* UDP, fast retransmit, and a host's own interfaces */
+    BEHAVIOUR_SERVER_CLIENT_LINKS,  /* faults of links affect a server's clients */
+    BEHAVIOUR_SILENT_SYNCS,         /* a sync triggers a fault even if its step neither logs nor sends */
+    BEHAVIOUR_UNSUPPORTED_REQUESTS, /* a client's error `not-supported` is recognised */
+    BEHAVIOUR_TEST_LINKS,           /* faults affect the links of a test that runs against servers */
+
+    /* Built-in protocols. */
+    BEHAVIOUR_DROPS_DUPLICATES, /* ring and bully recognise a duplicated message */
+    BEHAVIOUR_LATE_HINTS,       /* a sloppy write leaves hints even after it has its quorum */
+
+    /* Faults and timers. */
+    BEHAVIOUR_FRESH_STREAMS,       /* each added plan has its own random numbers */
+    BEHAVIOUR_SHOWN_ROLES,         /* a role means the nodes whose status shows it */
+    BEHAVIOUR_ROLES_SKIP,          /* a role skips removed nodes, and nodes that are under the same fault */
+    BEHAVIOUR_TIMERS_FOLLOW_CLOCK, /* a custom protocol's timer fires when the node's clock reaches its deadline */
+
+    /* Waiting and checking. */
+    BEHAVIOUR_FAIR_PROBE,      /* liveness is probed after the load has stopped and the queues have drained */
+    BEHAVIOUR_REPLICATED_DATA, /* the condition `replicated` waits for the data of reachable replicas */
+
+    BEHAVIOURS
+};
+
+/* Revision 0, as in a zeroed configuration, is the latest. */
+bool revision_has(int64_t revision, enum behaviour behaviour);
