@@ -318,6 +318,7 @@ struct fault_model {
     bool crash_wipes;    /* a minority may come back without its disk, one catch-up at a time */
     bool loses_unsynced; /* unsynced writes may be lost at a crash */
     double drift_ppm;    /* the most that clock rates may differ for leases to be safe; 0: no leases */
+    int64_t time_scale;  /* ns: a typical timeout, as the user states it; 0: campaigns observe the timers */
     const char *crashes; /* how many may be down for progress: "(n-1)/2" */
     const char *liars;   /* how many may be Byzantine: "0" */
     const char *assumes; /* one sentence for people */

@@ -30,6 +30,7 @@ struct specification {
     uint64_t lenient;         /* invariants for which nothing is always true */
     uint64_t affirms;         /* claims that are known to return truth values */
     int64_t settle;           /* ns */
+    bool settle_given;        /* else it is the default, which a campaign may scale */
     bool deadlock;            /* a search looks for one */
     void *context;
     /* nodes: the binding's numbers, by id - 1; 0: down or Byzantine. For a step: all before it, and then all after it.

@@ -93,6 +93,8 @@ void spec_print(const struct run_spec *spec, uint64_t hash, json_t *violated, st
         snprintf(hex, sizeof hex, "%lldns", (long long)spec->election_timeout);
         json_object_set_new(root, "time_scale", json_string(hex));
     }
+    snprintf(hex, sizeof hex, "%lldns", (long long)spec->recovery_scale);
+    if (spec->recovery_scale) json_object_set_new(root, "recovery_scale", json_string(hex));
     snprintf(hex, sizeof hex, "%lldns", (long long)spec->decided_by);
     if (spec->decided_by) json_object_set_new(root, "decided_by", json_string(hex));
     if (spec->stall)
@@ -218,6 +220,7 @@ static const struct option_spec fields[] = {
     {"violated", OPTION_LIST, .help = "the properties that the recorded run has violated"},
     {"program", OPTION_OBJECT, .read = read_program, .help = "the command of the nodes, if they are programs"},
     {"time_scale", OPTION_DURATION, AT(election_timeout), 1e-6, 3600, .help = "the unit of time, if no option election_timeout gives it"},
+    {"recovery_scale", OPTION_DURATION, AT(recovery_scale), 1e-6, 3600, .help = "replaces time_scale once the faults are healed"},
     {"options", OPTION_OBJECT, .read = read_options, .required = true, .help = "the options of the cluster"},
     {"events_min", OPTION_INTEGER, AT(events_min), 0, 1e9, .required = true, .help = "the least number of events"},
     {"patience", OPTION_INTEGER, AT(patience), 1, 10000, .help = "units of time within which the healed cluster must answer"},

@@ -31,6 +31,7 @@ struct run_spec {
     int64_t grace;    /* a run without progress gets its patience so many more times before it is stuck */
     uint16_t nodes, spares, witnesses; /* nodes: with the witnesses */
     int64_t election_timeout;          /* ns; the unit in which progress is measured */
+    int64_t recovery_scale;            /* ns; a longer unit for the times after the healing; 0: there is none */
     int64_t decided_by; /* ns: then no running node may wait for a decision (EVENTUALLY_DECIDED); 0: it is not judged */
     uint8_t stall;      /* enum run_stall */
     int64_t repeats_from;    /* ns: the steps from then until decided_by repeat for ever; only with `leads_to` */
@@ -52,6 +53,10 @@ struct run_spec {
     const struct machine_class *machine; /* the user's own, which outlives the run and is not in its file; else NULL */
 };
 
+static inline int64_t spec_recovery_unit(const struct run_spec *spec) {
+    return spec->recovery_scale ? spec->recovery_scale : spec->election_timeout;
+}
+
 enum aim_share { AIM_SOME = 0, AIM_NEVER = 1, AIM_ALWAYS = 2 }; /* which seeds aim their faults: tools/draw/aim.h */
 
 enum draws_release { DRAWS_LATEST = 0, DRAWS_0_4 = 1, DRAWS_0_5 = 2, DRAWS_0_6 = 3 }; /* tools/draw/released.h */
@@ -72,6 +77,7 @@ struct draw_request { /* what a campaign fixes; the rest is drawn */
     const char *workload; /* JSON of the clients' fields that are fixed; NULL: all are drawn */
     const struct machine_class *machine; /* the user's own; NULL: the option says which */
     enum draws_release draws;
+    const struct time_scales *scales; /* see tools/draw/time_scale.h; NULL: nothing is scaled */
     double pace; /* the drawn unit of time is multiplied by this (tools/draw/corners.h); 0: it fits the options */
 };
 
