@@ -74,11 +74,6 @@ bool faults_waiting(const struct faults *f);
 void faults_end_wait(struct faults *f, int64_t now);
 /* From now on, also counts the messages of each record of the log in `counters`, of which there are FAULT_LOG_MAX. */
 void faults_share_counts(struct faults *f, _Atomic uint64_t *counters);
-/* Writes the nodes that a directive hits to `out`, in order, and returns how many. leader 0: there is no leader.
- * suits[id] says which nodes are eligible (NULL: all). A named node or the leader is hit even if it is not eligible.
- * out has room for `nodes`. */
-uint16_t fault_targets(const struct directive *d, uint64_t random, uint16_t nodes, uint16_t leader, const bool *suits,
-                       uint16_t *out);
 /* Divides the nodes as a shape does, other than groups and ring: fills group_of with 1 and 2. Returns the node that is
  * the bridge, or 0. */
 uint16_t fault_sides(const struct directive *d, uint64_t random, uint16_t leader, uint16_t nodes, uint8_t *group_of);

@@ -18,3 +18,8 @@ bool directive_has_roles(const struct directive *d);
 bool directive_needs_leader(const struct directive *d); /* it has roles, or its target or its shape is one */
 /* Replaces each role by its node. False: no node has one of them. */
 bool directive_cast(struct directive *d, struct fault_roles roles);
+/* Writes the nodes that a directive hits to `out`, in order, and returns how many. leader 0: there is no leader.
+ * suits[id] says which nodes are eligible (NULL: all). A named node or the leader is hit even if it is not eligible.
+ * out has room for `nodes`. */
+uint16_t fault_targets(const struct directive *d, uint64_t random, uint16_t nodes, uint16_t leader, const bool *suits,
+                       uint16_t *out);

@@ -1,0 +1,181 @@
+/* The engine's active conditions, and what they do to each node's clock, speed and disk. */
+#include <string.h>
+
+#include "fault/engine.h"
+
+#define STEP_NS 100000 /* that a node's step takes where a hog leaves it half of the processor */
+
+static void set_freed(struct condition *c, uint16_t node) {
+    c->freed[(node - 1) / 64] |= UINT64_C(1) << (node - 1) % 64;
+}
+
+/* Clocks, slowness, disks, strains. */
+static void node_set(struct faults *f, const struct directive *d, const struct condition *c) {
+    uint16_t who[SIM_NODES_MAX], count = fault_targets(d, c->random, f->nodes, 0, NULL, who);
+    for (uint16_t i = 0; i < count; i++) {
+        struct node_faults *n = &f->of[who[i]];
+        if (is_freed(c, who[i])) continue;
+        if (fault_strains(d->verb)) n->strains[d->verb - FAULT_LEAK] = (struct strain){c->since, d->delay.a};
+        if (d->verb == FAULT_SLOW) n->slowness = d->delay.a;
+        if (d->verb == FAULT_FILL) n->full = true;
+        if (d->verb == FAULT_SKEW) {
+            n->offset = d->offset_ns;
+            n->drift = d->drift_ppm;
+        }
+    }
+}
+
+void faults_refresh(struct faults *f) {
+    memset(f->of, 0, (f->nodes + 1u) * sizeof *f->of);
+    f->link_count = 0;
+    for (size_t i = 0; i < f->standing_count; i++) {
+        const struct condition *c = f->cutting = &f->standing[i];
+        const struct directive *d = &f->items[c->item].d;
+        if (d->verb == FAULT_PARTITION)
+            cut_partition(f, d, c);
+        else if (is_cut_verb(d->verb))
+            cut_link(f, d);
+        else if (verb_scope(d->verb) == SCOPE_LINK)
+            links_insert(f, d, c->record);
+        else
+            node_set(f, d, c);
+    }
+    uint64_t any_cut = 0;
+    int64_t any_slow = 0;
+    for (uint16_t from = 1; from <= f->nodes; from++) {
+        any_slow |= f->of[from].slowness | f->of[from].strains[FAULT_HOG - FAULT_LEAK].within;
+        for (unsigned w = 0; 64 * w < f->nodes; w++) any_cut |= f->of[from].cuts[w];
+    }
+    f->calm = !any_cut && !any_slow && f->link_count == 0;
+}
+
+void standing_remove(struct faults *f, size_t at) {
+    if (f->standing[at].record < FAULT_LOG_MAX) f->log.records[f->standing[at].record].until = f->now;
+    item_release(f, f->standing[at].item);
+    f->standing_count--;
+    memmove(&f->standing[at], &f->standing[at + 1], (f->standing_count - at) * sizeof *f->standing);
+}
+
+static bool same_selectors(const struct directive *a, const struct directive *b) {
+    if (is_cut_verb(a->verb) && is_cut_verb(b->verb))
+        return a->from == b->from && a->to == b->to && a->one_way == b->one_way;
+    if (a->verb != b->verb) return false;
+    if (verb_scope(a->verb) == SCOPE_LINK) return a->from == b->from && a->to == b->to && a->both == b->both;
+    if (a->verb == FAULT_PARTITION)
+        return a->shape == FAULT_GROUPS && b->shape == FAULT_GROUPS && a->one_way == b->one_way &&
+               memcmp(a->group_of, b->group_of, sizeof a->group_of) == 0;
+    return a->target == FAULT_NODE && b->target == FAULT_NODE && a->node == b->node;
+}
+
+void standing_add(struct faults *f, struct condition c) {
+    const struct directive *d = &f->items[c.item].d;
+    f->items[c.item].references++;
+    for (size_t i = f->standing_count; i-- > 0;) {
+        const struct condition *s = &f->standing[i];
+        bool replaced = c.open && s->open && same_selectors(&f->items[s->item].d, d);
+        if (same_directive(f, s->item, c.item) || replaced) standing_remove(f, i);
+    }
+    f->standing = mem_grow(f->standing, &f->standing_capacity, f->standing_count + 1, sizeof *f->standing);
+    f->standing[f->standing_count++] = c;
+    faults_refresh(f);
+}
+
+/* Ends partitions and link conditions. */
+void conditions_heal(struct faults *f) {
+    for (size_t i = f->standing_count; i-- > 0;)
+        if (verb_scope(f->items[f->standing[i].item].d.verb) != SCOPE_HOST) standing_remove(f, i);
+    faults_refresh(f);
+}
+
+/* Frees these nodes from every fill (or strain). Other nodes that the same fault hit keep it. */
+void conditions_free_nodes(struct faults *f, const struct directive *d, uint64_t random) {
+    uint16_t who[SIM_NODES_MAX], count = fault_targets(d, random, f->nodes, 0, NULL, who);
+    for (size_t i = f->standing_count; i-- > 0;) {
+        struct condition *c = &f->standing[i];
+        if (fault_verb_undo(f->items[c->item].d.verb) != d->verb) continue;
+        for (uint16_t k = 0; k < count; k++) set_freed(c, who[k]);
+        if (d->target == FAULT_ALL) standing_remove(f, i);
+    }
+    faults_refresh(f);
+}
+
+struct condition *standing_find(struct faults *f, uint32_t item, uint32_t number) {
+    for (size_t i = 0; i < f->standing_count; i++)
+        if (f->standing[i].item == item && f->standing[i].number == number) return &f->standing[i];
+    return NULL;
+}
+
+/* A crash frees the process's memory, so it ends the node's leaks. */
+void conditions_end_leaks(struct faults *f, uint16_t node) {
+    if (node > f->nodes || !f->of[node].strains[0].within) return;
+    for (size_t i = 0; i < f->standing_count; i++)
+        if (f->items[f->standing[i].item].d.verb == FAULT_LEAK) set_freed(&f->standing[i], node);
+    faults_refresh(f);
+}
+
+bool faults_calm(const struct faults *f) {
+    return f->calm;
+}
+
+int64_t faults_offset(const struct faults *f, uint16_t node) {
+    return node <= f->nodes ? f->of[node].offset : 0;
+}
+
+double faults_drift(const struct faults *f, uint16_t node) {
+    return node <= f->nodes ? f->of[node].drift : 0;
+}
+
+bool faults_full(const struct faults *f, uint16_t node) {
+    return node <= f->nodes && f->of[node].full;
+}
+
+int64_t faults_strain(const struct faults *f, uint8_t verb, uint16_t node, int64_t now) {
+    const struct strain *s = &f->of[node <= f->nodes ? node : 0].strains[verb - FAULT_LEAK];
+    if (!s->within || now <= s->since) return 0;
+    if (now - s->since >= s->within) return FAULT_WHOLE;
+    return (int64_t)((__int128)(now - s->since) * FAULT_WHOLE / s->within);
+}
+
+/* Models queueing: a step waits as it would for a server with this utilisation. */
+static int64_t hogged(const struct faults *f, uint16_t node, int64_t now) {
+    int64_t taken = faults_strain(f, FAULT_HOG, node, now);
+    return taken * STEP_NS / (FAULT_WHOLE - taken + FAULT_WHOLE / 1000);
+}
+
+int64_t faults_slowness(const struct faults *f, uint16_t node, int64_t now) {
+    return node <= f->nodes ? f->of[node].slowness + hogged(f, node, now) : 0;
+}
+
+static bool concerns(const struct faults *f, const struct condition *c, uint16_t node) {
+    const struct directive *d = &f->items[c->item].d;
+    uint16_t who[SIM_NODES_MAX], count;
+    if (d->verb == FAULT_PARTITION) return true;
+    if (verb_scope(d->verb) == SCOPE_LINK)
+        return directive_harms(d) && (!d->from || !d->to || d->from == node || d->to == node);
+    if (is_cut_verb(d->verb)) return d->verb == FAULT_CUT && (!d->from || !d->to || d->from == node || d->to == node);
+    if (is_freed(c, node)) return false;
+    count = fault_targets(d, c->random, f->nodes, 0, NULL, who);
+    while (count && who[count - 1] != node) count--;
+    return count != 0;
+}
+
+/* Whether the condition still has an effect. Only a node's latest skew or slowness applies, and it may be zero. */
+static bool is_in_effect(const struct faults *f, size_t at, uint16_t node) {
+    const struct directive *d = &f->items[f->standing[at].item].d;
+    if (!verb_of(d->verb)->replaces) return true;
+    if (!directive_harms(d)) return false;
+    for (size_t i = at + 1; i < f->standing_count; i++)
+        if (f->items[f->standing[i].item].d.verb == d->verb && concerns(f, &f->standing[i], node)) return false;
+    return true;
+}
+
+bool faults_standing(const struct faults *f, uint16_t node, size_t *at, struct fault_standing *out) {
+    for (; *at < f->standing_count; ++*at) {
+        const struct condition *c = &f->standing[*at];
+        if (!concerns(f, c, node) || !is_in_effect(f, *at, node)) continue;
+        *out = (struct fault_standing){&f->items[c->item].d, c->since, c->open ? INT64_MAX : f->items[c->item].end};
+        ++*at;
+        return true;
+    }
+    return false;
+}

@@ -1,0 +1,78 @@
+/* Writes the log of the fault engine: see log.h. */
+#include <string.h>
+
+#include "fault/engine.h"
+
+size_t fault_log_add(struct faults *f, const struct directive *d, uint64_t random) {
+    struct fault_log *log = &f->log;
+    if (log->count == FAULT_LOG_MAX) return FAULT_LOG_MAX;
+    log->records = mem_grow(log->records, &log->capacity, log->count + 1, sizeof *log->records);
+    struct fault_record *r = &log->records[log->count];
+    *r = (struct fault_record){.since = f->now,
+                               .until = INT64_MAX,
+                               .random = random,
+                               .delay = d->delay,
+                               .probability = d->probability,
+                               .rate = d->rate,
+                               .outcome = d->outcome,
+                               .nodes = f->nodes,
+                               .node = d->node,
+                               .from = d->from,
+                               .to = d->to,
+                               .verb = d->verb,
+                               .target = d->target,
+                               .shape = d->shape,
+                               .one_way = d->one_way,
+                               .both = d->both,
+                               .single = d->message != 0,
+                               .skews = d->offset_ns || d->drift_ppm < 0 || d->drift_ppm > 0};
+    memcpy(r->group_of, d->group_of, sizeof r->group_of);
+    return log->count++;
+}
+
+/* The trace has crashes and pauses. The log has them only to say whose moment it was. */
+size_t fault_log_firing(struct faults *f, const struct moment *m, const struct directive *d, uint64_t random) {
+    bool aimed = d->moment_count && d->given;
+    if (is_for_runtime(d->verb) && verb_scope(d->verb) != SCOPE_MESSAGE && !aimed) return FAULT_LOG_MAX;
+    size_t record = fault_log_add(f, d, random);
+    if (!aimed || record == FAULT_LOG_MAX) return record;
+    f->log.records[record].by = m->node;
+    memcpy(f->log.records[record].kind, d->on[m->number % d->moment_count], FAULT_MOMENT_MAX);
+    return record;
+}
+
+void fault_log_count_firing(struct faults *f, const struct directive *d) {
+    if (d->outcome) f->log.outcomes.all[d->outcome - 1].firings++;
+}
+
+/* Notes the effect of a firing that the engine has carried out itself. */
+void fault_log_applied(struct faults *f, const struct directive *d, const struct condition *c, uint64_t random) {
+    if (!d->outcome) return;
+    if (verb_scope(d->verb) == SCOPE_HOST) {
+        uint16_t who[SIM_NODES_MAX], count = fault_targets(d, random, f->nodes, 0, NULL, who);
+        if (!count) faults_note(f, d, MISS_NO_NODE);
+        while (count--) faults_note(f, d, d->cannot);
+        return;
+    }
+    bool absent = (d->from > f->nodes && d->from < QRT_CLIENT) || (d->to > f->nodes && d->to < QRT_CLIENT);
+    bool cuts_nothing = (d->verb == FAULT_PARTITION || d->verb == FAULT_CUT) && !c->cuts;
+    faults_note(f, d, absent || cuts_nothing || (d->from && d->from == d->to) ? MISS_NO_LINK : d->cannot);
+}
+
+void fault_log_message(struct faults *f, size_t record) {
+    if (record == FAULT_LOG_MAX) return;
+    f->log.records[record].messages++;
+    if (f->shared) f->shared[record]++;
+}
+
+void faults_note(struct faults *f, const struct directive *d, enum fault_miss miss) {
+    outcomes_note(&f->log.outcomes, d, miss);
+}
+
+void faults_share_counts(struct faults *f, _Atomic uint64_t *counters) {
+    f->shared = counters;
+}
+
+const struct fault_log *faults_log(const struct faults *f) {
+    return &f->log;
+}
