@@ -22,8 +22,9 @@
 #include "runtime/live/process/share.h"
 #endif
 
-#define OPTIONS_MAX 32 /* of a script */
-#define WORDS_MAX 64   /* checkers and protocols */
+#define OPTIONS_MAX 32   /* of a script */
+#define DRIFT_MAX 500000 /* ppm, as for the fault skew */
+#define WORDS_MAX 64     /* checkers and protocols */
 
 struct own_script {
     qrt_script user;
@@ -36,7 +37,7 @@ struct own_script {
     struct script_class class;
     struct protocol protocol;
     struct protocol_user code;
-    uint16_t byzantine[SIM_NODES_MAX];
+    uint16_t byzantine[SIM_NODES_MAX], never_fail[SIM_NODES_MAX];
     struct option_spec options[OPTIONS_MAX]; /* with the defaults that it declares */
     json_t *defaults;                        /* owns their texts */
     char *requests;
@@ -295,8 +296,8 @@ static qrt_status read_crashes(const struct reading *r, const char *name, json_t
                         value);
 }
 
-static qrt_status read_byzantine(const struct reading *r, const char *name, json_t *list, void *script) {
-    struct own_script *s = script;
+static qrt_status read_nodes(const struct reading *r, const char *name, json_t *list, uint16_t ids[SIM_NODES_MAX],
+                             struct node_list *out) {
     bool named[SIM_NODES_MAX + 1] = {false};
     uint16_t count = 0;
     for (size_t i = 0; i < json_array_size(list); i++) {
@@ -305,8 +306,30 @@ static qrt_status read_byzantine(const struct reading *r, const char *name, json
         named[node] = true;
     }
     for (uint16_t node = 1; node <= SIM_NODES_MAX; node++)
-        if (named[node]) s->byzantine[count++] = node;
-    s->class.byzantine = s->code.byzantine = (struct node_list){s->byzantine, count};
+        if (named[node]) ids[count++] = node;
+    *out = (struct node_list){ids, count};
+    return QRT_OK;
+}
+
+static qrt_status read_byzantine(const struct reading *r, const char *name, json_t *list, void *script) {
+    struct own_script *s = script;
+    qrt_status status = read_nodes(r, name, list, s->byzantine, &s->code.byzantine);
+    s->class.byzantine = s->code.byzantine;
+    return status;
+}
+
+static qrt_status read_never_fail(const struct reading *r, const char *name, json_t *list, void *script) {
+    struct own_script *s = script;
+    return read_nodes(r, name, list, s->never_fail, &s->model.never_fail);
+}
+
+/* A fraction such as 0.01 is refused: taken as parts per million, it would test nothing. */
+static qrt_status read_drift(const struct reading *r, const char *name, json_t *value, void *model) {
+    struct fault_model *m = model;
+    m->states_drift = true;
+    m->drift_ppm = json_is_number(value) ? json_number_value(value) : -1;
+    if (m->drift_ppm != 0 && (m->drift_ppm < 1 || m->drift_ppm > DRIFT_MAX))
+        return refuse_value(r, QRT_ERANGE, name, "parts per million up to 500000, such as 10000 for 1 %", value);
     return QRT_OK;
 }
 
@@ -370,6 +393,9 @@ static const struct option_spec model_fields[] = {
     {"crash_wipes", OPTION_BOOL, AT(model.crash_wipes), .help = "it may have lost its disk then"},
     {"loses_unsynced", OPTION_BOOL, AT(model.loses_unsynced), .help = "a crash may lose unsynced writes"},
     {"crashes", OPTION_DOCUMENT, .read = read_crashes, .help = "how many of n nodes may be down"},
+    {"never_fail", OPTION_LIST, .read = read_never_fail, .help = "the ids of the nodes that never crash or pause, such as a controller"},
+    {"drift", OPTION_ANY, AT(model), .read = read_drift, .help = "the most that a clock may run fast or slow, in parts per million"},
+    {"time_scale", OPTION_DURATION, AT(model.time_scale), 1e-3, 3600, .help = "a typical timeout of the protocol, to which campaigns fit the durations of faults"},
     {"byzantine", OPTION_LIST, .read = read_byzantine, .help = "the ids of the Byzantine nodes"},
     {"clients", OPTION_OBJECT, .read = read_clients, .internal = true, .help = "defaults for the options of a named workload"},
     {"operations", OPTION_ANY, .read = read_operations, .internal = true, .help = "the requests of the user's own model"},

@@ -16,9 +16,15 @@ static const char *crash_breaks(const struct directive *d, const struct fault_mo
 }
 
 static const char *skew_breaks(const struct directive *d, const struct fault_model *m) {
-    if (!m->tolerates_skew) return "clocks agree";
+    bool only_drifts = m->states_drift && d->drift_ppm != 0 && !d->offset_ns;
+    if (!m->tolerates_skew && !only_drifts) return "clocks agree";
     bool drifts = d->drift_ppm > m->drift_ppm || d->drift_ppm < -m->drift_ppm;
+    if (drifts && m->states_drift) return "no clock drifts more than the `drift` of its fault model";
     return drifts && m->drift_ppm > 0 ? "where leases are used, clock rates differ by at most one percent" : NULL;
+}
+
+bool directive_stops_spared(const struct directive *d, const struct fault_model *m) {
+    return d->target == FAULT_NODE && model_spares(m, d->node) && (verb_of(d->verb)->stops || fault_strains(d->verb));
 }
 
 const char *directive_breaks(const struct directive *d, const struct fault_model *m) {
@@ -54,6 +60,7 @@ static struct broken_assumption first_broken(const struct plan *plan, const stru
         const char *assumes = verb_of(d->verb)->assumes & among ? directive_breaks(d, c->protocol->model) : NULL;
         if (verb_of(d->verb)->assumes & ASSUMES_SAFE_CRASH && rules_out_crashes(c->protocol))
             assumes = "no node crashes";
+        if (directive_stops_spared(d, c->protocol->model)) assumes = "the nodes in `never_fail` keep running";
         if (!assumes || (first.assumes && first.at <= d->at)) continue;
         first = (struct broken_assumption){assumes, d->verb, d->at};
     }
@@ -67,7 +74,7 @@ struct broken_assumption assumption_broken(const struct plan *plan, const struct
 struct broken_assumption assumption_broken_links(const struct plan *plan, const struct runtime_config *c) {
     return first_broken(plan, c,
                         ASSUMES_NO_PARTITION | ASSUMES_NO_LOSS | ASSUMES_NO_REORDER | ASSUMES_NO_DUPLICATE |
-                            ASSUMES_NO_CORRUPTION);
+                            ASSUMES_NO_CORRUPTION | (c->protocol->model->states_drift ? ASSUMES_NO_SKEW : 0));
 }
 
 static bool skip_word(const char **at, const char *word) {

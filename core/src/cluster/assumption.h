@@ -14,6 +14,8 @@ struct broken_assumption {
 
 /* The assumption of the model that the directive breaks; NULL: it breaks no assumption. */
 const char *directive_breaks(const struct directive *d, const struct fault_model *m);
+/* Whether it names a node that never fails, and would stop it. */
+bool directive_stops_spared(const struct directive *d, const struct fault_model *m);
 /* The first directive that breaks one. A witness may lose its disk. */
 struct broken_assumption assumption_broken(const struct plan *plan, const struct runtime_config *c);
 /* The first directive that a protocol's assumptions on links rule out, or a crash where a user allows none. */

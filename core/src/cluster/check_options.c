@@ -48,6 +48,9 @@ qrt_status cluster_check_options(const struct cluster *c, struct error *e) {
     const struct protocol *p = c->config.protocol;
     bool live = o->runtime == RUNTIME_LIVE;
     if (cluster_check_size(p, o->nodes, live, e) || byzantine_fits(p, o->nodes, e)) return e->status;
+    if (node_list_last(p->model->never_fail) > o->nodes)
+        return error_set(e, QRT_ERANGE, "never_fail names node %u, but the cluster has only %lld node(s): set nodes=",
+                         node_list_last(p->model->never_fail), (long long)o->nodes);
     if (o->disk == DISK_FOLDER && !*o->data)
         return error_set(e, QRT_EINVAL, "disk=folder needs data=, the folder for the nodes' data");
     if (cluster_refuses_options(c, e)) return e->status;

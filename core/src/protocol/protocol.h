@@ -308,6 +308,20 @@ static inline bool start_forgot(uint8_t how) {
     return how == QRT_START_WIPED || how == QRT_START_DAMAGED;
 }
 
+struct node_list {
+    const uint16_t *ids; /* ascending */
+    uint16_t count;
+};
+
+static inline bool node_list_has(struct node_list list, uint16_t node) {
+    for (uint16_t i = 0; i < list.count; i++)
+        if (list.ids[i] == node) return true;
+    return false;
+}
+static inline uint16_t node_list_last(struct node_list list) {
+    return list.count ? list.ids[list.count - 1] : 0;
+}
+
 /* The assumptions under which the protocol's guarantees hold, as data. */
 struct fault_model {
     bool synchrony; /* needs a bound on delays and clock rates for safety */
@@ -327,7 +341,14 @@ struct fault_model {
      * options are needed). */
     int64_t (*bound)(const void *options);
     const qrt_option *busy;
+    bool states_drift; /* a user gave drift_ppm, even as 0: each clock's rate is within it, and campaigns vary it */
+    struct node_list never_fail;
 };
+
+/* Whether a fault may stop that node only if the user names it by its number. */
+static inline bool model_spares(const struct fault_model *m, uint16_t node) {
+    return node_list_has(m->never_fail, node);
+}
 
 struct bug { /* a published mistake that can be switched on */
     const char *name, *mistake, *property, *source;
@@ -445,20 +466,6 @@ struct protocol_pictures {
 };
 
 struct protocol_untimed; /* needed when every order of its steps is to be searched: protocol/untimed.h */
-
-struct node_list {
-    const uint16_t *ids; /* ascending */
-    uint16_t count;
-};
-
-static inline bool node_list_has(struct node_list list, uint16_t node) {
-    for (uint16_t i = 0; i < list.count; i++)
-        if (list.ids[i] == node) return true;
-    return false;
-}
-static inline uint16_t node_list_last(struct node_list list) {
-    return list.count ? list.ids[list.count - 1] : 0;
-}
 
 enum { RPC_CLASS = 1, RPC_PROGRAM = 2 };
 struct user_node {

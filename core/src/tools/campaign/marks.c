@@ -89,6 +89,8 @@ json_t *marks_excluded(const struct protocol *own) {
         {!m->tolerates_corruption, "corruption"},
         {!m->tolerates_pause, "pauses"},
         {!m->tolerates_skew, "clock skew"},
+        {m->tolerates_skew && m->states_drift, "clock drift beyond its bound"},
+        {m->never_fail.count, "failures of the nodes in never_fail"},
         {m->synchrony, "delays"},
         {protocol_byzantine(own).count, "verdicts about its Byzantine nodes"},
     };

@@ -24,6 +24,7 @@
 #include "tools/draw/corners.h"
 #include "tools/draw/focus.h"
 #include "tools/draw/narrow.h"
+#include "tools/draw/obey.h"
 #include "tools/draw/released.h"
 #include "tools/draw/rpc_run.h"
 #include "tools/draw/storm.h"
@@ -269,6 +270,8 @@ void spec_draw_plan(struct plan *plan, const struct protocol *protocol, uint16_t
     plan_draw(plan, &profile, &r);
     obey_crashes(plan, protocol, nodes, RUN_TIME_SCALE_NS);
     obey_links(plan, protocol);
+    obey_model(plan, m);
+    drift_draw(plan, m, nodes, seed);
 }
 
 /* Whether a plan outside the fault model has a Byzantine node. Uses a stream of its own. */
@@ -819,6 +822,8 @@ static void draw_once(struct run_spec *spec, const struct draw_request *request,
     if (storm) drawn = storm_nodes(source);
     struct node_list byzantine = protocol_byzantine(request->protocol);
     if (drawn < node_list_last(byzantine)) drawn = node_list_last(byzantine);
+    uint16_t spared = node_list_last(request->protocol->model->never_fail);
+    if (drawn < spared) drawn = spared;
     if (drawn == byzantine.count) drawn++;
     const char *witnesses = option_wanted(request, "witnesses", seed);
     spec->witnesses = (uint8_t)(witnesses ? atoll(witnesses) : 0);
@@ -930,4 +935,6 @@ void spec_draw(struct run_spec *spec, const struct draw_request *request, uint64
     draw_accepted(spec, request, seed);
     if (corners_chosen(request, seed)) corners_draw(spec, request, seed);
     release_restore(spec, request);
+    if (!request->plan && !request->outside) obey_model(&spec->plan, request->protocol->model);
+    if (!request->plan) drift_draw(&spec->plan, request->protocol->model, spec->nodes, seed);
 }

@@ -3,6 +3,7 @@
 
 #include <jansson.h>
 
+#include "tools/draw/obey.h"
 #include "tools/draw/storm.h"
 
 #define LEARNED_SHARE 0.25 /* of the storms */
@@ -27,6 +28,7 @@ void lineage_draw(const struct lineage *l, const struct draw_request *request, s
     spec_draw(spec, request, l->origin);
     for (size_t i = 0; i < l->count; i++) storm_turn(spec, request, l->turns[i].from, l->turns[i].seed);
     if (l->count) spec_fit_crashes(spec, request->protocol); /* the turns have drawn more */
+    if (l->count) obey_model(&spec->plan, request->protocol->model);
 }
 
 json_t *lineage_value(const struct lineage *l) {

@@ -58,6 +58,9 @@ static qrt_status check_class(const struct wanted *w) {
     if (w->goals.decided && !w->bounds.proposals)
         return error_set(w->e, QRT_EINVAL,
                          "eventually needs a list of proposals: it checks that %s answers each of them", p->name);
+    if (node_list_last(p->model->never_fail) > w->nodes)
+        return error_set(w->e, QRT_ERANGE, "never_fail names node %u, but the cluster has only %u node(s): set nodes=",
+                         node_list_last(p->model->never_fail), (unsigned)w->nodes);
     if (node_list_last(protocol_byzantine(p)) > w->nodes)
         return error_set(w->e, QRT_ERANGE, "byzantine names n%u, but the search has only %u node(s)",
                          node_list_last(protocol_byzantine(p)), (unsigned)w->nodes);

@@ -25,7 +25,8 @@ qrt_status symmetric_read(struct wanted *w) {
         if (sound && node <= EXPLORE_NODES_MAX) alike |= 1u << (node - 1);
     }
     for (uint16_t node = 1; node <= w->nodes; node++)
-        if (node_list_has(protocol_byzantine(w->protocol), node)) alike &= ~(1u << (node - 1));
+        if (node_list_has(protocol_byzantine(w->protocol), node) || model_spares(w->protocol->model, node))
+            alike &= ~(1u << (node - 1));
     w->bounds.unlike = ~alike;
     if (sound && highest <= (json_int_t)w->nodes) return QRT_OK;
     struct buffer line = {0};

@@ -117,10 +117,14 @@ static bool has_crashes(const struct system *s, const uint32_t *state) {
     return used(s, state, USED_CRASHES) < s->bounds.crashes;
 }
 
+static bool may_fail(const struct system *s, const uint32_t *state, uint16_t node) {
+    return has_crashes(s, state) && !model_spares(s->nodes.protocol->model, node);
+}
+
 /* The crash of a stalled node was counted when its write stalled. */
 static bool may_crash(const struct system *s, const uint32_t *state, uint16_t node) {
     const struct place *p = place_in(s, state, node);
-    return !p->flushes && (p->stalled || has_crashes(s, state));
+    return !p->flushes && (p->stalled || may_fail(s, state, node));
 }
 
 /* Adds a variant of each of the first `count` steps for each record that it writes: a crash loses that record and the
@@ -157,7 +161,7 @@ static void list_slow_writes(struct system *s, const uint32_t *state, size_t cou
         slow.input.write = WRITE_LATE;
         if (s->late && !place_is_writing(p)) add(a, slow.node, slow.input);
         slow.input.write = WRITE_LOST;
-        if (stalls && !p->stalled && p->flushes < 2 && has_crashes(s, state)) add(a, slow.node, slow.input);
+        if (stalls && !p->stalled && p->flushes < 2 && may_fail(s, state, slow.node)) add(a, slow.node, slow.input);
     }
 }
 
@@ -165,6 +169,7 @@ static void list_slow_writes(struct system *s, const uint32_t *state, size_t cou
 static void list_bad_sectors(struct system *s, const uint32_t *state, size_t count, struct actions *a) {
     for (size_t i = 0; i < count; i++) {
         struct action bad = a->at[i];
+        if (model_spares(s->nodes.protocol->model, bad.node)) continue;
         if (!nodes_step(&s->nodes, state[bad.node - 1], bad.input)->written) continue;
         bad.input.disk = DISK_BAD_SECTOR;
         add(a, bad.node, bad.input);

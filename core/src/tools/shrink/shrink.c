@@ -200,7 +200,8 @@ static bool next_plan(struct shrinker *s) {
 static bool scales(const struct protocol *own) {
     if (!own) return true;
     const char *crashes = own->model->crashes;
-    return !protocol_byzantine(own).count && (strchr(crashes, 'n') || !strcmp(crashes, "0"));
+    if (protocol_byzantine(own).count || own->model->never_fail.count) return false;
+    return (strchr(crashes, 'n') || !strcmp(crashes, "0"));
 }
 
 static bool next_move(struct shrinker *s) {
