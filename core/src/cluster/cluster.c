@@ -375,6 +375,7 @@ static size_t violations(const void *cluster) {
 
 static void describe_timeout(struct cluster *c, const struct condition *condition, const char *text, struct error *e) {
     char why[ERROR_TEXT_MAX - 128];
+    const struct replicated_wait *data = condition->wait;
     bool led = cluster_is_led(c, why, sizeof why);
     if (condition->kind == CONDITION_VIOLATED) {
         size_t all = 0;
@@ -388,6 +389,9 @@ static void describe_timeout(struct cluster *c, const struct condition *conditio
     } else if (condition->kind == CONDITION_LEADER && !cluster_leading(c)) {
         say_leader_missing(c, why, sizeof why);
         error_set(e, QRT_ETIMEOUT, "%s", why);
+    } else if (data && data->laggard && led) {
+        error_set(e, QRT_ETIMEOUT, "'%s' was not reached in time: n%u still lacks %llu committed entr(ies)", text,
+                  cluster_number(c, data->laggard), (unsigned long long)data->lacks);
     } else if (condition->kind == CONDITION_REPLICATED && led) {
         error_set(e, QRT_ETIMEOUT, "'%s' was not reached in time: a voter is down, or a replica is still being built",
                   text);
@@ -451,8 +455,11 @@ qrt_status cluster_run(struct cluster *c, int64_t until, const char *text, int64
     }
     if (condition.except > c->config.options.nodes)
         condition.except = cluster_place(c, condition.except, &(struct error){0});
+    struct replicated_wait data;
+    replicated_extend(c, &condition, until, &data);
     qrt_status s = condition.kind == CONDITION_TICKET ? run_ticket(c, condition.value, until, slice_ns, e)
                                                       : run_condition(c, &condition, until, slice_ns);
+    if (s == QRT_MORE && condition.wait) c->replicating = data;
     if (c->closing && (s == QRT_ETIMEOUT || !condition.kind))
         return error_set(e, QRT_ECLOSED, "the cluster was closed while this call waited for it");
     if (s == QRT_ENOMEM) return cluster_spent(c, e);

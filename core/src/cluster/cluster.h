@@ -8,6 +8,7 @@
 #include "cluster/bounds.h"
 #include "cluster/judge.h"
 #include "cluster/refusals.h"
+#include "cluster/replicated.h"
 #include "cluster/tally.h"
 #include "cluster/wait_limit.h"
 #include "runtime/runtime.h"
@@ -79,6 +80,7 @@ struct cluster {
     char least[64];                 /* the least number that was proposed, if the protocol compares values */
     struct work_before work;
     struct wait_limit patience;
+    struct replicated_wait replicating; /* between two slices of that wait */
     struct memory_budget budget;
     struct saving saving;
     struct judged judged;        /* its verdicts */

@@ -174,7 +174,7 @@ bool condition_holds(const struct condition *c, const struct witness *w, void *r
     case CONDITION_IDLE: return w->idle(runtime);
     case CONDITION_TICKET: return w->ended(runtime, c->value);
     case CONDITION_VIOLATED: return c->violations(c->judges) >= c->value;
-    case CONDITION_REPLICATED: return all_replicated(c, w, runtime);
+    case CONDITION_REPLICATED: return all_replicated(c, w, runtime) && (!c->has_data || c->has_data(c->wait));
     case CONDITION_LEADER:
     case CONDITION_SETTLED:
     case CONDITION_SAVED:

@@ -46,6 +46,8 @@ struct condition {
     /* CONDITION_VIOLATED: counts the violated properties. The caller sets both fields. */
     size_t (*violations)(const void *judges);
     const void *judges;
+    bool (*has_data)(void *wait); /* CONDITION_REPLICATED: must hold too (cluster/replicated.h); may be NULL */
+    void *wait;
 };
 
 qrt_status condition_parse(struct condition *c, const char *text, struct error *e);
