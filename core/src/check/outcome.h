@@ -35,6 +35,8 @@ enum outcome_of { OF_CHECK, OF_CAMPAIGN, OF_SEARCH, OF_HISTORY, OF_CAPTURE, OF_T
     X(ASSUMPTION_BROKEN,    "assumption-broken",    PASS, PASS,    PASS,  PASS,   PASS,   PASS, PASS,  PASS) \
     X(NOT_MODELLED,         "not-modelled",         PASS, PASS,    PASS,  PASS,   PASS,   PASS, PASS,  PASS) \
     X(OTHER_SETTINGS,       "other-settings",       PASS, PASS,    PASS,  PASS,   PASS,   PASS, PASS,  PASS) \
+    X(NOT_DRAINED,          "not-drained",          PASS, PASS,    PASS,  PASS,   PASS,   PASS, PASS,  PASS) \
+    X(REQUEST_IGNORED,      "request-ignored",      PASS, PASS,    PASS,  PASS,   PASS,   PASS, PASS,  PASS) \
     X(NODE_DIED,            "node-died",            PASS, PASS,    PASS,  PASS,   PASS,   PASS, PASS,  FAIL) \
     X(WRITES_LOST,          "writes-lost",          PASS, PASS,    PASS,  PASS,   PASS,   PASS, PASS,  PASS) \
     X(TIMER_NOT_OUTLASTED,  "timer-not-outlasted",  PASS, PASS,    PASS,  PASS,   PASS,   PASS, PASS,  PASS) \

@@ -94,6 +94,10 @@ static void add_mapped_files(const struct cluster *c, struct outcome *o) {
     buffer_free(&paths);
 }
 
+static void add_liveness(const struct cluster *c, struct outcome *o) {
+    if (*c->liveness.text) outcome_caveat(o, (enum caveat_kind)c->liveness.kind, "%s", c->liveness.text);
+}
+
 void caveat_of_breach(const struct cluster *c, struct breach b, struct outcome *o) {
     char text[ERROR_TEXT_MAX];
     if (!b.assumes) return;
@@ -116,6 +120,7 @@ struct outcome cluster_outcome(struct cluster *c) {
     add_dead_nodes(c, &o);
     add_lost_writes(c, &o);
     add_blocked(c, &o);
+    add_liveness(c, &o);
     outcome_properties(&o, &c->judged.verdicts);
     add_unreached(c, &o);
     caveat_of_breach(c, cluster_breach(c), &o);
@@ -126,6 +131,7 @@ struct outcome cluster_outcome(struct cluster *c) {
 json_t *cluster_seed_caveats(const struct cluster *c) {
     struct outcome o = {OF_CAMPAIGN};
     add_idle_nemesis(c, &o);
+    add_liveness(c, &o);
     caveat_of_breach(c, cluster_planned_breach(c), &o);
     add_mapped_files(c, &o);
     return o.caveats;

@@ -50,6 +50,11 @@ struct work_before { /* how long the nodes had been busy when the first load beg
     uint16_t count;
 };
 
+struct told_caveat {
+    uint8_t kind;                 /* enum caveat_kind */
+    char text[PROPERTY_TEXT_MAX]; /* "": there is no caveat */
+};
+
 struct cluster {
     struct runtime_config config;
     void *protocol_options;
@@ -86,6 +91,7 @@ struct cluster {
     struct judged judged;        /* its verdicts */
     struct buffer report;        /* JSON of the last complete check */
     struct act_found act;        /* of a replay */
+    struct told_caveat liveness; /* of a campaign's liveness test */
     bool unreproduced;           /* it is a replay with another hash, and without the saved violation */
     bool other_settings;         /* it is a replay without the saved settings */
     bool replaces_nemesis;       /* its plan is that of the user, or of a failure that may have been shrunk */

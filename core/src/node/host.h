@@ -81,6 +81,7 @@ struct pending { /* a request whose answer an instance owes */
     uint32_t generation;
     uint32_t next_free;
     uint64_t number;       /* client's request number, or the API's ticket */
+    int64_t arrived;       /* host.time */
     struct buffer command; /* a read's command */
 };
 
@@ -301,7 +302,8 @@ HOT void service_propose(struct host *h, struct instance *in, uint8_t kind, uint
 bool service_has_room(const struct host *h, const struct instance *in); /* for a proposal of a client */
 uint64_t service_pend(const struct host *h, struct instance *in, uint8_t operation, uint16_t client, uint64_t number,
                       struct bytes command);
-size_t service_waiting(const struct instance *in);             /* requests that are not answered yet */
+/* The number of unanswered requests that arrived before that time. */
+size_t service_waiting(const struct instance *in, int64_t before);
 void service_begin(const struct host *h, struct instance *in); /* creates an empty machine, sessions and shard state */
 void service_end(struct instance *in);                         /* frees them */
 /* Executes one entry and fills in its answer, without sending it. False: the user's code raised an error. */

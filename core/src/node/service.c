@@ -59,14 +59,15 @@ uint64_t service_pend(const struct host *h, struct instance *in, uint8_t operati
     p->operation = operation;
     p->client = client;
     p->number = number;
+    p->arrived = h->time;
     buffer_clear(&p->command);
     buffer_append(&p->command, command.data, command.size);
     return (uint64_t)p->generation << 32 | (index + 1);
 }
 
-size_t service_waiting(const struct instance *in) {
+size_t service_waiting(const struct instance *in, int64_t before) {
     size_t count = 0;
-    for (uint32_t i = 0; i < in->pending_count; i++) count += in->pending[i].used;
+    for (uint32_t i = 0; i < in->pending_count; i++) count += in->pending[i].used && in->pending[i].arrived < before;
     return count;
 }
 

@@ -322,6 +322,8 @@ struct runtime_class {
     /* Whether the nodes will do nothing more by themselves: no message, timer, write or request is pending. NULL in real
      * time. */
     bool (*rests)(void *runtime);
+    /* The number of requests that reached a node before that time, and that it has not answered. NULL in real time. */
+    size_t (*unanswered)(void *runtime, uint16_t node, int64_t before);
     /* Returns all that is needed to repeat the run; its protocol and machine must outlive the result. NULL: the run
      * cannot be repeated, or not all its events are recorded. */
     struct sim_rerun *(*rerun)(const void *runtime);

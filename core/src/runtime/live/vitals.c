@@ -46,7 +46,7 @@ void node_sample(void *runtime, struct host *h, struct vitals *v) {
     look(&n->machine, h->time);
     v->of[METRIC_PROCESSOR] = n->machine.processor;
     v->of[METRIC_MEMORY] = n->machine.memory;
-    v->of[METRIC_QUEUE] = (int64_t)service_waiting(&h->instances[0]) * SAMPLE_WHOLE;
+    v->of[METRIC_QUEUE] = (int64_t)service_waiting(&h->instances[0], INT64_MAX) * SAMPLE_WHOLE;
     if (h->store && sync) v->of[METRIC_DISK] = sync / 1000;
     pthread_mutex_lock(&l->fault_mutex);
     vitals_strain(v, l->faults, n->actor.id, h->time);

@@ -235,6 +235,13 @@ static bool rests(void *runtime) {
     return !busy;
 }
 
+static size_t unanswered(void *runtime, uint16_t node, int64_t before) {
+    const struct host *h = &((struct sim *)runtime)->nodes[node].host;
+    size_t count = 0;
+    for (size_t i = 0; h->up && i < h->instance_count; i++) count += service_waiting(&h->instances[i], before);
+    return count;
+}
+
 const struct runtime_class sim_class = {
     .name = "sim",
     .create = create,
@@ -274,6 +281,7 @@ const struct runtime_class sim_class = {
     .observe = sim_observe,
     .under_way = sim_under_way,
     .rests = rests,
+    .unanswered = unanswered,
     .rerun = rerun,
     .run_again = sim_rerun_run,
     .forget_rerun = sim_rerun_free,

@@ -66,7 +66,7 @@ static void port_sample(void *runtime, struct host *h, struct vitals *to) {
     n->worked = worked;
     to->of[METRIC_PROCESSOR] = load;
     to->of[METRIC_MEMORY] = held;
-    to->of[METRIC_QUEUE] = (int64_t)service_waiting(&h->instances[0]) * SAMPLE_WHOLE;
+    to->of[METRIC_QUEUE] = (int64_t)service_waiting(&h->instances[0], INT64_MAX) * SAMPLE_WHOLE;
     if (h->store && n->sync_ns) to->of[METRIC_DISK] = n->sync_ns / 1000;
     vitals_strain(to, s->faults, node, s->now);
 }
