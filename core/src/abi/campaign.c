@@ -22,7 +22,7 @@ static _Thread_local struct buffer text;
 
 static void campaign_end(struct handle *h) {
     qrt_campaign *c = (qrt_campaign *)h;
-    own_script_reach(c->own.script, NULL);
+    own_script_reach(c->own.script, NULL, NULL);
     campaign_free(c->campaign);
     own_code_release(c->own);
 }
@@ -46,7 +46,7 @@ static qrt_status make(qrt_campaign **out, bool apart, const qrt_script *script,
     (*out)->campaign = c;
     (*out)->own = own;
     (*out)->apart = apart;
-    own_script_reach(own.script, campaign_reach(c));
+    own_script_reach(own.script, campaign_reach(c), campaign_timers(c));
     return QRT_OK;
 }
 
@@ -75,6 +75,8 @@ QRT_API qrt_status qrt_campaign_next(qrt_campaign *c, qrt_cluster **out) {
     ENTER(c);
     struct error e = {0};
     own_script_time(c->own.script, campaign_time(c->campaign));
+    campaign_prepare(c->campaign);
+    if (!own_script_late(c->own.script)) own_script_time(c->own.script, campaign_time(c->campaign));
     struct runner *r = campaign_next(c->campaign, &e);
     if (r) *out = abi_cluster_of_run(r, own_code_share(c->own));
     if (e.status) c->handle.error = e;

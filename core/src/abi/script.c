@@ -129,8 +129,10 @@ static void own_leave(struct own_script *s) {
 
 /* ---- what a campaign has reached ---- */
 
-void own_script_reach(struct own_script *s, struct reached *r) {
-    if (s) s->reach = r;
+void own_script_reach(struct own_script *s, struct reached *r, json_t *timers) {
+    if (!s) return;
+    s->reach = r;
+    s->class.timers = timers;
 }
 
 static bool lacks_reach(const struct own_script *s) {
@@ -396,6 +398,7 @@ static const struct option_spec model_fields[] = {
     {"never_fail", OPTION_LIST, .read = read_never_fail, .help = "the ids of the nodes that never crash or pause, such as a controller"},
     {"drift", OPTION_ANY, AT(model), .read = read_drift, .help = "the most that a clock may run fast or slow, in parts per million"},
     {"time_scale", OPTION_DURATION, AT(model.time_scale), 1e-3, 3600, .help = "a typical timeout of the protocol, to which campaigns fit the durations of faults"},
+    {"time_scale", OPTION_DURATION, AT(model.time_scale), 1e-3, MODEL_TIME_SCALE_MAX, .help = "the timeout that generated faults should fit (default: from the timers that nodes set)"},
     {"byzantine", OPTION_LIST, .read = read_byzantine, .help = "the ids of the Byzantine nodes"},
     {"clients", OPTION_OBJECT, .read = read_clients, .internal = true, .help = "defaults for the options of a named workload"},
     {"operations", OPTION_ANY, .read = read_operations, .internal = true, .help = "the requests of the user's own model"},

@@ -79,6 +79,7 @@ qrt_status specification_read(struct specification *s, const char *text, struct 
     if (!text) return QRT_OK;
     json_t *root = option_parse_json(&specification_table, bytes_text(text), e);
     qrt_status status = root ? option_read_json(&specification_table, s, root, e) : QRT_EPARSE;
+    s->settle_given = json_object_get(root, "settle");
     s->lenient = claims_named(s, json_object_get(root, "lenient"));
     s->affirms = claims_named(s, json_object_get(root, "affirms"));
     for (struct claim *c = s->claims; c < s->claims + s->count; c++)

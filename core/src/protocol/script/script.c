@@ -1,5 +1,6 @@
 /* A user's own protocol: events to callbacks, requests to effects. See script.h for the invariants. */
 #include "protocol/script/script.h"
+#include "protocol/script/timer_log.h"
 #include "protocol/shared/models.h"
 #include "protocol/shared/transaction.h"
 #include "protocol/shared/view.h"
@@ -206,7 +207,9 @@ void script_timer(struct script *x, const char *name, int64_t delay_ns) {
         return;
     }
     uint32_t id = timer_id(x, name);
-    if (id != UINT32_MAX) outbox_timer(x->out, id, delay_ns);
+    if (id == UINT32_MAX) return;
+    outbox_timer(x->out, id, delay_ns);
+    if (x->class->timers) timer_log_enter(x->class->timers, name, delay_ns);
 }
 
 static void store(struct script *s, struct bytes data) {

@@ -7,6 +7,8 @@
 #include "report/text/report.h"
 #include "report/text/words.h"
 
+#define USUAL_SCALE 0.15 /* seconds */
+
 enum { LISTED = 10 }; /* the most seeds that are listed one by one */
 
 /* Writes how a seed failed, what happened first, and the first assumption that its faults broke. */
@@ -83,6 +85,18 @@ static void write_unreached(struct sheet *s, const json_t *unreached, const char
     buffer_free(&names);
 }
 
+/* The usual scale alone needs no mention. */
+static void write_time_scales(struct sheet *s, const json_t *scales) {
+    struct buffer list = {0};
+    size_t i;
+    json_t *one;
+    json_array_foreach(scales, i, one)
+        buffer_printf(&list, "%s%g s in %lld seed(s)", i ? ", " : "", real_at(one, "scale"), whole_at(one, "seeds"));
+    if (i > 1 || (i && real_at(json_array_get(scales, 0), "scale") != USUAL_SCALE))
+        sheet_line(s, "time scales: %s", buffer_text(&list));
+    buffer_free(&list);
+}
+
 static void write_campaign_headline(struct sheet *s, const json_t *r, const json_t *outcome) {
     long long violated = (long long)json_array_size(json_object_get(r, "violations"));
     long long stuck = (long long)json_array_size(json_object_get(r, "stuck")), seeds = whole_at(r, "seeds");
@@ -115,7 +129,7 @@ void write_campaign(struct sheet *s, const json_t *r) {
     write_failures(s, violations, false);
     write_failures(s, stuck, true);
     write_unknown(s, json_object_get(r, "why_unknown"));
-    write_caveats(s, outcome, "property-unknown history-unknown never-reached");
+    write_caveats(s, outcome, "property-unknown history-unknown never-reached timer-not-outlasted");
     json_decref(outcome);
     write_remarks(s, r, "warnings");
     if (has(r, "violations") || has(r, "stuck"))
@@ -125,6 +139,7 @@ void write_campaign(struct sheet *s, const json_t *r) {
     write_totals(s, r);
     write_unreached(s, json_object_get(r, "unreached"), "handlers", "handlers");
     write_unreached(s, r, "unreached_names", "kinds of messages");
+    write_time_scales(s, json_object_get(r, "time_scales"));
     sheet_line(s, "%lld seed(s), %lld event(s)", whole_at(r, "seeds"), whole_at(r, "events"));
     sheet_line(s, "%zu violated, %zu stuck, %lld unknown; hash %s", json_array_size(violations), json_array_size(stuck),
                whole_at(r, "unknown"), text_at(r, "hash"));

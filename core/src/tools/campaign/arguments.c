@@ -10,6 +10,7 @@
 #include "cluster/program.h"
 #include "cluster/results_folder.h"
 #include "cluster/rpc.h"
+#include "tools/draw/pilot.h"
 #include "tools/draw/rpc_run.h"
 #include "tools/run/unused_options.h"
 
@@ -197,6 +198,8 @@ static uint64_t seeds_within(int64_t ns) {
 qrt_status arguments_read(struct campaign_arguments *c, struct bytes text, const struct protocol *own,
                           const struct machine_class *machine, struct error *e) {
     c->request = (struct draw_request){.protocol = own, .bug = c->bug, .code = c->code, .machine = machine};
+    timing_init(&c->timing);
+    c->request.scales = &c->timing.scales;
     if (!(c->root = option_parse_json(&campaign_table, text, e))) return e->status;
     workload_to_options(c->root, own);
     qrt_status s = option_read_json(&campaign_table, c, c->root, e);
@@ -214,7 +217,15 @@ qrt_status arguments_read(struct campaign_arguments *c, struct bytes text, const
     return s;
 }
 
+void arguments_find_scales(struct campaign_arguments *c) {
+    if (c->timing.scales.count) return;
+    struct reached by_seeds = c->reach;
+    c->timing.scales = pilot_scales(&c->request, c->timing.piloted);
+    c->reach = by_seeds;
+}
+
 void arguments_free(struct campaign_arguments *c) {
+    timing_free(&c->timing);
     grade_free(c->grade);
     plan_free(&c->plan);
     free(c->workload);

@@ -3,6 +3,7 @@
 
 #include "tools/campaign/grade.h"
 #include "tools/campaign/reached.h"
+#include "tools/campaign/timing.h"
 #include "tools/run/save.h"
 
 struct campaign_arguments {
@@ -20,6 +21,7 @@ struct campaign_arguments {
     struct grade *grade; /* NULL: the protocol is not graded */
     struct save save;
     struct reached reach;
+    struct timing timing;
 };
 
 extern const struct option_table campaign_table;
@@ -28,5 +30,7 @@ extern const struct option_table campaign_table;
 qrt_status arguments_read(struct campaign_arguments *c, struct bytes json, const struct protocol *own,
                           const struct machine_class *machine, struct error *e);
 void arguments_free(struct campaign_arguments *c);
+/* Finds the time scales, unless they are known. Calls the user's code, so it waits until the first seed is needed. */
+void arguments_find_scales(struct campaign_arguments *c);
 /* The configuration of the seed `first + number`, as a cluster that has not run. NULL: it cannot be made. */
 struct cluster *arguments_cluster(void *arguments, uint64_t number);

@@ -20,6 +20,7 @@
 #include "tools/campaign/arguments.h"
 #include "tools/campaign/totals.h"
 #include "tools/draw/learn.h"
+#include "tools/draw/pilot.h"
 #include "tools/draw/storm.h"
 
 #define TWICE_EVERY 100   /* every such seed runs twice and must give the same hash */
@@ -399,8 +400,16 @@ struct reached *campaign_reach(struct campaign *c) {
     return &c->asked.reach;
 }
 
+json_t *campaign_timers(struct campaign *c) {
+    return c->asked.timing.timers;
+}
+
 int64_t campaign_time(const struct campaign *c) {
-    return c->asked.grade ? grade_time(c->asked.grade) : 0;
+    return c->asked.grade ? grade_time(c->asked.grade) * pilot_effort(&c->asked.timing.scales) : 0;
+}
+
+void campaign_prepare(struct campaign *c) {
+    if (c->apart && !is_over(c)) arguments_find_scales(&c->asked);
 }
 
 struct runner *campaign_next(struct campaign *c, struct error *e) {
@@ -436,6 +445,7 @@ qrt_status campaign_enter(struct campaign *c, const struct runner *r, struct err
         return e->status;
     if (c->asked.grade && second) grade_compare(c->asked.grade, place, result, &r->result, why);
     if (result->hash != r->result.hash) note_difference(c, result, &r->result);
+    timing_enter(&c->asked.timing, &r->spec, &c->asked.request);
     enter_seed(c, c->pool.done++, result, result_text(result), (double)(stopwatch_ns() - r->began) / 1e9);
     return QRT_OK;
 }
@@ -529,6 +539,7 @@ const char *campaign_part(struct campaign *c) {
     json_object_set(root, "caveats", c->caveats);
     put_int(root, "limits_seed", c->limits_seed);
     json_object_set_new(root, "unreached", reached_value(&c->asked.reach));
+    json_object_set_new(root, "timing", timing_part(&c->asked.timing));
     if (c->learner) json_object_set_new(root, "situations", learner_reached(c->learner));
     if (c->asked.grade) json_object_set_new(root, "grade", grade_part(c->asked.grade));
     return dump_value(root, &c->report, 17);
@@ -578,6 +589,7 @@ static bool add_part(struct campaign *c, json_t *root) {
     }
     for (i = 0; i < COVERAGE_COUNT + TALLY_SIZE; i++)
         c->sometimes[i] += (uint64_t)json_integer_value(json_array_get(sometimes, i));
+    if (!timing_add(&c->asked.timing, json_object_get(root, "timing"))) return false;
     json_array_foreach(rows, i, one) if (!add_row(c, one, bits)) return false;
     json_array_foreach(failures, i, one) if (!add_failure(c, one)) return false;
     if (c->asked.grade && !grade_add(c->asked.grade, json_object_get(root, "grade"))) return false;
@@ -628,6 +640,12 @@ static void warn_of_differences(const struct campaign *c, json_t *root) {
     add_warning(root, program_differs(c->asked.request.protocol));
 }
 
+static void add_timing(const struct campaign *c, json_t *root) {
+    char warning[ERROR_TEXT_MAX];
+    json_object_set_new(root, "time_scales", timing_scales(&c->asked.timing));
+    if (timing_warning(&c->asked.timing, warning)) add_warning(root, warning);
+}
+
 /* Returns the number of events of all seeds. */
 static uint64_t add_counts(const struct campaign *c, json_t *root) {
     json_t *properties = json_object(), *sometimes = json_object();
@@ -650,6 +668,7 @@ static uint64_t add_counts(const struct campaign *c, json_t *root) {
     returned_report(protocol_specification(c->own), c->sometimes + COVERAGE_COUNT, "in any seed", root);
     unjudged_warn(c->unjudged, root);
     warn_of_differences(c, root);
+    add_timing(c, root);
     json_object_set(root, "limits", c->limits);
     directives_report(idle_rows(c->directives), root, "warnings");
     put_int(root, "events", events);
@@ -713,6 +732,9 @@ static struct outcome outcome_of_seeds(const struct campaign *c, const json_t *r
         if (c->seeds >= SEEDS_LARGE && !json_integer_value(seeds))
             outcome_caveat(&o, CAVEAT_NEVER_EXERCISED, "%s was never exercised", name);
     }
+    char timer[ERROR_TEXT_MAX];
+    if (timing_warning(&c->asked.timing, timer))
+        outcome_caveat(&o, CAVEAT_TIMER_NOT_OUTLASTED, "a timer is longer than every fault\n  %s", timer);
     /* A failure names its own broken assumption. */
     for (size_t i = 0; kinds[i] && !c->failure_count; i++) {
         const json_t *caveat = json_object_get(c->caveats, kinds[i]);
@@ -783,6 +805,7 @@ qrt_status campaign_draw(struct bytes text, const struct protocol *own, uint64_t
                          struct error *e) {
     struct campaign_arguments *asked = mem_zero(1, sizeof *asked);
     qrt_status s = arguments_read(asked, text, own, NULL, e);
+    if (!s) arguments_find_scales(asked);
     if (!s) spec_draw(spec, &asked->request, seed);
     arguments_free(asked);
     free(asked);

@@ -14,12 +14,15 @@ struct campaign *campaign_new(struct bytes spec_json, struct error *e);
  * the protocol that the spec names. machine: the user's own, likewise. */
 struct campaign *campaign_new_apart(struct bytes spec_json, const struct protocol *own,
                                     const struct machine_class *machine, struct error *e);
+/* Call it before campaign_next. The first call runs the script, to find its time scales (tools/draw/pilot.h). */
+void campaign_prepare(struct campaign *c);
 /* The next run, not yet begun; the caller frees it. NULL: all seeds have run, or the run cannot be set up (see `e`). */
 struct runner *campaign_next(struct campaign *c, struct error *e);
 /* Records that run, after it is done and judged. */
 qrt_status campaign_enter(struct campaign *c, const struct runner *r, struct error *e);
 /* Where the caller records what its protocol's runs have reached (reached.h). It lives as long as the campaign. */
 struct reached *campaign_reach(struct campaign *c);
+json_t *campaign_timers(struct campaign *c); /* the same for its timers (protocol/script/timer_log.h) */
 /* The time in ns that the caller's code may take in one run; 0: no limit. */
 int64_t campaign_time(const struct campaign *c);
 /* Makes the workers abandon their current seeds, joins them, and frees the campaign. */

@@ -25,6 +25,7 @@
 #include "tools/draw/focus.h"
 #include "tools/draw/narrow.h"
 #include "tools/draw/obey.h"
+#include "tools/draw/pilot.h"
 #include "tools/draw/released.h"
 #include "tools/draw/rpc_run.h"
 #include "tools/draw/storm.h"
@@ -255,10 +256,11 @@ void spec_draw_plan(struct plan *plan, const struct protocol *protocol, uint16_t
                     int64_t duration_ns) {
     const struct fault_model *m = protocol->model;
     struct random r = random_stream(seed, 0, RANDOM_PLAN);
+    int64_t scale = pilot_plan_scale(protocol, nodes, seed, duration_ns);
     struct plan_profile profile = {.nodes = (uint16_t)(nodes - protocol_overseers(protocol)),
                                    .start_ns = duration_ns / 10,
                                    .end_ns = duration_ns,
-                                   .scale_ns = RUN_TIME_SCALE_NS,
+                                   .scale_ns = scale,
                                    .faults_min = 5,
                                    .faults_max = 20,
                                    .verbs = model_verbs(m),
@@ -266,9 +268,9 @@ void spec_draw_plan(struct plan *plan, const struct protocol *protocol, uint16_t
                                    .wipes = m->crash_wipes,
                                    .loses_unsynced = m->loses_unsynced,
                                    .lanes = model_crashes_max(protocol),
-                                   .settle_ns = RUN_TIME_SCALE_NS};
+                                   .settle_ns = scale};
     plan_draw(plan, &profile, &r);
-    obey_crashes(plan, protocol, nodes, RUN_TIME_SCALE_NS);
+    obey_crashes(plan, protocol, nodes, scale);
     obey_links(plan, protocol);
     obey_model(plan, m);
     drift_draw(plan, m, nodes, seed);
@@ -932,6 +934,7 @@ static void draw_accepted(struct run_spec *spec, const struct draw_request *requ
 }
 
 void spec_draw(struct run_spec *spec, const struct draw_request *request, uint64_t seed) {
+    if (request->scales && request->scales->count) return time_scale_draw(spec, request, seed);
     draw_accepted(spec, request, seed);
     if (corners_chosen(request, seed)) corners_draw(spec, request, seed);
     release_restore(spec, request);

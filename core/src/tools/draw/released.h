@@ -12,6 +12,7 @@ enum draw_part {
     PART_LAST_ANSWERS,
     PART_EVEN_RING,
     PART_SLOW_SPLITS,
+    PART_TIME_SCALES,
 };
 
 bool release_has(const struct draw_request *request, enum draw_part part);

@@ -1,0 +1,106 @@
+/* See timing.h. */
+#include "tools/campaign/timing.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+#include "base/json.h"
+#include "protocol/script/timer_log.h"
+#include "protocol/shared/models.h"
+#include "tools/draw/pilot.h"
+
+void timing_init(struct timing *t) {
+    *t = (struct timing){.piloted = json_object(), .timers = json_object(), .seeds = json_object()};
+}
+
+void timing_free(struct timing *t) {
+    json_decref(t->piloted);
+    json_decref(t->timers);
+    json_decref(t->seeds);
+}
+
+/* For how long the fault keeps a node from being heard. */
+static int64_t outage_of(const struct directive *d, const struct run_spec *spec) {
+    if (d->verb == FAULT_DELAY && d->delay.kind == DIST_CONSTANT) return d->delay.a;
+    if (d->verb != FAULT_CRASH && d->verb != FAULT_PAUSE && d->verb != FAULT_PARTITION) return 0;
+    if (d->timing == FAULT_DURING) return d->until - d->at;
+    return d->hold ? d->hold : spec->patience * spec->election_timeout;
+}
+
+void timing_enter(struct timing *t, const struct run_spec *spec, const struct draw_request *request) {
+    char scale[24];
+    if (!t->scales.count || time_scale_is_fixed(spec, request)) return;
+    text_format(scale, sizeof scale, "%019lld", (long long)spec->election_timeout); /* so that keys sort as numbers */
+    put_int(t->seeds, scale, whole_at(t->seeds, scale) + 1);
+    for (size_t i = 0; i < spec->plan.count && !request->protocol->model->time_scale; i++) {
+        int64_t outage = outage_of(&spec->plan.directives[i], spec);
+        if (outage > t->longest_fault) t->longest_fault = outage;
+    }
+}
+
+json_t *timing_part(const struct timing *t) {
+    json_t *scales = json_array();
+    for (const struct time_scale *s = t->scales.all; s < t->scales.all + t->scales.count; s++)
+        json_array_append_new(scales, json_pack("[I, f]", (json_int_t)s->ns, s->weight));
+    return json_pack("[o, I, I, O, O, O, I]", scales, (json_int_t)t->scales.links, (json_int_t)t->scales.recovery,
+                     t->piloted, t->timers, t->seeds, (json_int_t)t->longest_fault);
+}
+
+static bool is_scale(json_int_t ns) {
+    return ns >= 0 && ns <= MODEL_TIME_SCALE_MAX * QRT_SECOND;
+}
+
+bool timing_add(struct timing *t, json_t *part) {
+    json_t *list, *piloted, *timers, *seeds, *count;
+    json_int_t ns, links, recovery, fault;
+    const char *scale;
+    if (json_unpack(part, "[o, I, I, o, o, o, I]", &list, &links, &recovery, &piloted, &timers, &seeds, &fault))
+        return false;
+    struct time_scales scales = {.count = json_array_size(list), .links = links, .recovery = recovery};
+    if (scales.count > TIME_SCALES_MAX || !is_scale(links) || !is_scale(recovery)) return false;
+    for (size_t i = 0; i < scales.count; i++) {
+        if (json_unpack(json_array_get(list, i), "[I, F]", &ns, &scales.all[i].weight) || !ns || !is_scale(ns))
+            return false;
+        scales.all[i].ns = ns;
+    }
+    if (scales.count) t->scales = scales;
+    timer_log_add(t->piloted, piloted);
+    timer_log_add(t->timers, timers);
+    json_object_foreach(seeds, scale, count) {
+        put_int(t->seeds, scale, whole_at(t->seeds, scale) + json_integer_value(count));
+    }
+    if (fault > t->longest_fault) t->longest_fault = fault;
+    return true;
+}
+
+json_t *timing_scales(const struct timing *t) {
+    if (!json_object_size(t->seeds)) return NULL;
+    json_t *list = json_array();
+    const char **scales = names_of(t->seeds);
+    for (const char **scale = scales; *scale; scale++)
+        json_array_append_new(list, json_pack("{s:o, s:I}", "scale", seconds_value(strtoll(*scale, NULL, 10)), "seeds",
+                                              (json_int_t)whole_at(t->seeds, *scale)));
+    free((void *)scales);
+    return list;
+}
+
+/* A timer that no pilot has set counts with its shortest duration, because a backoff outgrows any fault. */
+bool timing_warning(const struct timing *t, char text[ERROR_TEXT_MAX]) {
+    const char *name, *longest = "";
+    json_t *timer;
+    int64_t duration = 0;
+    json_object_foreach(t->timers, name, timer) {
+        const json_t *piloted = json_object_get(t->piloted, name);
+        int64_t ns = piloted ? timer_longest(piloted) : timer_shortest(timer);
+        if (ns < duration || (ns == duration && strcmp(name, longest) > 0)) continue;
+        duration = ns;
+        longest = name;
+    }
+    if (!t->longest_fault || duration < t->longest_fault || duration < PILOT_TIMER_LONG_NS) return false;
+    text_format(text, ERROR_TEXT_MAX,
+                "the timer '%s' is set to %.4g s, but the longest fault lasted %.4g s, so a bug that needs a longer "
+                "fault stays hidden. Run more seeds, or set time_scale in the fault model to the timeout that you "
+                "want to test",
+                longest, (double)duration / 1e9, (double)t->longest_fault / 1e9);
+    return true;
+}

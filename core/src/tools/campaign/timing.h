@@ -1,0 +1,22 @@
+/* What a campaign knows of its protocol's timing: the time scales of its seeds (tools/draw/pilot.h), and whether its
+ * faults have outlasted the protocol's timers. */
+#pragma once
+
+#include "tools/draw/time_scale.h"
+
+struct timing {
+    struct time_scales scales;
+    json_t *piloted, *timers; /* timer logs (protocol/script/timer_log.h): of the pilots, and of all seeds */
+    json_t *seeds;            /* how many have run at each scale; the key is the scale in ns */
+    int64_t longest_fault;    /* ns; 0: the campaign has not chosen the length of any fault */
+};
+
+void timing_init(struct timing *t);
+void timing_free(struct timing *t);
+void timing_enter(struct timing *t, const struct run_spec *spec, const struct draw_request *request);
+/* For parts that run elsewhere. The campaign takes its scales from them. False: the part is malformed. */
+json_t *timing_part(const struct timing *t);
+bool timing_add(struct timing *t, json_t *part);
+json_t *timing_scales(const struct timing *t); /* [{"scale": seconds, "seeds"}], ascending; NULL: nothing is scaled */
+/* Writes the warning of the longest timer that no fault has outlasted. False: there is no such timer. */
+bool timing_warning(const struct timing *t, char text[ERROR_TEXT_MAX]);

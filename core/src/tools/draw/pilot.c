@@ -1,0 +1,175 @@
+/* See pilot.h. */
+#include "tools/draw/pilot.h"
+
+#include "cluster/assumption.h"
+#include "protocol/script/script.h"
+#include "protocol/script/timer_log.h"
+#include "protocol/shared/models.h"
+#include "tools/draw/released.h"
+#include "tools/run/run.h"
+
+#define UNITS 10            /* of time: the length of a pilot */
+#define NODES 3             /* unless the request or the protocol asks for others */
+#define NODE_EVENTS 2000    /* a pilot ends after so many events for each node */
+#define NODE_EVENTS_FREE 33 /* in one unit of time: the load of a seed causes so many anyway */
+#define TICKS_PER_TIMEOUT 4
+#define WEIGHT_WITHOUT_TIMER (1.0 / 3) /* of the usual scale */
+
+/* A cost is the number of events in one unit of time, relative to the usual scale. */
+#define COST_CHEAP 3 /* up to here, a scale gets its full share of the seeds */
+#define COST_MAX 100 /* above it, a scale gets no seeds */
+
+/* Scales are few and far apart, so that a small change to a timer seldom changes the seeds. */
+static int64_t scale_at(size_t step) {
+    static const int64_t factors[TIME_SCALES_MAX] = {1, 3, 10, 30, 100, 300, 1000, 3000, 10000};
+    return factors[step] * RUN_TIME_SCALE_NS;
+}
+
+/* The longest scale that is no longer than `count` such timers. Faults last up to five times the scale, or more. */
+static size_t step_of(int64_t timer_ns, int64_t count) {
+    size_t step = 0;
+    while (step + 1 < TIME_SCALES_MAX && scale_at(step + 1) / count <= timer_ns) step++;
+    return step;
+}
+
+/* A bit for the step of each timer. If the fastest timer is constant, it is taken for a heartbeat or a tick: the
+ * protocol's timeouts are multiples of it, and may be only comparisons with a clock. */
+static unsigned steps_of(json_t *timers) {
+    const char *name;
+    json_t *timer;
+    int64_t fastest = INT64_MAX;
+    unsigned steps = 0;
+    json_object_foreach(timers, name, timer) {
+        if (timer_longest(timer) < fastest) fastest = timer_longest(timer);
+    }
+    json_object_foreach(timers, name, timer) {
+        bool ticks = timer_shortest(timer) == fastest && timer_longest(timer) == fastest;
+        steps |= 1u << step_of(timer_longest(timer), ticks ? TICKS_PER_TIMEOUT : 1);
+    }
+    return steps;
+}
+
+/* ---- one pilot ---- */
+
+static void add_faults(struct run_spec *spec, const struct fault_model *model) {
+    int64_t t = spec->election_timeout;
+    const struct directive faults[] = {
+        {.verb = FAULT_PARTITION, .shape = FAULT_SOLO, .at = 4 * t, .hold = 3 * t},
+        {.verb = FAULT_PARTITION, .shape = FAULT_ONE, .node = 1, .at = 4 * t, .hold = 3 * t},
+        {.verb = FAULT_CRASH, .target = FAULT_NODE, .node = spec->nodes, .at = 7 * t, .hold = t / 2},
+        {.verb = FAULT_CRASH, .target = FAULT_NODE, .node = 1, .at = 8 * t, .hold = model->crash_recovers ? t : 0},
+    };
+    for (size_t i = 0; i < sizeof faults / sizeof *faults; i++) {
+        struct directive d = faults[i];
+        bool possible = d.verb == FAULT_CRASH ? model_down(model->crashes, spec->nodes) > 0 : spec->nodes > 1;
+        d.timing = FAULT_AT;
+        d.effect = -1;
+        if (possible && !directive_breaks(&d, model)) plan_add(&spec->plan, &d);
+    }
+}
+
+static void draw_pilot(struct run_spec *spec, struct draw_request request, int64_t scale_ns) {
+    request.scales = NULL;
+    request.plan = &(struct plan){0};
+    if (!request.nodes && !json_object_size(request.options) && !protocol_byzantine(request.protocol).count)
+        request.nodes = NODES;
+    spec_draw(spec, &request, 1);
+    spec_replace(spec, "check", "false");
+    if (!request.workload && spec->workload.clients) {
+        spec->workload.clients = NODES;
+        spec->workload.think_ns = spec->election_timeout;
+    }
+    add_faults(spec, request.protocol->model);
+    time_scale_apply(spec, &request, scale_ns);
+}
+
+struct pilot {
+    double events; /* of one node in one unit of time; at least NODE_EVENTS_FREE */
+    bool served;   /* a request succeeded */
+};
+
+static struct pilot measure(struct runner *r) {
+    struct cluster *c = r->cluster;
+    struct condition enough = {CONDITION_EVENTS, 0, (uint64_t)NODE_EVENTS * r->spec.nodes};
+    c->class->run(c->runtime, UNITS * r->spec.election_timeout, &enough, 0);
+    double units = (double)(cluster_now(c) + 1) / (double)r->spec.election_timeout;
+    double events = (double)cluster_trace(c)->count / r->spec.nodes / units;
+    struct pilot pilot = {events > NODE_EVENTS_FREE ? events : NODE_EVENTS_FREE};
+    const struct history *h = cluster_history(c);
+    for (size_t i = 0; h && i < h->count; i++) pilot.served |= h->operations[i].outcome == HISTORY_OK;
+    return pilot;
+}
+
+/* If the run cannot be set up, the first seed will say why. */
+static struct pilot run_pilot(const struct draw_request *request, int64_t scale_ns, json_t *timers) {
+    struct protocol watched = *request->protocol;
+    struct protocol_user user = *watched.user;
+    struct script_class class = *(const struct script_class *)user.class;
+    struct run_spec spec;
+    class.timers = json_object();
+    user.class = &class;
+    user.specification = NULL;
+    watched.user = &user;
+    draw_pilot(&spec, *request, scale_ns);
+    struct runner *r = runner_new_with(&spec, &watched, false, NULL, &(struct error){0});
+    struct pilot pilot = r ? measure(r) : (struct pilot){NODE_EVENTS_FREE};
+    if (r) runner_free(r);
+    json_object_update_missing(timers, class.timers);
+    json_decref(class.timers);
+    return pilot;
+}
+
+/* ---- all pilots ---- */
+
+/* Runs a pilot for each step that a timer asks for, the shortest first. A step without a pilot has no events. */
+static void run_pilots(const struct draw_request *request, json_t *timers, struct pilot pilots[TIME_SCALES_MAX]) {
+    for (unsigned done = 0, left = 1; left; left = steps_of(timers) & ~done) {
+        size_t step = (size_t)__builtin_ctz(left);
+        pilots[step] = run_pilot(request, scale_at(step), timers);
+        done |= 1u << step;
+    }
+}
+
+static struct time_scales observe(const struct draw_request *request, json_t *timers) {
+    struct pilot pilots[TIME_SCALES_MAX] = {{0}};
+    run_pilots(request, timers, pilots);
+    unsigned steps = steps_of(timers);
+    struct time_scales scales = {.links = scale_at(steps ? (size_t)__builtin_ctz(steps) : 0)};
+    bool served = false;
+    for (size_t step = 0; step < TIME_SCALES_MAX; step++) {
+        double cost = pilots[step].events / pilots[0].events;
+        double share = cost > COST_CHEAP ? COST_CHEAP / cost : 1;
+        bool timed = steps >> step & 1;
+        if ((step && !timed) || cost > COST_MAX) continue;
+        /* A protocol that is too slow to answer at the usual scale would leave nothing to check there. */
+        if (pilots[step].served && !served && scales.count == 1 && !(steps & 1)) scales.count = 0;
+        served |= pilots[step].served;
+        scales.all[scales.count++] = (struct time_scale){scale_at(step), timed ? share : WEIGHT_WITHOUT_TIMER};
+        int64_t recovery = (int64_t)((double)scale_at(step) * share) / RUN_TIME_SCALE_NS * RUN_TIME_SCALE_NS;
+        if (recovery > scales.recovery) scales.recovery = recovery;
+    }
+    return scales;
+}
+
+struct time_scales pilot_scales(const struct draw_request *request, json_t *timers) {
+    int64_t stated = request->protocol->model->time_scale;
+    if (request->protocol->step != protocol_script.step || !release_has(request, PART_TIME_SCALES))
+        return (struct time_scales){0};
+    return stated ? (struct time_scales){{{stated, 1}}, 1, stated, stated} : observe(request, timers);
+}
+
+int64_t pilot_effort(const struct time_scales *scales) {
+    double share = 1;
+    for (const struct time_scale *s = scales->all; s < scales->all + scales->count; s++)
+        if (s->ns > RUN_TIME_SCALE_NS && s->weight < share) share = s->weight;
+    return share < 1 ? (int64_t)(COST_CHEAP / share) : 1;
+}
+
+int64_t pilot_plan_scale(const struct protocol *p, uint16_t nodes, uint64_t seed, int64_t duration_ns) {
+    if (p->model->time_scale) return p->model->time_scale;
+    if (duration_ns / TIME_SCALE_UNITS_MIN < scale_at(1)) return RUN_TIME_SCALE_NS;
+    json_t *timers = json_object();
+    struct time_scales scales = pilot_scales(&(struct draw_request){p, nodes, ""}, timers);
+    json_decref(timers);
+    return time_scale_sample(&scales, seed, duration_ns);
+}
