@@ -15,6 +15,8 @@ struct toml {
     struct buffer text;
     struct buffer names; /* every table and key so far: "table\0" or "table\0key\0", each after its u32 size */
     unsigned count;
+    bool arrays;     /* are allowed */
+    size_t elements; /* of the latest array */
     struct error *e;
 };
 
@@ -252,14 +254,38 @@ static bool read_word(struct toml *t, const char *word) {
     return true;
 }
 
+/* Skips blanks, comments and line ends inside an array. */
+static qrt_status skip_in_array(struct toml *t) {
+    for (skip_blanks(t); t->at == t->end || *t->at == '#'; skip_blanks(t)) {
+        if (t->next == t->last) return fail(t, "the array has no closing ]");
+        if (next_line(t)) return QRT_EPARSE;
+    }
+    return QRT_OK;
+}
+
+static qrt_status read_array(struct toml *t) {
+    t->elements = 0;
+    do {
+        t->at++;
+        if (skip_in_array(t)) return QRT_EPARSE;
+        if (*t->at == ']') break;
+        if (*t->at != '"' && *t->at != '\'') return fail(t, "an array may hold only strings in quotes");
+        if (read_string(t) || skip_in_array(t)) return QRT_EPARSE;
+        buffer_append(&t->text, "", 1);
+        t->elements++;
+    } while (*t->at == ',');
+    return *t->at++ == ']' ? QRT_OK : fail(t, "expected a comma or the closing ] of the array");
+}
+
 static qrt_status read_value(struct toml *t, uint8_t *type) {
     skip_blanks(t);
     buffer_clear(&t->text);
     if (t->at == t->end || *t->at == '#') return fail(t, "the key has no value");
     *type = TOML_STRING;
     if (*t->at == '"' || *t->at == '\'') return read_string(t);
-    if (*t->at == '[') return fail(t, "arrays are not supported");
-    if (*t->at == '{') return fail(t, "inline tables are not supported");
+    *type = TOML_ARRAY;
+    if (*t->at == '[') return t->arrays ? read_array(t) : fail(t, "arrays are not supported");
+    if (*t->at == '{') return fail(t, "inline tables are not supported: give the table a [header] of its own");
     *type = TOML_BOOLEAN;
     if (read_word(t, "true") || read_word(t, "false")) return QRT_OK;
     return read_number(t, type);
@@ -290,6 +316,7 @@ static qrt_status read_pair(struct toml *t, uint8_t *type) {
 static qrt_status hand_out(struct toml *t, struct toml_item *item, toml_fn *each, void *context) {
     struct error own = {0};
     item->text = buffer_text(&t->text);
+    item->count = t->elements;
     qrt_status status = each(context, item, &own);
     if (status) error_set(t->e, status, "line %u: %.480s", t->line, own.text);
     return status;
@@ -310,8 +337,8 @@ static qrt_status read_line(struct toml *t, struct toml_item *item, toml_fn *eac
     return hand_out(t, item, each, context);
 }
 
-qrt_status toml_read(struct bytes text, toml_fn *each, void *context, struct error *e) {
-    struct toml t = {.e = e};
+static qrt_status read_all(struct bytes text, bool arrays, toml_fn *each, void *context, struct error *e) {
+    struct toml t = {.arrays = arrays, .e = e};
     qrt_status status = QRT_OK;
     if (text.size > TOML_SIZE_MAX) return error_set(e, QRT_ETOOLARGE, "a configuration holds at most 1 MiB");
     t.first = t.next = (const char *)text.data;
@@ -322,4 +349,12 @@ qrt_status toml_read(struct bytes text, toml_fn *each, void *context, struct err
     buffer_free(&t.text);
     buffer_free(&t.names);
     return status;
+}
+
+qrt_status toml_read(struct bytes text, toml_fn *each, void *context, struct error *e) {
+    return read_all(text, false, each, context, e);
+}
+
+qrt_status toml_read_with_arrays(struct bytes text, toml_fn *each, void *context, struct error *e) {
+    return read_all(text, true, each, context, e);
 }
