@@ -29,8 +29,9 @@ struct defined {
     char *text;    /* as program_value gives it */
     char *differs; /* as program_differs gives it */
     char **arguments, **environment, *folder;
-    struct server server; /* if it is one */
-    json_t *description;  /* has the texts of that */
+    struct server server;     /* if it is one */
+    json_t *description;      /* has the texts of that */
+    struct buffer node_names; /* of its services */
     struct defined *next;
 };
 
@@ -159,13 +160,15 @@ static bool is_server(const json_t *value) {
 static void become_server(struct defined *d, json_t *value) {
     d->description = json_incref(value);
     server_read(value, &d->server);
-    d->server.environment = d->environment;
+    server_node_names(&d->server, &d->node_names);
     d->user.server = &d->server;
     d->protocol.summary = "a server that talks TCP";
     d->protocol.step = server_step;
     d->protocol.fits = server_fits;
-    for (struct option_spec *s = d->options; d->server.test && s->name; s++)
-        if (!strcmp(s->name, "workload")) s->standard = rpc_workload_name(RPC_TEST);
+    for (struct option_spec *s = d->options; s->name; s++) {
+        if (d->server.test && !strcmp(s->name, "workload")) s->standard = rpc_workload_name(RPC_TEST);
+        if (!strcmp(s->name, "node_names")) s->standard = buffer_text(&d->node_names);
+    }
 }
 
 static struct defined *define(json_t *value, const char *text, const char *file) {

@@ -4,11 +4,10 @@
 
 #include <jansson.h>
 
-#include "guest/server/server.h"
+#include "cluster/server_fields.h"
 
 /* given: the fields of server_table. saved: they are a result of this function. Returns them without "file" and
  * "arguments", with the whole environment, an absolute folder, and "hashes" of the files that the commands name; or NULL. */
 json_t *server_complete(json_t *given, bool saved, struct error *e);
-/* Reads such a result, and borrows its texts. It leaves the environment to the caller. */
+/* Reads such a result, and borrows its texts. Its environments are never freed. */
 void server_read(json_t *value, struct server *out);
-extern const struct option_table server_table;

@@ -10,6 +10,10 @@
 #include "protocol/program/line.h"
 
 #define SIGNALLED 128 /* the shell adds a signal to this exit code */
+/* As in Docker, the delay of a restart doubles until the processes run long enough. */
+#define RESTART_DELAY_MIN_NS (QRT_SECOND / 10)
+#define RESTART_DELAY_MAX_NS (60 * QRT_SECOND)
+#define STABLE_NS (10 * QRT_SECOND)
 
 static bool is_client(const struct computer *c) {
     return c->id > QRT_CLIENT;
@@ -20,20 +24,40 @@ static bool is_for_task(const struct computer *c) {
     return is_client(c) && c->task.name;
 }
 
+const struct server_service *computer_service(const struct computer *c) {
+    bool asks = is_for_task(c) && c->task.command == c->at.server->leader;
+    return is_client(c) && !asks ? &c->at.server->common : server_service_of(c->at.server, c->at.node);
+}
+
 void computer_init(struct computer *c, uint16_t id, struct server_node at, const struct program_options *o,
                    uint64_t seed) {
     *c = (struct computer){id, at, o, seed, tcp_new(address_of(id), address_of(1), at.nodes)};
 }
 
-void computer_stop(struct computer *c) {
+static void end_processes(struct computer *c) {
     child_stop(c->child);
     c->child = NULL;
     c->task = (struct task){0};
     c->prepared = c->said_ready = false;
-    *c->last_line = *c->last_error = 0;
     buffer_free(&c->input);
     buffer_free(&c->output);
     buffer_free(&c->log);
+}
+
+void computer_stop(struct computer *c) {
+    end_processes(c);
+    *c->last_line = *c->last_error = 0;
+}
+
+/* The end of the log stays, because it explains a node that never becomes ready. */
+int64_t computer_restart(struct computer *c, int64_t mono) {
+    const struct server_service *s = computer_service(c);
+    if (!s->restart || !c->prepared || c->exit_code < (s->restart == RESTART_ON_FAILURE ? 1 : 0)) return 0;
+    if (c->exit_code == EXIT_NOT_FOUND || c->exit_code == EXIT_NOT_EXECUTABLE) return 0;
+    if (s->restarts_max && c->restarts == s->restarts_max) return 0;
+    int64_t delay = c->restarts++ && mono - c->started < STABLE_NS ? 2 * c->restart_delay : RESTART_DELAY_MIN_NS;
+    end_processes(c);
+    return c->restart_delay = delay < RESTART_DELAY_MAX_NS ? delay : RESTART_DELAY_MAX_NS;
 }
 
 void computer_free(struct computer *c) {
@@ -77,13 +101,13 @@ static void write_script(const struct computer *c, struct buffer *script) {
 }
 
 /* The caller frees the list and its texts. */
-static char **filled_environment(const struct server_node *at) {
+static char **filled_environment(const struct server_node *at, char *const *environment) {
     size_t count = 0;
-    while (at->server->environment[count]) count++;
+    while (environment[count]) count++;
     char **all = mem_zero(count + 1, sizeof *all);
     for (size_t i = 0; i < count; i++) {
         struct buffer text = {0};
-        script_fill(at, at->server->environment[i], &text, &(struct error){0});
+        script_fill(at, environment[i], &text, &(struct error){0});
         all[i] = buffer_text(&text);
     }
     return all;
@@ -97,12 +121,12 @@ static bool start(struct computer *c, struct error *e) {
     write_script(c, &script);
     const char *log_name = !is_for_task(c) ? name.text : c->task.command == c->at.server->leader ? "leader" : "test";
     char *log = *o->logs ? mem_format("%s/%s.log", o->logs, log_name) : NULL;
-    char **environment = filled_environment(&c->at);
+    char **environment = filled_environment(&c->at, computer_service(c)->environment);
     struct child_config config = {
         .path = "/bin/sh",
         .arguments = (char *[]){"sh", "-c", buffer_text(&script), NULL},
         .environment = environment,
-        .folder = c->at.server->folder,
+        .folder = computer_service(c)->folder,
         .log = {log, c->starts > 0, is_client(c) && o->log_sent, o->log_received, &c->log},
         .node = is_client(c) ? 0 : c->id,
         .seed = hash_fold(hash_fold(c->seed, c->id), c->starts), /* a restart draws other random numbers */
@@ -115,6 +139,7 @@ static bool start(struct computer *c, struct error *e) {
         .host_name = name.text,
     };
     c->starts++;
+    c->exit_code = -1;
     c->child = child_start(&config, e);
     buffer_free(&script);
     for (char **one = environment; *one; one++) free(*one);
@@ -178,17 +203,18 @@ static void read_log(struct computer *c, int64_t now, bool last, const struct co
 }
 
 /* ended: "CODE NAME". */
-static enum computer_trouble tell_end(const char *ended, struct error *e) {
+static enum computer_trouble tell_end(struct computer *c, const char *ended, struct error *e) {
     char *name;
     long long code = strtoll(ended, &name, 10);
     name += *name == ' ';
+    c->exit_code = (int)code;
     if (code == EXIT_NOT_FOUND || code == EXIT_NOT_EXECUTABLE) {
         error_set(e, QRT_ENOTFOUND, "cannot run its %s: install the program, or correct its path", name);
         return TROUBLE_OURS;
     }
     if (!code) { /* its server may well be running */
-        error_set(e, QRT_ECLOSED, "cannot be watched: its %s exited with code 0, but it must stay in the foreground",
-                  name);
+        error_set(e, QRT_ECLOSED, "cannot be watched: its %s exited with code 0, but it must stay in the foreground%s",
+                  name, computer_service(c)->name ? ", or have restart = \"always\"" : "");
         return TROUBLE_OURS;
     }
     if (code > SIGNALLED && code <= SIGNALLED + 64)
@@ -205,7 +231,7 @@ static enum computer_trouble on_script_line(struct computer *c, struct bytes lin
     c->prepared |= !strcmp(text, "prepared");
     c->in_setup = !c->prepared && (c->in_setup || !strcmp(text, "preparing"));
     c->said_ready |= !strcmp(text, "ready");
-    if (text_skip(&rest, "ended ")) return tell_end(rest, e);
+    if (text_skip(&rest, "ended ")) return tell_end(c, rest, e);
     if (text_skip(&rest, "answer ")) {
         strcpy(c->task.answer, rest);
     } else if (text_skip(&rest, "exit ")) {
@@ -243,6 +269,7 @@ void computer_record_misses(const struct computer *c) {
 
 enum computer_trouble computer_step(struct computer *c, int64_t mono, int64_t wall, const struct computer_port *port,
                                     int64_t *due, struct error *e) {
+    if (!c->child) c->started = mono;
     if (!c->child && !start(c, e)) return TROUBLE_OURS;
     bool lives = child_step(c->child, mono, wall, bytes_of(c->input.data, c->input.size), &c->output, due, e);
     buffer_clear(&c->input);
@@ -258,8 +285,8 @@ enum computer_trouble computer_step(struct computer *c, int64_t mono, int64_t wa
 }
 
 bool computer_is_ready(const struct computer *c) {
-    const struct server *s = c->at.server;
-    if (s->ready_command) return c->said_ready;
+    const struct server_service *s = computer_service(c);
+    if (s->ready_command || c->said_ready) return c->said_ready;
     return c->prepared && tcp_listens(c->tcp, s->ready_port);
 }
 

@@ -31,6 +31,9 @@ struct computer {
     struct limits_met *limits; /* likewise */
     struct child *child;       /* NULL: nothing runs */
     unsigned starts;
+    unsigned restarts;                /* by the restart policy of its service */
+    int64_t started, restart_delay;   /* of the latest start, by its own clock; of the latest such restart */
+    int exit_code;                    /* of the process that has ended since the start; -1: all run */
     struct task task;                 /* of a node: init. A client's computer runs it in place of the client */
     bool in_setup;                    /* its setup has begun and not ended, perhaps before a crash */
     bool was_ready;                   /* at some time; so its description works */
@@ -48,6 +51,9 @@ void computer_free(struct computer *c);
 enum computer_trouble computer_step(struct computer *c, int64_t mono, int64_t wall, const struct computer_port *port,
                                     int64_t *due, struct error *e);
 void computer_stop(struct computer *c); /* kills its processes, and forgets its task */
+/* After trouble: stops its processes if its restart policy applies, and returns the time until they start again; else 0. */
+int64_t computer_restart(struct computer *c, int64_t mono);
+const struct server_service *computer_service(const struct computer *c); /* the fields that apply to it */
 bool computer_is_ready(const struct computer *c);
 /* Records as limits what it could not reach. A step does so only for a ready node, because one that starts may just be
  * waiting for its own port. */

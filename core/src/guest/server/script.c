@@ -16,27 +16,30 @@ static void print_address(struct buffer *out, uint16_t id) {
 
 static qrt_status print_peers(const struct server_node *at, uint16_t left_out, struct buffer *out, struct error *e) {
     const char *separator = "";
-    if (!at->server)
+    const struct server_service *s = server_service_of(at->server, at->node);
+    if (at->is_peer)
         return error_set(e, QRT_EINVAL, "'peer' describes one node, so it cannot have {peers} or {others}");
-    for (struct server_node peer = {NULL, at->names, at->nodes, 1}; peer.node <= at->nodes; peer.node++) {
+    for (struct server_node peer = {at->server, at->names, at->nodes, s->first, true};
+         peer.node <= server_last_replica(s, at->nodes); peer.node++) {
         if (peer.node == left_out) continue;
         buffer_printf(out, "%s", separator);
-        if (script_fill(&peer, at->server->peer, out, e)) return e->status;
-        separator = at->server->separator;
+        if (script_fill(&peer, s->peer, out, e)) return e->status;
+        separator = s->separator;
     }
     return QRT_OK;
 }
 
 static qrt_status print_value(const struct server_node *at, const char *word, struct buffer *out, struct error *e) {
+    const struct server_service *s = server_service_of(at->server, at->node);
     int which = 0;
     while (which < PLACEHOLDERS && strcmp(word, NAMES[which])) which++;
     switch (which) {
     case NAME: buffer_printf(out, "%s", rpc_node_name(at->names, at->node).text); break;
     case ADDRESS: print_address(out, at->node); break;
-    case NUMBER: buffer_printf(out, "%u", at->node); break;
+    case NUMBER: buffer_printf(out, "%d", at->node - s->first + 1); break;
     case FOLDER: buffer_printf(out, SERVER_FOLDER); break;
-    case FIRST: print_address(out, 1); break;
-    case COUNT: buffer_printf(out, "%u", at->nodes); break;
+    case FIRST: print_address(out, s->first); break;
+    case COUNT: buffer_printf(out, "%d", server_last_replica(s, at->nodes) - s->first + 1); break;
     case PEERS: return print_peers(at, 0, out, e);
     case OTHERS: return print_peers(at, at->node, out, e);
     default:
@@ -90,20 +93,24 @@ static void print_filled(const struct server_node *at, const char *before, const
 
 /* A try may wait for ever for a peer that has lost power. Its limit leaves time for another try after the healing. */
 static void print_probe(const struct server_node *at, struct buffer *out) {
-    long long ms = at->server->start_timeout / 2 / (QRT_SECOND / 1000);
+    const struct server_service *s = server_service_of(at->server, at->node);
+    long long ms = s->start_timeout / 2 / (QRT_SECOND / 1000);
     buffer_printf(out, "{ until /bin/sleep 0.5; /usr/bin/timeout -s KILL %lld.%03lld", ms / 1000, ms % 1000);
-    print_filled(at, " /bin/sh -ec ", at->server->ready_command,
-                 " 3>&- </dev/null >&2; do :; done; echo ready >&3; }\n", out);
+    print_filled(at, " /bin/sh -ec ", s->ready_command, " 3>&- </dev/null >&2; do :; done; echo ready >&3; }\n", out);
 }
 
 /* A server may signal its process group. So each command has a session of its own, and its shell survives that. */
 void script_of_node(const struct server_node *at, struct buffer *out) {
-    const struct server *s = at->server;
-    bool inits = s->init && at->node == 1;
+    const struct server_service *s = server_service_of(at->server, at->node);
+    bool inits = s->init && at->node == s->first;
     buffer_printf(out, "exec 3>&1 >&2%s\n", inits ? "" : " </dev/null");
     buffer_printf(out, "run() { /usr/bin/setsid /bin/sh -ec \"trap : HUP INT QUIT TERM USR1 USR2; $1\""
-                       " 3>&- </dev/null >&2; }\n"
-                       "ended() { echo \"ended $? $1\" >&3; exit; }\n");
+                       " 3>&- </dev/null >&2; }\n");
+    if (s->restart)
+        buffer_printf(
+            out, "ended() { c=$?; echo \"quorate: $1 exited with code $c\" >&2; echo \"ended $c $1\" >&3; exit; }\n");
+    else
+        buffer_printf(out, "ended() { echo \"ended $? $1\" >&3; exit; }\n");
     if (s->setup)
         print_filled(at, "[ -e " PREPARED " ] || { echo preparing >&3; run ", s->setup,
                      " || ended setup; : >" PREPARED "; /bin/sync; }\n", out);
@@ -118,17 +125,21 @@ void script_of_node(const struct server_node *at, struct buffer *out) {
     }
     if (s->ready_command)
         print_probe(at, out);
+    else if (s->name && !s->ready_port) /* a worker never listens */
+        buffer_printf(out, "{ /bin/sleep 1; echo ready >&3; }\n");
     else
         buffer_printf(out, ":\n");
 }
 
 static void print_client_variables(const struct server_node *at, int64_t timeout, struct buffer *out) {
-    struct server_node listed = {&(struct server){.peer = "{address}", .separator = ","}, at->names, at->nodes,
-                                 at->node};
     buffer_printf(out, "export QUORATE_TIMEOUT_MS=%lld", (long long)(timeout / (QRT_SECOND / 1000)));
     print_filled(at, " QUORATE_NODE=", "{name}", "", out);
     print_filled(at, " QUORATE_ADDRESS=", "{address}", "", out);
-    print_filled(&listed, " QUORATE_ADDRESSES=", "{peers}", "\n", out);
+    for (uint16_t node = 1; node <= at->nodes; node++) {
+        buffer_printf(out, node == 1 ? " QUORATE_ADDRESSES='" : ",");
+        print_address(out, node);
+    }
+    buffer_printf(out, "'\n");
 }
 
 void script_of_client(const struct server_node *at, int64_t timeout, struct buffer *out) {
@@ -152,7 +163,10 @@ void script_of_task(const struct server_node *at, const char *command, int64_t t
 
 static void print_host(const struct server_node *at, uint16_t id, struct buffer *out) {
     print_address(out, id);
-    buffer_printf(out, " %s\n", rpc_node_name(at->names, id).text);
+    buffer_printf(out, " %s", rpc_node_name(at->names, id).text);
+    const struct server_service *s = server_service_of(at->server, id);
+    if (s->name && id < QRT_CLIENT) buffer_printf(out, " %s%s", s->name, s->replicas == 1 ? "-1" : "");
+    buffer_printf(out, "\n");
 }
 
 void script_hosts(const struct server_node *at, uint16_t own, struct buffer *out) {

@@ -184,8 +184,8 @@ static void on_reply(void *sim, uint16_t id, struct bytes line) {
 static void tell_trouble(struct sim *s, struct computer *c, enum computer_trouble trouble, const char *what) {
     bool ended = trouble == TROUBLE_ENDED && c->id < QRT_CLIENT;
     const char *when = !ended               ? ""
-                       : !s->servers->begun ? ", before the test began; correct its description"
                        : c->starts > 1      ? ", after a restart"
+                       : !s->servers->begun ? ", before the test began; correct its description"
                                             : "";
     char *text = mem_format("%s%s", what, when);
     servers_fail(s, c, text, ended && servers_is_under_test(s, c));
@@ -198,9 +198,11 @@ static void step(struct sim *s, struct computer *c) {
     struct node_clock clock = n ? n->clock : (struct node_clock){0};
     int64_t mono = clock_mono(&clock, s->now), due;
     struct error e = {0};
-    if (n && (!n->host.up || n->life.paused)) return;
+    if (n && (!n->host.up || n->life.paused || !servers_may_start(s, computer_service(c)))) return;
     enum computer_trouble trouble = computer_step(c, mono, c->at.server->date + mono + clock.offset,
                                                   &(struct computer_port){on_log, on_reply, s}, &due, &e);
+    int64_t delay = trouble ? computer_restart(c, mono) : 0;
+    if (delay) return servers_alarm(s, ALARM_STEP, c->id, s->now + delay);
     if (trouble) return tell_trouble(s, c, trouble, e.text);
     if (n && s->watch && runtime_has(&s->config, BEHAVIOUR_SILENT_SYNCS)) sim_watch_sync(s, c->id);
     if (c->input.size) due = mono; /* its answer has caused its next request */

@@ -15,16 +15,20 @@ static uint16_t asker_id(const struct sim *s) {
     return (uint16_t)(QRT_CLIENT + 1 + (numbers.clients > nodes ? numbers.clients : nodes));
 }
 
+/* Whether it runs, and belongs to the service that has a leader. */
+static bool takes_part(const struct sim *s, uint16_t node) {
+    return servers_node_runs(s, node) && server_service_of(servers_description(s), node)->leader;
+}
+
 /* A node that is cut off may still name a deposed leader. So the node that reaches most others comes first. */
 static uint16_t next_to_ask(const struct sim *s) {
     uint16_t best = 0;
     int most = 0;
     for (uint16_t node = 1; node <= s->config.options.nodes; node++) {
         int reached = 0;
-        if (s->servers->search.asked[node] || !servers_node_runs(s, node)) continue;
+        if (s->servers->search.asked[node] || !takes_part(s, node)) continue;
         for (uint16_t peer = 1; peer <= s->config.options.nodes; peer++)
-            reached +=
-                servers_node_runs(s, peer) && !faults_cut(s->faults, node, peer) && !faults_cut(s->faults, peer, node);
+            reached += takes_part(s, peer) && !faults_cut(s->faults, node, peer) && !faults_cut(s->faults, peer, node);
         if (!best || reached > most) best = node, most = reached;
     }
     return best;
@@ -58,7 +62,7 @@ static uint16_t leader_in(struct sim *s, const char *answer) {
     uint16_t named = 0, count = 0;
     for (uint16_t node = 1; node <= s->config.options.nodes; node++)
         if (answer_names(answer, servers_computer(s, node))) named = node, count++;
-    return count == 1 && servers_node_runs(s, named) ? named : 0;
+    return count == 1 && takes_part(s, named) ? named : 0;
 }
 
 static void end_search(struct sim *s, uint16_t leader) {

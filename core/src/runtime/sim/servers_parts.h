@@ -15,7 +15,11 @@ struct sim_servers {
 
     bool begun;            /* all nodes have been ready, and init has run */
     int64_t awaited_since; /* ALARM_NEVER: the run does not wait */
-    int64_t init_deadline; /* 0: init was not due yet */
+    uint32_t started;      /* a bit for each service: its nodes have been ready, and its init has run */
+    struct service_start {
+        int64_t since;         /* its dependencies have started then */
+        int64_t init_deadline; /* 0: init was not due yet */
+    } starts[SERVER_SERVICES_MAX];
 
     struct leader_search {
         bool runs, asked[SIM_NODES_MAX + 1];
@@ -47,6 +51,8 @@ void servers_run_task(struct sim *s, uint16_t id, uint16_t node, const char *nam
 
 /* servers_ready.c */
 void servers_look_at_readiness(struct sim *s);
+bool servers_may_start(const struct sim *s, const struct server_service *v); /* its dependencies have started */
+void servers_say_unready(const struct computer *c, struct buffer *out);      /* the reason */
 /* Whether a failure of this node is that of its server. */
 bool servers_is_under_test(const struct sim *s, const struct computer *c);
 

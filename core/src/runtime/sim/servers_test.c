@@ -35,7 +35,7 @@ static void go_on_after_recovery(struct sim *s) {
     s->servers->own.recovered = true;
     if (is_check_open(s)) servers_run_task(s, TESTER, 1, "check", servers_description(s)->check);
     if (servers_computer(s, TESTER)->task.name)
-        servers_alarm(s, ALARM_TASK, TESTER, s->now + servers_description(s)->start_timeout);
+        servers_alarm(s, ALARM_TASK, TESTER, s->now + servers_description(s)->common.start_timeout);
 }
 
 bool sim_servers_finish_test(struct sim *s) {
