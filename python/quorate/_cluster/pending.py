@@ -83,8 +83,9 @@ class Pending(Finalized, Generic[T]):
         """Runs the cluster until the request has ended, and returns its result.
 
         Args:
-            timeout: The longest time to wait, in seconds. None uses the cluster's option `timeout`. A client
-                retries for the whole time, even if that time is longer than the cluster's option.
+            timeout: The longest time to wait, in seconds. None uses the cluster's option `timeout`. If you
+                pass a longer time than that option, the client keeps resending its request for the longer
+                time.
         """
         if self._value:
             return self._value[0]

@@ -105,13 +105,15 @@ class VersionedClient(Client):
     ) -> Pending[Any]:
         """Sends an operation without waiting for the answer.
 
-        Unlike the blocking methods, this call does not merge siblings, and does not read before a delete.
+        Unlike :meth:`get`, this call does not apply the cluster's `merge` function to concurrent values.
+        Unlike :meth:`delete`, it does not read the key first to obtain a missing `context`.
 
         Args:
             operation: "get", "put" or "delete".
             key: The key on which the operation acts.
             value: The value that a "put" writes.
-            expected: This argument is ignored by "get", "put" and "delete".
+            expected: Leave this out. It belongs to compare-and-set, and is ignored by "get", "put" and
+                "delete".
             read: Leave this out. The store has no read modes.
             token: A fencing token, as for :meth:`quorate.Client.start`.
             context: The context of an earlier answer for the same key.

@@ -54,8 +54,8 @@ class Workload:
         duration: The time after which the clients start no more operations, in seconds.
         waiters: The number of clients that watch a key for changes instead of running `mix`
             (docs/guides/locks.md).
-        ttl: The time to live of locks, in seconds. If it is set, the clients that are not `waiters` take
-            locks, and their writes carry the fencing tokens.
+        ttl: The time to live of locks, in seconds. If you set it, the workload tests locks: clients take a
+            lock, and write with its fencing token. Clients that watch a key (see `waiters`) take no locks.
     """
 
     clients: int = 8

@@ -29,8 +29,9 @@ class Remote(Operations, Cluster):
 
     A connection has the operations of a :class:`~quorate.Client`, such as `put` and `get`. It also has these
     members of a live :class:`~quorate.Cluster`: `leader`, `status`, `node`, `wait_leader`, `propose`,
-    `client`, `load` and the fault methods. Its `add` and `transaction` are those of Cluster, not those of
-    Client. Threads and asyncio tasks can share a connection.
+    `client`, `load` and the fault methods. Two method names exist in both classes, and have the meaning of
+    Cluster here: `add` concerns members rather than counters, and `transaction` runs an atomic commit among
+    nodes rather than a transaction on keys. Threads and asyncio tasks can share a connection.
 
     A call raises DeniedError if your key does not permit the call, or if no node knows the key. A fault
     method raises NodeDownError if a target node does not answer. The other target nodes still receive the

@@ -93,9 +93,9 @@ class Detector:
 
         Args:
             time: The time of arrival, in the detector's unit.
-            value: The heartbeat's sequence number, or the sample for a threshold detector. With NaN, a
-                detector that uses sequence numbers assumes that this is the heartbeat that was due closest to
-                `time`.
+            value: The heartbeat's sequence number, or the sample for a threshold detector. If the value is
+                NaN, a detector that needs a sequence number infers it: it takes the number of the heartbeat
+                that was due closest to `time`.
         """
         self._handle.call(lib.qrt_detector_observe, time_ns(time, self.unit), float(value))
 
@@ -166,7 +166,8 @@ class Detector:
     def poll(self, now: Time) -> bool:
         """Returns whether the detector suspects the peer, like :meth:`suspected`.
 
-        A phi-exponential detector also uses these calls to notice that its own process was paused.
+        A phi-exponential detector also measures the time between two calls of `poll`. A long gap tells it
+        that its own process was paused, so that the silence may not be the peer's fault.
 
         Args:
             now: The current time, in the detector's unit.
@@ -243,8 +244,8 @@ class TimeoutDetector(Detector):
     """A :class:`~quorate.Detector` that suspects a peer after a fixed time of silence.
 
     Args:
-        **options: Either `timeout`, or `interval` and `nodes`, whose product is then the timeout
-            (docs/reference/options.md).
+        **options: Give the `timeout` directly, or give the heartbeat `interval` and the number of `nodes` to
+            get a timeout of ``interval * nodes`` (docs/reference/options.md).
     """
 
     kind = "timeout"

@@ -70,8 +70,9 @@ def quorum(rule: str, nodes: int, *, reads_meet: bool = False, writes_meet: bool
     """Computes the quorum sizes of a rule, and the number of faulty nodes that the rule tolerates.
 
     Every read quorum must intersect every write quorum. To elect a single leader in each term, the quorums of
-    an election must also intersect each other. The number of tolerated Byzantine nodes describes only the
-    quorums, because no built-in protocol tolerates a Byzantine node.
+    an election must also intersect each other. The result also says how many Byzantine nodes such quorums
+    could tolerate in a suitable protocol. Quorate's built-in protocols tolerate no Byzantine node, whatever
+    their quorums.
 
     Args:
         rule: "majority", "two-thirds" (also called "byzantine"), "all", or a rule with parameters, such as

@@ -36,8 +36,9 @@ class Explanation(Report, kind="text"):
         event: The event that violated the property.
         against: The earlier event that `event` contradicts.
         act: The event at which an injected bug took effect, if that is known.
-        quorums: If each of the two events relied on a quorum, "shared" if these quorums intersect and "apart"
-            if they do not.
+        quorums: Whether the two contradicting events, such as two elections in one term, relied on quorums
+            with a common node ("shared") or on disjoint quorums ("apart"). This applies only if both events
+            relied on a quorum.
         shared: The first node that is in both quorums.
         members: A description of the nodes in each quorum.
         text: The whole explanation in at most ten lines, as `print` shows it.

@@ -47,12 +47,13 @@ class HistoryVerdict(Report, Checked, kind="history"):
         judged: The number of operations that were checked. If it is 0, the printed result says that there was
             nothing to check.
         prefix: The length of the longest linearizable prefix that was found for one key.
-        order: The numbers of the operations in that prefix, in their linearization order.
+        order: The numbers of the operations in the longest linearizable prefix, in their linearization order.
         bad: The number of the first operation that fits no valid order.
-        key: The key of the operation `bad`.
-        explanation: The reason why the operation `bad` fits no valid order.
-        event: The number, as in the history's file, of the event that completes the operation `bad`.
-        line: The line of the history's file that completes the operation `bad`.
+        key: The key of the first operation that fits no valid order.
+        explanation: The reason why the violating operation fits no valid order.
+        event: The number that the history's file gives to the event in which the violating operation
+            returned.
+        line: The line of the history's file in which the violating operation returned.
         explained: The raw data from which :meth:`explain` builds its result.
         partitions: The number of independent parts, such as keys, into which the checker split the history.
         states: The number of states that the checker visited.
@@ -62,16 +63,17 @@ class HistoryVerdict(Report, Checked, kind="history"):
         anomalies: One dict for each kind of anomaly that was found. For transactions, the worst anomaly comes
             first, and each has a `name`, the level that it `violates`, its `transactions` and its `reasons`.
             If `cycle` is true, the transactions form a dependency cycle, and `reasons` explains each edge.
-            For a named workload, an anomaly has a `name`, a `count` and the first affected `elements`, and
-            its `text` and `operations` describe the first element. Each transaction or operation has a
-            `number`, `event`, `line` and `client`. A transaction also has a `value`, and an operation also
-            has a `node`.
+            For a workload such as "g-set", an anomaly has a `name` such as "lost", a `count` of the affected
+            elements, and the first few of them in `elements`. Its `text` and `operations` show what happened
+            to the first of these elements. Each transaction or operation has a `number`, `event`, `line` and
+            `client`. A transaction also has a `value`, and an operation also has a `node`.
         picture: An SVG picture of the first transaction anomaly, which a notebook displays.
         exact: False if the history was too large to search for a valid order of its transactions. The verdict
             "ok" then means only that no dependency cycle was found.
         model: For a named workload, the name of that workload.
-        measures: For a named workload, the "availability" and counts such as "lost-count". A set workload
-            also has "stable-latencies", in milliseconds for each quantile.
+        measures: For a named workload, the "availability" and counts such as "lost-count". For a set,
+            "stable-latencies" gives quantiles of the time until an added element appears in all later reads,
+            in milliseconds.
         measured: A readable summary of `measures`.
     """
 
@@ -233,8 +235,9 @@ class History(Plotted, Hinted, metaclass=HintedClass):
 
         The workloads of Maelstrom and Jepsen are models too: "echo", "unique-ids", "broadcast", "g-set",
         "g-counter", "pn-counter", "lin-kv", "txn-list-append", "txn-rw-register", "kafka", "set", "set-full",
-        "bank" and "counter-bounds". If Quorate recorded the history with one of these workloads, "kv" and
-        "cas-register" select that workload's model and isolation levels.
+        "bank" and "counter-bounds". A history that Quorate recorded with one of these workloads carries the
+        workload's name. If you ask for the model "kv" or "cas-register" on such a history, it is checked
+        against its own workload's model and isolation levels instead.
 
         The verdict is "unknown" if the check reaches its time limit or its memory limit.
 

@@ -69,9 +69,10 @@ class CheckResult(Report, Checked, kind="check"):
         events: The number of events so far.
         time: The cluster's time at the check, in seconds.
         properties: The verdict on each property.
-        consistency: The fraction of time in which all nodes agreed, and the first time at which they
-            differed.
-        consensus: The time by which all nodes had agreed, in seconds, under the key "at".
+        consistency: The fraction of time in which all nodes had applied the same entries or knew the same
+            decisions, and the first time at which they differed.
+        consensus: A dict whose entry "at" is the time, in seconds, since which all nodes have had the same
+            applied entries or decisions.
         history: The number of client operations with each outcome.
         counts: Counters of the network and the faults, such as dropped messages and crashes.
         transactions: For atomic commit, the number of transactions and the time for which each node was
@@ -95,8 +96,8 @@ class CheckResult(Report, Checked, kind="check"):
         directives: One row for each step of your fault plan, with the effect that the step had
             (docs/reference/faults.md).
         idle: A report on the faults of your plan that never happened.
-        limits: If the run of a :class:`~quorate.Program` failed, one line for each limit of Quorate that the
-            program reached.
+        limits: If the run of a :class:`~quorate.Program` failed, the limits of the simulator that may be to
+            blame, such as a refused raw socket, with one line for each.
     """
 
     verdict: str
@@ -194,8 +195,8 @@ class LoadReport(Report, kind="load"):
     Attributes:
         clients: The number of clients.
         operations: The number of all operations. It is the sum of `ok`, `failed`, `unknown` and `pending`.
-        ok: The number of successful operations. If proposals compete, as in Paxos, a proposal succeeds when
-            it learns the decision.
+        ok: The number of successful operations. In a protocol such as Paxos, a proposal counts as successful
+            once its client learns the decided value, even if another client's value won.
         failed: The number of operations that certainly had no effect.
         unknown: The number of operations that may or may not have taken effect.
         pending: The number of operations that are still in flight.
@@ -212,9 +213,10 @@ class LoadReport(Report, kind="load"):
             that it was `busy`, and whether it is a `bottleneck`.
         transactions: Counts of transactions, under the keys `begun`, `committed`, `first_try` and
             `conflicts`.
-        backlog: The fraction of the latest workload's operations that were due but never started. It is
-            reported only above 1 %.
-        chosen: If proposals compete, the number of proposals whose own value was decided.
+        backlog: With a fixed `rate`, the fraction of the latest workload's scheduled operations that never
+            started, because the clients could not keep up. It is reported only above 1 %.
+        chosen: In a protocol that decides one of several proposed values, such as Paxos, the number of
+            proposals whose value won.
     """
 
     clients: int

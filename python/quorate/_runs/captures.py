@@ -44,8 +44,8 @@ class CaptureReplay(Report, Checked, Led, kind="capture"):
             a capture from another version of Quorate.
         steps: The total number of steps of all nodes.
         matched: The number of replayed steps that matched the recording.
-        uncompared: The number of steps that could not be compared, because a kill interrupted them or because
-            they follow a gap or a difference.
+        uncompared: The number of steps that could not be compared with the recording. Either the node was
+            killed during such a step, or earlier inputs are missing, or an earlier step already differed.
         gaps: The number of places at which inputs are missing from the capture.
         differs: The first step that differs, with its node, incarnation, step number, time in seconds, input,
             and the recorded and replayed fingerprints.

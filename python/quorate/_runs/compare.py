@@ -113,7 +113,8 @@ def compare(
         operations: The total number of client operations in each run.
         plan: The fault plan of each run. None injects no faults.
         workload: Fields of a :class:`~quorate.Workload` that override the default load.
-        ratios: Whether the table also shows the coordinator's share of the costs.
+        ratios: Whether the table also compares the number of messages to and from the coordinator with other
+            costs, such as disk writes (docs/start/textbook.md).
         **options: Options of the clusters. Each option applies only to the protocols that have it. The option
             `machine` may be a custom state machine.
 

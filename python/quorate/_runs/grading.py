@@ -149,17 +149,18 @@ def grade(
     """Grades a custom protocol by a campaign, with points for each property that held in all seeds.
 
     The grade covers the checkers that the class names, the class's specification, and your `properties`. It
-    also covers three standard properties. "progress" requires that a class that takes proposals answers a
-    proposal after all faults have healed. "no-exception" requires that no handler raises an exception.
-    "determinism" requires that a seed gives the same run twice, and tests the first seed in two fresh
-    processes.
+    also covers three standard properties. "progress" requires that the cluster answers a proposal after all
+    faults have healed, if the class has `on_propose`. "no-exception" requires that no handler raises an
+    exception. "determinism" requires that a seed gives the same run twice, and tests the first seed in two
+    fresh processes.
 
     If nodes share variables of the class or its module, the property "no-sharing" is violated, because
     separate hosts cannot share memory. That violation forfeits all points, unless `points` assigns points to
     "no-sharing".
 
     A property that no run exercised earns no points, so code that answers no request earns nothing. Grading
-    stops with zero points if the handlers of one seed take longer than 10 seconds plus `events` milliseconds.
+    stops with zero points if the handlers of one seed exceed their time limit, which is 10 seconds plus 1 ms
+    for each event that the argument `events` asks for.
 
     Args:
         implementation: A subclass of :class:`~quorate.Node`, or the path of a submission as a file, a
@@ -187,8 +188,9 @@ def grade(
             true gives a warning.
         must_reach: Functions of the nodes that must be true in at least one state. A function that is never
             true is reported as missed.
-        steps: Functions ``f(before, after)`` that compare the nodes before and after each step, and must
-            hold.
+        steps: Rules for how a node's state may change, such as "a term never decreases". Each rule is a
+            function ``f(before, after)`` that gets the nodes as they were before and after a handler ran, and
+            returns True if that change is allowed.
         leads_to: Pairs of functions of the nodes. Whenever the first function is true, the second must be
             true then or later.
         settle: The time that `eventually` and `leads_to` have to become true, in seconds. None uses the

@@ -59,7 +59,8 @@ def replay(
 
     A run file names the source files of a custom protocol, state machine or property. The code is loaded from
     these files, with a warning if a file has changed. The run file also records the specification, such as
-    the invariants. Each argument from `protocol` to `settle` replaces the saved part of the same name.
+    the invariants. If you pass an argument such as `protocol`, `properties` or `invariants`, the replay uses
+    it instead of what the run file names.
 
     If the code is unchanged, the module and class variables that it reads get the values that were saved with
     the run (docs/reference/own-protocols.md). A script without a ``__main__`` guard is executed from top to
@@ -81,8 +82,9 @@ def replay(
             true gives a warning.
         must_reach: Functions of the nodes that must be true in at least one state. A function that is never
             true is reported as missed.
-        steps: Functions ``f(before, after)`` that compare the nodes before and after each step, and must
-            hold.
+        steps: Rules for how a node's state may change, such as "a term never decreases". Each rule is a
+            function ``f(before, after)`` that gets the nodes as they were before and after a handler ran, and
+            returns True if that change is allowed.
         leads_to: Pairs of functions of the nodes. Whenever the first function is true, the second must be
             true then or later.
         settle: The time that `eventually` and `leads_to` have to become true, in seconds. None keeps the

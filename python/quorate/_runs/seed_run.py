@@ -33,7 +33,7 @@ class Decision(Result):
         node: The id of the node that decided.
         instance: The number of the consensus instance or the transaction.
         ballot: The ballot in which the value was decided.
-        outcome: For a transaction, the numeric code of "commit" or "abort".
+        outcome: For a transaction, 1 if the node decided to commit, and 2 if it decided to abort.
         value: The value that the node passed to ``decide()``. If the node ran in another process, this is the
             value's hash.
     """
@@ -54,7 +54,9 @@ class Entered(Result):
         time: The time of the change, in seconds.
         node: The id of the node.
         instance: The number of the consensus instance or the transaction whose state changed.
-        state: The numeric code of the new state.
+        state: The new state, as a number. The states of a transaction are 1 (begun), 2 (prepared), 3
+            (committed), 4 (aborted), 5 (blocked), 6 (precommitted) and 7 (terminating). Every state with a
+            name of your own has the number 255.
     """
 
     time: float
@@ -184,7 +186,7 @@ class SeedRun:
 
     @cached_property
     def entered(self) -> list[Entered]:
-        """Every state that a node entered, in order of time."""
+        """Every state, such as "prepared", that a node reported with ``note("state")``, in order of time."""
         return [Entered(e["time"] / 1e9, e["node"], e["index"], e["detail"]) for e in self.events("state")]
 
     def close(self) -> None:

@@ -51,8 +51,9 @@ def shrink(
             true gives a warning.
         must_reach: Functions of the nodes that must be true in at least one state. A function that is never
             true is reported as missed.
-        steps: Functions ``f(before, after)`` that compare the nodes before and after each step, and must
-            hold.
+        steps: Rules for how a node's state may change, such as "a term never decreases". Each rule is a
+            function ``f(before, after)`` that gets the nodes as they were before and after a handler ran, and
+            returns True if that change is allowed.
         leads_to: Pairs of functions of the nodes. Whenever the first function is true, the second must be
             true then or later.
         settle: The time that `eventually` and `leads_to` have to become true, in seconds. None keeps the

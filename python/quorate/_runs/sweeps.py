@@ -347,7 +347,8 @@ class SweepResult(Printed, Hinted, metaclass=HintedClass):
 
         Args:
             name: The measure to plot. None plots the first measure. If the first measure is "goodput", None
-                plots the second measure against the goodput.
+                instead draws a load curve, with the goodput on the x axis and the second measure, such as a
+                latency, on the y axis.
             ax: The matplotlib Axes to draw on. None uses the current Axes if they are empty, and otherwise a
                 new figure.
             against: Another measure to put on the x axis, such as "goodput".
@@ -417,7 +418,8 @@ def sweep(
         seeds: The number of seeds for each combination, or a range of seeds.
         measure: The quantities to measure. Each is a name from :meth:`quorate.Cluster.measures`, or a
             function that takes the cluster at the end of a run and returns a number.
-        time: The virtual time of each run, in seconds. A named workload runs to its own end instead.
+        time: The virtual time of each run, in seconds. With a named workload, such as "broadcast", `time` is
+            ignored, and each run lasts until that workload has finished.
         warmup: The time at the start of each run in which completed operations are not counted, in seconds.
         plan: The fault plan of each run. The value "drawn" generates a random plan for each seed, within the
             protocol's fault model.

@@ -123,9 +123,10 @@ class StateMachine:
         """Returns the machine's state as bytes.
 
         The default implementation writes ``self.state`` as canonical JSON, with sorted dicts (snapshot format
-        1). It writes any other changed attributes on a second line. It accepts only None, bool, int, finite
-        float, str, lists, and dicts with str keys. Unless you override this method, a cluster uses its own
-        exact encoding instead (snapshot format 2).
+        1). If attributes other than `state` have changed since the machine was created, their JSON follows on
+        a second line. It accepts only None, bool, int, finite float, str, lists, and dicts with str keys.
+        A cluster normally calls this method only if you override it. Otherwise the cluster saves the
+        attributes itself, and keeps their types and the order of dicts (snapshot format 2).
         """
         begun = self._begun
         others = {} if begun is None else fields_beside(self)

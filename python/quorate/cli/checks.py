@@ -45,7 +45,10 @@ def check_arguments(sub: Parser) -> None:
     )
     sub.add_argument("--isolation", metavar="LEVEL", help=level)
     add_picture(sub, "the transactions that violate the isolation level")
-    first = "the initial value, or any if it is unknown (default: nil; rw-register infers it)"
+    first = (
+        "the initial value of each key, or the word any if it is unknown (default: nil; the model "
+        "rw-register infers it from the history)"
+    )
     sub.add_argument("--initial", metavar="V", help=first)
     sub.add_argument(
         "--seconds",
@@ -150,12 +153,22 @@ _SETTINGS = ("timeout", "memory", "seeds", "secret", "nodes", "events")  # flags
 
 def grade_arguments(sub: Parser) -> None:
     several: Any = {"action": "append", "default": []}
-    what = "submissions: code, FILE:CLASS, notebooks, zips, directories; or one directory or zip with all"
+    what = (
+        "the submissions, each a source file, FILE:CLASS, notebook, zip or directory; or one "
+        "directory or zip that holds all submissions"
+    )
     sub.add_argument("file", metavar="FILE", nargs="*", help=what)
     sub.add_argument(
-        "--layout", choices=("student", "class"), help="what each FILE is (default: by its content)"
+        "--layout",
+        choices=("student", "class"),
+        help="whether each FILE holds the work of one student or of a whole class (default: guessed from "
+        "its content)",
     )
-    sub.add_argument("--checks", metavar="EXAM.py", help="the exam: faults, checkers, properties, points")
+    sub.add_argument(
+        "--checks",
+        metavar="EXAM.py",
+        help="the exam, a Python file that sets the faults, checkers, properties and points",
+    )
     sub.add_argument(
         "--property",
         metavar="FILE.py:FUNCTION",
@@ -166,7 +179,9 @@ def grade_arguments(sub: Parser) -> None:
         "--points", metavar="PROPERTY=K", help="the points for a property (default: 1); repeatable", **several
     )
     sub.add_argument("--seeds", metavar="K", type=int, help="how many seeds (default: 400)")
-    sub.add_argument("--secret", metavar="TEXT", help="derive the seeds from this string, and hide them")
+    sub.add_argument(
+        "--secret", metavar="TEXT", help="derive the seeds from this string, and hide them from the students"
+    )
     flags.add_fields(sub, "campaign", "nodes", "events")
     sub.add_argument(
         "--marks",

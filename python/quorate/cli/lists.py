@@ -33,8 +33,18 @@ def options(arguments: argparse.Namespace) -> int:
 
 
 def bugs_arguments(sub: Parser) -> None:
-    sub.add_argument("protocol", metavar="P", nargs="?", help="a protocol, or museum (default: all bugs)")
-    sub.add_argument("--prove", action="store_true", help="run each bug until its property is violated")
+    sub.add_argument(
+        "protocol",
+        metavar="P",
+        nargs="?",
+        help="list only this protocol's bugs; museum selects the bugs in the example protocols of "
+        "quorate.museum (default: all bugs)",
+    )
+    sub.add_argument(
+        "--prove",
+        action="store_true",
+        help="show that each bug is found: run seeds until the bug violates the expected property",
+    )
     sub.add_argument(
         "--only", metavar="B", action="append", default=[], help="prove only this bug; repeatable"
     )

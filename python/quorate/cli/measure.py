@@ -101,7 +101,8 @@ def _read_toml(path: str) -> dict[str, Any]:
 
 def bench_arguments(sub: Parser) -> None:
     names = "sim, costs, paxos, store, checkpoint, live, large, failover, place, detect, check, explore"
-    sub.add_argument("name", metavar="NAME", nargs="?", default="sim", help=f"{names} or a result")
+    what = f"a group of benchmarks ({names}), or one benchmark, such as schedule/64"
+    sub.add_argument("name", metavar="NAME", nargs="?", default="sim", help=what)
     sub.advice = "a benchmark has a fixed size; to measure a protocol, use `quorate compare raft`"
 
 

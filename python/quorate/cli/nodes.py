@@ -78,7 +78,10 @@ def member_arguments(sub: Parser) -> None:
         "what", choices=("list", "add", "remove"), help="list the members, add one, or remove one"
     )
     sub.add_argument(
-        "whom", metavar="ENDPOINT|ID", nargs="?", help="the address of the new node; the node to remove"
+        "whom",
+        metavar="ENDPOINT|ID",
+        nargs="?",
+        help="for add: the address of the new node; for remove: the node's id",
     )
     sub.add_argument(
         "--id", metavar="N", type=flags.node, help="for add: the new node's number (default: the next)"
@@ -119,7 +122,10 @@ def _exec_node_program(verb: str, arguments: argparse.Namespace, words: list[str
 def transfer_arguments(sub: Parser) -> None:
     add_timeout(sub)
     sub.add_argument(
-        "--id", metavar="N", type=flags.node, help="which node (default: the first that is ready)"
+        "--id",
+        metavar="N",
+        type=flags.node,
+        help="the new leader (default: the node that can take over first)",
     )
 
 

@@ -39,10 +39,16 @@ def soak_arguments(sub: Parser) -> None:
     sub.add_argument("--nodes", metavar="N", type=int, default=5, help="processes (default: 5)")
     sub.add_argument("--clients", metavar="C", type=int, default=8, help="number of clients (default: 8)")
     sub.add_argument(
-        "--seed", metavar="S", type=int, default=1, help="seed that selects the victims (default: 1)"
+        "--seed",
+        metavar="S",
+        type=int,
+        default=1,
+        help="seed that decides which nodes the faults hit (default: 1)",
     )
     sub.add_argument(
-        "--capture", metavar="DIR", help="directory for a capture of the run, which is then replayed"
+        "--capture",
+        metavar="DIR",
+        help="record the nodes' inputs in this directory, and replay them after the test",
     )
     sub.add_argument(
         "--faults",

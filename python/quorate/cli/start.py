@@ -38,7 +38,7 @@ def demo_arguments(sub: Parser) -> None:
     sub.add_argument(
         "--transport",
         choices=("inproc", "ipc", "tcp"),
-        help="live, in real time: nodes are threads or processes (default: simulated)",
+        help="run in real time over this transport, with threads or processes as nodes (default: simulated)",
     )
     sub.add_argument("--text", metavar="FILE", help="the text to load (default: the project's own licence)")
     add_picture(sub, "an election")
@@ -71,11 +71,11 @@ def play_arguments(sub: Parser) -> None:
     )
     sub.add_argument("--seed", metavar="S", type=int, default=7, help="the random seed (default: 7)")
     sub.add_argument("--bug", metavar="B", help="switch on a published bug; see `quorate bugs`")
-    challenge = "open a challenge with its own cluster: two-leaders, blocked, ... (see docs/start/play.md)"
+    challenge = "open an exercise on a prepared cluster, such as two-leaders (see docs/start/play.md)"
     sub.add_argument("--challenge", metavar="C", help=challenge)
     option = "option of the cluster, see `quorate options P`; repeatable"
     sub.add_argument("--option", metavar="NAME=VALUE", action="append", default=[], help=option)
-    touches = "actions to replay, in the format of `touch=` in the page's address"
+    touches = "replay the clicks of an earlier session: pass the text after `touch=` in that page's URL"
     sub.add_argument("--touches", metavar="LIST", default="", help=touches)
     sub.add_argument("--html", metavar="FILE", help="write the page to this file, and do not open it")
 

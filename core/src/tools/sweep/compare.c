@@ -126,7 +126,7 @@ static const struct option_spec fields[] = {
     {"seed", OPTION_INTEGER, AT(seed), 0, 0x1p63, "1", .flag = "S", .help = "the random seed"},
     {"clients", OPTION_INTEGER, AT(clients), 1, 1000, "4", .flag = "C", .help = "number of clients"},
     {"operations", OPTION_INTEGER, AT(operations), 1, 1e6, "400", .flag = "K", .help = "total number of operations"},
-    {"ratios", OPTION_BOOL, AT(ratios), 0, 0, "false", .flag = "", .help = "also show the coordinator's share of the costs"},
+    {"ratios", OPTION_BOOL, AT(ratios), 0, 0, "false", .flag = "", .help = "also compare the coordinator's messages with other costs, such as disk writes"},
     {"among", OPTION_LIST, AT(among), .internal = true, .help = "the names of all protocols that are compared"},
     {"options", OPTION_OBJECT, .read = read_options, .help = "options of the clusters"},
     {"plan", OPTION_ANY, .read = read_plan, .help = "the faults of the run"},
