@@ -63,16 +63,19 @@ local MOST <const> = 65536 -- directives of a plan; the core refuses more
 
 --- A plan is the first `count` directives of its list. A longer plan shares the list with the one it was made from,
 --- unless another has already extended it: so a step costs the same at any length.
-local function keep(directives)
+--- named: a word such as "n1" that has become a number. The core warns if a host has that name.
+local function keep(directives, named)
    local last = 0
    for _, directive in ipairs(directives) do
       last = math.max(last, directive.id)
    end
-   return setmetatable({ directives = directives, count = #directives, last = last, unused = 0 }, metatable)
+   local made = { directives = directives, count = #directives, last = last, unused = 0, named = named or false }
+   return setmetatable(made, metatable)
 end
 
 local function adopt(text)
-   return keep(core.json_decode(text).directives)
+   local read = core.json_decode(text)
+   return keep(read.directives, read.named)
 end
 
 local function own(self, apart)
@@ -81,8 +84,8 @@ local function own(self, apart)
    return whole and self.directives or table.move(self.directives, 1, self.count, 1, {})
 end
 
-local function canonical(directives)
-   return core.plan_canonical { directives = directives }
+local function canonical(directives, named)
+   return core.plan_canonical { directives = directives, named = named or nil }
 end
 
 --- What the core made of a plan that the script itself wrote: if that is malformed, it is misuse.
@@ -96,9 +99,11 @@ local function extended(self, directive)
       directive.id = self.last + 1
       local text = canonical { directive }
       if text then
-         local directives, added = own(self), core.json_decode(text).directives -- one for each node of a list
+         local read = core.json_decode(text)
+         local directives, added = own(self), read.directives -- one for each node of a list
          table.move(added, 1, #added, self.count + 1, directives)
          local made = { directives = directives, count = self.count + #added, last = self.last + #added, unused = 0 }
+         made.named = read.named or self.named
          made_from[made], self.unused = self, self.unused + 1
          return setmetatable(made, metatable)
       end
@@ -106,7 +111,7 @@ local function extended(self, directive)
    end
    local whole = own(self, true)
    whole[#whole + 1] = directive
-   return sound(canonical(whole)) -- if this is refused, the error gives the position in the whole plan
+   return sound(canonical(whole, self.named)) -- an error gives the position in the whole plan
 end
 
 local function longer(self, when, time, verb, fields)
@@ -159,7 +164,7 @@ function metatable.__concat(a, b)
       directive.id = nil
       directives[#directives + 1] = directive
    end
-   return sound(canonical(directives))
+   return sound(canonical(directives, a.named or b.named))
 end
 
 function metatable.__eq(a, b)
@@ -200,15 +205,17 @@ end
 function plan.text(given, empty_is_valid)
    if getmetatable(given) == metatable then
       warn_of_lost(given, empty_is_valid)
-      return given:to_json()
+      return (canonical(own(given), given.named))
    end
-   return type(given) == "table" and plan.new(given):to_json() or given
+   return type(given) == "table" and plan.text(plan.new(given)) or given
 end
 
 --- The same as a table, for calls that take a plan among other things. Raises an error for anything else.
-function plan.data(given)
+--- warns: it also has the field for a warning, which a stored sweep must not gain.
+function plan.data(given, warns)
    arguments.is(given, "string table", "a plan is a quorate.plan, its JSON text or a list of directives, not a")
-   return { directives = sound(core.plan_canonical(plan.text(given, true))).directives }
+   local read = sound(core.plan_canonical(plan.text(given, true)))
+   return { directives = read.directives, named = warns and read.named or nil }
 end
 
 return plan

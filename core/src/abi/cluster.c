@@ -6,6 +6,7 @@
 #include "client/client.h"
 #include "cluster/bind.h"
 #include "cluster/breach.h"
+#include "cluster/hosts.h"
 #include "cluster/json/check.h"
 #include "cluster/json/faces.h"
 #include "cluster/measure.h"
@@ -587,8 +588,10 @@ QRT_API qrt_status qrt_cluster_fault(qrt_cluster *c, const char *json) {
     if (!json) return missing(c, "directive_json");
     struct plan plan;
     const struct plan_names names = {NODE_LAST, place_named, c->cluster};
-    qrt_status s = plan_parse_one(&plan, bytes_text(json), nodes_ever(c->cluster), c->cluster->remote ? &names : NULL,
-                                  &c->handle.error);
+    struct hosts hosts = hosts_of(&c->cluster->config);
+    qrt_status s = hosts.names ? hosts_parse_step(hosts, bytes_text(json), &plan, &c->handle.error)
+                               : plan_parse_one(&plan, bytes_text(json), nodes_ever(c->cluster),
+                                                c->cluster->remote ? &names : NULL, &c->handle.error);
     if (!s) s = cluster_moves(c->cluster, plan.directives, &c->handle.error);
     if (!s) return apply_plan(c, &plan);
     plan_free(&plan);
@@ -600,8 +603,10 @@ QRT_API qrt_status qrt_cluster_plan(qrt_cluster *c, const char *json) {
     if (!json) return missing(c, "plan_json");
     struct plan plan = {0};
     const struct plan_names names = {NODE_LAST, place_named, c->cluster};
-    qrt_status s = plan_parse_named(&plan, bytes_text(json), nodes_ever(c->cluster), c->cluster->remote ? &names : NULL,
-                                    &c->handle.error);
+    struct hosts hosts = hosts_of(&c->cluster->config);
+    qrt_status s = hosts.names ? hosts_parse_plan(hosts, bytes_text(json), &plan, &c->handle.error)
+                               : plan_parse_named(&plan, bytes_text(json), nodes_ever(c->cluster),
+                                                  c->cluster->remote ? &names : NULL, &c->handle.error);
     if (s) {
         plan_free(&plan);
         LEAVE(c, s);

@@ -1,8 +1,10 @@
 /* Checks that options, each valid alone, fit each other and the protocol. */
 #include <string.h>
 
+#include "base/option_json.h"
 #include "cluster/rpc.h"
 #include "cluster/versioned.h"
+#include "guest/server/server.h"
 
 #define SPARES_NODES 64 /* a trace event has so many bits for who votes */
 
@@ -31,6 +33,18 @@ qrt_status cluster_check_size(const struct protocol *p, int64_t nodes, bool live
                      p->user ? "a live cluster" : p->name, FAULT_NODES_MAX, (long long)nodes, SIM_NODES_MAX);
 }
 
+static qrt_status services_fit(const struct cluster *c, struct error *e) {
+    const struct protocol *p = c->config.protocol;
+    if (!server_has_services(protocol_server(p))) return QRT_OK;
+    const char *names = option_find(&p->options, "node_names")->standard;
+    if (c->config.options.nodes == protocol_server(p)->nodes && !strcmp(rpc_node_names(p, c->protocol_options), names))
+        return QRT_OK;
+    return error_set(e, QRT_EINVAL,
+                     "the services of %s decide its nodes (%.200s): leave out the number and the names of nodes, or "
+                     "change 'replicas'",
+                     p->name, names);
+}
+
 static qrt_status byzantine_fits(const struct protocol *p, int64_t nodes, struct error *e) {
     struct node_list byzantine = protocol_byzantine(p);
     if (node_list_last(byzantine) > nodes)
@@ -51,6 +65,7 @@ qrt_status cluster_check_options(const struct cluster *c, struct error *e) {
     if (node_list_last(p->model->never_fail) > o->nodes)
         return error_set(e, QRT_ERANGE, "never_fail names node %u, but the cluster has only %lld node(s): set nodes=",
                          node_list_last(p->model->never_fail), (long long)o->nodes);
+    if (services_fit(c, e)) return e->status;
     if (o->disk == DISK_FOLDER && !*o->data)
         return error_set(e, QRT_EINVAL, "disk=folder needs data=, the folder for the nodes' data");
     if (cluster_refuses_options(c, e)) return e->status;

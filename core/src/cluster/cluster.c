@@ -12,6 +12,7 @@
 #include "cluster/rpc.h"
 #include "cluster/specified.h"
 #include "cluster/versioned.h"
+#include "guest/server/server.h"
 #include "protocol/coordination.h"
 #include "runtime/nemesis.h"
 
@@ -162,6 +163,8 @@ static qrt_status set_options(struct cluster *c, const qrt_option *settings, siz
     const struct protocol *p = c->config.protocol;
     if (p->user && p->user->serves) rpc_options_revise(c->protocol_options, p, c->config.options.revision);
     keep_last(&c->config.options, settings, count);
+    const struct server *server = protocol_server(c->config.protocol);
+    if (server_has_services(server) && !is_set(settings, count, "nodes")) c->config.options.nodes = server->nodes;
     c->retries = is_set(settings, count, "client_retry");
     c->delay_given = is_set(settings, count, "delay");
     c->jitter_given = is_set(settings, count, "jitter");

@@ -10,6 +10,9 @@ struct plan_nodes { /* the context of a directive's reading */
     const struct plan_names *names; /* NULL: nodes are numbered from 1 on */
 };
 
+/* As plan_parse_one, for each directive of a list. */
+qrt_status plan_read_now(struct plan *p, json_t *list, uint16_t nodes, struct error *e);
+
 /* The number in a node's name, such as "n3"; -1: the text is no such name. */
 int64_t node_name_number(const char *text);
 /* A node's number or name, up to `last`. */

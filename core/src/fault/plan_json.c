@@ -395,6 +395,7 @@ static qrt_status add_directives(const struct reading *r, json_t *object, bool n
 /* clang-format off */
 static const struct option_spec plan_fields[] = {
     {"directives", OPTION_LIST, .required = true, .help = "a plan is {\"directives\": [...]}, a list of objects"},
+    {"named", OPTION_DOCUMENT, .internal = true, .help = "a word such as n1 that has become a number"},
     {0},
 };
 /* clang-format on */
@@ -459,6 +460,17 @@ qrt_status plan_parse_one(struct plan *p, struct bytes json, uint16_t nodes, con
     qrt_status status = add_directives(&r, root, true, p);
     if (status) plan_free(p);
     json_decref(root);
+    return status;
+}
+
+qrt_status plan_read_now(struct plan *p, json_t *list, uint16_t nodes, struct error *e) {
+    struct plan_nodes all = nodes_of(nodes, NULL);
+    struct reading r = {e, "directive", .context = &all};
+    qrt_status status = QRT_OK;
+    *p = (struct plan){0};
+    for (size_t i = 0; !status && i < json_array_size(list); i++)
+        status = add_directives(&r, json_array_get(list, i), true, p);
+    if (status) plan_free(p);
     return status;
 }
 

@@ -143,6 +143,24 @@ uint16_t rpc_node_named(const char *names, uint16_t nodes, const char *name) {
     return 0;
 }
 
+static bool is_replica(const char *name, const char *service, int number) {
+    int64_t own;
+    return text_skip(&name, service) && text_skip(&name, "-") && !*read_whole(name, &own) && own == number;
+}
+
+uint16_t rpc_nodes_named(const char *names, uint16_t nodes, const char *name, uint16_t *count) {
+    uint16_t first = rpc_node_named(names, nodes, name);
+    for (uint16_t node = 1; !first && node <= nodes; node++) { /* a service's only node is its first replica */
+        struct rpc_name own = rpc_node_name(names, node);
+        if (is_replica(own.text, name, 1) || is_replica(name, own.text, 1)) first = node;
+    }
+    *count = 1;
+    while (first + *count <= nodes &&
+           is_replica(rpc_node_name(names, (uint16_t)(first + *count)).text, name, *count + 1))
+        ++*count;
+    return first;
+}
+
 /* A name is also that of a log file, and needs no escapes in JSON. */
 static bool is_plain(const char *name) {
     for (const char *c = name; *c; c++)

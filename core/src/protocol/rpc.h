@@ -28,7 +28,7 @@ struct rpc_options {
     int64_t key_count, max_txn_length, max_writes_per_key;
     double rate;
     char concurrency[RPC_WORD_MAX], availability[RPC_WORD_MAX], replies[RPC_WORD_MAX];
-    char nemesis[RPC_LIST_MAX], consistency_models[2 * RPC_LIST_MAX];
+    char nemesis[4 * RPC_LIST_MAX], consistency_models[2 * RPC_LIST_MAX];
     /* These four are no options: rpc_options_revise sets them. A class's run file overrides the last two. */
     int64_t revision;
     bool program;
@@ -49,7 +49,7 @@ struct rpc_options {
     {"concurrency", OPTION_TEXT, RPC_AT(concurrency), 0, RPC_WORD_MAX, "", NULL, "number of clients, or 2n for two at each node; default: 1n, for lin-kv 2n", "workload", .change = OPTION_MAY_CHANGE}, \
     {"latency", OPTION_DURATION, RPC_AT(latency), 0, 3600, "0", NULL, "mean delay between nodes, and to services; messages may overtake; 0: the option delay applies", "workload", .change = OPTION_MAY_CHANGE}, \
     {"latency_dist", OPTION_CHOICE, RPC_AT(latency_dist), 0, 0, "constant", "constant|uniform|exponential", "how the latency is distributed; uniform: from 0 to twice the mean", "latency", .change = OPTION_MAY_CHANGE}, \
-    {"nemesis", OPTION_TEXT, RPC_AT(nemesis), 0, RPC_LIST_MAX, NEMESIS, NULL, "faults that come and go, with commas: partition, kill, power, pause, loss, duplicate, reorder, skew, jump; kill-leader and the like; or none", "workload", .change = OPTION_MAY_CHANGE}, \
+    {"nemesis", OPTION_TEXT, RPC_AT(nemesis), 0, 4 * RPC_LIST_MAX, NEMESIS, NULL, "faults that come and go, with commas: partition, kill, power, pause, loss, duplicate, reorder, skew, jump; kill-leader and the like; or none", "workload", .change = OPTION_MAY_CHANGE}, \
     {"nemesis_interval", OPTION_DURATION, RPC_AT(nemesis_interval), 1e-3, 86400, INTERVAL, NULL, "mean length of such a fault, and of the gap after it", "workload", .change = OPTION_MAY_CHANGE}, \
     {"topology", OPTION_CHOICE, RPC_AT(topology), 0, 0, "grid", "grid|line|total|tree|tree2|tree3|tree4", "the neighbors of each node", .change = OPTION_MAY_CHANGE}, \
     {"key_count", OPTION_INTEGER, RPC_AT(key_count), 1, RPC_KEYS_MAX, "10", NULL, "transactions, kafka: keys in use at one time", "workload", .change = OPTION_MAY_CHANGE}, \
@@ -111,6 +111,8 @@ struct rpc_name {
 };
 struct rpc_name rpc_node_name(const char *names, uint16_t id);                /* also of a client or a service */
 uint16_t rpc_node_named(const char *names, uint16_t nodes, const char *name); /* the reverse; 0: no node has it */
+/* The same, but "worker" also names worker-1, worker-2 and so on. Returns the first of these *count nodes. */
+uint16_t rpc_nodes_named(const char *names, uint16_t nodes, const char *name, uint16_t *count);
 qrt_status rpc_check_names(const char *names, uint16_t nodes, struct error *e);
 
 /* ---- messages ---- */

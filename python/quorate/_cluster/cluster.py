@@ -128,7 +128,7 @@ class Cluster(Faults, Led, ClusterSlips):
     Args:
         protocol: The name of a built-in protocol, a subclass of :class:`~quorate.Node`, or a
             :class:`~quorate.Program`.
-        nodes: The number of nodes.
+        nodes: The number of nodes. None means 3, or for a server with services, all their replicas.
         seed: The seed of all random choices.
         runtime: "sim" for a deterministic simulation, or "live" for real time.
         machine: The replicated state machine: "kv", "register", "counter", "lock", or a subclass of
@@ -182,7 +182,7 @@ class Cluster(Faults, Led, ClusterSlips):
         self,
         protocol: ProtocolName | Program | type[Node] = "raft",
         *,
-        nodes: int = 3,
+        nodes: int | None = None,
         seed: int = 1,
         runtime: str = "sim",
         machine: str | MachineFactory = "kv",
@@ -204,6 +204,8 @@ class Cluster(Faults, Led, ClusterSlips):
             protocol, **claims, sometimes=sometimes, must_reach=must_reach, settle=settle
         )
         given: dict[str, Any] = {"nodes": nodes, "seed": seed, "runtime": runtime, **options}
+        if nodes is None:
+            del given["nodes"]
         if callable(repair):
             self._repair, repair = repair, "ask"
         if repair != "none":

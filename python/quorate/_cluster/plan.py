@@ -79,9 +79,8 @@ def _dump(directives: list[dict[str, Any]]) -> str:
     return written({"directives": directives})
 
 
-def _canonical(directives: list[dict[str, Any]]) -> list[dict[str, Any]]:
-    text = library_text(lib.qrt_plan_canonical(encode(_dump(directives)), 0))
-    return list(json.loads(text)["directives"])
+def _canonical(text: str, nodes: int = 0) -> dict[str, Any]:
+    return dict(json.loads(library_text(lib.qrt_plan_canonical(c_text(text), nodes))))
 
 
 class Plan(PlanFaults, Hinted, Finalized):
@@ -109,7 +108,8 @@ class Plan(PlanFaults, Hinted, Finalized):
     # _parts holds the earlier plan and the added directives, so that adding one takes constant time.
     # _dropped: a plan that was made from this one was collected unused. Its directive was probably meant for
     # this one.
-    __slots__ = ("_count", "_dropped", "_last", "_parts")
+    # _named: a word such as "n1" that has become a number. The core warns if a host has that name.
+    __slots__ = ("_count", "_dropped", "_last", "_named", "_parts")
 
     _owner = "plan"
 
@@ -117,9 +117,10 @@ class Plan(PlanFaults, Hinted, Finalized):
 
     def __init__(self, directives: list[dict[str, Any]] | tuple[dict[str, Any], ...] = ()) -> None:
         given = [dict(d) for d in directives]
-        self._set_directives(_canonical(given) if given else [])
+        self._set_directives(_canonical(_dump(given)) if given else {"directives": []})
 
-    def _set_directives(self, directives: list[dict[str, Any]]) -> None:
+    def _set_directives(self, read: dict[str, Any]) -> None:
+        directives, self._named = read["directives"], read.get("named")
         self._parts, self._count = (None, directives), len(directives)
         self._dropped, self._finalize = False, NOTHING
         self._last = max((d["id"] for d in directives), default=0)  # the highest id so far
@@ -145,6 +146,8 @@ class Plan(PlanFaults, Hinted, Finalized):
         """The JSON, for a run. Warns if a directive that was meant for this plan was lost."""
         if self._dropped:
             warn("a directive for this plan was lost: a plan never changes, so write plan = plan.at(..)")
+        if self._named:
+            return json.dumps({**json.loads(self.to_json()), "named": self._named})
         return self.to_json()
 
     # --- building ---
@@ -219,17 +222,20 @@ class Plan(PlanFaults, Hinted, Finalized):
         if self._count + len(more) > _DIRECTIVES_MAX or any("id" in d for d in more):
             return Plan([*self._directives, *more])
         try:
-            read = _canonical(numbered)
+            added = _canonical(_dump(numbered))
         except QuorateError:
             return Plan([*self._directives, *more])  # the error names the place in the whole plan
         longer = object.__new__(Plan)
+        read, longer._named = added["directives"], added.get("named", self._named)
         longer._parts, longer._dropped = (self, read), self._dropped
         longer._finalize, self._finalize = partial(setattr, self, "_dropped", True), NOTHING
         longer._count, longer._last = self._count + len(read), self._last + len(read)
         return longer
 
     def __add__(self, other: Plan) -> Plan:
-        return self._extended([{k: v for k, v in d.items() if k != "id"} for d in other])
+        both = self._extended([{k: v for k, v in d.items() if k != "id"} for d in other])
+        both._named = both._named or getattr(other, "_named", None)
+        return both
 
     # --- reading and writing ---
 
@@ -300,9 +306,7 @@ class Plan(PlanFaults, Hinted, Finalized):
             nodes: The highest node id that the plan may use. 0 turns this check off.
         """
         plan = cls()
-        plan._set_directives(
-            json.loads(library_text(lib.qrt_plan_canonical(c_text(text), nodes)))["directives"]
-        )
+        plan._set_directives(_canonical(text, nodes))
         return plan
 
     @classmethod

@@ -35,7 +35,7 @@ OPTIONS = {
     "nemesis": (
         "FAULTS",
         "faults, separated by commas: partition, kill, power, pause, loss, duplicate, reorder, skew, jump; "
-        "kill-leader and the like",
+        "kill-leader, kill-SERVICE and the like",
     ),
     "nemesis-interval": ("S", "mean length of a fault, and of the gap after it (default: 10)"),
     "files": ("F", "private: each node has its own disk (default); shared: all write to your directory"),
@@ -138,11 +138,12 @@ def _program(arguments: argparse.Namespace) -> q.Program:
 
 def test(arguments: argparse.Namespace) -> int:
     """Runs the seeds. Then shows and saves the first one that fails, or else the first."""
-    usual = 3 if arguments.server else 5
+    program = _program(arguments)
+    services = q.options(program)["node_names"]["default"]
+    usual = len(services.split(",")) if services else 3 if arguments.server else 5
     nodes = len(_names(arguments)) or usual if arguments.node_count is None else arguments.node_count
     if nodes < 1:
         raise RangeError(f"--node-count takes a number from 1 on, not {nodes}")
-    program = _program(arguments)
     own = q.options(program)["workload"]["default"]
     arguments.workload = arguments.workload or ("lin-kv" if own == "none" else own)
     folder = Path(arguments.save or f"store/{arguments.workload}")
@@ -240,7 +241,7 @@ def _one_seed(
         files = _save(cluster, {**run, "hash": hashed, "violated": broken}, folder)
     count = int(run["options"]["nodes"])
     if arguments.log_stderr:
-        given = run["options"].get("node_names", "").replace(",", " ").split()
+        given = options["node_names"].replace(",", " ").split()
         _print_logs(folder, given[:count] or [f"n{number}" for number in range(count)])
     seed, kind = int(run["seed"]), "real" if real_time else "virtual"
     nodes = counted(count, "node")

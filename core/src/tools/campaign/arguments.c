@@ -3,13 +3,16 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/json.h"
 #include "base/option_json.h"
 #include "base/pool.h"
 #include "base/text.h"
 #include "cluster/bind.h"
+#include "cluster/hosts.h"
 #include "cluster/program.h"
 #include "cluster/results_folder.h"
 #include "cluster/rpc.h"
+#include "guest/server/server.h"
 #include "tools/draw/pilot.h"
 #include "tools/draw/rpc_run.h"
 #include "tools/run/unused_options.h"
@@ -64,12 +67,24 @@ static qrt_status read_workload(const struct reading *r, const char *name, json_
     return QRT_OK;
 }
 
+/* The services of a server decide the number of its nodes. */
+static void count_services(json_t *root) {
+    const struct protocol *p = protocol_find(text_at(root, "protocol"));
+    if (p && server_has_services(protocol_server(p)) && !has(root, "nodes"))
+        put_int(root, "nodes", protocol_server(p)->nodes);
+}
+
 static qrt_status read_plan(const struct reading *r, const char *name, json_t *value, void *arguments) {
     struct campaign_arguments *c = arguments;
     uint16_t nodes = c->request.nodes ? c->request.nodes : 7; /* the most that are drawn */
     (void)name;
     c->request.plan = &c->plan;
-    return plan_read(&c->plan, value, (uint16_t)(nodes + spec_other_nodes(c->options)), r->e);
+    const struct protocol *p = c->request.protocol ? NULL : protocol_find(c->protocol);
+    struct hosts hosts = {NULL, (uint16_t)(nodes + spec_other_nodes(c->options)), p ? protocol_server(p) : NULL};
+    if (p && protocol_is_program(p))
+        hosts.names = has(c->options, "node_names") ? text_at(c->options, "node_names")
+                                                    : option_find(&p->options, "node_names")->standard;
+    return hosts_read_plan(hosts, value, &c->plan, r->e);
 }
 
 static qrt_status read_save(const struct reading *r, const char *name, json_t *folder, void *arguments) {
@@ -202,6 +217,7 @@ qrt_status arguments_read(struct campaign_arguments *c, struct bytes text, const
     c->request.scales = &c->timing.scales;
     if (!(c->root = option_parse_json(&campaign_table, text, e))) return e->status;
     workload_to_options(c->root, own);
+    if (!own) count_services(c->root);
     qrt_status s = option_read_json(&campaign_table, c, c->root, e);
     json_t *aim = json_object_get(c->root, "aim"), *grade = json_object_get(c->root, "grade");
     c->request.aim = !aim ? AIM_SOME : json_is_true(aim) ? AIM_ALWAYS : AIM_NEVER;

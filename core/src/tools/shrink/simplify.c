@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "base/text.h"
+#include "guest/server/server.h"
 #include "tools/draw/rpc_run.h"
 
 static void set_number(struct run_spec *spec, const char *name, uint64_t number) {
@@ -94,7 +95,8 @@ static bool plan_fits(const struct run_spec *spec, unsigned nodes) {
 
 static bool fewer_nodes(struct run_spec *spec) {
     if (has_own_test(spec)) return false; /* the user's test may fail only for a node that is gone */
-    if (spec->nodes < 4) return false;
+    const struct protocol *p = protocol_find(spec->protocol);
+    if (spec->nodes < 4 || (p && server_has_services(protocol_server(p)))) return false;
     uint16_t nodes = (uint16_t)(spec->nodes - (spec->nodes > 4 ? 2 : 1));
     if (!plan_fits(spec, (unsigned)nodes + spec->spares)) return false;
     spec->nodes = nodes;

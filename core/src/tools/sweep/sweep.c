@@ -14,6 +14,7 @@
 #include "base/stopwatch.h"
 #include "base/text.h"
 #include "cluster/bind.h"
+#include "cluster/hosts.h"
 #include "cluster/json/directives.h"
 #include "cluster/json/values.h"
 #include "cluster/measure.h"
@@ -207,7 +208,7 @@ static qrt_status apply_plan(const struct sweep *s, const json_t *given, struct 
     if (is_drawn(given))
         spec_draw_plan(&plan, c->config.protocol, nodes, seed, served ? served->time_limit : s->length_ns);
     else if (given)
-        status = plan_read(&plan, given, (uint16_t)(nodes + c->config.options.spares), e);
+        status = hosts_read_plan(hosts_of(&c->config), given, &plan, e);
     if (!status && plan.count)
         status = is_drawn(given) ? c->class->fault(c->runtime, &plan, e) : cluster_apply(c, &plan, e);
     plan_free(&plan);
@@ -490,13 +491,13 @@ static bool differs_from_0_4(const struct sweep *s, const struct cluster *c) {
 }
 
 static void inspect_plans(struct sweep *s, uint64_t point, const struct cluster *c) {
-    uint16_t nodes = (uint16_t)(c->config.options.nodes + c->config.options.spares);
     const char *link_axis = NULL;
     int64_t begins = INT64_MAX, heals = -1;
     for (size_t i = 0; i <= s->axis_count; i++) {
         const json_t *given = plan_at(s, point, i);
         struct plan plan = {0};
-        bool read = given && !is_drawn(given) && !plan_read(&plan, given, nodes, &(struct error){0});
+        bool read =
+            given && !is_drawn(given) && !hosts_read_plan(hosts_of(&c->config), given, &plan, &(struct error){0});
         const struct rpc_options *served = runtime_workload(&c->config);
         if (read && served) warn_of_late_directive(&plan, served);
         plan_warn_of_names(&plan, c->config.protocol);
