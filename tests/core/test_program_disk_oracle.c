@@ -51,11 +51,15 @@ static struct version version_of(struct node_disk *d, struct inode *file) {
     return v;
 }
 
-static void write_run(struct node_disk *d, struct inode *file, int64_t offset, int64_t size, int byte) {
+static void store_run(struct node_disk *d, struct inode *file, int64_t offset, int64_t size, int byte) {
     uint8_t bytes[FILE_MAX];
     memset(bytes, byte, sizeof bytes);
-    assert_int_equal(contents_write(d, file, offset, size), 0);
     assert_int_equal(pwrite(backing_file(d, file), bytes, (size_t)size, offset), size);
+}
+
+static void write_run(struct node_disk *d, struct inode *file, int64_t offset, int64_t size, int byte) {
+    assert_int_equal(contents_write(d, file, offset, size), 0);
+    store_run(d, file, offset, size, byte);
 }
 
 static struct version change_file(struct node_disk *d, struct inode *file, struct random *r, int step) {
@@ -64,7 +68,9 @@ static struct version change_file(struct node_disk *d, struct inode *file, struc
     int64_t size = random_between(r, 0, (FILE_MAX - offset) / (kind % 2 ? 1 : 8));
     if (kind == 0) contents_resize(d, file, random_between(r, 0, FILE_MAX));
     if (kind == 1) contents_allocate(d, file, FALLOC_FL_PUNCH_HOLE | FALLOC_FL_KEEP_SIZE, offset, size);
-    if (kind >= 2) write_run(d, file, offset, size, step);
+    bool stores = file->shadow && kind >= 4; /* as through a mapping, which announces nothing */
+    if (stores) store_run(d, file, offset, least(size, old - offset), step);
+    if (kind >= 2 && !stores) write_run(d, file, offset, size, step);
     struct version v = version_of(d, file);
     v.written = kind >= 2;
     return v;
@@ -108,6 +114,7 @@ static void test_a_cut_mixes_the_versions_since_the_sync(void **state) {
             int64_t begins = random_between(&r, 1, STEPS), ends = random_between(&r, begins, 2 * STEPS);
             struct sync sync = {0};
             for (int step = 1; step <= STEPS; step++) {
+                if (seed % 3 && step == round % (2 * STEPS)) mapped_begin(d, file);
                 versions[step] = change_file(d, file, &r, round * STEPS + step);
                 if (step == begins) sync = sync_begin(d, file, true);
                 if (step == ends) sync_end(d, sync);
@@ -200,7 +207,7 @@ static void change_name(struct node_disk *d, struct random *r, struct story *s, 
     }
     assert_int_equal(names_make(d, &from, S_IFREG, NULL), 0);
     contents_resize(d, from.inode, 1 + i);
-    contents_sync(d, from.inode, UINT64_MAX);
+    contents_forget(d, from.inode);
 }
 
 static void sync_some(struct node_disk *d, struct random *r, struct story *s, int count) {

@@ -144,6 +144,7 @@ static void await_word(void) {
 #include "probes/clocks.h"
 #include "probes/locks.h"
 #include "probes/processes.h"
+#include "probes/mappings.h"
 /* clang-format on */
 
 static void try(const char *name, bool (*probe)(void)) {

@@ -48,7 +48,8 @@ static struct node_disk *make(const struct runtime_config *c, uint16_t node) {
     struct node_disk *d = node_disk_new(&(struct node_disk_config){
         (uint64_t)c->options.seed, node, strict, !strict && revision_has(o->rpc.revision, BEHAVIOUR_EXT4_JOURNAL),
         c->options.sync, c->options.disk_jitter, protocol_server(c->protocol) ? PREPARED : NULL,
-        protocol_server(c->protocol) ? program_folder(c->protocol) : NULL});
+        protocol_server(c->protocol) ? program_folder(c->protocol) : NULL,
+        revision_has(o->rpc.revision, BEHAVIOUR_MAPPED_WRITES_LOST)});
     char *prefix = mem_format("%s/%s", o->logs, rpc_node_name(o->rpc.node_names, node).text);
     if (*o->logs && node < QRT_CLIENT) node_disk_export_later(d, prefix, program_folder(c->protocol));
     free(prefix);

@@ -144,7 +144,7 @@ ways = {
     '+O_SYNC': lambda f: os.write(create('+O_SYNC', os.O_SYNC), b'new'),
     '+RWF_DSYNC': lambda f: os.pwritev(f, [b'new'], 0, os.RWF_DSYNC),
     '+msync': lambda f: (os.write(f, b'new'), libc.msync(Long(libc.mmap(0, 3, 1, 1, f, 0)), 3, 4)),
-    '+mmap': lambda f: __import__('mmap').mmap(f, 3).write(b'new'),
+    'mmap': lambda f: __import__('mmap').mmap(f, 3).write(b'new'),
 }
 if not read('new'):
     libc.mmap(0, 3, 3, 1, create('/dev/shm/no data'), 0)
@@ -156,10 +156,12 @@ say({name: read(name) for name in ways})
 """
 
 
-def test_a_power_cut_takes_every_kind_of_write_unless_it_is_synced(home: Path) -> None:
-    with cluster(home, WRITES) as c:
+@pytest.mark.parametrize("revision", [3, 4])
+def test_a_power_cut_takes_every_kind_of_write_unless_it_is_synced(home: Path, revision: int) -> None:
+    source = WRITES.replace("'mmap':", "'+mmap':") if revision == 3 else WRITES
+    with cluster(home, source, revision=revision) as c:
         reboot(c, disk="lost")
-        assert "(mmap) were never lost, such as those to +mmap" in str(c.check())
+        assert ("(mmap) were never lost, such as those to +mmap" in str(c.check())) == (revision == 3)
     before, after = said(home)
     assert set(before.values()) == {"new"}
     assert after == {name: "new" if "+" in name else "old" for name in before}
@@ -167,11 +169,68 @@ def test_a_power_cut_takes_every_kind_of_write_unless_it_is_synced(home: Path) -
 
 def test_the_first_line_names_the_mapped_files_that_a_power_cut_spared(home: Path) -> None:
     source = "import mmap\nfor name in 'lock', 'data': os.write(f := create(name), b'x'); mmap.mmap(f, 1)"
-    with cluster(home, source) as c:
+    with cluster(home, source, revision=3) as c:
         c.run(1)
         assert "mapped" not in str(c.check()).splitlines()[0]
         reboot(c, disk="lost")
         assert str(c.check()).splitlines()[0].endswith("cannot hit mapped files, such as lock, data")
+
+
+MAPPED = """
+from ctypes import CDLL, c_long as Long, memset
+libc = CDLL(None); libc.mmap.restype = Long
+PAGE, ASYNC, SYNC = 4096, 1, 4
+def mapped(f, first=0, protection=3): return libc.mmap(0, (3 - first) * PAGE, protection, 1, f, first * PAGE)
+def msync(at, size, flags=SYNC): return libc.msync(Long(at), size, flags)
+def pages(name): return read(name)[PAGE - 1::PAGE].replace(chr(0), '0')
+"""
+# What follows a store to three pages, and which are old, new or zeros after a cut: msync(2), munmap(2).
+AFTER_A_STORE = {
+    "None": "ooo",
+    "msync(at, 3 * PAGE)": "nnn",
+    "msync(at + PAGE, 1)": "ono",
+    "msync(at, 0)": "ooo",
+    "msync(at + 1, PAGE)": "ooo",
+    "msync(at, 3 * PAGE, ASYNC)": "ooo",
+    "msync(mapped(f, 2), PAGE)": "oon",
+    "libc.munmap(Long(at + PAGE), PAGE), msync(at, 3 * PAGE)": "non",
+    "libc.munmap(Long(at), 3 * PAGE), os.close(f)": "ooo",
+    "libc.munmap(Long(at), 3 * PAGE), os.fsync(f)": "nnn",
+    "os.fdatasync(f), memset(at, ord('x'), PAGE)": "nnn",
+    "os.ftruncate(f, 2 * PAGE), os.ftruncate(f, 3 * PAGE), msync(at, PAGE)": "no0",
+    "os.ftruncate(f, PAGE)": "ooo",  # the last, because any later commit would save the size
+}
+
+
+def test_a_store_to_a_mapping_survives_a_kill_but_needs_a_sync(home: Path) -> None:
+    source = f"""{MAPPED}
+steps = {list(AFTER_A_STORE)}
+for step in steps * (not read('None')):
+    os.write(f := create(step), b'o' * 3 * PAGE); os.fsync(f)
+    memset(at := mapped(f), ord('n'), 3 * PAGE); eval(step)
+say({{step: pages(step) for step in steps}})"""
+    with cluster(home, source) as c:
+        reboot(c)
+        reboot(c, disk="lost")
+        assert "lost 12288 unsynced bytes of None" in str(c.check()) and "mapped files" not in str(c.check())
+    written, killed, cut = said(home)
+    assert killed == written and cut == AFTER_A_STORE
+
+
+def test_a_sparse_mapping_of_half_a_terabyte_is_followed(home: Path) -> None:
+    source = """import mmap
+os.ftruncate(f := create('f'), 1 << 39); m = mmap.mmap(f, 0)
+say(m[0], m[-1]); m[-1] = 1; m.flush(); m[0] = m[-1] = 2"""
+    with cluster(home, source) as c:
+        reboot(c, disk="lost")
+    assert said(home) == [(0, 0), (0, 1)]
+
+
+def test_a_mapping_that_becomes_writable_later_is_a_caveat(home: Path) -> None:
+    source = MAPPED + "os.write(f := create('f'), b'o'); libc.mprotect(Long(mapped(f, 0, 1)), PAGE, 3)"
+    with cluster(home, source) as c:
+        reboot(c, disk="lost")
+        assert "not-modelled" in [caveat.kind for caveat in c.check().caveats]
 
 
 @pytest.mark.parametrize(("model", "left"), [("ext4", "x"), ("posix", None)])

@@ -484,9 +484,11 @@ def test_a_capture_with_a_violation(in_shell):
 NODE = r"""
 import os, sys
 if sys.argv[1] == "maps":
-    import mmap
+    import ctypes
     os.write(file := os.open("data", os.O_RDWR | os.O_CREAT), b"x")
-    page = mmap.mmap(file, 1)
+    libc = ctypes.CDLL(None)
+    libc.mmap.restype = ctypes.c_long
+    libc.mprotect(ctypes.c_long(libc.mmap(0, 1, 1, 1, file, 0)), 1, 3)  # it becomes writable only now
 for line in sys.stdin:
     message = eval(line)
     body = message["body"]

@@ -35,6 +35,13 @@ void remove_tree(const char *path) {
     nftw(path, remove_one, 16, FTW_DEPTH | FTW_PHYS | FTW_MOUNT);
 }
 
+bool backing_next_data(int fd, int64_t *from, int64_t *to, int64_t end) {
+    *from = lseek(fd, *to, SEEK_DATA);
+    if (*from < 0 || *from >= end) return false;
+    *to = least(lseek(fd, *from, SEEK_HOLE), end);
+    return *to > *from;
+}
+
 bool copy_sparse(int from, int to) {
     for (off_t at = 0; (at = lseek(from, at, SEEK_DATA)) >= 0;) {
         off_t end = lseek(from, at, SEEK_HOLE);

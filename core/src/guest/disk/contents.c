@@ -33,10 +33,6 @@ struct undo {
 
 static const uint8_t ZEROS[SECTOR_BYTES];
 
-static int64_t least(int64_t a, int64_t b) {
-    return a < b ? a : b;
-}
-
 static int64_t sector_start(int64_t offset) {
     return offset - offset % SECTOR_BYTES;
 }
@@ -82,29 +78,23 @@ static bool mark_saved(struct inode *file, int64_t offset) {
     return true;
 }
 
-/* Saves the sectors that have the bytes [from, to) of the file. */
+static void save_sector(struct node_disk *d, struct inode *file, struct undo u, const uint8_t *old) {
+    size_t size = (size_t)(u.to - u.from);
+    if (u.kind == UNDO_SECTOR && !mark_saved(file, u.from)) return;
+    if (memcmp(old, ZEROS, size)) u.bytes = mem_copy(old, size);
+    add_undo(d, file, u);
+}
+
+/* Saves the sectors that have the bytes [from, to) of the file. A shadow has the overwritten ones already. */
 static void save(struct node_disk *d, struct inode *file, enum undo_kind kind, int64_t from, int64_t to) {
     uint8_t block[BLOCK_BYTES];
-    if (from >= to || file->mapped) return;
+    if (from >= to || file->mapped || (file->shadow && kind == UNDO_SECTOR)) return;
     for (int64_t at = sector_start(from); at < to;) {
         int64_t start = at, end = least(at + BLOCK_BYTES, file->size);
         if (backing_check(d, pread(backing_file(d, file), block, (size_t)(end - at), at) == end - at)) return;
-        for (; at < least(end, to); at += SECTOR_BYTES) {
-            struct undo u = {kind, 0, at, least(at + SECTOR_BYTES, end)};
-            size_t size = (size_t)(u.to - at);
-            if (kind == UNDO_SECTOR && !mark_saved(file, at)) continue;
-            if (memcmp(block + (at - start), ZEROS, size)) u.bytes = mem_copy(block + (at - start), size);
-            add_undo(d, file, u);
-        }
+        for (; at < least(end, to); at += SECTOR_BYTES)
+            save_sector(d, file, (struct undo){kind, 0, at, least(at + SECTOR_BYTES, end)}, block + (at - start));
     }
-}
-
-/* Finds the next bytes [*from, *to) before `end` that are no hole. The search starts at *to. */
-static bool next_data(int fd, int64_t *from, int64_t *to, int64_t end) {
-    *from = lseek(fd, *to, SEEK_DATA);
-    if (*from < 0 || *from >= end) return false;
-    *to = least(lseek(fd, *from, SEEK_HOLE), end);
-    return *to > *from;
 }
 
 static void set_space(struct node_disk *d, struct inode *file, int64_t space) {
@@ -115,6 +105,7 @@ static void set_space(struct node_disk *d, struct inode *file, int64_t space) {
 
 static void note_size(struct node_disk *d, struct inode *file, enum undo_kind kind, int64_t size) {
     int64_t written = kind == UNDO_APPEND ? size - file->size : 0;
+    mapped_resize(d, file, size);
     if (!file->mapped)
         add_undo(d, file, (struct undo){kind, 0, file->size, size, NULL, file->layout_entry, UINT64_MAX});
     blocks_fill(file, size - written, size);
@@ -138,14 +129,28 @@ void contents_enter_size(struct node_disk *d, struct inode *file) {
     }
 }
 
-void contents_sync(struct node_disk *d, struct inode *file, uint64_t tick) {
+static bool is_covered(const struct undo *u, struct sync sync) {
+    return u->tick <= sync.tick && (u->kind != UNDO_SECTOR || !sync.to || (sync.from <= u->from && u->from < sync.to));
+}
+
+/* A truncation has become durable, so the earlier undos that stay must not bring back what it has removed. */
+static void clip_undos(struct node_disk *d, struct undo *undos, size_t count, int64_t size) {
+    for (struct undo *u = undos; u < undos + count; u++) {
+        d->undo_bytes -= cost_of(u);
+        u->to = size > u->from ? least(u->to, size) : u->from;
+        d->undo_bytes += cost_of(u);
+    }
+}
+
+void contents_sync(struct node_disk *d, struct inode *file, struct sync sync) {
     size_t left = 0;
     for (size_t i = 0; i < file->undo_count; i++) {
         struct undo u = file->undos[i];
-        if (u.tick > tick) {
+        if (!is_covered(&u, sync)) {
             file->undos[left++] = u;
             continue;
         }
+        if (u.kind == UNDO_RESIZE && u.to < u.from) clip_undos(d, file->undos, left, u.to);
         d->undo_bytes -= cost_of(&u);
         free(u.bytes);
     }
@@ -156,6 +161,11 @@ void contents_sync(struct node_disk *d, struct inode *file, uint64_t tick) {
     free(file->undos);
     file->undos = NULL;
     file->undo_capacity = 0;
+}
+
+void contents_forget(struct node_disk *d, struct inode *file) {
+    contents_sync(d, file, (struct sync){.tick = UINT64_MAX});
+    mapped_end(file);
 }
 
 /* ---- changes ---- */
@@ -181,7 +191,7 @@ int contents_own(struct node_disk *d, struct inode *file) {
     if (!error) error = backing_check(d, copy_sparse(host, backing_file(d, file)));
     close(host);
     if (!error) contents_notice(d, file);
-    contents_sync(d, file, UINT64_MAX);
+    contents_forget(d, file);
     return error;
 }
 
@@ -190,9 +200,10 @@ static int set_size(struct node_disk *d, struct inode *file, int64_t size) {
     if (backing_file(d, file) < 0) return -ETXTBSY;
     begin_change(d, file);
     if (size == file->size) return 0;
+    mapped_compare(d, file, size, file->size);
     int64_t from, to = least(sector_start(size) + SECTOR_BYTES, file->size);
     save(d, file, UNDO_CUT_OFF, size, to); /* also if it is a hole: later writes may change the part that stays */
-    while (next_data(backing_file(d, file), &from, &to, file->size)) save(d, file, UNDO_CUT_OFF, from, to);
+    while (backing_next_data(backing_file(d, file), &from, &to, file->size)) save(d, file, UNDO_CUT_OFF, from, to);
     if (ftruncate(backing_file(d, file), size)) return errno == EFBIG ? -EFBIG : backing_check(d, false);
     file->layout_entry = ext4_new_entry(d);
     note_size(d, file, UNDO_RESIZE, size);
@@ -219,9 +230,15 @@ int contents_write(struct node_disk *d, struct inode *file, int64_t offset, int6
     return 0;
 }
 
+void contents_changed(struct node_disk *d, struct inode *file, const uint8_t *old, int64_t from, int64_t to) {
+    ext4_touch(d, file);
+    blocks_fill(file, from, to);
+    save_sector(d, file, (struct undo){UNDO_SECTOR, 0, from, to}, old);
+}
+
 static void clear_range(struct node_disk *d, struct inode *file, int64_t start, int64_t end) {
     blocks_drop(file, start, end);
-    for (int64_t from, to = start; next_data(backing_file(d, file), &from, &to, end);) {
+    for (int64_t from, to = start; backing_next_data(backing_file(d, file), &from, &to, end);) {
         save(d, file, UNDO_SECTOR, from, to);
         for (; from < to; from += SECTOR_BYTES) put(d, file, NULL, from, least(from + SECTOR_BYTES, to));
     }
@@ -243,8 +260,10 @@ int contents_allocate(struct node_disk *d, struct inode *file, int mode, int64_t
     return error;
 }
 
-static void note_mapped(struct disk_account *a, const struct inode *file) {
+void contents_note_unfollowed(struct node_disk *d, const struct inode *file) {
+    struct disk_account *a = &d->account;
     char path[DISK_PATH_MAX];
+    if (!file->links || inode_is_in_memory(file)) return;
     inode_path(file, path);
     for (size_t i = 0; i < DISK_MAPPED_MAX; i++) {
         if (!a->mapped[i]) a->mapped[i] = mem_string(path);
@@ -252,13 +271,14 @@ static void note_mapped(struct disk_account *a, const struct inode *file) {
     }
 }
 
-/* An undo of an earlier change could take the writes that we do not see, so a mapping saves the contents. It saves
- * no name. */
+/* Without a shadow, an undo of an earlier change could take the writes that we do not see. So a mapping then saves the
+ * contents. It saves no name. */
 void contents_map(struct node_disk *d, struct inode *file) {
-    if (file->links && !inode_is_in_memory(file)) note_mapped(&d->account, file);
+    if (d->config.shadows && !inode_is_in_memory(file)) return mapped_begin(d, file);
+    contents_note_unfollowed(d, file);
     file->mapped = true;
     contents_notice(d, file);
-    contents_sync(d, file, UINT64_MAX);
+    contents_forget(d, file);
 }
 
 /* ---- a power cut ---- */
@@ -342,6 +362,6 @@ void contents_cut(struct node_disk *d, struct inode *file, struct cut *cut) {
     if (r.lost && file->links) cut_note(d, cut, file, r.lost, NULL);
     if (r.truncation && file->links) cut_note(d, cut, file, 0, "truncation");
     set_space(d, file, file->space);
-    contents_sync(d, file, UINT64_MAX);
+    contents_forget(d, file);
     file->mapped = false;
 }

@@ -16,7 +16,7 @@ struct node_disk *node_disk_new(const struct node_disk_config *config) {
 }
 
 static void clear(struct node_disk *d) {
-    for (size_t i = 0; i < d->inode_count; i++) contents_sync(d, d->inodes[i], UINT64_MAX);
+    for (size_t i = 0; i < d->inode_count; i++) contents_forget(d, d->inodes[i]);
     backing_free(d);
     overlay_free(d);
     d->renaming_count = 0;
@@ -65,7 +65,7 @@ static int put_one(struct node_disk *d, const char *path, const struct bytes *co
     if (!content) return 0;
     error = backing_check(d, file_write_at(backing_file(d, at.inode), content->data, content->size, 0));
     contents_notice(d, at.inode);
-    contents_sync(d, at.inode, UINT64_MAX);
+    contents_forget(d, at.inode);
     return error;
 }
 
@@ -99,22 +99,28 @@ int node_disk_real(struct node_disk *d, const char *path, char real[DISK_PATH_MA
 /* ---- syncs ---- */
 
 /* What is written while the sync lasts needs an undo of its own. New blocks get their place only now. */
-static void begin_file(struct node_disk *d, struct inode *inode) {
+static void begin_file(struct node_disk *d, struct inode *inode, int64_t from, int64_t to) {
     if (inode_has_contents(inode)) contents_notice(d, inode);
+    mapped_compare(d, inode, from, to);
     lookup_free(&inode->saved);
     if (inode->delayed) inode->layout_entry = ext4_new_entry(d);
     inode->delayed = false;
 }
 
 struct sync sync_begin(struct node_disk *d, struct inode *inode, bool data_only) {
-    if (inode) begin_file(d, inode);
-    for (size_t i = 0; !inode && i < d->inode_count; i++) begin_file(d, d->inodes[i]);
+    if (inode) begin_file(d, inode, 0, INT64_MAX);
+    for (size_t i = 0; !inode && i < d->inode_count; i++) begin_file(d, d->inodes[i], 0, INT64_MAX);
     return (struct sync){inode, ++d->ticks, ext4_begin_sync(d, inode, data_only), data_only};
 }
 
+struct sync sync_begin_range(struct node_disk *d, struct inode *file, int64_t from, int64_t to) {
+    begin_file(d, file, from, to);
+    return (struct sync){file, ++d->ticks, ext4_begin_sync(d, file, true), true, from, to};
+}
+
 void sync_end(struct node_disk *d, struct sync sync) {
-    if (sync.inode) contents_sync(d, sync.inode, sync.tick);
-    for (size_t i = 0; !sync.inode && i < d->inode_count; i++) contents_sync(d, d->inodes[i], sync.tick);
+    if (sync.inode) contents_sync(d, sync.inode, sync);
+    for (size_t i = 0; !sync.inode && i < d->inode_count; i++) contents_sync(d, d->inodes[i], sync);
     if (d->config.journaled)
         ext4_commit(d, sync.entry);
     else if (!inode_is_in_memory(sync.inode))
@@ -184,10 +190,21 @@ static void finish_syncs(struct node_disk *d) {
     for (size_t i = 0; i < d->awaited.size / sizeof *all; i++) sync_end(d, all[i]);
 }
 
+/* The mappings end with the processes, and their writes stay unsynced. */
+static void end_mappings(struct node_disk *d) {
+    for (size_t i = 0; i < d->inode_count; i++) {
+        if (!d->inodes[i]->shadow) continue;
+        contents_notice(d, d->inodes[i]);
+        mapped_compare(d, d->inodes[i], 0, INT64_MAX);
+        mapped_end(d->inodes[i]);
+    }
+}
+
 void node_disk_crash(struct node_disk *d, qrt_disk_fate fate, int64_t time) {
     static const double shares[] = {0.1, 0.5, 0.5, 1};
     if (fate == QRT_DISK_KEPT && d->config.journaled) finish_syncs(d);
     buffer_clear(&d->awaited);
+    end_mappings(d);
     if (fate == QRT_DISK_KEPT) return;
     d->account.cuts++;
     d->last_cut = time;

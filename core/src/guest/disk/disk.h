@@ -8,6 +8,7 @@
  *   overlay.c   inodes, the host's names below ours, paths
  *   names.c     calls that change names, and their undo log
  *   contents.c  writes and sizes, and their undo log
+ *   mapped.c    finds the writes through shared mappings
  *   ext4.c      the journal, which saves such changes together
  *   backing.c   the temporary folder with the node's own files
  *   export.c    copies what the node has written
@@ -41,6 +42,7 @@ struct node_disk_config {
     /* Of a server: the file that is made at the end of its setup. A power cut takes newer files from /run. Else NULL. */
     const char *prepared;
     const char *home; /* of a server: its directory, which no mark hides. NULL: marks hide nothing */
+    bool shadows;     /* mapped files have a shadow copy. Else a power cut takes nothing from them */
 };
 
 struct disk_loss { /* what one power cut took from one file */
@@ -54,7 +56,7 @@ struct disk_loss { /* what one power cut took from one file */
 
 struct disk_account {
     uint64_t files, syncs, cuts;   /* files: those that it has made or copied */
-    char *mapped[DISK_MAPPED_MAX]; /* the first files that were mapped for shared writing; then NULL */
+    char *mapped[DISK_MAPPED_MAX]; /* the first mapped files whose writes were not followed; then NULL */
     char *inherited;               /* the first file of the host whose data it has used and changed; may be NULL */
     size_t loss_count, listed;     /* all; those below, of which the second half is reserved for bytes */
     struct disk_loss losses[DISK_LOSSES_MAX];

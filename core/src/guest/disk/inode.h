@@ -52,8 +52,9 @@ struct inode {
     bool stand_in; /* see backing_stand_in */
     bool listed;   /* all names of the host's folder are among them */
 
-    int64_t size, space; /* of an own file; space: the size without holes */
-    bool mapped;         /* writes may bypass us, so it has no undo log */
+    int64_t size, space;   /* of an own file; space: the size without holes */
+    bool mapped;           /* writes may bypass us, so it has no undo log */
+    struct shadow *shadow; /* mapped.c; NULL: it has none */
     struct undo *undos;
     size_t undo_count, undo_capacity;
     struct lookup saved; /* the sectors that need no further undo */
@@ -123,10 +124,16 @@ struct sync {
     uint64_t tick;       /* it saves what was changed before */
     uint64_t entry;      /* and it commits the journal up to here */
     bool data_only;      /* as fdatasync */
+    int64_t from, to;    /* as msync: of the overwritten bytes, it saves only these. to 0: all */
 };
+
+static inline int64_t least(int64_t a, int64_t b) {
+    return a < b ? a : b;
+}
 
 /* disk.c */
 struct sync sync_begin(struct node_disk *d, struct inode *inode, bool data_only);
+struct sync sync_begin_range(struct node_disk *d, struct inode *file, int64_t from, int64_t to);
 void sync_end(struct node_disk *d, struct sync sync);
 int64_t sync_duration(struct node_disk *d); /* of the program's next sync, which it counts */
 void undo_limit(struct node_disk *d);       /* before a change */
@@ -175,15 +182,25 @@ int contents_own(struct node_disk *d, struct inode *file); /* copies it if it is
 int contents_write(struct node_disk *d, struct inode *file, int64_t offset, int64_t size);
 int contents_resize(struct node_disk *d, struct inode *file, int64_t size);
 int contents_allocate(struct node_disk *d, struct inode *file, int mode, int64_t offset, int64_t size); /* fallocate */
-void contents_map(struct node_disk *d, struct inode *file);    /* for shared writing */
+void contents_map(struct node_disk *d, struct inode *file);                   /* for shared writing */
+void contents_note_unfollowed(struct node_disk *d, const struct inode *file); /* it is mapped without a shadow */
+/* One sector of a file with a shadow has changed. Its bytes [from, to) were `old`. */
+void contents_changed(struct node_disk *d, struct inode *file, const uint8_t *old, int64_t from, int64_t to);
 void contents_notice(struct node_disk *d, struct inode *file); /* looks whether writes have made it longer */
 /* Puts its size into the journal's last entry. After a write, the kernel may do that at any time. */
 void contents_enter_size(struct node_disk *d, struct inode *file);
-void contents_sync(struct node_disk *d, struct inode *file, uint64_t tick);
+void contents_sync(struct node_disk *d, struct inode *file, struct sync sync);
+void contents_forget(struct node_disk *d, struct inode *file); /* its undo log and its shadow, so all is durable */
 void contents_cut(struct node_disk *d, struct inode *file, struct cut *cut);
 static inline bool inode_has_contents(const struct inode *inode) {
     return inode->own && !inode->gone && S_ISREG(inode->mode);
 }
+
+/* mapped.c. All but the first do nothing for a file without a shadow. */
+void mapped_begin(struct node_disk *d, struct inode *file);
+void mapped_compare(struct node_disk *d, struct inode *file, int64_t from, int64_t to); /* after contents_notice */
+void mapped_resize(struct node_disk *d, struct inode *file, int64_t size); /* before file->size follows the real file */
+void mapped_end(struct inode *file);
 
 /* backing.c */
 int backing_make(struct node_disk *d, struct inode *inode); /* an empty file of its kind; of a socket, bind makes it */
@@ -200,6 +217,8 @@ int backing_stand_in(struct node_disk *d, struct inode *folder, char real[DISK_P
 int backing_check(struct node_disk *d, bool done); /* if not done, errno says why the disk has failed */
 int backing_check_room(struct node_disk *d);       /* we do not see the program's own writes fail */
 void backing_free(struct node_disk *d);
+/* Finds the next bytes [*from, *to) before `end` that are no hole. The search starts at *to. */
+bool backing_next_data(int fd, int64_t *from, int64_t *to, int64_t end);
 bool copy_sparse(int from, int to); /* into an empty file; false with errno */
 void remove_tree(const char *path);
 

@@ -30,7 +30,7 @@ struct renaming {
 
 static void release(struct node_disk *d, struct inode *inode) {
     if (!inode || inode->links || inode->holds || !inode->own || inode->gone) return;
-    contents_sync(d, inode, UINT64_MAX);
+    contents_forget(d, inode);
     backing_remove(d, inode);
     d->used -= inode->space;
     inode->gone = true;

@@ -16,8 +16,8 @@
 
 /* ---- syncs ---- */
 
-static void await_sync(struct tracer *p, struct thread *t, struct inode *inode, bool data_only) {
-    t->sync = sync_begin(p->disk, inode, data_only);
+static void await_sync(struct tracer *p, struct thread *t, struct sync sync) {
+    t->sync = sync;
     wait_begin(p, t, WAIT_DISK,
                time_after(p, sync_duration(p->disk) + 1)); /* a wait of no time would count as polling */
 }
@@ -50,35 +50,74 @@ int64_t on_sync(struct file_call *c) {
     struct inode *inode = all ? NULL : call_inode(c, c->folder);
     if (inode && call_opened(c, c->folder).flags & O_PATH) return -EBADF;
     if (all || (inode && (S_ISREG(inode->mode) || S_ISDIR(inode->mode))))
-        await_sync(c->tracer, c->thread, inode, call_of(c->thread) == SYS_fdatasync);
+        await_sync(c->tracer, c->thread, sync_begin(c->disk, inode, call_of(c->thread) == SYS_fdatasync));
     return AHEAD;
 }
 
 static int64_t sync_written(struct tracer *p, struct thread *t, int64_t result) {
-    if (result > 0) await_sync(p, t, t->sync.inode, t->sync.data_only);
+    if (result > 0) await_sync(p, t, sync_begin(p->disk, t->sync.inode, t->sync.data_only));
     return result;
 }
 
-static int64_t sync_mapped(struct tracer *p, struct thread *t, int64_t result) {
-    char path[64], *line = NULL, sharing;
-    size_t room = 0;
-    text_format(path, sizeof path, "/proc/%d/maps", t->id);
-    FILE *maps = result ? NULL : fopen(path, "re");
-    while (maps && getline(&line, &room, maps) > 0) {
-        unsigned long long from, to;
-        if (sscanf(line, "%llx-%llx %*3c%c", &from, &to, &sharing) < 3 || sharing != 's') continue;
-        bool meant = from <= argument(t, 0) && argument(t, 0) < to && strchr(line, '/');
-        struct inode *file = meant ? inode_at(p->disk, strchr(line, '/')) : NULL;
-        if (file) await_sync(p, t, file, true);
+struct shared_mapping {
+    unsigned long long from, to, offset; /* addresses; where `from` is in the file */
+    bool writable;
+    struct inode *file;
+};
+
+static FILE *mappings_open(pid_t id) {
+    char path[64];
+    text_format(path, sizeof path, "/proc/%d/maps", id);
+    return fopen(path, "re");
+}
+
+/* Finds the next shared mapping of a file among the addresses [from, to). After the last one it closes the list. */
+static bool mappings_next(struct node_disk *d, FILE *maps, uint64_t from, uint64_t to, struct shared_mapping *m) {
+    for (char line[DISK_PATH_MAX], mode[4]; maps && fgets(line, sizeof line, maps);) {
+        if (sscanf(line, "%llx-%llx %4c %llx", &m->from, &m->to, mode, &m->offset) < 4 || mode[3] != 's') continue;
+        m->writable = mode[1] == 'w';
+        m->file = m->from < to && from < m->to && strchr(line, '/') ? inode_at(d, strchr(line, '/')) : NULL;
+        if (m->file) return true;
     }
     if (maps) fclose(maps);
-    free(line);
+    return false;
+}
+
+static int64_t sync_mapped_file(struct tracer *p, struct thread *t, int64_t result) {
+    struct shared_mapping m;
+    for (FILE *maps = result ? NULL : mappings_open(t->id);
+         mappings_next(p->disk, maps, argument(t, 0), argument(t, 0) + 1, &m);)
+        await_sync(p, t, sync_begin(p->disk, m.file, true));
     return result;
 }
 
-/* It also saves what `write` has written to the mapped file. */
+/* With ENOMEM, Linux has synced those pages that are mapped. Of several mappings, only the last takes time. */
+static int64_t sync_mapped_pages(struct tracer *p, struct thread *t, int64_t result) {
+    uint64_t from = argument(t, 0), to = from + (argument(t, 1) + PAGE_SIZE - 1) / PAGE_SIZE * PAGE_SIZE;
+    struct shared_mapping m;
+    if (from >= to || (result && result != -ENOMEM)) return result;
+    for (FILE *maps = mappings_open(t->id); mappings_next(p->disk, maps, from, to, &m);) {
+        uint64_t first = m.offset + (from > m.from ? from - m.from : 0),
+                 end = m.offset + (to < m.to ? to : m.to) - m.from;
+        if (t->wait == WAIT_DISK) sync_end(p->disk, t->sync);
+        await_sync(p, t, sync_begin_range(p->disk, m.file, (int64_t)first, (int64_t)end));
+    }
+    return result;
+}
+
+void mappings_note_unfollowed(const struct tracer *p) {
+    struct shared_mapping m;
+    for (size_t i = 0; p->disk && p->disk->config.shadows && i < p->process_count; i++) {
+        FILE *maps = p->processes[i]->ended ? NULL : mappings_open(p->processes[i]->pid);
+        while (mappings_next(p->disk, maps, 0, UINT64_MAX, &m))
+            if (m.writable && inode_has_contents(m.file) && !m.file->shadow) contents_note_unfollowed(p->disk, m.file);
+    }
+}
+
+/* It also saves what `write` has written to the mapped pages. MS_ASYNC does nothing in Linux. */
 int64_t on_map_sync(struct file_call *c) {
-    if (call_rest(c, 2) & MS_SYNC) ahead_then(c->thread, sync_mapped);
+    if (call_rest(c, 2) & MS_SYNC)
+        ahead_then(c->thread, c->disk->config.shadows ? sync_mapped_pages : sync_mapped_file);
     return AHEAD;
 }
 

@@ -85,6 +85,7 @@ bool system_copies_files(void) {
 
 static void stop(void *tracer) {
     struct tracer *p = tracer;
+    mappings_note_unfollowed(p);
     if (p->first.pid) spawned_kill(&p->first);
     threads_end(p);
     ipc_end(p);

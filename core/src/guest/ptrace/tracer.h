@@ -460,6 +460,7 @@ void on_disk_call(struct tracer *p, struct thread *t);
 void syncs_expire(struct tracer *p);             /* ends those whose time has come */
 void syncs_list_awaited(const struct tracer *p); /* in its disk, for a crash before the next step */
 bool syncs_are_awaited(const struct tracer *p);
+void mappings_note_unfollowed(const struct tracer *p); /* those that mprotect, which does not stop, has made writable */
 
 /* watchdog.c */
 int64_t watchdog_look(void *tracer);
