@@ -16,6 +16,7 @@
 /* The option that needs private disks, or NULL. */
 static const char *needed_by(const struct rpc_options *o) {
     if (nemesis_cuts_power(o)) return "the nemesis power";
+    if (nemesis_fails_calls(o)) return "the nemesis eio";
     if (o->disk_model == DISK_MODEL_POSIX) return "disk_model=posix";
     return o->files == FILES_PRIVATE ? "files=private" : NULL;
 }
@@ -56,8 +57,8 @@ static struct node_disk *make(const struct runtime_config *c, uint16_t node) {
     return d;
 }
 
-static const struct disk_means means = {make,           node_disk_crash,   node_disk_fill,
-                                        node_disk_free, node_disk_syncing, node_disk_sync};
+static const struct disk_means means = {
+    make, node_disk_crash, node_disk_fill, node_disk_free, node_disk_syncing, node_disk_sync, node_disk_inject};
 const struct disk_means *const program_disks = &means;
 
 /* ---- the verdict ---- */

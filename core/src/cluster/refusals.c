@@ -168,6 +168,12 @@ static const struct refusal REFUSALS[] = {
     WITH(MESSAGE_FAULTS, LIVE,
          "'{this}' needs a simulated cluster: a live message has arrived before anybody can name it; use 'loss' or 'delay'"),
     WITH(AIMED_FAULTS, LIVE, "'on' needs a simulated cluster: a live node has gone on before a fault can reach it; use 'at'"),
+    WITH(GRACEFUL_STOPS, NO_SERVER,
+         "a graceful stop sends SIGTERM to the commands of a server definition, and {protocol} is no server: use a "
+         "crash without 'grace', or the nemesis kill"),
+    WITH(IO_ERRORS, NO_PRIVATE_FILES,
+         "'eio' fails system calls on a node's private files, and these nodes have no such files: use a server, or a "
+         "program with files=private"),
     WITH(ORDERED_STEPS, LIVE, "'{this}' needs a simulated cluster: live nodes take their steps by themselves"),
     WITH(ORDERED_STEPS, COSTS_OR_SHARDS,
          "'{this}' needs a simulated cluster without shards, message_time, processor and card: it orders the steps of "
@@ -235,6 +241,10 @@ static bool has_feature(const struct cluster *c, enum feature feature) {
     case FEATURE_KEYLESS_MACHINE: return !c->config.machine->pairs;
     case FEATURE_NOT_KV: return own || strcmp(c->config.machine->name, "kv");
     case FEATURE_PROGRAM: return protocol_is_program(p);
+    case FEATURE_NO_SERVER: return !protocol_server(p);
+    case FEATURE_NO_PRIVATE_FILES:
+        return !protocol_is_program(p) ||
+               ((const struct program_options *)c->protocol_options)->rpc.files == FILES_SHARED;
     case FEATURE_LOGS: return protocol_is_program(p) && *((const struct program_options *)c->protocol_options)->logs;
     case FEATURE_WORKLOAD: return runtime_workload(&c->config);
     default: return false;

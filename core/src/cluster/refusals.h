@@ -46,6 +46,8 @@
     X(NOT_KV, "a state machine other than `kv`")                              \
     X(WORKLOAD, "`workload=`")                                                \
     X(PROGRAM, "a program as the protocol")                                   \
+    X(NO_SERVER, "a protocol that is not a server")                           \
+    X(NO_PRIVATE_FILES, "nodes without private files")                        \
     X(LOGS, "`logs=`")                                                        \
     X(PROPOSALS, "proposals")                                                 \
     X(PROPOSALS_AT, "proposals at a given node")                              \
@@ -75,6 +77,8 @@
     X(NODE_STATE, "the state of one node")                                    \
     X(MESSAGE_FAULTS, "faults of single messages")                            \
     X(AIMED_FAULTS, "triggered faults (`on`)")                                \
+    X(GRACEFUL_STOPS, "graceful stops (`grace`)")                             \
+    X(IO_ERRORS, "I/O errors (`eio`)")                                        \
     X(ORDERED_STEPS, "plans that order single steps")                         \
     X(OWN_CODE, "a custom protocol or state machine")                         \
     X(INTERPRETED, "your code in Python or Lua")                              \

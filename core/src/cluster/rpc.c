@@ -53,6 +53,7 @@ qrt_status rpc_check_options(const struct cluster *c, struct error *e) {
     if (!level) return error_set(e, QRT_EINVAL, "consistency_models needs an isolation level, such as read-committed");
     qrt_status s = rpc_numbers(o, (uint16_t)c->config.options.nodes, &numbers, e);
     if (!s) s = nemesis_plan(&plan, o, (uint16_t)c->config.options.nodes, 1, e);
+    if (!s) s = cluster_takes(c, &plan, e);
     plan_free(&plan);
     return s ? s : check_leader(c->config.protocol, o, e);
 }

@@ -15,7 +15,7 @@ static void node_set(struct faults *f, const struct directive *d, const struct c
     for (uint16_t i = 0; i < count; i++) {
         struct node_faults *n = &f->of[who[i]];
         if (is_freed(c, who[i])) continue;
-        if (fault_strains(d->verb)) n->strains[d->verb - FAULT_LEAK] = (struct strain){c->since, d->delay.a};
+        if (fault_strains(d->verb) && !d->eio) n->strains[d->verb - FAULT_LEAK] = (struct strain){c->since, d->delay.a};
         if (d->verb == FAULT_SLOW) n->slowness = d->delay.a;
         if (d->verb == FAULT_FILL) n->full = true;
         if (d->verb == FAULT_SKEW) {
@@ -59,7 +59,7 @@ void standing_remove(struct faults *f, size_t at) {
 static bool same_selectors(const struct directive *a, const struct directive *b) {
     if (is_cut_verb(a->verb) && is_cut_verb(b->verb))
         return a->from == b->from && a->to == b->to && a->one_way == b->one_way;
-    if (a->verb != b->verb) return false;
+    if (a->verb != b->verb || !a->eio != !b->eio) return false;
     if (verb_scope(a->verb) == SCOPE_LINK) return a->from == b->from && a->to == b->to && a->both == b->both;
     if (a->verb == FAULT_PARTITION)
         return a->shape == FAULT_GROUPS && b->shape == FAULT_GROUPS && a->one_way == b->one_way &&
@@ -178,4 +178,22 @@ bool faults_standing(const struct faults *f, uint16_t node, size_t *at, struct f
         return true;
     }
     return false;
+}
+
+static const struct condition *failing_disk(const struct faults *f, uint16_t node, unsigned calls) {
+    for (size_t i = f->standing_count; i-- > 0;)
+        if (f->items[f->standing[i].item].d.eio & calls && concerns(f, &f->standing[i], node)) return &f->standing[i];
+    return NULL;
+}
+
+bool faults_has_io_errors(const struct faults *f, uint16_t node) {
+    return failing_disk(f, node, FAILING_WRITES | FAILING_SYNCS);
+}
+
+bool faults_fail_call(struct faults *f, uint16_t node, enum failing_calls call) {
+    const struct condition *c = failing_disk(f, node, call);
+    if (!c) return false;
+    faults_note(f, &f->items[c->item].d, MISS_NONE);
+    fault_log_message(f, c->record);
+    return true;
 }

@@ -134,7 +134,7 @@ static void schedule_repeat(struct faults *f, const struct moment *m, const stru
 static void schedule_worst(struct faults *f, const struct moment *m, const struct directive *d, uint64_t random) {
     uint16_t who[SIM_NODES_MAX], count = fault_targets(d, random, f->nodes, 0, NULL, who);
     int64_t time = time_add(m->time, d->delay.a);
-    for (uint16_t i = 0; i < count && fault_strains(d->verb); i++)
+    for (uint16_t i = 0; i < count && fault_strains(d->verb) && !d->eio; i++)
         moment_push(f, (struct moment){time, m->id, m->number, m->item, who[i], false, true});
 }
 

@@ -105,6 +105,9 @@ double faults_drift(const struct faults *f, uint16_t node);                  /* 
 int64_t faults_slowness(const struct faults *f, uint16_t node, int64_t now); /* ns a step */
 /* The progress of a leak, hog or wear on that node, from 0 to FAULT_WHOLE. */
 int64_t faults_strain(const struct faults *f, uint8_t verb, uint16_t node, int64_t now);
+bool faults_has_io_errors(const struct faults *f, uint16_t node);
+bool faults_fail_call(struct faults *f, uint16_t node,
+                      enum failing_calls call);          /* whether it gets EIO, which is counted */
 bool faults_full(const struct faults *f, uint16_t node); /* its disk has no room */
 struct fault_standing {                                  /* an active fault, which the user may have forgotten */
     const struct directive *directive;                   /* until the engine changes */
@@ -119,4 +122,5 @@ bool faults_steps_coming(const struct faults *f); /* the same for the steps of a
 /* Resolves a partition shape into cuts: leader 0 unknown, then nothing is cut. Called by the runtime for
  * actions whose shape wants the leader (they come with applied = false); harmless for others. */
 void faults_partition(struct faults *f, const struct fault_action *action, uint16_t leader);
+void faults_log_stop(struct faults *f, const struct directive *d, uint16_t node); /* that node has got SIGTERM */
 const struct fault_log *faults_log(const struct faults *f);

@@ -350,10 +350,10 @@ static bool field_says(const struct field *f, const struct directive *d) {
     case FIELD_MESSAGE: return !d->moment_count;
     case FIELD_REAL: return !d->moment_count; /* the probability of an aimed directive is written with "on" */
     case FIELD_DELAY: return d->delay.kind || !*d->release;
+    case FIELD_SPAN: return !d->eio;
+    case FIELD_TIME: return *(const int64_t *)place >= f->low;
     case FIELD_TEXT:
     case FIELD_SPREAD:
-    case FIELD_SPAN:
-    case FIELD_TIME:
     case FIELD_SLOT:
     case FIELD_COUNT: break;
     }

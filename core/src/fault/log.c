@@ -14,6 +14,9 @@ size_t fault_log_add(struct faults *f, const struct directive *d, uint64_t rando
                                .delay = d->delay,
                                .probability = d->probability,
                                .rate = d->rate,
+                               .offset_ns = d->offset_ns,
+                               .drift_ppm = d->drift_ppm,
+                               .eio = d->eio,
                                .outcome = d->outcome,
                                .nodes = f->nodes,
                                .node = d->node,
@@ -51,7 +54,7 @@ void fault_log_applied(struct faults *f, const struct directive *d, const struct
     if (verb_scope(d->verb) == SCOPE_HOST) {
         uint16_t who[SIM_NODES_MAX], count = fault_targets(d, random, f->nodes, 0, NULL, who);
         if (!count) faults_note(f, d, MISS_NO_NODE);
-        while (count--) faults_note(f, d, d->cannot);
+        while (count--) faults_note(f, d, d->eio ? MISS_NO_CALL : d->cannot);
         return;
     }
     bool absent = (d->from > f->nodes && d->from < QRT_CLIENT) || (d->to > f->nodes && d->to < QRT_CLIENT);
@@ -63,6 +66,13 @@ void fault_log_message(struct faults *f, size_t record) {
     if (record == FAULT_LOG_MAX) return;
     f->log.records[record].messages++;
     if (f->shared) f->shared[record]++;
+}
+
+void faults_log_stop(struct faults *f, const struct directive *d, uint16_t node) {
+    size_t record = fault_log_add(f, d, 0);
+    if (record == FAULT_LOG_MAX) return;
+    f->log.records[record].node = node;
+    f->log.records[record].grace = d->grace;
 }
 
 void faults_note(struct faults *f, const struct directive *d, enum fault_miss miss) {

@@ -15,12 +15,15 @@ struct fault_record {     /* one firing; most fields are those of its directive 
     struct distribution delay;
     double probability;
     int64_t rate;
-    uint64_t messages; /* that it has hit */
+    int64_t grace; /* above 0: the record is that of a SIGTERM */
+    int64_t offset_ns;
+    double drift_ppm;
+    uint64_t messages; /* that it has hit; with eio, the calls */
     uint32_t outcome;
     uint16_t by;            /* of an aimed fault: the node that had the moment, which is then in `kind` */
     uint16_t nodes, leader; /* of the cluster at that time; leader: only for a shape that names a node */
     uint16_t node, from, to;
-    uint8_t verb, target, shape;
+    uint8_t verb, target, shape, eio;
     bool one_way, both, skews;                              /* skews: it has an offset or a drift */
     bool single;                                            /* it hit one message */
     char kind[FAULT_MOMENT_MAX], release[FAULT_MOMENT_MAX]; /* of a message that a trap has caught */

@@ -13,6 +13,7 @@ enum fault_miss {
     MISS_NO_LEADER,
     MISS_NO_LINK,
     MISS_NO_MESSAGE,
+    MISS_NO_CALL,   /* that could get an I/O error */
     MISS_UNCHANGED, /* its node was down already, or the like */
     MISS_ARMED,     /* a crash still waits for its step */
     MISS_REFUSED,

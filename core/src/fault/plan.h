@@ -92,6 +92,8 @@ static inline bool fault_strains(uint8_t verb) {
     return verb >= FAULT_LEAK && verb <= FAULT_WEAR;
 }
 
+enum failing_calls { FAILING_WRITES = 1, FAILING_SYNCS = 2 }; /* bits */
+
 enum fault_timing { FAULT_AT = 1, FAULT_AFTER = 2, FAULT_EVERY = 3, FAULT_DURING = 4 };
 
 /* Which nodes a directive hits. The runtime resolves it when the directive fires. */
@@ -149,6 +151,8 @@ struct directive {
     uint16_t node;     /* FAULT_NODE; 0 for none */
     uint16_t from, to; /* link verbs: 0 any */
     int32_t effect;    /* FAULT_CRASH: -1 at once */
+    int64_t grace;     /* FAULT_CRASH: ns from SIGTERM to the kill; 0: no SIGTERM */
+    uint8_t eio;       /* FAULT_WEAR: enum failing_calls. Such a wear does not grow, and stops no node */
     uint8_t group_count;
     uint8_t group_of[ID_OF_FOLLOWER + 1]; /* by node id: 1..group_count; 0: in no group, cut from all */
     int64_t at, until, period;            /* ns; until: see directive_has_until; INT64_MAX: never */

@@ -320,6 +320,11 @@ static qrt_status read_fields(const struct reading *r, const json_t *object, con
 static qrt_status check_sense(const struct reading *r, const json_t *object, const struct directive *d, bool now) {
     bool set = json_object_get(object, "offset") || json_object_get(object, "drift");
     if (d->verb == FAULT_SKEW && !set && !now) return refuse(r, QRT_EINVAL, "'skew' needs 'offset' or 'drift'");
+    if (d->grace && d->effect >= 0)
+        return refuse(r, QRT_EINVAL, "'grace' and 'effect' both say when the node dies: leave out one of them");
+    if (d->eio && json_object_get(object, "within"))
+        return refuse(r, QRT_EINVAL,
+                      "with 'eio', the calls fail at once: leave out 'within'; 'for' says how long they fail");
     if (verb_scope(d->verb) == SCOPE_ORDER && directive_has_roles(d))
         return refuse(r, QRT_EINVAL, "'%s' dictates a step, so it takes no role; give a node's number",
                       fault_verb_name(d->verb));

@@ -15,13 +15,14 @@
 static const char *const anybody[] = {"leader", "follower", "random", "all", "majority", "minority", NULL};
 static const char *const shapes[] = {"halves", "one", "leader", "ring", "bridge", "candidate", NULL};
 static const char *const loners[] = {"random", "leader", NULL}; /* the shapes one and leader */
+static const char *const failing[] = {"write", "sync", "all", NULL};
 static const char *const disks[] = {"kept", "unsynced", "wiped", "damaged", "gone", "lost", NULL};
 
 /* clang-format off */
 enum { /* places in `fields` */
     GROUPS, SHAPE, NODE, STEADY, NUMBER, NODES, CENTRE, ALONE, DISK, EFFECT, GUARDED, ONE_WAY, LIAR, LINK, FROM, TOLD,
     TO, BOTH, PROBABILITY, DELAY, PACE, SPREAD, RATE, WITHIN, OFFSET, DRIFT, MESSAGE, LATER, SLOT, SHARD,
-    COPY, TIMER, VALUE, REFUSE, DRAW, ASKER, RELEASE,
+    COPY, TIMER, VALUE, REFUSE, DRAW, ASKER, RELEASE, GRACE, FAILING,
 };
 
 #define AT(member) offsetof(struct directive, member)
@@ -103,6 +104,12 @@ static const struct field fields[] = {
     [RELEASE] = {"release", FIELD_MOMENT, AT(release), 0, FAULT_MOMENT_MAX - 1,
      .help = "Together with `on`, holds the message until this trigger occurs at the receiver. Examples are \"role\", "
              "\"start\" and \"again\"."},
+    [GRACE] = {"grace", FIELD_TIME, AT(grace), 1, DAY_NS,
+     .help = "Stops a server gracefully: the server gets SIGTERM, and is killed only if it still runs after this many "
+             "seconds."},
+    [FAILING] = {"eio", FIELD_CHOICE, AT(eio), FAILING_WRITES, .choices = failing,
+     .help = "Makes the file writes (\"write\"), the syncs (\"sync\") or both (\"all\") of a program or server fail "
+             "with the error EIO. The disk then does not slow down or stop the node."},
 };
 #undef AT
 #define FIELDS (sizeof fields / sizeof *fields)
@@ -116,7 +123,7 @@ static const struct field fields[] = {
 static const struct verb verbs[] = {
     {FAULT_CRASH, FAULT_RESTART, 0, "crash", "crash",
      "Kills a node. If it is already down, only the files of a program or server may change.",
-     {NEEDS(NODE), TAKES(DISK, "\"unsynced\""), TAKES(EFFECT, NULL), NAMED(GUARDED, "false")},
+     {NEEDS(NODE), TAKES(DISK, "\"unsynced\""), TAKES(EFFECT, NULL), NAMED(GUARDED, "false"), NAMED(GRACE, NULL)},
      SCOPE_NODE, ASSUMES_SAFE_CRASH, .stops = true},
     {FAULT_RESTART, 0, 0, "restart", "restart",
      "Restarts a crashed node from its disk.", {NEEDS(NODE)}, SCOPE_NODE, ASSUMES_NO_RESTART},
@@ -201,8 +208,8 @@ static const struct verb verbs[] = {
      "Overloads a node's CPU. Its steps take longer and longer, until the node makes no progress.",
      {NEEDS(STEADY), TAKES(WITHIN, "10.0")}, SCOPE_HOST, ASSUMES_NO_PAUSE},
     {FAULT_WEAR, FAULT_RELIEVE, 0, "wear", "wear",
-     "Slows a node's disk down, to half a second a sync. In the end the disk fails, and the node stops.",
-     {NEEDS(STEADY), TAKES(WITHIN, "10.0")}, SCOPE_HOST, ASSUMES_SAFE_CRASH},
+     "Slows a node's disk down, to half a second a sync. In the end the disk fails, and the node stops. With `eio`, the disk returns I/O errors instead.",
+     {NEEDS(STEADY), TAKES(WITHIN, "10.0"), NAMED(FAILING, NULL)}, SCOPE_HOST, ASSUMES_SAFE_CRASH},
     {FAULT_RELIEVE, 0, 0, "relieve", "relieve",
      "Ends a node's leak, hog and wear. A node that has died stays down.",
      {TAKES(STEADY, "\"all\"")}, SCOPE_HOST},

@@ -20,6 +20,7 @@ struct disk_means { /* the own disks of programs; guest/disk/disk.h describes th
     void (*free)(struct node_disk *d);
     uint64_t (*syncing)(const struct node_disk *d);
     void (*sync)(struct node_disk *d);
+    void (*inject)(struct node_disk *d, bool (*fails)(void *context, uint16_t node, bool sync), void *context);
 };
 
 struct life { /* the part of a node that outlives its incarnations */

@@ -5,13 +5,14 @@
 
 #include "base/text.h"
 
-#define FIRINGS_MAX 5000 /* of one kind */
-#define POWER_SHARE 4    /* a power cut is this many times shorter than other faults: what counts is its moment */
+#define FIRINGS_MAX 5000                    /* of one kind */
+#define GRACEFUL "\"crash\", \"grace\": 10" /* the default of docker stop */
+#define POWER_SHARE 4 /* a power cut is this many times shorter than other faults: what counts is its moment */
 
-/* Each number names a random stream, so it never changes. POWER_IN_SYNC has no name: it comes with POWER. */
-enum { PARTITION, KILL, PAUSE, LOSS, DUPLICATE, REORDER, SKEW, POWER, JUMP, KINDS, POWER_IN_SYNC = 9 };
-static const char *const names[KINDS] = {"partition", "kill", "pause", "loss", "duplicate",
-                                         "reorder",   "skew", "power", "jump"};
+/* Each number names a random stream, so it never changes. POWER_IN_SYNC comes with POWER. */
+enum { PARTITION, KILL, PAUSE, LOSS, DUPLICATE, REORDER, SKEW, POWER, JUMP, POWER_IN_SYNC, STOP, IO_ERROR, KINDS };
+static const char *const names[KINDS] = {"partition", "kill",  "pause", "loss",  "duplicate", "reorder",
+                                         "skew",      "power", "jump",  "power", "stop",      "eio"};
 
 enum { AT_ANY, AT_LEADER, AT_FOLLOWER, AIMS };
 static const char *const aim_names[AIMS] = {"", "leader", "follower"};
@@ -20,6 +21,7 @@ static const char *const at_role[KINDS] = {
     [PARTITION] = "\"isolate\"",
     [KILL] = "\"crash\"",
     [PAUSE] = "\"pause\"",
+    [STOP] = GRACEFUL,
     [POWER] = "\"crash\", \"disk\": \"unsynced\"",
 };
 
@@ -43,6 +45,7 @@ static void print_fault(int kind, uint16_t nodes, struct random *r, struct buffe
     static const char *const fixed[KINDS] = {
         [KILL] = "\"crash\", \"node\": \"random\"",
         [PAUSE] = "\"pause\", \"node\": \"random\"",
+        [STOP] = GRACEFUL ", \"node\": \"random\"",
         [LOSS] = "\"loss\", \"probability\": 0.3",
         [DUPLICATE] = "\"duplicate\", \"probability\": 0.3, \"spread\": \"200ms\"",
         [REORDER] = "\"reorder\", \"probability\": 0.3, \"spread\": \"200ms\"",
@@ -53,6 +56,8 @@ static void print_fault(int kind, uint16_t nodes, struct random *r, struct buffe
         print_power(r, out);
     } else if (kind == POWER_IN_SYNC) {
         buffer_printf(out, "\"crash\", \"disk\": \"unsynced\", \"on\": \"unsynced\"");
+    } else if (kind == IO_ERROR) { /* after failed writes, a program seldom gets to its sync */
+        buffer_printf(out, "\"wear\", \"node\": \"random\", \"eio\": \"%s\"", random_chance(r, 0.5) ? "sync" : "write");
     } else if (kind == SKEW || kind == JUMP) {
         long long ms = kind == SKEW ? random_between(r, 50, 500) : 60000 * draw_jump_minutes(r);
         buffer_printf(out, "\"skew\", \"node\": \"random\", \"offset\": \"%lldms\"", random_chance(r, 0.5) ? ms : -ms);
@@ -96,9 +101,10 @@ static qrt_status read_kinds(const char *list, bool wanted[KINDS][AIMS], struct 
         if (!read_kind(word, wanted))
             return error_set(
                 e, QRT_ENOTFOUND, "nemesis has no fault '%s'%s", word,
-                option_hint(word, names, KINDS,
-                            "; it has partition, kill, power, pause, loss, duplicate, reorder, skew and jump. "
-                            "The first four also take a role, as in kill-leader or pause-follower"));
+                option_hint(
+                    word, names, KINDS,
+                    "; it has partition, kill, power, pause, stop, loss, duplicate, reorder, skew, jump and eio. "
+                    "The first five also take a role, as in kill-leader or pause-follower"));
     return QRT_OK;
 }
 
@@ -110,6 +116,11 @@ bool nemesis_has_faults(const struct rpc_options *o) {
 bool nemesis_cuts_power(const struct rpc_options *o) {
     bool wanted[KINDS][AIMS] = {{false}};
     return !read_kinds(o->nemesis, wanted, &(struct error){0}) && memchr(wanted[POWER], true, sizeof *wanted);
+}
+
+bool nemesis_fails_calls(const struct rpc_options *o) {
+    bool wanted[KINDS][AIMS] = {{false}};
+    return !read_kinds(o->nemesis, wanted, &(struct error){0}) && memchr(wanted[IO_ERROR], true, sizeof *wanted);
 }
 
 bool nemesis_needs_leader(const struct rpc_options *o) {

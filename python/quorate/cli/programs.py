@@ -34,8 +34,8 @@ OPTIONS = {
     "latency-dist": ("D", "constant, uniform or exponential (default: constant)"),
     "nemesis": (
         "FAULTS",
-        "faults, separated by commas: partition, kill, power, pause, loss, duplicate, reorder, skew, jump; "
-        "kill-leader, kill-SERVICE and the like",
+        "faults, separated by commas: partition, kill, power, pause, loss, duplicate, reorder, skew, jump, "
+        "stop, eio; kill-leader, kill-SERVICE and the like",
     ),
     "nemesis-interval": ("S", "mean length of a fault, and of the gap after it (default: 10)"),
     "files": ("F", "private: each node has its own disk (default); shared: all write to your directory"),

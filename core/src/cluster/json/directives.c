@@ -38,6 +38,7 @@ static void say_miss(const struct fault_outcome *o, struct buffer *out) {
         [MISS_NO_LEADER] = "it found no node that was the leader",
         [MISS_NO_LINK] = "it found no link to act on",
         [MISS_NO_MESSAGE] = "that message was not under way",
+        [MISS_NO_CALL] = "it met no write or sync to fail after it began",
         [MISS_UNCHANGED] = "its node was already stopped",
         [MISS_ARMED] = "no step had that many effects after it began",
         [MISS_REFUSED] = "it was refused",

@@ -2,7 +2,10 @@
  * An append overwrites nothing, so it is noticed afterwards, by the size of the file.
  *
  * A power cut keeps a prefix of a file's changes of size, and may end the next append at a sector. Each overwritten sector
- * is old or new. A size may arrive without its data, so appended sectors may be zeros; but not with ext4 in revision 2. */
+ * is old or new. A size may arrive without its data, so appended sectors may be zeros; but not with ext4 in revision 2.
+ *
+ * A sync that fails drops its data, as Linux marks such pages clean: the program still reads them, but no later sync saves
+ * them unless their block is written again. */
 #include <errno.h>
 #include <fcntl.h>
 #include <stdlib.h>
@@ -29,6 +32,7 @@ struct undo {
     int64_t from, to;
     uint8_t *bytes;      /* NULL: zeros */
     uint64_t entry, due; /* a change of size is in the journal from some entry between these two on */
+    uint64_t dropped;    /* the tick of the sync that has failed to save it, or 0 */
 };
 
 static const uint8_t ZEROS[SECTOR_BYTES];
@@ -62,8 +66,9 @@ static int64_t cost_of(const struct undo *u) {
     return UNDO_BYTES + (u->bytes ? u->to - u->from : 0);
 }
 
+/* Without a tick, it is a new change. */
 static void add_undo(struct node_disk *d, struct inode *file, struct undo u) {
-    u.tick = ++d->ticks;
+    if (!u.tick) u.tick = ++d->ticks;
     d->undo_bytes += cost_of(&u);
     file->undos = mem_grow(file->undos, &file->undo_capacity, file->undo_count + 1, sizeof u);
     file->undos[file->undo_count++] = u;
@@ -130,7 +135,9 @@ void contents_enter_size(struct node_disk *d, struct inode *file) {
 }
 
 static bool is_covered(const struct undo *u, struct sync sync) {
-    return u->tick <= sync.tick && (u->kind != UNDO_SECTOR || !sync.to || (sync.from <= u->from && u->from < sync.to));
+    if (u->kind != UNDO_SECTOR || sync.tick == UINT64_MAX) return u->tick <= sync.tick;
+    if (u->dropped && u->dropped < sync.tick) return false;
+    return u->tick <= sync.tick && (!sync.to || (sync.from <= u->from && u->from < sync.to));
 }
 
 /* A truncation has become durable, so the earlier undos that stay must not bring back what it has removed. */
@@ -156,7 +163,7 @@ void contents_sync(struct node_disk *d, struct inode *file, struct sync sync) {
     }
     file->undo_count = left;
     if (left) return;
-    file->delayed = false;
+    file->delayed = file->has_dropped = false;
     lookup_free(&file->saved);
     free(file->undos);
     file->undos = NULL;
@@ -166,6 +173,37 @@ void contents_sync(struct node_disk *d, struct inode *file, struct sync sync) {
 void contents_forget(struct node_disk *d, struct inode *file) {
     contents_sync(d, file, (struct sync){.tick = UINT64_MAX});
     mapped_end(file);
+}
+
+/* A later commit may still save the size of an append. Its sectors are then zeros. */
+void contents_drop(struct node_disk *d, struct inode *file, struct sync failed) {
+    struct undo *old = file->undos;
+    size_t count = file->undo_count;
+    file->undos = NULL;
+    file->undo_count = file->undo_capacity = 0;
+    file->has_dropped = true;
+    for (size_t i = 0; i < count; i++) {
+        struct undo u = old[i];
+        for (int64_t at = u.from, end; u.kind == UNDO_APPEND && !u.dropped && at < u.to; at = end) {
+            end = least(sector_start(at) + SECTOR_BYTES, u.to);
+            add_undo(d, file, (struct undo){UNDO_SECTOR, u.tick, at, end, .dropped = failed.tick});
+        }
+        if (is_covered(&u, failed)) u.dropped = failed.tick;
+        d->undo_bytes -= cost_of(&u);
+        add_undo(d, file, u);
+    }
+    free(old);
+}
+
+/* A write makes its whole blocks dirty, so the next sync saves their dropped sectors too. */
+static void redirty(struct node_disk *d, struct inode *file, int64_t from, int64_t to) {
+    for (size_t i = 0; file->has_dropped && i < file->undo_count; i++) {
+        struct undo *u = &file->undos[i];
+        int64_t block = u->from - u->from % BLOCK_BYTES;
+        if (u->kind != UNDO_SECTOR || !u->dropped || to <= block || from >= block + BLOCK_BYTES) continue;
+        u->dropped = 0;
+        u->tick = ++d->ticks;
+    }
 }
 
 /* ---- changes ---- */
@@ -219,9 +257,11 @@ int contents_resize(struct node_disk *d, struct inode *file, int64_t size) {
 
 int contents_write(struct node_disk *d, struct inode *file, int64_t offset, int64_t size) {
     if (size <= 0) return 0;
+    if (disk_fails(d, file, false)) return -EIO;
     begin_change(d, file);
     if (offset < 0) offset = file->size;
     if (size > file->size - offset && !space_left(d)) return -ENOSPC;
+    redirty(d, file, offset, least(offset, SIZE_MAX_BYTES) + size);
     if (offset > file->size) return set_size(d, file, offset);
     int64_t overwritten = least(size, file->size - offset);
     if (overwritten < size) file->layout_entry = ext4_new_entry(d);
@@ -233,11 +273,13 @@ int contents_write(struct node_disk *d, struct inode *file, int64_t offset, int6
 void contents_changed(struct node_disk *d, struct inode *file, const uint8_t *old, int64_t from, int64_t to) {
     ext4_touch(d, file);
     blocks_fill(file, from, to);
+    redirty(d, file, from, to);
     save_sector(d, file, (struct undo){UNDO_SECTOR, 0, from, to}, old);
 }
 
 static void clear_range(struct node_disk *d, struct inode *file, int64_t start, int64_t end) {
     blocks_drop(file, start, end);
+    redirty(d, file, start, end);
     for (int64_t from, to = start; backing_next_data(backing_file(d, file), &from, &to, end);) {
         save(d, file, UNDO_SECTOR, from, to);
         for (; from < to; from += SECTOR_BYTES) put(d, file, NULL, from, least(from + SECTOR_BYTES, to));
@@ -294,9 +336,9 @@ struct rewind { /* goes through the undo log of a file, from its end */
     uint64_t lost;   /* bytes */
 };
 
-static void restore_if_lost(struct rewind *r, const uint8_t *bytes, int64_t from, int64_t to) {
-    to = least(to, r->limit);
-    if (from >= to || random_unit_of(random_keyed(r->key, (uint64_t)sector_start(from), 0)) >= r->share) return;
+static void restore_if_lost(struct rewind *r, const uint8_t *bytes, int64_t from, int64_t to, double share) {
+    to = least(least(to, r->limit), r->file->size);
+    if (from >= to || random_unit_of(random_keyed(r->key, (uint64_t)sector_start(from), 0)) >= share) return;
     put(r->disk, r->file, bytes, from, to);
     r->lost += (uint64_t)(to - from);
 }
@@ -317,7 +359,7 @@ static void keep_size(struct rewind *r, const struct undo *u, int64_t size) {
     bool data_first = !r->disk->config.strict && !r->disk->config.journaled;
     if (data_first) r->limit = least(r->limit, sector_start(u->from));
     for (int64_t at = u->from; at < r->limit; at = sector_start(at) + SECTOR_BYTES)
-        restore_if_lost(r, NULL, at, sector_start(at) + SECTOR_BYTES);
+        restore_if_lost(r, NULL, at, sector_start(at) + SECTOR_BYTES, r->share);
 }
 
 /* How many of the file's changes of size survive. */
@@ -350,7 +392,7 @@ void contents_cut(struct node_disk *d, struct inode *file, struct cut *cut) {
                                       : 0;
     for (size_t i = file->undo_count; i-- > 0;) {
         const struct undo *u = &file->undos[i];
-        if (u->kind == UNDO_SECTOR) restore_if_lost(&r, u->bytes, u->from, u->to);
+        if (u->kind == UNDO_SECTOR) restore_if_lost(&r, u->bytes, u->from, u->to, u->dropped ? 1 : r.share);
         if (u->kind == UNDO_CUT_OFF && r.restores) put(d, file, u->bytes, u->from, u->to);
         if (u->kind < UNDO_RESIZE) continue;
         resizes--;

@@ -45,6 +45,15 @@ void node_disk_fill(struct node_disk *d, bool full) {
     d->full = full;
 }
 
+void node_disk_inject(struct node_disk *d, bool (*fails)(void *context, uint16_t node, bool sync), void *context) {
+    d->fails = fails;
+    d->fails_context = context;
+}
+
+bool disk_fails(struct node_disk *d, const struct inode *inode, bool sync) {
+    return d->fails && !inode_is_in_memory(inode) && d->fails(d->fails_context, d->config.node, sync);
+}
+
 int64_t space_left(const struct node_disk *d) {
     return d->full || d->used > DISK_CAPACITY ? 0 : DISK_CAPACITY - d->used;
 }
@@ -118,7 +127,14 @@ struct sync sync_begin_range(struct node_disk *d, struct inode *file, int64_t fr
     return (struct sync){file, ++d->ticks, ext4_begin_sync(d, file, true), true, from, to};
 }
 
+void sync_fail(struct node_disk *d, struct sync *sync) {
+    sync->failed = true;
+    if (sync->inode) contents_drop(d, sync->inode, *sync);
+    for (size_t i = 0; !sync->inode && i < d->inode_count; i++) contents_drop(d, d->inodes[i], *sync);
+}
+
 void sync_end(struct node_disk *d, struct sync sync) {
+    if (sync.failed) return;
     if (sync.inode) contents_sync(d, sync.inode, sync);
     for (size_t i = 0; !sync.inode && i < d->inode_count; i++) contents_sync(d, d->inodes[i], sync);
     if (d->config.journaled)

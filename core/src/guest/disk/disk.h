@@ -78,6 +78,8 @@ int node_disk_real(struct node_disk *d, const char *path, char real[DISK_PATH_MA
 void node_disk_crash(struct node_disk *d, qrt_disk_fate fate, int64_t time);
 void node_disk_sync(struct node_disk *d); /* everything, at once */
 void node_disk_fill(struct node_disk *d, bool full);
+/* From now on, `fails` says for each write or sync of the program whether it gets EIO. */
+void node_disk_inject(struct node_disk *d, bool (*fails)(void *context, uint16_t node, bool sync), void *context);
 /* 0: no sync is under way. Else random bits, which are the same until the next sync begins. */
 uint64_t node_disk_syncing(const struct node_disk *d);
 const struct disk_account *node_disk_account(const struct node_disk *d);

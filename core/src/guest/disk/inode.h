@@ -60,7 +60,8 @@ struct inode {
     struct lookup saved; /* the sectors that need no further undo */
     uint8_t *blocks;     /* a bit for each block that was written */
     size_t block_bytes;
-    bool delayed; /* some of them have no place on the disk yet */
+    bool has_dropped; /* its undo log may have sectors that a failed sync has dropped */
+    bool delayed;     /* some of them have no place on the disk yet */
 };
 
 struct backing {
@@ -84,6 +85,8 @@ struct node_disk {
     struct timespec now; /* for the times of files; the caller sets it */
     int64_t last_cut;    /* its time; 0 before the first cut */
     bool full;
+    bool (*fails)(void *context, uint16_t node, bool sync); /* may be NULL */
+    void *fails_context;
     struct buffer awaited; /* each struct sync that a thread waits for; the caller sets it */
     int64_t used, undo_bytes;
     uint64_t ticks; /* orders changes and syncs */
@@ -125,6 +128,7 @@ struct sync {
     uint64_t entry;      /* and it commits the journal up to here */
     bool data_only;      /* as fdatasync */
     int64_t from, to;    /* as msync: of the overwritten bytes, it saves only these. to 0: all */
+    bool failed;         /* it saves nothing, and returns EIO */
 };
 
 static inline int64_t least(int64_t a, int64_t b) {
@@ -135,8 +139,11 @@ static inline int64_t least(int64_t a, int64_t b) {
 struct sync sync_begin(struct node_disk *d, struct inode *inode, bool data_only);
 struct sync sync_begin_range(struct node_disk *d, struct inode *file, int64_t from, int64_t to);
 void sync_end(struct node_disk *d, struct sync sync);
-int64_t sync_duration(struct node_disk *d); /* of the program's next sync, which it counts */
-void undo_limit(struct node_disk *d);       /* before a change */
+bool disk_fails(struct node_disk *d, const struct inode *inode,
+                bool sync);                             /* asks once for a call. inode may be NULL */
+void sync_fail(struct node_disk *d, struct sync *sync); /* right after it began */
+int64_t sync_duration(struct node_disk *d);             /* of the program's next sync, which it counts */
+void undo_limit(struct node_disk *d);                   /* before a change */
 int64_t space_left(const struct node_disk *d);
 void cut_note(struct node_disk *d, const struct cut *cut, const struct inode *of, uint64_t bytes, const char *change);
 
@@ -190,6 +197,7 @@ void contents_notice(struct node_disk *d, struct inode *file); /* looks whether 
 /* Puts its size into the journal's last entry. After a write, the kernel may do that at any time. */
 void contents_enter_size(struct node_disk *d, struct inode *file);
 void contents_sync(struct node_disk *d, struct inode *file, struct sync sync);
+void contents_drop(struct node_disk *d, struct inode *file, struct sync failed);
 void contents_forget(struct node_disk *d, struct inode *file); /* its undo log and its shadow, so all is durable */
 void contents_cut(struct node_disk *d, struct inode *file, struct cut *cut);
 static inline bool inode_has_contents(const struct inode *inode) {

@@ -44,6 +44,11 @@ static void step(void *child) {
     if (c->driver->step(c->driven, c->mono, c->wall, &c->due, &c->error)) pipes_check(&c->pipes, &c->error);
 }
 
+static void terminate(void *child) {
+    struct child *c = child;
+    c->driver->terminate(c->driven);
+}
+
 static void idle(void *child) {
     struct child *c = child;
     if (c->driven) c->driver->idle(c->driven);
@@ -128,6 +133,10 @@ struct bytes child_log(const struct child *c) {
     return bytes_of(c->pipes.tail.data, c->pipes.tail.size);
 }
 
+void child_terminate(struct child *c) {
+    if (c->driven && !keeper_is_inherited(&c->keeper)) keeper_do(&c->keeper, (struct keeper_job){.work = terminate});
+}
+
 void child_stop(struct child *c) {
     if (!c) return;
     if (!keeper_is_inherited(&c->keeper)) {
@@ -169,6 +178,10 @@ bool child_step(struct child *c, int64_t mono, int64_t wall, struct bytes input,
 struct bytes child_log(const struct child *c) {
     (void)c;
     return (struct bytes){0};
+}
+
+void child_terminate(struct child *c) {
+    (void)c;
 }
 
 void child_stop(struct child *c) {

@@ -65,4 +65,6 @@ bool child_step(struct child *c, int64_t mono, int64_t wall, struct bytes input,
                 struct error *e);
 /* The end of what it has written to standard error. Valid until the next call. */
 struct bytes child_log(const struct child *c);
+/* Sends SIGTERM to the commands of a server. The step in which the last of them exits is its last. */
+void child_terminate(struct child *c);
 void child_stop(struct child *c); /* NULL is allowed */

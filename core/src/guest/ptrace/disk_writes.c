@@ -16,7 +16,24 @@
 
 /* ---- syncs ---- */
 
-static void await_sync(struct tracer *p, struct thread *t, struct sync sync) {
+/* fsync(2): each descriptor that may have written the data reports the error once. inode NULL: all files. */
+static void spread_error(const struct tracer *p, const struct inode *inode) {
+    for (size_t i = 0; i < p->process_count; i++)
+        for (size_t k = 0; k < p->processes[i]->file_count; k++) {
+            struct file *f = &p->processes[i]->files[k];
+            f->missed_error |= f->written && (!inode || f->written == inode);
+        }
+}
+
+/* fd: the descriptor that reports an error, or -1. */
+static void await_sync(struct tracer *p, struct thread *t, struct sync sync, int fd) {
+    struct file *through = file_known(t->process, fd);
+    if (disk_fails(p->disk, sync.inode, true)) {
+        sync_fail(p->disk, &sync);
+        spread_error(p, sync.inode);
+    }
+    if (through) sync.failed |= through->missed_error;
+    if (through) through->missed_error = false;
     t->sync = sync;
     wait_begin(p, t, WAIT_DISK,
                time_after(p, sync_duration(p->disk) + 1)); /* a wait of no time would count as polling */
@@ -27,7 +44,7 @@ void syncs_expire(struct tracer *p) {
         struct thread *t = p->threads[i];
         if (t->wait != WAIT_DISK || t->deadline > p->clock->now) continue;
         sync_end(p->disk, t->sync);
-        if (!t->returned) thread_answer(t, 0);
+        if (!t->returned) thread_answer(t, t->sync.failed && call_of(t) != SYS_sync ? -EIO : 0);
         t->wait = WAIT_NONE;
     }
 }
@@ -50,13 +67,14 @@ int64_t on_sync(struct file_call *c) {
     struct inode *inode = all ? NULL : call_inode(c, c->folder);
     if (inode && call_opened(c, c->folder).flags & O_PATH) return -EBADF;
     if (all || (inode && (S_ISREG(inode->mode) || S_ISDIR(inode->mode))))
-        await_sync(c->tracer, c->thread, sync_begin(c->disk, inode, call_of(c->thread) == SYS_fdatasync));
+        await_sync(c->tracer, c->thread, sync_begin(c->disk, inode, call_of(c->thread) == SYS_fdatasync), c->folder);
     return AHEAD;
 }
 
 static int64_t sync_written(struct tracer *p, struct thread *t, int64_t result) {
-    if (result > 0) await_sync(p, t, sync_begin(p->disk, t->sync.inode, t->sync.data_only));
-    return result;
+    if (result <= 0) return result;
+    await_sync(p, t, sync_begin(p->disk, t->sync.inode, t->sync.data_only), t->sync_fd);
+    return t->sync.failed ? -EIO : result;
 }
 
 struct shared_mapping {
@@ -87,8 +105,8 @@ static int64_t sync_mapped_file(struct tracer *p, struct thread *t, int64_t resu
     struct shared_mapping m;
     for (FILE *maps = result ? NULL : mappings_open(t->id);
          mappings_next(p->disk, maps, argument(t, 0), argument(t, 0) + 1, &m);)
-        await_sync(p, t, sync_begin(p->disk, m.file, true));
-    return result;
+        await_sync(p, t, sync_begin(p->disk, m.file, true), -1);
+    return t->sync.failed ? -EIO : result;
 }
 
 /* With ENOMEM, Linux has synced those pages that are mapped. Of several mappings, only the last takes time. */
@@ -100,9 +118,9 @@ static int64_t sync_mapped_pages(struct tracer *p, struct thread *t, int64_t res
         uint64_t first = m.offset + (from > m.from ? from - m.from : 0),
                  end = m.offset + (to < m.to ? to : m.to) - m.from;
         if (t->wait == WAIT_DISK) sync_end(p->disk, t->sync);
-        await_sync(p, t, sync_begin_range(p->disk, m.file, (int64_t)first, (int64_t)end));
+        await_sync(p, t, sync_begin_range(p->disk, m.file, (int64_t)first, (int64_t)end), -1);
     }
-    return result;
+    return t->sync.failed ? -EIO : result;
 }
 
 void mappings_note_unfollowed(const struct tracer *p) {
@@ -116,6 +134,7 @@ void mappings_note_unfollowed(const struct tracer *p) {
 
 /* It also saves what `write` has written to the mapped pages. MS_ASYNC does nothing in Linux. */
 int64_t on_map_sync(struct file_call *c) {
+    c->thread->sync.failed = false;
     if (call_rest(c, 2) & MS_SYNC)
         ahead_then(c->thread, c->disk->config.shadows ? sync_mapped_pages : sync_mapped_file);
     return AHEAD;
@@ -161,7 +180,7 @@ static uint64_t describe_write(const struct thread *t, struct opened *how) {
 
 int64_t on_file_write(struct file_call *c) {
     struct thread *t = c->thread;
-    const struct file *known = file_of(t->process, t, c->folder);
+    struct file *known = file_of(t->process, t, c->folder);
     struct opened how;
     struct inode *file = known && (known->pipe || known->socket) ? NULL : written_file(c, &how);
     if (!file) return AHEAD;
@@ -171,6 +190,8 @@ int64_t on_file_write(struct file_call *c) {
                                size < FILE_WRITE_MAX ? (int64_t)size : FILE_WRITE_MAX);
     if (error) return error;
     t->sync = (struct sync){file, .data_only = (how.flags & O_SYNC) != O_SYNC};
+    t->sync_fd = c->folder;
+    if (known) known->written = file;
     c->tracer->worked = true;
     if (how.flags & O_DSYNC) ahead_then(t, sync_written);
     c->tracer->next = t; /* no sync may come between the undo and its write */

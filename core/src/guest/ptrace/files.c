@@ -28,7 +28,7 @@ static void describe(struct file *f, const struct stat *s) {
     f->inode = s->st_ino;
 }
 
-static struct file *file_known(const struct process *process, int number) {
+struct file *file_known(const struct process *process, int number) {
     for (size_t i = 0; i < process->file_count; i++)
         if (process->files[i].number == number) return &process->files[i];
     return NULL;

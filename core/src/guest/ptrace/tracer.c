@@ -241,6 +241,7 @@ static bool step(void *tracer, int64_t mono, int64_t wall, int64_t *due, struct 
     } while (waits && more && !p->ended.status);
     if (p->disk) syncs_list_awaited(p);
     *due = next_step(p, waits);
+    if (!p->ended.status && terminate_is_over(p)) error_set(&p->ended, QRT_ECLOSED, "has exited after SIGTERM");
     if (p->watchdog.fired) p->ended = p->watchdog.why;
     if (p->ended.status == QRT_ETIMEOUT && *p->busy_thread) tracer_meet(p, LIMIT_LOOP, p->busy_thread);
     if (p->disk && p->worked && backing_check_room(p->disk)) p->ended = p->disk->failed;
@@ -255,5 +256,5 @@ static void move(void *tracer, int processor) {
 }
 
 const struct driver virtual_time_driver = {
-    .start = start, .step = step, .stop = stop, .watch = watchdog_look, .move = move};
+    .start = start, .step = step, .stop = stop, .watch = watchdog_look, .move = move, .terminate = terminate_begin};
 #endif

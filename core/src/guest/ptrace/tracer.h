@@ -24,6 +24,7 @@
  *   spare_fds.c        descriptors that are closed while a call waits on them
  *   fd_passing.c       how such a copy is made in a container
  *   signals.c          signals that end a wait
+ *   terminate.c        the graceful stop of a server
  *   timers.c           the kernel's timers: timerfd, setitimer, alarm, timer_create
  *   clock.c            the clock in a shared page, and what else a new program is told about time and chance
  *   disk.h             the node's own disk
@@ -113,6 +114,8 @@ struct file { /* a descriptor of the program */
     bool can_block; /* the kernel has once let a read of it wait */
     bool spare;     /* see spare_fds.c */
     uint64_t inode;
+    const struct inode *written; /* the node's file that it has written; may be NULL */
+    bool missed_error;           /* a sync of that file has failed, and this descriptor has not yet reported that */
 };
 
 struct word { /* of a futex */
@@ -129,9 +132,10 @@ enum runtime { RUNTIME_OTHER, RUNTIME_GO, RUNTIME_LOOP /* Python or Node */ };
 
 struct process {
     pid_t pid, parent;
-    pid_t shown; /* what getpid tells it */
-    int handle;  /* a pidfd */
-    bool ended;  /* its parent may not have waited for it yet */
+    pid_t shown;     /* what getpid tells it */
+    int handle;      /* a pidfd */
+    bool ended;      /* its parent may not have waited for it yet */
+    bool terminated; /* we have sent it SIGTERM */
     struct file *files;
     size_t file_count, file_capacity;
     int64_t used; /* its processor time */
@@ -160,6 +164,7 @@ struct thread {
     struct buffer data; /* of a write that waits */
     size_t written;
     struct sync sync; /* WAIT_DISK */
+    int sync_fd;      /* of a write with O_DSYNC */
     int64_t listed;   /* the result of its getdents */
 
     enum wait wait;
@@ -256,6 +261,7 @@ struct tracer {
     bool signals;        /* a signal was sent at some time */
     bool signal_files;   /* the program has made a signalfd */
     bool killed;         /* the last call has sent SIGKILL */
+    bool terminating;    /* a graceful stop has begun */
     bool bereaved;       /* a process has ended since the last look */
     bool moved;          /* a look has moved data, which may end another wait */
     uint64_t words_seen; /* the number of stops at the last look at futexes */
@@ -405,6 +411,7 @@ void poll_charge(struct tracer *p, struct thread *t); /* a wait begins: sets its
 /* files.c */
 /* NULL: it is not open. t: a thread of the process that is stopped before or after a call; may be NULL. */
 struct file *file_of(struct process *process, const struct thread *t, int number);
+struct file *file_known(const struct process *process, int number); /* NULL: we have no copy of it yet */
 struct file *file_add(struct process *process, struct file f);
 void file_adopt(struct process *process, int number, int copy); /* that descriptor has the file of `copy` */
 int64_t file_timeout(const struct file *f, int option);         /* SO_RCVTIMEO or SO_SNDTIMEO; NEVER: it has none */
@@ -430,6 +437,10 @@ void signal_note_death(struct tracer *p, const struct thread *t); /* at its last
 void on_kill(struct tracer *p, struct thread *t);
 void signal_mask_at(struct thread *t, uint64_t at); /* before wait_begin; address 0: its call has no mask */
 struct thread *signals_wake(struct tracer *p);      /* a thread whose wait a signal has ended; it must run next */
+
+/* terminate.c */
+void terminate_begin(void *tracer);
+bool terminate_is_over(const struct tracer *p); /* all processes that got SIGTERM have ended */
 
 /* timers.c */
 void on_timer_call(struct tracer *p, struct thread *t);

@@ -38,7 +38,7 @@ static void end_processes(struct computer *c) {
     child_stop(c->child);
     c->child = NULL;
     c->task = (struct task){0};
-    c->prepared = c->said_ready = false;
+    c->prepared = c->said_ready = c->stopping = c->met_io_error = false;
     buffer_free(&c->input);
     buffer_free(&c->output);
     buffer_free(&c->log);
@@ -274,7 +274,7 @@ enum computer_trouble computer_step(struct computer *c, int64_t mono, int64_t wa
     bool lives = child_step(c->child, mono, wall, bytes_of(c->input.data, c->input.size), &c->output, due, e);
     buffer_clear(&c->input);
     enum computer_trouble trouble = lives ? TROUBLE_NONE : e->status == QRT_ECLOSED ? TROUBLE_ENDED : TROUBLE_OURS;
-    if (trouble != TROUBLE_OURS) {
+    if (trouble != TROUBLE_OURS && !c->stopping) {
         enum computer_trouble told = read_output(c, port, e);
         if (told) trouble = told;
     }
@@ -286,6 +286,7 @@ enum computer_trouble computer_step(struct computer *c, int64_t mono, int64_t wa
 
 bool computer_is_ready(const struct computer *c) {
     const struct server_service *s = computer_service(c);
+    if (c->stopping) return false;
     if (s->ready_command || c->said_ready) return c->said_ready;
     return c->prepared && tcp_listens(c->tcp, s->ready_port);
 }

@@ -36,6 +36,8 @@ struct computer {
     int exit_code;                    /* of the process that has ended since the start; -1: all run */
     struct task task;                 /* of a node: init. A client's computer runs it in place of the client */
     bool in_setup;                    /* its setup has begun and not ended, perhaps before a crash */
+    bool stopping, restart_waits;     /* its commands have got SIGTERM; a restart has come since */
+    bool met_io_error, awaits_disk;   /* since the start; it has exited after that, and is still down */
     bool was_ready;                   /* at some time; so its description works */
     bool prepared, said_ready;        /* what its script has said since the start */
     struct buffer input, output, log; /* the last two: a line that has not ended */

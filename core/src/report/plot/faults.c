@@ -103,6 +103,16 @@ static void say_delay(struct interval *v, const struct distribution *d) {
         cell_seconds((double)distribution_draw(d, MEDIAN_BITS) / 1e9).text);
 }
 
+static void say_skew(struct interval *v, const struct fault_record *r) {
+    size_t at = 0;
+    if (r->offset_ns)
+        at = text_format(v->effect, sizeof v->effect, "its clock is %s %s",
+                         cell_seconds((double)llabs(r->offset_ns) / 1e9).text, r->offset_ns < 0 ? "behind" : "ahead");
+    if (r->drift_ppm < 0 || r->drift_ppm > 0)
+        text_format(v->effect + at, sizeof v->effect - at, "%s drifts by %s ppm", at ? ", and" : "its clock",
+                    cell_real(r->drift_ppm).text);
+}
+
 static void add_node_fault(const struct fault_log *log, const struct fault_record *r, size_t of_nodes,
                            struct intervals *out) {
     uint16_t who[SIM_NODES_MAX], count = targets_of(r, who);
@@ -110,6 +120,12 @@ static void add_node_fault(const struct fault_log *log, const struct fault_recor
         struct interval *v = intervals_add(out, r->since, fault_verb_name(r->verb), who[i]);
         v->end = end_of(log, r, who[i]);
         if (r->verb == FAULT_SLOW) say_delay(v, &r->delay);
+        if (r->verb == FAULT_SKEW) say_skew(v, r);
+        if (r->eio)
+            SAY(v, ", EIO from %s",
+                r->eio == FAILING_WRITES  ? "writes"
+                : r->eio == FAILING_SYNCS ? "syncs"
+                                          : "writes and syncs");
         for (const struct interval *c = out->items; r->verb == FAULT_LEAK && c < out->items + of_nodes; c++)
             if (c->nodes[0] == who[i] && c->start > v->start && c->start < v->end && !strcmp(c->kind, "crash"))
                 v->end = c->start;
@@ -190,6 +206,7 @@ static void say_effect(struct interval *v, const struct fault_record *r, const c
     if (r->by)
         at = text_format(v->effect, sizeof v->effect, "on \"%s\" by %s%s", r->kind, rpc_node_name(names, r->by).text,
                          verb_of(r->verb)->did ? "; " : "");
+    if (r->eio) text_format(v->effect, sizeof v->effect, "%llu call(s) failed", (unsigned long long)r->messages);
     if (!r->single) say_messages_hit(r->verb, r->messages, v->effect + at, sizeof v->effect - at);
 }
 
@@ -200,13 +217,25 @@ static void add_moment(const struct fault_record *r, size_t *at, size_t count, s
         if (!r->node || r->node == out->items[i].nodes[0]) say_effect(&out->items[i], r, out->names);
 }
 
+/* A graceful stop lasts until its node is down, which is one of the first `count` intervals. */
+static void add_stop(const struct fault_record *r, size_t count, struct intervals *out) {
+    struct interval *v = intervals_add(out, r->since, "stop", r->node);
+    SAY(v, " with SIGTERM");
+    for (const struct interval *c = out->items; c < out->items + count && v->end == ONGOING; c++)
+        if (c->nodes[0] == r->node && c->start >= v->start && strcmp(c->kind, "pause")) v->end = c->start;
+    if (v->end != ONGOING && v->end - v->start >= r->grace)
+        text_format(v->effect, sizeof v->effect, "it did not exit in time, and was killed");
+}
+
 void faults_of_log(const struct fault_log *log, struct intervals *out) {
     size_t of_nodes = out->count, at = 0;
     for (size_t i = 0; i < log->count; i++) {
         const struct fault_record *r = &log->records[i];
         if (!harms(r)) continue;
         size_t before = out->count;
-        if (verb_of(r->verb)->stops)
+        if (r->grace)
+            add_stop(r, of_nodes, out);
+        else if (verb_of(r->verb)->stops)
             add_moment(r, &at, of_nodes, out);
         else if (r->verb == FAULT_PARTITION)
             add_partition(log, r, out);

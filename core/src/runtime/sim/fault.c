@@ -31,6 +31,7 @@ static void hit(void *sim, const struct fault_action *a, uint16_t node) {
     if (s->rerun) sim_rerun_look(s);
     sim_clock(s, n);
     faults_hit(s->faults, a, node); /* so that the matching restart or resume finds this node */
+    if (s->servers && sim_servers_hit(s, d, node, fate_of(n, d))) return;
     uint64_t events = s->trace.count;
     bool arms = d->verb == FAULT_CRASH && d->effect >= 0 && n->host.up;
     enum fault_miss miss = arms ? MISS_ARMED : MISS_UNCHANGED; /* unless the node has an event */

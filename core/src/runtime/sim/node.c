@@ -143,6 +143,13 @@ void sim_node_show(const struct sim_node *n) {
     s->config.watch_step(s->config.watcher, &seen);
 }
 
+static bool fails_call(void *sim, uint16_t node, bool sync) {
+    struct sim *s = sim;
+    bool fails = faults_fail_call(s->faults, node, sync ? FAILING_SYNCS : FAILING_WRITES);
+    if (fails && s->servers) sim_servers_note_io_error(s, node);
+    return fails;
+}
+
 qrt_status sim_node_boot(struct sim *s, uint16_t node, struct error *e) {
     struct sim_node *n = &s->nodes[node];
     struct host_config config = life_config(&s->config, s->members, node);
@@ -157,6 +164,7 @@ qrt_status sim_node_boot(struct sim *s, uint16_t node, struct error *e) {
     const struct host_port *port = s->rerun ? &s->rerun->port : s->heard ? &sim_heard_port : &sim_port;
     const struct protocol_user *user = config.protocol->user;
     if (user && user->disks) config.disk = user->disks->make(&s->config, node);
+    if (user && config.disk) user->disks->inject(config.disk, fails_call, s);
     if (user && user->disks && !s->counts.limits) s->counts.limits = mem_zero(1, sizeof *s->counts.limits);
     config.limits = s->counts.limits;
     host_init(&n->host, &config, store, port, s, &s->trace);

@@ -201,6 +201,7 @@ static void step(struct sim *s, struct computer *c) {
     if (n && (!n->host.up || n->life.paused || !servers_may_start(s, computer_service(c)))) return;
     enum computer_trouble trouble = computer_step(c, mono, c->at.server->date + mono + clock.offset,
                                                   &(struct computer_port){on_log, on_reply, s}, &due, &e);
+    if ((trouble == TROUBLE_ENDED || (trouble && !c->exit_code)) && servers_excuse_exit(s, c)) return;
     int64_t delay = trouble ? computer_restart(c, mono) : 0;
     if (delay) return servers_alarm(s, ALARM_STEP, c->id, s->now + delay);
     if (trouble) return tell_trouble(s, c, trouble, e.text);
@@ -259,6 +260,7 @@ bool sim_servers_timer(struct sim *s, uint32_t event_id, uint64_t order) {
     tcp_advance(c->tcp, s->now);
     bool overdue = a->group == ALARM_TASK;
     if (a->group == ALARM_STEP) step(s, c);
+    if (a->group == ALARM_STOP) servers_continue_stop(s, c);
     transmit(s, c);
     if (c->id > QRT_CLIENT && c->task.name && (c->task.ended || overdue)) end_task(s, c);
     return true;

@@ -10,6 +10,7 @@
  *
  *   servers.c          the computers: their segments, their steps and their failures
  *   servers_ready.c    the wait for ready servers, and the command `init`
+ *   servers_stop.c     graceful stops, and exits after I/O errors
  *   servers_leader.c   the command `leader`
  *   servers_test.c     the commands `test` and `check` */
 #pragma once
@@ -20,6 +21,10 @@ void sim_servers_begin(struct sim *s);               /* after the faults, before
 void sim_servers_free(struct sim *s);                /* before the nodes' disks */
 void sim_servers_wake(struct sim *s, uint16_t node); /* it has started, or resumed */
 void sim_servers_ended(struct sim *s, uint16_t node);
+/* Shows a fault of a node, before it is carried out. True: it has begun a graceful stop, or waits for one, so it is done. */
+bool sim_servers_hit(struct sim *s, const struct directive *d, uint16_t node, uint8_t fate);
+bool sim_servers_is_stopping(const struct sim *s, uint16_t node);
+void sim_servers_note_io_error(struct sim *s, uint16_t node);
 /* Each returns false if the event is not for a computer. */
 bool sim_servers_timer(struct sim *s, uint32_t event_id, uint64_t order);
 bool sim_servers_deliver(struct sim *s, const struct queued_event *at);

@@ -5,7 +5,7 @@
 #include "runtime/sim/servers.h"
 
 /* The groups of the alarms; their ids are those of the computers. ALARM_TASK kills a task that has not ended. */
-enum { ALARM_STEP, ALARM_TCP, ALARM_READY, ALARM_TASK };
+enum { ALARM_STEP, ALARM_TCP, ALARM_READY, ALARM_TASK, ALARM_STOP };
 
 struct sim_servers {
     struct computer **all; /* the nodes from 0, then the clients; NULL: not needed yet */
@@ -55,6 +55,10 @@ bool servers_may_start(const struct sim *s, const struct server_service *v); /* 
 void servers_say_unready(const struct computer *c, struct buffer *out);      /* the reason */
 /* Whether a failure of this node is that of its server. */
 bool servers_is_under_test(const struct sim *s, const struct computer *c);
+
+/* servers_stop.c */
+bool servers_excuse_exit(struct sim *s, struct computer *c);   /* false: its exit is a failure */
+void servers_continue_stop(struct sim *s, struct computer *c); /* at ALARM_STOP */
 
 /* servers_leader.c */
 void leader_take_answer(struct sim *s, const struct task *t);

@@ -122,6 +122,7 @@ void sim_look(void *runtime, uint16_t group, struct cluster_seen *out) {
         struct node_seen *n = &out->node[i];
         const struct instance *in = host_instance(h, group);
         *n = (struct node_seen){h->up, s->nodes[i].life.paused, !in, h->crash_after != HOST_NO_CRASH, 0, {0}};
+        if (s->servers) n->armed |= sim_servers_is_stopping(s, i);
         if (!h->up || !in) continue;
         in->protocol->status(in->state, &n->status);
         n->status.applied = in->applied;
