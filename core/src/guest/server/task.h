@@ -3,17 +3,11 @@
 
 #include "base/bytes.h"
 #include "base/memory.h"
+#include "guest/server/assertion.h"
 #include "guest/server/failure.h"
 
 #define EXIT_NOT_EXECUTABLE 126 /* exit codes of the shell */
 #define EXIT_NOT_FOUND 127
-#define TASK_LINES 3
-#define TASK_LINE_MAX 200
-
-struct task_lines {
-    char all[TASK_LINES][TASK_LINE_MAX];
-    size_t count;
-};
 
 struct task {
     const char *name, *command; /* NULL: the computer has no task */
@@ -21,11 +15,7 @@ struct task {
     int code;
     char answer[TASK_LINE_MAX]; /* of the command `leader` */
     struct task_lines last;     /* of its output */
-    /* Of pytest's last failure: the first lines that explain it, and the name of its test. */
-    struct task_lines reason;
-    bool in_reason;
-    bool named; /* a line with FAILED has followed the reason */
-    char failed[TASK_LINE_MAX];
+    struct assertion_reader assertions;
     struct failure failure;
 };
 

@@ -1,0 +1,35 @@
+/* Finds the last failed assertion in the output of pytest, unittest, go test or node --test. */
+#pragma once
+
+#include <stdbool.h>
+#include <stddef.h>
+#include <stdint.h>
+
+#include "base/bytes.h"
+
+#define TASK_LINES 3
+#define TASK_LINE_MAX 200
+#define ASSERTION_TESTS 32
+
+struct task_lines {
+    char all[TASK_LINES][TASK_LINE_MAX];
+    size_t count;
+};
+
+struct assertion {
+    char test[TASK_LINE_MAX];
+    struct task_lines reason;
+    uint64_t place; /* a hash of where it stands; 0: failure.h knows that */
+    bool failed;
+};
+
+struct assertion_reader { /* starts as zeros */
+    struct assertion found;
+    struct assertion tests[ASSERTION_TESTS]; /* the latest, because go test -v says only later which have failed */
+    size_t current, newest;
+    size_t quoted; /* lines of the current reason */
+    unsigned state;
+};
+
+void assertion_take_line(struct assertion_reader *r, struct bytes line);
+bool task_lines_add(struct task_lines *lines, const char *text); /* the oldest gives way. False: the text is blank */
