@@ -129,14 +129,14 @@ static const char *why_not_a_name(const char *name) {
     return text_lists(RESERVED_NAMES, name) || rpc_address(name) ? "faults or logs already use that word" : NULL;
 }
 
-static qrt_status add_service(struct server *s, const char *name, json_t *fields, struct error *e) {
+static qrt_status add_service(struct server *s, const char *name, json_t *given, struct error *e) {
     char subject[RPC_LIST_MAX];
     if (why_not_a_name(name))
         return error_set(e, QRT_EINVAL, "a service cannot be named '%.60s', because %s: rename it", name,
                          why_not_a_name(name));
     if (s->service_count == SERVER_SERVICES_MAX)
         return error_set(e, QRT_ERANGE, "a server definition has at most %d services", SERVER_SERVICES_MAX);
-    if (has(fields, "test") || has(fields, "check") || has(fields, "client"))
+    if (has(given, "test") || has(given, "check") || has(given, "client"))
         return error_set(
             e, QRT_EOPTION,
             "'test', 'check' and 'client' do not belong to the service %s: write them above the first [services.NAME]",
@@ -147,7 +147,7 @@ static qrt_status add_service(struct server *s, const char *name, json_t *fields
     v->first = (uint16_t)(s->nodes + 1);
     v->process_count = 1;
     text_format(subject, sizeof subject, "service %s", name);
-    qrt_status status = option_read_json(&(struct option_table){subject, service_fields}, v, fields, e);
+    qrt_status status = option_read_json(&(struct option_table){subject, service_fields}, v, given, e);
     s->nodes = (uint16_t)(s->nodes + v->replicas);
     return status;
 }
@@ -229,14 +229,14 @@ static qrt_status link_services(const json_t *value, struct server *s, struct er
             return error_set(e, QRT_EINVAL,
                              "this definition has services, so '%s' belongs to one of them: move it there", own[i]);
     for (struct server_service *v = s->services; v < s->services + s->service_count; v++) {
-        const json_t *fields = json_object_get(json_object_get(value, "services"), v->name);
-        if (!has(fields, "command"))
+        const json_t *given = json_object_get(json_object_get(value, "services"), v->name);
+        if (!has(given, "command"))
             return error_set(e, QRT_EINVAL, "the service %s needs a 'command', which starts it", v->name);
         if (v->leader && s->leader)
             return error_set(e, QRT_EINVAL, "only one service may have the command 'leader': remove that of %s",
                              v->name);
         if (v->leader) s->leader = v->leader;
-        if (read_dependencies(s, v, json_object_get(fields, "depends_on"), e)) return e->status;
+        if (read_dependencies(s, v, json_object_get(given, "depends_on"), e)) return e->status;
     }
     return check_cycles(s, e) ? e->status : check_size(s, e);
 }
