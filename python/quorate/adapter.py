@@ -153,7 +153,8 @@ class _Session:
         with suppress(Exception, _Late):
             _within(timeout / 20, client.close)
         harmless = client is None or isinstance(error, NothingHappened)
-        return _error(_UNAVAILABLE if harmless else _TIMEOUT if late else _CRASH, text)
+        timed_out = late or isinstance(error, TimeoutError)
+        return _error(_UNAVAILABLE if harmless else _TIMEOUT if timed_out else _CRASH, text)
 
 
 def _is_own_mistake(error: BaseException) -> bool:
