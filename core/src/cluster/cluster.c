@@ -10,6 +10,7 @@
 #include "cluster/measure.h"
 #include "cluster/program_disks.h"
 #include "cluster/rpc.h"
+#include "cluster/server_logs.h"
 #include "cluster/specified.h"
 #include "cluster/versioned.h"
 #include "guest/server/server.h"
@@ -290,6 +291,7 @@ fail:
 
 void cluster_free(struct cluster *c) {
     if (!c) return;
+    if (c->runtime && protocol_server(c->config.protocol)) server_logs_merge(c);
     if (c->runtime) c->class->destroy(c->runtime);
     memory_budget_end(&c->budget);
     checkers_free(c->checkers);

@@ -12,6 +12,7 @@
 #include "cluster/json/values.h"
 #include "cluster/json/workloads.h"
 #include "cluster/program_disks.h"
+#include "cluster/server_logs.h"
 #include "guest/server/server.h"
 #include "record/history/record.h"
 #include "report/plot/plot.h"
@@ -409,11 +410,11 @@ static json_t *errors_value(const struct rpc_summary *s) {
 }
 
 /* The faults that hit the programs. A program that fails crashes too, which ends the run and is no fault of ours. */
-static json_t *faults_value(struct cluster *c, bool failed) {
+json_t *rpc_faults_value(struct cluster *c, bool failed) {
+    const struct rpc_options *o = c->protocol_options;
     struct fault_log log = c->class->fault_log(c->runtime);
     json_t *rows = plot_faults(&(struct plot_source){"", cluster_history(c), cluster_trace(c), &log, cluster_now(c),
-                                                     .names = cluster_workload(c)->node_names,
-                                                     .own_disks = cluster_view(c, 1).files});
+                                                     .names = o->node_names, .own_disks = cluster_view(c, 1).files});
     for (size_t i = json_array_size(rows); failed && i-- > 0;)
         if (!strcmp(text_at(json_array_get(rows, i), "fault"), "crash")) failed = json_array_remove(rows, i) != 0;
     fault_log_free(&log);
@@ -427,8 +428,9 @@ json_t *rpc_judge(struct cluster *c, double seconds, struct verdicts *out, const
     put_text(v.figures, "name", rpc_workload_name(cluster_workload(c)->workload));
     put_bool(v.figures, "done", s.done);
     bool program = protocol_is_program(c->config.protocol), failed = program && !judge_program(c, &v);
-    if (program) json_object_set_new(v.figures, "faults", faults_value(c, failed));
+    if (program) json_object_set_new(v.figures, "faults", rpc_faults_value(c, failed));
     if (program) json_object_set_new(v.figures, "disks", program_disks_value(c));
+    if (protocol_server(c->config.protocol)) json_object_set_new(v.figures, "tracebacks", server_tracebacks_value(c));
     json_object_set_new(v.figures, "errors", errors_value(&s));
     if (s.own) {
         judge_own_test(protocol_server(c->config.protocol), s.own, failed, &v);

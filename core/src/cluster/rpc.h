@@ -20,3 +20,4 @@ bool rpc_say_thin(struct cluster *c, char *out, size_t size);
 /* Puts the workload's verdicts into `out`, and returns the field "workload" of a report. seconds: the budget of a
  * search for an order. *note: what the verdicts leave open; NULL: nothing. */
 json_t *rpc_judge(struct cluster *c, double seconds, struct verdicts *out, const char **note);
+json_t *rpc_faults_value(struct cluster *c, bool failed); /* of programs, as plot_faults. failed: a node has failed */

@@ -131,6 +131,7 @@ struct runtime_counts {
     struct failure_origin origin;     /* of that error */
     bool untested;                    /* that was no finding: a server or its client could not be run */
     bool host_failed;                 /* and the cause was the real host, not a limit of ours */
+    const struct run_log *log;        /* of servers; else NULL */
     struct limits_met *limits;        /* of programs; else NULL. The runtime owns them */
     /* Live: directives that were carried out more than 0.1 s late, and crashes and pauses that were left out. */
     uint64_t late, left_out;

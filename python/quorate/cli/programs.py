@@ -248,6 +248,8 @@ def _one_seed(
     title = f"{run['protocol']}: {arguments.workload} on {nodes}, seed {seed}, in {kind} time"
     then = f"open {typed(files['view'])}" if real_time else f"quorate shrink {typed(files['run'])}"
     lines = [f"logs, history, plot and view are in {typed(folder)}"]
+    if arguments.server:
+        lines.append(f"all hosts' logs and the faults are merged in {typed(folder / 'merged.log')}")
     if arguments.workload == "test":
         lines.append(f"the test's whole output is in {typed(folder / 'test.log')}")
     else:

@@ -168,9 +168,9 @@ static bool has_mark(const char *folder, const char *mark) {
 }
 
 static bool is_result(const struct node_disk *d, const char *folder, const char *name, const char *path) {
-    static const char *const ours[] = {"run.json",  "*.run.json", "history.edn",   "plot.svg",
-                                       "view.html", "test.log",   "leader.log",    "[nc][0-9]*.log",
-                                       "*.files",   "*.root",     MARK_RESULTS_TOO};
+    static const char *const ours[] = {"run.json",  "*.run.json", "history.edn", "plot.svg",
+                                       "view.html", "test.log",   "leader.log",  "[nc][0-9]*.log",
+                                       "*.files",   "*.root",     "merged.log",  MARK_RESULTS_TOO};
     const char *below = d->config.home;
     if (text_skip(&below, path) && (!*below || *below == '/')) return false;
     for (size_t i = 0; i < sizeof ours / sizeof *ours; i++)

@@ -102,13 +102,9 @@ static void write_faults_met(struct sheet *s, const json_t *faults) {
 }
 
 static void write_loss(struct sheet *s, const json_t *loss) {
-    char what[64];
-    if (has(loss, "change"))
-        text_format(what, sizeof what, "the unsynced %s", text_at(loss, "change"));
-    else
-        text_format(what, sizeof what, "%lld unsynced byte(s)", whole_at(loss, "bytes"));
-    sheet_line(s, "  %.3f s: %s lost %s of %s", real_at(loss, "time"), text_at(loss, "node"), what,
-               text_at(loss, "path"));
+    char *words = loss_words(loss);
+    sheet_line(s, "  %.3f s: %s", real_at(loss, "time"), words);
+    free(words);
 }
 
 /* Lost bytes come before changes of names, which are often those of temporary files. */
@@ -140,6 +136,16 @@ static void write_disks(struct sheet *s, const json_t *d) {
                    text_at(d, "mapped"));
 }
 
+static void write_tracebacks(struct sheet *s, const json_t *tracebacks) {
+    size_t i;
+    json_t *t;
+    if (json_array_size(tracebacks)) sheet_line(s, "stack traces in the nodes' logs, the first of each type:");
+    json_array_foreach(tracebacks, i, t) if (i < FAULTS_LISTED)
+        sheet_line(s, "  %.3f s: %s logged %s (%lld in all)", real_at(t, "time"), text_at(t, "node"),
+                   text_at(t, "text"), whole_at(t, "count"));
+    if (i > FAULTS_LISTED) sheet_line(s, "  and %zu more type(s)", i - FAULTS_LISTED);
+}
+
 static void write_errors(struct sheet *s, const json_t *errors) {
     size_t i;
     json_t *e;
@@ -153,6 +159,7 @@ static void write_workload(struct sheet *s, const json_t *w, bool with_faults) {
     write_errors(s, json_object_get(w, "errors"));
     if (with_faults && json_object_get(w, "faults")) write_faults_met(s, json_object_get(w, "faults"));
     write_disks(s, json_object_get(w, "disks"));
+    write_tracebacks(s, json_object_get(w, "tracebacks"));
     if (each)
         sheet_line(s, "messages per operation: %.4g between servers, %.4g with those of clients%s",
                    real_at(each, "servers"), real_at(each, "all"),

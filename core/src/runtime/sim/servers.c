@@ -155,13 +155,15 @@ bool sim_servers_deliver(struct sim *s, const struct queued_event *at) {
 
 /* ---- processes ---- */
 
-/* The trace has the line's time. Its text, which may show the host, is only kept for the view. */
+/* The trace has the line's time. Its text, which may show the host, is only kept for reports. */
 static void on_log(void *sim, uint16_t id, struct bytes line) {
     struct sim *s = sim;
     uint64_t number = (uint64_t)id << 40 | LOG_IDS | ++s->servers->lines;
     struct message m = {.kind = WIRE_LOG_LINE, .from = id, .to = id};
     struct buffer frame = {0};
     trace_emit(&s->trace, &(qrt_event){s->now, id, 0, QRT_KIND_NOTE, NOTE_LOG_LINE, .link = number});
+    run_log_keep(&s->servers->log, s->now, id, id > QRT_CLIENT ? servers_computer(s, id)->task.name : NULL, line);
+    if (id < QRT_CLIENT) run_log_scan(&s->servers->log, s->now, id, line);
     if (!s->heard) return;
     m.as.log_line = (struct wire_log_line){line.size, bytes_of(line.data, unicode_cut(line, LOG_LINE_MAX))};
     uint32_t size = (uint32_t)wire_append(&m, &frame);
@@ -270,6 +272,8 @@ bool sim_servers_timer(struct sim *s, uint32_t event_id, uint64_t order) {
 
 void sim_servers_begin(struct sim *s) {
     s->servers = mem_zero(1, sizeof *s->servers);
+    run_log_begin(&s->servers->log, ((const struct program_options *)s->config.protocol_options)->logs);
+    s->counts.log = &s->servers->log;
     faults_spare_clients(s->faults);
     if (servers_description(s)->leader) faults_wait_for_leaders(s->faults);
     if (runtime_workload(&s->config) && runtime_workload(&s->config)->workload == RPC_TEST)
@@ -287,6 +291,7 @@ void sim_servers_free(struct sim *s) {
         free(c);
     }
     alarms_free(&v->alarms);
+    run_log_free(&v->log);
     free(v->all);
     free(v);
 }

@@ -2,6 +2,7 @@
 #pragma once
 
 #include "guest/server/computer.h"
+#include "guest/server/run_log.h"
 #include "runtime/sim/servers.h"
 
 /* The groups of the alarms; their ids are those of the computers. ALARM_TASK kills a task that has not ended. */
@@ -12,6 +13,7 @@ struct sim_servers {
     size_t count, capacity;
     struct alarms alarms;
     uint64_t lines;
+    struct run_log log;
 
     bool begun;            /* all nodes have been ready, and init has run */
     int64_t awaited_since; /* ALARM_NEVER: the run does not wait */

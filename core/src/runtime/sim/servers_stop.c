@@ -26,7 +26,7 @@ bool sim_servers_hit(struct sim *s, const struct directive *d, uint16_t node, ui
     s->nodes[node].life.guarded = d->guarded;
     faults_log_stop(s->faults, d, node);
     child_terminate(c->child);
-    servers_alarm(s, ALARM_STEP, node, s->now);
+    servers_alarm(s, ALARM_STEP, node, s->now + 1); /* so its lines follow the fault in the merged log */
     servers_alarm(s, ALARM_STOP, node, s->now + d->grace);
     return true;
 }

@@ -1,0 +1,42 @@
+/* What all hosts of a run have logged: the lines in the order of time, and the stack traces among those of the nodes.
+ * No hash depends on it. */
+#pragma once
+
+#include <stdbool.h>
+#include <stddef.h>
+#include <stdint.h>
+
+#include "base/bytes.h"
+#include "base/memory.h"
+
+#define RUN_LOG_MIB 64
+#define TRACEBACKS_MAX 32
+#define TRACEBACK_TEXT_MAX 160
+
+struct run_log {
+    struct logged_line {
+        int64_t time;
+        uint32_t start, size; /* in `text` */
+        uint16_t host;
+        const char *task; /* the command that the host ran in place of a client, or NULL */
+    } * lines;
+    size_t count, capacity;
+    struct buffer text;
+    int file;  /* merged.log, which is written at the end. -1: no lines are kept */
+    bool full; /* later lines are missing */
+
+    struct traceback { /* the first with each type of exception */
+        int64_t time;
+        uint16_t node;
+        uint64_t count;
+        char text[TRACEBACK_TEXT_MAX];
+    } tracebacks[TRACEBACKS_MAX];
+    size_t traceback_count;
+    struct stack_reader *readers; /* by node */
+    size_t reader_count, reader_capacity;
+};
+
+void run_log_begin(struct run_log *log, const char *directory); /* "": the logs are not saved */
+void run_log_keep(struct run_log *log, int64_t time, uint16_t host, const char *task, struct bytes line);
+void run_log_scan(struct run_log *log, int64_t time, uint16_t node, struct bytes line); /* for stack traces */
+void run_log_free(struct run_log *log);
