@@ -29,6 +29,7 @@ enum behaviour {
     BEHAVIOUR_EXT4_JOURNAL,
     BEHAVIOUR_BUSY_WAITS,         /* the longer a program polls or spins, the more time passes */
     BEHAVIOUR_FATAL_SIGNALS,      /* the signal that kills a process is noted */
+    BEHAVIOUR_NET_DEV,            /* /proc/net/dev lists the interfaces */
     BEHAVIOUR_MAPPED_WRITES_LOST, /* a power cut takes unsynced writes to mapped files too */
 
     /* Servers. */

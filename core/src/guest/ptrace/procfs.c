@@ -97,6 +97,16 @@ static void print_boot(struct tracer *p, struct buffer *out) {
     print_uuid_of(&r, out);
 }
 
+/* No traffic is counted. A program without sockets has only the loopback interface. */
+static void print_interfaces(struct tracer *p, struct buffer *out) {
+    if (!revision_has(p->revision, BEHAVIOUR_NET_DEV)) return;
+    buffer_printf(out, "Inter-|   Receive                                                |  Transmit\n"
+                       " face |bytes    packets errs drop fifo frame compressed multicast"
+                       "|bytes    packets errs drop fifo colls carrier compressed\n");
+    for (int index = 1; index <= (p->sockets ? INTERFACES : 1); index++)
+        buffer_printf(out, "%6s: 0 0 0 0 0 0 0 0 0 0 0 0 0 0 0 0\n", interface_at(p, index).name);
+}
+
 static const struct {
     const char *path;
     void (*print)(struct tracer *p, struct buffer *out); /* NULL: it is empty */
@@ -112,7 +122,7 @@ static const struct {
     {"/proc/vmstat"},
     {"/proc/diskstats"},
     {"/proc/interrupts"},
-    {"/proc/net/dev"},
+    {"/proc/net/dev", print_interfaces},
 };
 
 /* ---- a process ---- */
@@ -213,6 +223,7 @@ int64_t figures_open(const struct file_call *c, const char *path) {
     if (of.process) print_of_process(c->disk, &of, strrchr(path, '/') + 1, &text);
     const char *table = network_table(c, path);
     if (table) tables_print(c->tracer, table, &text);
+    if (table && !strcmp(table, "dev")) print_interfaces(c->tracer, &text);
     bool invented = text.size || table;
     for (size_t i = 0; !invented && i < sizeof OF_MACHINE / sizeof *OF_MACHINE; i++)
         if ((invented = !strcmp(path, OF_MACHINE[i].path)) && OF_MACHINE[i].print)
