@@ -84,5 +84,6 @@ void node_disk_inject(struct node_disk *d, bool (*fails)(void *context, uint16_t
 uint64_t node_disk_syncing(const struct node_disk *d);
 const struct disk_account *node_disk_account(const struct node_disk *d);
 /* When the disk is freed, its own files below the folder `home` are copied to PREFIX.files, and the others to
- * PREFIX.root. Both are removed first. */
-void node_disk_export_later(struct node_disk *d, const char *prefix, const char *home);
+ * PREFIX.root. Both are removed first. guarded: the user may have files of these names. Then only an earlier export is
+ * removed, PREFIX.2.files and so on take the place of a name that is in use, and what node_disk_put made is left out. */
+void node_disk_export_later(struct node_disk *d, const char *prefix, const char *home, bool guarded);

@@ -7,12 +7,15 @@
 #include "base/os/linux.h"
 #include "guest/disk/inode.h"
 
-void node_disk_export_later(struct node_disk *d, const char *prefix, const char *home) {
+#define MARK_EXPORT ".quorate-saved-files"
+
+void node_disk_export_later(struct node_disk *d, const char *prefix, const char *home, bool guarded) {
     char here[DISK_PATH_MAX];
     if (d->export_prefix) return;
     d->export_prefix =
         *prefix != '/' && getcwd(here, sizeof here) ? mem_format("%s/%s", here, prefix) : mem_string(prefix);
     d->export_home = mem_string(home);
+    d->export_guarded = guarded;
 }
 
 /* Makes the folders above the path, after its first `known` bytes. */
@@ -43,17 +46,32 @@ static void export_below(struct node_disk *d, const struct inode *folder, const 
         const struct inode *inode = folder->names[i].inode;
         if (!inode || inode == except) continue;
         char *path = mem_format("%s/%s", to, folder->names[i].text);
-        if ((inode->own || inode->moved) && !export_one(d, inode, path))
+        bool wanted = (inode->own || inode->moved) && !(inode->provided && d->export_guarded);
+        if (wanted && !export_one(d, inode, path))
             warning_set("a node's file cannot be copied to %.300s: %s", path, strerror(errno));
         export_below(d, inode, except, path);
         free(path);
     }
 }
 
+/* Opens the mark in a directory, but not through a link. */
+static bool open_mark(const char *path, int flags) {
+    int folder = file_open(path, O_RDONLY | O_DIRECTORY | O_NOFOLLOW, 0);
+    int mark = folder < 0 ? -1 : openat(folder, MARK_EXPORT, flags | O_NOFOLLOW | O_CLOEXEC, 0644);
+    if (folder >= 0) close(folder);
+    if (mark >= 0) close(mark);
+    return mark >= 0;
+}
+
 static void export_as(struct node_disk *d, const char *ending, const struct inode *folder, const struct inode *except) {
     char *path = mem_format("%s.%s", d->export_prefix, ending);
+    for (int number = 2; d->export_guarded && !lstat(path, &(struct stat){0}) && !open_mark(path, O_RDONLY); number++) {
+        free(path);
+        path = mem_format("%s.%d.%s", d->export_prefix, number, ending);
+    }
     remove_tree(path);
     if (folder) export_below(d, folder, except, path);
+    if (d->export_guarded) open_mark(path, O_WRONLY | O_CREAT);
     free(path);
 }
 

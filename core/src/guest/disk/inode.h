@@ -97,6 +97,7 @@ struct node_disk {
     struct renaming *renamings; /* the undo log of names */
     size_t renaming_count, renaming_capacity;
     char *export_prefix, *export_home;
+    bool export_guarded;
 };
 
 struct place { /* where a path leads */
