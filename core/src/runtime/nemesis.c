@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "base/text.h"
+#include "fault/verbs.h"
 
 #define FIRINGS_MAX 5000                    /* of one kind */
 #define GRACEFUL "\"crash\", \"grace\": 10" /* the default of docker stop */
@@ -14,7 +15,7 @@ enum { PARTITION, KILL, PAUSE, LOSS, DUPLICATE, REORDER, SKEW, POWER, JUMP, POWE
 static const char *const names[KINDS] = {"partition", "kill",  "pause", "loss",  "duplicate", "reorder",
                                          "skew",      "power", "jump",  "power", "stop",      "eio"};
 
-enum { AT_ANY, AT_LEADER, AT_FOLLOWER, AIMS };
+enum { AT_ANY, AT_LEADER, AT_FOLLOWER, AT_SERVICE, AIMS };
 static const char *const aim_names[AIMS] = {"", "leader", "follower"};
 /* The kinds that can hit a node by its role. */
 static const char *const at_role[KINDS] = {
@@ -85,53 +86,119 @@ static void print_kind(int kind, int aim, const struct rpc_options *o, uint16_t 
     }
 }
 
-static bool read_kind(const char *word, bool wanted[KINDS][AIMS]) {
-    for (int kind = 0; kind < KINDS; kind++) {
-        const char *rest = word;
-        if (!text_skip(&rest, names[kind]) && !(kind == KILL && text_skip(&rest, "crash"))) continue;
-        if (!*rest) return wanted[kind][AT_ANY] = true;
-        for (int aim = AT_LEADER; at_role[kind] && *rest == '-' && aim < AIMS; aim++)
-            if (!strcmp(rest + 1, aim_names[aim])) return wanted[kind][aim] = true;
-    }
-    return !strcmp(word, "none");
+static bool skip_kind(const char **word, int kind) {
+    return text_skip(word, names[kind]) || (kind == KILL && text_skip(word, "crash"));
 }
 
-static qrt_status read_kinds(const char *list, bool wanted[KINDS][AIMS], struct error *e) {
+struct service_fault { /* such as kill-worker */
+    int kind;
+    uint16_t first, count; /* the replicas. first 0: the word is no such fault */
+};
+
+static struct service_fault read_service_fault(const struct rpc_options *o, const char *word) {
+    struct service_fault f = {0};
+    for (; *o->node_names && f.kind < KINDS; f.kind++) {
+        const char *rest = word;
+        if (!skip_kind(&rest, f.kind) || !text_skip(&rest, "-") || text_lists("leader follower", rest)) continue;
+        f.first = rpc_nodes_named(o->node_names, FAULT_NODES_MAX, rest, &f.count);
+        break;
+    }
+    return f;
+}
+
+static void redirect(struct directive *d, uint16_t node) {
+    if (d->moment_count) d->by = node;
+    if (verb_scope(d->verb) == SCOPE_LINK) {
+        d->from = node;
+        d->both = true;
+        return;
+    }
+    d->node = node;
+    if (d->verb == FAULT_PARTITION)
+        d->shape = FAULT_ONE;
+    else
+        d->target = FAULT_NODE;
+}
+
+/* Generates the faults as for any node, and gives each to a random replica. */
+static qrt_status add_service_faults(struct plan *plan, struct service_fault f, const struct rpc_options *o,
+                                     uint16_t nodes, uint64_t seed, struct error *e) {
+    uint64_t own_seed = random_keyed(seed, f.first, f.count);
+    struct random r = random_stream(own_seed, (uint64_t)f.kind, RANDOM_PLAN);
+    struct buffer text = {0};
+    struct plan faults;
+    if (f.first + f.count - 1 > nodes)
+        return error_set(e, QRT_ERANGE, "the nemesis names a node that this cluster does not have");
+    buffer_printf(&text, "[");
+    print_kind(f.kind, AT_ANY, o, nodes, own_seed, &text);
+    if (f.kind == POWER) print_kind(POWER_IN_SYNC, AT_ANY, o, nodes, own_seed, &text);
+    buffer_printf(&text, "]");
+    qrt_status s = plan_parse(&faults, bytes_of(text.data, text.size), nodes, e);
+    for (size_t i = 0; i < faults.count; i++) {
+        redirect(&faults.directives[i], (uint16_t)(f.first + random_below(&r, f.count)));
+        faults.directives[i].id = 0;
+        plan_add(plan, &faults.directives[i]);
+    }
+    plan_free(&faults);
+    buffer_free(&text);
+    return s;
+}
+
+static bool read_kind(const struct rpc_options *o, const char *word, bool wanted[KINDS][AIMS]) {
+    for (int kind = 0; kind < KINDS; kind++) {
+        const char *rest = word;
+        if (!skip_kind(&rest, kind)) continue;
+        if (!*rest) return wanted[kind][AT_ANY] = true;
+        for (int aim = AT_LEADER; at_role[kind] && *rest == '-' && aim < AT_SERVICE; aim++)
+            if (!strcmp(rest + 1, aim_names[aim])) return wanted[kind][aim] = true;
+    }
+    struct service_fault f = read_service_fault(o, word);
+    if (f.first) wanted[f.kind][AT_SERVICE] = true;
+    return f.first || !strcmp(word, "none");
+}
+
+static qrt_status read_kinds(const struct rpc_options *o, bool wanted[KINDS][AIMS], struct error *e) {
+    const char *list = o->nemesis;
     for (char word[RPC_LIST_MAX]; rpc_word(&list, word);)
-        if (!read_kind(word, wanted))
+        if (!read_kind(o, word, wanted))
             return error_set(
-                e, QRT_ENOTFOUND, "nemesis has no fault '%s'%s", word,
+                e, QRT_ENOTFOUND, "nemesis has no fault '%s'%s%s%.200s", word,
                 option_hint(
                     word, names, KINDS,
                     "; it has partition, kill, power, pause, stop, loss, duplicate, reorder, skew, jump and eio. "
-                    "The first five also take a role, as in kill-leader or pause-follower"));
+                    "The first five also take a role, as in kill-leader or pause-follower"),
+                *o->node_names ? ". Each takes a service or a host, as in kill-NAME; the hosts are " : "",
+                o->node_names);
     return QRT_OK;
 }
 
 bool nemesis_has_faults(const struct rpc_options *o) {
     bool wanted[KINDS][AIMS] = {{false}};
-    return !read_kinds(o->nemesis, wanted, &(struct error){0}) && memchr(wanted, true, sizeof wanted);
+    return !read_kinds(o, wanted, &(struct error){0}) && memchr(wanted, true, sizeof wanted);
 }
 
 bool nemesis_cuts_power(const struct rpc_options *o) {
     bool wanted[KINDS][AIMS] = {{false}};
-    return !read_kinds(o->nemesis, wanted, &(struct error){0}) && memchr(wanted[POWER], true, sizeof *wanted);
+    return !read_kinds(o, wanted, &(struct error){0}) && memchr(wanted[POWER], true, sizeof *wanted);
 }
 
 bool nemesis_fails_calls(const struct rpc_options *o) {
     bool wanted[KINDS][AIMS] = {{false}};
-    return !read_kinds(o->nemesis, wanted, &(struct error){0}) && memchr(wanted[IO_ERROR], true, sizeof *wanted);
+    return !read_kinds(o, wanted, &(struct error){0}) && memchr(wanted[IO_ERROR], true, sizeof *wanted);
 }
 
 bool nemesis_needs_leader(const struct rpc_options *o) {
-    return strstr(o->nemesis, aim_names[AT_LEADER]) || strstr(o->nemesis, aim_names[AT_FOLLOWER]);
+    bool wanted[KINDS][AIMS] = {{false}}, needs = false;
+    read_kinds(o, wanted, &(struct error){0});
+    for (int kind = 0; kind < KINDS; kind++) needs |= wanted[kind][AT_LEADER] || wanted[kind][AT_FOLLOWER];
+    return needs;
 }
 
 qrt_status nemesis_plan(struct plan *plan, const struct rpc_options *o, uint16_t nodes, uint64_t seed,
                         struct error *e) {
     bool wanted[KINDS][AIMS] = {{false}};
     struct buffer text = {0};
-    qrt_status s = read_kinds(o->nemesis, wanted, e);
+    qrt_status s = read_kinds(o, wanted, e);
     if (nodes < 2) memset(wanted[PARTITION], false, sizeof *wanted);
     if (s || !memchr(wanted, true, sizeof wanted)) return s;
     if (o->time_limit / o->nemesis_interval > 2 * FIRINGS_MAX)
@@ -139,11 +206,16 @@ qrt_status nemesis_plan(struct plan *plan, const struct rpc_options *o, uint16_t
                          FIRINGS_MAX);
     buffer_printf(&text, "[");
     for (int kind = 0; kind < KINDS; kind++)
-        for (int aim = 0; aim < AIMS; aim++)
+        for (int aim = 0; aim < AT_SERVICE; aim++)
             if (wanted[kind][aim]) print_kind(kind, aim, o, nodes, seed, &text);
     if (wanted[POWER][AT_ANY]) print_kind(POWER_IN_SYNC, AT_ANY, o, nodes, seed, &text);
     buffer_printf(&text, "]");
     s = plan_parse(plan, bytes_of(text.data, text.size), nodes, e);
+    const char *list = o->nemesis;
+    for (char word[RPC_LIST_MAX]; !s && rpc_word(&list, word);) {
+        struct service_fault f = read_service_fault(o, word);
+        if (f.first) s = add_service_faults(plan, f, o, nodes, seed, e);
+    }
     buffer_free(&text);
     return s;
 }

@@ -20,7 +20,7 @@ bool spec_workload(const struct run_spec *spec, const struct protocol *p, struct
     option_defaults(&p->options, options);
     for (size_t i = 0; sound && i < spec->options.count; i++) {
         qrt_option o = spec->options.all[i];
-        if (is_workload_option(o.name))
+        if (is_workload_option(o.name) || !strcmp(o.name, "node_names"))
             sound = !option_set(&p->options, &options, 1, o.name, o.value, &(struct error){0});
     }
     memcpy(out, options, sizeof *out);
