@@ -7,6 +7,7 @@
 #include "base/check.h"
 #include "base/hash.h"
 #include "base/stopwatch.h"
+#include "guest/server/server.h"
 #include "node/replicas.h"
 #include "runtime/sim/rpc.h"
 #include "runtime/sim/servers.h"
@@ -123,6 +124,8 @@ void sim_look(void *runtime, uint16_t group, struct cluster_seen *out) {
         const struct instance *in = host_instance(h, group);
         *n = (struct node_seen){h->up, s->nodes[i].life.paused, !in, h->crash_after != HOST_NO_CRASH, 0, {0}};
         if (s->servers) n->armed |= sim_servers_is_stopping(s, i);
+        const struct server *server = protocol_server(s->config.protocol);
+        n->elsewhere |= server && server->leader && !server_service_of(server, i)->leader; /* it follows no leader */
         if (!h->up || !in) continue;
         in->protocol->status(in->state, &n->status);
         n->status.applied = in->applied;
