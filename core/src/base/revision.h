@@ -37,7 +37,8 @@ enum behaviour {
     BEHAVIOUR_SERVER_CLIENT_LINKS,  /* faults of links affect a server's clients */
     BEHAVIOUR_SILENT_SYNCS,         /* a sync triggers a fault even if its step neither logs nor sends */
     BEHAVIOUR_UNSUPPORTED_REQUESTS, /* a client's error `not-supported` is recognised */
-    BEHAVIOUR_TEST_LINKS,           /* faults affect the links of a test that runs against servers */
+    BEHAVIOUR_TEST_CALLS,           /* a test can inject faults */
+    BEHAVIOUR_LEADER_PROBE,         /* a command `leader` that has named no leader runs again after the recovery */
 
     /* Built-in protocols. */
     BEHAVIOUR_DROPS_DUPLICATES, /* ring and bully recognise a duplicated message */

@@ -13,6 +13,7 @@
 #include "cluster/program_disks.h"
 #include "cluster/results_folder.h"
 #include "cluster/server.h"
+#include "cluster/server_call.h"
 #include "guest/process/child.h"
 
 #define NAME_MAX_BYTES 48
@@ -161,6 +162,7 @@ static void become_server(struct defined *d, json_t *value) {
     d->description = json_incref(value);
     server_read(value, &d->server);
     server_node_names(&d->server, &d->node_names);
+    d->server.read_call = server_read_call;
     d->user.server = &d->server;
     d->protocol.summary = "a server that talks TCP";
     d->protocol.step = server_step;

@@ -356,6 +356,9 @@ static void judge_own_test(const struct server *server, const struct rpc_own_tes
                            struct rpc_verdicts *v) {
     if (cut_short && own->test.state == COMMAND_OPEN) return;
     judge_command("test", "your test passes while the faults happen", &own->test, own->answered, v);
+    if (own->outlasted)
+        v->note = "the time limit healed all faults while the test was running, also the test's own: raise time_limit "
+                  "to prevent that";
     if (cut_short || own->test.state != COMMAND_PASSED) return;
     if (server->check)
         judge_command("check", "your check passes after the faults have healed", &own->check, own->answered, v);
@@ -421,6 +424,13 @@ json_t *rpc_faults_value(struct cluster *c, bool failed) {
     return rows;
 }
 
+static json_t *restarts_value(const struct cluster *c, const unsigned *restarts) {
+    json_t *by_host = json_object();
+    for (uint16_t node = 1; node <= c->config.options.nodes; node++)
+        if (restarts[node]) put_int(by_host, rpc_node_name(cluster_workload(c)->node_names, node).text, restarts[node]);
+    return by_host;
+}
+
 json_t *rpc_judge(struct cluster *c, double seconds, struct verdicts *out, const char **note) {
     struct rpc_verdicts v = {out, outcomes_value(cluster_history(c)), .now = cluster_now(c)};
     struct rpc_summary s;
@@ -432,6 +442,7 @@ json_t *rpc_judge(struct cluster *c, double seconds, struct verdicts *out, const
     if (program) json_object_set_new(v.figures, "disks", program_disks_value(c));
     if (protocol_server(c->config.protocol)) json_object_set_new(v.figures, "tracebacks", server_tracebacks_value(c));
     json_object_set_new(v.figures, "errors", errors_value(&s));
+    if (s.restarts) json_object_set_new(v.figures, "restarts", restarts_value(c, s.restarts));
     if (s.own) {
         judge_own_test(protocol_server(c->config.protocol), s.own, failed, &v);
     } else if (!failed) {

@@ -79,7 +79,8 @@ struct node_faults {               /* what the active conditions do to one node 
 };
 
 struct faults {
-    bool calm, single_requests, spares_clients;
+    bool calm, single_requests;
+    uint16_t first_spared; /* see faults_spare_clients; 0: no client is spared */
     uint16_t nodes;
     uint64_t seed;
     struct node_faults *of; /* [0..nodes] */

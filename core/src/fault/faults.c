@@ -410,8 +410,8 @@ struct faults *faults_new(const struct plan *plan, uint64_t seed, uint16_t nodes
     return f;
 }
 
-void faults_spare_clients(struct faults *f) {
-    f->spares_clients = true;
+void faults_spare_clients(struct faults *f, uint16_t first) {
+    f->first_spared = first;
 }
 
 void faults_single_requests(struct faults *f, bool single) {

@@ -45,7 +45,8 @@ struct faults *faults_new(const struct plan *plan, uint64_t seed, uint16_t nodes
 void faults_free(struct faults *f);
 /* If single, no message from or to a client is duplicated. */
 void faults_single_requests(struct faults *f, bool single);
-void faults_spare_clients(struct faults *f);        /* a link fault then hits a client only if it names that client */
+/* A link fault then hits a client from this id on only if it names that client. */
+void faults_spare_clients(struct faults *f, uint16_t first);
 void faults_grow(struct faults *f, uint16_t nodes); /* there are more nodes now */
 struct faults *faults_clone(const struct faults *f);
 uint64_t faults_fingerprint(const struct faults *f);

@@ -13,7 +13,8 @@ void links_insert(struct faults *f, const struct directive *d, size_t record) {
 }
 
 static bool link_matches(const struct faults *f, const struct link *l, uint16_t from, uint16_t to) {
-    if (f->spares_clients && (from > QRT_CLIENT || to > QRT_CLIENT) && l->from < QRT_CLIENT && l->to < QRT_CLIENT)
+    if (f->first_spared && (from >= f->first_spared || to >= f->first_spared) && l->from < QRT_CLIENT &&
+        l->to < QRT_CLIENT)
         return false;
     if ((!l->from || l->from == from) && (!l->to || l->to == to)) return true;
     return l->both && (!l->from || l->from == to) && (!l->to || l->to == from);

@@ -62,14 +62,25 @@ struct rpc_command { /* what became of a server's command `test` or `check` */
 
 struct rpc_own_test {
     struct rpc_command test, check;
-    bool early;    /* the test has ended while faults were still to come */
-    bool answered; /* a server has accepted a connection of either command, or has sent it data */
+    bool early;     /* the test has ended while faults were still to come */
+    bool answered;  /* a server has accepted a connection of either command, or has sent it data */
+    bool outlasted; /* the test has injected faults, and was still running when the time limit healed them */
+    char refused[RPC_COMPLAINT_MAX]; /* the error of its first malformed call */
+};
+
+enum leader_answers { /* of a server's command `leader` */
+                      LEADER_UNASKED,
+                      LEADER_MISSED, /* it has named no leader so far */
+                      LEADER_NEVER,  /* not even after the recovery */
+                      LEADER_NAMED,
 };
 
 struct rpc_summary {
     const struct rpc_own_test *own; /* of the workload test; it belongs to the runtime */
     struct rpc_late *late;          /* belongs to the clients */
     size_t late_count;
+    const unsigned *restarts; /* of services, by node, after they have exited; it belongs to the runtime */
+    enum leader_answers leader_answers;
     bool done;
     bool unchanged;       /* servers: there were faults, and no operation has changed anything since the recovery */
     bool omits_cas;       /* a server's client has answered that it has no cas */

@@ -68,7 +68,9 @@ static int put_one(struct node_disk *d, const char *path, const struct bytes *co
     if (at.inode && S_ISDIR(at.inode->mode)) return -EISDIR;
     if (at.inode && at.inode->own) return 0;
     at.inode = NULL;
-    if ((error = names_make(d, &at, content ? S_IFREG | 0644 : S_IFDIR | 0755, NULL))) return error;
+    bool is_script = content && content->size > 1 && !memcmp(content->data, "#!", 2);
+    if ((error = names_make(d, &at, content ? S_IFREG | (is_script ? 0755 : 0644) : S_IFDIR | 0755, NULL)))
+        return error;
     names_forget_last(d);
     at.inode->provided = true;
     if (!content) return 0;

@@ -7,6 +7,7 @@
 #include "base/text.h"
 #include "base/unicode.h"
 #include "guest/disk/disk.h"
+#include "guest/server/call.h"
 #include "protocol/program/line.h"
 
 #define SIGNALLED 128 /* the shell adds a signal to this exit code */
@@ -22,6 +23,11 @@ static bool is_client(const struct computer *c) {
 /* Whether it exists only to run its task. */
 static bool is_for_task(const struct computer *c) {
     return is_client(c) && c->task.name;
+}
+
+static bool may_call(const struct computer *c) {
+    return is_for_task(c) && c->task.command != c->at.server->leader &&
+           revision_has(c->options->rpc.revision, BEHAVIOUR_TEST_CALLS);
 }
 
 const struct server_service *computer_service(const struct computer *c) {
@@ -42,6 +48,7 @@ static void end_processes(struct computer *c) {
     buffer_free(&c->input);
     buffer_free(&c->output);
     buffer_free(&c->log);
+    buffer_free(&c->calls);
 }
 
 void computer_stop(struct computer *c) {
@@ -83,6 +90,9 @@ static qrt_status put_files(struct computer *c, const char *name, struct error *
         struct bytes content = bytes_text(files[i].value);
         s = node_disk_put(c->disk, files[i].name, &content, e);
     }
+    struct bytes script = bytes_text(CALL_SCRIPT), empty = bytes_text("");
+    if (!s && may_call(c)) s = node_disk_put(c->disk, CALL_COMMAND, &script, e);
+    if (!s && may_call(c)) s = node_disk_put(c->disk, CALL_RELAY, &empty, e);
     buffer_free(&hosts);
     return s;
 #else
@@ -95,6 +105,7 @@ static void write_script(const struct computer *c, struct buffer *script) {
     struct rpc_numbers numbers;
     if (!is_client(c)) return script_of_node(&c->at, script);
     rpc_numbers(&c->options->rpc, c->at.nodes, &numbers, &(struct error){0});
+    if (may_call(c)) buffer_printf(script, "%s", CALL_RELAY_SCRIPT);
     if (is_for_task(c))
         return script_of_task(&c->at, c->task.command, numbers.timeout, c->options->rpc.time_limit, script);
     script_of_client(&c->at, numbers.timeout, script);
@@ -234,6 +245,9 @@ static enum computer_trouble on_script_line(struct computer *c, struct bytes lin
     if (text_skip(&rest, "ended ")) return tell_end(c, rest, e);
     if (text_skip(&rest, "answer ")) {
         strcpy(c->task.answer, rest);
+    } else if (may_call(c) && text_skip(&rest, "call ")) {
+        buffer_append(&c->calls, line.data + strlen("call "), line.size - strlen("call "));
+        buffer_append(&c->calls, "", 1);
     } else if (text_skip(&rest, "exit ")) {
         c->task.ended = true;
         c->task.code = atoi(rest);

@@ -41,6 +41,7 @@ struct computer {
     bool was_ready;                   /* at some time; so its description works */
     bool prepared, said_ready;        /* what its script has said since the start */
     struct buffer input, output, log; /* the last two: a line that has not ended */
+    struct buffer calls;              /* of the test, each with a NUL: see call.h. The caller takes them after a step */
     char last_line[COMPUTER_LINE_MAX], last_error[COMPUTER_LINE_MAX];
     int64_t error_time;
 };

@@ -3,6 +3,7 @@
  *   script.c     fills in the placeholders, and writes the shell script that runs a node's commands
  *   computer.c   one node or client: its TCP, its processes and its log
  *   task.c       a command that runs to its end on such a computer: init, leader, test or check
+ *   call.c       the command by which a test injects faults
  *
  * cluster/server.c reads the description, and runtime/sim/servers.c joins the computers to the simulator. */
 #pragma once
@@ -38,6 +39,9 @@ struct server_service { /* nodes that run the same commands. These are for /bin/
     char *const *environment;
 };
 
+struct plan;
+struct runtime_config;
+
 struct server {
     struct server_service common; /* the fields outside [services]: they apply to clients and tests, and are defaults */
     struct server_service services[SERVER_SERVICES_MAX]; /* in the order of their nodes */
@@ -47,6 +51,10 @@ struct server {
     const char *leader;                /* of the one service that has this command, or NULL */
     bool shared_localhost;             /* a loopback port leads to the one node that listens on it */
     int64_t date;                      /* where the wall clocks begin, in ns since 1970 */
+    /* Reads a call of the test as a plan. *timeout is -1 for a fault. Otherwise the call waits that long for the nodes of
+     * the plan to be ready; 0 means start_timeout. */
+    qrt_status (*read_call)(const struct runtime_config *c, const char *words, struct plan *out, int64_t *timeout,
+                            struct error *e);
 };
 
 static inline bool server_has_services(const struct server *s) { /* with names. s may be NULL */

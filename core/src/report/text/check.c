@@ -154,10 +154,19 @@ static void write_errors(struct sheet *s, const json_t *errors) {
                                                 has(e, "text") ? "; the first says: " : "", text_at(e, "text"));
 }
 
+static void write_restarts(struct sheet *s, const json_t *by_host) {
+    const char **hosts = names_of(by_host);
+    for (const char **host = hosts; *host; host++)
+        sheet_line(s, "%s exited by itself %lld time(s), and its restart policy started it again", *host,
+                   whole_at(by_host, *host));
+    free(hosts);
+}
+
 static void write_workload(struct sheet *s, const json_t *w, bool with_faults) {
     const json_t *each = json_object_get(w, "messages_per_operation"), *stable = json_object_get(w, "stable_latencies");
     write_errors(s, json_object_get(w, "errors"));
     if (with_faults && json_object_get(w, "faults")) write_faults_met(s, json_object_get(w, "faults"));
+    write_restarts(s, json_object_get(w, "restarts"));
     write_disks(s, json_object_get(w, "disks"));
     write_tracebacks(s, json_object_get(w, "tracebacks"));
     if (each)

@@ -3,6 +3,7 @@
 #include "node/holdings.h"
 #include "runtime/sim/call_log.h"
 #include "runtime/sim/client.h"
+#include "runtime/sim/servers.h"
 
 static void *create(const struct runtime_config *config, struct trace_sink sink, struct error *e) {
     return sim_new(config, sink, e);
@@ -131,7 +132,7 @@ static void workload(void *runtime, struct rpc_summary *out) {
     const struct sim *s = runtime;
     *out = *rpc_clients_summary(s->rpc);
     out->faults = s->harms;
-    out->own = s->own_test;
+    if (s->servers) sim_servers_summarize(s, out);
     out->done = !s->clients_busy;
 }
 

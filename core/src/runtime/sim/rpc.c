@@ -3,6 +3,7 @@
 
 #include "base/check.h"
 #include "base/hash.h"
+#include "guest/server/server.h"
 #include "protocol/program/program.h"
 #include "runtime/clients.h"
 #include "runtime/sim/servers.h"
@@ -15,7 +16,7 @@ static struct client_place place_of(struct sim *s, uint16_t id) {
 
 void sim_rpc_send(struct sim *s, uint16_t from, uint16_t to, const uint8_t *frame, uint32_t size) {
     int64_t delay = CLIENT_DELAY_NS;
-    if (from >= RPC_SERVICES || to >= RPC_SERVICES)
+    if (from >= RPC_SERVICES || to >= RPC_SERVICES || server_has_services(protocol_server(s->config.protocol)))
         delay = runtime_workload(&s->config)->latency
                     ? distribution_draw(&s->delay, random_keyed(sim_cluster_id(s), RANDOM_LINK, wire_id(frame)))
                     : cluster_link_delay(&s->config.options).a;
@@ -76,7 +77,7 @@ static bool stays_slow(const struct sim *s) {
     return false;
 }
 
-static bool port_heal(void *sim) {
+bool sim_rpc_heal(void *sim) {
     struct sim *s = sim;
     struct plan plan = {0};
     bool troubled = s->counts.faults, strained = false;
@@ -137,7 +138,7 @@ void sim_rpc_begin_plan(void *sim) {
     sim_faults_changed(s);
 }
 
-static const struct rpc_port port = {port_send,           port_note,         port_heal,    port_is_up,
+static const struct rpc_port port = {port_send,           port_note,         sim_rpc_heal, port_is_up,
                                      port_faults,         port_last_arrival, port_is_gone, port_held_until,
                                      port_may_miss_reply, sim_rpc_begin_plan};
 
@@ -149,7 +150,8 @@ static struct rpc_io io_of(struct sim *s) {
 
 static void set_timer(struct sim *s) {
     int64_t due = s->servers && sim_servers_awaited(s) ? ALARM_NEVER : rpc_clients_due(s->rpc);
-    s->clients_busy = !rpc_clients_summary(s->rpc)->done || (s->own_test && !sim_servers_finish_test(s));
+    s->clients_busy = !rpc_clients_summary(s->rpc)->done || (s->own_test && !sim_servers_finish_test(s)) ||
+                      (s->servers && !sim_servers_finish_leader(s));
     sim_alarm(s, &s->rpc_alarms, QRT_CLIENT, 0, 0, due < s->now ? s->now : due);
 }
 

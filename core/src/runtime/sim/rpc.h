@@ -16,4 +16,5 @@ void sim_rpc_stop(struct sim *s);
 void sim_rpc_post(struct sim *s, const struct message *m); /* a client sends it */
 void sim_rpc_take(struct sim *s, const struct message *m); /* the workload gets it now */
 void sim_rpc_go_on(struct sim *s, int64_t waited);         /* the servers are ready */
+bool sim_rpc_heal(void *sim);                              /* ends all faults. False: there were no faults */
 void sim_rpc_begin_plan(void *sim);                        /* the times of waiting_plan count from now */

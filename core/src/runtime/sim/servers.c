@@ -205,6 +205,7 @@ static void step(struct sim *s, struct computer *c) {
                                                   &(struct computer_port){on_log, on_reply, s}, &due, &e);
     if ((trouble == TROUBLE_ENDED || (trouble && !c->exit_code)) && servers_excuse_exit(s, c)) return;
     int64_t delay = trouble ? computer_restart(c, mono) : 0;
+    if (delay) s->servers->restarts[c->id]++;
     if (delay) return servers_alarm(s, ALARM_STEP, c->id, s->now + delay);
     if (trouble) return tell_trouble(s, c, trouble, e.text);
     if (n && s->watch && runtime_has(&s->config, BEHAVIOUR_SILENT_SYNCS)) sim_watch_sync(s, c->id);
@@ -254,8 +255,8 @@ bool sim_servers_timer(struct sim *s, uint32_t event_id, uint64_t order) {
     if (at->to != OWNER) return false;
     struct alarm *a = &s->servers->alarms.alarms[at->alarm];
     if (!alarm_rings(&s->heap, a, order, s->now)) return true;
-    if (a->group == ALARM_READY) {
-        servers_look_at_readiness(s);
+    if (a->group == ALARM_READY || a->group == ALARM_CALLS) {
+        (a->group == ALARM_READY ? servers_look_at_readiness : test_calls_look)(s);
         return true;
     }
     struct computer *c = *place_of(s, (uint16_t)a->id);
@@ -264,8 +265,15 @@ bool sim_servers_timer(struct sim *s, uint32_t event_id, uint64_t order) {
     if (a->group == ALARM_STEP) step(s, c);
     if (a->group == ALARM_STOP) servers_continue_stop(s, c);
     transmit(s, c);
+    if (c->calls.size) test_calls_take(s, &c->calls);
     if (c->id > QRT_CLIENT && c->task.name && (c->task.ended || overdue)) end_task(s, c);
     return true;
+}
+
+void sim_servers_summarize(const struct sim *s, struct rpc_summary *out) {
+    out->own = s->own_test;
+    out->leader_answers = s->servers->leader_answers;
+    out->restarts = server_has_services(servers_description(s)) ? s->servers->restarts : NULL;
 }
 
 /* ---- making them ---- */
@@ -274,7 +282,7 @@ void sim_servers_begin(struct sim *s) {
     s->servers = mem_zero(1, sizeof *s->servers);
     run_log_begin(&s->servers->log, ((const struct program_options *)s->config.protocol_options)->logs);
     s->counts.log = &s->servers->log;
-    faults_spare_clients(s->faults);
+    faults_spare_clients(s->faults, server_has_services(servers_description(s)) ? leader_asker(s) : QRT_CLIENT);
     if (servers_description(s)->leader) faults_wait_for_leaders(s->faults);
     if (runtime_workload(&s->config) && runtime_workload(&s->config)->workload == RPC_TEST)
         s->own_test = &s->servers->own.result;
@@ -290,6 +298,7 @@ void sim_servers_free(struct sim *s) {
         if (c->id > QRT_CLIENT) s->config.protocol->user->disks->free(c->disk);
         free(c);
     }
+    test_calls_drop(&v->calls);
     alarms_free(&v->alarms);
     run_log_free(&v->log);
     free(v->all);

@@ -3,7 +3,7 @@
  *   workload --request--> client's process --> its TCP --segments, over the links--> a node's TCP --> its processes
  *
  * The node's host says whether the processes run, so crashes and pauses are those of any node. Its TCP answers as long as
- * the node has power. No fault hits a client.
+ * the node has power. Only faults of links hit a client.
  *
  * The workload waits until the servers are ready: at first, and after the healing. The times of the plan count from the
  * first of these moments, so that no fault hits a server that is still being set up.
@@ -12,6 +12,7 @@
  *   servers_ready.c    the wait for ready servers, and the command `init`
  *   servers_stop.c     graceful stops, and exits after I/O errors
  *   servers_leader.c   the command `leader`
+ *   servers_calls.c    the faults that the test injects
  *   servers_test.c     the commands `test` and `check` */
 #pragma once
 
@@ -34,3 +35,5 @@ bool sim_servers_awaited(const struct sim *s);
 void sim_servers_find_leader(struct sim *s); /* if a fault waits for it */
 /* The recovery of the workload test has passed. False: one of its commands is still to end. */
 bool sim_servers_finish_test(struct sim *s);
+bool sim_servers_finish_leader(struct sim *s); /* the same for the command `leader`, with any workload */
+void sim_servers_summarize(const struct sim *s, struct rpc_summary *out);

@@ -3,15 +3,16 @@
 #include <string.h>
 
 #include "base/text.h"
+#include "runtime/sim/rpc.h"
 #include "runtime/sim/servers_parts.h"
 
 #define TRY_NS (2 * QRT_SECOND)
 
 /* Its computer comes after those of the clients. The final reads need a client for each node. */
-static uint16_t asker_id(const struct sim *s) {
+uint16_t leader_asker(const struct sim *s) {
     uint16_t nodes = (uint16_t)s->config.options.nodes;
     struct rpc_numbers numbers = {0};
-    if (s->rpc) rpc_numbers(runtime_workload(&s->config), nodes, &numbers, &(struct error){0});
+    if (runtime_workload(&s->config)) rpc_numbers(runtime_workload(&s->config), nodes, &numbers, &(struct error){0});
     return (uint16_t)(QRT_CLIENT + 1 + (numbers.clients > nodes ? numbers.clients : nodes));
 }
 
@@ -65,20 +66,28 @@ static uint16_t leader_in(struct sim *s, const char *answer) {
     return count == 1 && takes_part(s, named) ? named : 0;
 }
 
+static bool is_probing(const struct sim *s) {
+    return s->servers->probes_leader && s->servers->leader_answers == LEADER_MISSED;
+}
+
 static void end_search(struct sim *s, uint16_t leader) {
     s->servers->search = (struct leader_search){0};
+    if (leader) s->servers->leader_answers = LEADER_NAMED;
+    if (is_probing(s)) s->servers->leader_answers = LEADER_NEVER;
     s->named_leader = leader;
     faults_end_wait(s->faults, s->now);
     sim_fault_tick(s);
     s->named_leader = 0;
+    if (s->servers->probes_leader) sim_rpc_go_on(s, 0);
 }
 
 static void ask_next(struct sim *s) {
-    uint16_t node = faults_waiting(s->faults) ? next_to_ask(s) : 0;
+    uint16_t node = faults_waiting(s->faults) || is_probing(s) ? next_to_ask(s) : 0;
     if (!node) return end_search(s, 0);
+    if (!s->servers->leader_answers) s->servers->leader_answers = LEADER_MISSED;
     s->servers->search.runs = s->servers->search.asked[node] = true;
-    servers_run_task(s, asker_id(s), node, "leader", servers_description(s)->leader);
-    servers_alarm(s, ALARM_TASK, asker_id(s), s->now + TRY_NS);
+    servers_run_task(s, leader_asker(s), node, "leader", servers_description(s)->leader);
+    servers_alarm(s, ALARM_TASK, leader_asker(s), s->now + TRY_NS);
 }
 
 void leader_take_answer(struct sim *s, const struct task *t) {
@@ -86,6 +95,14 @@ void leader_take_answer(struct sim *s, const struct task *t) {
     uint16_t leader = t->ended && !t->code ? leader_in(s, t->answer) : 0;
     if (leader) return end_search(s, leader);
     ask_next(s);
+}
+
+/* Faults may have left no leader. But a command that finds no leader after the recovery does not work. */
+bool sim_servers_finish_leader(struct sim *s) {
+    if (s->servers->leader_answers != LEADER_MISSED || !runtime_has(&s->config, BEHAVIOUR_LEADER_PROBE)) return true;
+    s->servers->probes_leader = true;
+    if (!s->servers->search.runs) ask_next(s);
+    return !is_probing(s);
 }
 
 void sim_servers_find_leader(struct sim *s) {

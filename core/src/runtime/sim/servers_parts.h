@@ -5,8 +5,10 @@
 #include "guest/server/run_log.h"
 #include "runtime/sim/servers.h"
 
+#define TESTER (QRT_CLIENT + 1) /* runs the commands test and check */
+
 /* The groups of the alarms; their ids are those of the computers. ALARM_TASK kills a task that has not ended. */
-enum { ALARM_STEP, ALARM_TCP, ALARM_READY, ALARM_TASK, ALARM_STOP };
+enum { ALARM_STEP, ALARM_TCP, ALARM_READY, ALARM_TASK, ALARM_STOP, ALARM_CALLS };
 
 struct sim_servers {
     struct computer **all; /* the nodes from 0, then the clients; NULL: not needed yet */
@@ -26,6 +28,15 @@ struct sim_servers {
     struct leader_search {
         bool runs, asked[SIM_NODES_MAX + 1];
     } search;
+    enum leader_answers leader_answers;
+    bool probes_leader;                     /* the last search has begun, after the recovery */
+    unsigned restarts[FAULT_NODES_MAX + 1]; /* of each node, by its restart policy */
+
+    struct test_calls {
+        struct test_call *open; /* not answered yet */
+        size_t count, capacity;
+        uint32_t steps; /* that calls have added to the plan */
+    } calls;
 
     struct own_test {
         struct rpc_own_test result;
@@ -63,7 +74,13 @@ bool servers_excuse_exit(struct sim *s, struct computer *c);   /* false: its exi
 void servers_continue_stop(struct sim *s, struct computer *c); /* at ALARM_STOP */
 
 /* servers_leader.c */
+uint16_t leader_asker(const struct sim *s); /* the client on whose computer the command runs */
 void leader_take_answer(struct sim *s, const struct task *t);
+
+/* servers_calls.c */
+void test_calls_take(struct sim *s, struct buffer *calls); /* of the test's computer */
+void test_calls_look(struct sim *s);                       /* at ALARM_CALLS */
+void test_calls_drop(struct test_calls *calls);            /* their callers have ended */
 
 /* servers_test.c */
 void own_test_begin(struct sim *s);

@@ -9,7 +9,6 @@
 #include "runtime/sim/rpc.h"
 #include "runtime/sim/servers_parts.h"
 
-#define TESTER (QRT_CLIENT + 1)
 #define USAGE_FIRST 2 /* pytest's exit codes if it could not run the tests. Most programs use 2 for wrong usage */
 #define USAGE_LAST 5
 
@@ -39,6 +38,7 @@ static void go_on_after_recovery(struct sim *s) {
 }
 
 bool sim_servers_finish_test(struct sim *s) {
+    if (sim_servers_awaited(s)) return false;
     if (!s->servers->own.recovered) go_on_after_recovery(s);
     return s->own_test->test.state != COMMAND_OPEN && !is_check_open(s);
 }
@@ -47,6 +47,7 @@ bool sim_servers_finish_test(struct sim *s) {
 static const char *why_unjudged(const struct own_test *own, const struct task *t, bool last) {
     if (!t->ended) return " within start_timeout after the recovery: give its calls timeouts, or raise start_timeout";
     if (task_is_missing(t)) return "";
+    if (t->code && *own->result.refused) return ", after one of its faults was refused";
     if (t->code >= USAGE_FIRST && t->code <= USAGE_LAST && (!own->calls || strstr(t->command, "pytest")))
         return ", so it could not run its tests: correct the command or its files";
     if (!own->called && (t->code || last))
@@ -62,11 +63,14 @@ void own_test_take_end(struct sim *s, const struct task *t) {
     struct buffer text = {0};
     task_tell(t, why ? why : "", &text);
     *command = (struct rpc_command){why ? COMMAND_UNJUDGED : t->code ? COMMAND_FAILED : COMMAND_PASSED, s->now};
-    command->origin = task_origin(t);
+    own->result.outlasted |= !checks && s->servers->calls.steps && s->now >= own->time_limit;
+    command->origin = task_origin(t) + own->result.outlasted; /* so shrinking does not heal the test's faults early */
     text_fit(command->text, sizeof command->text, "%s", buffer_text(&text));
     buffer_free(&text);
     own->calls = false;
     own->result.early |= s->now < own->time_limit && faults_coming(s->faults);
+    test_calls_drop(&s->servers->calls);
+    if (own->result.outlasted && !checks) own->recovered &= !sim_rpc_heal(s);
     if (own->recovered) go_on_after_recovery(s);
     sim_rpc_stop(s);
 }
