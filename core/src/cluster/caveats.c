@@ -6,12 +6,15 @@
 #include "base/json.h"
 #include "check/atomic.h"
 #include "check/primary.h"
+#include "client/rpc/clients.h"
 #include "cluster/breach.h"
 #include "cluster/json/directives.h"
 #include "cluster/program.h"
 #include "cluster/rpc.h"
 #include "cluster/specified.h"
 #include "fault/idle.h"
+#include "fault/verbs.h"
+#include "guest/server/server.h"
 #include "runtime/nemesis.h"
 
 static void add_idle_faults(struct cluster *c, struct outcome *o) {
@@ -44,6 +47,46 @@ static void add_idle_nemesis(const struct cluster *c, struct outcome *o) {
     else if (lacks_faults(c))
         outcome_caveat(o, CAVEAT_FAULT_NEVER_HAPPENED,
                        "the nemesis injected no fault\n  the run ended too early, or no node had the named role");
+}
+
+static bool nodes_have_talked(const struct cluster *c) {
+    if (!protocol_server(c->config.protocol)) return c->config.options.nodes > 1; /* a program may need no messages */
+    for (uint16_t node = 1; node <= c->config.options.nodes; node++)
+        if (cluster_view(c, node).counts.bytes_sent > cluster_view(c, node).counts.bytes_aside) return true;
+    return false;
+}
+
+/* The name of a fault that was in force, but only on the links between nodes; or NULL. */
+static const char *fault_between_nodes(const struct cluster *c) {
+    struct fault_log log = c->class->fault_log(c->runtime);
+    const char *name = protocol_server(c->config.protocol) && cluster_workload(c)->latency ? "latency" : NULL;
+    for (size_t i = 0; i < log.count; i++) {
+        const struct fault_record *r = &log.records[i];
+        if (verb_scope(r->verb) == SCOPE_LINK && !r->single && r->from < QRT_CLIENT && r->to < QRT_CLIENT)
+            name = fault_verb_name(r->verb);
+    }
+    fault_log_free(&log);
+    return name;
+}
+
+static void add_unreached_links(const struct cluster *c, struct outcome *o) {
+    const struct server *server = protocol_server(c->config.protocol);
+    if (!cluster_workload(c) || !protocol_is_program(c->config.protocol) || server_has_services(server)) return;
+    const char *fault = nodes_have_talked(c) ? NULL : fault_between_nodes(c);
+    if (!fault) return;
+    outcome_caveat(
+        o, CAVEAT_FAULT_NEVER_HAPPENED, "'%s' reached no link\n  it hits only the links between nodes, and %s", fault,
+        !server ? "there is only one node: use more nodes"
+                : "no node sent anything to another. To hit the link of the test or the first client, give a plan's "
+                  "fault \"from\": \"c1\", \"both\": true; or define the server under [services.NAME]");
+}
+
+/* A test may ignore the error. */
+static void add_refused_call(const struct cluster *c, struct outcome *o) {
+    struct rpc_summary s = {0};
+    if (cluster_workload(c) && protocol_server(c->config.protocol)) c->class->workload(c->runtime, &s);
+    if (s.own && *s.own->refused)
+        outcome_caveat(o, CAVEAT_FAULT_IMPOSSIBLE, "a fault of the test was refused\n  %s", s.own->refused);
 }
 
 /* A dead node violates nothing. The workload of a program has a property for it. */
@@ -117,6 +160,8 @@ struct outcome cluster_outcome(struct cluster *c) {
                        "values in your code");
     add_idle_faults(c, &o);
     add_idle_nemesis(c, &o);
+    add_unreached_links(c, &o);
+    add_refused_call(c, &o);
     add_dead_nodes(c, &o);
     add_lost_writes(c, &o);
     add_blocked(c, &o);
@@ -131,6 +176,8 @@ struct outcome cluster_outcome(struct cluster *c) {
 json_t *cluster_seed_caveats(const struct cluster *c) {
     struct outcome o = {OF_CAMPAIGN};
     add_idle_nemesis(c, &o);
+    add_unreached_links(c, &o);
+    add_refused_call(c, &o);
     add_liveness(c, &o);
     caveat_of_breach(c, cluster_planned_breach(c), &o);
     add_mapped_files(c, &o);

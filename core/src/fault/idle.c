@@ -16,6 +16,8 @@ static void add_entry(json_t *sum, const char *key, json_t *entry) {
     json_t *kept = earlier ? entry : known;
     for (size_t i = 0; i < sizeof counts / sizeof *counts; i++)
         put_int(kept, counts[i], whole_at(known, counts[i]) + whole_at(entry, counts[i]));
+    json_t *named = json_object_get(earlier ? known : entry, "leader_named");
+    if (named && !has(kept, "leader_named")) json_object_set(kept, "leader_named", named);
     json_object_set(sum, key, kept);
     json_decref(entry);
 }
@@ -83,6 +85,17 @@ static void add_line(json_t *lines, const json_t *row, size_t count) {
     buffer_free(&line);
 }
 
+/* Whether a server's command `leader` has failed after a recovery, and has succeeded in no run. */
+static bool never_names_leader(const json_t *rows) {
+    bool failed = false;
+    for (size_t i = 0; i < json_array_size(rows); i++) {
+        const json_t *named = json_object_get(json_array_get(rows, i), "leader_named");
+        if (json_is_true(named)) return false;
+        failed |= json_is_false(named);
+    }
+    return failed;
+}
+
 json_t *idle_value(const json_t *rows) {
     json_t *lines = json_array(), *row;
     size_t i, faults = 0, idle = 0;
@@ -94,10 +107,17 @@ json_t *idle_value(const json_t *rows) {
         add_line(lines, row, ++idle);
         impossible |= has(row, "impossible");
     }
-    if (!idle) return json_decref(lines), NULL;
+    bool leaderless = never_names_leader(rows);
+    if (!idle && !leaderless) return json_decref(lines), NULL;
+    if (leaderless)
+        json_array_append_new(
+            lines, json_string("the command 'leader' never named a leader, not even after the recovery: correct it"));
     text_format(says, sizeof says, "%zu of %zu fault(s) never happened", idle, faults);
-    return json_pack("{s:s, s:o, s:b}", "says", faults > 1 ? says : "the fault never happened", "lines", lines,
-                     "impossible", impossible);
+    return json_pack("{s:s, s:o, s:b}", "says",
+                     !idle        ? "no leader was ever found"
+                     : faults > 1 ? says
+                                  : "the fault never happened",
+                     "lines", lines, "impossible", impossible || leaderless);
 }
 
 json_t *idle_notes(const json_t *sum) {

@@ -5,6 +5,7 @@
 
 #include "base/json.h"
 #include "base/text.h"
+#include "client/rpc/clients.h"
 #include "cluster/bind.h"
 #include "fault/idle.h"
 #include "fault/roles.h"
@@ -120,6 +121,33 @@ static json_t *directive_value(struct cluster *c, const struct fault_outcome *o,
     return row;
 }
 
+/* Users of programs expect a restart to stop a running node first. Restarts at one time count together, because a
+ * service's name gives one for each replica. A restart of all nodes is a precaution if any node has crashed. */
+static void mark_vain_restarts(struct cluster *c, const struct fault_outcomes *outcomes, json_t *rows) {
+    struct runtime_counts counts;
+    c->class->counts(c->runtime, &counts);
+    for (size_t first = 0, end; first < outcomes->count; first = end) {
+        const struct fault_outcome *o = &outcomes->all[first];
+        bool vain = o->verb == FAULT_RESTART && o->firings && !(o->target == FAULT_ALL && counts.crashes);
+        for (end = first; end < outcomes->count && outcomes->all[end].verb == o->verb && outcomes->all[end].at == o->at;
+             end++)
+            vain &= !outcomes->all[end].effects;
+        for (size_t i = first; vain && i < end; i++) {
+            put_bool(json_array_get(rows, i), "fault", true);
+            put_text(json_array_get(rows, i), "effect",
+                     "it found no crashed node to start; to restart a running node, crash it first");
+        }
+    }
+}
+
+/* fault/idle.c joins these marks of all seeds. */
+static void mark_leader_answers(struct cluster *c, json_t *rows) {
+    struct rpc_summary s;
+    c->class->workload(c->runtime, &s);
+    for (size_t i = 0; s.leader_answers >= LEADER_NEVER && i < json_array_size(rows); i++)
+        put_bool(json_array_get(rows, i), "leader_named", s.leader_answers == LEADER_NAMED);
+}
+
 json_t *directives_value(struct cluster *c) {
     struct fault_log log = c->class->fault_log(c->runtime);
     struct in_force *force = mem_zero(log.outcomes.count + 1, sizeof *force);
@@ -132,6 +160,8 @@ json_t *directives_value(struct cluster *c) {
     }
     for (size_t i = 0; i < log.outcomes.count; i++)
         json_array_append_new(rows, directive_value(c, &log.outcomes.all[i], force[i + 1]));
+    if (protocol_is_program(c->config.protocol)) mark_vain_restarts(c, &log.outcomes, rows);
+    if (protocol_asks_for_leader(c->config.protocol) && runtime_workload(&c->config)) mark_leader_answers(c, rows);
     free(force);
     fault_log_free(&log);
     return rows;
