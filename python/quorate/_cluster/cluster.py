@@ -119,8 +119,8 @@ class Cluster(Faults, Led, ClusterSlips):
     thread, or a process if the option `transport` is "ipc" or "tcp".
 
     Each kind of fault has a method, such as :meth:`crash` or :meth:`loss` (docs/reference/python/faults.md).
-    The arguments from `invariants` to `settle` add to the specification of a custom protocol, which
-    :meth:`check` checks.
+    For a custom protocol, arguments such as `invariants` and `eventually` give :meth:`check` further
+    properties to check, in addition to those that the protocol's class declares.
 
     Threads can share a live cluster. A simulated cluster raises BusyError if two threads use it at the same
     time. To free a cluster, call :meth:`close` or use a `with` block.
@@ -143,10 +143,11 @@ class Cluster(Faults, Led, ClusterSlips):
         eventually: Functions of the nodes that must become true after the last fault, and stay true.
         sometimes: Functions of the nodes that should be true in at least one state. A function that is never
             true gives a warning.
-        must_reach: Functions of the nodes that must be true in at least one state. A function that is never
-            true is reported as missed.
-        steps: Functions ``f(before, after)`` that compare the nodes before and after each step, and must
-            hold.
+        must_reach: Functions of the nodes that must be true in at least one state. The result of
+            :meth:`check` lists each function that was never true in its field `missed`.
+        steps: Rules for how a node's state may change, such as "a term never decreases". Each rule is a
+            function ``f(before, after)`` that gets the nodes as they were before and after a handler ran, and
+            returns True if that change is allowed.
         leads_to: Pairs of functions of the nodes. Whenever the first function is true, the second must be
             true then or later.
         settle: The time that `eventually` and `leads_to` have to become true, in seconds. None uses the
@@ -903,8 +904,8 @@ class Cluster(Faults, Led, ClusterSlips):
         """Describes events in words, so that you can follow a run while it continues.
 
         Args:
-            first: The number of the first event to describe. If you continue after the last row of the
-                previous call, only the new events are processed.
+            first: The number of the first event to describe. To follow a run cheaply, pass the number after
+                that of the last event that you have got, so that only the new events are processed.
 
         Returns:
             One row for each event. The columns include `number`, `time`, `node`, `kind`, `says` (a short
@@ -956,8 +957,9 @@ class Cluster(Faults, Led, ClusterSlips):
 
         Args:
             node: The node's id, name or role, such as 2, "n2" or "leader".
-            key: The key to read, or the number of a consensus instance. An empty key selects the machine's
-                only value, or the node's last decision.
+            key: The key to read, or the number of a consensus instance. Leave the key empty to read a state
+                machine that has a single value, such as a register, or to get the node's last decision in a
+                protocol such as Paxos.
 
         Returns:
             The value, or None if there is no value.
@@ -1022,9 +1024,10 @@ class Cluster(Faults, Led, ClusterSlips):
         """Returns the current status of one node, as in ``c.node(1).term``.
 
         The status of a running node also has the fields that are specific to its protocol. For a simulated
-        custom protocol, the status has a copy of each attribute of the node. Such an attribute replaces the
-        standard field of the same name, except for `node`, `up`, `paused` and `state`. To read the node's
-        ``self.state``, call :meth:`state`.
+        custom protocol, the status has a copy of each attribute of the node. If your node has an attribute
+        with the name of a standard field, such as `term`, the status shows your attribute. Only `node`, `up`,
+        `paused` and `state` always keep their standard meaning. To read the node's ``self.state``, call
+        :meth:`state`.
 
         Args:
             node: The node's id, name or role, such as 2, "n2" or "leader".

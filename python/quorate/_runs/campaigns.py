@@ -124,15 +124,16 @@ class CampaignResult(Report, Checked, kind="campaign"):
         warnings: The warnings, such as one for each `sometimes` function that was never true.
         unreached: The parts of a custom protocol that no seed exercised, under the keys "handlers" and
             "messages".
-        unreached_names: The unreached kinds of messages, under the names that diagrams show.
+        unreached_names: The kinds of messages that no run exercised, named as in Quorate's diagrams, which
+            may differ from their names in the trace.
         missed: The names of your `must_reach` functions that were never true.
         searchable: True if no violation was found and :func:`~quorate.explore` may be able to model-check the
             protocol.
         directives: One row for each step of your fault plan, with the effect that the step had
             (docs/reference/faults.md).
         idle: A report on the faults of your plan that never happened.
-        limits: The limits of Quorate that a :class:`~quorate.Program` reached, from the first unsuccessful
-            seed that reached a limit.
+        limits: The limits of the simulator that may have made a :class:`~quorate.Program` fail, such as a
+            refused raw socket. They come from a single run: the first that met such a limit and did not pass.
     """
 
     seeds: int
@@ -246,8 +247,9 @@ class Campaign:
     Args:
         spec: A dict with the arguments of :func:`~quorate.campaign`, such as
             ``{"protocol": "raft", "seeds": 100}``.
-        own: The custom code of the runs, which only :func:`~quorate.campaign` passes. Runs with custom code
-            execute in the calling thread, unless ``spec["jobs"]`` asks for several processes.
+        own: Leave this out. :func:`~quorate.campaign` uses it to pass on your protocol and properties. Runs
+            with custom code execute in the calling thread, unless ``spec["jobs"]`` asks for several
+            processes.
     """
 
     def __init__(self, spec: Mapping[str, Any], own: OwnRuns | None = None) -> None:
@@ -441,7 +443,8 @@ def campaign(
     simulates each run and checks its properties. For a built-in protocol, some seeds also set options to
     their minimum values (docs/reference/campaigns.md).
 
-    The arguments from `invariants` to `settle` add to the specification of a custom protocol.
+    For a custom protocol, arguments such as `invariants` and `eventually` give further properties to check,
+    in addition to those that the protocol's class declares.
 
     Args:
         protocol: The name of a built-in protocol, a subclass of :class:`~quorate.Node`, or a
@@ -463,12 +466,13 @@ def campaign(
             in all seeds, False in no seed, and None in some seeds.
         learn: If True, some seeds of a custom protocol repeat an earlier run up to a rare state, and continue
             with new faults.
-        draws: With "0.4", "0.5" or "0.6", each seed generates its options, workload and faults as in that release.
-            None means "latest".
+        draws: With "0.4", "0.5" or "0.6", each seed generates its options, workload and faults as in that
+            release. None means "latest".
         events: The minimum number of events in each run. With None, most runs have at least 10,000 events.
         save: A directory in which to save the failing runs. None saves nothing.
-        workload: The load during each run. Each seed generates the fields that you leave out. For a custom
-            protocol or a program, you can pass the name of a workload, such as "broadcast".
+        workload: The load during each run. If you leave out a field of the workload, such as `clients`, each
+            run picks a random value for it. For a custom protocol or a program, you can pass the name of a
+            workload, such as "broadcast".
         properties: Custom properties to check after each run. Each is a function that takes a
             :class:`~quorate.SeedRun`. It reports a violation by a failed assertion, or by returning False or
             a string with the reason.
@@ -480,17 +484,18 @@ def campaign(
         eventually: Functions of the nodes that must become true after the last fault, and stay true.
         sometimes: Functions of the nodes that should be true in at least one state. A function that is never
             true gives a warning.
-        must_reach: Functions of the nodes that must be true in at least one state. A function that is never
-            true is reported as missed.
-        steps: Functions ``f(before, after)`` that compare the nodes before and after each step, and must
-            hold.
+        must_reach: Functions of the nodes that must be true in at least one state. The result lists each
+            function that was never true in its field `missed`.
+        steps: Rules for how a node's state may change, such as "a term never decreases". Each rule is a
+            function ``f(before, after)`` that gets the nodes as they were before and after a handler ran, and
+            returns True if that change is allowed.
         leads_to: Pairs of functions of the nodes. Whenever the first function is true, the second must be
             true then or later.
         settle: The time that `eventually` and `leads_to` have to become true, in seconds. None uses the
             `settle` of the protocol's class, which is 5 by default.
         **options: Options of the clusters, such as ``election_timeout="50ms"`` (docs/reference/options.md).
-            If a value is a list, each seed picks one item. The option `machine` may be a custom state
-            machine, whose commands come from the workload's `commands`.
+            If a value is a list, each seed picks one item. To test a custom state machine, pass it as
+            `machine`, and list the commands that clients should send in the workload's field `commands`.
 
     Returns:
         The result, with a replayable run for each violation.

@@ -31,24 +31,55 @@ OPTIONS = {
     "rate": ("R", "requests a second, of all clients together (default: 5)"),
     "concurrency": ("N", "number of clients; 2n means two at each node (default: 1n, for lin-kv 2n)"),
     "latency": ("MS", "mean delay between nodes, in milliseconds (default: 0.25)"),
-    "latency-dist": ("D", "constant, uniform or exponential (default: constant)"),
+    "latency-dist": ("D", "distribution of the delays: constant, uniform or exponential (default: constant)"),
     "nemesis": (
         "FAULTS",
         "faults, separated by commas: partition, kill, power, pause, loss, duplicate, reorder, skew, jump, "
-        "stop, eio; kill-leader, kill-SERVICE and the like",
+        "stop, eio; append a role or a service to choose the target, as in kill-leader or kill-SERVICE",
     ),
-    "nemesis-interval": ("S", "mean length of a fault, and of the gap after it (default: 10)"),
-    "files": ("F", "private: each node has its own disk (default); shared: all write to your directory"),
-    "disk-model": ("M", "what a power cut may lose: ext4, or the stricter posix (default: ext4)"),
-    "topology": ("T", "broadcast: grid, line, total, tree, tree2, tree3 or tree4 (default: grid)"),
-    "availability": ("A", "the share of operations that must succeed: 0 to 1, or total"),
-    "consistency-models": ("M", "transactions: isolation levels, with commas (default: strict-serializable)"),
-    "key-count": ("N", "keys in use at one time (default: 10)"),
+    "nemesis-interval": ("S", "mean duration of a fault, and of the gap after it, in seconds (default: 10)"),
+    "files": (
+        "F",
+        "private: each node has its own disk (default); shared: all nodes write real files in your "
+        "working directory",
+    ),
+    "disk-model": (
+        "M",
+        "which unsynced writes a power cut may lose: as on ext4, or posix, which may lose more "
+        "(default: ext4)",
+    ),
+    "topology": (
+        "T",
+        "which nodes are neighbors in the workload broadcast: grid, line, total, tree, tree2, tree3 "
+        "or tree4 (default: grid)",
+    ),
+    "availability": ("A", "the share of operations that must succeed: 0 to 1, or total for all of them"),
+    "consistency-models": (
+        "M",
+        "the isolation levels that transactions must satisfy, separated by commas (default: "
+        "strict-serializable)",
+    ),
+    "key-count": ("N", "how many keys the clients use at one time (default: 10)"),
     "max-txn-length": ("N", "most reads and writes in a transaction (default: 4)"),
-    "max-writes-per-key": ("N", "a new key replaces a key after this many writes (default: 16)"),
-    "determinism": ("D", "repeat the run, and fail (require) or warn (default) if it differs; or skip"),
-    "batch": ("MS", "deliver messages in batches of this many milliseconds; 10 is faster (default: 0.001)"),
-    "watchdog": ("S", "CPU seconds that the program may use without waiting (default: 3)"),
+    "max-writes-per-key": (
+        "N",
+        "after this many writes to a key, the clients move on to a new key (default: 16)",
+    ),
+    "determinism": (
+        "D",
+        "what happens if two runs of the same seed differ: require fails the test, warn (default) "
+        "prints a warning; skip runs no seed twice",
+    ),
+    "batch": (
+        "MS",
+        "collect the messages for a node, and deliver them together every MS milliseconds; a value "
+        "such as 10 speeds the test up, but hides some timings (default: 0.001)",
+    ),
+    "watchdog": (
+        "S",
+        "end a program that computes for this many CPU seconds without ever blocking, as in an "
+        "endless loop (default: 3)",
+    ),
 }
 LISTED = 10  # failing seeds that the verdict names
 
@@ -79,8 +110,15 @@ def test_arguments(sub: Parser) -> None:
     sub.add_argument(
         "--seeds", "--test-count", metavar="K", type=int, default=1, help="how many seeds (default: 1)"
     )
-    sub.add_argument("--jobs", metavar="J", type=int, help="seeds at a time (default: all cores)")
-    sub.add_argument("--real-time", action="store_true", help="run by the wall clock, which shows data races")
+    sub.add_argument(
+        "--jobs", metavar="J", type=int, help="how many seeds run in parallel (default: all cores)"
+    )
+    sub.add_argument(
+        "--real-time",
+        action="store_true",
+        help="run in real time with threads in parallel, which can expose data races; such a run cannot be "
+        "repeated",
+    )
     sub.add_argument("--plan", metavar="FILE", help="a fault plan (JSON) instead of --nemesis")
     sub.add_argument(
         "--env",
