@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "abi/cluster.h"
+#include "abi/state_key.h"
 #include "base/cbor.h"
 #include "base/hash.h"
 #include "base/option_json.h"
@@ -18,6 +19,7 @@
 #include "record/trace/named.h"
 #include "tools/campaign/campaign.h"
 #include "tools/campaign/reached.h"
+#include "tools/explore/state_cache.h"
 #ifdef QRT_HAVE_LIVE
 #include "runtime/live/process/share.h"
 #endif
@@ -187,11 +189,19 @@ static bool settle(struct own_script *s, const struct qrt_reply *r) {
     return !r->raised;
 }
 
-static bool own_save(void *context, uint64_t own, struct buffer *out) {
+bool state_key_is_known(qrt_reply *r, const uint8_t *key, size_t size) {
+    return r && r->query && state_cache_find(r->query, key, size);
+}
+
+static bool own_save_unless_known(void *context, uint64_t own, struct state_query *query, struct buffer *out) {
     struct own_script *s = context;
-    struct qrt_reply r = {.out = out};
+    struct qrt_reply r = {.out = out, .query = query};
     s->user.save(s->user.context, own, &r);
     return settle(s, &r);
+}
+
+static bool own_save(void *context, uint64_t own, struct buffer *out) {
+    return own_save_unless_known(context, own, NULL, out);
 }
 
 static bool own_load(void *context, uint64_t own, struct bytes saved) {
@@ -546,7 +556,8 @@ struct own_script *own_script_new(const qrt_script *user, struct error *e) {
                                      own_message,
                                      own_timer,
                                      own_propose,
-                                     user->opinion ? own_opinion : NULL};
+                                     user->opinion ? own_opinion : NULL,
+                                     .save_unless_known = own_save_unless_known};
     s->protocol = protocol_script;
     s->protocol.name = s->name;
     s->protocol.judged_by = s->judged_by;

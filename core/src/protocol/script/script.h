@@ -25,6 +25,7 @@
 #define SCRIPT_STATE_PART "state."      /* prefix of an attribute that is a part of the field "state" */
 
 struct script;
+struct state_query;
 
 struct script_class {
     const char *name, *summary;
@@ -46,6 +47,8 @@ struct script_class {
     void (*copy)(void *context, uint64_t own, uint64_t from, struct error *why);
     /* Appends names and texts, each with a NUL. NULL: `describe` says all. */
     void (*attributes)(void *context, uint64_t own, struct buffer *out);
+    /* As `save`, for the model checker. It appends nothing if the query finds the state. */
+    bool (*save_unless_known)(void *context, uint64_t own, struct state_query *query, struct buffer *out);
     struct node_list byzantine; /* their notes do not reach the trace, so that checkers see honest nodes only */
     int32_t topology;           /* for a node that is created without options */
     struct json_t *timers;      /* records the timers that nodes set (timer_log.h); may be NULL */

@@ -33,6 +33,7 @@ void input_logs_free(struct input_logs *l) {
     free(l->search.timers.names);
     lookup_free(&l->states_by);
     lookup_free(&l->trials_by);
+    state_cache_free(&l->cache);
     outbox_free(&l->out);
     outbox_free(&l->done);
     buffer_free(&l->bytes);
@@ -194,13 +195,21 @@ static void look_at(struct input_logs *l, void *node, const struct trial *t, str
         return;
     }
     buffer_clear(&l->scratch);
-    if (!l->protocol->user->save(node, &l->scratch)) refuse(l, t, "cannot be saved");
+    struct state_query q = {.cache = &l->cache, .entry.node = id};
+    if (!script_own(node) || !class->save_unless_known(class->context, script_own(node), &q, &l->scratch))
+        refuse(l, t, "cannot be saved");
+    if (q.found) {
+        o->state = q.entry.state;
+        o->order = q.entry.order;
+        return;
+    }
     size_t saved = l->scratch.size;
     class->describe(class->context, script_own(node), &l->scratch);
     const char *both = buffer_text(&l->scratch);
-    o->order = hash_bytes(both + saved, l->scratch.size - saved, 0);
-    o->state = state_of(l, id, OWN_RUNS, bytes_of(both, l->ordered ? l->scratch.size : saved));
+    o->order = q.entry.order = hash_bytes(both + saved, l->scratch.size - saved, 0);
+    o->state = q.entry.state = state_of(l, id, OWN_RUNS, bytes_of(both, l->ordered ? l->scratch.size : saved));
     l->states[o->state].canonical = (uint32_t)saved;
+    state_cache_add(&q);
 }
 
 /* Runs a trial after that log of its state. Most inputs change nothing, and then the node serves for the next one. */

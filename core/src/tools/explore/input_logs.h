@@ -20,6 +20,7 @@
 #include "base/lookup.h"
 #include "protocol/script/script.h"
 #include "tools/explore/nodes.h"
+#include "tools/explore/state_cache.h"
 
 #define ORDERS_MAX 24   /* those of four keys */
 #define DRAW_SAMPLES 16 /* runs of a step that draws one of very many outcomes */
@@ -77,6 +78,7 @@ struct input_logs {
     size_t state_count, state_capacity, log_count, log_capacity, trial_count, trial_capacity, check_count,
         check_capacity;
     struct lookup states_by, trials_by;
+    struct state_cache cache;
     struct kept_node {
         void *node;
         uint32_t log;

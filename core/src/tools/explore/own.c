@@ -198,7 +198,7 @@ uint64_t own_memory(const struct own *o) {
     const struct input_logs *l = &o->proxies.logs;
     return invariants_memory(&o->invariants) + l->bytes.capacity + l->state_capacity * sizeof *l->states +
            l->log_capacity * sizeof *l->logs + l->trial_capacity * sizeof *l->trials +
-           l->done.capacity * sizeof *l->done.effects +
+           l->done.capacity * sizeof *l->done.effects + state_cache_memory(&l->cache) +
            (l->states_by.size + l->trials_by.size) * sizeof *l->trials_by.slots;
 }
 
