@@ -37,8 +37,8 @@ def main(header_path: str, callbacks_path: str, output_path: str) -> None:
     ffi = FFI()
     ffi.cdef(extract(Path(header_path).read_text(encoding="utf-8")))
     ffi.cdef(Path(callbacks_path).read_text(encoding="utf-8"))
-    # The extension's own init function is in plain.c, and calls the one that cffi writes.
-    ffi.set_source("quorate._quorate", '#include "quorate.h"\n#define PyInit__quorate quorate_cffi_module\n')
+    # The extension's own init function is in module.c, and calls the one that cffi writes.
+    ffi.set_source("quorate._quorate", '#include "binding.h"\n#define PyInit__quorate quorate_cffi_module\n')
     ffi.emit_c_code(output_path)
 
 

@@ -3,8 +3,7 @@
  *
  * Only exact types are plain data, so no code of the user runs while a value is walked, and borrowed references stay
  * valid. */
-#define PY_SSIZE_T_CLEAN
-#include <Python.h>
+#include "binding.h"
 
 #include <math.h>
 #include <stdbool.h>
@@ -175,7 +174,7 @@ static bool put_other(struct writer *w, PyObject *value, unsigned depth) {
     return PyErr_SetString(PyExc_TypeError, "it has a part of another type"), false;
 }
 
-static PyObject *plain_encode(PyObject *module, PyObject *value) {
+PyObject *plain_encode(PyObject *module, PyObject *value) {
     struct writer w;
     (void)module;
     w.data = w.first;
@@ -266,27 +265,17 @@ static PyObject *take_value(struct reader *r, unsigned depth) {
     return PyUnicode_DecodeUTF8(string, (Py_ssize_t)n, "surrogateescape");
 }
 
-static PyObject *plain_decode(PyObject *module, PyObject *bytes) {
-    char *data;
-    Py_ssize_t size;
-    (void)module;
-    if (PyBytes_AsStringAndSize(bytes, &data, &size)) return NULL;
-    struct reader r = {(const uint8_t *)data, (size_t)size, 0};
+PyObject *plain_read(const uint8_t *data, size_t size) {
+    struct reader r = {data, size, 0};
     PyObject *value = take_value(&r, 0);
     if (!value || r.at == r.size) return value;
     Py_DECREF(value);
     return PyErr_Format(PyExc_ValueError, "the plain data is malformed: bytes are left over");
 }
 
-/* The extension is the module that cffi makes (build_ffi.py gives its function this name), with two more functions. */
-
-PyObject *quorate_cffi_module(void);
-PyMODINIT_FUNC PyInit__quorate(void);
-
-PyMODINIT_FUNC PyInit__quorate(void) {
-    static PyMethodDef functions[] = {
-        {"plain_encode", plain_encode, METH_O, NULL}, {"plain_decode", plain_decode, METH_O, NULL}, {0}};
-    PyObject *module = quorate_cffi_module();
-    if (module && PyModule_AddFunctions(module, functions)) Py_CLEAR(module);
-    return module;
+PyObject *plain_decode(PyObject *module, PyObject *bytes) {
+    char *data;
+    Py_ssize_t size;
+    (void)module;
+    return PyBytes_AsStringAndSize(bytes, &data, &size) ? NULL : plain_read((const uint8_t *)data, (size_t)size);
 }

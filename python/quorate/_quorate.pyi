@@ -1,5 +1,6 @@
 """The extension, made by cffi in API mode from quorate.h; see that header for what each function does."""
 
+from collections.abc import Callable
 from typing import Any
 
 # A C value: a pointer, a struct, an array.
@@ -25,8 +26,17 @@ class _Lib:
     # Functions take and give C values; enumerators are plain integers.
     def __getattr__(self, name: str) -> Any: ...
 
-def plain_encode(value: Any, /) -> bytes: ...  # this and the next are in bindings/python/plain.c
+def plain_encode(value: Any, /) -> bytes: ...  # these functions are in bindings/python/binding.h
 def plain_decode(data: bytes, /) -> Any: ...
+def state_bytes(
+    value: Any,
+    constants: frozenset[int] | None,
+    layout_of: Callable[[type], Any],
+    substitute: Callable[[Any], Any],
+    /,
+) -> bytes: ...
+def steps_connect(cast: Callable[[int], CData], on_error: Callable[..., None], /, *steps: Any) -> None: ...
+def actions_install(node_class: type, /) -> None: ...
 
 ffi: _FFI
 lib: _Lib

@@ -37,6 +37,7 @@ from quorate._user.scripts import Scripts, tell
 from quorate._user.shared_watch import SharedWatch
 from quorate._user.specification import changed
 from quorate._user.state import attributes
+from quorate._user.state_bytes import Keys
 from quorate.errors import ArgumentError, UnsupportedError, WrongTypeError
 
 if TYPE_CHECKING:
@@ -376,6 +377,7 @@ class Searched(Scripts):
         super().__init__(kind)
         self.quiet = True  # each step runs many times
         self._shared = SharedWatch([kind, *self.byzantine.values()])
+        self._keys = Keys(self.shared)
         self._steps, self._every = 0, _COMPARE_EVERY if self._shared.size < _LARGE else _COMPARE_LARGE_EVERY
         self.errors: dict[str, BaseException] = {}  # by the beginning of the core's text for each
 
@@ -392,12 +394,13 @@ class Searched(Scripts):
             "keep what a node knows in the node itself"
         )
 
-    def save(self, node: Node) -> bytes:
+    def save(self, node: Node, reply: Any) -> bytes:
         self._steps += 1
         due = self._steps < _COMPARE_FIRST or self._steps % self._every == 0
         if due and (why := self.changed()):
             raise TypeError(why)
-        return form_of(node)
+        key = self._keys.of(node)
+        return b"" if key and lib.state_key_is_known(reply, key, len(key)) else form_of(node)
 
     def describe(self, node: Node) -> bytes:
         form = Form([node], for_people=True)

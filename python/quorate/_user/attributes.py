@@ -7,7 +7,7 @@ from functools import singledispatch
 from typing import Any
 
 from quorate import plain
-from quorate._user.canonical import Form, copied, data_of_class, glance
+from quorate._user.canonical import Form, copied, data_of_class
 from quorate._user.node import Node
 from quorate._user.randomness import NodeRandom
 from quorate._user.shared_code import Shared
@@ -97,15 +97,6 @@ def shown(node: Node, value: Any) -> Any:
         return _copy(value, node, node)
     except Exception:
         return _text(value)
-
-
-def look_at(node: Node) -> bytes:
-    """Bytes that differ if the node has changed."""
-    named = vars(node) if type(node).__slots__ is Node.__slots__ else own_attributes(node)
-    try:
-        return glance((named, node.id, node.peers, id(type(node))))
-    except RecursionError:
-        return b""
 
 
 def _text(value: Any) -> str:

@@ -37,7 +37,7 @@ def _copies_its_lock(kind: type, parts: Parts) -> bool:
     )
 
 
-def _frozen_contents(value: Any, parts: Parts) -> tuple[Any, ...] | None:
+def frozen_contents(value: Any, parts: Parts) -> tuple[Any, ...] | None:
     """The class and contents of an object that is like a tuple: it cannot change, and compares by value."""
     kind: Any = type(value)
     options = vars(kind).get("__dataclass_params__")
@@ -92,7 +92,7 @@ class Form:
         parts = self._shared.describe(value)
         if isinstance(parts, str):
             return self._constant(value, parts)
-        if parts and not self._for_people and (frozen := _frozen_contents(value, parts)):
+        if parts and not self._for_people and (frozen := frozen_contents(value, parts)):
             return self._frozen(value, frozen)
         self._seen[id(value)] = len(self._seen), value
         if parts:
@@ -221,23 +221,3 @@ def copied(value: Any, describe: Callable[[Any], str | Parts | None], replaced: 
 
     Writer(file := io.BytesIO(), 5).dump(value)
     return Reader(io.BytesIO(file.getvalue())).load()
-
-
-class _Glance(pickle.Pickler):
-    def reducer_override(self, one: Any) -> Any:
-        """Nothing reads the bytes, so any class serves to write an object's parts."""
-        if isinstance(one, _CODE):
-            return NotImplemented if one is slice else (slice, (id(one),))
-        try:
-            parts = NOTHING_SHARED.describe(one) or repr(one)
-        except NotStateError:
-            parts = ""
-        if isinstance(parts, str):
-            return slice, (parts,)
-        return slice, (id(type(one)),), (parts.args[parts.make is blank :], parts.state)
-
-
-def glance(value: Any) -> bytes:
-    """Bytes that change when a value does. They take much less time than a form, and are not canonical."""
-    _Glance(file := io.BytesIO(), 5).dump(value)
-    return file.getvalue()

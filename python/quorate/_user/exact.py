@@ -26,7 +26,6 @@ from types import FunctionType, GeneratorType, MappingProxyType
 from typing import Any, NamedTuple
 
 from quorate._user import values
-from quorate._user.canonical import glance
 from quorate._user.contents import contents, is_bookkeeping
 from quorate._user.graph import Code, Written, hashed_by_value
 from quorate._user.state import (
@@ -40,6 +39,7 @@ from quorate._user.state import (
     parts_of,
     public_name,
 )
+from quorate._user.state_bytes import glance
 
 MARK = b"#Quorate snapshot, format 2\n"
 VALUES = b"\n#values "

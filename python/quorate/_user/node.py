@@ -40,7 +40,9 @@ from functools import cached_property, lru_cache
 from typing import Any, ClassVar, TypeVar
 
 from quorate import plain
+from quorate._bridge.boundary import watch_class
 from quorate._bridge.ffi import NEVER, Seconds, c_text, encode, ffi, lib, plain_encode, text_at, to_ns
+from quorate._quorate import actions_install
 from quorate._user.project import note_import
 from quorate._user.randomness import NodeRandom, context_of
 from quorate._user.requests import address_of, written
@@ -514,6 +516,10 @@ class Node:
 
     def __repr__(self) -> str:
         return f"<{type(self).__name__} n{self.id}: {self.__dict__.get('state')!r}>"
+
+
+watch_class(Node)
+actions_install(Node)  # bindings/python/actions.c executes the usual calls of the most frequent methods
 
 
 @lru_cache(maxsize=1024)

@@ -5,10 +5,12 @@ from __future__ import annotations
 import inspect
 import itertools
 import json
+from functools import partial
 from typing import Any
 
 from quorate import plain
-from quorate._bridge.ffi import bytes_at, encode, ffi, hint, lib, plain_decode, plain_encode, text_at, warn
+from quorate._bridge.ffi import bytes_at, encode, ffi, hint, lib, plain_decode, plain_encode, warn
+from quorate._quorate import steps_connect
 from quorate._user import requests, watchdog
 from quorate._user.attributes import copy_node, described, plain_state, save
 from quorate._user.byzantine import classes_of
@@ -23,7 +25,7 @@ from quorate._user.state import attributes
 from quorate.errors import WrongTypeError
 
 _HANDLERS = ("on_start", "on_message", "on_timer", "on_propose")
-_CALLBACKS = ("create", "destroy", "save", "load", "describe", "start", "message", "timer", "propose")
+_CALLBACKS = ("create", "destroy", "save", "load", "describe")
 
 _nodes: dict[int, Node] = {}  # the nodes of all clusters in this process, by their number in C
 _numbers = itertools.count(1)
@@ -75,8 +77,9 @@ class Scripts(Callbacks):
         self.struct.context = self._handle
         for name in _CALLBACKS:
             setattr(self.struct, name, getattr(lib, f"script_{name}"))
-        if any(_overrides(one, "on_opinion") for one in (kind, *self.byzantine.values())):
-            self.struct.opinion = lib.script_opinion
+        lib.steps_fill(self.struct)
+        if not any(_overrides(one, "on_opinion") for one in (kind, *self.byzantine.values())):
+            self.struct.opinion = ffi.NULL
         self.specification = Specification(kind, self.searched)
         self._texts.append(ffi.new("char[]", encode(json.dumps(self.specification.fields, default=repr))))
         callbacks = [lib.extension_judge, lib.extension_copy, lib.extension_attributes, lib.extension_model]
@@ -131,7 +134,7 @@ class Scripts(Callbacks):
             )
         return asked[1].copy()
 
-    def save(self, node: Node) -> bytes:
+    def save(self, node: Node, reply: Any) -> bytes:
         """The node's whole state. A live node is asked only for ``self.state``."""
         return plain_state(node) if self.apart else save(node)
 
@@ -250,13 +253,16 @@ def _reply_with(node: Node, reply: Any, function: Any, *args: Any) -> None:
 def on_error(_: Any, error: BaseException, trace: Any) -> None:
     """Handles an exception that a callback raised outside of its handler, such as a Ctrl-C in this file."""
     found = trace.tb_frame.f_locals if trace is not None else {}
-    node = _nodes.get(found.get("node", 0))
-    if node is not None and "x" in found:
-        lib.qrt_ctx_raise(found["x"], node._scripts.raised("a handler", error))
-        node._x = None
-    elif "context" in found:
+    if "context" in found:
         scripts = ffi.from_handle(found["context"])
         scripts.interrupted = scripts.interrupted or error
+
+
+def _on_step_error(node: int, x: Any, error: BaseException) -> None:
+    """As `on_error`, for a step. The node crashes."""
+    own = _nodes[node]
+    lib.qrt_ctx_raise(x, own._scripts.raised("a handler", error))
+    own._x = None
 
 
 def _text(data: bytes) -> str | bytes:
@@ -292,7 +298,7 @@ def script_destroy(context: Any, node: int) -> None:
 
 @ffi.def_extern(onerror=on_error)  # type: ignore[untyped-decorator]
 def script_save(context: Any, node: int, reply: Any) -> None:
-    _reply_with(_nodes[node], reply, _nodes[node]._scripts.save)
+    _reply_with(_nodes[node], reply, _nodes[node]._scripts.save, reply)
 
 
 @ffi.def_extern(onerror=on_error)  # type: ignore[untyped-decorator]
@@ -333,10 +339,12 @@ def extension_judge(context: Any, claim: int, numbers: Any, count: int, reply: A
         tell(reply, what, text)
 
 
-@ffi.def_extern(onerror=on_error)  # type: ignore[untyped-decorator]
-def script_start(context: Any, node: int, x: Any, how: int, stored: Any, size: int) -> None:
+# bindings/python/steps.c calls the next five functions. The watchdog reads `context` in their frames.
+
+
+def script_start(context: Any, node: int, x: Any, how: int, stored: bytes | None) -> None:
     own = _nodes[node]
-    scripts, value = own._scripts, None if stored == ffi.NULL else plain.decode(bytes_at(stored, size))
+    scripts, value = own._scripts, None if stored is None else plain.decode(stored)
     if value is not None and ("stored" in attributes(own) or type(own).stored is not Node.stored):
         own.stored = value  # its own would hide ours
     own.how, scripts.stored = own.how or how_text(how), value
@@ -344,16 +352,11 @@ def script_start(context: Any, node: int, x: Any, how: int, stored: Any, size: i
     scripts.stored = None
 
 
-@ffi.def_extern(onerror=on_error)  # type: ignore[untyped-decorator]
-def script_message(context: Any, node: int, x: Any, sender: int, data: Any, size: int) -> None:
+def script_message(context: Any, node: int, x: Any, sender: int, message: Any) -> None:
     own = _nodes[node]
     scripts, own._x = own._scripts, x
     try:
         try:
-            message = plain_decode(ffi.buffer(data, size)[:])
-        except ValueError:  # a Byzantine node has falsified the message
-            lib.qrt_ctx_reject(x)
-        else:
             own.on_message(sender, message)
         finally:
             if own._x is not x or own._scripts is not scripts:  # most steps come here, so they save the call
@@ -363,16 +366,14 @@ def script_message(context: Any, node: int, x: Any, sender: int, data: Any, size
     own._x = None
 
 
-@ffi.def_extern(onerror=on_error)  # type: ignore[untyped-decorator]
-def script_timer(context: Any, node: int, x: Any, name: Any) -> None:
-    _run(_nodes[node], x, "on_timer", text_at(name))
+def script_timer(context: Any, node: int, x: Any, name: str) -> None:
+    _run(_nodes[node], x, "on_timer", name)
 
 
-@ffi.def_extern(onerror=on_error)  # type: ignore[untyped-decorator]
-def script_propose(context: Any, node: int, x: Any, ticket: int, value: Any, size: int) -> None:
+def script_propose(context: Any, node: int, x: Any, ticket: int, value: bytes) -> None:
     own = _nodes[node]
     if not ticket:
-        name, values = requests.delivery(bytes_at(value, size))
+        name, values = requests.delivery(value)
         if own.signed_requests and name == "on_request":
             requests.sign(x, *values)
         _run(own, x, name, *values)
@@ -381,14 +382,14 @@ def script_propose(context: Any, node: int, x: Any, ticket: int, value: Any, siz
     if name:
         _run(own, x, name, *values, ticket)
     else:
-        _run(own, x, "on_propose", _text(bytes_at(value, size)), ticket)
+        _run(own, x, "on_propose", _text(value), ticket)
 
 
-@ffi.def_extern(onerror=on_error)  # type: ignore[untyped-decorator]
-def script_opinion(context: Any, node: int, x: Any, peer: int, suspected: bool, suspicion: float) -> None:
-    _run(_nodes[node], x, "on_opinion", peer, bool(suspected), suspicion)
+def script_opinion(context: Any, node: int, x: Any, opinion: tuple[int, bool, float]) -> None:
+    _run(_nodes[node], x, "on_opinion", *opinion)
 
 
 _STEPS = (script_start, script_message, script_timer, script_propose, script_opinion)
 HANDLERS = frozenset(f.__code__ for f in _STEPS)
 watchdog.HANDLERS |= HANDLERS | {extension_judge.__code__}
+steps_connect(partial(ffi.cast, "void *"), _on_step_error, *_STEPS)

@@ -25,12 +25,12 @@ from types import MemberDescriptorType
 from typing import Any, NamedTuple
 
 from quorate._bridge.ffi import lib, to_ns, warn
-from quorate._user.attributes import look_at
 from quorate._user.callbacks import explain, is_library
 from quorate._user.derived import as_written, derive, given_to
 from quorate._user.lines import line_of_attribute
 from quorate._user.node import Node
 from quorate._user.returns import answer_of, may_be_guarded, meaning_of_none, place_of
+from quorate._user.state_bytes import glance
 from quorate._user.watchdog import EndlessLoop
 from quorate.errors import ArgumentError, OptionError, UsageError, WrongTypeError
 
@@ -282,8 +282,11 @@ class Specification:
         self._credit += self._each
         if self._credit <= 0:
             return []
-        seen = [(at, node, look_at(node)) for at, node in nodes.items()]
-        self._credit -= sum(len(data) for *_, data in seen)
+        seen = []
+        for at, node in nodes.items():
+            data = glance(node)
+            self._credit -= len(data)
+            seen.append((at, node, data))
         return seen
 
     def judge(self, number: int, nodes: dict[int, Node], count: int) -> tuple[int, str]:
@@ -310,7 +313,10 @@ class Specification:
 
 def changed(seen: Iterable[tuple[int, Node, bytes]]) -> int:
     """The first of these nodes that has changed since `Specification.look`, or 0."""
-    return next((at for at, node, data in seen if look_at(node) != data), 0)
+    for at, node, data in seen:
+        if glance(node) != data:
+            return at
+    return 0
 
 
 def _failure(name: str, error: BaseException, nodes: Mapping[int, Node], count: int) -> tuple[int, str]:

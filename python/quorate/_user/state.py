@@ -92,6 +92,20 @@ def _layout(kind: type) -> tuple[Any, list[tuple[str, Any]]]:
     return native, [(name, slot) for name, slot in members if isinstance(slot, Slot)]
 
 
+def slots_of(kind: type) -> list[tuple[str, Any]]:
+    """The names and the descriptors of a class's slots."""
+    return _layout(kind)[1]
+
+
+def native_base(kind: type) -> type | None:
+    """The built-in base of a class, if its objects have only attributes and that base's contents."""
+    if kind in copyreg.dispatch_table or issubclass(kind, _NAMED) or kind.__module__ in _LOGGERS:
+        return None
+    # A frozen dataclass with slots gets hooks for pickle, which only list its fields.
+    hooks = {getattr(vars(kind)[name], "__module__", "") for name in _HOOKS & vars(kind).keys()}
+    return object if hooks == {"dataclasses"} and kind.__bases__ == (object,) else _layout(kind)[0]
+
+
 def items_of(value: Any) -> tuple[Any, ...]:
     """What an object holds beside its attributes, because its class derives from a container."""
     parts = parts_of(value) if isinstance(value, list | dict | set | deque) else None

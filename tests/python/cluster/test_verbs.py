@@ -144,8 +144,9 @@ def python_binding(folder: Path) -> str:
     header = ROOT / "core/include/quorate.h"
     module(build / "build_ffi.py").main(str(header), str(build / "callbacks.cdef"), str(source))
     include = [f"-I{header.parent}", f"-I{ROOT}/core/src", f"-I{sysconfig.get_path('include')}"]
-    subprocess.run(["cc", "-w", "-fPIC", *include, "-c", source, build / "plain.c"], cwd=folder, check=True)
-    return f"{folder}/_quorate.o {folder}/plain.o"
+    sources = [source, *build.glob("*.c")]
+    subprocess.run(["cc", "-w", "-fPIC", *include, f"-I{build}", "-c", *sources], cwd=folder, check=True)
+    return " ".join(f"{folder}/{one.stem}.o" for one in sources)
 
 
 @pytest.fixture(scope="module")

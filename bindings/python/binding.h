@@ -1,0 +1,24 @@
+/* What the C files of the extension share. python/quorate/_quorate.pyi has the signatures of the Python functions. */
+#pragma once
+
+#include <Python.h>
+
+#include "abi/state_key.h"
+#include "quorate.h"
+
+/* plain.c */
+PyObject *plain_encode(PyObject *module, PyObject *value);
+PyObject *plain_decode(PyObject *module, PyObject *bytes);
+PyObject *plain_read(const uint8_t *data, size_t size); /* sets ValueError if the bytes are malformed */
+
+/* state.c */
+PyObject *state_bytes(PyObject *module, PyObject *const *args, Py_ssize_t count);
+
+/* steps.c */
+PyObject *steps_connect(PyObject *module, PyObject *args);
+void steps_fill(qrt_script *script); /* sets start, message, timer, propose and opinion */
+/* The pointer in a node's `_x`, if that is the context of the latest step; else NULL. */
+qrt_ctx *steps_context(const PyObject *cdata);
+
+/* actions.c */
+PyObject *actions_install(PyObject *module, PyObject *node_class);

@@ -1,0 +1,19 @@
+/* The extension is the module that cffi makes, with the functions of binding.h added. */
+#include "binding.h"
+
+PyObject *quorate_cffi_module(void); /* build_ffi.py gives cffi's init function this name */
+PyMODINIT_FUNC PyInit__quorate(void);
+
+PyMODINIT_FUNC PyInit__quorate(void) {
+    static PyMethodDef functions[] = {
+        {"plain_encode", plain_encode, METH_O, NULL},
+        {"plain_decode", plain_decode, METH_O, NULL},
+        {"state_bytes", (PyCFunction)(void (*)(void))state_bytes, METH_FASTCALL, NULL},
+        {"steps_connect", steps_connect, METH_VARARGS, NULL},
+        {"actions_install", actions_install, METH_O, NULL},
+        {0},
+    };
+    PyObject *module = quorate_cffi_module();
+    if (module && PyModule_AddFunctions(module, functions)) Py_CLEAR(module);
+    return module;
+}

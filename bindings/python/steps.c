@@ -1,0 +1,121 @@
+/* The callbacks for the steps of a user's node. Each converts its arguments, and calls its function in
+ * python/quorate/_user/scripts.py. A callback that cffi writes takes longer than a small handler, and cffi has no
+ * public way for actions.c to read a pointer. The GIL guards all variables. */
+#include "binding.h"
+
+#include "base/random.h"
+
+#define POINTERS_KEPT 256
+
+struct pointer {
+    void *address;
+    PyObject *cdata; /* the same for cffi */
+};
+
+static struct { PyObject *cast, *on_error, *start, *message, *timer, *propose, *opinion; } python;
+static struct pointer kept[POINTERS_KEPT], latest;
+
+static void pointer_set(struct pointer *p, void *address, PyObject *cdata) {
+    Py_XDECREF(p->cdata);
+    *p = (struct pointer){address, Py_NewRef(cdata)};
+}
+
+/* A new reference, or NULL with an exception. */
+static PyObject *cdata_of(void *address) {
+    struct pointer *p = &kept[random_mix((uintptr_t)address) % POINTERS_KEPT];
+    if (p->cdata && p->address == address) return Py_NewRef(p->cdata);
+    PyObject *cdata = PyObject_CallFunction(python.cast, "N", PyLong_FromVoidPtr(address));
+    if (cdata) pointer_set(p, address, cdata);
+    return cdata;
+}
+
+/* An exception outside the user's handler, such as Ctrl-C or a lack of memory. */
+static void report_error(uint64_t node, qrt_ctx *x) {
+    PyObject *type, *error, *traceback;
+    PyErr_Fetch(&type, &error, &traceback);
+    PyErr_NormalizeException(&type, &error, &traceback);
+    if (traceback) PyException_SetTraceback(error, traceback);
+    PyObject *result = PyObject_CallFunction(python.on_error, "KNO", (unsigned long long)node, cdata_of(x), error);
+    if (!result) PyErr_WriteUnraisable(python.on_error);
+    Py_XDECREF(result);
+    Py_XDECREF(type);
+    Py_XDECREF(error);
+    Py_XDECREF(traceback);
+}
+
+/* Calls function(context, node, x, first, second), and takes over the last two. `second` may be NULL. */
+static void step(PyObject *function, void *context, uint64_t node, qrt_ctx *x, PyObject *first, PyObject *second) {
+    PyObject *handle = PyErr_Occurred() ? NULL : cdata_of(context);
+    PyObject *number = handle ? PyLong_FromUnsignedLongLong(node) : NULL;
+    PyObject *cdata = number ? cdata_of(x) : NULL, *result = NULL;
+    if (cdata) {
+        pointer_set(&latest, x, cdata);
+        result = PyObject_CallFunctionObjArgs(function, handle, number, cdata, first, second, NULL);
+    }
+    if (!result) report_error(node, x);
+    Py_XDECREF(result);
+    Py_XDECREF(cdata);
+    Py_XDECREF(number);
+    Py_XDECREF(handle);
+    Py_XDECREF(second);
+    Py_XDECREF(first);
+}
+
+static void on_start(void *context, uint64_t node, qrt_ctx *x, uint8_t how, const uint8_t *stored, size_t size) {
+    PyGILState_STATE gil = PyGILState_Ensure();
+    PyObject *data = stored ? PyBytes_FromStringAndSize((const char *)stored, (Py_ssize_t)size) : Py_NewRef(Py_None);
+    step(python.start, context, node, x, PyLong_FromLong(how), data);
+    PyGILState_Release(gil);
+}
+
+static void on_message(void *context, uint64_t node, qrt_ctx *x, uint16_t from, const uint8_t *data, size_t size) {
+    PyGILState_STATE gil = PyGILState_Ensure();
+    PyObject *message = plain_read(data, size);
+    if (!message && PyErr_ExceptionMatches(PyExc_ValueError)) { /* a Byzantine node has falsified it */
+        PyErr_Clear();
+        qrt_ctx_reject(x);
+    } else {
+        step(python.message, context, node, x, PyLong_FromLong(from), message);
+    }
+    PyGILState_Release(gil);
+}
+
+static void on_timer(void *context, uint64_t node, qrt_ctx *x, const char *name) {
+    PyGILState_STATE gil = PyGILState_Ensure();
+    step(python.timer, context, node, x, PyUnicode_DecodeUTF8(name, (Py_ssize_t)strlen(name), "surrogateescape"), NULL);
+    PyGILState_Release(gil);
+}
+
+static void on_propose(void *context, uint64_t node, qrt_ctx *x, uint64_t ticket, const uint8_t *value, size_t size) {
+    PyGILState_STATE gil = PyGILState_Ensure();
+    PyObject *data = PyBytes_FromStringAndSize((const char *)value, (Py_ssize_t)size);
+    step(python.propose, context, node, x, PyLong_FromUnsignedLongLong(ticket), data);
+    PyGILState_Release(gil);
+}
+
+static void on_opinion(void *context, uint64_t node, qrt_ctx *x, uint16_t peer, bool suspected, double suspicion) {
+    PyGILState_STATE gil = PyGILState_Ensure();
+    step(python.opinion, context, node, x, Py_BuildValue("iNd", peer, PyBool_FromLong(suspected), suspicion), NULL);
+    PyGILState_Release(gil);
+}
+
+qrt_ctx *steps_context(const PyObject *cdata) {
+    return cdata == latest.cdata ? latest.address : NULL;
+}
+
+void steps_fill(qrt_script *script) {
+    script->start = on_start;
+    script->message = on_message;
+    script->timer = on_timer;
+    script->propose = on_propose;
+    script->opinion = on_opinion;
+}
+
+PyObject *steps_connect(PyObject *module, PyObject *args) {
+    (void)module;
+    if (!PyArg_ParseTuple(args, "OOOOOOO", &python.cast, &python.on_error, &python.start, &python.message,
+                          &python.timer, &python.propose, &python.opinion))
+        return NULL;
+    Py_INCREF(args); /* the functions stay until the process ends */
+    return Py_NewRef(Py_None);
+}
