@@ -20,6 +20,7 @@
 #include <string.h>
 
 #include "abi/apart.h"
+#include "abi/state_key.h"
 #include "face.h"
 
 #define TRACEBACKS_MAX 100
@@ -64,10 +65,18 @@ static _Thread_local struct {
 /* Per thread: the node whose handler is running (NULL between handlers), and the driver whose callback is running. */
 static _Thread_local qrt_ctx *now;
 static _Thread_local const struct own *caller;
+static _Thread_local qrt_reply *replying; /* of that callback, or NULL */
 
 qrt_ctx *callback_context(lua_State *L) {
     if (!now) face_raise(L, "this can be called only by a handler, while the cluster runs it");
     return now;
+}
+
+int callback_is_known(lua_State *L) {
+    size_t size;
+    const char *key = luaL_optlstring(L, 1, NULL, &size);
+    lua_pushboolean(L, key && state_key_is_known(replying, (const uint8_t *)key, size));
+    return 1;
 }
 
 /* Pushes a table of the registry whose keys ("k") or values ("v") are weak. */
@@ -241,6 +250,8 @@ uint64_t callback_call(void *context, const char *name, qrt_ctx *x, qrt_reply *r
     int top = lua_gettop(own->state);
     qrt_ctx *before = now;
     const struct own *outer = caller;
+    qrt_reply *outer_reply = replying;
+    replying = reply;
     if (x) now = x;
     caller = own;
     va_start(call.values, types);
@@ -248,6 +259,7 @@ uint64_t callback_call(void *context, const char *name, qrt_ctx *x, qrt_reply *r
     va_end(call.values);
     now = before;
     caller = outer;
+    replying = outer_reply;
     if (failure) {
         char text[480];
         if (own->steps && !x) /* a query of a node's state, not a call by the user */

@@ -15,6 +15,7 @@
 #include "face.h"
 
 #define DEPTH_MAX 64
+#define PAIRS_FEW 16 /* a table with more pairs needs memory to be sorted */
 #define MIB_MAX 512
 #define SIZE_KEPT ((size_t)1 << 20) /* the largest buffer kept between uses */
 
@@ -140,17 +141,17 @@ static int compare_pairs(const void *a, const void *b) {
 }
 
 /* Sorts the pairs, which were written in iteration order, by the bytes of their keys. */
-static void sort_pairs(lua_State *L, struct pair *pairs, size_t count, size_t start) {
+static void sort_pairs(struct pair *pairs, size_t count, size_t start) {
     sort_stable(pairs, count, sizeof *pairs, compare_pairs);
     size_t size = out.size - start, at = 0;
-    uint8_t *copy = lua_newuserdatauv(L, size + 1, 0);
+    uint8_t *copy = buffer_extend(&out, size);
     memcpy(copy, out.data + start, size);
     for (size_t i = 0; i < count; i++) {
         size_t length = pairs[i].end - pairs[i].start;
         memcpy(out.data + start + at, copy + pairs[i].start - start, length);
         at += length;
     }
-    lua_pop(L, 1);
+    out.size -= size;
 }
 
 /* Writes the key at stack index -2. */
@@ -171,7 +172,7 @@ static void put_key(lua_State *L, const struct place *p, struct place *item) {
 }
 
 static void put_map(lua_State *L, int index, size_t count, const struct place *p, int depth) {
-    struct pair *pairs = lua_newuserdatauv(L, (count + 1) * sizeof *pairs, 0);
+    struct pair few[PAIRS_FEW], *pairs = count <= PAIRS_FEW ? few : lua_newuserdatauv(L, count * sizeof *pairs, 0);
     if (form == JSON)
         put("{");
     else
@@ -186,9 +187,9 @@ static void put_map(lua_State *L, int index, size_t count, const struct place *p
         if (form == JSON) put(", ");
         pairs[i].end = out.size;
     }
-    sort_pairs(L, pairs, count, start);
+    if (count > 1) sort_pairs(pairs, count, start);
     put_end(count, "}");
-    lua_pop(L, 1);
+    if (pairs != few) lua_pop(L, 1);
 }
 
 static void put_table(lua_State *L, int index, const struct place *p, int depth) {
@@ -251,6 +252,10 @@ static const char *encode(lua_State *L, int index, const char *place, enum form 
     const char *bytes = lua_pushlstring(L, (const char *)out.data, out.size);
     if (out.size > SIZE_KEPT) buffer_free(&out);
     return bytes;
+}
+
+const uint8_t *data_push_plain(lua_State *L, int index, const char *place) {
+    return (const uint8_t *)encode(L, index, place, PLAIN);
 }
 
 int data_plain_encode(lua_State *L) {

@@ -101,13 +101,28 @@ int face_option(lua_State *L); /* core.option(name, value): as the core reads it
 
 /* --- data.c: plain data as bytes, and as JSON --- */
 
-void face_push_json(lua_State *L, const char *text); /* null is nil */
+void face_push_json(lua_State *L, const char *text);                        /* null is nil */
+const uint8_t *data_push_plain(lua_State *L, int index, const char *place); /* as a string; place: for errors */
 /* Text as it is, a table as JSON; nil: NULL. */
 const char *face_json_or_text(lua_State *L, int index, const char *name);
 int data_json_encode(lua_State *L);  /* core.json_encode(value, whether an empty table is an object) */
 int data_json_decode(lua_State *L);  /* core.json_decode(text) */
 int data_plain_encode(lua_State *L); /* core.plain_encode(value, place, whether it is a state machine's snapshot) */
 int data_plain_decode(lua_State *L); /* core.plain_decode(bytes); from C: a pointer and a size */
+
+/* --- state.c: comparing a user's values. name_of: from shared.constants --- */
+
+/* Both return nothing if a node has more objects than Lua's stack holds, or if it needs name_of and that is nil. Only
+ * scalars and tables without metatables do not need it. */
+int state_key(lua_State *L);    /* core.state_key(node, name_of): a string */
+int state_digest(lua_State *L); /* core.state_digest(node, name_of): a number, and how many bytes it covers */
+/* core.shallow_digest(graph.changeable, graph.object): a hash of what these tables and upvalues hold, with strings and
+ * objects by their addresses. Nothing, if there is a coroutine among them. */
+int state_shallow_digest(lua_State *L);
+
+/* --- actions.c --- */
+
+int actions_install(lua_State *L); /* core.install_actions(core.Node) */
 
 /* --- callback.c: user-defined code --- */
 
@@ -131,6 +146,7 @@ const qrt_upgrade *upgrade_of(lua_State *L, int driver);
 const qrt_watcher *watcher_of(lua_State *L, int driver);
 qrt_launch callback_launch(lua_State *L, int driver); /* its `launch`, {program, argument, ..}, and `cargo` */
 qrt_ctx *callback_context(lua_State *L);              /* of the node whose handler runs; raises between handlers */
+int callback_is_known(lua_State *L); /* core.is_known(key or nil), within `save`: see abi/state_key.h */
 int callback_random(lua_State *L);
 int callback_limit(lua_State *L); /* core.limit(coroutine): before it is resumed */
 

@@ -15,7 +15,11 @@ local LOOKS <const> = 100 -- but after each of the first steps, and then after e
 --- Returns a function that names a shared variable which has changed since, or returns nil; and their number.
 local function watch(owners)
    local graph = shared.now(owners, true)
+   local first = core.shallow_digest(graph.changeable, graph.object)
    return function()
+      if first and core.shallow_digest(graph.changeable, graph.object) == first then
+         return nil
+      end
       local change = shared.changes(graph)[1]
       return change and change.text
    end, shared.size(graph)
@@ -45,7 +49,12 @@ local function searched(class)
    local last, described -- a search describes each node right after it has saved it
    function driver.save(number)
       local text
-      last, described, text = number, fields.both(driver[number], known)
+      debug.sethook() -- the limit of a step does not apply
+      known.update()
+      last = nil
+      if not core.is_known(core.state_key(driver[number], known.name_of)) then
+         last, described, text = number, fields.both(driver[number], known)
+      end
       steps = steps + 1
       if size < LARGE or steps < LOOKS or steps % LOOKS == 0 then
          driver.look()

@@ -46,9 +46,9 @@ function fields.form(node, constants)
    return as_it_is(graph_of(node, constants))
 end
 
---- The node's whole state as text that is the same for equal states. lenient: leaves out what cannot be state.
-function fields.whole(node, constants, lenient)
-   return state.form(state.order((lenient and graph_of or whole_graph)(node, constants)))
+--- The node's whole state as text that is the same for equal states.
+function fields.whole(node, constants)
+   return state.form(state.order(whole_graph(node, constants)))
 end
 
 --- What `form` and `whole` return, from one walk.

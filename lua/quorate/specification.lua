@@ -2,7 +2,6 @@
 --- KINDS; a `leads_to` is two claims of one name (docs/guides/specification.md).
 local arguments = require "quorate.arguments"
 local core = require "quorate.core"
-local fields = require "quorate.fields"
 local returns = require "quorate.returns"
 
 -- In the order in which the core numbers them.
@@ -209,26 +208,32 @@ function Specification:begin()
    self.credit = COMPARED_FIRST
 end
 
---- Text that differs if the node has changed. Plain data is much faster than a form.
+--- A number that differs if the node has changed, and its cost in bytes. Most nodes need no names of constants.
 function Specification:look(node)
-   local plain, bytes = pcall(core.plain_encode, arguments.copy(node), "a node")
-   return plain and bytes or fields.whole(node, self.known, true)
+   local digest, size = core.state_digest(node)
+   if not digest then
+      self.known.update()
+      digest, size = core.state_digest(node, self.known.name_of)
+   end
+   return digest, size or COMPARED_FIRST
 end
 
 --- Call it before a user's function. Returns a function that gives the place of a node that has changed since, or nil.
 function Specification:watch(nodes)
    local before = {}
    self.credit = self.credit + self.each
-   for at, node in pairs(self.credit > 0 and nodes or before) do
-      before[at] = self:look(node)
-      self.credit = self.credit - #before[at]
+   for at, node in next, self.credit > 0 and nodes or before do
+      local digest, size = self:look(node)
+      before[at], self.credit = digest, self.credit - size
    end
    return function()
-      for _, at in ipairs(next(before) and arguments.names(before) or before) do
-         if self:look(nodes[at]) ~= before[at] then
-            return at
+      local first
+      for at, digest in next, before do
+         if self:look(nodes[at]) ~= digest then
+            first = math.min(at, first or at)
          end
       end
+      return first
    end
 end
 

@@ -1,5 +1,7 @@
 -- Drawn graphs of tables as the state of a node or a machine. A fork or a restored snapshot answers every later command
 -- as its original does, equal states have equal fingerprints and snapshots, and states that differ do not.
+local core = require "quorate.core"
+local fields = require "quorate.fields"
 local lu = require "luaunit"
 local machine = require "quorate.machine"
 local q = require "quorate"
@@ -116,6 +118,49 @@ function TestGraphs.test_forms()
       ask = function(number, command) return apply(driver[number], command) end,
       identity = driver.save,
    }, #COMMANDS, 25)
+end
+
+-- A key stands for a node in the model checker's cache. A digest shows whether a specification has changed a node.
+function TestGraphs.test_keys_and_digests()
+   local driver, by_key, repeats = require("quorate.node").driver { on_propose = apply }, {}, 0
+   for seed = 1, 40 * TIMES do
+      math.randomseed(seed)
+      local node, form, digest = driver[driver.create(1, {})], nil, nil
+      for _ = 1, 16 do
+         local answer = apply(node, drawn(#COMMANDS))
+         local found = { answer, fields.both(node, driver.known) }
+         local key = core.state_key(node, driver.known.name_of)
+         repeats = repeats + (by_key[key] and 1 or 0)
+         lu.assertEquals(by_key[key] or found, found, seed)
+         local now = core.state_digest(node, driver.known.name_of)
+         lu.assertTrue(found[3] == form or now ~= digest, seed)
+         by_key[key], form, digest = found, found[3], now
+      end
+   end
+   lu.assertTrue(repeats > 100)
+end
+
+function TestGraphs.test_a_digest_ignores_temporary_keys()
+   local node = { a = { 1 }, b = { 2 }, [100] = 1, [200] = 2, [300] = 3 }
+   local key, digest = core.state_key(node), core.state_digest(node)
+   for i = 1, 200 do
+      node[-(i % 100)] = i <= 100 or nil
+   end
+   lu.assertNotEquals(core.state_key(node), key)
+   lu.assertEquals(core.state_digest(node), digest)
+   node.a, node.b = node.b, node.a
+   lu.assertNotEquals(core.state_digest(node), digest)
+end
+
+function TestGraphs.test_deep_nesting_with_sharing_and_a_cycle()
+   local inner = {}
+   local outer = inner
+   for _ = 1, 20000 do
+      outer = { outer, outer }
+   end
+   local key, digest = core.state_key(outer), core.state_digest(outer)
+   inner[1] = outer
+   lu.assertTrue(core.state_key(outer) ~= key and core.state_digest(outer) ~= digest)
 end
 
 TestGraphs.test_snapshots = slow(function()
