@@ -28,7 +28,7 @@ WHOLE = r"/(check/outcome|cluster/(caveats|breach)|text/seeds|_results/outcome)\
 PARTLY = (
     r"/(abi/judgement|campaign/campaign|explore/headline|replay/replay|run/result|text/(check|campaign))\.c"
     r"|/(cli/(campaigns|checks|measure|output|programs|replays|soak|start)|_results/(history|results))\.py"
-    r"|/(_runs/(campaigns|captures|exploration)|_soak/soak|run_report|testing|pytest_plugin|_pytest_item)\.py"
+    r"|/(_runs/(campaigns|captures|exploration)|_soak/soak|run_report|testing|pytest_plugin|_pytest_\w+)\.py"
     r"|/(campaign|cluster|explore|grading|history|replays|results)\.lua"
 )
 ABOUT = re.compile(r"outcome|verdict|caveat|strict|violat|\.ok\b|checked\(|assert_ok|\.harm", re.IGNORECASE)

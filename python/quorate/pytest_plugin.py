@@ -13,10 +13,11 @@ from typing import TYPE_CHECKING, Any
 import pytest
 
 if TYPE_CHECKING:
-    from quorate.testing import Clusters, Seeds
+    from quorate._pytest_marked import MarkedTest
+    from quorate.testing import Clusters
 
 _made: pytest.StashKey[Clusters] = pytest.StashKey()  # of a test without the marker
-_seeds: pytest.StashKey[Seeds] = pytest.StashKey()
+_seeds: pytest.StashKey[MarkedTest] = pytest.StashKey()
 _replayed: pytest.StashKey[dict[str, Any]] = pytest.StashKey()
 _UNSERVED = (
     "the marker seeds cannot repeat this test, because another plugin runs it in its own way; "
@@ -89,10 +90,10 @@ def pytest_runtest_setup(item: pytest.Item) -> Generator[None, Any, None]:
     if marker is None or not isinstance(item, pytest.Function):
         yield
         return
-    from quorate.testing import Seeds
+    from quorate._pytest_marked import MarkedTest
 
-    seeds = item.stash[_seeds] = Seeds(item, marker, item.config.stash.get(_replayed, None))
-    vars(item)["runtest"] = seeds.run
+    seeds = item.stash[_seeds] = MarkedTest(item, marker, item.config.stash.get(_replayed, None))
+    vars(item)["runtest"] = seeds.runtest
     outcome = yield
     if outcome.excinfo and outcome.excinfo[1] is seeds.setup_error:  # it ends only the first seed
         outcome.force_result(None)

@@ -9,13 +9,13 @@ from __future__ import annotations
 import bdb
 import json
 import re
-import signal
 import sys
 import tempfile
 import traceback
 import unittest
+import warnings
 import zlib
-from collections.abc import Collection, Iterable, Iterator, Mapping, Sequence
+from collections.abc import Callable, Collection, Iterable, Iterator, Mapping, Sequence
 from contextlib import ExitStack, contextmanager
 from dataclasses import dataclass
 from pathlib import Path
@@ -26,7 +26,6 @@ import pytest
 
 from quorate._cluster.cluster import Cluster
 from quorate._cluster.plan import Plan, directive
-from quorate._pytest_item import RepeatedItem
 from quorate._results.catalogue import verbs, version
 from quorate._results.display import report_text
 from quorate._results.results import CheckResult
@@ -128,6 +127,8 @@ class Clusters:
     """
 
     def __init__(self, seed: int) -> None:
+        self.reached: dict[str, int] = {}  # how many clusters of the test have reached each `sometimes`
+        self.required: set[str] = set()  # those of `must_reach` that some cluster has missed
         self._sum: dict[str, Any] = {}  # of the runs that have passed; the core keeps it
         self.begin(seed)
 
@@ -165,7 +166,11 @@ class Clusters:
             return
         checked = cluster in self._checks and self._checks[cluster].time == cluster.now
         if not cluster.tracebacks and not checked:
+            counted = self._checks[cluster].sometimes if cluster in self._checks else {}
             result = self._checks[cluster] = _settled(cluster)
+            for name, count in result.sometimes.items():
+                self.reached[name] = self.reached.get(name, 0) + count - counted.get(name, 0)
+            self.required.update(result.missed)
             if result.verdict == "violated":
                 self.harm, self.cause = _violations(result), result.violations[0].name
         if cluster.tracebacks:  # a live node sends only this text
@@ -193,6 +198,13 @@ class Clusters:
         """Closes all clusters, and fails the test if one of them has violated a property."""
         self.close()
         self.check()
+
+    def warn_of_unreached(self) -> None:
+        """Warns of each `sometimes` that no seed of a test has reached. Fails for one of `must_reach`."""
+        for name in () if self.harm else [name for name, count in self.reached.items() if not count]:
+            if name in self.required:
+                pytest.fail(f"{name} is in must_reach, but was never reached in this test", pytrace=False)
+            warnings.warn(f"{name} was never reached in this test", stacklevel=2)
 
     def count_run(self) -> None:
         """Adds a run that has passed to the outcome of the test."""
@@ -232,17 +244,6 @@ def _origin(error: BaseException) -> object:
     return type(error), lines, frozenset(map(_origin, grouped))
 
 
-def _alarm_is_set() -> bool:
-    return hasattr(signal, "getitimer") and signal.getitimer(signal.ITIMER_REAL)[0] > 0
-
-
-def _numbers(count: int | Iterable[int]) -> list[int]:
-    """The seeds that the marker's argument names."""
-    given = range(1, count + 1) if isinstance(count, int) else count
-    numbers = list(given) if isinstance(given, Iterable) else []
-    return numbers if all(isinstance(number, int) for number in numbers) else []
-
-
 @dataclass
 class Failure:
     """How a run of a test has failed, or was skipped."""
@@ -251,81 +252,84 @@ class Failure:
     faults: list[str]
     harm: str
     page: str
-    kind: object = None  # what shrinking must keep
+    origin: object = None  # what shrinking must keep
+
+    @property
+    def kind(self) -> tuple[type, str]:
+        """The exception's type, and the first line of its message without numbers."""
+        says = self.harm or str(self.error)
+        return type(self.error), re.sub(r"[\d.]+", "", says.partition("\n")[0])
 
 
 class Seeds:
-    """A test that runs for the seeds of its marker, or as in the file of a failure that is `replayed`."""
+    """Runs a test function for many seeds, with the same fixtures, and shrinks its first failure."""
 
-    def __init__(self, item: pytest.Function, marker: pytest.Mark, replayed: Mapping[str, Any] | None):
-        self._item, self._replayed = item, replayed
-        if (count := item.config.getoption("--quorate-seeds")) is not None:
-            self._numbers, self._refusal = _numbers(count), f"--quorate-seeds takes how many, not {count}"
-        else:
-            given = [*marker.args, *marker.kwargs.values()]
-            self._numbers = _numbers(*given) if len(given) == 1 and set(marker.kwargs) <= {"count"} else []
-            shown = ", ".join([*map(repr, marker.args), *(f"{k}={v!r}" for k, v in marker.kwargs.items())])
-            self._refusal = f"the marker seeds takes how many, or which, not {shown or '()'}"
-        self.repeated = RepeatedItem(item)
-        self.clusters = Clusters(self._numbers[0] if self._numbers else 1)
-        if replayed:
-            self._numbers = [replayed["seed"]]
-            self.clusters.begin(replayed["seed"], replayed.get("without", ()))
-        self.setup_error: BaseException | None = None  # of a fixture of the first seed
-        self.begun = False
-        self.used = False  # the test or a fixture has requested the seed
-        self._shadowed = False  # the suite has its own fixture or parameter `seed`
+    def __init__(self, item: pytest.Function, clusters: Clusters | None) -> None:
+        self._item = item
+        self.clusters = clusters or Clusters(1)
         self.note = ""  # for the report of a failure
-        self._timed = _alarm_is_set()
 
-    def run(self) -> None:
-        """Runs the test for each seed until one fails."""
-        self._timed |= _alarm_is_set()
-        if not self._numbers:
-            pytest.fail(self._refusal, pytrace=False)
+    def run(self, instead: int | None, count: int | Iterable[int] = ()) -> bool:
+        """Runs the test for each seed until one fails. `count` is a number of seeds, or the seeds. `instead`,
+        from the command line, overrides it.
+        """
+        numbers = self._numbers_of(count if instead is None else instead)
+        if not numbers:
+            self._refuse(instead, repr(count))
+        try:
+            self._run_each(numbers)
+        finally:
+            self._item.add_report_section("call", "quorate", self.note)
+        return True
+
+    def replay(self, file: Mapping[str, Any]) -> bool:
+        """Runs the test with the seed and the faults of a saved failure."""
+        self._run_each([file["seed"]], file.get("without", ()), shrink=False)
+        return True
+
+    @staticmethod
+    def _numbers_of(count: int | Iterable[int]) -> list[int]:
+        given = range(1, count + 1) if isinstance(count, int) else count
+        numbers = list(given) if isinstance(given, Iterable) else []
+        return numbers if all(isinstance(number, int) for number in numbers) else []
+
+    @staticmethod
+    def _refuse(instead: int | None, given: str) -> None:
+        if instead is not None:
+            pytest.fail(f"--quorate-seeds takes how many, not {instead}", pytrace=False)
+        pytest.fail(f"the marker seeds takes how many, or which, not {given}", pytrace=False)
+
+    def _run_each(self, numbers: Sequence[int], without: Collection[int] = (), shrink: bool = True) -> None:
         ended = []
-        for number in self._numbers:
+        for number in numbers:
             self.note = f"seed {number} fails"
-            failure = self._fails(number)
+            failure = self._fails(number, without)
             if failure is None:
                 self.clusters.count_run()
             elif isinstance(failure.error, ENDS):
                 ended.append(failure.error)
             else:
-                raise failure.error if self._replayed else self._report(number, failure)
+                raise self._report(number, failure) if shrink else failure.error
         self.note = ""
         expected = [error for error in ended if isinstance(error, pytest.xfail.Exception)]
-        if expected or len(ended) == len(self._numbers):
+        if expected or len(ended) == len(numbers):
             raise (expected or ended)[0]
         if ended:
-            self._item.warn(UserWarning(f"skipped {len(ended)} of {len(self._numbers)} seeds: {ended[0]}"))
-        if self._shadowed:
-            self._item.warn(UserWarning("your own `seed` hides the marker's seeds from fixtures: rename it"))
-        elif not self.used:
-            self._item.warn(UserWarning("no seed reaches this test: use the fixture cluster or seed"))
-        self.clusters.conclude(self._item)
+            self._item.warn(UserWarning(f"skipped {len(ended)} of {len(numbers)} seeds: {ended[0]}"))
 
     def _timed_out(self) -> bool:
-        """Whether an alarm, as of pytest-timeout, has fired. Nothing would then end a run that hangs."""
-        return self._timed and not _alarm_is_set()
+        return False
 
-    def _call(self) -> None:
-        error, self.setup_error = self.setup_error, None
-        if error:
-            raise error
-        self.repeated.set_up()
-        if self._item.funcargs.get("seed", self.clusters.seed) is not self.clusters.seed:
-            self._shadowed = True
-            self._item.funcargs["seed"] = self.clusters.seed
-        self.repeated.call()
+    def _prepare(self, number: int, without: Collection[int], draw: bool) -> list[Callable[[], object]]:
+        """Begins a run. Returns its steps, of which each runs even if an earlier one raises."""
+        self.clusters.begin(number, without, draw)
+        values = {**self._item.funcargs, "seed": number}
+        return [lambda: self._item.obj(**{name: values[name] for name in self._item._fixtureinfo.argnames})]
 
     def _fails(self, number: int, without: Collection[int] = (), draw: bool = False) -> Failure | None:
         clusters = self.clusters
-        if self.begun:  # the first run began with pytest's setup
-            clusters.begin(number, without, draw)
-        self.begun = True
         errors = []
-        for step in (self._call, self.repeated.tear_down, clusters.judge):
+        for step in (*self._prepare(number, without, draw), clusters.judge):
             try:
                 step()
             except (pytest.exit.Exception, bdb.BdbQuit):
@@ -341,7 +345,7 @@ class Seeds:
         self, first: Failure, number: int, without: Collection[int] = (), draw: bool = False
     ) -> Failure | None:
         found = None if self._timed_out() else self._fails(number, without, draw)
-        return found if found and found.kind == first.kind else None
+        return found if found and found.origin == first.origin else None
 
     def _report(self, number: int, first: Failure) -> BaseException:
         """Shrinks the failure, saves it, and says how to repeat it. Returns the exception to show."""

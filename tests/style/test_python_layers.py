@@ -10,7 +10,9 @@ from project import FILES, read, report
 BINDING = "_quorate _system _other_names errors types _bridge plain _user _results _models _cluster _runs"
 BINDING += " _deploy _bench playing adapter"
 TEACHING = "textbook museum"
-APPLICATIONS = "_marking _soak demo prove _pytest_item testing strategies pytest_plugin aio cli __main__"
+APPLICATIONS = (
+    "_marking _soak demo prove _pytest_item testing _pytest_marked strategies pytest_plugin aio cli __main__"
+)
 ORDER = [*BINDING.split(), *TEACHING.split(), *APPLICATIONS.split(), "_moved", "__init__"]
 TYPES = "python/quorate/types.py"  # generated; it only names types
 

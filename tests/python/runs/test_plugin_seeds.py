@@ -304,3 +304,31 @@ def test_strict_fails_on_a_caveat(run):
     result = run(CAVEATS, "--quorate-strict")
     result.assert_outcomes(passed=3, failed=7)
     result.stdout.no_fnmatch_line("FAILED *test_once*")
+
+
+def test_a_plugin_may_use_the_released_classes(run, pytester):
+    conftest = """
+        from quorate.testing import Clusters, Seeds
+
+        def pytest_pyfunc_call(pyfuncitem):
+            clusters = pyfuncitem.funcargs["cluster"] = Clusters(1)
+            seeds = Seeds(pyfuncitem, clusters)
+            assert seeds.run(2, 9) and seeds.replay({"seed": 7})
+            assert (clusters.reached, clusters.required) == ({"never": 0}, set())
+            clusters.warn_of_unreached()
+            return seeds.run(None, range(3, 9))
+    """
+    source = """
+        def never(nodes): return False
+
+        class Quiet(q.Node):
+            sometimes = [never]
+
+        def test_it(cluster, seed):
+            cluster(Quiet).run(0.1)
+            assert seed != 4
+    """
+    pytester.makeconftest(conftest)
+    result = run(source)
+    assert failing_seeds(result) == [4]
+    assert "never was never reached" in result.stdout.str()
