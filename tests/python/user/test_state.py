@@ -243,8 +243,9 @@ def test_a_replay_warns_too():
         return False
 
     run = q.campaign(Shares, 1, events=200, properties=[fails]).violations[0].run
-    said = warned(lambda: q.replay(run, protocol=Shares, properties=[fails]).close())
-    (warning,) = [one for one in said if "all nodes share it" in one]  # the list also counts as a setting
+    restored, warning = warned(lambda: q.replay(run, protocol=Shares, properties=[fails]).close())
+    assert "the replay uses the saved values: Shares.items" in restored
+    assert "all nodes share it" in warning
     assert "Shares.items" in warning
 
 
