@@ -24,7 +24,7 @@ from quorate._user.contents import contents, is_installed
 from quorate._user.live_node import pack_by_value
 from quorate._user.node import Node
 from quorate._user.project import Home, enter, forget, home_of, load, member
-from quorate._user.settings import Variable, adopt, has_name, module_of, settings_of
+from quorate._user.settings import Variable, adopt, functions_of, has_name, module_of, replaced, settings_of
 from quorate._user.shared_code import Shared
 from quorate._user.state import HOLDERS
 from quorate._user.unguarded import unguarded
@@ -53,9 +53,15 @@ class Parcel:
             else:
                 self._renew()
             self._check_modules()
-            adopt(pickle.loads(self.settings))
+            settings, functions = pickle.loads(self.settings)
+            adopt(settings)
             call = pickle.loads(self.call)
             self._check_modules()  # on another machine, pickle has found them
+            for name in replaced(functions):
+                raise ScriptError(
+                    f"{name} was replaced while Python was running, so a worker has another function there. "
+                    "Make the change in a subclass or in the file, or in the pool's initializer"
+                )
         try:
             return call()
         finally:
@@ -116,24 +122,27 @@ def parcel_of(call: Callable[[], Any], by_name: bool = False) -> Parcel:
             cloudpickle.register_pickle_by_value(script)
         data = pack_by_value(noting(cloudpickle.CloudPickler), call)
         by_value = tuple(f"{name}." for name in cloudpickle.list_registry_pickle_by_value())
-        found = {} if by_name else _settings_of(code, ("__main__.", *by_value))
+        found = ({}, {}) if by_name else _settings_of(code, ("__main__.", *by_value))
         settings = pack_by_value(cloudpickle.CloudPickler, found)
         code[:] = [one for one in code if has_name(one) and not f"{module_of(one)}.".startswith(by_value)]
     if not settings or (by_name and home_of(sys.modules["__main__"])):
         code.clear()
         noting(pickle.Pickler)(file := io.BytesIO()).dump(call)
-        data, settings = file.getvalue(), pickle.dumps({} if by_name else _settings_of(code, ()))
+        data, settings = file.getvalue(), pickle.dumps(({}, {}) if by_name else _settings_of(code, ()))
         from_main = sorted({one.__qualname__ for one in code if module_of(one) == "__main__"})
         code += _reached(from_main)
     cells = {name: one for name, one in dict(linecache.cache).items() if one[1:2] == (None,)}
     return Parcel(data, settings, _modules_of(code), cells, from_main, _notebook_hash(from_main))
 
 
-def _settings_of(code: list[Any], copied: tuple[str, ...]) -> dict[Variable, Any]:
-    """Modules that are `copied` take their variables along."""
+def _settings_of(code: list[Any], copied: tuple[str, ...]) -> tuple[dict[Variable, Any], ...]:
+    """The settings, and the functions. Modules that are `copied` take their variables along."""
     own = {"__main__", *_modules_of(code)}
-    found = settings_of(Shared(one for one in code if module_of(one) in own))
-    return {key: value for key, value in found.items() if not f"{key[0]}.".startswith(copied)}
+    shared = Shared(one for one in code if module_of(one) in own)
+    return tuple(
+        {key: value for key, value in found.items() if not f"{key[0]}.".startswith(copied)}
+        for found in (settings_of(shared, objects=True), functions_of(shared))
+    )
 
 
 def _modules_of(code: list[Any]) -> dict[str, tuple[Home, str]]:

@@ -7,12 +7,14 @@ import enum
 import importlib
 import numbers
 import sys
-from types import FunctionType, ModuleType
+from collections.abc import Iterator
+from types import FunctionType, ModuleType, SimpleNamespace
 from typing import Any
 
 from quorate._user.contents import contents, is_bookkeeping
 from quorate._user.project import member
 from quorate._user.shared_code import Shared
+from quorate._user.state import attributes
 
 Variable = tuple[str, str, str]  # a module; a class or function in it, or ""; and a name
 
@@ -32,15 +34,50 @@ def has_name(one: Any) -> bool:
     return isinstance(one, ModuleType) or member(sys.modules.get(one.__module__), one.__qualname__) is one
 
 
-def _is_plain(value: Any, depth: int = 0) -> bool:
+def _is_plain(value: Any, objects: bool, depth: int = 0) -> bool:
     if type(value) in (tuple, list, dict, set, frozenset):
         items = [*value, *value.values()] if type(value) is dict else value
-        return depth < _DEPTH_MAX and all(_is_plain(one, depth + 1) for one in items)
-    return value is None or (isinstance(value, ATOMS) and has_name(type(value)))
+    elif objects and _is_record(value):
+        items = [*attributes(value).values(), *(value if isinstance(value, tuple) else ())]
+    else:
+        return value is None or (isinstance(value, ATOMS) and has_name(type(value)))
+    return depth < _DEPTH_MAX and all(_is_plain(one, objects, depth + 1) for one in items)
 
 
-def settings_of(shared: Shared) -> dict[Variable, Any]:
-    """The plain variables that this code reaches, and never assigns."""
+def _is_record(value: Any) -> bool:
+    kind = type(value)
+    named_tuple = issubclass(kind, tuple) and hasattr(kind, "_fields")
+    return (named_tuple or kind is SimpleNamespace or hasattr(kind, "__dataclass_fields__")) and has_name(kind)
+
+
+def settings_of(shared: Shared, objects: bool = False) -> dict[Variable, Any]:
+    """The plain variables that this code reaches, and never assigns. With `objects`, dataclasses, named tuples
+    and namespaces of plain values are plain too."""
+    return {variable: value for variable, value in _constants(shared).items() if _is_plain(value, objects)}
+
+
+def functions_of(shared: Shared) -> dict[Variable, str]:
+    """Likewise the variables that hold a function of the user's, each with where that is defined."""
+    return {
+        variable: _definition(value)
+        for variable, value in _constants(shared).items()
+        if isinstance(value, FunctionType) and shared.is_own(value.__globals__.get("__name__"))
+    }
+
+
+def replaced(functions: dict[Variable, str]) -> Iterator[str]:
+    """The names of those variables that hold another function in this process."""
+    for (module, owner, name), definition in functions.items():
+        holder = member(sys.modules.get(module), owner) if owner else sys.modules.get(module)
+        if isinstance(holder, ModuleType | type) and _definition(vars(holder).get(name)) != definition:
+            yield f"{owner or module}.{name}"
+
+
+def _definition(value: Any) -> str:
+    return f"{value.__qualname__}:{value.__code__.co_firstlineno}" if isinstance(value, FunctionType) else ""
+
+
+def _constants(shared: Shared) -> dict[Variable, Any]:
     found = {}
     for holder, variables in shared.holders.values():
         for (where, name), value in variables.items():
@@ -53,7 +90,7 @@ def settings_of(shared: Shared) -> dict[Variable, Any]:
             else:
                 continue
             fixed = ("outside self", name) not in shared.assigned
-            if fixed and module and shared.is_own(module) and not is_bookkeeping(name) and _is_plain(value):
+            if fixed and module and shared.is_own(module) and not is_bookkeeping(name):
                 found[module, owner, name] = value
     return found
 
@@ -75,7 +112,7 @@ def adopt(settings: dict[Variable, Any]) -> None:
         holder = member(imported, owner) if owner else imported
         if isinstance(holder, FunctionType):
             holder.__globals__[name] = value
-        elif holder is not None and vars(holder).get(name, ...) is not value:
+        elif holder is not None and contents(vars(holder).get(name, ...))[0] != sent:  # keeps a sentinel
             if owner and name not in vars(holder):
                 _added[module, owner, name] = holder
             setattr(holder, name, value)

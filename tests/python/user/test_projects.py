@@ -434,3 +434,28 @@ def test_a_parcel_brings_the_dicts_of_its_module(tmp_path):
     rules.CONFIG["n"].append(2)
     second = parcel_of(rules.read)
     assert [first(), second(), first()] == [[1], [1, 2], [1]]
+
+
+RECORDS = """
+import dataclasses, typing
+class Pair(typing.NamedTuple):
+    a: int
+@dataclasses.dataclass
+class Config:
+    pair: Pair
+CONFIG, NONE = Config(Pair(1)), Pair(0)
+def rule(): return 1
+def read(given=NONE): return CONFIG.pair.a, given is NONE, rule()
+"""
+
+
+def test_a_parcel_brings_dataclasses_and_refuses_a_replaced_function(tmp_path):
+    write(tmp_path, {"rules.py": RECORDS})
+    rules = loaded("rules.py")
+    with patch.object(rules.CONFIG, "pair", rules.Pair(2)):
+        changed = parcel_of(rules.read)
+    with patch.object(rules, "rule", lambda: 2):
+        replaced = parcel_of(rules.read)
+    assert changed() == (2, True, 1)
+    with pytest.raises(q.ScriptError, match=r"rules\.rule was replaced"):
+        replaced()
