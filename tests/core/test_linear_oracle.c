@@ -157,6 +157,8 @@ struct run {
     enum linear_model model;
     int64_t token;
     double loss;
+    bool appending; /* half of the operations are appends */
+    double untold;  /* the probability that an append does not return the length */
     size_t number[CLIENTS]; /* of the operation under way; SIZE_MAX: none */
     bool happened[CLIENTS];
     struct history_operation answer[CLIENTS]; /* result and status */
@@ -175,6 +177,7 @@ static const uint8_t functions[][6] = {
 static void run_invoke(struct run *r, uint32_t client) {
     static const char *const values[] = {"a", "b", "ab", "", "c"}, *const deltas[] = {"1", "2", "-1", "5", "1"};
     struct history_operation op = {.process = client, .function = functions[r->model][random_below(&r->random, 6)]};
+    if (r->appending && random_chance(&r->random, 0.4)) op.function = HISTORY_APPEND;
     op.value = bytes_text((r->model == LINEAR_COUNTER ? deltas : values)[random_below(&r->random, 5)]);
     if (r->model == LINEAR_LOCK) op.value = bytes_text(values[client % 3]);
     if (op.function == HISTORY_CAS && random_chance(&r->random, 0.8))
@@ -216,6 +219,7 @@ static void run_happen(struct run *r, uint32_t client) {
         if (s->absent) plain_set(s, bytes_text(""));
         snprintf(s->text + strlen(s->text), sizeof s->text - strlen(s->text), "%.*s", (int)op->value.size,
                  (const char *)op->value.data);
+        if (r->appending && random_chance(&r->random, r->untold)) return;
         run_answer_number(r, client, (int64_t)strlen(s->text));
         return;
     case HISTORY_CAS:
@@ -255,15 +259,7 @@ static void run_return(struct run *r, uint32_t client) {
     r->number[client] = SIZE_MAX;
 }
 
-static void run_make(struct run *r, enum linear_model model, int64_t tick, uint64_t seed) {
-    *r = (struct run){.random = random_stream(seed, model, RANDOM_BENCH), .model = model, .tick = tick};
-    history_init(&r->history);
-    const char *first = random_chance(&r->random, 0.7) ? NULL : model == LINEAR_COUNTER ? "2" : "a";
-    r->truth.keys[0] = r->truth.keys[1] = plain_of(model, first);
-    r->any = (model == LINEAR_CAS_REGISTER || model == LINEAR_KV) && random_chance(&r->random, 0.25);
-    r->initial = r->any ? "any" : first;
-    r->keys = !r->any && tick == 1 && random_chance(&r->random, 0.25) ? KEYS : 1;
-    r->loss = random_chance(&r->random, 0.5) ? 0.15 : 0.5;
+static void run_clients(struct run *r) {
     for (uint32_t i = 0; i < CLIENTS; i++) r->number[i] = SIZE_MAX;
     for (int step = 0; step < 60; step++) {
         uint32_t client = (uint32_t)random_below(&r->random, CLIENTS);
@@ -275,6 +271,18 @@ static void run_make(struct run *r, enum linear_model model, int64_t tick, uint6
         else if (!idle)
             run_return(r, client);
     }
+}
+
+static void run_make(struct run *r, enum linear_model model, int64_t tick, uint64_t seed) {
+    *r = (struct run){.random = random_stream(seed, model, RANDOM_BENCH), .model = model, .tick = tick};
+    history_init(&r->history);
+    const char *first = random_chance(&r->random, 0.7) ? NULL : model == LINEAR_COUNTER ? "2" : "a";
+    r->truth.keys[0] = r->truth.keys[1] = plain_of(model, first);
+    r->any = (model == LINEAR_CAS_REGISTER || model == LINEAR_KV) && random_chance(&r->random, 0.25);
+    r->initial = r->any ? "any" : first;
+    r->keys = !r->any && tick == 1 && random_chance(&r->random, 0.25) ? KEYS : 1;
+    r->loss = random_chance(&r->random, 0.5) ? 0.15 : 0.5;
+    run_clients(r);
 }
 
 /* Changes what one answered operation was told, or when it was invoked. It may or may not be wrong then. */
@@ -386,6 +394,30 @@ static void test_linear_agrees_with_brute_force(void **state) {
     }
 }
 
+/* The reduction of prefixes.h: appends among puts, cas and deletes. All, some or no appends return their length. */
+static void test_linear_agrees_on_appends(void **state) {
+    (void)state;
+    uint64_t violated = 0, cases = oracle_cases(12000);
+    for (uint64_t seed = 0; seed < cases; seed++) {
+        struct run r = {.random = random_stream(seed, 0, RANDOM_BENCH), .model = LINEAR_KV, .tick = 1, .loss = 0.2};
+        r.appending = r.truth.keys[0].absent = true;
+        r.untold = (double)(seed % 3) / 2;
+        history_init(&r.history);
+        run_clients(&r);
+        run_spoil(&r, seed);
+        uint64_t bad = oracle_first_bad(&r.history, r.model, NULL);
+        struct linear *l = run_check(&r, seed);
+        const struct linear_result *result = linear_result(l);
+        if (result->verdict != (bad == UINT64_MAX ? VERDICT_OK : VERDICT_VIOLATED) || result->bad_event != bad)
+            fail_msg("seed %llu: verdict %d: %s", (unsigned long long)seed, result->verdict, result->explanation);
+        prefix_verify(&r, result, seed);
+        violated += bad != UINT64_MAX;
+        linear_free(l);
+        history_free(&r.history);
+    }
+    oracle_tally("appends", violated, cases);
+}
+
 /* Positions as a file with these times gets them: at one time all invocations come first. */
 static void run_reposition(struct run *r) {
     struct history_operation *all = r->history.operations;
@@ -424,6 +456,7 @@ static void test_linear_agrees_where_times_are_equal(void **state) {
 int main(void) {
     const struct CMUnitTest tests[] = {
         slow(cmocka_unit_test(test_linear_agrees_with_brute_force)),
+        cmocka_unit_test(test_linear_agrees_on_appends),
         cmocka_unit_test(test_linear_agrees_where_times_are_equal),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -137,7 +137,11 @@ static void makers_count(struct partition *p) {
 
 /* The reductions for models whose state is one value. */
 static void values_reduce(struct partition *p, const struct partition_task *task) {
-    if (p->model.joins) return;
+    if (p->model.joins) {
+        for (size_t i = 0; i < p->call_count; i++) prefixes_observe(&p->prefixes, &p->model, &p->calls[i].step);
+        prefixes_begin(&p->prefixes, &p->model);
+        return;
+    }
     unseen_drop(p);
     if (!task->explain) unseen_merge(p);
     makers_count(p);
@@ -284,6 +288,7 @@ void partition_free(struct partition *p) {
     budget_free(p->budget, &p->seen, &p->seen_capacity, sizeof *p->seen);
     budget_free(p->budget, &p->seen_old, &p->seen_old_capacity, sizeof *p->seen_old);
     budget_free(p->budget, &p->best, &p->best_capacity, sizeof *p->best);
+    prefixes_free(&p->prefixes, p->budget);
     model_free(&p->model);
     free(p->calls);
     free(p->dropped);

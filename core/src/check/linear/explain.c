@@ -121,7 +121,7 @@ static void possible_print(const struct partition *p, uint64_t until, bool compl
         model_print_text(op->value, op->flags & HISTORY_VALUE, out);
         s.writes[s.count++] = op;
     }
-    if (p->possible_count > POSSIBLE_MAX || s.states + s.count == POSSIBLE_MAX || !complete)
+    if (p->possible_count > POSSIBLE_MAX || s.states + s.count == POSSIBLE_MAX || !complete || p->merged)
         buffer_printf(out, " or others");
 }
 

@@ -11,7 +11,8 @@
  *     and one bit for each call under way there say what is linearised. A slot's bit is the parity of its
  *     linearised calls: of those that returned before `first` there is a fixed number, and at most one other
  *     is under way.
- *  2. A configuration is looked into once: `seen` holds it exactly, not a hash of it.
+ *  2. A configuration is looked into once: `seen` holds it exactly, not a hash of it. States that no calls can
+ *     tell apart count as one (prefixes.h).
  *  3. A legal call that never changes the state (a read, a failed cas) goes at once and alone: in
  *     a legal order in which it goes later it can be moved to here.
  *  4. Where nothing is counted, the furthest `first` of all dead ends is the first bad event: to get past a
@@ -166,10 +167,13 @@ static enum seen seen_insert(struct partition *p, const uint64_t *configuration)
 
 /* `first` counts from 1 in a configuration, so that no configuration is all zeros. */
 static enum seen seen_add(struct partition *p) {
+    uint32_t class = prefixes_class(&p->prefixes, &p->model, p->state);
+    if (class == STATE_FULL) return SEEN_FULL;
     uint64_t local[8], *configuration = p->seen_words <= 8 ? local : mem_alloc(p->seen_words * sizeof *local);
-    configuration[0] = (uint64_t)(p->first + 1) << 32 | p->state;
+    configuration[0] = (uint64_t)(p->first + 1) << 32 | class;
     memcpy(configuration + 1, p->mask, p->mask_words * sizeof *configuration);
     enum seen answer = seen_insert(p, configuration);
+    if (answer == SEEN_BEFORE && class != p->state) p->merged = true;
     if (configuration != local) free(configuration);
     return answer;
 }

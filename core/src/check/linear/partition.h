@@ -1,7 +1,7 @@
 /* One partition of a history (the operations on one key) under search. Internal to check/linear. */
 #pragma once
 
-#include "check/linear/model.h"
+#include "check/linear/prefixes.h"
 
 #define CALL_NONE UINT32_MAX
 #define POSSIBLE_MAX 6
@@ -55,6 +55,7 @@ struct partition {
     bool counting;
     bool hopeless; /* a call must see a value that no call makes */
     uint32_t *demands, *makers;
+    struct prefixes prefixes;
 
     /* The configuration: what is linearised, the state after it, and how it was reached. */
     uint64_t *mask;
@@ -80,6 +81,7 @@ struct partition {
     size_t best_count, best_capacity, best_common; /* common: the length of its prefix that is still on the stack */
     uint32_t possible[POSSIBLE_MAX];
     size_t possible_count; /* POSSIBLE_MAX + 1: more than that */
+    bool merged;           /* a state was skipped for another of its class, so `possible` may lack some */
     size_t states;
 };
 
