@@ -203,10 +203,12 @@ hostile: c
 
 BENCH := $(BUILD)/bench
 PEERS := bench/speed/peers
-# $(call optimised,SOURCE,FOLDER): the package as `pip install .` builds it, in FOLDER/site.
+# ALL bundles the libraries, as a wheel does. MISSING takes the system's, as `pip install .` does.
+FETCH ?= ALL
+# $(call optimised,SOURCE,FOLDER): the optimised package, in FOLDER/site.
 optimised = CMAKE_BUILD_PARALLEL_LEVEL=$(JOBS) $(STAGE) "an optimised build in $(2)" $(INSTALL) --no-build-isolation \
   --upgrade --target $(2)/site --config-settings=build-dir="$(call absolute,$(2))/cmake" \
-  $(addprefix --config-settings=cmake.define.QUORATE_,LTO=ON PLAY=OFF LUA=OFF PEERS=ON) "$(call absolute,$(1))"
+  $(addprefix --config-settings=cmake.define.QUORATE_,LTO=ON PLAY=OFF LUA=ON PEERS=ON FETCH=$(FETCH)) "$(call absolute,$(1))"
 # -S hides the package in .venv, which would be found first.
 optimised_python = PYTHONPATH="$(call absolute,$(BENCH))/site" $(BIN)/python -S
 

@@ -15,7 +15,7 @@
 #include "tools/bench/case.h"
 #include "tools/bench/models.h"
 
-#define PATIENCE_NS INT64_C(120000000000)
+#define GIVE_UP_NS INT64_C(120000000000)
 
 static double search(bool two_phase) {
     struct register_model paxos = register_model(3, 3, register_serve_paxos);
@@ -38,7 +38,7 @@ static double load(struct cluster *c, uint16_t leader, uint32_t window, uint32_t
     uint64_t number;
     if (live_load(c->runtime, leader, &spec, &number)) return 0;
     struct condition answered = {CONDITION_TICKET, 0, number};
-    if (c->class->run(c->runtime, c->class->now(c->runtime) + PATIENCE_NS, &answered, PATIENCE_NS)) return 0;
+    if (c->class->run(c->runtime, c->class->now(c->runtime) + GIVE_UP_NS, &answered, GIVE_UP_NS)) return 0;
     if (!c->class->ticket(c->runtime, number, &t, &data) || t.status || data.size != sizeof r) return 0;
     memcpy(&r, data.data, sizeof r);
     return per_second(r.committed, r.ns);
@@ -52,7 +52,7 @@ static double commit(uint32_t window, uint32_t count, const char *folder, struct
     struct cluster *c = cluster_new("raft", settings, sizeof settings / sizeof *settings - !folder, NULL, e);
     if (!c) return 0;
     uint16_t leader = 0;
-    bool led = !cluster_run(c, PATIENCE_NS, "leader", 0, e) && !cluster_leader(c, &leader, e);
+    bool led = !cluster_run(c, GIVE_UP_NS, "leader", 0, e) && !cluster_leader(c, &leader, e);
     double rate = led && load(c, leader, window, count / 10) > 0 ? load(c, leader, window, count) : 0;
     cluster_free(c);
     return rate;
