@@ -157,8 +157,8 @@ struct run {
     enum linear_model model;
     int64_t token;
     double loss;
-    bool appending; /* half of the operations are appends */
-    double untold;  /* the probability that an append does not return the length */
+    bool appending;         /* half of the operations are appends */
+    double untold;          /* the probability that an append does not return the length */
     size_t number[CLIENTS]; /* of the operation under way; SIZE_MAX: none */
     bool happened[CLIENTS];
     struct history_operation answer[CLIENTS]; /* result and status */

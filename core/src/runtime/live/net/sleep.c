@@ -17,6 +17,7 @@
  * costs at most twice as much as sleeping at once (Karlin, Manasse, McGeoch and Owicki, "Competitive randomized
  * algorithms for nonuniform problems", 1990). It spins only if recent inputs came closer together than that, and if no
  * other thread of the cluster has recently run on its processor, because the awaited thread may need that processor.
+ * A node that is a process cannot know where the others run, and follows polling.h instead.
  *
  * Invariant: the sleeper sets `asleep` before it last reads `pending`, and the waker sets `pending` before it reads
  * `asleep`. So at least one sees the other's write. */
@@ -24,6 +25,7 @@
 #include <sched.h>
 #include <unistd.h>
 
+#include "runtime/live/net/polling.h"
 #include "runtime/live/net/socket.h"
 
 enum {
@@ -126,16 +128,18 @@ bool sockets_may_spin(const struct sockets *s, int64_t now) {
     return !s->net->apart && s->pace.mean <= SPIN_NS && is_alone(s, now);
 }
 
-/* Spins for input. True: something has arrived, so there is no need to sleep. */
+/* Does not block. True: something has arrived, so there is no need to sleep. */
+static bool poll_inbox(struct sockets *s) {
+    if (atomic_load(&s->pending)) return true;
+    s->came_early = message_take(&s->early, s->inbox);
+    if (s->came_early) s->drained = false; /* as after a sleep */
+    return s->came_early;
+}
+
 static bool spin(struct sockets *s, int64_t now) {
     if (!sockets_may_spin(s, now)) return false;
-    for (int64_t until = now + SPIN_NS; now < until; now = net_now(s->net)) {
-        if (atomic_load(&s->pending)) return true;
-        s->came_early = message_take(&s->early, s->inbox);
-        if (!s->came_early) continue;
-        s->drained = false; /* as after a sleep */
-        return true;
-    }
+    for (int64_t until = now + SPIN_NS; now < until; now = net_now(s->net))
+        if (poll_inbox(s)) return true;
     return false;
 }
 
@@ -147,43 +151,59 @@ static void sleep_in_inbox(struct sockets *s, int64_t ms) {
     s->drained = false; /* the descriptor no longer signals messages queued after that one */
 }
 
-static void sleep_by_descriptors(struct sockets *s, bool inputs, int64_t until) {
-    struct pollfd items[] = {{s->wake, POLLIN, 0}, {s->signal, POLLIN, 0}};
+static void take_wakes(const struct sockets *s) {
     uint64_t wakes;
-    if (s->waker && inputs && !s->drained && (s->came_early = sockets_next(s, &s->early))) return;
-    if (atomic_load(&s->pending)) return;
-    int64_t left = until == NEVER || until == 0 ? 0 : until - net_now(s->net);
-    struct timespec wait = {left > 0 ? left / 1000000000 : 0, left > 0 ? left % 1000000000 : 0};
-    ppoll(items, inputs || s->net->answers ? 2 : 1, until == NEVER ? NULL : &wait, NULL);
-    if (!items[0].revents) return;
-    if (!s->own_wake) {
-        atomic_store(&s->pending, true);
-        return;
-    }
     ssize_t n = read(s->wake, &wakes, sizeof wakes);
     (void)n;
 }
 
+/* These two return false if they have timed out. */
+static bool sleep_by_descriptors(struct sockets *s, bool inputs, int64_t until) {
+    struct pollfd items[] = {{s->wake, POLLIN, 0}, {s->signal, POLLIN, 0}};
+    if (s->waker && inputs && !s->drained && (s->came_early = sockets_next(s, &s->early))) return true;
+    if (atomic_load(&s->pending)) return true;
+    int64_t left = until == NEVER || until == 0 ? 0 : until - net_now(s->net);
+    struct timespec wait = {left > 0 ? left / 1000000000 : 0, left > 0 ? left % 1000000000 : 0};
+    int ready = ppoll(items, inputs || s->net->answers ? 2 : 1, until == NEVER ? NULL : &wait, NULL);
+    if (items[0].revents && s->own_wake) take_wakes(s);
+    if (items[0].revents && !s->own_wake) atomic_store(&s->pending, true);
+    return ready != 0;
+}
+
 /* For a client, which receives the nodes' answers on its outgoing sockets. */
-static void sleep_by_all(struct sockets *s, int64_t until) {
-    zmq_pollitem_t items[FAULT_NODES_MAX + 1] = {{NULL, s->wake, ZMQ_POLLIN, 0}};
-    uint64_t wakes;
+static bool sleep_by_all(struct sockets *s, int64_t until) {
+    zmq_pollitem_t items[FAULT_NODES_MAX + 1];
+    items[0] = (zmq_pollitem_t){NULL, s->wake, ZMQ_POLLIN, 0};
     for (uint16_t i = 1; i <= s->net->nodes; i++) items[i] = (zmq_pollitem_t){s->out[i], -1, ZMQ_POLLIN, 0};
-    int64_t left = until - net_now(s->net);
-    zmq_poll(items, s->net->nodes + 1, left <= 0 ? 0 : (long)(left / 1000000 + 1));
-    if (!(items[0].revents & ZMQ_POLLIN)) return;
-    ssize_t n = read(s->wake, &wakes, sizeof wakes);
-    (void)n;
+    int64_t left = until ? until - net_now(s->net) : 0;
+    int ready = zmq_poll(items, s->net->nodes + 1, left <= 0 ? 0 : (long)(left / 1000000 + 1));
+    if (items[0].revents & ZMQ_POLLIN) take_wakes(s);
+    return ready != 0;
+}
+
+struct sleep {
+    struct sockets *sockets;
+    bool inputs;
+    int64_t now, until;
+};
+
+static bool sleep_or_poll(void *sleep, bool block) {
+    const struct sleep *z = sleep;
+    struct sockets *s = z->sockets;
+    int64_t ms = z->until == NEVER ? INT64_MAX : z->until == 0 ? 0 : (z->until - z->now) / 1000000;
+    if (s->net->hears) return sleep_by_all(s, block ? z->until : 0);
+    if (!s->waker || !z->inputs || ms < SOON_MS) return sleep_by_descriptors(s, z->inputs, block ? z->until : 0);
+    if (!block) return poll_inbox(s);
+    if (!spin(s, z->now)) sleep_in_inbox(s, ms);
+    return true;
 }
 
 void sockets_sleep(struct sockets *s, bool inputs, int64_t until) {
     if ((s->came_early && inputs) || atomic_load(&s->pending)) return;
-    int64_t now = net_now(s->net), ms = until == NEVER ? INT64_MAX : until == 0 ? 0 : (until - now) / 1000000;
-    if (!s->net->apart) sockets_note_pace(s, now, sched_getcpu());
-    if (s->net->hears)
-        sleep_by_all(s, until);
-    else if (!s->waker || !inputs || ms < SOON_MS)
-        sleep_by_descriptors(s, inputs, until);
-    else if (!spin(s, now))
-        sleep_in_inbox(s, ms);
+    struct sleep sleep = {s, inputs, net_now(s->net), until};
+    if (!s->net->apart) sockets_note_pace(s, sleep.now, sched_getcpu());
+    if (s->net->apart && until > sleep.now + POLLING_NS)
+        polling_wait(sleep_or_poll, &sleep);
+    else
+        sleep_or_poll(&sleep, true);
 }
