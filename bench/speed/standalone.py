@@ -1,4 +1,4 @@
-"""Three standalone nodes with keys: their throughput, and how fast one rejoins beside idle connections.
+"""Three standalone nodes with keys: throughput, idle CPU time, and how fast one rejoins.
 
 ``python bench/speed/standalone.py NEW [OLD]``. Each is the directory of an installed package, such as
 build/bench/site. They run in turn, each with its own clients. The figures are medians.
@@ -50,6 +50,14 @@ def writes(r: Remote, in_flight: int) -> float:
     return count / (time.perf_counter() - began)
 
 
+def idle_cpu(pids: list[int]) -> float:
+    """The microseconds of CPU time that these processes take in a second."""
+    threads = [file for pid in pids for file in Path(f"/proc/{pid}/task").glob("*/schedstat")]
+    before = sum(int(file.read_text().split()[0]) for file in threads)
+    time.sleep(SECONDS)
+    return (sum(int(file.read_text().split()[0]) for file in threads) - before) / 1000 / SECONDS
+
+
 def measure(file: Path, stack: ExitStack) -> dict[str, float]:
     """One round with the imported package."""
 
@@ -77,7 +85,8 @@ def measure(file: Path, stack: ExitStack) -> dict[str, float]:
         for _ in range(IDLE):
             connections.enter_context(q.connect(file))
         figures |= rejoin(IDLE)
-    return figures | {f"writes a second, {n} in flight": writes(r, n) for n in (1, 64, 512)}
+    figures |= {f"writes a second, {n} in flight": writes(r, n) for n in (1, 64, 512)}
+    return figures | {"CPU us a second, idle after that": idle_cpu([node.pid for node in nodes.values()])}
 
 
 def main(sites: list[str]) -> None:

@@ -74,6 +74,14 @@ def raft(window: int, count: int, synced: bool = False) -> Row:
     return Row("commits/s", partial(measure, ours), "etcd's Raft", partial(measure, etcd))
 
 
+def crowded(build: str, window: int, count: int) -> float:
+    """Live Raft of that build, in memory, beside a busy process for each core."""
+    with ExitStack() as stack:
+        for _ in os.sched_getaffinity(0):
+            stack.callback(stack.enter_context(subprocess.Popen(["sh", "-c", "while :; do :; done"])).kill)
+        return printed(f"{build}/{QUORATE}", window, count, QUORATE_NODE=f"{build}/cmake/quorate-node")
+
+
 def search(model: str, size: int, states: int) -> Row:
     """An example of Stateright. It reports only once a second, so its threads' log gives the time."""
 
@@ -158,6 +166,9 @@ def rows(commit: str | None) -> dict[str, Row]:
         site = f"commits/{commit}/site"
         for name, unit in ("campaign", "seeds/s"), ("start", "clusters/s"):
             found[name] = Row(unit, partial(python, name), commit, partial(python, name, site))
+        for load in (1, 8000), (64, 300_000), (512, 800_000):
+            ours, theirs = (partial(crowded, build, *load) for build in (".", f"commits/{commit}"))
+            found[f"busy/{load[0]}"] = Row("commits/s", ours, commit, theirs)
     return found
 
 
@@ -174,7 +185,7 @@ def main() -> None:
     p = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
     p.add_argument("folder", help="where `make bench-build` has built")
     p.add_argument("rows", nargs="*", help="such as memory/64, or a group such as memory (default: all)")
-    p.add_argument("--beside", metavar="COMMIT", help="adds the rows campaign and start, beside that commit")
+    p.add_argument("--beside", metavar="COMMIT", help="adds rows such as campaign and busy, beside that commit")
     p.add_argument("--rounds", type=int, default=5)
     a = p.parse_args()
     if a.rounds < 1:
