@@ -16,7 +16,7 @@ from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 from xml.etree import ElementTree
 
-RELEASES = {"0.4.0": "bdf6d4ab", "0.5.0": "4a503d21"}
+RELEASES = {"0.4.0": "bdf6d4ab", "0.5.0": "4a503d21", "0.6.0": "6d83e1c7"}
 KINDS = ("text", "internal", "corrected result")
 ROOT = Path(__file__).resolve().parents[2]
 BUILD = Path(os.environ.get("QUORATE_BUILD", ROOT / "build/dev")).resolve()
