@@ -329,3 +329,20 @@ def test_a_spent_budget_counts_operations_in_the_plural():
     with q.Cluster("raft") as c:
         c.load(clients=4, operations=100, keys=1)
         assert " operations on key " in str(c.history().check(memory=1000))
+
+
+def test_ten_clients_that_append_to_one_key_need_few_states():
+    chance, value, steps, lines = random.Random(1), "", {}, []
+    for number in range(6000):  # an operation takes three steps: its call, its effect and its return
+        client = chance.randrange(10)
+        new = "invoke", chance.choice(["get", "get", "append", "append", "append", "put"]), f"x{number}y"
+        step, f, text = steps.pop(client, new)
+        if step == "effect":
+            value = {"get": value, "put": text, "append": value + text}[f]
+            steps[client] = "ok", f, value if f == "get" else text
+            continue
+        lines.append(f'{{:process {client}, :type :{step}, :f :{f}, :key "k", :value "{text}"}}')
+        if step == "invoke":
+            steps[client] = "effect", f, text
+    result = q.History.parse("\n".join(lines)).check("append-kv", "")
+    assert result.verdict == "ok" and result.states < 100_000
