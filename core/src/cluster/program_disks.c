@@ -53,8 +53,7 @@ static struct node_disk *make(const struct runtime_config *c, uint16_t node) {
         revision_has(o->rpc.revision, BEHAVIOUR_MAPPED_WRITES_LOST)});
     const struct server *server = protocol_server(c->protocol);
     bool tests = node == QRT_CLIENT + 1 && o->rpc.workload == RPC_TEST;
-    const char *home =
-        server && node < QRT_CLIENT ? server_service_of(server, node)->folder : program_folder(c->protocol);
+    const char *home = server && tests ? server->common.folder : program_folder(c->protocol);
     char *prefix = mem_format("%s/%s", o->logs, tests ? "test" : rpc_node_name(o->rpc.node_names, node).text);
     if (*o->logs && (tests || node < QRT_CLIENT))
         node_disk_export_later(d, prefix, home, tests || server_has_services(server));
