@@ -185,6 +185,7 @@ static qrt_status resolve_roles(struct cluster *c, json_t *value, struct error *
 /* ---- warnings ---- */
 
 static void warn_of_time(const char *name, const json_t *value) {
+    if (!strcmp(name, "grace")) return; /* tens of seconds are usual */
     if (json_is_object(value)) value = json_object_iter_value(json_object_iter((json_t *)(uintptr_t)value));
     if (json_is_array(value)) value = json_array_get(value, 0); /* of a distribution */
     option_warn_of_seconds(name, json_number_value(value));
@@ -221,12 +222,20 @@ void typed_warn_of_value(const struct cluster *c) {
     if (p->elects && !p->user) warning_set("%s elects a leader and ignores the value: call elect()", p->name);
 }
 
+/* A restart waits for a graceful stop. */
+static bool is_stopping(struct cluster *c, uint16_t node) {
+    struct cluster_seen seen;
+    if (!protocol_server(c->config.protocol)) return false;
+    c->class->look(c->runtime, 0, &seen);
+    return seen.node[node].armed;
+}
+
 /* A live node may not have received the previous fault yet, so only simulated nodes are judged. */
 static void warn_of_state(struct cluster *c, const struct verb *verb, const json_t *value) {
     int64_t node = json_is_string(value) ? node_name_number(json_string_value(value)) : json_integer_value(value);
     if (c->config.options.runtime == RUNTIME_LIVE || node < 1 || node > c->config.options.nodes) return;
     struct node_view v = cluster_view(c, (uint16_t)node);
-    if (verb->code == FAULT_RESTART && v.up)
+    if (verb->code == FAULT_RESTART && v.up && !is_stopping(c, (uint16_t)node))
         warning_set("'restart' does nothing, because n%d has not crashed: %s", (int)node,
                     v.paused ? "resume ends its pause" : "crash it first");
     if (verb->code == FAULT_RESUME && !v.up)

@@ -61,7 +61,7 @@ static bool has_acted(struct sim *s, struct test_call *call) {
     const struct directive *d = call->plan.directives;
     const struct fault_outcomes *outcomes = &faults_log(s->faults)->outcomes;
     uint64_t effects = 0;
-    if (d->at || d->moment_count || d->gap.kind) return true; /* it is for later */
+    if (d->at || d->moment_count || d->gap.kind || d->eio) return true; /* it is for later */
     for (size_t i = call->outcome; i < call->outcome + call->plan.count; i++)
         effects += i >= outcomes->count || outcomes->all[i].effects;
     for (uint16_t node = 1; d->grace && node <= s->config.options.nodes; node++)
