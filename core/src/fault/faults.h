@@ -124,4 +124,5 @@ bool faults_steps_coming(const struct faults *f); /* the same for the steps of a
  * actions whose shape wants the leader (they come with applied = false); harmless for others. */
 void faults_partition(struct faults *f, const struct fault_action *action, uint16_t leader);
 void faults_log_stop(struct faults *f, const struct directive *d, uint16_t node); /* that node has got SIGTERM */
+void faults_log_exit(struct faults *f, uint16_t node, int code, int64_t now);     /* after an I/O error */
 const struct fault_log *faults_log(const struct faults *f);

@@ -75,6 +75,12 @@ void faults_log_stop(struct faults *f, const struct directive *d, uint16_t node)
     f->log.records[record].grace = d->grace;
 }
 
+void faults_log_exit(struct faults *f, uint16_t node, int code, int64_t now) {
+    f->now = now;
+    size_t record = fault_log_add(f, &(struct directive){.verb = FAULT_CRASH, .node = node, .eio = FAILING_SYNCS}, 0);
+    if (record != FAULT_LOG_MAX) f->log.records[record].exit_code = code;
+}
+
 void faults_note(struct faults *f, const struct directive *d, enum fault_miss miss) {
     outcomes_note(&f->log.outcomes, d, miss);
 }

@@ -19,6 +19,7 @@ struct fault_record {     /* one firing; most fields are those of its directive 
     int64_t offset_ns;
     double drift_ppm;
     uint64_t messages; /* that it has hit; with eio, the calls */
+    int exit_code;     /* of a crash with eio: the node has exited after such an error */
     uint32_t outcome;
     uint16_t by;            /* of an aimed fault: the node that had the moment, which is then in `kind` */
     uint16_t nodes, leader; /* of the cluster at that time; leader: only for a shape that names a node */

@@ -44,7 +44,8 @@ static void end_processes(struct computer *c) {
     child_stop(c->child);
     c->child = NULL;
     c->task = (struct task){0};
-    c->prepared = c->said_ready = c->stopping = c->met_io_error = false;
+    c->prepared = c->said_ready = c->stopping = false;
+    c->excused_until = 0;
     buffer_free(&c->input);
     buffer_free(&c->output);
     buffer_free(&c->log);

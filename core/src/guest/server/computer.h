@@ -37,7 +37,8 @@ struct computer {
     struct task task;                 /* of a node: init. A client's computer runs it in place of the client */
     bool in_setup;                    /* its setup has begun and not ended, perhaps before a crash */
     bool stopping, restart_waits;     /* its commands have got SIGTERM; a restart has come since */
-    bool met_io_error, awaits_disk;   /* since the start; it has exited after that, and is still down */
+    int64_t excused_until;            /* a time of the run: an earlier exit answers an I/O error */
+    bool awaits_disk;                 /* it is down after such an exit */
     bool was_ready;                   /* at some time; so its description works */
     bool prepared, said_ready;        /* what its script has said since the start */
     struct buffer input, output, log; /* the last two: a line that has not ended */

@@ -206,7 +206,10 @@ static void say_effect(struct interval *v, const struct fault_record *r, const c
     if (r->by)
         at = text_format(v->effect, sizeof v->effect, "on \"%s\" by %s%s", r->kind, rpc_node_name(names, r->by).text,
                          verb_of(r->verb)->did ? "; " : "");
-    if (r->eio) text_format(v->effect, sizeof v->effect, "%llu call(s) failed", (unsigned long long)r->messages);
+    if (r->eio && r->verb == FAULT_CRASH)
+        text_format(v->effect, sizeof v->effect, "it exited with code %d after an I/O error", r->exit_code);
+    else if (r->eio)
+        text_format(v->effect, sizeof v->effect, "%llu call(s) failed", (unsigned long long)r->messages);
     if (!r->single) say_messages_hit(r->verb, r->messages, v->effect + at, sizeof v->effect - at);
 }
 

@@ -1,11 +1,12 @@
 /* The two ways in which a server may exit without having failed. Its node is then down, as after a crash.
  *
  *   a crash with `grace` --SIGTERM--> stopping --it exits, or the deadline--> down --a restart, even an earlier one--> up
- *   an injected I/O error --it exits--> down --the disk works again--> up
+ *   an injected I/O error --it exits soon--> down --the disk works again--> up
  *
  * To exit is the safe answer to a failed sync, and etcd and PostgreSQL give it. */
 #include "runtime/sim/servers_parts.h"
 
+#define EXCUSED_NS (30 * QRT_SECOND) /* after the last error */
 #define DISK_LOOK_NS (QRT_SECOND / 20)
 
 bool sim_servers_is_stopping(const struct sim *s, uint16_t node) {
@@ -47,12 +48,13 @@ void servers_continue_stop(struct sim *s, struct computer *c) {
 }
 
 void sim_servers_note_io_error(struct sim *s, uint16_t node) {
-    servers_computer(s, node)->met_io_error = true;
+    servers_computer(s, node)->excused_until = s->now + EXCUSED_NS;
 }
 
 bool servers_excuse_exit(struct sim *s, struct computer *c) {
-    if (!c->stopping && !c->met_io_error) return false;
+    if (!c->stopping && s->now >= c->excused_until) return false;
     c->awaits_disk = !c->stopping;
+    if (c->awaits_disk) faults_log_exit(s->faults, c->id, c->exit_code, s->now);
     if (c->awaits_disk) take_down(s, c, QRT_DISK_KEPT);
     servers_continue_stop(s, c);
     return true;
