@@ -560,3 +560,48 @@ os.fsync(f)"""
         reboot(c, disk="lost")
         assert "creation of name" in str(c.check()) and "/dev/shm" not in str(c.check())
     assert said(home) == [None, None]
+
+
+FAILING = """
+import mmap
+def error(call, *arguments):
+    try: call(*arguments)
+    except OSError as e: return e.errno
+def stored(name): os.write(f := create(name), b'o' * 8192); os.fsync(f); return f
+"""
+
+
+@pytest.mark.parametrize(("eio", "writes", "syncs"), [("write", 5, None), ("sync", None, 5), ("all", 5, 5)])
+def test_io_errors_hit_the_chosen_calls(home: Path, eio: str, writes: int | None, syncs: int | None) -> None:
+    source = f"""{FAILING}
+f = stored('f'); time.sleep(1)
+say(error(os.write, f, b'x'), error(os.pwritev, f, [b'x'], 0), 'x' in read('f'))
+say(error(os.fsync, f), error(os.fdatasync, f), error(mmap.mmap(f, 0).flush))
+say(error(os.write, create('f', os.O_DSYNC), b'x'), error(stored, '/dev/shm/f'))
+time.sleep(2); say(error(stored, 'g'))"""
+    with cluster(home, source) as c:
+        c.wear(1, eio=eio)
+        c.run(1)
+        c.relieve(1)
+        c.run(2)
+    assert said(home) == [(writes, writes, not writes), (syncs,) * 3, (5, None), None]
+
+
+def test_a_second_sync_succeeds_without_the_data_of_a_failed_one(home: Path) -> None:
+    """Linux marks the pages clean, and each descriptor that wrote reports the error once: fsync(2)."""
+    source = f"""{FAILING}
+names = 'retried', 'rewritten', 'appended', 'truncated', 'mapped'
+if not read('retried'):
+    retried, rewritten, appended, truncated, mapped = files = [stored(name) for name in names]
+    for f in (other := create('retried')), rewritten, truncated: os.pwrite(f, b'n' * 8192, 0)
+    os.write(appended, b'n' * 4096); mmap.mmap(mapped, 0).write(b'n' * 8192)
+    time.sleep(1); say({{error(os.fsync, f) for f in files}}); time.sleep(1)
+    os.pwrite(rewritten, b'n', 0); os.ftruncate(truncated, 4096); os.ftruncate(truncated, 8192)
+    say({{error(os.fsync, f) for f in files}}, error(os.fsync, other), error(os.fsync, other))
+say(' '.join(read(name)[4095::4096] for name in names).replace(chr(0), '0'))"""
+    with cluster(home, source) as c:
+        c.wear(1, eio="sync", for_=1)
+        c.run(2)
+        reboot(c)
+        reboot(c, disk="unsynced")
+    assert said(home) == [{5}, ({None}, 5, None), *["nn nn oon n0 nn"] * 2, "oo no oo0 o0 oo"]

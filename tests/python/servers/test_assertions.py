@@ -49,13 +49,20 @@ def violation(test):
     return q.campaign(server, seeds=1, **options).violations[0]
 
 
-@pytest.mark.slow(but=["unittest"])
+def test_the_assertion_of_unittest_is_quoted():
+    command, says = RUNNERS["unittest"]
+    assert says in violation(record(command, "first", 5)).text
+
+
+@pytest.mark.slow
 @pytest.mark.parametrize("runner", RUNNERS)
 def test_shrinking_keeps_the_quoted_assertion_but_not_its_values(runner):
     command, says = RUNNERS[runner]
     whole, shorter, other = (record(command, *how) for how in [("first", 5), ("first", 6), ("second", 5)])
     lasts = "[ $QUORATE_TIME_LIMIT_MS -ge %d ]"
-    found = violation(f"if {lasts % 8000}; then {whole}; elif {lasts % 2000}; then {shorter}; else {other}; fi")
+    found = violation(
+        f"if {lasts % 8000}; then {whole}; elif {lasts % 2000}; then {shorter}; else {other}; fi"
+    )
     assert says in found.text
     with q.replay(q.shrink(found.run)) as c:
         assert says.replace("5", "6") in c.check()["test"].text
