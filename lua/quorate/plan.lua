@@ -64,18 +64,21 @@ local MOST <const> = 65536 -- directives of a plan; the core refuses more
 --- A plan is the first `count` directives of its list. A longer plan shares the list with the one it was made from,
 --- unless another has already extended it: so a step costs the same at any length.
 --- named: a word such as "n1" that has become a number. The core warns if a host has that name.
-local function keep(directives, named)
+local function keep(directives)
    local last = 0
    for _, directive in ipairs(directives) do
       last = math.max(last, directive.id)
    end
-   local made = { directives = directives, count = #directives, last = last, unused = 0, named = named or false }
+   local made = { directives = directives, count = #directives, last = last, unused = 0, named = false }
    return setmetatable(made, metatable)
 end
 
+local function named_in(given)
+   return (type(given) == "string" and given or core.json_encode(given)):match '"([nN]%d+)"'
+end
+
 local function adopt(text)
-   local read = core.json_decode(text)
-   return keep(read.directives, read.named)
+   return keep(core.json_decode(text).directives)
 end
 
 local function own(self, apart)
@@ -84,8 +87,8 @@ local function own(self, apart)
    return whole and self.directives or table.move(self.directives, 1, self.count, 1, {})
 end
 
-local function canonical(directives, named)
-   return core.plan_canonical { directives = directives, named = named or nil }
+local function canonical(directives)
+   return core.plan_canonical { directives = directives }
 end
 
 --- What the core made of a plan that the script itself wrote: if that is malformed, it is misuse.
@@ -94,16 +97,21 @@ local function sound(text, message)
    return adopt(text)
 end
 
+local function made_of(directives, named)
+   local made = sound(canonical(directives))
+   made.named = named or named_in(directives) or false
+   return made
+end
+
 local function extended(self, directive)
    if self.count < MOST and not directive.id then
       directive.id = self.last + 1
       local text = canonical { directive }
       if text then
-         local read = core.json_decode(text)
-         local directives, added = own(self), read.directives -- one for each node of a list
+         local directives, added = own(self), core.json_decode(text).directives -- one for each node of a list
          table.move(added, 1, #added, self.count + 1, directives)
          local made = { directives = directives, count = self.count + #added, last = self.last + #added, unused = 0 }
-         made.named = read.named or self.named
+         made.named = named_in(directive) or self.named
          made_from[made], self.unused = self, self.unused + 1
          return setmetatable(made, metatable)
       end
@@ -111,7 +119,7 @@ local function extended(self, directive)
    end
    local whole = own(self, true)
    whole[#whole + 1] = directive
-   return sound(canonical(whole, self.named)) -- an error gives the position in the whole plan
+   return made_of(whole, self.named) -- an error gives the position in the whole plan
 end
 
 local function longer(self, when, time, verb, fields)
@@ -164,7 +172,7 @@ function metatable.__concat(a, b)
       directive.id = nil
       directives[#directives + 1] = directive
    end
-   return sound(canonical(directives, a.named or b.named))
+   return made_of(directives, a.named or b.named)
 end
 
 function metatable.__eq(a, b)
@@ -175,11 +183,15 @@ metatable.__tostring = Plan.to_json
 
 function plan.new(directives)
    arguments.is(directives, "table nil", "a plan is made from a list of directives, not from a")
-   return sound(canonical(directives and directives.directives or directives or {}))
+   return made_of(directives and directives.directives or directives or {})
 end
 
 function plan.from_json(text, nodes)
-   return results.through(adopt, core.plan_canonical(text, nodes))
+   return results.through(function(read)
+      local made = adopt(read)
+      made.named = named_in(text) or false
+      return made
+   end, core.plan_canonical(text, nodes))
 end
 
 function plan.load(path)
@@ -205,7 +217,7 @@ end
 function plan.text(given, empty_is_valid)
    if getmetatable(given) == metatable then
       warn_of_lost(given, empty_is_valid)
-      return (canonical(own(given), given.named))
+      return given.named and core.json_encode { directives = own(given), named = given.named } or given:to_json()
    end
    return type(given) == "table" and plan.text(plan.new(given)) or given
 end
@@ -214,8 +226,8 @@ end
 --- warns: it also has the field for a warning, which a stored sweep must not gain.
 function plan.data(given, warns)
    arguments.is(given, "string table", "a plan is a quorate.plan, its JSON text or a list of directives, not a")
-   local read = sound(core.plan_canonical(plan.text(given, true)))
-   return { directives = read.directives, named = warns and read.named or nil }
+   local text = plan.text(given, true)
+   return { directives = sound(core.plan_canonical(text)).directives, named = warns and named_in(text) or nil }
 end
 
 return plan

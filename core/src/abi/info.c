@@ -6,7 +6,6 @@
 #include "base/file.h"
 #include "base/unicode.h"
 #include "client/workload.h"
-#include "cluster/hosts.h"
 #include "cluster/json/values.h"
 #include "cluster/refusals.h"
 #include "components/machine/command.h"
@@ -170,10 +169,10 @@ static const char *told_plan(struct plan *plan, qrt_status s, const struct error
 }
 
 QRT_API const char *qrt_plan_canonical(const char *json, uint16_t nodes) {
+    struct plan plan = {0};
     struct error e = {0};
     if (!json) return last_error_null("plan_json"), NULL;
-    buffer_clear(&text);
-    return hosts_print_plan(bytes_text(json), nodes, &text, &e) ? (last_error_set(&e), NULL) : buffer_text(&text);
+    return told_plan(&plan, plan_parse(&plan, bytes_text(json), nodes, &e), &e);
 }
 
 QRT_API const char *qrt_plan_random(const char *json) {

@@ -193,26 +193,3 @@ qrt_status hosts_parse_step(struct hosts h, struct bytes text, struct plan *out,
     json_decref(steps);
     return status;
 }
-
-/* ---- plans without a cluster ---- */
-
-qrt_status hosts_print_plan(struct bytes text, uint16_t nodes, struct buffer *out, struct error *e) {
-    json_t *json = option_parse_json(&plan_table, text, e);
-    if (!json) return e->status;
-    struct slots slots = {0};
-    for (size_t i = 0; i < json_array_size(steps_of(json)); i++)
-        slots_of_step(json_array_get(steps_of(json), i), &slots);
-    int64_t named = node_name_number(text_at(json, "named"));
-    struct plan plan;
-    for (size_t i = 0; i < slots.count && named < 0; i++) named = node_name_number(text_of(slot_value(slots.all[i])));
-    qrt_status status = plan_read(&plan, json, nodes, e);
-    if (!status) plan_print(&plan, out);
-    if (!status && named > 0) {
-        while (out->data[--out->size] != '}') continue;
-        buffer_printf(out, ", \"named\": \"n%d\"}\n", (int)named);
-    }
-    plan_free(&plan);
-    free(slots.all);
-    json_decref(json);
-    return status;
-}

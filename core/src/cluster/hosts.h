@@ -14,12 +14,9 @@ struct hosts {
 };
 struct hosts hosts_of(const struct runtime_config *c);
 
-/* As plan_read and plan_parse_one. They warn if a word such as "n1" means another node than the host of that name. */
+/* As plan_read and plan_parse_one. They warn if a word such as "n1" means another node than the host of that name.
+ * A canonical plan has a number in its place, so front ends pass such a word in the plan's field "named". */
 qrt_status hosts_read_plan(struct hosts h, const json_t *json, struct plan *out, struct error *e);
 qrt_status hosts_parse_plan(struct hosts h, struct bytes text, struct plan *out, struct error *e);
 qrt_status hosts_parse_step(struct hosts h, struct bytes text, struct plan *out, struct error *e);
 bool hosts_in_step(struct hosts h, json_t *step); /* whether it has a word that only this file can resolve or refuse */
-
-/* As plan_parse and then plan_print, for a plan that has no cluster yet. A word such as "n1" becomes a number, so the
- * field "named" keeps one such word for the warning. */
-qrt_status hosts_print_plan(struct bytes text, uint16_t nodes, struct buffer *out, struct error *e);

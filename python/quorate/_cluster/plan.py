@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import json
 import os
+import re
 from collections.abc import Iterable, Iterator, Mapping
 from functools import partial
 from typing import TYPE_CHECKING, Any
@@ -80,7 +81,9 @@ def _dump(directives: list[dict[str, Any]]) -> str:
 
 
 def _canonical(text: str, nodes: int = 0) -> dict[str, Any]:
-    return dict(json.loads(library_text(lib.qrt_plan_canonical(c_text(text), nodes))))
+    read = dict(json.loads(library_text(lib.qrt_plan_canonical(c_text(text), nodes))))
+    named = re.search(r'"([nN]\d+)"', str(text))
+    return {**read, "named": named[1]} if named else read
 
 
 class Plan(PlanFaults, Hinted, Finalized):
