@@ -104,6 +104,20 @@ static qrt_status server_fits(const void *options, uint16_t members, struct erro
     return fits(options, members, e);
 }
 
+static qrt_status application_fits(const void *options, uint16_t members, struct error *e) {
+    const struct program_options *o = options;
+    if (server_fits(options, members, e)) return e->status;
+    for (uint16_t node = 1; *o->logs && node <= members; node++) {
+        struct rpc_name name = rpc_node_name(o->rpc.node_names, node);
+        if (!results_folder_reserve(o->logs, name.text))
+            return error_set(
+                e, QRT_EINVAL,
+                "the results would replace your own %s.log, .files or .root in %.300s: save them in another directory",
+                name.text, o->logs);
+    }
+    return QRT_OK;
+}
+
 /* ---- defining ---- */
 
 /* The name of its file, in letters that suit the names of other files; with a number if that name is taken. */
@@ -166,7 +180,7 @@ static void become_server(struct defined *d, json_t *value) {
     d->user.server = &d->server;
     d->protocol.summary = "a server that talks TCP";
     d->protocol.step = server_step;
-    d->protocol.fits = server_fits;
+    d->protocol.fits = server_has_services(&d->server) ? application_fits : server_fits;
     for (struct option_spec *s = d->options; s->name; s++) {
         if (d->server.test && !strcmp(s->name, "workload")) s->standard = rpc_workload_name(RPC_TEST);
         if (!strcmp(s->name, "node_names")) s->standard = buffer_text(&d->node_names);

@@ -35,3 +35,23 @@ bool results_folder_make(const char *folder, enum os_access access, bool hidden)
     if (hidden) mark_results(folder, is_new);
     return true;
 }
+
+static bool folder_has(const char *folder, const char *name, const char *ending) {
+    char *path = mem_format("%s/%s%s", folder, name, ending);
+    bool exists = os_about(path, &(struct os_about){0});
+    free(path);
+    return exists;
+}
+
+/* No pattern tells a service's log from the user's files, so each log gets its own mark. */
+bool results_folder_reserve(const char *folder, const char *name) {
+    if (folder_has(folder, MARK_RESULTS_ONLY, "")) return true;
+    bool taken =
+        folder_has(folder, name, ".log") || folder_has(folder, name, ".files") || folder_has(folder, name, ".root");
+    char *mark = mem_format("%s/" MARK_RESULTS_TOO ".%s.log", folder, name);
+    int fd = taken ? -1 : os_open(mark, OS_REPLACE, OS_PUBLIC);
+    if (fd >= 0) os_close(fd);
+    bool ours = !taken || os_about(mark, &(struct os_about){0});
+    free(mark);
+    return ours;
+}

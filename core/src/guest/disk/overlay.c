@@ -170,12 +170,14 @@ static bool has_mark(const char *folder, const char *mark) {
 static bool is_result(const struct node_disk *d, const char *folder, const char *name, const char *path) {
     static const char *const ours[] = {"run.json",  "*.run.json", "history.edn", "plot.svg",
                                        "view.html", "test.log",   "leader.log",  "[nc][0-9]*.log",
-                                       "*.files",   "*.root",     "merged.log",  MARK_RESULTS_TOO};
+                                       "*.files",   "*.root",     "merged.log",  MARK_RESULTS_TOO "*"};
+    char own_mark[DISK_PATH_MAX];
     const char *below = d->config.home;
     if (text_skip(&below, path) && (!*below || *below == '/')) return false;
     for (size_t i = 0; i < sizeof ours / sizeof *ours; i++)
         if (!fnmatch(ours[i], name, 0) && has_mark(folder, MARK_RESULTS_TOO)) return true;
-    return has_mark(path, MARK_RESULTS_ONLY);
+    text_format(own_mark, sizeof own_mark, MARK_RESULTS_TOO ".%s", name); /* of a service's log */
+    return (!fnmatch("*.log", name, 0) && has_mark(folder, own_mark)) || has_mark(path, MARK_RESULTS_ONLY);
 }
 
 static int look_up(struct node_disk *d, struct inode *folder, const char *name, struct inode **out) {
