@@ -81,12 +81,16 @@ static void add_unreached_links(const struct cluster *c, struct outcome *o) {
                   "fault \"from\": \"c1\", \"both\": true; or define the server under [services.NAME]");
 }
 
-/* A test may ignore the error. */
-static void add_refused_call(const struct cluster *c, struct outcome *o) {
+/* A test may ignore the error of a refused call. */
+static void add_test_calls(const struct cluster *c, struct outcome *o) {
     struct rpc_summary s = {0};
     if (cluster_workload(c) && protocol_server(c->config.protocol)) c->class->workload(c->runtime, &s);
     if (s.own && *s.own->refused)
         outcome_caveat(o, CAVEAT_FAULT_IMPOSSIBLE, "a fault of the test was refused\n  %s", s.own->refused);
+    if (s.own && s.own->cut)
+        outcome_caveat(o, CAVEAT_FAULT_NEVER_HAPPENED,
+                       "the test's faults ended early\n  the time limit healed all faults while the test was running: "
+                       "raise time_limit");
 }
 
 /* A dead node violates nothing. The workload of a program has a property for it. */
@@ -161,7 +165,7 @@ struct outcome cluster_outcome(struct cluster *c) {
     add_idle_faults(c, &o);
     add_idle_nemesis(c, &o);
     add_unreached_links(c, &o);
-    add_refused_call(c, &o);
+    add_test_calls(c, &o);
     add_dead_nodes(c, &o);
     add_lost_writes(c, &o);
     add_blocked(c, &o);
@@ -177,7 +181,7 @@ json_t *cluster_seed_caveats(const struct cluster *c) {
     struct outcome o = {OF_CAMPAIGN};
     add_idle_nemesis(c, &o);
     add_unreached_links(c, &o);
-    add_refused_call(c, &o);
+    add_test_calls(c, &o);
     add_liveness(c, &o);
     caveat_of_breach(c, cluster_planned_breach(c), &o);
     add_mapped_files(c, &o);

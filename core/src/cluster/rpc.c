@@ -356,9 +356,6 @@ static void judge_own_test(const struct server *server, const struct rpc_own_tes
                            struct rpc_verdicts *v) {
     if (cut_short && own->test.state == COMMAND_OPEN) return;
     judge_command("test", "your test passes while the faults happen", &own->test, own->answered, v);
-    if (own->outlasted)
-        v->note = "the time limit healed all faults while the test was running, also the test's own: raise time_limit "
-                  "to prevent that";
     if (cut_short || own->test.state != COMMAND_PASSED) return;
     if (server->check)
         judge_command("check", "your check passes after the faults have healed", &own->check, own->answered, v);

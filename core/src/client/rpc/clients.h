@@ -62,9 +62,9 @@ struct rpc_command { /* what became of a server's command `test` or `check` */
 
 struct rpc_own_test {
     struct rpc_command test, check;
-    bool early;     /* the test has ended while faults were still to come */
-    bool answered;  /* a server has accepted a connection of either command, or has sent it data */
-    bool outlasted; /* the test has injected faults, and was still running when the time limit healed them */
+    bool early;    /* the test has ended while faults were still to come */
+    bool answered; /* a server has accepted a connection of either command, or has sent it data */
+    bool cut;      /* the time limit has ended or cancelled faults while a test that injects faults was running */
     char refused[RPC_COMPLAINT_MAX]; /* the error of its first malformed call */
 };
 

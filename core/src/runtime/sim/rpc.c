@@ -86,6 +86,7 @@ bool sim_rpc_heal(void *sim) {
         for (size_t at = 0; faults_standing(s->faults, i, &at, &f);)
             strained = strained || fault_strains(f.directive->verb) || f.directive->verb == FAULT_FILL;
     }
+    if (s->own_test) sim_servers_note_healing(s);
     if (faults_coming(s->faults)) add_verb(&plan, FAULT_CANCEL, FAULT_NODE);
     if (troubled) add_verb(&plan, FAULT_HEAL, FAULT_NODE);
     if (strained) add_verb(&plan, FAULT_FREE, FAULT_ALL);

@@ -35,5 +35,6 @@ bool sim_servers_awaited(const struct sim *s);
 void sim_servers_find_leader(struct sim *s); /* if a fault waits for it */
 /* The recovery of the workload test has passed. False: one of its commands is still to end. */
 bool sim_servers_finish_test(struct sim *s);
-bool sim_servers_finish_leader(struct sim *s); /* the same for the command `leader`, with any workload */
+void sim_servers_note_healing(struct sim *s);  /* before it, with the workload test */
+bool sim_servers_finish_leader(struct sim *s); /* after the recovery. False: the command `leader` still runs */
 void sim_servers_summarize(const struct sim *s, struct rpc_summary *out);

@@ -119,6 +119,23 @@ void test_calls_take(struct sim *s, struct buffer *calls) {
     buffer_clear(calls);
 }
 
+/* Whether a fault would go on. Those of the nemesis end by themselves at the time limit. */
+static bool stays_faulty(struct sim *s, uint16_t node) {
+    struct fault_standing f;
+    for (size_t at = 0; faults_standing(s->faults, node, &at, &f);)
+        if (f.end > s->now && f.directive->verb != FAULT_SKEW) return true; /* the healing sets no clock */
+    return !servers_node_runs(s, node) &&
+           faults_release(s->faults, s->nodes[node].host.up ? FAULT_PAUSE : FAULT_CRASH, node) > s->now;
+}
+
+void sim_servers_note_healing(struct sim *s) {
+    const struct fault_outcomes *outcomes = &faults_log(s->faults)->outcomes;
+    if (!s->servers->calls.steps || s->own_test->test.state != COMMAND_OPEN) return;
+    for (uint16_t node = 1; node <= s->config.options.nodes; node++) s->own_test->cut |= stays_faulty(s, node);
+    for (const struct fault_outcome *o = outcomes->all; o < outcomes->all + outcomes->count; o++)
+        s->own_test->cut |= o->id >= CALL_IDS && (o->repeats || !o->firings);
+}
+
 void test_calls_drop(struct test_calls *calls) {
     for (size_t i = 0; i < calls->count; i++) plan_free(&calls->open[i].plan);
     free(calls->open);

@@ -63,14 +63,14 @@ void own_test_take_end(struct sim *s, const struct task *t) {
     struct buffer text = {0};
     task_tell(t, why ? why : "", &text);
     *command = (struct rpc_command){why ? COMMAND_UNJUDGED : t->code ? COMMAND_FAILED : COMMAND_PASSED, s->now};
-    own->result.outlasted |= !checks && s->servers->calls.steps && s->now >= own->time_limit;
-    command->origin = task_origin(t) + own->result.outlasted; /* so shrinking does not heal the test's faults early */
+    bool outlasted = !checks && s->servers->calls.steps && s->now >= own->time_limit;
+    command->origin = task_origin(t) + outlasted; /* so shrinking does not heal the test's faults early */
     text_fit(command->text, sizeof command->text, "%s", buffer_text(&text));
     buffer_free(&text);
     own->calls = false;
     own->result.early |= s->now < own->time_limit && faults_coming(s->faults);
     test_calls_drop(&s->servers->calls);
-    if (own->result.outlasted && !checks) own->recovered &= !sim_rpc_heal(s);
+    if (outlasted) own->recovered &= !sim_rpc_heal(s);
     if (own->recovered) go_on_after_recovery(s);
     sim_rpc_stop(s);
 }
