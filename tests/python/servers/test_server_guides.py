@@ -55,6 +55,22 @@ def test_the_client_and_the_nemesis_find_the_leader(nemesis, verdict, tmp_path, 
     assert result.verdict == result.verdicts["linearizability"] == verdict and not result.idle, result
 
 
+def test_the_guide_shows_the_files_of_the_job_queue():
+    (definition,), (test,) = blocks("services.md", "toml"), blocks("services.md", "py")
+    assert definition in (RECIPES / "jobs.toml").read_text()
+    assert test == (RECIPES / "jobs_test.py").read_text() and (definition + test).count("\n") <= 50
+
+
+@pytest.mark.slow
+@pytest.mark.skipif(not shutil.which("redis-server"), reason="needs redis-server")
+@pytest.mark.parametrize(("reliable", "verdict"), [("1", "ok"), ("", "violated")])
+def test_only_the_unreliable_worker_loses_a_job(reliable, verdict):
+    pytest.importorskip("flask")
+    pytest.importorskip("redis")
+    result = checked(q.Server(RECIPES / "jobs.toml", env={"RELIABLE": reliable}))
+    assert result.verdict == result.verdicts["test"] == verdict and not result.caveats, result
+
+
 def test_the_guide_shows_the_files_of_the_counter():
     assert blocks("own-tests.md", "toml")[0] in (RECIPES / "counter.toml").read_text()
     assert blocks("own-tests.md", "py") == [(RECIPES / "counter_test.py").read_text()]
