@@ -7,6 +7,7 @@
 #include "base/stopwatch.h"
 
 enum {
+    IO_POLLING_NS = 50000, /* for ZeroMQ's I/O thread: if cores are few, longer polling only delays the other threads */
     SHORT_WAIT_NS = 2 * POLLING_NS,
     IDLE_WAIT_NS = 10000000,
     LONG_WAIT_COST = 4, /* in short waits */
@@ -44,12 +45,12 @@ bool polling_pays(const struct polling_load *load, const struct polling_pause *p
     return load->short_waits >= LOADED && now >= pause->until;
 }
 
-void polling_wait(bool (*wait)(void *context, bool block), void *context) {
+static void wait_polling_for(int64_t ns, bool (*wait)(void *context, bool block), void *context) {
     static struct polling_pause pause;
     static _Thread_local struct polling_load load;
     int64_t began = stopwatch_ns(), now = began;
     bool found = false;
-    while (!found && now - began < POLLING_NS && polling_pays(&load, &pause, now)) {
+    while (!found && now - began < ns && polling_pays(&load, &pause, now)) {
         int64_t before = now;
         sched_yield(); /* first: the caller has usually just given work to another thread */
         now = stopwatch_ns();
@@ -58,6 +59,10 @@ void polling_wait(bool (*wait)(void *context, bool block), void *context) {
     }
     if (!found) wait(context, true);
     polling_waited(&load, stopwatch_ns() - began);
+}
+
+void polling_wait(bool (*wait)(void *context, bool block), void *context) {
+    wait_polling_for(POLLING_NS, wait, context);
 }
 
 struct epoll_call {
@@ -73,6 +78,6 @@ static bool call_epoll(void *call, bool block) {
 
 int quorate_epoll_wait(int fd, struct epoll_event *events, int count, int ms) {
     struct epoll_call call = {.fd = fd, .count = count, .ms = ms, .events = events};
-    polling_wait(call_epoll, &call);
+    wait_polling_for(IO_POLLING_NS, call_epoll, &call);
     return call.result;
 }
