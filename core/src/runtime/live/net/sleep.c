@@ -200,6 +200,7 @@ static bool sleep_or_poll(void *sleep, bool block) {
 
 void sockets_sleep(struct sockets *s, bool inputs, int64_t until) {
     if ((s->came_early && inputs) || atomic_load(&s->pending)) return;
+    if (!until && s->own_wake && !s->waker) return; /* the caller looks at its sockets next */
     struct sleep sleep = {s, inputs, net_now(s->net), until};
     if (!s->net->apart) sockets_note_pace(s, sleep.now, sched_getcpu());
     if (s->net->apart && until > sleep.now + POLLING_NS)
