@@ -80,4 +80,5 @@ bool runner_step(struct runner *r, int64_t slice_ns);
 qrt_status runner_spent(const struct runner *r, struct error *e);
 /* run_spec.settle of a protocol's runs; 0: it has no `eventually`, and no longer time of its own. p may be NULL. */
 int64_t run_settle(const struct protocol *p);
+bool runner_violated(struct runner *r); /* so far */
 void runner_free(struct runner *r);
