@@ -1,14 +1,27 @@
-/* The liveness test of a run. */
+/* The liveness test of a run. Its times are multiples of the patience: run_spec.patience units of recovery.
+ *
+ *   heal --> stop the load --> drain --> take the tolerated nodes down --> probe
+ *
+ * 1. The backlog is what the load has left unanswered at the nodes. While it shrinks, the run is not stuck. If it
+ *    still shrinks after DRAIN_PATIENCES, the test ends with a caveat.
+ * 2. Some node must serve a probe.
+ * 3. Under mutual exclusion, every running node must serve or refuse a probe. The followers of other protocols may
+ *    ignore requests, so there a silent node is a caveat.
+ *
+ * Built-in protocols bound their queues, so they are probed at once and under load. So is every run without
+ * BEHAVIOUR_FAIR_PROBE. */
 #pragma once
 
 #include <stdbool.h>
 #include <stdint.h>
 
 struct runner;
+struct liveness;
 
 void liveness_begin(struct runner *r);
 bool liveness_step(struct runner *r); /* true: the test is over, and runner.stuck has its result */
 void liveness_end(struct runner *r);  /* brings back the nodes that it took down */
+void liveness_free(struct liveness *l);
 
 /* Runs of 0.4 count their times from the healing, even if messages are still held up. Their hashes depend on that. */
 bool runner_counts_from_healing(const struct runner *r);

@@ -92,11 +92,12 @@ static void tell_convergence(struct runner *r) {
 /* A user's protocol that takes no proposals owes no answer. */
 static void tell_progress(struct runner *r) {
     struct property p = property_of_run(r->cluster, BY_RUN, PROGRESS, *r->stuck && !r->passive ? r->stuck : NULL);
+    bool undrained = r->cluster->liveness.kind == CAVEAT_NOT_DRAINED;
     p.time = r->probe_deadline;
     if (r->passive)
         p.evidence = (struct evidence){0, "run(s) with proposals", .of_runs = true};
     else
-        p.evidence = r->result.probed ? evidence_of_runs(1) : EVIDENCE_CUT_SHORT;
+        p.evidence = r->result.probed ? evidence_of_runs(!undrained) : EVIDENCE_CUT_SHORT;
     cluster_tell(r->cluster, &p);
 }
 

@@ -143,6 +143,7 @@ void runner_free(struct runner *r) {
     cluster_free(r->cluster);
     culprit_free(r->culprit);
     free(r->situations);
+    liveness_free(r->liveness);
     result_free(&r->result);
     spec_free(&r->spec);
     free(r);
@@ -183,7 +184,7 @@ static void begin_drain(struct runner *r) {
     r->phase = RUN_DRAIN;
     r->drains =
         r->spec.whole_plan ? runner_after_arrivals(r, now_of(r)) : now_of(r); /* drawn delays fit into the drain */
-    r->deadline = time_add(r->drains, r->spec.workload.timeout_ns + 20 * r->spec.election_timeout);
+    r->deadline = time_add(r->drains, r->spec.workload.timeout_ns + 20 * spec_recovery_unit(&r->spec));
 }
 
 /* Without clients there may be no more events, so the run does not wait for any after its plan. */
