@@ -47,7 +47,7 @@ local JSON = set [[
    qrt_node_ask qrt_cluster_status qrt_cluster_inspect qrt_cluster_log qrt_cluster_tracebacks qrt_cluster_transaction
    qrt_cluster_tell qrt_cluster_node qrt_cluster_under_way qrt_topology qrt_cluster_balance qrt_explore_script
    qrt_cluster_load_report qrt_cluster_draw qrt_cluster_measures qrt_cluster_diagnose qrt_cluster_ill qrt_cluster_report
-   qrt_cluster_seed_report qrt_trace_ballots qrt_trace_agreement qrt_history_report qrt_campaign_report qrt_sweep_report
+   qrt_cluster_seed_report qrt_trace_ballots qrt_trace_agreement qrt_history_report qrt_sweep_report
    qrt_campaign_generation
    qrt_trace_cause qrt_marks
    qrt_history_summary qrt_cluster_outcome

@@ -163,26 +163,48 @@ local function cargo_of(given, spec, own)
    end
 end
 
+local function run_seeds(made, given, spec, own, progress)
+   local cargo = cargo_of(given, spec, own)
+   if cargo then
+      return workers.run(made, cargo, spec, progress)
+   end
+   return campaign.finish(made, progress, own, spec.seeds)
+end
+
 function campaign.run(given, progress)
    local spec, own = prepare(given)
    local made <close>, message, name = start(spec, own)
    if not made then
       return nil, message, name
    end
-   local cargo = cargo_of(given, spec, own)
-   local done, why, what
-   if cargo then
-      done, why, what = workers.run(made, cargo, spec, progress)
-   else
-      done, why, what = campaign.finish(made, progress, own, spec.seeds)
-   end
+   local done, why, what = run_seeds(made, given, spec, own, progress)
    if not done then
       return nil, why, what
    end
-   local report = made:_report()
+   local report = core.json_decode(made:_report())
    report.rows = made:_rows()
    results.each("violation", report.violations)
    return results.as("campaign", results.checked(report))
+end
+
+--- For `quorate campaign`: returns the report as JSON; after Ctrl-C, that of the seeds so far. The file has the
+--- arguments as JSON, in which a custom protocol and each property is { file, name }.
+function campaign.for_command(path)
+   local given, properties = core.json_decode(assert(arguments.read_file(path))), {}
+   for _, place in ipairs(given.properties) do
+      properties[place.name] = owncode.load(place, "function")
+   end
+   given.properties = next(properties) and properties
+   given.protocol = type(given.protocol) == "table" and owncode.load(given.protocol, "table") or given.protocol
+   local spec, own = prepare(given)
+   local made <close> = assert(start(spec, own))
+   local ran, done, why = pcall(run_seeds, made, given, spec, own)
+   if not ran and tostring(done):find "interrupted!$" then -- the interpreter's own words
+      made:_stop()
+   elseif not (ran and done) then
+      error(why or done, 0)
+   end
+   return made:_report()
 end
 
 function campaign.run_file(given, seed)

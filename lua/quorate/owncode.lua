@@ -19,6 +19,8 @@ local hashes = setmetatable({}, { __mode = "k" }) -- of their code when it was f
 local things = setmetatable({}, { __mode = "k" }) -- the object at each place that was made or found
 local found_as = setmetatable({}, { __mode = "k" }) -- of a place whose file was loaded: "same" or "changed"
 
+local named_at = setmetatable({}, { __mode = "k" }) -- the file and the name by which a command line gave an object
+
 local read = arguments.read_file
 
 local function absolute(path)
@@ -52,7 +54,9 @@ local function file_of(name, thing)
 end
 
 local function place_of(name, thing)
-   local path = file_of(name, thing)
+   local named = named_at[thing] or {}
+   local path = named.file or file_of(name, thing)
+   name = named.name or name
    met[(path or "") .. ":" .. name] = thing
    local place = { name = name }
    if path and read(path) then
@@ -62,6 +66,34 @@ local function place_of(name, thing)
    end
    things[place] = thing
    return place
+end
+
+local function has_handlers(thing)
+   for key in pairs(thing) do
+      if tostring(key):find "^on_" then
+         return true
+      end
+   end
+   local base = getmetatable(thing) and getmetatable(thing).__index
+   return type(base) == "table" and base ~= thing and has_handlers(base)
+end
+
+local files = {} -- what each file of a command line has returned
+
+--- The protocol (a "table") or the property (a "function") that a command line gives as { file, name }. Without a name,
+--- the file must return the protocol itself.
+function owncode.load(place, kind)
+   local path, name = absolute(place.file), place.name
+   files[path] = files[path] or assert(project.loadfile(path))()
+   local found = files[path]
+   arguments.need(type(found) == "table", "%s returns no table: end it with `return` and your protocol", place.file)
+   local thing = name and rawget(found, name) or (not name or found.name == name) and found
+   arguments.need(type(thing) == kind, "the table that %s returns has no %s named %s", place.file, kind, name)
+   arguments.need(name or has_handlers(thing),
+      "%s returns a table without handlers such as on_start; if it holds the protocol, write %s:NAME", place.file,
+      place.file)
+   named_at[thing] = { file = path, name = name }
+   return thing
 end
 
 --- The places of the claims that a protocol carries as arguments, or nil.
@@ -141,7 +173,7 @@ local function find(place, beside)
    if experiments > before then
       core.warn(path .. " ran as a whole when it was loaded: put its experiment into another file")
    end
-   thing = type(found) == "table" and (rawget(found, place.name) or found.name == place.name and found)
+   thing = type(found) == "table" and (rawget(found, place.name) or (found.name or "script") == place.name and found)
       or place.name == "machine" and (type(found) == "function" or type(found) == "table" and found.apply) and found
    arguments.need(thing, "%s returns neither %s nor a table that has it under that name", path, place.name)
    things[place], found_as[place] = thing, same and "same" or "changed"

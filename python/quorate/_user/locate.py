@@ -246,7 +246,8 @@ def class_of(where: str) -> type[Node]:
     path, name = split_place(where)
     if path.endswith(".lua"):
         raise ArgumentError(
-            f"{path}: a protocol in Lua is judged by a script in Lua, with q.campaign, q.grade, q.twice"
+            f"{path}: this command takes no protocol in Lua; use `quorate campaign`, or q.grade and q.twice "
+            "in a script in Lua"
         )
     return class_in(loaded(path), path, name)
 

@@ -26,7 +26,7 @@ from quorate.cli.flags import (
     add_picture,
     option_values,
 )
-from quorate.cli.lua_runs import is_lua, repeated
+from quorate.cli.lua_runs import is_lua, lua_campaign, repeated
 from quorate.cli.output import EXIT, check_data, exit_code, show, tell, typed, worded
 from quorate.cli.programs import save_results
 from quorate.errors import (
@@ -41,7 +41,7 @@ LOOKED_AT = 1_000_000  # events that the replay of a capture records, to show th
 
 def campaign_arguments(sub: Parser) -> None:
     flags.add_protocol(
-        sub, "see `quorate protocols`, or your FILE.py[:CLASS] or MODULE:CLASS (default: raft)"
+        sub, "see `quorate protocols`, or your FILE.py[:CLASS], MODULE:CLASS or FILE.lua (default: raft)"
     )
     sub.add_argument(
         "--property",
@@ -66,13 +66,10 @@ def campaign_arguments(sub: Parser) -> None:
     add_option(sub, "set a cluster option; if you give it several times, each seed picks one of the values")
 
 
-def campaign(arguments: argparse.Namespace) -> int:
-    """Runs the seeds, writes failing ones to files, and says how to replay each. After Ctrl-C it shows the
-    results so far."""
-    plan = Plan.load(arguments.plan) if arguments.plan else None
-    fields = {**flags.fields(arguments, "campaign"), "plan": plan, "save": arguments.save}
-    fields["options"] = option_values(arguments.option) or None
-    fields["workload"] = arguments.transactions and {"transactions": arguments.transactions}
+def _python_campaign(
+    arguments: argparse.Namespace, fields: dict[str, Any]
+) -> tuple[campaigns.CampaignResult, bool]:
+    """Returns the result, and whether Ctrl-C has ended the campaign."""
     own = None
     if arguments.property or flags.names_code(arguments.protocol):
         from quorate.cli.user_code import load_own
@@ -81,9 +78,20 @@ def campaign(arguments: argparse.Namespace) -> int:
     name = "script" if own and own.kind else arguments.protocol
     whole = campaigns.Campaign(campaigns.campaign_spec(name, arguments.seeds, fields), own)
     try:
-        result, interrupted = whole.run(), False
+        return whole.run(), False
     except KeyboardInterrupt:
-        result, interrupted = whole.stop(), True
+        return whole.stop(), True
+
+
+def campaign(arguments: argparse.Namespace) -> int:
+    """Runs the seeds, writes failing ones to files, and says how to replay each. After Ctrl-C it shows the
+    results so far."""
+    plan = Plan.load(arguments.plan) if arguments.plan else None
+    fields = {**flags.fields(arguments, "campaign"), "plan": plan, "save": arguments.save}
+    fields["options"] = option_values(arguments.option) or None
+    fields["workload"] = arguments.transactions and {"transactions": arguments.transactions}
+    in_lua = any(split_place(one)[0].endswith(".lua") for one in (arguments.protocol, *arguments.property))
+    result, interrupted = (lua_campaign if in_lua else _python_campaign)(arguments, fields)
     files = [one["file"] for one in [*result.report["violations"], *result.stuck] if "file" in one]
     missed = [name for name, seeds in result.sometimes.items() if not seeds]
     text = worded(arguments, result, next=files and f"quorate shrink {typed(files[0])}")

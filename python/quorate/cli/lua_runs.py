@@ -1,4 +1,4 @@
-"""Runs Lua for the command line: a script, or a saved run whose protocol or properties are written in Lua."""
+"""Runs Lua for the command line: a script, or a campaign or saved run whose code is written in Lua."""
 
 from __future__ import annotations
 
@@ -8,13 +8,18 @@ import subprocess
 import sys
 import tempfile
 from pathlib import Path
-from typing import Any
+from typing import TYPE_CHECKING, Any
 
-from quorate._bridge.ffi import file_text
+from quorate._bridge.ffi import checked_path, file_text
 from quorate._bridge.lua import interpreter
 from quorate._runs.captures import is_capture
+from quorate._system import split_place
+from quorate.cli.flags import names_code
 from quorate.cli.output import NOT_DONE
 from quorate.errors import ArgumentError, FailedError
+
+if TYPE_CHECKING:
+    from quorate._runs.campaigns import CampaignResult
 
 _DIFFERS = 3  # the exit code of a first replay whose hash, its answer, is not that of the file
 
@@ -48,6 +53,7 @@ _WORK = {
     "view": """local c = assert(replay(run))
    assert(c:check())
    return c.trace:html()""",
+    "campaign": 'return require "quorate.campaign".for_command(run)',
     "plot": "return assert(assert(replay(run)):_plot(0, 0))",
     "shrink": "return assert(q.shrink(run, nil, { keep = more }))",
 }
@@ -79,8 +85,50 @@ def repeated(
     if code == _DIFFERS and text and not first:
         return repeated(arguments, what, more, text)
     if code:
-        raise (ArgumentError if code == 2 else FailedError)(text or f"Lua has ended with code {code}")
+        raise _failure(code, text)
     return text, report
+
+
+def _failure(code: int, text: str) -> Exception:
+    return (ArgumentError if code == 2 else FailedError)(text or f"Lua has ended with code {code}")
+
+
+def _place(file: str, name: str) -> dict[str, str | None]:
+    if not file.endswith(".lua"):
+        raise ArgumentError(
+            f"{file} is not a Lua file, but other code of this campaign is in Lua: write the protocol and "
+            "its properties in one language"
+        )
+    checked_path(file)
+    return {"file": file, "name": name or None}
+
+
+def lua_campaign(arguments: argparse.Namespace, fields: dict[str, Any]) -> tuple[CampaignResult, bool]:
+    """Runs the campaign in Lua. Returns the result, and whether Ctrl-C has ended the campaign."""
+    from quorate._runs.campaigns import CampaignResult, campaign_spec  # `quorate run` starts without it
+
+    spec = campaign_spec(arguments.protocol, arguments.seeds, fields)
+    file, name = split_place(arguments.protocol)
+    if names_code(arguments.protocol):
+        spec["protocol"] = _place(file, name)
+    places = (one.rpartition(":") for one in arguments.property)
+    spec["properties"] = [_place(path or file, function) for path, _, function in places]
+    with tempfile.TemporaryDirectory() as folder:
+        program, answer, given = (Path(folder, one) for one in ("again.lua", "answer", "campaign.json"))
+        program.write_text(_PROGRAM % _WORK["campaign"], encoding="utf-8", newline="\n")
+        given.write_text(json.dumps(spec), encoding="utf-8", newline="\n")
+        answer.touch()
+        try:
+            code, interrupted = run_lua(program, [str(answer), str(given)], arguments.json)[0], False
+        except KeyboardInterrupt:
+            if not answer.read_bytes().rstrip().endswith(b"}"):
+                raise
+            code, interrupted = 0, True
+        text = answer.read_text(encoding="utf-8", errors="replace")
+    if code or not text:
+        raise _failure(code, text)
+    report = json.loads(text)
+    return CampaignResult.from_report({**report, "report": report, "_rows": memoryview(b"")}), interrupted
 
 
 def run_lua(script: Path, arguments: list[str], to_stderr: bool) -> tuple[int, dict[str, Any]]:
