@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import argparse
 import json
-import subprocess
 import sys
 import tempfile
 from pathlib import Path
@@ -14,6 +13,7 @@ from quorate._bridge.ffi import checked_path, file_text
 from quorate._bridge.lua import interpreter
 from quorate._runs.captures import is_capture
 from quorate._system import split_place
+from quorate.cli.child import run_child
 from quorate.cli.flags import names_code
 from quorate.cli.output import NOT_DONE
 from quorate.errors import ArgumentError, FailedError
@@ -136,16 +136,14 @@ def run_lua(script: Path, arguments: list[str], to_stderr: bool) -> tuple[int, d
     lua, environment = interpreter()
     with tempfile.TemporaryDirectory() as folder:
         path, checks = Path(folder, "report.json"), Path(folder, "checks.jsonl")
-        done = subprocess.run(
+        code = run_child(
             [lua, str(script), *arguments],
-            env={**environment, "QUORATE_REPORT": str(path), "QUORATE_CHECKS": str(checks)},
-            stdout=sys.stderr if to_stderr else None,
-            check=False,
+            {**environment, "QUORATE_REPORT": str(path), "QUORATE_CHECKS": str(checks)},
+            sys.stderr if to_stderr else None,
         )
         report = json.loads(path.read_text(encoding="utf-8")) if path.exists() else {}
         if checks.exists():
             report["results"] = {one["id"]: one for one in map(json.loads, checks.read_bytes().splitlines())}
-    code = done.returncode
     if code < 0:
         return 128 - code, report
     return (NOT_DONE if code == 1 else code), report
