@@ -112,7 +112,7 @@ local function spec_of(given)
    options.machine, spec.machine = spec.machine or options.machine, nil
    local own_machine = machine.take(options)
    spec.protocol, spec.seeds = spec.protocol or "raft", spec.seeds or not spec.seconds and 1000 or nil
-   spec.plan, spec.options = spec.plan and plan.data(spec.plan), campaign.texts(options)
+   spec.plan, spec.options = spec.plan and plan.data(spec.plan, true), campaign.texts(options)
    return spec, own_machine
 end
 
