@@ -141,9 +141,9 @@ def run_lua(script: Path, arguments: list[str], to_stderr: bool) -> tuple[int, d
             {**environment, "QUORATE_REPORT": str(path), "QUORATE_CHECKS": str(checks)},
             sys.stderr if to_stderr else None,
         )
+        if code < 0:
+            return 128 - code, {}  # its files may be half written
         report = json.loads(path.read_text(encoding="utf-8")) if path.exists() else {}
         if checks.exists():
             report["results"] = {one["id"]: one for one in map(json.loads, checks.read_bytes().splitlines())}
-    if code < 0:
-        return 128 - code, report
     return (NOT_DONE if code == 1 else code), report
