@@ -359,8 +359,8 @@ class Cluster(Faults, Led, ClusterSlips):
 
         A condition that is a string is checked after every event. It has one of these forms: "leader",
         "leader != 3", "commit >= 10", "applied >= 10", "term >= 4", "events >= 1000", "idle" (the workload
-        has finished), "replicated" (all replicas are up), "violated" (a property is violated) or
-        "violated >= 2" (at least two properties are violated).
+        has finished), "replicated" (all replicas are up, and those that the leader can reach have caught up),
+        "violated" (a property is violated) or "violated >= 2" (at least two properties are violated).
 
         Args:
             condition: A string, or a function that returns True to end the wait. The function may take the
