@@ -58,7 +58,8 @@ class Exploration(Report, Checked, kind="exploration"):
             lists such bounds.
         states: The number of generated states, including repeated states.
         distinct: The number of distinct states, including the states at which runs were cut off.
-        within: The number of distinct states that satisfy the constraint.
+        within: The number of distinct states within the limits that the arguments `constraint` and `capacity`
+            set.
         depth: The depth that was fully explored. No run with at most this many steps violates a property.
         collision: The probability that two different states had the same hash and were treated as one.
         seconds: The real time that the model checker took, in seconds.
@@ -76,8 +77,8 @@ class Exploration(Report, Checked, kind="exploration"):
         evidence: For each property, a description of how much was checked, such as "4120 decisions".
         judged: For each property, the number of items that were checked, such as decisions.
         bug: The name of the injected bug, if there was one.
-        never: The events that occurred in no run of a complete exploration, each with the bound to raise so
-            that it can occur.
+        never: Hints on what a complete exploration has not tested. Each names an event that occurred in no
+            run, and the argument that would allow it, such as `crashes` if no node crashed.
         cut: The bounds that excluded some runs from the exploration, such as "depth 5" or "some orders of
             dicts". The verdict "ok" holds only within these bounds. A liveness property is "unknown" if it
             was not yet satisfied where a run was cut off.
@@ -203,8 +204,9 @@ def explore(
             true gives a warning.
         must_reach: Functions of the nodes that must be true in at least one state. A function that is never
             true is a violation.
-        steps: Functions ``f(before, after)`` that compare the nodes before and after each step, and must
-            hold.
+        steps: Rules for how a node's state may change, such as "a term never decreases". Each rule is a
+            function ``f(before, after)`` that gets the nodes as they were before and after a handler ran, and
+            returns True if that change is allowed.
         leads_to: Pairs of functions of the nodes. Whenever the first function is true, the second must be
             true then or later, in every fair run.
         settle: This argument is ignored, because the model checker has no clock.
@@ -212,11 +214,12 @@ def explore(
             unanswered and no step is possible.
         ordered: If True, states that differ only in the order of a dict's keys are always distinct. If False,
             they are distinct only once the model checker finds that the order matters.
-        inputs: The maximum number of consecutive inputs that each take one node to a new state. Beyond this
-            number, the state space seems infinite, and the call raises an error. None means 100 plus
-            `timeouts`.
+        inputs: A guard against infinite state spaces, such as that of a node which counts every duplicate
+            message. The call raises an error if one node handles more than this number of messages and other
+            inputs in a row, and reaches a new state after each. None means 100 plus `timeouts`.
         repeats: In a liveness check, the maximum number of copies of a retransmitted message that are in
-            flight together. None usually means 1.
+            flight together. None means 1, but sets no limit if the links are reliable and you set `timeouts`,
+            `capacity` or `depth`.
         byzantine: The Byzantine nodes of a custom protocol, as a dict from a node's id to the class that it
             runs.
         links: The guarantees of the network: "any", "fifo", "reliable" or "reliable fifo". None uses the
@@ -226,8 +229,8 @@ def explore(
         depth: A run is cut off after this number of steps. None sets no limit.
         constraint: A state constraint, as a function of the nodes. A run is cut off at a state for which the
             function returns False.
-        clients: For a protocol that implements a register, the operations of each client. None means
-            ``[["write a"], ["read", "read"]]``.
+        clients: If your protocol implements a read/write register, one list for each client, with the
+            operations that this client sends in turn. None means ``[["write a"], ["read", "read"]]``.
         **options: Options of the protocol that can affect its decisions, such as `acceptors` for Paxos.
 
     Returns:

@@ -79,8 +79,8 @@ class Node:
     ``self.now`` and ``self.wall``. It must not depend on the order of a set, and must not call the cluster.
     An exception in a handler crashes the node.
 
-    Quorate sets `id`, `peers`, `random` and `how` in each instance. The attributes from `judged_by` onwards
-    are class attributes that you may set.
+    Quorate sets `id`, `peers`, `random` and `how` in each instance. In the list below, `judged_by` and all
+    later attributes configure the tests, and you set them in the body of your class.
 
     Attributes:
         id: The node's id, starting at 1.
@@ -95,18 +95,23 @@ class Node:
             rules out message loss. The key "links" declares links as "reliable", "fifo" or "reliable fifo".
         time_limit: The CPU time that one call of a handler may take, in seconds. The default is 10.
         byzantine: A dict from the id of each Byzantine node to the class that it runs.
-        symmetric: The ids of the nodes that differ only in their ids, or True for all nodes. The model
-            checker uses this for symmetry reduction.
+        symmetric: The ids of the nodes that are interchangeable, because the protocol treats them all alike,
+            or True if all nodes are. The model checker uses this for symmetry reduction.
         workload: The name of the workload that the clients run, such as "broadcast"
             (docs/guides/requests.md).
-        model: A class whose methods define custom client operations, as an alternative to `workload`.
-        clients: A dict that overrides the defaults of the workload's options.
+        model: A plain, unreplicated implementation of your data type, such as a queue class, to use instead
+            of a `workload`. Clients send its methods as operations, and their history must be linearizable
+            with respect to it.
+        clients: Options for the clients of the workload, such as ``{"rate": 100}``, which replace the
+            defaults.
         signed_requests: Whether each client request has a field "signature" that signs its other fields.
         invariants: Functions of the nodes that must be true in every state (docs/guides/specification.md).
         eventually: Functions of the nodes that must become true after the last fault, and stay true.
         sometimes: Functions of the nodes that should be true in at least one state.
         must_reach: Functions of the nodes that must be true in at least one state.
-        steps: Functions ``f(before, after)`` that must be true of every step.
+        steps: Rules for how a node's state may change, such as "a term never decreases". Each rule is a
+            function ``f(before, after)`` that gets the nodes as they were before and after a handler ran, and
+            returns True if that change is allowed.
         leads_to: Pairs of functions of the nodes. Whenever the first function is true, the second must be
             true then or later.
         settle: The time that `eventually` and `leads_to` have to become true, in seconds. The default is 5.
@@ -195,7 +200,8 @@ class Node:
     def on_write(self, value: str | bytes, ticket: int) -> None:
         """Called when a client writes the register. Reply when the write is complete.
 
-        A write arrives at most once, unless a node has refused it.
+        You need not detect duplicates: a client sends a write again only after a node has answered it with
+        `refuse` or `fail`.
 
         Args:
             value: The value to write.
@@ -367,7 +373,8 @@ class Node:
 
         Args:
             instance: The number of the consensus instance or the transaction.
-            value: The decided value, as plain data. Pass a proposed string or bytes unchanged.
+            value: The decided value, as plain data. If the value came from `on_propose`, pass it exactly as
+                you received it, so that the checker recognizes it as a proposed value.
             ballot: The ballot in which the value was decided, if the protocol has ballots.
             outcome: For a transaction, "commit" or "abort".
         """
@@ -384,12 +391,13 @@ class Node:
         Args:
             kind: A custom name such as "enters", or a kind that checkers read, such as "term", "vote",
                 "append", "commit" or "state".
-            detail: The variant of the event, as a number or a name, such as "yes" for a vote. A custom kind
-                takes no detail.
+            detail: The variant of the event, as a number or a name, such as "yes" for a vote. Leave `detail`
+                out if `kind` is a name of your own.
             peer: The id of another node that the event refers to.
             term: The term or ballot that the event refers to.
             index: The log index or instance that the event refers to.
-            link: A number for the trace's column `link`. A custom kind takes no link.
+            link: A further number to store with the event, in the trace's column `link`; for "apply" it is
+                the hash of the state machine's reply. Leave `link` out if `kind` is a name of your own.
             value: A number for the trace's column `value`, such as the :meth:`hash` of a log entry.
         """
         x = context_of(self, "note")
@@ -414,8 +422,8 @@ class Node:
         """Tells the broadcast checkers that the node broadcasts a message. Call this before you send.
 
         Args:
-            message: The message. It must differ from every other broadcast, as ``[self.id, count, value]``
-                does.
+            message: The message. No two broadcasts may have equal messages, so include the sender and a
+                counter, as in ``[self.id, count, value]``.
         """
         _note_value(self, "note_broadcast", lib.QRT_KIND_BROADCAST, message)
 

@@ -48,7 +48,8 @@ def campaign_arguments(sub: Parser) -> None:
         metavar="FUNCTION",
         action="append",
         default=[],
-        help="also check each run with this function of the protocol's file, or FILE.py:FUNCTION; repeatable",
+        help="a function of yours that checks each run; write FILE.py:FUNCTION if it is not in the "
+        "protocol's file; repeatable",
     )
     flags.add_fields(sub, "campaign", seeds=1000)
     sub.set_defaults(seeds=None)  # --seconds may take their place
@@ -125,7 +126,10 @@ def _campaign_data(result: campaigns.CampaignResult) -> dict[str, Any]:
 
 def explore_arguments(sub: Parser) -> None:
     sub.add_argument(
-        "protocol", metavar="P", help="one from docs/guides/explore.md, FILE.py[:CLASS] or MODULE:CLASS"
+        "protocol",
+        metavar="P",
+        help="the protocol to check: a built-in one that docs/guides/explore.md lists, or your class as "
+        "FILE.py[:CLASS] or MODULE:CLASS",
     )
     sub.add_argument("proposals", metavar="VALUE", nargs="*", help="the values to propose; optional for raft")
     flags.add_fields(sub, "exploration")
@@ -138,7 +142,8 @@ def explore_arguments(sub: Parser) -> None:
         "--client",
         metavar="OPS",
         action="append",
-        help="the operations of one client of a custom register, as in 'write a,read'; repeatable",
+        help="if your protocol implements a read/write register, add a client that sends these operations; "
+        "'write a,read' writes the value a and then reads; repeat the flag for more clients",
     )
     sub.add_argument(
         "--invariant",
@@ -223,9 +228,17 @@ def _replayed(file: Path, save: str | None) -> q.Cluster:
 def replay_arguments(sub: Parser) -> None:
     sub.add_argument("file", metavar="FILE", help="a saved run file, or a capture's directory")
     sub.add_argument(
-        "--bug", metavar="B", help="replay a capture with this bug, and show the first step that differs"
+        "--bug",
+        metavar="B",
+        help="inject this bug while replaying a capture (a recorded live run), and show the first step "
+        "that differs from the recording",
     )
-    sub.add_argument("--last", metavar="K", type=int, help="first print the last K events of a capture")
+    sub.add_argument(
+        "--last",
+        metavar="K",
+        type=int,
+        help="for a capture (a recorded live run): print its last K events before the verdict",
+    )
     sub.add_argument(
         "--id", metavar="N", type=flags.node, help="with --last: print only the events of node N"
     )
@@ -327,7 +340,8 @@ def shrink_arguments(sub: Parser) -> None:
     sub.add_argument(
         "--keep",
         metavar="PROPERTY",
-        help="property to keep violated (default: the one that the bug is known for)",
+        help="the property that the smaller run must still violate (default: the one that the injected bug "
+        "is known to violate, or else the first violated one)",
     )
     sub.add_argument(
         "--seconds", metavar="S", type=flags.seconds, help="time budget (default: no limit; for a program 60)"
