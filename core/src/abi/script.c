@@ -275,11 +275,19 @@ static void own_timer(void *context, uint64_t own, struct script *x, const char 
     own_leave(s);
 }
 
+/* The checker of consensus knows a proposal by its hash, which for an operation is that of the whole command. */
+static void note_written(const struct own_script *s, struct script *x, uint64_t ticket) {
+    struct command c;
+    if (!s->code.operations || !text_lists(s->judged_by, "consensus") || !command_decode(script_command(x), &c)) return;
+    if (c.operation == COMMAND_WRITE || c.operation == COMMAND_CAS) script_note_written(x, ticket, c.value);
+}
+
 static void own_propose(void *context, uint64_t own, struct script *x, uint64_t ticket, struct bytes value) {
     struct own_script *s = context;
     if (!own_enter(s, x)) return;
     if (lacks_reach(s) && ticket) reached_handler(s->reach, request_handler(x));
     if (lacks_reach(s) && !ticket) reach_request(s, value);
+    note_written(s, x, ticket);
     s->user.propose(s->user.context, own, (qrt_ctx *)x, ticket, value.data, value.size);
     own_leave(s);
 }
@@ -407,7 +415,6 @@ static const struct option_spec model_fields[] = {
     {"crashes", OPTION_DOCUMENT, .read = read_crashes, .help = "how many of n nodes may be down"},
     {"never_fail", OPTION_LIST, .read = read_never_fail, .help = "the ids of the nodes that never crash or pause, such as a controller"},
     {"drift", OPTION_ANY, AT(model), .read = read_drift, .help = "the most that a clock may run fast or slow, in parts per million"},
-    {"time_scale", OPTION_DURATION, AT(model.time_scale), 1e-3, 3600, .help = "a typical timeout of the protocol, to which campaigns fit the durations of faults"},
     {"time_scale", OPTION_DURATION, AT(model.time_scale), 1e-3, MODEL_TIME_SCALE_MAX, .help = "the timeout that generated faults should fit (default: from the timers that nodes set)"},
     {"byzantine", OPTION_LIST, .read = read_byzantine, .help = "the ids of the Byzantine nodes"},
     {"clients", OPTION_OBJECT, .read = read_clients, .internal = true, .help = "defaults for the options of a named workload"},

@@ -53,6 +53,7 @@ enum behaviour {
     /* Waiting and checking. */
     BEHAVIOUR_FAIR_PROBE,      /* liveness is probed after the load has stopped and the queues have drained */
     BEHAVIOUR_REPLICATED_DATA, /* the condition `replicated` waits for the data of reachable replicas */
+    BEHAVIOUR_WRITES_PROPOSE,  /* a value that a client writes to a register counts as proposed */
 
     BEHAVIOURS
 };

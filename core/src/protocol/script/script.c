@@ -19,6 +19,7 @@ struct script {
     uint64_t own;                /* the user's node; 0: its constructor failed */
     uint16_t node, member_count; /* the members are 1 to member_count */
     bool byzantine, serves;      /* serves: the cluster has a named workload */
+    bool writes_propose; /* BEHAVIOUR_WRITES_PROPOSE */
     int32_t topology;
     struct random random;
     struct timer_names timers;
@@ -54,6 +55,7 @@ static void *script_create(const struct protocol_config *c) {
     s->serves = options && options->workload;
     s->topology = options ? options->topology : s->class->topology;
     s->random = random_stream(c->seed, c->node, RANDOM_SCRIPT);
+    s->writes_propose = revision_has(c->revision, BEHAVIOUR_WRITES_PROPOSE);
     s->role = QRT_ROLE_FOLLOWER;
     s->own = s->class->create(s->class->context, s->node, s->member_count);
     return s;
@@ -273,6 +275,11 @@ struct asker script_asker(const struct script *x) {
 
 struct bytes script_command(const struct script *x) {
     return x->command;
+}
+
+void script_note_written(struct script *x, uint64_t ticket, struct bytes value) {
+    if (x->writes_propose)
+        outbox_note(x->out, QRT_KIND_PROPOSE, ENTRY_OPAQUE, 0, 0, 0, ticket, hash_bytes(value.data, value.size, 0));
 }
 
 /* The id of a client, or of a service. Raises and returns 0 if it has none. */

@@ -98,6 +98,8 @@ struct asker script_asker(const struct script *x);
 /* The encoded command, if the proposal under way is an operation of a client (protocol_user.operations); else no
  * bytes. */
 struct bytes script_command(const struct script *x);
+/* Notes the value of that operation as a proposal, so that nodes may decide it. */
+void script_note_written(struct script *x, uint64_t ticket, struct bytes value);
 /* Named workloads (protocol/rpc.h). A request comes through `propose` with the ticket 0, and its value is its body. So
  * does a service's answer, whose body is followed by a line feed and the context of its call. */
 void script_reply(struct script *x, const char *client, uint64_t number, struct bytes answer);
