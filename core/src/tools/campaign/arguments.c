@@ -215,6 +215,7 @@ qrt_status arguments_read(struct campaign_arguments *c, struct bytes text, const
     c->request = (struct draw_request){.protocol = own, .bug = c->bug, .code = c->code, .machine = machine};
     timing_init(&c->timing);
     c->request.scales = &c->timing.scales;
+    c->request.broadcasts = c->timing.piloted.broadcasts;
     if (!(c->root = option_parse_json(&campaign_table, text, e))) return e->status;
     workload_to_options(c->root, own);
     if (!own) count_services(c->root);

@@ -7,14 +7,14 @@
 #include "base/json.h"
 #include "protocol/script/timer_log.h"
 #include "protocol/shared/models.h"
-#include "tools/draw/pilot.h"
 
 void timing_init(struct timing *t) {
-    *t = (struct timing){.piloted = json_object(), .timers = json_object(), .seeds = json_object()};
+    *t = (struct timing){.piloted = {json_object(), json_array()}, .timers = json_object(), .seeds = json_object()};
 }
 
 void timing_free(struct timing *t) {
-    json_decref(t->piloted);
+    json_decref(t->piloted.timers);
+    json_decref(t->piloted.broadcasts);
     json_decref(t->timers);
     json_decref(t->seeds);
 }
@@ -42,8 +42,8 @@ json_t *timing_part(const struct timing *t) {
     json_t *scales = json_array();
     for (const struct time_scale *s = t->scales.all; s < t->scales.all + t->scales.count; s++)
         json_array_append_new(scales, json_pack("[I, f]", (json_int_t)s->ns, s->weight));
-    return json_pack("[o, I, I, O, O, O, I]", scales, (json_int_t)t->scales.links, (json_int_t)t->scales.recovery,
-                     t->piloted, t->timers, t->seeds, (json_int_t)t->longest_fault);
+    return json_pack("[o, I, I, O, O, O, O, I]", scales, (json_int_t)t->scales.links, (json_int_t)t->scales.recovery,
+                     t->piloted.timers, t->piloted.broadcasts, t->timers, t->seeds, (json_int_t)t->longest_fault);
 }
 
 static bool is_scale(json_int_t ns) {
@@ -51,10 +51,10 @@ static bool is_scale(json_int_t ns) {
 }
 
 bool timing_add(struct timing *t, json_t *part) {
-    json_t *list, *piloted, *timers, *seeds, *count;
+    json_t *list, *piloted, *broadcasts, *timers, *seeds, *count;
     json_int_t ns, links, recovery, fault;
     const char *scale;
-    if (json_unpack(part, "[o, I, I, o, o, o, I]", &list, &links, &recovery, &piloted, &timers, &seeds, &fault))
+    if (json_unpack(part, "[o, I, I, o, o, o, o, I]", &list, &links, &recovery, &piloted, &broadcasts, &timers, &seeds, &fault))
         return false;
     struct time_scales scales = {.count = json_array_size(list), .links = links, .recovery = recovery};
     if (scales.count > TIME_SCALES_MAX || !is_scale(links) || !is_scale(recovery)) return false;
@@ -64,7 +64,8 @@ bool timing_add(struct timing *t, json_t *part) {
         scales.all[i].ns = ns;
     }
     if (scales.count) t->scales = scales;
-    timer_log_add(t->piloted, piloted);
+    if (!json_array_size(t->piloted.broadcasts)) json_array_extend(t->piloted.broadcasts, broadcasts);
+    timer_log_add(t->piloted.timers, piloted);
     timer_log_add(t->timers, timers);
     json_object_foreach(seeds, scale, count) {
         put_int(t->seeds, scale, whole_at(t->seeds, scale) + json_integer_value(count));
@@ -90,7 +91,7 @@ bool timing_warning(const struct timing *t, char text[ERROR_TEXT_MAX]) {
     json_t *timer;
     int64_t duration = 0;
     json_object_foreach(t->timers, name, timer) {
-        const json_t *piloted = json_object_get(t->piloted, name);
+        const json_t *piloted = json_object_get(t->piloted.timers, name);
         int64_t ns = piloted ? timer_longest(piloted) : timer_shortest(timer);
         if (ns < duration || (ns == duration && strcmp(name, longest) > 0)) continue;
         duration = ns;

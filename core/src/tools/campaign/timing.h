@@ -2,11 +2,12 @@
  * faults have outlasted the protocol's timers. */
 #pragma once
 
-#include "tools/draw/time_scale.h"
+#include "tools/draw/pilot.h"
 
 struct timing {
     struct time_scales scales;
-    json_t *piloted, *timers; /* timer logs (protocol/script/timer_log.h): of the pilots, and of all seeds */
+    struct pilot_log piloted;
+    json_t *timers; /* of all seeds: see protocol/script/timer_log.h */
     json_t *seeds;            /* how many have run at each scale; the key is the scale in ns */
     int64_t longest_fault;    /* ns; 0: the campaign has not chosen the length of any fault */
 };

@@ -1,10 +1,14 @@
 /* See pilot.h. */
 #include "tools/draw/pilot.h"
 
+#include <string.h>
+
+#include "base/cbor.h"
 #include "cluster/assumption.h"
 #include "protocol/script/script.h"
 #include "protocol/script/timer_log.h"
 #include "protocol/shared/models.h"
+#include "tools/draw/obey.h"
 #include "tools/draw/released.h"
 #include "tools/run/run.h"
 
@@ -12,6 +16,7 @@
 #define NODES 3             /* unless the request or the protocol asks for others */
 #define NODE_EVENTS 2000    /* a pilot ends after so many events for each node */
 #define NODE_EVENTS_FREE 33 /* in one unit of time: the load of a seed causes so many anyway */
+#define KIND_MAX (FAULT_MOMENT_MAX - sizeof "receive:") /* bytes of a message kind that a trigger can name */
 #define TICKS_PER_TIMEOUT 4
 #define WEIGHT_WITHOUT_TIMER (1.0 / 3) /* of the usual scale */
 
@@ -71,8 +76,8 @@ static void add_faults(struct run_spec *spec, const struct fault_model *model) {
 static void draw_pilot(struct run_spec *spec, struct draw_request request, int64_t scale_ns) {
     request.scales = NULL;
     request.plan = &(struct plan){0};
-    if (!request.nodes && !json_object_size(request.options) && !protocol_byzantine(request.protocol).count)
-        request.nodes = NODES;
+    bool larger = protocol_byzantine(request.protocol).count || node_list_last(request.protocol->model->never_fail) >= NODES;
+    if (!request.nodes && !json_object_size(request.options) && !larger) request.nodes = NODES;
     spec_draw(spec, &request, 1);
     spec_replace(spec, "check", "false");
     if (!request.workload && spec->workload.clients) {
@@ -80,7 +85,28 @@ static void draw_pilot(struct run_spec *spec, struct draw_request request, int64
         spec->workload.think_ns = spec->election_timeout;
     }
     add_faults(spec, request.protocol->model);
+    obey_model(&spec->plan, request.protocol->model);
     time_scale_apply(spec, &request, scale_ns);
+}
+
+struct listener {
+    json_t *broadcasts;
+    struct bytes data; /* of the last message */
+    uint16_t from, to;
+};
+
+static void hear(void *listener, struct bytes frame) {
+    struct listener *l = listener;
+    struct message m;
+    struct bytes kind;
+    if (!wire_decode_unsealed(frame, &m) || m.kind != WIRE_SCRIPT || !cbor_type(m.as.script.data, &kind)) return;
+    if (m.from == m.to || !kind.size || kind.size > KIND_MAX || memchr(kind.data, 0, kind.size)) return;
+    bool repeated = m.from == l->from && m.to != l->to && bytes_equal(m.as.script.data, l->data);
+    *l = (struct listener){l->broadcasts, m.as.script.data, m.from, m.to};
+    if (!repeated) return;
+    for (size_t i = 0; i < json_array_size(l->broadcasts); i++)
+        if (bytes_equal(kind, bytes_text(json_string_value(json_array_get(l->broadcasts, i))))) return;
+    json_array_append_new(l->broadcasts, json_stringn((const char *)kind.data, kind.size));
 }
 
 struct pilot {
@@ -88,10 +114,13 @@ struct pilot {
     bool served;   /* a request succeeded */
 };
 
-static struct pilot measure(struct runner *r) {
+static struct pilot measure(struct runner *r, json_t *broadcasts) {
     struct cluster *c = r->cluster;
     struct condition enough = {CONDITION_EVENTS, 0, (uint64_t)NODE_EVENTS * r->spec.nodes};
+    uint64_t first = cluster_trace(c)->count;
+    c->class->overhear(c->runtime, first, hear, &(struct listener){broadcasts});
     c->class->run(c->runtime, UNITS * r->spec.election_timeout, &enough, 0);
+    c->class->overhear(c->runtime, first, hear, &(struct listener){broadcasts});
     double units = (double)(cluster_now(c) + 1) / (double)r->spec.election_timeout;
     double events = (double)cluster_trace(c)->count / r->spec.nodes / units;
     struct pilot pilot = {events > NODE_EVENTS_FREE ? events : NODE_EVENTS_FREE};
@@ -101,7 +130,7 @@ static struct pilot measure(struct runner *r) {
 }
 
 /* If the run cannot be set up, the first seed will say why. */
-static struct pilot run_pilot(const struct draw_request *request, int64_t scale_ns, json_t *timers) {
+static struct pilot run_pilot(const struct draw_request *request, int64_t scale_ns, struct pilot_log log) {
     struct protocol watched = *request->protocol;
     struct protocol_user user = *watched.user;
     struct script_class class = *(const struct script_class *)user.class;
@@ -112,9 +141,9 @@ static struct pilot run_pilot(const struct draw_request *request, int64_t scale_
     watched.user = &user;
     draw_pilot(&spec, *request, scale_ns);
     struct runner *r = runner_new_with(&spec, &watched, false, NULL, &(struct error){0});
-    struct pilot pilot = r ? measure(r) : (struct pilot){NODE_EVENTS_FREE};
+    struct pilot pilot = r ? measure(r, log.broadcasts) : (struct pilot){NODE_EVENTS_FREE};
     if (r) runner_free(r);
-    json_object_update_missing(timers, class.timers);
+    json_object_update_missing(log.timers, class.timers);
     json_decref(class.timers);
     return pilot;
 }
@@ -122,18 +151,18 @@ static struct pilot run_pilot(const struct draw_request *request, int64_t scale_
 /* ---- all pilots ---- */
 
 /* Runs a pilot for each step that a timer asks for, the shortest first. A step without a pilot has no events. */
-static void run_pilots(const struct draw_request *request, json_t *timers, struct pilot pilots[TIME_SCALES_MAX]) {
-    for (unsigned done = 0, left = 1; left; left = steps_of(timers) & ~done) {
+static void run_pilots(const struct draw_request *request, struct pilot_log log, struct pilot pilots[TIME_SCALES_MAX]) {
+    for (unsigned done = 0, left = 1; left; left = steps_of(log.timers) & ~done) {
         size_t step = (size_t)__builtin_ctz(left);
-        pilots[step] = run_pilot(request, scale_at(step), timers);
+        pilots[step] = run_pilot(request, scale_at(step), log);
         done |= 1u << step;
     }
 }
 
-static struct time_scales observe(const struct draw_request *request, json_t *timers) {
+static struct time_scales observe(const struct draw_request *request, struct pilot_log log) {
     struct pilot pilots[TIME_SCALES_MAX] = {{0}};
-    run_pilots(request, timers, pilots);
-    unsigned steps = steps_of(timers);
+    run_pilots(request, log, pilots);
+    unsigned steps = steps_of(log.timers);
     struct time_scales scales = {.links = scale_at(steps ? (size_t)__builtin_ctz(steps) : 0)};
     bool served = false;
     for (size_t step = 0; step < TIME_SCALES_MAX; step++) {
@@ -151,11 +180,18 @@ static struct time_scales observe(const struct draw_request *request, json_t *ti
     return scales;
 }
 
-struct time_scales pilot_scales(const struct draw_request *request, json_t *timers) {
+struct time_scales pilot_scales(const struct draw_request *request, struct pilot_log log) {
     int64_t stated = request->protocol->model->time_scale;
     if (request->protocol->step != protocol_script.step || !release_has(request, PART_TIME_SCALES))
         return (struct time_scales){0};
-    return stated ? (struct time_scales){{{stated, 1}}, 1, stated, stated} : observe(request, timers);
+    struct run_spec first;
+    spec_draw(&first, request, 1);
+    bool fixed = time_scale_is_fixed(&first, request);
+    spec_free(&first);
+    if (!fixed && !stated) return observe(request, log);
+    if (!fixed) run_pilot(request, stated, log); /* for its broadcasts */
+    int64_t scale = stated ? stated : RUN_TIME_SCALE_NS;
+    return (struct time_scales){{{scale, 1}}, 1, scale, scale};
 }
 
 int64_t pilot_effort(const struct time_scales *scales) {
@@ -168,8 +204,9 @@ int64_t pilot_effort(const struct time_scales *scales) {
 int64_t pilot_plan_scale(const struct protocol *p, uint16_t nodes, uint64_t seed, int64_t duration_ns) {
     if (p->model->time_scale) return p->model->time_scale;
     if (duration_ns / TIME_SCALE_UNITS_MIN < scale_at(1)) return RUN_TIME_SCALE_NS;
-    json_t *timers = json_object();
-    struct time_scales scales = pilot_scales(&(struct draw_request){p, nodes, ""}, timers);
-    json_decref(timers);
+    struct pilot_log log = {json_object(), json_array()};
+    struct time_scales scales = pilot_scales(&(struct draw_request){p, nodes, ""}, log);
+    json_decref(log.timers);
+    json_decref(log.broadcasts);
     return time_scale_sample(&scales, seed, duration_ns);
 }

@@ -13,9 +13,13 @@
 
 #define PILOT_TIMER_LONG_NS (3 * RUN_TIME_SCALE_NS) /* the usual scale fits shorter timers */
 
-/* Calls the protocol's code. timers: an empty timer log
- * (protocol/script/timer_log.h), which gets the timers of the pilots. */
-struct time_scales pilot_scales(const struct draw_request *request, json_t *timers);
+struct pilot_log {
+    json_t *timers;     /* see protocol/script/timer_log.h */
+    json_t *broadcasts; /* an array: the kinds of messages that a node has sent to several nodes in a row */
+};
+
+/* Calls the protocol's code, and fills the empty log. */
+struct time_scales pilot_scales(const struct draw_request *request, struct pilot_log log);
 /* By which factor a time limit for one seed must grow, to allow for the most costly scale. */
 int64_t pilot_effort(const struct time_scales *scales);
 /* The scale of a plan that is generated without a campaign. It too may call the protocol's code. */

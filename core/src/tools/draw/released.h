@@ -13,6 +13,8 @@ enum draw_part {
     PART_EVEN_RING,
     PART_SLOW_SPLITS,
     PART_TIME_SCALES,
+    PART_REGISTER_STORMS,
+    PART_MESSAGE_STORMS,
 };
 
 bool release_has(const struct draw_request *request, enum draw_part part);

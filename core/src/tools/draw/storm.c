@@ -2,7 +2,10 @@
  * nodes between them restart, and get old messages again. Each storm has only some of these faults (swarm testing), and
  * leaves the nodes enough calm to decide: a mistake does harm only when both rivals get through.
  *
- * 1. A storm knows no protocol and no name of a message. "send:~N" stands for some kinds, whichever a run has.
+ * A message storm has no splits. All nodes stay busy, while their messages are lost, late or repeated.
+ *
+ * 1. A storm knows no protocol. "send:~N" stands for some kinds of messages, whichever a run has. Other kinds are those
+ *    that a pilot run has seen (pilot.h).
  * 2. It has only faults that the fault model tolerates.
  * 3. It ends with a heal, which releases all kept messages. */
 #include "tools/draw/storm.h"
@@ -10,6 +13,7 @@
 #include <jansson.h>
 #include <string.h>
 
+#include "base/json.h"
 #include "cluster/assumption.h"
 #include "fault/traps.h"
 #include "tools/draw/aim.h"
@@ -42,10 +46,11 @@ bool decides_proposals(const struct draw_request *request) {
     return text_lists(p->judged_by, "consensus") || text_lists(p->judged_by, "replicated-log");
 }
 
-/* Whether a user's protocol decides proposals, and tolerates all that a storm has. */
+/* Whether a user's protocol decides proposals or is a register, and tolerates all that a storm has. */
 static bool is_consensus(const struct draw_request *request) {
     const struct protocol *p = request->protocol;
-    return decides_proposals(request) && p->model->tolerates_partition && aim_all_may_crash(p);
+    bool is_register = protocol_operations(p) && release_has(request, PART_REGISTER_STORMS);
+    return (decides_proposals(request) || is_register) && p->model->tolerates_partition && aim_all_may_crash(p);
 }
 
 /* A storm of consensus takes a tenth of the time of another seed, so the others still get half of the time. */
@@ -205,7 +210,67 @@ static void draw_rivalry(struct storm *s) {
     if (chance(s, 0.5)) draw_rushes(s);
 }
 
+/* ---- message storms ---- */
+
+enum pattern { PATTERN_RIVALS, PATTERN_BAD_LINKS, PATTERN_EARLY_RESTARTS, PATTERN_OVERTAKING };
+
+/* Most bugs of protocols that decide proposals need rivals, so these protocols get fewer message storms. */
+static enum pattern pattern_of(const struct draw_request *request, uint64_t seed) {
+    static const enum pattern patterns[] = {PATTERN_BAD_LINKS, PATTERN_EARLY_RESTARTS, PATTERN_OVERTAKING, PATTERN_OVERTAKING};
+    const struct protocol *p = request->protocol;
+    struct storm s = {.random = random_stream(seed, 71, RANDOM_CONFIG)};
+    if (!p->user || protocol_is_program(p) || !release_has(request, PART_MESSAGE_STORMS)) return PATTERN_RIVALS;
+    if (seed <= RELEASED_SEEDS_OWN || !chance(&s, decides_proposals(request) ? 0.2 : 0.75)) return PATTERN_RIVALS;
+    return PICK(&s, patterns);
+}
+
+static void draw_bad_links(struct storm *s) {
+    struct directive loss = lasting(s, FAULT_LOSS, FAULT_DURING), reorder = lasting(s, FAULT_REORDER, FAULT_DURING);
+    loss.probability = 0.2;
+    reorder.probability = 0.5;
+    reorder.delay = up_to(s, random_between(&s->random, 2, 15));
+    if (chance(s, 0.5)) add(s, &loss);
+    add(s, &reorder);
+}
+
+/* Nodes restart from the beginning on, while their counters are still low. A node that then repeats a request gets
+ * copies of the answers to its earlier incarnation. */
+static void draw_early_restarts(struct storm *s) {
+    struct directive copies = aimed(s, FAULT_DUPLICATE, "send");
+    struct directive crash = aimed(s, FAULT_CRASH, chance(s, 0.5) ? "reply" : "send");
+    write_moment(s, copies.release, RELEASE_AGAIN);
+    copies.delay = up_to(s, 0);
+    crash.probability = strcmp(crash.on[0], "reply") ? 0.05 : 0.7;
+    crash.hold = FAULT_AT_ONCE;
+    add(s, &copies);
+    add(s, &crash);
+}
+
+/* One kind of request is often lost, and another kind is overtaken by the next of its kind. So the phases of one
+ * operation reach different quorums, and a node sees an older operation after a newer one. */
+static void draw_overtaking(struct storm *s, const json_t *broadcasts) {
+    struct directive lose = aimed(s, FAULT_LOSE, "send:~"), late = aimed(s, FAULT_POSTPONE, "send:~");
+    size_t kinds = json_array_size(broadcasts);
+    write_moment(s, late.release, "receive");
+    if (kinds > 1) {
+        size_t lost = random_below(&s->random, kinds), overtaken = lost + 1 + random_below(&s->random, kinds - 1);
+        const char *kind = text_of(json_array_get(broadcasts, overtaken % kinds));
+        text_format(lose.on[0], FAULT_MOMENT_MAX, "send:%s", text_of(json_array_get(broadcasts, lost)));
+        text_format(late.on[0], FAULT_MOMENT_MAX, "send:%s", kind);
+        text_format(late.release, FAULT_MOMENT_MAX, "receive:%s", kind);
+    }
+    lose.probability = 0.4;
+    late.probability = 0.5;
+    late.delay = up_to(s, 0);
+    add(s, &lose);
+    add(s, &late);
+}
+
 /* ---- the storm ---- */
+
+static void add_heal(struct storm *s) {
+    plan_add(&s->spec->plan, &(struct directive){.verb = FAULT_HEAL, .timing = FAULT_AT, .at = s->until, .effect = -1});
+}
 
 static void draw_faults(struct storm *s) {
     static const char *const answers[] = {"stored", "stored", "send:~", "send:~", "receive:~", "rare"};
@@ -218,7 +283,6 @@ static void draw_faults(struct storm *s) {
     if (chance(s, 0.7)) draw_copies(s);
     if (chance(s, 0.4)) draw_gaps(s, FAULT_POSTPONE);
     if (chance(s, 0.25)) draw_gaps(s, FAULT_LOSE);
-    plan_add(&s->spec->plan, &(struct directive){.verb = FAULT_HEAL, .timing = FAULT_AT, .at = s->until, .effect = -1});
 }
 
 static struct storm storm_of(struct run_spec *spec, const struct draw_request *request, uint64_t seed,
@@ -243,13 +307,24 @@ int64_t storm_load(struct run_spec *spec, const struct draw_request *request, in
     w->retry_ns = tenths(&s, 3, 20);
     w->timeout_ns = tenths(&s, 10, 40);
     w->value_size = 8;
-    return UNITS * s.unit;
+    if (pattern_of(request, spec->seed) == PATTERN_RIVALS) return UNITS * s.unit;
+    /* Operations take several attempts. Those that time out or queue up behind others show nothing. */
+    w->think_ns *= 2;
+    w->retry_ns = w->timeout_ns = 6 * s.unit;
+    for (uint32_t i = 0; i < w->mix_count; i++) if (w->mix[i].operation == COMMAND_WRITE) w->mix[i].weight *= 3; /* more writes that can be lost */
+    return 2 * UNITS * s.unit;
 }
 
 void storm_draw(struct run_spec *spec, const struct draw_request *request, int64_t end) {
     struct storm s = storm_of(spec, request, spec->seed, 51);
     s.until = end;
-    draw_faults(&s);
+    switch (pattern_of(request, spec->seed)) {
+    case PATTERN_RIVALS: draw_faults(&s); break;
+    case PATTERN_BAD_LINKS: draw_bad_links(&s); break;
+    case PATTERN_EARLY_RESTARTS: draw_early_restarts(&s); break;
+    case PATTERN_OVERTAKING: draw_overtaking(&s, request->broadcasts); break;
+    }
+    add_heal(&s);
 }
 
 int64_t storm_end(const struct run_spec *spec) {
@@ -273,4 +348,5 @@ void storm_turn(struct run_spec *spec, const struct draw_request *request, int64
     }
     p->count = kept;
     draw_faults(&s);
+    add_heal(&s);
 }

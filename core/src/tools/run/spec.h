@@ -78,6 +78,7 @@ struct draw_request { /* what a campaign fixes; the rest is drawn */
     const struct machine_class *machine; /* the user's own; NULL: the option says which */
     enum draws_release draws;
     const struct time_scales *scales; /* see tools/draw/time_scale.h; NULL: nothing is scaled */
+    const json_t *broadcasts;         /* see tools/draw/pilot.h; NULL: they are not known */
     double pace; /* the drawn unit of time is multiplied by this (tools/draw/corners.h); 0: it fits the options */
 };
 
