@@ -398,7 +398,7 @@ QRT_API const char *qrt_cluster_seed_report(qrt_cluster *c) {
 
 static const char *draw_plan(const struct protocol *p, uint16_t nodes, uint64_t seed, int64_t duration_ns) {
     struct plan plan = {0};
-    spec_draw_plan(&plan, p, nodes, seed, duration_ns);
+    spec_draw_plan(&plan, p, nodes, seed, duration_ns, false);
     buffer_clear(&text);
     plan_print(&plan, &text);
     plan_free(&plan);

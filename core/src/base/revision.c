@@ -35,6 +35,7 @@ static const uint8_t first_revision[BEHAVIOURS] = {
     [BEHAVIOUR_TIMERS_FOLLOW_CLOCK] = 4,
     [BEHAVIOUR_FAIR_PROBE] = 4,
     [BEHAVIOUR_WRITES_PROPOSE] = 4,
+    [BEHAVIOUR_SCALED_SWEEPS] = 4,
     [BEHAVIOUR_REPLICATED_DATA] = 4,
 };
 /* clang-format on */

@@ -49,6 +49,7 @@ enum behaviour {
     BEHAVIOUR_SHOWN_ROLES,         /* a role means the nodes whose status shows it */
     BEHAVIOUR_ROLES_SKIP,          /* a role skips removed nodes, and nodes that are under the same fault */
     BEHAVIOUR_TIMERS_FOLLOW_CLOCK, /* a custom protocol's timer fires when the node's clock reaches its deadline */
+    BEHAVIOUR_SCALED_SWEEPS,       /* a sweep's generated faults fit the timers of a custom protocol */
 
     /* Waiting and checking. */
     BEHAVIOUR_FAIR_PROBE,      /* liveness is probed after the load has stopped and the queues have drained */

@@ -262,9 +262,7 @@ class Plan(PlanFaults, Hinted, Finalized):
             drawn = library_text(lib.qrt_plan_draw(c_text(protocol), nodes, seed, to_ns(duration)))
         else:
             with quorate.Cluster(protocol, nodes=nodes) as c:
-                assert c._user_code is not None
-                with c._user_code.silent_rerun():
-                    drawn = c._handle.text(lib.qrt_cluster_draw, seed, to_ns(duration))
+                drawn = c._handle.text(lib.qrt_cluster_draw, seed, to_ns(duration))
         return cls.from_json(drawn)
 
     @classmethod

@@ -89,7 +89,7 @@ static uint64_t seeds_ready(const struct campaign *c) {
     return ready < c->seeds ? ready : c->seeds;
 }
 
-/* A grade does not learn: every hand-in gets the same faults. */
+/* A grade does not learn: its seeds must not depend on each other. */
 static qrt_status begin_learning(struct campaign *c, struct error *e) {
     const struct draw_request *request = &c->asked.request;
     if (!c->asked.learn || c->asked.grade) return QRT_OK;

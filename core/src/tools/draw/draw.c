@@ -253,10 +253,10 @@ static void obey_links(struct plan *plan, const struct protocol *p) {
 }
 
 void spec_draw_plan(struct plan *plan, const struct protocol *protocol, uint16_t nodes, uint64_t seed,
-                    int64_t duration_ns) {
+                    int64_t duration_ns, bool piloted) {
     const struct fault_model *m = protocol->model;
     struct random r = random_stream(seed, 0, RANDOM_PLAN);
-    int64_t scale = pilot_plan_scale(protocol, nodes, seed, duration_ns);
+    int64_t scale = piloted || m->time_scale ? pilot_plan_scale(protocol, nodes, seed, duration_ns) : RUN_TIME_SCALE_NS;
     struct plan_profile profile = {.nodes = (uint16_t)(nodes - protocol_overseers(protocol)),
                                    .start_ns = duration_ns / 10,
                                    .end_ns = duration_ns,

@@ -15,7 +15,7 @@
 
 struct pilot_log {
     json_t *timers;     /* see protocol/script/timer_log.h */
-    json_t *broadcasts; /* an array: the kinds of messages that a node has sent to several nodes in a row */
+    json_t *broadcasts; /* an array: the kinds of the messages that a node has sent to several nodes at once */
 };
 
 /* Calls the protocol's code, and fills the empty log. */

@@ -91,9 +91,10 @@ struct cluster *spec_configured(const struct run_spec *spec, const struct protoc
  * the same minority, or are left out. They are also left out if an option says that no node crashes. Only for a
  * drawn plan. */
 void spec_fit_crashes(struct run_spec *spec, const struct protocol *p);
-/* Draws only a plan, within the protocol's fault model at its default options. The plan ends at `duration_ns`. */
+/* Draws only a plan, within the protocol's fault model at its default options. The plan ends at `duration_ns`.
+ * piloted: it may run the protocol's code, to fit the plan to its timers. A stated time scale always applies. */
 void spec_draw_plan(struct plan *plan, const struct protocol *protocol, uint16_t nodes, uint64_t seed,
-                    int64_t duration_ns);
+                    int64_t duration_ns, bool piloted);
 void spec_free(struct run_spec *spec);
 void spec_clone(struct run_spec *to, const struct run_spec *from);
 void spec_set(struct run_spec *spec, const char *name, const char *format, ...) __attribute__((format(printf, 3, 4)));
