@@ -62,6 +62,7 @@ local Cluster = {}
 ---@field bug? string
 ---@field log? string
 ---@field metrics? integer
+---@field revision? integer
 ---@field election_timeout? quorate.Seconds|quorate.Seconds[]
 ---@field election_spread? quorate.Seconds
 ---@field heartbeat_interval? quorate.Seconds
@@ -111,7 +112,6 @@ local Cluster = {}
 ---@field peer_timeout? quorate.Seconds
 ---@field ask? "all"|"quorum"
 ---@field forward? boolean
----@field revision? integer
 ---@field form? "presumed-nothing"|"presumed-abort"|"participant-initiated"|"presumed-commit"
 ---@field refuse? number
 ---@field vote_timeout? quorate.Seconds
@@ -159,7 +159,7 @@ local Cluster = {}
 
 --- Kills a node. If it is already down, only the files of a program or server may change.
 ---@param node quorate.Node|quorate.Node[]
----@param named? quorate.WhenAndHowLong|{ disk: "kept"|"unsynced"|"wiped"|"damaged"|"gone"|"lost"?, effect: integer?, guarded: boolean? }
+---@param named? quorate.WhenAndHowLong|{ disk: "kept"|"unsynced"|"wiped"|"damaged"|"gone"|"lost"?, effect: integer?, guarded: boolean?, grace: quorate.Seconds? }
 function Cluster:crash(node, named)
 end
 
@@ -312,9 +312,10 @@ end
 function Cluster:hog(node, named)
 end
 
---- Slows a node's disk down, to half a second a sync. In the end the disk fails, and the node stops.
+--- Slows a node's disk down, to half a second a sync. In the end the disk fails, and the node stops. With `eio`,
+--- the disk returns I/O errors instead.
 ---@param node quorate.Node|quorate.Node[]
----@param named? quorate.WhenAndHowLong|{ within: quorate.Seconds? }
+---@param named? quorate.WhenAndHowLong|{ within: quorate.Seconds?, eio: "write"|"sync"|"all"? }
 function Cluster:wear(node, named)
 end
 

@@ -89,6 +89,7 @@ class Fields(TypedDict, total=False):
     disk: Literal["kept", "unsynced", "wiped", "damaged", "gone", "lost"] | None
     effect: int | None
     guarded: bool | None
+    grace: Seconds | None
     groups: str | Iterable[Nodes] | None
     shape: Literal["halves", "one", "leader", "ring", "bridge", "candidate"] | None
     one_way: bool | None
@@ -111,6 +112,7 @@ class Fields(TypedDict, total=False):
     drift: float | None
     rate: int | None
     within: Seconds | None
+    eio: Literal["write", "sync", "all"] | None
     slot: str | int | None
     for_: Delay
     id: int
@@ -218,6 +220,7 @@ class _Common(TypedDict, total=False):
     bug: str
     log: str
     metrics: int
+    revision: int
     election_timeout: Seconds | Sequence[Seconds]
     election_spread: Seconds
     heartbeat_interval: Seconds
@@ -266,7 +269,6 @@ class _Common(TypedDict, total=False):
     peer_timeout: Seconds
     ask: Literal["all", "quorum"]
     forward: bool
-    revision: int
     form: Literal["presumed-nothing", "presumed-abort", "participant-initiated", "presumed-commit"]
     refuse: float
     vote_timeout: Seconds
@@ -403,7 +405,6 @@ class ExploreOptions(TypedDict, total=False):
     peer_timeout: Seconds
     ask: Literal["all", "quorum"]
     forward: bool
-    revision: int
     form: Literal["presumed-nothing", "presumed-abort", "participant-initiated", "presumed-commit"]
     refuse: float
     vote_timeout: Seconds
@@ -485,6 +486,7 @@ class CampaignOptions(TypedDict, total=False):
     check: bool | Iterable[bool]
     log: str | Iterable[str]
     metrics: int | Iterable[int]
+    revision: int | Iterable[int]
     election_timeout: Seconds | Sequence[Seconds] | Iterable[Seconds | Sequence[Seconds]]
     election_spread: Seconds | Iterable[Seconds]
     heartbeat_interval: Seconds | Iterable[Seconds]
@@ -534,7 +536,6 @@ class CampaignOptions(TypedDict, total=False):
     peer_timeout: Seconds | Iterable[Seconds]
     ask: Literal["all", "quorum"] | Iterable[Literal["all", "quorum"]]
     forward: bool | Iterable[bool]
-    revision: int | Iterable[int]
     form: Literal["presumed-nothing", "presumed-abort", "participant-initiated", "presumed-commit"] | Iterable[Literal["presumed-nothing", "presumed-abort", "participant-initiated", "presumed-commit"]]
     refuse: float | Iterable[float]
     vote_timeout: Seconds | Iterable[Seconds]
