@@ -284,6 +284,7 @@ def test_fields_of_plans(verb):
     # Below; with Ben-Or's coins in test_explore_runs.py; with a register in test_explore_assumptions.py.
     elsewhere = {"offset", "draw", "client"}
     elsewhere |= {"release", *["link", "from", "to", "both"] * ("message" in fields)}  # in test_traps.py
+    elsewhere |= {"grace", "eio"}  # only for servers and programs: test_stops.py
     for name in fields.keys() - elsewhere:
         beside = BESIDE_FIELDS.get((verb, name), {**least, **({"link": (1, 2)} if name == "both" else {})})
         runs = [directed(verb, {**beside, name: value}) for value in values[name]]
