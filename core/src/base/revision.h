@@ -38,6 +38,7 @@ enum behaviour {
     BEHAVIOUR_SILENT_SYNCS,         /* a sync triggers a fault even if its step neither logs nor sends */
     BEHAVIOUR_UNSUPPORTED_REQUESTS, /* a client's error `not-supported` is recognised */
     BEHAVIOUR_TEST_CALLS,           /* a test can inject faults */
+    BEHAVIOUR_HEALS_AFTER_CANCEL,   /* the end of the plan does not cancel the steps that heal */
     BEHAVIOUR_LEADER_PROBE,         /* a command `leader` that has named no leader runs again after the recovery */
 
     /* Built-in protocols. */

@@ -77,6 +77,12 @@ static bool stays_slow(const struct sim *s) {
     return false;
 }
 
+static void apply_now(struct sim *s, struct plan *plan) {
+    faults_add(s->faults, plan, s->now);
+    sim_fault_tick(s);
+    plan_free(plan);
+}
+
 bool sim_rpc_heal(void *sim) {
     struct sim *s = sim;
     struct plan plan = {0};
@@ -88,15 +94,15 @@ bool sim_rpc_heal(void *sim) {
     }
     if (s->own_test) sim_servers_note_healing(s);
     if (faults_coming(s->faults)) add_verb(&plan, FAULT_CANCEL, FAULT_NODE);
+    if (plan.count && s->servers && runtime_has(&s->config, BEHAVIOUR_HEALS_AFTER_CANCEL))
+        apply_now(s, &plan); /* or it would cancel the following steps too */
     if (troubled) add_verb(&plan, FAULT_HEAL, FAULT_NODE);
     if (strained) add_verb(&plan, FAULT_FREE, FAULT_ALL);
     if (strained) add_verb(&plan, FAULT_RELIEVE, FAULT_ALL);
     if (!runtime_workload(&s->config)->short_recovery && stays_slow(s)) add_verb(&plan, FAULT_SLOW, FAULT_ALL);
     if (troubled) add_verb(&plan, FAULT_RESUME, FAULT_ALL);
     if (troubled && s->config.protocol->model->crash_recovers) add_verb(&plan, FAULT_RESTART, FAULT_ALL);
-    faults_add(s->faults, &plan, s->now);
-    sim_fault_tick(s);
-    plan_free(&plan);
+    apply_now(s, &plan);
     if (troubled && s->servers) sim_servers_await(s);
     return troubled;
 }
