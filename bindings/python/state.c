@@ -15,7 +15,7 @@
 
 #define SHORT_MAX 64         /* a longer string is numbered, because a state may hold it many times */
 #define SUBSTITUTES_MAX 1000 /* within each other; a __reduce__ may make new objects without end */
-#define SPARE_MAX 8192       /* the memory of a walk that has written more bytes is not kept */
+#define SPARE_MAX 2048       /* the memory of a walk with a larger buffer is not kept */
 
 enum tag {
     TAG_END,
@@ -206,14 +206,16 @@ static bool put_object(struct walk *w, PyObject *value) {
 
 static void walk_end(struct walk *w) {
     for (size_t i = 0; i < w->count; i++) Py_DECREF(w->objects[i].object);
-    lookup_free(&w->objects_by);
-    if (spare.out.data || w->out.size > SPARE_MAX) {
+    if (spare.out.data || w->out.capacity > SPARE_MAX) {
         buffer_free(&w->out);
+        lookup_free(&w->objects_by);
         free(w->objects);
         return;
     }
     buffer_clear(&w->out);
-    spare = (struct walk){.out = w->out, .objects = w->objects, .capacity = w->capacity};
+    if (w->count) memset(w->objects_by.slots, 0, w->objects_by.size * sizeof *w->objects_by.slots);
+    w->objects_by.count = 0;
+    spare = (struct walk){.out = w->out, .objects = w->objects, .capacity = w->capacity, .objects_by = w->objects_by};
 }
 
 PyObject *state_bytes(PyObject *module, PyObject *const *args, Py_ssize_t count) {
@@ -221,16 +223,21 @@ PyObject *state_bytes(PyObject *module, PyObject *const *args, Py_ssize_t count)
     if (count != 4) return PyErr_Format(PyExc_TypeError, "state_bytes takes 4 arguments");
     struct walk w = spare;
     spare = (struct walk){0};
-    w.constants = args[1];
-    w.layout_of = args[2];
-    w.substitute = args[3];
-    put_item(&w, args[0]);
+    w.constants = args[0];
+    w.layout_of = args[1];
+    w.substitute = args[2];
+    put_item(&w, args[3]);
     bool done = true;
     while (done && w.top) {
         struct numbered next = w.objects[w.top - 1];
         w.top = next.below;
         w.substitutes = next.substitutes;
         done = put_object(&w, next.object);
+    }
+    if (!done && PyErr_ExceptionMatches(PyExc_RecursionError)) { /* the result is empty */
+        PyErr_Clear();
+        buffer_clear(&w.out);
+        done = true;
     }
     PyObject *bytes = done ? PyBytes_FromStringAndSize((const char *)w.out.data, (Py_ssize_t)w.out.size) : NULL;
     walk_end(&w);

@@ -29,10 +29,10 @@ class _Lib:
 def plain_encode(value: Any, /) -> bytes: ...  # these functions are in bindings/python/binding.h
 def plain_decode(data: bytes, /) -> Any: ...
 def state_bytes(
-    value: Any,
     constants: frozenset[int] | None,
     layout_of: Callable[[type], Any],
     substitute: Callable[[Any], Any],
+    value: Any,
     /,
 ) -> bytes: ...
 def steps_connect(cast: Callable[[int], CData], on_error: Callable[..., None], /, *steps: Any) -> None: ...

@@ -25,6 +25,9 @@ class NodeRandom(random.Random):
 
     _node: Any = None
 
+    def __init__(self, x: Any = None) -> None:
+        """Skips the seeding: the model checker creates a node for most of its steps."""
+
     def seed(self, *_: Any, **__: Any) -> None:
         """Does nothing: the seed is the cluster's."""
 

@@ -42,6 +42,8 @@ def answer_of(function: Any, argument: object, none: int, *, shown: bool = True)
         return lib.QRT_RETURNED_ASSERTION, str(error)
     if answer is True:
         return _TRUE
+    if answer is False:
+        return lib.QRT_RETURNED_FALSE, ""
     if answer is None:
         return none, ""
     if _is_truth(answer):

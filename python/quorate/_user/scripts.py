@@ -227,7 +227,8 @@ def _run(node: Node, x: Any, method: str, *args: Any) -> None:
         try:
             getattr(node, method)(*args)
         finally:
-            _check_slots(node, scripts, x)
+            if node._x is not x or node._scripts is not scripts:  # saves the call
+                _check_slots(node, scripts, x)
     except BaseException as error:
         lib.qrt_ctx_raise(x, scripts.raised(method, error))
     finally:
@@ -236,8 +237,8 @@ def _run(node: Node, x: Any, method: str, *args: Any) -> None:
 
 def tell(reply: Any, what: int, text: str) -> None:
     """Replies with what a user's function has returned."""
-    data = text.encode("utf-8", "replace")
-    lib.qrt_reply_put(reply, data, len(data))
+    if data := text.encode("utf-8", "replace"):
+        lib.qrt_reply_put(reply, data, len(data))
     lib.qrt_reply_returned(reply, what)
 
 

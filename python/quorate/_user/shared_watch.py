@@ -15,6 +15,7 @@ from types import FunctionType, MemberDescriptorType
 from typing import Any
 
 from quorate._bridge.ffi import warn
+from quorate._quorate import state_bytes
 from quorate._user.contents import contents
 from quorate._user.lines import line_of_attribute
 from quorate._user.shared_code import Key, Shared, path_of, source_of
@@ -39,12 +40,22 @@ def _is_frozen(value: Any) -> bool:
     return type(value) in (object, *SCALARS) or isinstance(code, _FROZEN)
 
 
+def _code_only(kind: type) -> Any:
+    """A layout, as in state_bytes.py."""
+    if not issubclass(kind, HOLDERS):
+        raise ValueError(kind)
+    return ...
+
+
 def _marshalled(value: Any) -> bytes:
-    """Empty unless the value is plain data. No code of the user's runs."""
+    """Empty unless the value has only plain data and code. No code of the user's runs."""
     try:
         return marshal.dumps(value)
     except (ValueError, BufferError):
-        return b""
+        try:
+            return state_bytes(None, _code_only, id, value)
+        except ValueError:
+            return b""
 
 
 class SharedWatch(Shared):

@@ -43,6 +43,7 @@ _DECLARED = (*KINDS, "settle", "deadlock", "judged_by", "fault_model", "symmetri
 _COMPARED_FIRST, _COMPARED_EACH, _COMPARED_IN_SEARCH = 1 << 20, 1024, 2
 
 Function = Callable[..., object]
+Seen = tuple[dict[int, Node], list[bytes]]  # nodes, and a glance at each
 ON_ERROR: list[Callable[[Function, BaseException], None]] = []  # called when a claim raises an error
 
 
@@ -277,17 +278,14 @@ class Specification:
         """Prepares for a run. What is compared in it must not depend on earlier runs."""
         self._credit = _COMPARED_FIRST
 
-    def look(self, nodes: Mapping[int, Node]) -> list[tuple[int, Node, bytes]]:
-        """Call it before a user's function, and `changed` after it. It is empty if no look is due."""
+    def look(self, nodes: dict[int, Node]) -> Seen | None:
+        """Call it before a user's function, and `changed` after it. It is None if no look is due."""
         self._credit += self._each
         if self._credit <= 0:
-            return []
-        seen = []
-        for at, node in nodes.items():
-            data = glance(node)
-            self._credit -= len(data)
-            seen.append((at, node, data))
-        return seen
+            return None
+        glances = [*map(glance, nodes.values())]
+        self._credit -= sum(map(len, glances))
+        return nodes.copy(), glances  # the function may change its dict
 
     def judge(self, number: int, nodes: dict[int, Node], count: int) -> tuple[int, str]:
         """What a claim returns: a qrt_returned, and its text. `nodes`: as in the core's array."""
@@ -311,12 +309,11 @@ class Specification:
         return answer
 
 
-def changed(seen: Iterable[tuple[int, Node, bytes]]) -> int:
+def changed(seen: Seen | None) -> int:
     """The first of these nodes that has changed since `Specification.look`, or 0."""
-    for at, node, data in seen:
-        if glance(node) != data:
-            return at
-    return 0
+    nodes, before = seen or ({}, [])
+    after = [*map(glance, nodes.values())]
+    return 0 if after == before else next(at for i, at in enumerate(nodes) if after[i] != before[i])
 
 
 def _failure(name: str, error: BaseException, nodes: Mapping[int, Node], count: int) -> tuple[int, str]:

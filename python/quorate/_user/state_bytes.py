@@ -3,7 +3,7 @@
 The bytes are equal only for the same types, contents, order and sharing. They are not canonical, and mean
 nothing in another process. bindings/python/state.c walks the objects. It asks this module for the `Layout` of
 each class. If the layout is ``...``, an object counts by its identity. If it is None, the walk asks for a
-substitute, and writes that instead of the object.
+substitute, and writes that instead of the object. If substitutes nest without end, the bytes are empty.
 """
 
 from __future__ import annotations
@@ -77,12 +77,8 @@ def _glance_substitute(value: Any) -> Any:
     return _rare_scalar(value) if parts is None else parts
 
 
-def glance(value: Any) -> bytes:
-    """Bytes that change when a value does. They leave out what cannot be state."""
-    try:
-        return state_bytes(value, None, _glance_layout, _glance_substitute)
-    except RecursionError:
-        return b""
+# glance(value): bytes that change when the value does. They leave out what cannot be state.
+glance = partial(state_bytes, None, _glance_layout, _glance_substitute)
 
 
 def _refuse_new_code(shared: Shared, value: Any) -> None:
@@ -119,6 +115,6 @@ class Keys:
     def of(self, value: Any) -> bytes | None:
         """None if the value has no key."""
         try:
-            return state_bytes(value, self._constants, self._layout, self._substitute)
+            return state_bytes(self._constants, self._layout, self._substitute, value) or None
         except Exception:  # if it is an error, the form reports it with its place
             return None
