@@ -199,7 +199,7 @@ static int call_driver(lua_State *L) {
         qrt_ctx_reject(now);
         return 0;
     }
-    int judges = !strcmp(call->name, "judge"); /* it gives a qrt_returned before its text */
+    int judges = call->reply && !strcmp(call->name, "judge"); /* it gives a qrt_returned before its text */
     lua_call(L, method + count, 1 + judges);
     if (judges) qrt_reply_returned(call->reply, (qrt_returned)lua_tointeger(L, -2));
     call->answer = (uint64_t)lua_tointeger(L, -1);

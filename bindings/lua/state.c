@@ -6,7 +6,7 @@
  *
  *   key     all bytes. They are equal only for the same types, contents, order and sharing. Labels count up.
  *   digest  the sum of a hash of each pair. It ignores the order of `pairs`, which a temporary key may change. A label
- *           is a hash of the path to the object. */
+ *           is a hash of the first path to the object. */
 #include <stdlib.h>
 #include <string.h>
 
@@ -54,11 +54,10 @@ static void put_string(lua_State *L, struct walk *w, int tag, int index) {
     buffer_append(&w->out, data, size);
 }
 
-/* The bits of a number or a boolean; the address of anything else. */
+/* The bits of a number or a boolean; 0 for nil. */
 static uint64_t bits_of(lua_State *L, int index, int type) {
     if (type == TAG_INTEGER) return (uint64_t)lua_tointeger(L, index);
     if (type == LUA_TBOOLEAN) return (uint64_t)lua_toboolean(L, index);
-    if (type != LUA_TNUMBER) return (uintptr_t)lua_topointer(L, index);
     uint64_t bits;
     memcpy(&bits, &(double){lua_tonumber(L, index)}, sizeof bits);
     return bits;
@@ -218,6 +217,8 @@ int state_digest(lua_State *L) {
 }
 
 static uint64_t fold_identity(lua_State *L, uint64_t hash, int index) {
+    const void *address = lua_topointer(L, index);
+    if (address) return hash_fold(hash, (uintptr_t)address);
     int type = type_of(L, index);
     return hash_fold(hash_fold(hash, (uint64_t)type), bits_of(L, index, type));
 }

@@ -308,12 +308,14 @@ function shared.constants(owners)
 
    function constants.name_of(value)
       for i = 1, #all do
-         local name = all[i]:name(value)
+         local name = all[i].graph.entry[value] and all[i]:name(value)
          if name then
             return name
          end
       end
-      return library_constants():name(value) or rawequal(value, package.loaded) and "lua:loaded" or anonymous(value)
+      local ours = library or library_constants()
+      return ours.graph.entry[value] and ours:name(value) or rawequal(value, package.loaded) and "lua:loaded"
+         or anonymous(value)
    end
 
    function constants.find(name)

@@ -139,6 +139,20 @@ has(judged_with(fails), "broken")
 local campaign = q.campaign { protocol = voting(true), seeds = 1, events = 100, properties = { mine = fails } }
 assert(campaign.properties.mine == 1)
 
+-- Small shared data is compared after every step, also late in the search, and also if the next step undoes the change.
+local flag, flags = false, { false }
+for _, toggle in ipairs { function() flag = not flag end, function() flags[1] = not flags[1] end } do
+   local Late = { judged_by = "", on_start = function(self) self:send(1, 1) end }
+   function Late:on_message(_, count)
+      self.state = count
+      if count == 300 then toggle() else self:send(1, count + 1) end
+   end
+   local _, why = pcall(function()
+      return assert(q.explore { protocol = Late, nodes = 1, inputs = 400, links = "reliable fifo" })
+   end)
+   has(why, "a handler changes the variable flag")
+end
+
 -- The answer and its run come before the statistics.
 assert(tostring(late):find "^mine is violated.* run that does this:.* of them distinct")
 
