@@ -87,7 +87,6 @@ __attribute__((visibility("default")))
         {"state_key", state_key},
         {"state_digest", state_digest},
         {"shallow_digest", state_shallow_digest},
-        {"install_actions", actions_install},
         {"json_encode", data_json_encode},
         {"heed_limit", machine_heed_limit},
         {"json_decode", data_json_decode},

@@ -254,10 +254,6 @@ static const char *encode(lua_State *L, int index, const char *place, enum form 
     return bytes;
 }
 
-const uint8_t *data_push_plain(lua_State *L, int index, const char *place) {
-    return (const uint8_t *)encode(L, index, place, PLAIN);
-}
-
 int data_plain_encode(lua_State *L) {
     encode(L, 1, luaL_optstring(L, 2, "the value"), lua_toboolean(L, 3) ? SNAPSHOT : PLAIN);
     return 1;

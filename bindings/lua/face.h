@@ -101,8 +101,7 @@ int face_option(lua_State *L); /* core.option(name, value): as the core reads it
 
 /* --- data.c: plain data as bytes, and as JSON --- */
 
-void face_push_json(lua_State *L, const char *text);                        /* null is nil */
-const uint8_t *data_push_plain(lua_State *L, int index, const char *place); /* as a string; place: for errors */
+void face_push_json(lua_State *L, const char *text); /* null is nil */
 /* Text as it is, a table as JSON; nil: NULL. */
 const char *face_json_or_text(lua_State *L, int index, const char *name);
 int data_json_encode(lua_State *L);  /* core.json_encode(value, whether an empty table is an object) */
@@ -119,10 +118,6 @@ int state_digest(lua_State *L); /* core.state_digest(node, name_of): a number, a
 /* core.shallow_digest(graph.changeable, graph.object): a hash of what these tables and upvalues hold, with strings and
  * objects by their addresses. Nothing, if there is a coroutine among them. */
 int state_shallow_digest(lua_State *L);
-
-/* --- actions.c --- */
-
-int actions_install(lua_State *L); /* core.install_actions(core.Node) */
 
 /* --- callback.c: user-defined code --- */
 

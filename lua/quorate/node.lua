@@ -60,7 +60,10 @@ local function named_for(action, named)
    return named or NOTHING
 end
 
-function Base:send(to, message, named)
+function Base:send(to, message, named, surplus)
+   if surplus ~= nil then
+      core.at_most(4, "send", "", self, to, message, named, surplus)
+   end
    arguments.need(to ~= nil, "send takes a node and a message; send_all reaches them all")
    local how = named and named_for("send", named).at_once and send_now or send
    how(self, to, encode(message, "the message"))
@@ -226,10 +229,9 @@ function Base:wall()
    return Base._wall(self) / 1e9
 end
 
+local bare_send = Base.send -- most steps call it, so it looks for a surplus argument itself
 arguments.guard(Base, nil, { session = 1, sequence = 1 })
-if debug.getinfo(send, "S").what == "C" then -- else quorate.hosted passes the actions to another process
-   core.install_actions(Base)
-end
+Base.send = bare_send
 
 -- Handlers.
 
