@@ -58,8 +58,9 @@ def test_an_action_does_what_its_method_does(call):
 def test_usual_calls_run_no_python_and_keep_no_reference():
     def act(node):
         events, message = [], ["a"]
-        before = sys.getrefcount(message), sys.getrefcount(node), sys.getrefcount(node._x)
         sys.setprofile(lambda _, event, __: events.append(event))
+        locals()  # an older Python keeps this dict while it profiles
+        before = sys.getrefcount(message), sys.getrefcount(node), sys.getrefcount(node._x)
         node.send(2, message)
         node.send_all(message)
         node.persist(message)
@@ -96,4 +97,5 @@ def test_send_all_calls_a_replaced_send():
 
 def test_help_shows_the_methods():
     assert inspect.isfunction(q.Node.send)
-    assert "set_timer(self, name: 'str', seconds: 'Seconds')" in pydoc.plain(pydoc.render_doc(q.Node))
+    shown = pydoc.plain(pydoc.render_doc(q.Node)).replace("'", "")
+    assert "set_timer(self, name: str, seconds: Seconds)" in shown
