@@ -26,6 +26,11 @@ import quorate as q
 
 HERE = Path(__file__).resolve().parent  # other paths are relative to the folder of the builds
 QUORATE = "cmake/quorate-side"
+PROTOCOLS = [
+    *(f"python/explore-{name}" for name in ("register", "mutex", "raft", "objects")),
+    *(f"python/{name}" for name in ("specification", "register", "raft")),
+    *(f"lua/{name}" for name in ("explore-register", "specification", "register")),
+]
 Histories = Callable[[], list[Path]]
 
 
@@ -46,6 +51,11 @@ def printed(*command: object, **environment: str) -> float:
 def python(function: str, site: str = "site") -> float:
     """A function of rates.py, with that build of Quorate."""
     return printed(sys.executable, "-S", HERE / "rates.py", function, PYTHONPATH=f"{site}:python")
+
+
+def protocol(case: str, site: str = "site") -> float:
+    """A case of protocols.py, with that build of Quorate."""
+    return printed(sys.executable, "-S", HERE / "protocols.py", case, PYTHONPATH=site)
 
 
 def etcd(*load: object) -> float:
@@ -166,6 +176,9 @@ def rows(commit: str | None) -> dict[str, Row]:
         site = f"commits/{commit}/site"
         for name, unit in ("campaign", "seeds/s"), ("start", "clusters/s"):
             found[name] = Row(unit, partial(python, name), commit, partial(python, name, site))
+        for name in PROTOCOLS:
+            unit = "states/s" if "explore" in name else "events/s"
+            found[name] = Row(unit, partial(protocol, name), commit, partial(protocol, name, site))
         for load in (1, 8000), (64, 300_000), (512, 800_000):
             ours, theirs = (partial(crowded, build, *load) for build in (".", f"commits/{commit}"))
             found[f"busy/{load[0]}"] = Row("commits/s", ours, commit, theirs)
@@ -178,7 +191,7 @@ def compare(name: str, row: Row, rounds: int) -> None:
     ours, theirs = (median(side) for side in zip(*pairs, strict=True))
     ratios = [a / b for a, b in pairs]
     spread = f"{median(ratios):.2f} ({min(ratios):.2f} to {max(ratios):.2f})"
-    print(f"{name:14}{ours:11,.0f} {row.unit:13} {row.peer:12}{theirs:11,.0f}   ratio {spread}", flush=True)
+    print(f"{name:24}{ours:11,.0f} {row.unit:13} {row.peer:12}{theirs:11,.0f}   ratio {spread}", flush=True)
 
 
 def main() -> None:
