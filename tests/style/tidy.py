@@ -5,6 +5,7 @@ from __future__ import annotations
 import os
 import subprocess
 import sys
+import sysconfig
 from concurrent.futures import ThreadPoolExecutor
 
 from project import FILES, ROOT, read
@@ -13,6 +14,7 @@ FLAGS = [
     *("-std=gnu11", "-w", "-D_GNU_SOURCE", "-DQRT_HAVE_LIVE=1", '-DQUORATE_SOURCE_DIR="."'),
     *("-Icore/src", "-Icore/include", "-Itests/core", "-Itests/core/support", "-Ibindings/lua"),
     *subprocess.run(["pkg-config", "--cflags", "lua5.4"], capture_output=True, text=True).stdout.split(),
+    *("-isystem", sysconfig.get_path("include")),
     *("-Xclang", "-analyzer-config", "-Xclang", "max-nodes=20000"),  # a tenth of the default, for speed
 ]
 
