@@ -797,12 +797,12 @@ static void test_faults_clone_and_fingerprint(void **state) {
 
 struct cast { /* nodes without a runtime */
     struct faults *faults;
-    struct cluster_seen seen;
+    struct target_view view;
 };
 
 static void hit(void *cast, const struct fault_action *a, uint16_t node) {
     struct cast *c = cast;
-    struct node_seen *n = &c->seen.node[node];
+    struct node_seen *n = &c->view.seen.node[node];
     uint8_t verb = a->directive.verb;
     faults_hit(c->faults, a, node);
     if (verb == FAULT_CRASH || verb == FAULT_RESTART) n->up = verb == FAULT_RESTART;
@@ -826,22 +826,23 @@ static void test_drawn_plan_restarts_everyone(void **state) {
         p.count -= 3; /* even without the three directives that end it */
         struct faults *f = faults_new(&p, seed, 5);
         struct fault_action a;
-        struct cast c = {f, {.nodes = 5}};
-        for (uint16_t n = 1; n <= 5; n++) c.seen.node[n].up = true;
-        c.seen.node[1 + seed % 5].status.role = QRT_ROLE_LEADER;
+        struct runtime_config config = {.protocol = protocol_find("raft")};
+        struct cast c = {f, {.config = &config, .seen.nodes = 5}};
+        for (uint16_t n = 1; n <= 5; n++) c.view.seen.node[n].up = true;
+        c.view.seen.node[1 + seed % 5].status.role = QRT_ROLE_LEADER;
         int64_t last = 0;
         while (faults_next(f) != NEVER) {
             int64_t now = faults_next(f);
             assert_true(now >= last && now <= 20 * S);
             last = now;
             while (faults_take(f, now, &a)) {
-                if (!a.applied) director_act(&a, &c.seen, &means, &c);
+                if (!a.applied) director_act(&a, &c.view, &means, &c);
             }
         }
         for (uint16_t n = 1; n <= 5; n++)
-            if (!c.seen.node[n].up || c.seen.node[n].paused)
+            if (!c.view.seen.node[n].up || c.view.seen.node[n].paused)
                 fail_msg("seed %llu: node %u is still %s", (unsigned long long)seed, n,
-                         c.seen.node[n].up ? "paused" : "down");
+                         c.view.seen.node[n].up ? "paused" : "down");
         faults_free(f);
         plan_free(&p);
     }

@@ -47,9 +47,9 @@ enum behaviour {
 
     /* Faults and timers. */
     BEHAVIOUR_FRESH_STREAMS,       /* each added plan has its own random numbers */
-    BEHAVIOUR_SHOWN_ROLES,         /* a role means the nodes whose status shows it */
-    BEHAVIOUR_ROLES_SKIP,          /* a role skips removed nodes, and nodes that are under the same fault */
-    BEHAVIOUR_TIMERS_FOLLOW_CLOCK, /* a custom protocol's timer fires when the node's clock reaches its deadline */
+    BEHAVIOUR_SHOWN_ROLES,         /* a role means the members whose status shows it */
+    BEHAVIOUR_ROLES_SKIP,          /* a role skips nodes that are under the same fault */
+    BEHAVIOUR_TIMERS_FOLLOW_CLOCK, /* a timer fires when the node's clock reaches its deadline */
     BEHAVIOUR_SCALED_SWEEPS,       /* a sweep's generated faults fit the timers of a custom protocol */
 
     /* Waiting and checking. */

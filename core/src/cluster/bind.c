@@ -66,7 +66,8 @@ static enum fault_miss proof_of_client(const struct directive *d, const struct r
 
 static enum fault_miss proof_of(const struct directive *d, const struct runtime_config *c) {
     const struct protocol *p = c->protocol;
-    bool needs_leader = d->target == FAULT_LEADER || d->shape == FAULT_SOLO || directive_has_roles(d);
+    bool needs_leader = d->target == FAULT_LEADER || d->shape == FAULT_SOLO || directive_has_role(d, ID_OF_LEADER) ||
+                        directive_has_role(d, ID_OF_FOLLOWER);
     if (needs_leader && protocol_never_leads(p)) return MISS_NO_SUCH_ROLE;
     if (proof_of_client(d, c)) return proof_of_client(d, c);
     if (d->verb == FAULT_FILL && c->options.disk == DISK_MEMORY && !protocol_is_program(p)) return MISS_NO_DISK;
@@ -75,11 +76,40 @@ static enum fault_miss proof_of(const struct directive *d, const struct runtime_
     return d->moment_count ? proof_of_moment(p, d->on[0]) : MISS_NONE;
 }
 
+bool protocol_may_show(const struct runtime_config *c, const char *role) {
+    const struct protocol *p = c->protocol;
+    if (!role_is_word(role) || text_lists("leader follower", role) || protocol_is_program(p)) return false;
+    if (p->user) return runtime_has(c, BEHAVIOUR_SHOWN_ROLES);
+    return text_lists(face_roles(p), role) || (face_of(p)->candidate && !strcmp(role, "candidate"));
+}
+
+static qrt_status refuse_role(const struct protocol *p, const char *role, struct error *e) {
+    const char *const *usual = verb_of(FAULT_CRASH)->takes[0].field->choices;
+    size_t count = 0;
+    while (usual[count]) count++;
+    return error_set(e, QRT_ENOTFOUND, "%s has no role '%s'%s", p->name, role,
+                     option_hint(role, usual, count, ": give a node's number, or a role that status() shows"));
+}
+
+/* Keeps the roles that a status may show, and replaces the synonyms among the others. */
+static qrt_status bind_roles(struct directive *d, const struct runtime_config *c, struct error *e) {
+    if (id_is_role(d->by))
+        return error_set(e, QRT_ETYPE, "'by' must be a node's number, not '%s'", role_name(&d->words, d->by).text);
+    for (uint16_t id = ID_OF_WORD; id <= ID_OF_LAST; id++) {
+        if (!directive_has_role(d, id)) continue;
+        struct role_name role = role_name(&d->words, id);
+        if (!protocol_may_show(c, role.text) && !directive_replace_synonym(d, id))
+            return refuse_role(c->protocol, role.text, e);
+    }
+    return QRT_OK;
+}
+
 qrt_status plan_bind(struct plan *bound, const struct plan *given, const struct runtime_config *c, struct error *e) {
     plan_clone(bound, given);
     qrt_status s = plan_spread(bound, (uint16_t)c->options.nodes, e);
     for (size_t i = 0; i < bound->count; i++) {
         struct directive *d = &bound->directives[i];
+        if (!s) s = bind_roles(d, c, e);
         d->given = true;
         d->cannot = (uint8_t)proof_of(d, c);
         if (!protocol_kinds(c->protocol) || c->old_aims) continue;
@@ -149,10 +179,15 @@ const char *cluster_false_follower(struct cluster *c) {
 
 void cluster_warn_of_plan(struct cluster *c, const struct plan *given) {
     for (size_t i = 0; i < given->count; i++) {
-        const struct directive *d = &given->directives[i];
+        struct directive bound = given->directives[i], *d = &bound;
         struct buffer why = {0};
+        if (bind_roles(d, &c->config, &(struct error){0})) continue;
+        if (d->verb == FAULT_RESTART && id_is_role(d->node) &&
+            !text_lists(c->config.protocol->user ? "backup" : "master witness", role_name(&d->words, d->node).text))
+            warning_set("'restart' does nothing, because a crashed node has no role: give its number, or \"all\"");
         if (!directive_harms(d)) continue;
-        const char *other = d->target == FAULT_FOLLOWER ? cluster_false_follower(c) : NULL;
+        bool draws_any = d->target == FAULT_FOLLOWER && !runtime_has(&c->config, BEHAVIOUR_SHOWN_ROLES);
+        const char *other = draws_any ? cluster_false_follower(c) : NULL;
         if (other)
             warning_set("'%s' picks any node that does not lead, which may be %s: give a node's number",
                         fault_verb_name(d->verb), other);

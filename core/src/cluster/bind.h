@@ -14,8 +14,10 @@ qrt_status cluster_apply(struct cluster *c, const struct plan *given, struct err
 void plan_warn_of_names(const struct plan *given, const struct protocol *p);
 /* The same, and also if a fault is proved impossible, or if its "follower" may be no follower. */
 void cluster_warn_of_plan(struct cluster *c, const struct plan *given);
-/* What else the runtime may draw as a follower, such as "a witness"; NULL: nothing. */
+/* What else does not lead beside the followers, such as "a witness"; NULL: nothing. */
 const char *cluster_false_follower(struct cluster *c);
+/* Whether a node's status may show that role, other than "leader" and "follower". role may be NULL. */
+bool protocol_may_show(const struct runtime_config *c, const char *role);
 bool protocol_never_leads(const struct protocol *p);
 /* Whether it is a server with the command `leader`. Its leader is known only at the moment of a fault. */
 bool protocol_asks_for_leader(const struct protocol *p);

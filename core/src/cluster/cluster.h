@@ -78,6 +78,7 @@ struct cluster {
     struct census *census;          /* measure.h: of the recorded events, as of the last measures; else NULL */
     bool retries;                   /* the option client_retry was given */
     bool delay_given, jitter_given; /* likewise */
+    bool took_first;                /* a call has stopped the first node of a role: see names_node_now */
     bool loaded, endless;           /* endless: some load ends only when it is stopped */
     bool remote;                    /* see struct cluster_extras */
     bool swept;                     /* it has its sweeper (client/roles/sweeper.c) */

@@ -18,15 +18,10 @@ const char *cluster_missing(const struct cluster *c) {
 }
 
 uint16_t cluster_winner(struct cluster *c) {
-    struct protocol_status latest = {0};
+    struct cluster_seen seen;
     if (!c->config.protocol->elects || c->config.protocol->user || c->remote) return 0;
-    for (uint16_t i = 1; i <= c->config.options.nodes; i++) {
-        struct node_view v = cluster_view(c, i);
-        if (v.up && v.status.leader && v.status.term >= latest.term) latest = v.status;
-    }
-    if (!latest.leader) return 0;
-    struct node_view v = cluster_view(c, latest.leader);
-    return v.up && !v.paused && v.status.role != QRT_ROLE_LEADER && v.status.role != QRT_ROLE_RECOVERING ? v.node : 0;
+    c->class->look(c->runtime, 0, &seen);
+    return seen_winner(&seen);
 }
 
 /* ---- the voters of one group ---- */

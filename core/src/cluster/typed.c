@@ -15,26 +15,37 @@
 #include "cluster/transaction.h"
 #include "fault/fields.h"
 #include "fault/roles.h"
+#include "runtime/targets.h"
 
-/* Whether only the rows of the status say which node has that role. */
-static bool is_in_rows(const struct cluster *c, const char *role) {
-    return role_is_only_shown(role) || (role && !strcmp(role, "coordinator") && face_of(c->config.protocol)->transacts);
+/* Unlike a runtime, a cluster also knows the roles in a transaction that has ended. */
+static struct face_row row_in_status(void *cluster, uint16_t place) {
+    struct cluster *c = cluster;
+    struct node_view v = cluster_view(c, place);
+    struct face_node n = {.id = v.node};
+    if (v.up && (!c->config.protocol->user || runtime_has(&c->config, BEHAVIOUR_SHOWN_ROLES))) n.row = v.row;
+    if (face_of(c->config.protocol)->transacts) cluster_transaction_rows(c, &n, 1);
+    return n.row;
 }
 
-/* The first node that is up and has the role, else one that had it in the transaction; 0: there is no such node. */
-static uint16_t node_shown_as(struct cluster *c, const char *role) {
-    uint16_t down = 0;
+/* The first member that has the role and suits the verb; with verb 0, that is up. 0: there is no such node. */
+static uint16_t first_with_role(struct cluster *c, const char *role, uint8_t verb) {
+    struct target_view view;
+    uint16_t who[SIM_NODES_MAX];
     cluster_look(c);
-    for (uint16_t place = 1; place <= c->config.options.nodes; place++) {
-        struct node_view v = cluster_view(c, place);
-        struct face_node n = {.id = v.node};
-        if (v.up) n.row = v.row;
-        if (face_of(c->config.protocol)->transacts) cluster_transaction_rows(c, &n, 1);
-        if (!text_lists(n.row.role, role)) continue;
-        if (v.up) return v.node;
-        down = v.node;
-    }
-    return down;
+    target_view_init(&view, &c->config, row_in_status, c);
+    view.at_call = true;
+    c->class->look(c->runtime, shards_first(&c->config.shards), &view.seen);
+    uint16_t count = targets_of_role(&view, &(struct directive){.verb = verb, .effect = -1, .given = true}, role, who);
+    for (uint16_t i = 0; i < count; i++)
+        if (cluster_number(c, who[i]) && *cluster_part(c, who[i])) return cluster_number(c, who[i]);
+    return 0;
+}
+
+/* The same, but if no node suits the verb, any node with the role will do. */
+static uint16_t node_shown_as(struct cluster *c, const char *role, uint8_t verb) {
+    uint16_t node = first_with_role(c, role, runtime_has(&c->config, BEHAVIOUR_ROLES_SKIP) ? verb : 0);
+    if (!node) node = first_with_role(c, role, 0);
+    return node || role_id(role) == ID_OF_FOLLOWER ? node : first_with_role(c, role, FAULT_RESTART);
 }
 
 static const char *advice_on_roles(const struct cluster *c) {
@@ -51,22 +62,26 @@ static qrt_status leader_or_winner(struct cluster *c, uint16_t *node, struct err
     return (*node = cluster_winner(c)) ? QRT_OK : cluster_leader(c, node, e);
 }
 
-static qrt_status first_follower(struct cluster *c, uint16_t *node, struct error *e) {
+static qrt_status first_follower(struct cluster *c, uint8_t verb, uint16_t *node, struct error *e) {
     uint16_t leader, others = (uint16_t)(runtime_witnesses(&c->config) + protocol_overseers(c->config.protocol));
-    if (face_of(c->config.protocol)->transacts && (*node = node_shown_as(c, "participant"))) return QRT_OK;
+    if (face_of(c->config.protocol)->transacts && (*node = node_shown_as(c, "participant", verb))) return QRT_OK;
     if (leader_or_winner(c, &leader, e)) return e->status;
-    cluster_look(c);
-    for (uint16_t place = 1; place <= c->config.options.nodes - others; place++) {
-        *node = cluster_number(c, place);
-        if (*node && *node != leader && *cluster_part(c, place) && cluster_view(c, place).up) return QRT_OK;
-    }
+    if ((*node = node_shown_as(c, "follower", verb))) return QRT_OK;
     return error_set(e, QRT_EDOWN, "there is no follower: only the leader, n%u, is up%s", leader,
                      others ? " among the nodes with data" : "");
 }
 
+/* verb is NULL if the node is not wanted for a fault. */
+static qrt_status node_of_role(struct cluster *c, const char *role, const struct verb *verb, uint16_t *node,
+                               struct error *e) {
+    uint8_t code = verb ? verb->code : 0;
+    if (protocol_may_show(&c->config, role))
+        return (*node = node_shown_as(c, role, code)) ? QRT_OK : no_such_role(c, role, verb ? verb->word : "node", e);
+    return role_id(role) == ID_OF_LEADER ? leader_or_winner(c, node, e) : first_follower(c, code, node, e);
+}
+
 qrt_status typed_node(struct cluster *c, const char *name, uint16_t *node, struct error *e) {
-    if (c && is_in_rows(c, name)) return (*node = node_shown_as(c, name)) ? QRT_OK : no_such_role(c, name, "node", e);
-    if (c && role_id(name)) return (role_id(name) == ID_OF_LEADER ? leader_or_winner : first_follower)(c, node, e);
+    if (c && (role_id(name) || protocol_may_show(&c->config, name))) return node_of_role(c, name, NULL, node, e);
     int64_t number = node_name_number(name);
     if (number < 0)
         return error_set(e, QRT_ETYPE, "a node is a whole number, not '%.60s'; a name such as \"n1\"%s works too", name,
@@ -149,37 +164,42 @@ static void replace_by_node(json_t *value, uint16_t node) {
     json_string_set(value, name);
 }
 
-/* Replaces each role that only the status knows. A master and a witness keep their roles, so their faults may wait. */
-static qrt_status resolve_shown(struct cluster *c, const struct verb *verb, bool now, json_t *value, struct error *e) {
+/* Whether a fault that begins now gets its node from the call, and not when it fires. Standalone nodes cannot find a
+ * role, and a runtime forgets a transaction. The first crash or pause takes the first node, as in all releases. */
+static bool names_node_now(struct cluster *c, const struct verb *verb) {
+    const struct protocol *p = c->config.protocol;
+    if (c->remote || face_of(p)->transacts || !runtime_has(&c->config, BEHAVIOUR_ROLES_SKIP)) return true;
+    if (p->user || !verb->stops || c->took_first) return false;
+    return c->took_first = true;
+}
+
+/* Refuses a role that no node has now. Where the runtime always found the leader, that gives only a warning. */
+static qrt_status read_roles_now(struct cluster *c, const struct verb *verb, const struct field *f, json_t *value,
+                                 bool lenient, struct error *e) {
     const char *role = json_string_value(value);
-    for (size_t i = 0; i < json_array_size(value); i++)
-        if (resolve_shown(c, verb, now, json_array_get(value, i), e)) return e->status;
-    if (!is_in_rows(c, role)) return QRT_OK;
-    uint16_t node = node_shown_as(c, role);
-    if (!node) return no_such_role(c, role, verb->word, e);
-    if (!now && !text_lists("master witness", role))
-        return error_set(e, QRT_ENOTFOUND,
-                         "a fault that begins later cannot find the %s: give its number, which is %u now", role, node);
-    replace_by_node(value, node);
-    return QRT_OK;
-}
-
-/* The runtime knows only which node leads. Names the node where it would miss the leader, or draw a false follower. */
-static void resolve_unseen(struct cluster *c, json_t *value) {
-    uint16_t node, role = role_id(json_string_value(value));
-    bool unseen = role == ID_OF_LEADER ? cluster_winner(c) != 0 : role && cluster_false_follower(c);
-    if (unseen && !typed_node(c, json_string_value(value), &node, &(struct error){0})) replace_by_node(value, node);
-}
-
-/* Replaces each role in the value by the name of the node that has it now. */
-static qrt_status resolve_roles(struct cluster *c, json_t *value, struct error *e) {
+    bool shown = protocol_may_show(&c->config, role),
+         revives = verb->code == FAULT_RESTART || verb->code == FAULT_RESUME;
     uint16_t node;
     for (size_t i = 0; i < json_array_size(value); i++)
-        if (resolve_roles(c, json_array_get(value, i), e)) return e->status;
-    if (!role_id(json_string_value(value))) return QRT_OK;
-    if (typed_node(c, json_string_value(value), &node, e)) return e->status;
-    replace_by_node(value, node);
+        if (read_roles_now(c, verb, f, json_array_get(value, i), lenient, e)) return e->status;
+    if ((!shown && !role_id(role)) || (lenient && f->type != FIELD_NODE)) return QRT_OK;
+    if (lenient && role_id(role) && (!shown || c->config.protocol->user)) {
+        bool unseen = role_id(role) == ID_OF_LEADER ? cluster_winner(c) != 0 : cluster_false_follower(c) != NULL;
+        if (revives || !unseen || node_of_role(c, role, verb, &node, &(struct error){0})) return QRT_OK;
+    } else if (node_of_role(c, role, verb, &node, e)) {
+        return e->status;
+    }
+    if (names_node_now(c, verb)) replace_by_node(value, node);
     return QRT_OK;
+}
+
+/* A master and a witness keep their roles. So a call can name them even where a plan cannot, as in the link of a trap. */
+static void read_roles_later(struct cluster *c, json_t *value) {
+    const char *role = json_string_value(value);
+    for (size_t i = 0; i < json_array_size(value); i++) read_roles_later(c, json_array_get(value, i));
+    if (!role || !text_lists("master witness", role) || !text_lists(face_roles(c->config.protocol), role)) return;
+    uint16_t node = node_shown_as(c, role, 0);
+    if (node) replace_by_node(value, node);
 }
 
 /* ---- warnings ---- */
@@ -207,6 +227,8 @@ static void warn_of_role(struct cluster *c, const struct verb *verb, const char 
     bool restarts = verb->code == FAULT_RESTART;
     const char *stopped = restarts ? "crashed" : "paused";
     if (!role || (!restarts && verb->code != FAULT_RESUME)) return;
+    if (c && protocol_may_show(&c->config, role) && first_with_role(c, role, verb->code)) return;
+    role = role_meant(role);
     if (role_id(role) == ID_OF_LEADER)
         warning_set("'%s' does nothing to the leader, because a %s node does not lead: give its number, or \"all\"",
                     verb->word, stopped);
@@ -260,14 +282,16 @@ static qrt_status read_field(struct cluster *c, const struct verb *verb, const s
                              struct error *e) {
     bool time = f->type == FIELD_DELAY || f->type == FIELD_SPREAD || f->type == FIELD_TIME || f->type == FIELD_SPAN;
     if (time && !fault_strains(verb->code)) warn_of_time(f->name, value);
-    if (f->type == FIELD_NODE) warn_of_role(c, verb, role_meant(json_string_value(value)));
+    if (f->type == FIELD_NODE) warn_of_role(c, verb, json_string_value(value));
     if (!c) return QRT_OK;
     if (f->type == FIELD_NODE) warn_of_state(c, verb, value);
     if (f->type == FIELD_GROUPS) warn_of_one_group(c, value);
     if (protocol_asks_for_leader(c->config.protocol)) return QRT_OK;
-    if (!knows_roles(f, value)) return names_nodes(f) ? resolve_roles(c, value, e) : QRT_OK;
-    if (verb->code == FAULT_RESTART || verb->code == FAULT_RESUME) return QRT_OK;
-    if (f->type == FIELD_NODE) resolve_unseen(c, value);
+    if (names_nodes(f) && read_roles_now(c, verb, f, value, knows_roles(f, value), e)) return e->status;
+    if (!knows_roles(f, value) || verb->code == FAULT_RESTART || verb->code == FAULT_RESUME) return QRT_OK;
+    if (f->type == FIELD_NODE && protocol_may_show(&c->config, json_string_value(value)) &&
+        first_with_role(c, json_string_value(value), 0))
+        return QRT_OK;
     warn_of_no_leader(c, verb, value);
     return QRT_OK;
 }
@@ -284,8 +308,8 @@ static qrt_status read_call(struct cluster *c, json_t *call, struct error *e) {
     qrt_status status = check_second(call, verb, e);
     for (size_t i = 0; !status && i < VERB_TAKES_MAX && verb->takes[i].field; i++) {
         json_t *value = value_of(call, verb, i);
-        if (c && names_nodes(verb->takes[i].field)) status = resolve_shown(c, verb, typed_is_now(call), value, e);
-        if (value && !status) status = read_field(typed_is_now(call) ? c : NULL, verb, verb->takes[i].field, value, e);
+        if (c && !typed_is_now(call) && names_nodes(verb->takes[i].field)) read_roles_later(c, value);
+        if (value) status = read_field(typed_is_now(call) ? c : NULL, verb, verb->takes[i].field, value, e);
     }
     return status;
 }

@@ -169,6 +169,36 @@ static bool is_in_effect(const struct faults *f, size_t at, uint16_t node) {
     return true;
 }
 
+static bool does_the_same(const struct directive *a, const struct directive *b) {
+    struct buffer one = {0}, other = {0};
+    if (a->verb != b->verb || a->node != b->node || a->from != b->from || a->to != b->to) return false;
+    directive_print(a, &one);
+    directive_print(b, &other);
+    bool same = !strcmp(buffer_text(&one), buffer_text(&other));
+    buffer_free(&one);
+    buffer_free(&other);
+    return same;
+}
+
+/* Whether a later condition takes the place of that directive at the node. */
+static bool overrides(const struct faults *f, const struct condition *c, const struct directive *d, uint16_t node) {
+    const struct directive *later = &f->items[c->item].d;
+    if (verb_of(d->verb)->replaces) return later->verb == d->verb && concerns(f, c, node);
+    if (verb_scope(d->verb) != SCOPE_REACH || verb_scope(later->verb) != SCOPE_REACH) return false;
+    bool touches = later->from == node || later->to == node || (!later->from && !later->to);
+    return touches && directive_harms(later) != directive_harms(d);
+}
+
+bool faults_in_force(const struct faults *f, const struct directive *d, uint16_t node) {
+    for (size_t i = f->standing_count; i-- > 0;) {
+        const struct condition *c = &f->standing[i];
+        const struct directive *other = &f->items[c->item].d;
+        if (other->id != d->id && !is_freed(c, node) && does_the_same(other, d)) return true;
+        if (overrides(f, c, d, node)) break;
+    }
+    return false;
+}
+
 bool faults_standing(const struct faults *f, uint16_t node, size_t *at, struct fault_standing *out) {
     for (; *at < f->standing_count; ++*at) {
         const struct condition *c = &f->standing[*at];

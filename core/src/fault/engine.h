@@ -3,7 +3,7 @@
  * the tables that are consulted for each message.
  *
  * 1. A verdict is a keyed function of (seed, directive id, link, sequence): no other directive, message or call changes
- *    it. What is drawn at a firing is keyed by (seed, id, number of the firing).
+ *    it. What is drawn at a firing is keyed by (seed, stream, id, number of the firing).
  * 2. Moments come in the order (time, id, number, end after begin, node). The order is total, so the heap's shape does
  *    not matter.
  * 3. The derived tables (cuts, links, clocks, calm) depend on `standing` alone; faults_refresh rebuilds them.
@@ -98,7 +98,8 @@ struct faults {
     struct traps traps;
     struct fault_log log;
     int64_t now; /* of the latest moment; only for the log */
-    bool needs_roles, waits_for_leaders;
+    bool waits_for_leaders, fresh_streams;
+    uint32_t streams; /* how many of its plans have drawn something */
     struct fault_roles roles;
     struct condition *cutting; /* within faults_refresh */
     uint32_t *cut_by;          /* by link, if it is cut: the record of the latest condition that cuts it. May be NULL */

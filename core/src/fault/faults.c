@@ -109,9 +109,13 @@ static void cancel(struct faults *f) {
 
 /* Moments become actions. */
 
+static uint64_t firing_bits(const struct faults *f, const struct directive *d, uint32_t number) {
+    return random_keyed(f->seed, d->id, (uint64_t)d->stream << 32 | number);
+}
+
 /* The random gap before that firing. A constant gap starts with a random fraction, or all nodes would fail at once. */
 static int64_t gap_before(const struct faults *f, const struct directive *d, uint32_t number) {
-    uint64_t bits = draw_bits(random_keyed(f->seed, d->id, number), DRAW_GAP, 0);
+    uint64_t bits = draw_bits(firing_bits(f, d, number), DRAW_GAP, 0);
     bool part = !number && d->gap.kind == DIST_CONSTANT;
     int64_t gap = part ? (int64_t)random_scale(bits, (uint64_t)d->gap.a) : distribution_draw(&d->gap, bits);
     return gap > FAULT_PERIOD_MIN_NS ? gap : FAULT_PERIOD_MIN_NS;
@@ -125,7 +129,7 @@ static int64_t firing_length(const struct directive *d, uint64_t random) {
 
 static void schedule_repeat(struct faults *f, const struct moment *m, const struct directive *d) {
     if (d->timing != FAULT_EVERY) return;
-    int64_t length = firing_length(d, random_keyed(f->seed, d->id, m->number));
+    int64_t length = firing_length(d, firing_bits(f, d, m->number));
     int64_t next = time_add(m->time, d->period);
     if (d->gap.kind) next = time_add(time_add(m->time, length), gap_before(f, d, m->number + 1));
     if (next <= d->until) moment_push(f, (struct moment){next, m->id, m->number + 1, m->item, 0, false});
@@ -146,7 +150,7 @@ static bool kill(struct faults *f, const struct moment *m, struct fault_action *
     d.verb = moment_verb(f, m);
     d.target = FAULT_NODE;
     d.node = m->node;
-    uint64_t random = random_keyed(f->seed, d.id, m->number);
+    uint64_t random = firing_bits(f, &d, m->number);
     *action = (struct fault_action){d, random, m->number, false, m->item};
     moment_push(f, (struct moment){f->items[m->item].end, m->id, m->number, m->item, m->node, true, true});
     return true;
@@ -161,7 +165,7 @@ static void follow(struct directive *d, uint16_t node) {
 static void fire(struct faults *f, const struct moment *m, struct fault_action *action) {
     if (f->items[m->item].follows) follow(&f->items[m->item].d, m->node);
     struct directive d = f->items[m->item].d;
-    uint64_t random = random_keyed(f->seed, d.id, m->number);
+    uint64_t random = firing_bits(f, &d, m->number);
     int64_t length = firing_length(&d, random);
     int64_t end = d.timing == FAULT_DURING ? d.until : length > 0 ? time_add(m->time, length) : INT64_MAX;
     if (d.moment_count && d.hold == FAULT_AT_ONCE) end = m->time;
@@ -187,8 +191,9 @@ static void fire(struct faults *f, const struct moment *m, struct fault_action *
 /* The firing gets an item of its own, because the next one may find other nodes. False: no node has the role. */
 static bool fire_at_roles(struct faults *f, struct moment m, struct fault_action *action) {
     struct directive d = f->items[m.item].d;
-    if (!directive_cast(&d, f->roles)) {
-        faults_note(f, &d, f->roles.leader ? MISS_NO_NODE : MISS_NO_LEADER);
+    if (!directive_cast(&d, &f->roles)) {
+        bool needs_leader = directive_has_role(&d, ID_OF_LEADER) || directive_has_role(&d, ID_OF_FOLLOWER);
+        faults_note(f, &d, needs_leader && !f->roles.nodes[0] ? MISS_NO_LEADER : MISS_NO_NODE);
         return false;
     }
     m.item = item_new(f, &d, 0);
@@ -241,7 +246,7 @@ static bool finish(struct faults *f, const struct moment *m, struct fault_action
     }
     uint8_t verb = d.verb;
     d.verb = fault_verb_undo(verb);
-    uint64_t random = random_keyed(f->seed, d.id, m->number);
+    uint64_t random = firing_bits(f, &d, m->number);
     *action = (struct fault_action){d, random, m->number, !is_for_runtime(verb), m->item};
     return true;
 }
@@ -252,7 +257,7 @@ bool faults_take(struct faults *f, int64_t now, struct fault_action *action) {
         f->now = m.time;
         bool due = m.ends ? finish(f, &m, action) : m.worst ? kill(f, &m, action) : begin(f, &m, action);
         item_release(f, m.item);
-        if (due) return true;
+        if (due || faults_next_with_roles(f, &(uint64_t){0})) return due;
     }
     return false;
 }
@@ -314,12 +319,20 @@ bool faults_catch(struct faults *f, const struct sent_message *m, int64_t now, s
     return true;
 }
 
-bool faults_need_roles(const struct faults *f) {
-    return f->needs_roles;
+const struct directive *faults_next_with_roles(const struct faults *f, uint64_t *random) {
+    const struct moment *m = f->moments;
+    if (!f->moment_count || m->ends || m->worst || !directive_has_roles(&f->items[m->item].d)) return NULL;
+    *random = firing_bits(f, &f->items[m->item].d, m->number);
+    return &f->items[m->item].d;
 }
 
-void faults_set_roles(struct faults *f, struct fault_roles roles) {
-    f->roles = roles;
+void faults_set_role(struct faults *f, uint16_t id, uint16_t node) {
+    CHECK(id_is_role(id));
+    f->roles.nodes[id - ID_OF_LEADER] = node;
+}
+
+void faults_fresh_streams(struct faults *f) {
+    f->fresh_streams = true;
 }
 
 void faults_wait_for_leaders(struct faults *f) {
@@ -362,7 +375,6 @@ static void directive_schedule(struct faults *f, const struct directive *d, int6
     if (!own->id || taken) own->id = APPLIED_ID + f->applied_count++;
     if (own->gap.kind) own->at = time_add(own->at, gap_before(f, own, 0));
     own->outcome = outcomes_add(&f->log.outcomes, own, d->id);
-    f->needs_roles |= directive_has_roles(own);
     bool never = own->timing == FAULT_EVERY && own->at > own->until;
     f->items[item].references++; /* while it may be that no moment holds it */
     if (directive_is_trap(own))
@@ -392,8 +404,10 @@ void faults_add(struct faults *f, const struct plan *plan, int64_t now) {
         struct directive d = plan->directives[i];
         if (d.timing == FAULT_AFTER) d.at = time_add(previous, d.at);
         previous = d.at;
+        d.stream = f->fresh_streams ? f->streams : 0;
         directive_schedule(f, &d, now, bsearch(&d.id, taken, count, sizeof d.id, order_u32) != NULL);
     }
+    f->streams += plan && plan_draws(plan);
     free(taken);
 }
 

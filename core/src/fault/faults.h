@@ -48,6 +48,9 @@ void faults_single_requests(struct faults *f, bool single);
 /* A link fault then hits a client from this id on only if it names that client. */
 void faults_spare_clients(struct faults *f, uint16_t first);
 void faults_grow(struct faults *f, uint16_t nodes); /* there are more nodes now */
+/* From now on, each added plan that draws something has the next stream of random numbers. Without that, two plans with
+ * the same ids draw the same. */
+void faults_fresh_streams(struct faults *f);
 struct faults *faults_clone(const struct faults *f);
 uint64_t faults_fingerprint(const struct faults *f);
 /* Adds the directives of a plan, their times counted from `now`. A directive whose id is taken gets
@@ -55,7 +58,8 @@ uint64_t faults_fingerprint(const struct faults *f);
 void faults_add(struct faults *f, const struct plan *plan, int64_t now);
 /* When the next directive begins, repeats or ends; INT64_MAX: never. */
 int64_t faults_next(const struct faults *f);
-/* Takes the next action due at or before now, in (time, id) order; false if nothing is due. */
+/* Takes the next action due at or before now, in (time, id) order. False: nothing is due, or the next firing needs
+ * its roles first. */
 bool faults_take(struct faults *f, int64_t now, struct fault_action *action);
 bool faults_aim(const struct faults *f); /* aimed directives wait: the runtime must report each step and message */
 /* Reports a step of a node. True: it has made an action due. */
@@ -65,9 +69,12 @@ bool faults_have_traps(const struct faults *f);
 bool faults_catch(struct faults *f, const struct sent_message *m, int64_t now, size_t *at, struct trap_catch *out);
 /* As outcomes_note, for a directive that the engine has given to the runtime. */
 void faults_note(struct faults *f, const struct directive *d, enum fault_miss miss);
-/* Whether a directive names roles. Then the runtime says which nodes have them, before each faults_take. */
-bool faults_need_roles(const struct faults *f);
-void faults_set_roles(struct faults *f, struct fault_roles roles);
+/* The directive that faults_take would fire next, if it names roles; else NULL. The runtime then says which nodes have
+ * them. *random: as in its action. */
+const struct directive *faults_next_with_roles(const struct faults *f, uint64_t *random);
+void faults_set_role(struct faults *f, uint16_t id, uint16_t node);
+/* Whether another directive that does the same as this one is in force at that node. */
+bool faults_in_force(const struct faults *f, const struct directive *d, uint16_t node);
 /* For a runtime that needs time to find the leader. From now on, a firing that needs the leader waits, while the rest of
  * the plan goes on. faults_end_wait makes all these firings due, and their lengths count from then. */
 void faults_wait_for_leaders(struct faults *f);

@@ -28,7 +28,7 @@ int64_t node_name_number(const char *text) {
 
 static bool is_one_node(const json_t *value) {
     return json_is_integer(value) || node_name_number(json_string_value(value)) >= 0 ||
-           role_id(json_string_value(value)) || role_is_only_shown(json_string_value(value));
+           role_is_word(json_string_value(value));
 }
 
 qrt_status read_node_number(const struct reading *r, const char *name, const json_t *value, int64_t last,
@@ -39,13 +39,15 @@ qrt_status read_node_number(const struct reading *r, const char *name, const jso
                     : refuse(r, QRT_ERANGE, "'%s' must be one of n1 to n%d, not n%d", name, (int)last, (int)*out);
 }
 
-static qrt_status read_id(const struct reading *r, const char *name, const json_t *value, uint16_t *out) {
+static qrt_status read_id(const struct reading *r, const char *name, const json_t *value, struct directive *d,
+                          uint16_t *out) {
     const struct plan_nodes *n = r->context;
     int64_t id = 0;
-    if ((*out = role_id(json_string_value(value)))) return QRT_OK;
-    if (role_is_only_shown(json_string_value(value)))
-        return refuse(r, QRT_ENOTFOUND, "a plan cannot find the %s: give its number, which status() shows",
-                      json_string_value(value));
+    if (role_is_word(json_string_value(value))) {
+        *out = role_add(&d->words, json_string_value(value));
+        return *out ? QRT_OK
+                    : refuse(r, QRT_ERANGE, "it names more than %d roles: give nodes by number", ROLE_WORDS_MAX);
+    }
     qrt_status status = read_node_number(r, name, value, n->names ? n->names->last : n->count, &id);
     if (!status) *out = n->names ? n->names->place(n->names->context, (uint16_t)id) : (uint16_t)id;
     return status || *out ? status : refuse_value(r, QRT_ERANGE, name, "an existing node", value);
@@ -102,7 +104,7 @@ static bool word_place(const char *const *words, const char *word, uint8_t *plac
 }
 
 static bool is_choice(const struct field *f, const json_t *value) {
-    return json_is_string(value) && word_place(f->choices, role_meant(json_string_value(value)), &(uint8_t){0});
+    return json_is_string(value) && word_place(f->choices, json_string_value(value), &(uint8_t){0});
 }
 
 static qrt_status read_choice(const struct field *f, const struct reading *r, const json_t *value, uint8_t *out) {
@@ -123,7 +125,8 @@ static qrt_status read_node(const struct field *f, const struct reading *r, cons
                                  : f->low == FAULT_LEADER ? "a number, or "
                                                           : "a number, or leader, follower, ",
                                  f->choices[i]);
-    if (is_one_node(value) && !is_choice(f, value)) return d->target = FAULT_NODE, read_id(r, f->name, value, &d->node);
+    if (is_one_node(value) && !is_choice(f, value))
+        return d->target = FAULT_NODE, read_id(r, f->name, value, d, &d->node);
     if (!json_is_string(value) || !f->choices || text_is_digit(*json_string_value(value)))
         return refuse_value(r, QRT_ETYPE, f->name, wanted, value);
     return read_choice(f, r, value, &d->target);
@@ -138,10 +141,10 @@ static qrt_status read_group(const struct reading *r, const char *name, const js
         if (text && text[0] == 'c' && text_is_digit(text[1]))
             return refuse(r, QRT_ETYPE, "'%s' takes nodes, and %.16s is a client: cut its links with 'loss' of 1", name,
                           text);
-        qrt_status status = read_id(r, name, json_array_get(group, i), &id);
+        qrt_status status = read_id(r, name, json_array_get(group, i), d, &id);
         if (status) return status;
-        if (d->group_of[id] && role_of_id(id))
-            return refuse(r, QRT_EINVAL, "'%s' must not share nodes, but the %s is there twice", name, role_of_id(id));
+        if (d->group_of[id] && id_is_role(id))
+            return refuse(r, QRT_EINVAL, "'%s' must not share nodes, but the %s is there twice", name, text);
         if (d->group_of[id])
             return refuse(r, QRT_EINVAL, "'%s' must not share nodes, but node %u is there twice", name, (unsigned)id);
         d->group_of[id] = number;
@@ -168,9 +171,10 @@ static qrt_status read_groups(const struct field *f, const struct reading *r, co
     return d->group_count ? QRT_OK : refuse_value(r, QRT_ETYPE, f->name, "a list of lists of node numbers", value);
 }
 
-static qrt_status read_end(const struct reading *r, const char *name, const json_t *value, uint16_t *out) {
+static qrt_status read_end(const struct reading *r, const char *name, const json_t *value, struct directive *d,
+                           uint16_t *out) {
     static const char wanted[] = "a node's number, \"any\", or a client as \"c3\"";
-    if (is_one_node(value)) return read_id(r, name, value, out);
+    if (is_one_node(value)) return read_id(r, name, value, d, out);
     const char *text = json_is_string(value) ? json_string_value(value) : "";
     if (!strcmp(text, "any")) return *out = 0, QRT_OK;
     char *end = NULL;
@@ -183,8 +187,8 @@ static qrt_status read_end(const struct reading *r, const char *name, const json
 
 static qrt_status read_link(const struct field *f, const struct reading *r, const json_t *value, struct directive *d) {
     qrt_status status = read_pair(r, f->name, value, "a list of two: the sender and the receiver");
-    if (!status) status = read_end(r, f->name, json_array_get(value, 0), &d->from);
-    return status ? status : read_end(r, f->name, json_array_get(value, 1), &d->to);
+    if (!status) status = read_end(r, f->name, json_array_get(value, 0), d, &d->from);
+    return status ? status : read_end(r, f->name, json_array_get(value, 1), d, &d->to);
 }
 
 static qrt_status read_message(const struct reading *r, const char *name, const json_t *value, uint64_t *id) {
@@ -230,8 +234,8 @@ qrt_status field_read(const struct field *f, const struct reading *r, const json
     case FIELD_ID:
         if (is_choice(f, value) || (f->choices && json_is_string(value) && !is_one_node(value)))
             return read_choice(f, r, value, &d->shape);
-        return read_id(r, f->name, value, place);
-    case FIELD_END: return read_end(r, f->name, value, place);
+        return read_id(r, f->name, value, d, place);
+    case FIELD_END: return read_end(r, f->name, value, d, place);
     case FIELD_LINK: return read_link(f, r, value, d);
     case FIELD_GROUPS: return read_groups(f, r, value, d);
     case FIELD_CHOICE: return read_choice(f, r, value, place);
@@ -282,21 +286,26 @@ void print_distribution(struct buffer *out, const struct distribution *d) {
     buffer_printf(out, pair ? "]}" : "}");
 }
 
-static void print_end(struct buffer *out, unsigned id) {
+/* Escapes spaces, so that all spaces can be stripped from a plan's text (cluster/json/play_url.c). */
+static void print_text(struct buffer *out, const char *text) {
+    unicode_quote_coding(out, bytes_text(text), " \"\\\n");
+}
+
+void print_end(struct buffer *out, const struct directive *d, unsigned id) {
     if (id > QRT_CLIENT)
         buffer_printf(out, "\"c%u\"", id - QRT_CLIENT);
-    else if (role_of_id(id))
-        buffer_printf(out, "\"%s\"", role_of_id(id));
+    else if (id_is_role(id))
+        print_text(out, role_name(&d->words, id).text);
     else
         buffer_printf(out, "%u", id);
 }
 
 static void print_group(struct buffer *out, const struct directive *d, unsigned group) {
     const char *separator = "[";
-    for (unsigned id = 1; id <= ID_OF_FOLLOWER; id++) {
+    for (unsigned id = 1; id <= ID_OF_LAST; id++) {
         if (d->group_of[id] != group) continue;
         buffer_printf(out, "%s", separator);
-        print_end(out, id);
+        print_end(out, d, id);
         separator = ", ";
     }
     buffer_printf(out, "]");
@@ -313,7 +322,7 @@ static void print_groups(struct buffer *out, const struct directive *d) {
 
 static void print_node(struct buffer *out, const struct field *f, const struct directive *d) {
     if (d->node)
-        print_end(out, d->node);
+        print_end(out, d, d->node);
     else
         buffer_printf(out, "\"%s\"", f->choices[d->target - f->low]);
 }
@@ -325,11 +334,6 @@ static void print_delay(struct buffer *out, enum field_type type, const struct d
         print_time(out, d->b);
     else
         print_distribution(out, d);
-}
-
-/* Escapes spaces, so that all spaces can be stripped from a plan's text (cluster/json/play_url.c). */
-static void print_text(struct buffer *out, const char *text) {
-    unicode_quote_coding(out, bytes_text(text), " \"\\\n");
 }
 
 /* Whether the field has a value that is worth printing. */
@@ -370,7 +374,7 @@ void field_print(const struct field *f, const struct directive *d, struct buffer
         return print_node(out, f, d);
     case FIELD_NODE: return print_node(out, f, d);
     case FIELD_ID:
-    case FIELD_END: return print_end(out, *(const uint16_t *)place);
+    case FIELD_END: return print_end(out, d, *(const uint16_t *)place);
     case FIELD_GROUPS: return print_groups(out, d);
     case FIELD_CHOICE: return buffer_printf(out, "\"%s\"", f->choices[*(const uint8_t *)place - f->low]);
     case FIELD_DELAY:

@@ -21,6 +21,7 @@ qrt_status read_pair(const struct reading *r, const char *name, const json_t *va
 /* {"uniform": [a, b]} and its like, a from low on and both up to high; a plain duration is left to the caller. */
 qrt_status read_distribution(const struct reading *r, const char *name, const json_t *value, int64_t low, int64_t high,
                              struct distribution *d);
+void print_end(struct buffer *out, const struct directive *d, unsigned id); /* a node, a client or a role */
 void print_time(struct buffer *out, int64_t ns);
 void print_distribution(struct buffer *out, const struct distribution *d);
 

@@ -33,6 +33,7 @@ uint32_t outcomes_add(struct fault_outcomes *o, const struct directive *d, uint3
         .from = d->from,
         .to = d->to,
         .by = d->by,
+        .words = d->words,
         .at = d->at,
         .message = d->message};
     memcpy(o->all[o->count].on, d->on[0], FAULT_MOMENT_MAX);

@@ -37,6 +37,7 @@ struct fault_outcome {
     uint8_t verb, target, shape, cannot;
     bool harms, repeats, by_chance, both_ways;
     uint16_t node, from, to, by;
+    struct role_words words;
     int64_t at;
     uint64_t message;
     char on[FAULT_MOMENT_MAX];

@@ -26,6 +26,17 @@ void plan_add(struct plan *p, const struct directive *d) {
     if (added->id > p->last_id) p->last_id = added->id;
 }
 
+bool plan_draws(const struct plan *p) {
+    for (size_t i = 0; i < p->count; i++) {
+        const struct directive *d = &p->directives[i];
+        bool sides = d->shape == FAULT_HALVES || d->shape == FAULT_RING || d->shape == FAULT_BRIDGE ||
+                     (d->shape == FAULT_ONE && !d->node);
+        bool times = d->gap.kind || (d->message && d->delay.kind > DIST_CONSTANT);
+        if (directive_is_drawn(d) || d->node >= ID_OF_WORD || sides || times) return true;
+    }
+    return false;
+}
+
 bool directive_is_drawn(const struct directive *d) {
     return d->target == FAULT_FOLLOWER || d->target == FAULT_RANDOM || d->target == FAULT_MAJORITY ||
            d->target == FAULT_MINORITY;

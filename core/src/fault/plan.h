@@ -107,8 +107,13 @@ enum fault_target {
     FAULT_MINORITY = 7, /* a random minority, the largest: (n - 1)/2 */
 };
 
-/* In place of a node's id: the node that has this role when the directive fires (fault/roles.h). */
-enum { ID_OF_LEADER = SIM_NODES_MAX + 1, ID_OF_FOLLOWER = SIM_NODES_MAX + 2 };
+/* In place of a node's id: the node that has this role when the directive fires (fault/roles.h). From ID_OF_WORD
+ * on, the directive has the role's name. */
+#define ROLE_WORDS_MAX 6
+enum { ID_OF_LEADER = SIM_NODES_MAX + 1, ID_OF_FOLLOWER, ID_OF_WORD, ID_OF_LAST = ID_OF_WORD + ROLE_WORDS_MAX - 1 };
+struct role_words {
+    uint64_t names[ROLE_WORDS_MAX]; /* base/names.h; 0: unused */
+};
 
 /* Of a partition. */
 enum fault_shape {
@@ -153,10 +158,11 @@ struct directive {
     int32_t effect;    /* FAULT_CRASH: -1 at once */
     int64_t grace;     /* FAULT_CRASH: ns from SIGTERM to the kill; 0: no SIGTERM */
     uint8_t eio;       /* FAULT_WEAR: enum failing_calls. Such a wear does not grow, and stops no node */
+    struct role_words words;
     uint8_t group_count;
-    uint8_t group_of[ID_OF_FOLLOWER + 1]; /* by node id: 1..group_count; 0: in no group, cut from all */
-    int64_t at, until, period;            /* ns; until: see directive_has_until; INT64_MAX: never */
-    int64_t hold;                         /* ns; "for": a firing of AT, AFTER or EVERY is undone after it; 0: never */
+    uint8_t group_of[ID_OF_LAST + 1]; /* by node id: 1..group_count; 0: in no group, cut from all */
+    int64_t at, until, period;        /* ns; until: see directive_has_until; INT64_MAX: never */
+    int64_t hold;                     /* ns; "for": a firing of AT, AFTER or EVERY is undone after it; 0: never */
     double probability;
     struct distribution delay;
     int64_t offset_ns;
@@ -176,10 +182,11 @@ struct directive {
     char release[FAULT_MOMENT_MAX]; /* the moment of its receiver for which a message waits; "": none */
     uint16_t by;                    /* the node whose moments it waits for; 0: any */
     bool each;                      /* see plan_spread */
-    /* The rest is never written. plan_bind sets the first two, and the engine the last. */
+    /* The rest is never written. plan_bind sets the first two, and the engine the others. */
     bool given;       /* it is the user's: not drawn, and not one by which a run heals */
     uint8_t cannot;   /* enum fault_miss: the proof that it cannot act; 0: there is no proof */
     uint32_t outcome; /* 1 + the place of its record (fault/outcome.h); 0: it has no record */
+    uint32_t stream;  /* keys what its firings draw, beside its id: see faults_fresh_streams */
 };
 static inline bool fault_takes_messages(uint8_t verb) {
     return verb == FAULT_LOSE || verb == FAULT_POSTPONE || verb == FAULT_DUPLICATE;
@@ -212,6 +219,7 @@ static inline bool disk_forgets(uint8_t fate) {           /* its member must cat
     return fate == QRT_DISK_WIPED || fate == QRT_DISK_DAMAGED;
 }
 bool directive_is_drawn(const struct directive *d); /* its targets are chosen at random */
+bool plan_draws(const struct plan *p);              /* a firing draws its targets, its sides or its times */
 void plan_absolute(struct plan *p);                 /* turns every FAULT_AFTER into the FAULT_AT that it means */
 /* Errors name line and column, or the directive and field, and the nearest known word. nodes 0: not known
  * yet. On an error the plan is empty. A directive alone needs no time: it means now. */

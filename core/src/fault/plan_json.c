@@ -89,6 +89,8 @@ static qrt_status read_chance(const struct reading *r, const json_t *value, stru
 
 static qrt_status read_by(const struct reading *r, const json_t *value, struct directive *d) {
     int64_t node = 0;
+    /* It may name a server's host. plan_bind refuses any other word. */
+    if (role_is_word(json_string_value(value))) return d->by = role_add(&d->words, json_string_value(value)), QRT_OK;
     qrt_status status = read_node_number(r, "by", value, ((const struct plan_nodes *)r->context)->count, &node);
     d->by = (uint16_t)node;
     return status;
@@ -333,7 +335,7 @@ static qrt_status check_sense(const struct reading *r, const json_t *object, con
     if ((d->verb == FAULT_CUT || d->verb == FAULT_RECONNECT) && (d->from > QRT_CLIENT || d->to > QRT_CLIENT))
         return refuse(r, QRT_EINVAL, "'%s' is for links between nodes; for those of clients use 'loss'",
                       fault_verb_name(d->verb));
-    if (d->verb == FAULT_CUT && d->from && d->from == d->to && !role_of_id(d->from))
+    if (d->verb == FAULT_CUT && d->from && d->from == d->to && !id_is_role(d->from))
         return refuse(r, QRT_EINVAL, "a link is between two nodes, not between node %u and itself", d->from);
     return QRT_OK;
 }
@@ -508,7 +510,10 @@ static void print_aim(struct buffer *out, const struct directive *d) {
     char *text = text_of_json(d->moment_count > 1 ? list : json_array_get(list, 0), JSON_ENCODE_ANY);
     buffer_printf(out, ", \"on\": %s", text);
     if (d->until != INT64_MAX) print_field_time(out, "until", d->until);
-    if (d->by) buffer_printf(out, ", \"by\": %u", (unsigned)d->by);
+    if (d->by) {
+        buffer_printf(out, ", \"by\": ");
+        print_end(out, d, d->by);
+    }
     if (d->count > 1) buffer_printf(out, ", \"count\": %u", (unsigned)d->count);
     if (d->probability > 0) {
         buffer_printf(out, ", \"probability\": ");

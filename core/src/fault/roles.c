@@ -4,33 +4,61 @@
 #include <string.h>
 
 #include "base/check.h"
+#include "base/option.h"
 #include "base/text.h"
+#include "fault/verbs.h"
 
 const char *role_meant(const char *word) {
     if (word && text_lists("primary head coordinator", word)) return "leader";
     return word && !strcmp(word, "backup") ? "follower" : word;
 }
 
-bool role_is_only_shown(const char *word) {
-    return word && text_lists("tail middle master witness participant proposer acceptor learner", word);
-}
-
-const char *role_of_id(unsigned id) {
-    return id == ID_OF_LEADER ? "leader" : id == ID_OF_FOLLOWER ? "follower" : NULL;
+static uint16_t id_of_fixed_role(const char *word) {
+    if (!strcmp(word, "leader")) return ID_OF_LEADER;
+    return strcmp(word, "follower") ? 0 : ID_OF_FOLLOWER;
 }
 
 uint16_t role_id(const char *word) {
-    for (uint16_t id = ID_OF_LEADER; word && id <= ID_OF_FOLLOWER; id++)
-        if (!strcmp(role_meant(word), role_of_id(id))) return id;
+    return word ? id_of_fixed_role(role_meant(word)) : 0;
+}
+
+bool role_is_word(const char *word) {
+    static const char *const reserved[] = {"leader", "follower", "random", "all", "any", "majority", "minority"};
+    if (role_id(word)) return true;
+    if (!word || strlen(word) >= NAME_TEXT_MAX || !(text_is_letter(*word) || (uint8_t)*word >= 0x80)) return false;
+    if (strchr("nNc", *word) && text_is_digit(word[1])) return false;
+    for (size_t i = 0; i < sizeof reserved / sizeof *reserved; i++)
+        if (!strncmp(word, reserved[i], 2) && option_edits(word, reserved[i]) <= 1) return false;
+    return true;
+}
+
+uint16_t role_add(struct role_words *words, const char *word) {
+    if (id_of_fixed_role(word)) return id_of_fixed_role(word);
+    uint64_t name = name_number(word);
+    for (uint16_t i = 0; i < ROLE_WORDS_MAX; i++) {
+        if (!words->names[i]) words->names[i] = name;
+        if (words->names[i] == name) return (uint16_t)(ID_OF_WORD + i);
+    }
     return 0;
 }
 
-static bool has_role(const struct directive *d, uint16_t role) {
-    return d->node == role || d->from == role || d->to == role || d->group_of[role];
+struct role_name role_name(const struct role_words *words, unsigned id) {
+    struct role_name name;
+    CHECK(id_is_role(id));
+    if (id == ID_OF_LEADER) return (struct role_name){"leader"};
+    if (id == ID_OF_FOLLOWER) return (struct role_name){"follower"};
+    name_text(words->names[id - ID_OF_WORD], name.text);
+    return name;
+}
+
+bool directive_has_role(const struct directive *d, uint16_t id) {
+    return d->node == id || d->from == id || d->to == id || d->group_of[id];
 }
 
 bool directive_has_roles(const struct directive *d) {
-    return has_role(d, ID_OF_LEADER) || has_role(d, ID_OF_FOLLOWER);
+    for (uint16_t id = ID_OF_LEADER; id <= ID_OF_LAST; id++)
+        if (directive_has_role(d, id)) return true;
+    return false;
 }
 
 bool directive_needs_leader(const struct directive *d) {
@@ -39,7 +67,7 @@ bool directive_needs_leader(const struct directive *d) {
 
 /* If groups name a node both by its id and by its role, the role decides. */
 static bool cast_role(struct directive *d, uint16_t role, uint16_t node) {
-    if (!node) return !has_role(d, role);
+    if (!node) return !directive_has_role(d, role);
     if (d->node == role) d->node = node;
     if (d->from == role) d->from = node;
     if (d->to == role) d->to = node;
@@ -48,8 +76,24 @@ static bool cast_role(struct directive *d, uint16_t role, uint16_t node) {
     return true;
 }
 
-bool directive_cast(struct directive *d, struct fault_roles roles) {
-    return cast_role(d, ID_OF_LEADER, roles.leader) && cast_role(d, ID_OF_FOLLOWER, roles.follower);
+bool directive_replace_synonym(struct directive *d, uint16_t id) {
+    uint16_t meant = role_id(role_name(&d->words, id).text);
+    if (!meant) return false;
+    cast_role(d, id, meant);
+    if (verb_scope(d->verb) == SCOPE_NODE) {
+        d->target = meant == ID_OF_LEADER ? FAULT_LEADER : FAULT_FOLLOWER;
+        d->node = 0;
+    } else if (d->shape == FAULT_ONE && meant == ID_OF_LEADER) {
+        d->shape = FAULT_SOLO;
+        d->node = 0;
+    }
+    return true;
+}
+
+bool directive_cast(struct directive *d, const struct fault_roles *roles) {
+    for (uint16_t id = ID_OF_LEADER; id <= ID_OF_LAST; id++)
+        if (!cast_role(d, id, roles->nodes[id - ID_OF_LEADER])) return false;
+    return true;
 }
 
 /* The most eligible nodes that a target takes. */

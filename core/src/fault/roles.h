@@ -1,23 +1,37 @@
-/* Roles in place of ids: "leader" and "follower" in links, in groups, and as the node of a fault that the engine carries
- * out. Each firing gives them to the nodes that have them then. The fault stays with these nodes until it ends. */
+/* Roles in place of ids: "leader", "follower", and any other word that a status may show, such as "tail". At each firing
+ * the runtime finds their nodes (runtime/targets.h). The fault stays with these nodes until it ends. */
 #pragma once
 
+#include "base/names.h"
 #include "fault/plan.h"
 
-struct fault_roles { /* 0: no node has the role */
-    uint16_t leader, follower;
+#define ROLES_MAX (ID_OF_LAST - ID_OF_LEADER + 1)
+
+struct fault_roles {
+    uint16_t nodes[ROLES_MAX]; /* by id - ID_OF_LEADER; 0: no node has the role */
+};
+struct role_name {
+    char text[NAME_TEXT_MAX];
 };
 
-/* "leader" or "follower" for a protocol's own word for them, such as "primary". Any other word, or NULL, stays. */
+/* "leader" or "follower" for one of their synonyms, such as "primary". Any other word, or NULL, stays. */
 const char *role_meant(const char *word);
-/* Whether it is a role such as "tail", which a status shows and the engine cannot follow. */
-bool role_is_only_shown(const char *word);
-uint16_t role_id(const char *word);  /* 0: the word is NULL, or no role */
-const char *role_of_id(unsigned id); /* NULL: the id is no role */
+uint16_t role_id(const char *word); /* ID_OF_LEADER or ID_OF_FOLLOWER if the word means that; else 0 */
+/* Whether a role may have that name. It may not be NULL, "n3", "c1", "random", or a typo such as "leadr". */
+bool role_is_word(const char *word);
+static inline bool id_is_role(unsigned id) {
+    return id >= ID_OF_LEADER && id <= ID_OF_LAST;
+}
+uint16_t role_add(struct role_words *words, const char *word); /* returns its id; 0: there are too many */
+struct role_name role_name(const struct role_words *words, unsigned id);
+
+bool directive_has_role(const struct directive *d, uint16_t id);
 bool directive_has_roles(const struct directive *d);
 bool directive_needs_leader(const struct directive *d); /* it has roles, or its target or its shape is one */
+/* Replaces a synonym, such as "backup", by "leader" or "follower". False: the role is no synonym. */
+bool directive_replace_synonym(struct directive *d, uint16_t id);
 /* Replaces each role by its node. False: no node has one of them. */
-bool directive_cast(struct directive *d, struct fault_roles roles);
+bool directive_cast(struct directive *d, const struct fault_roles *roles);
 /* Writes the nodes that a directive hits to `out`, in order, and returns how many. leader 0: there is no leader.
  * suits[id] says which nodes are eligible (NULL: all). A named node or the leader is hit even if it is not eligible.
  * out has room for `nodes`. */

@@ -82,6 +82,7 @@ struct protocol_face {
     const char *story;        /* how the protocol works, in one or two sentences */
     /* For the legend: a node that leads, a node that wants to, and a leader's period. NULL: it has none. */
     const char *leader, *candidate, *term;
+    const char *roles; /* those of its rows that a fault can name, beside leader and follower; NULL: none */
     const char *round; /* its word for a term, if the legend has none */
     const char *index; /* its word for a position in its log; NULL: "index" */
     const struct face_name *names;
@@ -93,6 +94,9 @@ struct protocol_face {
 
 /* A protocol without a face, such as a user's, gets one that assumes nothing. */
 const struct protocol_face *face_of(const struct protocol *p);
+static inline const char *face_roles(const struct protocol *p) {
+    return face_of(p)->roles ? face_of(p)->roles : "";
+}
 
 void face_fact(struct face *f, const char *format, ...) __attribute__((format(printf, 2, 3)));
 void face_waits(struct face *f, const char *timeout, uint32_t timer, uint32_t last_timer);

@@ -84,6 +84,24 @@ uint16_t seen_candidate(const struct cluster_seen *s) {
     return seen_role(s, QRT_ROLE_CANDIDATE, true);
 }
 
+uint16_t seen_winner(const struct cluster_seen *s) {
+    struct protocol_status latest = {0};
+    for (const struct node_seen *n = s->node + 1; n <= s->node + s->nodes; n++)
+        if (n->up && n->status.leader && n->status.term >= latest.term) latest = n->status;
+    if (!latest.leader || latest.leader > s->nodes) return 0;
+    const struct node_seen *n = &s->node[latest.leader];
+    bool unaware = n->status.role != QRT_ROLE_LEADER && n->status.role != QRT_ROLE_RECOVERING;
+    return n->up && !n->paused && unaware ? latest.leader : 0;
+}
+
+bool seen_removed(const struct cluster_seen *s, uint16_t node) {
+    uint16_t leader = seen_leader(s);
+    const struct protocol_status *best = &s->node[leader ? leader : 1].status;
+    for (uint16_t i = 2; !leader && i <= s->nodes; i++)
+        if (s->node[i].status.commit > best->commit) best = &s->node[i].status;
+    return !s->groups && best->voters && node <= 64 && !((best->voting | best->learning) >> (node - 1) & 1);
+}
+
 uint16_t seen_settled(const struct cluster_seen *s) {
     uint16_t leader = seen_leader(s);
     return leader && !s->node[leader].status.changing ? leader : 0;

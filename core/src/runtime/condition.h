@@ -75,6 +75,10 @@ struct cluster_seen {             /* what a runtime shows of its nodes, at one i
 /* The leader, or candidate, with the highest term among the nodes that are up and not paused; 0: no such node. */
 uint16_t seen_leader(const struct cluster_seen *s);
 uint16_t seen_candidate(const struct cluster_seen *s);
+/* In an election protocol: the node that the others have elected, if it does not know that yet; else 0. */
+uint16_t seen_winner(const struct cluster_seen *s);
+/* Whether the node is no member any more, according to the leader or else the node that has committed most. */
+bool seen_removed(const struct cluster_seen *s, uint16_t node);
 /* The leader, if it has committed an entry and no change is under way; else 0. */
 uint16_t seen_settled(const struct cluster_seen *s);
 /* A lower bound on the number of voters, from all nodes' views. It allows for voters that a change under way

@@ -3,21 +3,6 @@
 #include "fault/verbs.h"
 #include "runtime/runtime.h"
 
-/* Whether the verb would change the node. A restart also cancels an armed crash. */
-static bool suits(const struct node_seen *n, uint8_t verb) {
-    if (verb == FAULT_RESTART) return !n->up || n->armed;
-    if (verb == FAULT_RESUME) return n->paused;
-    return n->up;
-}
-
-uint16_t director_targets(const struct directive *d, uint64_t random, const struct cluster_seen *seen, uint16_t *who) {
-    bool suited[SIM_NODES_MAX + 1];
-    bool harms = verb_of(d->verb)->stops;
-    for (uint16_t i = 1; i <= seen->nodes; i++)
-        suited[i] = suits(&seen->node[i], d->verb) && !(harms && i > seen->nodes - seen->overseers);
-    return fault_targets(d, random, seen->nodes, seen_leader(seen), suited, who);
-}
-
 static struct wish wanted_by(const struct directive *d) {
     struct wish w = {.what = (uint8_t)(d->verb - FAULT_TRANSFER + CHANGE_LEADER)};
     if (d->node) w.nodes[w.count++] = d->node;
@@ -53,13 +38,14 @@ qrt_event director_event(const struct fault_action *a, int64_t time) {
     return e;
 }
 
-enum fault_miss director_act(const struct fault_action *a, const struct cluster_seen *seen,
+enum fault_miss director_act(const struct fault_action *a, const struct target_view *view,
                              const struct director_means *means, void *context) {
     const struct directive *d = &a->directive;
+    const struct cluster_seen *seen = &view->seen;
     enum verb_scope scope = verb_scope(d->verb);
     uint16_t who[SIM_NODES_MAX];
     if (d->verb == FAULT_PARTITION) {
-        uint16_t named = d->shape == FAULT_RUNNER ? seen_candidate(seen) : seen_leader(seen);
+        uint16_t named = d->shape == FAULT_RUNNER ? seen_candidate(seen) : targets_leader(view, d);
         means->partition(context, a, named);
         return named ? MISS_NONE : d->shape == FAULT_RUNNER ? MISS_NO_NODE : MISS_NO_LEADER;
     }
@@ -79,16 +65,7 @@ enum fault_miss director_act(const struct fault_action *a, const struct cluster_
         if (means->move) means->move(context, d);
         return MISS_NONE;
     }
-    uint16_t count = director_targets(d, a->random, seen, who);
+    uint16_t count = targets_hit(view, d, a->random, who);
     for (uint16_t i = 0; i < count; i++) means->hit(context, a, who[i]);
     return count ? MISS_NONE : d->target == FAULT_LEADER ? MISS_NO_LEADER : MISS_NO_NODE;
-}
-
-struct fault_roles director_roles(const struct cluster_seen *seen) {
-    struct fault_roles roles = {seen_leader(seen)};
-    for (uint16_t i = 1; roles.leader && !roles.follower && i <= seen->nodes - seen->overseers; i++) {
-        const struct node_seen *n = &seen->node[i];
-        if (i != roles.leader && n->up && !n->elsewhere && n->status.role != QRT_ROLE_NONE) roles.follower = i;
-    }
-    return roles;
 }

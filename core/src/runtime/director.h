@@ -5,8 +5,7 @@
 
 #include "client/job.h"
 #include "client/workload.h"
-#include "fault/faults.h"
-#include "runtime/condition.h"
+#include "runtime/targets.h"
 
 struct director_means {
     /* Both also tell the fault engine: `hit` calls faults_hit before it acts, and `partition` calls
@@ -34,12 +33,8 @@ uint16_t director_add(const struct places *p, qrt_status (*ask)(void *context, c
 
 /* For an action that the engine has not applied itself. Returns why it found no node to act on; else the means note
  * its effect. */
-enum fault_miss director_act(const struct fault_action *a, const struct cluster_seen *seen,
+enum fault_miss director_act(const struct fault_action *a, const struct target_view *view,
                              const struct director_means *means, void *context);
-/* The leader, and its first follower that is up. */
-struct fault_roles director_roles(const struct cluster_seen *seen);
 /* The trace event of an action. A cut or reconnected link is between node and peer (0: all links of the node);
  * `value` names a message. */
 qrt_event director_event(const struct fault_action *a, int64_t time);
-/* Writes the nodes that the directive hits into `who`, which must have room for all nodes. Returns their number. */
-uint16_t director_targets(const struct directive *d, uint64_t random, const struct cluster_seen *seen, uint16_t *who);

@@ -199,6 +199,7 @@ bool view_version_text(const struct node_view *v, char *out, size_t size);
 bool view_warning_text(const struct node_view *v, char *out, size_t size);
 /* Fills in what a host shows by itself. death: why it is down. */
 void view_host(const struct host *h, const char *death, struct node_view *v);
+struct face_row view_row(const struct host *h); /* for a custom protocol, it has only a role that its author named */
 void view_report(const struct node_view *v, struct node_report *out); /* the part of a view that a diagnosis needs */
 
 /* Observes a rerun, from event `from` up to `to`. */

@@ -2,6 +2,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "base/names.h"
 #include "node/clock.h"
 #include "protocol/message.h"
 #include "runtime/runtime.h"
@@ -59,6 +60,19 @@ static void view_damage(const struct host *h, struct node_view *v) {
     snprintf(v->damage, sizeof v->damage, "%s", store_damage(h->store));
 }
 
+struct face_row view_row(const struct host *h) {
+    const struct instance *in = &h->instances[0];
+    const struct protocol_user *user = h->config.protocol->user;
+    struct face_row row = {0};
+    char name[NAME_TEXT_MAX];
+    if (!h->up) return row;
+    if (face_of(in->protocol)->row) face_of(in->protocol)->row(in->state, &row);
+    if (!user || !user->node || node_list_has(user->byzantine, h->config.node)) return row;
+    name_text(user->node(in->state).role, name);
+    face_row_role(&row, name);
+    return row;
+}
+
 void view_host(const struct host *h, const char *death, struct node_view *v) {
     const struct instance *in = &h->instances[0];
     bool open = h->up && h->store;
@@ -67,8 +81,7 @@ void view_host(const struct host *h, const char *death, struct node_view *v) {
     v->status = (struct protocol_status){0};
     if (h->up) in->protocol->status(in->state, &v->status);
     v->status.applied = in->applied;
-    v->row = (struct face_row){0};
-    if (h->up && face_of(in->protocol)->row) face_of(in->protocol)->row(in->state, &v->row);
+    v->row = view_row(h);
     v->counts = h->counts;
     v->full = h->full;
     v->reserve = open ? store_reserve(h->store) : 0;

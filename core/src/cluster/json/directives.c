@@ -12,9 +12,10 @@
 #include "fault/verbs.h"
 #include "protocol/rpc.h"
 
-static void say_node(const struct cluster *c, const char *before, uint16_t id, struct buffer *out) {
+static void say_node(const struct cluster *c, const struct fault_outcome *o, const char *before, uint16_t id,
+                     struct buffer *out) {
     struct rpc_name name = rpc_node_name(rpc_node_names(c->config.protocol, c->protocol_options), id);
-    if (id) buffer_printf(out, "%s%s", before, role_of_id(id) ? role_of_id(id) : name.text);
+    if (id) buffer_printf(out, "%s%s", before, id_is_role(id) ? role_name(&o->words, id).text : name.text);
 }
 
 /* It has no time, because that may differ between runs. */
@@ -24,12 +25,12 @@ static void say_directive(const struct cluster *c, const struct fault_outcome *o
     buffer_printf(out, "%s", alone ? "isolate" : fault_verb_name(o->verb));
     if (alone && o->shape != FAULT_ONE) buffer_printf(out, o->shape == FAULT_SOLO ? " leader" : " candidate");
     if (o->target >= targets->low) buffer_printf(out, " %s", targets->choices[o->target - targets->low]);
-    say_node(c, " ", o->node, out);
-    say_node(c, o->both_ways ? " between " : " from ", o->from, out);
-    say_node(c, o->both_ways ? " and " : " to ", o->to, out);
+    say_node(c, o, " ", o->node, out);
+    say_node(c, o, o->both_ways ? " between " : " from ", o->from, out);
+    say_node(c, o, o->both_ways ? " and " : " to ", o->to, out);
     if (o->message) buffer_printf(out, " #%llx", (unsigned long long)o->message);
     if (*o->on) buffer_printf(out, " on \"%s\"", o->on);
-    say_node(c, " by ", o->by, out);
+    say_node(c, o, " by ", o->by, out);
 }
 
 static void say_miss(const struct fault_outcome *o, struct buffer *out) {

@@ -14,6 +14,13 @@ static void append_cell(void *cells, const char *column, const char *text) {
     json_array_append_new(cells, json_pack("[s, o]", column, words_value(text)));
 }
 
+static bool is_removed(struct cluster *c, uint16_t node) {
+    struct cluster_seen seen;
+    if (!c->config.founders || c->remote || c->config.shards.count) return false;
+    c->class->look(c->runtime, 0, &seen);
+    return seen_removed(&seen, node);
+}
+
 void add_cells(struct cluster *c, const struct node_view *v, json_t *node) {
     const struct protocol_face *face = face_of(c->config.protocol);
     struct face_node n = face_node_of(v);
@@ -21,7 +28,9 @@ void add_cells(struct cluster *c, const struct node_view *v, json_t *node) {
     const char *role = text_at(node, "role");
     if (face->transacts) cluster_transaction_rows(c, &n, 1);
     if (face->leader && !strcmp(role, "leader")) role = face->leader;
-    if (*n.row.role && !c->config.shards.count) role = n.row.role;
+    bool named_in_full = c->config.protocol->user && v->state; /* a row has only the beginning of a long name */
+    if (*n.row.role && !c->config.shards.count && !named_in_full) role = n.row.role;
+    if (v->status.role != QRT_ROLE_LEADER && is_removed(c, v->node)) role = "removed";
     append_cell(cells, "role", !v->up ? "down" : v->paused ? "paused" : role);
     if (v->up) face->cells(&n, &(struct face_line){c->config.protocol, append_cell, cells});
     json_object_set_new(node, "cells", cells);

@@ -11,6 +11,7 @@
 #include "base/unicode.h"
 #include "client/reading.h"
 #include "cluster/cluster.h"
+#include "fault/roles.h"
 #include "fault/verbs.h"
 #include "protocol/shared/transaction.h"
 #include "protocol/version_request.h"
@@ -102,7 +103,7 @@ static bool put_fault(struct touches *t, const struct call *call, const struct d
     bool now = d->id == 1 && d->timing == FAULT_AT && !d->at && !d->hold && !d->moment_count;
     bool link = d->from && !d->one_way, node = d->target == FAULT_NODE && d->node;
     const char *name = fault_verb_name(d->verb);
-    if (!now) return false;
+    if (!now || directive_has_roles(d)) return false;
     if ((d->verb == FAULT_CUT || d->verb == FAULT_RECONNECT) && link)
         put_touch(t, call, name, d->from, d->to, (struct bytes){0});
     else if (d->verb == FAULT_CRASH && node && d->effect < 0 && !d->guarded)

@@ -428,7 +428,7 @@ static uint64_t draw(const struct live *l) {
 /* Resolves a randomly drawn target here and now, so that the nodes receive a node number. */
 static qrt_status resolve(struct live *l, const struct directive *d, struct plan *out, struct error *e) {
     uint16_t who[FAULT_NODES_MAX];
-    struct cluster_seen seen;
+    struct live_targets targets;
     if (directive_has_roles(d))
         return error_set(e, QRT_EUNSUPPORTED,
                          "each standalone node applies its part of a plan alone, so '%s' cannot follow a role: name a "
@@ -443,8 +443,8 @@ static qrt_status resolve(struct live *l, const struct directive *d, struct plan
             e, QRT_EUNSUPPORTED,
             "each standalone node applies its part of a plan alone: name a node, \"leader\" or \"all\", or "
             "inject the fault at once");
-    live_look(l, 0, &seen);
-    uint16_t count = director_targets(d, draw(l), &seen, who);
+    live_look_for_targets(l, &targets);
+    uint16_t count = targets_hit(&targets.view, d, draw(l), who);
     for (uint16_t i = 0; i < count; i++) {
         struct directive one = *d;
         one.id = 0;

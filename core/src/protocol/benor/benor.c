@@ -520,6 +520,7 @@ static const struct protocol_face face = {
     .node = face_node,
     .message = face_message,
     .row = face_row,
+    .roles = "learner",
     .cells = instance_cells,
     .headline = instance_headline,
     .outcome = instance_outcome,

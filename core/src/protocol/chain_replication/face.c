@@ -48,6 +48,7 @@ const struct protocol_face chain_face = {
     .node = node,
     .message = message,
     .row = row,
+    .roles = "middle tail master",
     .cells = replica_cells,
     .headline = headline,
     .outcome = replica_outcome,

@@ -91,6 +91,7 @@ const struct protocol_face paxos_face = {
     .node = node,
     .message = message,
     .row = row,
+    .roles = "proposer acceptor learner",
     .cells = cells,
     .headline = instance_headline,
     .outcome = instance_outcome,

@@ -52,6 +52,7 @@ const struct protocol_face primary_face = {
     .node = node,
     .message = message,
     .row = row,
+    .roles = "witness",
     .cells = replica_cells,
     .headline = leader_headline,
     .outcome = replica_outcome,

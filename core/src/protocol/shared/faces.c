@@ -140,7 +140,9 @@ const char *transaction_state_name(uint64_t state) {
 }
 
 void transaction_row(const struct commit *c, const uint64_t *blocked, struct face_row *row) {
-    face_row_role(row, blocked ? "participant" : "up");
+    const uint64_t *id = blocked ? blocked : commit_next(c, NULL); /* a transaction begins with its id */
+    bool coordinates = id && c->node == (c->manager ? c->manager : transaction_node(*id));
+    face_row_role(row, coordinates ? "coordinator" : id ? "participant" : "up");
     row->subject = blocked ? *blocked : 0;
     row->numbers[ROW_STATE] = blocked ? QRT_TRANSACTION_BLOCKED : 0;
     row->numbers[ROW_MANAGER] = c->manager;

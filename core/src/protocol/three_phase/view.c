@@ -34,6 +34,7 @@ const struct protocol_face three_phase_face = {
     .node = face_node,
     .message = commit_caption,
     .row = face_row,
+    .roles = "coordinator participant",
     .cells = transaction_cells,
     .headline = transaction_headline,
     .table = "transactions",

@@ -47,6 +47,7 @@ const struct protocol_face two_phase_face = {
     .node = face_node,
     .message = commit_caption,
     .row = face_row,
+    .roles = "coordinator participant",
     .cells = transaction_cells,
     .headline = transaction_headline,
     .table = "transactions",

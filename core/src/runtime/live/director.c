@@ -142,10 +142,10 @@ static void refresh(struct live *l, int64_t time) {
 }
 
 void director_do(struct live *l, const struct directive *d, int64_t time) {
-    struct cluster_seen seen;
+    struct live_targets targets;
     struct moment m = {l, time};
-    live_look(l, shards_first(&l->config.shards), &seen);
-    director_act(&(struct fault_action){.directive = *d}, &seen, &means, &m);
+    live_look_for_targets(l, &targets);
+    director_act(&(struct fault_action){.directive = *d}, &targets.view, &means, &m);
     refresh(l, time);
 }
 
@@ -174,11 +174,11 @@ static bool left_out(struct live *l, const struct fault_action *a, int64_t due) 
 }
 
 static int64_t carry_out(struct live *l, const struct fault_action *a) {
-    struct cluster_seen seen;
+    struct live_targets targets;
     struct moment m = {l, record(l, a)};
     if (a->applied) return m.time;
-    live_look(l, shards_first(&l->config.shards), &seen);
-    enum fault_miss miss = director_act(a, &seen, &means, &m);
+    live_look_for_targets(l, &targets);
+    enum fault_miss miss = director_act(a, &targets.view, &means, &m);
     if (miss) live_fault_note(l, &a->directive, miss);
     return m.time;
 }

@@ -12,7 +12,8 @@ enum told_kind { TOLD_ADD = 1, TOLD_TAKE = 2, TOLD_HIT = 3, TOLD_PARTITION = 4, 
 struct told {
     int64_t now;
     uint32_t kind;
-    uint32_t number; /* directives that follow; or the node that was hit, the leader, the last node, or both roles */
+    uint32_t
+        number; /* directives that follow; or the node that was hit, the leader, the last node, a role and its node */
 };
 
 static void note_told(struct live *l, enum told_kind kind, int64_t now, uint32_t number, const struct directive *d) {
@@ -30,26 +31,44 @@ void live_fault_add(struct live *l, const struct plan *plan, int64_t now) {
     pthread_mutex_unlock(&l->fault_mutex);
 }
 
-static void tell_roles(struct live *l, int64_t until) {
-    struct cluster_seen seen;
-    pthread_mutex_lock(&l->fault_mutex);
-    bool needed = faults_need_roles(l->faults) && faults_next(l->faults) <= until;
+static struct face_row row_of(void *rows, uint16_t node) {
+    return ((const struct face_row *)rows)[node];
+}
+
+void live_look_for_targets(struct live *l, struct live_targets *out) {
+    target_view_init(&out->view, &l->config, row_of, out->rows);
+    live_look(l, shards_first(&l->config.shards), &out->view.seen);
+    for (uint16_t i = 1; i <= out->view.seen.nodes; i++) {
+        struct shown *shown = l->nodes[i].shown;
+        robust_lock(&shown->mutex);
+        out->rows[i] = shown->view.up ? shown->view.row : (struct face_row){0};
+        pthread_mutex_unlock(&shown->mutex);
+    }
+}
+
+/* Called with the mutex held. It releases the mutex while it looks at the nodes. */
+static void tell_roles(struct live *l) {
+    struct live_targets targets;
+    uint64_t random;
+    if (!faults_next_with_roles(l->faults, &random)) return;
     pthread_mutex_unlock(&l->fault_mutex);
-    if (!needed) return;
-    live_look(l, shards_first(&l->config.shards), &seen);
-    struct fault_roles roles = director_roles(&seen);
+    live_look_for_targets(l, &targets);
     pthread_mutex_lock(&l->fault_mutex);
-    faults_set_roles(l->faults, roles);
-    note_told(l, TOLD_ROLES, 0, (uint32_t)roles.leader << 16 | roles.follower, NULL);
-    pthread_mutex_unlock(&l->fault_mutex);
+    const struct directive *d = faults_next_with_roles(l->faults, &random);
+    if (!d) return;
+    struct fault_roles roles = targets_cast(&targets.view, l->faults, d, random);
+    for (uint16_t id = ID_OF_LEADER; id <= ID_OF_LAST; id++) {
+        faults_set_role(l->faults, id, roles.nodes[id - ID_OF_LEADER]);
+        note_told(l, TOLD_ROLES, 0, (uint32_t)id << 16 | roles.nodes[id - ID_OF_LEADER], NULL);
+    }
 }
 
 bool live_fault_take(struct live *l, int64_t until, struct fault_action *a, int64_t *due) {
     bool taken = false;
-    tell_roles(l, until);
     pthread_mutex_lock(&l->fault_mutex);
     /* One due time per call, so that each action gets its own time. */
     while (!taken && (*due = faults_next(l->faults)) <= until) {
+        tell_roles(l);
         taken = faults_take(l->faults, *due, a);
         note_told(l, TOLD_TAKE, *due, 0, NULL);
     }
@@ -106,9 +125,7 @@ static bool replay_one(struct live *l, const struct told *t, struct reader *r) {
     case TOLD_TAKE: faults_take(l->faults, t->now, &l->fault_last); return true;
     case TOLD_HIT: faults_hit(l->faults, &l->fault_last, (uint16_t)t->number); return true;
     case TOLD_PARTITION: faults_partition(l->faults, &l->fault_last, (uint16_t)t->number); return true;
-    case TOLD_ROLES:
-        faults_set_roles(l->faults, (struct fault_roles){(uint16_t)(t->number >> 16), (uint16_t)t->number});
-        return true;
+    case TOLD_ROLES: faults_set_role(l->faults, (uint16_t)(t->number >> 16), (uint16_t)t->number); return true;
     case TOLD_GROW:
         l->net.there = (uint16_t)t->number;
         faults_grow(l->faults, (uint16_t)t->number);

@@ -27,6 +27,7 @@
 #include "runtime/live/clients.h"
 #include "runtime/live/director.h"
 #include "runtime/live/node.h"
+#include "runtime/targets.h"
 
 #define WEIGH_NS 50000000 /* between two looks at the budget of memory */
 
@@ -140,6 +141,11 @@ qrt_status live_give(struct live *l, uint16_t node, const struct order *what, st
 /* run.c */
 void live_weigh(void *live, struct memory_use *use); /* from any thread */
 void live_look(void *live, uint16_t group, struct cluster_seen *out);
+struct live_targets {
+    struct target_view view;
+    struct face_row rows[FAULT_NODES_MAX + 1];
+};
+void live_look_for_targets(struct live *l, struct live_targets *out);
 uint16_t live_leader(struct live *l);
 qrt_status live_run(void *runtime, int64_t until, const struct condition *condition, int64_t slice_ns);
 void live_bell(void *runtime, uint64_t ticket, int pipe, uint64_t message); /* as in struct runtime_class */

@@ -147,21 +147,40 @@ static void crash_killed(struct sim *s, const struct directive *d) {
     }
 }
 
+static struct face_row row_of(void *sim, uint16_t node) {
+    return view_row(&((struct sim *)sim)->nodes[node].host);
+}
+
+static void look_for_targets(struct sim *s, struct target_view *view) {
+    target_view_init(view, &s->config, row_of, s);
+    sim_look(s, shards_first(&s->config.shards), &view->seen);
+}
+
 void sim_act(struct sim *s, const struct fault_action *a) {
-    struct cluster_seen seen;
+    struct target_view view;
     if (a->directive.verb == FAULT_CRASH && a->directive.target == FAULT_ALL) crash_killed(s, &a->directive);
-    sim_look(s, shards_first(&s->config.shards), &seen);
-    enum fault_miss miss = director_act(a, &seen, &means, s);
+    look_for_targets(s, &view);
+    enum fault_miss miss = director_act(a, &view, &means, s);
     if (miss) faults_note(s->faults, &a->directive, miss);
 }
 
+static void cast_roles(struct sim *s) {
+    uint64_t random;
+    struct target_view view;
+    const struct directive *d = faults_next_with_roles(s->faults, &random);
+    if (!d) return;
+    look_for_targets(s, &view);
+    struct fault_roles roles = targets_cast(&view, s->faults, d, random);
+    for (uint16_t id = ID_OF_LEADER; id <= ID_OF_LAST; id++)
+        faults_set_role(s->faults, id, roles.nodes[id - ID_OF_LEADER]);
+}
+
 static bool take_due(struct sim *s, struct fault_action *a) {
-    if (faults_need_roles(s->faults)) {
-        struct cluster_seen seen;
-        sim_look(s, shards_first(&s->config.shards), &seen);
-        faults_set_roles(s->faults, director_roles(&seen));
+    while (faults_next(s->faults) <= s->now && faults_next(s->faults) != INT64_MAX) {
+        cast_roles(s);
+        if (faults_take(s->faults, s->now, a)) return true;
     }
-    return faults_take(s->faults, s->now, a);
+    return false;
 }
 
 void sim_fault_tick(struct sim *s) {

@@ -1,0 +1,39 @@
+/* Which nodes a fault hits. Calls, plans and campaigns all ask here, in every runtime, when the fault fires.
+ *
+ * 1. A node that is given by number is always hit.
+ * 2. A role means the members whose status shows it. If no node shows it, it may be a synonym (role_meant).
+ * 3. Of several such nodes, a crash or a pause takes a random one, and any other fault the first. Nodes that are already
+ *    under the same fault are skipped.
+ * 4. Generated plans and earlier revisions know only which node leads, and take every other node for a follower. */
+#pragma once
+
+#include "fault/faults.h"
+#include "runtime/runtime.h"
+
+typedef struct face_row target_row_fn(void *context, uint16_t node); /* of a node's status */
+
+struct target_view { /* the nodes at one instant */
+    const struct runtime_config *config;
+    target_row_fn *row;
+    void *context;
+    bool at_call; /* a call wants a node's number: 4. does not apply */
+    struct cluster_seen seen;
+};
+
+/* Leaves `seen`, which is large, to the caller. */
+static inline void target_view_init(struct target_view *v, const struct runtime_config *config, target_row_fn *row,
+                                    void *context) {
+    v->config = config;
+    v->row = row;
+    v->context = context;
+    v->at_call = false;
+}
+
+uint16_t targets_leader(const struct target_view *v, const struct directive *d); /* 0: no node leads */
+/* Each writes nodes to `who`, which has room for all, and returns their number. The first gives those that have the role
+ * and suit the directive, in order. The second gives those that a directive of SCOPE_NODE hits. */
+uint16_t targets_of_role(const struct target_view *v, const struct directive *d, const char *role, uint16_t *who);
+uint16_t targets_hit(const struct target_view *v, const struct directive *d, uint64_t random, uint16_t *who);
+/* A node for each role of the directive. */
+struct fault_roles targets_cast(const struct target_view *v, const struct faults *f, const struct directive *d,
+                                uint64_t random);
