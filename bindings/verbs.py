@@ -54,6 +54,7 @@ WIDER = {
 # When a fault happens, with the type; ENDS only for a fault that can end or aim.
 TIMES = {"at": "duration", "after": "duration", "every": "delay", "start": "duration", "until": "duration"}
 ENDS = {"during": "pair", "for_": "delay", "on": "moments", "count": "integer", "by": "one node"}
+ENDS["nth"] = "integer"
 # With `on`, these take a probability, and need none of their fields.
 AIMED = ("crash", "pause", "isolate", "partition", "lose", "postpone", "duplicate")
 TYPES["moments"] = ("str | Sequence[str]", "string|string[]")
@@ -252,7 +253,7 @@ def python_names() -> str:
     own = without(united([row for row in option_rows() if row["section"] != "cluster"]), q.explore)
     fields = united([field for verb in verbs for field in verb["fields"]], wider=False)
     fields = {name: f"{kind} | None" for name, kind in fields.items()} | {"for_": "Delay", "id": "int"}
-    fields |= {"on": TYPES["moments"][0], "count": "int", "by": "Node"}
+    fields |= {"on": TYPES["moments"][0], "nth": "int", "count": "int", "by": "Node"}
     parts = [
         NAMES_HEAD,
         literal("ProtocolName", [protocol["name"] for protocol in q.protocols()]),

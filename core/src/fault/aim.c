@@ -40,7 +40,7 @@ struct waiting {
     double probability; /* 0: it takes every moment */
     uint16_t count, by;
     uint32_t next;
-    uint64_t item; /* without padding, because it is hashed */
+    uint32_t item, passes; /* without padding, because it is hashed */
     int64_t at, until;
     uint64_t key; /* of its random choices */
 };
@@ -93,15 +93,26 @@ bool aim_moment_is_plain(const struct aim_moment *m) {
     return m->bit < RARE_KIND && m->bit != STEP_FIRST_DECISION;
 }
 
-static bool is_among(const struct aim_moment *m, const struct step_labels *l) {
+static uint32_t times_among(const struct aim_moment *m, const struct step_labels *l) {
+    uint32_t times = 0;
     for (size_t i = 0; i < l->count; i++)
-        if (l->kinds[i] == m->bit && aim_moment_names(m, l->all[i])) return true;
-    return false;
+        if (l->kinds[i] == m->bit && aim_moment_names(m, l->all[i])) times += l->times[i];
+    return times;
+}
+
+/* How often a step had a plain moment. Each message counts. */
+static uint32_t times_in(const struct aim_moment *m, const struct step_done *step) {
+    if (!m->label && !m->sample) {
+        bool had = step->did >> m->bit & 1;
+        return had && m->bit == QRT_KIND_SEND && step->sent ? step->sent : had;
+    }
+    uint32_t times = times_among(m, &step->labels);
+    if (!times) times = times_among(m, &step->types);
+    return times || !m->label ? times : times_among(m, &step->names);
 }
 
 bool aim_moment_in(const struct aim_moment *m, const struct step_done *step) {
-    if (!m->label && !m->sample) return step->did >> m->bit & 1;
-    return is_among(m, &step->labels) || is_among(m, &step->types) || (m->label && is_among(m, &step->names));
+    return times_in(m, step) > 0;
 }
 
 uint64_t step_kind(const struct step_done *step) {
@@ -116,6 +127,7 @@ void aims_add(struct aims **place, const struct directive *d, uint32_t item, uin
     struct waiting *w = memset(&a->waiting[a->count++], 0, sizeof *w);
     w->by = d->by;
     w->item = item;
+    w->passes = d->passes;
     w->at = d->at;
     w->until = d->until;
     w->key = random_keyed(seed, d->id, 0);
@@ -139,16 +151,22 @@ static bool is_taken(const struct aims *a, const struct waiting *w, uint64_t bef
     return random_scale(random_keyed(w->key, a->steps, 0), 3 + before * before / 32) == 0;
 }
 
-/* before: how often the step's kind, and its order, have happened. */
-static bool has_come(const struct aims *a, const struct waiting *w, const struct step_done *step,
-                     const uint64_t before[2]) {
+/* How often the step has the moment that w waits for. before: how often the step's kind, and its order, have happened. */
+static uint32_t times_come(const struct aims *a, const struct waiting *w, const struct step_done *step,
+                           const uint64_t before[2]) {
     const struct aim_moment *m = &w->moments[w->next % w->count];
     uint32_t bit = m->bit;
-    if (w->by && w->by != step->node) return false;
-    if (w->probability > 0 && random_unit_of(random_keyed(w->key, a->steps, 1)) >= w->probability) return false;
+    if (w->by && w->by != step->node) return 0;
     if (bit >= RARE_KIND) return is_taken(a, w, before[bit - RARE_KIND]);
     if (bit == STEP_FIRST_DECISION) return step->decided > a->decided || (!a->decided && step->did >> STEP_REPLY & 1);
-    return aim_moment_in(m, step);
+    return times_in(m, step);
+}
+
+/* Counts moments that have come, and says whether the directive fires. */
+static bool take_moments(const struct aims *a, struct waiting *w, uint32_t times) {
+    bool reached = times > w->passes;
+    w->passes = reached ? 0 : w->passes - times;
+    return reached && (w->probability <= 0 || random_unit_of(random_keyed(w->key, a->steps, 1)) < w->probability);
 }
 
 size_t aims_hit(struct aims *a, const struct step_done *step, int64_t now, struct aim_hit *hits, size_t room) {
@@ -162,9 +180,9 @@ size_t aims_hit(struct aims *a, const struct step_done *step, int64_t now, struc
         struct waiting *w = &a->waiting[i];
         bool due = now >= w->at && found < room, over = due && now > w->until;
         if (over) {
-            hits[found++] = (struct aim_hit){(uint32_t)w->item, AIM_OVER, true};
-        } else if (due && has_come(a, w, step, before)) {
-            hits[found++] = (struct aim_hit){(uint32_t)w->item, w->next, w->next + 1 == w->firings};
+            hits[found++] = (struct aim_hit){w->item, AIM_OVER, true};
+        } else if (due && take_moments(a, w, times_come(a, w, step, before))) {
+            hits[found++] = (struct aim_hit){w->item, w->next, w->next + 1 == w->firings};
             w->next++;
         }
         if (!over && w->next < w->firings) a->waiting[kept++] = *w;
@@ -176,7 +194,7 @@ size_t aims_hit(struct aims *a, const struct step_done *step, int64_t now, struc
 
 bool aims_drop(struct aims *a, uint32_t *item) {
     if (!aims_wait(a)) return false;
-    *item = (uint32_t)a->waiting[--a->count].item;
+    *item = a->waiting[--a->count].item;
     return true;
 }
 

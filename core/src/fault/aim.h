@@ -24,6 +24,7 @@ enum step_mark {
 
 struct step_labels { /* different values of aim_label */
     uint64_t all[STEP_LABELS_MAX];
+    uint32_t times[STEP_LABELS_MAX];       /* how often the step had each */
     uint8_t kinds[STEP_LABELS_MAX], count; /* kinds: the qrt_kind of each */
 };
 
@@ -33,6 +34,7 @@ struct step_done { /* what one node did in one step */
     struct step_labels labels; /* of its messages, and of the notes that have a name */
     struct step_labels types;  /* of messages in JSON. They make no step rare, because saved runs rely on that */
     struct step_labels names;  /* of messages, as users see them. They are neither rare nor sampled */
+    uint32_t sent;             /* messages */
     bool late;                 /* it took a message that a trap had postponed or copied */
     uint64_t decided;          /* the highest instance that it decided, or index that it committed */
     uint64_t details;          /* a hash of what else tells steps apart: the timer, the details of notes */

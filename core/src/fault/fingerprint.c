@@ -51,6 +51,7 @@ static uint64_t trap_hash(const struct trap *t, uint16_t nodes) {
     const struct directive *d = &t->directive;
     const uint64_t fields[] = {directive_hash(d, nodes), (uint64_t)d->at, (uint64_t)d->until, d->count, t->caught};
     uint64_t hash = hash_bytes(t->kinds, sizeof t->kinds, hash_bytes(fields, sizeof fields, 0));
+    if (d->passes) hash = hash_fold(hash, d->passes - t->passed);
     return hash_bytes(d->release, strlen(d->release), hash);
 }
 

@@ -21,6 +21,7 @@ uint32_t outcomes_add(struct fault_outcomes *o, const struct directive *d, uint3
     o->all[o->count] = (struct fault_outcome){
         .cancelled = INT64_MAX,
         .id = id,
+        .passes = d->passes,
         .verb = d->verb,
         .target = d->target,
         .shape = d->shape,

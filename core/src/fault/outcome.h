@@ -33,7 +33,7 @@ struct fault_outcome {
     int64_t cancelled; /* when; INT64_MAX: it was not */
     uint8_t miss;      /* enum fault_miss: the latest */
     /* What names the directive. `at` is its first time in the run. */
-    uint32_t id;
+    uint32_t id, passes;
     uint8_t verb, target, shape, cannot;
     bool harms, repeats, by_chance, both_ways;
     uint16_t node, from, to, by;

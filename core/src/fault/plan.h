@@ -15,6 +15,7 @@
  *                                 hits the node that had it (fault/aim.h). Each firing ends the one before. With lose,
  *                                 postpone and duplicate it hits messages as they are sent (fault/traps.h)
  *   "by": node                    with on: only the moments of that node count
+ *   "nth": n                      with on: it lets the first n - 1 moments or messages pass
  *   "count": n, "probability": p  with on: it does so n times, and takes each moment or message with that chance
  *   "do": verb                    with its own fields: see fault/verbs.c, and the examples in docs/reference/faults.md
  *   "id": n                       unique in the plan (default: the next): the key of the directive's random choices
@@ -179,6 +180,7 @@ struct directive {
     uint8_t moment_count; /* above 0: it is aimed */
     char on[FAULT_MOMENTS_MAX][FAULT_MOMENT_MAX];
     uint32_t count;                 /* how often it goes through its moments; 0: once */
+    uint32_t passes;                /* "nth" - 1 */
     char release[FAULT_MOMENT_MAX]; /* the moment of its receiver for which a message waits; "": none */
     uint16_t by;                    /* the node whose moments it waits for; 0: any */
     bool each;                      /* see plan_spread */

@@ -81,6 +81,13 @@ static qrt_status read_count(const struct reading *r, const json_t *value, struc
     return status;
 }
 
+static qrt_status read_nth(const struct reading *r, const json_t *value, struct directive *d) {
+    int64_t nth = 1;
+    qrt_status status = read_integer(r, "nth", value, 1, FAULT_COUNT_MAX, &nth);
+    d->passes = (uint32_t)(nth - 1);
+    return status;
+}
+
 static qrt_status read_chance(const struct reading *r, const json_t *value, struct directive *d) {
     qrt_status status = read_real(r, "probability", value, 0, 1, &d->probability);
     if (status || d->probability > 0 || !d->moment_count) return status;
@@ -134,19 +141,13 @@ static const struct {
     enum time_of of;
     qrt_status (*read)(const struct reading *r, const json_t *value, struct directive *d);
 } times[] = {
-    {"id", OF_ALL, read_number},
-    {"at", OF_ALL, read_at},
-    {"after", OF_ALL, read_after},
-    {"every", OF_ALL, read_every},
-    {"on", OF_FAULTS, read_on},
-    {"start", OF_ALL, read_start},
-    {"until", OF_ALL, read_until},
-    {"during", OF_UNDONE, read_during},
-    {"for", OF_UNDONE, read_for},
-    {"count", OF_AIMED, read_count},
-    {"probability", OF_AIMED, read_chance},
-    {"by", OF_AIMED, read_by},
-    {"each", OF_RANDOM, read_each},
+    {"id", OF_ALL, read_number},     {"at", OF_ALL, read_at},
+    {"after", OF_ALL, read_after},   {"every", OF_ALL, read_every},
+    {"on", OF_FAULTS, read_on},      {"start", OF_ALL, read_start},
+    {"until", OF_ALL, read_until},   {"during", OF_UNDONE, read_during},
+    {"for", OF_UNDONE, read_for},    {"nth", OF_AIMED, read_nth},
+    {"count", OF_AIMED, read_count}, {"probability", OF_AIMED, read_chance},
+    {"by", OF_AIMED, read_by},       {"each", OF_RANDOM, read_each},
 };
 #define TIMES (sizeof times / sizeof *times)
 
@@ -514,6 +515,7 @@ static void print_aim(struct buffer *out, const struct directive *d) {
         buffer_printf(out, ", \"by\": ");
         print_end(out, d, d->by);
     }
+    if (d->passes) buffer_printf(out, ", \"nth\": %u", (unsigned)d->passes + 1);
     if (d->count > 1) buffer_printf(out, ", \"count\": %u", (unsigned)d->count);
     if (d->probability > 0) {
         buffer_printf(out, ", \"probability\": ");

@@ -75,6 +75,12 @@ static bool rule_no_first_round(struct directive *d) {
     return without_first_moments(d, 3);
 }
 
+static bool rule_half_nth(struct directive *d) {
+    if (!d->passes) return false;
+    d->passes /= 2;
+    return true;
+}
+
 static bool rule_half_count(struct directive *d) {
     if (d->count < 2) return false;
     d->count /= 2;
@@ -163,7 +169,7 @@ static bool (*const rules[])(struct directive *d) = {
     rule_once,       rule_fewer,      rule_no_effect,      rule_disk_kept,         rule_disk_unsynced,
     rule_both_ways,  rule_shorter,    rule_certain,        rule_round_probability, rule_constant_delay,
     rule_no_drift,   rule_round_time, rule_no_last_moment, rule_no_first_round,    rule_no_first_moment,
-    rule_wait_later, rule_half_count,
+    rule_wait_later, rule_half_count, rule_half_nth,
 };
 #define RULE_COUNT (sizeof rules / sizeof rules[0])
 

@@ -72,6 +72,10 @@ bool traps_catch(struct traps *t, const struct sent_message *m, int64_t now, siz
         struct trap *trap = &t->all[(*at)++];
         const struct directive *d = &trap->directive;
         if (now < d->at || !is_meant(trap, m)) continue;
+        if (trap->passed < d->passes) {
+            trap->passed++;
+            continue;
+        }
         if (d->probability > 0 && random_unit_of(random_keyed(trap->key, m->id, 0)) >= d->probability) continue;
         int64_t delay = d->delay.kind ? distribution_draw(&d->delay, random_keyed(trap->key, m->id, 1)) : 0;
         *out = (struct trap_catch){d, trap->caught++, delay};

@@ -21,7 +21,7 @@ struct trap {
     struct directive directive; /* with the times of the run */
     struct aim_moment kinds[FAULT_MOMENTS_MAX];
     uint64_t key;
-    uint32_t caught;
+    uint32_t passed, caught;
 };
 
 struct traps {

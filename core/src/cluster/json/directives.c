@@ -55,6 +55,9 @@ static void say_no_moment(const struct fault_outcome *o, struct buffer *out) {
     const char *name = o->on, *did = text_skip(&name, "send:")      ? "sent"
                                      : text_skip(&name, "receive:") ? "received"
                                                                     : NULL;
+    if (o->passes)
+        return buffer_printf(out, "its trigger occurred fewer than %u times while it waited%s", o->passes + 1,
+                             o->by_chance ? ", or chance spared it" : "");
     buffer_printf(out, "%s %s %s%s while it waited%s", o->by ? "that node never" : "no node",
                   did ? did : "had the moment", name, o->from || o->to ? " on that link" : "",
                   o->by_chance ? ", or chance spared it" : "");

@@ -29,11 +29,13 @@ struct watch {
 
 static void add_label(struct step_labels *l, uint8_t kind, struct bytes name) {
     uint64_t label = aim_label(kind, name);
-    for (size_t i = 0; i < l->count; i++)
-        if (l->all[i] == label) return;
-    if (l->count == STEP_LABELS_MAX) return;
-    l->kinds[l->count] = kind;
-    l->all[l->count++] = label;
+    size_t i = 0;
+    while (i < l->count && l->all[i] != label) i++;
+    if (i == STEP_LABELS_MAX) return;
+    if (i == l->count) l->count++;
+    l->all[i] = label;
+    l->kinds[i] = kind;
+    l->times[i]++;
 }
 
 static void mark(struct step_done *step, unsigned bit, bool happened) {
@@ -101,11 +103,12 @@ static uint64_t add_name(const struct sim *s, struct step_done *step, uint8_t ev
     return aim_label(event, bytes_text(name));
 }
 
-/* The same for the name in its protocol's paper. */
-static uint64_t add_alias(const struct sim *s, struct step_done *step, uint8_t event, const struct message *m) {
+/* The same for the name in its protocol's paper, unless that is `name` again. */
+static uint64_t add_alias(const struct sim *s, struct step_done *step, uint8_t event, const struct message *m,
+                          uint64_t name) {
     const struct protocol_pictures *p = s->config.protocol->pictures;
     const char *alias = p && p->alias && user_aims(s) ? p->alias(m) : NULL;
-    if (!alias) return 0;
+    if (!alias || aim_label(event, bytes_text(alias)) == name) return 0;
     add_label(&step->names, event, bytes_text(alias));
     return aim_label(event, bytes_text(alias));
 }
@@ -126,8 +129,8 @@ void sim_watch_receive(struct sim *s, const struct queued_event *at) {
     char room[FAULT_MOMENT_MAX];
     if (!wire_decode_unsealed(bytes_of(queued_event_frame(at), at->size), &m)) return;
     struct bytes kind = add_message(&w->step, QRT_KIND_RECEIVE, &m, room);
-    add_name(s, &w->step, QRT_KIND_RECEIVE, &m);
-    add_alias(s, &w->step, QRT_KIND_RECEIVE, &m);
+    uint64_t name = add_name(s, &w->step, QRT_KIND_RECEIVE, &m);
+    add_alias(s, &w->step, QRT_KIND_RECEIVE, &m, name);
     w->heard = at->from < QRT_CLIENT;
     if (m.kind == WIRE_PROGRAM && (faults_aim(s->faults) || s->kept_count)) w->aimed_at = at->to;
     if (w->aimed_at) s->nodes[at->to].host.instances->out.aimed_at = true;
@@ -142,7 +145,9 @@ void sim_watch_send(struct sim *s, uint16_t from, uint16_t to, struct bytes fram
     char room[FAULT_MOMENT_MAX];
     if (!wire_decode_unsealed(frame, &m)) return;
     struct bytes kind = add_message(&w->step, QRT_KIND_SEND, &m, room);
-    uint64_t name = add_name(s, &w->step, QRT_KIND_SEND, &m), alias = add_alias(s, &w->step, QRT_KIND_SEND, &m);
+    uint64_t name = add_name(s, &w->step, QRT_KIND_SEND, &m);
+    uint64_t alias = add_alias(s, &w->step, QRT_KIND_SEND, &m, name);
+    w->step.sent++;
     if (to >= QRT_CLIENT)
         mark(&w->step, STEP_REPLY, is_success(&m));
     else if (w->told)
