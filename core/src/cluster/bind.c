@@ -58,8 +58,9 @@ static enum fault_miss proof_of_client(const struct directive *d, const struct r
     const struct rpc_options *o = runtime_workload(c);
     int client = (d->from > d->to ? d->from : d->to) - QRT_CLIENT;
     struct rpc_numbers numbers;
-    if (!o || client < 1 || verb_scope(d->verb) != SCOPE_LINK || directive_is_trap(d)) return MISS_NONE;
-    if (!protocol_server(c->protocol)) return MISS_NO_CLIENT_LINKS;
+    if (!o || client < 1 || (verb_scope(d->verb) != SCOPE_LINK && d->verb != FAULT_CUT) || directive_is_trap(d))
+        return MISS_NONE;
+    if (!protocol_server(c->protocol) && d->verb != FAULT_CUT) return MISS_NO_CLIENT_LINKS;
     if (rpc_numbers(o, (uint16_t)c->options.nodes, &numbers, &(struct error){0})) return MISS_NONE;
     return client > numbers.clients ? MISS_NO_SUCH_CLIENT : MISS_NONE;
 }
@@ -150,8 +151,7 @@ void say_proof(const struct protocol *p, enum fault_miss proof, struct buffer *o
     if (proof == MISS_NO_SUCH_CLIENT)
         buffer_printf(out, "the workload has no such client; concurrency sets their number");
     if (proof == MISS_NO_CLIENT_LINKS)
-        buffer_printf(out, "no fault hits the links between %s and the clients of its workload; name nodes instead",
-                      who);
+        buffer_printf(out, "only cuts and partitions hit the links between %s and the clients of its workload", who);
 }
 
 static void warn_of_name(const struct directive *d, const struct protocol *p, const char *moment) {

@@ -28,9 +28,11 @@ static void node_set(struct faults *f, const struct directive *d, const struct c
 void faults_refresh(struct faults *f) {
     memset(f->of, 0, (f->nodes + 1u) * sizeof *f->of);
     f->link_count = 0;
+    f->cuts_clients = false;
     for (size_t i = 0; i < f->standing_count; i++) {
         const struct condition *c = f->cutting = &f->standing[i];
         const struct directive *d = &f->items[c->item].d;
+        f->cuts_clients |= directive_cuts_clients(d);
         if (d->verb == FAULT_PARTITION)
             cut_partition(f, d, c);
         else if (is_cut_verb(d->verb))
@@ -46,7 +48,7 @@ void faults_refresh(struct faults *f) {
         any_slow |= f->of[from].slowness | f->of[from].strains[FAULT_HOG - FAULT_LEAK].within;
         for (unsigned w = 0; 64 * w < f->nodes; w++) any_cut |= f->of[from].cuts[w];
     }
-    f->calm = !any_cut && !any_slow && f->link_count == 0;
+    f->calm = !any_cut && !f->cuts_clients && !any_slow && f->link_count == 0;
 }
 
 void standing_remove(struct faults *f, size_t at) {
@@ -63,7 +65,8 @@ static bool same_selectors(const struct directive *a, const struct directive *b)
     if (verb_scope(a->verb) == SCOPE_LINK) return a->from == b->from && a->to == b->to && a->both == b->both;
     if (a->verb == FAULT_PARTITION)
         return a->shape == FAULT_GROUPS && b->shape == FAULT_GROUPS && a->one_way == b->one_way &&
-               memcmp(a->group_of, b->group_of, sizeof a->group_of) == 0;
+               memcmp(a->group_of, b->group_of, sizeof a->group_of) == 0 &&
+               memcmp(&a->clients, &b->clients, sizeof a->clients) == 0;
     return a->target == FAULT_NODE && b->target == FAULT_NODE && a->node == b->node;
 }
 

@@ -79,7 +79,7 @@ struct node_faults {               /* what the active conditions do to one node 
 };
 
 struct faults {
-    bool calm, single_requests;
+    bool calm, cuts_clients, single_requests;
     uint16_t first_spared; /* see faults_spare_clients; 0: no client is spared */
     uint16_t nodes;
     uint64_t seed;

@@ -104,8 +104,8 @@ struct link_state { /* what a link does now to a typical small message */
 };
 /* What the active faults do to a link, for explanations. It changes nothing. */
 struct link_state faults_link(const struct faults *f, uint16_t from, uint16_t to, int64_t now);
-/* from and to are node ids; clients (ids from QRT_CLIENT on) are hit by link verbs that name them or say "any", but not
- * by partitions. */
+/* from and to are node ids; clients (ids from QRT_CLIENT on) are hit by link verbs that name them or say "any", and by
+ * partitions and cuts that name them. */
 void faults_message(struct faults *f, uint16_t from, uint16_t to, uint64_t sequence, uint32_t frame_size,
                     struct fault_fate *fate);
 int64_t faults_offset(const struct faults *f, uint16_t node);                /* wall clock offset, ns */

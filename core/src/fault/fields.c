@@ -132,17 +132,56 @@ static qrt_status read_node(const struct field *f, const struct reading *r, cons
     return read_choice(f, r, value, &d->target);
 }
 
+static qrt_status read_end(const struct reading *r, const char *name, const json_t *value, struct directive *d,
+                           uint16_t *out) {
+    static const char wanted[] = "a node's number, \"any\", or a client as \"c3\"";
+    if (is_one_node(value)) return read_id(r, name, value, d, out);
+    const char *text = json_is_string(value) ? json_string_value(value) : "";
+    if (!strcmp(text, "any")) return *out = 0, QRT_OK;
+    char *end = NULL;
+    long long client = text[0] == 'c' && text[1] >= '1' && text[1] <= '9' ? strtoll(text + 1, &end, 10) : 0;
+    if (client < 1 || *end) return refuse_value(r, QRT_ETYPE, name, wanted, value);
+    if (client >= QRT_CLIENT) return refuse_value(r, QRT_ERANGE, name, "a client up to \"c32767\"", value);
+    *out = (uint16_t)(QRT_CLIENT + client);
+    return QRT_OK;
+}
+
+static bool is_client(const char *text) {
+    return text && text[0] == 'c' && text_is_digit(text[1]);
+}
+
+static qrt_status add_client(const struct reading *r, struct client_groups *c, uint16_t id, uint8_t group) {
+    if (client_group(c, id)) return refuse(r, QRT_EINVAL, "'groups' has the client c%d twice", id - QRT_CLIENT);
+    if (c->count == FAULT_CLIENTS_MAX)
+        return refuse(r, QRT_ERANGE, "'groups' holds at most %d clients: use 'cut' for the others", FAULT_CLIENTS_MAX);
+    c->ids[c->count] = id;
+    c->groups[c->count++] = group;
+    return QRT_OK;
+}
+
+/* To isolate a client is to cut all its links. */
+static qrt_status read_isolated_client(const struct field *f, const struct reading *r, const json_t *value,
+                                       struct directive *d) {
+    if (d->moment_count)
+        return refuse(r, QRT_EINVAL,
+                      "'isolate' with 'on' takes no client: use a partition with the client in a group of its own");
+    d->verb = FAULT_CUT;
+    d->shape = FAULT_GROUPS;
+    return read_end(r, f->name, value, d, &d->from);
+}
+
 static qrt_status read_group(const struct reading *r, const char *name, const json_t *group, uint8_t number,
                              struct directive *d) {
     if (!json_is_array(group)) return refuse_value(r, QRT_ETYPE, name, "a list of lists of node numbers", group);
     for (size_t i = 0; i < json_array_size(group); i++) {
         uint16_t id;
         const char *text = json_string_value(json_array_get(group, i));
-        if (text && text[0] == 'c' && text_is_digit(text[1]))
-            return refuse(r, QRT_ETYPE, "'%s' takes nodes, and %.16s is a client: cut its links with 'loss' of 1", name,
-                          text);
-        qrt_status status = read_id(r, name, json_array_get(group, i), d, &id);
+        if (is_client(text) && d->verb != FAULT_PARTITION)
+            return refuse(r, QRT_ETYPE, "'%s' takes nodes, and %.16s is a client", name, text);
+        qrt_status status = (is_client(text) ? read_end : read_id)(r, name, json_array_get(group, i), d, &id);
+        if (!status && id > QRT_CLIENT) status = add_client(r, &d->clients, id, number);
         if (status) return status;
+        if (id > QRT_CLIENT) continue;
         if (d->group_of[id] && id_is_role(id))
             return refuse(r, QRT_EINVAL, "'%s' must not share nodes, but the %s is there twice", name, text);
         if (d->group_of[id])
@@ -169,20 +208,6 @@ static qrt_status read_groups(const struct field *f, const struct reading *r, co
         if (status) return status;
     }
     return d->group_count ? QRT_OK : refuse_value(r, QRT_ETYPE, f->name, "a list of lists of node numbers", value);
-}
-
-static qrt_status read_end(const struct reading *r, const char *name, const json_t *value, struct directive *d,
-                           uint16_t *out) {
-    static const char wanted[] = "a node's number, \"any\", or a client as \"c3\"";
-    if (is_one_node(value)) return read_id(r, name, value, d, out);
-    const char *text = json_is_string(value) ? json_string_value(value) : "";
-    if (!strcmp(text, "any")) return *out = 0, QRT_OK;
-    char *end = NULL;
-    long long client = text[0] == 'c' && text[1] >= '1' && text[1] <= '9' ? strtoll(text + 1, &end, 10) : 0;
-    if (client < 1 || *end) return refuse_value(r, QRT_ETYPE, name, wanted, value);
-    if (client >= QRT_CLIENT) return refuse_value(r, QRT_ERANGE, name, "a client up to \"c32767\"", value);
-    *out = (uint16_t)(QRT_CLIENT + client);
-    return QRT_OK;
 }
 
 static qrt_status read_link(const struct field *f, const struct reading *r, const json_t *value, struct directive *d) {
@@ -232,6 +257,7 @@ qrt_status field_read(const struct field *f, const struct reading *r, const json
     case FIELD_MOMENT:
     case FIELD_TEXT: return read_text(f, r, value, place);
     case FIELD_ID:
+        if (f->low == FAULT_ONE && is_client(json_string_value(value))) return read_isolated_client(f, r, value, d);
         if (is_choice(f, value) || (f->choices && json_is_string(value) && !is_one_node(value)))
             return read_choice(f, r, value, &d->shape);
         return read_id(r, f->name, value, d, place);
@@ -306,6 +332,12 @@ static void print_group(struct buffer *out, const struct directive *d, unsigned 
         if (d->group_of[id] != group) continue;
         buffer_printf(out, "%s", separator);
         print_end(out, d, id);
+        separator = ", ";
+    }
+    for (uint16_t i = 0; i < d->clients.count; i++) {
+        if (d->clients.groups[i] != group) continue;
+        buffer_printf(out, "%s", separator);
+        print_end(out, d, d->clients.ids[i]);
         separator = ", ";
     }
     buffer_printf(out, "]");

@@ -96,13 +96,30 @@ void cut_partition(struct faults *f, const struct directive *d, const struct con
         cut_shape(f, d, c->random, c->leader);
 }
 
+/* The latest condition that cuts the link between a client and a node; NULL: the link is open. Clients have no table,
+ * because they come and go. */
+static const struct condition *client_cutter(const struct faults *f, uint16_t from, uint16_t to) {
+    uint16_t client = from > to ? from : to, node = from > to ? to : from;
+    for (size_t i = f->cuts_clients && node <= f->nodes ? f->standing_count : 0; i-- > 0;) {
+        const struct directive *d = &f->items[f->standing[i].item].d;
+        bool covers = is_between(d, from, to) || (!d->one_way && is_between(d, to, from));
+        uint8_t group = client_group(&d->clients, client), senders = from == client ? group : d->group_of[node];
+        if (d->verb == FAULT_RECONNECT && covers) break;
+        if (d->verb == FAULT_CUT && covers && directive_cuts_clients(d)) return &f->standing[i];
+        if (group && group != d->group_of[node] && (!d->one_way || senders == 1)) return &f->standing[i];
+    }
+    return NULL;
+}
+
 bool faults_cut(const struct faults *f, uint16_t from, uint16_t to) {
+    if (from > QRT_CLIENT || to > QRT_CLIENT) return client_cutter(f, from, to) != NULL;
     if (from < 1 || from > f->nodes || to < 1 || to > f->nodes) return false;
     return f->of[from].cuts[(to - 1) / 64] >> ((to - 1) % 64) & 1;
 }
 
 bool faults_drop(struct faults *f, uint16_t from, uint16_t to) {
     if (!faults_cut(f, from, to)) return false;
-    fault_log_message(f, *cutter(f, from, to));
+    bool of_client = from > QRT_CLIENT || to > QRT_CLIENT;
+    fault_log_message(f, of_client ? client_cutter(f, from, to)->record : *cutter(f, from, to));
     return true;
 }

@@ -36,8 +36,9 @@
 #define SIM_NODES_MAX 1000                      /* of a user's own protocol in the simulator */
 #define SIM_NODE_WORDS (SIM_NODES_MAX / 64 + 1) /* of a set with a bit for each */
 #define FAULT_GROUPS_MAX 8
-#define FAULT_MOMENTS_MAX 8 /* of an aimed directive */
-#define FAULT_MOMENT_MAX 48 /* bytes of each, with the NUL */
+#define FAULT_CLIENTS_MAX 32 /* in the groups of one partition */
+#define FAULT_MOMENTS_MAX 8  /* of an aimed directive */
+#define FAULT_MOMENT_MAX 48  /* bytes of each, with the NUL */
 #define FAULT_COUNT_MAX 1000000
 #define FAULT_AT_ONCE 1 /* the `hold` of an aimed directive that is undone before anything else happens */
 #define FAULT_DIRECTIVES_MAX 65536
@@ -76,7 +77,7 @@ enum fault_verb {
     FAULT_RELIEVE = 25,    /* node: ends its leaks, hogs and wear */
     FAULT_CHECKPOINT = 26, /* node: no fault; it saves what it has applied */
     FAULT_CANCEL = 27,     /* cancels all directives that have yet to begin or repeat */
-    FAULT_CUT = 28,        /* from, to, one_way: of nodes */
+    FAULT_CUT = 28,        /* from, to, one_way: a client only if it is named */
     FAULT_RECONNECT = 29,  /* the same: reopens these links, whatever cut them */
     FAULT_LOSE = 30,       /* message */
     FAULT_POSTPONE = 31,   /* message, delay */
@@ -147,6 +148,16 @@ struct distribution {
 };
 int64_t distribution_draw(const struct distribution *d, uint64_t bits);
 
+struct client_groups { /* the clients that a partition names. Any other client reaches all nodes */
+    uint16_t count, ids[FAULT_CLIENTS_MAX];
+    uint8_t groups[FAULT_CLIENTS_MAX];
+};
+static inline uint8_t client_group(const struct client_groups *c, uint16_t id) { /* 0: it is not named */
+    for (uint16_t i = 0; i < c->count; i++)
+        if (c->ids[i] == id) return c->groups[i];
+    return 0;
+}
+
 struct directive {
     uint32_t id; /* stable: the key of its random choices; kept when others are removed */
     uint8_t verb, timing, target, disk, shape;
@@ -160,6 +171,7 @@ struct directive {
     int64_t grace;     /* FAULT_CRASH: ns from SIGTERM to the kill; 0: no SIGTERM */
     uint8_t eio;       /* FAULT_WEAR: enum failing_calls. Such a wear does not grow, and stops no node */
     struct role_words words;
+    struct client_groups clients;
     uint8_t group_count;
     uint8_t group_of[ID_OF_LAST + 1]; /* by node id: 1..group_count; 0: in no group, cut from all */
     int64_t at, until, period;        /* ns; until: see directive_has_until; INT64_MAX: never */
@@ -196,6 +208,9 @@ static inline bool fault_takes_messages(uint8_t verb) {
 /* Whether it aims at messages, and not at nodes. */
 static inline bool directive_is_trap(const struct directive *d) {
     return d->moment_count && fault_takes_messages(d->verb);
+}
+static inline bool directive_cuts_clients(const struct directive *d) {
+    return d->clients.count || (d->verb == FAULT_CUT && (d->from > QRT_CLIENT || d->to > QRT_CLIENT));
 }
 /* Whether `until` is a time: the end of its repetitions, of itself, or of its wait. */
 static inline bool directive_has_until(const struct directive *d) {

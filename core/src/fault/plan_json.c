@@ -333,8 +333,8 @@ static qrt_status check_sense(const struct reading *r, const json_t *object, con
                       fault_verb_name(d->verb));
     if (d->verb == FAULT_PARTITION && d->node && d->shape != FAULT_ONE && d->shape != FAULT_BRIDGE)
         return refuse(r, QRT_EINVAL, "'node' works only with the shapes 'one' and 'bridge'");
-    if ((d->verb == FAULT_CUT || d->verb == FAULT_RECONNECT) && (d->from > QRT_CLIENT || d->to > QRT_CLIENT))
-        return refuse(r, QRT_EINVAL, "'%s' is for links between nodes; for those of clients use 'loss'",
+    if ((d->verb == FAULT_CUT || d->verb == FAULT_RECONNECT) && d->from > QRT_CLIENT && d->to > QRT_CLIENT)
+        return refuse(r, QRT_EINVAL, "clients have no links to each other: give '%s' a client and a node",
                       fault_verb_name(d->verb));
     if (d->verb == FAULT_CUT && d->from && d->from == d->to && !id_is_role(d->from))
         return refuse(r, QRT_EINVAL, "a link is between two nodes, not between node %u and itself", d->from);

@@ -434,6 +434,11 @@ static qrt_status resolve(struct live *l, const struct directive *d, struct plan
                          "each standalone node applies its part of a plan alone, so '%s' cannot follow a role: name a "
                          "node, or inject the fault at once",
                          fault_verb_name(d->verb));
+    if (directive_cuts_clients(d))
+        return error_set(e, QRT_EUNSUPPORTED,
+                         "standalone nodes do not number their clients, so '%s' cannot name a client: name only nodes, "
+                         "or use a simulated or live cluster",
+                         fault_verb_name(d->verb));
     if (!directive_is_drawn(d)) {
         plan_add(out, d);
         return QRT_OK;

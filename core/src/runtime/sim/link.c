@@ -197,6 +197,11 @@ void sim_deliver(struct sim *s, struct queued_event *at, uint32_t event_id, bool
     if (__builtin_expect(s->servers != NULL, 0) && sim_servers_deliver(s, at))
         return queued_event_release(s, at, event_id);
     if (to > QRT_CLIENT) {
+        if (__builtin_expect(!faults_calm(s->faults), 0) && at->stage < STAGE_SERVED &&
+            faults_drop(s->faults, from, to)) {
+            sim_drop(s, from, to, QRT_DROP_PARTITION, wire_id(queued_event_frame(at)));
+            return queued_event_release(s, at, event_id);
+        }
         s->counts.delivered++;
         if (s->rpc)
             sim_rpc_deliver(s, bytes_of(queued_event_frame(at), at->size));
