@@ -71,7 +71,8 @@ static enum fault_miss proof_of(const struct directive *d, const struct runtime_
                         directive_has_role(d, ID_OF_FOLLOWER);
     if (needs_leader && protocol_never_leads(p)) return MISS_NO_SUCH_ROLE;
     if (proof_of_client(d, c)) return proof_of_client(d, c);
-    if (d->verb == FAULT_FILL && c->options.disk == DISK_MEMORY && !protocol_is_program(p)) return MISS_NO_DISK;
+    if ((d->verb == FAULT_FILL || d->slows_disk) && c->options.disk == DISK_MEMORY && !protocol_is_program(p))
+        return MISS_NO_DISK;
     for (size_t i = 1; directive_is_trap(d) && i < d->moment_count; i++) /* a trap takes any of its kinds */
         if (!proof_of_moment(p, d->on[i])) return MISS_NONE;
     return d->moment_count ? proof_of_moment(p, d->on[0]) : MISS_NONE;

@@ -16,7 +16,10 @@ static void node_set(struct faults *f, const struct directive *d, const struct c
         struct node_faults *n = &f->of[who[i]];
         if (is_freed(c, who[i])) continue;
         if (fault_strains(d->verb) && !d->eio) n->strains[d->verb - FAULT_LEAK] = (struct strain){c->since, d->delay.a};
-        if (d->verb == FAULT_SLOW) n->slowness = d->delay.a;
+        if (d->verb == FAULT_SLOW) {
+            n->slowness = d->slows_disk ? 0 : d->delay.a;
+            n->disk_slowness = d->slows_disk ? d->delay.a : 0;
+        }
         if (d->verb == FAULT_FILL) n->full = true;
         if (d->verb == FAULT_SKEW) {
             n->offset = d->offset_ns;
@@ -45,7 +48,8 @@ void faults_refresh(struct faults *f) {
     uint64_t any_cut = 0;
     int64_t any_slow = 0;
     for (uint16_t from = 1; from <= f->nodes; from++) {
-        any_slow |= f->of[from].slowness | f->of[from].strains[FAULT_HOG - FAULT_LEAK].within;
+        any_slow |=
+            f->of[from].slowness | f->of[from].disk_slowness | f->of[from].strains[FAULT_HOG - FAULT_LEAK].within;
         for (unsigned w = 0; 64 * w < f->nodes; w++) any_cut |= f->of[from].cuts[w];
     }
     f->calm = !any_cut && !f->cuts_clients && !any_slow && f->link_count == 0;
@@ -126,6 +130,10 @@ int64_t faults_offset(const struct faults *f, uint16_t node) {
 
 double faults_drift(const struct faults *f, uint16_t node) {
     return node <= f->nodes ? f->of[node].drift : 0;
+}
+
+int64_t faults_disk_slowness(const struct faults *f, uint16_t node) {
+    return node <= f->nodes ? f->of[node].disk_slowness : 0;
 }
 
 bool faults_full(const struct faults *f, uint16_t node) {

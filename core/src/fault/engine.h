@@ -72,7 +72,7 @@ struct strain {
 
 struct node_faults {               /* what the active conditions do to one node */
     uint64_t cuts[SIM_NODE_WORDS]; /* a bit for each node (id - 1) that it cannot reach */
-    int64_t offset, slowness;
+    int64_t offset, slowness, disk_slowness;
     double drift;
     bool full;
     struct strain strains[3]; /* leak, hog, wear */

@@ -111,6 +111,7 @@ void faults_message(struct faults *f, uint16_t from, uint16_t to, uint64_t seque
 int64_t faults_offset(const struct faults *f, uint16_t node);                /* wall clock offset, ns */
 double faults_drift(const struct faults *f, uint16_t node);                  /* ppm */
 int64_t faults_slowness(const struct faults *f, uint16_t node, int64_t now); /* ns a step */
+int64_t faults_disk_slowness(const struct faults *f, uint16_t node);         /* ns a sync */
 /* The progress of a leak, hog or wear on that node, from 0 to FAULT_WHOLE. */
 int64_t faults_strain(const struct faults *f, uint8_t verb, uint16_t node, int64_t now);
 bool faults_has_io_errors(const struct faults *f, uint16_t node);

@@ -20,7 +20,8 @@ static uint64_t directive_hash(const struct directive *d, uint16_t nodes) {
     const uint64_t fields[] = {d->id,
                                (uint64_t)d->verb << 32 | (uint64_t)d->timing << 24 | (uint64_t)d->target << 16 |
                                    (uint64_t)d->disk << 8 | d->shape,
-                               (uint64_t)d->one_way << 2 | (uint64_t)d->guarded << 1 | d->both,
+                               (uint64_t)d->slows_disk << 3 | (uint64_t)d->one_way << 2 | (uint64_t)d->guarded << 1 |
+                                   d->both,
                                (uint64_t)d->node << 32 | (uint64_t)d->from << 16 | d->to,
                                (uint64_t)(int64_t)d->effect,
                                (uint64_t)d->period,

@@ -18,6 +18,7 @@ size_t fault_log_add(struct faults *f, const struct directive *d, uint64_t rando
                                .drift_ppm = d->drift_ppm,
                                .eio = d->eio,
                                .outcome = d->outcome,
+                               .clients = d->clients,
                                .nodes = f->nodes,
                                .node = d->node,
                                .from = d->from,
@@ -27,6 +28,7 @@ size_t fault_log_add(struct faults *f, const struct directive *d, uint64_t rando
                                .shape = d->shape,
                                .one_way = d->one_way,
                                .both = d->both,
+                               .slows_disk = d->slows_disk,
                                .single = d->message != 0,
                                .skews = d->offset_ns || d->drift_ppm < 0 || d->drift_ppm > 0};
     memcpy(r->group_of, d->group_of, sizeof r->group_of);
@@ -58,7 +60,7 @@ void fault_log_applied(struct faults *f, const struct directive *d, const struct
         return;
     }
     bool absent = (d->from > f->nodes && d->from < QRT_CLIENT) || (d->to > f->nodes && d->to < QRT_CLIENT);
-    bool cuts_nothing = (d->verb == FAULT_PARTITION || d->verb == FAULT_CUT) && !c->cuts;
+    bool cuts_nothing = (d->verb == FAULT_PARTITION || d->verb == FAULT_CUT) && !c->cuts && !directive_cuts_clients(d);
     faults_note(f, d, absent || cuts_nothing || (d->from && d->from == d->to) ? MISS_NO_LINK : d->cannot);
 }
 

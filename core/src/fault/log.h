@@ -25,9 +25,10 @@ struct fault_record {     /* one firing; most fields are those of its directive 
     uint16_t nodes, leader; /* of the cluster at that time; leader: only for a shape that names a node */
     uint16_t node, from, to;
     uint8_t verb, target, shape, eio;
-    bool one_way, both, skews;                              /* skews: it has an offset or a drift */
+    bool one_way, both, slows_disk, skews;                  /* skews: it has an offset or a drift */
     bool single;                                            /* it hit one message */
     char kind[FAULT_MOMENT_MAX], release[FAULT_MOMENT_MAX]; /* of a message that a trap has caught */
+    struct client_groups clients;
     uint8_t group_of[FAULT_LOG_NODES + 1];
 };
 

@@ -162,6 +162,7 @@ struct directive {
     uint32_t id; /* stable: the key of its random choices; kept when others are removed */
     uint8_t verb, timing, target, disk, shape;
     bool one_way;
+    bool slows_disk;   /* FAULT_SLOW: the delay is that of each sync, and not of each step */
     bool guarded;      /* a wipe or damage that would leave more than a minority not caught up keeps the disk instead */
     bool disk_unsaid;  /* FAULT_CRASH: `disk` is only the default, and programs have another one */
     bool both;         /* link verbs: the other direction too */

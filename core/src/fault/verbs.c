@@ -22,14 +22,14 @@ static const char *const disks[] = {"kept", "unsynced", "wiped", "damaged", "gon
 enum { /* places in `fields` */
     GROUPS, SHAPE, NODE, STEADY, NUMBER, NODES, CENTRE, ALONE, DISK, EFFECT, GUARDED, ONE_WAY, LIAR, LINK, FROM, TOLD,
     TO, BOTH, PROBABILITY, DELAY, PACE, SPREAD, RATE, WITHIN, OFFSET, DRIFT, MESSAGE, LATER, SLOT, SHARD,
-    COPY, TIMER, VALUE, REFUSE, DRAW, ASKER, RELEASE, GRACE, FAILING,
+    COPY, TIMER, VALUE, REFUSE, DRAW, ASKER, RELEASE, GRACE, FAILING, OF_DISK,
 };
 
 #define AT(member) offsetof(struct directive, member)
 static const struct field fields[] = {
     [GROUPS] = {"groups", FIELD_GROUPS, .choices = shapes,
      .help = "The groups, as lists of nodes, or the name of a shape. A node that is in no list is cut off from all "
-             "others."},
+             "others. A list may also hold clients, such as \"c1\". A client that is in no list reaches all nodes."},
     [SHAPE] = {"shape", FIELD_CHOICE, AT(shape), FAULT_HALVES, .choices = shapes,
      .help = "A standard partition to use instead of `groups`. \"halves\" splits the cluster in two. \"one\", "
              "\"leader\" and \"candidate\" isolate a single node. In a \"ring\", every node reaches a different "
@@ -46,7 +46,8 @@ static const struct field fields[] = {
      .help = "The isolated node of the shape \"one\", or the connecting node of the shape \"bridge\". By default, a "
              "random node is chosen."},
     [ALONE] = {"node", FIELD_ID, AT(node), FAULT_ONE, .choices = loners, .aimed = true, .unwritten = true,
-     .help = "The node to isolate: its id, or \"leader\", \"follower\" or \"random\"."},
+     .help = "The node to isolate: its id, a role such as \"leader\", or \"random\". You can also isolate a "
+             "client, such as \"c1\"."},
     [DISK] = {"disk", FIELD_CHOICE, AT(disk), QRT_DISK_KEPT, .choices = disks,
      .help = "The data that survives the crash. The choices are kept (all writes), lost (only synced writes), "
              "unsynced (synced writes and possibly some others, of which the last may be torn), damaged (like "
@@ -76,6 +77,8 @@ static const struct field fields[] = {
              "{\"exponential\": mean}, {\"pareto\": [scale, shape]}, {\"weibull\": [scale, shape]} or {\"lognormal\": "
              "[median, deviation]}."},
     [PACE] = {"delay", FIELD_SPAN, AT(delay), 0, DAY_NS, .help = "The delay of each step, in seconds."},
+    [OF_DISK] = {"disk", FIELD_FLAG, AT(slows_disk),
+     .help = "If true, only the node's disk is slow: the delay is added to each sync instead of each step."},
     [SPREAD] = {"spread", FIELD_SPREAD, AT(delay), 0, DAY_NS,
      .help = "The maximum extra delay of an affected message, in seconds, or a distribution of that delay."},
     [RATE] = {"rate", FIELD_COUNT, AT(rate), 1, RATE_MAX, .unit = "B/s", .help = "The bandwidth, in bytes per second."},
@@ -175,7 +178,8 @@ static const struct verb verbs[] = {
     {FAULT_SKEW, FAULT_HEAL, 0, "skew", "skew",
      "Sets a node's wall clock wrong and makes both its clocks drift.",
      {NEEDS(STEADY), TAKES(OFFSET, "0.0"), TAKES(DRIFT, "0.0")}, SCOPE_HOST, ASSUMES_NO_SKEW, .replaces = true},
-    {FAULT_SLOW, FAULT_HEAL, 0, "slow", "slow", "Delays every step of a node.", {NEEDS(STEADY), NEEDS(PACE)},
+    {FAULT_SLOW, FAULT_HEAL, 0, "slow", "slow", "Delays every step of a node, or every sync of its disk.",
+     {NEEDS(STEADY), NEEDS(PACE), NAMED(OF_DISK, "false")},
      SCOPE_HOST, ASSUMES_SYNCHRONY, .replaces = true},
     {FAULT_LIE, FAULT_HEAL, 0, "lie", "lie",
      "A Byzantine fault (Lamport, Shostak and Pease 1982): falsifies a randomly chosen field of what a node tells "

@@ -13,5 +13,5 @@ void vitals_strain(struct vitals *v, const struct faults *f, uint16_t node, int6
 }
 
 int64_t vitals_wear(const struct faults *f, uint16_t node, int64_t now) {
-    return faults_strain(f, FAULT_WEAR, node, now) * (WORN_NS / FAULT_WHOLE);
+    return faults_strain(f, FAULT_WEAR, node, now) * (WORN_NS / FAULT_WHOLE) + faults_disk_slowness(f, node);
 }

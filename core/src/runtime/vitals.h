@@ -6,5 +6,5 @@
 
 /* Adds the processor time of a hog and the memory of a leak to the measured use. */
 void vitals_strain(struct vitals *v, const struct faults *f, uint16_t node, int64_t now);
-/* How much longer a worn disk takes for a sync, ns. */
+/* How much longer a worn or slow disk takes for a sync, ns. */
 int64_t vitals_wear(const struct faults *f, uint16_t node, int64_t now);

@@ -78,6 +78,7 @@ struct ext4_journal {
 
 struct node_disk {
     struct node_disk_config config;
+    int64_t slowness; /* ns that a fault adds to each sync */
     struct disk_account account;
     struct backing backing;
     struct ext4_journal journal;

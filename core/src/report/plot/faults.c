@@ -119,6 +119,7 @@ static void add_node_fault(const struct fault_log *log, const struct fault_recor
     for (uint16_t i = 0; i < count; i++) {
         struct interval *v = intervals_add(out, r->since, fault_verb_name(r->verb), who[i]);
         v->end = end_of(log, r, who[i]);
+        if (r->slows_disk) SAY(v, " disk");
         if (r->verb == FAULT_SLOW) say_delay(v, &r->delay);
         if (r->verb == FAULT_SKEW) say_skew(v, r);
         if (r->eio)
@@ -167,19 +168,25 @@ static void add_link_fault(const struct fault_log *log, const struct fault_recor
 }
 
 /* Names the sides, "n1 n2 | n3 n4 n5". The interval's nodes become those of the smallest side. */
-static void say_sides(struct interval *v, const char *names, const uint8_t *group_of, uint16_t nodes, uint16_t bridge) {
+static void say_sides(struct interval *v, const char *names, const uint8_t *group_of, const struct fault_record *r,
+                      uint16_t bridge) {
     const char *before = " ";
     uint16_t least = INTERVAL_NODES + 1;
     for (uint16_t turn = 1; turn <= FAULT_GROUPS_MAX + 1; turn++) {
         uint16_t side[SIM_NODES_MAX], count = 0, group = turn > FAULT_GROUPS_MAX ? 0 : turn; /* 0: each is alone */
-        for (uint16_t n = 1; n <= nodes; n++)
+        for (uint16_t n = 1; n <= r->nodes; n++)
             if (group_of[n] == group && n != bridge) side[count++] = n;
-        if (!count) continue;
         if (count > SIDE_NAMES) SAY(v, "%s%u nodes%s", before, count, group ? "" : " alone");
         for (uint16_t i = 0; i < count && count <= SIDE_NAMES; i++)
             SAY(v, "%s%s", !i ? before : group ? " " : " | ", rpc_node_name(names, side[i]).text);
-        before = " | ";
-        if (count >= least) continue;
+        bool begun = count;
+        for (uint16_t i = 0; i < r->clients.count; i++) {
+            if (r->clients.groups[i] != group) continue;
+            SAY(v, "%sc%d", begun ? " " : before, r->clients.ids[i] - QRT_CLIENT);
+            begun = true;
+        }
+        if (begun) before = " | ";
+        if (!count || count >= least) continue;
         v->node_count = least = count;
         memcpy(v->nodes, side, count * sizeof *side);
     }
@@ -194,9 +201,9 @@ static void add_partition(const struct fault_log *log, const struct fault_record
     if (r->shape == FAULT_RING)
         SAY(v, " in a ring");
     else if (r->shape != FAULT_GROUPS)
-        say_sides(v, out->names, group_of, r->nodes, fault_sides(&d, r->random, r->leader, r->nodes, group_of));
+        say_sides(v, out->names, group_of, r, fault_sides(&d, r->random, r->leader, r->nodes, group_of));
     else if (r->nodes <= FAULT_LOG_NODES)
-        say_sides(v, out->names, r->group_of, r->nodes, 0);
+        say_sides(v, out->names, r->group_of, r, 0);
     if (r->one_way) SAY(v, ", one way");
     v->end = end_of(log, r, v->node_count == 1 ? v->nodes[0] : 0);
 }

@@ -58,5 +58,5 @@ void node_wear(struct live_node *n) {
     pthread_mutex_lock(&l->fault_mutex);
     int64_t longer = vitals_wear(l->faults, n->actor.id, n->actor.time);
     pthread_mutex_unlock(&l->fault_mutex);
-    if (longer > 0) nanosleep(&(struct timespec){0, longer}, NULL);
+    if (longer > 0) nanosleep(&(struct timespec){longer / QRT_SECOND, longer % QRT_SECOND}, NULL);
 }
