@@ -5,8 +5,6 @@
  * itself. It passes every other call to the method, so all errors come from there. */
 #include "binding.h"
 
-#include "base/real.h"
-
 struct kind {
     const char *name;
     Py_ssize_t count; /* of the usual call's arguments, with self */
@@ -65,22 +63,20 @@ static const char *c_text(PyObject *value) {
     return text && strlen(text) == (size_t)size ? text : NULL;
 }
 
-/* Negative: it is no usual delay. */
-static int64_t delay_ns(PyObject *value) {
-    if (PyFloat_CheckExact(value) || PyLong_CheckExact(value)) {
-        double seconds = PyFloat_AsDouble(value);
-        return seconds >= 0 ? real_to_ns(seconds) : -1;
-    }
-    int64_t ns;
-    const char *text = c_text(value);
-    return text && qrt_duration_to_ns(text, &ns) == QRT_OK ? ns : -1;
-}
-
 static bool try_set_timer(qrt_ctx *x, PyObject *args) {
     const char *name = c_text(PyTuple_GetItem(args, 1));
-    int64_t ns = name ? delay_ns(PyTuple_GetItem(args, 2)) : -1;
-    if (ns >= 0) qrt_ctx_timer(x, name, ns);
-    return ns >= 0;
+    PyObject *delay = PyTuple_GetItem(args, 2);
+    if (!name) return false;
+    if (PyFloat_CheckExact(delay) || PyLong_CheckExact(delay)) {
+        double seconds = PyFloat_AsDouble(delay);
+        if (seconds >= 0) qrt_ctx_timer_seconds(x, name, seconds);
+        return seconds >= 0;
+    }
+    int64_t ns;
+    const char *text = c_text(delay);
+    if (!text || qrt_duration_to_ns(text, &ns) != QRT_OK || ns < 0) return false;
+    qrt_ctx_timer(x, name, ns);
+    return true;
 }
 
 static const struct kind kinds[] = {

@@ -872,10 +872,14 @@ QRT_API int64_t qrt_ctx_sign_request(qrt_ctx *x, const uint8_t *data, size_t siz
 QRT_API bool qrt_is_signed(int64_t signer, const uint8_t *data, size_t size, int64_t signature);
 /* Within message: no correct node sends these bytes. The message counts as dropped. */
 QRT_API void qrt_ctx_reject(qrt_ctx *x);
-QRT_API uint64_t qrt_ctx_random(qrt_ctx *x);              /* 64 bits of the node's own random stream */
-QRT_API uint64_t qrt_ctx_below(qrt_ctx *x, uint64_t n);   /* one such draw, below n (0: 2^64); a search tries each */
-QRT_API int64_t qrt_ctx_mono(qrt_ctx *x);                 /* the node's monotonic clock, ns: it never jumps */
-QRT_API int64_t qrt_ctx_wall(qrt_ctx *x);                 /* the node's wall clock, ns */
+QRT_API uint64_t qrt_ctx_random(qrt_ctx *x);            /* 64 bits of the node's own random stream */
+QRT_API uint64_t qrt_ctx_below(qrt_ctx *x, uint64_t n); /* one such draw, below n (0: 2^64); a search tries each */
+QRT_API int64_t qrt_ctx_mono(qrt_ctx *x);               /* the node's monotonic clock, ns: it never jumps */
+QRT_API int64_t qrt_ctx_wall(qrt_ctx *x);               /* the node's wall clock, ns */
+/* qrt_ctx_mono and qrt_ctx_timer in seconds. When a timer that was set to `deadline - qrt_ctx_now(x)` fires,
+ * `qrt_ctx_now(x) >= deadline` holds, despite the rounding of doubles. */
+QRT_API double qrt_ctx_now(qrt_ctx *x);
+QRT_API void qrt_ctx_timer_seconds(qrt_ctx *x, const char *name, double seconds);
 QRT_API void qrt_ctx_raise(qrt_ctx *x, const char *text); /* the node's code failed: it crashes and reports the text */
 QRT_API uint64_t qrt_hash(const uint8_t *data, size_t size); /* the hash of proposed and decided bytes in events */
 

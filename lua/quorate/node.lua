@@ -75,6 +75,9 @@ function Base:send_all(message, named)
 end
 
 function Base:set_timer(name, seconds)
+   if math.type(seconds) == "float" and seconds >= 0 then
+      return Base._timer_seconds(self, name, seconds)
+   end
    Base._timer(self, name, core.to_ns(seconds, "a timer's seconds"))
 end
 
@@ -222,7 +225,7 @@ end
 Base.session, Base.sequence = Base._session, Base._sequence
 
 function Base:now()
-   return Base._mono(self) / 1e9
+   return Base._now(self)
 end
 
 function Base:wall()

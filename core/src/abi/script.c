@@ -833,6 +833,14 @@ QRT_API int64_t qrt_ctx_mono(qrt_ctx *x) {
     return x ? script_mono(node_of(x)) : 0;
 }
 
+QRT_API double qrt_ctx_now(qrt_ctx *x) {
+    return x ? script_now(node_of(x)) : 0;
+}
+
+QRT_API void qrt_ctx_timer_seconds(qrt_ctx *x, const char *name, double seconds) {
+    if (x) script_timer_seconds(node_of(x), name ? name : "", seconds);
+}
+
 QRT_API int64_t qrt_ctx_wall(qrt_ctx *x) {
     return x ? script_wall(node_of(x)) : 0;
 }

@@ -2,6 +2,7 @@
  * which may also have an offset. */
 #pragma once
 
+#include "base/alarms.h"
 #include "node/host.h"
 
 struct node_clock {
@@ -29,3 +30,7 @@ void clock_set(struct node_clock *c, int64_t now, int64_t offset, double drift_p
 /* When a timer that the node sets now will fire. The node counts by its own clock, so a fast clock fires early.
  * INT64_MAX: never. */
 int64_t clock_due(const struct node_clock *c, int64_t now, int64_t delay);
+/* After the clock's rate has changed from that of `before`: moves the running timers, so that each keeps its deadline by
+ * the node's clock. */
+void clock_move_timers(const struct node_clock *c, const struct node_clock *before, int64_t now, struct alarms *timers,
+                       struct heap *heap);

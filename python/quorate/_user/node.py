@@ -289,9 +289,13 @@ class Node:
 
         Args:
             name: The name of the timer. A running timer with the same name is replaced.
-            seconds: The delay by the node's own clock, in seconds.
+            seconds: The delay by the node's own clock, in seconds. When the timer fires, :attr:`now` has
+                advanced by at least this much, even if the clock has begun to drift meanwhile.
         """
-        lib.qrt_ctx_timer(context_of(self, "set_timer"), c_text(name), to_ns(seconds))
+        if isinstance(seconds, float) and seconds >= 0:
+            lib.qrt_ctx_timer_seconds(context_of(self, "set_timer"), c_text(name), seconds)
+        else:
+            lib.qrt_ctx_timer(context_of(self, "set_timer"), c_text(name), to_ns(seconds))
 
     def clear_timer(self, name: str) -> None:
         """Cancels a timer.
@@ -515,7 +519,7 @@ class Node:
     @_Provided
     def now(self) -> float:
         """The node's monotonic clock, in seconds. It may drift but never jumps, so use it for durations."""
-        return float(lib.qrt_ctx_mono(context_of(self, "now")) / 1e9)
+        return float(lib.qrt_ctx_now(context_of(self, "now")))
 
     @_Provided
     def wall(self) -> float:

@@ -1,5 +1,7 @@
 /* A user's own protocol: events to callbacks, requests to effects. See script.h for the invariants. */
 #include "protocol/script/script.h"
+#include "base/real.h"
+#include "protocol/script/deadlines.h"
 #include "protocol/script/timer_log.h"
 #include "protocol/shared/models.h"
 #include "protocol/shared/transaction.h"
@@ -23,6 +25,8 @@ struct script {
     int32_t topology;
     struct random random;
     struct timer_names timers;
+    struct deadlines deadlines;
+    bool keeps_deadlines;
     struct script_search *search; /* NULL: it runs in a cluster */
     struct buffer stored;
     uint64_t persists; /* records so far, of which the last is stored */
@@ -56,6 +60,7 @@ static void *script_create(const struct protocol_config *c) {
     s->topology = options ? options->topology : s->class->topology;
     s->random = random_stream(c->seed, c->node, RANDOM_SCRIPT);
     s->writes_propose = revision_has(c->revision, BEHAVIOUR_WRITES_PROPOSE);
+    s->keeps_deadlines = revision_has(c->revision, BEHAVIOUR_TIMERS_FOLLOW_CLOCK);
     s->role = QRT_ROLE_FOLLOWER;
     s->own = s->class->create(s->class->context, s->node, s->member_count);
     return s;
@@ -201,7 +206,7 @@ static uint32_t timer_id(struct script *x, const char *name) {
     return t->count++;
 }
 
-void script_timer(struct script *x, const char *name, int64_t delay_ns) {
+static void start_timer(struct script *x, const char *name, double seconds, int64_t delay_ns) {
     if (!admit(x, (struct bytes){0})) return;
     if (delay_ns < 0) {
         raise_made(x, mem_format("timer '%.40s' is set to %" PRId64 " ns from now; it cannot ring in the past", name,
@@ -210,8 +215,18 @@ void script_timer(struct script *x, const char *name, int64_t delay_ns) {
     }
     uint32_t id = timer_id(x, name);
     if (id == UINT32_MAX) return;
-    outbox_timer(x->out, id, delay_ns);
+    bool timed = x->keeps_deadlines && !x->search;
+    outbox_timer(x->out, id, timed ? deadlines_set(&x->deadlines, id, x->mono, seconds, delay_ns) : delay_ns);
     if (x->class->timers) timer_log_enter(x->class->timers, name, delay_ns);
+}
+
+void script_timer(struct script *x, const char *name, int64_t delay_ns) {
+    start_timer(x, name, (double)delay_ns / 1e9, delay_ns);
+}
+
+void script_timer_seconds(struct script *x, const char *name, double seconds) {
+    if (seconds != seconds) return script_raise(x, "a timer's seconds must be a number, not nan");
+    start_timer(x, name, seconds, real_to_ns(seconds));
 }
 
 static void store(struct script *s, struct bytes data) {
@@ -368,6 +383,10 @@ int64_t script_mono(const struct script *x) {
     return x->mono;
 }
 
+double script_now(const struct script *x) {
+    return deadlines_now(&x->deadlines, script_mono(x));
+}
+
 int64_t script_wall(const struct script *x) {
     if (x->search) x->search->clock = true;
     return x->wall;
@@ -425,6 +444,7 @@ static void on_timer(struct script *s, uint32_t id) {
     s->rings = s->mono == s->rang ? s->rings + 1 : 0;
     s->rang = s->mono;
     if (id >= timers_of(s)->count) return;
+    deadlines_reach(&s->deadlines, id, s->mono);
     if (s->rings < SCRIPT_EFFECTS_MAX)
         s->class->timer(s->class->context, s->own, s, timers_of(s)->names[id]);
     else

@@ -85,6 +85,7 @@ void script_raise(struct script *x, const char *text);
 /* to: any member, also this one; 0: all other members. before_durable: does not wait for what was persisted before it. */
 void script_send(struct script *x, uint16_t to, struct bytes data, bool before_durable);
 void script_timer(struct script *x, const char *name, int64_t delay_ns); /* INT64_MAX clears */
+void script_timer_seconds(struct script *x, const char *name, double seconds);
 void script_persist(struct script *x, struct bytes data);
 void script_answer(struct script *x, uint64_t ticket, qrt_status status, uint16_t leader, uint64_t term, uint64_t index,
                    struct bytes data);
@@ -117,4 +118,5 @@ void script_reject(struct script *x); /* the current message is malformed */
 uint64_t script_random(struct script *x);
 uint64_t script_below(struct script *x, uint64_t count); /* of one draw; count 0: 2^64 */
 int64_t script_mono(const struct script *x);
+double script_now(const struct script *x); /* the same in seconds: see deadlines.h */
 int64_t script_wall(const struct script *x);

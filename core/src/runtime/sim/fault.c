@@ -107,10 +107,21 @@ static void client(void *sim, const struct directive *d, const struct client_job
 
 static const struct director_means means = {hit, partition, change, move, client};
 
+/* Under a generated plan, the running timers of a built-in protocol stay, so that its campaigns keep their seeds. */
+static void set_clock(struct sim *s, uint16_t node) {
+    struct sim_node *n = &s->nodes[node];
+    const struct node_clock before = n->clock;
+    clock_set(&n->clock, s->now, faults_offset(s->faults, node), faults_drift(s->faults, node));
+    if (n->clock.drift_ppm == before.drift_ppm || !runtime_has(&s->config, BEHAVIOUR_TIMERS_FOLLOW_CLOCK)) return;
+    if (!s->config.protocol->user && !faults_log(s->faults)->outcomes.count) return;
+    clock_move_timers(&n->clock, &before, s->now, &n->alarms, &s->heap);
+    if (s->servers && n->host.up) sim_servers_wake(s, node);
+}
+
 static void refresh_nodes(struct sim *s) {
     for (uint16_t i = 1; i <= node_count(s); i++) {
         struct sim_node *n = &s->nodes[i];
-        clock_set(&n->clock, s->now, faults_offset(s->faults, i), faults_drift(s->faults, i));
+        set_clock(s, i);
         sim_clock(s, n);
         if (life_disks(&n->life)) life_disks(&n->life)->slow(n->host.config.disk, faults_disk_slowness(s->faults, i));
         life_fill(&n->life, faults_full(s->faults, i));
