@@ -22,6 +22,8 @@ function readAddress(text) {
       wrong.push(part);
     }
   }
+  /* Since 0.7, an address with a plan names its revision. */
+  if (!options.revision && address.touches.some(touch => touch.is === 'plan')) options.revision = '3';
   return {
     ...address,
     setup: {...setupOf(protocol, options), recorded},

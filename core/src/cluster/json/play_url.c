@@ -7,6 +7,7 @@
 #include <jansson.h>
 #include <string.h>
 
+#include "base/option_json.h"
 #include "base/text.h"
 #include "base/unicode.h"
 #include "client/reading.h"
@@ -20,7 +21,7 @@ struct touches {
     const struct runtime_config *setup;
     struct buffer *out;
     struct error *e;
-    bool begun, has_clients;
+    bool begun, has_clients, has_plan;
     uint64_t clients; /* of the last load, which are yet to come */
 };
 
@@ -118,6 +119,7 @@ static bool put_fault(struct touches *t, const struct call *call, const struct d
 static void put_plan(struct touches *t, const struct call *call, const struct plan *plan) {
     struct buffer text = {0};
     if (plan->count == 1 && put_fault(t, call, plan->directives)) return;
+    t->has_plan = true;
     plan_print(plan, &text);
     size_t size = 0;
     for (size_t i = 0; i < text.size; i++)
@@ -189,6 +191,9 @@ qrt_status cluster_play_url(const struct runtime_class *class, const struct sim_
     put_options(out, &setup->protocol->options, setup->protocol_options);
     if (setup->plan->count) put_plan(&t, &(struct call){0}, setup->plan);
     class->calls(r, put_call, &t);
+    /* Revisions 3 and 4 differ only in plans here. The page takes a plan without a revision for one of 0.6. */
+    if (t.has_plan && option_at_default(option_find(&cluster_option_table, "revision"), &given))
+        buffer_printf(out, "&revision=" REVISION_LATEST);
     if (t.has_clients) buffer_printf(out, "&clients=recorded"); /* the page makes none of its own */
     return e->status;
 }

@@ -20,6 +20,7 @@
 #include "cluster/measure.h"
 #include "fault/at_start.h"
 #include "fault/idle.h"
+#include "fault/roles.h"
 #include "fault/verbs.h"
 #include "tools/draw/rpc_run.h"
 #include "tools/run/run.h"
@@ -491,9 +492,18 @@ static bool differs_from_0_4(const struct sweep *s, const struct cluster *c) {
     return s->loaded && (may_abort || listed(s, "bytes"));
 }
 
+/* Whether 0.6.0 may have chosen other nodes for that fault, or fired timers at other times. */
+static bool differs_from_0_6(const struct cluster *c, const struct directive *d) {
+    return directive_has_roles(d) || d->target == FAULT_FOLLOWER || d->drift_ppm != 0 ||
+           (directive_needs_leader(d) && c->config.protocol->elects) ||
+           (directive_is_drawn(d) && (c->config.founders || d->verb == FAULT_PAUSE || d->effect >= 0));
+}
+
 static void inspect_plans(struct sweep *s, uint64_t point, const struct cluster *c) {
     const char *link_axis = NULL;
     int64_t begins = INT64_MAX, heals = -1;
+    unsigned streams = 0;
+    if (c->config.protocol->user) rows_since(s, ROWS_NEW);
     for (size_t i = 0; i <= s->axis_count; i++) {
         const json_t *given = plan_at(s, point, i);
         struct plan plan = {0};
@@ -503,10 +513,14 @@ static void inspect_plans(struct sweep *s, uint64_t point, const struct cluster 
         if (read && served) warn_of_late_directive(&plan, served);
         plan_warn_of_names(&plan, c->config.protocol);
         if (read && plan_hits_first_sends(&plan)) rows_since(s, ROWS_OF_0_5); /* in 0.4.0 it missed them */
-        if (given && is_drawn(given)) rows_since(s, ROWS_NEW);
+        if (given && is_drawn(given)) rows_since(s, ROWS_OF_0_6);
+        streams += read ? plan_draws(&plan) : given != NULL;
+        if (streams > 1) rows_since(s, ROWS_NEW); /* in 0.6.0 they shared one */
         for (size_t k = 0; read && k < plan.count; k++) {
             const struct directive *d = &plan.directives[k];
-            if (d->moment_count || d->target == FAULT_FOLLOWER) rows_since(s, ROWS_NEW); /* 0.5.0 aimed differently */
+            if (d->moment_count || d->target == FAULT_FOLLOWER)
+                rows_since(s, ROWS_OF_0_6); /* 0.5.0 aimed differently */
+            if (differs_from_0_6(c, d)) rows_since(s, ROWS_NEW);
             if (d->verb == FAULT_HEAL && d->at < s->length_ns && d->at > heals) heals = d->at;
             bool healable = verb_scope(d->verb) == SCOPE_LINK || verb_scope(d->verb) == SCOPE_REACH;
             if (!i || !strcmp(s->axes[i - 1].name, "plan") || !healable || d->hold) continue;
@@ -544,7 +558,7 @@ static qrt_status try_points(struct sweep *s, struct error *e) {
         }
         inspect_plans(s, point, c);
         if (differs_from_0_4(s, c)) rows_since(s, ROWS_OF_0_5);
-        if (differs_from_0_5(c)) rows_since(s, ROWS_NEW);
+        if (differs_from_0_5(c)) rows_since(s, ROWS_OF_0_6);
         cluster_free(c);
     }
     return QRT_OK;

@@ -13,7 +13,8 @@
 #define READ_MOST (UINT64_C(16) << 30)
 #define COLUMNS_MOST 64
 #define FORMAT 1
-static const char *const SAME_ROWS[] = {[ROWS_OF_0_4] = "0.4.0 0.5.0", [ROWS_OF_0_5] = "0.5.0", [ROWS_NEW] = ""};
+static const char *const SAME_ROWS[] = {
+    [ROWS_OF_0_4] = "0.4.0 0.5.0 0.6.0", [ROWS_OF_0_5] = "0.5.0 0.6.0", [ROWS_OF_0_6] = "0.6.0", [ROWS_NEW] = ""};
 
 /* Equal for the same runs, however many seeds or jobs there are. */
 static json_t *heading(json_t *spec) {
