@@ -31,6 +31,28 @@ local function echo()
    return Echo
 end
 
+-- A timer reaches its deadline despite rounding, and a fault finds a role of the protocol.
+function TestScript:test_deadlines_and_roles()
+   local Ticks, early = { name = "Ticks" }, 0
+   function Ticks:on_start()
+      self:become(self.id == 2 and "sequencer" or "worker")
+      self.state = { deadline = 0 }
+      self:on_timer()
+   end
+
+   function Ticks:on_timer()
+      early = early + (self:now() < self.state.deadline and 1 or 0)
+      self.state.deadline = self:now() + 0.1
+      self:set_timer("tick", self.state.deadline - self:now())
+   end
+   local c <close> = q.cluster { protocol = Ticks, nodes = 3 }
+   c:crash("sequencer", { on = "timer", nth = 5 })
+   c:slow("worker", "5ms", { disk = true })
+   c:run(5)
+   local nodes = c:status().nodes
+   lu.assertEquals({ early, nodes[1].up, nodes[2].up, nodes[3].up }, { 0, true, false, true })
+end
+
 -- Messages, replies with an index, inspection, verdicts.
 function TestScript:test_runs_and_answers()
    local c <close> = q.cluster { protocol = echo(), nodes = 5, seed = 1 }

@@ -89,14 +89,15 @@ TEXTS = {
 }
 # The other options that an option needs to have an effect.
 BESIDE = {
-    "revision": {"plans": [*TROUBLE, q.Plan().duplicate(1)]},
+    "revision": {
+        "plans": [*TROUBLE, q.Plan().pause("random", at="1ms").pause("random", every="1ms", until="9ms")]
+    },
     "chunk_size": {"snapshot_keep": 0},  # else followers catch up from the log
     "detector_hysteresis": {"detector_limits": "disk=300us"},  # about what a sync takes
     "repair_half_life": {"plans": [q.Plan().every("80ms", "crash", node=3)], "detector_interval": "5ms"},
 }
 NO_DISK = "it writes nothing, so neither the time of a write matters nor a limit on it"
 EXEMPT = {
-    ("versions", "revision"): "it needs sloppy quorums: test_exercises.py and test_draws.py",
     ("floodset", "order"): "a workload proposes no numbers; test_typed_calls.py does",
     ("any", "runtime"): "the choice itself: live clusters have tests of their own, test_live.py and others",
     **{

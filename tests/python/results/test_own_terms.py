@@ -143,5 +143,5 @@ def test_the_status_names_a_link_that_is_cut():
         assert "3 of 3 nodes are up, but n2 does not reach n1" in c.status().summary
         c.heal()
         assert "reach each other" in c.status().summary
-        with pytest.raises(q.WrongTypeError, match="c1 is a client"):
-            c.partition([[1, 2, c.client()], [3]])
+        c.partition([[1, 2, c.client()], [3]])
+        assert "n1 n2 c1 | n3" in str(c.faults())
