@@ -156,6 +156,7 @@ local Cluster = {}
 ---@field on? string|string[]
 ---@field count? integer
 ---@field by? quorate.Node
+---@field nth? integer
 
 --- Kills a node. If it is already down, only the files of a program or server may change.
 ---@param node quorate.Node|quorate.Node[]
@@ -266,10 +267,10 @@ end
 function Cluster:skew(node, named)
 end
 
---- Delays every step of a node.
+--- Delays every step of a node, or every sync of its disk.
 ---@param node quorate.Node|quorate.Node[]
 ---@param delay quorate.Seconds
----@param named? quorate.WhenAndHowLong
+---@param named? quorate.WhenAndHowLong|{ disk: boolean? }
 function Cluster:slow(node, delay, named)
 end
 

@@ -86,7 +86,7 @@ class Fields(TypedDict, total=False):
     """The fields of all verbs, in a plan."""
 
     node: Nodes | None
-    disk: Literal["kept", "unsynced", "wiped", "damaged", "gone", "lost"] | None
+    disk: Literal["kept", "unsynced", "wiped", "damaged", "gone", "lost"] | bool | None
     effect: int | None
     guarded: bool | None
     grace: Seconds | None
@@ -117,6 +117,7 @@ class Fields(TypedDict, total=False):
     for_: Delay
     id: int
     on: str | Sequence[str]
+    nth: int
     count: int
     by: Node
 
@@ -139,6 +140,7 @@ class WhenAndHowLong(When, total=False):
     on: str | Sequence[str]
     count: int
     by: Node
+    nth: int
 
 
 class WorkloadFields(TypedDict, total=False):

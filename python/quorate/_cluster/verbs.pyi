@@ -195,7 +195,14 @@ class _Returning(Generic[_R]):
         drift: float = 0.0,
         **when: Unpack[WhenAndHowLong],
     ) -> _R: ...
-    def slow(self, node: Nodes, delay: Seconds, **when: Unpack[WhenAndHowLong]) -> _R: ...
+    def slow(
+        self,
+        node: Nodes,
+        delay: Seconds,
+        *,
+        disk: bool = False,
+        **when: Unpack[WhenAndHowLong],
+    ) -> _R: ...
     def lie(
         self,
         node: Nodes,
