@@ -75,10 +75,7 @@ function Base:send_all(message, named)
 end
 
 function Base:set_timer(name, seconds)
-   if math.type(seconds) == "float" and seconds >= 0 then
-      return Base._timer_seconds(self, name, seconds)
-   end
-   Base._timer(self, name, core.to_ns(seconds, "a timer's seconds"))
+   Base._timer_seconds(self, name, math.type(seconds) and seconds or core.to_ns(seconds, "a timer's seconds") / 1e9)
 end
 
 function Base:clear_timer(name)
