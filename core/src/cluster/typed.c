@@ -189,7 +189,7 @@ static qrt_status read_roles_now(struct cluster *c, const struct verb *verb, con
     } else if (node_of_role(c, role, verb, &node, e)) {
         return e->status;
     }
-    if (names_node_now(c, verb)) replace_by_node(value, node);
+    if (role_id(role) == ID_OF_LEADER || names_node_now(c, verb)) replace_by_node(value, node);
     return QRT_OK;
 }
 

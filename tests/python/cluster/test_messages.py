@@ -38,8 +38,8 @@ def test_a_link_is_cut_and_reconnected():
         c.run(1)
         assert {(a, c.leader), (c.leader, a)} & heard(c, since)
         assert c.check().ok
-        with pytest.raises(q.ArgumentError, match="for those of clients use 'loss'"):
-            c.cut((1, "c1"))
+        with pytest.raises(q.ArgumentError, match="clients have no links to each other"):
+            c.cut(("c1", "c2"))
         with pytest.raises(q.ArgumentError, match="not between node 2 and itself"):
             c.cut((2, 2))
 
