@@ -34,12 +34,12 @@ class Case(NamedTuple):
     def workload(self) -> str:
         if self.recipe == "counter":
             return "test"
-        return "lin-kv" if self.recipe in ("consul", "etcd", "redis", "syncobj") else "g-set"
+        return "lin-kv" if self.recipe in ("consul", "etcd", "lmdb", "redis", "syncobj") else "g-set"
 
     def run(self, seed: int) -> q.CheckResult:
         """The run that `quorate test` makes of this seed."""
         server = q.Server(RECIPES / f"{self.recipe}.toml", *self.arguments.split(), env=self.env)
-        nodes = 1 if self.recipe in ("counter", "redis") else 3
+        nodes = 1 if self.recipe in ("counter", "lmdb", "redis") else 3
         options = {"workload": self.workload, "time_limit": 30, "rate": 10, "determinism": "skip"}
         fields: dict[str, Any] = {"nodes": nodes, "options": options}
         if self.faults.endswith(".json"):
@@ -55,6 +55,7 @@ SAFE = [
     Case("counter", "power"),
     Case("etcd", ALL),
     Case("galera", "blackout.json"),
+    Case("lmdb", "power"),
     Case("mongodb", ALL),
     Case("nats", ALL),
     Case("postgres", ALL),
@@ -69,6 +70,7 @@ UNSAFE = [
     Case("etcd", "partition", env={"SERIALIZABLE": "1"}),
     Case("etcd", "power", "--unsafe-no-fsync"),
     Case("galera", "blackout.json", "--innodb-flush-log-at-trx-commit=0"),
+    Case("lmdb", "power", env={"SYNC": "no"}),
     Case("mongodb", "partition-leader", env={"W": "1"}),
     Case("nats", "power", env={"SYNC": "2m"}),
     Case("postgres", "power", "--synchronous-commit=off"),
