@@ -9,8 +9,8 @@
 #include "base/order.h"
 #include "cluster/program_disks.h"
 #include "cluster/rpc.h"
+#include "fault/loss.h"
 #include "guest/server/run_log.h"
-#include "report/text/words.h"
 
 #define LINE_START "%11.6f %-10s | "
 

@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "check/outcome.h"
+#include "fault/loss.h"
 #include "report/text/report.h"
 #include "report/text/words.h"
 

@@ -133,12 +133,3 @@ const char *period_name(const json_t *rows) {
     const json_t *own = json_array_get(json_object_get(json_array_get(rows, 0), "period"), 0);
     return own ? text_of(own) : "term";
 }
-
-char *loss_words(const json_t *loss) {
-    char what[64];
-    if (has(loss, "change"))
-        text_format(what, sizeof what, "the unsynced %s", text_at(loss, "change"));
-    else
-        text_format(what, sizeof what, "%lld unsynced byte(s)", whole_at(loss, "bytes"));
-    return mem_format("%s lost %s of %s", text_at(loss, "node"), what, text_at(loss, "path"));
-}

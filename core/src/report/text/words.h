@@ -30,4 +30,3 @@ bool any_has(const json_t *rows, const char *name);
 /* A row's term and the name of its column, from "period" if the protocol has its own word for a term. */
 struct words period_words(const json_t *row);
 const char *period_name(const json_t *rows);
-char *loss_words(const json_t *loss); /* "n0 lost 5 unsynced bytes of f". The caller frees it */
