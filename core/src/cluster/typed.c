@@ -75,9 +75,15 @@ static qrt_status first_follower(struct cluster *c, uint8_t verb, uint16_t *node
 static qrt_status node_of_role(struct cluster *c, const char *role, const struct verb *verb, uint16_t *node,
                                struct error *e) {
     uint8_t code = verb ? verb->code : 0;
+    qrt_status s;
     if (protocol_may_show(&c->config, role))
-        return (*node = node_shown_as(c, role, code)) ? QRT_OK : no_such_role(c, role, verb ? verb->word : "node", e);
-    return role_id(role) == ID_OF_LEADER ? leader_or_winner(c, node, e) : first_follower(c, code, node, e);
+        s = (*node = node_shown_as(c, role, code)) ? QRT_OK : no_such_role(c, role, verb ? verb->word : "node", e);
+    else
+        s = role_id(role) == ID_OF_LEADER ? leader_or_winner(c, node, e) : first_follower(c, code, node, e);
+    if (s || !verb || !targets_spare(&c->config, code, *node)) return s;
+    return error_set(e, QRT_EINVAL,
+                     "the %.40s is n%u, which the fault model lists in never_fail: to hit it anyway, write %s(%u)",
+                     role, *node, verb->word, *node);
 }
 
 qrt_status typed_node(struct cluster *c, const char *name, uint16_t *node, struct error *e) {

@@ -142,16 +142,21 @@ static void schedule_worst(struct faults *f, const struct moment *m, const struc
         moment_push(f, (struct moment){time, m->id, m->number, m->item, who[i], false, true});
 }
 
+static bool chooses_node(const struct item *it) {
+    return it->follows || it->cast;
+}
+
 /* False: the node has been freed of the strain. */
 static bool kill(struct faults *f, const struct moment *m, struct fault_action *action) {
     struct directive d = f->items[m->item].d;
     const struct condition *c = standing_find(f, m->item, m->number);
     if (!c || is_freed(c, m->node)) return false;
+    bool chosen = d.target != FAULT_NODE || chooses_node(&f->items[m->item]);
     d.verb = moment_verb(f, m);
     d.target = FAULT_NODE;
     d.node = m->node;
     uint64_t random = firing_bits(f, &d, m->number);
-    *action = (struct fault_action){d, random, m->number, false, m->item};
+    *action = (struct fault_action){d, random, m->number, false, m->item, chosen};
     moment_push(f, (struct moment){f->items[m->item].end, m->id, m->number, m->item, m->node, true, true});
     return true;
 }
@@ -175,6 +180,7 @@ static void fire(struct faults *f, const struct moment *m, struct fault_action *
     if (ends) moment_push(f, (struct moment){end, m->id, m->number, m->item, 0, true});
     bool needs_leader = d.verb == FAULT_PARTITION && names_node(&d);
     *action = (struct fault_action){d, random, m->number, !is_for_runtime(d.verb) && !needs_leader, m->item};
+    action->chosen = chooses_node(&f->items[m->item]);
     size_t record = fault_log_firing(f, m, &d, random);
     if (d.verb == FAULT_HEAL)
         conditions_heal(f);

@@ -28,6 +28,7 @@ struct fault_action {
     uint32_t number; /* firing */
     bool applied;
     uint32_t item; /* the engine's own */
+    bool chosen;   /* its node comes from a trigger, a role or chance; the plan has not given that number */
 };
 
 struct fault_fate { /* of one message; depends only on (seed, link, sequence) and the active conditions */

@@ -18,6 +18,10 @@ static bool is_overseer(const struct target_view *v, uint16_t node) {
     return node > v->seen.nodes - v->seen.overseers;
 }
 
+bool targets_spare(const struct runtime_config *c, uint8_t verb, uint16_t node) {
+    return model_spares(c->protocol->model, node) && (verb_of(verb)->stops || fault_strains(verb));
+}
+
 /* Whether the directive may choose the node. A restart also cancels an armed crash. */
 static bool suits(const struct target_view *v, const struct directive *d, uint16_t node) {
     const struct node_seen *n = &v->seen.node[node];
@@ -28,7 +32,7 @@ static bool suits(const struct target_view *v, const struct directive *d, uint16
     if (single && already && skips_same_fault(v, d)) return false;
     if (v->config->founders && d->target != FAULT_ALL && uses_shown_roles(v, d) && seen_removed(&v->seen, node))
         return false;
-    return n->up;
+    return n->up && !targets_spare(v->config, d->verb, node);
 }
 
 /* ---- roles ---- */

@@ -37,3 +37,5 @@ uint16_t targets_hit(const struct target_view *v, const struct directive *d, uin
 /* A node for each role of the directive. */
 struct fault_roles targets_cast(const struct target_view *v, const struct faults *f, const struct directive *d,
                                 uint64_t random);
+/* Whether the verb would stop a node that never fails. Only that node's number makes it a target. */
+bool targets_spare(const struct runtime_config *c, uint8_t verb, uint16_t node);

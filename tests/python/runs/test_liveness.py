@@ -1,6 +1,5 @@
 """The liveness test of a custom protocol: it drains the queues, takes nodes down, and probes."""
 
-# ruff: noqa: RUF012
 import pytest
 import quorate as q
 
@@ -89,7 +88,7 @@ def test_a_lock_may_refuse():
     q.campaign(Refuses, 1, **SMALL).assert_ok()
 
 
-@pytest.mark.parametrize("hold", [2, 10])
+@pytest.mark.parametrize("hold", [2, pytest.param(10, marks=pytest.mark.slow)])
 def test_a_queue_that_outlasts_the_bound_is_a_caveat(hold):
     found = q.campaign(variant(Lock, hold=hold), 1, **SMALL)
     assert found.ok and "not-drained" in caveats(found) and not found.judged["progress"]
@@ -124,7 +123,9 @@ def test_without_pauses_exactly_the_tolerated_nodes_are_down(recovers):
     kind = variant(Unanimous, fault_model={"pause": False, "crashes": "1", "crash_recovers": recovers})
     for plan in (q.Plan().at(1, "heal"), q.Plan().at(1, "crash", node=2)):
         found = q.campaign(kind, 2, plan=plan, workload={"clients": 1}, **SMALL)
-        assert ["2 of 3 nodes ran" in s["text"] and "was down" in s["text"] for s in found.stuck] == [True] * 2
+        assert ["2 of 3 nodes ran" in s["text"] and "was down" in s["text"] for s in found.stuck] == [
+            True
+        ] * 2
 
 
 def test_a_declared_controller_keeps_running():
