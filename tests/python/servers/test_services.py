@@ -1,0 +1,314 @@
+"""Named services, the faults that a test injects, and faults that reach nothing."""
+
+import json
+import shutil
+from pathlib import Path
+
+import pytest
+import quorate as q
+from lua_support import run_lua
+from program_support import virtual
+from quorate.cli import main
+
+pytestmark = virtual
+slow = pytest.mark.slow
+IDLE = {"command": "sleep 1000"}
+APP = {"db": IDLE, "worker": {**IDLE, "replicas": 2}}
+CALL = "bash -c ': </dev/tcp/{address}/1' 2>/dev/null || :; "  # the server refuses it
+
+
+@pytest.fixture(autouse=True)
+def _in_a_folder(tmp_path, monkeypatch):
+    monkeypatch.chdir(tmp_path)
+
+
+def checked(server, **options):
+    with q.Cluster(server, seed=1, logs="logs", recovery=1, **options) as c:
+        c.load()
+        return c.check()
+
+
+def run(test, services=APP, check=None, **options):
+    return checked(q.Server(services=services, test=CALL + test, check=check), **options)
+
+
+def log(name):
+    return Path(f"logs/{name}.log").read_text()
+
+
+def steps(result):
+    return [row["says"] for row in result.directives]
+
+
+def caveat(result, kind="fault-never-happened"):
+    return "".join(c.text for c in result.caveats if c.kind == kind)
+
+
+def test_a_service_has_its_own_name_variables_and_replicas():
+    Path("sub").mkdir()
+    Path("app.toml").write_text(f"""
+        test = "{CALL} grep worker /etc/hosts"
+        [environment]
+        A = 1
+        B = 2
+        [services.worker]
+        command = "echo {{name}} {{number}}/{{count}} {{others}} $A$B ${{PWD##*/}} {{arguments}}; sleep 99"
+        folder = "sub"
+        replicas = 2
+        depends_on = [  # a comment
+            'db',
+        ]
+        [services.worker.environment]
+        B = 3
+        [services.db]
+        command = "echo $A$B; sleep 99"
+    """)
+    assert checked(q.Server("app.toml", "-x")).ok
+    assert (log("db"), log("worker-2")) == ("12\n", "worker-2 2/2 127.1.0.2 13 sub -x\n")
+    assert log("test") == "127.1.0.2 worker-1 worker\n127.1.0.3 worker-2 worker\n"
+
+
+def test_a_service_starts_after_the_init_of_its_dependency():
+    app = {"command": "date +%S; sleep 99", "depends_on": ["db"], "start_timeout": 2}
+    assert run("true", {"app": app, "db": {**IDLE, "init": "sleep 5"}}).ok
+    assert log("app") == "06\n"
+
+
+@pytest.mark.parametrize(
+    ("text", "error"),
+    [
+        ('depends_on = ["b"]\n[services.b]\ncommand = "x"\ndepends_on = ["web"]', "cycle"),
+        ('depends_on = ["wab"]', "'wab', which is not a service"),
+        ('depends_on = ["web"', "no closing ]"),
+        ('depends_on = ["a" "b"]', "expected a comma"),
+        ("depends_on = [1]", "only strings"),
+        ('restart = "on-failure:x"', "unless-stopped"),
+        ("replicas = 0", "replicas"),
+        ("replica = 2", "service web.*did you mean 'replicas'"),
+        ('test = "x"', "above the first"),
+        ("[services.web.command]", "same name"),
+        ("[services.b]", "b needs a 'command'"),
+        ("[services.all]", "already use that word"),
+        ("[services.web-2]", "those of replicas"),
+        ("[processes]\na = 'x'", "belongs to one of them"),
+    ],
+)
+def test_a_wrong_definition_is_refused(text, error):
+    Path("app.toml").write_text(f'[services.web]\ncommand = "x"\n{text}')
+    with pytest.raises(q.QuorateError, match=error):
+        q.Server("app.toml")
+
+
+def test_the_services_decide_the_nodes():
+    with pytest.raises(q.UsageError, match="db,worker-1,worker-2"):
+        q.Cluster(q.Server(services=APP), nodes=2)
+
+
+@slow
+@pytest.mark.parametrize(
+    ("policy", "code", "restarts", "verdict"),
+    [
+        ("no", 1, 0, "violated"),
+        ("on-failure", 1, 3, "ok"),
+        ("on-failure", 0, 0, "unknown"),
+        ("on-failure:2", 1, 2, "violated"),
+        ("always", 0, 3, "ok"),
+    ],
+)
+def test_restart_policies(policy, code, restarts, verdict):
+    result = run("sleep 9", {"db": {"command": f"sleep 3; exit {code}", "restart": policy}})
+    assert (result.workload["restarts"].get("db", 0), result.verdicts["no-exception"]) == (restarts, verdict)
+    assert ("db exited by itself" in str(result)) == bool(restarts)
+
+
+def test_a_service_that_always_exits_is_never_ready():
+    result = run(
+        "true", {"db": {"command": "echo Error: no key; exit 1", "restart": "always", "start_timeout": 2}}
+    )
+    assert result.verdict == "unknown" and "exited 5 times" in str(result) and "no key" in str(result)
+
+
+def test_plans_and_calls_take_names():
+    with q.Cluster(q.Server(services={**APP, "primary": IDLE}, test="true")) as c:
+        c.apply(q.Plan().crash("worker", at=1).cut("db-1", "worker", at=2).pause("primary", at=3))
+        c.loss(1, from_="test", to="worker-2")
+        c.pause("primary")
+        with pytest.raises(q.NotFoundError, match="no host 'worker-3'; the hosts are db, primary, worker-1"):
+            c.crash("worker-3")
+        assert steps(c.check()) == [
+            *(
+                "crash worker-1",
+                "crash worker-2",
+                "cut between db and worker-1",
+                "cut between db and worker-2",
+            ),
+            *("pause primary", "loss from c1 to worker-2", "pause primary"),
+        ]
+
+
+def test_n1_warns_of_the_host_that_it_hits():
+    with q.Cluster(q.Server(**IDLE), nodes=2) as c:
+        for act in (lambda: c.pause("n1"), lambda: c.apply(q.Plan().crash("n1").heal())):
+            with pytest.warns(UserWarning, match='the host n0.*"host:n1"'):
+                act()
+        c.apply(q.Plan().crash("host:n1"))
+        assert steps(c.check()) == ["pause n0", "crash n0", "heal", "crash n1"]
+    assert q.Plan().crash("n1") == q.Plan().crash(1) and "n1" not in q.Plan().crash("n1").to_json()
+
+
+@slow
+def test_the_nemesis_keeps_to_its_services():
+    result = run("sleep 20", nemesis="kill-worker,pause-db,loss-db", nemesis_interval=1, time_limit=20)
+    assert set(steps(result)) == {"crash worker-1", "crash worker-2", "pause db", "loss from db"}
+    with pytest.raises(q.NotFoundError, match="db,worker-1"):
+        run("true", nemesis="kill-web")
+
+
+@slow
+def test_only_the_service_with_a_leader_has_followers():
+    services = {"app": {**IDLE, "replicas": 3}, "db": {**IDLE, "replicas": 2, "leader": "echo db-2"}}
+    result = run("for i in 1 2 3 4; do quorate-fault crash follower for=1; sleep 2; done", services)
+    assert [fault["nodes"] for fault in result.workload["faults"]] == [[4]] * 4
+
+
+def test_the_test_crashes_a_service_and_waits_for_it():
+    test = "quorate-fault crash worker-2 disk=lost; quorate-fault wait_ready timeout=2 || date +%S;"
+    test += "(sleep 3; quorate-fault restart worker) & "
+    test += "env -i /bin/sh -c 'quorate-fault wait_ready worker'; date +%S"
+    result = run(test)
+    assert result.ok and not caveat(result), result
+    late = "quorate-fault: worker-2 is not ready after 2 s: it has crashed; restart it first"
+    assert log("test").splitlines() == [late, "03", "07"]
+    assert steps(result) == ["crash worker-2", "restart worker-1", "restart worker-2"]
+
+
+@slow
+@pytest.mark.parametrize(
+    "words",
+    [
+        "",
+        "crash",
+        "crash dbb",
+        "crsh db",
+        "crash db --for 1",
+        "crash leader",
+        "add",
+        "crash test",
+        "wait_ready random",
+    ],
+)
+def test_a_refused_fault_is_neither_a_pass_nor_a_finding(words):
+    assert "refused" in caveat(run(f"quorate-fault {words} || :"), "fault-impossible")
+    assert run(f"quorate-fault {words}").verdict == "unknown"
+
+
+@slow
+def test_a_graceful_stop_returns_when_the_node_is_down():
+    run("quorate-fault crash db grace=4; date +%S", {"db": {"command": "trap '' TERM; sleep 99"}})
+    assert log("test") == "05\n"
+
+
+@slow
+def test_faults_after_the_time_limit_are_healed_before_the_check():
+    result = run(
+        "sleep 5; quorate-fault crash db", check="quorate-fault wait_ready timeout=0.1", time_limit=1
+    )
+    assert result.verdicts["check"] == "ok" and not caveat(result)
+    assert "raise time_limit" in caveat(run("quorate-fault crash db; sleep 5", time_limit=1))
+
+
+@slow
+def test_faults_are_healed_although_others_were_still_to_come():
+    check = "quorate-fault wait_ready timeout=0.1"
+    result = run("quorate-fault crash db; quorate-fault pause db at=30", check=check)
+    assert result.verdicts["check"] == "ok", result
+
+
+@slow
+def test_logs_beside_the_users_files_are_hidden_and_replace_nothing():
+    Path("logs").mkdir()
+    Path("logs/web.log").write_text("mine")
+    assert run("ls -A logs").hash == run("ls -A logs").hash and log("test") == "web.log\n"
+    with pytest.raises(q.UsageError, match=r"your own web\.log"):
+        run("true", {"web": IDLE})
+    assert log("web") == "mine"
+
+
+@slow
+def test_the_python_object_has_the_methods_of_a_cluster():
+    Path("calls.py").write_text("""if True:
+        import quorate as q
+        s = q.Services()
+        s.partition(["db"], ["worker"])
+        s.delay({"uniform": [0.1, 0.2]}, from_="test", for_="1s")
+        s.pause("db")
+        try:
+            s.wait_ready("worker", "db", timeout=1)
+        except TimeoutError as error:
+            print(error)
+        s.restart("db")
+    """)
+    result = run("python3 calls.py")
+    assert steps(result) == ["partition", "delay from c1", "pause db", "restart db"], result
+    assert "it is paused" in log("test") and "calls.py:11: UserWarning: 'restart' did nothing" in log("test")
+    assert "restart db did nothing" in caveat(result)
+    with pytest.raises(q.UnsupportedError, match="quorate test --server"):
+        q.Services()
+
+
+@slow
+@pytest.mark.skipif(not shutil.which("node"), reason="needs node")
+def test_node_calls_the_command():
+    Path("calls.js").write_text(
+        "require('child_process').execSync('quorate-fault partition db,worker-1 worker-2')"
+    )
+    assert "partition db worker-1 | worker-2" in str(run("node calls.js; sleep 1"))
+
+
+@slow
+def test_a_replay_injects_the_fault_once():
+    server = q.Server(services=APP, test=CALL + "sleep 3; quorate-fault crash db; echo lost; false")
+    found = (
+        q.campaign(server, seeds=1, nemesis="pause-worker", nemesis_interval=1, time_limit=8)
+        .violations[0]
+        .run
+    )
+    with q.replay(found) as c:
+        assert steps(c.check()).count("crash db") == 1 and c.check().hash == found["hash"]
+    with q.replay(q.shrink(found)) as c:
+        assert steps(c.check()) == ["crash db"] and "raise time_limit" not in str(c.check())
+
+
+@slow
+def test_lua_defines_services():
+    run_lua(f"""
+        local q = require "quorate"
+        local idle = {{ command = "sleep 99", replicas = 2 }}
+        local test = [[{CALL} sleep 2; quorate-fault pause db-2]]
+        local server = q.server {{ services = {{ web = idle, db = idle }}, test = test }}
+        local plan = q.plan():crash("web", {{ at = 1 }})
+        local found = q.campaign {{ protocol = server, seeds = 1, plan = plan }}
+        assert(found.ok and found.directives[2].says == "crash web-2")
+        assert(found.directives[3].says == "pause db-2")
+    """)
+
+
+def test_latency_and_loss_reach_the_test_of_a_service():
+    run(f"date +%S; quorate-fault loss 1 for=3; {CALL} date +%S", {"db": IDLE}, latency="1s")
+    first, second = map(int, log("test").split())
+    assert first == 3 and second >= first + 3 + 2
+
+
+@pytest.mark.parametrize("options", [{"nemesis": "loss"}, {"latency": "50ms"}])
+def test_a_fault_that_reaches_no_link_is_a_caveat(options):
+    result = checked(q.Server(**IDLE, ready="true", test=CALL + "sleep 4"), nodes=2, time_limit=4, **options)
+    assert "reached no link" in caveat(result) and '"c1"' in caveat(result)
+
+
+@slow
+@pytest.mark.parametrize(("leader", "code"), [("false", 3), ("[ $(date +%S) -gt 8 ]; echo n0", 0)])
+def test_a_leader_command_must_work_after_the_recovery(leader, code):
+    fields = {**IDLE, "ready": "true", "test": CALL + "sleep 4", "leader": leader}
+    Path("app.toml").write_text("".join(f"{name} = {json.dumps(text)}\n" for name, text in fields.items()))
+    flags = ["--nemesis=kill-leader", "--time-limit=4", "--seeds=2", "--jobs=1", "--node-count=2"]
+    assert main(["test", "--server=app.toml", *flags]) == code
