@@ -152,9 +152,11 @@ static qrt_status resolve_folders(json_t *value, struct error *e) {
     free(folder);
     json_object_foreach(json_object_get(value, "services"), name, service) {
         const char *own = json_string_value(json_object_get(service, "folder"));
-        if (own && *own != '/')
-            json_object_set_new(service, "folder", json_sprintf("%s/%s", text_at(value, "folder"), own));
-        if (own && resolve_folders(service, e)) return e->status;
+        if (!own) continue;
+        folder = *own == '/' ? mem_string(own) : mem_format("%s/%s", text_at(value, "folder"), own);
+        put_text(service, "folder", folder);
+        free(folder);
+        if (resolve_folders(service, e)) return e->status;
     }
     return QRT_OK;
 }
