@@ -143,9 +143,9 @@ assert(campaign.properties.mine == 1)
 local flag, flags = false, { false }
 for _, toggle in ipairs { function() flag = not flag end, function() flags[1] = not flags[1] end } do
    local Late = { judged_by = "", on_start = function(self) self:send(1, 1) end }
-   function Late:on_message(_, count)
-      self.state = count
-      if count == 300 then toggle() else self:send(1, count + 1) end
+   function Late:on_message(_, hops)
+      self.state = hops
+      if hops == 300 then toggle() else self:send(1, hops + 1) end
    end
    local _, why = pcall(function()
       return assert(q.explore { protocol = Late, nodes = 1, inputs = 400, links = "reliable fifo" })

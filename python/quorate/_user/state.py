@@ -97,8 +97,8 @@ def slots_of(kind: type) -> list[tuple[str, Any]]:
     return _layout(kind)[1]
 
 
-def native_base(kind: type) -> type | None:
-    """The built-in base of a class, if its objects have only attributes and that base's contents."""
+def native_base(kind: Any) -> Any:
+    """The built-in base of a class, if its objects have only attributes and its contents; else None."""
     if kind in copyreg.dispatch_table or issubclass(kind, _NAMED) or kind.__module__ in _LOGGERS:
         return None
     # A frozen dataclass with slots gets hooks for pickle, which only list its fields.
