@@ -14,7 +14,7 @@ from functools import partial
 from operator import attrgetter
 from typing import TYPE_CHECKING, Any, Literal, cast
 
-from quorate._quorate import ffi, lib, plain_decode, plain_encode
+from quorate._quorate import actions_install, ffi, lib, plain_decode, plain_encode, state_bytes, steps_connect
 from quorate.errors import ArgumentError, QuorateError, RangeError, WrongTypeError, error_from
 
 if TYPE_CHECKING:
@@ -23,6 +23,7 @@ if TYPE_CHECKING:
 __all__ = [
     "Handle",
     "Seconds",
+    "actions_install",
     "bytes_at",
     "c_text",
     "check",
@@ -34,6 +35,8 @@ __all__ = [
     "library_text",
     "plain_decode",
     "plain_encode",
+    "state_bytes",
+    "steps_connect",
     "text_at",
     "to_ns",
     "to_seconds",

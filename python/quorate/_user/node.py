@@ -41,8 +41,18 @@ from typing import Any, ClassVar, TypeVar
 
 from quorate import plain
 from quorate._bridge.boundary import watch_class
-from quorate._bridge.ffi import NEVER, Seconds, c_text, encode, ffi, lib, plain_encode, text_at, to_ns
-from quorate._quorate import actions_install
+from quorate._bridge.ffi import (
+    NEVER,
+    Seconds,
+    actions_install,
+    c_text,
+    encode,
+    ffi,
+    lib,
+    plain_encode,
+    text_at,
+    to_ns,
+)
 from quorate._user.project import note_import
 from quorate._user.randomness import NodeRandom, context_of
 from quorate._user.requests import address_of, written

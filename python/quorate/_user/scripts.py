@@ -9,8 +9,17 @@ from functools import partial
 from typing import Any
 
 from quorate import plain
-from quorate._bridge.ffi import bytes_at, encode, ffi, hint, lib, plain_decode, plain_encode, warn
-from quorate._quorate import steps_connect
+from quorate._bridge.ffi import (
+    bytes_at,
+    encode,
+    ffi,
+    hint,
+    lib,
+    plain_decode,
+    plain_encode,
+    steps_connect,
+    warn,
+)
 from quorate._user import requests, watchdog
 from quorate._user.attributes import copy_node, described, plain_state, save
 from quorate._user.byzantine import classes_of

@@ -14,8 +14,7 @@ from itertools import chain
 from types import FunctionType, MemberDescriptorType
 from typing import Any
 
-from quorate._bridge.ffi import warn
-from quorate._quorate import state_bytes
+from quorate._bridge.ffi import state_bytes, warn
 from quorate._user.contents import contents
 from quorate._user.lines import line_of_attribute
 from quorate._user.shared_code import Key, Shared, path_of, source_of

@@ -15,7 +15,7 @@ from functools import lru_cache, partial
 from types import CodeType, EllipsisType
 from typing import Any, NamedTuple
 
-from quorate._quorate import state_bytes
+from quorate._bridge.ffi import state_bytes
 from quorate._user.canonical import NOTHING_SHARED, frozen_contents
 from quorate._user.node import Node
 from quorate._user.randomness import NodeRandom
