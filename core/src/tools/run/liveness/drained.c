@@ -54,11 +54,13 @@ static void await_clients(struct runner *r) {
     l->stage = DRAINING;
 }
 
-/* Ignored requests never drain, so a quiet time is enough. Nodes that have just restarted get that time to rejoin. */
+/* Ignored requests never drain, so a quiet time is enough. Nodes that have just restarted get that time to rejoin
+ * before others go down. */
 static void drain(struct runner *r) {
     struct liveness *l = r->liveness;
     int64_t quiet = (l->backlog ? l->moved : r->probe_began) + runner_patience(r) / QUIET_PARTS;
-    if (runner_now(r) < quiet) return run_to(r, quiet, NULL);
+    bool waits = l->backlog || liveness_core_size(r) < r->result.nodes;
+    if (waits && runner_now(r) < quiet) return run_to(r, quiet, NULL);
     liveness_take_down(r);
     for (uint16_t i = 1; i <= r->result.nodes; i++) {
         bool honest = !node_list_has(protocol_byzantine(r->own), i);
