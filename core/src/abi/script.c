@@ -506,7 +506,7 @@ static void show_specification(struct own_script *s) {
     s->specification.context = s;
     s->specification.judge = own_judge;
     s->specification.copy = script_copy;
-    if (s->specification.count || s->specification.deadlock || s->specification.settle > SETTLE_DEFAULT_NS)
+    if (s->specification.count || s->specification.deadlock || s->specification.settle_given)
         s->code.specification = &s->specification;
 }
 
