@@ -38,7 +38,6 @@ enum behaviour {
     BEHAVIOUR_SILENT_SYNCS,         /* a sync triggers a fault even if its step neither logs nor sends */
     BEHAVIOUR_UNSUPPORTED_REQUESTS, /* a client's error `not-supported` is recognised */
     BEHAVIOUR_TEST_CALLS,           /* a test can inject faults */
-    BEHAVIOUR_HEALS_AFTER_CANCEL,   /* the end of the plan does not cancel the steps that heal */
     BEHAVIOUR_LEADER_PROBE,         /* a command `leader` that has named no leader runs again after the recovery */
 
     /* Built-in protocols. */
@@ -46,6 +45,7 @@ enum behaviour {
     BEHAVIOUR_LATE_HINTS,       /* a sloppy write leaves hints even after it has its quorum */
 
     /* Faults and timers. */
+    BEHAVIOUR_HEALS_AFTER_CANCEL,  /* the end of the plan does not cancel the steps that heal */
     BEHAVIOUR_FRESH_STREAMS,       /* each added plan has its own random numbers */
     BEHAVIOUR_SHOWN_ROLES,         /* a role means the members whose status shows it */
     BEHAVIOUR_ROLES_SKIP,          /* a role skips nodes that are under the same fault */

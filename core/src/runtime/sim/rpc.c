@@ -94,7 +94,7 @@ bool sim_rpc_heal(void *sim) {
     }
     if (s->own_test) sim_servers_note_healing(s);
     if (faults_coming(s->faults)) add_verb(&plan, FAULT_CANCEL, FAULT_NODE);
-    if (plan.count && s->servers && runtime_has(&s->config, BEHAVIOUR_HEALS_AFTER_CANCEL))
+    if (plan.count && runtime_has(&s->config, BEHAVIOUR_HEALS_AFTER_CANCEL))
         apply_now(s, &plan); /* or it would cancel the following steps too */
     if (troubled) add_verb(&plan, FAULT_HEAL, FAULT_NODE);
     if (strained) add_verb(&plan, FAULT_FREE, FAULT_ALL);
