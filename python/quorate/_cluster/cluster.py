@@ -128,7 +128,8 @@ class Cluster(Faults, Led, ClusterSlips):
     Args:
         protocol: The name of a built-in protocol, a subclass of :class:`~quorate.Node`, or a
             :class:`~quorate.Program`.
-        nodes: The number of nodes. None means 3, or for a server with services, all their replicas.
+        nodes: The number of nodes. None means 3. If a server definition lists services, None means one node
+            for each replica of each service.
         seed: The seed of all random choices.
         runtime: "sim" for a deterministic simulation, or "live" for real time.
         machine: The replicated state machine: "kv", "register", "counter", "lock", or a subclass of

@@ -41,7 +41,9 @@ LOOKED_AT = 1_000_000  # events that the replay of a capture records, to show th
 
 def campaign_arguments(sub: Parser) -> None:
     flags.add_protocol(
-        sub, "see `quorate protocols`, or your FILE.py[:CLASS], MODULE:CLASS or FILE.lua (default: raft)"
+        sub,
+        "the protocol to test: a name from `quorate protocols`, or your code as FILE.py[:CLASS], "
+        "MODULE:CLASS or FILE.lua (default: raft)",
     )
     sub.add_argument(
         "--property",
