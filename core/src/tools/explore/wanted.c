@@ -120,7 +120,7 @@ static const struct option_spec fields[] = {
     {"crashes", OPTION_INTEGER, AT(bounds.crashes), 0, BOUND_MAX, "0", .flag = "K", .help = "maximum number of crashes in a run"},
     {"timeouts", OPTION_ANY, .read = read_timeout_bound, .flag = "K", .help = "maximum number of timeouts in a run, or any (default: 0)"},
     {"duplicates", OPTION_INTEGER, .high = BOUND_MAX, .flag = "K", .help = "maximum number of duplicated messages in a run (default: no limit)"},
-    {"anywhere", OPTION_BOOL, AT(bounds.anywhere), .flag = "", .help = "try each proposal at every node, instead of at one fixed node (default: on for raft and custom protocols)"},
+    {"anywhere", OPTION_BOOL, AT(bounds.anywhere), .flag = "", .help = "try each proposal at every node, instead of at one fixed node (default: on for custom protocols, and for protocols in which any node may become the leader)"},
     {"links", OPTION_DOCUMENT, .flag = "KIND", .help = "what the links guarantee: fifo, reliable, reliable,fifo or any"},
     {"capacity", OPTION_INTEGER, AT(bounds.capacity), 1, 100, .flag = "K", .help = "cut a run off when a FIFO link holds more than this many messages"},
     {"depth", OPTION_INTEGER, AT(bounds.depth), 1, 1e6, .flag = "K", .help = "cut runs off after that many steps"},
