@@ -168,6 +168,16 @@ def test_rows_that_were_corrected_are_not_mixed_with_those_of_0_5(tmp_path, aske
         q.sweep(save=file, seeds=2, **asked)
 
 
+def test_rows_of_two_revisions_are_not_mixed(tmp_path):
+    file, plan = tmp_path / "rows", q.Plan().isolate("follower", at=1)
+    for seeds in 1, 2:
+        q.sweep(save=file, seeds=seeds, plan=plan)
+    assert len(q.SweepResult.load(file)) == 2
+    file.write_text(file.read_text().replace('"revision":4,', ""), newline="\n")
+    with pytest.raises(q.ForeignError, match="another version"):
+        q.sweep(save=file, seeds=3, plan=plan)
+
+
 def test_a_sweep_of_an_earlier_release_is_loaded_but_not_continued(tmp_path):
     file = tmp_path / "rows"
     swept = q.sweep(save=file, **UNSORTED)

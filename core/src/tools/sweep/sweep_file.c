@@ -8,6 +8,7 @@
 
 #include "base/file.h"
 #include "base/json.h"
+#include "base/revision.h"
 #include "base/text.h"
 
 #define READ_MOST (UINT64_C(16) << 30)
@@ -115,6 +116,7 @@ qrt_status sweep_file_open(struct sweep_file *f, const char *path, json_t *spec,
                            sweep_row_fn *row, void *context, struct error *e) {
     struct sweep_saved saved = {.path = path};
     json_t *head = heading(spec);
+    if (since == ROWS_NEW) put_int(head, "revision", REVISION_MAX); /* it may change before the version does */
     char *line = text_of_json(head, JSON_COMPACT | JSON_SORT_KEYS);
     qrt_status s = !os_may(path, 0) ? QRT_OK : file_read(path, READ_MOST, &saved.text, e);
     if (!s && saved.text.size) s = resume(&saved, head, since, columns, row, context, e);
