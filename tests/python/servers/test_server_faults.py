@@ -45,6 +45,20 @@ def test_a_fault_that_names_a_client_makes_its_requests_time_out(fault, ends):
     assert result.verdict == "ok" and 0.8 < result.workload["availability"] < 1, result
 
 
+def test_a_cut_reaches_a_client():
+    assert 0.8 < checked({"do": "isolate", "node": "c1"}).workload["availability"] < 1
+
+
+@pytest.mark.parametrize("delay, saved", [(0.5, True), (1.5, False)])
+def test_a_slow_disk_delays_a_sync(delay, saved, tmp_path):
+    (tmp_path / "saves.sh").write_text(SAVES)
+    server = q.Server(command="sh saves.sh {folder}", ready="true", folder=str(tmp_path))
+    with q.Cluster(server, nodes=1, logs=str(tmp_path / "logs")) as c:
+        c.slow(1, f"{delay}s", disk=True)
+        c.run(2)
+    assert ("saved" in (tmp_path / "logs/n0.log").read_text()) == saved
+
+
 def test_tcp_hides_copies_and_disorder_from_a_client():
     plan = [{"do": verb, "probability": 0.5, "to": "c2", "both": True} for verb in ("duplicate", "reorder")]
     result = checked(*plan)
