@@ -31,6 +31,18 @@ local function echo()
    return Echo
 end
 
+-- The file and the line of an error are part of the hash only in saved runs of earlier releases.
+function TestScript:test_the_hash_of_an_error()
+   local function hash(file, revision)
+      local Fails = { name = "Fails", on_propose = load("error 'no'", file) }
+      local c <close> = q.cluster { protocol = Fails, nodes = 1, revision = revision }
+      pcall(c.propose, c, "x")
+      return c.hash
+   end
+   lu.assertEquals(hash "@here.lua", hash "@there.lua")
+   lu.assertNotEquals(hash("@here.lua", 3), hash("@there.lua", 3))
+end
+
 -- A timer reaches its deadline despite rounding, and a fault finds a role of the protocol.
 function TestScript:test_deadlines_and_roles()
    local Ticks, early = { name = "Ticks" }, 0

@@ -41,7 +41,7 @@ enum behaviour {
     BEHAVIOUR_LEADER_PROBE,         /* a command `leader` that has named no leader runs again after the recovery */
 
     /* Built-in protocols. */
-    BEHAVIOUR_DROPS_DUPLICATES, /* ring and bully recognise a duplicated message */
+    BEHAVIOUR_DROPS_DUPLICATES, /* two election protocols recognise a duplicated message */
     BEHAVIOUR_LATE_HINTS,       /* a sloppy write leaves hints even after it has its quorum */
 
     /* Faults and timers. */
@@ -53,6 +53,7 @@ enum behaviour {
     BEHAVIOUR_SCALED_SWEEPS,       /* a sweep's generated faults fit the timers of a custom protocol */
 
     /* Waiting and checking. */
+    BEHAVIOUR_UNHASHED_ERRORS, /* the trace's hash does not cover the text of a handler's error */
     BEHAVIOUR_FAIR_PROBE,      /* liveness is probed after the load has stopped and the queues have drained */
     BEHAVIOUR_REPLICATED_DATA, /* the condition `replicated` waits for the data of reachable replicas */
     BEHAVIOUR_WRITES_PROPOSE,  /* a value that a client writes to a register counts as proposed */
