@@ -19,6 +19,7 @@ REPORTED = "the report has it as text"
 NOT_REACHED = {
     "Python": {
         "qrt_abi_version": BUILT_WITH,
+        "qrt_ctx_mono": "qrt_ctx_now, in seconds",
         "qrt_ctx_reject": "bindings/python/steps.c calls it",
         "qrt_cluster_size": "the status has the nodes",
         "qrt_maglev_fill": "of offsets and skips, which follow from names: qrt_maglev_weighted",

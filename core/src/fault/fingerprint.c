@@ -38,7 +38,7 @@ static uint64_t directive_hash(const struct directive *d, uint16_t nodes) {
     size_t named = (nodes > FAULT_NODES_MAX ? nodes : FAULT_NODES_MAX) + 1u;
     uint64_t hash = hash_bytes(d->group_of, named, hash_bytes(fields, sizeof fields, 0));
     if (directive_has_roles(d)) hash = hash_bytes(d->group_of + ID_OF_LEADER, 2, hash);
-    for (uint16_t id = ID_OF_WORD; id <= ID_OF_LAST; id++)
+    for (uint16_t id = ID_OF_WORD; id <= (uint16_t)ID_OF_LAST; id++)
         if (directive_has_role(d, id)) hash = hash_fold(hash, d->words.names[id - ID_OF_WORD] + d->group_of[id]);
     if (d->clients.count) hash = hash_bytes(&d->clients, sizeof d->clients, hash);
     if (d->stream) hash = hash_fold(hash, d->stream);

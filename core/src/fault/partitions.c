@@ -3,6 +3,7 @@
 
 /* Fisher and Yates, from keyed bits. */
 static uint16_t shuffled_nodes(uint16_t *ids, uint16_t nodes, uint64_t random) {
+    CHECK(nodes >= 1);
     for (uint16_t i = 0; i < nodes; i++) ids[i] = (uint16_t)(i + 1);
     for (uint16_t i = 0; i + 1 < nodes; i++) {
         uint16_t j = (uint16_t)(i + random_scale(draw_bits(random, DRAW_SHUFFLE, i), (uint64_t)(nodes - i)));

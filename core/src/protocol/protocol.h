@@ -533,6 +533,7 @@ struct protocol {
     bool (*misorders)(const void *options, struct bytes less, struct bytes greater);
     struct option_table options;
     size_t options_size;
+    bool changed_in_0_6; /* so a sweep of an earlier release cannot be continued */
     const struct fault_model *model;
     void *(*create)(const struct protocol_config *config);
     void (*destroy)(void *state);

@@ -153,7 +153,7 @@ struct fault_roles targets_cast(const struct target_view *v, const struct faults
     struct fault_roles roles = {{targets_leader(v, d)}};
     uint16_t who[SIM_NODES_MAX], widest = 0, most = 0;
     bool draws = verb_scope(d->verb) == SCOPE_NODE;
-    for (uint16_t id = ID_OF_FOLLOWER; id <= ID_OF_LAST; id++) {
+    for (uint16_t id = ID_OF_FOLLOWER; id <= (uint16_t)ID_OF_LAST; id++) {
         if (!directive_has_role(d, id)) continue;
         struct role_name role = role_name(&d->words, id);
         uint16_t count = targets_of_role(v, d, role.text, who);

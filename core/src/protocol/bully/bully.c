@@ -245,6 +245,7 @@ const struct protocol protocol_bully = {
     .values = true,
     .elects = true,
     .options = {"bully", option_specs},
+    .changed_in_0_6 = true,
     .options_size = sizeof(struct bully_options),
     .model = &election_bounded,
     .create = bully_create,

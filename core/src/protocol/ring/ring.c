@@ -347,6 +347,7 @@ const struct protocol protocol_ring = {
     .values = true,
     .elects = true,
     .options = {"ring", option_specs},
+    .changed_in_0_6 = true,
     .options_size = sizeof(struct ring_options),
     .model = &election_bounded,
     .create = ring_create,

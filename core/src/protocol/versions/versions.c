@@ -412,6 +412,7 @@ const struct protocol protocol_versions = {
     .leaderless = true,
     .versioned = true,
     .options = {"versions", option_specs},
+    .changed_in_0_6 = true,
     .options_size = sizeof(struct versions_options),
     .model = &model,
     .create = versions_create,

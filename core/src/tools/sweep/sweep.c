@@ -476,8 +476,7 @@ static void rows_since(struct sweep *s, enum sweep_rows release) {
 /* Whether 0.5.0 may have given other rows. It had no queue for locks and no audit of named workloads, and some protocols
  * were corrected since. */
 static bool differs_from_0_5(const struct cluster *c) {
-    return c->workload.ttl_ns || runtime_workload(&c->config) ||
-           text_lists("bully ring versions", c->config.protocol->name);
+    return c->workload.ttl_ns || runtime_workload(&c->config) || c->config.protocol->changed_in_0_6;
 }
 
 /* Whether 0.4.0 may have given other rows. It counted aborts as ok, missed outages at the beginning, and counted the
