@@ -21,7 +21,7 @@ struct script {
     uint64_t own;                /* the user's node; 0: its constructor failed */
     uint16_t node, member_count; /* the members are 1 to member_count */
     bool byzantine, serves;      /* serves: the cluster has a named workload */
-    bool writes_propose; /* BEHAVIOUR_WRITES_PROPOSE */
+    bool writes_propose;         /* BEHAVIOUR_WRITES_PROPOSE */
     int32_t topology;
     struct random random;
     struct timer_names timers;

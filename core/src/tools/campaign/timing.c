@@ -54,7 +54,8 @@ bool timing_add(struct timing *t, json_t *part) {
     json_t *list, *piloted, *broadcasts, *timers, *seeds, *count;
     json_int_t ns, links, recovery, fault;
     const char *scale;
-    if (json_unpack(part, "[o, I, I, o, o, o, o, I]", &list, &links, &recovery, &piloted, &broadcasts, &timers, &seeds, &fault))
+    if (json_unpack(part, "[o, I, I, o, o, o, o, I]", &list, &links, &recovery, &piloted, &broadcasts, &timers, &seeds,
+                    &fault))
         return false;
     struct time_scales scales = {.count = json_array_size(list), .links = links, .recovery = recovery};
     if (scales.count > TIME_SCALES_MAX || !is_scale(links) || !is_scale(recovery)) return false;

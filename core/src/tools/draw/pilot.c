@@ -76,7 +76,8 @@ static void add_faults(struct run_spec *spec, const struct fault_model *model) {
 static void draw_pilot(struct run_spec *spec, struct draw_request request, int64_t scale_ns) {
     request.scales = NULL;
     request.plan = &(struct plan){0};
-    bool larger = protocol_byzantine(request.protocol).count || node_list_last(request.protocol->model->never_fail) >= NODES;
+    bool larger =
+        protocol_byzantine(request.protocol).count || node_list_last(request.protocol->model->never_fail) >= NODES;
     if (!request.nodes && !json_object_size(request.options) && !larger) request.nodes = NODES;
     spec_draw(spec, &request, 1);
     spec_replace(spec, "check", "false");

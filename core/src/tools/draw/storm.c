@@ -216,7 +216,8 @@ enum pattern { PATTERN_RIVALS, PATTERN_BAD_LINKS, PATTERN_EARLY_RESTARTS, PATTER
 
 /* Most bugs of protocols that decide proposals need rivals, so these protocols get fewer message storms. */
 static enum pattern pattern_of(const struct draw_request *request, uint64_t seed) {
-    static const enum pattern patterns[] = {PATTERN_BAD_LINKS, PATTERN_EARLY_RESTARTS, PATTERN_OVERTAKING, PATTERN_OVERTAKING};
+    static const enum pattern patterns[] = {PATTERN_BAD_LINKS, PATTERN_EARLY_RESTARTS, PATTERN_OVERTAKING,
+                                            PATTERN_OVERTAKING};
     const struct protocol *p = request->protocol;
     struct storm s = {.random = random_stream(seed, 71, RANDOM_CONFIG)};
     if (!p->user || protocol_is_program(p) || !release_has(request, PART_MESSAGE_STORMS)) return PATTERN_RIVALS;
@@ -311,7 +312,8 @@ int64_t storm_load(struct run_spec *spec, const struct draw_request *request, in
     /* Operations take several attempts. Those that time out or queue up behind others show nothing. */
     w->think_ns *= 2;
     w->retry_ns = w->timeout_ns = 6 * s.unit;
-    for (uint32_t i = 0; i < w->mix_count; i++) if (w->mix[i].operation == COMMAND_WRITE) w->mix[i].weight *= 3; /* more writes that can be lost */
+    for (uint32_t i = 0; i < w->mix_count; i++)
+        if (w->mix[i].operation == COMMAND_WRITE) w->mix[i].weight *= 3; /* more writes that can be lost */
     return 2 * UNITS * s.unit;
 }
 
