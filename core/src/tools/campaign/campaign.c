@@ -644,6 +644,7 @@ static void add_timing(const struct campaign *c, json_t *root) {
     char warning[ERROR_TEXT_MAX];
     json_object_set_new(root, "time_scales", timing_scales(&c->asked.timing));
     if (timing_warning(&c->asked.timing, warning)) add_warning(root, warning);
+    if (has(root, "stuck") && timing_explains_stuck(&c->asked.timing, warning)) add_warning(root, warning);
 }
 
 /* Returns the number of events of all seeds. */

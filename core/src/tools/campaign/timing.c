@@ -87,17 +87,34 @@ json_t *timing_scales(const struct timing *t) {
 }
 
 /* A timer that no pilot has set counts with its shortest duration, because a backoff outgrows any fault. */
-bool timing_warning(const struct timing *t, char text[ERROR_TEXT_MAX]) {
-    const char *name, *longest = "";
+static int64_t longest_timer(const struct timing *t, const char **longest) {
+    const char *name;
     json_t *timer;
     int64_t duration = 0;
     json_object_foreach(t->timers, name, timer) {
         const json_t *piloted = json_object_get(t->piloted.timers, name);
         int64_t ns = piloted ? timer_longest(piloted) : timer_shortest(timer);
-        if (ns < duration || (ns == duration && strcmp(name, longest) > 0)) continue;
+        if (ns < duration || (ns == duration && strcmp(name, *longest) > 0)) continue;
         duration = ns;
-        longest = name;
+        *longest = name;
     }
+    return duration;
+}
+
+bool timing_explains_stuck(const struct timing *t, char text[ERROR_TEXT_MAX]) {
+    const char *longest = "";
+    int64_t duration = longest_timer(t, &longest);
+    if (!t->scales.count || duration < RUN_PATIENCE * t->scales.recovery) return false;
+    text_format(text, ERROR_TEXT_MAX,
+                "the timer '%s' is set to %.4g s, so a stuck seed may only have had too little time to recover. For "
+                "longer deadlines, set time_scale in the fault model to that duration",
+                longest, (double)duration / 1e9);
+    return true;
+}
+
+bool timing_warning(const struct timing *t, char text[ERROR_TEXT_MAX]) {
+    const char *longest = "";
+    int64_t duration = longest_timer(t, &longest);
     if (!t->longest_fault || duration < t->longest_fault || duration < PILOT_TIMER_LONG_NS) return false;
     text_format(text, ERROR_TEXT_MAX,
                 "the timer '%s' is set to %.4g s, but the longest fault lasted %.4g s, so a bug that needs a longer "

@@ -19,5 +19,7 @@ void timing_enter(struct timing *t, const struct run_spec *spec, const struct dr
 json_t *timing_part(const struct timing *t);
 bool timing_add(struct timing *t, json_t *part);
 json_t *timing_scales(const struct timing *t); /* [{"scale": seconds, "seeds"}], ascending; NULL: nothing is scaled */
+/* Writes a hint for stuck seeds. False: the deadlines of the recovery fit all timers. */
+bool timing_explains_stuck(const struct timing *t, char text[ERROR_TEXT_MAX]);
 /* Writes the warning of the longest timer that no fault has outlasted. False: there is no such timer. */
 bool timing_warning(const struct timing *t, char text[ERROR_TEXT_MAX]);
