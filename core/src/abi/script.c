@@ -366,7 +366,7 @@ static qrt_status read_clients(const struct reading *r, const char *name, json_t
     struct rpc_options checked = {0};
     void *place = &checked;
     json_t *value;
-    s->defaults = json_incref(given);
+    s->code.defaults = s->defaults = json_incref(given);
     if (read_option_texts(&(struct reading){r->e, name}, given, false)) return name_source(r);
     json_object_foreach(given, name, value) {
         if (option_set(&s->protocol.options, &place, 1, name, json_string_value(value), r->e)) return name_source(r);
@@ -570,6 +570,7 @@ struct own_script *own_script_new(const qrt_script *user, struct error *e) {
     s->protocol.judged_by = s->judged_by;
     s->code = *protocol_script.user;
     s->code.class = &s->class;
+    s->code.timers = &s->class.timers;
     s->code.usual = !user->judged_by;
     for (size_t i = 0; protocol_script.options.specs[i].name; i++) s->options[i] = protocol_script.options.specs[i];
     s->protocol.options.specs = s->options;

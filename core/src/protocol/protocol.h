@@ -497,6 +497,8 @@ struct protocol_user {
     /* As `inspect`, but only the user's own fields, and a large one in its parts. May be NULL. */
     void (*parts)(const void *state, inspect_fn *field, void *context);
     const struct disk_means *disks; /* of a program: its nodes may have their own files (runtime/life.h) */
+    struct json_t **timers;         /* of a class: where its nodes find their timer log (base/timer_log.h); else NULL */
+    const struct json_t *defaults;  /* of a class: the options of a named workload that it sets; may be NULL */
 };
 
 #define KEY_REPLICAS_MAX 16

@@ -366,7 +366,8 @@ class SlowGossip(q.Node):
 
 
 def test_settle_gives_convergence_its_time():
-    assert not q.campaign(SlowGossip, 3, events=200).ok
+    assert not q.campaign(SlowGossip, 3, events=200, settle=5).ok
+    assert q.campaign(SlowGossip, 3, events=200).ok  # the default grows with the timers
     assert q.campaign(SlowGossip, 3, events=200, settle=120).ok
 
 

@@ -5,7 +5,7 @@
 #include <string.h>
 
 #include "base/json.h"
-#include "protocol/script/timer_log.h"
+#include "base/timer_log.h"
 #include "protocol/shared/models.h"
 
 void timing_init(struct timing *t) {

@@ -4,9 +4,8 @@
 #include <string.h>
 
 #include "base/cbor.h"
+#include "base/timer_log.h"
 #include "cluster/assumption.h"
-#include "protocol/script/script.h"
-#include "protocol/script/timer_log.h"
 #include "protocol/shared/models.h"
 #include "tools/draw/obey.h"
 #include "tools/draw/released.h"
@@ -134,18 +133,18 @@ static struct pilot measure(struct runner *r, json_t *broadcasts) {
 static struct pilot run_pilot(const struct draw_request *request, int64_t scale_ns, struct pilot_log log) {
     struct protocol watched = *request->protocol;
     struct protocol_user user = *watched.user;
-    struct script_class class = *(const struct script_class *)user.class;
+    json_t *of_seeds = *user.timers, *timers = json_object();
     struct run_spec spec;
-    class.timers = json_object();
-    user.class = &class;
+    *user.timers = timers;
     user.specification = NULL;
     watched.user = &user;
     draw_pilot(&spec, *request, scale_ns);
     struct runner *r = runner_new_with(&spec, &watched, false, NULL, &(struct error){0});
     struct pilot pilot = r ? measure(r, log.broadcasts) : (struct pilot){NODE_EVENTS_FREE};
     if (r) runner_free(r);
-    json_object_update_missing(log.timers, class.timers);
-    json_decref(class.timers);
+    *user.timers = of_seeds;
+    json_object_update_missing(log.timers, timers);
+    json_decref(timers);
     return pilot;
 }
 
@@ -183,7 +182,7 @@ static struct time_scales observe(const struct draw_request *request, struct pil
 
 struct time_scales pilot_scales(const struct draw_request *request, struct pilot_log log) {
     int64_t stated = request->protocol->model->time_scale;
-    if (request->protocol->step != protocol_script.step || !release_has(request, PART_TIME_SCALES))
+    if (!request->protocol->user || !request->protocol->user->timers || !release_has(request, PART_TIME_SCALES))
         return (struct time_scales){0};
     struct run_spec first;
     spec_draw(&first, request, 1);

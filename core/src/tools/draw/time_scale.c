@@ -1,9 +1,6 @@
 /* See time_scale.h. */
 #include "tools/draw/time_scale.h"
 
-#include <string.h>
-
-#include "protocol/script/script.h"
 #include "tools/draw/rpc_run.h"
 
 #define STREAM 70
@@ -20,12 +17,9 @@ static int64_t scaled(int64_t ns, double factor) {
 
 /* ---- options ---- */
 
-/* Whether the campaign or the protocol's class sets that option. A class sets one by replacing its default. */
+/* Whether the campaign or the protocol's class sets that option. */
 static bool is_given(const struct draw_request *request, const char *name) {
-    const struct option_spec *usual = protocol_script.options.specs, *own = request->protocol->options.specs;
-    for (; usual->name; usual++, own++)
-        if (!strcmp(usual->name, name) && own->standard != usual->standard) return true;
-    return json_object_get(request->options, name);
+    return json_object_get(request->options, name) || json_object_get(request->protocol->user->defaults, name);
 }
 
 /* 0: the run does not set that option. */
