@@ -226,6 +226,12 @@ size_t threads_of(const struct tracer *p, const struct process *process) {
     return count;
 }
 
+static bool is_known_thread(const struct tracer *p, pid_t id) {
+    for (size_t i = 0; i < p->thread_count; i++)
+        if (p->threads[i]->id == id) return true;
+    return false;
+}
+
 /* If the thread ends by anything but its own exit, its whole process ends, and we wait for that. */
 static void await_stop(struct tracer *p, struct thread *t) {
     struct process *process = t->process;
@@ -256,7 +262,7 @@ static void await_stop(struct tracer *p, struct thread *t) {
             if (spin == SPIN_NONE) ptrace(PTRACE_CONT, id, 0, 0);
         } else if (id == own) {
             return on_stop(p, t, status);
-        } else {
+        } else if (!is_known_thread(p, id)) { /* a known one may still report the stop after its exec */
             p->unannounced = id;
         }
     }
