@@ -293,6 +293,20 @@ def test_lua_defines_services():
     """)
 
 
+@slow
+@pytest.mark.parametrize("init", [{}, {"init": "echo once"}])
+def test_wait_ready_runs_the_command_again(init):
+    db = {"command": "touch up; sleep 2; rm up; sleep 4; touch up; sleep 99", "ready": "test -e up", **init}
+    waits = (
+        "quorate-fault wait_ready; sleep 2; quorate-fault wait_ready timeout=1 || quorate-fault wait_ready;"
+    )
+    restart = "quorate-fault crash db grace=20; quorate-fault restart db;"
+    assert run(f"{waits} date +%S; {restart} {waits} date +%S", {"db": db}).ok
+    late = "quorate-fault: db is not ready after 1 s: its command 'ready' does not succeed"
+    assert log("test").splitlines() == [late, "06", late, "12"]
+    assert log("db").count("once") == len(init)
+
+
 def test_latency_and_loss_reach_the_test_of_a_service():
     run(f"date +%S; quorate-fault loss 1 for=3; {CALL} date +%S", {"db": IDLE}, latency="1s")
     first, second = map(int, log("test").split())

@@ -35,6 +35,11 @@ const struct server_service *computer_service(const struct computer *c) {
     return is_client(c) && !asks ? &c->at.server->common : server_service_of(c->at.server, c->at.node);
 }
 
+static bool may_recheck(const struct computer *c) {
+    return computer_service(c)->ready_command && c->options->rpc.workload == RPC_TEST &&
+           revision_has(c->options->rpc.revision, BEHAVIOUR_TEST_CALLS);
+}
+
 void computer_init(struct computer *c, uint16_t id, struct server_node at, const struct program_options *o,
                    uint64_t seed) {
     *c = (struct computer){id, at, o, seed, tcp_new(address_of(id), address_of(1), at.nodes)};
@@ -44,7 +49,7 @@ static void end_processes(struct computer *c) {
     child_stop(c->child);
     c->child = NULL;
     c->task = (struct task){0};
-    c->prepared = c->said_ready = c->stopping = false;
+    c->prepared = c->said_ready = c->rechecking = c->stopping = false;
     c->excused_until = 0;
     buffer_free(&c->input);
     buffer_free(&c->output);
@@ -104,7 +109,7 @@ static qrt_status put_files(struct computer *c, const char *name, struct error *
 
 static void write_script(const struct computer *c, struct buffer *script) {
     struct rpc_numbers numbers;
-    if (!is_client(c)) return script_of_node(&c->at, script);
+    if (!is_client(c)) return script_of_node(&c->at, may_recheck(c), script);
     rpc_numbers(&c->options->rpc, c->at.nodes, &numbers, &(struct error){0});
     if (may_call(c)) buffer_printf(script, "%s", CALL_RELAY_SCRIPT);
     if (is_for_task(c))
@@ -243,6 +248,7 @@ static enum computer_trouble on_script_line(struct computer *c, struct bytes lin
     c->prepared |= !strcmp(text, "prepared");
     c->in_setup = !c->prepared && (c->in_setup || !strcmp(text, "preparing"));
     c->said_ready |= !strcmp(text, "ready");
+    c->rechecking &= strcmp(text, "ready") != 0;
     if (text_skip(&rest, "ended ")) return tell_end(c, rest, e);
     if (text_skip(&rest, "answer ")) {
         strcpy(c->task.answer, rest);
@@ -304,6 +310,13 @@ bool computer_is_ready(const struct computer *c) {
     if (c->stopping) return false;
     if (s->ready_command || c->said_ready) return c->said_ready;
     return c->prepared && tcp_listens(c->tcp, s->ready_port);
+}
+
+bool computer_recheck(struct computer *c) {
+    if (!may_recheck(c) || !computer_is_ready(c) || c->rechecking) return false;
+    buffer_printf(&c->input, "ready\n");
+    c->rechecking = true;
+    return true;
 }
 
 char *computer_tell(const struct computer *c, const char *what) {

@@ -41,6 +41,7 @@ struct computer {
     bool awaits_disk;                 /* it is down after such an exit */
     bool was_ready;                   /* at some time; so its description works */
     bool prepared, said_ready;        /* what its script has said since the start */
+    bool rechecking;                  /* its command `ready` has not succeeded since computer_recheck */
     struct buffer input, output, log; /* the last two: a line that has not ended */
     struct buffer calls;              /* of the test, each with a NUL: see call.h. The caller takes them after a step */
     char last_line[COMPUTER_LINE_MAX], last_error[COMPUTER_LINE_MAX];
@@ -59,6 +60,7 @@ void computer_stop(struct computer *c); /* kills its processes, and forgets its 
 int64_t computer_restart(struct computer *c, int64_t mono);
 const struct server_service *computer_service(const struct computer *c); /* the fields that apply to it */
 bool computer_is_ready(const struct computer *c);
+bool computer_recheck(struct computer *c); /* true: its next step runs the command `ready` again */
 /* Records as limits what it could not reach. A step does so only for a ready node, because one that starts may just be
  * waiting for its own port. */
 void computer_record_misses(const struct computer *c);

@@ -92,18 +92,31 @@ static void print_filled(const struct server_node *at, const char *before, const
 }
 
 /* A try may wait for ever for a peer that has lost power. Its limit leaves time for another try after the healing. */
-static void print_probe(const struct server_node *at, struct buffer *out) {
+static void print_try(const struct server_node *at, struct buffer *out) {
     const struct server_service *s = server_service_of(at->server, at->node);
     long long ms = s->start_timeout / 2 / (QRT_SECOND / 1000);
-    buffer_printf(out, "{ until /bin/sleep 0.5; /usr/bin/timeout -s KILL %lld.%03lld", ms / 1000, ms % 1000);
-    print_filled(at, " /bin/sh -ec ", s->ready_command, " 3>&- </dev/null >&2; do :; done; echo ready >&3; }\n", out);
+    buffer_printf(out, "/usr/bin/timeout -s KILL %lld.%03lld", ms / 1000, ms % 1000);
+    print_filled(at, " /bin/sh -ec ", s->ready_command, " 3>&- </dev/null >&2", out);
+}
+
+/* One that repeats reads the node's input, and passes an empty line on to init. */
+static void print_probe(const struct server_node *at, bool repeats, struct buffer *out) {
+    buffer_printf(out, "{ until /bin/sleep 0.5; ");
+    print_try(at, out);
+    buffer_printf(out, "; do :; done; echo ready >&3; ");
+    if (repeats) {
+        buffer_printf(out, "while read -r word; do [ \"$word\" ] || { echo; continue; }; until ");
+        print_try(at, out);
+        buffer_printf(out, "; do /bin/sleep 0.5; done; echo ready >&3; done; ");
+    }
+    buffer_printf(out, "}%s\n", repeats ? " |" : "");
 }
 
 /* A server may signal its process group. So each command has a session of its own, and its shell survives that. */
-void script_of_node(const struct server_node *at, struct buffer *out) {
+void script_of_node(const struct server_node *at, bool rechecks, struct buffer *out) {
     const struct server_service *s = server_service_of(at->server, at->node);
     bool inits = s->init && at->node == s->first;
-    buffer_printf(out, "exec 3>&1 >&2%s\n", inits ? "" : " </dev/null");
+    buffer_printf(out, "exec 3>&1 >&2%s\n", inits || rechecks ? "" : " </dev/null");
     buffer_printf(out, "run() { /usr/bin/setsid /bin/sh -ec \"trap : HUP INT QUIT TERM USR1 USR2; $1\""
                        " 3>&- </dev/null >&2; }\n");
     if (s->restart)
@@ -115,6 +128,7 @@ void script_of_node(const struct server_node *at, struct buffer *out) {
         print_filled(at, "[ -e " PREPARED " ] || { echo preparing >&3; run ", s->setup,
                      " || ended setup; : >" PREPARED "; /bin/sync; }\n", out);
     buffer_printf(out, "echo prepared >&3\n");
+    if (rechecks) print_probe(at, true, out);
     if (inits)
         print_filled(at, "{ read -r _ && { { run ", s->init,
                      " 2>&1; echo \"exit $?\" >&3; echo; } | /bin/sed -un 's/./" INIT_MARK "&/p' >&2; }; } |\n", out);
@@ -123,9 +137,9 @@ void script_of_node(const struct server_node *at, struct buffer *out) {
         script_quote(out, s->processes[i].name);
         buffer_printf(out, "; } |\n"); /* with &, they would ignore SIGINT and SIGQUIT */
     }
-    if (s->ready_command)
-        print_probe(at, out);
-    else if (s->name && !s->ready_port) /* a worker never listens */
+    if (s->ready_command && !rechecks)
+        print_probe(at, false, out);
+    else if (s->name && !s->ready_command && !s->ready_port) /* a worker never listens */
         buffer_printf(out, "{ /bin/sleep 1; echo ready >&3; }\n");
     else
         buffer_printf(out, ":\n");

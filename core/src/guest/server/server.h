@@ -91,8 +91,9 @@ qrt_status script_fill(const struct server_node *at, const char *text, struct bu
 /* Appends a word that the shell takes as it is. */
 void script_quote(struct buffer *out, const char *word);
 /* The script of a node prints these lines: "preparing", "prepared", "ready", and "ended CODE NAME". The first node of a
- * service runs init when it reads a line, and then prints "exit CODE". */
-void script_of_node(const struct server_node *at, struct buffer *out);
+ * service runs init when it reads an empty line, and then prints "exit CODE". With `rechecks`, any other line runs the
+ * command `ready` again, until the script can print "ready". */
+void script_of_node(const struct server_node *at, bool rechecks, struct buffer *out);
 void script_of_client(const struct server_node *at, int64_t timeout, struct buffer *out);
 /* It prints "exit CODE". Before that, the command `leader` gives its output as "answer WORDS". */
 void script_of_task(const struct server_node *at, const char *command, int64_t timeout, int64_t time_limit,

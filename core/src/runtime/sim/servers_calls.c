@@ -48,7 +48,7 @@ static void say_timeout(struct sim *s, const struct computer *c, struct test_cal
 static bool has_waited(struct sim *s, struct test_call *call) {
     for (uint16_t node = 1; node <= s->config.options.nodes; node++) {
         const struct computer *c = servers_computer(s, node);
-        if (!concerns(call, node) || (servers_node_runs(s, node) && computer_is_ready(c))) continue;
+        if (!concerns(call, node) || (servers_node_runs(s, node) && computer_is_ready(c) && !c->rechecking)) continue;
         if (s->now - call->since < (call->timeout ? call->timeout : computer_service(c)->start_timeout)) return false;
         say_timeout(s, c, call);
         break;
@@ -95,6 +95,12 @@ static void inject(struct sim *s, struct test_call *call) {
     sim_fault_tick(s);
 }
 
+static void recheck(struct sim *s, const struct test_call *call) {
+    for (uint16_t node = 1; node <= s->config.options.nodes; node++)
+        if (concerns(call, node) && computer_recheck(servers_computer(s, node)))
+            servers_alarm(s, ALARM_STEP, node, s->now);
+}
+
 static void take_call(struct sim *s, const char *text) {
     struct test_calls *calls = &s->servers->calls;
     char *words;
@@ -107,7 +113,10 @@ static void take_call(struct sim *s, const char *text) {
         return answer(s, &call);
     }
     if (warning) error_set(&call.answer, QRT_OK, "%s", warning);
-    if (call.timeout < 0) inject(s, &call);
+    if (call.timeout < 0)
+        inject(s, &call);
+    else
+        recheck(s, &call);
     calls->open = mem_grow(calls->open, &calls->capacity, calls->count + 1, sizeof *calls->open);
     calls->open[calls->count++] = call;
     servers_alarm(s, ALARM_CALLS, 0, s->now);
