@@ -103,6 +103,30 @@ static void warn_of_number(struct hosts h, const char *word) {
                 word, (int)number, hit.text, rpc_node_named(h.names, h.nodes, word) ? word : hit.text);
 }
 
+static struct rpc_name first_in_group(struct hosts h, const struct directive *d, uint8_t group) {
+    for (uint16_t node = 1; node <= h.nodes; node++)
+        if (d->group_of[node] == group) return rpc_node_name(h.names, node);
+    return (struct rpc_name){"test"};
+}
+
+/* Which node has a role is not known yet. */
+static void warn_of_unnamed(struct hosts h, const struct plan *plan) {
+    for (size_t i = 0; server_has_services(h.server) && i < plan->count; i++) {
+        const struct directive *d = &plan->directives[i];
+        struct buffer unnamed = {0};
+        if (d->verb != FAULT_PARTITION || d->shape != FAULT_GROUPS || d->words.names[0] || d->one_way) continue;
+        for (uint16_t node = 1; node <= h.nodes; node++)
+            if (!d->group_of[node])
+                buffer_printf(&unnamed, "%s%s", unnamed.size ? ", " : "", rpc_node_name(h.names, node).text);
+        if (unnamed.size)
+            warning_set("the partition also cuts %.200s off from all other nodes: put every service in a group, or "
+                        "cut only one link, as in `cut %s %s`",
+                        buffer_text(&unnamed), first_in_group(h, d, 1).text,
+                        first_in_group(h, d, d->group_count > 1 ? 2 : 0).text);
+        buffer_free(&unnamed);
+    }
+}
+
 /* ---- resolving ---- */
 
 static qrt_status refuse_host(struct hosts h, const char *word, struct error *e) {
@@ -173,6 +197,7 @@ qrt_status hosts_read_plan(struct hosts h, const json_t *json, struct plan *out,
     warn_of_number(h, text_at(plan, "named"));
     qrt_status status = resolve_steps(h, steps_of(plan), e);
     if (!status) status = plan_read(out, plan, h.nodes, e);
+    if (!status) warn_of_unnamed(h, out);
     json_decref(plan);
     return status;
 }
@@ -190,6 +215,7 @@ qrt_status hosts_parse_step(struct hosts h, struct bytes text, struct plan *out,
     *out = (struct plan){0};
     qrt_status status = steps ? resolve_steps(h, steps, e) : e->status;
     if (!status) status = plan_read_now(out, steps, h.nodes, e);
+    if (!status) warn_of_unnamed(h, out);
     json_decref(steps);
     return status;
 }

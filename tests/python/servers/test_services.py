@@ -307,6 +307,13 @@ def test_wait_ready_runs_the_command_again(init):
     assert log("db").count("once") == len(init)
 
 
+def test_a_partition_warns_of_the_services_that_it_leaves_out():
+    with q.Cluster(q.Server(services={**APP, "web": IDLE}, test="true")) as c:
+        with pytest.warns(UserWarning, match="also cuts worker-1, worker-2 off.*`cut web db`"):
+            c.partition(["web"], ["db"])
+        c.partition(["web", "worker"], ["db"])
+
+
 def test_latency_and_loss_reach_the_test_of_a_service():
     run(f"date +%S; quorate-fault loss 1 for=3; {CALL} date +%S", {"db": IDLE}, latency="1s")
     first, second = map(int, log("test").split())
