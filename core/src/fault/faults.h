@@ -46,7 +46,8 @@ struct faults *faults_new(const struct plan *plan, uint64_t seed, uint16_t nodes
 void faults_free(struct faults *f);
 /* If single, no message from or to a client is duplicated. */
 void faults_single_requests(struct faults *f, bool single);
-/* A link fault then hits a client from this id on only if it names that client. */
+/* A link fault then hits a client from this id on only if it names that client. The clients below this id also lose
+ * their links to an isolated node. */
 void faults_spare_clients(struct faults *f, uint16_t first);
 void faults_grow(struct faults *f, uint16_t nodes); /* there are more nodes now */
 /* From now on, each added plan that draws something has the next stream of random numbers. Without that, two plans with

@@ -88,7 +88,20 @@ static void cut_shape(struct faults *f, const struct directive *d, uint64_t rand
     cut_groups(f, group_of, d->one_way, fault_sides(d, random, leader, f->nodes, group_of));
 }
 
+/* Whether it cuts one node off from the clients too: see faults_spare_clients. */
+static bool isolates_from_clients(const struct faults *f, const struct directive *d, const struct condition *c) {
+    return f->first_spared > QRT_CLIENT && d->verb == FAULT_PARTITION &&
+           (d->shape == FAULT_ONE || (names_node(d) && c->leader));
+}
+
+static bool is_isolated(const struct faults *f, const struct directive *d, const struct condition *c, uint16_t node) {
+    uint8_t group_of[SIM_NODES_MAX + 1] = {0};
+    fault_sides(d, c->random, c->leader, f->nodes, group_of);
+    return group_of[node] == 1;
+}
+
 void cut_partition(struct faults *f, const struct directive *d, const struct condition *c) {
+    if (isolates_from_clients(f, d, c)) f->cuts_clients = f->cutting->cuts = true;
     if (d->shape == FAULT_GROUPS)
         cut_groups(f, d->group_of, d->one_way, 0);
     else if (d->shape == FAULT_RING)
@@ -107,6 +120,9 @@ static const struct condition *client_cutter(const struct faults *f, uint16_t fr
         uint8_t group = client_group(&d->clients, client), senders = from == client ? group : d->group_of[node];
         if (d->verb == FAULT_RECONNECT && covers) break;
         if (d->verb == FAULT_CUT && covers && directive_cuts_clients(d)) return &f->standing[i];
+        if (client < f->first_spared && isolates_from_clients(f, d, &f->standing[i]) && (!d->one_way || from == node) &&
+            is_isolated(f, d, &f->standing[i], node))
+            return &f->standing[i];
         if (group && group != d->group_of[node] && (!d->one_way || senders == 1)) return &f->standing[i];
     }
     return NULL;

@@ -199,7 +199,7 @@ qrt_status nemesis_plan(struct plan *plan, const struct rpc_options *o, uint16_t
     bool wanted[KINDS][AIMS] = {{false}};
     struct buffer text = {0};
     qrt_status s = read_kinds(o, wanted, e);
-    if (nodes < 2) memset(wanted[PARTITION], false, sizeof *wanted);
+    if (nodes < 2) memset(wanted[PARTITION], false, AT_SERVICE * sizeof **wanted);
     if (s || !memchr(wanted, true, sizeof wanted)) return s;
     if (o->time_limit / o->nemesis_interval > 2 * FIRINGS_MAX)
         return error_set(e, QRT_ERANGE, "this run would have more than %d faults of a kind: raise nemesis_interval",

@@ -314,6 +314,20 @@ def test_a_partition_warns_of_the_services_that_it_leaves_out():
         c.partition(["web", "worker"], ["db"])
 
 
+@slow
+def test_an_isolated_service_does_not_answer_the_test():
+    calls = 'for h in db worker-1 worker-2; do timeout 1 bash -c ": </dev/tcp/$h/1" 2>&- || echo $?; done;'
+    run(f"quorate-fault isolate worker; {calls} quorate-fault heal; {calls}")
+    assert log("test").split() == ["1", "124", "124", "1", "1", "1"]  # refused, or timed out
+
+
+@slow
+def test_the_nemesis_isolates_the_only_service():
+    test = "for i in $(seq 20); do timeout 0.2 bash -c ': </dev/tcp/db/1' 2>&- || echo $?; sleep 0.3; done"
+    result = run(test, {"db": IDLE}, nemesis="partition-db", nemesis_interval=2, time_limit=6)
+    assert set(log("test").split()) == {"1", "124"} and not caveat(result), result
+
+
 def test_latency_and_loss_reach_the_test_of_a_service():
     run(f"date +%S; quorate-fault loss 1 for=3; {CALL} date +%S", {"db": IDLE}, latency="1s")
     first, second = map(int, log("test").split())
