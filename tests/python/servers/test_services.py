@@ -328,6 +328,24 @@ def test_the_nemesis_isolates_the_only_service():
     assert set(log("test").split()) == {"1", "124"} and not caveat(result), result
 
 
+@slow
+@pytest.mark.parametrize("kind", ["tcp", "udp"])
+@pytest.mark.parametrize(
+    ("address", "shared", "ok"), [("127.0.0.1", False, False), ("127.0.0.1", True, True), ("", False, True)]
+)
+def test_a_loopback_socket_refuses_other_hosts(kind, address, shared, ok):
+    Path("web.py").write_text(f"""if True:
+        import socket, time
+        tcp, udp = socket.create_server(("{address}", 80)), socket.socket(type=socket.SOCK_DGRAM)
+        udp.bind(("{address}", 80))
+        time.sleep(99)
+    """)
+    web = {"command": "python3 -S web.py", "ready": "bash -c ': </dev/tcp/localhost/80'"}
+    test = f"bash -ec 'exec >/dev/{kind}/web/80; echo; sleep 1; echo'"
+    result = checked(q.Server(services={"web": web}, test=test, shared_localhost=shared))
+    assert result.ok == ok and ("listens only on localhost (127.0.0.1:80)" in str(result)) != ok, result
+
+
 def test_latency_and_loss_reach_the_test_of_a_service():
     run(f"date +%S; quorate-fault loss 1 for=3; {CALL} date +%S", {"db": IDLE}, latency="1s")
     first, second = map(int, log("test").split())

@@ -15,6 +15,7 @@ static const struct {
     [LIMIT_IPV6] = {"there is no IPv6, and the log mentions a missing address family", "Use 0.0.0.0 or {address}"},
     [LIMIT_LOCALHOST] = {"each computer has its own localhost, so a call did not reach the node that has the port",
                          "Add shared_localhost = true to the description"},
+    [LIMIT_LOOPBACK] = {"the service listens only on localhost", "Let it listen on 0.0.0.0"},
     [LIMIT_OUTSIDE] = {"an address outside the cluster is unreachable",
                        "Use {address} or {peers}, or turn off the feature that needs it"},
     [LIMIT_DATE] = {"the log mentions a certificate, which may not be valid on the run's fixed date",
@@ -40,8 +41,8 @@ void limit_meet(struct limits_met *all, const char *name, enum our_limit limit, 
 static json_t *limit_line(const struct limit_meeting *m, size_t limit) {
     struct buffer line = {0};
     for (size_t i = 0; i < LIMIT_NAMED && *m->names[i]; i++) buffer_printf(&line, "%s%s", i ? ", " : "", m->names[i]);
-    buffer_printf(&line, "%s met a limit of Quorate: %s", *m->names[LIMIT_NAMED] ? " and others" : "",
-                  LIMITS[limit].says);
+    buffer_printf(&line, "%s %s: %s", *m->names[LIMIT_NAMED] ? " and others" : "",
+                  limit == LIMIT_LOOPBACK ? "refused a connection" : "met a limit of Quorate", LIMITS[limit].says);
     if (*m->detail) buffer_printf(&line, " (%s)", m->detail);
     buffer_printf(&line, ". %s", LIMITS[limit].advice);
     json_t *value = words_value(buffer_text(&line));

@@ -13,6 +13,7 @@ enum our_limit { /* limits_met.c has their sentences */
                  LIMIT_SOCKET_KIND,
                  LIMIT_IPV6,
                  LIMIT_LOCALHOST,
+                 LIMIT_LOOPBACK, /* Linux has it too */
                  LIMIT_OUTSIDE,
                  LIMIT_DATE,
                  LIMIT_POLLING,

@@ -285,6 +285,7 @@ static void record_miss(const struct computer *c, enum our_limit limit, struct e
 void computer_record_misses(const struct computer *c) {
     struct tcp_misses misses = tcp_take_misses(c->tcp);
     record_miss(c, LIMIT_LOCALHOST, misses.localhost);
+    record_miss(c, LIMIT_LOOPBACK, misses.loopback);
     record_miss(c, LIMIT_OUTSIDE, misses.outside);
 }
 

@@ -2,9 +2,13 @@
  * port on which a computer does not listen, and exactly one node does, leads to that node. See tcp.h. */
 #include "guest/tcp/stream.h"
 
+static bool serves_port(const struct tcp_socket *s, uint16_t port, bool udp) {
+    return s->local.port == port && s->udp == udp && s->state == (udp ? SOCKET_FRESH : SOCKET_LISTENING);
+}
+
 static bool has_port(const struct tcp *t, uint16_t port, bool udp) {
     for (const struct tcp_socket *s = t ? t->sockets : NULL; s; s = s->next)
-        if (s->local.port == port && s->udp == udp && s->state == (udp ? SOCKET_FRESH : SOCKET_LISTENING)) return true;
+        if (serves_port(s, port, udp)) return true;
     return false;
 }
 
@@ -30,6 +34,16 @@ struct endpoint localhost_route(struct tcp *t, const struct tcp_socket *s, struc
 struct endpoint localhost_sender(const struct tcp *t, struct endpoint from) {
     if (t->network.shared_localhost && only_owner(t, from.port, true) == from.address) from.address = TCP_LOOPBACK;
     return from;
+}
+
+bool localhost_hides(const struct tcp *t, const struct tcp_socket *s, struct endpoint to) {
+    return t->network.private_loopback && s->local.address == TCP_LOOPBACK && !is_localhost(to.address);
+}
+
+void localhost_note_refusal(struct tcp *t, const struct segment *in) {
+    for (const struct tcp_socket *s = t->sockets; s; s = s->next)
+        if (serves_port(s, in->to.port, segment_is_udp(in)) && localhost_hides(t, s, in->to))
+            t->misses.loopback = s->local;
 }
 
 struct endpoint tcp_shown(const struct tcp_socket *s, struct endpoint end) {

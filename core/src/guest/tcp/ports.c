@@ -154,11 +154,12 @@ int tcp_connect(struct tcp *t, struct tcp_socket *s, struct endpoint remote) {
 
 /* ---- listeners ---- */
 
-/* All addresses of a computer mean the same. They only choose between listeners that have the same port. */
+/* Except with private_loopback, the addresses of a computer only choose between listeners that have the same port. */
 static struct tcp_socket *listener_at(const struct tcp *t, struct endpoint at) {
     struct tcp_socket *found = NULL;
     for (struct tcp_socket *s = t->sockets; s; s = s->next)
-        if (s->state == SOCKET_LISTENING && s->local.port == at.port && (!found || s->local.address == at.address))
+        if (s->state == SOCKET_LISTENING && s->local.port == at.port && !localhost_hides(t, s, at) &&
+            (!found || s->local.address == at.address))
             found = s;
     return found;
 }
@@ -216,6 +217,7 @@ void tcp_receive(struct tcp *t, const struct segment *in) {
             s->state != SOCKET_CLOSED && !(s->state == SOCKET_CONNECTING && in->type == SEGMENT_CONNECT))
             return stream_receive(t, s, in);
     struct tcp_socket *listener = in->type == SEGMENT_CONNECT ? listener_at(t, in->to) : NULL;
+    if (!listener && in->type == SEGMENT_CONNECT) localhost_note_refusal(t, in);
     if (listener)
         on_connect(t, listener, in);
     else if (in->type != SEGMENT_RESET)

@@ -28,6 +28,8 @@ static inline const struct tcp *computer_at(const struct tcp *t, uint32_t addres
 
 void tcp_queue(struct tcp *t, const struct segment *s);
 int miss_outside(struct tcp *t, struct endpoint to); /* returns the errno */
+bool localhost_hides(const struct tcp *t, const struct tcp_socket *s, struct endpoint to);
+void localhost_note_refusal(struct tcp *t, const struct segment *in); /* no socket has taken it */
 void udp_receive(struct tcp *t, const struct segment *in);
 
 struct endpoint localhost_route(struct tcp *t, const struct tcp_socket *s, struct endpoint to); /* where it leads */

@@ -103,11 +103,13 @@ struct tcp_network {
     bool fast_retransmit, shared_localhost;
     const struct tcp *(*find)(void *context, uint32_t address); /* NULL: no computer has that address */
     void *context;
+    bool private_loopback; /* a socket that is bound to 127.0.0.1 takes only what is sent to that address */
 };
 
 struct tcp_misses {            /* where a process has last tried in vain to go; port 0: nowhere */
     struct endpoint localhost; /* with shared_localhost, it would have found a node */
     struct endpoint outside;   /* of the cluster */
+    struct endpoint loopback;  /* its own socket, which private_loopback has hidden from a caller */
 };
 
 /* It can connect to `peers` addresses from `first_peer` on, and to itself. */

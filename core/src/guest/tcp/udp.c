@@ -45,6 +45,7 @@ static struct tcp_socket *receiver_of(const struct tcp *t, const struct segment 
     int best = 0;
     for (struct tcp_socket *s = t->sockets; s; s = s->next) {
         if (!s->udp || s->state == SOCKET_CLOSED || !s->local.port || s->local.port != in->to.port) continue;
+        if (localhost_hides(t, s, in->to)) continue;
         if (is_connected_to(t, s, in->from)) return s;
         int fit = s->local.address == in->to.address ? 2 : !s->local.address;
         if (s->remote.address || fit < best) continue;
@@ -65,6 +66,7 @@ static void keep_datagram(struct tcp *t, struct tcp_socket *s, struct segment in
 
 void udp_receive(struct tcp *t, const struct segment *in) {
     struct tcp_socket *s = receiver_of(t, in);
+    if (!s && in->type == SEGMENT_DATAGRAM) localhost_note_refusal(t, in);
     if (in->type == SEGMENT_DATAGRAM)
         return s ? keep_datagram(t, s, *in) : tcp_queue(t, &(struct segment){SEGMENT_REFUSAL, in->to, in->from});
     if (!s || !s->remote.address) return;

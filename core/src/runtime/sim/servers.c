@@ -38,7 +38,8 @@ static struct computer *computer_for(struct sim *s, uint16_t id, uint16_t node) 
     computer_init(*place = mem_alloc(sizeof **place), id, at, o, (uint64_t)s->config.options.seed);
     (*place)->limits = s->counts.limits;
     tcp_join((*place)->tcp, (struct tcp_network){revision_has(o->rpc.revision, BEHAVIOUR_FULL_NETWORK),
-                                                 at.server->shared_localhost, find_tcp, s->servers});
+                                                 at.server->shared_localhost, find_tcp, s->servers,
+                                                 server_has_services(at.server) && !at.server->shared_localhost});
     (*place)->disk = id == node ? s->nodes[id].host.config.disk : s->config.protocol->user->disks->make(&s->config, id);
     return *place;
 }
@@ -149,6 +150,7 @@ bool sim_servers_deliver(struct sim *s, const struct queued_event *at) {
                &(qrt_event){s->now, m.to, 0, QRT_KIND_RECEIVE, m.kind, m.from, 0, 0, m.id, wire_checksum(frame.data)});
     tcp_advance(c->tcp, s->now);
     tcp_receive(c->tcp, &segment);
+    if (server_has_services(c->at.server) && computer_is_ready(c)) computer_record_misses(c);
     transmit(s, c);
     return true;
 }
