@@ -92,7 +92,7 @@ bool sim_rpc_heal(void *sim) {
         for (size_t at = 0; faults_standing(s->faults, i, &at, &f);)
             strained = strained || fault_strains(f.directive->verb) || f.directive->verb == FAULT_FILL;
     }
-    if (s->own_test) sim_servers_note_healing(s);
+    if (s->own_test && sim_servers_defer_healing(s)) return troubled;
     if (faults_coming(s->faults)) add_verb(&plan, FAULT_CANCEL, FAULT_NODE);
     if (plan.count && runtime_has(&s->config, BEHAVIOUR_HEALS_AFTER_CANCEL))
         apply_now(s, &plan); /* or it would cancel the following steps too */

@@ -35,6 +35,8 @@ bool sim_servers_awaited(const struct sim *s);
 void sim_servers_find_leader(struct sim *s); /* if a fault waits for it */
 /* The recovery of the workload test has passed. False: one of its commands is still to end. */
 bool sim_servers_finish_test(struct sim *s);
-void sim_servers_note_healing(struct sim *s);  /* before it, with the workload test */
+/* Before a healing. True: all faults are those of the running test, so they stay until it ends. Otherwise it notes
+ * whether the test loses a fault. */
+bool sim_servers_defer_healing(struct sim *s);
 bool sim_servers_finish_leader(struct sim *s); /* after the recovery. False: the command `leader` still runs */
 void sim_servers_summarize(const struct sim *s, struct rpc_summary *out);

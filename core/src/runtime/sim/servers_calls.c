@@ -137,12 +137,16 @@ static bool stays_faulty(struct sim *s, uint16_t node) {
            faults_release(s->faults, s->nodes[node].host.up ? FAULT_PAUSE : FAULT_CRASH, node) > s->now;
 }
 
-void sim_servers_note_healing(struct sim *s) {
+bool sim_servers_defer_healing(struct sim *s) {
     const struct fault_outcomes *outcomes = &faults_log(s->faults)->outcomes;
-    if (!s->servers->calls.steps || s->own_test->test.state != COMMAND_OPEN) return;
+    if (!s->servers->calls.steps || s->own_test->test.state != COMMAND_OPEN) return false;
+    bool planned = s->servers->own.planned;
+    for (size_t i = 0; i < outcomes->count; i++) planned |= outcomes->all[i].id < CALL_IDS;
+    if (!planned) return true;
     for (uint16_t node = 1; node <= s->config.options.nodes; node++) s->own_test->cut |= stays_faulty(s, node);
     for (const struct fault_outcome *o = outcomes->all; o < outcomes->all + outcomes->count; o++)
         s->own_test->cut |= o->id >= CALL_IDS && (o->repeats || !o->firings);
+    return false;
 }
 
 void test_calls_drop(struct test_calls *calls) {

@@ -41,6 +41,8 @@ struct sim_servers {
     struct own_test {
         struct rpc_own_test result;
         bool recovered;     /* the faults have healed, and the recovery has passed */
+        bool planned;       /* the run had faults before the test began, or some were to come */
+        bool healed_late;   /* at the end of a test that has outlasted the time limit */
         bool calls, called; /* a server: the command that runs has done so; either command has */
         int64_t time_limit; /* as a time of the run */
     } own;

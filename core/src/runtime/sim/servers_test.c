@@ -14,6 +14,7 @@
 
 void own_test_begin(struct sim *s) {
     s->servers->own.time_limit = s->now + runtime_workload(&s->config)->time_limit;
+    s->servers->own.planned = s->counts.faults || faults_coming(s->faults);
     servers_run_task(s, TESTER, 1, "test", servers_description(s)->test);
 }
 
@@ -31,10 +32,12 @@ static bool is_check_open(const struct sim *s) {
 }
 
 static void go_on_after_recovery(struct sim *s) {
+    int64_t start = s->now + (s->servers->own.healed_late ? runtime_workload(&s->config)->recovery : 0);
     s->servers->own.recovered = true;
     if (is_check_open(s)) servers_run_task(s, TESTER, 1, "check", servers_description(s)->check);
+    if (is_check_open(s) && start > s->now) servers_alarm(s, ALARM_STEP, TESTER, start);
     if (servers_computer(s, TESTER)->task.name)
-        servers_alarm(s, ALARM_TASK, TESTER, s->now + servers_description(s)->common.start_timeout);
+        servers_alarm(s, ALARM_TASK, TESTER, start + servers_description(s)->common.start_timeout);
 }
 
 bool sim_servers_finish_test(struct sim *s) {
@@ -48,6 +51,8 @@ static const char *why_unjudged(const struct own_test *own, const struct task *t
     if (!t->ended) return " within start_timeout after the recovery: give its calls timeouts, or raise start_timeout";
     if (task_is_missing(t)) return "";
     if (t->code && *own->result.refused) return ", after one of its faults was refused";
+    if (t->code && own->result.cut && own->result.test.state == COMMAND_OPEN)
+        return ", after the time limit had healed its faults: raise time_limit";
     if (t->code >= USAGE_FIRST && t->code <= USAGE_LAST && (!own->calls || strstr(t->command, "pytest")))
         return ", so it could not run its tests: correct the command or its files";
     if (!own->called && (t->code || last))
@@ -70,7 +75,8 @@ void own_test_take_end(struct sim *s, const struct task *t) {
     own->calls = false;
     own->result.early |= s->now < own->time_limit && faults_coming(s->faults);
     test_calls_drop(&s->servers->calls);
-    if (outlasted) own->recovered &= !sim_rpc_heal(s);
+    own->healed_late = outlasted && sim_rpc_heal(s);
+    own->recovered &= !own->healed_late;
     if (own->recovered) go_on_after_recovery(s);
     sim_rpc_stop(s);
 }
