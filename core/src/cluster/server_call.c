@@ -100,8 +100,28 @@ static qrt_status read_fault(const struct runtime_config *c, json_t *call, struc
     return status;
 }
 
+static bool asks_for_help(const char *words) {
+    const char *last = strrchr(words, '\t');
+    return !strcmp(words, "help") || text_lists("--help -h", last ? last + 1 : words);
+}
+
+/* The call becomes a wait for no node, with the help as its warning. */
+static qrt_status give_help(struct plan *out, int64_t *timeout) {
+    struct buffer faults = {0};
+    const struct verb *v;
+    for (size_t i = 0; (v = verb_at(i)); i++)
+        if (v->method && verb_scope(v->code) != SCOPE_MEMBERSHIP && verb_scope(v->code) != SCOPE_ORDER)
+            buffer_printf(&faults, " %s", v->method);
+    warning_set("usage: " USAGE ".\tfaults:%s\tSee docs/reference/services.md.", buffer_text(&faults));
+    buffer_free(&faults);
+    *out = (struct plan){0};
+    *timeout = 0;
+    return QRT_OK;
+}
+
 qrt_status server_read_call(const struct runtime_config *c, const char *words, struct plan *out, int64_t *timeout,
                             struct error *e) {
+    if (*words && asks_for_help(words)) return give_help(out, timeout);
     char *copy = mem_string(words);
     json_t *call = json_object();
     *out = (struct plan){0};

@@ -355,6 +355,13 @@ def test_a_loopback_socket_refuses_other_hosts(kind, address, shared, ok):
     assert result.ok == ok and ("listens only on localhost (127.0.0.1:80)" in str(result)) != ok, result
 
 
+def test_the_help_lists_the_faults():
+    result = run("quorate-fault --help 2>&-", {"db": IDLE})
+    usage, faults, more = log("test").splitlines()
+    assert usage.startswith("usage:") and {"crash", "cut", "isolate"} <= set(faults.split())
+    assert more.endswith("services.md.") and not caveat(result, "fault-impossible")
+
+
 def test_latency_and_loss_reach_the_test_of_a_service():
     run(f"date +%S; quorate-fault loss 1 for=3; {CALL} date +%S", {"db": IDLE}, latency="1s")
     first, second = map(int, log("test").split())

@@ -10,6 +10,7 @@ const char CALL_SCRIPT[] = "#!/bin/sh\n"
                            "set -f; IFS=\"\t\n\"; set -- $*\n"
                            "printf \"%s\\n\" \"call $$ $*\" >/proc/$relay/fd/8\n"
                            "IFS=\" \" read -r status text <&9\n"
+                           "case $text in usage:*) printf \"%s\\n\" $text; exit; esac\n"
                            "[ -z \"$QUORATE_FAULT_STATUS\" ] || echo $status\n"
                            "[ -z \"$text\" ] || printf \"quorate-fault: %s\\n\" \"$text\" >&2\n"
                            "[ $status = 0 ]' quorate-fault \"$@\"\n";

@@ -4,7 +4,7 @@
  *   its own pipe  <--"STATUS TEXT"-- a loop of the task's shell <--"PID STATUS TEXT"-- the task's standard input
  *
  * Each side opens the other's pipe through /proc. So a caller needs no inherited descriptor or variable, and calls may
- * overlap. Tabs separate the words. STATUS is a qrt_status; with 0, TEXT is a warning or empty. */
+ * overlap. Tabs separate the words. STATUS is a qrt_status; with 0, TEXT is a warning, the help, or empty. */
 #pragma once
 
 #define CALL_COMMAND "/usr/local/bin/quorate-fault"
