@@ -46,7 +46,7 @@ static void say_timeout(struct sim *s, const struct computer *c, struct test_cal
 }
 
 static bool has_waited(struct sim *s, struct test_call *call) {
-    for (uint16_t node = 1; node <= s->config.options.nodes; node++) {
+    for (uint16_t node = 1; node <= (uint16_t)s->config.options.nodes; node++) {
         const struct computer *c = servers_computer(s, node);
         if (!concerns(call, node) || (servers_node_runs(s, node) && computer_is_ready(c) && !c->rechecking)) continue;
         if (s->now - call->since < (call->timeout ? call->timeout : computer_service(c)->start_timeout)) return false;
@@ -64,7 +64,7 @@ static bool has_acted(struct sim *s, struct test_call *call) {
     if (d->at || d->moment_count || d->gap.kind || d->eio) return true; /* it is for later */
     for (size_t i = call->outcome; i < call->outcome + call->plan.count; i++)
         effects += i >= outcomes->count || outcomes->all[i].effects;
-    for (uint16_t node = 1; d->grace && node <= s->config.options.nodes; node++)
+    for (uint16_t node = 1; d->grace && node <= (uint16_t)s->config.options.nodes; node++)
         if (concerns(call, node) && sim_servers_is_stopping(s, node)) return false;
     if (!effects && faults_waiting(s->faults)) return false;
     if (!effects && (directive_harms(d) || (d->verb == FAULT_RESTART && d->target != FAULT_ALL)))
@@ -96,7 +96,7 @@ static void inject(struct sim *s, struct test_call *call) {
 }
 
 static void recheck(struct sim *s, const struct test_call *call) {
-    for (uint16_t node = 1; node <= s->config.options.nodes; node++)
+    for (uint16_t node = 1; node <= (uint16_t)s->config.options.nodes; node++)
         if (concerns(call, node) && computer_recheck(servers_computer(s, node)))
             servers_alarm(s, ALARM_STEP, node, s->now);
 }
@@ -143,7 +143,8 @@ bool sim_servers_defer_healing(struct sim *s) {
     bool planned = s->servers->own.planned;
     for (size_t i = 0; i < outcomes->count; i++) planned |= outcomes->all[i].id < CALL_IDS;
     if (!planned) return true;
-    for (uint16_t node = 1; node <= s->config.options.nodes; node++) s->own_test->cut |= stays_faulty(s, node);
+    for (uint16_t node = 1; node <= (uint16_t)s->config.options.nodes; node++)
+        s->own_test->cut |= stays_faulty(s, node);
     for (const struct fault_outcome *o = outcomes->all; o < outcomes->all + outcomes->count; o++)
         s->own_test->cut |= o->id >= CALL_IDS && (o->repeats || !o->firings);
     return false;
