@@ -4,7 +4,6 @@
 #include <string.h>
 
 #include "base/json.h"
-#include "base/text.h"
 #include "check/atomic.h"
 #include "check/primary.h"
 #include "client/rpc/clients.h"
@@ -40,17 +39,10 @@ static bool lacks_faults(const struct cluster *c) {
     return lacks;
 }
 
-/* Even the only service can be cut off from its clients. */
-static bool isolates_service(const struct server *server, const char *nemesis) {
-    const char *name = server_has_services(server) ? strstr(nemesis, "partition-") : NULL;
-    return name && text_skip(&name, "partition-") && text_skip(&name, server->services->name);
-}
-
 static void add_idle_nemesis(const struct cluster *c, struct outcome *o) {
     const struct rpc_options *w = cluster_workload(c);
     if (!w || c->replaces_nemesis || !nemesis_has_faults(w)) return;
-    if (c->config.options.nodes == 1 && strstr(w->nemesis, "partition") &&
-        !isolates_service(protocol_server(c->config.protocol), w->nemesis))
+    if (c->config.options.nodes == 1 && nemesis_splits_nodes(w))
         outcome_caveat(o, CAVEAT_FAULT_NEVER_HAPPENED, "the nemesis made no partition\n  there is only one node");
     else if (lacks_faults(c))
         outcome_caveat(o, CAVEAT_FAULT_NEVER_HAPPENED,

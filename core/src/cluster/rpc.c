@@ -60,7 +60,7 @@ qrt_status rpc_check_options(const struct cluster *c, struct error *e) {
 }
 
 void rpc_warning(const struct protocol *p, const struct rpc_options *o, uint16_t nodes) {
-    if (nodes == 1 && o && strstr(o->nemesis, "partition"))
+    if (nodes == 1 && o && nemesis_splits_nodes(o))
         warning_set("the nemesis partition does nothing, because there is only one node: use more nodes, or kill");
     if (o && o->workload == RPC_TEST && (*o->concurrency || o->rate != atoi(RPC_PROGRAM_RATE)))
         warning_set("rate and concurrency do nothing, because your test sends the requests: set them in the test");

@@ -187,6 +187,11 @@ bool nemesis_fails_calls(const struct rpc_options *o) {
     return !read_kinds(o, wanted, &(struct error){0}) && memchr(wanted[IO_ERROR], true, sizeof *wanted);
 }
 
+bool nemesis_splits_nodes(const struct rpc_options *o) {
+    bool wanted[KINDS][AIMS] = {{false}};
+    return !read_kinds(o, wanted, &(struct error){0}) && memchr(wanted[PARTITION], true, AT_SERVICE * sizeof **wanted);
+}
+
 bool nemesis_needs_leader(const struct rpc_options *o) {
     bool wanted[KINDS][AIMS] = {{false}}, needs = false;
     read_kinds(o, wanted, &(struct error){0});

@@ -8,7 +8,8 @@
 
 bool nemesis_has_faults(const struct rpc_options *o);
 bool nemesis_cuts_power(const struct rpc_options *o);
-bool nemesis_fails_calls(const struct rpc_options *o); /* with EIO */
+bool nemesis_fails_calls(const struct rpc_options *o);  /* with EIO */
+bool nemesis_splits_nodes(const struct rpc_options *o); /* which needs several; partition-SERVICE does not */
 bool nemesis_needs_leader(const struct rpc_options *o);
 /* `plan` is empty before. An error names a fault that does not exist. */
 qrt_status nemesis_plan(struct plan *plan, const struct rpc_options *o, uint16_t nodes, uint64_t seed, struct error *e);
