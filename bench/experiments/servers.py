@@ -32,7 +32,7 @@ class Case(NamedTuple):
 
     @property
     def workload(self) -> str:
-        if self.recipe == "counter":
+        if self.recipe in ("counter", "jobs"):
             return "test"
         return "lin-kv" if self.recipe in ("consul", "etcd", "lmdb", "redis", "syncobj") else "g-set"
 
@@ -55,6 +55,7 @@ SAFE = [
     Case("counter", "power"),
     Case("etcd", ALL),
     Case("galera", "blackout.json"),
+    Case("jobs", "none", env={"RELIABLE": "1"}),
     Case("lmdb", "power"),
     Case("mongodb", ALL),
     Case("nats", ALL),
@@ -70,6 +71,7 @@ UNSAFE = [
     Case("etcd", "partition", env={"SERIALIZABLE": "1"}),
     Case("etcd", "power", "--unsafe-no-fsync"),
     Case("galera", "blackout.json", "--innodb-flush-log-at-trx-commit=0"),
+    Case("jobs", "none"),
     Case("lmdb", "power", env={"SYNC": "no"}),
     Case("mongodb", "partition-leader", env={"W": "1"}),
     Case("nats", "power", env={"SYNC": "2m"}),
@@ -101,7 +103,7 @@ def fails(case: Case, seeds: int = 10) -> str:
     """A server that cannot restart is a finding too, but not the published one."""
     for seed in range(1, seeds + 1):
         result = case.run(seed)
-        if result.verdicts.get(PROPERTY[case.workload]) == "violated":
+        if result.verdicts.get("test" if case.recipe == "jobs" else PROPERTY[case.workload]) == "violated":
             return f"seed {seed}: {result}"
         if result.verdict != "ok":
             print(f"another failure, at seed {seed}: {result}", flush=True)
