@@ -301,9 +301,9 @@ def script_create(context: Any, node: int, peers: Any, count: int) -> int:
 
 
 @ffi.def_extern()  # type: ignore[untyped-decorator]
-def script_destroy(context: Any, node: int) -> None:
-    """No error is kept: the garbage collector may have freed the context."""
-    _nodes.pop(node, None)
+def script_destroy(context: Any, node: int, nodes: dict[int, Node] = _nodes) -> None:
+    """Uses neither the context, which may be collected, nor a global, which is None as Python exits."""
+    nodes.pop(node, None)
 
 
 @ffi.def_extern(onerror=on_error)  # type: ignore[untyped-decorator]
