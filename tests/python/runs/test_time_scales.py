@@ -204,3 +204,24 @@ def test_parts_find_the_same_scales():
 @pytest.mark.slow
 def test_draws_repeats_release_0_6():
     assert campaign(Lease, range(25, 45), draws="0.6").hash == "78c6042c124b8e91"
+
+
+@pytest.mark.parametrize("slow", [{"sync": "2s"}, {"write": ["1ms", "2s"]}, {"delay": "1ms..2s"}])
+def test_slow_hardware_sets_the_shortest_scale(slow):
+    assert scales(campaign(TimesRequests, 3, **slow)) == [15]
+
+
+def test_settle_fits_the_timers_under_a_given_plan():
+    class Late(Answers):
+        eventually: ClassVar = {"ready": lambda nodes: nodes[1].ready}
+
+        def on_start(self):
+            self.ready = False
+            self.set_timer("ready", 60)
+
+        def on_timer(self, name):
+            self.ready = True
+
+    plan = q.Plan().delay(0.01, at=1, for_=1)
+    campaign(Late, 1, plan=plan).assert_ok()
+    assert "settle is 5 s" in str(campaign(Late, 1, plan=plan, settle=5))

@@ -17,6 +17,7 @@
 #define NODE_EVENTS_FREE 33 /* in one unit of time: the load of a seed causes so many anyway */
 #define KIND_MAX (FAULT_MOMENT_MAX - sizeof "receive:") /* bytes of a message kind that a trigger can name */
 #define TICKS_PER_TIMEOUT 4
+#define WAITS_PER_REQUEST 8            /* for a link or a disk */
 #define WEIGHT_WITHOUT_TIMER (1.0 / 3) /* of the usual scale */
 
 /* A cost is the number of events in one unit of time, relative to the usual scale. */
@@ -51,6 +52,27 @@ static unsigned steps_of(json_t *timers) {
         steps |= 1u << step_of(timer_longest(timer), ticks ? TICKS_PER_TIMEOUT : 1);
     }
     return steps;
+}
+
+/* The upper end, if the option's value is a range. 0: it is not a time. */
+static int64_t longest_in(const json_t *value) {
+    const char *text = json_string_value(value), *dots = text ? strstr(text, "..") : NULL;
+    int64_t ns;
+    return text && !option_parse_duration(dots ? dots + 2 : text, &ns, NULL) ? ns : 0;
+}
+
+/* Below this step, most requests would time out on the links and disks that the campaign was given. */
+static size_t step_of_hardware(const struct draw_request *request) {
+    static const char *const names[] = {"delay", "jitter", "write", "sync", "disk_jitter"};
+    int64_t slowest = 0;
+    for (size_t i = 0; i < sizeof names / sizeof *names; i++) {
+        const json_t *given = json_object_get(request->options, names[i]);
+        for (size_t k = 0; !k || k < json_array_size(given); k++) {
+            int64_t ns = longest_in(json_is_array(given) ? json_array_get(given, k) : given);
+            if (ns > slowest) slowest = ns;
+        }
+    }
+    return step_of(slowest, WAITS_PER_REQUEST);
 }
 
 /* ---- one pilot ---- */
@@ -150,9 +172,10 @@ static struct pilot run_pilot(const struct draw_request *request, int64_t scale_
 
 /* ---- all pilots ---- */
 
-/* Runs a pilot for each step that a timer asks for, the shortest first. A step without a pilot has no events. */
+/* Runs a pilot for each step that a timer or the hardware asks for, the shortest first. Other steps have no events. */
 static void run_pilots(const struct draw_request *request, struct pilot_log log, struct pilot pilots[TIME_SCALES_MAX]) {
-    for (unsigned done = 0, left = 1; left; left = steps_of(log.timers) & ~done) {
+    unsigned hardware = 1u << step_of_hardware(request);
+    for (unsigned done = 0, left = 1; left; left = (steps_of(log.timers) | hardware) & ~done) {
         size_t step = (size_t)__builtin_ctz(left);
         pilots[step] = run_pilot(request, scale_at(step), log);
         done |= 1u << step;
@@ -165,11 +188,14 @@ static struct time_scales observe(const struct draw_request *request, struct pil
     unsigned steps = steps_of(log.timers);
     struct time_scales scales = {.links = scale_at(steps ? (size_t)__builtin_ctz(steps) : 0)};
     bool served = false;
-    for (size_t step = 0; step < TIME_SCALES_MAX; step++) {
+    size_t least = step_of_hardware(request);
+    if (least) steps |= 1u << least;
+    scales.recovery = scale_at(least);
+    for (size_t step = least; step < TIME_SCALES_MAX; step++) {
         double cost = pilots[step].events / pilots[0].events;
         double share = cost > COST_CHEAP ? COST_CHEAP / cost : 1;
         bool timed = steps >> step & 1;
-        if ((step && !timed) || cost > COST_MAX) continue;
+        if (step > least && (!timed || cost > COST_MAX)) continue;
         /* A protocol that is too slow to answer at the usual scale would leave nothing to check there. */
         if (pilots[step].served && !served && scales.count == 1 && !(steps & 1)) scales.count = 0;
         served |= pilots[step].served;
@@ -180,6 +206,12 @@ static struct time_scales observe(const struct draw_request *request, struct pil
     return scales;
 }
 
+/* A given plan is never scaled, but the default of `settle` must still fit the timers. */
+static bool needs_settle(const struct draw_request *request) {
+    const struct specification *claims = protocol_specification(request->protocol);
+    return request->plan && claims && claims_of_progress(claims) && !claims->settle_given;
+}
+
 struct time_scales pilot_scales(const struct draw_request *request, struct pilot_log log) {
     int64_t stated = request->protocol->model->time_scale;
     if (!request->protocol->user || !request->protocol->user->timers || !release_has(request, PART_TIME_SCALES))
@@ -188,7 +220,7 @@ struct time_scales pilot_scales(const struct draw_request *request, struct pilot
     spec_draw(&first, request, 1);
     bool fixed = time_scale_is_fixed(&first, request);
     spec_free(&first);
-    if (!fixed && !stated) return observe(request, log);
+    if (!stated && (!fixed || needs_settle(request))) return observe(request, log);
     if (!fixed) run_pilot(request, stated, log); /* for its broadcasts */
     int64_t scale = stated ? stated : RUN_TIME_SCALE_NS;
     return (struct time_scales){{{scale, 1}}, 1, scale, scale};

@@ -6,7 +6,8 @@
  * 1. The scales depend only on the protocol and the request, so all parts of a campaign find the same ones.
  * 2. A timer keeps the duration that it had in the first pilot that set it. Otherwise a timer with exponential backoff
  *    would grow with each pilot.
- * 3. A costly scale gets fewer seeds, so each scale adds a bounded amount of work to a campaign. */
+ * 3. A costly scale gets fewer seeds, so each scale adds a bounded amount of work to a campaign.
+ * 4. Slow links or disks in the request's options set the shortest scale, whatever it costs. */
 #pragma once
 
 #include "tools/draw/time_scale.h"
