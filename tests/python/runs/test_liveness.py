@@ -138,3 +138,9 @@ def test_a_declared_controller_keeps_running():
 def test_only_the_fair_lock_earns_the_points_for_progress():
     fair, unfair = (q.grade(kind, 5, **SMALL) for kind in (Lock, variant(Lock, starves=2)))
     assert fair.points == fair.of and unfair["progress"].points == 0
+
+
+def test_a_run_that_is_not_drained_earns_no_points_for_progress():
+    grade = q.grade(variant(Lock, hold=2), seeds=1, **SMALL)
+    assert "not tested in 1 of 1 runs (not-drained)" in str(grade)
+    assert grade["progress"].points == 0

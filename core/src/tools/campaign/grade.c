@@ -7,6 +7,7 @@
 
 #include "base/hash.h"
 #include "base/option_json.h"
+#include "check/outcome.h"
 #include "cluster/json/evidence.h"
 #include "cluster/json/values.h"
 #include "cluster/rpc.h"
@@ -53,6 +54,7 @@ struct grade {
     size_t hint_count;
     char unloaded[PROPERTY_TEXT_MAX]; /* why there is nothing to run */
     int64_t time_ns;
+    uint64_t undrained;           /* seeds with the caveat not-drained */
     uint64_t begun;               /* seeds of a process that was stopped */
     char late[PROPERTY_TEXT_MAX]; /* why no more seeds run: the code took too long; "": seeds still run */
 };
@@ -332,7 +334,7 @@ static bool has_worked(struct grade *g, const struct run_result *s) {
 static bool could_violate(struct grade *g, const struct run_result *s, const struct property *p) {
     uint64_t acts = checkers_acts(p->name);
     if (acts) return s->kinds & acts && p->evidence.judged;
-    if (!strcmp(p->name, PROGRESS)) return s->probed;
+    if (!strcmp(p->name, PROGRESS)) return s->probed && p->evidence.judged;
     if (g->exam && verdicts_violate(&s->verdicts, NO_EXCEPTION) && !text_lists(DETERMINISM " " NO_SHARING, p->name))
         return false; /* a dead node has no state to judge */
     return has_worked(g, s) && p->evidence.judged;
@@ -359,6 +361,7 @@ void grade_enter(struct grade *g, uint64_t place, const struct runner *r) {
     discount(g, r, s);
     g->passive = g->passive || r->passive;
     g->worked = g->worked || has_worked(g, s);
+    g->undrained += r->cluster->liveness.kind == CAVEAT_NOT_DRAINED;
     VERDICTS_EACH(p, &s->verdicts) {
         const char *name = p->name;
         if (s->late && strcmp(name, NO_EXCEPTION)) continue; /* it was cut short */
@@ -432,8 +435,9 @@ json_t *grade_part(const struct grade *g) {
                                         r->first >= IN_SCENARIO ? (json_int_t)-1 : (json_int_t)r->first,
                                         words_value(r->text), total_part(&r->total), r->acted, r->absent));
     }
-    return json_pack("{s:o, s:b, s:b, s:b, s:o, s:O*}", "late", words_value(g->late), "passive", g->passive, "worked",
-                     g->worked, "alone", g->alone, "rows", rows, "raised", g->raised);
+    return json_pack("{s:o, s:b, s:b, s:b, s:o, s:O*, s:I}", "late", words_value(g->late), "passive", g->passive,
+                     "worked", g->worked, "alone", g->alone, "rows", rows, "raised", g->raised, "undrained",
+                     (json_int_t)g->undrained);
 }
 
 bool grade_add(struct grade *g, json_t *part) {
@@ -444,6 +448,7 @@ bool grade_add(struct grade *g, json_t *part) {
     g->passive = g->passive || json_is_true(json_object_get(part, "passive"));
     g->worked = g->worked || json_is_true(json_object_get(part, "worked"));
     g->alone = g->alone || json_is_true(json_object_get(part, "alone"));
+    g->undrained += (uint64_t)whole_at(part, "undrained");
     json_array_foreach(rows, i, one) {
         const char *name, *text;
         json_int_t held, seeds, first;
@@ -560,6 +565,12 @@ static bool is_listed(const struct grade *g, const struct row *r) {
     return r->wanted && !(g->passive && !r->seeds && is_progress(r));
 }
 
+static json_t *undrained_hint(const struct grade *g, uint64_t seeds) {
+    return json_sprintf("progress was not tested in %" PRIu64 " of %" PRIu64 " runs (not-drained): the nodes were "
+                        "still answering queued requests long after the clients had stopped",
+                        g->undrained, seeds);
+}
+
 json_t *grade_value(const struct grade *g, uint64_t seeds, uint64_t events, double seconds, json_t *left_out) {
     json_t *properties = json_array(), *hints = json_array();
     bool ok = !grade_ended(g);
@@ -574,6 +585,7 @@ json_t *grade_value(const struct grade *g, uint64_t seeds, uint64_t events, doub
     }
     for (size_t i = 0; i < g->hint_count; i++) json_array_append_new(hints, words_value(g->hints[i]));
     if (*g->late) json_array_append_new(hints, words_value(g->late));
+    if (g->undrained) json_array_append_new(hints, undrained_hint(g, seeds));
     json_t *value = json_pack("{s:o, s:I, s:I, s:f, s:f, s:f, s:b, s:o, s:o, s:O, s:O}", "name", words_value(g->name),
                               "seeds", (json_int_t)(seeds + g->begun), "events", (json_int_t)events, "seconds", seconds,
                               "points", 0.0, "of", 0.0, "ok", ok, "properties", properties, "hints", hints,
