@@ -163,9 +163,21 @@ static void warn_of_name(const struct directive *d, const struct protocol *p, co
     buffer_free(&why);
 }
 
+static void warn_of_late_crash(const struct directive *d) {
+    const char *advice =
+        "To crash a node in the middle of a broadcast, give 'effect' without 'on', just before the step that sends it";
+    if (d->verb != FAULT_CRASH || !d->moment_count) return;
+    bool hits_sender = aim_moment(d->on[0]).bit == QRT_KIND_SEND && (!d->target || (d->by && d->by == d->node));
+    if (d->effect >= 0)
+        warning_set("'crash' with 'on' and 'effect' interrupts a later step, not the one that triggers it. %s", advice);
+    else if (d->nth_given && hits_sender)
+        warning_set("'crash' with 'nth' lets the node first send all other messages of the same step. %s", advice);
+}
+
 void plan_warn_of_names(const struct plan *given, const struct protocol *p) {
     for (size_t i = 0; i < given->count; i++) {
         const struct directive *d = &given->directives[i];
+        warn_of_late_crash(d);
         for (size_t k = 0; k < d->moment_count; k++) warn_of_name(d, p, d->on[k]);
         warn_of_name(d, p, d->release);
     }

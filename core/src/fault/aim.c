@@ -179,10 +179,11 @@ size_t aims_hit(struct aims *a, const struct step_done *step, int64_t now, struc
     for (size_t i = 0; i < a->count; i++) {
         struct waiting *w = &a->waiting[i];
         bool due = now >= w->at && found < room, over = due && now > w->until;
+        uint32_t times = due && !over ? times_come(a, w, step, before) : 0, needed = w->passes + 1;
         if (over) {
             hits[found++] = (struct aim_hit){w->item, AIM_OVER, true};
-        } else if (due && take_moments(a, w, times_come(a, w, step, before))) {
-            hits[found++] = (struct aim_hit){w->item, w->next, w->next + 1 == w->firings};
+        } else if (take_moments(a, w, times)) {
+            hits[found++] = (struct aim_hit){w->item, w->next, w->next + 1 == w->firings, times - needed};
             w->next++;
         }
         if (!over && w->next < w->firings) a->waiting[kept++] = *w;

@@ -65,6 +65,7 @@ struct aims; /* the directives that wait, and how often each kind of step has ha
 struct aim_hit {
     uint32_t item, number; /* number: how many moments the directive has had before */
     bool last;             /* the directive waits no more */
+    uint32_t surplus;      /* how often the step had the moment again, after the one that counted */
 };
 
 /* d has the times of the run. item: the engine's number for it. seed: keys its random choices. */

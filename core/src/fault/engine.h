@@ -39,8 +39,9 @@ struct moment {
     uint32_t id, number, item;
     uint16_t node; /* that an end concerns alone, or that had an aimed directive's moment; 0: what the directive says */
     bool ends;
-    bool worst;  /* the peak of a strain: the node is stopped, or that stop is undone */
-    bool waited; /* for the leader; it is counted already */
+    bool worst;       /* the peak of a strain: the node is stopped, or that stop is undone */
+    bool waited;      /* for the leader; it is counted already */
+    uint32_t surplus; /* of its aim_hit */
 };
 
 struct condition { /* an active condition */
@@ -142,6 +143,8 @@ static inline bool is_freed(const struct condition *c, uint16_t node) {
 /* partitions.c */
 void cut_link(struct faults *f, const struct directive *d);
 void cut_partition(struct faults *f, const struct directive *d, const struct condition *c);
+/* For an isolation of a random node: draws again until no other directive isolates that node, unless all are isolated. */
+uint64_t draw_unisolated(const struct faults *f, const struct directive *d, uint64_t random);
 
 /* links.c */
 void links_insert(struct faults *f, const struct directive *d, size_t record);

@@ -172,6 +172,7 @@ static void fire(struct faults *f, const struct moment *m, struct fault_action *
     struct directive d = f->items[m->item].d;
     uint64_t random = firing_bits(f, &d, m->number);
     int64_t length = firing_length(&d, random);
+    if (d.shape == FAULT_ONE && !d.node && d.given && f->fresh_streams) random = draw_unisolated(f, &d, random);
     int64_t end = d.timing == FAULT_DURING ? d.until : length > 0 ? time_add(m->time, length) : INT64_MAX;
     if (d.moment_count && d.hold == FAULT_AT_ONCE) end = m->time;
     if (d.verb == FAULT_POSTPONE) d.delay = (struct distribution){DIST_CONSTANT, distribution_draw(&d.delay, random)};
@@ -296,7 +297,8 @@ bool faults_see(struct faults *f, const struct step_done *step, int64_t now) {
     for (const struct aim_hit *h = hits; h < hits + count; h++) {
         if (h->number != AIM_OVER) {
             bring_forward(f, h->item, now);
-            moment_push(f, (struct moment){now, f->items[h->item].d.id, h->number, h->item, step->node, false});
+            moment_push(
+                f, (struct moment){now, f->items[h->item].d.id, h->number, h->item, step->node, .surplus = h->surplus});
             due = true;
         }
         if (h->last) item_release(f, h->item);

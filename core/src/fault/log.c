@@ -35,6 +35,12 @@ size_t fault_log_add(struct faults *f, const struct directive *d, uint64_t rando
     return log->count++;
 }
 
+/* Whoever gives `nth` may expect the crash right after that message. */
+static void note_surplus(struct fault_record *r, const struct moment *m, const struct directive *d) {
+    if (!m->surplus || m->number || !d->nth_given || d->verb != FAULT_CRASH || d->node != m->node) return;
+    if (aim_moment(r->kind).bit == QRT_KIND_SEND) r->surplus = m->surplus;
+}
+
 /* The trace has crashes and pauses. The log has them only to say whose moment it was. */
 size_t fault_log_firing(struct faults *f, const struct moment *m, const struct directive *d, uint64_t random) {
     bool aimed = d->moment_count && d->given;
@@ -43,6 +49,7 @@ size_t fault_log_firing(struct faults *f, const struct moment *m, const struct d
     if (!aimed || record == FAULT_LOG_MAX) return record;
     f->log.records[record].by = m->node;
     memcpy(f->log.records[record].kind, d->on[m->number % d->moment_count], FAULT_MOMENT_MAX);
+    note_surplus(&f->log.records[record], m, d);
     return record;
 }
 

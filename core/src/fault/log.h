@@ -12,6 +12,7 @@
 struct fault_record {     /* one firing; most fields are those of its directive */
     int64_t since, until; /* until INT64_MAX: the engine has not removed it */
     uint64_t random;      /* for fault_targets and fault_sides */
+    uint32_t surplus;     /* a crash with `nth`: the matching messages that the node still sent after the n-th */
     struct distribution delay;
     double probability;
     int64_t rate;

@@ -68,9 +68,40 @@ void cut_link(struct faults *f, const struct directive *d) {
         }
 }
 
+static uint16_t lone_node(const struct directive *d, uint64_t random, uint16_t leader, uint16_t nodes) {
+    uint16_t ids[SIM_NODES_MAX];
+    if (names_node(d)) return leader;
+    if (d->node) return d->node;
+    shuffled_nodes(ids, nodes, random);
+    return ids[0];
+}
+
+static bool reaches_none(const struct faults *f, uint16_t node) {
+    for (uint16_t to = 1; to <= f->nodes; to++)
+        if (to != node && !faults_cut(f, node, to)) return false;
+    return true;
+}
+
+uint64_t draw_unisolated(const struct faults *f, const struct directive *d, uint64_t random) {
+    bool isolated[SIM_NODES_MAX + 1] = {0};
+    uint16_t count = 0;
+    for (size_t i = 0; i < f->standing_count; i++) {
+        const struct condition *c = &f->standing[i];
+        const struct directive *other = &f->items[c->item].d;
+        if ((other->shape != FAULT_ONE && !names_node(other)) || other->id == d->id) continue;
+        uint16_t node = lone_node(other, c->random, c->leader, f->nodes);
+        if (other->one_way != d->one_way || !reaches_none(f, node) || isolated[node]) continue;
+        isolated[node] = true;
+        count++;
+    }
+    for (uint64_t i = 0; count < f->nodes && isolated[lone_node(d, random, 0, f->nodes)]; i++)
+        random = random_keyed(random, i, 0);
+    return random;
+}
+
 uint16_t fault_sides(const struct directive *d, uint64_t random, uint16_t leader, uint16_t nodes, uint8_t *group_of) {
     uint16_t ids[SIM_NODES_MAX], n = shuffled_nodes(ids, nodes, random);
-    uint16_t alone = names_node(d) ? leader : d->node ? d->node : ids[0];
+    uint16_t alone = lone_node(d, random, leader, nodes);
     uint16_t bridge = d->shape == FAULT_BRIDGE ? alone : 0, rest = (uint16_t)(bridge ? n - 1 : n);
     uint16_t half = (uint16_t)((rest + (draw_bits(random, DRAW_BIT, 0) & 1)) / 2);
     for (uint16_t i = 0, placed = 0; i < n; i++) {

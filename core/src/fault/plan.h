@@ -196,7 +196,8 @@ struct directive {
     uint32_t passes;                /* "nth" - 1 */
     char release[FAULT_MOMENT_MAX]; /* the moment of its receiver for which a message waits; "": none */
     uint16_t by;                    /* the node whose moments it waits for; 0: any */
-    bool each;                      /* see plan_spread */
+    bool nth_given;
+    bool each; /* see plan_spread */
     /* The rest is never written. plan_bind sets the first two, and the engine the others. */
     bool given;       /* it is the user's: not drawn, and not one by which a run heals */
     uint8_t cannot;   /* enum fault_miss: the proof that it cannot act; 0: there is no proof */

@@ -85,6 +85,7 @@ static qrt_status read_nth(const struct reading *r, const json_t *value, struct 
     int64_t nth = 1;
     qrt_status status = read_integer(r, "nth", value, 1, FAULT_COUNT_MAX, &nth);
     d->passes = (uint32_t)(nth - 1);
+    d->nth_given = true;
     return status;
 }
 
@@ -162,7 +163,11 @@ static qrt_status check_aim(const struct reading *r, const struct directive *d) 
     if (d->timing == FAULT_AT && d->until < d->at) return refuse(r, QRT_ERANGE, "'until' is before 'at'");
     if (directive_is_trap(d)) return trap_check(r, d);
     if (d->moment_count > 1 && !d->hold) return refuse(r, QRT_EINVAL, "a list in 'on' needs 'for'");
-    if (d->count > 1 && !d->hold) return refuse(r, QRT_EINVAL, "'count' needs 'for'");
+    if (d->count > 1 && !d->hold)
+        return refuse(r, QRT_EINVAL,
+                      "'count' needs 'for', because it repeats the fault; to wait until the trigger has occurred %u "
+                      "times, give 'nth' instead",
+                      (unsigned)d->count);
     return QRT_OK;
 }
 
@@ -515,7 +520,7 @@ static void print_aim(struct buffer *out, const struct directive *d) {
         buffer_printf(out, ", \"by\": ");
         print_end(out, d, d->by);
     }
-    if (d->passes) buffer_printf(out, ", \"nth\": %u", (unsigned)d->passes + 1);
+    if (d->nth_given) buffer_printf(out, ", \"nth\": %u", (unsigned)d->passes + 1);
     if (d->count > 1) buffer_printf(out, ", \"count\": %u", (unsigned)d->count);
     if (d->probability > 0) {
         buffer_printf(out, ", \"probability\": ");

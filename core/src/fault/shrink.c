@@ -78,6 +78,7 @@ static bool rule_no_first_round(struct directive *d) {
 static bool rule_half_nth(struct directive *d) {
     if (!d->passes) return false;
     d->passes /= 2;
+    d->nth_given = d->passes;
     return true;
 }
 

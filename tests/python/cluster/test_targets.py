@@ -247,3 +247,34 @@ def test_a_slow_disk_delays_only_the_quorums_that_need_it():
     c.slow("all", 0)
     c.run(1)
     assert latency() < 0.005
+
+
+@pytest.mark.parametrize("seed", range(4))
+def test_a_random_isolation_skips_isolated_nodes(seed):
+    c = q.Cluster("raft", nodes=5, seed=seed)
+    c.isolate(2)
+    for _ in range(4):
+        c.isolate("random")
+    assert sorted(victims(c)) == [1, 2, 3, 4, 5]
+    c.isolate("random")
+    assert len(victims(c)) == 6
+
+
+@pytest.mark.parametrize("nth", [1, 3])
+def test_a_crash_says_that_it_did_not_cut_the_broadcast(nth):
+    c = q.Cluster(Poll, nodes=5)
+    with pytest.warns(Warning, match="all other messages.*'effect' without 'on'"):
+        c.crash(on="send:ask", nth=nth)
+    c.run(1)
+    assert f"first sent {4 - nth} more" in c.faults()[0]["effect"]
+
+
+def test_only_effect_without_a_trigger_cuts_a_broadcast():
+    c = q.Cluster(Poll, nodes=5)
+    c.crash(1, effect=3)
+    c.run(1)
+    assert [c.node(i).heard for i in range(2, 6)] == [1, 1, 1, 0]
+    with pytest.warns(Warning, match="interrupts a later step"):
+        c.crash(on="send:ask", effect=2)
+    with pytest.raises(q.QuorateError, match="give 'nth'"):
+        c.crash(on="send:ask", count=3)

@@ -213,6 +213,8 @@ static void say_effect(struct interval *v, const struct fault_record *r, const c
     if (r->by)
         at = text_format(v->effect, sizeof v->effect, "on \"%s\" by %s%s", r->kind, rpc_node_name(names, r->by).text,
                          verb_of(r->verb)->did ? "; " : "");
+    if (r->surplus)
+        at += text_format(v->effect + at, sizeof v->effect - at, ", which first sent %u more", (unsigned)r->surplus);
     if (r->eio && r->verb == FAULT_CRASH)
         text_format(v->effect, sizeof v->effect, "it exited with code %d after an I/O error", r->exit_code);
     else if (r->eio)
