@@ -31,7 +31,7 @@ _OFFERED = {
     "_cluster.pending": "AwaitablePending Pending",
     "_cluster.plan": "Plan",
     "_cluster.repairs": "Ill RepairRequest",
-    "_cluster.services": "Services",
+    "services": "Services",
     "_cluster.topology": "Topology",
     "_cluster.versioned": "Merge Siblings VersionedClient",
     "_cluster.workload": "Workload",
@@ -102,7 +102,6 @@ if TYPE_CHECKING:
     from quorate._cluster.pending import Pending as Pending
     from quorate._cluster.plan import Plan as Plan
     from quorate._cluster.repairs import Ill as Ill, RepairRequest as RepairRequest
-    from quorate._cluster.services import Services as Services
     from quorate._cluster.topology import Topology as Topology
     from quorate._cluster.versioned import (
         Merge as Merge,
@@ -248,6 +247,7 @@ if TYPE_CHECKING:
         WrongTypeError as WrongTypeError,
     )
     from quorate.playing import Play as Play, play as play
+    from quorate.services import Services as Services
 
     __version__: str
 else:
