@@ -45,7 +45,7 @@ def test_failed_in_the_json_of_a_plot_counts_all_failures(tmp_path):
 
 def test_only_listed_tests_of_a_release_may_fail():
     suites = runpy.run_path(str(ROOT / "tests/released/suites.py"))
-    older, newer = suites["RELEASES"]
+    older, newer, *_ = suites["RELEASES"]
     text = f"{older} | text | why\n  a\n  b[1]\n  c\n  skipped\n{newer} | internal | why\n  d\n"
     outcomes = {"a[1]": False, "a[2]": True, "b[1]": False, "b[2]": False, "c": True, "d": False}
     assert suites["surprises"](outcomes, suites["expected"](text, older)) == (["b[2]", "d"], ["c"])
