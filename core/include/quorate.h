@@ -190,7 +190,8 @@ QRT_API qrt_status qrt_cluster_size(qrt_cluster *c, uint16_t *nodes);
 /* Runs the cluster for that time, or until the condition holds (NULL: no condition), and returns only then:
  *   "leader", "leader != 3", "commit >= 10", "applied >= 10", "term >= 4", "events >= 1000", "idle", "ticket 7",
  *   "settled" (there is a leader that commits, and no change of leader or members is under way), "replicated"
- *   (also, all voters are up, and each shard has all its replicas), "replicated on 4" (also, node 4 has its share),
+ *   (also, all voters are up, each shard has all its replicas, and reachable replicas have the committed data),
+ *   "replicated on 4" (also, node 4 has its share),
  *   "violated" (a property is; linearizability is judged by qrt_cluster_check alone), "violated >= 2" (at least two)
  * The time is virtual if the cluster is simulated. QRT_ETIMEOUT: the time passed first; the error says why that may be.
  * It does not return for the questions of repair=ask: use qrt_cluster_run for these. */

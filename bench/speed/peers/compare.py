@@ -198,7 +198,7 @@ def main() -> None:
     p = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
     p.add_argument("folder", help="where `make bench-build` has built")
     p.add_argument("rows", nargs="*", help="such as memory/64, or a group such as memory (default: all)")
-    p.add_argument("--beside", metavar="COMMIT", help="adds rows such as campaign and busy, beside that commit")
+    p.add_argument("--beside", metavar="COMMIT", help="adds rows, such as busy, beside that commit")
     p.add_argument("--rounds", type=int, default=5)
     a = p.parse_args()
     if a.rounds < 1:

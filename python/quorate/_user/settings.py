@@ -47,12 +47,13 @@ def _is_plain(value: Any, objects: bool, depth: int = 0) -> bool:
 def _is_record(value: Any) -> bool:
     kind = type(value)
     named_tuple = issubclass(kind, tuple) and hasattr(kind, "_fields")
-    return (named_tuple or kind is SimpleNamespace or hasattr(kind, "__dataclass_fields__")) and has_name(kind)
+    dataclass = hasattr(kind, "__dataclass_fields__")
+    return (named_tuple or dataclass or kind is SimpleNamespace) and has_name(kind)
 
 
 def settings_of(shared: Shared, objects: bool = False) -> dict[Variable, Any]:
-    """The plain variables that this code reaches, and never assigns. With `objects`, dataclasses, named tuples
-    and namespaces of plain values are plain too."""
+    """The plain variables that this code reaches, and never assigns. With `objects`, dataclasses, named
+    tuples and namespaces of plain values are plain too."""
     return {variable: value for variable, value in _constants(shared).items() if _is_plain(value, objects)}
 
 

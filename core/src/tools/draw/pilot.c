@@ -13,7 +13,7 @@
 
 #define UNITS 10            /* of time: the length of a pilot */
 #define NODES 3             /* unless the request or the protocol asks for others */
-#define NODE_EVENTS 2000    /* a pilot ends after so many events for each node */
+#define NODE_EVENTS 2000    /* a pilot ends after this many events for each node */
 #define NODE_EVENTS_FREE 33 /* in one unit of time: the load of a seed causes so many anyway */
 #define KIND_MAX (FAULT_MOMENT_MAX - sizeof "receive:") /* bytes of a message kind that a trigger can name */
 #define TICKS_PER_TIMEOUT 4

@@ -309,7 +309,7 @@ int64_t storm_load(struct run_spec *spec, const struct draw_request *request, in
     w->timeout_ns = tenths(&s, 10, 40);
     w->value_size = 8;
     if (pattern_of(request, spec->seed) == PATTERN_RIVALS) return UNITS * s.unit;
-    /* Operations take several attempts. Those that time out or queue up behind others show nothing. */
+    /* Operations take several attempts. Those that time out or wait in a queue show nothing. */
     w->think_ns *= 2;
     w->retry_ns = w->timeout_ns = 6 * s.unit;
     for (uint32_t i = 0; i < w->mix_count; i++)

@@ -31,7 +31,7 @@ struct run_spec {
     int64_t grace;    /* a run without progress gets its patience so many more times before it is stuck */
     uint16_t nodes, spares, witnesses; /* nodes: with the witnesses */
     int64_t election_timeout;          /* ns; the unit in which progress is measured */
-    int64_t recovery_scale;            /* ns; a longer unit for the times after the healing; 0: there is none */
+    int64_t recovery_scale;            /* ns; a longer unit for the times after the healing; 0: the same unit */
     int64_t decided_by; /* ns: then no running node may wait for a decision (EVENTUALLY_DECIDED); 0: it is not judged */
     uint8_t stall;      /* enum run_stall */
     int64_t repeats_from;    /* ns: the steps from then until decided_by repeat for ever; only with `leads_to` */
