@@ -23,7 +23,8 @@ PROBE(store_survives_a_kill) {
 }
 PROBE(truncation_drops_stores) {
     char *at = mapped_pages();
-    return at[0] = at[1] = at[PAGE] = 1, !ftruncate(other, 1) && !ftruncate(other, 2 * PAGE) && at[0] && !at[1] && !at[PAGE];
+    return at[0] = at[1] = at[PAGE] = 1,
+           !ftruncate(other, 1) && !ftruncate(other, 2 * PAGE) && at[0] && !at[1] && !at[PAGE];
 }
 PROBE(msync_checks_its_arguments) {
     char *at = mapped_pages();
