@@ -6,6 +6,7 @@
 #include "base/json.h"
 #include "base/text.h"
 #include "fault/fields.h"
+#include "fault/roles.h"
 #include "guest/server/server.h"
 #include "protocol/rpc.h"
 
@@ -114,7 +115,7 @@ static void warn_of_unnamed(struct hosts h, const struct plan *plan) {
     for (size_t i = 0; server_has_services(h.server) && i < plan->count; i++) {
         const struct directive *d = &plan->directives[i];
         struct buffer unnamed = {0};
-        if (d->verb != FAULT_PARTITION || d->shape != FAULT_GROUPS || d->words.names[0] || d->one_way) continue;
+        if (d->verb != FAULT_PARTITION || d->shape != FAULT_GROUPS || directive_has_roles(d) || d->one_way) continue;
         for (uint16_t node = 1; node <= h.nodes; node++)
             if (!d->group_of[node])
                 buffer_printf(&unnamed, "%s%s", unnamed.size ? ", " : "", rpc_node_name(h.names, node).text);
