@@ -29,8 +29,8 @@ class Workload:
         key_skew: The exponent of a Zipf-like distribution of the keys. None or 0 makes all keys equally
             likely.
         value_size: The size of each written value, in bytes. None means 8. All written values are different.
-        timeout: The time after which a client gives up an unanswered operation, in seconds. None means 1. The
-            outcome of such a write is unknown.
+        timeout: The time after which a client gives up an unanswered operation, in seconds. None means 1.
+            A write that times out has an unknown outcome.
         retry: Whether a client resends an unanswered request to the next node. None means True. A duration
             turns retries on, and is used as `retry_after`.
         think: The mean pause between two operations of a client, in seconds. None means no pause.
