@@ -5,7 +5,6 @@
 
 #include "base/os/os.h"
 #include "runtime/live/hosting.h"
-#include "runtime/live/net/polling.h"
 
 #define LOOK_NS 1000000                   /* how often a condition without notifications is polled */
 #define MERGE_NS 10000000                 /* how often the journals are merged */
@@ -77,31 +76,14 @@ static int64_t look_after(struct live *l, struct waiter *w, const struct conditi
     return l->hosting->remote ? CONNECTION_MERGE_NS : MERGE_NS;
 }
 
-struct notice_wait {
-    struct live *live;
-    struct waiter *waiter;
-    struct timespec deadline;
-};
-
-static bool take_notice(void *wait, bool block) {
-    const struct notice_wait *n = wait;
-    struct waiter *w = n->waiter;
-    pthread_mutex_lock(&n->live->notice_mutex);
-    if (block && !w->told) pthread_cond_timedwait(&w->woken, &n->live->notice_mutex, &n->deadline);
-    bool told = w->told;
-    w->idle |= block && !told;
-    w->told = false;
-    pthread_mutex_unlock(&n->live->notice_mutex);
-    return told;
-}
-
 static void wait_for_notice(struct live *l, struct waiter *w, int64_t until) {
-    struct notice_wait wait = {l, w, net_deadline(&l->net, until)};
+    struct timespec deadline = net_deadline(&l->net, until);
     live_recess(l, false);
-    if (l->net.apart && w->ticket)
-        polling_wait(take_notice, &wait);
-    else
-        take_notice(&wait, true);
+    pthread_mutex_lock(&l->notice_mutex);
+    if (!w->told) pthread_cond_timedwait(&w->woken, &l->notice_mutex, &deadline);
+    w->idle |= !w->told;
+    w->told = false;
+    pthread_mutex_unlock(&l->notice_mutex);
     live_recess(l, true);
 }
 
