@@ -20,7 +20,7 @@ list(FILTER core_sources EXCLUDE REGEX "/core/src/((.*/)?live|deploy|tools)/")
 list(FILTER core_sources EXCLUDE REGEX "/base/pool\\.c$") # threads
 list(FILTER core_sources EXCLUDE REGEX "/client/rpc/|/(sim|cluster)/rpc\\.c$|/runtime/nemesis\\.c$") # named workloads
 list(FILTER core_sources EXCLUDE REGEX "/(core/src/guest/.*|(abi|cluster)/program(_command|_disks)?\\.c)$") # child processes
-list(FILTER core_sources EXCLUDE REGEX "/(sim/servers.*\\.c|cluster/server(_[a-z]+)?\\.c)$") # servers
+list(FILTER core_sources EXCLUDE REGEX "/(sim/servers.*\\.c|cluster/(hosts|server|server_[a-z]+)\\.c)$") # servers
 list(FILTER core_sources EXCLUDE REGEX "/memory_budget\\.c$") # the page limits the events of a run itself
 list(FILTER core_sources EXCLUDE REGEX "/view/page\\.c$") # it writes pages
 list(FILTER core_sources EXCLUDE REGEX "/md5\\.c$") # the page's rings have Quorate's own hash
@@ -34,7 +34,7 @@ quorate_unite(core_sources)
 
 # Everything is compiled to be as small as possible, except the code that most events pass through.
 set(hot ${core_sources})
-list(FILTER hot INCLUDE REGEX "/core/src/(base|record/trace|components/store|runtime/sim|protocol/(shared|raft))/|/core/src/(node|protocol|runtime|check)/[^/]*$")
+list(FILTER hot INCLUDE REGEX "/core/src/(base|record/trace|runtime/sim|protocol/(shared|raft))/|/core/src/(node|protocol)/[^/]*$")
 set_source_files_properties(${hot} PROPERTIES COMPILE_OPTIONS -Os)
 
 add_library(core STATIC ${core_sources})

@@ -65,11 +65,6 @@ static json_t *steps_of(json_t *plan) {
 
 /* ---- words ---- */
 
-struct hosts hosts_of(const struct runtime_config *c) {
-    return (struct hosts){rpc_node_names(c->protocol, c->protocol_options),
-                          (uint16_t)(c->options.nodes + c->options.spares), protocol_server(c->protocol)};
-}
-
 /* Whether plans have no other meaning for the word. */
 static bool is_free(const char *word) {
     return !text_lists(KEYWORDS, word) && text_is_letter(*word) && node_name_number(word) < 0 &&

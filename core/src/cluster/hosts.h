@@ -5,6 +5,7 @@
 #include <jansson.h>
 
 #include "fault/plan.h"
+#include "protocol/rpc.h"
 #include "runtime/runtime.h"
 
 struct hosts {
@@ -12,7 +13,10 @@ struct hosts {
     uint16_t nodes;
     const struct server *server; /* may be NULL */
 };
-struct hosts hosts_of(const struct runtime_config *c);
+static inline struct hosts hosts_of(const struct runtime_config *c) {
+    return (struct hosts){rpc_node_names(c->protocol, c->protocol_options),
+                          (uint16_t)(c->options.nodes + c->options.spares), protocol_server(c->protocol)};
+}
 
 /* As plan_read and plan_parse_one. They warn if a word such as "n1" means another node than the host of that name.
  * A canonical plan has a number in its place, so front ends pass such a word in the plan's field "named". */

@@ -310,7 +310,8 @@ static qrt_status read_call(struct cluster *c, json_t *call, struct error *e) {
     json_t *first = value_of(call, verb, 0); /* a link beside `from` or `to` is an error, which needs no warning */
     if (verb->code == FAULT_CUT && (!first || json_is_null(first))) warn_of_both_ways(call);
     gather(call, verb->takes[0].field);
-    if (c && hosts_in_step(hosts_of(&c->config), call)) c = NULL; /* a service may be named like a role */
+    if (c && protocol_is_program(c->config.protocol) && hosts_in_step(hosts_of(&c->config), call))
+        c = NULL; /* a service may be named like a role */
     qrt_status status = check_second(call, verb, e);
     for (size_t i = 0; !status && i < VERB_TAKES_MAX && verb->takes[i].field; i++) {
         json_t *value = value_of(call, verb, i);
