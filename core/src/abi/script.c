@@ -349,7 +349,8 @@ static qrt_status read_drift(const struct reading *r, const char *name, json_t *
     m->states_drift = true;
     m->drift_ppm = json_is_number(value) ? json_number_value(value) : -1;
     if (m->drift_ppm != 0 && (m->drift_ppm < 1 || m->drift_ppm > DRIFT_MAX))
-        return refuse_value(r, QRT_ERANGE, name, "parts per million up to 500000, such as 10000 for 1 %", value);
+        return refuse_value(r, json_is_number(value) ? QRT_ERANGE : QRT_ETYPE, name,
+                            "parts per million up to 500000, such as 10000 for 1 %", value);
     return QRT_OK;
 }
 
@@ -414,7 +415,7 @@ static const struct option_spec model_fields[] = {
     {"loses_unsynced", OPTION_BOOL, AT(model.loses_unsynced), .help = "a crash may lose unsynced writes"},
     {"crashes", OPTION_DOCUMENT, .read = read_crashes, .help = "how many of n nodes may be down"},
     {"never_fail", OPTION_LIST, .read = read_never_fail, .help = "the ids of the nodes that never crash or pause, such as a controller"},
-    {"drift", OPTION_ANY, AT(model), .read = read_drift, .help = "the most that a clock may run fast or slow, in parts per million"},
+    {"drift", OPTION_REAL, AT(model), 0, DRIFT_MAX, .read = read_drift, .help = "the most that a clock may run fast or slow, in parts per million"},
     {"time_scale", OPTION_DURATION, AT(model.time_scale), 1e-3, MODEL_TIME_SCALE_MAX, .help = "the timeout that generated faults should fit (default: from the timers that nodes set)"},
     {"byzantine", OPTION_LIST, .read = read_byzantine, .help = "the ids of the Byzantine nodes"},
     {"clients", OPTION_OBJECT, .read = read_clients, .internal = true, .help = "defaults for the options of a named workload"},
