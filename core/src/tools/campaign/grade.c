@@ -566,9 +566,12 @@ static bool is_listed(const struct grade *g, const struct row *r) {
 }
 
 static json_t *undrained_hint(const struct grade *g, uint64_t seeds) {
-    return json_sprintf("progress was not tested in %" PRIu64 " of %" PRIu64 " runs (not-drained): the nodes were "
-                        "still answering queued requests long after the clients had stopped",
-                        g->undrained, seeds);
+    char text[ERROR_TEXT_MAX];
+    text_format(text, sizeof text,
+                "progress was not tested in %" PRIu64 " of %" PRIu64 " runs (not-drained): the nodes were "
+                "still answering queued requests long after the clients had stopped",
+                g->undrained, seeds);
+    return json_string(text);
 }
 
 json_t *grade_value(const struct grade *g, uint64_t seeds, uint64_t events, double seconds, json_t *left_out) {
