@@ -22,7 +22,7 @@ HASHES = {  # as Linux prints them; a test compares them with the development bu
     "readme": "cc08cc3f30836cae",
     "demo": "3248284093394494",
     "campaign": "b96b87e901d6f7b3",
-    "own": "9270091c43caccf1",
+    "own": "8255f16fe2a4d6bc",
 }
 STATIC = ("libzmq", "libsodium", "libjansson", "liblua")
 LIVE = (

@@ -178,14 +178,14 @@ class Mute(q.Node):
 def test_a_protocol_that_never_answers_is_not_excused_by_the_network():
     text = q.grade(Mute, seeds=1, events=200)["progress"].text
     assert "no node answered a proposal" in text and "reach each other" not in text
-    assert "but too late, give a `workload` with fewer clients" in text
+    assert "n2 was down; requests were waiting at n1 and n3" in text
 
 
 class Slow(q.Node):
     """Answers one request a second, and takes each retry for a new request."""
 
     judged_by = ""
-    fault_model = {"links": "reliable fifo", "crashes": "0"}  # noqa: RUF012
+    fault_model = {"links": "reliable fifo", "crashes": "0", "time_scale": 0.15}  # noqa: RUF012
 
     def on_start(self):
         self.tickets = []

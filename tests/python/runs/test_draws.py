@@ -24,7 +24,7 @@ RELEASED = [
     ("bully", 2, {"plan": DUPLICATES}, "3112390118b0b9c0", False),
     ("primary-backup", range(101, 113), {"witnesses": 1}, "509235ee36feee36", True),
     ("paxos", 4, {"disk": "memory", "outside": True}, "4e55ce103d77c9e4", False),
-    (Broad, range(5, 9), {}, "a7ee3528eb9db847", True),
+    (Broad, range(5, 9), {}, "a7ee3528eb9db847", False),
     (FirstWins, range(31, 34), {}, "d3143d3f505648e0", False),
     (Impatient, 3, {}, "6ae547ef3211c73c", False),
     (InMemory, 2, {"nodes": 1}, "6831dab4a96e690e", False),

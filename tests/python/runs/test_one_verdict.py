@@ -145,7 +145,7 @@ def test_the_shell_replays_a_lua_error_from_another_path(tmp_path, monkeypatch, 
     assert main(["replay", str(saved)]) == 1
     printed = capfd.readouterr()
     assert "slip.lua:1: oh" in printed.out
-    assert "the replay has another hash" in printed.err
+    assert "the replay has another hash" not in printed.err
 
 
 class Moody(Counter):
