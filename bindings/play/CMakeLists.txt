@@ -69,8 +69,8 @@ endforeach()
 file(GLOB parts CONFIGURE_DEPENDS page/* ${root}/core/src/report/view/*.js ${root}/core/src/report/view/*.css)
 add_custom_command(
   OUTPUT ${PAGE}
-  COMMAND ${Python_EXECUTABLE} -X utf8 ${CMAKE_CURRENT_SOURCE_DIR}/pack.py $<TARGET_FILE:play> ${PAGE} ${licences}
-  DEPENDS play pack.py wasi/left-out.txt ${parts}
+  COMMAND ${Python_EXECUTABLE} -B -X utf8 ${CMAKE_CURRENT_SOURCE_DIR}/pack.py $<TARGET_FILE:play> ${PAGE} ${licences}
+  DEPENDS play pack.py unpad.py wasi/left-out.txt ${parts}
   COMMENT "Packing the page"
   VERBATIM)
 add_custom_target(page ALL DEPENDS ${PAGE})

@@ -11,6 +11,7 @@ from collections.abc import Callable
 from pathlib import Path
 
 import zopfli.gzip
+from unpad import unpadded
 
 VIEW = Path(__file__).parents[2] / "core/src/report/view"  # files shared with the page of a recorded run
 SIMULATOR = ["touches", "core", "simulator", "onlooker", "requests"]  # the scripts of the worker thread
@@ -67,6 +68,7 @@ def main(wasm: str, out: str, *licences: str) -> None:
     check_imports(Path(wasm).read_bytes())
     folder = Path(__file__).with_name("page")
     style = VIEW.joinpath("drawing.css").read_text() + folder.joinpath("style.css").read_text()
+    style = re.sub(r"\s*([{};])\s*", r"\1", re.sub(r"(?s)/\*.*?\*/", "", style))
     page = script(PAGE, VIEW.joinpath("drawing.js").read_text())
     unpack = VIEW.joinpath("unpack.js").read_text()
     policy = [
@@ -78,7 +80,7 @@ def main(wasm: str, out: str, *licences: str) -> None:
     parts = {
         "POLICY": "; ".join(policy),
         "STYLE": style,
-        "CORE": packed(Path(wasm).read_bytes(), base85),
+        "CORE": packed(unpadded(Path(wasm).read_bytes()), base85),
         "SIMULATOR": packed(script(SIMULATOR).encode()),
         "PAGE": packed(page.encode()),
         "UNPACK": unpack,
