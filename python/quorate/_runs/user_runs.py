@@ -141,7 +141,8 @@ class OwnRuns:
 
     def outcome(self, seed: int, kind: type[Node]) -> list[object]:
         """What another run of a seed shows: its trace hash, answers, verdicts and last states."""
-        with redirect_stdout(StringIO()), closing(SeedRun(kind, self._spec, seed)) as run:
+        spec = {"draws": "0.6", **self._spec}  # without pilot runs, which would change shared variables first
+        with redirect_stdout(StringIO()), closing(SeedRun(kind, spec, seed)) as run:
             answers, states = run.cluster.history().to_json(), state_form(run.states)
             own = [bool(judge_one(function, run)) for function in self.properties]
             return [run.hash, answers, states, run.report["violated"], own]
