@@ -119,7 +119,7 @@ for pid in stays:
 @pytest.mark.slow
 def test_what_a_scripts_node_starts_holds_nothing_up():
     """A node forks, starts a program, and dies. The owner sees its death, although both children live on and
-    the fork has the node's control socket. The fork still locks the folder, and a restart reports that.
+    the fork has the node's control socket. The fork does not keep the folder's lock, so a restart succeeds.
     """
     needs_processes()
     printed = run(
@@ -152,7 +152,7 @@ with PatientCluster(Parent, nodes=2, runtime="live", transport="tcp") as c:
     )
     inherited, down, why, again = printed.splitlines()
     assert (inherited, down, again) == ("inherited: []", "down: True True", "again: 2")
-    assert "the data folder" in why and "is in use by another node or process" in why
+    assert why == ""
 
 
 @pytest.mark.slow(but=["True"])
