@@ -1,12 +1,12 @@
 /* See timer_log.h. */
 #include "base/timer_log.h"
 
-#define NAMES_MAX 1024 /* further names are not recorded */
+#define TIMER_NAMES_MAX 1024 /* further names are not recorded */
 
 void timer_log_enter(json_t *log, const char *name, int64_t delay_ns) {
     if (delay_ns <= 0 || delay_ns == INT64_MAX) return; /* the timer fires at once, or is cleared */
     json_t *entry = json_object_get(log, name);
-    if (!entry && json_object_size(log) >= NAMES_MAX) return;
+    if (!entry && json_object_size(log) >= TIMER_NAMES_MAX) return;
     if (!entry)
         json_object_set_new(log, name, json_pack("[I, I]", (json_int_t)delay_ns, (json_int_t)delay_ns));
     else if (delay_ns < timer_shortest(entry))
