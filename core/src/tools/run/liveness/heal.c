@@ -102,7 +102,7 @@ void liveness_take_down(struct runner *r) {
     for (uint16_t i = 1; i <= n; i++) {
         bool spared = model_spares(r->cluster->config.protocol->model, i);
         order[i - 1] = spared ? 0 : i;
-        core += spared && !node_list_has(protocol_byzantine(r->cluster->config.protocol), i);
+        if (spared && !node_list_has(protocol_byzantine(r->cluster->config.protocol), i)) core++;
     }
     for (uint16_t i = 0; i < n; i++) {
         uint64_t j = i + random_below(&random, (uint64_t)(n - i));
