@@ -81,7 +81,7 @@ def main(wasm: str, out: str, *licences: str) -> None:
         "POLICY": "; ".join(policy),
         "STYLE": style,
         "CORE": packed(unpadded(Path(wasm).read_bytes()), base85),
-        "SIMULATOR": packed(script(SIMULATOR).encode()),
+        "SIMULATOR": packed(script(SIMULATOR).encode(), base85),
         "PAGE": packed(page.encode()),
         "UNPACK": unpack,
         "LICENCES": "".join(map(notice, licences)),

@@ -17,7 +17,8 @@ function fromBase85(text) {
 
 let simulator; /* sends a request and returns a promise of the answer */
 async function startSimulator() {
-  const address = URL.createObjectURL(new Blob([await unpacked('simulator').text()], {type: 'text/javascript'}));
+  const script = await unpacked('simulator', fromBase85).text();
+  const address = URL.createObjectURL(new Blob([script], {type: 'text/javascript'}));
   const worker = new Worker(address);
   const waiting = new Map();
   let last = 0;
