@@ -2,6 +2,7 @@
 
 import functools
 import os
+import threading
 from pathlib import Path
 
 import pytest
@@ -51,5 +52,6 @@ def children() -> set[int]:
 def own_things() -> set[str]:
     """Descriptors, threads and children of this process. Those of an earlier test may go at any time."""
     descriptors = {f"descriptor {i}" for i, _ in enumerate(os.listdir("/proc/self/fd"))}
-    threads = {f"thread {number}" for number in os.listdir("/proc/self/task")}
+    shared = {str(one.native_id) for one in threading.enumerate() if one.name == "quorate-watchdog"}
+    threads = {f"thread {number}" for number in os.listdir("/proc/self/task") if number not in shared}
     return descriptors | threads | {f"child {pid}" for pid in children()}
