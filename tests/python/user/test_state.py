@@ -244,7 +244,7 @@ def test_a_replay_warns_too():
 
     run = q.campaign(Shares, 1, events=200, properties=[fails]).violations[0].run
     restored, warning = warned(lambda: q.replay(run, protocol=Shares, properties=[fails]).close())
-    assert "the replay uses the saved values: Shares.items" in restored
+    assert restored.startswith("settings have changed") and "Shares.items" in restored
     assert "all nodes share it" in warning
     assert "Shares.items" in warning
 
