@@ -18,7 +18,9 @@ static void say(struct wire_client_reply *reply, qrt_status status, const char *
 static enum blocking_turn say_timeout(const struct blocking *b, struct wire_client_reply *reply) {
     say(reply, QRT_ETIMEOUT,
         b->kind == COORDINATION_WAIT ? "the key has not changed in time; wait again with the same `since`"
-                                     : "the lock was not free in time, as it has another holder; try again");
+        : b->kind == COORDINATION_WAIT_PREFIX
+            ? "no key with this prefix has changed in time; wait again with the same `since`"
+            : "the lock was not free in time, as it has another holder; try again");
     return BLOCKING_ENDS;
 }
 
@@ -55,7 +57,7 @@ void blocking_begin(struct blocking *b, struct blocking_place p, int64_t retry_n
     if (c.kind == COORDINATION_WAIT && p.io->history) p.io->history->waited = true;
     if (c.kind == COORDINATION_WAIT)
         *recorded = (struct command){.operation = COMMAND_GET, .key = asked(p.request).rest};
-    else if (c.kind != COORDINATION_FENCED || !command_decode(c.rest, recorded))
+    else if (!coordination_wraps(c.kind) || !command_decode(c.rest, recorded))
         *recorded = (struct command){0};
 }
 
@@ -69,8 +71,8 @@ static enum blocking_turn go_on(struct blocking *b, struct blocking_place p, str
 /* A wait moves on to the answer's index, so that the node's memory of changes need not reach far back. */
 static enum blocking_turn on_parked(struct blocking *b, struct blocking_place p, struct coordination *c,
                                     struct wire_client_reply *reply) {
-    if (c->kind == COORDINATION_WAIT && reply->index > c->index) {
-        note_key(p.io, QRT_WAIT_UNCHANGED, c->rest, c->index, reply->index);
+    if (coordination_waits(c->kind) && reply->index > c->index) {
+        if (c->kind == COORDINATION_WAIT) note_key(p.io, QRT_WAIT_UNCHANGED, c->rest, c->index, reply->index);
         c->index = reply->index;
         coordination_encode(c, p.request);
     }
@@ -119,10 +121,10 @@ enum blocking_turn blocking_hear(struct blocking *b, struct blocking_place p, st
     }
     if (status == QRT_EINVAL)
         say(reply, QRT_EUNSUPPORTED, "the leader runs an earlier release, which does not know this call: upgrade it");
-    if (c.kind == COORDINATION_FENCED && (status == QRT_OK || status == QRT_ECAS || status == QRT_ENOTFOUND))
+    bool writes = coordination_wraps(c.kind) || c.kind == COORDINATION_DELETE_PREFIX;
+    if (writes && c.token && (status == QRT_OK || status == QRT_ECAS || status == QRT_ENOTFOUND))
         outbox_note(p.io->out, QRT_KIND_LOCK, QRT_LOCK_WROTE, 0, c.token, 0, (uint64_t)b->sent, 0);
-    return c.kind == COORDINATION_WAIT || c.kind == COORDINATION_FENCED ? BLOCKING_ENDS
-                                                                        : on_lock_reply(b, p, &c, reply);
+    return writes || coordination_waits(c.kind) ? BLOCKING_ENDS : on_lock_reply(b, p, &c, reply);
 }
 
 /* The clients of a connection ask in batches. So threads wake once for a batch, and the leader confirms it at once. */

@@ -23,8 +23,7 @@ static bool scan_after(struct bytes last, struct buffer *key) {
         buffer_append(key, "", 1);
         return true;
     }
-    while (key->size && key->data[key->size - 1] == UINT8_MAX) key->size--;
-    if (key->size) key->data[key->size - 1]++;
+    key_prefix_end(key);
     return key->size > 0;
 }
 

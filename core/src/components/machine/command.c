@@ -81,6 +81,11 @@ uint8_t command_by_name(const char *name) {
     return 0;
 }
 
+void key_prefix_end(struct buffer *prefix) {
+    while (prefix->size && prefix->data[prefix->size - 1] == UINT8_MAX) prefix->size--;
+    if (prefix->size) prefix->data[prefix->size - 1]++;
+}
+
 bool command_number(struct bytes text, int64_t *number) {
     bool negative = text.size && text.data[0] == '-';
     uint32_t i = negative, digits = text.size - i;

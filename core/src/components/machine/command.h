@@ -64,5 +64,10 @@ bool command_decode(struct bytes data, struct command *c);
 bool command_is_read(uint8_t operation);
 const char *command_name(uint8_t operation); /* "get", ...; NULL for none */
 uint8_t command_by_name(const char *name);   /* 0 for none */
+static inline bool key_has_prefix(struct bytes key, struct bytes prefix) {
+    return key.size >= prefix.size && bytes_equal(bytes_of(key.data, prefix.size), prefix);
+}
+/* Turns a prefix into the least key after all keys that begin with it. Empty: there is no such key. */
+void key_prefix_end(struct buffer *prefix);
 /* Decimal text, canonical: no sign but a minus, no leading zeros, no "-0". False when it is anything else. */
 bool command_number(struct bytes text, int64_t *number);

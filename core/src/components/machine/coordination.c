@@ -15,7 +15,7 @@ bool coordination_decode(struct bytes data, struct coordination *c) {
     c->ttl_ns = (int64_t)read_u64(&r);
     c->wait_ns = (int64_t)read_u64(&r);
     c->rest = bytes_of(r.at, reader_left(&r));
-    return c->wait_ns >= 0 && (c->kind == COORDINATION_FENCED || c->rest.size <= COMMAND_KEY_MAX);
+    return c->wait_ns >= 0 && (coordination_wraps(c->kind) || c->rest.size <= COMMAND_KEY_MAX);
 }
 
 void coordination_encode(const struct coordination *c, struct buffer *out) {
@@ -33,7 +33,7 @@ void coordination_encode(const struct coordination *c, struct buffer *out) {
 
 struct bytes coordination_unfenced(struct bytes data) {
     struct coordination c;
-    return coordination_decode(data, &c) && c.kind == COORDINATION_FENCED ? c.rest : data;
+    return coordination_decode(data, &c) && coordination_wraps(c.kind) ? c.rest : data;
 }
 
 size_t lock_owner(uint16_t client, uint64_t connection, char out[LOCK_OWNER_MAX]) {

@@ -10,6 +10,8 @@
 
 /* Crosses wire and disk. Other commands do not begin with these bytes. */
 enum coordination_kind {
+    /* A read. As COORDINATION_WAIT, for all keys that begin with `rest`. A change is answered with QRT_OK and no bytes. */
+    COORDINATION_WAIT_PREFIX = 93,
     /* A read -> for each held lock, by name: its name and its owner as strings, u64 token, i64 ttl_ns, u32 waiters. */
     COORDINATION_LIST = 94,
     /* A read. rest: the name of a lock; index: a holder. QRT_OK if the lock is free and no waiter is ahead; otherwise
@@ -25,8 +27,15 @@ enum coordination_kind {
     /* From the leader, without a session. token; index: the entry of the last renewal, which a later renewal voids. */
     COORDINATION_EXPIRE = 101,
     COORDINATION_FENCED = 102, /* token; rest: a write, which is executed if the token's lock is held; QRT_EFENCED */
+    /* As COORDINATION_FENCED; rest: a put, whose key is deleted when the lock ends. QRT_ETOOLARGE: LOCK_KEYS_MAX. */
+    COORDINATION_BOUND = 103,
+    /* rest: a prefix, not empty; token: a fence, or 0 -> the number of deleted keys as decimal text; QRT_EFENCED */
+    COORDINATION_DELETE_PREFIX = 104,
 };
-#define COORDINATION_LAST COORDINATION_FENCED
+#define COORDINATION_FIRST COORDINATION_WAIT_PREFIX
+#define COORDINATION_LAST COORDINATION_DELETE_PREFIX
+
+#define LOCK_KEYS_MAX 10000u /* that are bound to one lock */
 
 #define LOCK_TTL_MIN_NS INT64_C(1000000)
 #define LOCK_TTL_MAX_NS INT64_C(1000000000000000)
@@ -50,15 +59,21 @@ struct coordination {
 };
 
 static inline bool coordination_begins(struct bytes data) {
-    return data.size && data.data[0] >= COORDINATION_LIST && data.data[0] <= COORDINATION_LAST;
+    return data.size && data.data[0] >= COORDINATION_FIRST && data.data[0] <= COORDINATION_LAST;
 }
 static inline bool coordination_is(struct bytes data, enum coordination_kind kind) {
     return data.size && data.data[0] == kind;
 }
+static inline bool coordination_waits(uint8_t kind) { /* for a change of keys */
+    return kind == COORDINATION_WAIT || kind == COORDINATION_WAIT_PREFIX;
+}
+static inline bool coordination_wraps(uint8_t kind) { /* its rest is a command of command.h */
+    return kind == COORDINATION_FENCED || kind == COORDINATION_BOUND;
+}
 bool coordination_decode(struct bytes data, struct coordination *c);
 /* Replaces the buffer's content, into which c->rest may point. */
 void coordination_encode(const struct coordination *c, struct buffer *out);
-/* The write within a COORDINATION_FENCED; any other bytes as they are. */
+/* The write within a COORDINATION_FENCED or _BOUND; any other bytes as they are. */
 struct bytes coordination_unfenced(struct bytes data);
 
 /* The owner under which a client (its number, without QRT_CLIENT) takes locks: "c1". On a connection to nodes by hand,
