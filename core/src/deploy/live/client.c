@@ -44,8 +44,8 @@ struct remote {
     uint64_t crashes[FAULT_NODES_MAX + 1]; /* of a node's host, as far as its statuses show them */
     struct taking *taking;
     struct buffer text; /* the last answer */
-    pthread_mutex_t mutex;
-    pthread_cond_t changed;
+    os_mutex mutex;
+    os_condition changed;
     struct question *questions;
     uint64_t number; /* of the last question */
     bool ending;     /* no thread should wait for an answer any more */
@@ -105,7 +105,7 @@ static void show_silent(struct actor *a, uint16_t node) {
     robust_lock(&shown->mutex);
     bool news = shown->view.up;
     shown->view = v;
-    pthread_mutex_unlock(&shown->mutex);
+    os_unlock(&shown->mutex);
     atomic_store(&remote_of(a->live)->shown[node], (uint8_t)(state == REACH_OPEN ? REACH_NONE : state));
     if (news || (v.denied && !live_leader(a->live))) live_notify(a->live); /* a refused key ends waits */
 }
@@ -182,7 +182,7 @@ static bool show(struct actor *a, uint16_t node, const json_t *answer) {
     update_link(a, node, v.up && !v.paused);
     shown->view = v;
     shown->counts.restarts = v.restarts;
-    pthread_mutex_unlock(&shown->mutex);
+    os_unlock(&shown->mutex);
     atomic_store(&remote_of(a->live)->shown[node], REACH_OPEN);
     if (news) live_notify(a->live);
     return true;
@@ -200,14 +200,14 @@ struct bytes deploy_brought(struct live *l) {
 }
 
 static void hear_answer(struct remote *r, uint64_t number, struct bytes text) {
-    pthread_mutex_lock(&r->mutex);
+    os_lock(&r->mutex);
     for (struct question *q = r->questions; q; q = q->next) {
         if (q->number != number || q->answered) continue;
         buffer_append(&q->text, text.data, text.size);
         q->answered = true;
-        pthread_cond_broadcast(&r->changed);
+        os_wake_all(&r->changed);
     }
-    pthread_mutex_unlock(&r->mutex);
+    os_unlock(&r->mutex);
 }
 
 /* False: the message is not a valid answer. */
@@ -260,7 +260,7 @@ static uint16_t number_of(struct live *l, uint16_t place) {
     struct shown *shown = l->nodes[place].shown;
     robust_lock(&shown->mutex);
     uint16_t node = shown->view.node;
-    pthread_mutex_unlock(&shown->mutex);
+    os_unlock(&shown->mutex);
     return node;
 }
 
@@ -282,27 +282,27 @@ static bool await_answer(struct live *l, struct question *q) {
     struct remote *r = remote_of(l);
     struct timespec until = net_deadline(&l->net, live_now(l) + ASK_NS);
     live_recess(l, false);
-    pthread_mutex_lock(&r->mutex);
+    os_lock(&r->mutex);
     while (!q->answered && !r->ending && !pthread_cond_timedwait(&r->changed, &r->mutex, &until)) continue;
-    pthread_mutex_unlock(&r->mutex);
+    os_unlock(&r->mutex);
     live_recess(l, true);
     return q->answered;
 }
 
 static void question_enlist(struct remote *r, struct question *q) {
-    pthread_mutex_lock(&r->mutex);
+    os_lock(&r->mutex);
     q->number = ++r->number;
     q->next = r->questions;
     r->questions = q;
-    pthread_mutex_unlock(&r->mutex);
+    os_unlock(&r->mutex);
 }
 
 static void question_strike(struct remote *r, const struct question *q) {
     struct question **at = &r->questions;
-    pthread_mutex_lock(&r->mutex);
+    os_lock(&r->mutex);
     while (*at != q) at = &(*at)->next;
     *at = q->next;
-    pthread_mutex_unlock(&r->mutex);
+    os_unlock(&r->mutex);
 }
 
 /* Takes ownership of the question. */
@@ -496,7 +496,7 @@ static void doubt(struct live *l, uint8_t verb) {
         robust_lock(&shown->mutex);
         if (verb == FAULT_TRANSFER && s->role == QRT_ROLE_LEADER) s->role = QRT_ROLE_FOLLOWER;
         if (verb == FAULT_CHECKPOINT) s->saving = shown->view.up;
-        pthread_mutex_unlock(&shown->mutex);
+        os_unlock(&shown->mutex);
     }
 }
 
@@ -545,7 +545,7 @@ static qrt_status start(struct live *l, struct error *e) {
     r->config = mem_copy(l->config.place, sizeof *r->config);
     r->polled = -POLL_NS;
     r->pause = FIRST_PAUSE_NS;
-    pthread_mutex_init(&r->mutex, NULL);
+    os_mutex_init(&r->mutex);
     os_condition_init(&r->changed);
     l->net.cluster_id = r->config->cluster_id;
     l->clients.first = draw(l) >> 1;
@@ -576,18 +576,18 @@ static qrt_status start(struct live *l, struct error *e) {
 
 static void hurry(struct live *l) {
     struct remote *r = remote_of(l);
-    pthread_mutex_lock(&r->mutex);
+    os_lock(&r->mutex);
     r->ending = true;
-    pthread_cond_broadcast(&r->changed);
-    pthread_mutex_unlock(&r->mutex);
+    os_wake_all(&r->changed);
+    os_unlock(&r->mutex);
 }
 
 static void stop(struct live *l) {
     struct remote *r = remote_of(l);
     taking_free(&r->taking);
     for (uint16_t i = 1; i <= live_node_count(l); i++) journal_free(&l->nodes[i].actor.journal);
-    pthread_mutex_destroy(&r->mutex);
-    pthread_cond_destroy(&r->changed);
+    os_mutex_free(&r->mutex);
+    os_condition_free(&r->changed);
     buffer_free(&r->text);
     free(r->config);
     free(r);

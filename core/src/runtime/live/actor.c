@@ -22,8 +22,8 @@ qrt_status actor_init(struct actor *a, struct live *l, uint16_t id, struct journ
     a->trace.passing = true; /* only the merged trace is hashed */
     if (a->journal.silent) a->journal.emitted = &a->trace.count;
     actor_sink(a, 0, NULL, NULL);
-    pthread_mutex_init(&a->orders.mutex, NULL);
-    pthread_cond_init(&a->orders.done, NULL);
+    os_mutex_init(&a->orders.mutex);
+    os_condition_init(&a->orders.done);
     return sockets_init(&a->sockets, &l->net, id, wake, e);
 }
 
@@ -45,8 +45,8 @@ void actor_free(struct actor *a) {
     heap_free(&a->departures);
     trace_free(&a->trace);
     journal_free(&a->journal);
-    pthread_mutex_destroy(&a->orders.mutex);
-    pthread_cond_destroy(&a->orders.done);
+    os_mutex_free(&a->orders.mutex);
+    os_condition_free(&a->orders.done);
 }
 
 /* ---- sending ---- */
@@ -138,9 +138,9 @@ static void send_troubled(struct actor *a, struct link *k, const struct parcel *
     struct passage way = {&a->trace, &a->counts, l->net.cluster_id, a->time, head->from,
                           head->to,  p->size,    p->frame,          {0},     0};
     int64_t time = a->time;
-    pthread_mutex_lock(&l->fault_mutex);
+    os_lock(&l->fault_mutex);
     uint8_t why = link_judge(k, l->faults, &way, &time);
-    pthread_mutex_unlock(&l->fault_mutex);
+    os_unlock(&l->fault_mutex);
     if (why)
         actor_drop(a, head->from, head->to, why, wire_id(p->frame));
     else
@@ -196,9 +196,9 @@ void actor_depart(struct actor *a) {
 
 bool live_cut(struct live *l, uint16_t from, uint16_t to) {
     if (atomic_load_explicit(&l->calm, memory_order_acquire)) return false;
-    pthread_mutex_lock(&l->fault_mutex);
+    os_lock(&l->fault_mutex);
     bool cut = faults_drop(l->faults, from, to);
-    pthread_mutex_unlock(&l->fault_mutex);
+    os_unlock(&l->fault_mutex);
     return cut;
 }
 

@@ -21,7 +21,7 @@ struct actor {
     struct sockets sockets; /* must be first: see actor_receive */
     struct live *live;
     uint16_t id; /* node; 0: the clients */
-    pthread_t thread;
+    os_thread thread;
     bool running, quit;
     struct orders orders;
     struct journal journal;

@@ -90,7 +90,7 @@ static void view(void *runtime, uint16_t node, struct node_view *v) {
     robust_lock(&n->shown->mutex);
     *v = n->shown->view;
     if (!l->hosting->remote) view_more(l, n->shown, v);
-    pthread_mutex_unlock(&n->shown->mutex);
+    os_unlock(&n->shown->mutex);
     if (l->hosting->remote || !l->net.apart) return;
     v->memory = memory_of(v->pid);
     v->memory_budget = live_budget(l);
@@ -99,9 +99,9 @@ static void view(void *runtime, uint16_t node, struct node_view *v) {
 static struct link_state link_now(void *runtime, uint16_t from, uint16_t to) {
     struct live *l = runtime;
     int64_t time = live_now(l);
-    pthread_mutex_lock(&l->fault_mutex);
+    os_lock(&l->fault_mutex);
     struct link_state s = faults_link(l->faults, from, to, time);
-    pthread_mutex_unlock(&l->fault_mutex);
+    os_unlock(&l->fault_mutex);
     return s;
 }
 
@@ -136,9 +136,9 @@ qrt_status live_give(struct live *l, uint16_t node, const struct order *what, st
     if (!v.up || v.paused) return QRT_EDOWN;
     struct order *o = mem_copy(what, sizeof *what);
     buffer_append(&o->data, data.data, data.size);
-    pthread_mutex_lock(&l->ticket_mutex);
+    os_lock(&l->ticket_mutex);
     *ticket = o->ticket = tickets_add(&l->tickets, node, live_now(l));
-    pthread_mutex_unlock(&l->ticket_mutex);
+    os_unlock(&l->ticket_mutex);
     l->hosting->order(l, node, o);
     return QRT_OK;
 }
@@ -155,23 +155,23 @@ qrt_status live_load(void *runtime, uint16_t node, const struct load_spec *s, ui
 
 static bool ticket(void *runtime, uint64_t number, struct ticket *out, struct bytes *data) {
     struct live *l = runtime;
-    pthread_mutex_lock(&l->ticket_mutex);
+    os_lock(&l->ticket_mutex);
     const struct ticket *t = tickets_at(&l->tickets, number);
     buffer_clear(&l->answer);
     if (t) {
         *out = *t;
         if (t->data) buffer_append(&l->answer, t->data->data, t->data->size);
     }
-    pthread_mutex_unlock(&l->ticket_mutex);
+    os_unlock(&l->ticket_mutex);
     *data = bytes_of(l->answer.data, l->answer.size);
     return t != NULL;
 }
 
 static void forget(void *runtime, uint64_t number) {
     struct live *l = runtime;
-    pthread_mutex_lock(&l->ticket_mutex);
+    os_lock(&l->ticket_mutex);
     tickets_forget(&l->tickets, number);
-    pthread_mutex_unlock(&l->ticket_mutex);
+    os_unlock(&l->ticket_mutex);
 }
 
 static uint16_t client(void *runtime, const struct client_job *job) {
@@ -218,17 +218,17 @@ static size_t client_room(void *runtime, size_t wanted) {
 
 /* Returns an idle client, or a new one; 0: the limit of clients is reached. */
 static uint16_t borrow_client(struct live *l) {
-    pthread_mutex_lock(&l->ticket_mutex);
+    os_lock(&l->ticket_mutex);
     uint16_t id = l->spare_count ? l->spare[--l->spare_count] : 0;
-    pthread_mutex_unlock(&l->ticket_mutex);
+    os_unlock(&l->ticket_mutex);
     return id ? id : client(l, NULL);
 }
 
 static bool is_busy(struct live *l, size_t client) {
-    pthread_mutex_lock(&l->ticket_mutex);
+    os_lock(&l->ticket_mutex);
     const struct ticket *last = tickets_at(&l->tickets, l->manual[client].ticket);
     bool busy = last && !last->done;
-    pthread_mutex_unlock(&l->ticket_mutex);
+    os_unlock(&l->ticket_mutex);
     return busy;
 }
 
@@ -257,10 +257,10 @@ static qrt_status submit(void *runtime, uint16_t id, uint8_t operation, struct b
     if (!is_manual(l, id)) return QRT_ENOTFOUND;
     if (wait_for_client(l, at, &thread)) return QRT_EBUSY;
     if (!is_manual(l, id)) return QRT_ENOTFOUND; /* another thread has closed it meanwhile */
-    pthread_mutex_lock(&l->ticket_mutex);
+    os_lock(&l->ticket_mutex);
     *number = tickets_add(&l->tickets, id, live_now(l));
     tickets_at(&l->tickets, *number)->lent = lent;
-    pthread_mutex_unlock(&l->ticket_mutex);
+    os_unlock(&l->ticket_mutex);
     l->manual[at] = (struct manual_client){*number, &thread, lent || l->manual[at].pooled, blocks(operation, command)};
     struct order order = {.kind = ORDER_SUBMIT, .client = id, .detail = operation, .ticket = *number};
     struct order *o = mem_copy(&order, sizeof order);
@@ -301,8 +301,8 @@ static qrt_status fault(void *runtime, const struct plan *plan, struct error *e)
     live_fault_add(l, plan, live_now(l));
     director_tick(l);
     l->director.refusal = NULL;
-    pthread_cond_signal(&l->director.changed);
-    pthread_mutex_unlock(&l->director.mutex);
+    os_wake_one(&l->director.changed);
+    os_unlock(&l->director.mutex);
     return refusal.status ? error_set(e, refusal.status, "%s", refusal.text) : QRT_OK;
 }
 
@@ -310,14 +310,14 @@ static void question(void *runtime, struct complaint *out) {
     struct live *l = runtime;
     director_enter(l);
     repair_question(l->director.repairer, out);
-    pthread_mutex_unlock(&l->director.mutex);
+    os_unlock(&l->director.mutex);
 }
 
 static qrt_status advise(void *runtime, uint16_t node, uint8_t act, struct error *e) {
     struct live *l = runtime;
     director_enter(l);
     qrt_status status = repair_answer(l->director.repairer, node, act, live_now(l), e);
-    pthread_mutex_unlock(&l->director.mutex);
+    os_unlock(&l->director.mutex);
     return status;
 }
 
@@ -342,9 +342,9 @@ static const struct trace *trace_of(void *runtime) {
 
 static struct fault_log fault_log(void *runtime) {
     struct live *l = runtime;
-    pthread_mutex_lock(&l->fault_mutex);
+    os_lock(&l->fault_mutex);
     struct fault_log copy = fault_log_copy(faults_log(l->faults));
-    pthread_mutex_unlock(&l->fault_mutex);
+    os_unlock(&l->fault_mutex);
     if (l->hosting->add_counts) l->hosting->add_counts(l, &copy);
     return copy;
 }
@@ -352,17 +352,17 @@ static struct fault_log fault_log(void *runtime) {
 static const struct history *history_of(void *runtime) {
     struct live *l = runtime;
     history_free(&l->history);
-    pthread_mutex_lock(&l->clients.mutex);
+    os_lock(&l->clients.mutex);
     history_clone(&l->history, &l->clients.history);
-    pthread_mutex_unlock(&l->clients.mutex);
+    os_unlock(&l->clients.mutex);
     return &l->history;
 }
 
 static void keep_history(void *runtime) {
     struct live *l = runtime;
-    pthread_mutex_lock(&l->clients.mutex);
+    os_lock(&l->clients.mutex);
     l->clients.history_limit = 0;
-    pthread_mutex_unlock(&l->clients.mutex);
+    os_unlock(&l->clients.mutex);
 }
 
 static void counts_add(struct runtime_counts *sum, const struct runtime_counts *c) {
@@ -394,14 +394,14 @@ static void counts(void *runtime, struct runtime_counts *out) {
     for (uint16_t i = 1; i <= live_node_count(l); i++) {
         robust_lock(&l->nodes[i].shown->mutex);
         counts_add(out, &l->nodes[i].shown->counts);
-        pthread_mutex_unlock(&l->nodes[i].shown->mutex);
+        os_unlock(&l->nodes[i].shown->mutex);
     }
-    pthread_mutex_lock(&l->clients.mutex);
+    os_lock(&l->clients.mutex);
     counts_add(out, &l->clients.counts);
-    pthread_mutex_unlock(&l->clients.mutex);
+    os_unlock(&l->clients.mutex);
     director_enter(l);
     counts_add(out, &l->director.counts);
-    pthread_mutex_unlock(&l->director.mutex);
+    os_unlock(&l->director.mutex);
 }
 
 /* A running live cluster has no single global state to hash. */

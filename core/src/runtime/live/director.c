@@ -26,7 +26,7 @@ struct moment { /* the fault's event, which must precede the nodes' events */
 static bool would_change(struct shown *shown, uint8_t verb) {
     robust_lock(&shown->mutex);
     bool up = shown->view.up, paused = shown->view.paused;
-    pthread_mutex_unlock(&shown->mutex);
+    os_unlock(&shown->mutex);
     if (verb == FAULT_RESTART) return !up;
     return verb == FAULT_RESUME ? paused : up && !(verb == FAULT_PAUSE && paused);
 }
@@ -76,7 +76,7 @@ static void say_unstarted(struct live *l, uint16_t node, struct error *e) {
     if (!shown->view.up)
         error_set(e, QRT_EDOWN, "n%u was added but could not start: %s; restart it when the reason is fixed", node,
                   shown->view.why_down);
-    pthread_mutex_unlock(&shown->mutex);
+    os_unlock(&shown->mutex);
 }
 
 static void add(struct asked *a, struct error *e) {
@@ -132,11 +132,11 @@ static int64_t record(struct live *l, const struct fault_action *a) {
 static void refresh(struct live *l, int64_t time) {
     for (uint16_t i = 1; i <= live_there(l); i++) {
         struct order o = {.kind = ORDER_CLOCK, .time = time};
-        pthread_mutex_lock(&l->fault_mutex);
+        os_lock(&l->fault_mutex);
         o.offset = faults_offset(l->faults, i);
         o.drift = faults_drift(l->faults, i);
         atomic_store_explicit(&l->calm, faults_calm(l->faults), memory_order_release);
-        pthread_mutex_unlock(&l->fault_mutex);
+        os_unlock(&l->fault_mutex);
         l->hosting->order(l, i, &o);
     }
 }
@@ -202,16 +202,16 @@ void director_tick(struct live *l) {
 
 void director_enter(struct live *l) {
     atomic_fetch_add(&l->director.wanted, 1);
-    pthread_mutex_lock(&l->director.mutex);
+    os_lock(&l->director.mutex);
     atomic_fetch_sub(&l->director.wanted, 1);
 }
 
 /* Called with the mutex held: yields it to waiting threads. */
 static void yield_mutex(struct director *d) {
     while (atomic_load(&d->wanted)) {
-        pthread_mutex_unlock(&d->mutex);
+        os_unlock(&d->mutex);
         nanosleep(&(struct timespec){0, 20000}, NULL);
-        pthread_mutex_lock(&d->mutex);
+        os_lock(&d->mutex);
     }
 }
 
@@ -220,24 +220,24 @@ static void yield_mutex(struct director *d) {
 static void *director_main(void *live) {
     struct live *l = live;
     struct director *d = &l->director;
-    pthread_mutex_lock(&d->mutex);
+    os_lock(&d->mutex);
     while (!atomic_load(&d->quit)) {
         bool more = tick(l, live_now(l), AT_ONCE);
         if (d->repairer) director_repair(l);
         yield_mutex(d);
         if (more || atomic_load(&d->quit)) continue;
-        pthread_mutex_lock(&l->fault_mutex);
+        os_lock(&l->fault_mutex);
         int64_t next = faults_next(l->faults);
-        pthread_mutex_unlock(&l->fault_mutex);
+        os_unlock(&l->fault_mutex);
         if (d->repairer && d->repairs_at < next) next = d->repairs_at;
         if (next > live_now(l) + INT64_C(3600000000000)) { /* until something is added */
-            pthread_cond_wait(&d->changed, &d->mutex);
+            os_wait(&d->changed, &d->mutex);
             continue;
         }
         struct timespec at = net_deadline(&l->net, next);
         pthread_cond_timedwait(&d->changed, &d->mutex, &at);
     }
-    pthread_mutex_unlock(&d->mutex);
+    os_unlock(&d->mutex);
     return NULL;
 }
 

@@ -7,12 +7,12 @@
 #include "runtime/runtime.h"
 
 struct director {
-    pthread_t thread;
+    os_thread thread;
     bool running;
     atomic_bool quit;
     atomic_int wanted; /* threads waiting for the mutex, which an overdue plan would otherwise never release */
-    pthread_mutex_t mutex;
-    pthread_cond_t changed;
+    os_mutex mutex;
+    os_condition changed;
     struct journal journal;
     struct runtime_counts counts;
     struct error *refusal;     /* receives the refusal of a change that is requested at once; else NULL */

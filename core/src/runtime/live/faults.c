@@ -25,10 +25,10 @@ static void note_told(struct live *l, enum told_kind kind, int64_t now, uint32_t
 
 void live_fault_add(struct live *l, const struct plan *plan, int64_t now) {
     if (!plan || !plan->count) return;
-    pthread_mutex_lock(&l->fault_mutex);
+    os_lock(&l->fault_mutex);
     faults_add(l->faults, plan, now);
     note_told(l, TOLD_ADD, now, (uint32_t)plan->count, plan->directives);
-    pthread_mutex_unlock(&l->fault_mutex);
+    os_unlock(&l->fault_mutex);
 }
 
 static struct face_row row_of(void *rows, uint16_t node) {
@@ -42,7 +42,7 @@ void live_look_for_targets(struct live *l, struct live_targets *out) {
         struct shown *shown = l->nodes[i].shown;
         robust_lock(&shown->mutex);
         out->rows[i] = shown->view.up ? shown->view.row : (struct face_row){0};
-        pthread_mutex_unlock(&shown->mutex);
+        os_unlock(&shown->mutex);
     }
 }
 
@@ -51,9 +51,9 @@ static void tell_roles(struct live *l) {
     struct live_targets targets;
     uint64_t random;
     if (!faults_next_with_roles(l->faults, &random)) return;
-    pthread_mutex_unlock(&l->fault_mutex);
+    os_unlock(&l->fault_mutex);
     live_look_for_targets(l, &targets);
-    pthread_mutex_lock(&l->fault_mutex);
+    os_lock(&l->fault_mutex);
     const struct directive *d = faults_next_with_roles(l->faults, &random);
     if (!d) return;
     struct fault_roles roles = targets_cast(&targets.view, l->faults, d, random);
@@ -65,43 +65,43 @@ static void tell_roles(struct live *l) {
 
 bool live_fault_take(struct live *l, int64_t until, struct fault_action *a, int64_t *due) {
     bool taken = false;
-    pthread_mutex_lock(&l->fault_mutex);
+    os_lock(&l->fault_mutex);
     /* One due time per call, so that each action gets its own time. */
     while (!taken && (*due = faults_next(l->faults)) <= until) {
         tell_roles(l);
         taken = faults_take(l->faults, *due, a);
         note_told(l, TOLD_TAKE, *due, 0, NULL);
     }
-    pthread_mutex_unlock(&l->fault_mutex);
+    os_unlock(&l->fault_mutex);
     return taken;
 }
 
 void live_fault_hit(struct live *l, const struct fault_action *a, uint16_t node) {
-    pthread_mutex_lock(&l->fault_mutex);
+    os_lock(&l->fault_mutex);
     faults_hit(l->faults, a, node);
     note_told(l, TOLD_HIT, 0, node, NULL);
-    pthread_mutex_unlock(&l->fault_mutex);
+    os_unlock(&l->fault_mutex);
 }
 
 void live_fault_partition(struct live *l, const struct fault_action *a, uint16_t leader) {
-    pthread_mutex_lock(&l->fault_mutex);
+    os_lock(&l->fault_mutex);
     faults_partition(l->faults, a, leader);
     note_told(l, TOLD_PARTITION, 0, leader, NULL);
-    pthread_mutex_unlock(&l->fault_mutex);
+    os_unlock(&l->fault_mutex);
 }
 
 void live_fault_note(struct live *l, const struct directive *d, enum fault_miss miss) {
-    pthread_mutex_lock(&l->fault_mutex);
+    os_lock(&l->fault_mutex);
     faults_note(l->faults, d, miss);
-    pthread_mutex_unlock(&l->fault_mutex);
+    os_unlock(&l->fault_mutex);
 }
 
 void live_fault_grow(struct live *l, uint16_t nodes) {
-    pthread_mutex_lock(&l->fault_mutex);
+    os_lock(&l->fault_mutex);
     l->net.there = nodes;
     faults_grow(l->faults, nodes);
     note_told(l, TOLD_GROW, 0, nodes, NULL);
-    pthread_mutex_unlock(&l->fault_mutex);
+    os_unlock(&l->fault_mutex);
 }
 
 static bool replay_add(struct live *l, const struct told *t, struct reader *r) {
@@ -137,7 +137,7 @@ static bool replay_one(struct live *l, const struct told *t, struct reader *r) {
 void live_fault_replay(struct live *l, struct bytes log) {
     struct reader r = reader_of(log);
     struct told t;
-    pthread_mutex_lock(&l->fault_mutex);
+    os_lock(&l->fault_mutex);
     while (reader_left(&r)) {
         CHECK(reader_left(&r) >= sizeof t); /* both sides are the same build */
         memcpy(&t, r.at, sizeof t);
@@ -145,5 +145,5 @@ void live_fault_replay(struct live *l, struct bytes log) {
         CHECK(replay_one(l, &t, &r));
     }
     atomic_store_explicit(&l->calm, faults_calm(l->faults), memory_order_release);
-    pthread_mutex_unlock(&l->fault_mutex);
+    os_unlock(&l->fault_mutex);
 }

@@ -59,7 +59,7 @@ void journal_init(struct journal *j, struct journal_clock *clock, struct ring *r
 }
 
 void journal_free(struct journal *j) {
-    if (j->clock == &j->own) pthread_mutex_destroy(&j->own.mutex);
+    if (j->clock == &j->own) os_mutex_free(&j->own.mutex);
     free(j->ready);
     free(j->fresh);
     free(j->pulled);
@@ -112,7 +112,7 @@ int64_t journal_open(struct journal *j, const struct live *l, int64_t after) {
     if (time <= c->floor) time = c->floor + 1;
     if (time < c->last) time = c->last;
     c->open = c->last = time;
-    pthread_mutex_unlock(&c->mutex);
+    os_unlock(&c->mutex);
     return time;
 }
 
@@ -125,7 +125,7 @@ void journal_close(struct journal *j) {
     robust_lock(&j->clock->mutex);
     j->clock->open = NEVER;
     hand_over(j);
-    pthread_mutex_unlock(&j->clock->mutex);
+    os_unlock(&j->clock->mutex);
 }
 
 /* The caller holds the clock's mutex, so there is one reader at a time. */
@@ -148,7 +148,7 @@ void journal_drain(struct journal *j) {
     if (j->silent) return;
     robust_lock(&j->clock->mutex);
     ring_take(j);
-    pthread_mutex_unlock(&j->clock->mutex);
+    os_unlock(&j->clock->mutex);
 }
 
 /* Journals in the order that breaks ties: the director, then nodes, then clients. */
@@ -206,7 +206,7 @@ static int64_t journal_pull(struct journal *j, const struct live *l) {
     if (until < c->last) until = c->last; /* the clock was advanced to a send time */
     if (c->open != NEVER) until = c->open - 1;
     if (until > c->floor) c->floor = until;
-    pthread_mutex_unlock(&c->mutex);
+    os_unlock(&c->mutex);
     return until;
 }
 

@@ -1,9 +1,9 @@
 /* The events of one actor, on their way into the trace. */
 #pragma once
 
-#include <pthread.h>
 #include <stdatomic.h>
 
+#include "base/os/os.h"
 #include "record/trace/trace.h"
 
 struct live;
@@ -11,7 +11,7 @@ struct live;
 /* State shared by a journal's writer and the merging thread. A process may die while writing it, so the mutex is
  * robust, and each field is valid regardless of the others. */
 struct journal_clock {
-    pthread_mutex_t mutex;
+    os_mutex mutex;
     int64_t open;  /* time of the open input; NEVER: no input is open */
     int64_t floor; /* merged up to here; new events must be later */
     int64_t last;  /* time of the latest input */

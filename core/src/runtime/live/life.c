@@ -157,20 +157,20 @@ bool live_may_forget(void *runtime, uint16_t number) {
     unsigned nodes = live_there(l), lagging = 1;
     struct cluster_seen seen;
     live_look(l, 0, &seen);
-    pthread_mutex_lock(&l->wipe_mutex);
+    os_lock(&l->wipe_mutex);
     for (uint16_t i = 1; i <= nodes; i++) {
         struct shown *other = l->nodes[i].shown;
         robust_lock(&other->mutex);
         lagging += i != node && other->lagging;
-        pthread_mutex_unlock(&other->mutex);
+        os_unlock(&other->mutex);
     }
     unsigned voters = shards_voters(&l->config.shards, seen_voters(&seen, l->config.founders));
     bool few = life_few(voters, lagging);
     struct shown *own = l->nodes[node].shown;
     robust_lock(&own->mutex);
     own->lagging = own->lagging || few; /* set at once, so that the next node to ask sees it */
-    pthread_mutex_unlock(&own->mutex);
-    pthread_mutex_unlock(&l->wipe_mutex);
+    os_unlock(&own->mutex);
+    os_unlock(&l->wipe_mutex);
     return few;
 }
 
@@ -181,9 +181,9 @@ static void ended(void *runtime, struct host *h) {
     n->flush_wanted = false;
     n->room_at = 0;
     load_stop(n);
-    pthread_mutex_lock(&l->ticket_mutex);
+    os_lock(&l->ticket_mutex);
     tickets_orphan(&l->tickets, n->actor.id, n->actor.time);
-    pthread_mutex_unlock(&l->ticket_mutex);
+    os_unlock(&l->ticket_mutex);
     live_notify(l);
 }
 
@@ -237,10 +237,10 @@ bool node_open(struct live_node *n, uint8_t *how) {
 
 void node_fill(struct live_node *n) {
     struct live *l = n->actor.live;
-    pthread_mutex_lock(&l->fault_mutex);
+    os_lock(&l->fault_mutex);
     bool full = faults_full(l->faults, n->actor.id);
     n->worn = vitals_wear(l->faults, n->actor.id, INT64_MAX) > 0;
-    pthread_mutex_unlock(&l->fault_mutex);
+    os_unlock(&l->fault_mutex);
     if (full != n->life.filled) n->room_at = 0;
     life_fill(&n->life, full);
 }
@@ -351,7 +351,7 @@ void node_publish(struct live_node *n) {
     shown->lagging = lags;
     shown->armed = n->host.crash_after != HOST_NO_CRASH;
     meter(n, &shown->view);
-    pthread_mutex_unlock(&shown->mutex);
+    os_unlock(&shown->mutex);
     log_look(n, &shown->view); /* safe without the mutex: this thread is the only writer */
     weigh_state(n);
     if (news) live_notify(n->actor.live);

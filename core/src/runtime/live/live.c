@@ -15,15 +15,15 @@
 
 /* ticket 0: wakes all waiters. */
 static void wake_waiters(struct live *l, uint64_t ticket) {
-    pthread_mutex_lock(&l->notice_mutex);
+    os_lock(&l->notice_mutex);
     l->notices++;
     bells_ring(&l->bells, ticket);
     for (struct waiter *w = l->waiters; w; w = w->next) {
         if (ticket && w->ticket != ticket) continue;
         w->told = true;
-        pthread_cond_signal(&w->woken);
+        os_wake_one(&w->woken);
     }
-    pthread_mutex_unlock(&l->notice_mutex);
+    os_unlock(&l->notice_mutex);
 }
 
 void live_notify(struct live *l) {
@@ -41,10 +41,10 @@ static void give_back(struct live *l, const struct ticket *t) {
 /* It reads the clock, because an actor's time is that of its burst, which may have begun before the request. */
 void live_answer(struct live *l, const struct answer *a) {
     int64_t time = live_now(l);
-    pthread_mutex_lock(&l->ticket_mutex);
+    os_lock(&l->ticket_mutex);
     give_back(l, tickets_at(&l->tickets, a->ticket));
     tickets_answer(&l->tickets, a, time);
-    pthread_mutex_unlock(&l->ticket_mutex);
+    os_unlock(&l->ticket_mutex);
     wake_waiters(l, a->ticket);
 }
 
@@ -52,7 +52,7 @@ bool live_down(const struct live *l, uint16_t node) {
     struct shown *shown = l->nodes[node].shown;
     robust_lock(&shown->mutex);
     bool up = shown->view.up;
-    pthread_mutex_unlock(&shown->mutex);
+    os_unlock(&shown->mutex);
     return !up;
 }
 
@@ -102,11 +102,11 @@ static struct live *live_empty(const struct runtime_config *config, struct trace
     l->silent = l->trace.passing = o->record == RECORD_NONE && !sink.kinds && !config->hosting;
     journal_init(&l->director.journal, NULL, NULL);
     l->director.journal.silent = l->silent;
-    pthread_mutex_init(&l->director.mutex, NULL);
-    pthread_mutex_init(&l->fault_mutex, NULL);
-    pthread_mutex_init(&l->wipe_mutex, NULL);
-    pthread_mutex_init(&l->ticket_mutex, NULL);
-    pthread_mutex_init(&l->notice_mutex, NULL);
+    os_mutex_init(&l->director.mutex);
+    os_mutex_init(&l->fault_mutex);
+    os_mutex_init(&l->wipe_mutex);
+    os_mutex_init(&l->ticket_mutex);
+    os_mutex_init(&l->notice_mutex);
     os_condition_init(&l->director.changed);
     l->director.repairer = repair_new(config);
     clients_init(&l->clients);
@@ -144,7 +144,7 @@ static void actor_stop(struct actor *a) {
     if (!a->running) return;
     struct order quit = {.kind = ORDER_QUIT};
     order_wait(a, &quit);
-    pthread_join(a->thread, NULL);
+    os_thread_join(a->thread);
     a->running = false;
 }
 
@@ -154,9 +154,9 @@ static void stop_threads(struct live *l) {
     if (d->running) {
         atomic_store(&d->quit, true);
         director_enter(l);
-        pthread_cond_signal(&d->changed);
-        pthread_mutex_unlock(&d->mutex);
-        pthread_join(d->thread, NULL);
+        os_wake_one(&d->changed);
+        os_unlock(&d->mutex);
+        os_thread_join(d->thread);
     }
     actor_stop(&l->clients.actor);
     for (uint16_t i = 1; i <= live_node_count(l); i++) actor_stop(&l->nodes[i].actor);
@@ -180,12 +180,12 @@ void live_free(void *runtime) {
     ports_forget(&l->net);
     free(l->net.owed);
     journal_free(&l->director.journal);
-    pthread_mutex_destroy(&l->director.mutex);
-    pthread_cond_destroy(&l->director.changed);
-    pthread_mutex_destroy(&l->fault_mutex);
-    pthread_mutex_destroy(&l->wipe_mutex);
-    pthread_mutex_destroy(&l->ticket_mutex);
-    pthread_mutex_destroy(&l->notice_mutex);
+    os_mutex_free(&l->director.mutex);
+    os_condition_free(&l->director.changed);
+    os_mutex_free(&l->fault_mutex);
+    os_mutex_free(&l->wipe_mutex);
+    os_mutex_free(&l->ticket_mutex);
+    os_mutex_free(&l->notice_mutex);
     free(l->director.repairer);
     faults_free(l->faults);
     tickets_free(&l->tickets);

@@ -36,7 +36,7 @@ struct waiter { /* a call that runs the cluster until something happens */
     uint64_t ticket; /* the ticket that it waits for; 0: it waits for something else */
     bool told;       /* something has happened since it last checked */
     bool idle;       /* it has slept for a whole period of merges */
-    pthread_cond_t woken;
+    os_condition woken;
 };
 
 struct manual_client {  /* a client driven by the user's calls, not by a workload */
@@ -59,7 +59,7 @@ struct live {
     struct director director;
     uint64_t client_bytes; /* memory that all clients together may use on a node */
 
-    pthread_mutex_t fault_mutex;
+    os_mutex fault_mutex;
     struct faults *faults;
     struct buffer fault_log;        /* the engine's calls, for its copies in the nodes' processes */
     struct fault_action fault_last; /* in a copy: the last action replayed */
@@ -69,8 +69,8 @@ struct live {
     struct metrics *metrics;      /* metrics.c; NULL: disabled */
     char folder[OPTION_TEXT_MAX]; /* private, removed at the end; "": no folder */
 
-    pthread_mutex_t wipe_mutex; /* one node decides at a time whether its disk may be wiped */
-    pthread_mutex_t ticket_mutex;
+    os_mutex wipe_mutex; /* one node decides at a time whether its disk may be wiped */
+    os_mutex ticket_mutex;
     struct tickets tickets;
     struct manual_client *manual; /* of each client */
     size_t manual_count, manual_capacity;
@@ -83,7 +83,7 @@ struct live {
     void *handle;
     bool ending; /* it is being closed: calls must not wait */
 
-    pthread_mutex_t notice_mutex;
+    os_mutex notice_mutex;
     struct waiter *waiters;
     struct waiter *merger; /* the idle waiter that still wakes to merge the journals, or NULL */
     struct tree bells;

@@ -404,7 +404,7 @@ void node_free(struct live_node *n) {
     if (n->host.port) host_free(&n->host);
     if (n->life.disk) n->life.disk->class->free(n->life.disk);
     load_free(n);
-    if (n->shown == &n->own_shown) pthread_mutex_destroy(&n->own_shown.mutex);
+    if (n->shown == &n->own_shown) os_mutex_free(&n->own_shown.mutex);
     buffer_free(&n->looped);
     actor_free(&n->actor);
 }

@@ -23,7 +23,7 @@ struct logged {
 
 /* A node's published state. */
 struct shown {
-    pthread_mutex_t mutex;
+    os_mutex mutex;
     struct node_view view;
     struct runtime_counts counts;
     struct meters meters;

@@ -11,7 +11,7 @@ void order_free(struct order *o) {
 
 void order_give(struct actor *a, struct order *o) {
     struct orders *q = &a->orders;
-    pthread_mutex_lock(&q->mutex);
+    os_lock(&q->mutex);
     o->next = NULL;
     if (q->last)
         q->last->next = o;
@@ -19,35 +19,35 @@ void order_give(struct actor *a, struct order *o) {
         q->first = o;
     q->last = o;
     sockets_wake(&a->sockets);
-    pthread_mutex_unlock(&q->mutex);
+    os_unlock(&q->mutex);
 }
 
 void actor_wake(struct actor *a) {
-    pthread_mutex_lock(&a->orders.mutex);
+    os_lock(&a->orders.mutex);
     sockets_wake(&a->sockets);
-    pthread_mutex_unlock(&a->orders.mutex);
+    os_unlock(&a->orders.mutex);
 }
 
 void order_wait(struct actor *a, struct order *o) {
     o->waited = true;
     order_give(a, o);
-    pthread_mutex_lock(&a->orders.mutex);
-    while (!o->done) pthread_cond_wait(&a->orders.done, &a->orders.mutex);
-    pthread_mutex_unlock(&a->orders.mutex);
+    os_lock(&a->orders.mutex);
+    while (!o->done) os_wait(&a->orders.done, &a->orders.mutex);
+    os_unlock(&a->orders.mutex);
 }
 
 struct order *order_take(struct actor *a) {
     struct orders *q = &a->orders;
     if (!atomic_load(&a->sockets.pending)) return NULL;
     if (a->live->hosting->take) return a->live->hosting->take(a);
-    pthread_mutex_lock(&q->mutex);
+    os_lock(&q->mutex);
     struct order *o = q->first;
     if (o) q->first = o->next;
     if (!q->first) {
         q->last = NULL;
         atomic_store(&a->sockets.pending, false);
     }
-    pthread_mutex_unlock(&q->mutex);
+    os_unlock(&q->mutex);
     return o;
 }
 
@@ -57,8 +57,8 @@ void order_end(struct actor *a, struct order *o) {
         order_free(o);
         return;
     }
-    pthread_mutex_lock(&a->orders.mutex);
+    os_lock(&a->orders.mutex);
     o->done = true;
-    pthread_cond_broadcast(&a->orders.done);
-    pthread_mutex_unlock(&a->orders.mutex);
+    os_wake_all(&a->orders.done);
+    os_unlock(&a->orders.mutex);
 }

@@ -1,8 +1,7 @@
 /* Orders: requests from other threads to an actor, carried out first in, first out. */
 #pragma once
 
-#include <pthread.h>
-
+#include "base/os/os.h"
 #include "client/client.h"
 
 struct actor;
@@ -46,8 +45,8 @@ struct order {
 };
 
 struct orders { /* while the queue is not empty, the actor's sockets have `pending` set */
-    pthread_mutex_t mutex;
-    pthread_cond_t done;
+    os_mutex mutex;
+    os_condition done;
     struct order *first, *last;
 };
 

@@ -15,7 +15,7 @@ static void suspects(void *occasion, uint16_t node, uint64_t who[2]) {
     struct shown *shown = live_at(occasion)->nodes[node].shown;
     robust_lock(&shown->mutex);
     memcpy(who, shown->view.suspects, 2 * sizeof *who);
-    pthread_mutex_unlock(&shown->mutex);
+    os_unlock(&shown->mutex);
 }
 
 static bool propose(void *occasion, uint16_t leader, struct bytes why, uint64_t *ticket) {
@@ -25,18 +25,18 @@ static bool propose(void *occasion, uint16_t leader, struct bytes why, uint64_t 
 
 static bool ticket(void *occasion, uint64_t number, struct ticket *out) {
     struct live *l = live_at(occasion);
-    pthread_mutex_lock(&l->ticket_mutex);
+    os_lock(&l->ticket_mutex);
     const struct ticket *t = tickets_at(&l->tickets, number);
     if (t) *out = *t;
-    pthread_mutex_unlock(&l->ticket_mutex);
+    os_unlock(&l->ticket_mutex);
     return t != NULL;
 }
 
 static void forget(void *occasion, uint64_t number) {
     struct live *l = live_at(occasion);
-    pthread_mutex_lock(&l->ticket_mutex);
+    os_lock(&l->ticket_mutex);
     tickets_forget(&l->tickets, number);
-    pthread_mutex_unlock(&l->ticket_mutex);
+    os_unlock(&l->ticket_mutex);
 }
 
 static void tell(void *occasion, const qrt_event *e) {
@@ -58,7 +58,7 @@ static void report(void *occasion, uint16_t node, struct node_report *out) {
     struct shown *shown = live_at(occasion)->nodes[node].shown;
     robust_lock(&shown->mutex);
     view_report(&shown->view, out);
-    pthread_mutex_unlock(&shown->mutex);
+    os_unlock(&shown->mutex);
 }
 
 static void leave(void *occasion, uint16_t node) {

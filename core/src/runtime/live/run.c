@@ -34,7 +34,7 @@ void live_look(void *runtime, uint16_t group, struct cluster_seen *out) {
         out->node[i] = (struct node_seen){v->up, v->paused, elsewhere, shown->armed, shown->slots[group], v->status};
         if (group) out->node[i].status = v->up && !elsewhere ? shown->shards[group] : (struct protocol_status){0};
         if (shards->change) shards_keep_newer(&out->announced, shown->announced[group]);
-        pthread_mutex_unlock(&shown->mutex);
+        os_unlock(&shown->mutex);
     }
     if (l->hosting->leader) see_leader(out, l->hosting->leader(l));
 }
@@ -55,10 +55,10 @@ static bool clients_idle(void *runtime) {
 
 static bool ticket_ended(void *runtime, uint64_t ticket) {
     struct live *l = runtime;
-    pthread_mutex_lock(&l->ticket_mutex);
+    os_lock(&l->ticket_mutex);
     const struct ticket *t = tickets_at(&l->tickets, ticket);
     bool ended = !t || t->done;
-    pthread_mutex_unlock(&l->ticket_mutex);
+    os_unlock(&l->ticket_mutex);
     return ended;
 }
 
@@ -68,10 +68,10 @@ static const struct witness witness = {live_look, events, clients_idle, ticket_e
 static int64_t look_after(struct live *l, struct waiter *w, const struct condition *c) {
     if (!w->ticket) return c->kind == CONDITION_IDLE ? MERGE_NS : LOOK_NS;
     if (!w->idle) return MERGE_NS;
-    pthread_mutex_lock(&l->notice_mutex);
+    os_lock(&l->notice_mutex);
     if (!l->merger) l->merger = w;
     bool merges = l->merger == w;
-    pthread_mutex_unlock(&l->notice_mutex);
+    os_unlock(&l->notice_mutex);
     if (!merges) return SLEEP_MAX_NS;
     return l->hosting->remote ? CONNECTION_MERGE_NS : MERGE_NS;
 }
@@ -79,11 +79,11 @@ static int64_t look_after(struct live *l, struct waiter *w, const struct conditi
 static void wait_for_notice(struct live *l, struct waiter *w, int64_t until) {
     struct timespec deadline = net_deadline(&l->net, until);
     live_recess(l, false);
-    pthread_mutex_lock(&l->notice_mutex);
+    os_lock(&l->notice_mutex);
     if (!w->told) pthread_cond_timedwait(&w->woken, &l->notice_mutex, &deadline);
     w->idle |= !w->told;
     w->told = false;
-    pthread_mutex_unlock(&l->notice_mutex);
+    os_unlock(&l->notice_mutex);
     live_recess(l, true);
 }
 
@@ -94,48 +94,48 @@ static void pass_merges_on(struct live *l) {
     l->merger = w;
     if (!w) return;
     w->told = true;
-    pthread_cond_signal(&w->woken);
+    os_wake_one(&w->woken);
 }
 
 static void waiter_enlist(struct live *l, struct waiter *w) {
     os_condition_init(&w->woken);
-    pthread_mutex_lock(&l->notice_mutex);
+    os_lock(&l->notice_mutex);
     w->next = l->waiters;
     l->waiters = w;
-    pthread_mutex_unlock(&l->notice_mutex);
+    os_unlock(&l->notice_mutex);
 }
 
 static void waiter_strike(struct live *l, struct waiter *w) {
     struct waiter **at = &l->waiters;
-    pthread_mutex_lock(&l->notice_mutex);
+    os_lock(&l->notice_mutex);
     while (*at != w) at = &(*at)->next;
     *at = w->next;
     if (l->merger == w) pass_merges_on(l);
-    pthread_mutex_unlock(&l->notice_mutex);
-    pthread_cond_destroy(&w->woken);
+    os_unlock(&l->notice_mutex);
+    os_condition_free(&w->woken);
 }
 
 void live_bell(void *runtime, uint64_t ticket, int pipe, uint64_t message) {
     struct live *l = runtime;
-    pthread_mutex_lock(&l->notice_mutex);
+    os_lock(&l->notice_mutex);
     if (ticket)
         bells_add(&l->bells, ticket, pipe, message);
     else
         bells_remove(&l->bells, pipe);
-    pthread_mutex_unlock(&l->notice_mutex);
+    os_unlock(&l->notice_mutex);
     if (!ticket || !ticket_ended(l, ticket)) return;
-    pthread_mutex_lock(&l->notice_mutex);
+    os_lock(&l->notice_mutex);
     bells_ring(&l->bells, ticket);
-    pthread_mutex_unlock(&l->notice_mutex);
+    os_unlock(&l->notice_mutex);
 }
 
 void live_weigh(void *runtime, struct memory_use *use) {
     struct live *l = runtime;
     uint64_t merged = atomic_load(&l->merged_count), events = l->silent ? 0 : live_events(l);
     use->of[MEMORY_TRACE] = atomic_load(&l->trace_bytes) + (events > merged ? events - merged : 0) * sizeof(qrt_event);
-    pthread_mutex_lock(&l->clients.mutex);
+    os_lock(&l->clients.mutex);
     use->of[MEMORY_HISTORY] = history_memory(&l->clients.history);
-    pthread_mutex_unlock(&l->clients.mutex);
+    os_unlock(&l->clients.mutex);
     for (uint16_t i = 1; i <= live_node_count(l); i++) use->states += atomic_load(&l->nodes[i].state_bytes);
 }
 

@@ -48,15 +48,15 @@ void node_sample(void *runtime, struct host *h, struct vitals *v) {
     v->of[METRIC_MEMORY] = n->machine.memory;
     v->of[METRIC_QUEUE] = (int64_t)service_waiting(&h->instances[0], INT64_MAX) * SAMPLE_WHOLE;
     if (h->store && sync) v->of[METRIC_DISK] = sync / 1000;
-    pthread_mutex_lock(&l->fault_mutex);
+    os_lock(&l->fault_mutex);
     vitals_strain(v, l->faults, n->actor.id, h->time);
-    pthread_mutex_unlock(&l->fault_mutex);
+    os_unlock(&l->fault_mutex);
 }
 
 void node_wear(struct live_node *n) {
     struct live *l = n->actor.live;
-    pthread_mutex_lock(&l->fault_mutex);
+    os_lock(&l->fault_mutex);
     int64_t longer = vitals_wear(l->faults, n->actor.id, n->actor.time);
-    pthread_mutex_unlock(&l->fault_mutex);
+    os_unlock(&l->fault_mutex);
     if (longer > 0) nanosleep(&(struct timespec){longer / QRT_SECOND, longer % QRT_SECOND}, NULL);
 }
