@@ -1,4 +1,4 @@
-/* The role of a client: which request it sends next, and what it learns from the answer. client.c does the rest for
+/* The role of a client: which request it sends next, and what it learns from the answer. The actor does the rest for
  * all roles: it finds the node, resends, keeps the session and records the history.
  *
  *   role.c          the choice of a role; the manual role, which sends what its user submits

@@ -8,7 +8,7 @@
 #include "runtime/live/hosting.h"
 #include "runtime/live/log.h"
 
-#define CLIENT_TIMERS 5 /* alarms per client; client.c numbers its timers from 1 to 4 */
+#define CLIENT_TIMERS 5 /* alarms per client; client/actor.h numbers its timers from 1 to 4 */
 #define CONNECTION_HISTORY_BYTES (8u << 20)
 
 static uint16_t id_at(const struct live_clients *all, size_t place) {

@@ -1,0 +1,180 @@
+/* A client's exchanges: which node gets a request, and when the request is sent again.
+ *
+ * An exchange is one request and its resends, all under one number. After retry_ns of silence the client asks the
+ * next node. If a refusal names a leader, it asks that leader at once. If a refusal names no leader, it pauses and
+ * asks another node. If a node names itself, its queue is full: the client pauses and asks it again. */
+#include "client/actor.h"
+#include "client/reading.h"
+
+#define IN_FLIGHT_MAX (1u << 20) /* bytes on a connection; then requests of more than SMALL_REQUEST bytes wait */
+#define SMALL_REQUEST 256
+#define LARGE_REQUEST 16384 /* it gets the time that a link of 1 MB/s needs */
+#define SLOW_BYTE_NS 1000
+#define PATIENT_RETRIES 20 /* the longest wait for a node that answers other requests, in retry_ns */
+
+bool node_is_known(const struct client *c, uint16_t node) {
+    if (is_sharded(c)) return node && node <= c->routes.there;
+    for (uint16_t i = 0; i < c->node_count; i++)
+        if (c->nodes[i] == node) return true;
+    return false;
+}
+
+/* The node that is believed to accept such operations. */
+uint16_t *target_of(struct client *c, uint8_t operation) {
+    return c->apart && operation == CLIENT_READ ? &c->seat.reader : &c->seat.leader;
+}
+
+bool has_left(const struct client *c, uint16_t at) {
+    return c->left && at < 64 && c->left >> at & 1;
+}
+
+static uint16_t node_now(struct client *c) {
+    uint16_t outsider = routes_outsider(&c->routes, &c->seat, c->asked, &c->timing);
+    return outsider ? outsider : c->nodes[c->cursor];
+}
+
+uint16_t node_next(struct client *c) {
+    uint16_t tries = c->asked;
+    do {
+        c->cursor = (uint16_t)((c->cursor + 1) % c->asked);
+    } while (--tries && has_left(c, c->cursor));
+    return node_now(c);
+}
+
+static struct bytes request_under_way(const struct client *c) {
+    return runs_txn_client(c) ? bytes_of(c->txn_client->request.data, c->txn_client->request.size) : request_of(c);
+}
+
+uint16_t slot_wanted(const struct client *c) {
+    struct command command;
+    struct bytes request = request_under_way(c);
+    return command_decode(request, &command) ? slot_of_key(command.key) : txn_command_slot(request);
+}
+
+void group_meet(struct client *c) {
+    c->asked = routes_members(&c->routes, c->routes.group, c->nodes);
+    c->cursor %= c->asked;
+}
+
+/* Turns to the group that the operation is for. */
+void group_enter(struct client *c) {
+    uint16_t slot = slot_wanted(c);
+    routes_enter(&c->routes, slot < KEY_SLOTS ? routes_find(&c->routes, slot) : c->work.group, &c->seat);
+    group_meet(c);
+}
+
+/* NULL, unless this is a user's client of standalone nodes. */
+struct client_link *link_to(const struct client *c, const struct client_io *io, uint16_t node) {
+    for (uint16_t i = 0; io->links && is_manual(c) && i < c->node_count; i++)
+        if (c->nodes[i] == node) return &io->links[i];
+    return NULL;
+}
+
+bool proposes_once(const struct client *c, const struct client_io *io) {
+    return io->links && is_manual(c) && c->exchange.operation == CLIENT_RAW && !c->elects;
+}
+
+/* The copies that may have been executed. */
+uint32_t copies_open(const struct client *c) {
+    return c->operation.copies.sent - c->operation.copies.spent;
+}
+
+void exchange_send(struct client *c, struct client_io *io) {
+    struct exchange *x = &c->exchange;
+    struct message m = {.kind = WIRE_CLIENT_REQUEST};
+    struct wire_client_request *r = &m.as.client_request;
+    r->number = x->number;
+    r->operation = x->operation;
+    if (x->operation != CLIENT_OPEN) r->data = request_under_way(c);
+    if (x->operation == CLIENT_WRITE) {
+        r->session = c->session;
+        r->sequence = needs_sessions(c) ? c->sequence : 0;
+    } else if (reading_how(x->operation)) {
+        r->operation = CLIENT_READ;
+        r->sequence = reading_how(x->operation);
+    }
+    if (is_opaque(c)) r->operation = CLIENT_RAW;
+    const struct client_link *link = link_to(c, io, x->target);
+    bool wasted = link && !link->serves && proposes_once(c, io);
+    x->pausing = link && !wasted && io->in_flight > IN_FLIGHT_MAX && r->data.size > SMALL_REQUEST;
+    x->in_flight = link && !wasted && !x->pausing;
+    if (link && !x->in_flight)
+        return outbox_timer(io->out, TIMER_RESEND, random_between(&c->timing, 1, c->work.retry_ns / 4 + 1));
+    x->sent = io->now;
+    x->breaks = link ? link->breaks : 0;
+    c->seat.unheard = (uint16_t)(c->seat.unheard + (c->seat.unheard < UINT16_MAX));
+    if (is_sharded(c) && (c->seat.silent || c->seat.unheard > c->asked)) /* others may know that the slot has moved */
+        routes_ask(&c->routes, &c->timing, c->routes.group, slot_wanted(c), x->number, io->out);
+    io->out->group = c->routes.group;
+    outbox_send(io->out, x->target, &m, 0, 0, 0);
+    if (x->operation != CLIENT_OPEN) { /* invariant 7 */
+        io->out->effects[io->out->count - 1].a = x->number;
+        c->operation.copies.sent++;
+    }
+    bool again = c->work.resends && !(c->once && x->operation == CLIENT_WRITE);
+    if (again || x->operation == CLIENT_OPEN) outbox_timer(io->out, TIMER_RESEND, c->work.retry_ns);
+}
+
+void exchange_begin(struct client *c, struct client_io *io, uint8_t operation) {
+    uint16_t known = any_node_answers(operation) ? 0 : *target_of(c, operation);
+    uint16_t target = known ? known : node_now(c);
+    c->exchange = (struct exchange){.number = c->exchange.number + 1, .target = target, .operation = operation};
+    exchange_send(c, io);
+}
+
+void exchange_end(struct client *c, struct client_io *io) {
+    c->exchange.operation = 0;
+    outbox_timer(io->out, TIMER_RESEND, INT64_MAX);
+}
+
+/* Pauses for a random time between an eighth and a quarter of retry_ns, so that refused clients do not retry
+ * together. The first pauses for a lock are shorter, because most transactions end sooner. */
+void exchange_pause(struct client *c, struct client_io *io) {
+    int64_t least =
+        c->work.retry_ns / (c->txn_client && !c->operation.copies.sent ? 128 >> c->txn_client->waits : 8) + 1;
+    c->exchange.pausing = true;
+    c->exchange.redirects = 0;
+    outbox_timer(io->out, TIMER_RESEND, random_between(&c->timing, least, 2 * least));
+}
+
+/* The node that was asked no longer leads, or cannot be heard. */
+void exchange_silent(struct client *c, struct client_io *io) {
+    if (!any_node_answers(c->exchange.operation)) *target_of(c, c->exchange.operation) = 0;
+    c->seat.silent++;
+    if (c->role->silent) c->role->silent(&c->work);
+    c->exchange.target = node_next(c);
+    if (io->history && c->exchange.operation != CLIENT_OPEN) io->history->resent++;
+}
+
+/* Whether the last copy may still be answered, and another one would do harm. A node that answers other requests is only
+ * busy. */
+bool exchange_is_patient(const struct client *c, const struct client_io *io) {
+    const struct exchange *x = &c->exchange;
+    const struct client_link *link = x->operation && x->in_flight ? link_to(c, io, x->target) : NULL;
+    if (!link) return false;
+    bool unbroken = link->breaks == x->breaks, recent = (io->now - x->sent) / PATIENT_RETRIES < c->work.retry_ns;
+    if (proposes_once(c, io)) return unbroken || recent; /* the break may be older than the copy */
+    int64_t transfer_ns = (int64_t)(io->in_flight + client_in_flight(c)) * SLOW_BYTE_NS;
+    int64_t silent_ns = io->now - (link->answered > x->sent ? link->answered : x->sent);
+    bool uploads = client_in_flight(c) > LARGE_REQUEST && silent_ns < transfer_ns;
+    return unbroken && recent && (uploads || io->now - link->answered < c->work.retry_ns);
+}
+
+/* The asked node did not execute it. */
+void exchange_refused(struct client *c, struct client_io *io, const struct message *m) {
+    const struct wire_client_reply *r = &m->as.client_reply;
+    struct exchange *x = &c->exchange;
+    if (m->from != x->target || x->pausing) return; /* a late answer to an earlier copy */
+    qrt_status status = (qrt_status)(int32_t)r->status;
+    if (routes_meet(&c->routes, c->routes.group, r->data)) group_meet(c);
+    bool hint = node_is_known(c, r->leader) && r->leader != m->from;
+    c->result.last_leader = hint ? r->leader : 0;
+    if (!any_node_answers(x->operation)) *target_of(c, x->operation) = c->result.last_leader;
+    if (hint && x->redirects++ < c->node_count) {
+        x->target = r->leader;
+        exchange_send(c, io);
+        return;
+    }
+    if (status != QRT_EFULL || r->leader != m->from) x->target = hint ? r->leader : node_next(c);
+    exchange_pause(c, io);
+}
