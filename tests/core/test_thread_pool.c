@@ -78,12 +78,30 @@ static void test_a_stopped_pool_has_run_its_first_tasks(void **state) {
     thread_pool_free(&p);
 }
 
+/* A browser gives no thread. A pool then has 0 jobs, and must still return for a progress bar. */
+static void test_without_threads_a_poll_returns_between_tasks(void **state) {
+    (void)state;
+    struct thread_pool p;
+    uint64_t sum = 0, done = 0;
+    thread_pool_init(&p, 1, add_number, &sum);
+    p.jobs = 0;
+    p.tasks = 100;
+    for (uint64_t polls = 1; polls <= 3; polls++) {
+        assert_int_equal(thread_pool_poll(&p, 0, &done), QRT_MORE);
+        assert_int_equal(done, polls);
+    }
+    assert_int_equal(thread_pool_poll(&p, INT64_MAX / 2, &done), QRT_OK);
+    assert_int_equal(sum, 5050);
+    thread_pool_free(&p);
+}
+
 int main(void) {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_a_large_machine_gets_the_most_threads),
         cmocka_unit_test(test_the_tasks_of_a_round_run_at_the_same_time),
         cmocka_unit_test(test_a_poll_returns_while_the_tasks_run),
         cmocka_unit_test(test_a_stopped_pool_has_run_its_first_tasks),
+        cmocka_unit_test(test_without_threads_a_poll_returns_between_tasks),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

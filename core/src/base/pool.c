@@ -14,15 +14,19 @@ void thread_pool_init(struct thread_pool *p, uint32_t jobs, void (*task)(void *c
     os_condition_init(&p->ended);
 }
 
-/* Called with the lock held. */
+/* Called with the lock held. False: no task may start. */
+static bool take_task(struct thread_pool *p) {
+    if (p->stop || p->next >= p->tasks) return false;
+    uint64_t number = p->next++;
+    os_unlock(&p->lock);
+    p->task(p->context, number);
+    os_lock(&p->lock);
+    if (++p->done == p->tasks) os_wake_one(&p->ended);
+    return true;
+}
+
 static void take_tasks(struct thread_pool *p) {
-    while (!p->stop && p->next < p->tasks) {
-        uint64_t number = p->next++;
-        os_unlock(&p->lock);
-        p->task(p->context, number);
-        os_lock(&p->lock);
-        if (++p->done == p->tasks) os_wake_one(&p->ended);
-    }
+    while (take_task(p)) continue;
 }
 
 static void *work(void *pool) {
@@ -59,7 +63,7 @@ qrt_status thread_pool_poll(struct thread_pool *p, int64_t wait_ns, uint64_t *do
     if (first) start_threads(p, p->tasks, 0);
     int64_t until = os_clock_ns(OS_CLOCK_STEADY) + wait_ns;
     os_lock(&p->lock);
-    if (first && !p->started) take_tasks(p);
+    while (!p->started && take_task(p) && os_clock_ns(OS_CLOCK_STEADY) < until) continue;
     while (p->done < p->tasks && os_wait_until(&p->ended, &p->lock, until)) continue;
     *done = p->done;
     os_unlock(&p->lock);

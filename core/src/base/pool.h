@@ -33,7 +33,8 @@ void thread_pool_init(struct thread_pool *p, uint32_t jobs, void (*task)(void *c
                       void *context);
 /* Runs the tasks 0 to tasks - 1, and returns when they are done. */
 void thread_pool_round(struct thread_pool *p, uint64_t tasks);
-/* The first call starts the p->tasks tasks. Each call waits at most wait_ns. QRT_MORE until all tasks are done. */
+/* The first call starts the p->tasks tasks. Each call waits at most wait_ns. QRT_MORE until all tasks are done.
+ * Without a thread, a call runs tasks until wait_ns has passed, and at least one. */
 qrt_status thread_pool_poll(struct thread_pool *p, int64_t wait_ns, uint64_t *done);
 /* Waits for the tasks that have started, and joins the threads. No task starts afterwards. */
 void thread_pool_stop(struct thread_pool *p);
