@@ -12,6 +12,9 @@ add_custom_command(
   COMMENT "Generating the Python extension from quorate.h"
   VERBATIM)
 
+if(EMSCRIPTEN) # its toolchain file would make the extension a static library
+  set_property(GLOBAL PROPERTY TARGET_SUPPORTS_SHARED_LIBS TRUE)
+endif()
 file(GLOB sources CONFIGURE_DEPENDS *.c)
 add_library(_quorate MODULE ${generated} ${sources})
 target_include_directories(_quorate PRIVATE ${CMAKE_CURRENT_SOURCE_DIR})
@@ -26,6 +29,9 @@ if(WIN32)
 endif()
 if(NOT QUORATE_TARGET_PYTHON)
   target_link_libraries(_quorate PRIVATE Python::SABIModule)
+elseif(EMSCRIPTEN)
+  target_include_directories(_quorate SYSTEM PRIVATE ${QUORATE_TARGET_PYTHON}/include)
+  target_link_options(_quorate PRIVATE -sSIDE_MODULE=2 -sEXPORTED_FUNCTIONS=_PyInit__quorate)
 elseif(WIN32)
   target_include_directories(_quorate SYSTEM PRIVATE ${QUORATE_TARGET_PYTHON}/include)
   target_link_libraries(_quorate PRIVATE ${QUORATE_TARGET_PYTHON}/libs/python3.lib)

@@ -99,6 +99,10 @@ qrt_status error_set(struct error *e, qrt_status status, const char *format, ...
 qrt_status error_no_live(struct error *e) {
 #ifdef __linux__
     return error_set(e, QRT_EUNSUPPORTED, "this build has no live runtime: build it with -DQUORATE_LIVE=ON and libzmq");
+#elif defined(__EMSCRIPTEN__)
+    return error_set(e, QRT_EUNSUPPORTED,
+                     "a browser has no threads, processes or sockets, so it cannot run live clusters, their clients, "
+                     "programs or servers: use a simulated cluster, or install Quorate on Linux or WSL");
 #else
     return error_set(
         e, QRT_EUNSUPPORTED,
