@@ -20,11 +20,14 @@ if(NOT name STREQUAL CMAKE_HOST_SYSTEM_NAME) # naming the system makes it a cros
 endif()
 
 set(CMAKE_C_COMPILER ${QUORATE_ZIG} cc -target ${triple})
+set(CMAKE_CXX_COMPILER ${QUORATE_ZIG} c++ -target ${triple})
 # Without the flag, zig's unoptimised builds trap on undefined behaviour, and link another runtime.
 set(CMAKE_C_FLAGS_INIT -fno-sanitize=undefined)
+set(CMAKE_CXX_FLAGS_INIT -fno-sanitize=undefined)
 # The first link builds zig's C library, once for each set of flags. So CMake's trials link nothing.
 set(CMAKE_TRY_COMPILE_TARGET_TYPE STATIC_LIBRARY)
 set(CMAKE_C_COMPILER_ID_FLAGS_ALWAYS -c)
+set(CMAKE_CXX_COMPILER_ID_FLAGS_ALWAYS -c)
 set(CMAKE_LINK_DEPENDS_USE_LINKER OFF)
 set(CMAKE_AR ${QUORATE_ZIG} CACHE FILEPATH "")
 set(CMAKE_INSTALL_NAME_TOOL /bin/false CACHE FILEPATH "") # a change after the link would break the signature

@@ -17,12 +17,43 @@ get_target_property(SODIUM_INCLUDE_DIRS library_libsodium INTERFACE_INCLUDE_DIRE
 if(NOT SODIUM_INCLUDE_DIRS)
   set(SODIUM_INCLUDE_DIRS "")
 endif()
-# C++'s condition variables would need a newer libstdc++ than anything else here does.
-set(ZMQ_CV_IMPL pthreads CACHE STRING "")
+if(WIN32)
+  set(ZMQ_CV_IMPL win32api CACHE STRING "")
+  set(ZMQ_WIN32_WINNT 0x0A00 CACHE STRING "")
+  # With Unix sockets, it aborts for users whose names are not ASCII (libzmq issues 4356 and 4730).
+  set(ZMQ_HAVE_IPC OFF CACHE BOOL "")
+  set(POLLER select CACHE STRING "")
+else()
+  # C++'s condition variables would need a newer libstdc++ than anything else here does.
+  set(ZMQ_CV_IMPL pthreads CACHE STRING "")
+endif()
+if(APPLE)
+  # A cross build skips these checks. Without keepalive, a client would not notice that a host is gone.
+  foreach(feature SO_KEEPALIVE TCP_KEEPALIVE TCP_KEEPCNT TCP_KEEPINTVL O_CLOEXEC)
+    set(ZMQ_HAVE_${feature} 1)
+  endforeach()
+  set(POLLER kqueue CACHE STRING "")
+  set(RT_LIBRARY "" CACHE FILEPATH "") # it would find the host's
+endif()
 set(CMAKE_CXX_FLAGS "${CMAKE_CXX_FLAGS} -w")
 set(CMAKE_CXX_FLAGS_RELEASE -O2)
+if(NOT on_linux)
+  set(CMAKE_CXX_VISIBILITY_PRESET hidden) # pyzmq has another copy, and only Linux has a list of exports
+  set(CMAKE_UNITY_BUILD ON) # most of the time goes into the headers of libc++
+  set(CMAKE_UNITY_BUILD_BATCH_SIZE 32)
+endif()
 add_subdirectory(${source} ${source}-build EXCLUDE_FROM_ALL SYSTEM)
 add_library(library_libzmq ALIAS libzmq-static)
+if(QUORATE_TARGET)
+  get_target_property(files libzmq-static SOURCES)
+  list(FILTER files EXCLUDE REGEX "version\\.rc$") # only a DLL needs it
+  set_target_properties(libzmq-static PROPERTIES SOURCES "${files}")
+  # zig links its C++ library statically.
+  cmake_path(GET QUORATE_ZIG PARENT_PATH zig_folder)
+  foreach(part libcxx libcxxabi libunwind)
+    quorate_carry(${part} ${zig_folder}/lib/${part}/LICENSE.TXT)
+  endforeach()
+endif()
 
 # The same objects as a shared library, which packaging/prove_libzmq.py can load.
 file(CONFIGURE OUTPUT ${source}-build/empty.cpp CONTENT "")
