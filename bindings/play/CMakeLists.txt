@@ -19,6 +19,7 @@ include(QuorateSources) # core_sources
 list(FILTER core_sources EXCLUDE REGEX "/core/src/((.*/)?live|deploy|tools)/")
 list(FILTER core_sources EXCLUDE REGEX "/base/pool\\.c$") # threads
 list(FILTER core_sources EXCLUDE REGEX "/client/rpc/|/(sim|cluster)/rpc\\.c$|/runtime/nemesis\\.c$") # named workloads
+list(FILTER core_sources EXCLUDE REGEX "/workloads/(answers|bank|causal|counters|logs|programs|sequential|sets)\\.c$") # their checkers
 list(FILTER core_sources EXCLUDE REGEX "/(core/src/guest/.*|(abi|cluster)/program(_command|_disks)?\\.c)$") # child processes
 list(FILTER core_sources EXCLUDE REGEX "/(sim/servers.*\\.c|cluster/(hosts|server|server_[a-z]+)\\.c)$") # servers
 list(FILTER core_sources EXCLUDE REGEX "/memory_budget\\.c$") # the page limits the events of a run itself
