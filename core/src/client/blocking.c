@@ -121,6 +121,11 @@ enum blocking_turn blocking_hear(struct blocking *b, struct blocking_place p, st
     }
     if (status == QRT_EINVAL)
         say(reply, QRT_EUNSUPPORTED, "the leader runs an earlier release, which does not know this call: upgrade it");
+    if (status == QRT_ETOOLARGE && c.kind == COORDINATION_BOUND)
+        say(reply, status, "nothing was written, because a lock has at most 10,000 bound keys: take a second lock");
+    if (status == QRT_ETOOLARGE && c.kind == COORDINATION_DELETE_PREFIX)
+        say(reply, status,
+            "nothing was deleted, because more than 100,000 keys have this prefix: delete longer prefixes");
     bool writes = coordination_wraps(c.kind) || c.kind == COORDINATION_DELETE_PREFIX;
     if (writes && c.token && (status == QRT_OK || status == QRT_ECAS || status == QRT_ENOTFOUND))
         outbox_note(p.io->out, QRT_KIND_LOCK, QRT_LOCK_WROTE, 0, c.token, 0, (uint64_t)b->sent, 0);

@@ -58,7 +58,7 @@ bool blocking_gives_up(const struct blocking *b, int64_t now, struct wire_client
 bool blocking_undo(const struct buffer *request, struct coordination *undo);
 /* Whether it may end at any time, as it leaves nothing that lasts. */
 static inline bool blocking_may_end(const struct blocking *b) {
-    return b->kind == COORDINATION_WAIT || b->kind == COORDINATION_LOCK;
+    return coordination_waits(b->kind) || b->kind == COORDINATION_LOCK;
 }
 /* Call for the answer to any operation: notes what the checkers need to know of it. */
 void blocking_note(const struct blocking *b, struct client_io *io, struct bytes request,

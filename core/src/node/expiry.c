@@ -9,19 +9,21 @@
  *     later. It adds the clock drift that the protocol's model allows.
  *  2. An expiry names the renewal from which its leader has counted. So it is safe whenever it is applied, and under
  *     whichever leader.
- *  3. The table opens with an entry, before the first command that needs it. Until then the machine refuses these
- *     commands, as releases without locks do. Such a release stops at that entry, which names another machine. */
+ *  3. An entry raises the table's level, before the first command that needs it. Until then the machine refuses such
+ *     commands, as earlier releases do. These releases stop at that entry, which names another machine. */
 #include "node/expiry.h"
 
 #include <stdlib.h>
 
+#include "node/keys.h"
 #include "node/waits.h"
 #include "protocol/coordination.h"
 
-#define WITH_LOCKS "kv with locks"
 #define RETRY_NS INT64_C(1000000000)
 #define DUE_KEY_SIZE 16
 #define TIMER_UNKNOWN INT64_MIN
+
+static const char *const LEVEL_NAMES[] = {"kv", "kv with locks", KV_MANY_KEYS_NAME};
 
 struct expiry {          /* all times are of the node's monotonic clock */
     uint64_t term;       /* in which this node leads; 0: it does not, and no lock is due */
@@ -135,6 +137,7 @@ qrt_status expiry_execute(struct host *h, struct instance *in, struct entry *ent
     if (status != QRT_OK) return status;
     uint64_t token = c.kind == COORDINATION_LOCK ? t->last_token : c.token;
     if (ends) {
+        keys_lock_ends(h, in, token, c.kind == COORDINATION_EXPIRE, entry->index);
         forget_token(in->expiry, token);
         tree_delete(&in->expiry->holders, bytes_of(&token, sizeof token));
         return QRT_OK;
@@ -154,22 +157,44 @@ size_t expiry_owner(const struct expiry *x, uint64_t token, char out[LOCK_OWNER_
 
 /* ---- opening the table: invariant 3 ---- */
 
-void expiry_opening(uint64_t life, uint64_t epoch, struct buffer *out) {
-    append_string(out, bytes_text("kv"));
-    append_string(out, bytes_text(WITH_LOCKS));
+enum kv_level expiry_level(const struct instance *in) {
+    return in->expiry ? table_of(in)->level : KV_PLAIN;
+}
+
+void expiry_opening(enum kv_level level, uint64_t life, uint64_t epoch, struct buffer *out) {
+    append_string(out, bytes_text(LEVEL_NAMES[KV_PLAIN]));
+    append_string(out, bytes_text(LEVEL_NAMES[level]));
     buffer_append(out, &life, sizeof life);
     buffer_append(out, &epoch, sizeof epoch);
 }
 
-bool expiry_opens(struct instance *in, const struct entry *entry) {
+static void delete_bound_keys(struct host *h, struct instance *in, uint64_t index) {
+    struct tree_cursor cursor;
+    struct held_lock lock;
+    tree_seek(&table_of(in)->by_token, (struct bytes){0}, &cursor);
+    while (lock_table_next(&cursor, &lock)) keys_lock_ends(h, in, lock.token, false, index);
+}
+
+/* Without this name in a snapshot, an earlier release would call the snapshot damaged. */
+static void rename_machine(const struct host *h, struct instance *in, struct bytes name) {
+    struct blob *old = in->addresses;
+    in->addresses = addresses_with(old, ADDRESSES_MACHINE, name, h->config.member_count);
+    blob_unref(&old);
+}
+
+bool expiry_opens(struct host *h, struct instance *in, const struct entry *entry) {
     struct reader r = reader_of(entry->data);
     read_bytes(&r);
-    bool ours = bytes_equal(read_bytes(&r), bytes_text(WITH_LOCKS));
+    struct bytes name = read_bytes(&r);
     uint64_t life = read_u64(&r), epoch = read_u64(&r);
-    if (!ours || r.failed || !in->machine->locks) return false;
+    uint8_t level = KV_MANY_KEYS;
+    while (level && !bytes_equal(name, bytes_text(LEVEL_NAMES[level]))) level--;
+    if (!level || r.failed || !in->machine->locks) return false;
+    if (level >= KV_MANY_KEYS) rename_machine(h, in, name);
+    if (lock_table_predates(table_of(in), life)) delete_bound_keys(h, in, entry->index);
     struct tree holders = {0}; /* the first requests for locks may each bring such an entry */
     if (in->expiry) tree_clone(&holders, &in->expiry->holders);
-    lock_table_open(table_of(in), life, epoch);
+    lock_table_open(table_of(in), level, life, epoch);
     expiry_load(in);
     in->expiry->holders = holders;
     return true;
@@ -178,9 +203,10 @@ bool expiry_opens(struct instance *in, const struct entry *entry) {
 bool expiry_admits(struct host *h, struct instance *in, struct bytes command) {
     struct buffer opening = {0};
     if (!waits_served(in)) return true;
-    if (command.data[0] == COORDINATION_EXPIRE) return false;
-    if (in->expiry || !term_led(in)) return true;
-    expiry_opening(0, 0, &opening);
+    if (coordination_is(command, COORDINATION_EXPIRE)) return false;
+    enum kv_level level = keys_level(command);
+    if (level <= expiry_level(in) || !term_led(in)) return true;
+    expiry_opening(level, 0, 0, &opening);
     service_propose(h, in, ENTRY_MACHINE, 0, 0, bytes_of(opening.data, opening.size), 0);
     buffer_free(&opening);
     return true;
@@ -191,7 +217,7 @@ bool expiry_admits(struct host *h, struct instance *in, struct bytes command) {
 /* A leader counts again for all locks, after this input. */
 void expiry_load(struct instance *in) {
     expiry_free(&in->expiry);
-    if (in->machine->locks && table_of(in)->open)
+    if (in->machine->locks && table_of(in)->level)
         in->expiry = mem_copy(&(struct expiry){.timer = TIMER_UNKNOWN}, sizeof *in->expiry);
 }
 

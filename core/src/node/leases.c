@@ -10,7 +10,7 @@
  *     |                    | proposes, applies ---> |
  *
  * Invariants
- *  1. A write is proposed only when no client except its writer holds a lease on its key. Until then it is in no
+ *  1. A write is proposed only when no client except its writer holds a lease on its keys. Until then it is in no
  *     log, so no client can see it, under this leader or a later one.
  *  2. No lease is granted on a key while a write to it waits here, or is in the log and not yet applied. So readers
  *     cannot starve a writer.
@@ -21,6 +21,7 @@
  *     lease began before that election. Nothing about leases needs to be stored or replicated.
  *  5. A lease is named by the number of the request that asked for it. A release or a write of that client ends it
  *     only if it has that number or a later one, so a late copy of either ends no newer lease.
+ *  6. A key that is bound to a lock is never leased, so the end of a lock waits for no client.
  *
  * The entries that a new leader inherits need no wait. Their leader proposed them under invariant 1. Any leader in
  * between either applied them before its first read, or committed an entry that rules them out. */
@@ -29,8 +30,9 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "components/machine/coordination.h"
+#include "components/machine/lock_table.h"
 #include "node/host.h"
+#include "node/write_set.h"
 
 #define LEASED_KEYS_MAX 100000 /* beyond them, reads are answered without a lease */
 
@@ -45,7 +47,7 @@ struct waiting_write {
     uint64_t token, session, sequence;
     struct asker asker;
     struct blob *command;
-    struct bytes key; /* points into the command */
+    struct write_set keys;
 };
 
 /* ---- who holds a lease ---- */
@@ -98,13 +100,18 @@ static void holders_release(struct holders *of, struct asker by) {
     if (holder && holder->number <= by.number) *holder = of->all[--of->count];
 }
 
-/* When the last lease on a key ends; at most `now` if the key has no lease. */
-static int64_t leased_until(const struct leases *l, struct bytes key, int64_t now) {
-    struct holders of = holders_load(&l->holders, key, now);
+/* A time before which these keys are not free without a release; at most `now` if they have no lease. */
+static int64_t leased_until(const struct leases *l, struct write_set keys, int64_t now) {
+    struct write_set_cursor cursor;
+    struct bytes key;
     int64_t until = l->barred;
-    for (size_t i = 0; i < of.count; i++)
-        if (of.all[i].until > until) until = of.all[i].until;
-    free(of.all);
+    for (write_set_seek(keys, &l->holders, &cursor); write_set_next(&cursor, &key);) {
+        struct holders of = holders_load(&l->holders, key, now);
+        for (size_t i = 0; i < of.count; i++)
+            if (of.all[i].until > until) until = of.all[i].until;
+        free(of.all);
+        if (until > now) break;
+    }
     return until;
 }
 
@@ -121,14 +128,6 @@ static void sweep_leases(struct leases *l, int64_t now) {
 }
 
 /* ---- writes that wait ---- */
-
-/* False: the bytes change no key. */
-static bool key_written(struct bytes data, struct bytes *key) {
-    struct command command;
-    if (!command_decode(coordination_unfenced(data), &command) || command_is_read(command.operation)) return false;
-    *key = command.key;
-    return true;
-}
 
 static void refuse_waiting(struct host *h, struct instance *in, uint64_t token, qrt_status status, uint16_t leader) {
     service_reply(h, in, &(struct effect){.a = token, .b = (uint64_t)(int64_t)status, .peer = leader},
@@ -150,7 +149,7 @@ static void advance(struct host *h, struct instance *in) {
     int64_t next = INT64_MAX;
     for (size_t i = 0; i < l->count && !h->dying;) {
         struct waiting_write w = l->writes[i];
-        int64_t until = leased_until(l, w.key, h->mono);
+        int64_t until = leased_until(l, w.keys, h->mono);
         if (until > h->mono) {
             if (until < next) next = until;
             i++;
@@ -186,14 +185,30 @@ static void call_back(struct host *h, struct instance *in, struct bytes key, str
     holders_store(&in->leases.holders, key, of);
 }
 
+/* The writer of several keys keeps its copies, and is called back like any other client. */
+static void call_back_all(struct host *h, struct instance *in, struct write_set keys, bool again) {
+    struct write_set_cursor cursor;
+    struct tree leased;
+    struct bytes key;
+    tree_clone(&leased, &in->leases.holders);
+    for (write_set_seek(keys, &leased, &cursor); write_set_next(&cursor, &key);)
+        call_back(h, in, key, (struct asker){0}, again);
+    tree_free(&leased);
+}
+
+/* Invariant 6. */
+static bool is_bound(const struct instance *in, struct bytes key) {
+    return in->expiry && bindings_token(&in->machine->locks(in->machine_state)->bindings, key);
+}
+
 /* Invariant 2. */
 static bool is_being_written(const struct host *h, const struct instance *in, struct bytes key) {
     struct entry entry;
-    struct bytes written;
+    struct write_set written;
     for (size_t i = 0; i < in->leases.count; i++)
-        if (bytes_equal(in->leases.writes[i].key, key)) return true;
+        if (write_set_has(in->leases.writes[i].keys, key)) return true;
     for (uint64_t i = in->applied + 1; in->protocol->log->entry(in->state, i, &entry); i++)
-        if (entry.kind == ENTRY_COMMAND && key_written(entry.data, &written) && bytes_equal(written, key))
+        if (entry.kind == ENTRY_COMMAND && write_set_of(entry.data, &written) && write_set_has(written, key))
             return !cache_errs(&h->config.cache, CACHE_LEASE_DURING_WRITE);
     return false;
 }
@@ -248,7 +263,8 @@ uint64_t leases_grant(struct host *h, struct instance *in, uint16_t client, uint
     struct command command;
     if (!l->term || !command_decode(data, &command) || command.operation == COMMAND_SCAN) return 0;
     if (h->mono - l->swept > h->config.cache.lease_ns) sweep_leases(l, h->mono);
-    if (l->holders.count >= LEASED_KEYS_MAX || is_being_written(h, in, command.key)) return 0;
+    if (l->holders.count >= LEASED_KEYS_MAX || is_bound(in, command.key) || is_being_written(h, in, command.key))
+        return 0;
     struct holders of = holders_load(&l->holders, command.key, h->mono);
     struct holder *holder = holders_find(of, client);
     if (holder && holder->number > number) number = holder->number; /* a late copy of an earlier request */
@@ -262,14 +278,17 @@ bool leases_hold(struct host *h, struct instance *in, const struct message *m, u
     const struct wire_client_request *r = &m->as.client_request;
     struct leases *l = &in->leases;
     struct waiting_write w = {token, r->session, r->sequence, {m->from, r->number}, NULL, {0}};
-    if (!key_written(r->data, &w.key)) return false;
+    if (!write_set_of(r->data, &w.keys)) return false;
     bool again = waits_already(l, w.asker);
-    call_back(h, in, w.key, w.asker, again);
+    if (w.keys.form == WRITES_KEY)
+        call_back(h, in, w.keys.data, w.asker, again);
+    else
+        call_back_all(h, in, w.keys, again);
     if (again) {
         refuse_waiting(h, in, token, QRT_MORE, 0); /* silently: the first copy is answered */
     } else {
         w.command = blob_new(r->data);
-        key_written(blob_bytes(w.command), &w.key);
+        write_set_of(blob_bytes(w.command), &w.keys);
         l->writes = mem_grow(l->writes, &l->capacity, l->count + 1, sizeof *l->writes);
         l->writes[l->count++] = w;
     }

@@ -15,6 +15,7 @@
 #include "base/table_limit.h"
 #include "components/machine/command.h"
 #include "node/expiry.h"
+#include "node/keys.h"
 #include "node/lineage.h"
 #include "node/operations.h"
 #include "node/replicas.h"
@@ -252,7 +253,7 @@ void service_request(struct host *h, struct instance *in, const struct message *
         refuse(h, in, m, QRT_EFULL, 0);
         return;
     }
-    if (__builtin_expect(coordination_begins(r->data), 0) && r->operation == CLIENT_WRITE) {
+    if (!keys_is_plain(r->data) && r->operation == CLIENT_WRITE) {
         if (!expiry_admits(h, in, r->data)) return refuse(h, in, m, QRT_EINVAL, 0);
         if (h->dying) return;
     }
@@ -301,9 +302,10 @@ void service_read_ready(struct host *h, struct instance *in, uint64_t token) {
     struct answer a = {.index = in->applied, .leader = h->config.node};
     buffer_clear(&in->reply);
     struct bytes command = bytes_of(p->command.data, p->command.size);
-    bool waits = __builtin_expect(coordination_begins(command), 0) &&
-                 waits_answer(h, in, (struct asker){p->client, p->number}, command, &a.status);
-    if (!waits && p->operation != CLIENT_CONFIRM) a.status = query(in, command, false);
+    bool answered = !keys_is_plain(command) && waits_served(in) &&
+                    (waits_answer(h, in, (struct asker){p->client, p->number}, command, &a.status) ||
+                     keys_answer(h, in, command, &a.status));
+    if (!answered && p->operation != CLIENT_CONFIRM) a.status = query(in, command, false);
     if (p->operation == CLIENT_CACHED && (a.status == QRT_OK || a.status == QRT_ENOTFOUND))
         a.term = leases_grant(h, in, p->client, p->number, command);
     a.data = bytes_of(in->reply.data, in->reply.size);
@@ -318,7 +320,7 @@ static bool execute(struct host *h, struct instance *in, const struct entry *ent
     a->status =
         skipped ? QRT_ESCRIPT : in->machine->apply(in->machine_state, entry->index, entry->data, &in->reply, &e);
     a->data = bytes_of(in->reply.data, in->reply.size);
-    if (__builtin_expect(in->waits != NULL, 0) && a->status == QRT_OK) waits_applied(h, in, entry);
+    if (__builtin_expect(in->waits || in->expiry, 0) && a->status == QRT_OK) keys_applied(h, in, entry);
     if (a->status != QRT_ESCRIPT || skipped) return true;
     if (in->skipping)
         text_format(in->skipping->why, sizeof in->skipping->why, "%s", e.text);
@@ -327,8 +329,8 @@ static bool execute(struct host *h, struct instance *in, const struct entry *ent
     return false;
 }
 
-static bool execute_with_locks(struct host *h, struct instance *in, struct entry entry, struct answer *a) {
-    a->status = expiry_execute(h, in, &entry);
+static bool execute_at(enum kv_level level, struct host *h, struct instance *in, struct entry entry, struct answer *a) {
+    a->status = level == KV_LOCKS ? expiry_execute(h, in, &entry) : keys_execute(h, in, &entry);
     a->data = bytes_of(in->reply.data, in->reply.size);
     return a->status != QRT_MORE || execute(h, in, &entry, a);
 }
@@ -340,11 +342,12 @@ static bool apply_command(struct host *h, struct instance *in, const struct entr
         a->data = bytes_of(in->reply.data, in->reply.size);
         return true;
     }
-    bool locks = __builtin_expect(in->expiry != NULL, 0) && coordination_begins(entry->data);
-    if (locks && !entry->session) return execute_with_locks(h, in, *entry, a); /* a renewal or an expiry */
+    enum kv_level level = __builtin_expect(in->expiry != NULL, 0) ? keys_level(entry->data) : KV_PLAIN;
+    if (level && level > expiry_level(in)) level = KV_PLAIN;
+    if (level == KV_LOCKS && !entry->session) return execute_at(level, h, in, *entry, a); /* a renewal or an expiry */
     switch (sessions_check(in->sessions, entry->session, entry->sequence, &a->status, &a->data)) {
     case SESSION_FRESH:
-        if (!(locks ? execute_with_locks(h, in, *entry, a) : execute(h, in, entry, a))) return false;
+        if (!(level ? execute_at(level, h, in, *entry, a) : execute(h, in, entry, a))) return false;
         sessions_record(in->sessions, entry->session, entry->sequence, a->status, a->data);
         break;
     case SESSION_REPEATED: break;
@@ -373,6 +376,7 @@ static void place_member(const struct host *h, struct instance *in, const struct
 static bool fits_machine(const struct instance *in, struct error *e) {
     struct machine_version v = addresses_machine(in->addresses);
     if (!*v.name || !strcmp(v.name, in->machine->name)) return true;
+    if (in->machine->locks && !strcmp(v.name, KV_MANY_KEYS_NAME)) return true;
     if (in->machine->migrate && machine_succeeds(in->machine->name, v.name)) return true;
     error_set(e, QRT_EINVAL, "the data is of the state machine %s, and this node runs %s: start it with that version",
               v.name, in->machine->name);
@@ -447,7 +451,7 @@ bool service_execute(struct host *h, struct instance *in, const struct entry *en
         break;
     case ENTRY_MEMBER: place_member(h, in, entry); break;
     case ENTRY_SKIP: return skipping_decided(h, in, entry);
-    case ENTRY_MACHINE: return expiry_opens(in, entry) || upgrade(h, in, entry);
+    case ENTRY_MACHINE: return expiry_opens(h, in, entry) || upgrade(h, in, entry);
     case ENTRY_COMMAND: return apply_command(h, in, entry, a);
     case ENTRY_OPAQUE:
         if (!execute(h, in, entry, a)) return false;

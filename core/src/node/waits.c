@@ -12,7 +12,9 @@
  * Invariants
  *  1. `changes` has every change after the index `known_after`. For an earlier index the node cannot tell, and answers
  *     with the value. So a restart, a snapshot or a full ring may wake a client, and never lets it sleep.
- *  2. Only speed depends on parked requests. A client that is not woken learns of the change when it asks again. */
+ *  2. Only speed depends on parked requests. A client that is not woken learns of the change when it asks again.
+ *  3. A change removes all parked requests that it concerns. So a parked wait for a prefix proves that the prefix is
+ *     unchanged, however many writes elsewhere have passed through the ring. */
 #include "node/waits.h"
 
 #include <stdlib.h>
@@ -29,7 +31,8 @@
 #define SWEEP_NS INT64_C(10000000000)
 
 struct key_change {
-    uint64_t key, index; /* key: its hash */
+    uint64_t index;
+    uint32_t at, size; /* of its key, among the keys of its lap */
 };
 
 struct parked_wait {
@@ -42,7 +45,9 @@ struct waits {
     struct key_change *changes; /* a ring */
     size_t capacity, ring;      /* allocated so far; at most */
     uint64_t count;             /* of all changes so far */
-    struct tree parked;         /* u8 kind, u32 size, key, u16 client -> struct parked_wait */
+    struct buffer keys[2];      /* of the changes in the even and the odd laps of the ring */
+    struct tree parked;         /* u8 kind, u32 size, key, u16 client -> struct parked_wait; for a prefix, u64 since */
+    uint64_t prefix_sizes[COMMAND_KEY_MAX / 64 + 1]; /* a set that has the size of each parked prefix */
     int64_t swept;
     struct lock_queue queue;
 };
@@ -52,6 +57,7 @@ void waits_free(struct waits **w) {
     tree_free(&(*w)->parked);
     lock_queue_free(&(*w)->queue);
     free((*w)->changes);
+    for (int lap = 0; lap < 2; lap++) buffer_free(&(*w)->keys[lap]);
     free(*w);
     *w = NULL;
 }
@@ -61,6 +67,10 @@ struct waits *waits_clone(const struct waits *w) {
     struct waits *to = mem_copy(w, sizeof *w);
     size_t kept = w->count < w->ring ? (size_t)w->count : w->ring;
     to->changes = mem_copy_array(w->changes, kept, &to->capacity, sizeof *w->changes);
+    for (int lap = 0; lap < 2; lap++) {
+        to->keys[lap] = (struct buffer){0};
+        buffer_append(&to->keys[lap], w->keys[lap].data, w->keys[lap].size);
+    }
     tree_clone(&to->parked, &w->parked);
     to->queue = lock_queue_clone(&w->queue);
     return to;
@@ -77,20 +87,25 @@ uint64_t waits_fold(uint64_t hash, const struct waits *w) {
 
 static void remember_change(struct waits *w, struct bytes key, uint64_t index) {
     size_t at = (size_t)(w->count % w->ring);
+    struct buffer *keys = &w->keys[w->count / w->ring % 2];
+    if (!at) buffer_clear(keys);
     w->changes = mem_grow(w->changes, &w->capacity, at + 1, sizeof *w->changes);
     if (w->count++ >= w->ring) w->known_after = w->changes[at].index;
-    w->changes[at] = (struct key_change){hash_bytes(key.data, key.size, 0), index};
+    w->changes[at] = (struct key_change){index, (uint32_t)keys->size, key.size};
+    buffer_append(keys, key.data, key.size);
 }
 
 /* A confirmed read covers every index that this cluster has given out. So a higher one is from another cluster. */
-static bool may_have_changed(const struct instance *in, struct bytes key, uint64_t since) {
+static bool may_have_changed(const struct instance *in, const struct coordination *wait) {
     const struct waits *w = in->waits;
-    uint64_t hash = hash_bytes(key.data, key.size, 0);
-    if (since < w->known_after || since > in->applied) return true;
+    struct bytes key = wait->rest;
+    if (wait->index < w->known_after || wait->index > in->applied) return true;
     for (uint64_t back = 1; back <= w->count && back <= w->ring; back++) {
         const struct key_change *change = &w->changes[(w->count - back) % w->ring];
-        if (change->index <= since) break;
-        if (change->key == hash) return true;
+        const struct buffer *keys = &w->keys[(w->count - back) / w->ring % 2];
+        if (change->index <= wait->index) break;
+        bool fits = wait->kind == COORDINATION_WAIT ? change->size == key.size : change->size >= key.size;
+        if (fits && (!key.size || !memcmp(keys->data + change->at, key.data, key.size))) return true;
     }
     return false;
 }
@@ -105,15 +120,36 @@ static struct buffer place_of(uint8_t kind, struct bytes key, uint16_t client) {
     return place;
 }
 
+static void note_prefix_size(struct waits *w, struct bytes place) {
+    struct reader r = reader_of(place);
+    if (read_u8(&r) != COORDINATION_WAIT_PREFIX) return;
+    uint32_t size = read_u32(&r);
+    w->prefix_sizes[size / 64] |= UINT64_C(1) << size % 64;
+}
+
+/* Invariant 3. */
+static bool is_still_parked(const struct instance *in, struct asker who, const struct coordination *wait) {
+    struct buffer place = place_of(wait->kind, wait->rest, who.client);
+    struct bytes stored;
+    uint64_t since = UINT64_MAX;
+    if (tree_get(&in->waits->parked, bytes_of(place.data, place.size), &stored))
+        memcpy(&since, stored.data + sizeof(struct parked_wait), sizeof since);
+    buffer_free(&place);
+    return since <= wait->index && wait->index <= in->applied;
+}
+
 /* Removes the requests of clients that no longer ask. */
 static void sweep(struct waits *w, int64_t now) {
     struct tree kept = {0};
     struct tree_cursor cursor;
     struct bytes place, stored;
     struct parked_wait p;
+    memset(w->prefix_sizes, 0, sizeof w->prefix_sizes);
     for (tree_seek(&w->parked, (struct bytes){0}, &cursor); tree_next(&cursor, &place, &stored);) {
         memcpy(&p, stored.data, sizeof p);
-        if (p.until > now) tree_put(&kept, place, stored);
+        if (p.until <= now) continue;
+        tree_put(&kept, place, stored);
+        note_prefix_size(w, place);
     }
     tree_free(&w->parked);
     w->parked = kept;
@@ -128,8 +164,12 @@ static qrt_status park(const struct host *h, struct waits *w, struct asker who, 
     struct parked_wait p = {who.number, parked_until(h, c)};
     struct buffer place = place_of(c->kind, c->rest, who.client);
     if (h->mono - w->swept > SWEEP_NS) sweep(w, h->mono);
-    if (w->parked.count < table_limit(h->config.tables, PARKED_MAX))
-        tree_put(&w->parked, bytes_of(place.data, place.size), bytes_of(&p, sizeof p));
+    if (w->parked.count < table_limit(h->config.tables, PARKED_MAX)) {
+        struct bytes at = bytes_of(place.data, place.size);
+        tree_put(&w->parked, at, bytes_of(&p, sizeof p));
+        if (c->kind == COORDINATION_WAIT_PREFIX) tree_append(&w->parked, at, bytes_of(&c->index, sizeof c->index));
+        note_prefix_size(w, at);
+    }
     buffer_free(&place);
     return COORDINATION_PARKED;
 }
@@ -157,6 +197,14 @@ static void wake_all(const struct host *h, struct instance *in, uint8_t kind, st
         tree_delete(&in->waits->parked, bytes_of(place.data, place.size));
     }
     buffer_free(&place);
+}
+
+static void wake_prefixes(const struct host *h, struct instance *in, struct bytes key, uint64_t index) {
+    for (uint32_t word = 0; word <= key.size / 64; word++)
+        for (uint64_t rest = in->waits->prefix_sizes[word]; rest; rest &= rest - 1) {
+            uint32_t size = 64 * word + (uint32_t)__builtin_ctzll(rest);
+            if (size <= key.size) wake_all(h, in, COORDINATION_WAIT_PREFIX, bytes_of(key.data, size), index);
+        }
 }
 
 /* ---- locks ---- */
@@ -225,14 +273,16 @@ static qrt_status get(struct instance *in, struct bytes key) {
 
 bool waits_answer(struct host *h, struct instance *in, struct asker who, struct bytes request, qrt_status *status) {
     struct coordination c;
-    if (!coordination_decode(request, &c) || c.kind > COORDINATION_WAIT_FREE || !waits_served(in)) return false;
+    if (!coordination_decode(request, &c) || c.kind > COORDINATION_WAIT_FREE) return false;
     if (!in->waits && c.kind != COORDINATION_LIST)
         in->waits = mem_copy(&(struct waits){.known_after = in->applied,
                                              .ring = table_limit(h->config.tables, CHANGES_MAX),
                                              .swept = h->mono},
                              sizeof *in->waits);
     if (c.kind == COORDINATION_WAIT)
-        *status = may_have_changed(in, c.rest, c.index) ? get(in, c.rest) : park(h, in->waits, who, &c);
+        *status = may_have_changed(in, &c) ? get(in, c.rest) : park(h, in->waits, who, &c);
+    else if (c.kind == COORDINATION_WAIT_PREFIX)
+        *status = !is_still_parked(in, who, &c) && may_have_changed(in, &c) ? QRT_OK : park(h, in->waits, who, &c);
     else if (c.kind == COORDINATION_WAIT_FREE)
         *status = lock_is_held(in, c.rest) ? park(h, in->waits, who, &c) : QRT_OK;
     else
@@ -240,12 +290,8 @@ bool waits_answer(struct host *h, struct instance *in, struct asker who, struct 
     return true;
 }
 
-void waits_applied(struct host *h, struct instance *in, const struct entry *entry) {
-    struct command c;
-    if (!command_decode(entry->data, &c) || command_is_read(c.operation)) return;
-    if (c.operation == COMMAND_DELETE &&
-        coordination_errs(in->protocol, h->config.bugs, h->config.acts, BUG_WAIT_MISSES_DELETE))
-        return;
-    remember_change(in->waits, c.key, entry->index);
-    wake_all(h, in, COORDINATION_WAIT, c.key, entry->index);
+void waits_key_changed(const struct host *h, struct instance *in, struct bytes key, uint64_t index) {
+    remember_change(in->waits, key, index);
+    wake_all(h, in, COORDINATION_WAIT, key, index);
+    wake_prefixes(h, in, key, index);
 }

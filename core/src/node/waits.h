@@ -10,10 +10,10 @@ uint64_t waits_fold(uint64_t hash, const struct waits *w);
 
 /* Whether the instance takes the commands of components/machine/coordination.h. */
 bool waits_served(const struct instance *in);
-/* Answers a confirmed read into *status and in->reply. False: it is a read for the machine. */
+/* If so, this answers a confirmed read into *status and in->reply. False: it is no such command. */
 bool waits_answer(struct host *h, struct instance *in, struct asker who, struct bytes request, qrt_status *status);
-/* The machine has executed that entry without an error. */
-void waits_applied(struct host *h, struct instance *in, const struct entry *entry);
-/* These need in->waits. The entry of that index is about to end the lock, unless it is a void expiry. */
+/* These need in->waits. */
+void waits_key_changed(const struct host *h, struct instance *in, struct bytes key, uint64_t index);
+/* The entry of that index is about to end the lock, unless it is a void expiry. */
 void waits_lock_ends(const struct host *h, struct instance *in, struct bytes name, uint64_t index);
 void waits_lock_granted(const struct host *h, struct instance *in, const struct coordination *lock);

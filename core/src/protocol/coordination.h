@@ -8,6 +8,9 @@
 
 #define BUG_WAIT_MISSES_DELETE "wait-misses-delete"
 #define BUG_EXPIRY_IGNORES_RENEWAL "lock-expiry-ignores-renewal"
+#define BUG_PREFIX_DELETE_SKIPS_KEY "prefix-delete-skips-key"
+#define BUG_EXPIRY_LEAVES_BOUND_KEY "expiry-leaves-bound-key"
+#define BUG_TRANSACTION_SKIPS_COMPARISON "transaction-skips-comparison"
 
 /* clang-format off */
 #define COORDINATION_BUGS \

@@ -29,13 +29,15 @@ enum coordination_kind {
     COORDINATION_FENCED = 102, /* token; rest: a write, which is executed if the token's lock is held; QRT_EFENCED */
     /* As COORDINATION_FENCED; rest: a put, whose key is deleted when the lock ends. QRT_ETOOLARGE: LOCK_KEYS_MAX. */
     COORDINATION_BOUND = 103,
-    /* rest: a prefix, not empty; token: a fence, or 0 -> the number of deleted keys as decimal text; QRT_EFENCED */
+    /* rest: a prefix, not empty; token: a fence, or 0 -> the number of deleted keys as decimal text; QRT_EFENCED;
+     * QRT_ETOOLARGE: PREFIX_KEYS_MAX */
     COORDINATION_DELETE_PREFIX = 104,
 };
 #define COORDINATION_FIRST COORDINATION_WAIT_PREFIX
 #define COORDINATION_LAST COORDINATION_DELETE_PREFIX
 
-#define LOCK_KEYS_MAX 10000u /* that are bound to one lock */
+#define LOCK_KEYS_MAX 10000u    /* that are bound to one lock */
+#define PREFIX_KEYS_MAX 100000u /* that one entry deletes: a node sends no heartbeat while it applies the entry */
 
 #define LOCK_TTL_MIN_NS INT64_C(1000000)
 #define LOCK_TTL_MAX_NS INT64_C(1000000000000000)

@@ -133,10 +133,10 @@ static qrt_status register_query(const void *state, struct bytes command, struct
 /* ---- snapshots ---- */
 
 static qrt_status write_as(uint8_t machine, const struct kv *kv, struct buffer *out) {
-    uint8_t head[2] = {machine, kv->locks.open ? SNAPSHOT_WITH_LOCKS : SNAPSHOT_VERSION};
+    uint8_t head[2] = {machine, (uint8_t)(SNAPSHOT_VERSION + kv->locks.level)};
     buffer_append(out, head, sizeof head);
     tree_write(&kv->pairs, out);
-    if (kv->locks.open) lock_table_write(&kv->locks, out);
+    if (kv->locks.level) lock_table_write(&kv->locks, out);
     return QRT_OK;
 }
 
@@ -144,10 +144,10 @@ static qrt_status read_as(uint8_t machine, struct kv *kv, struct bytes snapshot,
     struct reader in = reader_of(snapshot);
     struct kv fresh = {0};
     bool sound = read_u8(&in) == machine;
-    uint8_t version = read_u8(&in);
-    bool locks = version == SNAPSHOT_WITH_LOCKS && machine == SNAPSHOT_KV;
-    sound = sound && (locks || version == SNAPSHOT_VERSION) && tree_read(&fresh.pairs, &in, key_max, COMMAND_VALUE_MAX);
-    if (!sound || (locks && !lock_table_read(&fresh.locks, &in)) || reader_left(&in)) {
+    uint8_t level = (uint8_t)(read_u8(&in) - SNAPSHOT_VERSION);
+    sound = sound && level <= (machine == SNAPSHOT_KV ? KV_MANY_KEYS : KV_PLAIN) &&
+            tree_read(&fresh.pairs, &in, key_max, COMMAND_VALUE_MAX);
+    if (!sound || (level && !lock_table_read(&fresh.locks, level, &fresh.pairs, &in)) || reader_left(&in)) {
         kv_clear(&fresh);
         return error_set(e, QRT_ECORRUPT, "the snapshot does not belong to a %s, or it is damaged",
                          machine == SNAPSHOT_KV ? "key-value store" : "register");

@@ -87,13 +87,13 @@ qrt_status lock_table_apply(struct lock_table *t, uint64_t index, const struct c
     }
 }
 
-void lock_table_open(struct lock_table *t, uint64_t life, uint64_t epoch) {
+void lock_table_open(struct lock_table *t, uint8_t level, uint64_t life, uint64_t epoch) {
     uint64_t next = (t->last_token >> LOCK_EPOCH_SHIFT) + 1;
-    t->open = true;
-    if (!life || life == t->life) return;
+    if (level > t->level) t->level = level;
+    if (!lock_table_predates(t, life)) return;
     lock_table_free(t);
     if (epoch < next || epoch > EPOCH_MAX) epoch = next;
-    *t = (struct lock_table){.open = true, .last_token = epoch << LOCK_EPOCH_SHIFT, .life = life};
+    *t = (struct lock_table){.level = t->level, .last_token = epoch << LOCK_EPOCH_SHIFT, .life = life};
 }
 
 /* ---- copies ---- */
@@ -101,32 +101,50 @@ void lock_table_open(struct lock_table *t, uint64_t life, uint64_t epoch) {
 void lock_table_free(struct lock_table *t) {
     tree_free(&t->by_token);
     tree_free(&t->names);
+    bindings_free(&t->bindings);
 }
 
 void lock_table_clone(struct lock_table *to, const struct lock_table *from) {
     *to = *from;
     tree_clone(&to->by_token, &from->by_token);
     tree_clone(&to->names, &from->names);
+    bindings_clone(&to->bindings, &from->bindings);
 }
 
 uint64_t lock_table_fold(uint64_t hash, const struct lock_table *t) {
-    if (!t->open) return hash;
+    if (!t->level) return hash;
+    if (t->level >= KV_MANY_KEYS) hash = hash_fold(hash, tree_fingerprint(&t->bindings.token_of));
     return hash_fold(hash_fold(hash_fold(hash, t->last_token), t->life), tree_fingerprint(&t->by_token));
 }
 
-/* u64 last token, u64 life, the locks by token, u64 hash of all three. */
+/* u64 last token, u64 life, the locks by token, from KV_MANY_KEYS on the tokens by key, u64 hash of it all. */
 void lock_table_write(const struct lock_table *t, struct buffer *out) {
     uint64_t hash = lock_table_fold(0, t);
     buffer_append(out, &t->last_token, sizeof t->last_token);
     buffer_append(out, &t->life, sizeof t->life);
     tree_write(&t->by_token, out);
+    if (t->level >= KV_MANY_KEYS) tree_write(&t->bindings.token_of, out);
     buffer_append(out, &hash, sizeof hash);
 }
 
-bool lock_table_read(struct lock_table *t, struct reader *in) {
+static bool read_bindings(struct lock_table *t, const struct tree *pairs, struct reader *in) {
+    struct tree stored = {0};
+    struct tree_cursor cursor;
+    struct bytes key, token, unused;
+    bool sound = tree_read(&stored, in, COMMAND_KEY_MAX, sizeof(uint64_t));
+    for (tree_seek(&stored, (struct bytes){0}, &cursor); sound && tree_next(&cursor, &key, &token);) {
+        struct reader r = reader_of(token);
+        sound = tree_get(&t->by_token, token, &unused) && tree_get(pairs, key, &unused);
+        if (sound) bindings_set(&t->bindings, key, read_u64(&r));
+    }
+    tree_free(&stored);
+    return sound;
+}
+
+bool lock_table_read(struct lock_table *t, uint8_t level, const struct tree *pairs, struct reader *in) {
     struct tree_cursor cursor;
     struct held_lock lock;
-    t->open = true;
+    t->level = level;
     t->last_token = read_u64(in);
     t->life = read_u64(in);
     if (!tree_read(&t->by_token, in, sizeof lock.token, RECORD_HEAD + COMMAND_KEY_MAX)) return false;
@@ -134,5 +152,6 @@ bool lock_table_read(struct lock_table *t, struct reader *in) {
         if (!ttl_is_valid(lock.ttl_ns) || lock.token > t->last_token || lock_table_holds(t, lock.name)) return false;
         tree_put(&t->names, lock.name, (struct bytes){0});
     }
+    if (level >= KV_MANY_KEYS && !read_bindings(t, pairs, in)) return false;
     return read_u64(in) == lock_table_fold(0, t) && !in->failed;
 }

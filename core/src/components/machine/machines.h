@@ -10,7 +10,7 @@ extern const struct machine_class machine_kv, machine_register, machine_counter,
 
 /* Every snapshot begins with its machine's letter and the version of its layout. */
 enum { SNAPSHOT_KV = 'k', SNAPSHOT_REGISTER = 'r', SNAPSHOT_COUNTER = 'c', SNAPSHOT_LOCK = 'l' };
-enum { SNAPSHOT_VERSION = 1, SNAPSHOT_WITH_LOCKS = 2 }; /* the second: a key-value store, then its locks */
+enum { SNAPSHOT_VERSION = 1 }; /* a key-value store adds its enum kv_level */
 
 static inline void snapshot_head(struct buffer *out, uint8_t machine) {
     uint8_t head[2] = {machine, SNAPSHOT_VERSION};

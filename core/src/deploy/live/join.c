@@ -434,6 +434,7 @@ static void hear_question(struct live *l, const struct request *r, const json_t 
     json_object_set_new(answer, "you", you);
     verify_say(l, answer);
     members_answer(l, o, answer);
+    lock_gate_answer(l, o, answer);
     deploy_reply_to(l, r, answer);
     json_decref(answer);
 }

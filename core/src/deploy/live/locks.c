@@ -5,42 +5,63 @@
 
 #include "deploy/live/admission.h"
 #include "node/expiry.h"
+#include "node/keys.h"
 #include "node/waits.h"
+#include "runtime/fixed_options.h"
 
-#define KNOWS "locks"
 #define EPOCHS_FROM 1767225600 /* the start of 2026, in seconds since 1970 */
 #define EPOCHS_A_SECOND 256
 
+static const struct {
+    const char *field, *commands; /* field: true in a node's message to its peers if it knows the level */
+} GATES[] = {
+    [KV_LOCKS] = {"locks", "locks"},
+    [KV_MANY_KEYS] = {"many_keys", "transactions, prefix deletes and keys that are bound to locks"},
+};
+
 void lock_gate_say(json_t *o) {
-    json_object_set_new(o, KNOWS, json_true());
+    for (int level = KV_LOCKS; level <= KV_MANY_KEYS; level++) json_object_set_new(o, GATES[level].field, json_true());
+}
+
+static int level_said(const json_t *o) {
+    int level = KV_MANY_KEYS;
+    while (level && !json_is_true(json_object_get(o, GATES[level].field))) level--;
+    return level;
 }
 
 void lock_gate_hear(struct live *l, uint16_t node, const json_t *o) {
-    atomic_store(&deploy_of(l)->locks.known_to[node], json_is_true(json_object_get(o, KNOWS)));
+    atomic_store(&deploy_of(l)->locks.known_to[node], level_said(o));
+}
+
+/* Otherwise a new member of that release would reject the leader's snapshots for ever, without a word. */
+void lock_gate_answer(const struct live *l, const json_t *question, json_t *answer) {
+    json_t *terms = json_object_get(answer, "terms");
+    if (terms && atomic_load(&deploy_of(l)->locks.level) >= KV_MANY_KEYS && level_said(question) < KV_MANY_KEYS)
+        json_object_set_new(terms, FIXED_OPTION_MACHINE, json_string(KV_MANY_KEYS_NAME));
 }
 
 void lock_gate_begin(struct live *l, uint64_t life) {
     deploy_of(l)->locks.life = life;
 }
 
-/* The number of a member that has not said that it knows locks; 0: all have. */
-static uint16_t first_unready(struct deploy *h) {
+/* The number of a member that has not said that it knows the level; 0: all have. */
+static uint16_t first_unready(struct deploy *h, enum kv_level level) {
     uint16_t node = 0;
     pthread_mutex_lock(&h->mutex);
     for (uint16_t i = 1; i <= h->config->last && !node; i++)
-        if (i != h->self && deploy_is_member(h->config, i) && !atomic_load(&h->locks.known_to[i]))
+        if (i != h->self && deploy_is_member(h->config, i) && atomic_load(&h->locks.known_to[i]) < (int)level)
             node = h->config->nodes[i].node;
     pthread_mutex_unlock(&h->mutex);
     return node;
 }
 
 static void refuse_unready(struct actor *a, const struct connection_to *c, const struct message *asked,
-                           uint16_t unready) {
-    char why[192];
+                           enum kv_level level, uint16_t unready) {
+    char why[256];
     text_format(why, sizeof why,
-                "this cluster cannot begin to use locks: n%u is down, or runs an earlier release; start it with this "
+                "this cluster cannot begin to use %s: n%u is down, or runs an earlier release; start it with this "
                 "release, or remove it",
-                unready);
+                GATES[level].commands, unready);
     admission_refuse(a, c, asked, QRT_EUNSUPPORTED, why);
 }
 
@@ -50,7 +71,7 @@ static void begin_epoch(struct live_node *n, uint64_t life) {
     struct timespec now;
     clock_gettime(CLOCK_REALTIME, &now);
     int64_t epoch = (now.tv_sec - EPOCHS_FROM) * EPOCHS_A_SECOND + now.tv_nsec / (1000000000 / EPOCHS_A_SECOND);
-    expiry_opening(life, epoch > 0 ? (uint64_t)epoch : 0, &opening);
+    expiry_opening(KV_LOCKS, life, epoch > 0 ? (uint64_t)epoch : 0, &opening);
     node_input(n, n->actor.time);
     host_open_locks(&n->host, bytes_of(opening.data, opening.size));
     node_input_end(n);
@@ -65,26 +86,47 @@ static bool opening_may_follow(const struct instance *in) {
     return false;
 }
 
+/* 0: the node does not lead. */
+static uint64_t leading_term(const struct instance *in) {
+    struct protocol_status status;
+    in->protocol->status(in->state, &status);
+    return status.role == QRT_ROLE_LEADER ? status.term : 0;
+}
+
+/* Whether the request would see locks from before a restore, or their keys. */
+static bool sees_old_locks(const struct lock_table *old, const struct wire_client_request *r) {
+    if (old->bindings.token_of.count) return r->operation != CLIENT_STALE && r->operation != CLIENT_RAW;
+    return old->level && (coordination_is(r->data, COORDINATION_QUEUE) || coordination_is(r->data, COORDINATION_LIST));
+}
+
 bool lock_gate_admits(struct live_node *n, const struct connection_to *c, const struct message *m) {
     struct deploy *h = deploy_of(n->actor.live);
     const struct instance *in = n->host.instances;
-    struct protocol_status status;
-    if (!n->host.up || !waits_served(in)) return true;
-    if (in->expiry && (!h->locks.life || in->machine->locks(in->machine_state)->life == h->locks.life)) return true;
     const struct wire_client_request *r = &m->as.client_request;
-    if (!coordination_begins(r->data)) return true;
-    bool sees_old_locks =
-        in->expiry && (coordination_is(r->data, COORDINATION_QUEUE) || coordination_is(r->data, COORDINATION_LIST));
-    if (r->operation != CLIENT_WRITE && !sees_old_locks) return true;
-    in->protocol->status(in->state, &status);
-    if (status.role != QRT_ROLE_LEADER) return true;
-    uint16_t unready = in->expiry ? 0 : first_unready(h);
-    if (unready && opening_may_follow(in))
+    if (!n->host.up || (!h->locks.life && keys_is_plain(r->data)) || !waits_served(in)) return true;
+    const struct lock_table *t = in->machine->locks(in->machine_state);
+    enum kv_level level = r->operation == CLIENT_WRITE ? keys_level(r->data) : KV_PLAIN;
+    bool old = lock_table_predates(t, h->locks.life), early = old && sees_old_locks(t, r);
+    if ((!level && !early) || !leading_term(in)) return true;
+    uint16_t unready = level > t->level ? first_unready(h, level) : 0;
+    if (old && !unready) begin_epoch(n, h->locks.life);
+    if (early || (unready && opening_may_follow(in))) /* a read would overtake the new epoch */
         admission_refuse(&n->actor, c, m, QRT_EBUSY, "");
     else if (unready)
-        refuse_unready(&n->actor, c, m, unready);
-    else if (h->locks.life)
-        begin_epoch(n, h->locks.life);
-    if (sees_old_locks) admission_refuse(&n->actor, c, m, QRT_EBUSY, ""); /* a read would overtake the new epoch */
-    return !unready && !sees_old_locks;
+        refuse_unready(&n->actor, c, m, level, unready);
+    return !unready && !early;
+}
+
+/* The keys of old locks must go even if clients ask only followers. */
+bool lock_gate_look(struct live_node *n) {
+    struct deploy_locks *gate = &deploy_of(n->actor.live)->locks;
+    const struct instance *in = n->host.instances;
+    if (!n->host.up || n->life.paused || !in->expiry) return false;
+    const struct lock_table *t = in->machine->locks(in->machine_state);
+    atomic_store_explicit(&gate->level, t->level, memory_order_relaxed);
+    if (!lock_table_predates(t, gate->life) || !t->bindings.token_of.count || leading_term(in) <= gate->term)
+        return false;
+    gate->term = leading_term(in);
+    begin_epoch(n, gate->life);
+    return true;
 }

@@ -3,6 +3,7 @@
 
 #include "components/machine/command.h"
 #include "node/shard/slots.h"
+#include "node/shard/txn_steps.h"
 
 #define LOCK_HEAD (8 + sizeof(struct transaction_id) + 1)
 
@@ -131,46 +132,16 @@ static void write_key(struct shard_state *shard, uint64_t index, uint8_t kind, s
     buffer_free(&unused);
 }
 
-/* NULL data: the key is absent. */
-static struct bytes value_of(const struct shard_state *shard, struct bytes key) {
-    uint64_t *counter;
-    struct bytes value;
-    return tree_get(shard_pairs(shard, &counter), key, &value) ? value : (struct bytes){0};
-}
-
-/* The value as the lock's holder sees it, with its own pending write. */
-static struct bytes value_to_be(const struct shard_state *shard, struct bytes key) {
+/* Locks the key of each step, with the value that the transaction leaves there. */
+static void lock_steps(struct shard_state *shard, uint64_t index, const struct txn_command *o,
+                       const struct tree *writes) {
+    struct transaction_step s;
     struct bytes record;
-    if (!tree_get(&shard->locks.locked, key, &record)) return value_of(shard, key);
-    struct lock lock = lock_read(record);
-    return lock.kind == STEP_PUT ? lock.value : lock.kind == STEP_DELETE ? (struct bytes){0} : value_of(shard, key);
-}
-
-static qrt_status compare(const struct shard_state *shard, const struct transaction_step *s) {
-    if (s->kind != STEP_IS && s->kind != STEP_ABSENT) return QRT_OK;
-    struct bytes value = value_of(shard, s->key);
-    bool same = s->kind == STEP_ABSENT ? !value.data : value.data && bytes_equal(value, s->value);
-    return same ? QRT_OK : QRT_ECONFLICT;
-}
-
-/* Locks the step's key. The result of a read goes into the reply. */
-static qrt_status take_step(struct shard_state *shard, struct lock lock, const struct transaction_step *s,
-                            struct buffer *reply) {
-    struct buffer joined = {0};
-    lock.kind = s->kind;
-    lock.value = s->value;
-    if (s->kind == STEP_READ) transaction_found_write(value_to_be(shard, s->key), reply);
-    if (s->kind == STEP_APPEND) {
-        struct bytes before = value_to_be(shard, s->key);
-        buffer_append(&joined, before.data, before.size);
-        buffer_append(&joined, s->value.data, s->value.size);
-        lock.kind = STEP_PUT;
-        lock.value = bytes_of(joined.data, joined.size);
+    for (struct reader r = reader_of(o->steps); transaction_step_next(&r, &s);) {
+        if (!step_writes(s.kind) && shard_errs(shard, SHARD_READS_UNLOCKED)) continue;
+        if (step_writes(s.kind) && tree_get(writes, s.key, &record)) s = txn_steps_write(s.key, record);
+        lock_key(shard, s.key, &(struct lock){o->id, index, s.kind == STEP_APPEND ? STEP_PUT : s.kind, s.value});
     }
-    bool fits = lock.value.size <= COMMAND_VALUE_MAX && reply->size <= TRANSACTION_SIZE_MAX;
-    if (fits && (step_writes(s->kind) || !shard_errs(shard, SHARD_READS_UNLOCKED))) lock_key(shard, s->key, &lock);
-    buffer_free(&joined);
-    return fits ? QRT_OK : QRT_ETOOLARGE;
 }
 
 /* ---- commands ---- */
@@ -181,7 +152,7 @@ static qrt_status examine(struct shard_state *shard, const struct txn_command *o
     struct transaction_step s;
     struct shard_slot where;
     struct transaction_id holder = o->id;
-    qrt_status status = QRT_OK;
+    uint64_t *counter;
     struct reader r = reader_of(o->steps);
     while (transaction_step_next(&r, &s)) {
         uint16_t slot = slot_of_key(s.key);
@@ -195,8 +166,7 @@ static qrt_status examine(struct shard_state *shard, const struct txn_command *o
     for (r = reader_of(o->steps); transaction_step_next(&r, &s);)
         if (is_locked(shard, s.key, o->kind == TRANSACTION_PREPARE || step_writes(s.kind), &holder))
             return refuse(reply, &holder, slot_of_key(s.key));
-    for (r = reader_of(o->steps); !status && transaction_step_next(&r, &s);) status = compare(shard, &s);
-    return status;
+    return txn_steps_conflicts(o->steps, shard_pairs(shard, &counter)) ? QRT_ECONFLICT : QRT_OK;
 }
 
 static void decide(struct shard_state *shard, const struct transaction_id *id, const struct decision *d) {
@@ -224,15 +194,15 @@ static void finish(struct shard_state *shard, uint64_t index, const struct trans
 
 static qrt_status prepare(struct shard_state *shard, uint64_t index, const struct txn_command *o,
                           struct buffer *reply) {
-    struct transaction_step s;
-    struct lock lock = {.holder = o->id, .since = index};
-    struct reader r = reader_of(o->steps);
+    struct tree writes = {0};
+    uint64_t *counter;
     qrt_status status = examine(shard, o, reply);
     if (status) return status;
-    while (!status && transaction_step_next(&r, &s)) status = take_step(shard, lock, &s, reply);
-    if (status) buffer_clear(reply);
+    status = txn_steps_run(o->steps, shard_pairs(shard, &counter), &writes, reply);
+    if (!status) lock_steps(shard, index, o, &writes);
+    tree_free(&writes);
     if (status || o->kind == TRANSACTION_ALONE)
-        finish(shard, index, &lock.holder, !status);
+        finish(shard, index, &o->id, !status);
     else if (o->slot == o->id.slot)
         decide(shard, &o->id, &(struct decision){.since = index});
     return status;
