@@ -296,12 +296,31 @@ QRT_API qrt_status qrt_client_read(qrt_cluster *c, uint16_t client, const char *
                                    uint64_t *ticket);
 QRT_API qrt_status qrt_client_read_raw(qrt_cluster *c, uint16_t client, const char *read, const uint8_t *data,
                                        size_t size, uint64_t *ticket);
-/* A transaction: it compares, and then it writes, all at one moment or not at all (docs/guides/shards.md). Steps are
+/* A transaction: it compares, and then it writes, all at one moment or not at all. Steps are
  * QRT_GET (the key must have the value `expected`; NULL: it must be absent), QRT_PUT and QRT_DELETE. QRT_ECONFLICT: a
  * key has another value, and nothing was written. The answer has, for each step QRT_READ: u8 1 (0: absent), u32 size,
  * the value. again: it is the next try of the client's last transaction that met a conflict, and has the same id. */
 QRT_API qrt_status qrt_client_transact(qrt_cluster *c, uint16_t client, const qrt_command *steps, size_t count,
                                        bool again, uint64_t *ticket);
+
+/* One attempt of a transaction that reads keys before it decides what to write (docs/reference/transactions.md). It
+ * collects the steps. Threads may share it. */
+typedef struct qrt_attempt qrt_attempt;
+/* Makes the first attempt, which the caller frees. Conflicts are retried until the cluster's time until_ns. */
+QRT_API qrt_status qrt_client_begin(qrt_cluster *c, int64_t until_ns, qrt_attempt **out);
+QRT_API void qrt_attempt_free(qrt_attempt **a);
+/* The key as the attempt sees it; the value is valid until the next qrt_attempt_add. If the key is not known, read it
+ * with a client, and add the result as QRT_GET. */
+QRT_API qrt_status qrt_attempt_get(qrt_attempt *a, const uint8_t *key, size_t key_size, bool *known, bool *present,
+                                   const uint8_t **value, size_t *size);
+/* Copies a step of qrt_client_transact: QRT_GET, QRT_PUT or QRT_DELETE. A key keeps its first read and its last write. */
+QRT_API qrt_status qrt_attempt_add(qrt_attempt *a, const qrt_command *step);
+/* Sends the steps; ticket 0: there is nothing to send. failed: your code has rejected the values that it read. Then
+ * nothing is written, and the result QRT_ECONFLICT says that these values may have been inconsistent. */
+QRT_API qrt_status qrt_client_commit(qrt_cluster *c, uint16_t client, qrt_attempt *a, bool failed, uint64_t *ticket);
+/* Only after the result QRT_ECONFLICT: makes the next attempt, which the caller frees; NULL: the time is over. Run the
+ * cluster for pause_ns before you use it. */
+QRT_API qrt_status qrt_client_retry(qrt_cluster *c, qrt_attempt *a, qrt_attempt **next, int64_t *pause_ns);
 
 /* Waits until the key changes after the log index `since` (docs/guides/locks.md); 0: does not wait. The result is that
  * of QRT_GET, and its index is the `since` of the next call. It may also end without a change. QRT_ETIMEOUT: the key

@@ -5,6 +5,7 @@ local core = require "quorate.core"
 local pending = require "quorate.pending"
 local results = require "quorate.results"
 local start_lock = require "quorate.lock"
+local transaction = require "quorate.transaction"
 
 local Client = {}
 
@@ -158,102 +159,12 @@ function Client:add(delta, named)
    return perform(self, named, "add", "", string.format("%d", delta or 1))
 end
 
-local values_of = converted(function(given)
-   local list, at = {}, 1
-   while at <= #given do
-      local there, value
-      there, value, at = string.unpack("<Bs4", given, at)
-      list[#list + 1] = there == 1 and value
-   end
-   return list
-end)
-
-local function step(operation, key, value, expected)
-   return { operation = core.operation[operation], key = key, value = value or "", expected = expected }
-end
-
-local function commit(client, steps, again, timeout)
-   local cluster, id = client.cluster, client:_open_id()
-   return pending.wait(timeout, pending.new(cluster, values_of, cluster:_client_transact(id, steps, again)))
-end
-
 function Client:get_many(keys, named)
-   arguments.is(keys, "table", "get_many takes a list of keys, not a")
-   local steps = {}
-   for i, key in ipairs(keys) do
-      steps[i] = step("read", key)
-   end
-   return commit(self, steps, false, arguments.named(named, "get_many", "timeout").timeout)
+   return transaction.get_many(self, keys, named)
 end
 
---- A key as the core stores it: a number is its text, in any locale.
-local function key_of(given)
-   return type(given) == "number" and tostring(given):gsub(",", ".") or given
-end
-
---- One try of a transaction: a packed list of what `work` returns; or nil, message, name.
-local function attempt(client, work, again, timeout)
-   local steps, writes, known, failed, ended = {}, {}, {}, nil, false
-   local function open_key(key)
-      arguments.need(not ended, "this transaction has ended: use its keys only in the function that transact runs")
-      return key_of(key)
-   end
-   local keys = setmetatable({}, {
-      __index = function(_, key)
-         key = open_key(key)
-         if known[key] == nil then
-            local seen, why, name = client:get(key, { timeout = timeout })
-            failed = not seen and name ~= "not-found" and { nil, why, name } or failed
-            assert(not failed, why)
-            known[key], steps[#steps + 1] = seen or false, step("get", key, nil, seen)
-         end
-         return known[key] or nil
-      end,
-      __newindex = function(_, key, to)
-         key = open_key(key)
-         known[key], writes[#writes + 1] = to or false, step(to and "put" or "delete", key, to)
-      end,
-      __pairs = function()
-         arguments.misuse "a transaction cannot list the keys of the store: read each key by its name, as in t.a"
-      end,
-   })
-   local returned, given = pcall(function() return table.pack(work(keys)) end)
-   -- `nil, message` is a failure. A boolean is no message: `return old, created` commits.
-   local worked = returned and (given[1] ~= nil or given[2] == nil or type(given[2]) == "boolean")
-   ended = true
-   if failed then
-      return table.unpack(failed, 1, 3)
-   end
-   table.move(writes, 1, worked and #writes or 0, #steps + 1, steps)
-   local sent, message, name = true, nil, nil
-   if #steps > (worked and 0 or 1) then -- a failure may come from inconsistent reads; then it is a conflict
-      sent, message, name = commit(client, steps, again, timeout)
-   end
-   if not sent then
-      return nil, message, name
-   elseif not returned then
-      error(given, 0)
-   end
-   if worked and given[1] == nil then -- nil would look like a failure
-      given[1], given.n = true, math.max(given.n, 1)
-   end
-   return given
-end
-
---- Runs `work(t)`, where `t.a` reads and `t.a = "1"` writes a key, all at one moment; again after each conflict,
---- until the timeout.
 function Client:transact(work, named)
-   arguments.is(work, "function", "transact takes a function of keys, not a")
-   local timeout = arguments.named(named, "transact", "timeout").timeout
-   local deadline = self.cluster:_deadline(timeout)
-   local given, message, name
-   repeat
-      given, message, name = attempt(self, work, name ~= nil, timeout)
-   until name ~= "conflict" or self.cluster:_now() >= deadline
-   if not given then
-      return nil, message, name
-   end
-   return table.unpack(given, 1, given.n)
+   return transaction.transact(self, work, named)
 end
 
 function Client:call(command, named)

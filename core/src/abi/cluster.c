@@ -429,48 +429,6 @@ static qrt_status submit(qrt_cluster *c, uint16_t client, const char *read, cons
     return s;
 }
 
-static qrt_status transact(qrt_cluster *c, uint16_t client, const qrt_command *steps, size_t count, bool again,
-                           uint64_t *ticket) {
-    struct error *e = &c->handle.error;
-    struct buffer all = {0}, encoded = {0};
-    qrt_status s = count ? cluster_transacts(c->cluster, c->cluster->config.options.client_retry, e)
-                         : error_set(e, QRT_EINVAL, "a transaction needs a key that it compares or writes");
-    for (size_t i = 0; i < count && !s; i++) {
-        const qrt_command *m = &steps[i];
-        struct transaction_step step = {.key = bytes_of(m->key, m->key_size),
-                                        .value = bytes_of(m->value, m->value_size)};
-        s = abi_validate(m, e);
-        if (m->operation == QRT_GET) step.value = bytes_of(m->expected, m->expected_size);
-        step.kind = m->operation == QRT_PUT      ? STEP_PUT
-                    : m->operation == QRT_DELETE ? STEP_DELETE
-                    : m->operation == QRT_READ   ? STEP_READ
-                    : m->expected                ? STEP_IS
-                                                 : STEP_ABSENT;
-        if (!s && m->operation != QRT_GET && m->operation != QRT_PUT && m->operation != QRT_DELETE &&
-            m->operation != QRT_READ)
-            s = error_set(e, QRT_EINVAL, "a step of a transaction is get, read, put or delete, not %s",
-                          command_name(m->operation));
-        if (!s && all.size + m->key_size + step.value.size > TRANSACTION_SIZE_MAX)
-            s = error_set(e, QRT_ETOOLARGE, "the keys and values of a transaction hold at most %u bytes together",
-                          TRANSACTION_SIZE_MAX);
-        if (!s) transaction_step_write(&step, &all);
-    }
-    struct txn_command order = {.kind = TRANSACTION_ALONE, .number = again, .steps = bytes_of(all.data, all.size)};
-    txn_command_write(&order, &encoded);
-    if (!s) s = cluster_submit(c->cluster, client, CLIENT_WRITE, bytes_of(encoded.data, encoded.size), ticket, e);
-    buffer_free(&all);
-    buffer_free(&encoded);
-    return s;
-}
-
-QRT_API qrt_status qrt_client_transact(qrt_cluster *c, uint16_t client, const qrt_command *steps, size_t count,
-                                       bool again, uint64_t *ticket) {
-    ENTER(c);
-    if ((count && !steps) || !ticket) return missing(c, "steps and ticket");
-    cluster_judge_reset(c->cluster);
-    LEAVE(c, transact(c, client, steps, count, again, ticket));
-}
-
 QRT_API qrt_status qrt_client_submit(qrt_cluster *c, uint16_t client, const qrt_command *m, uint64_t *ticket) {
     return qrt_client_read(c, client, NULL, m, ticket);
 }

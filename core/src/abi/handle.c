@@ -68,6 +68,7 @@ static const char *noun_of(enum handle_kind kind) {
     case HANDLE_METER: return "meter";
     case HANDLE_REPLAY: return "replay";
     case HANDLE_SWEEP: return "sweep";
+    case HANDLE_ATTEMPT: return "attempt";
     }
     return "handle";
 }

@@ -31,7 +31,8 @@ enum handle_kind {
     HANDLE_MIXTURE = 0x716d6931,
     HANDLE_METER = 0x716d6531,
     HANDLE_REPLAY = 0x71727031,
-    HANDLE_SWEEP = 0x71737731
+    HANDLE_SWEEP = 0x71737731,
+    HANDLE_ATTEMPT = 0x71617431
 };
 
 struct handle;
@@ -85,7 +86,8 @@ static inline const char *handle_text(struct handle *h, const char *text) {
 #define HANDLE_KIND_OF(h) _Generic((h), \
     qrt_cluster *: HANDLE_CLUSTER, qrt_trace *: HANDLE_TRACE, qrt_history *: HANDLE_HISTORY, qrt_bench *: HANDLE_BENCH, \
     qrt_campaign *: HANDLE_CAMPAIGN, qrt_sweep *: HANDLE_SWEEP, qrt_replay *: HANDLE_REPLAY, qrt_ring *: HANDLE_RING, \
-    qrt_detector *: HANDLE_DETECTOR, qrt_mixture *: HANDLE_MIXTURE, qrt_meter *: HANDLE_METER)
+    qrt_detector *: HANDLE_DETECTOR, qrt_mixture *: HANDLE_MIXTURE, qrt_meter *: HANDLE_METER, \
+    qrt_attempt *: HANDLE_ATTEMPT)
 /* clang-format on */
 /* Records that this thread now runs that user code (NULL: none), and returns the previous value. Meanwhile the thread
  * cannot enter a handle with that code, because it would wait for itself. */

@@ -145,6 +145,11 @@ static inline bool runs_txn_client(const struct client *c) {
     return c->txn_client && c->txn_client->request.size;
 }
 
+/* The operation is a transaction in a cluster without shards: one request, like any read or write. */
+static inline bool transacts_alone(const struct client *c) {
+    return c->txn_client && !is_sharded(c);
+}
+
 static inline struct bytes request_of(const struct client *c) {
     return bytes_of(c->operation.request.data, c->operation.request.size);
 }

@@ -20,6 +20,7 @@ static bool reply_is_sound(const struct client *c, const struct wire_client_repl
         return session != 0;
     }
     if (slot_moved(status, r->data, &where) || transaction_holds(status, r->data, &holder)) return is_sharded(c);
+    if (transacts_alone(c)) return true;
     if (status == QRT_EUNSUPPORTED) return r->data.size == 0 || c->operation.blocking.kind;
     if (status == QRT_EDENIED) return true;
     return !c->role->checks_answers || runs_txn_client(c) || status == QRT_ESESSION ||
@@ -98,7 +99,8 @@ static void operation_send_next(struct client *c, struct client_io *io) {
  * client draws a new operation instead. */
 static bool may_repeat(const struct client *c) {
     const struct operation *op = &c->operation;
-    return is_manual(c) && !c->txn_client && op->kind == CLIENT_WRITE && copies_open(c) == 1 && !op->copies.doubled;
+    bool single = !c->txn_client || transacts_alone(c);
+    return is_manual(c) && single && op->kind == CLIENT_WRITE && copies_open(c) == 1 && !op->copies.doubled;
 }
 
 /* Whether an operation that blocks needs another request. Otherwise *r is its answer. */
@@ -205,6 +207,7 @@ void client_message(struct client *c, struct client_io *io, const struct message
         *target_of(c, c->exchange.operation) = c->result.last_leader = known;
     }
     struct wire_client_reply answer = *r;
+    if (transacts_alone(c)) reply_explain_old_leader(&answer);
     if (c->exchange.operation == CLIENT_OPEN)
         on_open_reply(c, io, r);
     else if (!c->operation.blocking.kind || !blocking_goes_on(c, io, &answer))

@@ -4,6 +4,7 @@
 #include <inttypes.h>
 
 #include "base/hash.h"
+#include "client/reply.h"
 
 #define PERIOD_RETRIES 5
 #define ASK_TOGETHER 128                /* clients; their requests must fit into a socket's queue */
@@ -119,8 +120,7 @@ enum blocking_turn blocking_hear(struct blocking *b, struct blocking_place p, st
         b->queues = false;
         return go_on(b, p, &c, COORDINATION_LOCK);
     }
-    if (status == QRT_EINVAL)
-        say(reply, QRT_EUNSUPPORTED, "the leader runs an earlier release, which does not know this call: upgrade it");
+    reply_explain_old_leader(reply);
     if (status == QRT_ETOOLARGE && c.kind == COORDINATION_BOUND)
         say(reply, status, "nothing was written, because a lock has at most 10,000 bound keys: take a second lock");
     if (status == QRT_ETOOLARGE && c.kind == COORDINATION_DELETE_PREFIX)

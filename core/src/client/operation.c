@@ -24,7 +24,7 @@ static void answer_keep(struct client *c, struct bytes data) {
 void operation_end(struct client *c, struct client_io *io, enum history_outcome outcome, qrt_status status,
                    const struct wire_client_reply *reply) {
     struct bytes data = reply ? reply->data : (struct bytes){0};
-    if (txn_client_transacts(c->txn_client)) data = txn_client_answer(c->txn_client, request_of(c));
+    if (txn_client_transacts(c->txn_client)) data = txn_client_answer(c->txn_client, request_of(c), data);
     if (txn_client_transacts(c->txn_client) && status == QRT_ECONFLICT) c->tries.refused = c->txn_client->id;
     if (c->operation.blocking.queues && outcome != HISTORY_OK) lock_abandon(c, io);
     exchange_end(c, io);
@@ -90,7 +90,8 @@ static bool operation_looks_up(struct client *c, struct client_io *io) {
  * new group unchanged. */
 void operation_send(struct client *c, struct client_io *io) {
     if (c->operation.kind == CLIENT_CACHED && operation_looks_up(c, io)) return;
-    if (c->txn_client && !c->operation.copies.sent) txn_client_next(c->txn_client, &c->routes, request_of(c));
+    if (c->txn_client && is_sharded(c) && !c->operation.copies.sent)
+        txn_client_next(c->txn_client, &c->routes, request_of(c));
     if (is_sharded(c)) group_enter(c);
     uint8_t kind = runs_txn_client(c) ? CLIENT_WRITE : c->operation.kind;
     if (kind == CLIENT_WRITE && !c->seat.session && !c->operation.copies.sent && needs_sessions(c)) {
@@ -113,10 +114,12 @@ void operation_begin(struct client *c, struct client_io *io, uint8_t kind, const
                      int64_t deadline) {
     struct operation *op = &c->operation;
     struct command whole = {.operation = HISTORY_TRANSACTION};
-    if (is_sharded(c) && transaction_is_whole(request_of(c))) {
+    bool may_transact = is_sharded(c) || kind == CLIENT_COORDINATE || c->work.job.workload.transactions;
+    if (may_transact && transaction_is_whole(request_of(c))) {
         c->txn_client = txn_client_new(c->work.job.workload.transactions == WORKLOAD_LISTS ? TXN_CLIENT_LISTS
                                                                                            : TXN_CLIENT_TRANSACTION);
-        txn_client_name(c->txn_client, &c->tries, c->session, request_of(c));
+        txn_client_name(c->txn_client, &c->tries, is_sharded(c) ? c->session : c->id, request_of(c));
+        if (!is_sharded(c)) kind = txn_client_alone(c->txn_client, request_of(c)) ? CLIENT_WRITE : CLIENT_READ;
         whole.value = txn_client_tell(c->txn_client, request_of(c));
         command = &whole;
     }

@@ -172,6 +172,12 @@ const char *cluster_client_owner(struct cluster *c, uint16_t client) {
     return buffer_text(&c->text);
 }
 
+/* The client cannot tell: the same bytes may be a command of a custom machine. */
+static bool is_unsharded_transaction(const struct cluster *c, struct bytes command) {
+    return !c->config.shards.count && transaction_is_whole(command) &&
+           !cluster_refuses(c, FEATURE_TRANSACTIONS, &(struct error){0});
+}
+
 qrt_status cluster_submit(struct cluster *c, uint16_t client, uint8_t operation, struct bytes command, uint64_t *ticket,
                           struct error *e) {
     uint64_t inner = 0;
@@ -181,6 +187,7 @@ qrt_status cluster_submit(struct cluster *c, uint16_t client, uint8_t operation,
     if (operation == CLIENT_WRITE && cluster_refuses(c, FEATURE_COMMANDS, e)) return e->status;
     bool one = command_decode(command, &decoded) ? decoded.operation != COMMAND_SCAN : transaction_is_whole(command);
     if (!one && cluster_refuses(c, FEATURE_SCANS, e)) return e->status;
+    if (operation == CLIENT_WRITE && is_unsharded_transaction(c, command)) operation = CLIENT_COORDINATE;
     int64_t made = cluster_now(c);
     qrt_status s = c->class->submit(c->runtime, client, operation, command, &inner);
     if (s == QRT_EFULL)

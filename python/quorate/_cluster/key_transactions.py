@@ -1,64 +1,75 @@
-"""Transactions of a client over keys of several shards."""
+"""Transactions of a client over several keys. The core keeps the state of each attempt."""
 
 from __future__ import annotations
 
 from collections.abc import Awaitable, Callable, Iterable
 from typing import TYPE_CHECKING, Any, TypeVar
 
-from quorate._bridge.ffi import Seconds, bytes_at, encode_value, ffi, lib
+from quorate._bridge.ffi import Handle, Seconds, bytes_at, encode_value, ffi, lib
 from quorate._cluster.pending import Pending
 from quorate.errors import Conflict, QuorateError, WrongTypeError
 
 if TYPE_CHECKING:
+    from typing_extensions import Self
+
     from quorate._cluster.client import Client, Value
 
 T = TypeVar("T")
 _Step = tuple[int, bytes, bytes | None, bytes | None]  # operation, key, value, expected
 
 
-class _ReadWriteSet:
-    """The keys that a transaction has read, and those that it will write."""
+class _Attempt:
+    """Owns a qrt_attempt."""
 
-    def __init__(self, client: Client, timeout: Seconds | None, again: bool = False) -> None:
-        self._is_retry = again
+    def __init__(self, client: Client, timeout: Seconds | None, handle: Handle | None = None) -> None:
         self._client = client
         self._timeout = timeout
-        self._reads: dict[bytes, bytes | None] = {}
-        self._writes: dict[bytes, bytes | None] = {}
+        if handle is None:
+            place = ffi.new("qrt_attempt **")
+            client.cluster._call(lib.qrt_client_begin, client.cluster._deadline(timeout), place)
+            handle = Handle(place, lib.qrt_attempt_free)
+        self._handle = handle
 
     def __setitem__(self, key: Value, value: Value) -> None:
-        self._writes[encode_value(key)] = encode_value(value)
+        self._add((lib.QRT_PUT, encode_value(key), encode_value(value), None))
 
     def __delitem__(self, key: Value) -> None:
-        self._writes[encode_value(key)] = None
+        self._add((lib.QRT_DELETE, encode_value(key), None, None))
 
-    def _is_unread(self, name: bytes) -> bool:
-        return name not in self._writes and name not in self._reads
+    def _add(self, step: _Step) -> None:
+        array, _held = _commands([step])
+        self._handle.call(lib.qrt_attempt_add, array)
 
-    def _value(self, name: bytes) -> str | None:
-        return _text(self._writes[name] if name in self._writes else self._reads[name])
+    def _look_up(self, name: bytes) -> tuple[bool, str | None]:
+        """Whether the attempt knows the key, and its value."""
+        known, present = ffi.new("bool *"), ffi.new("bool *")
+        value, size = ffi.new("const uint8_t **"), ffi.new("size_t *")
+        with self._handle.held():
+            self._handle.call(lib.qrt_attempt_get, name, len(name), known, present, value, size)
+            return known[0], _text(bytes_at(value[0], size[0]) if present[0] else None)
 
-    def _commit(self) -> Pending[Any]:
-        steps: list[_Step] = [(lib.QRT_GET, key, None, value) for key, value in self._reads.items()]
-        steps += [
-            (lib.QRT_DELETE if value is None else lib.QRT_PUT, key, value, None)
-            for key, value in self._writes.items()
-        ]
-        return _start(self._client, steps, self._is_retry)
+    def _learn(self, name: bytes, value: bytes | None) -> str | None:
+        self._add((lib.QRT_GET, name, None, value))
+        return self._look_up(name)[1]
 
-    def _ends_with_commit(self, error: BaseException | None) -> bool:
-        """Whether the end of the block sends a commit.
+    def _commit(self, error: BaseException | None) -> Pending[Any] | None:
+        """Ends the block. An interrupt or an error of the library does not come from the values read."""
+        if isinstance(error, QuorateError) or not isinstance(error, Exception | None):
+            return None
+        cluster, client, ticket = self._client.cluster, self._client._open_id(), ffi.new("uint64_t *")
+        cluster._call(lib.qrt_client_commit, client, self._handle.pointer, error is not None, ticket)
+        return Pending(cluster, int(ticket[0]), _values_read) if ticket[0] else None
 
-        Reads are validated only at the commit, so an inconsistent set of reads may have caused `error`. In
-        that case the reads are validated without the writes, and Conflict replaces the exception.
-        """
-        if error is None:
-            return bool(self._reads or self._writes)
-        self._writes.clear()
-        return len(self._reads) > 1 and isinstance(error, Exception) and not isinstance(error, QuorateError)
+    def _retry(self, conflict: Conflict) -> tuple[Self, int]:
+        """The next attempt, and the pause before it in ns. Raises the conflict if the time is over."""
+        place, pause = ffi.new("qrt_attempt **"), ffi.new("int64_t *")
+        self._client.cluster._call(lib.qrt_client_retry, self._handle.pointer, place, pause)
+        if not place[0]:
+            raise conflict
+        return type(self)(self._client, self._timeout, Handle(place, lib.qrt_attempt_free)), pause[0]
 
 
-class KeyTransaction(_ReadWriteSet):
+class KeyTransaction(_Attempt):
     """A client's transaction: ``t["a"]`` reads, ``t["a"] = "1"`` writes, ``del t["a"]`` deletes.
 
     Nothing is written before the ``with`` block ends. Then all writes take effect atomically, if every key
@@ -73,9 +84,8 @@ class KeyTransaction(_ReadWriteSet):
             key: The key to read.
         """
         name = encode_value(key)
-        if self._is_unread(name):
-            self._reads[name] = self._client.get_bytes(name, self._timeout)
-        return self._value(name)
+        known, value = self._look_up(name)
+        return value if known else self._learn(name, self._client.get_bytes(name, self._timeout))
 
     def __getitem__(self, key: Value) -> str:
         value = self.get(key)
@@ -87,75 +97,74 @@ class KeyTransaction(_ReadWriteSet):
         return self
 
     def __exit__(self, _kind: object, error: BaseException | None, _traceback: object) -> None:
-        if self._ends_with_commit(error):
-            self._commit().result(self._timeout)
+        if commit := self._commit(error):
+            commit.result(self._timeout)
 
 
-class AwaitableKeyTransaction(_ReadWriteSet):
+class AwaitableKeyTransaction(_Attempt):
     """The transaction of ``client.aio.transact``: like KeyTransaction, but ``await t.get("a")`` reads."""
 
     async def get(self, key: Value) -> str | None:
         """The value of a key as text; None if the key is absent."""
         name = encode_value(key)
-        if self._is_unread(name):
-            self._reads[name] = await self._client.aio.get_bytes(name, self._timeout)
-        return self._value(name)
+        known, value = self._look_up(name)
+        return value if known else self._learn(name, await self._client.aio.get_bytes(name, self._timeout))
 
     async def __aenter__(self) -> AwaitableKeyTransaction:
         return self
 
     async def __aexit__(self, _kind: object, error: BaseException | None, _traceback: object) -> None:
-        if self._ends_with_commit(error):
-            await self._commit().aio.result(self._timeout)
+        if commit := self._commit(error):
+            await commit.aio.result(self._timeout)
 
 
 def start_reads(client: Client, keys: Iterable[Value]) -> Pending[list[str | None]]:
     """Starts `Client.get_many` without waiting."""
     if isinstance(keys, str | bytes):
         raise WrongTypeError(f"get_many takes a list of keys: write [{keys!r}]")
-    return _start(client, [(lib.QRT_READ, encode_value(key), None, None) for key in keys])
+    array, _held = _commands([(lib.QRT_READ, encode_value(key), None, None) for key in keys])
+    ticket = ffi.new("uint64_t *")
+    client.cluster._call(lib.qrt_client_transact, client._open_id(), array, len(array), False, ticket)
+    return Pending(client.cluster, int(ticket[0]), _values_read)
 
 
 def transact(client: Client, work: Callable[[KeyTransaction], T], timeout: Seconds | None) -> T:
     """Implements `Client.transact`."""
-    deadline, again = client.cluster._deadline(timeout), False
+    t = KeyTransaction(client, timeout)
     while True:
         try:
-            with KeyTransaction(client, timeout, again) as t:
-                result = work(t)
-            return result
-        except Conflict:
-            if client.cluster._now_ns() >= deadline:
-                raise
-            again = True
+            with t:
+                return work(t)
+        except Conflict as conflict:
+            t, pause = t._retry(conflict)
+        if pause:
+            client.cluster._run(client.cluster._now_ns() + pause)
 
 
 async def transact_later(
     client: Client, work: Callable[[AwaitableKeyTransaction], Awaitable[T]], timeout: Seconds | None
 ) -> T:
     """Implements `AwaitableClient.transact`."""
-    deadline, again = client.cluster._deadline(timeout), False
+    t = AwaitableKeyTransaction(client, timeout)
     while True:
         try:
-            async with AwaitableKeyTransaction(client, timeout, again) as t:
-                result = await work(t)
-            return result
-        except Conflict:
-            if client.cluster._now_ns() >= deadline:
-                raise
-            again = True
+            async with t:
+                return await work(t)
+        except Conflict as conflict:
+            t, pause = t._retry(conflict)
+        if pause:
+            await client.cluster.aio._run(client.cluster._now_ns() + pause, ffi.NULL)
 
 
-def _start(client: Client, steps: list[_Step], again: bool = False) -> Pending[list[str | None]]:
+def _commands(steps: list[_Step]) -> tuple[Any, list[Any]]:
+    """An array of qrt_command, and the buffers that must live while it is used."""
     array, held = ffi.new("qrt_command[]", len(steps)), []
     for command, (operation, *parts) in zip(array, steps, strict=True):
         held += [ffi.NULL if part is None else ffi.from_buffer("uint8_t[]", part) for part in parts]
         command.operation = operation
         command.key, command.value, command.expected = held[-3:]
         command.key_size, command.value_size, command.expected_size = (len(part or b"") for part in parts)
-    ticket = ffi.new("uint64_t *")
-    client.cluster._call(lib.qrt_client_transact, client._open_id(), array, len(steps), again, ticket)
-    return Pending(client.cluster, int(ticket[0]), _values_read)
+    return array, held
 
 
 def _text(value: bytes | None) -> str | None:

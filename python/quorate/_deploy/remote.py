@@ -5,11 +5,11 @@ from __future__ import annotations
 import json
 import os
 from collections.abc import Sequence
-from typing import TYPE_CHECKING, Any, Literal
+from typing import TYPE_CHECKING, Any, Literal, overload
 
 import quorate
 from quorate._bridge.convert import NodeName, node_id, whole
-from quorate._bridge.ffi import Handle, c_text, encode, error_of, ffi, lib, library_text
+from quorate._bridge.ffi import Handle, Seconds, c_text, encode, error_of, ffi, lib, library_text
 from quorate._bridge.json import written
 from quorate._cluster.client import Client, Operations
 from quorate._cluster.cluster import Cluster
@@ -17,8 +17,10 @@ from quorate.errors import ArgumentError
 
 if TYPE_CHECKING:
     from quorate._cluster.awaitables import AwaitableRemote
+    from quorate._cluster.cluster import Work
+    from quorate._cluster.key_transactions import KeyTransaction
     from quorate._deploy.backups import Backup
-    from quorate._results.results import NewKey, NodeEvent
+    from quorate._results.results import NewKey, NodeEvent, Transaction
     from quorate._user.machine import MachineFactory
 
 Path = str | os.PathLike[str]
@@ -29,9 +31,8 @@ class Remote(Operations, Cluster):
 
     A connection has the operations of a :class:`~quorate.Client`, such as `put` and `get`. It also has these
     members of a live :class:`~quorate.Cluster`: `leader`, `status`, `node`, `wait_leader`, `propose`,
-    `client`, `load` and the fault methods. Two method names exist in both classes, and have the meaning of
-    Cluster here: `add` concerns members rather than counters, and `transaction` runs an atomic commit among
-    nodes rather than a transaction on keys. Threads and asyncio tasks can share a connection.
+    `client`, `load` and the fault methods. `add` has the meaning of Cluster here: it concerns members
+    rather than counters. Threads and asyncio tasks can share a connection.
 
     A call raises DeniedError if your key does not permit the call, or if no node knows the key. A fault
     method raises NodeDownError if a target node does not answer. The other target nodes still receive the
@@ -56,6 +57,25 @@ class Remote(Operations, Cluster):
         from quorate._cluster.awaitables import AwaitableRemote
 
         return AwaitableRemote(self)
+
+    @overload
+    def transaction(self, *, timeout: Seconds | None = None) -> KeyTransaction: ...
+    @overload
+    def transaction(self, work: Work, *, timeout: Seconds | None = None, **roles: Any) -> Transaction: ...
+    def transaction(
+        self, work: Work | None = None, *, timeout: Seconds | None = None, **roles: Any
+    ) -> KeyTransaction | Transaction:
+        """Begins a transaction on keys, like :meth:`quorate.Client.transaction`.
+
+        Args:
+            work (Nodes | Mapping): Leave it out. With participants, the call is
+                :meth:`quorate.Cluster.transaction`, which standalone nodes refuse.
+            timeout: The longest time to wait, in seconds. None uses the cluster's option `timeout`.
+            **roles: The other arguments of :meth:`quorate.Cluster.transaction`.
+        """
+        if work is None:
+            return self._as_client().transaction(timeout, **roles)
+        return super().transaction(work, timeout=timeout, **roles)
 
     def fault(self, verb: str, /, **fields: Any) -> None:
         """Injects one fault now, as in ``r.fault("pause", node=2)``.

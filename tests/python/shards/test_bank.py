@@ -158,7 +158,6 @@ def test_what_a_client_leaves_open_ends_although_nobody_wants_its_keys(bug, left
 @pytest.mark.parametrize(
     ("options", "load", "error", "says"),
     [
-        ({"shards": 0}, {}, q.UnsupportedError, "use shards=1 or more"),
         ({}, {"keys": 1}, q.RangeError, "a bank has 2 to 1000 accounts"),
         ({}, {"transactions": "lists"}, q.NotFoundError, "bank, list-append"),
     ],

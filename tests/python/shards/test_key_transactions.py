@@ -189,7 +189,7 @@ def test_a_slot_with_locked_keys_moves(locked):
 @pytest.mark.parametrize(
     ("options", "says"),
     [
-        ({"shards": 0}, "use shards=1 or more"),
+        ({"shards": 0, "machine": "counter"}, "machine=counter has no transactions: use kv"),
         ({"machine": "lock"}, "machine=lock has no transactions: use kv"),
     ],
 )

@@ -7,7 +7,7 @@
 
 enum { PATIENCE = 4 }; /* pauses, each twice as long as the last; then the holder counts as abandoned */
 
-#define TOO_LARGE "a transaction reads at most 512 KiB from each shard, and a value holds at most 256 KiB"
+#define TOO_LARGE(where) "a transaction reads at most 512 KiB" where ", and a value holds at most 256 KiB"
 
 static struct reader steps_of(struct bytes operation) {
     struct txn_command o = {0};
@@ -87,6 +87,24 @@ static uint64_t groups_missing(const struct txn_client *e, const struct routes *
     return groups;
 }
 
+static void note_asked(struct txn_client *e, uint32_t number, uint8_t kind, uint16_t slot) {
+    buffer_append(&e->asked, &number, sizeof number);
+    buffer_append(&e->asked, &kind, 1);
+    buffer_append(&e->asked, &slot, sizeof slot);
+}
+
+bool txn_client_alone(struct txn_client *e, struct bytes operation) {
+    struct reader steps = steps_of(operation);
+    struct transaction_step s;
+    bool writes = false;
+    e->step = TRANSACTION_ALONE;
+    for (uint32_t i = 0; transaction_step_next(&steps, &s); i++) {
+        note_asked(e, i, s.kind, 0);
+        writes |= step_writes(s.kind);
+    }
+    return writes;
+}
+
 /* Writes the prepare for the next group that has keys of the transaction, or the commit when all have prepared.
  * Groups are asked in ascending order, so transactions do not deadlock. If a move causes a deadlock, one transaction
  * is aborted after a while, like an abandoned one. */
@@ -110,9 +128,7 @@ static void write_preparing(struct txn_client *e, const struct routes *r, struct
         if (is_done(e, i, &found) || routes_find(r, slot) != group) continue;
         if (!theirs.size) o.slot = slot;
         transaction_step_write(&s, &theirs);
-        buffer_append(&e->asked, &i, sizeof i);
-        buffer_append(&e->asked, &s.kind, 1);
-        buffer_append(&e->asked, &slot, sizeof slot);
+        note_asked(e, i, s.kind, slot);
     }
     if (first) e->id.slot = o.slot;
     o.id = e->id;
@@ -197,7 +213,7 @@ static void take_steps(struct txn_client *e, struct bytes data) {
 static enum txn_client_turn prepared(struct txn_client *e, struct routes *r, qrt_status status, struct bytes data) {
     struct shard_slot where;
     uint16_t slot;
-    if (status == QRT_ENOTLEADER && data.size == sizeof where + sizeof slot) {
+    if (r->group && status == QRT_ENOTLEADER && data.size == sizeof where + sizeof slot) {
         memcpy(&where, data.data, sizeof where);
         memcpy(&slot, data.data + sizeof where, sizeof slot);
         return slot < KEY_SLOTS && routes_learn(r, slot, where) ? TXN_CLIENT_SENDS : wait_longer(e);
@@ -247,11 +263,12 @@ bool txn_client_decides(const struct txn_client *e) {
 
 /* ---- results, for the user and the history ---- */
 
-struct bytes txn_client_answer(struct txn_client *e, struct bytes operation) {
+struct bytes txn_client_answer(struct txn_client *e, struct bytes operation, struct bytes last) {
     struct reader steps = steps_of(operation);
     struct transaction_step s;
     struct bytes found;
-    if (e->result == QRT_ETOOLARGE) return bytes_text(TOO_LARGE);
+    if (e->result == QRT_ETOOLARGE) return bytes_text(e->request.size ? TOO_LARGE(" from each shard") : TOO_LARGE(""));
+    if (e->result != QRT_OK && !e->request.size) return last;
     buffer_clear(&e->request); /* nothing more is sent */
     for (uint32_t i = 0; e->result == QRT_OK && transaction_step_next(&steps, &s); i++)
         if (is_done(e, i, &found)) buffer_append(&e->request, found.data, found.size);

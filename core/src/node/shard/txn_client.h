@@ -51,6 +51,8 @@ static inline bool txn_client_transacts(const struct txn_client *e) {
 struct txn_client *txn_client_new(enum txn_client_kind kind);
 /* Gives a transaction its id: a new one, or that of the try before, if the operation says that it is another try. */
 void txn_client_name(struct txn_client *e, struct tries *t, uint64_t session, struct bytes operation);
+/* Without shards, the operation's own request is the only one. Returns whether the transaction writes. */
+bool txn_client_alone(struct txn_client *e, struct bytes operation);
 void txn_client_free(struct txn_client *e); /* NULL is allowed, also below */
 struct txn_client *txn_client_clone(const struct txn_client *e);
 uint64_t txn_client_fingerprint(const struct txn_client *e);
@@ -60,7 +62,8 @@ void txn_client_next(struct txn_client *e, const struct routes *r, struct bytes 
 enum txn_client_turn txn_client_told(struct txn_client *e, struct routes *r, qrt_status *status, struct bytes data);
 /* Whether the operation may have been executed if the request under way was. */
 bool txn_client_decides(const struct txn_client *e);
-/* The results of the reads of a finished transaction, one after another (transaction_found_next). */
-struct bytes txn_client_answer(struct txn_client *e, struct bytes operation);
+/* The results of the reads of a finished transaction, one after another (transaction_found_next), or the reason for
+ * its refusal. last: the last answer. */
+struct bytes txn_client_answer(struct txn_client *e, struct bytes operation, struct bytes last);
 /* A transaction as histories have it: [[:r "a" "1"] [:w "a" "2"]]; once it is committed, with what its reads have found. */
 struct bytes txn_client_tell(struct txn_client *e, struct bytes operation);
