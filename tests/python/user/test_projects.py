@@ -459,3 +459,8 @@ def test_a_parcel_brings_dataclasses_and_refuses_a_replaced_function(tmp_path):
     assert changed() == (2, True, 1)
     with pytest.raises(q.ScriptError, match=r"rules\.rule was replaced"):
         replaced()
+
+
+def test_a_machine_is_destroyed_after_its_module_was_cleared():
+    kept = "os.cluster, os.module = q.Cluster(machine=q.StateMachine), sys.modules['quorate._user.machine']"
+    assert python("-c", "import os, sys, quorate as q; " + kept).stderr == ""
