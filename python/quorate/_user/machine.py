@@ -67,8 +67,7 @@ class StateMachine:
 
     Attributes:
         state: The machine's data. You can also keep data in other attributes.
-        time_limit: The CPU time that one call of a method may take in a live node, in seconds. The default is
-            10.
+        time_limit: The CPU time that one call of a method may take, in seconds. The default is 10.
         version: The version of the machine in a deployment. Increase it whenever the meaning of commands
             changes, and see :meth:`migrate`.
         stored_as: The machine's name in data directories. None uses the name of the class. A data directory
@@ -194,6 +193,7 @@ class Machines(Callbacks):
         if callable(getattr(first, "migrate", None)):
             self.upgrade.migrate = lib.machine_migrate
         self.launch = ffi.new("qrt_launch *")
+        watchdog.watch(self)
 
     def launched(self) -> None:
         """Prepares the command and the packed class with which a live cluster starts its nodes."""
@@ -202,11 +202,7 @@ class Machines(Callbacks):
         self.launch.cargo, self.launch.cargo_size = self._launch.cargo, len(self._launch.bytes)
 
     def watched(self, by_hand: bool = False) -> None:
-        """Limits the time of a node's methods: an endless one would block the whole node. Exact snapshots
-        have no limit, so that what was saved can be loaded."""
-        saving = machine_snapshot, machine_restore
-        watchdog.HANDLERS |= {f.__code__ for f in (machine_apply, machine_query, machine_migrate, *saving)}
-        watchdog.watch(self)
+        """Prepares for a live node, or for a standalone one."""
         self._live, self._by_hand = True, by_hand
 
     def create(self) -> int:
@@ -244,7 +240,7 @@ class Machines(Callbacks):
         except LateError:
             lib.qrt_reply_raise(reply, ffi.NULL)
         except BaseException as error:
-            if not isinstance(error, Exception):
+            if not isinstance(error, Exception | watchdog.EndlessLoop):
                 self.interrupted = error
             self.keep(error)
             lib.qrt_reply_raise(reply, explain(method, error).encode("utf-8", "replace"))
@@ -363,3 +359,8 @@ def machine_load(context: Any, machine: int, snapshot: Any, size: int, reply: An
 @ffi.def_extern(error=0)  # type: ignore[untyped-decorator]
 def machine_check(context: Any, machine: int, reply: Any) -> int:
     return int(ffi.from_handle(context).run(machine, reply, "snapshot", exact="check"))
+
+
+# Exact snapshots have no time limit, so that what was saved can be loaded.
+_LIMITED = (machine_apply, machine_query, machine_migrate, machine_snapshot, machine_restore)
+watchdog.HANDLERS |= {f.__code__ for f in _LIMITED}

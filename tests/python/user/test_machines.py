@@ -217,3 +217,18 @@ def test_other_fields_are_in_snapshots_once_they_have_changed():
         c.crash("all")
         c.restart("all")
         assert c.client().call("2") == b"2"
+
+
+@pytest.mark.slow
+def test_an_endless_apply_crashes_its_simulated_node():
+    class Endless(q.StateMachine):
+        time_limit = 0.05
+
+        def apply(self, index, command):
+            while True:
+                pass
+
+    with q.Cluster(nodes=1, machine=Endless) as c:
+        with pytest.raises(q.QuorateError):
+            c.client().call("x")
+        assert "EndlessLoop" in c.tracebacks[0] and c.check().raised == [1]
