@@ -4,6 +4,7 @@
 #include <Python.h>
 
 #include "abi/state_key.h"
+#include "base/secret.h"
 #include "quorate.h"
 
 /* plain.c */

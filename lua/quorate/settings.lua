@@ -9,6 +9,7 @@ local settings = {}
 
 local MORE <const> = "..." -- a name that stands for the settings for which the file has no room
 local HOLDER <const> = "{}" -- is saved for a table at its first path
+local HIDDEN <const> = "hidden" -- is saved for a password, which a replay leaves as it is
 local VARIABLES_MAX <const> = 2000 -- that are looked at
 local NAMED_MAX <const> = 5 -- settings in a warning
 
@@ -49,6 +50,11 @@ local function get(holder, key)
       return rawget(holder, key)
    end
    return (select(2, debug.getupvalue(holder, key)))
+end
+
+local function text_of(variable)
+   local value = get(variable.holder, variable.key)
+   return type(value) == "string" and core.is_secret(variable.path:match "[^&]*$", value) and HIDDEN or written(value)
 end
 
 --- Adds the variables that a root reaches, nearest first, each { holder, key, path }; also by their paths.
@@ -94,7 +100,7 @@ function settings.to_save(roots, room)
    local variables = variables_of(roots)
    local saved = { [MORE] = #variables == VARIABLES_MAX and "" or nil }
    for _, variable in ipairs(variables) do
-      local text = variable.is_table and HOLDER or written(get(variable.holder, variable.key))
+      local text = variable.is_table and HOLDER or text_of(variable)
       local size = text and #core.json_encode { [variable.path] = text } or 0
       if size <= room then
          saved[variable.path], room = text, room - size
@@ -133,7 +139,8 @@ function settings.differing(saved, roots)
    end
    for _, variable in ipairs(variables) do
       local now, text = get(variable.holder, variable.key), saved[variable.path]
-      if state.SCALAR[type(now)] and written(now) ~= text and text ~= HOLDER and (text or was_nil(saved, variable)) then
+      local known = text ~= HOLDER and text ~= HIDDEN and (text or was_nil(saved, variable))
+      if known and state.SCALAR[type(now)] and written(now) ~= text then
          variable.now, variable.was, changes[#changes + 1] = now, read(text), variable
       end
    end
@@ -145,7 +152,7 @@ function Changes:warn(which)
    local named = {}
    for i = 1, math.min(#self, NAMED_MAX) do
       named[i] = ("%s was %.60s and is %.60s"):format(self[i].path:match "[^&]*$", core.format("%s", self[i].was),
-         core.format("%s", self[i].now))
+         text_of(self[i]) == HIDDEN and HIDDEN or core.format("%s", self[i].now))
    end
    named[#named + 1] = #self > NAMED_MAX and ("and %d more"):format(#self - NAMED_MAX) or nil
    if named[1] then

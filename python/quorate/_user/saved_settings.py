@@ -1,6 +1,7 @@
 """The settings (settings.py) in a run file: ``{"vote:Vote.eager": "True", "vote:LIMITS": "{'n': 3}"}``.
 
-Each value is a Python expression. A value for which the file has no room is "#" and its hash.
+Each value is a Python expression. A value for which the file has no room is "#" and its hash. A string
+that looks like a password is ``hidden``, and a replay takes the present one.
 """
 
 from __future__ import annotations
@@ -12,9 +13,12 @@ import sys
 import warnings
 from collections.abc import Iterable, Iterator, Sequence
 from contextlib import contextmanager
+from functools import reduce
+from operator import getitem
 from types import FunctionType, ModuleType
 from typing import Any
 
+from quorate._bridge.ffi import lib
 from quorate._user.code_hash import hash_of_bytes
 from quorate._user.project import home_of, member
 from quorate._user.settings import ATOMS, has_name, module_of, settings_of
@@ -34,20 +38,24 @@ def _path(module: str, *names: str) -> str:
     return f"{home.module if home else module}:{'.'.join(filter(None, names))}"
 
 
-def _written(value: Any) -> str:
+def _written(value: Any, name: str) -> str:
     """A literal, with a call such as ``new('fractions:Fraction', '1/3')`` for each value that has none."""
     kind = type(value)
+    is_string = isinstance(value, str | bytes) and not isinstance(value, enum.Enum)
+    if is_string and lib.secret_is_likely(ascii(name).encode(), ascii(value).encode()):
+        return "hidden"
     if kind is dict:
-        return "{" + ", ".join(f"{_written(k)}: {_written(v)}" for k, v in value.items()) + "}"
+        pairs = ((_written(key, ""), one) for key, one in value.items())
+        return "{" + ", ".join(f"{key}: {_written(one, name + key)}" for key, one in pairs) + "}"
     if kind in (list, tuple):
-        items = ", ".join(map(_written, value))
+        items = ", ".join(_written(one, name) for one in value)
         return f"[{items}]" if kind is list else f"({items}{',' * (len(value) == 1)})"
     if kind is int and value.bit_length() > 64:
         return hex(value)  # Python limits the number of decimal digits
     if value is None or kind in (bool, int, str, bytes) or (kind is float and value - value == 0):
         return ascii(value)
     if kind in (set, frozenset):
-        argument = f"[{', '.join(sorted(map(_written, value)))}]"
+        argument = f"[{', '.join(sorted(_written(one, name) for one in value))}]"
     elif isinstance(value, enum.Enum):
         argument = ascii(value.value if isinstance(value, enum.Flag) else value.name)
     else:
@@ -55,11 +63,18 @@ def _written(value: Any) -> str:
     return f"new({_path(kind.__module__, kind.__qualname__)!a}, {argument})"
 
 
-def _read(node: Any) -> Any:
+def _read(node: Any, *place: Any) -> Any:
+    """`place`: a container, and the keys that lead from it to the present value."""
+    if isinstance(node, ast.Name) and node.id == "hidden":
+        if not isinstance(present := reduce(getitem, place), str | bytes):
+            raise TypeError(node.id)
+        return present
     if isinstance(node, ast.Dict):
-        return dict(zip(map(_read, node.keys), map(_read, node.values), strict=True))
+        pairs = zip(map(_read, node.keys), node.values, strict=True)
+        return {key: _read(one, *place, key) for key, one in pairs}
     if isinstance(node, ast.List | ast.Tuple):
-        return (list if isinstance(node, ast.List) else tuple)(map(_read, node.elts))
+        items = [_read(one, *place, at) for at, one in enumerate(node.elts)]
+        return items if isinstance(node, ast.List) else tuple(items)
     if not isinstance(node, ast.Call):
         return ast.literal_eval(node)
     path, argument = map(_read, node.args)
@@ -74,7 +89,7 @@ def _texts(shared: Shared) -> dict[str, str]:
     texts = {}
     for (module, owner, name), value in settings_of(shared).items():
         in_class = isinstance(member(sys.modules.get(module), owner), type)
-        texts[_path(module, owner if in_class else "", name)] = _written(value)
+        texts[_path(module, owner if in_class else "", name)] = _written(value, name)
     return dict(sorted(texts.items()))
 
 
@@ -148,8 +163,9 @@ def to_restore(saved: Any, code: Iterable[Any], changed: str) -> tuple[list[Chan
 
 def _change(holder: Any, name: str, text: str | None) -> Change | None:
     try:
-        return holder, name, _ABSENT if text is None else _read(ast.parse(text, mode="eval").body)
-    except Exception:  # it is a hash, or its class refuses it
+        value = _ABSENT if text is None else _read(ast.parse(text, mode="eval").body, vars(holder), name)
+        return holder, name, value
+    except Exception:  # it is a hash, its password is missing, or its class refuses it
         return None
 
 

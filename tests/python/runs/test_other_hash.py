@@ -99,3 +99,10 @@ def test_lua_is_replayed_twice(capfd):
     run_lua(VARIANT)
     assert main(["replay", "runs/Vote-1.run.json"]) == 1
     assert "so the code is not deterministic" in capfd.readouterr().err
+
+
+def test_lua_saves_no_password(capfd):
+    Path("vote.lua").write_text(VOTE % ("config.api_key = 'hunter2'", "#config.api_key"))
+    run_lua(VARIANT)
+    assert "hunter2" not in Path("runs/Vote-1.run.json").read_text()
+    assert main(["replay", "runs/Vote-1.run.json"]) == 1 and "api_key" not in capfd.readouterr().err

@@ -464,3 +464,17 @@ def test_a_parcel_brings_dataclasses_and_refuses_a_replaced_function(tmp_path):
 def test_a_machine_is_destroyed_after_its_module_was_cleared():
     kept = "os.cluster, os.module = q.Cluster(machine=q.StateMachine), sys.modules['quorate._user.machine']"
     assert python("-c", "import os, sys, quorate as q; " + kept).stderr == ""
+
+
+def test_a_run_file_has_no_password(tmp_path):
+    config = "CONFIG = {'eager': False, 'db': [{'Password': 'hunter2'}]}\nURL = 'redis://me:hunter2@db'"
+    write(tmp_path, {"chooser.py": config + CHOOSER.replace("EAGER", "URL and CONFIG['eager']")})
+    kind, module = class_of("chooser.py"), sys.modules["chooser"]
+    with patch.dict(module.CONFIG, eager=True):
+        run = failing_run(kind)
+    with pytest.warns(UserWarning, match="saved values: CONFIG") as caught:
+        assert q.replay(run).hash == run["hash"]
+    assert "hunter2" not in f"{run} {caught[0].message}"
+    del module.CONFIG["db"]
+    with pytest.warns(UserWarning, match="present values: CONFIG"), pytest.raises(q.FailedError):
+        q.replay(run)

@@ -1,0 +1,27 @@
+/* The names and values that look like passwords. */
+#include "base/secret.h"
+
+#include <string.h>
+
+#include "base/text.h"
+
+static bool secret_has_word(const char *text, const char *const *words) {
+    for (; *text; text++)
+        for (const char *const *word = words; *word; word++)
+            if (text_begins_caseless(text, *word)) return true;
+    return false;
+}
+
+/* As in scheme://user:password@host. */
+static bool secret_is_in_url(const char *value) {
+    const char *scheme_end = strstr(value, "://");
+    return scheme_end && strchr(scheme_end, '@');
+}
+
+bool secret_is_likely(const char *name, const char *value) {
+    /* "key" and "token" alone are ordinary words of protocols. */
+    static const char *const names[] = {"passw",  "passphrase", "pwd",        "secret",      "credential",    "_token",
+                                        "apikey", "api_key",    "access_key", "private_key", "authorization", NULL};
+    static const char *const values[] = {"password=", "private key-----", NULL};
+    return secret_has_word(name, names) || secret_has_word(value, values) || secret_is_in_url(value);
+}

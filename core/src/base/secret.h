@@ -1,0 +1,7 @@
+/* Recognises the usual passwords among a user's settings, which run files then leave out. People share those files. */
+#pragma once
+
+#include <stdbool.h>
+
+/* name: of the variable, followed by the keys that lead to the string. */
+bool secret_is_likely(const char *name, const char *value);
