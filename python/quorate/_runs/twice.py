@@ -24,9 +24,11 @@ from quorate._system.interpreter import interpreter
 from quorate._user.locate import loaded, place_of
 from quorate._user.node import Node
 from quorate._user.project import member
+from quorate._user.saved_settings import own_values, take, to_send
 from quorate.errors import ArgumentError, ScriptError
 
 _IN_CHILD = "QUORATE_TWICE"
+_OTHER_SETTINGS = "other-settings"  # a child's answer in place of a hash
 
 
 @dataclass(frozen=True)
@@ -79,24 +81,35 @@ def twice(kind: type[Node], seed: int = 1, *, spec: Mapping[str, Any] | None = N
             f"twice() runs {kind.__qualname__} in fresh processes: put it at the top of a file, "
             'and what runs it below if __name__ == "__main__"'
         )
+    return twice_with(to_send([kind]), kind, seed, spec or {})
+
+
+def twice_with(settings: dict[str, str], kind: type[Node], seed: int, spec: Mapping[str, Any]) -> Twice:
+    """The processes get these settings, except those in which they differ from each other. Such a value, as
+    of ``SALT = random.random()``, is what the runs must expose."""
+    request = {**place_of(kind), "seed": seed, "spec": dict(spec)}
     with tempfile.TemporaryDirectory(prefix="quorate-") as folder:
         paths = [Path(folder, name) for name in ("first", "second")]
-        hashes = [_run_child(kind, seed, dict(spec or {}), path, i + 1) for i, path in enumerate(paths)]
+        hashes = [_run_child({**request, "expected": settings}, path, i) for i, path in enumerate(paths, 1)]
+        if _OTHER_SETTINGS in hashes:
+            first, second = (json.loads(path.with_suffix(".json").read_bytes()) for path in paths)
+            request["settings"] = {name: settings[name] for name in first if first[name] == second.get(name)}
+            hashes = [_run_child(request, path, i) for i, path in enumerate(paths, 1)]
         if hashes[0] == hashes[1]:
             return Twice(True, (hashes[0], hashes[1]))
         event, lines = _first_difference(*paths)
         return Twice(False, (hashes[0], hashes[1]), event, lines)
 
 
-def _run_child(kind: type[Node], seed: int, spec: dict[str, Any], out: Path, number: int) -> str:
-    request = json.dumps({**place_of(kind), "seed": seed, "spec": spec, "out": str(out)})
+def _run_child(given: Mapping[str, Any], out: Path, number: int) -> str:
+    request = json.dumps({**given, "out": str(out)})
     environment = {**os.environ, _IN_CHILD: "1", "PYTHONHASHSEED": str(number), "PYTHONIOENCODING": "utf-8"}
     command = interpreter("quorate._runs.twice")  # without the request: a plan may be too long for it
     done = subprocess.run(
         command, env=environment, input=request, capture_output=True, encoding="utf-8", errors="replace"
     )
     if done.returncode:
-        raise ScriptError(f"a fresh process could not run {kind.__qualname__}: {done.stderr.strip()[-2000:]}")
+        raise ScriptError(f"a fresh process could not run {given['name']}: {done.stderr.strip()[-2000:]}")
     return done.stdout.split()[-1]
 
 
@@ -131,9 +144,19 @@ def _load(request: Mapping[str, Any]) -> Any:
 
 
 def main() -> None:
-    """The child process: makes one run, writes its events to a file, and prints its hash."""
+    """The child process: makes one run, writes its events to a file, and prints its hash. If its settings
+    are not the expected ones, it only writes those."""
     request = json.loads(sys.argv[1] if sys.argv[1:] else sys.stdin.read())
-    run = SeedRun(_load(request), request["spec"], request["seed"])
+    kind = _load(request)
+    if "expected" in request:
+        own = own_values(request["expected"], [kind])
+        Path(request["out"]).with_suffix(".json").write_bytes(json.dumps(own).encode())
+        if own:
+            print("", _OTHER_SETTINGS)
+            return
+    elif "settings" in request:
+        take(request["settings"], [kind])
+    run = SeedRun(kind, request["spec"], request["seed"])
     with Path(request["out"]).open("w", encoding="utf-8", newline="\n") as out:
         out.writelines(line + "\n" for line in run.trace.lines())
     print(run.hash)

@@ -10,13 +10,13 @@ from typing import Any
 
 from quorate._bridge.ffi import Handle, c_text, encode, ffi, lib, warn
 from quorate._runs.seed_run import PropertyFunction, SeedRun, judge_one, names_of, property_answer, violation
-from quorate._runs.twice import importable, twice
+from quorate._runs.twice import importable, twice_with
 from quorate._user.locate import code_of
 from quorate._user.machine import MachineFactory, Machines
 from quorate._user.node import Node
 from quorate._user.reachable import reachable
 from quorate._user.returns import meaning_of_none
-from quorate._user.saved_settings import Change, applied
+from quorate._user.saved_settings import Change, applied, to_send
 from quorate._user.scripts import Scripts
 from quorate._user.shared_state import Sharing, state_form
 from quorate.errors import ArgumentError
@@ -74,6 +74,7 @@ class OwnRuns:
         self.scripts.quiet, self.scripts.watch = True, None
         self._spec = {name: value for name, value in spec.items() if name != "grade"}
         self._sharing = Sharing(self.kind)
+        self._first_settings = to_send([self.kind])  # handlers may fill a shared container
 
     def called(self) -> AbstractContextManager[None]:
         """The context for a call of C that may call the user's code."""
@@ -133,7 +134,7 @@ class OwnRuns:
         """How the run's seed differs in fresh processes, or "". None: they cannot load the class."""
         if self.kind is None or not importable(self.kind):
             return None
-        return twice(self.kind, run.seed, spec=self._spec).text
+        return twice_with(self._first_settings, self.kind, run.seed, self._spec).text
 
     def shared(self, run: SeedRun) -> str:
         """What the nodes share in the run's seed, or ""."""

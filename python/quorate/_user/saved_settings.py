@@ -23,7 +23,7 @@ from quorate._user.code_hash import hash_of_bytes
 from quorate._user.project import home_of, member
 from quorate._user.settings import ATOMS, has_name, module_of, settings_of
 from quorate._user.shared_code import Shared
-from quorate.errors import ParseError
+from quorate.errors import ParseError, ScriptError
 
 Change = tuple[Any, str, Any]  # a module or a class, the name of its variable, and a value or _ABSENT
 
@@ -136,6 +136,24 @@ def _differing(saved: dict[str, str], shared: Shared) -> Iterator[tuple[str, Any
             differs = _MORE not in saved and any(hasattr(b, name) for b in getattr(holder, "__bases__", ()))
         if holder is not None and differs:
             yield path, holder, name, text
+
+
+def to_send(code: Iterable[Any]) -> dict[str, str]:
+    """All settings of this code, for a process that imports it again."""
+    return _texts(Shared(code))
+
+
+def own_values(sent: dict[str, str], code: Iterable[Any]) -> dict[str, str]:
+    """This process's text for each of those settings that has another value here."""
+    return {path: text for path, _, _, text in _differing({**sent, _MORE: ""}, Shared(code))}
+
+
+def take(sent: dict[str, str], code: Iterable[Any]) -> None:
+    """Gives this process those settings."""
+    for path, holder, name, _ in _differing({**sent, _MORE: ""}, Shared(code)):
+        if not (change := _change(holder, name, sent[path])):
+            raise ScriptError(f"it cannot receive your value of {path}: assign that value in the file")
+        _assign([change])
 
 
 def to_restore(saved: Any, code: Iterable[Any], changed: str) -> tuple[list[Change], bool]:

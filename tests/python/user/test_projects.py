@@ -478,3 +478,13 @@ def test_a_run_file_has_no_password(tmp_path):
     del module.CONFIG["db"]
     with pytest.warns(UserWarning, match="present values: CONFIG"), pytest.raises(q.FailedError):
         q.replay(run)
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("eager", [True, False])
+def test_twice_gets_the_settings_but_not_what_each_import_computes(tmp_path, eager):
+    head = f"import os\nEAGER, SALT = {not eager}, os.urandom(8).hex()"
+    write(tmp_path, {"chooser.py": head + CHOOSER.replace("(1, value)", "(1, SALT)")})
+    kind = class_of("chooser.py")
+    sys.modules["chooser"].EAGER = eager
+    assert q.twice(kind, spec={"events": 100}).same != eager
