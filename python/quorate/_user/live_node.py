@@ -28,6 +28,7 @@ from quorate._bridge.ffi import encode, ffi, lib
 from quorate._system.interpreter import OPTIMIZED, interpreter
 from quorate._user.callbacks import explain
 from quorate._user.project import home_of, load, was_loaded
+from quorate._user.saved_settings import own_values, to_send
 from quorate._user.state import CACHE, parts_of
 from quorate._user.unguarded import unguarded
 from quorate.errors import UnsupportedError, UsageError
@@ -49,7 +50,8 @@ class Launch:
         self.argv = ffi.new("char *[]", [*self._words, ffi.NULL])
         module = sys.modules.get(getattr(kind, "__module__", ""))
         home = home_of(module) if was_loaded(module) and _importable(module) else None
-        self.bytes = pickle.dumps({"home": home, "class": pack(kind), "lines": _lines(kind)})
+        cargo = {"home": home, "class": pack(kind), "lines": _lines(kind), "settings": to_send([kind])}
+        self.bytes = pickle.dumps(cargo)
         self.cargo = ffi.from_buffer("uint8_t[]", self.bytes)
 
 
@@ -138,7 +140,14 @@ def _unpack() -> Any:
         linecache.cache[name] = (sum(map(len, lines)), None, lines, name)
     if cargo["home"]:  # as the cluster's process has done it
         load(cargo["home"])
-    return pickle.loads(cargo["class"])
+    kind = pickle.loads(cargo["class"])
+    if names := own_values(cargo["settings"], [kind]):  # they stay: a node may have computed its own
+        print(
+            f"quorate: warning: a live node has imported your code again, and has other values of "
+            f"{', '.join(names)}. To change them, edit the file or read an environment variable there",
+            file=sys.stderr,
+        )
+    return kind
 
 
 def main() -> None:

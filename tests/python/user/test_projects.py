@@ -488,3 +488,14 @@ def test_twice_gets_the_settings_but_not_what_each_import_computes(tmp_path, eag
     kind = class_of("chooser.py")
     sys.modules["chooser"].EAGER = eager
     assert q.twice(kind, spec={"events": 100}).same != eager
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("eager", [True, False])
+def test_a_live_node_names_the_settings_that_it_lacks(tmp_path, capfd, eager):
+    write(tmp_path, FLAT)
+    kind = class_of("chooser.py")
+    sys.modules["chooser"].EAGER = eager
+    with q.Cluster(kind, nodes=1, runtime="live", transport="ipc") as c:
+        c.propose("x", node=1)
+    assert ("other values of chooser:EAGER" in capfd.readouterr().err) != eager
