@@ -6,7 +6,8 @@ import sys
 import traceback
 import warnings
 from collections.abc import Iterator
-from contextlib import contextmanager
+from contextlib import contextmanager, suppress
+from contextvars import ContextVar
 from pathlib import Path
 from types import ModuleType
 
@@ -15,6 +16,7 @@ from quorate._bridge.ffi import RUNS, made
 # Such scripts, and those that are loading. Another process must get their code by value, as that of
 # ``__main__``: an import would run them again, and might start further processes.
 unguarded: set[ModuleType] = set()
+_replayed: ContextVar[Path | None] = ContextVar("replayed", default=None)  # the run file that needs a script
 
 
 def error_in(path: str, error: BaseException, brief: bool = False) -> str:
@@ -39,7 +41,8 @@ def aside(module: ModuleType) -> Iterator[None]:
     arguments, sys.argv = sys.argv, [path]
     unguarded.add(module)
     try:
-        yield
+        with neighbours_preserved(_replayed.get()):
+            yield
     except (Exception, SystemExit) as error:
         defines = any(getattr(one, "__module__", "") == module.__name__ for one in vars(module).values())
         if not defines or (_runs() == before and not isinstance(error, AssertionError | SystemExit)):
@@ -61,9 +64,30 @@ def aside(module: ModuleType) -> Iterator[None]:
 def preserved(file: Path) -> Iterator[None]:
     """Writes a file back if a script removes or replaces it."""
     content = file.read_bytes()
+    token = _replayed.set(file)
     try:
         yield
     finally:
-        if not file.is_file() or file.read_bytes() != content:
-            file.parent.mkdir(parents=True, exist_ok=True)
-            file.write_bytes(content)
+        _replayed.reset(token)
+        _write_back(file, content)
+
+
+@contextmanager
+def neighbours_preserved(file: Path | None) -> Iterator[None]:
+    """The same for the run files beside it. Without its arguments, a script may not find them again."""
+    contents, before = {}, _runs()
+    for other in file.parent.glob("*.run.json") if file else ():
+        with suppress(OSError):
+            contents[other] = other.read_bytes()
+    try:
+        yield
+    finally:
+        for other, content in contents.items():
+            if _runs() > before or not other.exists():  # else only another process can have replaced it
+                _write_back(other, content)
+
+
+def _write_back(file: Path, content: bytes) -> None:
+    if not file.is_file() or file.read_bytes() != content:
+        file.parent.mkdir(parents=True, exist_ok=True)
+        file.write_bytes(content)

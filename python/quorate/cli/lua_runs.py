@@ -13,6 +13,7 @@ from quorate._bridge.ffi import checked_path, file_text
 from quorate._bridge.lua import interpreter
 from quorate._runs.captures import is_capture
 from quorate._system import split_place
+from quorate._user.unguarded import neighbours_preserved
 from quorate.cli.child import run_child
 from quorate.cli.flags import names_code
 from quorate.cli.output import NOT_DONE
@@ -76,7 +77,7 @@ def repeated(
     """Repeats a run in Lua; `what` is "replay", "view", "plot" or "shrink". Returns the resulting text, and
     the report of its last check. Raises Lua's error message. `first`: the hash of an earlier replay.
     """
-    with tempfile.TemporaryDirectory() as folder:
+    with tempfile.TemporaryDirectory() as folder, neighbours_preserved(Path(arguments.file).resolve()):
         program, answer = Path(folder, "again.lua"), Path(folder, "answer")
         program.write_text(_PROGRAM % _WORK[what], encoding="utf-8", newline="\n")
         given = [str(word) for word in (answer, arguments.file, first, more) if word is not None]

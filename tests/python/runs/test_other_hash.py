@@ -106,3 +106,10 @@ def test_lua_saves_no_password(capfd):
     run_lua(VARIANT)
     assert "hunter2" not in Path("runs/Vote-1.run.json").read_text()
     assert main(["replay", "runs/Vote-1.run.json"]) == 1 and "api_key" not in capfd.readouterr().err
+
+
+def test_the_command_keeps_the_other_runs_that_lua_removes():
+    Path("vote.lua").write_text(VOTE % ("os.remove 'runs/other.run.json'", "''"))
+    run_lua(VARIANT)
+    (other := Path("runs/other.run.json")).write_text("{}")
+    assert main(["replay", "runs/Vote-1.run.json"]) == 1 and other.read_text() == "{}"

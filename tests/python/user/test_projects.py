@@ -499,3 +499,13 @@ def test_a_live_node_names_the_settings_that_it_lacks(tmp_path, capfd, eager):
     with q.Cluster(kind, nodes=1, runtime="live", transport="ipc") as c:
         c.propose("x", node=1)
     assert ("other values of chooser:EAGER" in capfd.readouterr().err) != eager
+
+
+def test_a_replay_keeps_the_other_runs_of_a_script_that_clears_them(tmp_path):
+    rest = "shutil.rmtree('runs', True)\nq.campaign(Chooser, N, events=100 * N, save='runs')"
+    write(tmp_path, {"chooser.py": "import shutil, sys\nN = len(sys.argv)\n" + RULES + CHOOSER + rest})
+    python("chooser.py", "two", "three")
+    saved = {file: file.read_bytes() for file in Path("runs").iterdir()}
+    with pytest.warns(UserWarning, match="ran as a whole"):
+        q.replay("runs/Chooser-2.run.json").close()
+    assert len(saved) == 3 and {file: file.read_bytes() for file in Path("runs").iterdir()} == saved
