@@ -9,6 +9,7 @@ import quorate as q
 from lua_support import run_lua
 from program_support import virtual
 from quorate.cli import main
+from quorate.testing import Clusters
 
 pytestmark = virtual
 slow = pytest.mark.slow
@@ -144,6 +145,11 @@ def test_plans_and_calls_take_names():
             ),
             *("pause primary", "loss from c1 to worker-2", "pause primary"),
         ]
+
+
+def test_n1_warns_with_the_fixture_too():
+    with Clusters(1)(q.Server(**IDLE), nodes=2) as c, pytest.warns(UserWarning, match="the host n0"):
+        c.apply(q.Plan().crash("n1"))
 
 
 def test_n1_warns_of_the_host_that_it_hits():
