@@ -192,6 +192,8 @@ end
 function campaign.for_command(path)
    local given, properties = core.json_decode(assert(arguments.read_file(path))), {}
    for _, place in ipairs(given.properties) do
+      arguments.need(not properties[place.name], "two properties are called %s: give each a name of its own",
+         place.name)
       properties[place.name] = owncode.load(place, "function")
    end
    given.properties = next(properties) and properties

@@ -64,6 +64,7 @@ def test_json_has_the_fields_of_other_campaigns(capfd):
         ("many.lua:Q", "no table named Q"),
         ("none.lua", "returns no table"),
         ("broken.lua", "broken.lua:1:"),
+        ("many.lua:P --property never --property many.lua:never", "two properties are called never"),
         ("gone.lua", "gone.lua"),
         ("one.lua --property x.py:f", "in one language"),
         ("one.lua --option dealy=1", "delay"),
