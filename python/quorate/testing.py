@@ -165,9 +165,10 @@ class Clusters:
         """Judges a cluster, and keeps its violation, unless there already is one."""
         if self.harm:
             return
-        checked = cluster in self._checks and self._checks[cluster].time == cluster.now
+        last = self._checks.get(cluster)
+        checked = last is not None and (last.time, last.events) == (cluster.now, cluster.events)
         if not cluster.tracebacks and not checked:
-            counted = self._checks[cluster].sometimes if cluster in self._checks else {}
+            counted = {} if last is None else last.sometimes
             result = self._checks[cluster] = _settled(cluster)
             for name, count in result.sometimes.items():
                 self.reached[name] = self.reached.get(name, 0) + count - counted.get(name, 0)

@@ -332,3 +332,18 @@ def test_a_plugin_may_use_the_released_classes(run, pytester):
     result = run(source)
     assert failing_seeds(result) == [4]
     assert "never was never reached" in result.stdout.str()
+
+
+def test_a_violation_in_a_teardown_counts_although_no_time_has_passed(run):
+    source = """
+        class Eager(q.Node):
+            def on_propose(self, value, ticket): self.decide(1, value); self.reply(ticket)
+
+        @pytest.fixture
+        def late(cluster):
+            yield (c := cluster(Eager))
+            c.propose("b", node=2)
+
+        def test_it(late): late.propose("a", node=1)
+    """
+    run(source).assert_outcomes(passed=1, errors=1)
