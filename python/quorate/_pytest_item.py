@@ -9,6 +9,8 @@ import unittest
 from contextlib import ExitStack
 from typing import Any, NamedTuple
 
+import pytest
+
 
 class _Fixture(NamedTuple):
     definition: Any
@@ -69,7 +71,8 @@ class RepeatedItem:
         """Has pytest, or the plugin that owns the test, call it. Raises the test's exception."""
         type(self._item).runtest(self._item)
         if stored := vars(self._item).pop("_excinfo", None):  # by unittest, which raises nothing
-            raise stored[0].value
+            errors = [one for one in stored if one.type is not pytest.skip.Exception]  # of a cleanup
+            raise (errors or stored)[0].value
 
     def tear_down(self) -> None:
         """Tears down the fixtures that depend on the seed, the newest first."""

@@ -347,3 +347,14 @@ def test_a_violation_in_a_teardown_counts_although_no_time_has_passed(run):
         def test_it(late): late.propose("a", node=1)
     """
     run(source).assert_outcomes(passed=1, errors=1)
+
+
+def test_a_skip_of_unittest_hides_no_error_of_its_cleanup(run):
+    source = """
+        @pytest.mark.seeds(2)
+        class TestIt(unittest.TestCase):
+            def test_it(self):
+                self.addCleanup(lambda: 1 / 0)
+                self.skipTest("not today")
+    """
+    run(source).assert_outcomes(failed=1)
