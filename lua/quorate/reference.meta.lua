@@ -141,8 +141,8 @@
 ---@field add fun(self, delta: integer?, named: { timeout: quorate.Seconds? }?): integer?, string?, string? the counter's new value
 ---@field acquire fun(self, lock: string, owner: string?, named: { timeout: quorate.Seconds? }?): integer|false?, string?, string? the fencing token; after false, the second result is the current owner. The default owner is `client.owner`
 ---@field release fun(self, lock: string, owner: string?, named: { timeout: quorate.Seconds? }?): boolean?, string?, string? false: it is free or has another owner
----@field get_many fun(self, keys: table, named: { timeout: quorate.Seconds? }?): table?, string?, string? the values of keys of any shards at one moment; false for an absent key
----@field transact fun(self, work: function): any what `work(t)` returns, or true. `t.a` reads and `t.a = "1"` writes a key, all in one transaction; after a conflict `work` runs again. After an error or `return nil, "why"` nothing is written. `nil` followed by a boolean commits, and returns true and that boolean. `t` cannot list keys, and is valid only until `work` returns
+---@field get_many fun(self, keys: table, named: { timeout: quorate.Seconds? }?): table?, string?, string? the values of several keys at one moment; false for an absent key
+---@field transact fun(self, work: function, named: { timeout: quorate.Seconds? }?): any what `work(t)` returns, or true. `t.a` reads and `t.a = "1"` writes a key, all in one transaction; after a conflict `work` runs again. After an error or `return nil, "why"` nothing is written. `nil` followed by a boolean commits, and returns true and that boolean. `t` cannot list keys, and is valid only until `work` returns
 ---@field call fun(self, command: string, named: { read: any?, timeout: quorate.Seconds? }?): string?, string?, string? the answer of a custom state machine
 ---@field start fun(self, operation: string, key: string?, value: string?, expected: string?, named: { read: any?, token: integer? }?): quorate.Pending?, string?, string? any of these operations by name, without waiting
 ---@field start_call fun(self, command: string, named: { read: any? }?): quorate.Pending?, string?, string?
