@@ -44,6 +44,7 @@ KINDS = {
         isolation judged_by keep key kind lock machine members model name operation owner path property
         protocol quorums read reason role rule runtime save saved says secret start status text unit unread
         value verb verdict violates warning what why why_down zone service Transaction.outcome q.history
+        Client.prefix
     """,
     "boolean": """
         at_once changes damage detected failed healthy lost_data outside paused play reads_meet removed runs
@@ -59,6 +60,8 @@ KINDS = {
         directives fault_model fields hints history keys network notes options properties sample sometimes
         spec transactions work q.points q.evidence request
     """,
+    "string|Lock": "Client.lock",
+    "string|table": "Client.key Client.start",  # the named arguments may come first
     "integer|table": "ScriptNode.ticket",
     "Options": "q.options",
     "Node": "Cluster.node Cluster.to Cluster.at Cluster.other_than Cluster.coordinator",

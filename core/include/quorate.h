@@ -344,10 +344,24 @@ QRT_API qrt_status qrt_client_unlock(qrt_cluster *c, uint16_t client, uint64_t t
 /* As qrt_client_submit, for a write that is executed only if the token's lock is still held; else QRT_EFENCED. */
 QRT_API qrt_status qrt_client_fenced(qrt_cluster *c, uint16_t client, uint64_t token, const qrt_command *command,
                                      uint64_t *ticket);
+/* As qrt_client_fenced, for a QRT_PUT whose key is deleted when that lock is released or expires. */
+QRT_API qrt_status qrt_client_bound(qrt_cluster *c, uint16_t client, uint64_t token, const qrt_command *command,
+                                    uint64_t *ticket);
 /* Whether the client that took the lock renews it by itself from now on, beside its operations. */
 QRT_API qrt_status qrt_lock_keep(qrt_cluster *c, uint64_t token, bool keep);
 /* For how long the lock is certainly still held, by this program's clock; 0: it may be lost. Asks no node. */
 QRT_API qrt_status qrt_lock_left(qrt_cluster *c, uint64_t token, int64_t *left_ns);
+
+/* As qrt_client_read, for a QRT_SCAN that finds only the keys of its range that begin with the prefix. */
+QRT_API qrt_status qrt_client_scan_prefix(qrt_cluster *c, uint16_t client, const char *read, const uint8_t *prefix,
+                                          size_t prefix_size, const qrt_command *command, uint64_t *ticket);
+/* Atomically deletes the keys that begin with the prefix, which must not be empty. The answer is their number, in
+ * decimal. fenced: only if the token's lock is still held; else QRT_EFENCED. */
+QRT_API qrt_status qrt_client_delete_prefix(qrt_cluster *c, uint16_t client, const uint8_t *prefix, size_t prefix_size,
+                                            bool fenced, uint64_t token, uint64_t *ticket);
+/* As qrt_client_wait, for all keys that begin with the prefix. The result has an index, and no value. */
+QRT_API qrt_status qrt_client_wait_prefix(qrt_cluster *c, uint16_t client, const uint8_t *prefix, size_t prefix_size,
+                                          uint64_t since, int64_t timeout_ns, uint64_t *ticket);
 
 /* Starts the clients of a workload (docs/guides/workloads.md). They run while the cluster runs; the condition "idle"
  * means that they are done. */

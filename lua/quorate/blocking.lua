@@ -34,11 +34,37 @@ local function change(r)
    return nil, r.message, r.status
 end
 
+local function prefix_change(r)
+   if r.status == "ok" then
+      return false, r.index
+   end
+   return change(r)
+end
+
+--- Whether a call has a prefix. Refuses a key beside it.
+function blocking.has_prefix(call, prefix, key)
+   if prefix == nil then
+      return false
+   end
+   arguments.need(type(prefix) ~= "boolean",
+      '`prefix` is the beginning of the keys, not %s: write %s { prefix = "a/" }', prefix, call)
+   arguments.need(key == nil, '%s takes a key or a prefix, not both: write %s { prefix = "a/" }', call, call)
+   return true
+end
+
 function blocking.start_wait(client, key, since, named)
-   local limit = blocking.limit_ns(arguments.named(named, "wait", "timeout").timeout)
-   local id = client:_open_id()
-   local sent, message, name = pending.new(client.cluster, change,
-      client.cluster:_client_wait(id, key, since or 0, limit))
+   if type(key) == "table" and named == nil then
+      key, named = nil, key
+   elseif type(since) == "table" and named == nil then
+      since, named = nil, since
+   end
+   named = arguments.named(named, "wait", "prefix", "since", "timeout")
+   local cluster, id, limit = client.cluster, client:_open_id(), blocking.limit_ns(named.timeout)
+   local convert, wait = change, cluster._client_wait
+   if blocking.has_prefix("wait", named.prefix, key) then
+      key, convert, wait = named.prefix, prefix_change, cluster._client_wait_prefix
+   end
+   local sent, message, name = pending.new(cluster, convert, wait(cluster, id, key, since or named.since or 0, limit))
    if not sent then
       return nil, message, name
    end

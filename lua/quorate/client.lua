@@ -71,6 +71,14 @@ end
 
 local asked <const> = {} -- reused by all calls: the core reads it at once
 
+local function token_of(lock, token)
+   arguments.need(type(lock) == "table" and lock.token,
+      "`lock` is the lock that client:lock(name) returns, not %s", lock)
+   arguments.need(token == nil or token == lock.token,
+      "a put with `lock` is fenced by that lock, and by no other: leave out `token`")
+   return lock.token
+end
+
 local function submit(client, operation, named, key, value, expected)
    if (operation == "acquire" or operation == "release") and (value or "") == "" then
       value = client.owner
@@ -78,16 +86,26 @@ local function submit(client, operation, named, key, value, expected)
    local id = client:_open_id()
    asked.operation, asked.key, asked.value, asked.expected = core.operation[operation], key, value, expected
    local cluster = client.cluster
-   if named.token ~= nil then
+   if named.lock ~= nil then
+      return pending.new(cluster, done, cluster:_client_bound(id, token_of(named.lock, named.token), asked))
+   elseif operation == "scan" and blocking.has_prefix("scan", named.prefix) then
+      return pending.new(cluster, pairs_of, cluster:_client_scan_prefix(id, named.read, named.prefix, asked))
+   elseif operation == "delete" and blocking.has_prefix("delete", named.prefix, key) then
+      return pending.new(cluster, integer,
+         cluster:_client_delete_prefix(id, named.prefix, named.token ~= nil, named.token or 0))
+   elseif named.token ~= nil then
       return pending.new(cluster, CONVERT[operation], cluster:_client_fenced(id, named.token, asked))
    end
    return pending.new(cluster, CONVERT[operation], cluster:_client_read(id, named.read, asked))
 end
 
+local NAMED <const> = {
+   get = "read, timeout", read = "read, timeout", scan = "limit, prefix, read, start, timeout",
+   put = "lock, timeout, token", delete = "prefix, timeout, token", append = "timeout, token", cas = "timeout, token",
+}
+
 local function perform(client, named, operation, key, value, expected)
-   local reads = operation == "get" or operation == "scan" or operation == "read"
-   local fenced = operation == "put" or operation == "delete" or operation == "append" or operation == "cas"
-   named = arguments.named(named, operation, reads and "read, timeout" or fenced and "timeout, token" or "timeout")
+   named = arguments.named(named, operation, NAMED[operation] or "timeout")
    return pending.wait(named.timeout, submit(client, operation, named, key, value, expected))
 end
 
@@ -98,10 +116,15 @@ function Client:start(operation, key, value, expected, named)
    return submit(self, operation, named, key or "", value or "", expected)
 end
 
-for _, operation in ipairs { "get", "delete" } do
-   Client[operation] = function(self, key, named)
-      return perform(self, named, operation, key, "")
+function Client:get(key, named)
+   return perform(self, named, "get", key, "")
+end
+
+function Client:delete(key, named)
+   if type(key) == "table" and named == nil then
+      key, named = nil, key
    end
+   return perform(self, named, "delete", key, "")
 end
 
 for _, operation in ipairs { "put", "append", "acquire", "release" } do
@@ -115,6 +138,12 @@ function Client:cas(key, expected, value, named)
 end
 
 function Client:scan(start, finish, limit, named)
+   if type(start) == "table" and named == nil then
+      start, named = nil, start
+   end
+   if type(named) == "table" then
+      start, limit = start or named.start, limit or named.limit
+   end
    return perform(self, named, "scan", start or "", limit and string.format("%d", limit) or "", finish or "")
 end
 

@@ -125,26 +125,26 @@
 ---@field id integer
 ---@field name string
 ---@field owner string
----@field get fun(self, key: string, named: { read: any?, timeout: quorate.Seconds? }?): string?, string?, string?
----@field put fun(self, key: string, value: string, named: { timeout: quorate.Seconds?, token: integer? }?): true?, string?, string?
----@field delete fun(self, key: string, named: { timeout: quorate.Seconds?, token: integer? }?): boolean?, string?, string? whether the key existed
----@field append fun(self, key: string, value: string, named: { timeout: quorate.Seconds?, token: integer? }?): integer?, string?, string? the new length
----@field cas fun(self, key: string, expected: string?, value: string, named: { timeout: quorate.Seconds?, token: integer? }?): boolean?, string?, string? after false, the second result is the value found. Expected `nil`: the key is absent. A register has the key ""
----@field scan fun(self, start: string?, finish: string?, limit: integer?, named: { read: any?, timeout: quorate.Seconds? }?): string[][]?, string?, string? keys and values from `start` to before `finish`
----@field wait fun(self, key: string, since: integer?, named: { timeout: quorate.Seconds? }?): string|false?, string?, string? and the next `since`: waits until the key changes after that log index; false: it is absent. `timeout` has no limit by default
----@field start_wait fun(self, key: string, since: integer?, named: { timeout: quorate.Seconds? }?): quorate.Pending?, string?, string?
+---@field get fun(self, key: string|table, named: { read: any?, timeout: quorate.Seconds? }?): string?, string?, string?
+---@field put fun(self, key: string|table, value: string, named: { timeout: quorate.Seconds?, token: integer?, lock: string|quorate.Lock? }?): true?, string?, string? the key is deleted when `lock` ends
+---@field delete fun(self, key: string|table?, named: { timeout: quorate.Seconds?, token: integer?, prefix: string? }?): boolean|integer?, string?, string? whether the key existed. `delete { prefix = "a/" }` returns the number of deleted keys
+---@field append fun(self, key: string|table, value: string, named: { timeout: quorate.Seconds?, token: integer? }?): integer?, string?, string? the new length
+---@field cas fun(self, key: string|table, expected: string?, value: string, named: { timeout: quorate.Seconds?, token: integer? }?): boolean?, string?, string? after false, the second result is the value found. Expected `nil`: the key is absent. A register has the key ""
+---@field scan fun(self, start: string|table?, finish: string?, limit: integer?, named: { read: any?, timeout: quorate.Seconds?, prefix: string?, start: string|table?, limit: integer? }?): string[][]?, string?, string? keys and values from `start` to before `finish`. `scan { prefix = "a/" }` finds only keys with that prefix
+---@field wait fun(self, key: string|table?, since: integer?, named: { timeout: quorate.Seconds?, prefix: string?, since: integer? }?): string|false?, string?, string? and the next `since`: waits until the key changes after that log index; false: it is absent. `timeout` has no limit by default. `wait { prefix = "a/", since = index }` watches all keys with that prefix, and returns false and the next `since`
+---@field start_wait fun(self, key: string|table?, since: integer?, named: { timeout: quorate.Seconds?, prefix: string?, since: integer? }?): quorate.Pending?, string?, string?
 ---@field lock fun(self, name: string, named: { ttl: quorate.Seconds?, timeout: quorate.Seconds? }?): quorate.Lock?, string?, string? waits for a lock that expires. Writes with its `token` fail with "fenced" once it has ended
 ---@field start_lock fun(self, name: string, named: { ttl: quorate.Seconds?, timeout: quorate.Seconds? }?): quorate.Pending?, string?, string?
 ---@field locks fun(self, named: { timeout: quorate.Seconds? }?): table[]?, string?, string? the held locks by name, each with `name`, `owner`, `token`, `ttl` and `waiters`
 ---@field read fun(self, named: { read: any?, timeout: quorate.Seconds? }?): string?, string?, string? of a register or counter
 ---@field write fun(self, value: string, named: { timeout: quorate.Seconds? }?): true?, string?, string? sets a register
 ---@field add fun(self, delta: integer?, named: { timeout: quorate.Seconds? }?): integer?, string?, string? the counter's new value
----@field acquire fun(self, lock: string, owner: string?, named: { timeout: quorate.Seconds? }?): integer|false?, string?, string? the fencing token; after false, the second result is the current owner. The default owner is `client.owner`
----@field release fun(self, lock: string, owner: string?, named: { timeout: quorate.Seconds? }?): boolean?, string?, string? false: it is free or has another owner
+---@field acquire fun(self, lock: string|quorate.Lock, owner: string?, named: { timeout: quorate.Seconds? }?): integer|false?, string?, string? the fencing token; after false, the second result is the current owner. The default owner is `client.owner`
+---@field release fun(self, lock: string|quorate.Lock, owner: string?, named: { timeout: quorate.Seconds? }?): boolean?, string?, string? false: it is free or has another owner
 ---@field get_many fun(self, keys: table, named: { timeout: quorate.Seconds? }?): table?, string?, string? the values of several keys at one moment; false for an absent key
 ---@field transact fun(self, work: function, named: { timeout: quorate.Seconds? }?): any what `work(t)` returns, or true. `t.a` reads and `t.a = "1"` writes a key, all in one transaction; after a conflict `work` runs again. After an error or `return nil, "why"` nothing is written. `nil` followed by a boolean commits, and returns true and that boolean. `t` cannot list keys, and is valid only until `work` returns
 ---@field call fun(self, command: string, named: { read: any?, timeout: quorate.Seconds? }?): string?, string?, string? the answer of a custom state machine
----@field start fun(self, operation: string, key: string?, value: string?, expected: string?, named: { read: any?, token: integer? }?): quorate.Pending?, string?, string? any of these operations by name, without waiting
+---@field start fun(self, operation: string, key: string|table?, value: string?, expected: string?, named: { read: any?, token: integer? }?): quorate.Pending?, string?, string? any of these operations by name, without waiting
 ---@field start_call fun(self, command: string, named: { read: any? }?): quorate.Pending?, string?, string?
 ---@field close fun(self) frees its place for a later client, as `<close>` and the collector do
 

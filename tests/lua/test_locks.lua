@@ -19,6 +19,28 @@ function TestLocks:test_a_wait_wakes_for_a_write_and_a_deletion()
    lu.assertTrue(c:check().ok)
 end
 
+function TestLocks:test_prefixes_and_bound_keys()
+   local c <close> = q.cluster { protocol = "raft", nodes = 3, seed = 1 }
+   local client = c:client()
+   local lock = client:lock("worker", { ttl = 1 })
+   client:put("a/1", "bound", { lock = lock })
+   client:put("a/2", "plain")
+   client:put("b", "other")
+   lu.assertEquals(client:scan { prefix = "a/", limit = 1 }, { { "a/1", "bound" } })
+   local _, index = client:wait { prefix = "a/" }
+   lu.assertEquals({ client:wait { prefix = "a/", since = index } }, { false, index + 1 })
+   lu.assertEquals(client:scan { prefix = "a/" }, { { "a/2", "plain" } })
+   lu.assertEquals(select(3, client:put("a/1", "late", { lock = lock })), "fenced")
+   lu.assertEquals(select(3, client:delete { prefix = "a/", token = lock.token }), "fenced")
+   lu.assertEquals(client:delete { prefix = "a/" }, 1)
+   lu.assertErrorMsgContains("empty prefix", client.delete, client, { prefix = "" })
+   lu.assertErrorMsgContains("not both", client.delete, client, "b", { prefix = "b" })
+   lu.assertErrorMsgContains('wait { prefix = "a/" }', client.wait, client, "a/", { prefix = true })
+   lu.assertErrorMsgContains("client:lock", client.put, client, "b", "1", { lock = "worker" })
+   lu.assertError(client.delete, client, {})
+   lu.assertEquals(client:scan(), { { "b", "other" } })
+end
+
 function TestLocks:test_locks_lists_the_holders()
    local c <close> = q.cluster { protocol = "raft", nodes = 3, seed = 1 }
    local first, second = c:client(), c:client()

@@ -44,7 +44,7 @@ TABLE: dict[str, str] = {
     "report/text": "base fault protocol record/trace check",
     "report/plot": "base fault protocol record/trace record/history report/text",
     "report/explain": "and check/linear: protocol record/trace",
-    "report/view": "and report/explain: fault node/shard check/transactions",
+    "report/view": "and report/explain: fault components/machine node/shard check/transactions",
     "runtime": "and node: fault components/placement record/history client",
     "runtime/sim": "and runtime: guest/process guest/server protocol/program",
     "runtime/live/net": "base protocol runtime",

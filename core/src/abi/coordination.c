@@ -1,4 +1,4 @@
-/* Waits and locks across the ABI (components/machine/coordination.h). */
+/* Waits, locks and prefixes across the ABI (components/machine/coordination.h). */
 #include "components/machine/coordination.h"
 
 #include "abi/cluster.h"
@@ -23,7 +23,7 @@ static qrt_status submit(qrt_cluster *q, uint16_t client, enum feature feature, 
     return status;
 }
 
-/* what: "key" or "name". */
+/* what: "key", "prefix" or "name". */
 static qrt_status check_name(qrt_cluster *c, const char *what, const uint8_t *name, size_t size) {
     if (size && !name) return error_set(&c->handle.error, QRT_EINVAL, "%s must not be NULL", what);
     if (size <= COMMAND_KEY_MAX) return QRT_OK;
@@ -31,13 +31,18 @@ static qrt_status check_name(qrt_cluster *c, const char *what, const uint8_t *na
                      size);
 }
 
+static qrt_status submit_wait(qrt_cluster *c, uint16_t client, struct coordination what, const uint8_t *key,
+                              size_t size, uint64_t *ticket) {
+    if (check_name(c, what.kind == COORDINATION_WAIT ? "key" : "prefix", key, size)) return c->handle.error.status;
+    what.rest = bytes_of(key, size);
+    return submit(c, client, FEATURE_WAITS, &what, ticket);
+}
+
 QRT_API qrt_status qrt_client_wait(qrt_cluster *c, uint16_t client, const uint8_t *key, size_t key_size, uint64_t since,
                                    int64_t timeout_ns, uint64_t *ticket) {
     ENTER(c);
-    qrt_status status = check_name(c, "key", key, key_size);
     struct coordination what = {.kind = COORDINATION_WAIT, .index = since, .wait_ns = timeout_ns};
-    if (!status) what.rest = bytes_of(key, key_size);
-    return handle_leave(&c->handle, status ? status : submit(c, client, FEATURE_WAITS, &what, ticket));
+    return handle_leave(&c->handle, submit_wait(c, client, what, key, key_size, ticket));
 }
 
 QRT_API qrt_status qrt_client_cancel(qrt_cluster *c, uint64_t ticket) {
@@ -48,6 +53,58 @@ QRT_API qrt_status qrt_client_cancel(qrt_cluster *c, uint64_t ticket) {
     c->cluster->class->call_clients(c->cluster->runtime, &(struct client_call){CLIENT_CANCELS, p->inner});
     (void)cluster_result(c->cluster, ticket, &(qrt_result){0}, &(struct error){0}); /* so that it can be forgotten */
     return handle_leave(&c->handle, QRT_OK);
+}
+
+/* ---- prefixes ---- */
+
+QRT_API qrt_status qrt_client_wait_prefix(qrt_cluster *c, uint16_t client, const uint8_t *prefix, size_t prefix_size,
+                                          uint64_t since, int64_t timeout_ns, uint64_t *ticket) {
+    ENTER(c);
+    struct coordination what = {.kind = COORDINATION_WAIT_PREFIX, .index = since, .wait_ns = timeout_ns};
+    return handle_leave(&c->handle, submit_wait(c, client, what, prefix, prefix_size, ticket));
+}
+
+static qrt_status check_scan(const qrt_command *m, struct error *e) {
+    if (!m) return error_set(e, QRT_EINVAL, "command must not be NULL");
+    if (abi_validate(m, e)) return e->status;
+    if (m->operation == QRT_SCAN) return QRT_OK;
+    return error_set(e, QRT_EINVAL, "%s takes no prefix; scan, delete and wait do", command_name(m->operation));
+}
+
+QRT_API qrt_status qrt_client_scan_prefix(qrt_cluster *c, uint16_t client, const char *read, const uint8_t *prefix,
+                                          size_t prefix_size, const qrt_command *command, uint64_t *ticket) {
+    ENTER(c);
+    qrt_status status = check_name(c, "prefix", prefix, prefix_size);
+    status = handle_leave(&c->handle, status ? status : check_scan(command, &c->handle.error));
+    if (status) return status;
+    qrt_command scan = *command;
+    struct buffer end = {0};
+    struct bytes given_end = bytes_of(scan.expected, scan.expected_size);
+    buffer_append(&end, prefix, prefix_size);
+    key_prefix_end(&end);
+    if (bytes_compare(bytes_of(scan.key, scan.key_size), bytes_of(prefix, prefix_size)) < 0) {
+        scan.key = prefix;
+        scan.key_size = prefix_size;
+    }
+    if (end.size && (!given_end.size || bytes_compare(bytes_of(end.data, end.size), given_end) < 0)) {
+        scan.expected = end.data;
+        scan.expected_size = end.size;
+    }
+    status = qrt_client_read(c, client, read, &scan, ticket);
+    buffer_free(&end);
+    return status;
+}
+
+QRT_API qrt_status qrt_client_delete_prefix(qrt_cluster *c, uint16_t client, const uint8_t *prefix, size_t prefix_size,
+                                            bool fenced, uint64_t token, uint64_t *ticket) {
+    ENTER(c);
+    qrt_status status = check_name(c, "prefix", prefix, prefix_size);
+    struct coordination what = {.kind = COORDINATION_DELETE_PREFIX, .rest = bytes_of(prefix, prefix_size)};
+    if (fenced) what.token = token ? token : UINT64_MAX; /* no lock has either, but 0 would be no fence */
+    if (!prefix_size)
+        status = error_set(&c->handle.error, QRT_EINVAL,
+                           "nothing was deleted, because an empty prefix matches every key: give at least one byte");
+    return handle_leave(&c->handle, status ? status : submit(c, client, FEATURE_LOCKS, &what, ticket));
 }
 
 /* ---- locks ---- */
@@ -101,25 +158,38 @@ QRT_API qrt_status qrt_client_unlock(qrt_cluster *c, uint16_t client, uint64_t t
     return handle_leave(&c->handle, status);
 }
 
-static qrt_status check_write(const qrt_command *m, struct error *e) {
+static qrt_status check_write(uint8_t kind, const qrt_command *m, struct error *e) {
     if (!m) return error_set(e, QRT_EINVAL, "command must not be NULL");
     if (abi_validate(m, e)) return e->status;
+    if (kind == COORDINATION_BOUND && m->operation != QRT_PUT)
+        return error_set(e, QRT_EINVAL, "%s cannot bind a key to a lock; only put can", command_name(m->operation));
     if (m->operation >= QRT_PUT && m->operation <= QRT_CAS) return QRT_OK;
     return error_set(e, QRT_EINVAL, "%s takes no token; put, delete, append and cas do", command_name(m->operation));
+}
+
+static qrt_status submit_write(qrt_cluster *c, uint16_t client, uint8_t kind, uint64_t token, const qrt_command *m,
+                               uint64_t *ticket) {
+    if (check_write(kind, m, &c->handle.error)) return c->handle.error.status;
+    struct buffer write = {0};
+    command_encode(&(struct command){m->operation, m->expected != NULL, bytes_of(m->key, m->key_size),
+                                     bytes_of(m->value, m->value_size), bytes_of(m->expected, m->expected_size)},
+                   &write);
+    struct coordination what = {.kind = kind, .token = token, .rest = bytes_of(write.data, write.size)};
+    qrt_status status = submit(c, client, FEATURE_LOCKS, &what, ticket);
+    buffer_free(&write);
+    return status;
 }
 
 QRT_API qrt_status qrt_client_fenced(qrt_cluster *c, uint16_t client, uint64_t token, const qrt_command *m,
                                      uint64_t *ticket) {
     ENTER(c);
-    if (check_write(m, &c->handle.error)) return handle_leave(&c->handle, c->handle.error.status);
-    struct buffer write = {0};
-    command_encode(&(struct command){m->operation, m->expected != NULL, bytes_of(m->key, m->key_size),
-                                     bytes_of(m->value, m->value_size), bytes_of(m->expected, m->expected_size)},
-                   &write);
-    struct coordination what = {.kind = COORDINATION_FENCED, .token = token, .rest = bytes_of(write.data, write.size)};
-    qrt_status status = submit(c, client, FEATURE_LOCKS, &what, ticket);
-    buffer_free(&write);
-    return handle_leave(&c->handle, status);
+    return handle_leave(&c->handle, submit_write(c, client, COORDINATION_FENCED, token, m, ticket));
+}
+
+QRT_API qrt_status qrt_client_bound(qrt_cluster *c, uint16_t client, uint64_t token, const qrt_command *m,
+                                    uint64_t *ticket) {
+    ENTER(c);
+    return handle_leave(&c->handle, submit_write(c, client, COORDINATION_BOUND, token, m, ticket));
 }
 
 QRT_API qrt_status qrt_lock_keep(qrt_cluster *c, uint64_t token, bool keep) {

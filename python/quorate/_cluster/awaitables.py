@@ -6,7 +6,7 @@ from __future__ import annotations
 import asyncio
 import functools
 from collections.abc import Awaitable, Callable, Coroutine, Iterable
-from typing import TYPE_CHECKING, Any, Concatenate, ParamSpec, TypeVar, cast
+from typing import TYPE_CHECKING, Any, Concatenate, ParamSpec, TypeVar, cast, overload
 
 from quorate._bridge.convert import NodeName, whole
 from quorate._bridge.ffi import NEVER, Seconds, c_text, ffi, lib, to_ns, to_seconds
@@ -238,7 +238,6 @@ class AwaitableOperations:
     get = _awaitable(Operations.get)
     get_bytes = _awaitable(Operations.get_bytes)
     put = _awaitable(Operations.put)
-    delete = _awaitable(Operations.delete)
     append = _awaitable(Operations.append)
     cas = _awaitable(Operations.cas)
     scan = _awaitable(Operations.scan)
@@ -251,6 +250,20 @@ class AwaitableOperations:
     get_many = _awaitable(Operations.get_many)
     call = _awaitable(Operations.call)
     _lock = _awaitable(Operations.lock)
+
+    if TYPE_CHECKING:  # _awaitable keeps only the first overload
+
+        @overload
+        async def delete(
+            self, key: Value, timeout: Seconds | None = None, *, token: int | None = None
+        ) -> bool: ...
+        @overload
+        async def delete(
+            self, *, prefix: Value, timeout: Seconds | None = None, token: int | None = None
+        ) -> int: ...
+        async def delete(self, *args: Any, **named: Any) -> int: ...
+    else:
+        delete = _awaitable(Operations.delete)
 
     @enterable
     async def lock(self, name: Value, ttl: Seconds = 10, timeout: Seconds | None = None) -> Lock:

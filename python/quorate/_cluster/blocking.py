@@ -10,7 +10,7 @@ import quorate
 from quorate._bridge.convert import whole
 from quorate._bridge.ffi import NEVER, Seconds, bytes_at, encode_value, ffi, lib, to_ns
 from quorate._cluster.pending import Convert, Pending
-from quorate.errors import QuorateError, RangeError
+from quorate.errors import ArgumentError, QuorateError, RangeError, WrongTypeError
 
 if TYPE_CHECKING:
     from quorate._cluster.client import Client, Value
@@ -23,7 +23,7 @@ class Change(NamedTuple):
     """The result of :meth:`quorate.Client.wait`.
 
     Attributes:
-        value: The key's value, or None if the key is absent.
+        value: The key's value, or None if the key is absent. A wait for a prefix always gives None.
         index: The log index to pass as `since` to the next call of `wait`.
     """
 
@@ -45,6 +45,23 @@ def unsigned(what: str, number: int) -> int:
     if whole(what, number) < 0:
         raise RangeError(f"{what}, not {number}")
     return int(number)
+
+
+def encode_prefix(call: str, prefix: Value, key: Value | None = None) -> bytes:
+    """Also refuses a key beside the prefix."""
+    if isinstance(prefix, bool):
+        raise WrongTypeError(
+            f'`prefix` is the beginning of the keys, not {prefix}: write {call}(prefix="a/")'
+        )
+    if key is not None:
+        raise ArgumentError(f'{call} takes a key or a prefix, not both: write {call}(prefix="a/")')
+    return encode_value(prefix)
+
+
+def encode_key(call: str, key: Value | None) -> bytes:
+    if key is None:
+        raise WrongTypeError(f'{call} needs a key or a prefix: write {call}("a/1") or {call}(prefix="a/")')
+    return encode_value(key)
 
 
 @contextmanager
@@ -78,7 +95,20 @@ def _change(result: Any, error: QuorateError | None) -> Change:
     return Change(bytes_at(result.data, result.size).decode("utf-8", "surrogateescape"), result.index)
 
 
-def start_wait(client: Client, key: Value, since: int | None, timeout: Seconds | None) -> Pending[Change]:
-    data = encode_value(key)
+def _prefix_change(result: Any, error: QuorateError | None) -> Change:
+    return Change(None, _change(result, error).index)
+
+
+def start_wait(
+    client: Client, key: Value | None, prefix: Value | None, since: int | None, timeout: Seconds | None
+) -> Pending[Change]:
+    if prefix is None:
+        data, convert, function = encode_key("wait", key), _change, lib.qrt_client_wait
+    else:
+        data, convert, function = (
+            encode_prefix("wait", prefix, key),
+            _prefix_change,
+            lib.qrt_client_wait_prefix,
+        )
     index = 0 if since is None else unsigned("`since` is the index that the last wait returned", since)
-    return start(client, _change, lib.qrt_client_wait, data, len(data), index, limit_ns(timeout))
+    return start(client, convert, function, data, len(data), index, limit_ns(timeout))

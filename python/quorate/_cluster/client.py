@@ -6,16 +6,16 @@ from __future__ import annotations
 import struct
 from collections.abc import Callable, Iterable
 from contextlib import suppress
-from typing import TYPE_CHECKING, Any, TypeVar
+from typing import TYPE_CHECKING, Any, TypeVar, overload
 
 import quorate
 from quorate._bridge.ffi import NOTHING, Finalized, Seconds, bytes_at, c_text, encode_value, ffi, lib
-from quorate._cluster.blocking import Change, block, start_wait, unsigned
+from quorate._cluster.blocking import Change, block, encode_key, encode_prefix, start, start_wait, unsigned
 from quorate._cluster.key_transactions import KeyTransaction, start_reads, transact
 from quorate._cluster.locks import HeldLock, Lock, start_list, start_lock
 from quorate._cluster.pending import Pending
 from quorate._cluster.slips import ClientSlips
-from quorate.errors import ClosedError, NotFoundError, QuorateError
+from quorate.errors import ArgumentError, ClosedError, NotFoundError, QuorateError, WrongTypeError
 
 if TYPE_CHECKING:
     from typing_extensions import Self
@@ -53,6 +53,9 @@ class Operations:
         expected: Value | None = None,
         read: str | None = None,
         token: int | None = None,
+        *,
+        lock: Lock | None = None,
+        prefix: bytes | None = None,
     ) -> Pending[T]:
         parts = [
             encode_value(key),
@@ -65,11 +68,17 @@ class Operations:
         command.key, command.value, command.expected = held
         command.key_size, command.value_size, command.expected_size = (len(part or b"") for part in parts)
         client, ticket = self._as_client(), ffi.new("uint64_t *")
-        if token is None:
+        if lock is not None:
+            client.cluster._call(
+                lib.qrt_client_bound, client._open_id(), _token_of(lock, token), command, ticket
+            )
+        elif prefix is not None:
+            scan = (_read_mode(read), prefix, len(prefix), command)
+            client.cluster._call(lib.qrt_client_scan_prefix, client._open_id(), *scan, ticket)
+        elif token is None:
             client.cluster._call(lib.qrt_client_read, client._open_id(), _read_mode(read), command, ticket)
         else:
-            fence = unsigned("`token` is the number lock.token", token)
-            client.cluster._call(lib.qrt_client_fenced, client._open_id(), fence, command, ticket)
+            client.cluster._call(lib.qrt_client_fenced, client._open_id(), _fence(token), command, ticket)
         return Pending(client.cluster, int(ticket[0]), convert)
 
     def start(
@@ -141,7 +150,13 @@ class Operations:
         return self._finish(self._as_client()._start_get(key, read, lambda data: data), timeout)
 
     def put(
-        self, key: Value, value: Value, timeout: Seconds | None = None, *, token: int | None = None
+        self,
+        key: Value,
+        value: Value,
+        timeout: Seconds | None = None,
+        *,
+        token: int | None = None,
+        lock: Lock | None = None,
     ) -> None:
         """Sets a key to a value.
 
@@ -150,18 +165,42 @@ class Operations:
             value: The new value.
             timeout: The longest time to wait, in seconds. None uses the cluster's option `timeout`.
             token: The fencing token of a lock. The write raises FencedError if that lock is no longer held.
+            lock: A held lock. The key is deleted when that lock is released or expires, unless a later `put`
+                has replaced the key. The write raises FencedError if the lock is no longer held.
         """
-        return self._finish(self._submit("put", _done, key, value, token=token), timeout)
+        return self._finish(self._submit("put", _done, key, value, token=token, lock=lock), timeout)
 
-    def delete(self, key: Value, timeout: Seconds | None = None, *, token: int | None = None) -> bool:
-        """Removes a key, and returns whether the key existed.
+    @overload
+    def delete(self, key: Value, timeout: Seconds | None = None, *, token: int | None = None) -> bool: ...
+    @overload
+    def delete(self, *, prefix: Value, timeout: Seconds | None = None, token: int | None = None) -> int: ...
+    def delete(
+        self,
+        key: Value | None = None,
+        timeout: Seconds | None = None,
+        *,
+        token: int | None = None,
+        prefix: Value | None = None,
+    ) -> bool | int:
+        """Removes a key, or atomically removes all keys with a prefix.
 
         Args:
             key: The key to remove.
             timeout: The longest time to wait, in seconds. None uses the cluster's option `timeout`.
             token: The fencing token of a lock. The write raises FencedError if that lock is no longer held.
+            prefix: Removes all keys that begin with this prefix, instead of one key. It must not be empty.
+
+        Returns:
+            Whether the key existed. With `prefix`, the number of removed keys.
         """
-        return self._finish(self._submit("delete", _found, key, token=token), timeout)
+        if prefix is None:
+            return self._finish(
+                self._submit("delete", _found, encode_key("delete", key), token=token), timeout
+            )
+        data = encode_prefix("delete", prefix, key)
+        fence = (False, 0) if token is None else (True, _fence(token))
+        sent = start(self._as_client(), _integer, lib.qrt_client_delete_prefix, data, len(data), *fence)
+        return self._finish(sent, timeout)
 
     def append(
         self, key: Value, value: Value, timeout: Seconds | None = None, *, token: int | None = None
@@ -204,6 +243,7 @@ class Operations:
         timeout: Seconds | None = None,
         *,
         read: str | None = None,
+        prefix: Value | None = None,
     ) -> list[tuple[str, str]]:
         """Returns the keys of a range with their values, as pairs in key order.
 
@@ -214,12 +254,23 @@ class Operations:
             timeout: The longest time to wait, in seconds. None uses the cluster's option `timeout`.
             read: The consistency of the read: "linearizable", "leased", "follower", "stale" or "cached". None
                 means "linearizable".
+            prefix: Returns only the keys of the range that begin with this prefix.
         """
+        within = None if prefix is None else encode_prefix("scan", prefix)
         limit_text = "" if limit is None else str(int(limit))
-        return self._finish(self._submit("scan", _pairs, start, limit_text, end, read), timeout)
+        return self._finish(
+            self._submit("scan", _pairs, start, limit_text, end, read, prefix=within), timeout
+        )
 
-    def wait(self, key: Value, since: int | None = None, timeout: Seconds | None = None) -> Change:
-        """Waits until a key is written or deleted (docs/guides/locks.md).
+    def wait(
+        self,
+        key: Value | None = None,
+        since: int | None = None,
+        timeout: Seconds | None = None,
+        *,
+        prefix: Value | None = None,
+    ) -> Change:
+        """Waits until a key, or any key with a prefix, is written or deleted (docs/guides/locks.md).
 
         The call never misses a change, but it may return although the key has not changed.
 
@@ -228,17 +279,24 @@ class Operations:
             since: The log index after which changes count, usually the `index` of the previous result. None
                 returns the current value at once.
             timeout: The longest time to wait, in seconds. None waits without a limit.
+            prefix: Watches all keys that begin with this prefix, instead of one key.
 
         Returns:
-            The key's value, and the log index to pass to the next call.
+            The key's value, and the log index to pass to the next call. With `prefix` the value is None: read
+            the keys with :meth:`scan` after each wait.
 
         Raises:
             WaitTimeout: The key did not change in time.
         """
-        return self._block(self.start_wait(key, since, timeout))
+        return self._block(self.start_wait(key, since, timeout, prefix=prefix))
 
     def start_wait(
-        self, key: Value, since: int | None = None, timeout: Seconds | None = None
+        self,
+        key: Value | None = None,
+        since: int | None = None,
+        timeout: Seconds | None = None,
+        *,
+        prefix: Value | None = None,
     ) -> Pending[Change]:
         """Watches a key like :meth:`wait`, but returns a :class:`~quorate.Pending` at once.
 
@@ -247,8 +305,9 @@ class Operations:
             since: The log index after which changes count, usually the `index` of the previous result. None
                 returns the current value at once.
             timeout: The longest time to wait, in seconds. None waits without a limit.
+            prefix: Watches all keys that begin with this prefix, instead of one key.
         """
-        return start_wait(self._as_client(), key, since, timeout)
+        return start_wait(self._as_client(), key, prefix, since, timeout)
 
     def lock(self, name: Value, ttl: Seconds = 10, timeout: Seconds | None = None) -> Lock:
         """Takes a lock that expires unless it is renewed (docs/guides/locks.md).
@@ -493,6 +552,18 @@ def client_class(status: dict[str, Any]) -> type[Client]:
 
 def _read_mode(read: str | None) -> Any:
     return ffi.NULL if read is None else c_text(read)
+
+
+def _fence(token: int) -> int:
+    return unsigned("`token` is the number lock.token", token)
+
+
+def _token_of(lock: object, token: int | None) -> int:
+    if not isinstance(lock, Lock):
+        raise WrongTypeError(f"`lock` is the lock that client.lock(name) returns, not {lock!r}")
+    if token not in (None, lock.token):
+        raise ArgumentError("a put with `lock` is fenced by that lock, and by no other: leave out `token`")
+    return lock.token
 
 
 # --- conversions of answers; see components/machine/command.h ---

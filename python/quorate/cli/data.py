@@ -8,7 +8,6 @@ from collections.abc import Sequence
 from typing import Any
 
 import quorate as q
-from quorate._bridge.ffi import encode
 from quorate.cli.client import Answer, client_command
 from quorate.cli.command import Parser
 from quorate.cli.flags import (
@@ -24,18 +23,29 @@ from quorate.errors import (
 VALUE_MAX = 256 * 1024  # bytes, as in the core
 
 
-class FromInput(argparse.Action):
-    """The action of --stdin: the value comes from standard input, so VALUE is no longer required."""
+class InsteadOf(argparse.Action):
+    """The action of a flag that replaces a positional argument, which is then no longer required."""
+
+    def __init__(
+        self, option_strings: Sequence[str], dest: str, other: argparse.Action, **named: Any
+    ) -> None:
+        super().__init__(option_strings, dest, **named)
+        self._other = other
+
+    def __call__(
+        self, parser: argparse.ArgumentParser, namespace: argparse.Namespace, values: Any, *_: Any
+    ) -> None:
+        setattr(namespace, self.dest, True if self.nargs == 0 else values)
+        self._other.required = False
+
+
+class FromInput(InsteadOf):
+    """The action of --stdin: the value comes from standard input."""
 
     def __init__(
         self, option_strings: Sequence[str], dest: str, value: argparse.Action, **named: Any
     ) -> None:
-        super().__init__(option_strings, dest, nargs=0, default=False, **named)
-        self._value = value
-
-    def __call__(self, parser: argparse.ArgumentParser, namespace: argparse.Namespace, *_: Any) -> None:
-        namespace.stdin = True
-        self._value.required = False
+        super().__init__(option_strings, dest, value, nargs=0, default=False, **named)
 
 
 def _add_key_name(sub: Parser) -> None:
@@ -137,15 +147,25 @@ def cas(remote: q.Remote, arguments: argparse.Namespace) -> Answer:
 
 
 def delete_arguments(sub: Parser) -> None:
-    _add_key_name(sub)
+    add_timeout(sub)
+    key = sub.add_argument("key_name", metavar="KEY")
+    text = "atomically remove the keys with this prefix, instead of KEY"
+    sub.add_argument("--prefix", metavar="TEXT", action=InsteadOf, other=key, help=text)
     sub.add_argument("--fail", action="store_true", help="exit with 1 if there was no value")
 
 
 @client_command
 def delete(remote: q.Remote, arguments: argparse.Namespace) -> Answer:
-    """Removes a key."""
-    found = remote.delete(arguments.key_name, arguments.timeout)
-    text = "ok" if found else "there was no value"
+    """Removes a key, or the keys with a prefix."""
+    found: int
+    if arguments.prefix is None:
+        found = remote.delete(arguments.key_name, arguments.timeout)
+        text = "ok" if found else "there was no value"
+    elif arguments.key_name is None:
+        found = remote.delete(prefix=arguments.prefix, timeout=arguments.timeout)
+        text = f"deleted {found} {'key' if found == 1 else 'keys'}"
+    else:
+        raise ArgumentError("delete wants either a KEY or --prefix")
     return {"deleted": found}, text, NOT_SO if arguments.fail and not found else 0
 
 
@@ -165,18 +185,12 @@ def scan_arguments(sub: Parser) -> None:
 def scan(remote: q.Remote, arguments: argparse.Namespace) -> Answer:
     """Lists a range of keys."""
     start, end = arguments.start, arguments.end
-    if arguments.prefix is not None:
-        if start or end:
-            raise ArgumentError("scan wants START and END, or --prefix")
-        start, end = arguments.prefix, _prefix_end(arguments.prefix)
-    found = remote.scan(start, end, arguments.limit, arguments.timeout, read=arguments.read)
+    if arguments.prefix is not None and (start or end):
+        raise ArgumentError("scan wants START and END, or --prefix")
+    found = remote.scan(
+        start, end, arguments.limit, arguments.timeout, read=arguments.read, prefix=arguments.prefix
+    )
     if arguments.keys:
         return {"keys": [key for key, _ in found]}, "\n".join(key for key, _ in found) or None, 0
     pairs = [{"key": key, "value": value} for key, value in found]
     return {"pairs": pairs}, "\n".join(f"{key}\t{value}" for key, value in found) or None, 0
-
-
-def _prefix_end(prefix: str) -> bytes:
-    """The first key after all keys with this prefix; empty if there is no such key."""
-    least = encode(prefix).rstrip(b"\xff")
-    return least[:-1] + bytes([least[-1] + 1]) if least else b""

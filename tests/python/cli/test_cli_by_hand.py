@@ -66,6 +66,11 @@ def test_scan_and_delete(hand: ByHand) -> None:
     }
     assert said_here(hand, "delete", "a0", "--fail") == (0, b"ok\n", "")
     assert said_here(hand, "scan", "a0", "b") == (0, b"", "")
+    for wrong in (["--prefix", ""], ["b", "--prefix", "a/"]):
+        assert said_here(hand, "delete", *wrong)[0] == 2
+    assert said_here(hand, "delete", "--prefix", "a/") == (0, b"deleted 2 keys\n", "")
+    assert said_here(hand, "delete", "--prefix", "a/", "--fail")[0] == 1
+    assert said_here(hand, "get", "b")[1] == b"<b>\n"
 
 
 @pytest.mark.slow

@@ -12,6 +12,8 @@
 #include "cluster/json/values.h"
 #include "components/machine/command.h"
 #include "node/holdings.h"
+#include "node/keys.h"
+#include "node/shard/txn_commands.h"
 
 static void say_refused(struct cluster *c, uint16_t node, uint8_t kind, qrt_status status, struct error *e) {
     static const char *const what[] = {"", "no log", "no values to read", "no state of your own code"};
@@ -68,6 +70,37 @@ static void say_command(const struct command *c, struct buffer *out) {
                       (int)c->value.size, (const char *)c->value.data);
 }
 
+/* "transaction: if a = 1, delete a, put b = 1" */
+static void say_transaction(struct bytes steps, struct buffer *out) {
+    static const char *const verbs[] = {[STEP_IS] = "if",         [STEP_ABSENT] = "if no", [STEP_PUT] = "put",
+                                        [STEP_DELETE] = "delete", [STEP_READ] = "get",     [STEP_APPEND] = "append"};
+    struct transaction_step s;
+    for (struct reader r = reader_of(steps); transaction_step_next(&r, &s);) {
+        buffer_printf(out, "%s %s ", out->size ? "," : "transaction:", verbs[s.kind]);
+        buffer_append(out, s.key.data, s.key.size);
+        if (s.value.size) buffer_printf(out, " = %.*s", (int)s.value.size, (const char *)s.value.data);
+    }
+}
+
+/* Describes a command, and returns the name of its operation. NULL: it has no description. */
+static const char *say_operation(struct bytes data, struct command *command, struct buffer *out) {
+    struct coordination c = {0};
+    struct txn_command o;
+    if (keys_level(data) == KV_MANY_KEYS && !coordination_decode(data, &c) && txn_command_read(data, &o)) {
+        say_transaction(o.steps, out);
+        return "transaction";
+    }
+    if (c.kind == COORDINATION_DELETE_PREFIX) {
+        command->key = c.rest;
+        buffer_printf(out, "delete the prefix %.*s", (int)c.rest.size, (const char *)c.rest.data);
+        return "delete-prefix";
+    }
+    if (!command_decode(c.kind ? c.rest : data, command)) return NULL;
+    say_command(command, out);
+    if (c.kind) buffer_printf(out, ", bound to the lock with token %llu", (unsigned long long)c.token);
+    return command_name(command->operation);
+}
+
 static const struct {
     const char *name, *says; /* says: NULL if the entry's data is shown instead */
 } kinds[] = {
@@ -79,20 +112,22 @@ static const struct {
     [ENTRY_SESSIONS] = {"sessions", "how many sessions there may be"},
     [ENTRY_REPAIR] = {"repair", NULL},
     [ENTRY_MEMBER] = {"address", "where a member is"},
+    [ENTRY_SKIP] = {"skip", "a command that failed is skipped"},
+    [ENTRY_MACHINE] = {"machine", "the state machine is upgraded"},
     [ENTRY_LAST + 1] = {"unknown", "an entry of another version"},
 };
 
 static json_t *entry_value(struct cluster *c, uint64_t index, uint64_t term, uint8_t kind, struct bytes data) {
     struct buffer says = {0};
-    struct command command;
+    struct command command = {0};
     bool known = kind == ENTRY_COMMAND && machine_find(c->config.machine->name) == c->config.machine;
     int row = kind <= ENTRY_LAST ? kind : ENTRY_LAST + 1;
     const char *words = kinds[row].says;
     json_t *v =
         json_pack("{s:I, s:I, s:s}", "index", (json_int_t)index, "term", (json_int_t)term, "kind", kinds[row].name);
-    if (known && command_decode(data, &command)) {
-        say_command(&command, &says);
-        put_text(v, "operation", command_name(command.operation));
+    const char *operation = known ? say_operation(data, &command, &says) : NULL;
+    if (operation) {
+        put_text(v, "operation", operation);
         json_object_set_new(v, "key", text_value(command.key));
         json_object_set_new(v, "value", text_value(command.value));
     } else {

@@ -8,6 +8,7 @@
 #include "base/look.h"
 #include "base/text.h"
 #include "base/unicode.h"
+#include "components/machine/coordination.h"
 #include "node/shard/move_commands.h"
 #include "node/shard/txn_commands.h"
 #include "protocol/codec.h"
@@ -158,12 +159,23 @@ static const char *order_word(struct bytes command) {
     return txn_command_read(command, &transaction) ? steps[transaction.kind - TRANSACTION_ALONE] : NULL;
 }
 
+/* The name of a request about several keys, without shards. NULL: it is another request. */
+static const char *many_keys_word(struct bytes command) {
+    struct coordination c;
+    if (!coordination_decode(command, &c)) return transaction_is_whole(command) ? "transaction" : NULL;
+    if (c.ttl_ns) return NULL; /* a text for a custom machine */
+    if (c.kind == COORDINATION_WAIT_PREFIX) return "wait for prefix";
+    return c.kind == COORDINATION_BOUND ? "bound put" : c.kind == COORDINATION_DELETE_PREFIX ? "delete prefix" : NULL;
+}
+
 /* Describes a client's request, or a node's reply to it. */
 static void say_client_message(struct sentence *s, const struct message *m) {
     const struct wire_client_reply *reply = &m->as.client_reply;
     uint8_t operation = m->as.client_request.operation;
     const char *asks = operation == CLIENT_OPEN ? "opens a session" : operation == CLIENT_WRITE ? "write" : "read";
-    const char *order = m->group && m->kind == WIRE_CLIENT_REQUEST ? order_word(m->as.client_request.data) : NULL;
+    const char *order = m->kind != WIRE_CLIENT_REQUEST ? NULL
+                        : m->group                     ? order_word(m->as.client_request.data)
+                                                       : many_keys_word(m->as.client_request.data);
     struct txn_command o;
     if (order) asks = order;
     s->said = 0;

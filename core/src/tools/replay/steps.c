@@ -85,8 +85,8 @@ static void on_event(void *replay, const qrt_event *e, uint64_t number) {
     if (!request || !codec_decode(r->frame, &m)) return;
     struct coordination c;
     if (m.as.client_request.operation != CLIENT_RAW && coordination_decode(m.as.client_request.data, &c) &&
-        c.kind != COORDINATION_LIST)
-        *(c.kind == COORDINATION_WAIT ? &r->waits : &r->locks) = true;
+        c.kind != COORDINATION_LIST && (c.kind != COORDINATION_DELETE_PREFIX || c.token))
+        *(coordination_waits(c.kind) ? &r->waits : &r->locks) = true;
     if (r->tells && r->blind_from == INT64_MAX)
         replay_history_request(&r->history, e->node, life_of(r->at), &m, r->last);
 }
