@@ -530,7 +530,7 @@ class Client(Operations, ClientSlips, Finalized):
         return self._finish(self._submit("add", _integer, b"", str(int(delta))), timeout)
 
     def transaction(self, timeout: Seconds | None = None) -> KeyTransaction:
-        """Begins a transaction that reads and writes keys of any shards atomically (docs/guides/shards.md).
+        """Begins a transaction that reads and writes keys atomically (docs/reference/transactions.md).
 
         Args:
             timeout: The longest time to wait, in seconds. None uses the cluster's option `timeout`.
