@@ -59,8 +59,8 @@ def _add_read_mode(sub: Parser) -> None:
     sub.add_argument("--read", choices=kinds, help=text)
 
 
-def _add_value(sub: Parser) -> None:
-    value = sub.add_argument("value", metavar="VALUE")
+def _add_value(sub: Parser, nargs: str | None = None) -> None:
+    value = sub.add_argument("value", metavar="VALUE", nargs=nargs)
     text = "read the value from standard input, unchanged"
     sub.add_argument("--stdin", action=FromInput, value=value, help=text)
 
@@ -124,7 +124,7 @@ def cas_arguments(sub: Parser) -> None:
     _add_key_name(sub)
     sub.add_argument("expected", metavar="EXPECTED", nargs="?", help="the expected current value")
     sub.add_argument("--absent", action="store_true", help="set the key only if it has no value")
-    _add_value(sub)
+    _add_value(sub, "?")  # a required VALUE would take the word of EXPECTED, if a flag follows that word
 
 
 @client_command

@@ -48,6 +48,9 @@ def test_values_of_any_bytes(hand: ByHand) -> None:
         and said(hand, "get", "dash")[1] == b"-\n"
     )
     assert said(hand, "cas", "dash", "-", "--stdin", given=b"new") == (0, b"ok\n", "")
+    assert said(hand, "cas", "dash", "new", "--timeout", "99", "newer") == (0, b"ok\n", "")
+    assert said(hand, "cas", "dash", "--timeout", "99", "newer", "newest") == (0, b"ok\n", "")
+    assert said(hand, "cas", "fresh", "first", "--absent") == (0, b"ok\n", "")
     assert said(hand, "cas", "dash", "--absent", "other")[:2] == (1, b"")
     for words in (["put", "x", "v", "--stdin"], ["cas", "x", "v"], ["cas", "x", "--stdin"]):
         code, out, err = said(hand, *words)
