@@ -285,6 +285,15 @@ static void enter_caveat(struct campaign *c, uint64_t seed, long long seeds, con
     json_object_set_new(c->caveats, text_at(caveat, "kind"), copy);
 }
 
+/* A seed counts once for each kind. */
+static void enter_caveats(struct campaign *c, uint64_t seed, const json_t *caveats) {
+    for (enum caveat_kind kind = 0; kind < CAVEAT_KIND_COUNT; kind++) {
+        size_t i = 0;
+        while (i < json_array_size(caveats) && !caveat_is(json_array_get(caveats, i), kind)) i++;
+        if (i < json_array_size(caveats)) enter_caveat(c, seed, 1, json_array_get(caveats, i));
+    }
+}
+
 /* Records a finished seed. Called with the lock held. text: what its failure is listed with. */
 static void enter_seed(struct campaign *c, uint64_t i, const struct run_result *r, const char *text, double seconds) {
     qrt_campaign_row *row = &c->rows[i];
@@ -304,8 +313,7 @@ static void enter_seed(struct campaign *c, uint64_t i, const struct run_result *
     c->differed += r->differed;
     idle_add_run(c->directives, r->directives, row->seed, "");
     if (r->verdict != RUN_OK) enter_limits(c, row->seed, r->limits);
-    for (size_t k = 0; k < json_array_size(r->caveats); k++)
-        enter_caveat(c, row->seed, 1, json_array_get(r->caveats, k));
+    enter_caveats(c, row->seed, r->caveats);
     reached_wire(&c->asked.reach, r->received);
     if (!c->asked.grade && (row->verdict == RUN_VIOLATED || row->verdict == RUN_STUCK))
         note_failure(c, row, failure_value(c, row->seed, r, text), !r->real_time && !r->differed);

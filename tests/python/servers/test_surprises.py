@@ -1,0 +1,31 @@
+"""What a run of servers must not hide, overwrite or pass over in silence."""
+
+from pathlib import Path
+
+import pytest
+import quorate as q
+from program_support import virtual
+
+pytestmark = virtual
+IDLE = {"command": "sleep 1000", "ready": "true"}
+CALL = "bash -c ': </dev/tcp/{address}/1' 2>/dev/null || :; "  # the server refuses it
+
+
+@pytest.fixture(autouse=True)
+def _in_a_folder(tmp_path, monkeypatch):
+    monkeypatch.chdir(tmp_path)
+
+
+def checked(server, logs="logs", plan=None, **options):
+    with q.Cluster(server, seed=1, logs=logs, recovery=1, **options) as c:
+        if plan:
+            c.apply(plan)
+        c.load()
+        return c.check()
+
+
+def test_two_idle_faults_are_a_caveat_of_the_campaign():
+    server = q.Server(**IDLE, test=CALL + "sleep 4")
+    with pytest.warns(UserWarning, match="only one node"):
+        found = q.campaign(server, 1, nodes=1, nemesis="partition,loss", time_limit=4, jobs=1)
+    assert "fault-never-happened" in [c.kind for c in found.caveats]
