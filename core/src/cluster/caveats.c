@@ -62,7 +62,8 @@ static const char *fault_between_nodes(const struct cluster *c) {
     const char *name = protocol_server(c->config.protocol) && cluster_workload(c)->latency ? "latency" : NULL;
     for (size_t i = 0; i < log.count; i++) {
         const struct fault_record *r = &log.records[i];
-        if (verb_scope(r->verb) == SCOPE_LINK && !r->single && r->from < QRT_CLIENT && r->to < QRT_CLIENT)
+        bool splits = (r->verb == FAULT_PARTITION || r->verb == FAULT_CUT) && r->nodes > 1 && !r->clients.count;
+        if ((splits || verb_scope(r->verb) == SCOPE_LINK) && !r->single && r->from < QRT_CLIENT && r->to < QRT_CLIENT)
             name = fault_verb_name(r->verb);
     }
     fault_log_free(&log);
@@ -77,8 +78,9 @@ static void add_unreached_links(const struct cluster *c, struct outcome *o) {
     outcome_caveat(
         o, CAVEAT_FAULT_NEVER_HAPPENED, "'%s' reached no link\n  it hits only the links between nodes, and %s", fault,
         !server ? "there is only one node: use more nodes"
-                : "no node sent anything to another. To hit the link of the test or the first client, give a plan's "
-                  "fault \"from\": \"c1\", \"both\": true; or define the server under [services.NAME]");
+                : "no node sent anything to another. To hit the link of the test or the first client, name \"c1\" in a "
+                  "plan's fault, "
+                  "such as a loss with \"from\": \"c1\", \"both\": true; or define the server under [services.NAME]");
 }
 
 /* A test may ignore the error of a refused call. */

@@ -29,3 +29,8 @@ def test_two_idle_faults_are_a_caveat_of_the_campaign():
     with pytest.warns(UserWarning, match="only one node"):
         found = q.campaign(server, 1, nodes=1, nemesis="partition,loss", time_limit=4, jobs=1)
     assert "fault-never-happened" in [c.kind for c in found.caveats]
+
+
+def test_a_partition_of_nodes_that_never_talk_is_a_caveat():
+    result = checked(q.Server(**IDLE, test=CALL + "sleep 4"), nodes=2, nemesis="partition", time_limit=4)
+    assert "'partition' reached no link" in str(result)
