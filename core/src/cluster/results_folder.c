@@ -8,39 +8,35 @@
 #include "base/file.h"
 #include "guest/disk/disk.h"
 
-/* A directory that existed may have the user's files too. */
-static void mark_results(const char *folder, bool is_new) {
-    static const char text[] = "This file hides Quorate's results from the servers that it tests.\n";
-    char *only = mem_format("%s/" MARK_RESULTS_ONLY, folder);
-    char *too = mem_format("%s/" MARK_RESULTS_TOO, folder);
-    struct os_about about;
-    bool marked = os_about(only, &about) || os_about(too, &about);
-    int fd = marked ? -1 : os_open(is_new ? only : too, OS_REPLACE, OS_PUBLIC);
-    if (fd >= 0) file_write(fd, text, sizeof text - 1);
-    if (fd >= 0) os_close(fd);
-    free(only);
-    free(too);
-}
-
-bool results_folder_make(const char *folder, enum os_access access, bool hidden) {
-    char *parent = mem_string(folder);
-    for (char *end = parent; (end = strpbrk(end, OS_SEPARATORS)); end++) {
-        *end = 0;
-        if (os_folder_make(parent, access) && hidden) mark_results(parent, true);
-        *end = folder[end - parent];
-    }
-    free(parent);
-    bool is_new = os_folder_make(folder, access);
-    if (!is_new && errno != EEXIST) return false;
-    if (hidden) mark_results(folder, is_new);
-    return true;
-}
-
 static bool folder_has(const char *folder, const char *name, const char *ending) {
     char *path = mem_format("%s/%s%s", folder, name, ending);
     bool exists = os_about(path, &(struct os_about){0});
     free(path);
     return exists;
+}
+
+static void mark_results(const char *folder, const char *mark) {
+    static const char text[] = "This file hides Quorate's results from the servers that it tests.\n";
+    if (folder_has(folder, MARK_RESULTS_ONLY, "") || folder_has(folder, mark, "")) return;
+    char *path = mem_format("%s/%s", folder, mark);
+    int fd = os_open(path, OS_REPLACE, OS_PUBLIC);
+    if (fd >= 0) file_write(fd, text, sizeof text - 1);
+    if (fd >= 0) os_close(fd);
+    free(path);
+}
+
+bool results_folder_make(const char *folder, enum os_access access, bool hidden) {
+    char *parent = mem_string(folder);
+    for (char *end = parent; (end = strpbrk(end, OS_SEPARATORS)) && end[strspn(end, OS_SEPARATORS)]; end++) {
+        *end = 0;
+        if (os_folder_make(parent, access) && hidden) mark_results(parent, MARK_RESULTS_BELOW);
+        *end = folder[end - parent];
+    }
+    free(parent);
+    bool is_new = os_folder_make(folder, access);
+    if (!is_new && errno != EEXIST) return false;
+    if (hidden) mark_results(folder, is_new ? MARK_RESULTS_ONLY : MARK_RESULTS_TOO);
+    return true;
 }
 
 /* No pattern tells a service's log from the user's files, so each log gets its own mark. */

@@ -34,3 +34,12 @@ def test_two_idle_faults_are_a_caveat_of_the_campaign():
 def test_a_partition_of_nodes_that_never_talk_is_a_caveat():
     result = checked(q.Server(**IDLE, test=CALL + "sleep 4"), nodes=2, nemesis="partition", time_limit=4)
     assert "'partition' reached no link" in str(result)
+
+
+def test_the_parent_of_the_results_shows_the_users_files():
+    server = q.Server(**IDLE, test=CALL + "echo $(find .)")
+    checked(server, "build/runs/logs", nodes=1)
+    assert Path("build/runs/logs/test.log").read_text() == ".\n"
+    Path("build/app").touch()
+    checked(server, "build/runs/logs", nodes=1)
+    assert Path("build/runs/logs/test.log").read_text() == ". ./build ./build/app\n"

@@ -29,9 +29,11 @@
 #define DISK_LOSSES_MAX 64
 
 /* A run must not depend on the results of earlier runs. So no server sees a directory of the host that has the first of
- * these files, nor Quorate's own files in a directory that has the second. */
+ * these files, nor Quorate's own files in a directory that has the second. The third is in a directory that Quorate has
+ * created above its results, such as build/. That one is hidden only until the user puts something into it. */
 #define MARK_RESULTS_ONLY ".quorate-results"
 #define MARK_RESULTS_TOO ".quorate-results-too"
+#define MARK_RESULTS_BELOW ".quorate-results-below"
 
 struct node_disk_config {
     uint64_t seed;

@@ -167,6 +167,22 @@ static bool has_mark(const char *folder, const char *mark) {
     return !access(path, F_OK);
 }
 
+static bool is_result(const struct node_disk *d, const char *folder, const char *name, const char *path);
+
+static bool has_only_results(const struct node_disk *d, const char *folder) {
+    if (has_mark(folder, MARK_RESULTS_ONLY)) return true;
+    DIR *host = has_mark(folder, MARK_RESULTS_BELOW) ? opendir(folder) : NULL;
+    bool only = host != NULL;
+    for (const struct dirent *one; only && (one = readdir(host));) {
+        if (!strcmp(one->d_name, ".") || !strcmp(one->d_name, "..")) continue;
+        char *path = mem_format("%s/%s", folder, one->d_name);
+        only = is_result(d, folder, one->d_name, path);
+        free(path);
+    }
+    if (host) closedir(host);
+    return only;
+}
+
 static bool is_result(const struct node_disk *d, const char *folder, const char *name, const char *path) {
     static const char *const ours[] = {"run.json",  "*.run.json", "history.edn", "plot.svg",
                                        "view.html", "test.log",   "leader.log",  "[nc][0-9]*.log",
@@ -174,10 +190,11 @@ static bool is_result(const struct node_disk *d, const char *folder, const char 
     char own_mark[DISK_PATH_MAX];
     const char *below = d->config.home;
     if (text_skip(&below, path) && (!*below || *below == '/')) return false;
+    if (!strcmp(name, MARK_RESULTS_BELOW)) return true;
     for (size_t i = 0; i < sizeof ours / sizeof *ours; i++)
         if (!fnmatch(ours[i], name, 0) && has_mark(folder, MARK_RESULTS_TOO)) return true;
     text_format(own_mark, sizeof own_mark, MARK_RESULTS_TOO ".%s", name); /* of a service's log */
-    return (!fnmatch("*.log", name, 0) && has_mark(folder, own_mark)) || has_mark(path, MARK_RESULTS_ONLY);
+    return (!fnmatch("*.log", name, 0) && has_mark(folder, own_mark)) || has_only_results(d, path);
 }
 
 static int look_up(struct node_disk *d, struct inode *folder, const char *name, struct inode **out) {
