@@ -101,6 +101,10 @@ static qrt_status server_fits(const void *options, uint16_t members, struct erro
         why = "its own client decides which node it asks: leave out resend_after and replies";
     if (why) return error_set(e, QRT_EUNSUPPORTED, "a server cannot run with these options, because %s", why);
     if (*o->logs) results_folder_make(o->logs, OS_PRIVATE, true); /* `fits` reports an error */
+    if (*o->logs && !results_folder_reserve(o->logs, "merged"))
+        return error_set(e, QRT_EINVAL,
+                         "the results would replace your own merged.log in %.300s: save them in another directory",
+                         o->logs);
     return fits(options, members, e);
 }
 

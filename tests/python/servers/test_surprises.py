@@ -43,3 +43,13 @@ def test_the_parent_of_the_results_shows_the_users_files():
     Path("build/app").touch()
     checked(server, "build/runs/logs", nodes=1)
     assert Path("build/runs/logs/test.log").read_text() == ". ./build ./build/app\n"
+
+
+def test_the_users_own_merged_log_stays():
+    server = q.Server(**IDLE, test=CALL)
+    Path("merged.log").write_text("mine")
+    with pytest.raises(q.UsageError, match=r"your own merged\.log"):
+        checked(server, ".", nodes=1)
+    assert Path("merged.log").read_text() == "mine"
+    Path("merged.log").unlink()
+    assert checked(server, ".", nodes=1).ok and checked(server, ".", nodes=1).ok

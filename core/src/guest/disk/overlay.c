@@ -184,16 +184,16 @@ static bool has_only_results(const struct node_disk *d, const char *folder) {
 }
 
 static bool is_result(const struct node_disk *d, const char *folder, const char *name, const char *path) {
-    static const char *const ours[] = {"run.json",  "*.run.json", "history.edn", "plot.svg",
-                                       "view.html", "test.log",   "leader.log",  "[nc][0-9]*.log",
-                                       "*.files",   "*.root",     "merged.log",  MARK_RESULTS_TOO "*"};
+    static const char *const ours[] = {"run.json",  "*.run.json", "history.edn",       "plot.svg",
+                                       "view.html", "test.log",   "leader.log",        "[nc][0-9]*.log",
+                                       "*.files",   "*.root",     MARK_RESULTS_TOO "*"};
     char own_mark[DISK_PATH_MAX];
     const char *below = d->config.home;
     if (text_skip(&below, path) && (!*below || *below == '/')) return false;
     if (!strcmp(name, MARK_RESULTS_BELOW)) return true;
     for (size_t i = 0; i < sizeof ours / sizeof *ours; i++)
         if (!fnmatch(ours[i], name, 0) && has_mark(folder, MARK_RESULTS_TOO)) return true;
-    text_format(own_mark, sizeof own_mark, MARK_RESULTS_TOO ".%s", name); /* of a service's log */
+    text_format(own_mark, sizeof own_mark, MARK_RESULTS_TOO ".%s", name); /* of a reserved log */
     return (!fnmatch("*.log", name, 0) && has_mark(folder, own_mark)) || has_only_results(d, path);
 }
 
