@@ -53,3 +53,9 @@ def test_the_users_own_merged_log_stays():
     assert Path("merged.log").read_text() == "mine"
     Path("merged.log").unlink()
     assert checked(server, ".", nodes=1).ok and checked(server, ".", nodes=1).ok
+
+
+def test_the_report_has_the_warning_of_a_tests_fault():
+    test = CALL + "quorate-fault help; quorate-fault partition web db; sleep 1"
+    report = str(checked(q.Server(services={"web": IDLE, "db": IDLE, "cache": IDLE}, test=test)))
+    assert "also cuts cache off" in report and "usage" not in report

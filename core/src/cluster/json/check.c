@@ -19,6 +19,7 @@
 #include "cluster/transaction.h"
 #include "cluster/versioned.h"
 #include "guest/process/limits_met.h"
+#include "guest/server/run_log.h"
 
 #define CHECK_SECONDS 60
 #define BYZANTINE_NAMED 10 /* in a note; more are counted */
@@ -164,6 +165,7 @@ static void add_notes(struct cluster *c, const struct runtime_counts *counts, js
     if (own_query_raised(c, note, sizeof note)) json_array_append_new(notes, words_value(note));
     if (c->judged.workload && rpc_say_thin(c, note, sizeof note)) json_array_append_new(notes, json_string(note));
     if (c->judged.note) json_array_append_new(notes, json_string(c->judged.note));
+    if (counts->log && counts->log->warning) json_array_append_new(notes, words_value(counts->log->warning));
     if (c->differs) json_array_append_new(notes, json_pack("s+", "warning: ", c->differs));
     if (program_in_real_time(c))
         json_array_append_new(notes, json_string("the programs ran in real time, so this run cannot be repeated"));

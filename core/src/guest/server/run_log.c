@@ -71,5 +71,6 @@ void run_log_free(struct run_log *log) {
     if (log->file >= 0) os_close(log->file);
     free(log->lines);
     free(log->readers);
+    free(log->warning);
     buffer_free(&log->text);
 }

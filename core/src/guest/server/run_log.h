@@ -34,6 +34,7 @@ struct run_log {
     size_t traceback_count;
     struct stack_reader *readers; /* by node */
     size_t reader_count, reader_capacity;
+    char *warning; /* the first that a fault of the test has caused, or NULL */
 };
 
 void run_log_begin(struct run_log *log, const char *directory); /* "": the logs are not saved */

@@ -113,6 +113,8 @@ static void take_call(struct sim *s, const char *text) {
         return answer(s, &call);
     }
     if (warning) error_set(&call.answer, QRT_OK, "%s", warning);
+    if (warning && call.timeout < 0 && !s->servers->log.warning)
+        s->servers->log.warning = mem_format("warning: in your test, %s", warning);
     if (call.timeout < 0)
         inject(s, &call);
     else
