@@ -50,7 +50,8 @@ static struct node_disk *make(const struct runtime_config *c, uint16_t node) {
         (uint64_t)c->options.seed, node, strict, !strict && revision_has(o->rpc.revision, BEHAVIOUR_EXT4_JOURNAL),
         c->options.sync, c->options.disk_jitter, protocol_server(c->protocol) ? PREPARED : NULL,
         protocol_server(c->protocol) ? program_folder(c->protocol) : NULL,
-        revision_has(o->rpc.revision, BEHAVIOUR_MAPPED_WRITES_LOST)});
+        revision_has(o->rpc.revision, BEHAVIOUR_MAPPED_WRITES_LOST),
+        revision_has(o->rpc.revision, BEHAVIOUR_HOLES_NEED_ROOM)});
     const struct server *server = protocol_server(c->protocol);
     bool tests = node == QRT_CLIENT + 1 && o->rpc.workload == RPC_TEST;
     const char *home = server && tests ? server->common.folder : program_folder(c->protocol);

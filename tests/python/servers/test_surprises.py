@@ -59,3 +59,13 @@ def test_the_report_has_the_warning_of_a_tests_fault():
     test = CALL + "quorate-fault help; quorate-fault partition web db; sleep 1"
     report = str(checked(q.Server(services={"web": IDLE, "db": IDLE, "cache": IDLE}, test=test)))
     assert "also cuts cache off" in report and "usage" not in report
+
+
+@pytest.mark.parametrize(("revision", "failed"), [(3, []), (4, ["hole"])])
+def test_a_hole_needs_room_on_a_full_disk(revision, failed):
+    setup = "truncate -s 64K hole; fallocate -l 64K reserved; head -c 64K /dev/zero >written"
+    write = "dd if=/dev/zero of=$f bs=1K seek=9 count=1 conv=notrunc 2>/dev/null || echo $f"
+    command = f"sleep 3; for f in hole reserved written; do {write}; done; sleep 99"
+    server = q.Server(setup=setup, command=command, ready="true", test=CALL + "sleep 4")
+    assert checked(server, plan=q.Plan().at(1, "fill", node=1), nodes=1, revision=revision).ok
+    assert Path("logs/n0.log").read_text().split() == failed

@@ -115,6 +115,7 @@ static void note_size(struct node_disk *d, struct inode *file, enum undo_kind ki
         add_undo(d, file, (struct undo){kind, 0, file->size, size, NULL, file->layout_entry, UINT64_MAX});
     blocks_fill(file, size - written, size);
     if (size < file->size) blocks_drop(file, size, INT64_MAX);
+    if (size < file->size) file->allocated = least(file->allocated, size);
     lookup_free(&file->saved);
     file->size = size;
     set_space(d, file, file->space + written);
@@ -255,12 +256,25 @@ int contents_resize(struct node_disk *d, struct inode *file, int64_t size) {
     return error;
 }
 
+/* Whether the bytes [from, to) of the file have a block that was neither written nor allocated. */
+static bool needs_new_block(struct node_disk *d, struct inode *file, int64_t from, int64_t to) {
+    if (!d->config.holes_need_room || file->mapped) return false;
+    for (int64_t at = from - from % BLOCK_BYTES; at < to; at += BLOCK_BYTES) {
+        size_t block = (size_t)(at / BLOCK_BYTES);
+        mapped_compare(d, file, at, at + BLOCK_BYTES);
+        bool written = block / 8 < file->block_bytes && file->blocks[block / 8] >> block % 8 & 1;
+        if (!written && at >= file->allocated) return true;
+    }
+    return false;
+}
+
 int contents_write(struct node_disk *d, struct inode *file, int64_t offset, int64_t size) {
     if (size <= 0) return 0;
     if (disk_fails(d, file, false)) return -EIO;
     begin_change(d, file);
     if (offset < 0) offset = file->size;
-    if (size > file->size - offset && !space_left(d)) return -ENOSPC;
+    if (!space_left(d) && (size > file->size - offset || needs_new_block(d, file, offset, offset + size)))
+        return -ENOSPC;
     redirty(d, file, offset, least(offset, SIZE_MAX_BYTES) + size);
     if (offset > file->size) return set_size(d, file, offset);
     int64_t overwritten = least(size, file->size - offset);
@@ -299,6 +313,7 @@ int contents_allocate(struct node_disk *d, struct inode *file, int mode, int64_t
     if (punches || mode & FALLOC_FL_ZERO_RANGE) clear_range(d, file, offset, end);
     int error = end > file->size && !(mode & FALLOC_FL_KEEP_SIZE) ? contents_resize(d, file, end) : 0;
     if (!punches && more > 0) set_space(d, file, file->space + more);
+    if (!punches && end > file->allocated) file->allocated = end;
     return error;
 }
 

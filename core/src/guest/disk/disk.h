@@ -45,6 +45,7 @@ struct node_disk_config {
     const char *prepared;
     const char *home; /* of a server: its directory, which no mark hides. NULL: marks hide nothing */
     bool shadows;     /* mapped files have a shadow copy. Else a power cut takes nothing from them */
+    bool holes_need_room;
 };
 
 struct disk_loss { /* what one power cut took from one file */

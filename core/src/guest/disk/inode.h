@@ -53,6 +53,7 @@ struct inode {
     bool listed;   /* all names of the host's folder are among them */
 
     int64_t size, space;   /* of an own file; space: the size without holes */
+    int64_t allocated;     /* where its furthest fallocate has ended */
     bool mapped;           /* writes may bypass us, so it has no undo log */
     struct shadow *shadow; /* mapped.c; NULL: it has none */
     struct undo *undos;
