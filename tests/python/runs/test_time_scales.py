@@ -121,9 +121,10 @@ def test_a_slow_recovery_gets_its_time_at_every_scale():
     assert found.ok and scales(found) == [0.15, 150]
 
 
-def test_a_stuck_seed_of_a_given_plan_names_the_long_timer():
+def test_a_slow_recovery_gets_its_time_under_a_given_plan():
     plan = q.Plan().at(1, "crash", node="all", for_=1)
-    found = campaign(RecoversSlowly, 1, plan=plan)
+    assert campaign(RecoversSlowly, 1, plan=plan).ok
+    found = campaign(type("Hasty", (RecoversSlowly,), {"fault_model": {"time_scale": 0.15}}), 1, plan=plan)
     assert found.stuck and "the timer 'ready' is set to 60 s" in str(found)
     stated = type("Stated", (RecoversSlowly,), {"fault_model": {"time_scale": 60}})
     assert campaign(stated, 1, plan=plan).ok
@@ -209,6 +210,18 @@ def test_draws_repeats_release_0_6():
 @pytest.mark.parametrize("slow", [{"sync": "2s"}, {"write": ["1ms", "2s"]}, {"delay": "1ms..2s"}])
 def test_slow_hardware_sets_the_shortest_scale(slow):
     assert scales(campaign(TimesRequests, 3, **slow)) == [15]
+
+
+def test_clients_wait_for_a_slow_disk_under_a_given_plan():
+    class Stores(Answers):
+        def on_propose(self, value, ticket):
+            self.persist(1)
+            self.reply(ticket)
+
+    def all_answered(run):
+        return " ok, 0 failed, 0 unknown" in str(run.cluster.check())
+
+    campaign(Stores, 1, plan=q.Plan().delay(0.01, at=1), sync="2s", properties=[all_answered]).assert_ok()
 
 
 def test_settle_fits_the_timers_under_a_given_plan():

@@ -21,6 +21,7 @@ struct pilot_log {
 
 /* Calls the protocol's code, and fills the empty log. */
 struct time_scales pilot_scales(const struct draw_request *request, struct pilot_log log);
+int64_t pilot_hardware_scale(const struct draw_request *request); /* see 4. */
 /* By which factor a time limit for one seed must grow, to allow for the most costly scale. */
 int64_t pilot_effort(const struct time_scales *scales);
 /* The scale of a plan that is generated without a campaign. It too may call the protocol's code. */

@@ -1,6 +1,7 @@
 /* See time_scale.h. */
 #include "tools/draw/time_scale.h"
 
+#include "tools/draw/pilot.h"
 #include "tools/draw/rpc_run.h"
 
 #define STREAM 70
@@ -46,8 +47,15 @@ static void scale_plan(struct plan *plan, const struct fault_model *model, doubl
     }
 }
 
-static void scale_clients(struct workload *w, const struct draw_request *request, double factor) {
-    w->think_ns = scaled(w->think_ns, factor);
+static void scale_timeouts(struct run_spec *spec, const struct draw_request *request, double factor) {
+    struct workload *w = &spec->workload;
+    struct rpc_options served;
+    if (factor == 1) return;
+    if (spec_workload(spec, request->protocol, &served)) {
+        if (!is_given(request, "request_timeout"))
+            set_time(spec, "request_timeout", least_of(scaled(served.request_timeout, factor), HOUR_NS));
+        return;
+    }
     w->retry_ns = scaled(w->retry_ns, factor);
     w->timeout_ns = scaled(w->timeout_ns, factor);
     if (request->workload) workload_parse(w, bytes_text(request->workload), &(struct error){0});
@@ -59,8 +67,6 @@ static void scale_named_workload(struct run_spec *spec, const struct draw_reques
     text_format(rate, sizeof rate, "%.17g", o->rate / factor < RATE_MAX ? o->rate / factor : RATE_MAX);
     if (!is_given(request, "rate")) spec_replace(spec, "rate", rate);
     if (!is_given(request, "time_limit")) set_time(spec, "time_limit", scaled(o->time_limit, factor));
-    if (!is_given(request, "request_timeout"))
-        set_time(spec, "request_timeout", least_of(scaled(o->request_timeout, factor), HOUR_NS));
 }
 
 /* The timeout must fit the interval, so a given one fixes both. */
@@ -138,7 +144,8 @@ void time_scale_apply(struct run_spec *spec, const struct draw_request *request,
     if (spec_workload(spec, request->protocol, &served))
         scale_named_workload(spec, request, &served, factor);
     else
-        scale_clients(&spec->workload, request, factor);
+        spec->workload.think_ns = scaled(spec->workload.think_ns, factor);
+    scale_timeouts(spec, request, factor); /* which also restores a given think time */
     if (factor < 1 && !request->protocol->model->synchrony) speed_up_hardware(spec, request, factor);
 }
 
@@ -163,7 +170,10 @@ void time_scale_draw(struct run_spec *spec, const struct draw_request *request, 
     struct draw_request unscaled = *request;
     unscaled.scales = NULL;
     spec_draw(spec, &unscaled, seed);
-    if (!time_scale_is_fixed(spec, request)) {
+    if (time_scale_is_fixed(spec, request)) {
+        int64_t slow = pilot_hardware_scale(request);
+        if (slow > RUN_TIME_SCALE_NS) scale_timeouts(spec, request, factor_to(spec, slow));
+    } else {
         int64_t limit = is_given(request, "time_limit") ? time_of(spec, "time_limit") : 0;
         int64_t scale = time_scale_sample(request->scales, seed, limit ? limit : INT64_MAX);
         double factor = factor_to(spec, scale), links = factor_to(spec, least_of(scale, request->scales->links));

@@ -28,5 +28,6 @@ int64_t time_scale_sample(const struct time_scales *scales, uint64_t seed, int64
 void time_scale_draw(struct run_spec *spec, const struct draw_request *request, uint64_t seed);
 /* Scales the run's plan, which must not be the user's, and all other times that the request leaves open. */
 void time_scale_apply(struct run_spec *spec, const struct draw_request *request, int64_t scale_ns);
-/* Whether the run's faults are the user's: a plan, or a nemesis. Then only its recovery is scaled. */
+/* Whether the run's faults are the user's: a plan, or a nemesis. Then only its recovery is scaled, and its clients'
+ * timeouts if the hardware is slow. */
 bool time_scale_is_fixed(const struct run_spec *spec, const struct draw_request *request);
