@@ -21,7 +21,6 @@
  * participants gives them nothing to judge. */
 #include "check/atomic.h"
 
-#include <inttypes.h>
 #include <stdlib.h>
 
 #include "base/hash.h"
@@ -116,8 +115,14 @@ static unsigned node_of(uint64_t id) {
     return (unsigned)(id >> 48);
 }
 
-static uint64_t sequence_of(uint64_t id) {
-    return id & 0xffffffffffffu;
+struct transaction_name {
+    char text[32];
+};
+
+static struct transaction_name name_of_transaction(uint64_t id) {
+    struct transaction_name name;
+    trace_print_index(name.text, sizeof name.text, id);
+    return name;
 }
 
 /* ---- states ---- */
@@ -203,22 +208,22 @@ static void judge_same_decision(struct step *s) {
     if (t->outcome && t->outcome != e->detail)
         judge_violate(s->judge, ATOMICITY,
                       (struct counterpart){.kinds = KIND(DECIDE), .node = t->first, .detail = t->outcome},
-                      "n%u %s transaction n%u:%" PRIu64 ", which n%u had %s", e->node, did(e->detail), node_of(t->id),
-                      sequence_of(t->id), t->first, did(t->outcome));
+                      "n%u %s transaction %s, which n%u had %s", e->node, did(e->detail),
+                      name_of_transaction(t->id).text, t->first, did(t->outcome));
     if (s->mine->part.decision && s->mine->part.decision != e->detail)
         judge_violate(s->judge, DECISION_STABLE,
                       (struct counterpart){.kinds = KIND(DECIDE), .node = e->node, .detail = s->mine->part.decision},
-                      "n%u %s transaction n%u:%" PRIu64 ", which it had %s before", e->node, did(e->detail),
-                      node_of(t->id), sequence_of(t->id), did(s->mine->part.decision));
+                      "n%u %s transaction %s, which it had %s before", e->node, did(e->detail),
+                      name_of_transaction(t->id).text, did(s->mine->part.decision));
 }
 
 static void unknown_participants(struct step *s, size_t property, const struct seen *t) {
     judge_unknown(
         s->judge, property,
-        "transaction n%u:%" PRIu64
+        "transaction %s"
         " was %s, but its participants are not known: it began in an earlier run, or no event gave their number. In "
         "your own protocol, note it as the term of a state event with detail %d",
-        node_of(t->id), sequence_of(t->id), did(property == COMMIT_VALIDITY ? 1 : 2), QRT_TRANSACTION_BEGUN);
+        name_of_transaction(t->id).text, did(property == COMMIT_VALIDITY ? 1 : 2), QRT_TRANSACTION_BEGUN);
 }
 
 static void judge_commit(struct step *s) {
@@ -233,13 +238,13 @@ static void judge_commit(struct step *s) {
     if (t->refuser)
         judge_violate(s->judge, COMMIT_VALIDITY,
                       (struct counterpart){.kinds = KIND(VOTE), .node = t->refuser, .detail = QRT_VOTE_NO},
-                      "n%u committed transaction n%u:%" PRIu64 ", but n%u had voted no", s->event->node, node_of(t->id),
-                      sequence_of(t->id), t->refuser);
+                      "n%u committed transaction %s, but n%u had voted no", s->event->node,
+                      name_of_transaction(t->id).text, t->refuser);
     else if (t->participants && t->agreed < t->participants)
         judge_violate(s->judge, COMMIT_VALIDITY,
                       (struct counterpart){.kinds = KIND(STATE), .detail = QRT_TRANSACTION_BEGUN},
-                      "n%u committed transaction n%u:%" PRIu64 " when only %u of %u participant(s) had voted yes",
-                      s->event->node, node_of(t->id), sequence_of(t->id), t->agreed, t->participants);
+                      "n%u committed transaction %s when only %u of %u participant(s) had voted yes", s->event->node,
+                      name_of_transaction(t->id).text, t->agreed, t->participants);
 }
 
 static bool undisturbed(const struct atomic *a, const struct seen *t) {
@@ -256,9 +261,9 @@ static void judge_abort(struct step *s) {
     if (!t->participants && t->agreed && undisturbed(s->atomic, t)) unknown_participants(s, NON_TRIVIALITY, t);
     if (!must_commit(s->atomic, t)) return;
     judge_violate(s->judge, NON_TRIVIALITY, against(KIND(VOTE), 0, 0, 0),
-                  "n%u aborted transaction n%u:%" PRIu64
+                  "n%u aborted transaction %s"
                   ", though all %u participants had voted yes and nothing had failed",
-                  t->aborter, node_of(t->id), sequence_of(t->id), t->participants);
+                  t->aborter, name_of_transaction(t->id).text, t->participants);
 }
 
 /* A vote can show that an earlier decision was wrong. first: the node had not voted before. */
@@ -271,8 +276,8 @@ static void judge_late_vote(struct step *s, bool first) {
         judge_count(s->judge, COMMIT_VALIDITY);
         judge_violate(s->judge, COMMIT_VALIDITY,
                       (struct counterpart){.kinds = KIND(DECIDE), .node = t->first, .detail = 1},
-                      "n%u votes no on transaction n%u:%" PRIu64 ", which n%u has committed", s->event->node,
-                      node_of(t->id), sequence_of(t->id), t->first);
+                      "n%u votes no on transaction %s, which n%u has committed", s->event->node,
+                      name_of_transaction(t->id).text, t->first);
     }
     if (!t->aborter || !first) return;
     if (must_commit(a, t)) judge_count(s->judge, NON_TRIVIALITY);
@@ -299,9 +304,9 @@ static void on_decide(struct step *s) {
     if (e->detail != 1 && e->detail != 2) {
         for (size_t p = 0; p < PROPERTIES && (e->detail || !a->shares_decisions); p++)
             judge_unknown(s->judge, p,
-                          "n%u decided transaction n%u:%" PRIu64
+                          "n%u decided transaction %s"
                           " with the outcome %u: decide with outcome=1 to commit, or outcome=2 to abort",
-                          e->node, node_of(e->index), sequence_of(e->index), e->detail);
+                          e->node, name_of_transaction(e->index).text, e->detail);
         return;
     }
     judge_same_decision(s);

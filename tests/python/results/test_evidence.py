@@ -132,6 +132,7 @@ def test_an_event_that_cannot_be_judged_earns_no_ok():
         c.propose("a", node=1)
         result = c.check()
     assert result.verdict == "unknown" and "outcome=1" in result["atomicity"].text
+    assert result["atomicity"].text.split()[3].isdigit()  # the class has numbered its transaction
     found = q.campaign(Forgets, 2, events=200)
     assert not found.ok and found.unknown == 2 and not found.violations
     assert found.why_unknown["atomicity"].startswith("in 2 seeds; seed 1: n")
