@@ -69,11 +69,6 @@ static json_t *parsed(struct buffer *b) {
     return v;
 }
 
-bool spec_has(const struct run_spec *spec, enum behaviour behaviour) {
-    const char *revision = spec_get(spec, "revision");
-    return revision_has(revision ? atoll(revision) : 0, behaviour);
-}
-
 void spec_print(const struct run_spec *spec, uint64_t hash, json_t *violated, struct buffer *out) {
     struct buffer part = {0};
     char hex[20];

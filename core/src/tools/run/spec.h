@@ -102,7 +102,6 @@ void spec_replace(struct run_spec *spec, const char *name, const char *value); /
 const char *spec_get(const struct run_spec *spec, const char *name);           /* NULL: left at its default */
 /* The file of a run: JSON that spec_parse reads back. violated: an array of names, which it takes; or NULL. */
 void spec_print(const struct run_spec *spec, uint64_t hash, json_t *violated, struct buffer *out);
-bool spec_has(const struct run_spec *spec, enum behaviour behaviour); /* by its option `revision` */
 qrt_status spec_parse(struct run_spec *spec, struct bytes json, struct error *e);
 extern const struct option_table run_file_table;
 /* The most nodes beside `nodes` that these options may give: spares and witnesses. A plan may name them too. */
