@@ -63,7 +63,8 @@ qrt_status thread_pool_poll(struct thread_pool *p, int64_t wait_ns, uint64_t *do
     if (first) start_threads(p, p->tasks, 0);
     int64_t until = os_clock_ns(OS_CLOCK_STEADY) + wait_ns;
     os_lock(&p->lock);
-    while (!p->started && take_task(p) && os_clock_ns(OS_CLOCK_STEADY) < until) continue;
+    bool alone = !p->started && p->next == p->done; /* else the owner has counted tasks that ran elsewhere */
+    while (alone && take_task(p) && os_clock_ns(OS_CLOCK_STEADY) < until) continue;
     while (p->done < p->tasks && os_wait_until(&p->ended, &p->lock, until)) continue;
     *done = p->done;
     os_unlock(&p->lock);
