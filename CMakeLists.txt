@@ -27,6 +27,11 @@ if(CMAKE_SYSTEM_NAME STREQUAL Linux)
 else()
   set(on_linux OFF)
 endif()
+if(on_linux OR WIN32 OR APPLE)
+  set(has_sockets ON)
+else()
+  set(has_sockets OFF)
+endif()
 if(NOT on_linux)
   set(fetch ALL)
 elseif(for_wheel)
@@ -36,7 +41,9 @@ else()
 endif()
 
 option(QUORATE_STATIC "Build libquorate.a too" OFF)
-option(QUORATE_LIVE "Build the ZeroMQ runtime (needs Linux)" ${on_linux})
+option(QUORATE_LIVE "Build the ZeroMQ runtime" ${has_sockets})
+option(QUORATE_PORTABLE "On Linux, build the ZeroMQ runtime as macOS has it, in order to test that" OFF)
+mark_as_advanced(QUORATE_PORTABLE)
 option(QUORATE_PYTHON "Build the Python extension quorate._quorate" ${for_wheel})
 option(QUORATE_LUA "Build the Lua module quorate.core" ON)
 option(QUORATE_TESTS "Build the C tests (needs cmocka)" OFF)
@@ -51,6 +58,13 @@ set(QUORATE_TARGET_PYTHON "" CACHE PATH "In a build for another system: the pref
 set(QUORATE_SANITIZE "" CACHE STRING "Sanitizers to build with: address,undefined or thread")
 set(QUORATE_FUZZ_SECONDS 20 CACHE STRING "How long ctest runs each fuzz target")
 
+# Nodes as processes, their data directories, and standalone nodes.
+if(QUORATE_LIVE AND on_linux AND NOT QUORATE_PORTABLE)
+  set(with_processes ON)
+else()
+  set(with_processes OFF)
+endif()
+
 include(QuorateCompiler)     # the language, build type, flags: quorate_flags
 include(QuorateDependencies) # libraries, and what to install when they are missing
 include(GNUInstallDirs)
@@ -58,9 +72,6 @@ include(GNUInstallDirs)
 # --- The core -----------------------------------------------------------------------------------------------
 
 include(QuorateSources) # core_sources
-if(NOT QUORATE_LIVE)
-  list(FILTER core_sources EXCLUDE REGEX "/core/src/.*/live/")
-endif()
 include(QuorateUnity)
 quorate_unite(core_sources)
 include(QuoratePlay) # the target play; with QUORATE_PLAY, the page's bytes are in core_sources
@@ -72,7 +83,7 @@ function(quorate_core_objects target)
   target_link_libraries(${target} PUBLIC quorate_flags quorate_dependencies PRIVATE quorate_warnings)
   set_target_properties(${target} PROPERTIES POSITION_INDEPENDENT_CODE ON C_VISIBILITY_PRESET hidden)
   if(QUORATE_LIVE)
-    target_compile_definitions(${target} PUBLIC QRT_HAVE_LIVE=1)
+    target_compile_definitions(${target} PUBLIC QRT_HAVE_LIVE=1 $<$<BOOL:${with_processes}>:QRT_HAVE_PROCESSES=1>)
   endif()
 endfunction()
 
@@ -121,7 +132,7 @@ endif()
 
 # --- quorate-node: a live node as a process ------------------------------------------------------------------
 
-if(QUORATE_LIVE)
+if(with_processes)
   add_executable(quorate-node core/program/quorate-node.c)
   target_link_libraries(quorate-node PRIVATE quorate_objects quorate_warnings)
   set_target_properties(quorate-node PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR})

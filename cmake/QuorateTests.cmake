@@ -5,7 +5,7 @@
 file(GLOB test_sources CONFIGURE_DEPENDS tests/core/test_*.c)
 file(GLOB test_support CONFIGURE_DEPENDS tests/core/support/*.c)
 if(NOT QUORATE_LIVE)
-  list(FILTER test_sources EXCLUDE REGEX "/test_live[^/]*$")
+  list(FILTER test_sources EXCLUDE REGEX "/test_(live[^/]*|thread\\.c)$")
   list(FILTER test_support EXCLUDE REGEX "/live_[^/]*$")
 endif()
 
@@ -17,7 +17,7 @@ target_include_directories(
 target_link_libraries(quorate_test_objects PUBLIC library_cmocka)
 target_compile_definitions(quorate_test_objects PUBLIC QUORATE_SOURCE_DIR="${CMAKE_CURRENT_SOURCE_DIR}")
 if(QUORATE_LIVE)
-  target_compile_definitions(quorate_test_objects PUBLIC QRT_HAVE_LIVE=1)
+  target_compile_definitions(quorate_test_objects PUBLIC QRT_HAVE_LIVE=1 $<$<BOOL:${with_processes}>:QRT_HAVE_PROCESSES=1>)
 endif()
 set_target_properties(quorate_test_objects PROPERTIES LINKER_LANGUAGE C)
 

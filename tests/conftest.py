@@ -29,7 +29,7 @@ os.environ["PATH"] = os.pathsep.join([os.path.dirname(sys.executable), os.enviro
 if "QUORATE_QUICK" in os.environ:
     collect_ignore_glob = ["python/pages/test_play*.py", "python/pages/test_site.py"]
 
-LINUX = sys.platform == "linux"
+LINUX = sys.platform == "linux" and "QUORATE_PORTABLE" not in os.environ  # see .ci/release
 REFUSED = re.compile(
     r"(?:(?:UnsupportedError|quorate|(?:\.lua|\(command line\)):\d+): |Actual message: ')"
     r"(?:\S+: )?([^\n\\:]*need Linux or WSL)"

@@ -44,6 +44,6 @@ endif()
 # Installed only where the component is named: its destination is a folder of Python packages, not a prefix.
 install(TARGETS _quorate LIBRARY DESTINATION quorate COMPONENT python EXCLUDE_FROM_ALL)
 # The node program lies beside the extension, which looks for it there.
-if(QUORATE_LIVE)
+if(with_processes)
   install(TARGETS quorate-node RUNTIME DESTINATION quorate COMPONENT python EXCLUDE_FROM_ALL)
 endif()

@@ -28,12 +28,13 @@ PROGRAMS = {
 }
 OF_THE_SYSTEM = re.compile(
     r"(ld-linux.*|lib(c|m|gcc_s|stdc\+\+))\.so\.\d|/usr/lib/libSystem\.B\.dylib"
-    r"|(python3|kernel32|ntdll|advapi32|shell32|api-ms-win-c(rt|ore)-.*)\.dll",
+    r"|(python3|kernel32|ntdll|advapi32|shell32|ws2_32|iphlpapi|winmm|api-ms-win-c(rt|ore)-.*)\.dll",
     re.IGNORECASE,
 )
 # Each with its licence.
 CARRIED = ["cloudlibc", "jansson", "libsodium", "lua", "musl", "wasi-libc", "xxhash", "zig", "zlib"]
-ALSO_CARRIED = {"manylinux": ["libzmq"], "macosx": [], "win": ["mingw-w64"]}
+BY_ZIG = ["libzmq", "libcxx", "libcxxabi", "libunwind"]
+ALSO_CARRIED = {"manylinux": ["libzmq"], "macosx": BY_ZIG, "win": [*BY_ZIG, "mingw-w64"]}
 LOAD_DYLIB, CODE_SIGNATURE, BUILD_VERSION = 0xC, 0x1D, 0x32  # load commands of Mach-O
 
 

@@ -24,8 +24,8 @@ if(CMAKE_SYSTEM_NAME STREQUAL Linux) # keys in guarded pages
   if(CMAKE_SYSTEM_PROCESSOR STREQUAL x86_64)
     target_compile_definitions(library_libsodium PRIVATE HAVE_CPUID=1 HAVE_EMMINTRIN_H=1)
   endif()
-elseif(APPLE)
-  target_compile_definitions(library_libsodium PRIVATE HAVE_PTHREAD=1)
+elseif(APPLE) # With /dev/urandom, the end of one ZeroMQ context would close the file that another is reading.
+  target_compile_definitions(library_libsodium PRIVATE HAVE_PTHREAD=1 HAVE_SAFE_ARC4RANDOM=1)
 elseif(WIN32)
   target_link_libraries(library_libsodium PUBLIC advapi32)
 endif()

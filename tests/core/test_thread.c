@@ -14,6 +14,7 @@
 #include <cmocka.h>
 
 #include "base/os/linux.h"
+#include "base/os/live/system.h"
 #include "support/patience.h"
 #include "support/slow.h"
 

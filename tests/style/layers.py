@@ -100,10 +100,13 @@ PURE_FOLDERS = re.compile(
     r"(components/(detect|machine)|protocol|record/(trace|history)|node/shard|check|report/explain)/"
 )
 
-# What the simulator needs runs on Linux, macOS and Windows. It may include the headers of standard C that
-# reach no system, and those of our libraries. cmake/QuorateSources.cmake names the other folders too.
+# The simulator, live clusters of threads and the client run on Linux, macOS and Windows. They may include the
+# headers of standard C that reach no system, and those of our libraries. cmake/QuorateSources.cmake names the
+# other files too.
 LINUX_ONLY = re.compile(
-    r"(.*/)?live/|deploy/|components/store/posix/|guest/(ptrace/|process/(?!child\.h)|disk/(?!disk\.h))"
+    r"(abi|tools/bench)/live/|deploy/(?!(cluster|file|keys|roster|live/(client|peers|view))\.c)"
+    r"|runtime/live/(process/|(folder_settings|log_rotation|metrics|net/(auth|epoll|guard|ports))\.c)"
+    r"|components/store/posix/|guest/(ptrace/|process/(?!child\.h)|disk/(?!disk\.h))"
 )
 SYSTEM = "base/os/"
 LIBRARIES = ("jansson", "sodium", "xxhash", "zlib")
@@ -151,7 +154,8 @@ def judge_quoted(path: str, target: str) -> str | None:
         return None
     if target.startswith(".") or "/" not in target:
         return "is not written relative to core/src"
-    if target.startswith(SYSTEM) and target != f"{SYSTEM}os.h" and is_portable(path):
+    everywhere = target == f"{SYSTEM}os.h" or (target == f"{SYSTEM}live/system.h" and "/live/" in path)
+    if target.startswith(SYSTEM) and not everywhere and is_portable(path):
         return "only folders that run on Linux alone may include that"
     here, there = folder_of(path), folder_of(target)
     assert here
@@ -179,6 +183,8 @@ def judge_system(path: str, target: str) -> str | None:
         return "a protocol has no clock, file, socket, thread or stdio"
     if (pure := PURE_FOLDERS.match(path)) and IMPURE.search(target):
         return f"{pure[1]} has no clock, socket, file or thread"
+    if "/live/" in path and target in ("zmq.h", "time.h"):
+        return None
     if is_portable(path) and target not in PORTABLE_HEADERS:
         return "the simulator runs on every system; base/os/os.h has what it needs of one"
     return None

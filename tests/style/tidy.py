@@ -11,7 +11,8 @@ from concurrent.futures import ThreadPoolExecutor
 from project import FILES, ROOT, read
 
 FLAGS = [
-    *("-std=gnu11", "-w", "-D_GNU_SOURCE", "-DQRT_HAVE_LIVE=1", '-DQUORATE_SOURCE_DIR="."'),
+    *("-std=gnu11", "-w", "-D_GNU_SOURCE", '-DQUORATE_SOURCE_DIR="."'),
+    *("-DQRT_HAVE_LIVE=1", "-DQRT_HAVE_PROCESSES=1"),
     *("-Icore/src", "-Icore/include", "-Itests/core", "-Itests/core/support", "-Ibindings/lua"),
     *subprocess.run(["pkg-config", "--cflags", "lua5.4"], capture_output=True, text=True).stdout.split(),
     *("-isystem", sysconfig.get_path("include")),

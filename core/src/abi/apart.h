@@ -11,7 +11,7 @@ struct apart {
     int64_t child; /* its process id; 0: this process; -1: no process */
 };
 
-#ifdef QRT_HAVE_LIVE
+#ifdef QRT_HAVE_PROCESSES
 struct apart apart_new(void);
 int64_t apart_fork(void); /* fork(), for a binding whose language has none */
 /* In the child: closes the sockets and files inherited from the node. */

@@ -2,17 +2,17 @@
 #include <stdlib.h>
 
 #include "abi/cluster.h"
-#ifdef __linux__
+#if defined(__linux__) || defined(QRT_HAVE_LIVE)
 #include "deploy/backup.h"
 #include "deploy/deploy.h"
 #endif
-#ifdef QRT_HAVE_LIVE
+#ifdef QRT_HAVE_PROCESSES
 #include "runtime/live/process/share.h"
 #endif
 
 static _Thread_local struct buffer text;
 
-#ifdef __linux__
+#if defined(__linux__) || defined(QRT_HAVE_LIVE)
 QRT_API qrt_status qrt_connect(qrt_cluster **out, const char *file, const char *key) {
     struct error e = {0};
     if (!out || !file)
@@ -116,7 +116,7 @@ QRT_API qrt_status qrt_serve_upgrade(const char *file, uint16_t node, const char
     if (!file || !node) return last_error_format(QRT_EINVAL, "qrt_serve needs a cluster file and a node's id");
     struct own_machine *m = machine ? own_machine_new(machine, NULL, &e) : NULL;
     if (m) own_machine_by_hand(m, upgrade);
-#ifdef QRT_HAVE_LIVE
+#ifdef QRT_HAVE_PROCESSES
     if (!e.status) deploy_run(file, node, key, lost_data ? DEPLOY_LOST : DEPLOY_RECOVER, own_machine_class(m), &e);
 #else
     (void)key, (void)lost_data;
@@ -130,7 +130,7 @@ QRT_API const char *qrt_node_program(void) {
     struct error e = {0};
     buffer_clear(&text);
     char *path = (char *)buffer_extend(&text, OPTION_TEXT_MAX);
-#ifdef QRT_HAVE_LIVE
+#ifdef QRT_HAVE_PROCESSES
     if (!place_program(path, OPTION_TEXT_MAX, &e)) return path;
 #else
     (void)path;

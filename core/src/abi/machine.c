@@ -13,7 +13,7 @@
 #include "base/stopwatch.h"
 #include "base/unicode.h"
 #include "components/machine/snapshot_hash.h"
-#ifdef QRT_HAVE_LIVE
+#ifdef QRT_HAVE_PROCESSES
 #include "runtime/live/process/share.h"
 #endif
 
@@ -347,7 +347,7 @@ QRT_API int qrt_node_machine(const qrt_machine *machine) {
         last_error_format(QRT_EINVAL, "%s", machine ? e.text : "machine must not be NULL");
         return 2;
     }
-#ifdef QRT_HAVE_LIVE
+#ifdef QRT_HAVE_PROCESSES
     int code = process_main(NULL, &m->class);
 #else
     int code = 2;

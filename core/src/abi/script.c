@@ -20,7 +20,7 @@
 #include "tools/campaign/campaign.h"
 #include "tools/campaign/reached.h"
 #include "tools/explore/state_cache.h"
-#ifdef QRT_HAVE_LIVE
+#ifdef QRT_HAVE_PROCESSES
 #include "runtime/live/process/share.h"
 #endif
 
@@ -659,7 +659,7 @@ QRT_API qrt_status qrt_cluster_own(qrt_cluster *c, uint16_t node, uint64_t *numb
 
 /* ---- an interpreter as a live node ---- */
 
-#ifdef QRT_HAVE_LIVE
+#ifdef QRT_HAVE_PROCESSES
 QRT_API int qrt_node_main(const qrt_script *script) {
     struct error e = {0};
     struct own_script *s = own_script_new(script, &e);

@@ -97,7 +97,10 @@ qrt_status error_set(struct error *e, qrt_status status, const char *format, ...
 }
 
 qrt_status error_no_live(struct error *e) {
-#ifdef __linux__
+#ifdef QRT_HAVE_LIVE
+    return error_set(e, QRT_EUNSUPPORTED,
+                     "nodes as processes, data directories, standalone nodes and programs as nodes need Linux or WSL");
+#elif defined(__linux__)
     return error_set(e, QRT_EUNSUPPORTED, "this build has no live runtime: build it with -DQUORATE_LIVE=ON and libzmq");
 #elif defined(__EMSCRIPTEN__)
     return error_set(e, QRT_EUNSUPPORTED,

@@ -66,7 +66,7 @@ qrt_status cluster_check_options(const struct cluster *c, struct error *e) {
         return error_set(e, QRT_ERANGE, "never_fail names node %u, but the cluster has only %lld node(s): set nodes=",
                          node_list_last(p->model->never_fail), (long long)o->nodes);
     if (services_fit(c, e)) return e->status;
-    if (o->disk == DISK_FOLDER && !*o->data)
+    if (o->disk == DISK_FOLDER && !*o->data && !c->threads_only)
         return error_set(e, QRT_EINVAL, "disk=folder needs data=, the folder for the nodes' data");
     if (cluster_refuses_options(c, e)) return e->status;
     if (o->disk != DISK_FOLDER && *o->data)

@@ -215,9 +215,16 @@ static qrt_status check_live_code(const struct cluster *c, const struct cluster_
                      extras->protocol ? "qrt_script.launch" : "qrt_cluster_new_machine");
 }
 
-struct cluster *cluster_configured(const char *protocol, const qrt_option *settings, size_t count,
-                                   const struct machine_class *machine, const struct cluster_extras *extras,
-                                   struct error *e) {
+#if defined(QRT_HAVE_LIVE) && !defined(QRT_HAVE_PROCESSES)
+#define THREADS_ONLY true
+#else
+#define THREADS_ONLY false
+#endif
+
+/* hosts: its nodes will run here. Any system can read a capture or a cluster file, or be a client. */
+static struct cluster *configure_cluster(bool hosts, const char *protocol, const qrt_option *settings, size_t count,
+                                         const struct machine_class *machine, const struct cluster_extras *extras,
+                                         struct error *e) {
     struct cluster *c = mem_zero(1, sizeof *c);
     c->config.protocol = extras->protocol ? extras->protocol : protocol_named(protocol ? protocol : "", e);
     if (!c->config.protocol) goto fail;
@@ -226,6 +233,9 @@ struct cluster *cluster_configured(const char *protocol, const qrt_option *setti
     if (set_options(c, settings, count, e) || find_machine(c, machine, e) ||
         protocol_bug(c->config.protocol, c->config.options.bug, &c->config.bugs, e))
         goto fail;
+    c->threads_only = THREADS_ONLY && hosts;
+    bool interpreted = extras->launch && c->config.options.runtime == RUNTIME_LIVE;
+    if (c->threads_only && interpreted && cluster_refuses(c, FEATURE_INTERPRETED, e)) goto fail;
     if (set_network(c, e) || cluster_check_options(c, e) || cluster_spread(c, e)) goto fail;
     if (detectors_configure(&c->config.watch, &c->config.options, e) || set_quorum(c, e)) goto fail;
     if (c->config.options.check) new_checkers(c);
@@ -235,10 +245,16 @@ fail:
     return NULL;
 }
 
+struct cluster *cluster_configured(const char *protocol, const qrt_option *settings, size_t count,
+                                   const struct machine_class *machine, const struct cluster_extras *extras,
+                                   struct error *e) {
+    return configure_cluster(false, protocol, settings, count, machine, extras, e);
+}
+
 struct cluster *cluster_new_with(const char *protocol, const qrt_option *settings, size_t count,
                                  const struct machine_class *machine, const struct cluster_extras *extras,
                                  struct error *e) {
-    struct cluster *c = cluster_configured(protocol, settings, count, machine, extras, e);
+    struct cluster *c = configure_cluster(!extras->remote, protocol, settings, count, machine, extras, e);
     if (!c) return NULL;
     c->class = runtime_find((enum runtime_kind)c->config.options.runtime);
     if (!c->class) {

@@ -80,6 +80,7 @@ struct cluster {
     bool delay_given, jitter_given; /* likewise */
     bool took_first;                /* a call has stopped the first node of a role: see names_node_now */
     bool loaded, endless;           /* endless: some load ends only when it is stopped */
+    bool threads_only;              /* its nodes run here, in a build that has no processes */
     bool remote;                    /* see struct cluster_extras */
     bool swept;                     /* it has its sweeper (client/roles/sweeper.c) */
     bool closing;                   /* it is being closed; calls of other threads return an error */

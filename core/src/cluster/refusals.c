@@ -94,6 +94,17 @@ static const struct refusal REFUSALS[] = {
          "cache_lease= does not work with a custom state machine: the leader cannot tell which reads a command "
          "changes; use kv, register or counter"),
 
+#ifdef QRT_HAVE_LIVE
+    WITH(PROCESSES, THREADS_ONLY,
+         "transport=ipc and transport=tcp run nodes as processes, which need Linux or WSL: leave out transport=; live "
+         "nodes are then threads"),
+    WITH(DATA, THREADS_ONLY,
+         "data directories need Linux or WSL: leave out disk= and data=; a node's data then stays in memory, and "
+         "survives its crashes"),
+    WITH(METRICS, THREADS_ONLY, "metrics over HTTP need Linux or WSL: leave out metrics=, and read status()"),
+    WITH(INTERPRETED, THREADS_ONLY,
+         "live nodes with your code in Python or Lua are processes, which need Linux or WSL: use runtime=\"sim\""),
+#endif
     INVALID(PROCESSES, SIMULATED, "transport=ipc and transport=tcp run nodes as processes: they need runtime=live"),
     INVALID(OBSERVED, SIMULATED, "log= and metrics= work only in live clusters: they need runtime=live"),
     INVALID(FOLDER, SIMULATED, "disk=folder works only in live clusters: it needs runtime=live"),
@@ -211,6 +222,9 @@ static bool has_feature(const struct cluster *c, enum feature feature) {
     case FEATURE_PROCESSES: return o->transport;
     case FEATURE_OBSERVED: return *o->log || o->metrics >= 0;
     case FEATURE_FOLDER: return o->disk == DISK_FOLDER;
+    case FEATURE_DATA: return o->disk == DISK_FOLDER || *o->data;
+    case FEATURE_METRICS: return o->metrics >= 0;
+    case FEATURE_THREADS_ONLY: return c->threads_only;
     case FEATURE_NETWORK: return o->network;
     case FEATURE_NO_REGIONS: return !c->config.network || !c->config.network->region_count;
     case FEATURE_COSTS_OR_SHARDS: return o->shards || o->message_time || o->processor || o->card;

@@ -18,6 +18,9 @@
     X(PROCESSES, "`transport=ipc` or `tcp`")                                  \
     X(OBSERVED, "`log=` or `metrics=`")                                       \
     X(FOLDER, "`disk=folder`")                                                \
+    X(DATA, "`disk=folder` or `data=`")                                       \
+    X(METRICS, "`metrics=`")                                                  \
+    X(THREADS_ONLY, "Windows or macOS")                                       \
     X(NETWORK, "`network=`")                                                  \
     X(NO_REGIONS, "a network without regions")                                \
     X(COSTS_OR_SHARDS, "`shards=`, `message_time=`, `processor=` or `card=`") \

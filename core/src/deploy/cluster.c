@@ -1,8 +1,8 @@
 /* A cluster of nodes started by hand is a live cluster in which this process runs one node, or only clients. */
+#include <sodium.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/random.h>
 
 #include "deploy/deploy.h"
 #include "deploy/member.h"
@@ -12,7 +12,7 @@
 /* Nodes share a seed, so that their fault engines decide alike. A client gets a random seed. */
 static uint64_t seed_of(const struct deploy_config *c) {
     uint64_t seed = c->cluster_id;
-    if (!c->self && getrandom(&seed, sizeof seed, 0) != sizeof seed) seed = c->cluster_id;
+    if (!c->self && sodium_init() >= 0) randombytes_buf(&seed, sizeof seed);
     return seed >> 1;
 }
 

@@ -408,12 +408,12 @@ static qrt_status check_keys(struct deploy_file *f, bool needed, struct error *e
 
 /* A relative data path starts at the cluster file's folder. */
 static qrt_status place_data(struct deploy_file *f, const char *path, struct error *e) {
-    char *real = realpath(path, NULL), *slash = real ? strrchr(real, '/') : NULL;
+    char *real = os_folder_of(path);
     char data[OPTION_TEXT_MAX];
     memcpy(data, f->config.data, sizeof data);
-    if (slash) *slash = 0;
-    int size = *data == '/' ? snprintf(f->config.data, sizeof data, "%s", data)
-                            : snprintf(f->config.data, sizeof data, "%s/%s", real ? real : ".", *data ? data : "data");
+    int size = os_is_absolute(data)
+                   ? snprintf(f->config.data, sizeof data, "%s", data)
+                   : snprintf(f->config.data, sizeof data, "%s/%s", real ? real : ".", *data ? data : "data");
     free(real);
     if (size >= 0 && (size_t)size < sizeof data) return QRT_OK;
     return error_set(e, QRT_ETOOLARGE, "the data folder's path is too long: it holds at most %zu bytes",

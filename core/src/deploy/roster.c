@@ -1,20 +1,13 @@
 /* See roster.h. */
 #include "deploy/roster.h"
 
-#include <errno.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <unistd.h>
 
-#include "base/file.h"
-#include "base/os/linux.h"
 #include "base/text.h"
 #include "cluster/json/values.h"
 #include "deploy/member.h"
-
-#define ROSTER_FILE "members"
-#define FILE_MAX (1u << 16)
 
 static const char *const parts[] = {"", "voter", "learner", "removed"};
 
@@ -144,32 +137,4 @@ bool roster_placed(struct bytes text, struct deploy_node *n) {
     text_format(n->public_key, sizeof n->public_key, "%.*s", key > 1 ? (int)key : 0, (const char *)text.data);
     text_format(n->endpoint, sizeof n->endpoint, "%.*s", (int)rest, space + 1);
     return true;
-}
-
-/* ---- in a data folder -------------------------------------------------------------------- */
-
-qrt_status roster_save(const char *folder, const struct deploy_config *c, struct error *e) {
-    char *path = mem_format("%s/" ROSTER_FILE, folder), *new = mem_format("%s.new", path);
-    json_t *o = roster_write(c);
-    char *text = text_of_json(o, JSON_INDENT(1));
-    bool saved = file_save(new, text, strlen(text)) && !rename(new, path) && folder_sync(folder);
-    if (!saved) error_set(e, errno == ENOSPC ? QRT_EFULL : QRT_EIO, "%s cannot be written: %s", path, strerror(errno));
-    json_decref(o);
-    free(text);
-    free(new);
-    free(path);
-    return saved ? QRT_OK : e->status;
-}
-
-void roster_load(const char *folder, struct roster *r) {
-    char *path = mem_format("%s/" ROSTER_FILE, folder);
-    struct buffer text = {0};
-    struct error ignored;
-    json_t *o = access(path, F_OK) || file_read(path, FILE_MAX, &text, &ignored)
-                    ? NULL
-                    : text_to_json(text.data, text.size, 0, NULL);
-    if (!roster_read(o, r)) *r = (struct roster){0};
-    json_decref(o);
-    buffer_free(&text);
-    free(path);
 }

@@ -10,6 +10,7 @@ from weakref import WeakValueDictionary
 
 import quorate
 from quorate._bridge.ffi import lib
+from quorate._system import system
 from quorate.errors import ClosedError, ForkedError
 
 if TYPE_CHECKING:
@@ -32,7 +33,7 @@ class _Sleepers:
         self._handle, self._loop = cluster._handle, loop
         self._period = CONNECTION_MERGE if isinstance(cluster, quorate.Remote) else MERGE
         self._by_ticket: dict[int, list[asyncio.Future[None]]] = {}
-        self._reader, self._writer = os.pipe2(os.O_NONBLOCK | os.O_CLOEXEC)
+        self._reader, self._writer = system.loop_pipe()
         loop.add_reader(self._reader, self._read)
         self._timer = loop.call_later(self._period, self._wake_one)
 
@@ -85,6 +86,6 @@ async def sleep(cluster: Cluster, ticket: int, deadline_ns: int) -> bool:
     if (sleepers := _all.get(key)) is None:
         try:
             sleepers = _all[key] = _Sleepers(cluster, loop)
-        except OSError:  # no file descriptor is left
+        except OSError:  # no file descriptor is left, or this is Windows
             return False
     return await sleepers.sleep(ticket, seconds)

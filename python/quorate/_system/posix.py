@@ -40,6 +40,16 @@ def is_broken_pipe(error: OSError) -> bool:
 # --- threads and processes ---
 
 
+def loop_pipe() -> tuple[int, int]:
+    """Both ends of a non-blocking pipe that an event loop can watch."""
+    if hasattr(os, "pipe2"):
+        return os.pipe2(os.O_NONBLOCK | os.O_CLOEXEC)
+    ends = os.pipe()  # macOS
+    for end in ends:
+        os.set_blocking(end, False)
+    return ends
+
+
 def wake(main_thread: int) -> None:
     """Ends a sleep of the main thread, which then runs its handler of WAKE."""
     import signal

@@ -45,6 +45,11 @@ def is_broken_pipe(error: OSError) -> bool:
 # --- threads and processes ---
 
 
+def loop_pipe() -> tuple[int, int]:
+    """Always fails, so that the caller polls."""
+    raise OSError(errno.ENOSYS, "the event loops of Windows cannot watch a pipe")
+
+
 def wake(main_thread: int) -> None:
     """`time.sleep` waits for the event of Ctrl-C, and then runs the handlers of all pending signals."""
     import ctypes

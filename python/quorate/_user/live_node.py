@@ -23,7 +23,6 @@ from collections.abc import Callable
 from types import CodeType, ModuleType
 from typing import Any
 
-from quorate._bridge.extras import need_live
 from quorate._bridge.ffi import encode, ffi, lib
 from quorate._system.interpreter import OPTIMIZED, interpreter
 from quorate._user.callbacks import explain
@@ -40,7 +39,6 @@ class Launch:
     """What a cluster needs to start a node's interpreter: a command line, and the packed class."""
 
     def __init__(self, kind: Callable[..., Any]) -> None:
-        need_live()
         if not sys.executable:
             raise UnsupportedError(
                 "a live cluster of your own code starts Python for each node, but sys.executable is empty"

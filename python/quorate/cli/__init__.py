@@ -27,7 +27,7 @@ from collections.abc import Sequence
 from quorate._bridge.extras import need_live
 from quorate._system import system
 from quorate.cli.command import hint
-from quorate.cli.families import COMMANDS, LIVE_FAMILIES, parser
+from quorate.cli.families import COMMANDS, NODE_COMMANDS, parser
 from quorate.cli.output import tell
 from quorate.errors import DataError, QuorateError, UsageError
 
@@ -56,8 +56,7 @@ def main(arguments: Sequence[str] | None = None) -> int:
         if words[0] not in COMMANDS and not words[0].startswith("-"):
             near = hint(words[0], COMMANDS) or ";"
             parser(()).error(f"there is no command {words[0]!r}{near} `quorate help` lists them all")
-        live = words[0] in COMMANDS and COMMANDS[words[0]].family in LIVE_FAMILIES
-        if live and not {"-h", "--help", "--version"} & {*words}:
+        if words[0] in NODE_COMMANDS and not {"-h", "--help", "--version"} & {*words}:
             need_live()
         given = parser(_needed(words[0])).parse_args(words)
         with warnings.catch_warnings():

@@ -83,10 +83,11 @@ FAMILIES = {
         "version": "print the version",
     }),
 }  # fmt: skip
-LIVE_FAMILIES = ("soak", "nodes", "data", "monitor")
 COMMANDS = {
     name: Command(family, text) for family, (_, texts) in FAMILIES.items() for name, text in texts.items()
 }
+# These need Linux. The other commands for a running cluster need only its client.
+NODE_COMMANDS = {*FAMILIES["soak"][1], *FAMILIES["nodes"][1]} - {"transfer", "stop"}
 
 
 class _TopParser(Parser):

@@ -11,6 +11,7 @@ import threading
 
 import pytest
 import quorate as q
+from live_support import HAS_PROCESSES
 from quorate import _system
 from quorate._bridge.arrays import InputArray
 from quorate._marking import processes, usage
@@ -20,7 +21,7 @@ from quorate._soak.operator import accidents
 from quorate._system import system
 from quorate._user import locate, watchdog
 from quorate.cli import main
-from quorate.cli.families import COMMANDS, LIVE_FAMILIES
+from quorate.cli.families import NODE_COMMANDS
 from quorate.cli.output import typed
 
 SMALL = {"seeds": 4, "events": 200, "workload": {"clients": 1}}
@@ -33,7 +34,7 @@ class Echo(q.Node):
         self.reply(ticket, value)
 """
 windows = pytest.mark.skipif(sys.platform != "win32", reason="needs Windows")
-without_live = pytest.mark.skipif(sys.platform == "linux", reason="needs a system without live clusters")
+threads_only = pytest.mark.skipif(HAS_PROCESSES, reason="needs a build whose live nodes are only threads")
 
 
 @pytest.fixture
@@ -142,18 +143,17 @@ def test_the_shells_of_windows(tmp_path):
     assert b"\r" not in done.stdout
 
 
-@without_live
-def test_every_live_call_is_refused(echo, tmp_path):
-    none = tmp_path / "none.toml"
+@threads_only
+def test_every_call_for_processes_is_refused(echo, tmp_path):
+    none = tmp_path / "cluster.toml"
+    none.write_text('[cluster]\nname = "x"\n[node.1]\nendpoint = "tcp://127.0.0.1:1"\n', encoding="utf-8")
     for call in (
-        lambda: q.Cluster(runtime="live"),
         lambda: q.Cluster(echo, runtime="live", transport="tcp"),
         lambda: q.Cluster(machine=q.StateMachine, runtime="live", transport="ipc"),
-        lambda: q.connect(none),
         lambda: q.serve(none, 1),
         lambda: q.keygen(none),
         lambda: q.restore(none, none),
-        lambda: q.Program(sys.executable),
+        *[lambda: q.Program(sys.executable)] * (sys.platform != "linux"),
         lambda: q.bench("live"),
         lambda: q.bench("failover"),
         lambda: q.soak(1),
@@ -166,9 +166,27 @@ def test_every_live_call_is_refused(echo, tmp_path):
         assert "need Linux or WSL" in str(refused.value)
 
 
-@without_live
-@pytest.mark.parametrize("name", [name for name, one in COMMANDS.items() if one.family in LIVE_FAMILIES])
-def test_every_live_command_is_refused(name, capsys):
+@threads_only
+@pytest.mark.parametrize("runtime", ["live", "sim"])
+@pytest.mark.parametrize("option", [("transport", "tcp"), ("disk", "folder"), ("data", "d"), ("metrics", 0)])
+def test_a_refusal_advises_what_works_here(option, runtime):
+    with pytest.raises(q.UnsupportedError) as refused:
+        q.Cluster(runtime=runtime, **dict([option]))
+    assert f"{option[0]}=" in str(refused.value).partition("need Linux or WSL: leave out")[2]
+
+
+@threads_only
+@pytest.mark.parametrize("transport", ["inproc", "tcp"])
+def test_a_class_is_sent_to_the_simulator(echo, transport):
+    for own in ({"protocol": echo}, {"machine": q.StateMachine}):
+        with pytest.raises(q.UnsupportedError) as refused:
+            q.Cluster(runtime="live", transport=transport, **own)
+        assert str(refused.value).endswith('need Linux or WSL: use runtime="sim"')
+
+
+@threads_only
+@pytest.mark.parametrize("name", sorted(NODE_COMMANDS))
+def test_every_command_for_nodes_is_refused(name, capsys):
     assert main([name]) == 2
     said = capsys.readouterr().err
     assert said.count("\n") == 1 and "need Linux or WSL" in said

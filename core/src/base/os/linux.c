@@ -16,7 +16,6 @@
 #include "base/file.h"
 
 #define SECOND 1000000000
-#define LOOK_AGAIN_NS 10000000 /* the retry interval for a mutex whose wake-up may be lost */
 
 /* ---- files ---- */
 
@@ -48,12 +47,6 @@ int file_high(int fd) {
     int high = fd < 0 ? -1 : fcntl(fd, F_DUPFD_CLOEXEC, 10);
     if (fd >= 0) close(fd);
     return high;
-}
-
-uint64_t descriptors_left(uint64_t enough) {
-    uint64_t left = 0;
-    for (int fd = getdtablesize() - 1; fd >= 0 && left < enough; fd--) left += fcntl(fd, F_GETFD) < 0;
-    return left;
 }
 
 bool folder_sync(const char *path) {
@@ -231,10 +224,6 @@ int64_t os_clock_ns(enum os_clock clock) {
     return queued > 0 ? queued : 0;
 }
 
-int64_t stopwatch_sleepless_ns(void) {
-    return read_clock(CLOCK_BOOTTIME);
-}
-
 /* ---- threads ---- */
 
 bool os_thread_start(os_thread *thread, void *(*body)(void *), void *self, const char *name) {
@@ -245,14 +234,6 @@ bool os_thread_start(os_thread *thread, void *(*body)(void *), void *self, const
     if (!number) pthread_setname_np(*thread, name);
     errno = number;
     return !number;
-}
-
-qrt_status thread_start(pthread_t *thread, bool *running, void *(*body)(void *), void *self, const char *name,
-                        struct error *e) {
-    if (!os_thread_start(thread, body, self, name))
-        return error_set(e, QRT_EIO, "the system gives no thread for %s: %s", name, strerror(errno));
-    *running = true;
-    return QRT_OK;
 }
 
 /* Its timed waits use CLOCK_MONOTONIC. */
@@ -266,30 +247,4 @@ void os_condition_init(os_condition *c) {
 
 bool os_wait_until(os_condition *c, os_mutex *m, int64_t until_ns) {
     return !pthread_cond_timedwait(c, m, &(struct timespec){until_ns / SECOND, until_ns % SECOND});
-}
-
-void thread_mutex(pthread_mutex_t *m, bool shared) {
-    pthread_mutexattr_t attributes;
-    pthread_mutexattr_init(&attributes);
-    if (shared) {
-        pthread_mutexattr_setpshared(&attributes, PTHREAD_PROCESS_SHARED);
-        pthread_mutexattr_setrobust(&attributes, PTHREAD_MUTEX_ROBUST);
-    }
-    pthread_mutex_init(m, &attributes);
-    pthread_mutexattr_destroy(&attributes);
-}
-
-/* A process may die after unlocking but before waking a waiter, or just after being woken itself. If another process
- * takes the mutex before the kernel cleans up, the remaining waiters are never woken. So waiters retry periodically. */
-int robust_wait(pthread_mutex_t *m) {
-    struct timespec until;
-    int status;
-    do {
-        clock_gettime(CLOCK_REALTIME, &until);
-        until.tv_nsec += LOOK_AGAIN_NS;
-        until.tv_sec += until.tv_nsec / 1000000000;
-        until.tv_nsec %= 1000000000;
-        status = pthread_mutex_timedlock(m, &until);
-    } while (status == ETIMEDOUT);
-    return status;
 }

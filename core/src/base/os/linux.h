@@ -5,7 +5,7 @@
 #include <pthread.h>
 
 #include "base/os/posix.h"
-#include "base/status.h"
+#include "base/thread.h"
 
 /* ---- files ---- */
 
@@ -16,8 +16,6 @@ int file_open_in(int folder, const char *name, int flags);
 /* Moves a descriptor to a number above 9, clear of those that a child process is given. Closes fd. Returns -1 for
  * -1. */
 int file_high(int fd);
-/* How many more descriptors this process can open; it stops counting at `enough`. */
-uint64_t descriptors_left(uint64_t enough);
 /* Makes a folder's directory entries durable; false with errno. */
 bool folder_sync(const char *path);
 /* Creates the folder if it is missing, accessible only to its owner, and makes its name durable; false with errno. */
@@ -26,7 +24,7 @@ bool folder_create(const char *path);
  * errno. */
 bool file_save(const char *path, const void *data, uint64_t size);
 
-/* ---- memory and time ---- */
+/* ---- memory ---- */
 
 /* How many more bytes this process can get; -1: unknown. That is the minimum of what the machine has free and what the
  * limits of its cgroup (a container or a systemd unit) and all enclosing cgroups leave. Each group has a folder with
@@ -37,20 +35,3 @@ int64_t memory_left(const char *root);
 /* The number after `key` on the line of that file that begins with it. If key is "", the number-th number of the file.
  * -1: not found. */
 int64_t number_in(const char *path, const char *key, int number);
-/* Like stopwatch_ns, but it keeps running while the host is suspended. Timed waits cannot use this clock. */
-int64_t stopwatch_sleepless_ns(void);
-
-/* ---- threads ---- */
-
-/* os_thread_start, with an error in words. */
-qrt_status thread_start(pthread_t *thread, bool *running, void *(*body)(void *), void *self, const char *name,
-                        struct error *e);
-/* shared: the mutex is shared with other processes, which may die while holding it. */
-void thread_mutex(pthread_mutex_t *m, bool shared);
-int robust_wait(pthread_mutex_t *m); /* waits while another holder has it */
-/* Locks a mutex whose holder may have died. The data that it guards must be consistent at every instant. */
-static inline void robust_lock(pthread_mutex_t *m) {
-    int status = pthread_mutex_trylock(m);
-    if (status == EBUSY) status = robust_wait(m);
-    if (status == EOWNERDEAD) pthread_mutex_consistent(m);
-}

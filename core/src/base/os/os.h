@@ -51,6 +51,8 @@ enum os_access { OS_PRIVATE = 0700, OS_PUBLIC = 0777 };
 bool os_about(const char *path, struct os_about *about);
 bool os_about_open(int fd, struct os_about *about);
 bool os_may(const char *path, unsigned rights);
+/* Whether other users can access a secret file. The group may read a file of root. Windows has no modes, and says no. */
+bool os_is_exposed(const char *path);
 int os_open(const char *path, enum os_use use, enum os_access access);
 bool os_close(int fd);
 /* These return the number of bytes, which may be less than `size`. A read returns 0 at the end. */
@@ -71,6 +73,8 @@ bool os_folder_remove(const char *path);
 /* Calls `each` with every name in the folder, in any order, also with "." and "..". */
 bool os_folder_list(const char *path, void (*each)(void *context, const char *name), void *context);
 bool os_folder_current(char *path, size_t size);
+/* The absolute path of the folder that holds a file, without a last separator. The caller frees it. */
+char *os_folder_of(const char *path);
 /* Whether the path does not begin in the current folder. */
 bool os_is_absolute(const char *path);
 

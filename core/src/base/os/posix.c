@@ -7,6 +7,7 @@
 #include <locale.h>
 #include <stdatomic.h>
 #include <stdlib.h>
+#include <string.h>
 #include <sys/mman.h>
 #include <sys/stat.h>
 #include <unistd.h>
@@ -42,6 +43,11 @@ bool os_about_open(int fd, struct os_about *about) {
 bool os_may(const char *path, unsigned rights) {
     _Static_assert(OS_MAY_READ == R_OK && OS_MAY_WRITE == W_OK && OS_MAY_RUN == X_OK, "the rights are those of access");
     return !access(path, (int)rights);
+}
+
+bool os_is_exposed(const char *path) {
+    struct stat s;
+    return !stat(path, &s) && s.st_mode & (s.st_uid ? 077 : 037);
 }
 
 int os_open(const char *path, enum os_use use, enum os_access access) {
@@ -111,6 +117,12 @@ bool os_folder_list(const char *path, void (*each)(void *context, const char *na
 
 bool os_folder_current(char *path, size_t size) {
     return getcwd(path, size);
+}
+
+char *os_folder_of(const char *path) {
+    char *real = realpath(path, NULL), *slash = real ? strrchr(real, '/') : NULL;
+    if (slash) *slash = 0;
+    return real;
 }
 
 bool os_is_absolute(const char *path) {

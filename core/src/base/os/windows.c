@@ -97,6 +97,11 @@ bool os_may(const char *path, unsigned rights) {
     return widen(path, wide) && !_waccess(wide, (int)(rights & (OS_MAY_READ | OS_MAY_WRITE)));
 }
 
+bool os_is_exposed(const char *path) {
+    (void)path;
+    return false;
+}
+
 /* As elsewhere, the file can be removed or renamed while it is open. _wopen would forbid that. */
 int os_open(const char *path, enum os_use use, enum os_access access) {
     static const struct {
@@ -201,6 +206,15 @@ bool os_folder_list(const char *path, void (*each)(void *context, const char *na
 bool os_folder_current(char *path, size_t size) {
     wchar_t wide[WIDE_MAX];
     return _wgetcwd(wide, WIDE_MAX) && narrow(wide, path, size);
+}
+
+char *os_folder_of(const char *path) {
+    wchar_t wide[WIDE_MAX], full[WIDE_MAX];
+    char text[3 * WIDE_MAX];
+    if (!widen(path, wide) || !_wfullpath(full, wide, WIDE_MAX) || !narrow(full, text, sizeof text)) return NULL;
+    char *slash = strrchr(text, '\\');
+    if (slash) *slash = 0;
+    return mem_string(text);
 }
 
 bool os_is_absolute(const char *path) {

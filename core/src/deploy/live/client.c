@@ -10,8 +10,6 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/random.h>
-#include <time.h>
 #include <zmq.h>
 
 #include "base/hex.h"
@@ -280,10 +278,10 @@ static qrt_status silent(struct live *l, uint16_t node, struct error *e) {
 /* Waits for the answer, which is then in r->text. Other threads get their turns meanwhile. False: it timed out. */
 static bool await_answer(struct live *l, struct question *q) {
     struct remote *r = remote_of(l);
-    struct timespec until = net_deadline(&l->net, live_now(l) + ASK_NS);
+    int64_t until = net_deadline(&l->net, live_now(l) + ASK_NS);
     live_recess(l, false);
     os_lock(&r->mutex);
-    while (!q->answered && !r->ending && !pthread_cond_timedwait(&r->changed, &r->mutex, &until)) continue;
+    while (!q->answered && !r->ending && os_wait_until(&r->changed, &r->mutex, until)) continue;
     os_unlock(&r->mutex);
     live_recess(l, true);
     return q->answered;
@@ -360,7 +358,7 @@ static qrt_status await_end(struct live *l, uint16_t node, struct error *e) {
             return error_set(e, QRT_ETIMEOUT, "n%u stops, but its process has not ended within %lld s: see its log",
                              node, (long long)(END_NS / 1000000000));
         struct order o = {.kind = ORDER_CALL, .client = place, .call = look};
-        nanosleep(&(struct timespec){0, END_LOOK_NS}, NULL);
+        os_sleep(END_LOOK_NS);
         order_wait(&l->clients.actor, &o);
     }
     return QRT_OK;
@@ -421,7 +419,7 @@ static void order(struct live *l, uint16_t place, struct order *o) {
 
 static uint64_t draw(const struct live *l) {
     uint64_t drawn;
-    if (getrandom(&drawn, sizeof drawn, 0) != sizeof drawn) drawn = (uint64_t)live_now(l) << 20;
+    if (!os_random(&drawn, sizeof drawn)) drawn = (uint64_t)live_now(l) << 20;
     return drawn >> 1;
 }
 
@@ -570,7 +568,7 @@ static qrt_status start(struct live *l, struct error *e) {
     if (!status) status = deploy_connect(a, r->config, e);
     if (!status) status = clients_start(&l->clients, e);
     int64_t until = live_now(l) + FIRST_NS;
-    while (!status && !settled(l) && live_now(l) < until) nanosleep(&(struct timespec){0, 1000000}, NULL);
+    while (!status && !settled(l) && live_now(l) < until) os_sleep(1000000);
     return status;
 }
 

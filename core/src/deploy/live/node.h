@@ -116,7 +116,7 @@ struct deploy_locks {                         /* locks.h */
 struct deploy {
     uint16_t self;
     struct deploy_config *config; /* replaced by a reload on the main thread; other threads must hold `mutex` */
-    pthread_mutex_t mutex;
+    os_mutex mutex;
     int wake;
     struct request_queue lanes[LANES];
     struct error death; /* why the node's thread has no sockets any more */
@@ -149,6 +149,8 @@ static inline struct deploy *deploy_of(const struct live *l) {
     return l->own;
 }
 
+/* peers.c: copies addresses and keys to the net. A node that is not a member gets no address. */
+void deploy_take_peers(struct live *l, const struct deploy_config *c);
 /* On the sockets' thread: connects to the config's members, and reconnects if an address or a key has changed. */
 qrt_status deploy_connect(struct actor *a, const struct deploy_config *c, struct error *e);
 /* Makes `new` the node's config, and takes ownership of it. */

@@ -8,6 +8,7 @@
 
 #include "base/file.h"
 #include "base/hash.h"
+#include "base/os/linux.h"
 #include "base/text.h"
 #include "cluster/json/values.h"
 #include "deploy/divergence.h"

@@ -2,7 +2,8 @@
 #include "runtime/live/bells.h"
 
 #include <string.h>
-#include <unistd.h>
+
+#include "base/os/os.h"
 
 struct bell { /* a key of the tree */
     uint64_t ticket, message;
@@ -27,7 +28,7 @@ void bells_ring(struct tree *bells, uint64_t ticket) {
     while (bells->count) {
         tree_seek(bells, bytes_of(&ticket, sizeof ticket), &cursor);
         if (!next_bell(&cursor, &b) || (ticket && b.ticket != ticket)) return;
-        (void)!write((int)b.pipe, &b.message, sizeof b.message); /* the reader notices a full pipe */
+        os_write((int)b.pipe, &b.message, sizeof b.message); /* the reader notices a full pipe */
         tree_delete(bells, bytes_of(&b, sizeof b));
     }
 }

@@ -2,9 +2,7 @@
  * handle. */
 #include "runtime/live/net/guard.h"
 
-#include <stdio.h>
 #include <string.h>
-#include <unistd.h>
 
 #include "components/machine/coordination.h"
 #include "runtime/live/hosting.h"
@@ -23,16 +21,6 @@ static uint16_t leader(void *runtime) {
 
 static uint16_t size(void *runtime) {
     return live_there(runtime);
-}
-
-static uint64_t memory_of(int32_t pid) {
-    char path[32];
-    unsigned long long pages, resident = 0;
-    snprintf(path, sizeof path, "/proc/%d/statm", pid);
-    FILE *f = pid ? fopen(path, "re") : NULL;
-    if (f && fscanf(f, "%llu %llu", &pages, &resident) != 2) resident = 0;
-    if (f) fclose(f);
-    return resident * (uint64_t)sysconf(_SC_PAGESIZE);
 }
 
 /* The value of a numeric protocol option; 0 if the protocol has no such option. */
@@ -92,7 +80,7 @@ static void view(void *runtime, uint16_t node, struct node_view *v) {
     if (!l->hosting->remote) view_more(l, n->shown, v);
     os_unlock(&n->shown->mutex);
     if (l->hosting->remote || !l->net.apart) return;
-    v->memory = memory_of(v->pid);
+    v->memory = os_memory_of(v->pid);
     v->memory_budget = live_budget(l);
 }
 

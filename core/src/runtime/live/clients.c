@@ -1,8 +1,6 @@
 /* All clients of a live cluster, on one thread. They are the simulator's client actors, run in real time and driven by
  * orders from the handle. They use the trace's clock, so that a history's intervals agree with the trace. */
 #include <stdlib.h>
-#include <sys/random.h>
-#include <time.h>
 
 #include "record/capture/history.h"
 #include "runtime/live/hosting.h"
@@ -77,7 +75,7 @@ static void carry_out(struct live_clients *all, struct live_client *c) {
 
 static struct client_io input_begin(struct live_clients *all, struct live_client *c, int64_t after) {
     all->actor.time = journal_open(&all->actor.journal, all->actor.live, after);
-    pthread_mutex_lock(&all->mutex);
+    os_lock(&all->mutex);
     return (struct client_io){c ? &c->out : NULL, &all->history, all->actor.time, all->links,
                               c ? all->in_flight - c->in_flight : 0};
 }
@@ -93,7 +91,7 @@ static void input_end(struct live_clients *all, struct live_client *c) {
     if (all->history_limit && history_memory(&all->history) > all->history_limit)
         history_trim(&all->history, all->history_limit / 2);
     all->counts = all->actor.counts;
-    pthread_mutex_unlock(&all->mutex);
+    os_unlock(&all->mutex);
     if (c) carry_out(all, c);
     journal_close(&all->actor.journal);
 }
@@ -260,17 +258,17 @@ static void heed_budget(struct live_clients *all) {
     all->weighed = all->actor.time;
     if (!has_load(all) || !memory_budget_look(&all->budget)) return;
     stop(all, &(struct order){0});
-    pthread_mutex_lock(&all->mutex);
+    os_lock(&all->mutex);
     all->halted = all->budget.error;
-    pthread_mutex_unlock(&all->mutex);
+    os_unlock(&all->mutex);
 }
 
 bool clients_halted(struct live_clients *all, struct error *why) {
-    pthread_mutex_lock(&all->mutex);
+    os_lock(&all->mutex);
     bool halted = all->halted.status != QRT_OK;
     if (halted) *why = all->halted;
     all->halted.status = QRT_OK;
-    pthread_mutex_unlock(&all->mutex);
+    os_unlock(&all->mutex);
     return halted;
 }
 
@@ -292,7 +290,7 @@ static void *clients_main(void *clients) {
 }
 
 void clients_init(struct live_clients *c) {
-    pthread_mutex_init(&c->mutex, NULL);
+    os_mutex_init(&c->mutex);
     history_init(&c->history);
 }
 
@@ -310,12 +308,9 @@ static void add_own(struct actor *a, struct order *o) {
 
 qrt_status clients_start(struct live_clients *all, struct error *e) {
     const struct cluster_options *o = &all->actor.live->config.options;
-    while (o->shards && getrandom(&all->first, 6, 0) != 6) {}
-    if (o->shards || all->actor.live->hosting->remote) { /* sessions of different runs may meet */
-        struct timespec real;
-        clock_gettime(CLOCK_REALTIME, &real);
-        all->epoch_us = (int64_t)real.tv_sec * 1000000 + real.tv_nsec / 1000;
-    }
+    while (o->shards && !os_random(&all->first, 6)) {}
+    if (o->shards || all->actor.live->hosting->remote) /* sessions of different runs may meet */
+        all->epoch_us = os_wall_ns() / 1000;
     if (all->actor.live->hosting->remote) { /* a connection may run for ever */
         uint64_t share = (uint64_t)o->memory / 4;
         all->history_limit = share && share < CONNECTION_HISTORY_BYTES ? share : CONNECTION_HISTORY_BYTES;
@@ -338,6 +333,6 @@ void clients_free(struct live_clients *all) {
     memory_budget_end(&all->budget);
     capture_history_close(&all->capture, &all->history);
     history_free(&all->history);
-    pthread_mutex_destroy(&all->mutex);
+    os_mutex_free(&all->mutex);
     actor_free(&all->actor);
 }

@@ -3,7 +3,6 @@
 #include "runtime/director.h"
 
 #include <limits.h>
-#include <time.h>
 
 #include "base/check.h"
 #include "fault/verbs.h"
@@ -210,7 +209,7 @@ void director_enter(struct live *l) {
 static void yield_mutex(struct director *d) {
     while (atomic_load(&d->wanted)) {
         os_unlock(&d->mutex);
-        nanosleep(&(struct timespec){0, 20000}, NULL);
+        os_sleep(20000);
         os_lock(&d->mutex);
     }
 }
@@ -234,8 +233,7 @@ static void *director_main(void *live) {
             os_wait(&d->changed, &d->mutex);
             continue;
         }
-        struct timespec at = net_deadline(&l->net, next);
-        pthread_cond_timedwait(&d->changed, &d->mutex, &at);
+        os_wait_until(&d->changed, &d->mutex, net_deadline(&l->net, next));
     }
     os_unlock(&d->mutex);
     return NULL;

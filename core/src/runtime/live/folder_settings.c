@@ -350,7 +350,7 @@ static qrt_status check_data(const struct live *l, const struct fixed_options *w
                      path.text, why.text);
 }
 
-qrt_status folder_settings_check(struct live *l, struct error *e) {
+static qrt_status folder_settings_check(struct live *l, struct error *e) {
     struct record r;
     qrt_status status = QRT_OK;
     read_record(l, &r);
@@ -474,4 +474,11 @@ qrt_status folder_settings_enter(const struct live *l, uint16_t node, struct err
     (void)replace(l, node, SETTINGS_FILE, &text); /* on a full disk the store fails too, and says so */
     buffer_free(&text);
     return QRT_OK;
+}
+
+qrt_status folder_settings_prepare(struct live *l, struct error *e) {
+    const char *data = l->config.options.data;
+    if (folder_settings_check(l, e)) return e->status;
+    if (folder_create(data)) return QRT_OK;
+    return error_set(e, QRT_EIO, "the folder %s cannot be created: %s", data, strerror(errno));
 }

@@ -14,7 +14,6 @@
 
 #include <stdlib.h>
 #include <string.h>
-#include <time.h>
 
 #define PATIENCE_NS 100000000 /* how long a merge waits for an open input (a slow sync) */
 
@@ -30,8 +29,7 @@ static void ring_put(struct journal *j, const qrt_event *e) {
     uint64_t tail = atomic_load_explicit(&r->tail, memory_order_relaxed);
     uint64_t waiting = tail - atomic_load_explicit(&r->head, memory_order_acquire);
     if (waiting == RING_EVENTS / 2 && j->crowded) j->crowded(j->context);
-    while (tail - atomic_load_explicit(&r->head, memory_order_acquire) >= RING_EVENTS)
-        nanosleep(&(struct timespec){0, 100000}, NULL);
+    while (tail - atomic_load_explicit(&r->head, memory_order_acquire) >= RING_EVENTS) os_sleep(100000);
     r->events[tail % RING_EVENTS] = *e;
     atomic_store_explicit(&r->tail, tail + 1, memory_order_release);
 }
@@ -262,6 +260,5 @@ void live_merge(struct live *l, bool patient) {
         l->merged = wanted;
         return;
     }
-    while (merge_once(l) < wanted && patient && live_now(l) < wanted + PATIENCE_NS)
-        nanosleep(&(struct timespec){0, 20000}, NULL);
+    while (merge_once(l) < wanted && patient && live_now(l) < wanted + PATIENCE_NS) os_sleep(20000);
 }

@@ -5,10 +5,8 @@
 #include <errno.h>
 #include <stdio.h>
 #include <string.h>
-#include <sys/stat.h>
 
 #include "base/file.h"
-#include "base/os/linux.h"
 #include "components/machine/tree.h"
 #include "node/opening.h"
 #include "node/replicas.h"
@@ -97,9 +95,7 @@ qrt_status live_disks(struct live *l, struct error *e) {
     qrt_status status = QRT_OK;
     for (uint16_t i = 1; i <= live_node_count(l); i++) l->nodes[i].start = QRT_START_FORMAT;
     if (o->disk == DISK_MEMORY) return QRT_OK;
-    if (o->disk == DISK_FOLDER && folder_settings_check(l, e)) return e->status;
-    if (o->disk == DISK_FOLDER && !folder_create(o->data))
-        return error_set(e, QRT_EIO, "the folder %s cannot be created: %s", o->data, strerror(errno));
+    if (o->disk == DISK_FOLDER && folder_settings_prepare(l, e)) return e->status;
     for (uint16_t i = 1; i <= live_there(l) && !status; i++) {
         disks[i] = live_disk(l, i, e);
         status = disks[i] ? disks[i]->class->list(disks[i], see_file, &empty, e) : e->status;

@@ -1,9 +1,7 @@
 /* Creates and frees a live cluster. This runs on one thread, before the others start and after they have ended. */
 #include <stdlib.h>
-#include <sys/resource.h>
 #include <zmq.h>
 
-#include "base/os/linux.h"
 #include "runtime/live/hosting.h"
 #include "runtime/live/log.h"
 #include "runtime/live/net/auth.h"
@@ -61,20 +59,20 @@ bool live_down(const struct live *l, uint16_t node) {
 static uint64_t descriptors(const struct runtime_config *c) {
     const struct cluster_options *o = &c->options;
     uint64_t n = (uint64_t)(o->nodes + (c->hosting ? 0 : o->spares)), files = o->disk == DISK_FOLDER ? 8 * n : 0;
-    return o->transport == TRANSPORT_INPROC ? (n + 1) * (n + 2) + files : 8 * n + GUARD_STRANGERS + files;
+    if (o->transport == TRANSPORT_INPROC) return (n + 1) * (n + 2) * os_wakeup_descriptors + files;
+    return 8 * n + GUARD_STRANGERS + files;
 }
 
 /* libzmq aborts if it gets no descriptor for its threads, so those that are in use count too. */
 static qrt_status check_config(const struct runtime_config *config, struct error *e) {
-    struct rlimit limit;
+    uint64_t limit = os_descriptor_limit();
     uint64_t n = (uint64_t)(config->options.nodes + (config->hosting ? 0 : config->options.spares));
-    if (getrlimit(RLIMIT_NOFILE, &limit)) return QRT_OK;
     uint64_t need = descriptors(config) + SPARE_DESCRIPTORS;
-    if (need > limit.rlim_cur)
+    if (need > limit)
         return error_set(e, QRT_ERANGE,
                          "%llu live nodes need about %llu file descriptors, and this process may open %llu: raise the "
                          "limit (ulimit -n)",
-                         (unsigned long long)n, (unsigned long long)need, (unsigned long long)limit.rlim_cur);
+                         (unsigned long long)n, (unsigned long long)need, (unsigned long long)limit);
     need = descriptors(config) + BASE_DESCRIPTORS;
     if (config->options.transport != TRANSPORT_INPROC) need -= GUARD_STRANGERS; /* it starts without them */
     uint64_t left = descriptors_left(need);
@@ -82,7 +80,7 @@ static qrt_status check_config(const struct runtime_config *config, struct error
     return error_set(e, QRT_EIO,
                      "the cluster needs about %llu file descriptors, and this process has %llu of its %llu left: close "
                      "files, or raise the limit (ulimit -n)",
-                     (unsigned long long)need, (unsigned long long)left, (unsigned long long)limit.rlim_cur);
+                     (unsigned long long)need, (unsigned long long)left, (unsigned long long)limit);
 }
 
 static struct live *live_empty(const struct runtime_config *config, struct trace_sink sink) {
@@ -130,8 +128,9 @@ void *live_new(const struct runtime_config *config, struct trace_sink sink, stru
     struct error ignored;
     if (!e) e = &ignored;
     if (check_config(config, e)) return NULL;
+    os_live_begin();
     struct live *l = live_empty(config, sink);
-    sigset_t before;
+    os_signals before;
     signals_hold(&before);
     qrt_status status = l->hosting->start(l, e);
     signals_release(&before);
@@ -164,7 +163,7 @@ static void stop_threads(struct live *l) {
 
 void live_free(void *runtime) {
     struct live *l = runtime;
-    sigset_t before;
+    os_signals before;
     signals_hold(&before);
     metrics_stop(l);
     stop_threads(l);
@@ -198,5 +197,6 @@ void live_free(void *runtime) {
     log_close(l);
     free(l->nodes);
     free(l);
+    os_live_end();
     signals_release(&before);
 }

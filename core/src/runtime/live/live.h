@@ -22,7 +22,6 @@
  *  4. No message is lost silently: a full queue is counted and traced as a drop. */
 #pragma once
 
-#include "base/os/linux.h"
 #include "runtime/live/bells.h"
 #include "runtime/live/clients.h"
 #include "runtime/live/director.h"

@@ -12,18 +12,13 @@
  *  3. Text from elsewhere (why a node stops) is truncated, and has no control characters. */
 #include "runtime/live/log.h"
 
-#include <fcntl.h>
-#include <poll.h>
 #include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/stat.h>
 #include <time.h>
-#include <unistd.h>
 
 #include "base/file.h"
-#include "base/os/linux.h"
 #include "base/text.h"
 
 #define LINE_MAX_BYTES 1024
@@ -46,7 +41,8 @@ qrt_status log_parse(const char *text, struct log_place *out, struct error *e) {
     size_t length = colon ? (size_t)(colon - text) : strlen(text);
     int level = find_level(text, length);
     if (!*text) return QRT_OK;
-    if (level < 0 && !colon && strchr(text, '/')) { /* only a path */
+    bool drive = length == 1 && os_is_absolute(text);
+    if (level < 0 && (!colon || drive) && strpbrk(text, OS_SEPARATORS)) { /* only a path */
         out->level = LOG_INFO;
         snprintf(out->path, sizeof out->path, "%s", text);
         return QRT_OK;
@@ -61,9 +57,13 @@ qrt_status log_parse(const char *text, struct log_place *out, struct error *e) {
     return QRT_OK;
 }
 
+static bool ends_in_slash(const char *path) {
+    return strchr(OS_SEPARATORS, path[strlen(path) - 1]);
+}
+
 static bool is_folder(const char *path) {
-    struct stat about;
-    return path[strlen(path) - 1] == '/' || (stat(path, &about) == 0 && S_ISDIR(about.st_mode));
+    struct os_about about;
+    return ends_in_slash(path) || (os_about(path, &about) && about.kind == OS_FOLDER);
 }
 
 qrt_status log_file(const struct log_place *place, uint16_t node, char *path, size_t size, struct error *e) {
@@ -73,9 +73,9 @@ qrt_status log_file(const struct log_place *place, uint16_t node, char *path, si
         snprintf(path, size, "%s", place->path);
         return QRT_OK;
     }
-    if (mkdir(place->path, 0700) && errno != EEXIST)
+    if (!os_folder_make(place->path, OS_PRIVATE) && errno != EEXIST)
         return error_set(e, QRT_EIO, "the folder for logs, %s, cannot be created: %s", place->path, strerror(errno));
-    const char *slash = place->path[strlen(place->path) - 1] == '/' ? "" : "/";
+    const char *slash = ends_in_slash(place->path) ? "" : "/";
     int length = node ? snprintf(path, size, "%s%sn%u.log", place->path, slash, node)
                       : snprintf(path, size, "%s%scluster.log", place->path, slash);
     if (length > 0 && (size_t)length < size) return QRT_OK;
@@ -178,12 +178,11 @@ void log_event(struct log *g, const qrt_event *e) {
 /* ---- writing ---- */
 
 static size_t begin_line(char *out, size_t size, enum log_level level, uint16_t node) {
-    struct timespec now;
+    int64_t now = os_wall_ns();
     struct tm day;
-    clock_gettime(CLOCK_REALTIME, &now);
-    gmtime_r(&now.tv_sec, &day);
+    os_utc(now / QRT_SECOND, &day);
     size_t n = strftime(out, size, "%Y-%m-%dT%H:%M:%S", &day);
-    n += (size_t)snprintf(out + n, size - n, ".%06ldZ %s ", now.tv_nsec / 1000, level_names[level]);
+    n += (size_t)snprintf(out + n, size - n, ".%06dZ %s ", (int)(now % QRT_SECOND / 1000), level_names[level]);
     return n + (size_t)(node ? snprintf(out + n, size - n, "n%u ", node) : snprintf(out + n, size - n, "cluster "));
 }
 
@@ -200,17 +199,13 @@ void log_line(struct log *g, enum log_level level, uint16_t node, const char *fo
     for (size_t i = at; i < end; i++)
         if ((unsigned char)line[i] < ' ' || line[i] == 127) line[i] = ' ';
     line[end++] = '\n';
-    struct pollfd room = {g->fd, POLLOUT, 0};
-    bool ready = poll(&room, 1, 0) == 1 && room.revents & POLLOUT;
-    if (!ready || write(g->fd, line, end) != (ssize_t)end) atomic_fetch_add(&g->lost, 1);
+    if (!os_log_ready(g->fd) || os_write(g->fd, line, end) != (int64_t)end) atomic_fetch_add(&g->lost, 1);
 }
 
-/* -1: e says why. */
-static int open_file(const char *path, struct error *e) {
-    int fd = file_high(file_open(path, O_WRONLY | O_CREAT | O_APPEND | O_NONBLOCK, 0640));
-    if (fd >= 0)
-        fcntl(fd, F_SETFL, O_APPEND); /* only open() must not wait for a reader */
-    else if (errno == ENXIO)
+int log_open_file(const char *path, struct error *e) {
+    int fd = os_log_open(path);
+    if (fd >= 0) return fd;
+    if (errno == ENXIO)
         error_set(e, QRT_EIO, "the log %s cannot be written: it is a pipe or socket without a reader", path);
     else
         error_set(e, QRT_EIO, "the log %s cannot be written: %s", path, strerror(errno));
@@ -226,29 +221,10 @@ qrt_status log_open(struct live *l, const char *path, enum log_level level, stru
     l->log = g;
     if (!*path) return QRT_OK;
     text_format(g->path, sizeof g->path, "%s", path);
-    int fd = open_file(path, e);
+    int fd = log_open_file(path, e);
     if (fd < 0) return e->status;
     g->fd = fd;
     return QRT_OK;
-}
-
-qrt_status log_reopen(struct live *l, struct error *e) {
-    struct log *g = l->log;
-    if (!*g->path) return QRT_OK;
-    int fd = open_file(g->path, e);
-    if (fd < 0) return e->status;
-    /* The descriptor's number stays the same, so that no thread writes to a closed descriptor. */
-    bool moved = dup3(fd, g->fd, O_CLOEXEC) >= 0;
-    if (!moved) error_set(e, QRT_EIO, "the log %s cannot be opened again: %s", g->path, strerror(errno));
-    close(fd);
-    return moved ? QRT_OK : e->status;
-}
-
-bool log_gone(const struct live *l) {
-    struct stat own, there;
-    if (!l->log || !*l->log->path || fstat(l->log->fd, &own)) return false;
-    if (stat(l->log->path, &there)) return errno == ENOENT;
-    return own.st_ino != there.st_ino || own.st_dev != there.st_dev; /* another node may have recreated it */
 }
 
 qrt_status log_open_named(struct live *l, uint16_t node, struct error *e) {
@@ -270,7 +246,7 @@ qrt_status log_open_named(struct live *l, uint16_t node, struct error *e) {
 
 void log_close(struct live *l) {
     if (!l->log) return;
-    if (l->log->fd > 2) close(l->log->fd);
+    if (l->log->fd > 2) os_close(l->log->fd);
     free(l->log);
     l->log = NULL;
 }

@@ -24,16 +24,13 @@ struct log {
 qrt_status log_parse(const char *text, struct log_place *out, struct error *e);
 /* The path of a node's log file (node 0: the cluster's process); "" for standard error. Creates the folder. */
 qrt_status log_file(const struct log_place *place, uint16_t node, char *path, size_t size, struct error *e);
+int log_open_file(const char *path, struct error *e); /* -1: e says why */
 /* Opens l->log on that file. */
 qrt_status log_open(struct live *l, const char *path, enum log_level level, struct error *e);
 /* Opens the log that the option `log` names, or else QUORATE_LOG. node: this process's node; 0: the cluster's
  * process. */
 qrt_status log_open_named(struct live *l, uint16_t node, struct error *e);
 void log_close(struct live *l);
-/* Reopens the file by its path, after the old file was moved away. A line that is being written goes to either file. On
- * an error, logging continues to the old file. */
-qrt_status log_reopen(struct live *l, struct error *e);
-bool log_gone(const struct live *l); /* its path no longer leads to the open file */
 /* Any thread; l->log may be NULL. */
 void log_line(struct log *g, enum log_level level, uint16_t node, const char *format, ...)
     __attribute__((format(printf, 4, 5)));
@@ -47,6 +44,12 @@ static inline void log_see(struct live *l, const qrt_event *e) {
 void log_attach(struct live_node *n); /* its events pass log_see on their way to the journal */
 void log_look(struct live_node *n, const struct node_view *v);
 void log_flush(struct live_node *n, int64_t began); /* after a flush: logs a slow disk */
+
+/* log_rotation.c */
+/* Reopens the file by its path, after the old file was moved away. A line that is being written goes to either file. On
+ * an error, logging continues to the old file. */
+qrt_status log_reopen(struct live *l, struct error *e);
+bool log_gone(const struct live *l); /* its path no longer leads to the open file */
 
 /* metrics.c: serves the metrics of nodes first to last on that port (0: the system chooses; negative: disabled).
  * patient: a port in use is not an error; the log and the node's view report it, and it is tried again. */

@@ -79,7 +79,7 @@ void node_input_end(struct live_node *n);
 /* ---- folder_settings.c ---- */
 
 /* Refuses a folder that this cluster must not open, and writes nothing. Finds the nodes that were added earlier. */
-qrt_status folder_settings_check(struct live *l, struct error *e);
+qrt_status folder_settings_prepare(struct live *l, struct error *e); /* then creates a missing folder */
 /* runtime_class.stored_option */
 bool folder_settings_option(const struct runtime_config *config, const char *name, char value[OPTION_TEXT_MAX]);
 /* Records this cluster's settings, once the nodes' folders are locked. A full disk puts that off to the next start. */

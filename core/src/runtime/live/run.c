@@ -1,7 +1,6 @@
 /* Waits in real time for a condition on what the nodes publish. Answers, elections and idle clients notify the waiter;
  * everything else is polled every millisecond. Meanwhile the journals are merged, so that they stay short and the
  * checkers get their events. Of the calls that wait long for a ticket, only one wakes for that. */
-#include <time.h>
 
 #include "base/os/os.h"
 #include "runtime/live/hosting.h"
@@ -77,10 +76,10 @@ static int64_t look_after(struct live *l, struct waiter *w, const struct conditi
 }
 
 static void wait_for_notice(struct live *l, struct waiter *w, int64_t until) {
-    struct timespec deadline = net_deadline(&l->net, until);
+    int64_t deadline = net_deadline(&l->net, until);
     live_recess(l, false);
     os_lock(&l->notice_mutex);
-    if (!w->told) pthread_cond_timedwait(&w->woken, &l->notice_mutex, &deadline);
+    if (!w->told) os_wait_until(&w->woken, &l->notice_mutex, deadline);
     w->idle |= !w->told;
     w->told = false;
     os_unlock(&l->notice_mutex);

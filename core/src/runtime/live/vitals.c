@@ -1,36 +1,19 @@
 /* Samples the load of a node's machine. A metric that cannot be read is left out. */
-#include <fcntl.h>
-#include <stdio.h>
-#include <stdlib.h>
-#include <string.h>
-#include <time.h>
-#include <unistd.h>
-
-#include "base/os/linux.h"
-#include "runtime/live/hosting.h"
 #include "runtime/vitals.h"
+#include "runtime/live/hosting.h"
 
 #define WINDOW_NS 500000000 /* processor use is averaged over this, so that a burst is not an overload */
 
-/* ns that this thread has run, or has waited for a processor. */
-static int64_t wanted_processor(void) {
-    static const char path[] = "/proc/thread-self/schedstat";
-    struct timespec t;
-    int64_t ran = number_in(path, "", 0), waited = number_in(path, "", 1);
-    if (ran > 0 && waited >= 0) return ran + waited;
-    return clock_gettime(CLOCK_THREAD_CPUTIME_ID, &t) ? -1 : t.tv_sec * INT64_C(1000000000) + t.tv_nsec;
-}
-
 static int64_t memory_share(void) {
-    int64_t held = number_in("/proc/self/statm", "", 1) * sysconf(_SC_PAGESIZE), left = memory_left("");
-    if (held <= 0 || left < 0) return SAMPLE_NONE;
+    uint64_t held, left;
+    if (!os_memory_use(&held, &left)) return SAMPLE_NONE;
     return (int64_t)((double)held / (double)(held + left) * SAMPLE_WHOLE);
 }
 
 /* Within the window, the last sample is reused. */
 static void look(struct machine *m, int64_t now) {
     if (m->looked && now - m->looked < WINDOW_NS) return;
-    int64_t wanted = wanted_processor(), since = now - m->looked;
+    int64_t wanted = os_cpu_wanted_ns(), since = now - m->looked;
     bool known = m->looked && wanted >= m->wanted && m->wanted >= 0;
     int64_t share = known ? (int64_t)((double)(wanted - m->wanted) / (double)since * SAMPLE_WHOLE) : SAMPLE_NONE;
     m->processor = share < SAMPLE_WHOLE ? share : SAMPLE_WHOLE;
@@ -58,5 +41,5 @@ void node_wear(struct live_node *n) {
     os_lock(&l->fault_mutex);
     int64_t longer = vitals_wear(l->faults, n->actor.id, n->actor.time);
     os_unlock(&l->fault_mutex);
-    if (longer > 0) nanosleep(&(struct timespec){longer / QRT_SECOND, longer % QRT_SECOND}, NULL);
+    if (longer > 0) os_sleep(longer);
 }

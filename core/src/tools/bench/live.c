@@ -9,7 +9,7 @@
 #include "base/interrupt.h"
 #include "base/os/os.h"
 #include "tools/bench/case.h"
-#ifdef QRT_HAVE_LIVE
+#ifdef QRT_HAVE_PROCESSES
 #include "runtime/live/net/parcel.h"
 #include "runtime/live/process/share.h"
 #include "tools/bench/live/bare.h"
@@ -19,7 +19,7 @@
 /* Values of a case's `size`. */
 enum { OVER_TCP = 0, OVER_CURVE = 1, OVER_INPROC = 2, ON_DISK = 3, CAPTURED = 4, ON_ONE_DISK = 5 };
 
-#ifdef QRT_HAVE_LIVE
+#ifdef QRT_HAVE_PROCESSES
 enum { NODES = 3, VALUE = 128, SLICES = 4, PATIENCE_S = 20 };
 
 static bool on_disk(uint32_t over) {

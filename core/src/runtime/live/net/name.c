@@ -6,15 +6,9 @@
  * resolved again, because the peer may have moved. If the lookup fails, the old addresses remain. */
 #include "runtime/live/net/name.h"
 
-#include <ifaddrs.h>
-#include <net/if.h>
-#include <netdb.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/socket.h>
-
-#include "base/os/linux.h"
 
 #define AGAIN_NS INT64_C(1000000000) /* between two lookups of one name */
 
@@ -49,22 +43,20 @@ static bool split(const char *endpoint, char host[ENDPOINT_MAX], const char **po
 static bool has_name(const char *endpoint) {
     char host[ENDPOINT_MAX];
     const char *port;
-    struct addrinfo *found, numbers = {.ai_flags = AI_NUMERICHOST};
-    if (!split(endpoint, host, &port) || *host == '[' || !strcmp(host, "*") || if_nametoindex(host)) return false;
-    if (getaddrinfo(host, NULL, &numbers, &found)) return true;
-    freeaddrinfo(found);
-    return false;
+    return split(endpoint, host, &port) && *host != '[' && strcmp(host, "*") && os_is_host_name(host);
 }
 
-static void take(const struct sockaddr *a, const char *port, struct addresses *out) {
-    char host[NI_MAXHOST], text[NI_MAXHOST + NI_MAXSERV + 16];
-    bool six = a->sa_family == AF_INET6;
-    socklen_t length = six ? sizeof(struct sockaddr_in6) : sizeof(struct sockaddr_in);
-    if (out->count == ADDRESSES_MAX || (!six && a->sa_family != AF_INET) ||
-        getnameinfo(a, length, host, sizeof host, NULL, 0, NI_NUMERICHOST))
-        return;
-    int size = snprintf(text, sizeof text, six ? "tcp://[%s]:%s" : "tcp://%s:%s", host, port);
-    if (size < 0 || size >= ENDPOINT_MAX) return;
+struct name_search {
+    const char *port;
+    struct addresses *out;
+};
+
+static void take(void *name_search, const char *address) {
+    const struct name_search *f = name_search;
+    struct addresses *out = f->out;
+    char text[ENDPOINT_MAX];
+    int size = snprintf(text, sizeof text, strchr(address, ':') ? "tcp://[%s]:%s" : "tcp://%s:%s", address, f->port);
+    if (out->count == ADDRESSES_MAX || size < 0 || size >= ENDPOINT_MAX) return;
     for (size_t i = 0; i < out->count; i++)
         if (!strcmp(out->text[i], text)) return;
     memcpy(out->text[out->count++], text, (size_t)size + 1);
@@ -72,23 +64,16 @@ static void take(const struct sockaddr *a, const char *port, struct addresses *o
 
 void addresses_find(const char *endpoint, struct addresses *out) {
     char host[ENDPOINT_MAX];
-    const char *port;
-    struct addrinfo *found = NULL, wanted = {.ai_socktype = SOCK_STREAM};
+    struct name_search f = {.out = out};
     *out = (struct addresses){0};
-    if (!has_name(endpoint) || !split(endpoint, host, &port) || getaddrinfo(host, port, &wanted, &found)) return;
-    for (const struct addrinfo *a = found; a; a = a->ai_next) take(a->ai_addr, port, out);
-    freeaddrinfo(found);
+    if (has_name(endpoint) && split(endpoint, host, &f.port)) os_host_addresses(host, f.port, take, &f);
 }
 
 void addresses_of_interface(const char *endpoint, struct addresses *out) {
     char host[ENDPOINT_MAX];
-    const char *port;
-    struct ifaddrs *all;
+    struct name_search f = {.out = out};
     *out = (struct addresses){0};
-    if (!split(endpoint, host, &port) || getifaddrs(&all)) return;
-    for (const struct ifaddrs *a = all; a; a = a->ifa_next)
-        if (a->ifa_addr && !strcmp(a->ifa_name, host)) take(a->ifa_addr, port, out);
-    freeifaddrs(all);
+    if (split(endpoint, host, &f.port)) os_interface_addresses(host, take, &f);
 }
 
 /* ---- looking up ---- */
@@ -107,7 +92,7 @@ static void *look_up(void *self) {
 
 /* Starts a lookup on a detached thread, so that a slow name server cannot delay closing the cluster. */
 static void ask(struct name *n, int64_t now) {
-    pthread_t thread;
+    os_thread thread;
     struct error e = {0};
     bool running = false;
     struct lookup *l = mem_zero(1, sizeof *l);
@@ -118,7 +103,7 @@ static void ask(struct name *n, int64_t now) {
         free(l); /* retried later, like a lookup without an answer */
         return;
     }
-    pthread_detach(thread);
+    os_thread_detach(thread);
     n->asked = l;
 }
 

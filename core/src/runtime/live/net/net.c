@@ -1,18 +1,8 @@
 #include "runtime/live/net/net.h"
 
-#include <arpa/inet.h>
-#include <pthread.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/random.h>
-#include <sys/socket.h>
-#include <unistd.h>
 #include <zmq.h>
-
-#include "base/file.h"
-#include "base/os/linux.h"
-
-#define BUFFER (256 << 10) /* a connection's kernel buffer; the kernel doubles it */
 
 void net_init(struct net *n, const struct cluster_options *o, int64_t epoch) {
     n->nodes = (uint16_t)(o->nodes + o->spares);
@@ -27,25 +17,26 @@ void net_init(struct net *n, const struct cluster_options *o, int64_t epoch) {
  * so it is reseeded. */
 static void reseed(void) {
     unsigned seed;
-    if (getrandom(&seed, sizeof seed, 0) == (ssize_t)sizeof seed) srand(seed);
+    if (os_random(&seed, sizeof seed)) srand(seed);
 }
 
 static void *pass(void *held) {
-    pthread_mutex_lock(held);
-    pthread_mutex_unlock(held);
+    os_lock(held);
+    os_unlock(held);
     return NULL;
 }
 
 /* libzmq creates its threads with the first socket, and aborts if the system refuses. So test first that threads can be
  * created. */
 static qrt_status threads_exist(int wanted, struct error *e) {
-    pthread_t made[2];
-    pthread_mutex_t held = PTHREAD_MUTEX_INITIALIZER;
-    int count = 0, number = 0;
-    pthread_mutex_lock(&held); /* keeps them all alive at once */
-    while (count < wanted && !(number = pthread_create(&made[count], NULL, pass, &held))) count++;
-    pthread_mutex_unlock(&held);
-    while (count) pthread_join(made[--count], NULL);
+    os_thread made[2];
+    os_mutex held = OS_MUTEX_INIT;
+    int count = 0;
+    os_lock(&held); /* keeps them all alive at once */
+    while (count < wanted && os_thread_start(&made[count], pass, &held, "qrt-trial")) count++;
+    int number = count < wanted ? errno : 0;
+    os_unlock(&held);
+    while (count) os_thread_join(made[--count]);
     if (!number) return QRT_OK;
     return error_set(e, QRT_EIO, "the system has no thread for ZeroMQ: %s; see ulimit -u", strerror(number));
 }
@@ -58,27 +49,6 @@ qrt_status net_open(struct net *n, int sockets, struct error *e) {
         (sockets < 1000 || !zmq_ctx_set(n->context, ZMQ_MAX_SOCKETS, sockets)))
         return QRT_OK;
     return error_set(e, QRT_EIO, "ZeroMQ cannot create a context: %s", zmq_strerror(zmq_errno()));
-}
-
-static int reuse(int fd) { /* ignores closed connections that linger on its port */
-    return setsockopt(fd, SOL_SOCKET, SO_REUSEADDR, &(int){1}, sizeof(int));
-}
-
-int net_listen(uint16_t port, uint16_t *got) {
-    struct sockaddr_in address = {
-        .sin_family = AF_INET, .sin_addr.s_addr = htonl(INADDR_LOOPBACK), .sin_port = htons(port)};
-    socklen_t size = sizeof address;
-    int fd = file_high(socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0));
-    if (fd < 0) return -1;
-    setsockopt(fd, SOL_SOCKET, SO_RCVBUF, &(int){BUFFER}, sizeof(int)); /* accepted sockets inherit it */
-    if (port) reuse(fd); /* a port that the system chooses must be unused */
-    if (!bind(fd, (struct sockaddr *)&address, size) && !reuse(fd) && !listen(fd, NET_BACKLOG) &&
-        !getsockname(fd, (struct sockaddr *)&address, &size)) {
-        *got = ntohs(address.sin_port);
-        return fd;
-    }
-    close(fd);
-    return -1;
 }
 
 qrt_status net_keys(struct peers *p, uint16_t nodes, char (*secrets)[KEY_TEXT], struct error *e) {

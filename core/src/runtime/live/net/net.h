@@ -2,11 +2,11 @@
 #pragma once
 
 #include <stdatomic.h>
-#include <time.h>
 
-#include "base/os/linux.h"
+#include "base/os/live/system.h"
 #include "base/stopwatch.h"
 #include "base/table_limit.h"
+#include "base/thread.h"
 #include "runtime/live/net/limits.h"
 #include "runtime/options.h"
 
@@ -65,16 +65,15 @@ static inline void net_key_refused(struct net *n) {
 static inline int64_t net_now(const struct net *n) { /* ns since the start */
     return stopwatch_sleepless_ns() - n->epoch;
 }
-/* Converts that time to a CLOCK_MONOTONIC deadline. */
-static inline struct timespec net_deadline(const struct net *n, int64_t time) {
+/* Converts that time to a deadline for os_wait_until. */
+static inline int64_t net_deadline(const struct net *n, int64_t time) {
     int64_t at = stopwatch_ns() + (time - net_now(n));
-    if (at < 0) at = 0;
-    return (struct timespec){at / 1000000000, at % 1000000000};
+    return at < 0 ? 0 : at;
 }
 void net_init(struct net *n, const struct cluster_options *o, int64_t epoch);
 /* Creates the context, with room for that many sockets. */
 qrt_status net_open(struct net *n, int sockets, struct error *e);
-/* Listens on 127.0.0.1, at that port or, with 0, at any free port. *got: the port. Returns the descriptor, or -1 with
+/* ports.c: listens on 127.0.0.1, at that port or, with 0, at any free port. *got: the port. Returns the descriptor, or -1 with
  * errno set. */
 int net_listen(uint16_t port, uint16_t *got);
 #define NET_BACKLOG 128

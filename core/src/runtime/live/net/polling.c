@@ -1,13 +1,10 @@
 /* See polling.h. */
 #include "runtime/live/net/polling.h"
 
-#include <sched.h>
-#include <sys/epoll.h>
-
+#include "base/os/live/system.h"
 #include "base/stopwatch.h"
 
 enum {
-    IO_POLLING_NS = 50000, /* for ZeroMQ's I/O thread: if cores are few, longer polling only delays the other threads */
     SHORT_WAIT_NS = 2 * POLLING_NS,
     IDLE_WAIT_NS = 10000000,
     LONG_WAIT_COST = 4, /* in short waits */
@@ -45,39 +42,18 @@ bool polling_pays(const struct polling_load *load, const struct polling_pause *p
     return load->short_waits >= LOADED && now >= pause->until;
 }
 
-static void wait_polling_for(int64_t ns, bool (*wait)(void *context, bool block), void *context) {
+void polling_wait(int64_t ns, bool (*wait)(void *context, bool block), void *context) {
     static struct polling_pause pause;
     static _Thread_local struct polling_load load;
     int64_t began = stopwatch_ns(), now = began;
     bool found = false;
     while (!found && now - began < ns && polling_pays(&load, &pause, now)) {
         int64_t before = now;
-        sched_yield(); /* first: the caller has usually just given work to another thread */
+        os_yield(); /* first: the caller has usually just given work to another thread */
         now = stopwatch_ns();
         polling_yielded(&load, &pause, before, now);
         found = wait(context, false);
     }
     if (!found) wait(context, true);
     polling_waited(&load, stopwatch_ns() - began);
-}
-
-void polling_wait(bool (*wait)(void *context, bool block), void *context) {
-    wait_polling_for(POLLING_NS, wait, context);
-}
-
-struct epoll_call {
-    int fd, count, ms, result;
-    struct epoll_event *events;
-};
-
-static bool call_epoll(void *call, bool block) {
-    struct epoll_call *c = call;
-    c->result = epoll_wait(c->fd, c->events, c->count, block ? c->ms : 0);
-    return c->result != 0;
-}
-
-int quorate_epoll_wait(int fd, struct epoll_event *events, int count, int ms) {
-    struct epoll_call call = {.fd = fd, .count = count, .ms = ms, .events = events};
-    wait_polling_for(IO_POLLING_NS, call_epoll, &call);
-    return call.result;
 }

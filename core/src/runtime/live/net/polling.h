@@ -15,8 +15,8 @@
 
 #define POLLING_NS 300000 /* how long it polls: a round trip between processes, on a slow virtual machine */
 
-/* Waits by calling `wait`: perhaps several times without `block`, until it returns true; failing that, once with it. */
-void polling_wait(bool (*wait)(void *context, bool block), void *context);
+/* Waits by calling `wait`: perhaps for `ns` without `block`, until it returns true; failing that, once with it. */
+void polling_wait(int64_t ns, bool (*wait)(void *context, bool block), void *context);
 
 /* ---- the decisions, without a clock ---- */
 
@@ -33,6 +33,6 @@ void polling_waited(struct polling_load *load, int64_t ns);
 void polling_yielded(struct polling_load *load, struct polling_pause *pause, int64_t began, int64_t ended);
 bool polling_pays(const struct polling_load *load, const struct polling_pause *pause, int64_t now);
 
-/* The bundled libzmq calls this instead of epoll_wait; see packaging/patches/libzmq. */
+/* epoll.c: on Linux, the bundled libzmq calls this instead of epoll_wait; see packaging/patches/libzmq. */
 struct epoll_event;
 int quorate_epoll_wait(int fd, struct epoll_event *events, int count, int ms);

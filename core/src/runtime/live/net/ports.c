@@ -1,6 +1,7 @@
 /* See ports.h. */
 #include "runtime/live/net/ports.h"
 
+#include <arpa/inet.h>
 #include <netdb.h>
 #include <string.h>
 #include <sys/socket.h>
@@ -8,8 +9,11 @@
 #include <unistd.h>
 #include <zmq.h>
 
+#include "base/os/linux.h"
 #include "base/text.h"
 #include "runtime/live/net/net.h"
+
+#define BUFFER (256 << 10) /* a connection's kernel buffer; the kernel doubles it */
 
 struct own_port {
     const struct net *owner;
@@ -118,4 +122,25 @@ void ports_forget(const struct net *owner) {
         if (ports.all[i].owner != owner) ports.all[kept++] = ports.all[i];
     ports.count = kept;
     ports_unlock();
+}
+
+static int reuse(int fd) { /* ignores closed connections that linger on its port */
+    return setsockopt(fd, SOL_SOCKET, SO_REUSEADDR, &(int){1}, sizeof(int));
+}
+
+int net_listen(uint16_t port, uint16_t *got) {
+    struct sockaddr_in address = {
+        .sin_family = AF_INET, .sin_addr.s_addr = htonl(INADDR_LOOPBACK), .sin_port = htons(port)};
+    socklen_t size = sizeof address;
+    int fd = file_high(socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0));
+    if (fd < 0) return -1;
+    setsockopt(fd, SOL_SOCKET, SO_RCVBUF, &(int){BUFFER}, sizeof(int)); /* accepted sockets inherit it */
+    if (port) reuse(fd); /* a port that the system chooses must be unused */
+    if (!bind(fd, (struct sockaddr *)&address, size) && !reuse(fd) && !listen(fd, NET_BACKLOG) &&
+        !getsockname(fd, (struct sockaddr *)&address, &size)) {
+        *got = ntohs(address.sin_port);
+        return fd;
+    }
+    close(fd);
+    return -1;
 }

@@ -152,7 +152,8 @@ void reach_look(struct sockets *s, uint16_t peer) {
 /* Without free descriptors the old socket stays, because a peer without a socket counts as removed. */
 static void recreate_socket(struct sockets *s, uint16_t peer) {
     struct error e = {0};
-    s->reach->postponed[peer] = descriptors_left(SOCKET_DESCRIPTORS) < SOCKET_DESCRIPTORS;
+    uint64_t need = (uint64_t)SOCKET_DESCRIPTORS * os_wakeup_descriptors;
+    s->reach->postponed[peer] = descriptors_left(need) < need;
     if (s->reach->postponed[peer]) return;
     sockets_disconnect(s, peer);
     sockets_connect_to(s, peer, &e);

@@ -21,10 +21,6 @@
  *
  * Invariant: the sleeper sets `asleep` before it last reads `pending`, and the waker sets `pending` before it reads
  * `asleep`. So at least one sees the other's write. */
-#include <poll.h>
-#include <sched.h>
-#include <unistd.h>
-
 #include "runtime/live/net/polling.h"
 #include "runtime/live/net/socket.h"
 
@@ -57,15 +53,12 @@ void waker_close(struct sockets *s) {
 }
 
 void sockets_wake(struct sockets *s) {
-    uint64_t one = 1;
     atomic_store(&s->pending, true);
     if (s->waker && atomic_load(&s->asleep)) { /* if the waker is full, a wake-up is already queued */
         part_send(s->waker, "", 0, 0);
         return;
     }
-    if (!s->own_wake) return;
-    ssize_t n = write(s->wake, &one, sizeof one); /* fails only if it is already readable */
-    (void)n;
+    if (s->own_wake) os_wakeup_set(&s->wake);
 }
 
 bool sockets_woken(struct sockets *s, zmq_msg_t *m) {
@@ -151,33 +144,29 @@ static void sleep_in_inbox(struct sockets *s, int64_t ms) {
     s->drained = false; /* the descriptor no longer signals messages queued after that one */
 }
 
-static void take_wakes(const struct sockets *s) {
-    uint64_t wakes;
-    ssize_t n = read(s->wake, &wakes, sizeof wakes);
-    (void)n;
-}
-
 /* These two return false if they have timed out. */
 static bool sleep_by_descriptors(struct sockets *s, bool inputs, int64_t until) {
-    struct pollfd items[] = {{s->wake, POLLIN, 0}, {s->signal, POLLIN, 0}};
     if (s->waker && inputs && !s->drained && (s->came_early = sockets_next(s, &s->early))) return true;
     if (atomic_load(&s->pending)) return true;
     int64_t left = until == NEVER || until == 0 ? 0 : until - net_now(s->net);
-    struct timespec wait = {left > 0 ? left / 1000000000 : 0, left > 0 ? left % 1000000000 : 0};
-    int ready = ppoll(items, inputs || s->net->answers ? 2 : 1, until == NEVER ? NULL : &wait, NULL);
-    if (items[0].revents && s->own_wake) take_wakes(s);
-    if (items[0].revents && !s->own_wake) atomic_store(&s->pending, true);
-    return ready != 0;
+    if (left < 0) left = 0;
+    os_socket inbox = inputs || s->net->answers ? s->signal : OS_NO_SOCKET;
+    enum os_polled ready = os_poll(s->wake.reader, inbox, until == NEVER ? -1 : left);
+    if (ready == OS_POLL_FIRST && s->own_wake) os_wakeup_clear(&s->wake);
+    if (ready == OS_POLL_FIRST && !s->own_wake) atomic_store(&s->pending, true);
+    return ready != OS_POLL_TIMEOUT;
 }
 
 /* For a client, which receives the nodes' answers on its outgoing sockets. */
 static bool sleep_by_all(struct sockets *s, int64_t until) {
     zmq_pollitem_t items[FAULT_NODES_MAX + 1];
-    items[0] = (zmq_pollitem_t){NULL, s->wake, ZMQ_POLLIN, 0};
-    for (uint16_t i = 1; i <= s->net->nodes; i++) items[i] = (zmq_pollitem_t){s->out[i], -1, ZMQ_POLLIN, 0};
+    int count = 0;
+    items[count++] = (zmq_pollitem_t){NULL, s->wake.reader, ZMQ_POLLIN, 0};
+    for (uint16_t i = 1; i <= s->net->nodes; i++)
+        if (s->out[i]) items[count++] = (zmq_pollitem_t){s->out[i], OS_NO_SOCKET, ZMQ_POLLIN, 0};
     int64_t left = until ? until - net_now(s->net) : 0;
-    int ready = zmq_poll(items, s->net->nodes + 1, left <= 0 ? 0 : (long)(left / 1000000 + 1));
-    if (items[0].revents & ZMQ_POLLIN) take_wakes(s);
+    int ready = zmq_poll(items, count, left <= 0 ? 0 : os_poll_ms(left));
+    if (items[0].revents & ZMQ_POLLIN) os_wakeup_clear(&s->wake);
     return ready != 0;
 }
 
@@ -202,9 +191,9 @@ void sockets_sleep(struct sockets *s, bool inputs, int64_t until) {
     if ((s->came_early && inputs) || atomic_load(&s->pending)) return;
     if (!until && s->own_wake && !s->waker) return; /* the caller looks at its sockets next */
     struct sleep sleep = {s, inputs, net_now(s->net), until};
-    if (!s->net->apart) sockets_note_pace(s, sleep.now, sched_getcpu());
+    if (!s->net->apart) sockets_note_pace(s, sleep.now, os_current_cpu());
     if (s->net->apart && until > sleep.now + POLLING_NS)
-        polling_wait(sleep_or_poll, &sleep);
+        polling_wait(POLLING_NS, sleep_or_poll, &sleep);
     else
         sleep_or_poll(&sleep, true);
 }

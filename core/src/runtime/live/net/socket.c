@@ -27,8 +27,6 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/eventfd.h>
-#include <unistd.h>
 
 #include "base/check.h"
 #include "base/text.h"
@@ -105,7 +103,7 @@ static bool set_keepalive(const struct net *n, void *socket) {
  * admitted. libzmq deprecates this option, but has no other that acts before the first byte. */
 static bool set_own_user(const struct sockets *s) {
     const struct peers *p = &s->net->peers;
-    uid_t user = geteuid();
+    uint32_t user = os_user_id();
     bool local = !strncmp(p->endpoints[s->id], "ipc://", 6);
     return p->curve || !local || zmq_setsockopt(s->inbox, ZMQ_IPC_FILTER_UID, &user, sizeof user) == 0;
 }
@@ -162,8 +160,8 @@ qrt_status sockets_init(struct sockets *s, struct net *n, uint16_t id, int wake,
     if (n->spread) s->reach = reach_new();
     n->all[id] = s;
     s->own_wake = wake < 0;
-    s->wake = s->own_wake ? eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK) : wake;
-    if (s->wake >= 0) return QRT_OK;
+    s->wake = (struct os_wakeup){(os_socket)wake, OS_NO_SOCKET};
+    if (!s->own_wake || os_wakeup_open(&s->wake)) return QRT_OK;
     return error_set(e, QRT_EIO, "node %u gets no event descriptor: %s", id, strerror(errno));
 }
 
@@ -223,7 +221,7 @@ qrt_status sockets_bind(struct sockets *s, int listener, struct error *e) {
 
 bool sockets_listen_again(struct sockets *s) {
     const char *endpoint = s->net->peers.endpoints[s->id];
-    return !strncmp(endpoint, "ipc://", 6) && access(endpoint + 6, F_OK) && errno == ENOENT &&
+    return !strncmp(endpoint, "ipc://", 6) && !os_may(endpoint + 6, 0) && errno == ENOENT &&
            !zmq_bind(s->inbox, endpoint);
 }
 
@@ -268,7 +266,7 @@ void sockets_free(struct sockets *s) {
     waker_close(s);
     if (s->inbox) zmq_close(s->inbox);
     for (uint16_t i = 0; s->out && i <= s->net->nodes; i++) sockets_disconnect(s, i);
-    if (s->wake >= 0) close(s->wake);
+    os_wakeup_close(&s->wake);
     free(s->out);
     pool_leave(s->pool);
     reach_free(s->reach);
@@ -302,7 +300,7 @@ static uint16_t sender_of(zmq_msg_t *m) {
     const char *user = zmq_msg_gets(m, "User-Id");
     char *end;
     if (!user || !*user) return STRANGER;
-    unsigned long number = strtoul(user, &end, 10);
+    unsigned long long number = strtoull(user, &end, 10);
     return *end || number > FAULT_NODES_MAX ? STRANGER : (uint16_t)number;
 }
 

@@ -33,16 +33,16 @@ struct sockets {
     int64_t ahead;       /* a sender with a later send time has a wrong clock */
     bool everywhere; /* it listens on every address of the host, because its name has only loopback addresses here */
     /* sleep.c */
-    atomic_bool pending; /* there may be work other than receiving */
-    int wake;            /* readable when `pending` is set */
-    bool own_wake;       /* `wake` is its own eventfd; else the holder of its other end writes to it */
-    int signal;          /* readable when a message may have arrived */
-    void *waker;         /* a socket connected to the inbox, or NULL */
-    zmq_msg_t early;     /* with a waker: the message that ended a sleep */
-    bool came_early;     /* `early` holds a message */
-    bool drained;        /* the inbox was found empty since the last message */
-    int patience;        /* ms, its ZMQ_RCVTIMEO; 0: not yet set */
-    uint32_t few;        /* small bursts in a row */
+    atomic_bool pending;   /* there may be work other than receiving */
+    struct os_wakeup wake; /* readable when `pending` is set */
+    bool own_wake;         /* `wake` is its own; else the holder of its other end writes to it */
+    os_socket signal;      /* readable when a message may have arrived */
+    void *waker;           /* a socket connected to the inbox, or NULL */
+    zmq_msg_t early;       /* with a waker: the message that ended a sleep */
+    bool came_early;       /* `early` holds a message */
+    bool drained;          /* the inbox was found empty since the last message */
+    int patience;          /* ms, its ZMQ_RCVTIMEO; 0: not yet set */
+    uint32_t few;          /* small bursts in a row */
     struct pace pace;
     atomic_bool asleep; /* blocked in its inbox */
 };

@@ -198,7 +198,7 @@ static void begin_incarnation(struct live_node *n) {
  * being read wakes it once more. */
 static void *watch_ipc(void *actor) {
     struct actor *a = actor;
-    struct pollfd wait = {a->sockets.wake, POLLIN, 0};
+    struct pollfd wait = {a->sockets.wake.reader, POLLIN, 0};
     pthread_mutex_lock(&a->orders.mutex);
     for (;;) {
         while (atomic_load(&a->sockets.pending)) pthread_cond_wait(&a->orders.done, &a->orders.mutex);
