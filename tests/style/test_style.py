@@ -199,7 +199,7 @@ def test_layers_refuse_what_differs_between_systems(code: str) -> None:
     text = f"/* {code} */\nunsigned long long m = strtoull(t, &end, 10);\n{code}\n"
     faults = layers.judge("tools/run/save.c", text, SAMPLE.__contains__)
     assert len(faults) == 1 and "save.c:3:" in faults[0] and "differs between systems" in faults[0]
-    assert not layers.judge("runtime/live/log.c", text, SAMPLE.__contains__)
+    assert not layers.judge("runtime/live/metrics.c", text, SAMPLE.__contains__)
 
 
 def test_layers_refuse_impure_calls() -> None:

@@ -10,6 +10,7 @@ from concurrent.futures import ThreadPoolExecutor
 
 from project import FILES, ROOT, read
 
+FOR_WINDOWS = {"core/src/base/os/live/windows.c"}  # its headers are not here
 FLAGS = [
     *("-std=gnu11", "-w", "-D_GNU_SOURCE", '-DQUORATE_SOURCE_DIR="."'),
     *("-DQRT_HAVE_LIVE=1", "-DQRT_HAVE_PROCESSES=1"),
@@ -32,6 +33,6 @@ def findings(path: str) -> str:
 
 
 if __name__ == "__main__":
-    paths = sorted({path for path in FILES if path.endswith(".c")} - exempt())
+    paths = sorted({path for path in FILES if path.endswith(".c")} - exempt() - FOR_WINDOWS)
     with ThreadPoolExecutor(os.cpu_count()) as pool:
         sys.exit("".join(pool.map(findings, paths)) or 0)

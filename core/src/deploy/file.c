@@ -105,7 +105,7 @@ static qrt_status take_key(const struct toml_item *item, char out[DEPLOY_KEY_TEX
 
 static bool sound_port(const char *text) {
     char *end;
-    unsigned long port = *text && text_is_digit(*text) ? strtoul(text, &end, 10) : 0;
+    unsigned long long port = *text && text_is_digit(*text) ? strtoull(text, &end, 10) : 0;
     return port > 0 && port < 65536 && !*end;
 }
 
@@ -170,7 +170,7 @@ static qrt_status on_cluster(struct deploy_file *f, const struct toml_item *item
 static struct deploy_node *node_named(struct deploy_file *f, const struct toml_item *item, struct error *e) {
     const char *number = item->table + 5;
     char *end;
-    unsigned long id = text_is_digit(*number) ? strtoul(number, &end, 10) : 0;
+    unsigned long long id = text_is_digit(*number) ? strtoull(number, &end, 10) : 0;
     if (!id || id > NODE_LAST || *end || *number == '0') {
         error_set(e, QRT_EINVAL, "[node.%s]: nodes are numbered from 1 to at most %d", number, NODE_LAST);
         return NULL;
