@@ -25,14 +25,28 @@ HASHES = {  # as Linux prints them; a test compares them with the development bu
     "own": "8255f16fe2a4d6bc",
 }
 STATIC = ("libzmq", "libsodium", "libjansson", "liblua")
-LIVE = (
+LINUX_ONLY = (
     ["demo", "--transport", "tcp"],
     ["soak"],
     ["bench", "live"],
     ["node", "--id", "1"],
-    ["status"],
+    ["keygen"],
     ["test", "--bin", sys.executable],
 )
+LIVE_PYTHON = """import quorate as q
+with q.Cluster(nodes=5, runtime="live", timeout=120) as c:
+    old = c.wait_leader()
+    c.crash(old)
+    assert c.wait_leader() != old
+    c.restart(old)
+    c.load(clients=4, operations=200, timeout=120)
+    print(c.check().verdict)
+"""
+LIVE_LUA = """local c = assert(require("quorate").cluster { runtime = "live", timeout = 120 })
+c:crash((assert(c:wait_leader())))
+assert(c:propose "x = 1")
+print("live: " .. c:check().verdict)
+"""
 ECHO = """import quorate as q
 class Echo(q.Node):
     judged_by = ""
@@ -161,6 +175,14 @@ def own_code(here: Installation) -> None:
     here.has("marks.csv", "jürgen".encode())
 
 
+def live_threads(here: Installation) -> None:
+    """A live cluster of threads replaces its leader, in both languages."""
+    printed = here.python(here.write("live.py", LIVE_PYTHON))
+    require(printed == "ok\n", printed)
+    printed = here.quorate("run", here.write("live.lua", LIVE_LUA))[0]
+    require("live: ok" in printed, printed)
+
+
 def live_runs(here: Installation) -> None:
     """Live clusters need no library that a user would have to install."""
     here.quorate("demo", "--transport", "tcp")
@@ -173,8 +195,8 @@ def live_runs(here: Installation) -> None:
 
 
 def live_refuses(here: Installation) -> None:
-    """Each way to a live cluster or to a program ends in one sentence."""
-    for words in LIVE:
+    """Each way to nodes as processes or to a program ends in one sentence."""
+    for words in LINUX_ONLY:
         errors = here.quorate(*words, code=2)[1]
         require("Linux" in errors and "WSL" in errors and errors.count("\n") == 1, errors)
 
@@ -186,7 +208,7 @@ def main(wheel: str, keep: str | None = None) -> None:
         folder.mkdir(parents=True)
         here = Installation(folder)
         here.install(Path(wheel).resolve())
-        for check in (first_steps, page, failing_run, own_code):
+        for check in (first_steps, page, failing_run, own_code, live_threads):
             check(here)
         (live_runs if sys.platform == "linux" else live_refuses)(here)
     print(f"{Path(wheel).name} installs, and prints the hashes of Linux")
