@@ -35,7 +35,7 @@ class Releases(ByHand):
 
 @pytest.fixture(params=["raft", "multi-paxos"])
 def hand(tmp_path: Path, request: pytest.FixtureRequest) -> Iterator[Releases]:
-    more = (f'protocol = "{request.param}"', "snapshot_threshold = 50", "snapshot_keep = 2")
+    more = (f'protocol = "{request.param}"', "[options]", "snapshot_threshold = 50", "snapshot_keep = 2")
     with closing(Releases(tmp_path, more=more)) as made:
         yield made
 

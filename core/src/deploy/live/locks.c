@@ -93,9 +93,19 @@ static uint64_t leading_term(const struct instance *in) {
     return status.role == QRT_ROLE_LEADER ? status.term : 0;
 }
 
-/* Whether the request would see locks from before a restore, or their keys. */
+/* Whether the node leads, and has yet to apply what earlier leaders have left. */
+static bool is_taking_over(struct deploy_locks *gate, const struct instance *in) {
+    struct protocol_status status;
+    in->protocol->status(in->state, &status);
+    if (status.role != QRT_ROLE_LEADER) return false;
+    if (gate->led != status.term) gate->inherited = status.last;
+    gate->led = status.term;
+    return in->applied < gate->inherited;
+}
+
+/* Whether the request would see locks from before a restore, or their keys. A read would overtake the new epoch. */
 static bool sees_old_locks(const struct lock_table *old, const struct wire_client_request *r) {
-    if (old->bindings.token_of.count) return r->operation != CLIENT_STALE && r->operation != CLIENT_RAW;
+    if (old->bindings.token_of.count) return true;
     return old->level && (coordination_is(r->data, COORDINATION_QUEUE) || coordination_is(r->data, COORDINATION_LIST));
 }
 
@@ -103,14 +113,19 @@ bool lock_gate_admits(struct live_node *n, const struct connection_to *c, const 
     struct deploy *h = deploy_of(n->actor.live);
     const struct instance *in = n->host.instances;
     const struct wire_client_request *r = &m->as.client_request;
+    if (r->operation == CLIENT_STALE || r->operation == CLIENT_RAW) return true;
     if (!n->host.up || (!h->locks.life && keys_is_plain(r->data)) || !waits_served(in)) return true;
     const struct lock_table *t = in->machine->locks(in->machine_state);
     enum kv_level level = r->operation == CLIENT_WRITE ? keys_level(r->data) : KV_PLAIN;
     bool old = lock_table_predates(t, h->locks.life), early = old && sees_old_locks(t, r);
+    if (old && is_taking_over(&h->locks, in) && (t->level >= KV_MANY_KEYS || opening_may_follow(in))) {
+        admission_refuse(&n->actor, c, m, QRT_EBUSY, ""); /* the log of a rebuilt cluster may still bind keys */
+        return false;
+    }
     if ((!level && !early) || !leading_term(in)) return true;
     uint16_t unready = level > t->level ? first_unready(h, level) : 0;
     if (old && !unready) begin_epoch(n, h->locks.life);
-    if (early || (unready && opening_may_follow(in))) /* a read would overtake the new epoch */
+    if (early || (unready && (is_taking_over(&h->locks, in) || opening_may_follow(in))))
         admission_refuse(&n->actor, c, m, QRT_EBUSY, "");
     else if (unready)
         refuse_unready(&n->actor, c, m, level, unready);
