@@ -104,7 +104,7 @@ QRT_API qrt_status qrt_client_delete_prefix(qrt_cluster *c, uint16_t client, con
     if (!prefix_size)
         status = error_set(&c->handle.error, QRT_EINVAL,
                            "nothing was deleted, because an empty prefix matches every key: give at least one byte");
-    return handle_leave(&c->handle, status ? status : submit(c, client, FEATURE_LOCKS, &what, ticket));
+    return handle_leave(&c->handle, status ? status : submit(c, client, FEATURE_PREFIX_DELETES, &what, ticket));
 }
 
 /* ---- locks ---- */

@@ -62,7 +62,8 @@
     X(LEASED_READS, "leased reads")                                           \
     X(CACHED_READS, "cached reads")                                           \
     X(WAITS, "`wait`")                                                        \
-    X(LOCKS, "`lock`, and writes with a token")                               \
+    X(LOCKS, "`lock`, and writes with a token or a lock")                     \
+    X(PREFIX_DELETES, "`delete` with a prefix")                               \
     X(LOAD, "a workload of built-in operations")                              \
     X(CLIENTS, "`client`, and `load` with fields")                            \
     X(OWN_LOAD, "a workload with `commands`")                                 \

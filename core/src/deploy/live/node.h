@@ -111,7 +111,7 @@ struct deploy_locks {                         /* locks.h */
     atomic_int level;                         /* of this node's store */
     uint64_t term;                            /* in which lock_gate_look has last proposed an epoch */
     uint64_t led, inherited; /* a term in which this node leads, and an index after the entries of earlier leaders */
-    uint64_t life;                            /* of the cluster: see struct standing */
+    uint64_t life;           /* of the cluster: see struct standing */
 };
 
 struct deploy {
