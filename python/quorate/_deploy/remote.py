@@ -17,7 +17,7 @@ from quorate.errors import ArgumentError
 
 if TYPE_CHECKING:
     from quorate._cluster.awaitables import AwaitableRemote
-    from quorate._cluster.cluster import Work
+    from quorate._cluster.cluster import Nodes, Work
     from quorate._cluster.key_transactions import KeyTransaction
     from quorate._deploy.backups import Backup
     from quorate._results.results import NewKey, NodeEvent, Transaction
@@ -61,21 +61,39 @@ class Remote(Operations, Cluster):
     @overload
     def transaction(self, *, timeout: Seconds | None = None) -> KeyTransaction: ...
     @overload
-    def transaction(self, work: Work, *, timeout: Seconds | None = None, **roles: Any) -> Transaction: ...
     def transaction(
-        self, work: Work | None = None, *, timeout: Seconds | None = None, **roles: Any
+        self,
+        work: Work,
+        *,
+        refuse: Nodes = (),
+        read_only: Nodes = (),
+        coordinator: NodeName | None = None,
+        timeout: Seconds | None = None,
+    ) -> Transaction: ...
+    def transaction(
+        self,
+        work: Work | None = None,
+        *,
+        refuse: Nodes = (),
+        read_only: Nodes = (),
+        coordinator: NodeName | None = None,
+        timeout: Seconds | None = None,
     ) -> KeyTransaction | Transaction:
         """Begins a transaction on keys, like :meth:`quorate.Client.transaction`.
 
         Args:
             work (Nodes | Mapping): Leave it out. With participants, the call is
                 :meth:`quorate.Cluster.transaction`, which standalone nodes refuse.
+            refuse: Only with `work`: the participants that vote no.
+            read_only: Only with `work`: the participants that only read.
+            coordinator: Only with `work`: the node that coordinates.
             timeout: The longest time to wait, in seconds. None uses the cluster's option `timeout`.
-            **roles: The other arguments of :meth:`quorate.Cluster.transaction`.
         """
-        if work is None:
-            return self._as_client().transaction(timeout, **roles)
-        return super().transaction(work, timeout=timeout, **roles)
+        if work is None and not (refuse or read_only or coordinator):
+            return self._as_client().transaction(timeout)
+        return super().transaction(
+            work or (), refuse=refuse, read_only=read_only, coordinator=coordinator, timeout=timeout
+        )
 
     def fault(self, verb: str, /, **fields: Any) -> None:
         """Injects one fault now, as in ``r.fault("pause", node=2)``.
