@@ -3,8 +3,8 @@
 
 #include "base/random.h"
 
-#define BACKOFF_DOUBLINGS 6
-#define BACKOFF_SHARE 32 /* a pause takes at most this fraction of the time that is left */
+#define BACKOFF_STEPS 4 /* each multiplies the longest pause by four */
+#define BACKOFF_SHARE 4 /* a pause takes at most this fraction of the time that is left */
 
 static void attempt_set_free(struct attempt_set *set) {
     tree_free(&set->values);
@@ -62,7 +62,7 @@ void attempt_steps(const struct attempt *a, bool failed, struct buffer *steps) {
  * out, so a transaction that has lost often tries more often than its younger rivals. */
 bool attempt_retry(const struct attempt *a, int64_t now, bool backs_off, uint64_t bits, struct attempt *next) {
     if (now >= a->until) return false;
-    uint32_t doublings = a->conflicts < BACKOFF_DOUBLINGS ? a->conflicts : BACKOFF_DOUBLINGS;
+    uint32_t doublings = 2 * (a->conflicts < BACKOFF_STEPS ? a->conflicts : BACKOFF_STEPS);
     int64_t took = backs_off && now > a->begun ? now - a->begun : 0;
     int64_t longest = (a->until - now) / BACKOFF_SHARE;
     if (took <= longest >> doublings) longest = took << doublings;

@@ -114,6 +114,19 @@ class Turns:
         self.work(function, *args)
         await asyncio.sleep(0)
 
+    async def pause(self, ns: int) -> None:
+        """Lets that time pass. It runs a simulated cluster only while no other task does: many pauses
+        would move the clock so far in one round of the loop that the other tasks saw their answers late.
+        """
+        if self.live:
+            return await asyncio.sleep(ns / 1e9)
+        end = self.cluster._now_ns() + ns
+        while (now := self.cluster._now_ns()) < end:
+            await asyncio.sleep(0)
+            await self._wait_until_free()
+            if self.cluster._now_ns() == now:
+                self.work(lib.qrt_cluster_run, min(now + STEP_NS, end), ffi.NULL)
+
     async def reach(self, deadline: int, more: Callable[[int], bool], ticket: int = 0) -> None:
         """Calls `more` with the end of each turn, until it returns False. `ticket`: what it waits for."""
         rest = Rest(self.live)

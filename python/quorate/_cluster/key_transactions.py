@@ -145,6 +145,8 @@ async def transact_later(
     client: Client, work: Callable[[AwaitableKeyTransaction], Awaitable[T]], timeout: Seconds | None
 ) -> T:
     """Implements `AwaitableClient.transact`."""
+    from quorate._cluster.event_loop import Turns
+
     t = AwaitableKeyTransaction(client, timeout)
     while True:
         try:
@@ -153,7 +155,7 @@ async def transact_later(
         except Conflict as conflict:
             t, pause = t._retry(conflict)
         if pause:
-            await client.cluster.aio._run(client.cluster._now_ns() + pause, ffi.NULL)
+            await Turns(client.cluster).pause(pause)
 
 
 def _commands(steps: list[_Step]) -> tuple[Any, list[Any]]:
