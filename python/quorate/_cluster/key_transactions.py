@@ -52,7 +52,7 @@ class _Attempt:
         self._add((lib.QRT_GET, name, None, value))
         return self._look_up(name)[1]
 
-    def _commit(self, error: BaseException | None) -> Pending[Any] | None:
+    def _commit(self, error: BaseException | None = None) -> Pending[Any] | None:
         """Ends the block. An interrupt or an error of the library does not come from the values read."""
         if isinstance(error, QuorateError) or not isinstance(error, Exception | None):
             return None
