@@ -6,7 +6,9 @@ import json
 import os
 from typing import TYPE_CHECKING, Any
 
+from quorate._bridge.extras import need
 from quorate._bridge.ffi import Handle, Seconds, c_text, lib, library_text, shown, to_ns, warn
+from quorate._bridge.progress import _notebook
 from quorate.errors import ArgumentError
 
 if TYPE_CHECKING:
@@ -32,7 +34,8 @@ class Plotted:
     def plot(self, path: str | os.PathLike[str] | None = None, *, between: Between | None = None) -> PlotAxes:
         """Plots throughput and latency over time with matplotlib, split by the outcome of the operations.
 
-        Each fault is drawn as a labelled band, and a strip shows which node is the leader.
+        Each fault is drawn as a labelled band, and a strip shows which node is the leader. A notebook
+        without matplotlib shows the picture of :meth:`plot_svg`, which has no Axes and is saved only as .svg.
 
         Args:
             path: A .png, .svg or .pdf file in which to save the figure. None saves nothing.
@@ -44,8 +47,17 @@ class Plotted:
         """
         from quorate._results.plot_axes import draw
 
-        if path is not None and os.path.splitext(path)[1].lower() not in (".png", ".svg", ".pdf"):
+        form = ".svg" if path is None else os.path.splitext(path)[1].lower()
+        if form not in (".png", ".svg", ".pdf"):
             raise ArgumentError(f"a plot is saved as .png, .svg or .pdf, not as {shown(path)}")
+        try:
+            need("matplotlib")
+        except ModuleNotFoundError as missing:
+            if not _notebook() or form != ".svg":
+                raise
+            from quorate._results.plot_svg import show
+
+            return show(self.plot_svg(between=between), path, missing)
         axes = draw(json.loads(self._plot_json(between)))
         if path is not None:
             axes.figure.savefig(path, dpi=150)

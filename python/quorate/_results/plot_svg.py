@@ -1,0 +1,43 @@
+"""The plot of a run in a notebook that has no matplotlib."""
+
+from __future__ import annotations
+
+import os
+from base64 import b64encode
+from pathlib import Path
+from typing import Any, NoReturn
+
+from quorate._results.plot_axes import PlotAxes
+
+
+class NoAxes(PlotAxes):
+    """The result of such a plot. Any use of its Axes says how to get matplotlib."""
+
+    _missing: ModuleNotFoundError
+
+    def _refuse(self, *_: object) -> NoReturn:
+        raise self._missing.with_traceback(None)
+
+    figure = throughput = latency = faults = leaders = property(_refuse)
+    __iter__ = __getitem__ = _refuse
+
+    def __repr__(self) -> str:
+        return "<PlotAxes: none, because matplotlib is missing>"
+
+    def _ipython_display_(self) -> None:
+        """The notebook has the picture already."""
+
+
+def show(svg: str, path: str | os.PathLike[str] | None, missing: ModuleNotFoundError) -> NoAxes:
+    """Shows the picture now, so that the call need not be the last line of its cell."""
+    from IPython import display as notebook
+
+    if path is not None:
+        Path(path).write_text(svg, encoding="utf-8", newline="\n")
+    display: Any = notebook.display
+    # JupyterLab fits an image in HTML to the cell's width, but cuts off a plain SVG.
+    image = f'<img alt="plot of the run" src="data:image/svg+xml;base64,{b64encode(svg.encode()).decode()}">'
+    display({"text/html": image, "image/svg+xml": svg, "text/plain": "<plot of the run>"}, raw=True)
+    axes = NoAxes()
+    axes._missing = missing
+    return axes
