@@ -8,6 +8,7 @@ from pathlib import Path
 from typing import TYPE_CHECKING
 
 from quorate._bridge.convert import option_array
+from quorate._bridge.extras import need_processes
 from quorate._bridge.ffi import c_text, lib, library_text
 from quorate._bridge.page import with_page
 
@@ -33,6 +34,7 @@ class Play:
 
     def open(self) -> Path:
         """Shows the page in the browser, from a temporary file, whose path it returns."""
+        need_processes("open()", "make q.play(...) the last line of a cell")
         import webbrowser
 
         with tempfile.NamedTemporaryFile(prefix="quorate-play-", suffix=".html", delete=False) as file:

@@ -18,6 +18,7 @@ from pathlib import Path
 from typing import Any
 
 from quorate._bridge.convert import with_specification
+from quorate._bridge.extras import need_processes
 from quorate._bridge.ffi import encode, lib, library_text
 from quorate._bridge.progress import Progress
 from quorate._marking import exam as exams, hand_ins
@@ -122,6 +123,7 @@ def mark(
         UsageError: The exam is invalid.
         StorageError: A file is missing.
     """
+    need_processes("q.mark", "grade one class or file with q.grade, or install Quorate on your computer")
     given: dict[str, Any] = {"checks": checks and os.fspath(checks), "timeout": timeout, "memory": memory}
     given |= {"seeds": seeds, "events": events, "nodes": nodes, "secret": secret, "points": points}
     paths = [hand_ins] if isinstance(hand_ins, str | os.PathLike) else list(hand_ins)
@@ -132,6 +134,7 @@ def mark(
 
 def grade_one(path: str, given: Mapping[str, Any]) -> Grade:
     """Grades one file or folder without an exam."""
+    need_processes("a submission in isolation")
     return Marking(given, {}).run([path], layout="student").grades[0]
 
 

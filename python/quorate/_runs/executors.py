@@ -8,6 +8,7 @@ from functools import partial
 from queue import Empty, SimpleQueue
 from typing import Any, TypeVar
 
+from quorate._bridge.extras import need_processes
 from quorate.errors import WrongTypeError
 
 T = TypeVar("T")
@@ -40,6 +41,7 @@ def spread(
             f"executor takes a concurrent.futures.Executor, not {type(executor).__name__}; of dask's Client: "
             "client.get_executor()"
         )
+    need_processes("an executor", "leave out executor=")
     by_name = bool(getattr(executor, "_initializer", None))  # a copy would miss the variables that it sets
     waiting = {executor.submit(_Task(partial(function, *task), by_name)): i for i, task in enumerate(tasks)}
     ended: SimpleQueue[Future[T]] = SimpleQueue()

@@ -6,7 +6,7 @@ import json
 import os
 from collections import Counter
 from collections.abc import Callable, Iterable, Mapping
-from concurrent.futures import Executor, ThreadPoolExecutor
+from concurrent.futures import Executor
 from contextlib import closing
 from functools import partial
 from itertools import chain, groupby
@@ -30,7 +30,7 @@ from quorate._results.plot_axes import axes_for
 from quorate._runs.campaigns import list_plan
 from quorate._runs.executors import ranges, spread
 from quorate._runs.user_runs import OwnRuns
-from quorate._runs.workers import in_workers, workers_for
+from quorate._runs.workers import in_threads, in_workers, workers_for
 from quorate._user.byzantine import classes_of
 from quorate._user.node import Node
 from quorate._user.program import Program
@@ -478,8 +478,7 @@ def sweep(
     elif protocols.classes and workers_for(jobs):
         notes = _run_in_parts(handle, partial(in_workers, workers_for(jobs)), rows)
     elif "own" in spec:
-        with ThreadPoolExecutor(jobs or os.cpu_count()) as threads:
-            notes = _run_in_parts(handle, partial(spread, threads), rows, 1)
+        notes = _run_in_parts(handle, partial(in_threads, jobs), rows, 1)
     else:
         _run(handle)
     result = SweepResult(handle)

@@ -18,8 +18,10 @@ from dataclasses import dataclass
 from pathlib import Path
 from typing import Any
 
+from quorate._bridge.extras import need_processes
 from quorate._results.display import Result
 from quorate._runs.seed_run import SeedRun
+from quorate._system import BROWSER
 from quorate._system.interpreter import interpreter
 from quorate._user.locate import loaded, place_of
 from quorate._user.node import Node
@@ -60,7 +62,7 @@ class Twice(Result):
 
 def importable(kind: type[Node]) -> bool:
     """Whether a fresh process can find the class: it is at the top level of a module or script."""
-    return "file" in place_of(kind) and _IN_CHILD not in os.environ
+    return not BROWSER and "file" in place_of(kind) and _IN_CHILD not in os.environ
 
 
 def twice(kind: type[Node], seed: int = 1, *, spec: Mapping[str, Any] | None = None) -> Twice:
@@ -76,6 +78,7 @@ def twice(kind: type[Node], seed: int = 1, *, spec: Mapping[str, Any] | None = N
         ScriptError: One of the runs failed.
     """
     enough()
+    need_processes("q.twice")
     if not importable(kind):
         raise ArgumentError(
             f"twice() runs {kind.__qualname__} in fresh processes: put it at the top of a file, "

@@ -17,7 +17,8 @@ from collections.abc import Callable, Generator, Sequence
 from contextlib import suppress
 from typing import TYPE_CHECKING, Any, NoReturn, TypeVar
 
-from quorate._system import FORKS
+from quorate._runs.executors import spread
+from quorate._system import BROWSER, FORKS
 from quorate.errors import ScriptError
 
 if TYPE_CHECKING:
@@ -29,7 +30,7 @@ _shown: dict[Any, Any] = {}  # the registry of the warnings that workers have se
 
 def workers_for(jobs: int | None) -> int:
     """How many workers run the user's code. 0: this process does."""
-    return jobs if jobs and jobs > 1 else 0
+    return jobs if jobs and jobs > 1 and not BROWSER else 0
 
 
 def in_workers(
@@ -41,6 +42,19 @@ def in_workers(
     from quorate._runs.fresh_workers import fresh
 
     return fresh(jobs, function, tasks)
+
+
+def in_threads(
+    jobs: int | None, function: Callable[..., T], tasks: Sequence[tuple[Any, ...]]
+) -> Generator[tuple[int, T], None, None]:
+    """The same in threads, by default one for each core. In a browser, the caller runs the tasks."""
+    if BROWSER:
+        yield from enumerate(function(*task) for task in tasks)
+        return
+    from concurrent.futures import ThreadPoolExecutor
+
+    with ThreadPoolExecutor(jobs or os.cpu_count()) as threads:
+        yield from spread(threads, function, tasks)
 
 
 def forked(

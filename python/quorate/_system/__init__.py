@@ -1,4 +1,4 @@
-"""What differs between Linux, macOS and Windows. No other module asks which system this is."""
+"""What differs between Linux, macOS, Windows and a browser. No other module asks which system this is."""
 
 from __future__ import annotations
 
@@ -10,8 +10,9 @@ if sys.platform == "win32":
 else:
     from quorate._system import posix as system
 
-__all__ = ["FORKS", "PROC_FILES", "THREAD_CLOCKS", "relative_path", "split_place", "system"]
+__all__ = ["BROWSER", "FORKS", "PROC_FILES", "THREAD_CLOCKS", "relative_path", "split_place", "system"]
 
+BROWSER = sys.platform == "emscripten"  # one thread, and no processes
 FORKS = sys.platform == "linux"  # on macOS, libraries of the system may crash in a forked process
 PROC_FILES = sys.platform == "linux" and os.path.exists("/proc/self/stat")
 THREAD_CLOCKS = sys.platform == "linux"  # a thread can read the processor time of another

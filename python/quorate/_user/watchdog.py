@@ -13,7 +13,8 @@ limit may or may not be. A handler inside a C function is cut when that returns.
 makes calls such as `time.sleep` and `input` return; on Windows only `time.sleep`.
 
 Only Linux has the times of a thread. Elsewhere the processor time of the whole process counts, and a wait for
-a processor counts as sleep.
+a processor counts as sleep. A browser has no threads: there a signal handler looks, and all real time counts
+as work.
 """
 
 from __future__ import annotations
@@ -29,7 +30,7 @@ from pathlib import Path
 from types import CodeType, FrameType
 from typing import Any, NamedTuple
 
-from quorate._system import THREAD_CLOCKS, system
+from quorate._system import BROWSER, THREAD_CLOCKS, system
 
 _PERIOD = 0.5  # seconds between two looks
 _COUNTED = 0.75  # of what has passed between two, at most
@@ -57,9 +58,36 @@ class _Times(NamedTuple):
     queued: float  # ready to work, without a processor
 
 
+class _Alarm:
+    """The signal handler that replaces the thread in a browser, until there is nothing left to watch."""
+
+    def __init__(self) -> None:
+        from quorate._system.browser import signal_every
+
+        self._call: FrameType | None = None
+        self._since = 0.0
+        self._cancel = signal_every(_PERIOD, _WAKE)
+
+    def __call__(self, number: int, frame: FrameType | None) -> None:
+        call, now = _callback(frame), time.monotonic()
+        if not len(_watched):
+            self._cancel()
+            signal.signal(_WAKE, signal.SIG_DFL)
+        elif call is None or call is not self._call:
+            self._call, self._since = call, now
+        elif now - self._since >= _limit(call):
+            self._since = now
+            raise EndlessLoop
+
+
 def watch(scripts: Any) -> None:
     """Watches the handlers of this process for as long as that lives."""
     global _thread
+    if BROWSER:
+        _watched.add(scripts)
+        if not isinstance(signal.getsignal(_WAKE), _Alarm):
+            signal.signal(_WAKE, _Alarm())
+        return
     if threading.current_thread() is threading.main_thread() and signal.getsignal(_WAKE) == signal.SIG_DFL:
         signal.signal(_WAKE, _wake)
     with _lock:
