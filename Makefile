@@ -7,6 +7,7 @@
 # make play       the page of `quorate play`, which that command otherwise builds when it is first used
 # make browser-tools  Playwright, for the tests of pages
 # make site       README.md and docs/ as a website: build/site/index.html
+# make lite       the course as a website that needs no installation: build/lite/course; `make test-lite` tests it
 # make lessons    runs the notebooks of examples/course, and stores their outputs
 # make bench      the simulator's speed, in a build that is optimised like a wheel
 # make bench-peers  that build beside etcd's Raft, SimPy, Stateright and porcupine; `make bench-build` only builds them
@@ -53,7 +54,7 @@ PACKAGES = PYTHON="$(PYTHON)" bash .ci/install-packages
 
 .PHONY: demo build quick test test-all test-long test-c test-python test-lua coverage play site lessons bench hostile lint \
   format sanitize tsan fuzz wheel wheels test-wine test-source rock clean system python libraries c browser-tools always \
-  bench-build bench-peers
+  bench-build bench-peers lite test-lite
 
 # pip uses one processor at most, so it works beside the compiler.
 build: $(configured)
@@ -161,6 +162,17 @@ site: python $(STAMPS)/test-tools $(STAMPS)/site-tools
 	$(BIN)/sphinx-build -qEW -c docs -d $(BUILD)/doctrees "$${play[@]}" . $(BUILD)/site
 	@cp $(BUILD)/site/README.html $(BUILD)/site/index.html
 	@echo "== the docs as a website: $(BUILD)/site/index.html"
+
+# --- The course in a browser ------------------------------------------------------------------------------------
+
+NOTEBOOKS ?= examples/course/*.ipynb
+lite: $(page) $(STAMPS)/page-tools
+	@CMAKE_BUILD_PARALLEL_LEVEL=$(JOBS) $(BIN)/python packaging/lite/make_site.py $(BUILD)/lite $(page) $(NOTEBOOKS)
+
+test-lite: python browser-tools lite
+	@echo chromium | $(PACKAGES) -
+	QUORATE_LITE=$(BUILD)/lite $(BIN)/python -m pytest -q tests/python/lite
+	$(BIN)/python bench/speed/first_visit.py $(BUILD)/lite/offline
 
 # --- Tests ----------------------------------------------------------------------------------------------------
 

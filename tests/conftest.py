@@ -28,6 +28,8 @@ os.environ["PATH"] = os.pathsep.join([os.path.dirname(sys.executable), os.enviro
 # These files need a built page or website as soon as they are imported, so a marker would come too late.
 if "QUORATE_QUICK" in os.environ:
     collect_ignore_glob = ["python/pages/test_play*.py", "python/pages/test_site.py"]
+if "QUORATE_LITE" not in os.environ:  # `make test-lite` sets it
+    collect_ignore = ["python/lite"]
 
 LINUX = sys.platform == "linux" and "QUORATE_PORTABLE" not in os.environ  # see .ci/release
 REFUSED = re.compile(
