@@ -1,17 +1,19 @@
-/* A client that waits for a key never sleeps through a change.
+/* A client that waits for a key or a prefix never sleeps through a change.
  *
  * Clients note two kinds of ranges of the log: those in which a node says that a key is unchanged, and those that hold
- * an acknowledged write to it. The property is violated if the first kind covers a range of the second. Either note
+ * a change (client/changes.h). The property is violated if the first kind covers a range of the second. Either note
  * may come first. That a wait returns the right value is a matter of linearizability. */
 #include <inttypes.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "base/lookup.h"
+#include "base/wait_notes.h"
 #include "check/checker.h"
 
 struct log_range {
     uint64_t after, last;
+    bool read; /* see WAIT_NOTE_READ */
 };
 
 struct log_ranges { /* in the order of `last` */
@@ -60,10 +62,12 @@ static void replace(struct waited_keys *w, struct log_ranges *r, size_t at, size
 static void compare(struct judge *j, struct log_range unchanged, struct log_range written, uint8_t earlier) {
     if (written.after < unchanged.after || written.last > unchanged.last) return;
     struct counterpart other = {KIND(WAIT), .index = written.last, .value = j->event->value, .detail = earlier};
+    const char *what = j->event->term & WAIT_NOTE_PREFIX ? "prefix" : "key";
     judge_violate(j, 0, other,
-                  "a client slept through a change: it was told that its key is unchanged after index %" PRIu64
-                  ", up to %" PRIu64 ", but a write to that key was acknowledged at index %" PRIu64,
-                  unchanged.after, unchanged.last, written.last);
+                  "a client slept through a change: it was told that its %s is unchanged after index %" PRIu64
+                  ", up to %" PRIu64 ", but %s that %s %s index %" PRIu64,
+                  what, unchanged.after, unchanged.last, written.read ? "clients saw" : "a write to", what,
+                  written.read ? "change by" : "was acknowledged at", written.last);
 }
 
 static void on_unchanged(struct waited_keys *w, struct judge *j, struct waited_key *k, struct log_range told) {
@@ -93,7 +97,7 @@ static uint64_t waits_memory(const void *state) {
 
 static void waits_event(void *state, struct judge *j, const qrt_event *e) {
     struct waited_keys *w = state;
-    struct log_range range = {e->link, e->index};
+    struct log_range range = {e->link, e->index, e->term & WAIT_NOTE_READ};
     if (waits_memory(w) > w->budget)
         j->spent = true;
     else if (e->detail == QRT_WAIT_UNCHANGED)

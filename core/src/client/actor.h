@@ -183,6 +183,8 @@ void lock_give_back(struct client *c, struct client_io *io, const struct message
 
 /* recording.c */
 void recording_begin(struct client *c, struct client_io *io, const struct command *command);
+/* The answer that ends the operation, or a page of a scan. */
+void recording_hear(struct client *c, struct client_io *io, const struct wire_client_reply *r);
 qrt_status recording_status(const struct operation *op, qrt_status status, bool answered);
 void recording_end(struct client *c, struct client_io *io, enum history_outcome outcome, qrt_status status,
                    struct bytes data);

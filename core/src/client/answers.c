@@ -56,6 +56,8 @@ static void on_open_reply(struct client *c, struct client_io *io, const struct w
 static bool scan_goes_on(struct client *c, struct client_io *io, struct bytes data) {
     if (c->pages.size + data.size > CLIENT_SCAN_MAX || !scan_next(&c->operation.request, data)) return false;
     buffer_append(&c->pages, data.data, data.size);
+    struct command rest;
+    if (command_decode(request_of(c), &rest)) recording_begin(c, io, &rest);
     client_extend(c, io, io->now + c->work.timeout_ns);
     exchange_begin(c, io, c->operation.kind);
     return true;
@@ -147,6 +149,7 @@ static void on_operation_reply(struct client *c, struct client_io *io, const str
     if (repeats || (status == QRT_ESESSION && is_sharded(c))) c->seat.session = 0;
     if (repeats) return operation_send_next(c, io);
     if (txn_client_goes_on(c, io, &status, r->data)) return;
+    recording_hear(c, io, r);
     struct wire_client_reply whole = *r;
     if (is_manual(c) && c->operation.function == COMMAND_SCAN && status == QRT_OK) {
         if (scan_goes_on(c, io, r->data)) return;
@@ -155,7 +158,6 @@ static void on_operation_reply(struct client *c, struct client_io *io, const str
         status = (qrt_status)(int32_t)r->status;
     }
     if (c->operation.kind == CLIENT_CACHED) cache_keep(c->cache, &c->operation.request, c->operation.invoked, r);
-    blocking_note(&c->operation.blocking, io, request_of(c), r);
     bool command = c->operation.kind == CLIENT_WRITE;
     bool known = status == QRT_OK || status == QRT_ECAS || status == QRT_ENOTFOUND;
     c->result.expired = command && status == QRT_ESESSION;

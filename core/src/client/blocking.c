@@ -4,6 +4,7 @@
 #include <inttypes.h>
 
 #include "base/hash.h"
+#include "client/changes.h"
 #include "client/reply.h"
 
 #define PERIOD_RETRIES 5
@@ -23,10 +24,6 @@ static enum blocking_turn say_timeout(const struct blocking *b, struct wire_clie
             ? "no key with this prefix has changed in time; wait again with the same `since`"
             : "the lock was not free in time, as it has another holder; try again");
     return BLOCKING_ENDS;
-}
-
-static void note_key(struct client_io *io, uint8_t what, struct bytes key, uint64_t after, uint64_t index) {
-    outbox_note(io->out, QRT_KIND_WAIT, what, 0, 0, index, after, hash_bytes(key.data, key.size, 0));
 }
 
 /* Kind 0: it is malformed, and the node refuses it. */
@@ -53,9 +50,9 @@ void blocking_begin(struct blocking *b, struct blocking_place p, int64_t retry_n
     b->queues = c.kind == COORDINATION_LOCK && c.index;
     if (b->queues) c.kind = COORDINATION_QUEUE;
     c.wait_ns = b->queues && b->once ? 0 : 2 * b->period_ns;
+    if (coordination_waits(c.kind)) changes_watch(p.io, &c);
     if (blocking_may_end(b)) coordination_encode(&c, p.request);
     if (c.kind == COORDINATION_UNLOCK) holds_forget(p.holds, p.io, c.token);
-    if (c.kind == COORDINATION_WAIT && p.io->history) p.io->history->waited = true;
     if (c.kind == COORDINATION_WAIT)
         *recorded = (struct command){.operation = COMMAND_GET, .key = asked(p.request).rest};
     else if (!coordination_wraps(c.kind) || !command_decode(c.rest, recorded))
@@ -73,7 +70,7 @@ static enum blocking_turn go_on(struct blocking *b, struct blocking_place p, str
 static enum blocking_turn on_parked(struct blocking *b, struct blocking_place p, struct coordination *c,
                                     struct wire_client_reply *reply) {
     if (coordination_waits(c->kind) && reply->index > c->index) {
-        if (c->kind == COORDINATION_WAIT) note_key(p.io, QRT_WAIT_UNCHANGED, c->rest, c->index, reply->index);
+        changes_note_none(p.io, c, reply->index);
         c->index = reply->index;
         coordination_encode(c, p.request);
     }
@@ -169,16 +166,4 @@ bool blocking_gives_up(const struct blocking *b, int64_t now, struct wire_client
     if (!is_told_to_wait(b, now)) return false;
     say_timeout(b, reply);
     return true;
-}
-
-/* The answer to a write that was resent has the index of its last copy, so the write lies in a range of entries. */
-void blocking_note(const struct blocking *b, struct client_io *io, struct bytes request,
-                   const struct wire_client_reply *reply) {
-    struct history *h = io->history;
-    struct command c;
-    if (!h) return;
-    if (reply->index > h->committed) h->committed = reply->index;
-    if (!h->waited || reply->status != QRT_OK) return;
-    if (command_decode(coordination_unfenced(request), &c) && !command_is_read(c.operation))
-        note_key(io, QRT_WAIT_WRITTEN, c.key, b->after, reply->index);
 }

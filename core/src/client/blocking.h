@@ -60,8 +60,5 @@ bool blocking_undo(const struct buffer *request, struct coordination *undo);
 static inline bool blocking_may_end(const struct blocking *b) {
     return coordination_waits(b->kind) || b->kind == COORDINATION_LOCK;
 }
-/* Call for the answer to any operation: notes what the checkers need to know of it. */
-void blocking_note(const struct blocking *b, struct client_io *io, struct bytes request,
-                   const struct wire_client_reply *reply);
 /* The time until a parked request is sent again: at most its period. */
 int64_t blocking_pause(const struct blocking *b, const struct client_io *io);

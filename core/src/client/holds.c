@@ -54,12 +54,14 @@ void holds_grant(struct holds *h, struct client_io *io, uint8_t how, const struc
     }
     *hold = (struct hold){.grant = *grant, .holder = holder, .until = until, .asked = NOT_ASKED, .kept = hold->kept};
     hold->next = renewal_due(hold);
+    if (io->history) known_lock_hold(&io->history->known, grant->token, grant->name, until, io->history->order);
     outbox_note(io->out, QRT_KIND_LOCK, how, 0, grant->token, 0, (uint64_t)until, grant->name);
     set_timer(h, io);
 }
 
 void holds_forget(struct holds *h, struct client_io *io, uint64_t token) {
     struct hold *hold = find(h, token);
+    if (io->history) known_lock_release(&io->history->known, token, io->history->order);
     if (!hold) return;
     *hold = h->all[--h->count];
     outbox_note(io->out, QRT_KIND_LOCK, QRT_LOCK_RELEASED, 0, token, 0, 0, 0);
@@ -137,7 +139,9 @@ void holds_hear(struct holds *h, struct client_io *io, const struct wire_client_
     memcpy(&grant, reply->data.data, reply->data.size);
     const struct hold *hold = find(h, grant.token);
     if (hold && status == QRT_OK) holds_grant(h, io, QRT_LOCK_RENEWED, &hold->grant, hold->holder, sent);
-    if (status == QRT_EFENCED) holds_forget(h, io, grant.token);
+    if (status != QRT_EFENCED) return;
+    holds_forget(h, io, grant.token);
+    if (io->history) known_lock_end(&io->history->known, grant.token, io->history->order);
 }
 
 /* ---- copies ---- */

@@ -1,7 +1,14 @@
 /* What a client records in the history.
  *
- * Opaque proposals, scans and bytes that are not a command are not in the history, because no model judges them. */
+ * Opaque proposals and bytes that are not a command are not in the history, because no model judges them. Nor is the
+ * wait for a prefix, which returns no value. Scans are once history.spanning is set. Each page of a scan is a separate
+ * read, and so a separate operation. */
+#include <inttypes.h>
+
 #include "client/actor.h"
+#include "client/changes.h"
+#include "client/scan.h"
+#include "record/history/scans.h"
 
 #define PROCESS_STEP 100000u /* client 7 continues as process 100007, 200007, ...; no client has such a number */
 #define GENERATIONS 40000u   /* then its numbers begin again, below HISTORY_NAMED */
@@ -15,16 +22,41 @@ static void recording_note(const struct client *c, struct client_io *io, uint8_t
     outbox_note(io->out, kind, detail, 0, id.attempt, id.number, c->operation.number, 0);
 }
 
+static bool spans_keys(const struct client *c) {
+    uint8_t kind = c->operation.blocking.kind;
+    return kind == COORDINATION_WAIT_PREFIX || kind == COORDINATION_BOUND || kind == COORDINATION_DELETE_PREFIX ||
+           (c->operation.function == HISTORY_TRANSACTION && !is_sharded(c));
+}
+
+/* Adds what the command does not say. `text` keeps the bytes. */
+static void recording_complete(const struct client *c, struct history_operation *h, struct buffer *text) {
+    struct coordination asked;
+    if (h->function == HISTORY_SCAN) {
+        scan_print_request(text, h->expected, h->value);
+        h->key = h->key.size ? h->key : bytes_text("");
+        h->value = bytes_of(text->data, text->size);
+        h->expected = (struct bytes){0};
+        h->flags |= HISTORY_VALUE | HISTORY_RESULT;
+    }
+    if (!c->operation.blocking.kind || !coordination_decode(request_of(c), &asked)) return;
+    if (asked.kind == COORDINATION_DELETE_PREFIX) h->key = asked.rest;
+    if (asked.kind != COORDINATION_BOUND) return;
+    buffer_printf(text, "%" PRIu64, asked.token);
+    h->function = HISTORY_PUT_BOUND;
+    h->expected = bytes_of(text->data, text->size);
+}
+
 void recording_begin(struct client *c, struct client_io *io, const struct command *command) {
     struct operation *op = &c->operation;
-    op->function = command->operation;
-    op->recorded = io->history && command->operation && command->operation != COMMAND_SCAN &&
+    op->function = op->blocking.kind == COORDINATION_DELETE_PREFIX ? HISTORY_DELETE_PREFIX : command->operation;
+    if (io->history && spans_keys(c)) io->history->spanning = true;
+    op->recorded = io->history && op->function && (op->function != COMMAND_SCAN || io->history->spanning) &&
                    (op->kind != CLIENT_RAW || op->function == COMMAND_PROPOSE || is_opaque(c));
     if (!op->recorded) return;
     uint8_t forms = command->operation == HISTORY_TRANSACTION ? HISTORY_VALUE | HISTORY_RESULT : 0;
     struct history_operation h = {
         .process = process_of(c),
-        .function = command->operation,
+        .function = op->function,
         .flags = op->kind == CLIENT_STALE ? HISTORY_STALE : forms,
         .invoke_ns = io->now,
         .return_ns = INT64_MAX,
@@ -34,7 +66,10 @@ void recording_begin(struct client *c, struct client_io *io, const struct comman
         .value = command->value,
         .expected = command->has_expected ? command->expected : (struct bytes){0},
     };
+    struct buffer text = {0};
+    if (io->history->spanning) recording_complete(c, &h, &text);
     op->number = history_invoke(io->history, &h);
+    if (text.data) buffer_free(&text);
     recording_note(c, io, QRT_KIND_INVOKE, 0);
 }
 
@@ -58,4 +93,27 @@ void recording_end(struct client *c, struct client_io *io, enum history_outcome 
     history_return(io->history, op->number, outcome, status, result, io->now);
     uint8_t detail = outcome == HISTORY_OK ? 0 : outcome == HISTORY_FAILED ? 1 : 2;
     recording_note(c, io, QRT_KIND_RETURN, detail);
+}
+
+static void recording_end_page(struct client *c, struct client_io *io, struct bytes pairs) {
+    struct buffer text = {0};
+    scan_print_result(&text, io->history, pairs, scan_may_be_cut(pairs));
+    recording_end(c, io, HISTORY_OK, QRT_OK, bytes_of(text.data, text.size));
+    c->operation.recorded = false;
+    buffer_free(&text);
+}
+
+void recording_hear(struct client *c, struct client_io *io, const struct wire_client_reply *r) {
+    const struct operation *op = &c->operation;
+    struct history *h = io->history;
+    struct coordination asked;
+    int32_t status = (int32_t)r->status;
+    if (!h) return;
+    bool released = op->blocking.kind == COORDINATION_UNLOCK && (status == QRT_OK || status == QRT_ENOTFOUND);
+    if ((released || status == QRT_EFENCED) && coordination_decode(request_of(c), &asked))
+        known_lock_end(&h->known, asked.token, h->order);
+    changes_note(io, request_of(c), op->kind != CLIENT_WRITE && op->kind != CLIENT_RAW, op->blocking.after, r);
+    if (!op->recorded || is_sharded(c)) return;
+    if (op->number >= h->dropped.count) h->operations[op->number - h->dropped.count].log_index = r->index;
+    if (op->function == COMMAND_SCAN && status == QRT_OK) recording_end_page(c, io, r->data);
 }

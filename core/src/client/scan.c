@@ -27,6 +27,10 @@ static bool scan_after(struct bytes last, struct buffer *key) {
     return key->size > 0;
 }
 
+bool scan_may_be_cut(struct bytes data) {
+    return data.size > COMMAND_SCAN_MAX - (8 + COMMAND_KEY_MAX + COMMAND_VALUE_MAX);
+}
+
 bool scan_next(struct buffer *request, struct bytes data) {
     struct command command;
     struct bytes last = {0};
@@ -34,7 +38,7 @@ bool scan_next(struct buffer *request, struct bytes data) {
     uint64_t count;
     int64_t limit = INT64_MAX;
     char left[24];
-    if (data.size <= COMMAND_SCAN_MAX - (8 + COMMAND_KEY_MAX + COMMAND_VALUE_MAX)) return false;
+    if (!scan_may_be_cut(data)) return false;
     if (!scan_pairs(data, &count, &last)) return false;
     command_decode(bytes_of(request->data, request->size), &command);
     if (command.value.size) command_number(command.value, &limit);

@@ -91,7 +91,7 @@ void workload_standard_for(struct workload *w, const char *machine, uint32_t ope
 
 /* ---- reading JSON ---- */
 
-#define TRANSACTIONS "none|bank|list-append" /* by enum workload_transactions */
+#define TRANSACTIONS "none|bank|list-append|prefixes" /* by enum workload_transactions */
 
 /* A time here sets retry_after. */
 static qrt_status read_retry(const struct reading *r, const char *name, json_t *value, void *workload) {
@@ -224,7 +224,7 @@ static const struct option_spec fields[] = {
     {"think", OPTION_DURATION, AT(think_ns), 0, TIME_MAX, .help = "mean pause between two operations"},
     {"read", OPTION_ANY, .read = read_reads, .help = "a read mode, or the weights of several"},
     {"rate", OPTION_REAL, AT(rate), 0, 1e9, .help = "operations that all clients together begin in a second"},
-    {"transactions", OPTION_CHOICE, AT(transactions), .choices = TRANSACTIONS, .help = "with shards, instead of the mix"},
+    {"transactions", OPTION_CHOICE, AT(transactions), .choices = TRANSACTIONS, .help = "a workload of transactions"},
     {"waiters", OPTION_INTEGER, AT(waiters), 0, 1000, .help = "this many of the clients wait for changes of a key instead"},
     {"ttl", OPTION_DURATION, AT(ttl_ns), 0, TIME_MAX, .help = "clients take locks with this ttl, and write with their tokens"},
     {0},
@@ -292,7 +292,7 @@ void workload_warning(const struct workload *w) {
     if (w->key_skew != usual.key_skew && !has_keys(w)) field = "key_skew";
     if (w->keys != usual.keys && !has_keys(w)) field = "keys";
     if (field) warning_set("the workload's '%s' has no effect with machine=\"%s\"", field, w->machine);
-    if (!w->transactions) return;
+    if (!w->transactions || w->transactions == WORKLOAD_PREFIXES) return;
     bool mixed = w->mix_count != usual.mix_count;
     for (uint32_t i = 0; i < usual.mix_count; i++) mixed = mixed || w->mix[i].weight != usual.mix[i].weight;
     field = w->read_count ? "read" : w->value_size != usual.value_size ? "value_size" : mixed ? "mix" : NULL;

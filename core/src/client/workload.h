@@ -26,7 +26,7 @@ struct weighted {
     double weight;
 };
 
-enum workload_transactions { WORKLOAD_SINGLE = 0, WORKLOAD_BANK = 1, WORKLOAD_LISTS = 2 };
+enum workload_transactions { WORKLOAD_SINGLE = 0, WORKLOAD_BANK = 1, WORKLOAD_LISTS = 2, WORKLOAD_PREFIXES = 3 };
 
 struct workload {
     uint64_t connection;                /* see lock_owner; the cluster sets it */

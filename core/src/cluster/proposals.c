@@ -539,6 +539,7 @@ qrt_status cluster_load(struct cluster *c, const struct workload *w, struct erro
                                 : "%s decides values and runs no state machine: give the workload machine=\"values\"",
                          c->config.protocol->name);
     if (cluster_reads_of(c, w, e)) return e->status;
+    if (w->transactions == WORKLOAD_PREFIXES && cluster_refuses(c, FEATURE_PREFIX_DELETES, e)) return e->status;
     if (w->waiters && cluster_refuses(c, FEATURE_WAITS, e)) return e->status;
     if (w->ttl_ns && cluster_refuses(c, FEATURE_LOCKS, e)) return e->status;
     for (uint32_t i = 0; i < w->mix_count; i++)

@@ -111,7 +111,7 @@ void tally_begin_load(struct history_tally *t, const struct history *h, int64_t 
 void tally_free(struct history_tally *t) {
     free(t->open);
     ranked_free(&t->all.latencies);
-    for (size_t i = 0; i <= HISTORY_CALL; i++) ranked_free(&t->of[i].latencies);
+    for (size_t i = 0; i <= HISTORY_LAST; i++) ranked_free(&t->of[i].latencies);
     *t = (struct history_tally){.from = t->from, .steady = t->steady, .load = t->load};
 }
 

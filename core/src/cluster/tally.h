@@ -19,7 +19,7 @@ struct history_tally {
     size_t *open;                   /* the operations that were pending at the last look */
     size_t open_count, open_capacity;
     struct served all;                  /* dropped operations count here, but have no latency */
-    struct served of[HISTORY_CALL + 1]; /* by enum history_function */
+    struct served of[HISTORY_LAST + 1]; /* by enum history_function */
     int64_t last;                       /* when the last operation ended, in any way */
     bool last_was_ok;
     int64_t tried, tried_at; /* for how long some operation was due or open, until that time */

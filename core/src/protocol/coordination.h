@@ -18,7 +18,14 @@
      "no-missed-change", "hashicorp/consul#213", \
      .workload = "{\"waiters\": 2, \"mix\": {\"put\": 1, \"delete\": 1}}"}, \
     {BUG_EXPIRY_IGNORES_RENEWAL, "an expiry that is under way frees a lock although its renewal is acknowledged", \
-     "lock-exclusion", "etcd#20590", .workload = "{\"ttl\": 0.1}"}
+     "lock-exclusion", "etcd#20590", .workload = "{\"ttl\": 0.1}"}, \
+    {BUG_PREFIX_DELETE_SKIPS_KEY, "the deletion of a prefix leaves one of its keys", \
+     "strict-serializability", "an off-by-one error in a range", .workload = "{\"transactions\": \"prefixes\"}"}, \
+    {BUG_EXPIRY_LEAVES_BOUND_KEY, "a key outlives the expired lock to which it is bound", \
+     "strict-serializability", "an ephemeral key that is never removed", \
+     .workload = "{\"transactions\": \"prefixes\", \"ttl\": 0.1}"}, \
+    {BUG_TRANSACTION_SKIPS_COMPARISON, "a transaction commits although one of its comparisons fails", \
+     "strict-serializability", "a lost update", .workload = "{\"transactions\": \"prefixes\"}"}
 /* clang-format on */
 
 static inline bool protocol_coordinates(const struct protocol *p) {

@@ -44,9 +44,10 @@ class Workload:
         retry_after: The time without an answer after which a client asks the next node, in seconds. None uses
             the cluster's option `client_retry` if you set it, and otherwise 0.2 or a quarter of `timeout`,
             whichever is less.
-        transactions: The transactions to run instead of `mix`, in a cluster with shards. "bank" transfers
+        transactions: The transactions to run instead of `mix`, with or without shards. "bank" transfers
             amounts between accounts and reads all accounts. "list-append" reads lists and appends to them.
-            `keys` is the number of accounts or lists.
+            `keys` is the number of accounts or lists. "prefixes" adds transactions, scans and prefix deletes
+            to `mix`, and with `ttl` bound keys; it does not run with shards.
         commands: Templates of the commands for a custom state machine, such as ``["pay {key} {number}"]``.
             The clients fill in {key}, {value}, {number} and {client}.
         queries: Templates of the read-only queries for a custom state machine, in the same form as

@@ -59,7 +59,7 @@ def campaign_arguments(sub: Parser) -> None:
     sub.add_argument(
         "--transactions",
         metavar="KIND",
-        help="the transactional workload of a sharded cluster: bank, list-append or none",
+        help="the transactional workload: bank, list-append, prefixes or none",
     )
     sub.add_argument(
         "--save", metavar="DIR", default=".", help="directory for failing runs (default: the current one)"

@@ -94,9 +94,25 @@ qrt_status by_isolation(const struct history *h, const struct model_choice *c, s
 
 /* ---- a store ---- */
 
+/* Cycles explain a violation best. Where they do not decide a run without shards, its log indices make a search quick. */
+static qrt_status store_or_prefixes_check(const struct history *h, const struct model_choice *c,
+                                          struct transactions_result *r) {
+    struct transactions_result searched = {0};
+    if (history_first_spanning(h)) return prefixes_check(h, c, r);
+    qrt_status status = store_check(h, c->inherited, r);
+    bool decided = r->verdict == VERDICT_VIOLATED || (r->verdict == VERDICT_OK && r->exact);
+    if (status != QRT_OK || decided || !h->spanning) return status;
+    status = prefixes_check(h, c, &searched);
+    if (status != QRT_OK) return status;
+    decided = searched.verdict != VERDICT_UNKNOWN;
+    transactions_free(decided ? r : &searched);
+    if (decided) *r = searched;
+    return QRT_OK;
+}
+
 qrt_status by_store(const struct history *h, const struct model_choice *c, struct judgement *j, struct error *e) {
     qrt_status status = choice_allows(c, h, TRANSACTIONS_COPIES, NULL, e);
-    if (status == QRT_OK) status = store_check(h, c->inherited, &j->transactions);
+    if (status == QRT_OK) status = store_or_prefixes_check(h, c, &j->transactions);
     if (status != QRT_OK) return status;
     transactions_take(h, isolation_name(STRICT_SERIALIZABLE), j);
     if (j->result.verdict == VERDICT_OK && !j->transactions.exact) j->unit = "operation(s), by cycles alone";
@@ -118,7 +134,9 @@ void store_tell(const struct history *h, const struct transactions_result *r, st
     if (!r->count) return;
     struct buffer told = {0};
     p->operation = operation_last(h, r->cases);
-    if (r->cases->anomaly == ANOMALY_NO_ORDER && r->cases->count == 1) {
+    if (r->named) {
+        buffer_printf(&told, "%s", r->cases->reasons[0]);
+    } else if (r->cases->anomaly == ANOMALY_NO_ORDER && r->cases->count == 1) {
         buffer_printf(&told, "%s: ", r->cases->reasons[0]);
         linear_name(h, p->operation, &told);
     } else {

@@ -72,6 +72,7 @@ static const struct history_model *model_chosen(const struct history *h, const s
     bool kv = !strcmp(c->model, "kv");
     /* These two are the defaults of the front ends. They would overlook what the errors of lin-kv say. */
     if (c->workload && (kv || !strcmp(c->model, "cas-register"))) return model_named(c->workload);
+    if (kv && !c->isolation && !c->initial && history_first_spanning(h)) return model_named(STRICT_SERIALIZABILITY);
     if (kv && !c->isolation && !c->initial && first_transaction(h) && (c->of_cluster || store_recognises(h)))
         return model_named(STRICT_SERIALIZABILITY);
     const struct history_model *m = model_named(c->model);
@@ -104,6 +105,17 @@ static void doubt_dropped(const struct history *h, struct judgement *j) {
                 "them: connect with history=\"all\"",
                 (unsigned long long)h->dropped.count);
     judgement_set(j, VERDICT_UNKNOWN, SIZE_MAX, 0, why);
+}
+
+/* False: the model can follow all operations, or refuses them by itself. */
+static bool doubt_spanning(const struct history *h, struct judgement *j) {
+    const struct history_operation *op = j->model->checker == by_store ? NULL : history_first_spanning(h);
+    char why[200];
+    if (!op) return false;
+    text_format(why, sizeof why, "operation %zu is a %s, which only the model kv can check, and only without `initial`",
+                (size_t)(op - h->operations), history_function_name(op->function));
+    judgement_set(j, VERDICT_UNKNOWN, SIZE_MAX, 0, why);
+    return true;
 }
 
 /* sliced: the caller can act on Ctrl-C. */
@@ -170,7 +182,7 @@ qrt_status history_judge(const struct history *h, const struct model_choice *c, 
         qrt_status status = options_fit(m, c, e);
         if (status == QRT_OK && h->dropped.count)
             doubt_dropped(h, j);
-        else if (status == QRT_OK)
+        else if (status == QRT_OK && !doubt_spanning(h, j))
             status = checker_run(h, c, j, slice_ns > 0, e);
         if (status != QRT_OK) return status;
     }

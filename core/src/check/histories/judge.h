@@ -5,6 +5,7 @@
  *   judge.c       chooses the row, runs its checker, and turns the result into properties
  *   order.c       linearizability, by check/linear/
  *   isolation.c   transactions, by check/transactions/
+ *   prefixes.c    scans, deletions of a prefix and bound keys, by both
  *   bank.c        the total of a cluster's bank
  *
  * The checkers of the other workloads are in check/workloads/. */

@@ -76,7 +76,11 @@ qrt_status by_stale_reads(const struct history *h, const struct model_choice *c,
     (void)c, (void)e;
     struct committed r;
     committed_judge(h, &r);
-    judgement_set(j, r.bad == SIZE_MAX ? VERDICT_OK : VERDICT_VIOLATED, r.bad, r.reads, r.text);
+    judgement_set(j,
+                  r.bad != SIZE_MAX ? VERDICT_VIOLATED
+                  : *r.text         ? VERDICT_UNKNOWN
+                                    : VERDICT_OK,
+                  r.bad, r.reads, r.text);
     j->unit = READ_COMMITTED_UNIT;
     return QRT_OK;
 }

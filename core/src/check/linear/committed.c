@@ -5,7 +5,7 @@
 
 #include "base/hash.h"
 #include "check/linear/linear.h"
-#include "record/history/edn.h"
+#include "record/history/scans.h"
 
 #define NONE SIZE_MAX
 
@@ -17,7 +17,7 @@ struct writers {
 };
 
 static bool is_stale_answer(const struct history_operation *op) {
-    bool reads = op->function == HISTORY_GET || op->function == HISTORY_READ;
+    bool reads = op->function == HISTORY_GET || op->function == HISTORY_READ || scan_is_recorded(op);
     return op->flags & HISTORY_STALE && reads && op->outcome == HISTORY_OK && op->result.data;
 }
 
@@ -27,7 +27,8 @@ static bool joins(const struct history_operation *op) {
 
 static bool may_write(const struct history_operation *op) {
     bool refused = op->outcome == HISTORY_FAILED || (op->outcome == HISTORY_OK && op->status != QRT_OK);
-    return !refused && op->function != HISTORY_GET && op->function != HISTORY_READ && op->function != HISTORY_SCAN;
+    return !refused && op->function != HISTORY_GET && op->function != HISTORY_READ && op->function != HISTORY_SCAN &&
+           op->function != HISTORY_DELETE_PREFIX;
 }
 
 /* Adds each write of a transaction to `to`, as an operation that began when the transaction did. */
@@ -104,6 +105,24 @@ static bool is_explained(const struct history *h, const struct writers *w, const
     return false;
 }
 
+/* Checks each pair as a read. */
+static bool scan_is_explained(const struct history *const from[2], const struct writers w[2],
+                              const struct history_operation *scan, struct committed *c) {
+    struct history_operation read = *scan;
+    struct scan_reader s;
+    bool explained = true;
+    for (scan_reader_open(&s, scan); explained && scan_reader_next(&s);) {
+        read.key = s.key;
+        read.result = s.value;
+        explained = is_explained(from[0], &w[0], &read) || is_explained(from[1], &w[1], &read);
+    }
+    if (s.digest || s.malformed)
+        text_format(c->text, sizeof c->text,
+                    "a stale scan was too large for the history to keep its values: use a limit");
+    scan_reader_free(&s);
+    return explained;
+}
+
 static void say(const struct history *h, size_t bad, struct committed *c) {
     struct buffer name = {0};
     linear_name(h, bad, &name);
@@ -121,13 +140,17 @@ void committed_judge(const struct history *h, struct committed *c) {
     for (size_t i = 0; i < h->count; i++)
         if (h->operations[i].function == HISTORY_TRANSACTION && may_write(&h->operations[i]))
             add_writes(&inside, &h->operations[i]);
-    struct writers w = index_writers(h), of_transactions = index_writers(&inside);
+    const struct history *const from[] = {h, &inside};
+    struct writers w[] = {index_writers(h), index_writers(&inside)};
     for (size_t i = 0; i < h->count && c->bad == NONE; i++) {
         const struct history_operation *op = &h->operations[i];
-        if (is_stale_answer(op) && !is_explained(h, &w, op) && !is_explained(&inside, &of_transactions, op)) c->bad = i;
+        if (!is_stale_answer(op)) continue;
+        bool explained = op->function == HISTORY_SCAN ? scan_is_explained(from, w, op, c)
+                                                      : is_explained(h, &w[0], op) || is_explained(&inside, &w[1], op);
+        if (!explained) c->bad = i;
     }
     if (c->bad != NONE) say(h, c->bad, c);
-    writers_free(&w);
-    writers_free(&of_transactions);
+    writers_free(&w[0]);
+    writers_free(&w[1]);
     history_free(&inside);
 }

@@ -10,9 +10,9 @@
 #define READ_COMMITTED_UNIT "stale read(s)"
 
 struct committed {
-    size_t reads; /* that were judged; 0: no stale read returned a value */
-    size_t bad;   /* the first violating read, or SIZE_MAX */
-    char text[256];
+    size_t reads;   /* that were judged; 0: no stale read returned a value */
+    size_t bad;     /* the first violating read, or SIZE_MAX */
+    char text[256]; /* the violation; without one, why the verdict is unknown, or "" */
 };
 
 void committed_judge(const struct history *h, struct committed *c);

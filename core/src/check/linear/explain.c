@@ -15,7 +15,8 @@ static void operation_print(const struct history *h, const struct history_operat
         model_print_text(op->key, op->flags & HISTORY_KEY, out);
         comma = ", ";
     }
-    bool read = op->function == HISTORY_GET || op->function == HISTORY_READ || op->function == HISTORY_DELETE;
+    bool read = op->function == HISTORY_GET || op->function == HISTORY_READ || op->function == HISTORY_DELETE ||
+                op->function == HISTORY_DELETE_PREFIX;
     bool nameless = (op->function == HISTORY_ACQUIRE || op->function == HISTORY_RELEASE) && !op->value.size;
     if (!read && !nameless) {
         buffer_printf(out, "%s", comma);

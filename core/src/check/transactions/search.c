@@ -1,281 +1,494 @@
 /* See search.h.
  *
- * Keys that no transaction connects are searched separately. A value is its rolling hash, so appends and the digests of
- * long values cost the same as anything else. Operations wait in a list, in order of invocation. An operation may come
- * next if no other waiting operation ended before it began. An operation with an unknown outcome may be left out, and
- * is tried last. */
+ * Each group is searched separately, depth first. Its operations wait in a list, in order of invocation. The one that
+ * returns first is *due*, and those that were invoked before that return are *ready*. An *optional* operation has not
+ * returned, so an order may leave it out. Four rules keep the search small, and lose no order:
+ *
+ *  1. Only a stubborn set (Valmari 1991) of the ready operations is tried. It has the due one. With a member that does
+ *     not fit the map, it has all that could repair one mismatch. With a member that fits, it has all that use a key
+ *     which the member writes. So the first member in any legal order can be moved to the front.
+ *  2. A state is skipped if it was reached before with a subset of its optional operations.
+ *  3. A value is not overwritten while an operation must still read it, unless another can write it again.
+ *  4. The only writer of a value that was read is not optional.
+ *
+ * Members are tried in the order of the log indices that their clients were told. That only saves time: no verdict
+ * rests on an index. */
 #include "check/transactions/search.h"
 
 #include <stdlib.h>
 
-#include "base/catalog.h"
 #include "base/hash.h"
 #include "base/interrupt.h"
-#include "record/history/edn.h"
+#include "base/order.h"
 
 #define NONE UINT32_MAX
+/* Work is counted in effects that are compared or applied, so a verdict is the same on every machine. */
+#define WORK_SHARED 200000000
+#define WORK_PER_OPERATION 10000
 
-struct content {
-    uint64_t hash, length; /* as in struct rolling */
-    bool there;
+struct waiting {             /* of a candidate */
+    uint64_t returned, rank; /* in this search; the least rank is tried first */
+    uint32_t previous, next;
+    bool taken;
 };
 
-enum effect_kind {
-    EXPECTS,         /* the key has this content */
-    EXPECTS_SOME,    /* the key exists */
-    EXPECTS_NO_TEXT, /* it is absent or empty: a cas that failed does not say which */
-    EXPECTS_LENGTH,
-    WRITES,
-    APPENDS,
+struct supply {               /* of one value of one key; rules 3 and 4 */
+    int32_t readers, writers; /* that are not taken; optional readers do not count */
+    uint64_t first_read;      /* the earliest return of a reader */
 };
 
-struct effect {
-    uint32_t key;
-    uint8_t kind;
-    struct content content, before; /* before: what the key had, while the operation is taken */
+struct turn { /* one operation of the order so far */
+    uint32_t number, tries;
+    uint32_t optionals; /* before it */
+    size_t change_count;
 };
 
-struct candidate {
-    const struct history_operation *op;
-    uint32_t first, end;     /* its effects */
-    uint32_t previous, next; /* in the list of waiting operations */
-    bool writes;
-};
-
-struct place {
-    struct content content;
-    uint32_t joined;     /* union-find: the parent among connected keys */
-    uint32_t head, tail; /* of a root: the operations on its connected keys */
+struct visited { /* rule 2. Its optional operations are those of the chain from `optionals` */
+    uint64_t fingerprint;
+    uint32_t optionals;
+    uint32_t number, earlier; /* as a link of such a chain */
 };
 
 struct search {
-    struct candidate *all;
-    size_t count, capacity;
-    struct effect *effects;
-    size_t effect_count, effect_capacity;
-    struct place *places; /* by key */
-    size_t place_capacity;
-    struct catalog keys, tried; /* tried: fingerprints of states */
-    uint64_t fingerprint;       /* of the taken operations and the contents of all keys */
-    struct buffer scratch;
+    const struct candidates *of;
+    struct map map;
+    struct waiting *waiting;
+    uint32_t head;
+    uint64_t taken; /* a fingerprint of the taken operations that are not optional */
+    uint32_t optionals;
+    struct turn *path;
+    size_t depth;
+
+    uint32_t *others, *members; /* the ready operations outside and inside the stubborn set */
+    size_t other_count, member_count;
+
+    struct catalog values;
+    struct supply *supplies; /* by the number in `values` */
+    uint32_t *value_of;      /* by effect; NONE: it is not counted */
+
+    struct visited *visits;
+    size_t visit_count, visit_capacity;
+    struct lookup visit_places;
+    int64_t work_left;
 };
 
-/* ---- operations as effects on keys ---- */
+#define EFFECTS_EACH(e, s, number)                                                   \
+    for (const struct effect *e = (s)->of->effects + (s)->of->all[number].first,     \
+                             *e##_end = (s)->of->effects + (s)->of->all[number].end; \
+         e < e##_end; e++)
 
-static struct content content_of(struct bytes value) {
-    struct rolling roll;
-    if (!value.data) return (struct content){0};
-    if (!history_digest_read(value, &roll)) roll = rolling_of(value);
-    return (struct content){roll.hash, roll.length, true};
+static bool is_optional(const struct search *s, uint32_t number) {
+    return s->waiting[number].returned == NOT_RETURNED;
 }
 
-static uint32_t place_find(struct search *s, struct bytes key) {
-    size_t known = s->keys.count;
-    uint32_t number = catalog_number(&s->keys, key);
-    s->places = mem_grow(s->places, &s->place_capacity, s->keys.count, sizeof *s->places);
-    if (number == known) s->places[number] = (struct place){{0}, number, NONE, NONE};
-    return number;
+/* ---- who reads and writes each value ---- */
+
+/* Appends and the deletions of ranges leave contents that their effects do not name. So keys with appends are not
+ * counted, and absence only for locks, which are never deleted. */
+static void supplies_make(struct search *s) {
+    const struct candidates *c = s->of;
+    bool *appended = mem_zero(c->names.count + 1, sizeof *appended);
+    for (size_t i = 0; i < c->effect_count; i++) appended[c->effects[i].key] |= c->effects[i].kind == APPENDS;
+    s->value_of = mem_alloc(c->effect_count * sizeof *s->value_of);
+    for (size_t i = 0; i < c->effect_count; i++) {
+        const struct effect *e = &c->effects[i];
+        bool named = e->kind == EXPECTS || e->kind == WRITES || e->kind == SWAPS;
+        bool counted = named && !appended[e->key] && (e->content.there || !candidates_key(c, e->key).data);
+        uint64_t name[] = {e->key, e->content.hash, e->content.length + e->content.there};
+        s->value_of[i] = counted ? catalog_number(&s->values, bytes_of(name, sizeof name)) : NONE;
+    }
+    s->supplies = mem_zero(s->values.count + 1, sizeof *s->supplies);
+    free(appended);
 }
 
-static void effect_add(struct search *s, uint32_t key, enum effect_kind kind, struct content content) {
-    s->effects = mem_grow(s->effects, &s->effect_capacity, s->effect_count + 1, sizeof *s->effects);
-    s->effects[s->effect_count++] = (struct effect){.key = key, .kind = (uint8_t)kind, .content = content};
+static struct supply *supply_of(const struct search *s, const struct effect *e) {
+    uint32_t value = s->value_of[e - s->of->effects];
+    return value == NONE ? NULL : &s->supplies[value];
 }
 
-static void add_single(struct search *s, const struct history_operation *op) {
-    uint32_t key = place_find(s, op->key);
-    bool answered = op->outcome == HISTORY_OK, refused = answered && op->status != QRT_OK;
-    struct content none = {0}, length = {0};
-    int64_t told;
-    switch (op->function) {
-    case HISTORY_GET: effect_add(s, key, EXPECTS, content_of(op->result)); break;
-    case HISTORY_PUT: effect_add(s, key, WRITES, content_of(op->value)); break;
-    case HISTORY_DELETE:
-        if (answered) effect_add(s, key, refused ? EXPECTS : EXPECTS_SOME, none);
-        if (!refused) effect_add(s, key, WRITES, none);
-        break;
-    case HISTORY_APPEND:
-        effect_add(s, key, APPENDS, content_of(op->value));
-        if (!answered || !op->result.size || !edn_number(&(struct edn_form){EDN_ATOM, op->result}, 0, &told)) break;
-        length.length = (uint64_t)told;
-        effect_add(s, key, EXPECTS_LENGTH, length);
-        break;
-    case HISTORY_CAS:
-        effect_add(s, key, refused && !op->result.data ? EXPECTS_NO_TEXT : EXPECTS,
-                   content_of(refused ? op->result : op->expected));
-        if (!refused) effect_add(s, key, WRITES, content_of(op->value));
-        break;
-    default: break;
+static void supplies_count(struct search *s, uint32_t number, int32_t change) {
+    uint64_t returned = s->waiting[number].returned;
+    EFFECTS_EACH(e, s, number) {
+        struct supply *v = supply_of(s, e);
+        if (v && e->kind != EXPECTS) v->writers += change;
+        if (!v || e->kind != EXPECTS || returned == NOT_RETURNED) continue;
+        v->readers += change;
+        if (returned < v->first_read) v->first_read = returned;
     }
 }
 
-static struct bytes decoded(struct search *s, const struct edn_reader *r, const struct edn_form *form) {
-    struct bytes text = {0};
-    buffer_clear(&s->scratch);
-    return edn_decode(r, form, &s->scratch, &text, &(struct error){0}) ? (struct bytes){0} : text;
-}
-
-/* In a transaction without an answer, a read of nil is only a placeholder. */
-static void add_transaction(struct search *s, const struct history_operation *op) {
-    bool answered = op->outcome == HISTORY_OK;
-    struct edn_reader r = history_actions(history_told(op));
-    struct edn_form action[3];
-    while (history_action_next(&r, action)) {
-        uint32_t key = place_find(s, decoded(s, &r, &action[1]));
-        struct content content = content_of(decoded(s, &r, &action[2]));
-        bool reads = edn_is(&action[0], ":r");
-        if (!reads || answered || content.there) effect_add(s, key, reads ? EXPECTS : WRITES, content);
+/* Rule 3, for the changes from that one on. */
+static bool starves_reader(const struct search *s, size_t change) {
+    for (; change < s->map.change_count; change++) {
+        const struct map_change *c = &s->map.changes[change];
+        if (content_same(c->before, s->map.contents[c->key])) continue;
+        uint64_t name[] = {c->key, c->before.hash, c->before.length + c->before.there};
+        uint32_t value = catalog_find(&s->values, bytes_of(name, sizeof name));
+        if (value != NO_TEXT && s->supplies[value].readers && !s->supplies[value].writers) return true;
     }
+    return false;
 }
 
-static uint32_t place_root(struct search *s, uint32_t key) {
-    while (s->places[key].joined != key) key = s->places[key].joined = s->places[s->places[key].joined].joined;
-    return key;
-}
-
-static void candidate_add(struct search *s, const struct history_operation *op) {
-    struct candidate c = {.op = op, .first = (uint32_t)s->effect_count, .next = NONE};
-    if (op->outcome == HISTORY_FAILED || op->flags & HISTORY_STALE || history_refused(op)) return;
-    (op->function == HISTORY_TRANSACTION ? add_transaction : add_single)(s, op);
-    c.end = (uint32_t)s->effect_count;
-    for (uint32_t i = c.first; i < c.end; i++) c.writes = c.writes || s->effects[i].kind >= WRITES;
-    if (c.first == c.end || (!c.writes && op->outcome != HISTORY_OK)) return;
-    for (uint32_t i = c.first + 1; i < c.end; i++) {
-        uint32_t root = place_root(s, s->effects[c.first].key);
-        s->places[place_root(s, s->effects[i].key)].joined = root;
+/* Rule 4. */
+static void require_if_read(struct search *s, uint32_t number) {
+    uint64_t returned = NOT_RETURNED;
+    EFFECTS_EACH(e, s, number) {
+        const struct supply *v = supply_of(s, e);
+        if (v && e->kind != EXPECTS && v->writers == 1 && v->first_read < returned) returned = v->first_read;
     }
-    s->all = mem_grow(s->all, &s->capacity, s->count + 1, sizeof *s->all);
-    s->all[s->count++] = c;
-}
-
-static void candidates_link(struct search *s) {
-    for (uint32_t i = 0; i < s->count; i++) {
-        struct place *p = &s->places[place_root(s, s->effects[s->all[i].first].key)];
-        s->all[i].previous = p->tail;
-        *(p->tail == NONE ? &p->head : &s->all[p->tail].next) = i;
-        p->tail = i;
-    }
+    if (returned <= s->of->all[number].invoked) return;
+    supplies_count(s, number, -1);
+    s->waiting[number].returned = returned;
+    supplies_count(s, number, 1);
 }
 
 /* ---- taking an operation, and taking it back ---- */
 
-static void content_set(struct search *s, uint32_t key, struct content to) {
-    struct content *now = &s->places[key].content;
-    if (now->there) s->fingerprint ^= hash_fold(hash_fold(key + 1u, now->hash), now->length);
-    *now = to;
-    if (now->there) s->fingerprint ^= hash_fold(hash_fold(key + 1u, now->hash), now->length);
+/* Applies the operation's effects up to the first that fails, and returns that one; NULL: the operation fits. */
+static const struct effect *effects_apply(struct search *s, uint32_t number) {
+    EFFECTS_EACH(e, s, number) {
+        s->work_left -= 4 + (e->end > e->key ? (e->end - e->key) / (e->kind == EXPECTS_DIGEST ? 8 : 256) : 0);
+        if (!map_apply(&s->map, e)) return e;
+    }
+    return NULL;
 }
 
-static bool effect_apply(struct search *s, struct effect *e) {
-    struct content now = e->before = s->places[e->key].content, c = e->content;
-    struct rolling joined;
-    switch ((enum effect_kind)e->kind) {
-    case EXPECTS: return now.there == c.there && now.hash == c.hash && now.length == c.length;
-    case EXPECTS_SOME: return now.there;
-    case EXPECTS_NO_TEXT:
-    case EXPECTS_LENGTH: return now.length == c.length;
-    case WRITES: break;
-    case APPENDS:
-        if (!now.there) break;
-        joined = rolling_join(rolling_known(now.hash, now.length), rolling_known(c.hash, c.length));
-        c = (struct content){joined.hash, joined.length, true};
-        break;
+static void taken_set(struct search *s, uint32_t number, bool taken) {
+    struct waiting *w = &s->waiting[number];
+    *(w->previous == NONE ? &s->head : &s->waiting[w->previous].next) = taken ? w->next : number;
+    if (w->next != NONE) s->waiting[w->next].previous = taken ? w->previous : number;
+    w->taken = taken;
+    if (!is_optional(s, number)) s->taken ^= hash_fold(0, number + 1u);
+    supplies_count(s, number, taken ? -1 : 1);
+}
+
+/* Rule 2, after that operation was taken. False: the state is not new. */
+static bool state_visit(struct search *s, uint32_t number) {
+    uint64_t fingerprint = s->taken ^ s->map.fingerprint;
+    for (struct probe p = lookup_probe(&s->visit_places, fingerprint); lookup_next(&p); s->work_left -= 4) {
+        uint32_t link = s->visits[p.place].optionals;
+        if (s->visits[p.place].fingerprint != fingerprint) continue;
+        for (; link != NONE && s->waiting[s->visits[link].number].taken; s->work_left--) link = s->visits[link].earlier;
+        if (link == NONE) return false;
     }
-    content_set(s, e->key, c);
+    uint32_t earlier = s->optionals;
+    if (is_optional(s, number)) s->optionals = (uint32_t)s->visit_count;
+    lookup_add(&s->visit_places, fingerprint, s->visit_count);
+    s->visits = mem_grow(s->visits, &s->visit_capacity, s->visit_count + 1, sizeof *s->visits);
+    s->visits[s->visit_count++] = (struct visited){fingerprint, s->optionals, number, earlier};
     return true;
 }
 
-/* Undoes the operation's effects before `end`. */
-static void take_back(struct search *s, uint32_t number, uint32_t end) {
-    s->fingerprint ^= hash_fold(0, number + 1u);
-    while (end-- > s->all[number].first)
-        if (s->effects[end].kind >= WRITES) content_set(s, s->effects[end].key, s->effects[end].before);
+/* Returns how many members have been tried in the state before the last operation. */
+static uint32_t take_back(struct search *s) {
+    const struct turn *last = &s->path[--s->depth];
+    map_undo(&s->map, last->change_count);
+    taken_set(s, last->number, false);
+    s->optionals = last->optionals;
+    return last->tries;
 }
 
-/* False: it does not fit now, or leads to a state that was tried; nothing has changed then. */
-static bool take(struct search *s, uint32_t number) {
-    uint32_t i = s->all[number].first;
-    s->fingerprint ^= hash_fold(0, number + 1u);
-    while (i < s->all[number].end && effect_apply(s, &s->effects[i])) i++;
-    bool fresh = i == s->all[number].end && catalog_add(&s->tried, &s->fingerprint, sizeof s->fingerprint);
-    if (!fresh) take_back(s, number, i);
-    return fresh;
+/* False: the state after that member is not worth a search; nothing has changed then. */
+static bool take(struct search *s, uint32_t member) {
+    uint32_t number = s->members[member];
+    size_t change_count = s->map.change_count;
+    s->path[s->depth++] = (struct turn){number, member + 1, s->optionals, change_count};
+    effects_apply(s, number);
+    taken_set(s, number, true);
+    if (!starves_reader(s, change_count) && state_visit(s, number)) return true;
+    take_back(s);
+    return false;
 }
 
-/* Removes an operation from the waiting list, or puts it back. */
-static void list_change(struct search *s, struct place *p, uint32_t number, bool waits) {
-    const struct candidate *c = &s->all[number];
-    *(c->previous == NONE ? &p->head : &s->all[c->previous].next) = waits ? number : c->next;
-    if (c->next != NONE) s->all[c->next].previous = waits ? number : c->previous;
+/* ---- the stubborn set: rule 1 ---- */
+
+static bool ranges_meet(const struct effect *a, const struct effect *b) {
+    return a->key < b->end && b->key < a->end && a->key < a->end && b->key < b->end;
+}
+
+/* Whether nothing of what `other` writes is left after the member. */
+static bool hides(struct search *s, uint32_t member, uint32_t other) {
+    EFFECTS_EACH(theirs, s, other) {
+        bool hidden = theirs->kind < WRITES;
+        EFFECTS_EACH(e, s, member) {
+            if (hidden) break;
+            hidden = e->kind == WRITES && e->key <= theirs->key && theirs->end <= e->end;
+            s->work_left--;
+        }
+        if (!hidden) return false;
+    }
+    return true;
+}
+
+/* An optional operation that the member hides could as well be left out. */
+static bool disturbs(struct search *s, uint32_t member, uint32_t other) {
+    const struct candidate *c = &s->of->all[other];
+    EFFECTS_EACH(e, s, member) {
+        s->work_left--;
+        if (e->kind < WRITES || e->end <= c->low || c->high <= e->key) continue;
+        EFFECTS_EACH(theirs, s, other) {
+            if (ranges_meet(e, theirs)) return !is_optional(s, other) || !hides(s, member, other);
+            s->work_left--;
+        }
+    }
+    return false;
+}
+
+enum repair { BY_ANY_WRITE, BY_VALUE, BY_CREATION, BY_DELETION };
+
+/* What must happen before a failed effect can hold. May narrow its range. */
+static enum repair repair_of(const struct map *m, struct effect *failed) {
+    if (failed->kind == EXPECTS) return failed->content.there ? BY_VALUE : BY_DELETION;
+    if (failed->kind != EXPECTS_COUNT) return BY_ANY_WRITE;
+    if (failed->content.length)
+        return map_count(m, failed->key, failed->end) < failed->content.length ? BY_CREATION : BY_DELETION;
+    failed->key = map_next(m, failed->key, failed->end);
+    failed->end = failed->key + 1;
+    return BY_DELETION;
+}
+
+static bool repairs(struct search *s, uint32_t other, const struct effect *failed, enum repair how) {
+    if (!s->of->all[other].writes) return false;
+    EFFECTS_EACH(e, s, other) {
+        s->work_left--;
+        if (e->kind < WRITES || !ranges_meet(e, failed)) continue;
+        if (how == BY_ANY_WRITE) return true;
+        if (how == BY_VALUE && (e->kind == APPENDS || content_same(e->content, failed->content))) return true;
+        if (how == BY_CREATION && e->content.there && !s->map.contents[e->key].there) return true;
+        if (how == BY_DELETION && !e->content.there && map_next(&s->map, e->key, e->end) < e->end) return true;
+    }
+    return false;
+}
+
+static void member_add(struct search *s, size_t other) {
+    s->members[s->member_count++] = s->others[other];
+    s->others[other] = s->others[--s->other_count];
+}
+
+/* An operation that repairs a member is as urgent as the member. */
+static void add_repairs(struct search *s, uint32_t member, struct effect failed) {
+    enum repair how = repair_of(&s->map, &failed);
+    uint64_t rank = s->waiting[member].rank;
+    EFFECTS_EACH(e, s, member) {
+        if (!s->of->all[member].writes) break;
+        if (e->kind == APPENDS && e->key == failed.key) how = BY_ANY_WRITE;
+    }
+    for (size_t i = 0; i < s->member_count; i++) {
+        struct waiting *w = &s->waiting[s->members[i]];
+        if (w->rank > rank && repairs(s, s->members[i], &failed, how)) w->rank = rank;
+    }
+    for (size_t i = s->other_count; i-- > 0;) {
+        if (!repairs(s, s->others[i], &failed, how)) continue;
+        if (s->waiting[s->others[i]].rank > rank) s->waiting[s->others[i]].rank = rank;
+        member_add(s, i);
+    }
+}
+
+/* A read comes after the write that has its index. */
+static uint64_t rank_of(const struct candidate *c) {
+    if (!c->op || c->returned == NOT_RETURNED) return UINT64_MAX;
+    return c->op->log_index ? 2 * c->op->log_index + !c->writes : (UINT64_C(1) << 62) + c->returned;
+}
+
+/* Of optional operations, the ends of locks are the most likely, and then the latest. */
+static int member_order(const void *a, const void *b, void *context) {
+    const struct search *s = context;
+    uint32_t i = *(const uint32_t *)a, k = *(const uint32_t *)b;
+    const struct waiting *x = &s->waiting[i], *y = &s->waiting[k];
+    if (x->rank != y->rank) return order_u64(&x->rank, &y->rank);
+    if (!s->of->all[i].op != !s->of->all[k].op && x->returned == y->returned) return s->of->all[i].op ? 1 : -1;
+    if (x->returned != y->returned) return order_u64(&x->returned, &y->returned);
+    return s->of->all[i].op ? order_u32(b, a) : order_u32(a, b);
+}
+
+/* Makes the due operation the only member. False: only optional operations are left. */
+static bool ready_find(struct search *s) {
+    uint64_t end = NOT_RETURNED;
+    size_t due = 0;
+    s->other_count = s->member_count = 0;
+    for (uint32_t i = s->head; i != NONE && s->of->all[i].invoked < end; i = s->waiting[i].next) {
+        if (s->waiting[i].returned < end) {
+            end = s->waiting[i].returned;
+            due = s->other_count;
+        }
+        s->waiting[i].rank = rank_of(&s->of->all[i]);
+        s->others[s->other_count++] = i;
+    }
+    s->work_left -= (int64_t)s->other_count;
+    if (end != NOT_RETURNED) member_add(s, due);
+    return end != NOT_RETURNED;
+}
+
+/* Completes the set, and puts the members that fit first, in the order to try them. Returns their number. */
+static uint32_t members_find(struct search *s) {
+    uint32_t fitting = 0;
+    size_t change_count = s->map.change_count;
+    for (size_t at = 0; at < s->member_count; at++) {
+        uint32_t member = s->members[at];
+        const struct effect *failed = effects_apply(s, member);
+        map_undo(&s->map, change_count);
+        if (failed) {
+            add_repairs(s, member, *failed);
+            continue;
+        }
+        if (!s->of->all[member].writes) { /* a read that fits loses nothing by coming first */
+            s->members[0] = member;
+            return 1;
+        }
+        s->members[at] = s->members[fitting];
+        s->members[fitting++] = member;
+        for (size_t i = s->other_count; i-- > 0;)
+            if (disturbs(s, member, s->others[i])) member_add(s, i);
+    }
+    sort_stable_with(s->members, fitting, sizeof *s->members, member_order, s);
+    return fitting;
 }
 
 /* ---- the search ---- */
 
-/* Reads first, then writes, then operations whose outcome is unknown. */
-static uint64_t rank_of(const struct search *s, uint32_t number) {
-    const struct candidate *c = &s->all[number];
-    return (uint64_t)(c->op->outcome != HISTORY_OK ? 3 : 1 + c->writes) << 32 | number;
-}
+struct group {
+    uint32_t first, end; /* its candidates */
+};
 
-/* Among the operations that may come next, returns the first after that rank, or NONE. *due: the answered operation
- * that ends first; NONE if all of them are taken. */
-static uint32_t choose(const struct search *s, const struct place *p, uint64_t after, uint32_t *due) {
-    uint64_t end = UINT64_MAX, best = UINT64_MAX;
-    *due = NONE;
-    for (uint32_t i = p->head; i != NONE && s->all[i].op->invoke_order < end; i = s->all[i].next) {
-        uint64_t rank = rank_of(s, i);
-        if (rank > after && rank < best) best = rank;
-        if (s->all[i].op->outcome != HISTORY_OK || s->all[i].op->return_order > end) continue;
-        end = s->all[i].op->return_order;
-        *due = i;
-    }
-    return (uint32_t)best;
-}
-
-static enum verdict search_connected(struct search *s, struct place *p, uint32_t *path, uint32_t *unfit) {
-    size_t depth = 0;
-    uint64_t after = 0;
-    for (*unfit = NONE;;) {
-        uint32_t due, next = choose(s, p, after, &due);
-        if (due == NONE) return VERDICT_OK;
-        if (s->tried.count > s->count + SEARCH_STATES_MAX || interrupt_seen()) return VERDICT_UNKNOWN;
-        if (*unfit == NONE || s->all[due].op->return_order > s->all[*unfit].op->return_order) *unfit = due;
-        if (next != NONE && take(s, next)) {
-            list_change(s, p, next, false);
-            path[depth++] = next;
-            after = 0;
-        } else if (next != NONE) {
-            after = rank_of(s, next);
-        } else if (depth) {
-            next = path[--depth];
-            take_back(s, next, s->all[next].end);
-            list_change(s, p, next, true);
-            after = s->all[next].writes ? rank_of(s, next)
-                                        : UINT64_MAX; /* a read that fits loses nothing by coming first */
-        } else {
-            return VERDICT_VIOLATED;
+static void search_begin(struct search *s, struct group g, uint64_t until) {
+    uint32_t last = NONE;
+    while (s->depth) take_back(s);
+    lookup_free(&s->visit_places);
+    s->visit_places = (struct lookup){0};
+    s->visit_count = 0;
+    s->head = s->optionals = NONE;
+    s->work_left = (s->work_left > 0 ? s->work_left : 0) + (int64_t)(g.end - g.first) * WORK_PER_OPERATION;
+    for (uint32_t i = g.first; i < g.end; i++) {
+        EFFECTS_EACH(e, s, i) {
+            if (supply_of(s, e)) *supply_of(s, e) = (struct supply){.first_read = NOT_RETURNED};
         }
     }
+    for (uint32_t i = g.first; i < g.end && s->of->all[i].invoked < until; i++) {
+        const struct candidate *c = &s->of->all[i];
+        s->waiting[i] = (struct waiting){c->returned <= until ? c->returned : NOT_RETURNED, 0, last, NONE, false};
+        if (!c->writes && is_optional(s, i)) continue;
+        *(last == NONE ? &s->head : &s->waiting[last].next) = i;
+        last = i;
+        supplies_count(s, i, 1);
+    }
+    for (; last != NONE; last = s->waiting[last].previous)
+        if (is_optional(s, last)) require_if_read(s, last);
+}
+
+/* Searches as if the history ended at that position. An order that it finds stays in the path and the map. */
+static enum verdict search_until(struct search *s, struct group g, uint64_t until) {
+    search_begin(s, g, until);
+    for (uint32_t tries = 0; ready_find(s);) {
+        if (s->work_left < 0 || s->visit_count > g.end - g.first + SEARCH_STATES_MAX || interrupt_seen())
+            return VERDICT_UNKNOWN;
+        uint32_t count = members_find(s);
+        while (tries < count && !take(s, tries)) tries++;
+        if (tries >= count && !s->depth) return VERDICT_VIOLATED;
+        tries = tries < count ? 0 : take_back(s);
+    }
+    return VERDICT_OK;
+}
+
+/* ---- the first operation that no order explains ---- */
+
+static int by_return(const void *a, const void *b, void *all) {
+    const struct candidate *c = all;
+    return order_u64(&c[*(const uint32_t *)a].returned, &c[*(const uint32_t *)b].returned);
+}
+
+/* The group has no order. The end of a lock always fits, so an answer is at fault. */
+static uint32_t unfit_find(struct search *s, struct group g) {
+    uint32_t *answered = mem_alloc((g.end - g.first) * sizeof *answered), count = 0, low = 0;
+    for (uint32_t i = g.first; i < g.end; i++)
+        if (s->of->all[i].op && s->of->all[i].returned != NOT_RETURNED) answered[count++] = i;
+    sort_stable_with(answered, count, sizeof *answered, by_return, s->of->all);
+    s->work_left = 4 * (int64_t)WORK_SHARED;
+    for (uint32_t high = count - 1; low < high;) {
+        uint32_t middle = (low + high) / 2;
+        if (search_until(s, g, s->of->all[answered[middle]].returned) == VERDICT_VIOLATED)
+            high = middle;
+        else
+            low = middle + 1;
+    }
+    uint32_t unfit = answered[low];
+    free(answered);
+    return unfit;
+}
+
+static const struct candidate *last_writer(const struct search *s, uint32_t key, size_t change) {
+    size_t depth = s->depth;
+    while (change && s->map.changes[change - 1].key != key) change--;
+    if (!change) return NULL;
+    while (s->path[depth - 1].change_count >= change) depth--;
+    return &s->of->all[s->path[depth - 1].number];
+}
+
+/* How many other operations could make a mismatch go away by taking another place. */
+static size_t contention_of(struct search *s, struct group g, uint32_t unfit, struct effect failed) {
+    const struct candidate *all = s->of->all;
+    enum repair how = repair_of(&s->map, &failed);
+    size_t count = 0;
+    for (uint32_t i = g.first; i < g.end && all[i].invoked < all[unfit].returned; i++)
+        count += i != unfit && s->waiting[i].returned > all[unfit].invoked &&
+                 repairs(s, i, &failed, s->waiting[i].taken ? BY_ANY_WRITE : how);
+    return count;
+}
+
+/* Prefers a mismatch that no concurrent write could explain. */
+static struct mismatch mismatch_find(struct search *s, struct group g, uint32_t unfit) {
+    struct mismatch why = {0};
+    if (search_until(s, g, s->of->all[unfit].returned - 1) != VERDICT_OK || s->waiting[unfit].taken) return why;
+    size_t change_count = s->map.change_count, least = SIZE_MAX;
+    EFFECTS_EACH(e, s, unfit) {
+        if (map_apply(&s->map, e)) continue;
+        size_t contention = contention_of(s, g, unfit, *e);
+        if (contention >= least) continue;
+        least = contention;
+        why = (struct mismatch){e, e->end == e->key + 1 ? e->key : e->end, map_count(&s->map, e->key, e->end), NULL};
+        if (e->kind == EXPECTS_COUNT && !e->content.length) why.key = map_next(&s->map, e->key, e->end);
+        if (why.key < e->end) why.writer = last_writer(s, why.key, change_count);
+        if (!least) break;
+    }
+    map_undo(&s->map, change_count);
+    return why;
+}
+
+struct searched candidates_search(const struct candidates *c, const struct history *h, struct mismatch *why) {
+    struct searched found = {.verdict = VERDICT_OK, .keys = c->keys};
+    if (c->strange) return (struct searched){.verdict = VERDICT_UNKNOWN};
+    struct search s = {.of = c,
+                       .map = map_new(c->names.count, c->key_hashes),
+                       .waiting = mem_zero(c->count + 1, sizeof *s.waiting),
+                       .path = mem_alloc(c->count * sizeof *s.path),
+                       .others = mem_alloc(c->count * sizeof *s.others),
+                       .members = mem_alloc(c->count * sizeof *s.members),
+                       .work_left = WORK_SHARED};
+    supplies_make(&s);
+    for (struct group g = {0}; g.end < c->count && found.verdict != VERDICT_VIOLATED; g.first = g.end) {
+        while (g.end < c->count && c->all[g.end].group == c->all[g.first].group) g.end++;
+        enum verdict verdict = search_until(&s, g, NOT_RETURNED);
+        if (verdict != VERDICT_OK) found.verdict = verdict;
+        if (verdict != VERDICT_VIOLATED) continue;
+        uint32_t unfit = unfit_find(&s, g);
+        found.unfit = (size_t)(c->all[unfit].op - h->operations);
+        if (why) *why = mismatch_find(&s, g, unfit);
+    }
+    if (found.verdict == VERDICT_OK && c->untimed) found.verdict = VERDICT_UNKNOWN;
+    for (size_t i = 0; i < c->count; i++) found.operations += c->all[i].op && c->all[i].returned != NOT_RETURNED;
+    void *arrays[] = {s.waiting, s.path, s.others, s.members, s.supplies, s.value_of, s.visits};
+    for (size_t i = 0; i < sizeof arrays / sizeof *arrays; i++) free(arrays[i]);
+    map_free(&s.map);
+    catalog_free(&s.values);
+    lookup_free(&s.visit_places);
+    return found;
 }
 
 struct searched transactions_search(const struct history *h) {
-    struct search s = {0};
-    struct searched found = {.verdict = VERDICT_OK};
-    for (size_t i = 0; i < h->count; i++) candidate_add(&s, &h->operations[i]);
-    candidates_link(&s);
-    uint32_t *path = mem_alloc(s.count * sizeof *path), number;
-    for (size_t i = 0; i < s.keys.count && found.verdict == VERDICT_OK; i++) {
-        found.verdict = search_connected(&s, &s.places[i], path, &number);
-        if (found.verdict == VERDICT_VIOLATED) found.unfit = (size_t)(s.all[number].op - h->operations);
-    }
-    for (size_t i = 0; i < s.count; i++) found.operations += s.all[i].op->outcome == HISTORY_OK;
-    found.keys = s.keys.count;
-    free(path);
-    free(s.all);
-    free(s.effects);
-    free(s.places);
-    catalog_free(&s.keys);
-    catalog_free(&s.tried);
-    buffer_free(&s.scratch);
+    struct candidates c;
+    candidates_read(&c, h);
+    struct searched found = candidates_search(&c, h, NULL);
+    candidates_free(&c);
     return found;
 }
+
+#undef EFFECTS_EACH

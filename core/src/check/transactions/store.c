@@ -23,7 +23,7 @@ static bool is_text(const struct edn_form *form) {
     return form->kind == EDN_STRING || form->kind == EDN_HEX;
 }
 
-static bool is_store_transaction(const struct history_operation *op) {
+bool store_knows_transaction(const struct history_operation *op) {
     struct bytes text = history_told(op);
     struct edn_reader r = history_actions(text);
     struct edn_form action[3], rest;
@@ -42,7 +42,7 @@ bool store_recognises(const struct history *h) {
     for (size_t i = 0; i < h->count; i++) {
         const struct history_operation *op = &h->operations[i];
         bool single = op->function <= HISTORY_CAS && !(op->flags & ~HISTORY_STALE);
-        if (op->function == HISTORY_TRANSACTION ? !is_store_transaction(op) || op->flags & HISTORY_AFTER : !single)
+        if (op->function == HISTORY_TRANSACTION ? !store_knows_transaction(op) || op->flags & HISTORY_AFTER : !single)
             return false;
         registers = registers || (op->outcome == HISTORY_OK && !uses_lists(op));
     }
@@ -100,6 +100,17 @@ static bool part_take(const struct history *h, bool lists, struct history *part)
     return answered;
 }
 
+void store_violate(struct transactions_result *out, size_t operation, const char *why) {
+    char *reason = mem_string(why);
+    struct anomaly_case one = {
+        ANOMALY_NO_ORDER, STRICT_SERIALIZABLE, mem_copy(&operation, sizeof operation), mem_copy(&reason, sizeof reason),
+        .count = 1,       .reason_count = 1};
+    out->verdict = VERDICT_VIOLATED;
+    out->cases = mem_copy(&one, sizeof one);
+    out->count = 1;
+    out->violated = STRICT_SERIALIZABLE;
+}
+
 static void search_judge(const struct history *part, struct transactions_result *out) {
     struct searched found = transactions_search(part);
     *out = (struct transactions_result){found.verdict, .judged = found.operations, .keys = found.keys, .exact = true};
@@ -107,17 +118,8 @@ static void search_judge(const struct history *part, struct transactions_result 
         out->note = mem_string(
             "the search for an order ended before it had one: too many operations overlap, or have an unknown "
             "outcome. Write a new value each time, and use only get, put, cas and transactions: that needs no search");
-    if (found.verdict != VERDICT_VIOLATED) return;
-    char *reason = mem_string("no order of the operations explains this one");
-    struct anomaly_case one = {ANOMALY_NO_ORDER,
-                               STRICT_SERIALIZABLE,
-                               mem_copy(&found.unfit, sizeof found.unfit),
-                               mem_copy(&reason, sizeof reason),
-                               .count = 1,
-                               .reason_count = 1};
-    out->cases = mem_copy(&one, sizeof one);
-    out->count = 1;
-    out->violated = STRICT_SERIALIZABLE;
+    if (found.verdict == VERDICT_VIOLATED)
+        store_violate(out, found.unfit, "no order of the operations explains this one");
 }
 
 static void part_judge(const struct history *part, bool lists, bool inherited, struct transactions_result *out) {

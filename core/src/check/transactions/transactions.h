@@ -76,6 +76,7 @@ struct transactions_result {
     size_t judged, keys; /* committed transactions that read or wrote, and their keys */
     bool exact;          /* false: the verdict is ok, but only because no cycle was found */
     double seconds;
+    bool named; /* the reason of its case names the operation */
 };
 
 #define TRANSACTIONS_COPIES 4 /* about what a check needs, in sizes of the history */

@@ -10,6 +10,7 @@ const struct role *role_for(const struct client_job *job, bool versioned) {
 #endif
     if (job->kind == JOB_SWEEP) return &role_sweeper;
     if (workload_is_own(&job->workload)) return &role_own_load;
+    if (job->workload.transactions == WORKLOAD_PREFIXES) return &role_prefixes;
     if (job->waits) return &role_waiter;
     if (job->workload.ttl_ns) return &role_locker;
     if (job->workload.transactions) return &role_txn_workload;

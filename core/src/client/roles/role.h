@@ -5,6 +5,7 @@
  *   load.c          draws the operations of a workload
  *   own_load.c      draws commands for a state machine of the user's own
  *   txn_workload.c  draws transactions
+ *   prefixes.c      draws operations on prefixes, bound keys and transactions
  *   waiter.c        waits for the changes of a key
  *   locker.c        takes locks, and writes with their tokens
  *   versioned.c     a client of the versioned store, manual or with a workload
@@ -86,7 +87,7 @@ struct role { /* any function may be NULL */
 };
 
 extern const struct role role_manual, role_load, role_own_load, role_txn_workload, role_versioned_manual,
-    role_versioned_load, role_mover, role_resumer, role_sweeper, role_waiter, role_locker;
+    role_versioned_load, role_mover, role_resumer, role_sweeper, role_waiter, role_locker, role_prefixes;
 
 /* job NULL: a manual client. versioned: the cluster is a versioned store. */
 const struct role *role_for(const struct client_job *job, bool versioned);

@@ -274,13 +274,13 @@ static uint16_t rpc_client_count(const struct cluster *c) {
 const char *report_load(struct cluster *c) {
     struct history_tally *t = &c->tally;
     const struct history *h = cluster_history(c);
-    uint64_t begun[HISTORY_CALL + 1];
+    uint64_t begun[HISTORY_LAST + 1];
     tally_look(t, h);
-    for (uint8_t f = 0; f <= HISTORY_CALL; f++) begun[f] = endings_all(&t->of[f].endings) + h->dropped.functions[f];
+    for (uint8_t f = 0; f <= HISTORY_LAST; f++) begun[f] = endings_all(&t->of[f].endings) + h->dropped.functions[f];
     json_t *each = json_object(), *root = json_object();
     for (uint8_t f = 1; f <= COMMAND_PROPOSE; f++)
         if (begun[f] && command_name(f)) put_int(each, command_name(f), begun[f]);
-    for (uint8_t f = HISTORY_TRANSACTION + 1; f <= HISTORY_CALL; f++)
+    for (uint8_t f = HISTORY_TRANSACTION + 1; f <= HISTORY_LAST; f++)
         if (begun[f]) put_int(each, history_function_name(f), begun[f]);
     put_int(root, "clients", c->loaded ? c->workload.clients : rpc_client_count(c));
     endings_put(root, &t->all.endings);

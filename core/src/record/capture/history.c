@@ -8,6 +8,7 @@
 #define EXPECTED_THERE 0x80
 #define STALE 0x10
 #define FUNCTION_MASK 0x0f
+#define FUNCTIONS_SKIPPED (HISTORY_CALL - HISTORY_TRANSACTION) /* those of named workloads, which no capture has */
 #define RESULT_THERE 0x10
 #define OUTCOME_MASK 0x0f
 
@@ -15,7 +16,8 @@
 
 static void on_invoke(void *capture, size_t number, const struct history_operation *op) {
     size_t size = 36 + (size_t)op->key.size + op->value.size + op->expected.size;
-    int flags = op->function | (op->key.data ? KEY_THERE : 0) | (op->value.data ? VALUE_THERE : 0) |
+    int function = op->function > HISTORY_CALL ? op->function - FUNCTIONS_SKIPPED : op->function;
+    int flags = function | (op->key.data ? KEY_THERE : 0) | (op->value.data ? VALUE_THERE : 0) |
                 (op->expected.data ? EXPECTED_THERE : 0) | (op->flags & HISTORY_STALE ? STALE : 0);
     uint8_t *at = capture_record_begin(capture, size);
     if (!at) return;
@@ -66,6 +68,8 @@ static bool take_invoke(struct history *h, const struct capture_record *r) {
     uint64_t number = read_u64(&at), process = read_u64(&at);
     struct history_operation op = {.function = r->flags & FUNCTION_MASK, .process = (uint32_t)process};
     if (r->flags & STALE) op.flags = HISTORY_STALE;
+    if (op.function > HISTORY_TRANSACTION) op.function += FUNCTIONS_SKIPPED;
+    if (op.function == HISTORY_SCAN) op.flags |= HISTORY_VALUE | HISTORY_RESULT;
     op.invoke_ns = read_i64(&at);
     op.key = read_bytes(&at);
     op.value = read_bytes(&at);

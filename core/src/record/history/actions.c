@@ -6,7 +6,7 @@
 #include "record/history/edn.h"
 #include "record/history/text.h"
 
-static void print_text(struct buffer *out, struct bytes text) {
+void history_print_text(struct buffer *out, struct bytes text) {
     char room[64];
     struct bytes kept = history_kept(text, room);
     if (!kept.data) {
@@ -22,20 +22,20 @@ static void print_text(struct buffer *out, struct bytes text) {
 
 void history_print_action(struct buffer *out, const char *function, struct bytes key, struct bytes value) {
     buffer_printf(out, "%s[:%s ", out->size ? " " : "[", function);
-    print_text(out, key);
+    history_print_text(out, key);
     buffer_append(out, " ", 1);
-    print_text(out, value);
+    history_print_text(out, value);
     buffer_append(out, "]", 1);
 }
 
 void history_print_list(struct buffer *out, struct bytes key, struct bytes elements) {
     buffer_printf(out, "%s[:r ", out->size ? " " : "[");
-    print_text(out, key);
+    history_print_text(out, key);
     buffer_append(out, " [", 2);
     for (uint32_t begin = 0, end = 0; begin < elements.size; begin = ++end) {
         while (end < elements.size && elements.data[end] != ' ') end++;
         if (begin) buffer_append(out, " ", 1);
-        print_text(out, bytes_of(elements.data + begin, end - begin));
+        history_print_text(out, bytes_of(elements.data + begin, end - begin));
     }
     buffer_append(out, "]]", 2);
 }
@@ -58,9 +58,9 @@ bool history_action_next(struct edn_reader *actions, struct edn_form *three) {
 static void print_single(struct buffer *out, const char *function, const struct history_operation *op,
                          struct bytes value, enum history_flag flag) {
     buffer_printf(out, "%s[:%s ", out->size ? " " : "[", function);
-    op->flags &HISTORY_KEY ? buffer_append(out, op->key.data, op->key.size) : print_text(out, op->key);
+    op->flags &HISTORY_KEY ? buffer_append(out, op->key.data, op->key.size) : history_print_text(out, op->key);
     buffer_append(out, " ", 1);
-    op->flags &flag &&value.data ? buffer_append(out, value.data, value.size) : print_text(out, value);
+    op->flags &flag &&value.data ? buffer_append(out, value.data, value.size) : history_print_text(out, value);
     buffer_append(out, "]", 1);
 }
 

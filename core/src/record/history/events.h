@@ -78,7 +78,7 @@ struct write_answers {
     bool varied, coded;   /* a put returned something else; a put returned a number that it did not write */
     /* Index 0 is about the column result, and 1 about value. */
     uint32_t agreed[2];                         /* bit f: an operation with the function f said yes */
-    const uint8_t *silent[2][HISTORY_CALL + 1]; /* by function: the first that said nothing */
+    const uint8_t *silent[2][HISTORY_LAST + 1]; /* by function: the first that said nothing */
     bool denied, doubtful;                      /* a delete said no; that may not mean "not found" */
 };
 

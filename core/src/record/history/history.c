@@ -13,6 +13,7 @@
 #include <string.h>
 
 #include "base/check.h"
+#include "record/history/scans.h"
 #include "record/history/text.h"
 
 enum { CHUNK_SIZE_MIN = 1 << 10, CHUNK_SIZE_MAX = 1 << 16, DOUBLED_MAX = 1 << 17 };
@@ -25,17 +26,30 @@ struct chunk {
 };
 
 static const char *const function_names[] = {
-    [HISTORY_GET] = "get",           [HISTORY_PUT] = "put",
-    [HISTORY_DELETE] = "delete",     [HISTORY_APPEND] = "append",
-    [HISTORY_CAS] = "cas",           [HISTORY_SCAN] = "scan",
-    [HISTORY_READ] = "read",         [HISTORY_WRITE] = "write",
-    [HISTORY_ADD] = "add",           [HISTORY_ACQUIRE] = "acquire",
-    [HISTORY_RELEASE] = "release",   [HISTORY_PROPOSE] = "propose",
-    [HISTORY_TRANSACTION] = "txn",   [HISTORY_ECHO] = "echo",
-    [HISTORY_GENERATE] = "generate", [HISTORY_BROADCAST] = "broadcast",
-    [HISTORY_SEND] = "send",         [HISTORY_POLL] = "poll",
-    [HISTORY_ASSIGN] = "assign",     [HISTORY_CRASH] = "crash",
-    [HISTORY_TRANSFER] = "transfer", [HISTORY_CALL] = "call",
+    [HISTORY_GET] = "get",
+    [HISTORY_PUT] = "put",
+    [HISTORY_DELETE] = "delete",
+    [HISTORY_APPEND] = "append",
+    [HISTORY_CAS] = "cas",
+    [HISTORY_SCAN] = "scan",
+    [HISTORY_READ] = "read",
+    [HISTORY_WRITE] = "write",
+    [HISTORY_ADD] = "add",
+    [HISTORY_ACQUIRE] = "acquire",
+    [HISTORY_RELEASE] = "release",
+    [HISTORY_PROPOSE] = "propose",
+    [HISTORY_TRANSACTION] = "txn",
+    [HISTORY_ECHO] = "echo",
+    [HISTORY_GENERATE] = "generate",
+    [HISTORY_BROADCAST] = "broadcast",
+    [HISTORY_SEND] = "send",
+    [HISTORY_POLL] = "poll",
+    [HISTORY_ASSIGN] = "assign",
+    [HISTORY_CRASH] = "crash",
+    [HISTORY_TRANSFER] = "transfer",
+    [HISTORY_CALL] = "call",
+    [HISTORY_DELETE_PREFIX] = "delete-prefix",
+    [HISTORY_PUT_BOUND] = "put-bound",
 };
 enum { FUNCTION_COUNT = sizeof function_names / sizeof *function_names };
 
@@ -79,7 +93,8 @@ struct bytes history_kept(struct bytes value, char room[64]) {
 static struct bytes value_keep(struct history *h, const struct history_operation *op, enum history_flag form,
                                struct bytes value) {
     char room[64];
-    bool whole = op->function == HISTORY_TRANSACTION || op->function == HISTORY_CALL || op->flags & form;
+    bool whole = op->function == HISTORY_TRANSACTION || op->function == HISTORY_CALL || op->function == HISTORY_SCAN ||
+                 op->flags & form;
     return history_copy(h, whole ? value : history_kept(value, room));
 }
 
@@ -97,6 +112,11 @@ bool history_digest_read(struct bytes text, struct rolling *roll) {
     return true;
 }
 
+struct rolling history_rolling(struct bytes value) {
+    struct rolling roll;
+    return history_digest_read(value, &roll) ? roll : rolling_of(value);
+}
+
 void history_init(struct history *h) {
     *h = (struct history){0};
 }
@@ -106,6 +126,7 @@ void history_free(struct history *h) {
     free(h->names);
     free(h->nemesis);
     free(h->unsent);
+    knowledge_free(&h->known);
     chunk_release(h->arena);
     *h = (struct history){0};
 }
@@ -118,6 +139,7 @@ void history_clone(struct history *to, const struct history *from) {
     to->name_capacity = from->name_count;
     to->nemesis = mem_copy_array(from->nemesis, from->nemesis_count, &to->nemesis_capacity, sizeof *from->nemesis);
     to->unsent = mem_copy_array(from->unsent, from->unsent_count, &to->unsent_capacity, sizeof *from->unsent);
+    to->known = knowledge_clone(&from->known);
     to->sink = (struct history_sink){0};
     struct chunk *shared = from->arena;
     if (shared) __atomic_add_fetch(&shared->references, 1, __ATOMIC_RELAXED);
@@ -132,6 +154,7 @@ void history_trim(struct history *h, uint64_t bytes) {
     struct history_dropped *d = &h->dropped;
     size_t first = h->count;
     CHECK(!h->name_count && !h->nemesis_count && !h->unread.size); /* only files have such text */
+    knowledge_free(&h->known);
     for (uint64_t kept = 0; first && (kept += memory_of(&h->operations[first - 1])) <= bytes;) first--;
     if (!first) return;
     if (!d->count) d->first_ns = h->operations[0].invoke_ns - h->operations[0].late_ns;
@@ -224,6 +247,12 @@ void history_keep_error(struct history *h, struct history_operation *op, struct 
     buffer_append(&ended, "", 1);
     op->error = (const char *)history_copy(h, bytes_of(ended.data, ended.size)).data;
     buffer_free(&ended);
+}
+
+const struct history_operation *history_first_spanning(const struct history *h) {
+    for (size_t i = 0; i < h->count; i++)
+        if (h->operations[i].function > HISTORY_CALL || scan_is_recorded(&h->operations[i])) return &h->operations[i];
+    return NULL;
 }
 
 void history_outcomes(const struct history *h, size_t of[4]) {

@@ -9,6 +9,7 @@
 #include "base/rolling.h"
 #include "base/status.h"
 #include "record/history/ending.h"
+#include "record/history/knowledge.h"
 
 enum history_outcome {
     HISTORY_PENDING = 0, /* not answered when the run ended: unknown */
@@ -42,7 +43,11 @@ enum history_function {
     HISTORY_CRASH = 20,  /* the client forgets that */
     HISTORY_TRANSFER = 21,
     HISTORY_CALL = 22, /* of a user's model. key: its name; value: its arguments; these and the result are JSON */
+    /* Only the model kv knows these. */
+    HISTORY_DELETE_PREFIX = 23, /* key: the prefix; result: the number of deleted keys */
+    HISTORY_PUT_BOUND = 24,     /* a put whose key is deleted when a lock ends; expected: that lock's token */
 };
+#define HISTORY_LAST HISTORY_PUT_BOUND
 
 /* Further facts about an operation, mostly from another tool's file. */
 enum history_flag {
@@ -80,9 +85,10 @@ struct history_operation {
                              a token; an empty value has data, nil says that nothing was told or found */
     int32_t status;                      /* qrt_status of the answer */
     uint32_t event,
-        line;          /* the event and line of its end, or of its invocation if it is open; line 0: not from a file */
-    uint32_t node;     /* that was asked; see HISTORY_NODE. 0: not known */
-    const char *error; /* the error that was its answer, in words; NULL: it got no such answer */
+        line;           /* the event and line of its end, or of its invocation if it is open; line 0: not from a file */
+    uint32_t node;      /* that was asked; see HISTORY_NODE. 0: not known */
+    const char *error;  /* the error that was its answer, in words; NULL: it got no such answer */
+    uint64_t log_index; /* that its answer had; only a hint for the search of an order. 0: not known */
 };
 
 /* Only for an operation that has returned. */
@@ -126,7 +132,7 @@ struct history_sink {
 struct history_dropped {
     uint64_t count;
     struct endings endings;               /* only of a run, as is the rest */
-    uint64_t functions[HISTORY_CALL + 1]; /* by enum history_function */
+    uint64_t functions[HISTORY_LAST + 1]; /* by enum history_function */
     int64_t first_ns;                     /* when the first was due */
 };
 
@@ -154,13 +160,17 @@ struct history {
     /* Of a run: the highest log index that a client was told, and whether a client has waited for a change. */
     uint64_t committed;
     bool waited;
+    /* Of a run without shards: a client has used a transaction, a bound key, or the deletion of or a wait for a prefix.
+     * Only then are scans recorded, so that other runs keep their hashes. */
+    bool spanning;
+    struct knowledge known;
     struct history_sink sink;
 };
 
 void history_init(struct history *h);
 void history_free(struct history *h);
 static inline uint64_t history_memory(const struct history *h) {
-    return h->count * sizeof *h->operations + h->text_size;
+    return h->count * sizeof *h->operations + h->text_size + knowledge_memory(&h->known);
 }
 /* Shares the text and copies the operations; the two may then grow independently, also on two threads. The copy has no
  * sink. */
@@ -172,6 +182,7 @@ void history_trim(struct history *h, uint64_t bytes);
 #define HISTORY_VALUE_MAX 4096
 /* False if the text is not such a digest. */
 bool history_digest_read(struct bytes text, struct rolling *roll);
+struct rolling history_rolling(struct bytes value); /* of a value, or of the one that a digest stands for */
 /* Both copy the given bytes. invoke returns the operation's number, which also counts dropped operations. */
 size_t history_invoke(struct history *h, const struct history_operation *op);
 void history_return(struct history *h, size_t number, enum history_outcome outcome, qrt_status status,
@@ -202,6 +213,8 @@ void history_print_transaction(const struct history_operation *op, struct buffer
  * freed in any case. */
 qrt_status history_as_transactions(const struct history *h, struct history *to, struct error *e);
 
+/* The first scan of a run's client, deletion of a prefix or bound put; NULL: the history has no such operation. */
+const struct history_operation *history_first_spanning(const struct history *h);
 /* Counts the operations by enum history_outcome. */
 void history_outcomes(const struct history *h, size_t of[4]);
 /* A client's name as text for people: its number, or what the file calls it. */

@@ -186,9 +186,13 @@ static qrt_status form_parse(struct history *h, struct bytes text, bool table, s
     size_t count = h->count, names = h->name_count, nemesis = h->nemesis_count;
     uint64_t order = h->order;
     struct bytes unread = h->unread;
-    bool json = h->json;
+    bool json = h->json, spanning = h->spanning;
+    struct knowledge known = knowledge_clone(&h->known);
     qrt_status status = table ? json_parse(h, text, columns, e) : text_parse(h, text, columns, e);
+    knowledge_free(status == QRT_OK ? &known : &h->known);
     if (status == QRT_OK) return QRT_OK;
+    h->known = known;
+    h->spanning = spanning;
     h->count = count;
     h->name_count = names;
     h->nemesis_count = nemesis;

@@ -17,7 +17,11 @@
  * fields whose text is not a string but another EDN form, "blind", "after", "stale", "uninvoked" and "final" (enum
  * history_flag). After "order", the list "nemesis" has that file's entries of the nemesis: f, value, invoke_ns and, for
  * a whole operation, return_ns. "late_ns" and "waited_ns" of an operation are left out where they are 0, and so is "node", the name of the node that was asked.
- * "error_text" is the error with which the node answered. */
+ * "error_text" is the error with which the node answered.
+ *
+ * A run with history.spanning adds "log_index" to operations, and the list "lock_ends" (struct known_lock): value is the
+ * token, invoke_ns the end of the holder's time, invoke_order the start of a release, and return_order the position at
+ * which a client knew of the end. */
 #include "base/memory.h"
 #include "record/history/callers.h"
 #include "record/history/edn.h"
@@ -41,11 +45,12 @@ enum field {
     WAITED_NS,
     NODE,
     ERROR_TEXT,
+    LOG_INDEX,
     FIELDS
 };
 static const char *const field_names[FIELDS] = {
-    "process", "f",        "outcome", "status", "invoke_order", "return_order", "invoke_ns", "return_ns", "key",
-    "value",   "expected", "result",  "says",   "late_ns",      "waited_ns",    "node",      "error_text"};
+    "process", "f",        "outcome", "status", "invoke_order", "return_order", "invoke_ns", "return_ns",  "key",
+    "value",   "expected", "result",  "says",   "late_ns",      "waited_ns",    "node",      "error_text", "log_index"};
 
 struct parse {
     struct history *history;
@@ -183,6 +188,10 @@ static qrt_status operation_take(struct parse *p, struct error *e) {
     if (status == QRT_OK) status = text_read(p, VALUE, &to.value, e);
     if (status == QRT_OK) status = text_read(p, EXPECTED, &to.expected, e);
     if (status == QRT_OK) status = text_read(p, RESULT, &to.result, e);
+    int64_t index = 0;
+    if (status == QRT_OK) status = number_read(p, LOG_INDEX, 0, &index, e);
+    to.log_index = index > 0 ? (uint64_t)index : 0;
+    if (to.log_index) p->history->spanning = true;
     struct bytes error = {0};
     if (status == QRT_OK) status = text_read(p, ERROR_TEXT, &error, e);
     if (status != QRT_OK) return status;
@@ -205,6 +214,27 @@ static qrt_status nemesis_line_take(struct parse *p, struct error *e) {
     if (status == QRT_OK) status = text_read(p, VALUE, &entry.value, e);
     if (status == QRT_OK && entry.function.size) history_add_nemesis(p->history, entry);
     return status;
+}
+
+static qrt_status lock_position_read(struct parse *p, enum field field, uint64_t *position, struct error *e) {
+    int64_t number;
+    qrt_status status = number_read(p, field, INT64_MAX, &number, e);
+    if (status != QRT_OK || number == INT64_MAX) return status;
+    if (number < 0 || number > INT64_MAX / 4) return field_error(p, field, "is out of range", e);
+    *position = p->base + (uint64_t)number;
+    return QRT_OK;
+}
+
+static qrt_status lock_end_take(struct parse *p, struct error *e) {
+    int64_t token, until;
+    qrt_status status = number_read(p, VALUE, -1, &token, e);
+    if (status == QRT_OK) status = number_read(p, INVOKE_NS, 0, &until, e);
+    if (status != QRT_OK) return status;
+    if (token < 1) return field_error(p, VALUE, "must be the token of a lock", e);
+    struct known_lock *lock = known_lock_hold(&p->history->known, (uint64_t)token, (uint64_t)token, until, 0);
+    p->history->spanning = true;
+    status = lock_position_read(p, INVOKE_ORDER, &lock->released, e);
+    return status == QRT_OK ? lock_position_read(p, RETURN_ORDER, &lock->ended, e) : status;
 }
 
 /* The fields of the object that the reader is inside of. */
@@ -256,9 +286,10 @@ static qrt_status rest_read(struct parse *p, struct edn_reader *r, struct error 
         if (!r->opened) return edn_error(e, r, name.text.data, "something follows the end of the history");
         status = edn_next(r, &value, e);
         if (status != QRT_OK) return status;
-        if (edn_is(&name, "\"nemesis\"") && value.kind == EDN_SEQUENCE) {
+        bool locks = edn_is(&name, "\"lock_ends\"");
+        if ((locks || edn_is(&name, "\"nemesis\"")) && value.kind == EDN_SEQUENCE) {
             struct edn_reader entries = edn_inside(r, &value);
-            if ((status = objects_read(p, &entries, nemesis_line_take, e))) return status;
+            if ((status = objects_read(p, &entries, locks ? lock_end_take : nemesis_line_take, e))) return status;
         }
         if (edn_is(&name, "\"dropped\"") && edn_number(&value, 0, &next) && next > 0)
             p->history->dropped.count += (uint64_t)next;

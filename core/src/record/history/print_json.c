@@ -59,6 +59,7 @@ static void operation_print(struct buffer *out, const struct history *h, const s
     if (op->return_ns != INT64_MAX) buffer_printf(out, ", \"return_ns\": %" PRId64, op->return_ns);
     if (op->late_ns) buffer_printf(out, ", \"late_ns\": %" PRId64, op->late_ns);
     if (op->waited_ns) buffer_printf(out, ", \"waited_ns\": %" PRId64, op->waited_ns);
+    if (h->spanning && op->log_index) buffer_printf(out, ", \"log_index\": %" PRIu64, op->log_index);
     if (op->node) {
         buffer_printf(out, ", \"node\": ");
         history_quote_node(h, op->node, out);
@@ -78,6 +79,17 @@ static void nemesis_print(struct buffer *out, const struct history *h) {
     }
 }
 
+static void known_locks_print(struct buffer *out, const struct knowledge *k) {
+    for (size_t i = 0; i < k->lock_count; i++) {
+        const struct known_lock *lock = &k->locks[i];
+        buffer_printf(out, "%s\n{\"value\": %" PRIu64 ", \"invoke_ns\": %" PRId64, i ? "," : ", \"lock_ends\": [",
+                      lock->token, lock->until_ns);
+        if (lock->released != UINT64_MAX) buffer_printf(out, ", \"invoke_order\": %" PRIu64, lock->released);
+        if (lock->ended != UINT64_MAX) buffer_printf(out, ", \"return_order\": %" PRIu64, lock->ended);
+        buffer_printf(out, i + 1 < k->lock_count ? "}" : "}\n]");
+    }
+}
+
 void history_print_json(const struct history *h, struct buffer *out) {
     buffer_printf(out, "{\"history\": [");
     for (size_t i = 0; i < h->count; i++) {
@@ -87,5 +99,6 @@ void history_print_json(const struct history *h, struct buffer *out) {
     buffer_printf(out, "\n], \"order\": %" PRIu64, h->order);
     if (h->dropped.count) buffer_printf(out, ", \"dropped\": %" PRIu64, h->dropped.count);
     nemesis_print(out, h);
+    if (h->spanning) known_locks_print(out, &h->known);
     buffer_printf(out, "}\n");
 }

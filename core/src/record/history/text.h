@@ -21,6 +21,7 @@ qrt_status history_parse_ours(struct history *h, struct edn_reader *r, struct er
 struct bytes history_copy(struct history *h, struct bytes text);
 /* A value as histories keep it: a long one as its digest, in room. */
 struct bytes history_kept(struct bytes value, char room[64]);
+void history_print_text(struct buffer *out, struct bytes text); /* as it is kept, in EDN */
 /* Appends an operation whose text is already the history's own. */
 size_t history_append(struct history *h, const struct history_operation *op);
 

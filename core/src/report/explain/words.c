@@ -5,6 +5,7 @@
 #include "base/text.h"
 #include "base/unicode.h"
 #include "base/version_events.h"
+#include "base/wait_notes.h"
 #include "protocol/message.h"
 #include "record/trace/named.h"
 #include "report/explain/explain.h"
@@ -175,8 +176,8 @@ static void say_kind(const qrt_event *e, char *out, size_t size) {
         text_format(out, size, "%s the critical section", e->detail == QRT_CRITICAL_ENTER ? "enters" : "leaves");
         break;
     case QRT_KIND_WAIT:
-        text_format(out, size, "learns that a key is %s after index %" PRIu64 ", up to %" PRIu64, trace_detail_name(e),
-                    e->link, e->index);
+        text_format(out, size, "learns that a %s is %s after index %" PRIu64 ", up to %" PRIu64,
+                    e->term & WAIT_NOTE_PREFIX ? "prefix" : "key", trace_detail_name(e), e->link, e->index);
         break;
     case QRT_KIND_LOCK: say_lock(e, out, size); break;
     case QRT_KIND_BALLOT: say_ballot(e, out, size); break;

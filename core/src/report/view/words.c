@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "base/unicode.h"
+#include "base/wait_notes.h"
 #include "fault/plan.h"
 #include "protocol/message.h"
 #include "protocol/rpc.h"
@@ -168,7 +169,9 @@ static void say_other(const struct view_run *run, const qrt_event *e, const char
     case QRT_KIND_CRITICAL:
         say(w, LOOK_PLAIN, e->detail == QRT_CRITICAL_ENTER ? "enters" : "leaves", "the critical section");
         break;
-    case QRT_KIND_WAIT: say(w, LOOK_PLAIN, "key is", trace_detail_name(e)); break;
+    case QRT_KIND_WAIT:
+        say(w, LOOK_PLAIN, e->term & WAIT_NOTE_PREFIX ? "prefix is" : "key is", trace_detail_name(e));
+        break;
     case QRT_KIND_LOCK: say(w, LOOK_PLAIN, "lock:", trace_detail_name(e)); break;
     case QRT_KIND_CHECKPOINT: say(w, LOOK_PLAIN, "has a snapshot to", index); break;
     case QRT_KIND_RESTORE: say(w, LOOK_PLAIN, "takes a snapshot to", index); break;

@@ -87,8 +87,7 @@ void replay_history_request(struct replay_history *h, uint16_t node, uint32_t li
     bool write = r->operation == CLIENT_WRITE && r->session, read = r->operation == CLIENT_READ;
     if (!write && !read && r->operation != CLIENT_RAW) return;
     if (keys_level(r->data) == KV_MANY_KEYS)
-        h->spoilt = "the nodes' captures give no history of transactions, prefix deletes and bound keys; check() of a "
-                    "connection checks them";
+        h->spoilt = "the nodes' captures give no history of transactions, prefix deletes and bound keys";
     if (!command_decode(coordination_unfenced(r->data), &c) || c.operation == COMMAND_SCAN ||
         !history_function_name(c.operation))
         return;

@@ -46,13 +46,13 @@ static void find_cut_short(struct cluster *c, struct caveat *found) {
 }
 
 static void find_absent(const struct history *h, uint8_t function, struct caveat *found) {
-    bool occurs[HISTORY_CALL + 1] = {0};
+    bool occurs[HISTORY_LAST + 1] = {0};
     for (size_t i = 0; i < h->count && !occurs[function]; i++) occurs[h->operations[i].function] = true;
     if (!h->count || occurs[function]) return;
     found->weight = (double)h->count;
     size_t at = text_format(found->text, sizeof found->text, "a run had no operation '%s', only",
                             history_function_name(function));
-    for (uint8_t f = 1, named = 0; f <= HISTORY_CALL; f++)
+    for (uint8_t f = 1, named = 0; f <= HISTORY_LAST; f++)
         if (occurs[f])
             at += text_format(found->text + at, sizeof found->text - at, "%s %s", named++ ? "," : "",
                               history_function_name(f));
