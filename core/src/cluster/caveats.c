@@ -39,6 +39,18 @@ static bool lacks_faults(const struct cluster *c) {
     return lacks;
 }
 
+/* Whether no call has failed with EIO, and no row of `directives` can say so. */
+static bool lacks_io_errors(const struct cluster *c) {
+    struct fault_log log = c->class->fault_log(c->runtime);
+    bool lacks = true;
+    for (size_t i = 0; lacks && i < log.count; i++) {
+        const struct fault_record *r = &log.records[i];
+        lacks = !r->eio || (!r->messages && !r->outcome);
+    }
+    fault_log_free(&log);
+    return lacks;
+}
+
 static void add_idle_nemesis(const struct cluster *c, struct outcome *o) {
     const struct rpc_options *w = cluster_workload(c);
     if (!w || c->replaces_nemesis || !nemesis_has_faults(w)) return;
@@ -47,6 +59,9 @@ static void add_idle_nemesis(const struct cluster *c, struct outcome *o) {
     else if (lacks_faults(c))
         outcome_caveat(o, CAVEAT_FAULT_NEVER_HAPPENED,
                        "the nemesis injected no fault\n  the run ended too early, or no node had the named role");
+    else if (nemesis_fails_calls(w) && lacks_io_errors(c))
+        outcome_caveat(o, CAVEAT_FAULT_NEVER_HAPPENED,
+                       "the nemesis eio made no call fail\n  it met no write or sync of a file");
 }
 
 static bool nodes_have_talked(const struct cluster *c) {

@@ -69,3 +69,9 @@ def test_a_hole_needs_room_on_a_full_disk(revision, failed):
     server = q.Server(setup=setup, command=command, ready="true", test=CALL + "sleep 4")
     assert checked(server, plan=q.Plan().at(1, "fill", node=1), nodes=1, revision=revision).ok
     assert Path("logs/n0.log").read_text().split() == failed
+
+
+def test_an_idle_eio_is_a_caveat_beside_other_faults():
+    echo = q.Program(Path(__file__).parents[3] / "examples/programs/python/echo.py")
+    result = checked(echo, nodes=1, workload="echo", nemesis="eio,pause", time_limit=2)
+    assert "ok, but the nemesis eio made no call fail" in str(result)
