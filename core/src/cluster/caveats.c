@@ -105,7 +105,7 @@ static void add_test_calls(const struct cluster *c, struct outcome *o) {
     if (s.own && *s.own->refused)
         outcome_caveat(o, CAVEAT_FAULT_IMPOSSIBLE, "a fault of the test was refused\n  %s", s.own->refused);
     if (s.own && s.own->cut)
-        outcome_caveat(o, CAVEAT_FAULT_NEVER_HAPPENED,
+        outcome_caveat(o, CAVEAT_PARTLY_CHECKED,
                        "the test's faults ended early\n  the time limit healed all faults while the test was running: "
                        "raise time_limit");
 }

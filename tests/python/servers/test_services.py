@@ -219,17 +219,17 @@ def test_faults_after_the_time_limit_are_healed_before_the_check():
     result = run(
         "sleep 5; quorate-fault crash db", check="quorate-fault wait_ready timeout=0.1", time_limit=1
     )
-    assert result.verdicts["check"] == "ok" and not caveat(result)
+    assert result.verdicts["check"] == "ok" and not caveat(result) and not caveat(result, "partly-checked")
 
 
 @slow
 def test_the_time_limit_ends_the_faults_of_the_test_only_beside_a_nemesis():
     test = "quorate-fault crash db; sleep 5; ! quorate-fault wait_ready db timeout=0.1"
     result = run(test, check="quorate-fault wait_ready timeout=0.1; date +%S", time_limit=1)
-    assert result.ok and not caveat(result), result
+    assert result.ok and not caveat(result) and not caveat(result, "partly-checked"), result
     assert log("test").endswith("08\n")  # after the start of db, and the recovery
     result = run(test, time_limit=1, nemesis="pause-worker")
-    assert result.verdict == "unknown" and "raise time_limit" in caveat(result)
+    assert result.verdict == "unknown" and "raise time_limit" in caveat(result, "partly-checked")
 
 
 @slow

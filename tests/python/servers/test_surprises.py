@@ -75,3 +75,16 @@ def test_an_idle_eio_is_a_caveat_beside_other_faults():
     echo = q.Program(Path(__file__).parents[3] / "examples/programs/python/echo.py")
     result = checked(echo, nodes=1, workload="echo", nemesis="eio,pause", time_limit=2)
     assert "ok, but the nemesis eio made no call fail" in str(result)
+
+
+@pytest.mark.slow
+def test_faults_that_end_early_in_some_seeds_are_a_caveat_of_the_campaign():
+    test = "[ $(od -An -N1 -tu1 /dev/urandom) -lt 128 ] || quorate-fault crash db; sleep 5"
+    server = q.Server(services={"db": IDLE, "web": IDLE}, test=CALL + test)
+
+    def ended_early(seeds):
+        found = q.campaign(server, seeds, nemesis="pause-web", time_limit=2, jobs=1)
+        return any("ended early" in c.text for c in found.caveats)
+
+    assert {ended_early(range(seed, seed + 1)) for seed in range(6, 8)} == {True, False}
+    assert ended_early(range(6, 8))
