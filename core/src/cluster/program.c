@@ -105,12 +105,18 @@ static qrt_status server_fits(const void *options, uint16_t members, struct erro
         return error_set(e, QRT_EINVAL,
                          "the results would replace your own merged.log in %.300s: save them in another directory",
                          o->logs);
+    if (*o->logs && o->rpc.workload == RPC_TEST &&
+        !results_folder_reserve_test(o->logs, rpc_node_name(o->rpc.node_names, 1).text))
+        return error_set(e, QRT_EINVAL,
+                         "the results would replace your own test.log in %.300s: save them in another directory",
+                         o->logs);
     return fits(options, members, e);
 }
 
 static qrt_status application_fits(const void *options, uint16_t members, struct error *e) {
     const struct program_options *o = options;
-    if (server_fits(options, members, e)) return e->status;
+    if (*o->logs) results_folder_make(o->logs, OS_PRIVATE, true);
+    /* These come first, so that a log of the user's is not taken for that of an earlier run. */
     for (uint16_t node = 1; *o->logs && node <= members; node++) {
         struct rpc_name name = rpc_node_name(o->rpc.node_names, node);
         if (!results_folder_reserve(o->logs, name.text))
@@ -119,7 +125,7 @@ static qrt_status application_fits(const void *options, uint16_t members, struct
                 "the results would replace your own %s.log, .files or .root in %.300s: save them in another directory",
                 name.text, o->logs);
     }
-    return QRT_OK;
+    return server_fits(options, members, e);
 }
 
 /* ---- defining ---- */

@@ -40,14 +40,24 @@ bool results_folder_make(const char *folder, enum os_access access, bool hidden)
 }
 
 /* No pattern tells a service's log from the user's files, so each log gets its own mark. */
-bool results_folder_reserve(const char *folder, const char *name) {
+static bool reserve_log(const char *folder, const char *name, bool taken) {
     if (folder_has(folder, MARK_RESULTS_ONLY, "")) return true;
-    bool taken =
-        folder_has(folder, name, ".log") || folder_has(folder, name, ".files") || folder_has(folder, name, ".root");
     char *mark = mem_format("%s/" MARK_RESULTS_TOO ".%s.log", folder, name);
     int fd = taken ? -1 : os_open(mark, OS_REPLACE, OS_PUBLIC);
     if (fd >= 0) os_close(fd);
     bool ours = !taken || os_about(mark, &(struct os_about){0});
     free(mark);
     return ours;
+}
+
+bool results_folder_reserve(const char *folder, const char *name) {
+    bool taken =
+        folder_has(folder, name, ".log") || folder_has(folder, name, ".files") || folder_has(folder, name, ".root");
+    return reserve_log(folder, name, taken);
+}
+
+/* Quorate 0.6 left no marks, but its test.log always has the logs of the nodes beside it. */
+bool results_folder_reserve_test(const char *folder, const char *first_node) {
+    bool has_run = folder_has(folder, "n0", ".log") || folder_has(folder, first_node, ".log");
+    return reserve_log(folder, "test", folder_has(folder, "test", ".log") && !has_run);
 }

@@ -88,3 +88,21 @@ def test_faults_that_end_early_in_some_seeds_are_a_caveat_of_the_campaign():
 
     assert {ended_early(range(seed, seed + 1)) for seed in range(6, 8)} == {True, False}
     assert ended_early(range(6, 8))
+
+
+def test_the_users_own_test_log_stays():
+    server = q.Server(services={"db": IDLE}, test=CALL)
+    Path("test.log").write_text("mine")
+    for _ in range(2):
+        with pytest.raises(q.UsageError, match=r"your own test\.log"):
+            checked(server, ".")
+    assert Path("test.log").read_text() == "mine"
+    Path("test.log").unlink()
+    assert checked(server, ".").ok and checked(q.Server(**IDLE, test=CALL), ".", nodes=1).ok
+
+
+def test_the_unmarked_logs_of_an_older_release_are_replaced():
+    for name in ("test.log", "n0.log"):
+        Path(name).write_text("old")
+    assert checked(q.Server(**IDLE, test=CALL + "echo new"), ".", nodes=1).ok
+    assert Path("test.log").read_text() == "new\n"
