@@ -171,6 +171,17 @@ static void add_replicas(json_t *steps, size_t at, struct slot s, uint16_t count
     }
 }
 
+/* The reader of plans refuses this too, but knows only the numbers, which the user did not write. */
+static qrt_status check_cut(struct hosts h, json_t *step, struct slots ends, struct error *e) {
+    if (!server_has_services(h.server) || strcmp(text_at(step, "do"), "cut") || ends.count != 2) return QRT_OK;
+    json_int_t node = json_integer_value(slot_value(ends.all[0]));
+    if (node < 1 || node > h.nodes || node != json_integer_value(slot_value(ends.all[1]))) return QRT_OK;
+    return error_set(e, QRT_EINVAL,
+                     "the cut has %s at both ends. A service's name means all its replicas: to cut a link between "
+                     "two replicas, name both hosts, as in `cut NAME-1 NAME-2`",
+                     rpc_node_name(h.names, (uint16_t)node).text);
+}
+
 static qrt_status resolve_steps(struct hosts h, json_t *steps, struct error *e) {
     qrt_status status = QRT_OK;
     for (size_t at = 0; !status && at < json_array_size(steps) && at <= FAULT_DIRECTIVES_MAX; at++) {
@@ -181,6 +192,7 @@ static qrt_status resolve_steps(struct hosts h, json_t *steps, struct error *e) 
             status = resolve_slot(h, slots.all[i], &count, e);
             if (!status) add_replicas(steps, at, slots.all[i], count);
         }
+        if (!status) status = check_cut(h, json_array_get(steps, at), slots, e);
         free(slots.all);
     }
     return status;

@@ -106,3 +106,11 @@ def test_the_unmarked_logs_of_an_older_release_are_replaced():
         Path(name).write_text("old")
     assert checked(q.Server(**IDLE, test=CALL + "echo new"), ".", nodes=1).ok
     assert Path("test.log").read_text() == "new\n"
+
+
+def test_a_cut_within_a_service_asks_for_two_hosts():
+    test = "quorate-fault cut w w || quorate-fault cut w-2 w || quorate-fault cut w-1 w-2; sleep 1"
+    result = checked(q.Server(services={"w": {**IDLE, "replicas": 2}}, test=CALL + test))
+    first, second = Path("logs/test.log").read_text().splitlines()
+    assert "w-1 at both ends" in first and "w-2 at both ends" in second
+    assert [row["says"] for row in result.directives] == ["cut between w-1 and w-2"]
