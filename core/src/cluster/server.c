@@ -60,6 +60,12 @@ static void place_at(json_t *value, const char *path) {
     free(folder);
 }
 
+static const char *advice_on_format(const char *path) {
+    const char *ending = strrchr(path, '.');
+    if (!ending || !text_lists(".yml .yaml", ending)) return "";
+    return ". A server definition is TOML, not YAML: give each service a table [services.NAME] with its command";
+}
+
 static qrt_status read_file(const char *path, json_t *into, struct error *e) {
     struct buffer content = {0}, room = {0};
     struct bytes text;
@@ -67,7 +73,7 @@ static qrt_status read_file(const char *path, json_t *into, struct error *e) {
     qrt_status s = file_read(path, TOML_SIZE_MAX, &content, e);
     if (!s && (unicode_decode(bytes_of(content.data, content.size), &room, &text, &own) ||
                toml_read_with_arrays(text, on_item, into, &own) || server_check_fields(into, &own)))
-        s = error_set(e, own.status, "%.200s: %s", path, own.text);
+        s = error_set(e, own.status, "%.200s: %s%s", path, own.text, advice_on_format(path));
     if (!s) place_at(into, path);
     buffer_free(&content);
     buffer_free(&room);

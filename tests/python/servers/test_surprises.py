@@ -114,3 +114,9 @@ def test_a_cut_within_a_service_asks_for_two_hosts():
     first, second = Path("logs/test.log").read_text().splitlines()
     assert "w-1 at both ends" in first and "w-2 at both ends" in second
     assert [row["says"] for row in result.directives] == ["cut between w-1 and w-2"]
+
+
+def test_a_compose_file_is_refused_with_the_right_format():
+    Path("compose.yml").write_text("services:\n  db:\n    command: sleep 9\n")
+    with pytest.raises(q.ParseError, match=r"line 1: .* TOML, not YAML"):
+        q.Server("compose.yml")
