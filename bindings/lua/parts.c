@@ -85,6 +85,7 @@ static int detector_observe(lua_State *L) {
     const double *sample = lua_istable(L, 3) ? face_list(L, 3, "a sample", FACE_DOUBLE, &size) : NULL;
     qrt_status s = sample ? qrt_detector_observe_vector(d, time, sample, size)
                           : qrt_detector_observe(d, time, luaL_optnumber(L, 3, NAN));
+    face_warn();
     if (s) return face_fail(L, s, d);
     lua_settop(L, 1);
     return 1;

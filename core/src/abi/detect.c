@@ -111,7 +111,7 @@ QRT_API qrt_status qrt_detector_clone(qrt_detector *d, qrt_detector **out) {
 
 QRT_API qrt_status qrt_detector_observe(qrt_detector *d, int64_t time_ns, double value) {
     ENTER(d);
-    return handle_leave(&d->handle, detector_observe(d->detector, time_ns, value, &d->handle.error));
+    return handle_leave(&d->handle, detector_observe_warning(d->detector, time_ns, value, &d->handle.error));
 }
 
 QRT_API qrt_status qrt_detector_observe_vector(qrt_detector *d, int64_t time_ns, const double *sample, size_t size) {

@@ -98,6 +98,7 @@ class Detector:
                 that was due closest to `time`.
         """
         self._handle.call(lib.qrt_detector_observe, time_ns(time, self.unit), float(value))
+        warn()
 
     def observe_many(self, times: Any, values: Any = None) -> Opinions:
         """Reports many arrivals at once.

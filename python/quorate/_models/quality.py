@@ -200,6 +200,7 @@ def _detection_times(detector: Detector, times: InputArray, crashes: list[int]) 
         while fed < times.count and times.pointer[fed] <= crash:
             twin._handle.call(lib.qrt_detector_observe, times.pointer[fed], math.nan)
             fed += 1
+        lib.qrt_last_warning()  # drops it: `measure` has warned of these arrivals
         twin._handle.call(lib.qrt_detector_deadline, place)
         yield math.inf if place[0] == NEVER else max(0, place[0] - crash) / 1e9
 

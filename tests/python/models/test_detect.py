@@ -4,6 +4,7 @@ import math
 
 import pytest
 import quorate as q
+from lua_support import run_lua
 
 np = pytest.importorskip("numpy")
 
@@ -284,6 +285,31 @@ def test_figures_that_cannot_be_seconds():
     with pytest.warns(UserWarning, match="election_timeout=1000 is 1000 seconds.*write '1000ms'") as said:
         q.Cluster("raft", election_timeout=1000).close()
     assert [w.filename for w in said] == [__file__]
+
+
+@pytest.mark.filterwarnings("error")
+@pytest.mark.parametrize(
+    ("kind", "remedy", "phi"),
+    [
+        ("phi", {"first_interval": 10}, math.log10(2)),
+        ("phi-exponential", {"interval": 10, "max_interval": 20}, math.log10(math.e)),
+    ],
+)
+def test_a_detector_that_ignores_its_intervals_says_so(kind: str, remedy: dict[str, int], phi: float):
+    times, advice = [0, 10, 22, 30, 43, 50], "raise " + " and ".join(remedy)
+    for feed in (
+        lambda d: [d.observe(t) for t in times],
+        lambda d: d.observe_many(times),
+        lambda d: q.compare_detectors(times, [d], crashes=[45]),
+    ):
+        with pytest.warns(UserWarning, match=advice) as said:
+            feed(q.Detector(kind))
+        assert len(said) == 1
+    fitting = q.Detector(kind, **remedy)
+    fitting.observe_many(times)
+    assert fitting.suspicion(60) == pytest.approx(phi, rel=0.15)
+    lua = run_lua(f'local d = require("quorate").detector "{kind}" for t = 0, 90, 10 do d:observe(t) end')
+    assert lua.stderr.count(advice) == 1
 
 
 def test_no_warning_without_a_reason(recwarn: pytest.WarningsRecorder):

@@ -13,6 +13,7 @@ static int64_t time_after(int64_t time, double ahead) {
 }
 
 #define WARNING_ARRIVALS 10 /* fewer arrivals are not conclusive */
+#define WARNING_IGNORED 3   /* more intervals ignored than learnt */
 
 static bool kind_sampled(enum detector_kind kind) {
     return kind == DETECTOR_THRESHOLD || kind == DETECTOR_MIXTURE;
@@ -32,14 +33,19 @@ static void interval_learn(struct detector *d, int64_t interval) {
     window_add(&d->window, d->samples, interval < WINDOW_SAMPLE_MAX ? interval : WINDOW_SAMPLE_MAX);
 }
 
+static void interval_offer(struct detector *d, int64_t interval, bool learnt) {
+    if (learnt) interval_learn(d, interval);
+    d->ignored += learnt ? -1 : 1;
+}
+
 /* Akka's: the first arrival puts the expected interval, give or take a quarter, into the window; an interval
  * that ended a suspicion is not learnt, because one long pause would widen the estimate for a whole window. */
 static void observe_phi(struct detector *d, int64_t time) {
     if (__builtin_expect(!d->started, 0)) {
         interval_learn(d, d->options.first_ns - d->options.first_ns / 4);
         interval_learn(d, d->options.first_ns + d->options.first_ns / 4);
-    } else if (time < d->deadline || d->options.learn_late) {
-        interval_learn(d, time - d->last);
+    } else {
+        interval_offer(d, time - d->last, time < d->deadline || d->options.learn_late);
     }
     double deviation = real_sqrt(window_variance(&d->window)), least = (double)d->options.deviation_min_ns;
     d->mean = window_mean(&d->window) + (double)d->options.pause_ns;
@@ -51,8 +57,10 @@ static void observe_phi(struct detector *d, int64_t time) {
 
 /* Cassandra's: the first arrival counts as two intervals; longer intervals than the maximum are not learnt. */
 static void observe_phi_exponential(struct detector *d, int64_t time) {
-    int64_t interval = d->started ? time - d->last : 2 * d->options.interval_ns;
-    if (!d->started || interval <= d->options.interval_max_ns) interval_learn(d, interval);
+    if (d->started)
+        interval_offer(d, time - d->last, time - d->last <= d->options.interval_max_ns);
+    else
+        interval_learn(d, 2 * d->options.interval_ns);
     d->mean = window_mean(&d->window);
     d->last = time;
     /* Suspicion begins above the threshold, not at it. */
@@ -295,7 +303,22 @@ bool detector_poll(struct detector *d, int64_t now) {
     return now >= d->excused && detector_suspected(d, now);
 }
 
+static void warn_of_ignored(const struct detector *d) {
+    warning_set("the detector has ignored most intervals as too long, and still expects a heartbeat every %.3g s. If "
+                "the times are not seconds, give their unit (unit=\"ms\"); otherwise raise %s",
+                window_mean(&d->window) / 1e9,
+                d->kind == DETECTOR_PHI ? "first_interval" : "interval and max_interval");
+}
+
+qrt_status detector_observe_warning(struct detector *d, int64_t time, double value, struct error *e) {
+    bool warned = d->ignored >= WARNING_IGNORED;
+    qrt_status status = detector_observe(d, time, value, e);
+    if (!warned && d->ignored >= WARNING_IGNORED) warn_of_ignored(d);
+    return status;
+}
+
 void detector_warning(const struct detector *d, uint64_t arrivals, uint64_t late, int64_t span) {
+    if (d->ignored >= WARNING_IGNORED) warn_of_ignored(d);
     if (arrivals < WARNING_ARRIVALS || late < arrivals / 2 || d->kind == DETECTOR_POLLING || kind_sampled(d->kind))
         return;
     warning_set("%llu of %llu arrivals came when the peer was already suspected: they are %.3g s apart. If these times "

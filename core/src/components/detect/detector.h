@@ -80,6 +80,7 @@ struct detector {
     double delay, variation;       /* bertier */
     int64_t expected;              /* bertier: when the next arrival is expected */
     int64_t base, sequence;        /* numbered arrivals: when number 0 came or would have, the greatest number */
+    int64_t ignored;               /* both phi: intervals ignored less those learnt; only for a warning, not saved */
     struct mixture *mixture;       /* owned; the kind mixture only */
     struct window window;
     int64_t samples[];
@@ -121,6 +122,8 @@ qrt_status detector_observe_many(struct detector *d, const int64_t *times, const
 /* Sets a warning (base/status.h) if most of the arrivals over `span` were late for this detector. So many mistakes
  * suggest a wrong unit or interval. */
 void detector_warning(const struct detector *d, uint64_t arrivals, uint64_t late, int64_t span);
+/* detector_observe for a user's own arrivals: warns when a phi detector begins to ignore most of its intervals. */
+qrt_status detector_observe_warning(struct detector *d, int64_t time, double value, struct error *e);
 void detector_evaluate_many(const struct detector *d, const int64_t *times, size_t count, double *suspicions,
                             uint8_t *suspected);
 
