@@ -32,6 +32,10 @@ struct evidence_words evidence_words(struct evidence e) {
         buffer_printf(&out, " in ");
         print_count(&out, e.among, e.among_unit);
     }
+    if (e.stale) {
+        buffer_printf(&out, "; not judged: ");
+        print_count(&out, e.stale, "stale read(s)");
+    }
     text_format(words.text, sizeof words.text, "%s", buffer_text(&out));
     buffer_free(&out);
     return words;

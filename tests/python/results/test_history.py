@@ -270,6 +270,19 @@ def test_columns_that_were_not_read_are_named():
     assert str(verdict).endswith("columns that were not read: node")
 
 
+def test_a_cluster_says_that_linearizability_omits_stale_reads():
+    with q.Cluster("raft", nodes=3) as c:
+        reader = c.client()
+        reader.put("x", "old")
+        c.run(0.1)
+        c.isolate("leader")
+        c.run(1)
+        c.client().put("x", "new")
+        assert c.check()["linearizability"].evidence == "2 operations"
+        assert reader.get("x", read="stale") == "old"
+        assert c.check()["linearizability"].evidence == "2 operations; not judged: 1 stale read"
+
+
 def test_a_verdict_shows_its_evidence():
     """Operations that were not answered, or that promise nothing, are not counted."""
     history = q.History.parse("""

@@ -6,6 +6,7 @@
 #include "base/hash.h"
 #include "base/interrupt.h"
 #include "check/histories/models.h"
+#include "check/linear/model.h"
 #include "check/transactions/store.h"
 #include "check/workloads/trial.h"
 #include "record/history/callers.h"
@@ -136,6 +137,13 @@ static qrt_status checker_run(const struct history *h, const struct model_choice
 
 /* ---- the properties ---- */
 
+static uint32_t stale_reads_answered(const struct history *h) {
+    uint32_t count = 0;
+    for (size_t i = 0; i < h->count; i++)
+        count += h->operations[i].outcome == HISTORY_OK && model_unjudged(&h->operations[i]) == UNJUDGED_STALE;
+    return count;
+}
+
 static void property_add(const struct history *h, const struct judgement *j, struct verdicts *all) {
     const struct history_model *m = j->model;
     const struct workloads_result *r = &j->result;
@@ -149,6 +157,7 @@ static void property_add(const struct history *h, const struct judgement *j, str
     if (j->unit) p.evidence.unit = j->unit;
     property_set(&p, r->verdict, r->verdict == VERDICT_OK ? "" : r->text);
     if (m->checker == by_store && !h->dropped.count) store_tell(h, &j->transactions, &p);
+    if (m->linear || m->checker == by_store) p.evidence.stale = stale_reads_answered(h);
     if (p.operation < h->count) {
         const struct history_operation *op = &h->operations[p.operation];
         p.time = history_ended(op);
