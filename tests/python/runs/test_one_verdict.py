@@ -405,7 +405,8 @@ class LateRelay(q.Node):
 
 def test_settle_gives_a_named_workload_its_time():
     asked = {"nodes": 2, "plan": q.Plan().at(0, "heal"), "time_limit": 2}
-    assert not q.campaign(LateRelay, 1, **asked).ok
+    assert not q.campaign(LateRelay, 1, settle=10, **asked).ok
+    assert q.campaign(LateRelay, 1, **asked).ok  # the default fits the timer
     assert q.campaign(LateRelay, 1, settle=100, **asked).ok
 
 
