@@ -179,6 +179,16 @@ int64_t specified_until(const struct cluster *c, bool as_saved) {
     return until;
 }
 
+void specified_keep_missed(struct cluster *c) {
+    struct specified *s = c->specified;
+    if (!open_goals(s)) return;
+    pass_time(c, cluster_now(c));
+    for (uint64_t left = open_goals(s); left; left &= left - 1) {
+        size_t i = (size_t)__builtin_ctzll(left);
+        if (property_of(c, i)->verdict == VERDICT_VIOLATED) s->ended |= claim_bit(i);
+    }
+}
+
 void specified_end(struct cluster *c) {
     struct specified *s = c->specified;
     excuse(c, open_goals(s));

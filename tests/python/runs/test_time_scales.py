@@ -238,3 +238,68 @@ def test_settle_fits_the_timers_under_a_given_plan():
     plan = q.Plan().delay(0.01, at=1, for_=1)
     campaign(Late, 1, plan=plan).assert_ok()
     assert "settle is 5 s" in str(campaign(Late, 1, plan=plan, settle=5))
+
+
+class GossipsEachMinute(q.Node):
+    judged_by = ""
+
+    def on_start(self):
+        self.known = set(self.stored or [])
+        self.on_message(self.id, [])
+        self.set_timer("gossip", 60)
+
+    def on_timer(self, name):
+        self.send_all(sorted(self.known))
+        self.set_timer("gossip", 60)
+
+    def on_message(self, sender, elements):
+        self.known |= set(elements)
+        self.note_replica(len(self.known))
+
+    def add(self, element, ticket):
+        self.on_message(self.id, [element])
+        self.persist(sorted(self.known))
+        self.reply(ticket)
+
+
+class SlowSet(GossipsEachMinute):
+    workload = "g-set"
+
+    def on_add(self, request):
+        self.add(request["element"], request)
+
+    def on_read(self, request):
+        self.reply(request, sorted(self.known))
+
+
+class SlowReplicas(GossipsEachMinute):
+    judged_by = "convergence"
+
+    def on_propose(self, value, ticket):
+        if self.session:
+            self.add(self.id * 1000 + len(self.known), ticket)
+        else:  # the liveness test changes nothing
+            self.reply(ticket)
+
+
+class SlowStart(Answers):
+    eventually: ClassVar = {"ready": lambda nodes: all(node.ready for node in nodes.values())}
+
+    def on_start(self):
+        self.ready = False
+        self.set_timer("ready", 60)
+
+    def on_timer(self, name):
+        self.ready = True
+
+
+@pytest.mark.parametrize(
+    ("protocol", "too_short", "missed"),
+    [(SlowSet, 10, "g-set"), (SlowReplicas, 10, "convergence"), (SlowStart, 50, "ready")],
+)
+def test_long_timers_do_not_stretch_a_given_settle(protocol, too_short, missed):
+    assert campaign(protocol, 4).ok and campaign(protocol, 4, settle=61).ok
+    found = campaign(protocol, 4, settle=too_short)
+    assert found.properties[missed]
+    with q.replay(found.violations[0].run) as again:
+        assert again.check()[missed].verdict == "violated"

@@ -108,8 +108,12 @@ static void scale_recovery(struct run_spec *spec, const struct draw_request *req
     struct rpc_options served;
     if (request->scales->recovery > spec->election_timeout) spec->recovery_scale = request->scales->recovery;
     if (request->scales->recovery <= RUN_TIME_SCALE_NS) return;
+    if (claims && claims->settle_given) {
+        spec->settle = claims->settle;
+        return;
+    }
     int64_t settle = scaled(SETTLE_DEFAULT_NS, (double)spec_recovery_unit(spec) / RUN_TIME_SCALE_NS);
-    if (!claims || !claims->settle_given) spec->settle = settle;
+    spec->settle = settle;
     if (spec_workload(spec, request->protocol, &served) && !is_given(request, "recovery") && settle > served.recovery)
         set_time(spec, "recovery", least_of(settle, HOUR_NS));
 }

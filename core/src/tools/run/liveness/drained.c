@@ -3,6 +3,7 @@
 
 #include "base/unicode.h"
 #include "check/outcome.h"
+#include "cluster/specified.h"
 #include "tools/run/liveness/parts.h"
 
 #define DRAIN_PATIENCES 100
@@ -55,12 +56,15 @@ static void await_clients(struct runner *r) {
 }
 
 /* Ignored requests never drain, so a quiet time is enough. Nodes that have just restarted get that time to rejoin
- * before others go down. */
+ * before others go down. It grows with the protocol's timers, and must not hide that `settle` has passed. */
 static void drain(struct runner *r) {
     struct liveness *l = r->liveness;
     int64_t quiet = (l->backlog ? l->moved : r->probe_began) + runner_patience(r) / QUIET_PARTS;
     bool waits = l->backlog || liveness_core_size(r) < r->result.nodes;
+    int64_t overdue = time_add(l->moved, (r->spec.settle > SETTLE_DEFAULT_NS ? r->spec.settle : SETTLE_DEFAULT_NS) + 1);
+    if (overdue < quiet && checkers_owed(r->cluster->checkers)) quiet = overdue;
     if (waits && runner_now(r) < quiet) return run_to(r, quiet, NULL);
+    if (runner_now(r) - l->moved > r->spec.settle) specified_keep_missed(r->cluster);
     liveness_take_down(r);
     for (uint16_t i = 1; i <= r->result.nodes; i++) {
         bool honest = !node_list_has(protocol_byzantine(r->own), i);
