@@ -121,7 +121,7 @@ local function fresh_run(request)
    local said = pipe:read "a"
    local text = wait() and arguments.read_file(out) or ""
    os.remove(out)
-   arguments.need(text ~= "", "a fresh process could not run %s: %s", request.path, said)
+   arguments.need(text ~= "", "a fresh process could not run %s: %s", request.path or "the protocol", said)
    for line in text:gmatch "(.-)\n" do
       table.insert(events, line)
    end
@@ -151,14 +151,18 @@ function grading.twice(path, named)
    return compare_runs { path = path, seed = arguments.named(named, "twice", "seed").seed or 1 }
 end
 
---- A function that says how a seed differs in fresh processes; nil if it does not, or if they cannot run the protocol.
+--- A function that says how a seed differs in fresh processes; nil if it does not. It warns if they cannot run it.
 local function comparer(class)
    local packed, cargo = pcall(carry.pack, class, "the protocol")
    local request = type(class) == "string" and { path = class } or { cargo = packed and cargo }
    return function(seed, spec)
       request.seed, request.spec = seed, core.json_encode(spec, true)
       local ran, same, event, first, second = pcall(compare_runs, request)
-      if ran and not same then
+      if not ran then
+         local why = tostring((request.path or packed) and same or cargo):match "[^\n]*"
+         core.warn("determinism was tested only within this process, which misses a dependence on the order of pairs: "
+            .. why)
+      elseif not same then
          return ("event %d differs: %s; %s"):format(event, first or "no event", second or "no event")
       end
    end

@@ -50,6 +50,21 @@ function TestGrading:test_the_cases_of_every_language()
    end
 end
 
+function TestGrading.test_a_grade_warns_if_fresh_processes_cannot_run_the_protocol()
+   local path, warn, texts = os.tmpname(), core.warn, {}
+   local file = assert(io.open(path, "w"))
+   file:write "assert(package.loaded.luaunit, 'no helper') return { judged_by = '', on_start = function() end }"
+   file:close()
+   function core.warn(text)
+      texts[#texts + 1] = text
+   end
+   local done = pcall(q.grade, path, { seeds = 1, events = 100 })
+   core.warn = warn
+   os.remove(path)
+   lu.assertTrue(done)
+   lu.assertStrMatches(table.concat(texts), ".*determinism was tested only within this process.*no helper.*")
+end
+
 -- An endless loop, a syntax error, a misspelt handler: each has a grade, and a reason.
 TestGrading.test_hand_ins = slow(function()
    local function grade(text)
