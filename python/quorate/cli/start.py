@@ -125,7 +125,13 @@ def run(arguments: argparse.Namespace) -> int:
         raise ArgumentError(f"{script} is neither a Python (.py) nor a Lua (.lua) script")
     code, report = runners[script.suffix](script, arguments.arguments, arguments.json)
     last = [report] if "outcome" in report else []
-    outcome = joined("script", report.get("results", {}).values() if arguments.strict else last)
+    of_all = joined("script", report.get("results", {}).values())
+    outcome = of_all if arguments.strict else joined("script", last)
+    if of_all["exit_code"] and not (code or outcome["exit_code"]):
+        text = f"a result of the script is {of_all['verdict']}; without --strict only its last check() counts"
+        caveats = [{"kind": "partly-checked", "text": text}, *outcome["caveats"]]
+        outcome = joined("script", [{"outcome": {**outcome, "caveats": caveats}}])
+        tell(f"quorate: {text}")
     data = {"hash": report.get("hash"), "verdicts": report.get("verdicts", {}), "outcome": outcome}
     if arguments.json:
         print(json.dumps(data))

@@ -341,6 +341,13 @@ def test_strict_reads_the_other_results_of_a_script(want, given, language, scrip
     assert code == want.strict
 
 
+@pytest.mark.parametrize("language", ["py", "lua"])
+def test_a_failed_campaign_is_a_caveat_of_its_script(language, script):
+    fails = 'q.campaign(protocol="2pc", seeds=1, events=100, bug="refuse-after-yes")'
+    code, data = script(language, fails)
+    assert code == 0 and data["outcome"]["headline"].startswith("ok, but a result of the script is violated")
+
+
 def flags(given):
     if "plan" in given:
         Path("plan.json").write_text(json.dumps(given["plan"]))
