@@ -14,6 +14,7 @@ from pathlib import Path
 from typing import TYPE_CHECKING, Any
 
 from quorate._bridge.convert import with_specification
+from quorate._bridge.extras import need_processes
 from quorate._bridge.ffi import checked_path
 from quorate._bridge.keywords import Specification, spelled_out, take_specification
 from quorate._cluster.plan import Plan
@@ -283,6 +284,8 @@ def _load_submission(file: str | os.PathLike[str]) -> tuple[type[Node], str]:
     """
     where, loading = os.fspath(file), _Loading()
     checked_path(split_place(where)[0])
+    if not split_place(where)[0].endswith(".py"):
+        need_processes("this submission", "grade a class or a .py file, or install Quorate on your computer")
     watchdog.watch(loading)
     for name in _BROUGHT:
         sys.modules.pop(name, None)

@@ -29,6 +29,14 @@ def signal_every(seconds: float, number: int) -> Callable[[], None]:
     return cast("Callable[[], None]", start(import_module("pyodide_js"), int(number), seconds * 1000))
 
 
+def block_in_sleep(when: Callable[[], object]) -> None:
+    """Makes `time.sleep` block if `when()` is true. Otherwise Pyodide runs its event loop meanwhile, and
+    signals arrive in the frames of that loop.
+    """
+    can_switch = import_module("pyodide.ffi").can_run_sync
+    vars(import_module("pyodide.webloop"))["can_run_sync"] = lambda: can_switch() and not when()
+
+
 def can_load(package: str) -> bool:
     """Whether the site offers the package. The kernel loads it when a cell's own text imports it."""
     return hasattr(import_module("pyodide_js").lockfile.packages, package)

@@ -62,8 +62,9 @@ class _Alarm:
     """The signal handler that replaces the thread in a browser, until there is nothing left to watch."""
 
     def __init__(self) -> None:
-        from quorate._system.browser import signal_every
+        from quorate._system.browser import block_in_sleep, signal_every
 
+        block_in_sleep(lambda: _callback(sys._getframe()))
         self._call: FrameType | None = None
         self._since = 0.0
         self._cancel = signal_every(_PERIOD, _WAKE)
