@@ -31,13 +31,13 @@ class Browser:
 
     page: Page
 
-    def __init__(self) -> None:
+    def __init__(self, *flags: str) -> None:
         program = shutil.which("chromium") or shutil.which("chromium-browser")
         if program is None:
             pytest.skip("there is no chromium here: apt install chromium")
         reason = "there is no playwright here: pip install playwright"
         self._playwright = pytest.importorskip("playwright.sync_api", reason=reason).sync_playwright().start()
-        self._chromium = self._playwright.chromium.launch(executable_path=program, args=FLAGS)
+        self._chromium = self._playwright.chromium.launch(executable_path=program, args=[*FLAGS, *flags])
         self.requests: list[str] = []
         self.errors: list[str] = []
         self.visit()
