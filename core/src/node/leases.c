@@ -31,7 +31,9 @@
 #include <string.h>
 
 #include "components/machine/lock_table.h"
+#include "node/expiry.h"
 #include "node/host.h"
+#include "node/keys.h"
 #include "node/write_set.h"
 
 #define LEASED_KEYS_MAX 100000 /* beyond them, reads are answered without a lease */
@@ -136,7 +138,10 @@ static void refuse_waiting(struct host *h, struct instance *in, uint64_t token, 
 
 static void propose_waiting(struct host *h, struct instance *in, const struct waiting_write *w) {
     if (service_has_room(h, in)) {
-        service_propose(h, in, ENTRY_COMMAND, w->session, w->sequence, blob_bytes(w->command), w->token);
+        /* When the write arrived, a full log may have refused the entry that opens its level. */
+        struct bytes command = blob_bytes(w->command);
+        if (keys_level(command) == KV_MANY_KEYS) expiry_admits(h, in, command);
+        if (!h->dying) service_propose(h, in, ENTRY_COMMAND, w->session, w->sequence, command, w->token);
         return;
     }
     h->counts.disk_refused++;

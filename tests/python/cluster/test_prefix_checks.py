@@ -62,6 +62,7 @@ def test_campaigns_pass_with_snapshots_and_caches(protocol):
     )
     print(found, dict(counts), found.sometimes)
     assert found.ok and not found.unknown
+    assert not counts["unsupported"]
     assert found.sometimes["snapshot-installed"] >= seeds / 3
     wanted = ["scan", "delete-prefix", "put-bound", "txn", "conflict", "fenced", "expiry", "cache hit"]
     assert all(counts[name] >= seeds for name in wanted) and counts["release"], counts
@@ -91,6 +92,18 @@ def test_the_workloads_of_shards_run_without_them(protocol, kind):
 def test_the_bank_notices_a_skipped_comparison():
     found = q.campaign("raft", 5, bug=BUGS[2], workload={"transactions": "bank"})
     assert found.properties["bank-total"]
+
+
+@BOTH
+def test_the_first_prefix_delete_may_meet_a_full_log_and_a_lease(protocol):
+    with q.Cluster(protocol, nodes=3, max_pending=1, cache_lease=0.3, client_retry=1, sync="20ms") as c:
+        reader, writer, deleter = c.client(), c.client(), c.client()
+        writer.put("b", "x")
+        deleter.put("a/1", "x")
+        reader.get("a/1", read="cached")
+        c.isolate(reader.name)
+        together(writer.aio.put("b", "y"), deleter.aio.delete(prefix="a/"))
+        assert writer.get("a/1") is None
 
 
 def test_other_loads_may_share_the_cluster():
