@@ -219,7 +219,7 @@ def test_the_tests_of_the_extension_pass_with_32_bits(lab):
         sys.path.append("/tmp/q")
         os.chdir("/tmp/q/tests/python")
         os.environ["QUORATE_QUICK"] = "1"
-        import pytest
+        import pytest, quorate
         print(pytest.main(["-q", "--color=no", "-pno:faulthandler", *{OF_THE_EXTENSION}]).name)"""
     lab.open()
     printed = lab.run(source)
