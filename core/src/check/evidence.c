@@ -36,6 +36,10 @@ struct evidence_words evidence_words(struct evidence e) {
         buffer_printf(&out, "; not judged: ");
         print_count(&out, e.stale, "stale read(s)");
     }
+    if (e.scans) {
+        buffer_printf(&out, "%s", e.stale ? ", " : "; not judged: ");
+        print_count(&out, e.scans, "scan(s)");
+    }
     text_format(words.text, sizeof words.text, "%s", buffer_text(&out));
     buffer_free(&out);
     return words;

@@ -16,7 +16,7 @@ struct evidence {
     bool of_runs;           /* the property is checked once, at the end of a run */
     bool silent;            /* it is a user's function that has only returned nothing */
     bool cut_short;         /* it is checked at the end, as liveness is, but the run stopped early */
-    uint32_t stale;         /* stale reads that it left out */
+    uint32_t stale, scans;  /* stale reads and scans that it left out */
 };
 
 #define EVIDENCE_CUT_SHORT ((struct evidence){.unit = "", .cut_short = true})

@@ -113,6 +113,7 @@ void recording_hear(struct client *c, struct client_io *io, const struct wire_cl
     if ((released || status == QRT_EFENCED) && coordination_decode(request_of(c), &asked))
         known_lock_end(&h->known, asked.token, h->order);
     changes_note(io, request_of(c), op->kind != CLIENT_WRITE && op->kind != CLIENT_RAW, op->blocking.after, r);
+    h->unrecorded_scans += !op->recorded && op->function == COMMAND_SCAN && status == QRT_OK;
     if (!op->recorded || is_sharded(c)) return;
     if (op->number >= h->dropped.count) h->operations[op->number - h->dropped.count].log_index = r->index;
     if (op->function == COMMAND_SCAN && status == QRT_OK) recording_end_page(c, io, r->data);

@@ -157,7 +157,10 @@ static void property_add(const struct history *h, const struct judgement *j, str
     if (j->unit) p.evidence.unit = j->unit;
     property_set(&p, r->verdict, r->verdict == VERDICT_OK ? "" : r->text);
     if (m->checker == by_store && !h->dropped.count) store_tell(h, &j->transactions, &p);
-    if (m->linear || m->checker == by_store) p.evidence.stale = stale_reads_answered(h);
+    if (m->linear || m->checker == by_store) {
+        p.evidence.stale = stale_reads_answered(h);
+        p.evidence.scans = h->unrecorded_scans;
+    }
     if (p.operation < h->count) {
         const struct history_operation *op = &h->operations[p.operation];
         p.time = history_ended(op);

@@ -163,6 +163,7 @@ struct history {
     /* Of a run without shards: a client has used a transaction, a bound key, or the deletion of or a wait for a prefix.
      * Only then are scans recorded, so that other runs keep their hashes. */
     bool spanning;
+    uint32_t unrecorded_scans;
     struct knowledge known;
     struct history_sink sink;
 };
