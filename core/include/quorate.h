@@ -539,7 +539,7 @@ typedef enum qrt_kind {
     QRT_KIND_CRITICAL = 40,  /* detail: qrt_critical */
     QRT_KIND_REPLICA = 41,   /* value: hash of the node's value; link: hash of the updates that it has seen, or 0 */
     /* What a client has learnt of a key, once any client has waited. detail: qrt_wait_note; value: hash of the key. It
-     * is about the log entries after `link`, up to `index`. */
+     * is about the log entries after `link`, up to `index`. term: 1 for a prefix, plus 2 if reads showed the change. */
     QRT_KIND_WAIT = 42,
     QRT_KIND_LOCK = 43, /* what a client has learnt of a lock that expires; detail: qrt_lock_note; term: the token */
 } qrt_kind;
