@@ -26,6 +26,7 @@ LESSONS = {
     for path in sorted(ROOT.glob("examples/course/*.ipynb"))
 }
 OF_THE_EXTENSION = ["bridge/test_plain.py", "user/test_actions.py", "user/test_state_bytes.py"]
+OF_THE_EXTENSION += ["-k", "not deep_nesting"]  # Pyodide itself crashes when it frees 20,000 nested tuples
 OUTPUT = ".jp-Cell.jp-mod-active:visible .jp-OutputArea"
 
 CLASSES = """
