@@ -26,7 +26,7 @@ jobs:
         phases:
           - long verdicts upgrades
           - released
-          - browser
+          - browser lite
           - address threads
           - without_live portable warnings aarch64 newest rock
           - wheels wine
