@@ -13,16 +13,17 @@
 
 #define FULL_PAUSE_NS 50000000 /* before a proposal that met a full disk is made again */
 
-/* Whether nodes by hand refuse this client's key and no node answers. Waiting would not help then. */
-static bool denied(struct cluster *c, struct error *e) {
+/* Whether nodes by hand refuse this client's key and no node answers. Waiting would not help then.
+ * or_foreign: nodes of another cluster count too, as after a restore. */
+static bool denied(struct cluster *c, bool or_foreign, struct error *e) {
     uint16_t who = 0;
     char why[ERROR_TEXT_MAX - 64] = "";
     for (uint16_t i = 1; i <= c->config.options.nodes && c->remote; i++) {
         struct node_view v = cluster_view(c, i);
         if (v.up) return false;
-        if (!v.denied || who) continue;
+        if (!(v.denied || (or_foreign && v.foreign)) || who) continue;
         who = v.node;
-        snprintf(why, sizeof why, "%.400s", v.why_down);
+        snprintf(why, sizeof why, "%.400s%s", v.why_down, v.foreign ? "; connect with the new cluster file" : "");
     }
     if (who) error_set(e, QRT_EDENIED, "no node answers; n%u: %s", who, why);
     return who != 0;
@@ -96,7 +97,7 @@ static qrt_status propose(struct cluster *c, uint16_t node, struct bytes data, u
     if (data.size > COMMAND_VALUE_MAX)
         return error_set(e, QRT_ETOOLARGE, "a proposed value holds at most %u bytes, not %u", COMMAND_VALUE_MAX,
                          data.size);
-    if (denied(c, e)) return QRT_EDENIED;
+    if (denied(c, false, e)) return QRT_EDENIED;
     uint16_t target = node ? node : proposal_target(c);
     uint64_t inner = 0;
     int64_t made = cluster_now(c);
@@ -182,7 +183,7 @@ qrt_status cluster_submit(struct cluster *c, uint16_t client, uint8_t operation,
                           struct error *e) {
     uint64_t inner = 0;
     struct command decoded;
-    if (denied(c, e)) return QRT_EDENIED;
+    if (denied(c, false, e)) return QRT_EDENIED;
     if (heed_budget(c, e)) return QRT_ENOMEM;
     if (operation == CLIENT_WRITE && cluster_refuses(c, FEATURE_COMMANDS, e)) return e->status;
     bool one = command_decode(command, &decoded) ? decoded.operation != COMMAND_SCAN : transaction_is_whole(command);
@@ -346,7 +347,7 @@ qrt_status cluster_result(struct cluster *c, uint64_t ticket, qrt_result *result
         p->inner = 0;
     }
     if (!p->inner && t.status == QRT_EFULL) p->pause = cluster_now(c) + FULL_PAUSE_NS;
-    if (!t.done && c->remote && denied(c, &(struct error){0})) { /* a wait may have no other end */
+    if (!t.done && c->remote && denied(c, true, &(struct error){0})) { /* a wait may have no other end */
         c->class->call_clients(c->runtime, &(struct client_call){CLIENT_DENIES, p->inner});
         c->class->ticket(c->runtime, p->inner, &t, &data);
     }
@@ -366,7 +367,7 @@ qrt_status cluster_result(struct cluster *c, uint64_t ticket, qrt_result *result
                     t.status == QRT_ETIMEOUT || t.status == QRT_EUNSUPPORTED ||
                     (t.status == QRT_EFAILED && t.node < QRT_CLIENT);
     if (says_why && data.size) error_set(e, t.status, "%.*s", (int)data.size, (const char *)data.data);
-    if (t.status == QRT_EDENIED && !data.size) denied(c, e);
+    if (t.status == QRT_EDENIED && !data.size) denied(c, true, e);
     if (t.unsent && c->remote) say_unsent(c, &t, e);
     if (t.status == QRT_EUNKNOWN || (t.status == QRT_EFAILED && t.node > QRT_CLIENT)) cluster_add_caught(c, p->made, e);
     if (!p->told) proposal_times_add(c, p, &t, data);

@@ -161,6 +161,7 @@ struct node_view { /* one node, as users see it */
     /* Live: the first timer that fired later than the protocol's bound: by how many ns, and when; 0: none. */
     int64_t late, late_at;
     bool denied;  /* by hand: the node refuses the key of the client that asks */
+    bool foreign; /* by hand: a node of another cluster has its address */
     uint8_t part; /* by hand, if members have changed: enum deploy_part; 0: it votes */
     /* Bytes of the node's process: resident memory, and the budget for memory beside its data; 0: not known. */
     uint64_t memory, memory_budget;

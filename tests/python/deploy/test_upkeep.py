@@ -43,6 +43,22 @@ def test_health_of_full_disks(hand: ByHand) -> None:
 
 
 @pytest.mark.slow
+def test_a_wait_ends_when_another_cluster_has_taken_the_addresses(hand: ByHand) -> None:
+    with hand.connect() as r:
+        waiting = r.client().start_wait("x", since=r.wait("x").index)
+        hand.close()
+        renamed = hand.file.read_text(encoding="utf-8").replace('"orders"', '"restored"')
+        hand.file.write_text(renamed, encoding="utf-8")
+        for node in (1, 2, 3):
+            hand.start(node)
+        for call in (waiting.result, lambda: r.lock("leader", timeout=PATIENCE)):
+            with pytest.raises(q.DeniedError, match="another cluster; connect with the new cluster file"):
+                call()
+        with pytest.raises((q.FailedError, q.UnknownOutcome)):  # other calls end at their timeout
+            r.get("x", timeout=0.2)
+
+
+@pytest.mark.slow
 def test_a_rolling_restart(hand: ByHand) -> None:
     """`stop` returns when the process has ended, and `wait` when the next node can be stopped."""
     for node in (1, 2, 3):

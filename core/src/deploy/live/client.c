@@ -95,6 +95,7 @@ static void show_silent(struct actor *a, uint16_t node) {
     const struct deploy_node *who = &remote_of(a->live)->config->nodes[node];
     enum reach_state state = reach_state(&a->sockets, node);
     struct node_view v = {.node = who->node, .denied = state == REACH_REFUSED, .part = who->part};
+    v.foreign = state == REACH_OTHER;
     if (v.part == DEPLOY_REMOVED)
         text_format(v.why_down, sizeof v.why_down, "it was removed from the cluster");
     else
@@ -105,7 +106,7 @@ static void show_silent(struct actor *a, uint16_t node) {
     shown->view = v;
     os_unlock(&shown->mutex);
     atomic_store(&remote_of(a->live)->shown[node], (uint8_t)(state == REACH_OPEN ? REACH_NONE : state));
-    if (news || (v.denied && !live_leader(a->live))) live_notify(a->live); /* a refused key ends waits */
+    if (news || ((v.denied || v.foreign) && !live_leader(a->live))) live_notify(a->live); /* a refusal ends waits */
 }
 
 static int64_t tick(struct actor *a) {
