@@ -2,12 +2,12 @@
 
 from __future__ import annotations
 
-from collections.abc import Awaitable, Callable, Iterable
-from typing import TYPE_CHECKING, Any, TypeVar
+from collections.abc import Awaitable, Callable, Coroutine, Iterable
+from typing import TYPE_CHECKING, Any, NoReturn, TypeVar
 
 from quorate._bridge.ffi import Handle, Seconds, bytes_at, encode_value, ffi, lib
 from quorate._cluster.pending import Pending
-from quorate.errors import Conflict, QuorateError, WrongTypeError
+from quorate.errors import ClosedError, Conflict, QuorateError, WrongTypeError
 
 if TYPE_CHECKING:
     from typing_extensions import Self
@@ -16,6 +16,7 @@ if TYPE_CHECKING:
 
 T = TypeVar("T")
 _Step = tuple[int, bytes, bytes | None, bytes | None]  # operation, key, value, expected
+_CONTENDED = "Each attempt until the timeout met a conflict: raise `timeout`, or let all writers take a lock"
 
 
 class _Attempt:
@@ -29,6 +30,7 @@ class _Attempt:
             client.cluster._call(lib.qrt_client_begin, client.cluster._deadline(timeout), place)
             handle = Handle(place, lib.qrt_attempt_free)
         self._handle = handle
+        self._ended = False
 
     def __setitem__(self, key: Value, value: Value) -> None:
         self._add((lib.QRT_PUT, encode_value(key), encode_value(value), None))
@@ -37,6 +39,8 @@ class _Attempt:
         self._add((lib.QRT_DELETE, encode_value(key), None, None))
 
     def _add(self, step: _Step) -> None:
+        if self._ended and step[0] != lib.QRT_GET:
+            raise ClosedError("nothing was written, because this transaction has ended: begin a new one")
         array, _held = _commands([step])
         self._handle.call(lib.qrt_attempt_add, array)
 
@@ -54,6 +58,7 @@ class _Attempt:
 
     def _commit(self, error: BaseException | None = None) -> Pending[Any] | None:
         """Ends the block. An interrupt or an error of the library does not come from the values read."""
+        self._ended = True
         if isinstance(error, QuorateError) or not isinstance(error, Exception | None):
             return None
         cluster, client, ticket = self._client.cluster, self._client._open_id(), ffi.new("uint64_t *")
@@ -65,6 +70,7 @@ class _Attempt:
         place, pause = ffi.new("qrt_attempt **"), ffi.new("int64_t *")
         self._client.cluster._call(lib.qrt_client_retry, self._handle.pointer, place, pause)
         if not place[0]:
+            conflict.args = (f"{conflict}. {_CONTENDED}",)
             raise conflict
         return type(self)(self._client, self._timeout, Handle(place, lib.qrt_attempt_free)), pause[0]
 
@@ -93,7 +99,14 @@ class KeyTransaction(_Attempt):
             raise KeyError(key)
         return value
 
+    def __contains__(self, key: Value) -> bool:
+        return self.get(key) is not None
+
+    def __iter__(self) -> NoReturn:
+        raise WrongTypeError("a transaction cannot list the keys of the store: read each key by its name")
+
     def __enter__(self) -> KeyTransaction:
+        self._ended = False
         return self
 
     def __exit__(self, _kind: object, error: BaseException | None, _traceback: object) -> None:
@@ -134,7 +147,11 @@ def transact(client: Client, work: Callable[[KeyTransaction], T], timeout: Secon
     while True:
         try:
             with t:
-                return work(t)
+                result = work(t)
+                if isinstance(result, Coroutine):
+                    result.close()
+                    raise WrongTypeError("transact cannot run an async function: await aio.transact(work)")
+                return result
         except Conflict as conflict:
             t, pause = t._retry(conflict)
         if pause:

@@ -104,6 +104,37 @@ def test_an_attempt_refuses_misuse_from_c():
         assert client.transact(draw) == 1
 
 
+def test_writes_that_would_be_dropped_are_refused():
+    with q.Cluster("raft", seed=5) as c:
+        client = c.client()
+        with client.transaction() as t:
+            draw(t)
+        with pytest.raises(q.ClosedError, match="has ended"):
+            t["next"] = 7
+        with pytest.raises(q.ClosedError, match="has ended"):
+            del t["next"]
+        with pytest.raises(q.WrongTypeError, match="await aio"):
+            client.transact(draw_later)
+        assert t["next"] == client.get("next") == "1"
+
+
+def test_in_reads_the_key():
+    with q.Cluster("raft", seed=5) as c:
+        client = c.client()
+        client.put("0", "job")
+        with pytest.raises(q.Conflict), client.transaction() as t:
+            assert "0" in t and "job" not in t
+            c.client().put("job", "theirs")
+            t["job"] = "ours"
+        with pytest.raises(q.WrongTypeError, match="cannot list"):
+            client.transact(list)
+
+
+def test_the_last_conflict_says_what_to_do():
+    with q.Cluster("raft", seed=5) as c, pytest.raises(q.Conflict, match="take a lock"):
+        c.client().transact(lambda t: c.client().put("next", draw(t)), timeout=1)
+
+
 def test_other_protocols_refuse():
     with (
         q.Cluster("primary-backup") as c,
