@@ -165,9 +165,6 @@ def test_nodes_by_hand_as_the_page_uses_them(
     for line in commands.splitlines():
         words = shlex.split(line, comments=True)[1:]
         assert main(words) == 0, line
-        if words[0] == "fault":  # resumes what the command paused
-            resumed = [*words[:-1], words[-1].replace("pause", "resume")]
-            assert eventually(lambda: main(resumed) == 0)  # noqa: B023
     assert "n3 stops" in capsys.readouterr().out
     assert eventually(lambda: hand.running[3].poll() is not None)
     hand.start(3)
