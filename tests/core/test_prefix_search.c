@@ -99,7 +99,7 @@ static struct reply execute(struct store *s, const struct asked *a) {
     case MOVE:
         if (!equal) return says(QRT_ECONFLICT, "");
         set(s, key, NULL, 0);
-        set(s, a->other, a->value, 0);
+        set(s, a->other, a->value, s->lock[a->other]);
         break;
     case END:
         s->ended[a->lock] = true;

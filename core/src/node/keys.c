@@ -2,7 +2,8 @@
  *
  * Invariants
  *  1. Every key that an entry changes passes key_changed, once the instance has waits or locks.
- *  2. A bound key exists, and its lock is held. A put replaces the binding, cas and append keep it, a deletion ends it.
+ *  2. A bound key exists, and its lock is held. A put replaces the binding, and a deletion ends it. A cas, an append
+ *     and the write of a transaction keep it.
  *  3. An entry that is refused changes nothing. */
 #include "node/keys.h"
 

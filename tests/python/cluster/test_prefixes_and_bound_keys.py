@@ -63,7 +63,7 @@ def random_write(client, chance, locks, store):
             with client.transaction() as t:
                 t[other] = t[key]
                 del t[key]
-            written[other], gone = None, [key]
+            written[other], gone = store.get(other), [key]
         case "release":
             gone = [one for one in store if store[one] is locks[which]]
             assert locks[which].release()
@@ -170,6 +170,15 @@ def test_a_prefix_delete_is_fenced_and_the_log_names_the_commands(c):
         "transaction: put a/2 = v",
         "delete the prefix a/",
     ]
+
+
+def test_a_key_that_a_transaction_has_updated_still_ends_with_its_lock(c):
+    client = c.client()
+    with client.lock("web") as lock:
+        client.put("web/1", "starting", lock=lock)
+        put_all(client, ["web/1", "web/2"])
+    assert client.scan(prefix="web/") == [("web/2", "v")]
+    c.check().assert_ok()
 
 
 def test_reads_and_texts_that_resemble_commands_do_not_upgrade_the_store(c):

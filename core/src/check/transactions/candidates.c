@@ -21,6 +21,7 @@ struct translation {
     struct bound_key *bound;
     size_t bound_count, bound_capacity;
     struct buffer name, text;
+    bool binds; /* the history has a bound put. Otherwise SWAPS equals WRITES, which the search can prune better */
 };
 
 static struct content content_of(struct bytes value) {
@@ -107,12 +108,13 @@ static void add_transaction(struct translation *t, const struct history_operatio
     for (struct edn_form action[3]; history_action_next(&r, action);) {
         uint32_t key = name_number(t, KEY_NAME, decoded(t, &r, &action[1]));
         bool reads = edn_is(&action[0], ":r");
+        enum effect_kind write = t->binds && is_there(&action[2]) ? SWAPS : WRITES;
         if (action[2].kind == EDN_SEQUENCE)
             add_list_read(t, key, edn_inside(&r, &action[2]));
         else if (edn_is(&action[0], ":append"))
             effect_add(t, key, APPENDS, list_extend((struct content){0}, decoded(t, &r, &action[2])));
         else if (!reads || op->outcome == HISTORY_OK || is_there(&action[2]))
-            effect_add(t, key, reads ? EXPECTS : WRITES, content_of(decoded(t, &r, &action[2])));
+            effect_add(t, key, reads ? EXPECTS : write, content_of(decoded(t, &r, &action[2])));
     }
 }
 
@@ -329,6 +331,7 @@ static void groups_make(struct candidates *c) {
 void candidates_read(struct candidates *c, const struct history *h) {
     struct translation t = {.to = c, .history = h};
     *c = (struct candidates){0};
+    for (size_t i = 0; i < h->count; i++) t.binds |= h->operations[i].function == HISTORY_PUT_BOUND;
     for (size_t i = 0; i < h->count; i++) add_operation(&t, &h->operations[i]);
     if (t.bound_count) add_lock_ends(&t);
     keys_sort(c);

@@ -27,6 +27,12 @@ static void collect_write(struct tree *writes, uint8_t kind, struct bytes key, s
     if (kind != STEP_DELETE) tree_append(writes, key, value);
 }
 
+static void collect_put(const struct transaction_step *s, struct tree *writes) {
+    struct bytes record;
+    bool deleted = tree_get(writes, s->key, &record) && txn_steps_write(s->key, record).kind != STEP_APPEND;
+    collect_write(writes, deleted ? STEP_PUT : STEP_APPEND, s->key, s->value);
+}
+
 static qrt_status collect_append(const struct transaction_step *s, const struct tree *pairs, struct tree *writes) {
     struct bytes before = value_to_be(pairs, writes, s->key), record;
     if (before.size + s->value.size > COMMAND_VALUE_MAX) return QRT_ETOOLARGE;
@@ -42,7 +48,8 @@ static qrt_status run_txn_step(const struct transaction_step *s, const struct tr
                                struct buffer *reply) {
     if (s->key.size > COMMAND_KEY_MAX || s->value.size > COMMAND_VALUE_MAX) return QRT_EINVAL;
     if (s->kind == STEP_APPEND) return collect_append(s, pairs, writes);
-    if (step_writes(s->kind)) collect_write(writes, s->kind, s->key, s->value);
+    if (s->kind == STEP_PUT) collect_put(s, writes);
+    if (s->kind == STEP_DELETE) collect_write(writes, s->kind, s->key, s->value);
     if (s->kind == STEP_READ) transaction_found_write(value_to_be(pairs, writes, s->key), reply);
     return reply->size <= TRANSACTION_SIZE_MAX ? QRT_OK : QRT_ETOOLARGE;
 }
