@@ -240,7 +240,8 @@ static void add_lock_ends(struct translation *t) {
     struct timed_return *returns = mem_alloc(h->count * sizeof *returns);
     size_t count = 0;
     for (const struct history_operation *op = h->operations; op < h->operations + h->count; op++)
-        if (op->outcome == HISTORY_OK) returns[count++] = (struct timed_return){op->return_order, op->return_ns};
+        if (op->outcome == HISTORY_OK || op->outcome == HISTORY_FAILED)
+            returns[count++] = (struct timed_return){op->return_order, op->return_ns};
     sort_stable(returns, count, sizeof *returns, order_u64);
     sort_stable(t->bound, t->bound_count, sizeof *t->bound, bound_order);
     for (const struct bound_key *b = t->bound, *end = b + t->bound_count; b < end;) {
