@@ -11,7 +11,8 @@ from typing import Any
 from quorate._bridge.ffi import Handle, c_text, encode, ffi, lib, warn
 from quorate._runs.seed_run import PropertyFunction, SeedRun, judge_one, names_of, property_answer, violation
 from quorate._runs.twice import importable, twice_with
-from quorate._user.locate import code_of
+from quorate._system import BROWSER
+from quorate._user.locate import code_of, place_of
 from quorate._user.machine import MachineFactory, Machines
 from quorate._user.node import Node
 from quorate._user.reachable import reachable
@@ -132,6 +133,8 @@ class OwnRuns:
 
     def differs(self, run: SeedRun) -> str | None:
         """How the run's seed differs in fresh processes, or "". None: they cannot load the class."""
+        if BROWSER and self.kind and "file" in place_of(self.kind):
+            warn("a browser has no processes, so determinism was not tested with another order of sets")
         if self.kind is None or not importable(self.kind):
             return None
         return twice_with(self._first_settings, self.kind, run.seed, self._spec).text

@@ -148,7 +148,8 @@ def test_a_class_in_a_cell_gets_a_counterexample(lab):
 
 def test_a_file_is_graded_without_a_process(lab):
     lab.run("%%writefile echo.py\n" + CLASSES.partition("class Vote")[0])
-    assert lab.run("print(q.grade('echo.py', seeds=2).points > 0)") == "True\n"
+    printed = lab.run("print(q.grade('echo.py', seeds=2).points > 0)")
+    assert "True" in printed.splitlines() and "not tested with another order of sets" in printed
 
 
 @pytest.mark.parametrize("body", ["pass", "time.sleep(0.01)"])
