@@ -14,6 +14,10 @@ void os_live_begin(void) {}
 
 void os_live_end(void) {}
 
+bool os_accepts_tcp_maxrt(void) {
+    return true;
+}
+
 void os_wakeup_close(const struct os_wakeup *w) {
     if (w->reader >= 0) close(w->reader);
     if (w->writer >= 0 && w->writer != w->reader) close(w->writer);

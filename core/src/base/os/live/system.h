@@ -26,6 +26,8 @@ typedef sigset_t os_signals;
 /* Each cluster calls these once. Between them, sockets work, and timers have a resolution of 1 ms or better. */
 void os_live_begin(void);
 void os_live_end(void);
+/* Whether ZMQ_TCP_MAXRT may be set. Wine rejects it, and libzmq then drops every connection. */
+bool os_accepts_tcp_maxrt(void);
 
 /* ---- waiting ---- */
 

@@ -1,5 +1,5 @@
 /* system.h on Windows 10 and later. */
-#include <winsock2.h>
+#include <ws2tcpip.h>
 
 #include <mmsystem.h>
 #include <sodium.h>
@@ -21,6 +21,15 @@ void os_live_begin(void) {
 void os_live_end(void) {
     timeEndPeriod(TIMER_MS);
     WSACleanup();
+}
+
+bool os_accepts_tcp_maxrt(void) {
+    int seconds = 1;
+    SOCKET s = WSASocketW(AF_INET, SOCK_STREAM, 0, NULL, 0, WSA_FLAG_NO_HANDLE_INHERIT);
+    if (s == INVALID_SOCKET) return false;
+    bool accepted = !setsockopt(s, IPPROTO_TCP, TCP_MAXRT, (const char *)&seconds, sizeof seconds);
+    closesocket(s);
+    return accepted;
 }
 
 /* No signal interrupts a call here. */

@@ -93,7 +93,7 @@ static bool set_apart(const struct net *n, void *socket) {
 
 /* The kernel detects a dead host. A paused node still counts as alive, because its kernel answers. */
 static bool set_keepalive(const struct net *n, void *socket) {
-    if (n->spread && !set_number(socket, ZMQ_TCP_MAXRT, HOST_GONE_MS)) return false;
+    if (n->spread && os_accepts_tcp_maxrt() && !set_number(socket, ZMQ_TCP_MAXRT, HOST_GONE_MS)) return false;
     return set_number(socket, ZMQ_TCP_KEEPALIVE, 1) && set_number(socket, ZMQ_TCP_KEEPALIVE_IDLE, KEEPALIVE_S) &&
            set_number(socket, ZMQ_TCP_KEEPALIVE_INTVL, KEEPALIVE_S) &&
            set_number(socket, ZMQ_TCP_KEEPALIVE_CNT, KEEPALIVE_COUNT);
