@@ -196,7 +196,8 @@ qrt_status cluster_submit(struct cluster *c, uint16_t client, uint8_t operation,
     if (s == QRT_EBUSY)
         return error_set(
             e, s,
-            "client %u still waits for its last operation; one at a time: give each task or thread its own client",
+            "client %u still waits for its last operation; one at a time: give each task or thread its own client. "
+            "An operation also goes on after its call has timed out: then run the cluster longer, or take a new client",
             client - QRT_CLIENT);
     if (s == QRT_ENOTFOUND) return no_client(client, e);
     if (s) return error_set(e, s, "client %u cannot send that: %s", client, status_text(s));
