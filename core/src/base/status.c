@@ -105,7 +105,7 @@ qrt_status error_no_live(struct error *e) {
 #elif defined(__EMSCRIPTEN__)
     return error_set(e, QRT_EUNSUPPORTED,
                      "a browser has no threads, processes or sockets, so it cannot run live clusters, their clients, "
-                     "programs or servers: use a simulated cluster, or install Quorate on Linux or WSL");
+                     "programs or servers: use a simulated cluster, or install Quorate on your computer");
 #else
     return error_set(
         e, QRT_EUNSUPPORTED,
