@@ -17,6 +17,11 @@ FORKS = sys.platform == "linux"  # on macOS, libraries of the system may crash i
 PROC_FILES = sys.platform == "linux" and os.path.exists("/proc/self/stat")
 THREAD_CLOCKS = sys.platform == "linux"  # a thread can read the processor time of another
 
+if BROWSER:
+    from quorate._system.browser import notice_new_files
+
+    notice_new_files()
+
 
 def split_place(where: str) -> tuple[str, str]:
     """Splits FILE:NAME. The colon of a drive belongs to the file."""

@@ -2,8 +2,9 @@
 
 from __future__ import annotations
 
+import sys
 from collections.abc import Callable
-from importlib import import_module
+from importlib import import_module, invalidate_caches
 from typing import cast
 
 # No timer can interrupt a computation. But Python polls element 0 of the "interrupt buffer" for the number of
@@ -40,3 +41,12 @@ def block_in_sleep(when: Callable[[], object]) -> None:
 def can_load(package: str) -> bool:
     """Whether the site offers the package. The kernel loads it when a cell's own text imports it."""
     return hasattr(import_module("pyodide_js").lockfile.packages, package)
+
+
+def notice_new_files() -> None:
+    """Lets each cell import the files that were written before it. JupyterLite does not change the time of a
+    directory, so Python would keep its old listing.
+    """
+    if "IPython" in sys.modules and (shell := sys.modules["IPython"].get_ipython()):
+        shell.events.register("pre_run_cell", lambda _: invalidate_caches())
+        invalidate_caches()

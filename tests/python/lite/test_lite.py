@@ -146,6 +146,12 @@ def test_a_class_in_a_cell_gets_a_counterexample(lab):
     assert printed.startswith("violated True") and printed == on_linux(source)
 
 
+def test_a_new_file_can_be_imported(lab):
+    for name in "first", "second":
+        lab.run(f"%%writefile {name}.py\nprint(__name__)")
+        assert lab.run(f"import {name}") == f"{name}\n"
+
+
 def test_a_file_is_graded_without_a_process(lab):
     lab.run("%%writefile echo.py\n" + CLASSES.partition("class Vote")[0])
     printed = lab.run("print(q.grade('echo.py', seeds=2).points > 0)")
