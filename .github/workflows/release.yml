@@ -28,7 +28,7 @@ jobs:
           - released
           - browser lite
           - address threads
-          - without_live portable warnings aarch64 newest rock
+          - without_live portable warnings optimised aarch64 newest rock
           - wheels wine
     steps:
       - name: Install git and make
