@@ -27,6 +27,7 @@ from functools import partial
 from typing import TYPE_CHECKING, Any
 
 from quorate._bridge.convert import several, whole
+from quorate._bridge.extras import need_live
 from quorate._bridge.progress import Progress
 from quorate._cluster.client import Client
 from quorate._cluster.cluster import Cluster
@@ -467,6 +468,7 @@ def soak(
         UnsupportedError: This build of Quorate has no live runtime.
         RangeError: A fault is outside the protocol's fault model.
     """
+    need_live()
     plan = plan_soak(rounds, protocol, faults, transport, nodes, clients, seed, capture, dict(options))
     with Cluster(**plan.options) as c, closing(plan.steps(c)) as steps:
         waited: Any = None
