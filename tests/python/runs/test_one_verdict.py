@@ -405,8 +405,7 @@ class LateRelay(q.Node):
 
 def test_settle_gives_a_named_workload_its_time():
     asked = {"nodes": 2, "plan": q.Plan().at(0, "heal"), "time_limit": 2}
-    assert not q.campaign(LateRelay, 1, settle=10, **asked).ok
-    assert q.campaign(LateRelay, 1, **asked).ok  # the default fits the timer
+    assert not q.campaign(LateRelay, 1, **asked).ok
     assert q.campaign(LateRelay, 1, settle=100, **asked).ok
 
 

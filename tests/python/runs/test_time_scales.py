@@ -121,10 +121,9 @@ def test_a_slow_recovery_gets_its_time_at_every_scale():
     assert found.ok and scales(found) == [0.15, 150]
 
 
-def test_a_slow_recovery_gets_its_time_under_a_given_plan():
+def test_a_stuck_seed_of_a_given_plan_names_the_long_timer():
     plan = q.Plan().at(1, "crash", node="all", for_=1)
-    assert campaign(RecoversSlowly, 1, plan=plan).ok
-    found = campaign(type("Hasty", (RecoversSlowly,), {"fault_model": {"time_scale": 0.15}}), 1, plan=plan)
+    found = campaign(RecoversSlowly, 1, plan=plan)
     assert found.stuck and "the timer 'ready' is set to 60 s" in str(found)
     stated = type("Stated", (RecoversSlowly,), {"fault_model": {"time_scale": 60}})
     assert campaign(stated, 1, plan=plan).ok

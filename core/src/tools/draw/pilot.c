@@ -206,10 +206,10 @@ static struct time_scales observe(const struct draw_request *request, struct pil
     return scales;
 }
 
-/* A given plan is never scaled, but the time for recovery must still fit the timers, unless `settle` states it. */
-static bool needs_recovery(const struct draw_request *request) {
+/* A given plan is never scaled, but the default of `settle` must still fit the timers. */
+static bool needs_settle(const struct draw_request *request) {
     const struct specification *claims = protocol_specification(request->protocol);
-    return request->plan && !(claims && claims->settle_given);
+    return request->plan && claims && claims_of_progress(claims) && !claims->settle_given;
 }
 
 struct time_scales pilot_scales(const struct draw_request *request, struct pilot_log log) {
@@ -220,7 +220,7 @@ struct time_scales pilot_scales(const struct draw_request *request, struct pilot
     spec_draw(&first, request, 1);
     bool fixed = time_scale_is_fixed(&first, request);
     spec_free(&first);
-    if (!stated && (!fixed || needs_recovery(request))) return observe(request, log);
+    if (!stated && (!fixed || needs_settle(request))) return observe(request, log);
     if (!fixed) run_pilot(request, stated, log); /* for its broadcasts */
     int64_t scale = stated ? stated : RUN_TIME_SCALE_NS;
     return (struct time_scales){{{scale, 1}}, 1, scale, scale};
