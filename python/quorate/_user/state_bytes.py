@@ -12,7 +12,7 @@ import enum
 import itertools
 from collections import defaultdict, deque
 from functools import lru_cache, partial
-from types import CodeType, EllipsisType
+from types import CodeType, EllipsisType, FunctionType
 from typing import Any, NamedTuple
 
 from quorate._bridge.ffi import state_bytes
@@ -72,6 +72,8 @@ def _glance_substitute(value: Any) -> Any:
         parts = NOTHING_SHARED.describe(value)
     except NotStateError:
         return None
+    if isinstance(parts, Parts) and type(value) is FunctionType:  # its globals may be a whole notebook
+        return FunctionType, value.__code__, value.__closure__, parts.state
     if isinstance(parts, Parts):
         return type(value), parts.args, parts.state
     return _rare_scalar(value) if parts is None else parts

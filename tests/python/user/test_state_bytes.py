@@ -42,6 +42,16 @@ def test_a_glance_changes_with_a_random_graph():
             assert graphs.execute(graph, 5 * seed + step) == told or glance(graph) != before, seed
 
 
+def test_a_glance_at_a_closure_leaves_out_the_variables_of_its_module():
+    module, held = {}, []
+    closure = eval("lambda held: lambda: held", module)(held)
+    before = glance(closure)
+    module["calls"] = 1
+    assert glance(closure) == before
+    held.append(1)
+    assert glance(closure) != before
+
+
 def similar_values():
     one, empty = [], Slotted(None)
     del empty.held
