@@ -28,7 +28,7 @@ struct live_clients {
     struct client_link *links; /* see client_io */
     size_t in_flight;          /* of all clients */
     atomic_size_t busy;        /* clients that are not idle */
-    os_mutex mutex;     /* guards history and counts */
+    os_mutex mutex;            /* guards history and counts */
     struct history history;
     uint64_t history_limit;  /* bytes; 0: it keeps all operations */
     struct capture *capture; /* of the history, or NULL */
