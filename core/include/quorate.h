@@ -306,8 +306,9 @@ QRT_API qrt_status qrt_client_transact(qrt_cluster *c, uint16_t client, const qr
 /* One attempt of a transaction that reads keys before it decides what to write (docs/reference/transactions.md). It
  * collects the steps. Threads may share it. */
 typedef struct qrt_attempt qrt_attempt;
-/* Makes the first attempt, which the caller frees. Conflicts are retried until the cluster's time until_ns. */
-QRT_API qrt_status qrt_client_begin(qrt_cluster *c, int64_t until_ns, qrt_attempt **out);
+/* Makes the first attempt, which the caller frees. Conflicts are retried until the cluster's time until_ns.
+ * again: as in qrt_client_transact. */
+QRT_API qrt_status qrt_client_begin(qrt_cluster *c, int64_t until_ns, bool again, qrt_attempt **out);
 QRT_API void qrt_attempt_free(qrt_attempt **a);
 /* The key as the attempt sees it; the value is valid until the next qrt_attempt_add. If the key is not known, read it
  * with a client, and add the result as QRT_GET. */

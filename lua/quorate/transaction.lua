@@ -94,7 +94,7 @@ end
 function transaction.transact(client, work, named)
    arguments.is(work, "function", "transact takes a function of keys, not a")
    local timeout, cluster = arguments.named(named, "transact", "timeout").timeout, client.cluster
-   local following, pause = cluster:_client_begin(cluster:_deadline(timeout)), 0
+   local following, pause = cluster:_client_begin(cluster:_deadline(timeout), false), 0
    local given, message, name
    while following do
       local attempt <close> = following

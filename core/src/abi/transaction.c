@@ -106,11 +106,11 @@ static qrt_status enter_both(qrt_cluster *c, qrt_attempt *a) {
     return status ? handle_leave(&c->handle, error_set(&c->handle.error, status, "%s", qrt_last_error(a))) : QRT_OK;
 }
 
-QRT_API qrt_status qrt_client_begin(qrt_cluster *c, int64_t until_ns, qrt_attempt **out) {
+QRT_API qrt_status qrt_client_begin(qrt_cluster *c, int64_t until_ns, bool again, qrt_attempt **out) {
     if (!out) return handle_null(c, "out");
     *out = NULL;
     ENTER(c);
-    *out = attempt_wrap((struct attempt){.begun = cluster_now(c->cluster), .until = until_ns});
+    *out = attempt_wrap((struct attempt){.begun = cluster_now(c->cluster), .until = until_ns, .conflicts = again});
     return handle_leave(&c->handle, QRT_OK);
 }
 

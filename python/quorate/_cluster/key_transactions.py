@@ -22,14 +22,16 @@ _CONTENDED = "Each attempt until the timeout met a conflict: raise `timeout`, or
 class _Attempt:
     """Owns a qrt_attempt."""
 
-    def __init__(self, client: Client, timeout: Seconds | None, handle: Handle | None = None) -> None:
+    def __init__(
+        self, client: Client, timeout: Seconds | None, again: bool = False, _handle: Handle | None = None
+    ) -> None:
         self._client = client
         self._timeout = timeout
-        if handle is None:
+        if _handle is None:
             place = ffi.new("qrt_attempt **")
-            client.cluster._call(lib.qrt_client_begin, client.cluster._deadline(timeout), place)
-            handle = Handle(place, lib.qrt_attempt_free)
-        self._handle = handle
+            client.cluster._call(lib.qrt_client_begin, client.cluster._deadline(timeout), again, place)
+            _handle = Handle(place, lib.qrt_attempt_free)
+        self._handle = _handle
         self._ended = False
 
     def __setitem__(self, key: Value, value: Value) -> None:
@@ -72,7 +74,7 @@ class _Attempt:
         if not place[0]:
             conflict.args = (f"{conflict}. {_CONTENDED}",)
             raise conflict
-        return type(self)(self._client, self._timeout, Handle(place, lib.qrt_attempt_free)), pause[0]
+        return type(self)(self._client, self._timeout, True, Handle(place, lib.qrt_attempt_free)), pause[0]
 
 
 class KeyTransaction(_Attempt):
