@@ -84,12 +84,17 @@ def raft(window: int, count: int, synced: bool = False) -> Row:
     return Row("commits/s", partial(measure, ours), "etcd's Raft", partial(measure, etcd))
 
 
+def alone(build: str, window: int, count: int) -> float:
+    """Live Raft of that build, in memory."""
+    return printed(f"{build}/{QUORATE}", window, count, QUORATE_NODE=f"{build}/cmake/quorate-node")
+
+
 def crowded(build: str, window: int, count: int) -> float:
     """Live Raft of that build, in memory, beside a busy process for each core."""
     with ExitStack() as stack:
         for _ in os.sched_getaffinity(0):
             stack.callback(stack.enter_context(subprocess.Popen(["sh", "-c", "while :; do :; done"])).kill)
-        return printed(f"{build}/{QUORATE}", window, count, QUORATE_NODE=f"{build}/cmake/quorate-node")
+        return alone(build, window, count)
 
 
 def search(model: str, size: int, states: int) -> Row:
@@ -180,8 +185,9 @@ def rows(commit: str | None) -> dict[str, Row]:
             unit = "states/s" if "explore" in name else "events/s"
             found[name] = Row(unit, partial(protocol, name), commit, partial(protocol, name, site))
         for load in (1, 8000), (64, 300_000), (512, 800_000):
-            ours, theirs = (partial(crowded, build, *load) for build in (".", f"commits/{commit}"))
-            found[f"busy/{load[0]}"] = Row("commits/s", ours, commit, theirs)
+            for name, side in ("live", alone), ("busy", crowded):
+                ours, theirs = (partial(side, build, *load) for build in (".", f"commits/{commit}"))
+                found[f"{name}/{load[0]}"] = Row("commits/s", ours, commit, theirs)
     return found
 
 
