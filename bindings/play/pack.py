@@ -37,7 +37,7 @@ def source(text: str) -> str:
 
 
 def base85(data: bytes) -> bytes:
-    """Ascii85 for thread.js, 6 % shorter than base64. Its digits begin at "(", and "~}" stand for "<>". So
+    """Ascii85 for unpack.js, 6 % shorter than base64. Its digits begin at "(", and "~}" stand for "<>". So
     no character needs an escape in HTML.
     """
     digits = base64.a85encode(data).replace(b"z", b"!!!!!")
@@ -46,7 +46,7 @@ def base85(data: bytes) -> bytes:
 
 def packed(data: bytes, encode: Callable[[bytes], bytes] = base64.b64encode) -> str:
     """Compress data for unpack.js. Zopfli writes the format of gzip, 5 % smaller."""
-    return encode(zopfli.gzip.compress(data, numiterations=5)).decode()
+    return encode(zopfli.gzip.compress(data, numiterations=5, blocksplittingmax=0)).decode()
 
 
 def check_imports(wasm: bytes) -> None:

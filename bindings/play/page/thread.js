@@ -3,18 +3,6 @@
 
 const PORTION = 20e6; /* ns simulated per request */
 
-/* Decodes what base85 of pack.py has written: five digits are four bytes. */
-function fromBase85(text) {
-  const digits = `${text.replaceAll('~', '<').replaceAll('}', '>')}||||`; /* the highest digit fills the last group */
-  const words = new DataView(new ArrayBuffer(digits.length));
-  for (let at = 0; at < text.length; at += 5) {
-    let word = 0;
-    for (let i = at; i < at + 5; i++) word = word * 85 + digits.charCodeAt(i) - 40;
-    words.setUint32((at / 5) * 4, word);
-  }
-  return words.buffer.slice(0, Math.floor((text.length * 4) / 5));
-}
-
 let simulator; /* sends a request and returns a promise of the answer */
 async function startSimulator() {
   const script = await unpacked('simulator', fromBase85).text();

@@ -17,6 +17,22 @@ static void write_base64(struct buffer *out, const void *data, size_t size) {
     out->size--; /* drops the terminating zero */
 }
 
+/* For fromBase85 of unpack.js; 6 % shorter than base64. "~}" stand for "<>", so no digit needs an escape. */
+static void write_base85(struct buffer *out, const void *data, size_t size) {
+    const uint8_t *bytes = data;
+    for (size_t at = 0; at < size; at += 4) {
+        uint32_t word = 0;
+        uint8_t digits[5];
+        for (size_t i = at; i < at + 4; i++) word = word << 8 | (i < size ? bytes[i] : 0u);
+        for (size_t i = 5; i-- > 0; word /= 85) {
+            digits[i] = (uint8_t)('(' + word % 85);
+            if (digits[i] == '<') digits[i] = '~';
+            if (digits[i] == '>') digits[i] = '}';
+        }
+        buffer_append(out, digits, size - at < 4 ? size - at + 1 : 5);
+    }
+}
+
 static void write_hash(struct buffer *out, const unsigned char *text, size_t size) {
     unsigned char hash[crypto_hash_sha256_BYTES];
     crypto_hash_sha256(hash, text, size);
@@ -35,7 +51,8 @@ static void write_sources(struct buffer *out, const char *what, const unsigned c
     buffer_append(out, theirs, strcspn(theirs, ";\""));
 }
 
-static void write_compressed(struct buffer *out, const char *attributes, struct bytes data) {
+static void write_compressed(struct buffer *out, const char *attributes, struct bytes data,
+                             void (*encode)(struct buffer *out, const void *data, size_t size)) {
     z_stream z = {0};
     CHECK(deflateInit2(&z, 6, Z_DEFLATED, 15 + 16, 9, Z_DEFAULT_STRATEGY) == Z_OK); /* 16: as gzip */
     struct buffer packed = {0};
@@ -46,7 +63,7 @@ static void write_compressed(struct buffer *out, const char *attributes, struct 
     z.avail_in = data.size;
     CHECK(deflate(&z, Z_FINISH) == Z_STREAM_END);
     buffer_printf(out, "<script type=\"application/gzip\" %s>", attributes);
-    write_base64(out, packed.data, z.total_out);
+    encode(out, packed.data, z.total_out);
     buffer_printf(out, "</script>\n");
     deflateEnd(&z);
     buffer_free(&packed);
@@ -69,9 +86,9 @@ void view_page(const struct trace *t, const struct view_run *run, uint64_t most,
     buffer_printf(out,
                   "</style>\n</head>\n<body>\n<noscript>This page shows a run of Quorate, and needs its own script "
                   "for that. It loads nothing.</noscript>\n<main id=\"run\"></main>\n");
-    write_compressed(out, "id=\"model\"", bytes_of(model.data, model.size));
-    if (run->play) write_compressed(out, "id=\"play\"", run->play->page);
-    write_compressed(out, "id=\"page\" data-type=\"module\"", bytes_of(view_script, view_script_size));
+    write_compressed(out, "id=\"model\"", bytes_of(model.data, model.size), write_base64);
+    if (run->play) write_compressed(out, "id=\"play\"", run->play->page, write_base85);
+    write_compressed(out, "id=\"page\" data-type=\"module\"", bytes_of(view_script, view_script_size), write_base64);
     buffer_printf(out, "<script>");
     buffer_append(out, view_unpack, view_unpack_size);
     buffer_printf(out, "</script>\n</body>\n</html>\n");
