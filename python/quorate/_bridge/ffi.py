@@ -14,7 +14,16 @@ from functools import partial
 from operator import attrgetter
 from typing import TYPE_CHECKING, Any, Literal, cast
 
-from quorate._quorate import actions_install, ffi, lib, plain_decode, plain_encode, state_bytes, steps_connect
+from quorate._quorate import (
+    actions_install,
+    ffi,
+    lib,
+    plain_decode,
+    plain_encode,
+    state_bytes,
+    steps_connect,
+    without_gc,
+)
 from quorate.errors import ArgumentError, QuorateError, RangeError, WrongTypeError, error_from
 
 if TYPE_CHECKING:
@@ -42,6 +51,7 @@ __all__ = [
     "to_seconds",
     "view",
     "warn",
+    "without_gc",
 ]
 
 NEVER = 2**63 - 1  # in ns: no deadline
