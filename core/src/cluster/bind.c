@@ -205,6 +205,10 @@ static void warn_of_late_skew(struct cluster *c, const struct directive *d) {
     }
 }
 
+void cluster_warn_of_skews(struct cluster *c, const struct plan *given) {
+    for (size_t i = 0; i < given->count; i++) warn_of_late_skew(c, &given->directives[i]);
+}
+
 void cluster_warn_of_plan(struct cluster *c, const struct plan *given) {
     for (size_t i = 0; i < given->count; i++) {
         struct directive bound = given->directives[i], *d = &bound;

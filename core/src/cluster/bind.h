@@ -15,6 +15,8 @@ qrt_status cluster_apply(struct cluster *c, const struct plan *given, struct err
 void plan_warn_of_names(const struct plan *given, const struct protocol *p);
 /* The same, and also if a fault is proved impossible, or if its "follower" may be no follower. */
 void cluster_warn_of_plan(struct cluster *c, const struct plan *given);
+/* Only the warning of a skew at time 0 that a node's on_start has missed. */
+void cluster_warn_of_skews(struct cluster *c, const struct plan *given);
 /* What else does not lead beside the followers, such as "a witness"; NULL: nothing. */
 const char *cluster_false_follower(struct cluster *c);
 /* Whether a node's status may show that role, other than "leader" and "follower". role may be NULL. */

@@ -25,6 +25,12 @@ def test_an_offset_that_on_start_missed_gives_a_warning(node):
         assert c.node(1).late - c.node(1).early == pytest.approx(5)
 
 
+def test_a_sweep_warns_too():
+    plans = [q.Plan(), q.Plan().skew(1, "5s")]
+    with pytest.warns(UserWarning, match="n1 has already read its wall clock"):
+        q.sweep(Reader, over={"plan": plans}, seeds=1, time=0.1, measure=["messages"], jobs=1)
+
+
 @pytest.mark.filterwarnings("error")
 def test_other_skews_give_none():
     with q.Cluster(Reader) as c:

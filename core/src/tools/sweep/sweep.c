@@ -498,7 +498,7 @@ static bool differs_from_0_6(const struct cluster *c, const struct directive *d)
            (directive_is_drawn(d) && (c->config.founders || d->verb == FAULT_PAUSE || d->effect >= 0));
 }
 
-static void inspect_plans(struct sweep *s, uint64_t point, const struct cluster *c) {
+static void inspect_plans(struct sweep *s, uint64_t point, struct cluster *c) {
     const char *link_axis = NULL;
     int64_t begins = INT64_MAX, heals = -1;
     unsigned streams = 0;
@@ -511,6 +511,7 @@ static void inspect_plans(struct sweep *s, uint64_t point, const struct cluster 
         const struct rpc_options *served = runtime_workload(&c->config);
         if (read && served) warn_of_late_directive(&plan, served);
         plan_warn_of_names(&plan, c->config.protocol);
+        cluster_warn_of_skews(c, &plan);
         if (read && plan_hits_first_sends(&plan)) rows_since(s, ROWS_OF_0_5); /* in 0.4.0 it missed them */
         if (given && is_drawn(given)) rows_since(s, ROWS_OF_0_6);
         streams += read ? plan_draws(&plan) : given != NULL;
