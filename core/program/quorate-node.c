@@ -337,7 +337,6 @@ static int restore(const char *path, const char *from) {
         printf("%s has the folders n1 to n%u with that data: copy each to its host, with this cluster file, and start "
                "the node there\n",
                f->config.data, f->config.node_count);
-        puts("log indexes after the backup are used again: clients must discard those saved for `wait`");
     }
     buffer_free(&held);
     free(f);

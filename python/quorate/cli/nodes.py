@@ -174,8 +174,7 @@ def restore(arguments: argparse.Namespace) -> int:
     """Makes the data folders of a new cluster."""
     held = q.restore(arguments.config, arguments.file)
     made = "the new cluster's data folder has n1, n2, ...: copy each to its host, and start it there"
-    reused = "log indexes after the backup are used again: clients must discard those saved for `wait`"
-    show(arguments, vars(held), f"{held}\n{made}\n{reused}")
+    show(arguments, vars(held), f"{held}\n{made}")
     return 0
 
 
