@@ -10,15 +10,21 @@ from quorate.errors import ArgumentError
 
 _NAMES = {"history": "history.edn", "plot": "plot.svg", "view": "view.html"}
 _PLOT_LABEL = b'aria-label="throughput and latency over time"'  # the same in every release
+_RUN_LABEL = b'"quorate": "'  # the version in a run file
 
 
-def protect_own_files(folder: Path, *more: str) -> None:
+def _contains(file: Path, label: bytes) -> bool:
+    return file.is_file() and label in file.read_bytes()
+
+
+def protect_own_files(folder: Path, *runs: str) -> None:
     """Refuses a directory in which results would replace the user's files. Earlier results may be replaced.
-    They are always written together, so Quorate's plot identifies them."""
-    plot = folder / _NAMES["plot"]
-    if plot.is_file() and _PLOT_LABEL in plot.read_bytes():
-        return
-    if taken := [name for name in (*_NAMES.values(), *more) if (folder / name).is_file()]:
+    The three files are always written together, so Quorate's plot identifies them. A replay writes no run
+    file, so each of `runs` must also be recognised itself."""
+    names = [*_NAMES.values(), *runs]
+    if _contains(folder / _NAMES["plot"], _PLOT_LABEL):
+        names = [name for name in runs if not _contains(folder / name, _RUN_LABEL)]
+    if taken := [name for name in names if (folder / name).is_file()]:
         raise ArgumentError(
             f"the results would replace your own {', '.join(taken)} in {typed(folder)}: "
             "save them in another directory"

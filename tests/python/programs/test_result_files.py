@@ -22,5 +22,9 @@ def test_own_files_stay(name, tmp_path, capsys):
 def test_earlier_results_are_replaced(tmp_path):
     replay = ["replay", str(tmp_path / "run.json"), "--save", str(tmp_path)]
     assert main([*TEST, str(tmp_path)]) == main([*TEST, str(tmp_path)]) == main(replay) == 0
+    run = (tmp_path / "run.json").read_text()
+    (tmp_path / "run.json").write_text('{"mine": 1}')
+    assert main([*TEST, str(tmp_path)]) == 2 and (tmp_path / "run.json").read_text() == '{"mine": 1}'
+    (tmp_path / "run.json").write_text(run)
     (tmp_path / "plot.svg").write_text("mine")
     assert main(replay) == 2 and (tmp_path / "plot.svg").read_text() == "mine"
