@@ -8,7 +8,7 @@ from __future__ import annotations
 
 from collections import deque
 from collections.abc import Callable, Iterable, Mapping
-from contextlib import AbstractContextManager, nullcontext
+from contextlib import AbstractContextManager, nullcontext, suppress
 from functools import partial
 from typing import TYPE_CHECKING, Any
 from weakref import ref
@@ -55,6 +55,7 @@ from quorate._results.display import counted, report_html
 from quorate._results.plots import Between, Led, plot_of
 from quorate.errors import (
     ArgumentError,
+    ForkedError,
     FullError,
     NoLeaderError,
     NotFoundError,
@@ -286,7 +287,8 @@ class Cluster(Faults, Led, ClusterSlips):
         Traces, histories and arrays that you took from the cluster stay valid.
         """
         if not self._handle.closed and run_report.wanted():
-            run_report.note(self.hash, {})
+            with suppress(ForkedError):  # the parent reports its own cluster
+                run_report.note(self.hash, {})
         was_open = not self._handle.closed
         self._handle.close()
         if was_open:

@@ -25,6 +25,10 @@ def watch() -> None:
     last["watching"] = True
 
 
+def stop_watching() -> None:
+    last.pop("watching", None)
+
+
 def note_outcome(report: Mapping[str, Any], cluster: Hashable = None) -> None:
     """Keeps the outcome of every result, for --strict. A cluster's check replaces its earlier one."""
     if last.get("watching") and "outcome" in report:

@@ -163,6 +163,7 @@ def _run_python(script: Path, arguments: list[str], to_stderr: bool) -> tuple[in
         code = NOT_DONE
     finally:
         sys.argv, sys.path[:] = before
+        run_report.stop_watching()
     return code, run_report.last
 
 

@@ -229,8 +229,11 @@ def test_closed_handles():
     assert len(trace) >= 0 and trace.svg()
 
 
-def test_after_fork_in_the_child():
+@pytest.mark.parametrize("reported", [False, True])
+def test_after_fork_in_the_child(reported, monkeypatch, tmp_path):
     """A child of fork(2) is refused, and its end does not harm the parent's cluster."""
+    if reported:  # as under `quorate run`
+        monkeypatch.setenv("QUORATE_REPORT", str(tmp_path / "report.json"))
     with q.Cluster("raft") as c:
         c.run(0.5)
         before = c.fingerprint
@@ -240,9 +243,9 @@ def test_after_fork_in_the_child():
             try:
                 c.run(1)
             except q.ForkedError as error:
+                c.close()
                 code = 0 if "fork" in str(error) else 2
             finally:
-                c.close()
                 os._exit(code)
         assert os.waitstatus_to_exitcode(os.waitpid(child, 0)[1]) == 0
         assert c.fingerprint == before
