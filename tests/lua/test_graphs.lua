@@ -141,14 +141,15 @@ function TestGraphs.test_keys_and_digests()
 end
 
 function TestGraphs.test_a_digest_ignores_temporary_keys()
-   local node = { a = { 1 }, b = { 2 }, [100] = 1, [200] = 2, [300] = 3 }
+   -- No strings as keys: Lua orders them differently in each process, and the order must change here.
+   local node = { [400] = { 1 }, [500] = { 2 }, [100] = 1, [200] = 2, [300] = 3 }
    local key, digest = core.state_key(node), core.state_digest(node)
    for i = 1, 200 do
       node[-(i % 100)] = i <= 100 or nil
    end
    lu.assertNotEquals(core.state_key(node), key)
    lu.assertEquals(core.state_digest(node), digest)
-   node.a, node.b = node.b, node.a
+   node[400], node[500] = node[500], node[400]
    lu.assertNotEquals(core.state_digest(node), digest)
 end
 
