@@ -83,6 +83,19 @@ class Overload:
             self.finish(*operation)
         self.check_proposals(proposals)
 
+    def leaders_log(self):
+        """For up to 1.5 s after a kill, the status may still name the killed node as the leader."""
+        logs = []
+
+        def answers():
+            assert all(process.poll() is None for process in self.nodes.running.values())
+            with contextlib.suppress(q.NodeDownError):
+                logs.append(self.admin.log(self.admin.wait_leader()))
+            return logs
+
+        assert eventually(answers)
+        return logs[0]
+
     def check_proposals(self, proposals):
         indices = {}
         for value, pending in proposals.items():
@@ -92,7 +105,7 @@ class Overload:
         assert eventually(
             lambda: all(n.applied >= max(indices.values(), default=1) for n in self.admin.status().nodes)
         )
-        log = self.admin.log(self.admin.wait_leader())
+        log = self.leaders_log()
         for value in proposals:
             found = [entry["index"] for entry in log if entry.get("value") == value]
             assert len(found) <= 1
