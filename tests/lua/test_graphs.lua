@@ -141,15 +141,17 @@ function TestGraphs.test_keys_and_digests()
 end
 
 function TestGraphs.test_a_digest_ignores_temporary_keys()
-   -- No strings as keys: Lua orders them differently in each process, and the order must change here.
-   local node = { [400] = { 1 }, [500] = { 2 }, [100] = 1, [200] = 2, [300] = 3 }
+   -- Lua orders strings differently in each process, so only the order of `numbers` is sure to change.
+   local numbers = { [400] = { 1 }, [500] = { 2 }, [100] = 1, [200] = 2, [300] = 3 }
+   local node = { a = { 1 }, b = { 2 }, numbers = numbers }
    local key, digest = core.state_key(node), core.state_digest(node)
    for i = 1, 200 do
       node[-(i % 100)] = i <= 100 or nil
+      numbers[-(i % 100)] = i <= 100 or nil
    end
    lu.assertNotEquals(core.state_key(node), key)
    lu.assertEquals(core.state_digest(node), digest)
-   node[400], node[500] = node[500], node[400]
+   node.a, node.b = node.b, node.a
    lu.assertNotEquals(core.state_digest(node), digest)
 end
 
