@@ -2,6 +2,7 @@
 #include "components/machine/coordination.h"
 
 #include "abi/cluster.h"
+#include "cluster/wait_index.h"
 
 static qrt_status submit(qrt_cluster *q, uint16_t client, enum feature feature, struct coordination *what,
                          uint64_t *ticket) {
@@ -35,7 +36,10 @@ static qrt_status submit_wait(qrt_cluster *c, uint16_t client, struct coordinati
                               size_t size, uint64_t *ticket) {
     if (check_name(c, what.kind == COORDINATION_WAIT ? "key" : "prefix", key, size)) return c->handle.error.status;
     what.rest = bytes_of(key, size);
-    return submit(c, client, FEATURE_WAITS, &what, ticket);
+    what.index = wait_index_to_log(c->cluster, what.index);
+    qrt_status status = submit(c, client, FEATURE_WAITS, &what, ticket);
+    if (!status) cluster_proposal(c->cluster, *ticket, &c->handle.error)->waits = true;
+    return status;
 }
 
 QRT_API qrt_status qrt_client_wait(qrt_cluster *c, uint16_t client, const uint8_t *key, size_t key_size, uint64_t since,

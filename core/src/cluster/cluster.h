@@ -24,6 +24,7 @@ struct proposal {      /* a ticket of the cluster: a proposal on its way to a le
     uint64_t inner;    /* the runtime's ticket; 0: not yet at any node */
     uint16_t node;     /* the requested node; 0: the leader */
     bool operation;    /* of a client */
+    bool waits;        /* for a change of keys: see wait_index.h */
     size_t told;       /* 1 + bytes of the proposal and its answer, once its result was returned; 0: not yet */
     struct blob *data; /* of operations: only for a versioned store, without the value */
     int64_t made;
@@ -60,6 +61,8 @@ struct cluster {
     void *protocol_options;
     struct machine_class machine; /* a user's own, when config.machine points here */
     char machine_name[64];
+    uint64_t life; /* of standalone nodes: see wait_index.h */
+    bool knows_life;
     const struct runtime_class *class;
     void *runtime;
     struct checkers *checkers;

@@ -9,6 +9,7 @@
 #include "cluster/json/work.h"
 #include "cluster/proposal_times.h"
 #include "cluster/versioned.h"
+#include "cluster/wait_index.h"
 #include "node/shard/txn_commands.h"
 
 #define FULL_PAUSE_NS 50000000 /* before a proposal that met a full disk is made again */
@@ -356,6 +357,7 @@ qrt_status cluster_result(struct cluster *c, uint64_t ticket, qrt_result *result
     int64_t latency = t.answered > p->made ? t.answered - p->made : 0;
     uint16_t who = c->remote && t.leader ? t.leader : t.node; /* a client proposed it, but users expect the node */
     *result = (qrt_result){t.status, who, t.leader, t.term, t.index, latency, data.data, data.size};
+    if (p->waits) result->index = wait_index_to_user(c, t.index);
     say_result(&t, c->config.protocol, e);
     if (t.status == QRT_EFULL && !t.leader) say_full(c, &t, e);
     if (t.status == QRT_EUNKNOWN && (t.node > QRT_CLIENT || c->config.protocol->versioned) && e) say_cause(c, p, &t, e);

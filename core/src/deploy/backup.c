@@ -120,8 +120,7 @@ qrt_status backup_read(const char *path, struct backup *b, struct store_identity
 
 /* ---- reporting ---- */
 
-static void tell(const char *path, const struct backup *b, const struct checkpoint_loaded *loaded, const char *caveat,
-                 struct buffer *out) {
+static void tell(const char *path, const struct backup *b, const struct checkpoint_loaded *loaded, struct buffer *out) {
     char when[32] = "";
     time_t seconds = (time_t)b->time;
     struct tm utc;
@@ -130,8 +129,8 @@ static void tell(const char *path, const struct backup *b, const struct checkpoi
                *machine = fixed_options_value(&b->terms, "machine");
     char *text =
         mem_format("%s: the cluster %s up to entry %" PRIu64 " of term %" PRIu64
-                   ", with every write acknowledged before %s UTC; %" PRIu64 " bytes, and its checksums are correct%s",
-                   path, b->cluster, loaded->index, loaded->term, when, b->size, caveat);
+                   ", with every write acknowledged before %s UTC; %" PRIu64 " bytes, and its checksums are correct",
+                   path, b->cluster, loaded->index, loaded->term, when, b->size);
     json_t *o = json_pack("{s:s, s:s, s:s, s:I, s:I, s:I, s:i, s:I, s:s, s:s}", "cluster", b->cluster, "protocol",
                           protocol, "machine", machine ? machine : "", "index", (json_int_t)loaded->index, "term",
                           (json_int_t)loaded->term, "time", (json_int_t)b->time, "node", b->node, "size",
@@ -146,7 +145,7 @@ qrt_status backup_tell(const char *path, struct buffer *out, struct error *e) {
     struct checkpoint_loaded loaded;
     struct store_identity store;
     qrt_status status = backup_read(path, b, &store, &loaded, e);
-    if (!status) tell(path, b, &loaded, "", out);
+    if (!status) tell(path, b, &loaded, out);
     checkpoint_drop(&loaded);
     free(b);
     return status;
@@ -198,8 +197,7 @@ qrt_status backup_restore(const struct deploy_file *f, const char *path, struct 
     if (!status) status = founding_fits(&f->config, c->config.protocol, &b->terms, b->cluster, store.cluster_id, e);
     if (!status) status = read_again(path, c, &loaded, &recall, e);
     if (!status) status = found_from_backup(&f->config, b, &loaded, &recall, e);
-    const char *caveat = "\nlog indexes after the backup are used again: clients must discard those saved for `wait`";
-    if (!status) tell(path, b, &loaded, caveat, out);
+    if (!status) tell(path, b, &loaded, out);
     recall_free(&recall);
     checkpoint_drop(&loaded);
     cluster_free(c);

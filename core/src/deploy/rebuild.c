@@ -209,8 +209,6 @@ static void report_loss(const struct rebuild *r, struct buffer *out) {
     buffer_printf(out, nodes && r->count >= nodes
                            ? "These are the folders of all nodes, so no more can be recovered.\n"
                            : "If more of them can be started, or more folders are available, use those.\n");
-    buffer_printf(out, "The indexes of lost writes are used again, so a `wait` with such an index can miss a change: "
-                       "clients must discard the indexes that they have saved.\n");
 }
 
 static void report(const struct rebuild *r, struct buffer *out) {

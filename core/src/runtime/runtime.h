@@ -168,6 +168,7 @@ struct node_view { /* one node, as users see it */
     uint16_t metrics_port; /* live: where its metrics are served; 0: nowhere */
     uint64_t restarts;     /* live: how often it was started again */
     int64_t sync;          /* live: the mean time of its latest syncs, ns; 0: no recent sync */
+    uint64_t life;         /* by hand: of its cluster (deploy/member.h) */
     struct protocol_status status;
     struct face_row row;
     struct host_counts counts;

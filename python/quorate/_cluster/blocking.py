@@ -24,7 +24,7 @@ class Change(NamedTuple):
 
     Attributes:
         value: The key's value, or None if the key is absent. A wait for a prefix always gives None.
-        index: The log index to pass as `since` to the next call of `wait`.
+        index: The index to pass as `since` to the next call of `wait`.
     """
 
     value: str | None

@@ -154,14 +154,12 @@ def test_from_the_shell(saved: Saved, tmp_path: Path, capsys: pytest.CaptureFixt
     assert main(["backup", "--check", str(saved.file)]) == 0
     assert "with every write acknowledged before" in capsys.readouterr().out
     assert main(["restore", "--config", str(saved.new("third")), str(saved.file)]) == 0
-    assert "copy each to its host" in (out := capsys.readouterr().out)
+    assert "copy each to its host" in capsys.readouterr().out
     program = node_command("run", "x", 1)[0]
     made = subprocess.run(
         [program, "restore", saved.new("fourth"), saved.file], capture_output=True, text=True, check=False
     )
     assert made.returncode == 0 and "copy each to its host" in made.stdout, made.stderr
-    assert "saved for `wait`" in out and "saved for `wait`" in made.stdout
-    assert "saved for `wait`" in str(q.restore(saved.new("fifth"), saved.file))
     assert sorted(p.name for p in (saved.file.parent / "fourth").iterdir()) == ["n1", "n2", "n3"]
     assert main(["backup", "--config", str(saved.hand.file), str(tmp_path / "x")]) != 0  # no node is up
     assert not list(tmp_path.iterdir())

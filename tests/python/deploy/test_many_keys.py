@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import os
+import shutil
 import subprocess
 import sys
 from collections.abc import Callable, Iterator, Sequence
@@ -108,6 +109,44 @@ def test_bound_keys_end_with_the_locks_of_the_old_cluster(hand: Releases, how: s
         r.put("a/new", "1", lock=r.lock("worker", ttl=3600, timeout=PATIENCE))
         hand.kill(r.wait_leader(PATIENCE))
         assert r.get("a/new") == "1"
+
+
+@pytest.mark.parametrize("how", ["restore", "rebuild"])
+def test_an_index_of_an_earlier_cluster_ends_a_wait_at_once(hand: Releases, how: str) -> None:
+    backup, copy, text = hand.folder / "orders.backup", hand.folder / "copy", hand.file.read_text("utf-8")
+    with hand.connect() as r:
+        r.put("a/1", "saved")
+        r.backup(backup)
+        leader = r.wait_leader(PATIENCE)
+    hand.close()
+    shutil.copytree(hand.folder / f"data/n{leader}", copy)
+    hand.restart(earlier=())
+    indexes = []
+    for name in ("second", "third"):  # both begin with the same data
+        with hand.connect() as r:
+            for _ in range(20):
+                r.put("a/1", "lost")
+            indexes.append(r.wait("a/1").index)
+        hand.close()
+        hand.file.write_text(text.replace('"orders"', f'"{name}"\ndata = "{name}"'), encoding="utf-8")
+        if how == "restore":
+            q.restore(hand.file, backup)
+        else:
+            subprocess.run([hand.command("run", 1)[0], "rebuild", hand.file, copy, "--yes"], check=True)
+        hand.restart(earlier=())
+        with hand.connect() as r, hand.connect() as other:
+            r.wait_leader(PATIENCE)
+            r.wait("filler")  # the leader remembers changes from here on
+            fill_a_snapshot(r)  # the log is now longer than the lost one
+            for since in indexes:
+                assert r.wait("a/1", since, timeout=0).value == "saved"
+                own = r.wait(prefix="a/", since=since, timeout=0).index
+            with pytest.raises(q.WaitTimeout):
+                other.wait("a/1", own, timeout=0)
+            waiting = other.start_wait("a/1", own, timeout=PATIENCE)
+            r.put("a/1", "new")
+            assert waiting.result(PATIENCE).value == "new" and own < waiting.result().index < 2**53
+            indexes.append(own - 100)
 
 
 def test_the_replay_of_nodes_does_not_check_what_it_cannot_follow(tmp_path: Path) -> None:

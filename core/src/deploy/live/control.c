@@ -46,6 +46,7 @@ static void ask_status(struct question *q) {
     v.refused = atomic_load(&q->live->net.refused); /* its thread publishes them only at its next input */
     v.shut = atomic_load(&q->live->net.shut);
     v.unaccepted = atomic_load(&q->live->net.unaccepted);
+    v.life = deploy_of(q->live)->locks.life;
     join_show(q->live, &v);
     verify_show(q->live, &v);
     skips_show(q->live, &v);

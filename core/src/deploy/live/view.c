@@ -34,6 +34,7 @@ static const struct field fields[] = {
     FIELD("memory_budget", memory_budget, NUMBER),
     FIELD("metrics_port", metrics_port, NUMBER),
     FIELD("restarts", restarts, NUMBER),
+    FIELD("life", life, NUMBER),
     FIELD("sync", sync, NUMBER),
     FIELD("role", status.role, NUMBER),
     FIELD("term", status.term, NUMBER),
