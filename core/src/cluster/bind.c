@@ -190,17 +190,14 @@ const char *cluster_false_follower(struct cluster *c) {
     return runtime_witnesses(&c->config) ? "a witness" : NULL;
 }
 
-/* An offset at time 0 looks as if the clock had always been wrong, but the nodes have started before it. */
 static void warn_of_late_skew(struct cluster *c, const struct directive *d) {
-    if (d->verb != FAULT_SKEW || !d->offset_ns || d->at || d->timing == FAULT_EVERY) return;
     const struct protocol_user *user = c->config.protocol->user;
-    if (!user || !user->node || c->config.options.runtime != RUNTIME_SIM || cluster_now(c)) return;
+    if (!user || !user->node || c->config.options.runtime != RUNTIME_SIM) return;
+    if (!directive_skews_at_start(d, cluster_now(c))) return;
     for (uint16_t node = 1; node <= c->config.options.nodes; node++) {
         const void *state = d->target != FAULT_NODE || d->node == node ? cluster_view(c, node).state : NULL;
         if (!state || !user->node(state).has_read_wall) continue;
-        warning_set("n%u has already read its wall clock without the offset: on_start runs before a 'skew' at time 0. "
-                    "Read the clock in a timer, or give the skew a later time if the clock should jump",
-                    node);
+        warning_set(SKEW_MISSED, node);
         return;
     }
 }

@@ -15,6 +15,9 @@ qrt_status cluster_apply(struct cluster *c, const struct plan *given, struct err
 void plan_warn_of_names(const struct plan *given, const struct protocol *p);
 /* The same, and also if a fault is proved impossible, or if its "follower" may be no follower. */
 void cluster_warn_of_plan(struct cluster *c, const struct plan *given);
+#define SKEW_MISSED                                                                                                  \
+    "n%u has already read its wall clock without the offset: nodes start before a 'skew' at time 0. Read the clock " \
+    "after time 0, or give the skew a later time if the clock should jump"
 /* Only the warning of a skew at time 0 that a node's on_start has missed. */
 void cluster_warn_of_skews(struct cluster *c, const struct plan *given);
 /* What else does not lead beside the followers, such as "a witness"; NULL: nothing. */

@@ -7,6 +7,7 @@
 #include "check/atomic.h"
 #include "check/primary.h"
 #include "client/rpc/clients.h"
+#include "cluster/bind.h"
 #include "cluster/breach.h"
 #include "cluster/json/directives.h"
 #include "cluster/program.h"
@@ -138,6 +139,12 @@ static void add_dead_nodes(struct cluster *c, struct outcome *o) {
                        (int)strcspn(n.why_raised, "\n"), n.why_raised);
 }
 
+static void add_missed_skew(const struct cluster *c, struct outcome *o) {
+    struct runtime_counts n;
+    c->class->counts(c->runtime, &n);
+    if (n.unskewed) outcome_caveat(o, CAVEAT_NOT_MODELLED, "a skew began too late\n  " SKEW_MISSED, n.unskewed);
+}
+
 static void add_lost_writes(const struct cluster *c, struct outcome *o) {
     struct primary_losses lost = primary_losses_of(c->checkers);
     if (lost.entries)
@@ -208,6 +215,7 @@ struct outcome cluster_outcome(struct cluster *c) {
     add_unreached(c, &o);
     caveat_of_breach(c, cluster_breach(c), &o);
     add_mapped_files(c, &o);
+    add_missed_skew(c, &o);
     return o;
 }
 
@@ -220,5 +228,6 @@ json_t *cluster_seed_caveats(const struct cluster *c) {
     add_liveness(c, &o);
     caveat_of_breach(c, cluster_planned_breach(c), &o);
     add_mapped_files(c, &o);
+    add_missed_skew(c, &o);
     return o.caveats;
 }

@@ -204,6 +204,10 @@ struct directive {
     uint32_t outcome; /* 1 + the place of its record (fault/outcome.h); 0: it has no record */
     uint32_t stream;  /* keys what its firings draw, beside its id: see faults_fresh_streams */
 };
+/* An offset at time 0 looks as if the clock had always been wrong, but the nodes have started before it. */
+static inline bool directive_skews_at_start(const struct directive *d, int64_t now) {
+    return d->verb == FAULT_SKEW && d->offset_ns && !d->at && d->timing != FAULT_EVERY && !now;
+}
 static inline bool fault_takes_messages(uint8_t verb) {
     return verb == FAULT_LOSE || verb == FAULT_POSTPONE || verb == FAULT_DUPLICATE;
 }

@@ -140,6 +140,7 @@ struct runtime_counts {
     uint16_t late_node;
     uint64_t missed, missed_message; /* a search's steps whose message was not under way; of the first, its id */
     int64_t last_arrival;            /* simulated: of a message that a fault has touched. It may lie in the future */
+    uint16_t unskewed;               /* simulated: a node that read its wall clock before a given skew at time 0 */
 };
 
 #define INJECTED_MAX 512
@@ -167,8 +168,8 @@ struct node_view { /* one node, as users see it */
     uint64_t memory, memory_budget;
     uint16_t metrics_port; /* live: where its metrics are served; 0: nowhere */
     uint64_t restarts;     /* live: how often it was started again */
-    int64_t sync;          /* live: the mean time of its latest syncs, ns; 0: no recent sync */
     uint64_t life;         /* by hand: of its cluster (deploy/member.h) */
+    int64_t sync;          /* live: the mean time of its latest syncs, ns; 0: no recent sync */
     struct protocol_status status;
     struct face_row row;
     struct host_counts counts;

@@ -194,6 +194,16 @@ static bool take_due(struct sim *s, struct fault_action *a) {
     return false;
 }
 
+static void note_missed_skew(struct sim *s, const struct directive *d) {
+    const struct protocol_user *user = s->config.protocol->user;
+    if (!d->given || !directive_skews_at_start(d, s->now) || !user || !user->node) return;
+    for (uint16_t i = 1; i <= node_count(s) && !s->counts.unskewed; i++) {
+        const struct host *h = &s->nodes[i].host;
+        bool skewed = h->up && h->instance_count && (d->target != FAULT_NODE || d->node == i);
+        if (skewed && user->node(h->instances->state).has_read_wall) s->counts.unskewed = i;
+    }
+}
+
 void sim_fault_tick(struct sim *s) {
     struct fault_action a;
     s->fault_queued = ALARM_NEVER;
@@ -202,6 +212,7 @@ void sim_fault_tick(struct sim *s) {
         s->harms += fault_verb_undo(a.directive.verb) != 0;
         qrt_event e = director_event(&a, s->now);
         trace_emit(&s->trace, &e);
+        note_missed_skew(s, &a.directive);
         if (!a.applied) sim_act(s, &a);
         if (a.directive.verb != FAULT_HEAL || a.directive.hold || a.directive.timing == FAULT_DURING) continue;
         if (s->held) sim_release(s);
