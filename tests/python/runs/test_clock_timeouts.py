@@ -1,5 +1,6 @@
 """A campaign cannot see a timeout that is a comparison with the clock, and says so."""
 
+import inspect
 from typing import ClassVar
 
 import pytest
@@ -25,7 +26,15 @@ class NoClock(Stamps):
 def test_a_pass_says_that_such_timeouts_were_not_tested(jobs):
     found = q.campaign(Stamps, seeds=4, events=300, jobs=jobs)
     assert found.ok and "reads its clock" in found.warnings[0] and "time_scale" in str(found)
-    assert not found.searchable
+    assert not found.searchable and str(found).count("time_scale") == 1
+    assert "timer-not-outlasted" in [caveat["kind"] for caveat in found.outcome["caveats"]]
+
+
+def test_an_exam_names_who_can_set_the_time_scale(tmp_path):
+    (tmp_path / "exam.py").write_text('judged_by = ""\nseeds = 4\nevents = 300\n')
+    (tmp_path / "stamps.py").write_text("import quorate as q\n" + inspect.getsource(Stamps))
+    (grade,) = q.mark(tmp_path / "stamps.py", tmp_path / "exam.py")
+    assert "the author of the exam can set time_scale" in str(grade)
 
 
 @pytest.mark.parametrize("protocol", [Scaled, NoClock])

@@ -652,13 +652,15 @@ static void warn_of_differences(const struct campaign *c, json_t *root) {
     add_warning(root, program_differs(c->asked.request.protocol));
 }
 
+static bool clock_is_untested(const struct campaign *c, char text[ERROR_TEXT_MAX]) {
+    return !c->failure_count && timing_clock_warning(&c->asked.timing, grade_is_exam(c->asked.grade), text);
+}
+
 static void add_timing(const struct campaign *c, json_t *root) {
     char warning[ERROR_TEXT_MAX];
     json_object_set_new(root, "time_scales", timing_scales(&c->asked.timing));
     if (timing_warning(&c->asked.timing, warning)) add_warning(root, warning);
-    /* A student cannot change the fault model of an exam. */
-    if (!c->failure_count && !grade_is_exam(c->asked.grade) && timing_clock_warning(&c->asked.timing, warning))
-        add_warning(root, warning);
+    if (clock_is_untested(c, warning)) add_warning(root, warning);
     if (has(root, "stuck") && timing_explains_stuck(&c->asked.timing, warning)) add_warning(root, warning);
 }
 
@@ -751,6 +753,8 @@ static struct outcome outcome_of_seeds(const struct campaign *c, const json_t *r
     char timer[ERROR_TEXT_MAX];
     if (timing_warning(&c->asked.timing, timer))
         outcome_caveat(&o, CAVEAT_TIMER_NOT_OUTLASTED, "a timer is longer than every fault\n  %s", timer);
+    if (clock_is_untested(c, timer))
+        outcome_caveat(&o, CAVEAT_TIMER_NOT_OUTLASTED, "timeouts that read the clock may be untested\n  %s", timer);
     /* A failure names its own broken assumption. */
     for (size_t i = 0; kinds[i] && !c->failure_count; i++) {
         const json_t *caveat = json_object_get(c->caveats, kinds[i]);

@@ -127,10 +127,11 @@ bool timing_warning(const struct timing *t, char text[ERROR_TEXT_MAX]) {
     return true;
 }
 
-bool timing_clock_warning(const struct timing *t, char text[ERROR_TEXT_MAX]) {
+bool timing_clock_warning(const struct timing *t, bool exam, char text[ERROR_TEXT_MAX]) {
     if (!t->clock_read || !t->longest_fault) return false;
     text_format(text, ERROR_TEXT_MAX,
                 "the protocol reads its clock, and the faults were fitted only to its timers. If a longer timeout is a "
-                "comparison with the clock, it was not tested: set time_scale in the fault model to that timeout");
+                "comparison with the clock, it was not tested: %s time_scale in the fault model to that timeout",
+                exam ? "the author of the exam can set" : "set");
     return true;
 }

@@ -25,4 +25,4 @@ bool timing_explains_stuck(const struct timing *t, char text[ERROR_TEXT_MAX]);
 /* Writes the warning of the longest timer that no fault has outlasted. False: there is no such timer. */
 bool timing_warning(const struct timing *t, char text[ERROR_TEXT_MAX]);
 /* Writes the warning of timeouts that are comparisons with a clock. False: it does not apply. */
-bool timing_clock_warning(const struct timing *t, char text[ERROR_TEXT_MAX]);
+bool timing_clock_warning(const struct timing *t, bool exam, char text[ERROR_TEXT_MAX]);
