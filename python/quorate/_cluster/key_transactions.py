@@ -36,6 +36,7 @@ class _Attempt(Finalized):
             _handle = Handle(place, lib.qrt_attempt_free)
         self._handle = _handle
         self._entered = self._ended = False
+        self._read_after_end: dict[bytes, bytes | None] = {}
 
     def __setitem__(self, key: Value, value: Value) -> None:
         self._add((lib.QRT_PUT, encode_value(key), encode_value(value), None))
@@ -44,9 +45,13 @@ class _Attempt(Finalized):
         self._add((lib.QRT_DELETE, encode_value(key), None, None))
 
     def _enter(self) -> None:
-        """A later block begins afresh. A nested one would commit the same writes twice."""
+        """A later block begins afresh, except for the reads since the last one, on which its writes may
+        depend. A nested block would commit the same writes twice."""
         if self._ended:
+            reads = self._read_after_end
             _Attempt.__init__(self, self._client, self._timeout)
+            for name, value in reads.items():
+                self._learn(name, value)
         if self._entered:
             raise UsageError("this transaction is already open, in `with` or transact: drop the inner `with`")
         self._entered = True
@@ -67,7 +72,10 @@ class _Attempt(Finalized):
         value, size = ffi.new("const uint8_t **"), ffi.new("size_t *")
         with self._handle.held():
             self._handle.call(lib.qrt_attempt_get, name, len(name), known, present, value, size)
-            return known[0], _text(bytes_at(value[0], size[0]) if present[0] else None)
+            found = bytes_at(value[0], size[0]) if present[0] else None
+        if self._ended and known[0]:
+            self._read_after_end[name] = found
+        return known[0], _text(found)
 
     def _learn(self, name: bytes, value: bytes | None) -> str | None:
         self._add((lib.QRT_GET, name, None, value))

@@ -41,3 +41,17 @@ def test_work_cannot_commit_by_itself():
         with pytest.raises(q.UsageError, match="already open"):
             client.transact(count, timeout=1)
         assert client.scan() == []
+
+
+@pytest.mark.parametrize("key", ["old", "new"])
+def test_a_second_block_validates_the_reads_before_it(key):
+    with q.Cluster("raft", seed=1) as c:
+        client = c.client()
+        with client.transaction() as t:
+            t["old"] = "0"
+        client.put("new", "0")
+        count = int(t[key])
+        client.put(key, "100")
+        with pytest.raises(q.Conflict), t:
+            t[key] = str(count + 1)
+        assert client.get(key) == "100"
