@@ -212,7 +212,9 @@ def _check_save(arguments: argparse.Namespace) -> None:
             f"--save is for the logs of a program or a server, and {file} has neither: leave it out"
         )
     if arguments.save:
-        protect_own_files(Path(arguments.save))
+        options = json.loads(file_text(Path(file))).get("options")
+        named = options.get("node_names", "") if isinstance(options, dict) else ""
+        protect_own_files(Path(arguments.save), str(named).replace(",", " ").split())
 
 
 def _replayed(file: Path, save: str | None) -> q.Cluster:

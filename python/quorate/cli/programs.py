@@ -190,7 +190,7 @@ def test(arguments: argparse.Namespace) -> int:
     fields |= {"options": _options(arguments), "plan": arguments.plan and Plan.load(arguments.plan)}
     spec = campaigns.campaign_spec(program, arguments.seeds, fields)
     run = campaigns.run_file(spec, arguments.seed)  # refuses wrong flags before anything is written
-    protect_own_files(folder, "run.json")
+    protect_own_files(folder, _names(arguments), "run.json")
     campaigns.Campaign({**spec, "save": str(folder)}).close()  # it hides the directory from servers
     folder.mkdir(parents=True, exist_ok=True)
     many = _campaign({**spec, "save": str(folder)}) if arguments.seeds > 1 else None

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from collections.abc import Iterable
 from pathlib import Path
 
 import quorate as q
@@ -9,22 +10,25 @@ from quorate.cli.output import typed
 from quorate.errors import ArgumentError
 
 _NAMES = {"history": "history.edn", "plot": "plot.svg", "view": "view.html"}
-_PLOT_LABEL = b'aria-label="throughput and latency over time"'  # the same in every release
-_RUN_LABEL = b'"quorate": "'  # the version in a run file
+_LABELS = {  # each is in that file in every release
+    "plot.svg": b'aria-label="throughput and latency over time"',
+    "view.html": b"This page shows a run of Quorate",
+    "run.json": b'"quorate": "',
+}
 
 
-def _contains(file: Path, label: bytes) -> bool:
-    return file.is_file() and label in file.read_bytes()
+def _is_ours(file: Path) -> bool:
+    return file.is_file() and _LABELS[file.name] in file.read_bytes()
 
 
-def protect_own_files(folder: Path, *runs: str) -> None:
+def protect_own_files(folder: Path, nodes: Iterable[str], *runs: str) -> None:
     """Refuses a directory in which results would replace the user's files. Earlier results may be replaced.
-    The three files are always written together, so Quorate's plot identifies them. A replay writes no run
-    file, so each of `runs` must also be recognised itself."""
-    names = [*_NAMES.values(), *runs]
-    if _contains(folder / _NAMES["plot"], _PLOT_LABEL):
-        names = [name for name in runs if not _contains(folder / name, _RUN_LABEL)]
-    if taken := [name for name in names if (folder / name).is_file()]:
+    A history and the files of `nodes`, which the user has named, have no label. They count as earlier results
+    only beside Quorate's plot and view. `runs` are the run files that will be written."""
+    names = [name for name in ("plot.svg", "view.html", *runs) if not _is_ours(folder / name)]
+    if "plot.svg" in names or "view.html" in names:
+        names += ["history.edn", *(node + ending for node in nodes for ending in (".log", ".files", ".root"))]
+    if taken := [name for name in names if (folder / name).exists()]:
         raise ArgumentError(
             f"the results would replace your own {', '.join(taken)} in {typed(folder)}: "
             "save them in another directory"

@@ -3,6 +3,7 @@
 from pathlib import Path
 
 import pytest
+import quorate as q
 from quorate.cli import main
 
 pytestmark = pytest.mark.linux("it runs programs")
@@ -16,6 +17,23 @@ def test_own_files_stay(name, tmp_path, capsys):
     assert main([*TEST, str(tmp_path)]) == 2
     assert f"your own {name}" in capsys.readouterr().err
     assert {file.name: file.read_text() for file in tmp_path.iterdir()} == {name: "mine"}
+
+
+@pytest.mark.parametrize("name", ["app.log", "app.files/notes", "app.root/notes"])
+def test_own_files_with_the_name_of_a_node_stay(name, tmp_path, capsys):
+    (tmp_path / name).parent.mkdir(exist_ok=True)
+    (tmp_path / name).write_text("mine")
+    assert main(["test", "--bin", str(ECHO), "-w", "echo", "--nodes", "app", "--save", str(tmp_path)]) == 2
+    assert f"your own {name.split('/')[0]}" in capsys.readouterr().err
+    assert (tmp_path / name).read_text() == "mine"
+
+
+def test_a_plot_that_the_user_has_saved_is_no_earlier_result(tmp_path):
+    with q.Cluster("raft") as c:
+        c.load(duration=0.5)
+        (tmp_path / "plot.svg").write_text(c.plot_svg(), encoding="utf-8")
+    (tmp_path / "history.edn").write_text("mine")
+    assert main([*TEST, str(tmp_path)]) == 2 and (tmp_path / "history.edn").read_text() == "mine"
 
 
 @pytest.mark.slow
