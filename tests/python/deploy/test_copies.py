@@ -182,6 +182,15 @@ def test_a_doubt_is_stored_once_the_disk_allows_it(tmp_path):
 
 
 @pytest.mark.slow
+def test_a_damaged_doubt_stops_the_node(tmp_path):
+    with closing(ByHand(tmp_path, 1)) as hand:
+        hand.kill(1)
+        (tmp_path / "data/n1/doubted").write_text('[{"node": 2, "at')
+        hand.start(1)
+        assert hand.running[1].wait(PATIENCE) > 0 and "doubted cannot be read" in hand.said(1)
+
+
+@pytest.mark.slow
 @pytest.mark.parametrize("protocol", ["raft", "multi-paxos"])
 @pytest.mark.parametrize("down", [(), (2,), (1, 2)], ids=["running", "one-down", "cold"])
 def test_a_copy_stays_out_of_a_quiet_cluster(tmp_path, protocol, down):

@@ -57,13 +57,20 @@ static uint64_t objections_hash(const struct quarantine *q) {
     return hash;
 }
 
-static void objections_load(struct quarantine *q) {
+/* Only a missing file means that there is no doubt. */
+static qrt_status objections_load(struct quarantine *q, struct error *e) {
     char *path = mem_format("%s/doubted", q->directory);
     struct buffer text = {0};
     struct error ignored;
     size_t i;
     json_t *one,
         *all = file_read(path, DOUBTED_SIZE_MAX, &text, &ignored) ? NULL : text_to_json(text.data, text.size, 0, NULL);
+    qrt_status status = QRT_OK;
+    if (!json_is_array(all) && os_about(path, &(struct os_about){0}))
+        status = error_set(e, QRT_ECORRUPT,
+                           "%.300s cannot be read, so this node may have the data of another cluster: move its data "
+                           "directory away, and start the node with --lost-data",
+                           path);
     json_array_foreach(all, i, one) {
         json_int_t node = json_integer_value(json_object_get(one, "node"));
         if (node < 1 || node > NODE_LAST) continue;
@@ -75,6 +82,7 @@ static void objections_load(struct quarantine *q) {
     json_decref(all);
     buffer_free(&text);
     free(path);
+    return status;
 }
 
 static void objections_save(struct quarantine *q) {
@@ -105,14 +113,15 @@ void quarantine_save_again(struct quarantine *q) {
     if (q->unsaved) objections_save(q);
 }
 
-struct quarantine *quarantine_new(struct live *l, const struct folder *f) {
+struct quarantine *quarantine_new(struct live *l, const struct folder *f, struct error *e) {
     const struct deploy_config *c = deploy_of(l)->config;
     struct quarantine *q = mem_zero(1, sizeof *q + (live_node_count(l) + 1u) * sizeof *q->peers);
     q->live = l;
     q->folder = f;
     deploy_folder(c, deploy_own(c), "", q->directory);
-    objections_load(q);
-    return q;
+    if (!objections_load(q, e)) return q;
+    free(q);
+    return NULL;
 }
 
 /* ---- provenance ---- */

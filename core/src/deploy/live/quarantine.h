@@ -10,8 +10,8 @@
 #include "deploy/live/folder.h"
 #include "deploy/live/node.h"
 
-/* The main thread. f: kept. The caller frees the result with free. */
-struct quarantine *quarantine_new(struct live *l, const struct folder *f);
+/* The main thread. f: kept. The caller frees the result with free. NULL: `doubted` is damaged. */
+struct quarantine *quarantine_new(struct live *l, const struct folder *f, struct error *e);
 /* Answers the peer's question with this node's provenance. */
 void quarantine_say(struct quarantine *q, const struct request *question);
 void quarantine_hear_provenance(struct quarantine *q, uint16_t peer, json_t *message);
