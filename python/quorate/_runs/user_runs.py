@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Generator, Iterable, Iterator, Mapping, Sequence
-from contextlib import AbstractContextManager, closing, nullcontext, redirect_stdout, suppress
+from contextlib import AbstractContextManager, closing, nullcontext, redirect_stdout
 from functools import partial
 from io import StringIO
 from typing import Any
@@ -143,13 +143,14 @@ class OwnRuns:
 
     def _copy_differs(self, kind: type[Node], seed: int) -> str | None:
         """The same for a class of a notebook. With None, the core also repeats the seed in this process."""
-        with suppress(QuorateError, OSError):  # cloudpickle is missing, or cannot copy the class
+        try:
             return twice_by_value(kind, seed, self._spec).text or None
-        warn(
-            f"{kind.__name__} could not run in a fresh process, so determinism was not tested with another "
-            "order of sets: define the class at the top level of a file"
-        )
-        return None
+        except (QuorateError, OSError) as error:  # cloudpickle is missing, or cannot copy the class
+            warn(
+                f"{kind.__name__} could not run in a fresh process, so determinism was not tested with "
+                f"another order of sets: define the class at the top level of a file. The cause: {error}"
+            )
+            return None
 
     def shared(self, run: SeedRun) -> str:
         """What the nodes share in the run's seed, or ""."""
