@@ -35,7 +35,7 @@ class _Attempt(Finalized):
             client.cluster._call(lib.qrt_client_begin, client.cluster._deadline(timeout), again, place)
             _handle = Handle(place, lib.qrt_attempt_free)
         self._handle = _handle
-        self._entered = self._ended = False
+        self._entered = self._ended = self._failed = False
         self._read_after_end: dict[bytes, bytes | None] = {}
 
     def __setitem__(self, key: Value, value: Value) -> None:
@@ -67,7 +67,10 @@ class _Attempt(Finalized):
             self._finalize = partial(warnings.warn, _DROPPED)
 
     def _look_up(self, name: bytes) -> tuple[bool, str | None]:
-        """Whether the attempt knows the key, and its value."""
+        """Whether the attempt knows the key, and its value. After a failed block, the store has the value."""
+        if self._failed:
+            _Attempt.__init__(self, self._client, self._timeout)
+            self._ended = True
         known, present = ffi.new("bool *"), ffi.new("bool *")
         value, size = ffi.new("const uint8_t **"), ffi.new("size_t *")
         with self._handle.held():
@@ -83,7 +86,7 @@ class _Attempt(Finalized):
 
     def _commit(self, error: BaseException | None = None) -> Pending[Any] | None:
         """Ends the block. An interrupt or an error of the library does not come from the values read."""
-        self._ended, self._finalize = True, NOTHING
+        self._ended, self._failed, self._finalize = True, True, NOTHING
         if isinstance(error, QuorateError) or not isinstance(error, Exception | None):
             return None
         cluster, client, ticket = self._client.cluster, self._client._open_id(), ffi.new("uint64_t *")
@@ -137,6 +140,7 @@ class KeyTransaction(_Attempt):
     def __exit__(self, _kind: object, error: BaseException | None, _traceback: object) -> None:
         if commit := self._commit(error):
             commit.result(self._timeout)
+        self._failed = error is not None
 
 
 class AwaitableKeyTransaction(_Attempt):
@@ -155,6 +159,7 @@ class AwaitableKeyTransaction(_Attempt):
     async def __aexit__(self, _kind: object, error: BaseException | None, _traceback: object) -> None:
         if commit := self._commit(error):
             await commit.aio.result(self._timeout)
+        self._failed = error is not None
 
 
 def start_reads(client: Client, keys: Iterable[Value]) -> Pending[list[str | None]]:

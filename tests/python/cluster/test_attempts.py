@@ -55,3 +55,22 @@ def test_a_second_block_validates_the_reads_before_it(key):
         with pytest.raises(q.Conflict), t:
             t[key] = str(count + 1)
         assert client.get(key) == "100"
+
+
+def test_a_failed_block_leaves_no_values_behind():
+    with q.Cluster("raft", seed=1) as c:
+        client = c.client()
+        client.put("n", "10")
+        t = client.transaction()
+        with pytest.raises(q.Conflict), t:
+            t["n"], t["paid"] = str(int(t["n"]) + 1), "yes"
+            client.put("n", "100")
+        assert "paid" not in t and t["n"] == "100"
+        with pytest.raises(KeyError), t:
+            t["paid"] = "yes"
+            t["absent"]
+        assert "paid" not in t
+        count = int(t["n"])
+        with t:
+            t["n"] = str(count + 1)
+        assert client.scan() == [("n", "101")]
