@@ -142,6 +142,10 @@ static void add_without_outcome(struct outcome *o, const json_t *r) {
     else if (has(r, "unknown"))
         outcome_caveat(o, CAVEAT_HISTORY_UNKNOWN, "a history could not be checked");
     outcome_idle(o, json_object_get(r, "idle"));
+    json_array_foreach(json_object_get(r, "hints"), i, p) {
+        if (strstr(text_of(p), ADVICE_TIME_SCALE))
+            outcome_caveat(o, CAVEAT_TIMER_NOT_OUTLASTED, "a timeout may be untested\n  %s", text_of(p));
+    }
 }
 
 /* Whether a part is unknown follows from its caveats again, because their effects depend on the kind of run. */

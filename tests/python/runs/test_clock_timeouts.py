@@ -41,3 +41,9 @@ def test_an_exam_names_who_can_set_the_time_scale(tmp_path):
 def test_no_warning_with_a_time_scale_or_without_a_clock(protocol):
     found = q.campaign(protocol, seeds=4, events=300)
     assert found.ok and "reads its clock" not in str(found)
+
+
+def test_a_grade_has_the_caveat():
+    with pytest.raises(AssertionError, match="reads its clock"):
+        q.grade(Stamps, seeds=4, events=300).assert_ok()
+    q.grade(Scaled, seeds=4, events=300).assert_ok()
