@@ -279,9 +279,9 @@ def test_hand_ins_in_lua(tmp_path, monkeypatch):
     files = write(tmp_path / "all", {"a.lua": LUA_COUNTER, "loops.lua": loops, "raises.lua": raises})
     (exam,) = write(tmp_path, {"exam.py": "seeds, events, nodes = 1, 200, 3\n" + SAME_TOTAL})
     marks = q.mark(tmp_path / "all", exam)
-    assert (marks["a"].points, marks["a"].hints) == (3, ()) and "totals are {1: " in marks["a"][
-        "same-total"
-    ].text
+    assert marks["a"].points == 3 and "totals are {1: " in marks["a"]["same-total"].text
+    (hint,) = marks["a"].hints
+    assert "reads its clock" in hint
     assert "endless loop? (loops.lua, line 2)" in marks["loops"].hints[0]
     assert "raises.lua:2: attempt" in marks["raises"]["no-exception"].text
     native = (
