@@ -28,7 +28,7 @@ from quorate.cli.flags import (
 )
 from quorate.cli.lua_runs import is_lua, lua_campaign, repeated
 from quorate.cli.output import EXIT, check_data, exit_code, show, tell, typed, worded
-from quorate.cli.result_files import protect_own_files, save_results
+from quorate.cli.result_files import list_results, numbered, protect_own_files, save_results
 from quorate.errors import (
     ArgumentError,
     NotFoundError,
@@ -212,9 +212,15 @@ def _check_save(arguments: argparse.Namespace) -> None:
             f"--save is for the logs of a program or a server, and {file} has neither: leave it out"
         )
     if arguments.save:
-        options = json.loads(file_text(Path(file))).get("options")
-        named = options.get("node_names", "") if isinstance(options, dict) else ""
-        protect_own_files(Path(arguments.save), str(named).replace(",", " ").split())
+        protect_own_files(Path(arguments.save), _nodes_of(json.loads(file_text(Path(file)))))
+
+
+def _nodes_of(run: dict[str, Any]) -> list[str]:
+    """The names of a run's nodes. If the run file is wrong, the core says so later."""
+    options = run["options"] if isinstance(run.get("options"), dict) else {}
+    count = str(options.get("nodes"))
+    named = str(options.get("node_names", "")).replace(",", " ").split()
+    return named or numbered(int(count) if count.isdecimal() and len(count) < 6 else 0)
 
 
 def _replayed(file: Path, save: str | None) -> q.Cluster:
@@ -226,6 +232,7 @@ def _replayed(file: Path, save: str | None) -> q.Cluster:
         run["options"]["logs"] = save
     cluster = replay_anyway(file, run)
     cluster.check()
+    list_results(Path(save), _nodes_of(run))
     save_results(cluster, Path(save))
     tell(f"logs, history, plot and view are in {typed(save)}")
     return cluster

@@ -23,7 +23,7 @@ from quorate._runs.replays import replay_begun, replay_steps
 from quorate.cli import flags
 from quorate.cli.command import Parser
 from quorate.cli.output import check_data, exit_code, show, tell, typed
-from quorate.cli.result_files import protect_own_files, save_results
+from quorate.cli.result_files import list_results, numbered, protect_own_files, save_results
 from quorate.errors import ArgumentError, RangeError
 
 # The flags that set the option of the same name: metavar and help.
@@ -190,9 +190,11 @@ def test(arguments: argparse.Namespace) -> int:
     fields |= {"options": _options(arguments), "plan": arguments.plan and Plan.load(arguments.plan)}
     spec = campaigns.campaign_spec(program, arguments.seeds, fields)
     run = campaigns.run_file(spec, arguments.seed)  # refuses wrong flags before anything is written
-    protect_own_files(folder, _names(arguments), "run.json")
+    names = _names(arguments) or ([] if services else numbered(nodes))  # the core protects services' logs
+    protect_own_files(folder, names, "run.json")
     campaigns.Campaign({**spec, "save": str(folder)}).close()  # it hides the directory from servers
     folder.mkdir(parents=True, exist_ok=True)
+    list_results(folder, names or services.split(","))
     many = _campaign({**spec, "save": str(folder)}) if arguments.seeds > 1 else None
     failures = [] if many is None else [*many.report["violations"], *many.stuck]
     failures.sort(key=lambda f: f["seed"])
@@ -282,7 +284,7 @@ def _one_seed(
     count = int(run["options"]["nodes"])
     if arguments.log_stderr:
         given = options["node_names"].replace(",", " ").split()
-        _print_logs(folder, given[:count] or [f"n{number}" for number in range(count)])
+        _print_logs(folder, given[:count] or numbered(count))
     seed, kind = int(run["seed"]), "real" if real_time else "virtual"
     nodes = counted(count, "node")
     title = f"{run['protocol']}: {arguments.workload} on {nodes}, seed {seed}, in {kind} time"

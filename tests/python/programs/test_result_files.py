@@ -46,3 +46,36 @@ def test_earlier_results_are_replaced(tmp_path):
     (tmp_path / "run.json").write_text(run)
     (tmp_path / "plot.svg").write_text("mine")
     assert main(replay) == 2 and (tmp_path / "plot.svg").read_text() == "mine"
+
+
+@pytest.mark.parametrize("name", ["n0.log", "n0.files/notes", "n0.root/notes"])
+def test_own_files_with_the_name_of_a_numbered_node_are_kept(name, tmp_path, capsys):
+    (tmp_path / name).parent.mkdir(exist_ok=True)
+    (tmp_path / name).write_text("mine")
+    (tmp_path / "n0.old.log").write_text("mine too")
+    kept = name.replace("n0", "n0.old2" if name == "n0.log" else "n0.old")
+    assert main([*TEST, str(tmp_path)]) == 0 and f"kept as {kept.split('/')[0]}" in capsys.readouterr().err
+    assert (tmp_path / kept).read_text() == "mine" and (tmp_path / "n0.old.log").read_text() == "mine too"
+
+
+@pytest.mark.slow
+def test_own_files_beside_earlier_results_stay(tmp_path, capsys):
+    first, second = tmp_path / "first", tmp_path / "second"
+    replay = ["replay", str(first / "run.json"), "--save", str(second)]
+    assert main([*TEST, str(first)]) == main(replay) == 0
+    (first / "view.html").unlink()
+    assert main([*TEST, str(first)]) == main(replay) == 0 and "your own" not in capsys.readouterr().err
+    for file in (first / "app.log", first / "n1.log", second / "history.edn"):
+        file.write_text("mine")
+    assert main(replay) == 2 and (second / "history.edn").read_text() == "mine"
+    echo = ["test", "--bin", str(ECHO), "-w", "echo", "--time-limit", "1", "--save", str(first)]
+    assert main([*echo, "--nodes", "app"]) == 2 and (first / "app.log").read_text() == "mine"
+    assert main([*echo, "--node-count", "2"]) == 0 and (first / "n1.old.log").read_text() == "mine"
+
+
+@pytest.mark.slow
+def test_results_without_a_list_are_replaced(tmp_path):
+    """As Quorate 0.6 left them."""
+    assert main([*TEST, str(tmp_path)]) == 0
+    (tmp_path / ".quorate-results-too.list").unlink()
+    assert main([*TEST, str(tmp_path)]) == 0 and not list(tmp_path.glob("*.old*"))
