@@ -18,6 +18,7 @@ if TYPE_CHECKING:
 T = TypeVar("T")
 _Step = tuple[int, bytes, bytes | None, bytes | None]  # operation, key, value, expected
 _CONTENDED = "Each attempt until the timeout met a conflict: raise `timeout`, or let all writers take a lock"
+_CHANGED = "a key that was read between two blocks has changed, so nothing is written: run the block again"
 _DROPPED = "a transaction was never committed, so nothing was written: use `with client.transaction() as t`"
 
 
@@ -37,6 +38,7 @@ class _Attempt(Finalized):
         self._handle = _handle
         self._entered = self._ended = self._failed = False
         self._read_after_end: dict[bytes, bytes | None] = {}
+        self._carried: dict[bytes, bytes | None] = {}  # from before this block, which must read them again
 
     def __setitem__(self, key: Value, value: Value) -> None:
         self._add((lib.QRT_PUT, encode_value(key), encode_value(value), None))
@@ -52,6 +54,7 @@ class _Attempt(Finalized):
             _Attempt.__init__(self, self._client, self._timeout)
             for name, value in reads.items():
                 self._learn(name, value)
+            self._carried = reads
         if self._entered:
             raise UsageError("this transaction is already open, in `with` or transact: drop the inner `with`")
         self._entered = True
@@ -78,15 +81,19 @@ class _Attempt(Finalized):
             found = bytes_at(value[0], size[0]) if present[0] else None
         if self._ended and known[0]:
             self._read_after_end[name] = found
-        return known[0], _text(found)
+        return known[0] and name not in self._carried, _text(found)
 
     def _learn(self, name: bytes, value: bytes | None) -> str | None:
+        if self._carried.get(name, value) != value:
+            raise Conflict(_CHANGED)
+        self._carried.pop(name, None)
         self._add((lib.QRT_GET, name, None, value))
         return self._look_up(name)[1]
 
     def _commit(self, error: BaseException | None = None) -> Pending[Any] | None:
         """Ends the block. An interrupt or an error of the library does not come from the values read."""
         self._ended, self._failed, self._finalize = True, True, NOTHING
+        self._carried = {}
         if isinstance(error, QuorateError) or not isinstance(error, Exception | None):
             return None
         cluster, client, ticket = self._client.cluster, self._client._open_id(), ffi.new("uint64_t *")

@@ -74,3 +74,19 @@ def test_a_failed_block_leaves_no_values_behind():
         with t:
             t["n"] = str(count + 1)
         assert client.scan() == [("n", "101")]
+
+
+def test_a_second_block_sees_no_stale_value():
+    with q.Cluster("raft", seed=1) as c:
+        client = c.client()
+        with client.transaction() as t:
+            t["n"] = "0"
+        assert t["n"] == "0"
+        with t:
+            assert t["n"] == "0"
+        assert t["n"] == "0"
+        client.put("n", "100")
+        with pytest.raises(q.Conflict, match="between two blocks"), t:
+            t["n"]
+        with t:
+            assert t["n"] == "100"
