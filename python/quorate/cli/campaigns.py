@@ -6,6 +6,8 @@ import argparse
 import json
 import sys
 import time
+from collections.abc import Iterator
+from contextlib import contextmanager
 from pathlib import Path
 from typing import Any
 
@@ -28,7 +30,7 @@ from quorate.cli.flags import (
 )
 from quorate.cli.lua_runs import is_lua, lua_campaign, repeated
 from quorate.cli.output import EXIT, check_data, exit_code, show, tell, typed, worded
-from quorate.cli.result_files import list_results, numbered, protect_own_files, save_results
+from quorate.cli.result_files import listing_results, nodes_of, protect_own_files, save_results
 from quorate.errors import (
     ArgumentError,
     NotFoundError,
@@ -212,30 +214,24 @@ def _check_save(arguments: argparse.Namespace) -> None:
             f"--save is for the logs of a program or a server, and {file} has neither: leave it out"
         )
     if arguments.save:
-        protect_own_files(Path(arguments.save), _nodes_of(json.loads(file_text(Path(file)))))
+        protect_own_files(Path(arguments.save), nodes_of(json.loads(file_text(Path(file)))))
 
 
-def _nodes_of(run: dict[str, Any]) -> list[str]:
-    """The names of a run's nodes. If the run file is wrong, the core says so later."""
-    options = run["options"] if isinstance(run.get("options"), dict) else {}
-    count = str(options.get("nodes"))
-    named = str(options.get("node_names", "")).replace(",", " ").split()
-    return named or numbered(int(count) if count.isdecimal() and len(count) < 6 else 0)
-
-
-def _replayed(file: Path, save: str | None) -> q.Cluster:
+@contextmanager
+def _replayed(file: Path, save: str | None) -> Iterator[q.Cluster]:
     """The nodes' files are written when the cluster is closed."""
     if not save:
-        return replay_anyway(file)
+        with replay_anyway(file) as cluster:
+            yield cluster
+        return
     run = json.loads(file_text(file))
     if isinstance(run.get("options"), dict):  # else the core says what is wrong
         run["options"]["logs"] = save
-    cluster = replay_anyway(file, run)
-    cluster.check()
-    list_results(Path(save), _nodes_of(run))
-    save_results(cluster, Path(save))
-    tell(f"logs, history, plot and view are in {typed(save)}")
-    return cluster
+    with listing_results(Path(save), nodes_of(run)), replay_anyway(file, run) as cluster:
+        cluster.check()
+        save_results(cluster, Path(save))
+        tell(f"logs, history, plot and view are in {typed(save)}")
+        yield cluster
 
 
 def replay_arguments(sub: Parser) -> None:
@@ -414,7 +410,8 @@ def shrink(arguments: argparse.Namespace) -> int:
         run = q.shrink(path, arguments.keep, seconds=arguments.seconds)
     out.write_text(json.dumps(run, indent=1) + "\n", encoding="utf-8", newline="\n")
     if arguments.save:
-        _replayed(out, arguments.save).close()
+        with _replayed(out, arguments.save):
+            pass
     counts = run["shrunk"]
     runs = counted(counts["tries"], "run")
     lines = [f"{counted(counts['from'], 'directive')}, now {counts['to']}, after {runs}"]

@@ -23,7 +23,7 @@ from quorate._runs.replays import replay_begun, replay_steps
 from quorate.cli import flags
 from quorate.cli.command import Parser
 from quorate.cli.output import check_data, exit_code, show, tell, typed
-from quorate.cli.result_files import list_results, numbered, protect_own_files, save_results
+from quorate.cli.result_files import listing_results, nodes_of, protect_own_files, save_results
 from quorate.errors import ArgumentError, RangeError
 
 # The flags that set the option of the same name: metavar and help.
@@ -190,17 +190,17 @@ def test(arguments: argparse.Namespace) -> int:
     fields |= {"options": _options(arguments), "plan": arguments.plan and Plan.load(arguments.plan)}
     spec = campaigns.campaign_spec(program, arguments.seeds, fields)
     run = campaigns.run_file(spec, arguments.seed)  # refuses wrong flags before anything is written
-    names = _names(arguments) or ([] if services else numbered(nodes))  # the core protects services' logs
-    protect_own_files(folder, names, "run.json")
+    names = services.split(",") if services else nodes_of(run)
+    protect_own_files(folder, [] if services else names, "run.json")  # the core protects services' logs
     campaigns.Campaign({**spec, "save": str(folder)}).close()  # it hides the directory from servers
     folder.mkdir(parents=True, exist_ok=True)
-    list_results(folder, names or services.split(","))
     many = _campaign({**spec, "save": str(folder)}) if arguments.seeds > 1 else None
     failures = [] if many is None else [*many.report["violations"], *many.stuck]
     failures.sort(key=lambda f: f["seed"])
     if failures:
         run = {**failures[0]["run"], "hash": run["hash"], "violated": []}  # it is judged afresh
-    data, report, lines = _one_seed(arguments, run, folder, twice=many is None)
+    with listing_results(folder, names):
+        data, report, lines = _one_seed(arguments, run, folder, twice=many is None)
     parts = [report]
     if many is not None:
         # The campaign includes the seed that is shown. But in real time, its second run may be the worse one.
@@ -284,7 +284,7 @@ def _one_seed(
     count = int(run["options"]["nodes"])
     if arguments.log_stderr:
         given = options["node_names"].replace(",", " ").split()
-        _print_logs(folder, given[:count] or numbered(count))
+        _print_logs(folder, given[:count] or [f"n{number}" for number in range(count)])
     seed, kind = int(run["seed"]), "real" if real_time else "virtual"
     nodes = counted(count, "node")
     title = f"{run['protocol']}: {arguments.workload} on {nodes}, seed {seed}, in {kind} time"

@@ -6,9 +6,11 @@ import hashlib
 import os
 import re
 import shutil
-from collections.abc import Iterable, Sequence
+from collections.abc import Iterable, Iterator, Mapping
+from contextlib import contextmanager, suppress
 from itertools import count
 from pathlib import Path
+from typing import Any
 
 import quorate as q
 from quorate.cli.output import tell, typed
@@ -21,69 +23,92 @@ _LABELS = {  # each is in that file in every release
     "run.json": b'"quorate": "',
 }
 _LIST = ".quorate-results-too.list"  # of the results that have no label; this name hides it from servers
+_WRITING = "writing"  # in that list, in place of a fingerprint
 
 
 def _is_ours(file: Path) -> bool:
     return file.is_file() and _LABELS[file.name] in file.read_bytes()
 
 
-def numbered(nodes: int) -> list[str]:
-    """The names of nodes that the user has not named."""
-    return [f"n{number}" for number in range(nodes)]
+def nodes_of(run: Mapping[str, Any]) -> list[str]:
+    """The names of a run's nodes. If the run file is wrong, the core says so later."""
+    options = run["options"] if isinstance(run.get("options"), dict) else {}
+    nodes = int(text) if re.fullmatch(r"[0-9]{1,5}", text := str(options.get("nodes"))) else 0
+    named = str(options.get("node_names", "")).replace(",", " ").split()
+    return named[: nodes or None] or [f"n{number}" for number in range(nodes)]
 
 
-def _files_of(nodes: Iterable[str]) -> list[str]:
-    return [node + ending for node in nodes for ending in (".log", ".files", ".root")]
+def _unlabelled(nodes: Iterable[str]) -> list[str]:
+    return ["history.edn", *(node + ending for node in nodes for ending in (".log", ".files", ".root"))]
 
 
-def _history_entry(folder: Path) -> str:
-    history = folder / "history.edn"
-    return f"history.edn {hashlib.sha256(history.read_bytes()).hexdigest()}" if history.is_file() else ""
+def _fingerprint(path: Path) -> str:
+    """Of a file's content, or of the names and sizes of the files in a directory."""
+    digest = hashlib.sha256()
+    if path.is_file():
+        with path.open("rb") as file:
+            while block := file.read(1 << 20):
+                digest.update(block)
+    for folder, _, names in sorted(os.walk(path)):
+        for entry in (Path(folder, name) for name in sorted(names)):
+            with suppress(OSError):  # a node may leave a directory that its user cannot enter
+                digest.update(os.fsencode(f"{entry.relative_to(path)} {entry.lstat().st_size}\0"))
+    return digest.hexdigest()
 
 
-def _listed(folder: Path) -> list[str]:
-    return (folder / _LIST).read_text("utf-8", "replace").splitlines() if (folder / _LIST).is_file() else []
+def _listed(folder: Path) -> dict[str, str]:
+    lines = (folder / _LIST).read_text("utf-8", "replace").splitlines() if (folder / _LIST).is_file() else []
+    return {name: state for state, _, name in (line.partition(" ") for line in lines)}
 
 
-def _keep(file: Path) -> None:
+def _list(folder: Path, entries: Mapping[str, str]) -> None:
+    if folder.is_dir():
+        states = {**_listed(folder), **entries}
+        text = "".join(f"{state} {name}\n" for name, state in states.items() if state)
+        (folder / _LIST).write_text(text, encoding="utf-8", newline="\n")
+
+
+def _keep(file: Path) -> str:
     names = (f"{file.stem}.old{number if number > 1 else ''}{file.suffix}" for number in count(1))
     kept = next(path for path in map(file.with_name, names) if not os.path.lexists(path))
     if file.is_dir():
         file.rename(kept)
     else:
         shutil.copy2(file, kept)  # the core knows the test.log of Quorate 0.6 by the log beside it
-    tell(f"the results replace {typed(file)}, which may be your own: it is kept as {kept.name}")
+    return kept.name
 
 
-def protect_own_files(folder: Path, nodes: Sequence[str], *runs: str) -> None:
+def protect_own_files(folder: Path, nodes: Iterable[str], *runs: str) -> None:
     """Lets the results replace earlier results only. `runs` are the run files that will be written.
-    It refuses a directory with the user's files. But an interrupted run of Quorate 0.6 left n0.log and so on
-    without a list, and its directory must still be accepted. So these files are kept under other names."""
-    names = [name for name in ("plot.svg", "view.html", *runs) if not _is_ours(folder / name)]
+    It refuses a directory with the user's files. It keeps a file under another name if that may also be a
+    result: one that has changed, or one of Quorate 0.6, which wrote no list."""
+    taken = [name for name in ("plot.svg", "view.html", *runs) if not _is_ours(folder / name)]
     listed = _listed(folder)
-    unknown = [name for name in _files_of(nodes) if name not in listed and (folder / name).exists()]
-    named = [name for name in unknown if not re.fullmatch(r"n\d+\.\w+", name)]
-    has_run = not {"plot.svg", "view.html"} & {*names} and any(folder.glob("*.log"))
-    if has_run and not listed:  # Quorate 0.6 has completed a run here
-        unknown = named
-    else:
-        names += named
-        names += ["history.edn"] if _history_entry(folder) not in listed else []
-    if taken := [name for name in names if (folder / name).exists()]:
+    doubtful: list[str] = []
+    completed = not listed and not {"plot.svg", "view.html"} & {*taken} and any(folder.glob("*.log"))
+    for name in _unlabelled(nodes):
+        if not (folder / name).exists() or listed.get(name) in (_WRITING, _fingerprint(folder / name)):
+            continue
+        may_be_result = name in listed or completed or re.fullmatch(r"n\d+\.\w+", name)
+        (doubtful if may_be_result else taken).append(name)
+    if taken := [name for name in taken if (folder / name).exists()]:
         raise ArgumentError(
             f"the results would replace your own {', '.join(taken)} in {typed(folder)}: "
             "save them in another directory"
         )
-    for name in unknown:
-        _keep(folder / name)
+    if kept := [_keep(folder / name) for name in doubtful]:
+        tell(f"files in {typed(folder)} that may be your own are kept as {', '.join(kept)}")
 
 
-def list_results(folder: Path, nodes: Iterable[str] = ()) -> None:
-    """Records that the history, and the files of these nodes, are results."""
-    entries = {entry for entry in _listed(folder) if not entry.startswith("history.edn ")}
-    entries |= {*_files_of(nodes), _history_entry(folder)} - {""}
-    text = "".join(f"{entry}\n" for entry in sorted(entries))
-    (folder / _LIST).write_text(text, encoding="utf-8", newline="\n")
+@contextmanager
+def listing_results(folder: Path, nodes: Iterable[str]) -> Iterator[None]:
+    """Lists the history and the files of these nodes as results, also if the block fails or is killed."""
+    paths = {name: folder / name for name in _unlabelled(nodes)}
+    _list(folder, dict.fromkeys(paths, _WRITING))
+    try:
+        yield
+    finally:
+        _list(folder, {name: _fingerprint(path) if path.exists() else "" for name, path in paths.items()})
 
 
 def save_results(cluster: q.Cluster, folder: Path) -> dict[str, str]:
@@ -92,5 +117,4 @@ def save_results(cluster: q.Cluster, folder: Path) -> dict[str, str]:
         texts = {"plot": cluster.plot_svg(), "history": history.edn(), "view": cluster.trace.html()}
     for kind, text in texts.items():
         (folder / _NAMES[kind]).write_text(text, encoding="utf-8", errors="surrogateescape", newline="\n")
-    list_results(folder)
     return {kind: str(folder / name) for kind, name in _NAMES.items()}

@@ -67,15 +67,27 @@ def test_own_files_beside_earlier_results_stay(tmp_path, capsys):
     assert main([*TEST, str(first)]) == main(replay) == 0 and "your own" not in capsys.readouterr().err
     for file in (first / "app.log", first / "n1.log", second / "history.edn"):
         file.write_text("mine")
-    assert main(replay) == 2 and (second / "history.edn").read_text() == "mine"
+    assert main(replay) == 0 and (second / "history.old.edn").read_text() == "mine"
     echo = ["test", "--bin", str(ECHO), "-w", "echo", "--time-limit", "1", "--save", str(first)]
     assert main([*echo, "--nodes", "app"]) == 2 and (first / "app.log").read_text() == "mine"
+    assert main([*TEST, str(first), "--option", "node_names=app"]) == 2
     assert main([*echo, "--node-count", "2"]) == 0 and (first / "n1.old.log").read_text() == "mine"
 
 
 @pytest.mark.slow
-def test_results_without_a_list_are_replaced(tmp_path):
+def test_results_without_a_list_are_kept_once(tmp_path):
     """As Quorate 0.6 left them."""
     assert main([*TEST, str(tmp_path)]) == 0
     (tmp_path / ".quorate-results-too.list").unlink()
-    assert main([*TEST, str(tmp_path)]) == 0 and not list(tmp_path.glob("*.old*"))
+    assert main([*TEST, str(tmp_path)]) == main([*TEST, str(tmp_path)]) == 0
+    assert sorted(file.name for file in tmp_path.glob("*.old*")) == ["history.old.edn", "n0.old.log"]
+
+
+@pytest.mark.slow
+def test_own_files_in_the_place_of_results_are_kept(tmp_path):
+    assert main([*TEST, str(tmp_path)]) == 0
+    (tmp_path / "n0.files").mkdir()
+    for name in ("n0.log", "n0.files/notes"):
+        (tmp_path / name).write_text("mine")
+    assert main([*TEST, str(tmp_path)]) == 0
+    assert (tmp_path / "n0.old.log").read_text() == (tmp_path / "n0.old.files/notes").read_text() == "mine"
