@@ -80,23 +80,18 @@ def _keep(file: Path) -> str:
 
 def protect_own_files(folder: Path, nodes: Iterable[str], *runs: str) -> None:
     """Lets the results replace earlier results only. `runs` are the run files that will be written.
-    It refuses a directory with the user's files. It keeps a file under another name if that may also be a
-    result: one that has changed, or one of Quorate 0.6, which wrote no list."""
-    taken = [name for name in ("plot.svg", "view.html", *runs) if not _is_ours(folder / name)]
-    listed = _listed(folder)
-    doubtful: list[str] = []
-    completed = not listed and not {"plot.svg", "view.html"} & {*taken} and any(folder.glob("*.log"))
-    for name in _unlabelled(nodes):
-        if not (folder / name).exists() or listed.get(name) in (_WRITING, _fingerprint(folder / name)):
-            continue
-        may_be_result = name in listed or completed or re.fullmatch(r"n\d+\.\w+", name)
-        (doubtful if may_be_result else taken).append(name)
-    if taken := [name for name in taken if (folder / name).exists()]:
+    A file with a label is either a result or the user's, and the user's is refused. Any other file that the
+    list does not know may be either, because Quorate 0.6 wrote no list. It is kept under another name."""
+    labelled = [folder / name for name in ("plot.svg", "view.html", *runs)]
+    if taken := [file.name for file in labelled if file.exists() and not _is_ours(file)]:
         raise ArgumentError(
             f"the results would replace your own {', '.join(taken)} in {typed(folder)}: "
             "save them in another directory"
         )
-    if kept := [_keep(folder / name) for name in doubtful]:
+    listed = _listed(folder)
+    there = [folder / name for name in _unlabelled(nodes) if (folder / name).exists()]
+    doubtful = [file for file in there if listed.get(file.name) not in (_WRITING, _fingerprint(file))]
+    if kept := [_keep(file) for file in doubtful]:
         tell(f"files in {typed(folder)} that may be your own are kept as {', '.join(kept)}")
 
 

@@ -11,7 +11,7 @@ ECHO = Path(__file__).parents[3] / "examples/programs/python/echo.py"
 TEST = ["test", "--bin", str(ECHO), "-w", "echo", "--node-count", "1", "--time-limit", "1", "--save"]
 
 
-@pytest.mark.parametrize("name", ["history.edn", "plot.svg", "view.html", "run.json"])
+@pytest.mark.parametrize("name", ["plot.svg", "view.html", "run.json"])
 def test_own_files_stay(name, tmp_path, capsys):
     (tmp_path / name).write_text("mine")
     assert main([*TEST, str(tmp_path)]) == 2
@@ -20,12 +20,13 @@ def test_own_files_stay(name, tmp_path, capsys):
 
 
 @pytest.mark.parametrize("name", ["app.log", "app.files/notes", "app.root/notes"])
-def test_own_files_with_the_name_of_a_node_stay(name, tmp_path, capsys):
+def test_own_files_with_the_name_of_a_node_are_kept(name, tmp_path, capsys):
     (tmp_path / name).parent.mkdir(exist_ok=True)
     (tmp_path / name).write_text("mine")
-    assert main(["test", "--bin", str(ECHO), "-w", "echo", "--nodes", "app", "--save", str(tmp_path)]) == 2
-    assert f"your own {name.split('/')[0]}" in capsys.readouterr().err
-    assert (tmp_path / name).read_text() == "mine"
+    kept = name.replace("app", "app.old")
+    assert main([*TEST, str(tmp_path), "--option", "node_names=app"]) == 0
+    assert f"kept as {kept.split('/')[0]}" in capsys.readouterr().err
+    assert (tmp_path / kept).read_text() == "mine"
 
 
 def test_a_plot_that_the_user_has_saved_is_no_earlier_result(tmp_path):
@@ -33,7 +34,7 @@ def test_a_plot_that_the_user_has_saved_is_no_earlier_result(tmp_path):
         c.load(duration=0.5)
         (tmp_path / "plot.svg").write_text(c.plot_svg(), encoding="utf-8")
     (tmp_path / "history.edn").write_text("mine")
-    assert main([*TEST, str(tmp_path)]) == 2 and (tmp_path / "history.edn").read_text() == "mine"
+    assert main([*TEST, str(tmp_path)]) == 0 and (tmp_path / "history.old.edn").read_text() == "mine"
 
 
 @pytest.mark.slow
@@ -69,16 +70,18 @@ def test_own_files_beside_earlier_results_stay(tmp_path, capsys):
         file.write_text("mine")
     assert main(replay) == 0 and (second / "history.old.edn").read_text() == "mine"
     echo = ["test", "--bin", str(ECHO), "-w", "echo", "--time-limit", "1", "--save", str(first)]
-    assert main([*echo, "--nodes", "app"]) == 2 and (first / "app.log").read_text() == "mine"
-    assert main([*TEST, str(first), "--option", "node_names=app"]) == 2
+    assert main([*TEST, str(first), "--option", "node_names=app"]) == 0
+    assert (first / "app.old.log").read_text() == "mine"
     assert main([*echo, "--node-count", "2"]) == 0 and (first / "n1.old.log").read_text() == "mine"
 
 
 @pytest.mark.slow
-def test_results_without_a_list_are_kept_once(tmp_path):
-    """As Quorate 0.6 left them."""
+@pytest.mark.parametrize("deleted", [[], ["view.html"], ["view.html", "plot.svg", "run.json"]])
+def test_results_without_a_list_are_kept_once(tmp_path, deleted):
+    """As Quorate 0.6 left them, also after the user has deleted some."""
     assert main([*TEST, str(tmp_path)]) == 0
-    (tmp_path / ".quorate-results-too.list").unlink()
+    for name in (".quorate-results-too.list", *deleted):
+        (tmp_path / name).unlink()
     assert main([*TEST, str(tmp_path)]) == main([*TEST, str(tmp_path)]) == 0
     assert sorted(file.name for file in tmp_path.glob("*.old*")) == ["history.old.edn", "n0.old.log"]
 
