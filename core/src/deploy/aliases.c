@@ -34,9 +34,17 @@ static struct alias *oldest_before(const struct aliases *t, enum alias_state sta
     return a && a->since < time ? a : NULL;
 }
 
+/* A slow write counts at once, and is forgotten over the next few quick ones. */
+void aliases_note_first_write(struct aliases *t, int64_t after_ns) {
+    t->first_write_ns -= t->first_write_ns / 8;
+    if (after_ns > t->first_write_ns) t->first_write_ns = after_ns;
+    if (t->first_write_ns > ALIAS_SILENT_NS / 2) t->first_write_ns = ALIAS_SILENT_NS / 2;
+}
+
 static void aliases_expire(struct aliases *t, int64_t now) {
+    int64_t opening_ns = 2 * t->first_write_ns > ALIAS_OPENING_NS ? 2 * t->first_write_ns : ALIAS_OPENING_NS;
     struct alias *a;
-    while ((a = oldest_before(t, ALIAS_OPENING, now - ALIAS_OPENING_NS)))
+    while ((a = oldest_before(t, ALIAS_OPENING, now - opening_ns)))
         aliases_set_state(t, a, a->last.pending ? ALIAS_ASKING : ALIAS_IDLE, now);
     while ((a = oldest_before(t, ALIAS_ASKING, now - ALIAS_SILENT_NS))) aliases_set_state(t, a, ALIAS_IDLE, now);
     while ((a = oldest_before(t, ALIAS_PARKED, now - ALIAS_SILENT_NS))) aliases_set_state(t, a, ALIAS_IDLE, now);

@@ -75,6 +75,7 @@ static bool reply_to_alias(struct actor *a, struct envelope head, struct bytes f
     uint64_t number = alias_number_out(to, r->number);
     bool last = r->number == to->last.number && !to->last.pending;
     if (last) aliases_set_state(t, to, state_after_reply(t, to->last.operation, r), a->time);
+    if (last && to->state == ALIAS_OPENING && !to->last.opened) to->last.opened = a->time;
     if (last && is_read(to->last.operation) && frame.size > KEPT_ANSWER_MAX && is_behind(a, to->fd)) {
         struct message asked = {.from = to->client,
                                 .to = reply.from,
@@ -158,6 +159,7 @@ bool admission_take(struct live_node *n, const struct connection_to *c, struct a
         if (handles_copy(n, from, &request)) return false;
         if (is_read(r->operation) && is_behind(a, c->fd)) return push_back(a, c, &m, LIMIT_READS);
         if (r->operation == CLIENT_OPEN && !may_open(n, from)) return push_back(a, c, &m, LIMIT_SESSIONS);
+        if (r->operation == CLIENT_WRITE && from->last.opened) aliases_note_first_write(t, now - from->last.opened);
         buffer_free(&from->last.answer);
         from->last = request;
         aliases_set_state(t, from, r->operation == CLIENT_OPEN ? ALIAS_OPENING : ALIAS_ASKING, now);
