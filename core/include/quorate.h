@@ -323,7 +323,7 @@ QRT_API qrt_status qrt_client_commit(qrt_cluster *c, uint16_t client, qrt_attemp
  * cluster for pause_ns before you use it. */
 QRT_API qrt_status qrt_client_retry(qrt_cluster *c, qrt_attempt *a, qrt_attempt **next, int64_t *pause_ns);
 
-/* Waits until the key changes after the log index `since` (docs/guides/locks.md); 0: does not wait. The result is that
+/* Waits until the key changes after the index `since` (docs/guides/locks.md); 0: does not wait. The result is that
  * of QRT_GET, and its index is the `since` of the next call. It may also end without a change. QRT_ETIMEOUT: the key
  * has not changed within timeout_ns; INT64_MAX: no limit, or an hour of virtual time. */
 QRT_API qrt_status qrt_client_wait(qrt_cluster *c, uint16_t client, const uint8_t *key, size_t key_size, uint64_t since,

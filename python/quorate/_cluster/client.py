@@ -276,13 +276,13 @@ class Operations:
 
         Args:
             key: The key to watch.
-            since: The log index after which changes count, usually the `index` of the previous result. None
+            since: The index after which changes count, usually the `index` of the previous result. None
                 returns the current value at once.
             timeout: The longest time to wait, in seconds. None waits without a limit.
             prefix: Watches all keys that begin with this prefix, instead of one key.
 
         Returns:
-            The key's value, and the log index to pass to the next call. With `prefix` the value is None: read
+            The key's value, and the index to pass to the next call. With `prefix` the value is None: read
             the keys with :meth:`scan` after each wait.
 
         Raises:
@@ -302,7 +302,7 @@ class Operations:
 
         Args:
             key: The key to watch.
-            since: The log index after which changes count, usually the `index` of the previous result. None
+            since: The index after which changes count, usually the `index` of the previous result. None
                 returns the current value at once.
             timeout: The longest time to wait, in seconds. None waits without a limit.
             prefix: Watches all keys that begin with this prefix, instead of one key.
