@@ -11,7 +11,7 @@ from typing import TYPE_CHECKING, Any, Generic, TypeVar
 import quorate
 from quorate._bridge.ffi import NOTHING, Finalized, Seconds, bytes_at, error_of, ffi, lib, status_name, to_ns
 from quorate._bridge.progress import Progress
-from quorate.errors import QuorateError, UnknownOutcome
+from quorate.errors import NotFoundError, QuorateError, UnknownOutcome
 
 if TYPE_CHECKING:
     from quorate._cluster.client import Client
@@ -61,6 +61,8 @@ class Pending(Finalized, Generic[T]):
         own = self._cluster._user_code
         with own.called() if own else nullcontext(), self._cluster._handle.held() as pointer:
             status = function(pointer, self.ticket, *args, result)
+            if status == lib.QRT_ENOTFOUND and self._error:  # the core keeps only its latest results
+                return True
             if status < 0:
                 raise error_of(status, pointer)
             if status == lib.QRT_OK:
@@ -94,7 +96,8 @@ class Pending(Finalized, Generic[T]):
     def _deadline(self, timeout: Seconds | None) -> int:
         """The end of a wait. A client gets as much time for its operation."""
         if timeout is not None and not self._value and (wait := to_ns(timeout)) > self._cluster._timeout_ns:
-            self._cluster._call(lib.qrt_cluster_extend, self.ticket, wait)
+            with suppress(NotFoundError):  # it has ended long ago
+                self._cluster._call(lib.qrt_cluster_extend, self.ticket, wait)
         return self._cluster._deadline(timeout)
 
     def await_until(self, deadline_ns: int) -> T:

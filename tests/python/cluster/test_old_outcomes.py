@@ -1,0 +1,23 @@
+"""A Pending keeps its outcome after the core has dropped it."""
+
+import asyncio
+
+import pytest
+import quorate as q
+
+
+@pytest.mark.parametrize("runtime", ["sim", "live"])
+def test_an_error_outlasts_the_cores_results(runtime):
+    with q.Cluster("raft", nodes=1, runtime=runtime, timeout=120) as c:
+        client = c.client()
+        client.put("k", "v")
+        refused = client.start("add", "k", 1)
+        with pytest.raises(q.QuorateError) as first:
+            refused.result()
+        for _ in range(1100):
+            client.get("k")
+        assert refused.done
+        for ask in (refused.result, lambda: refused.result(600), lambda: asyncio.run(refused.aio.result())):
+            with pytest.raises(q.QuorateError) as again:
+                ask()
+            assert again.value is first.value
