@@ -108,10 +108,12 @@ class Turns:
                 return True
         return False
 
-    async def turn(self, function: Any, *args: Any) -> None:
-        """One turn of a simulated cluster."""
+    async def turn(self, ticket: int, until: int, fetch: Callable[[], object]) -> None:
+        """One turn of a simulated cluster. `fetch` takes the ticket's result before other tasks run, because
+        the core keeps only its latest results."""
         await self._wait_until_free()
-        self.work(function, *args)
+        self.work(lib.qrt_cluster_await, ticket, until, ffi.new("qrt_result *"))
+        fetch()
         await asyncio.sleep(0)
 
     async def pause(self, ns: int) -> None:

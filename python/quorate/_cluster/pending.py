@@ -158,8 +158,7 @@ class AwaitablePending(Generic[T]):
                 await turns.reach(deadline_ns, lambda end: not p._poll(lib.qrt_cluster_await, end), p.ticket)
             return p._outcome()
         while not p.done and (now := p._cluster._now_ns()) < deadline_ns:
-            until = min(now + STEP_NS, deadline_ns)
-            await turns.turn(lib.qrt_cluster_await, p.ticket, until, ffi.new("qrt_result *"))
+            await turns.turn(p.ticket, min(now + STEP_NS, deadline_ns), lambda: p.done)
         return p.await_until(deadline_ns)
 
 

@@ -21,3 +21,13 @@ def test_an_error_outlasts_the_cores_results(runtime):
             with pytest.raises(q.QuorateError) as again:
                 ask()
             assert again.value is first.value
+
+
+@pytest.mark.parametrize("runtime", ["sim", "live"])
+def test_more_tasks_than_the_core_keeps_results(runtime):
+    async def propose_all(c):
+        return await asyncio.gather(*(c.aio.propose(f"value {i}") for i in range(1500)))
+
+    with q.Cluster("raft", nodes=1, runtime=runtime, timeout=120) as c:
+        c.wait_leader()
+        assert len({committed.index for committed in asyncio.run(propose_all(c))}) == 1500
