@@ -430,7 +430,8 @@ function Cluster:transaction_later(work, named)
    function begun.convert()
       return results.through(function(found)
          found.committed, found.blocked = found.outcome == "commit", nil -- `participants` has the blocked times
-         return results.as("transaction", found)
+         begun.last = results.as("transaction", found)
+         return begun.last
       end, self:_transaction(begun.ticket))
    end
    function begun.reach(deadline)

@@ -37,7 +37,15 @@ local function settle(pending, result, message, name)
    return pending.outcome ~= nil
 end
 
+--- The core keeps only its latest results. After that, a transaction's last report stays.
+local function keep_last(pending)
+   if pending.last and not pcall(pending.cluster._transaction, pending.cluster, pending.ticket) then
+      pending.outcome, pending.reach, pending.last = table.pack(pending.last), nil, nil
+   end
+end
+
 function Pending:result(timeout)
+   keep_last(self)
    if timeout and not self.outcome then
       self.cluster:_prolong(self.ticket, timeout)
    end
@@ -46,6 +54,7 @@ end
 
 --- As `result`, with a deadline in nanoseconds since the run began.
 function Pending:await_until(deadline)
+   keep_last(self)
    if self.reach then -- a transaction's own wait, which also reports on blocked nodes
       return self.reach(deadline)
    elseif not self.outcome then
@@ -62,6 +71,7 @@ local metatable = {
    __close = abandon,
    __index = function(pending, key)
       if key == "done" then
+         keep_last(pending)
          return pending.outcome ~= nil or settle(pending, pending.cluster:_result(pending.ticket))
       end
       return Pending[key]

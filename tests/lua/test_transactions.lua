@@ -33,6 +33,18 @@ function TestTransactions:test_at_one_time()
    lu.assertTrue(one.done and other.done)
 end
 
+function TestTransactions:test_a_result_outlasts_those_of_the_core()
+   local c <close> = q.cluster { protocol = "2pc", nodes = 2, seed = 1 }
+   local refused = c:transaction_later({ "a", "b" }, { refuse = { 2 } })
+   lu.assertEquals(refused:result().outcome, "abort")
+   for _ = 1, 1100 do
+      c:transaction { "a", "b" }
+   end
+   lu.assertEquals(refused:result(600).outcome, "abort")
+   lu.assertTrue(refused.done)
+   lu.assertEquals(refused:result().outcome, "abort")
+end
+
 function TestTransactions:test_blocking_is_named_and_measured()
    local c <close> = q.cluster { protocol = "2pc", nodes = 3, seed = 1, delay = "1ms", delay_kind = "constant" }
    c:run(0.01)

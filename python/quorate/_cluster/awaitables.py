@@ -184,10 +184,15 @@ class AwaitableCluster:
         """Runs a transaction: all participants commit, or no participant does."""
         ticket = self._cluster._begin_transaction(work, refuse, read_only, coordinator)
         deadline = self._cluster._deadline(timeout)
-        await self._turns.reach(
-            deadline, lambda _: self._turns.work(lib.qrt_cluster_transaction_await, ticket, deadline)
-        )
-        return self._cluster._transaction_result(ticket)
+        ended: list[Transaction] = []
+
+        def more(_: int) -> bool:
+            if not self._turns.work(lib.qrt_cluster_transaction_await, ticket, deadline):
+                ended.append(self._cluster._transaction_result(ticket))  # before other tasks run
+            return not ended
+
+        await self._turns.reach(deadline, more)
+        return ended[0]
 
     async def check(self, seconds: Seconds = 60.0, memory: int = 0) -> CheckResult:
         """Checks the run so far."""

@@ -167,30 +167,44 @@ class PendingTransaction(Pending["Transaction"]):
     nodes.
     """
 
-    __slots__ = ()
+    __slots__ = ("_last",)
 
     def __init__(self, cluster: Cluster, ticket: int) -> None:
         super().__init__(cluster, ticket, self._convert_result)
+        self._last: Transaction | None = None
+
+    def _report(self) -> Transaction:
+        """The core keeps only its latest results. After that, the last report stays."""
+        with suppress(NotFoundError) if self._last is not None else nullcontext():
+            self._last = self._cluster._transaction_result(self.ticket)
+        assert self._last is not None
+        return self._last
+
+    def _poll(self, function: Any, *args: Any) -> bool:
+        with suppress(NotFoundError) if self._last is not None else nullcontext():
+            return super()._poll(function, *args)
+        self._value = [self._report()]
+        return True
 
     def _convert_result(self, _: Any, error: QuorateError | None) -> Transaction:
         if error is not None:
             raise error
-        return self._cluster._transaction_result(self.ticket)
+        return self._report()
 
     def _outcome(self) -> Transaction:
         if isinstance(self._error, UnknownOutcome):
-            return self._cluster._transaction_result(self.ticket)
+            return self._report()
         return super()._outcome()
 
     def await_until(self, deadline_ns: int) -> Transaction:
         """Like `result`, with an absolute deadline in nanoseconds."""
         cluster = self._cluster
-        with cluster._handle.held(), Progress("transaction") as progress:
+        with cluster._handle.held(), Progress("transaction") as progress, suppress(NotFoundError):
             turns = 0
             while cluster._call(lib.qrt_cluster_transaction_await, self.ticket, deadline_ns) == lib.QRT_MORE:
                 turns += 1
                 progress.update(turns * 0.02)
-        return cluster._transaction_result(self.ticket)
+        return self._report()
 
 
 def all_committed(outcomes: list[Committed | QuorateError]) -> list[Committed]:

@@ -31,3 +31,16 @@ def test_more_tasks_than_the_core_keeps_results(runtime):
     with q.Cluster("raft", nodes=1, runtime=runtime, timeout=120) as c:
         c.wait_leader()
         assert len({committed.index for committed in asyncio.run(propose_all(c))}) == 1500
+
+
+@pytest.mark.parametrize("runtime", ["sim", pytest.param("live", marks=pytest.mark.slow)])
+def test_transactions_outlast_the_cores_results(runtime):
+    async def transact(c):
+        return await asyncio.gather(*(c.aio.transaction([1, 2]) for _ in range(1100)))
+
+    with q.Cluster("2pc", nodes=2, runtime=runtime, timeout=120) as c:
+        refused = c.transaction_later([1, 2], refuse=2)
+        assert refused.result().outcome == "abort"
+        assert {one.outcome for one in asyncio.run(transact(c))} <= {"commit", "abort"}
+        assert refused.result(600).outcome == "abort" and refused.done
+        assert asyncio.run(refused.aio.result()).outcome == "abort"
