@@ -11,6 +11,8 @@ import json
 import os
 import random
 import signal
+import subprocess
+import sys
 import time
 
 import pytest
@@ -155,6 +157,29 @@ def test_real_sizes(tmp_path, protocol):
         while time.monotonic() < end:
             for fault in FAULTS:
                 test.round(fault)
+        test.check_history()
+
+
+@pytest.fixture
+def busy_processor():
+    """The test and its nodes share one processor with busy processes."""
+    processors = os.sched_getaffinity(0)
+    os.sched_setaffinity(0, {min(processors)})
+    busy = [subprocess.Popen([sys.executable, "-c", "while True: pass"]) for _ in range(6)]
+    yield
+    for process in busy:
+        process.kill()
+        process.wait()
+    os.sched_setaffinity(0, processors)
+
+
+@pytest.mark.skipif(not SECONDS, reason="QUORATE_OVERLOAD_SECONDS is not set")
+def test_real_sizes_on_a_busy_processor(tmp_path, busy_processor):
+    """Retries are due faster than the connection can send them. It must still read its answers."""
+    with deployment(tmp_path, "[options]", 'election_timeout = "1s"') as (nodes, connections):
+        test = Overload(nodes, connections, 5000)
+        for fault in FAULTS:
+            test.round(fault)
         test.check_history()
 
 

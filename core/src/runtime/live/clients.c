@@ -108,16 +108,19 @@ static void on_arrival(void *self, const struct arrival *arrival) {
     input_end(all, c);
 }
 
-static bool ring_timers(struct live_clients *all) {
-    bool any = false;
+/* Most timers send a request again. While answers are waiting, fewer timers ring than answers were read. Otherwise a
+ * slow thread with many clients would fall ever further behind the answers to its own resends. */
+static bool ring_timers(struct live_clients *all, size_t arrived) {
+    size_t rung = 0, most = arrived < LIVE_BURST ? LIVE_BURST : LIVE_BURST / 4;
     int64_t now = live_now(all->actor.live), due;
-    for (struct alarm *a; (a = alarms_take(&all->actor.alarms, &all->actor.ringing, now, &due)); any = true) {
+    for (struct alarm *a; rung < most && (a = alarms_take(&all->actor.alarms, &all->actor.ringing, now, &due));
+         rung++) {
         struct live_client *c = &all->clients[a->group];
         struct client_io io = input_begin(all, c, 0);
         client_timer(c->client, &io, a->id);
         input_end(all, c);
     }
-    return any;
+    return rung > 0;
 }
 
 /* ---- orders ---- */
@@ -280,8 +283,8 @@ static void *clients_main(void *clients) {
         take_orders(all);
         if (a->quit) break;
         actor_depart(a);
-        bool busy = hosting->arrivals(a, on_arrival, all) > 0;
-        busy |= ring_timers(all);
+        size_t arrived = hosting->arrivals(a, on_arrival, all);
+        bool busy = ring_timers(all, arrived) || arrived;
         heed_budget(all);
         int64_t until = hosting->tick ? hosting->tick(a) : NEVER;
         if (!busy) actor_sleep(a, true, until);
