@@ -75,12 +75,15 @@ static void test_new_sessions_wait_for_slow_clients(void **state) {
     int64_t now = 0;
     assert_true(is_opening_after(&t, &now, second));
     assert_false(is_opening_after(&t, &now, 2 * second));
-    aliases_note_first_write(&t, 3 * second);
-    aliases_note_first_write(&t, 0);
-    assert_true(is_opening_after(&t, &now, 4 * second));
-    aliases_note_first_write(&t, 3600 * second);
+    aliases_note_first_write(&t, now - 3600 * second, now); /* one stalled client changes little */
+    assert_false(is_opening_after(&t, &now, 4 * second));
+    for (int i = 0; i < 20; i++) aliases_note_first_write(&t, now - 3 * second, now);
+    assert_true(is_opening_after(&t, &now, 5 * second));
+    now += 10 * second; /* without slow clients */
+    assert_false(is_opening_after(&t, &now, 2 * second));
+    for (int i = 0; i < 99; i++) aliases_note_first_write(&t, now - 3600 * second, now);
     assert_false(is_opening_after(&t, &now, ALIAS_SILENT_NS + 1));
-    for (int i = 0; i < 30; i++) aliases_note_first_write(&t, 0);
+    for (int i = 0; i < 30; i++) aliases_note_first_write(&t, now, now);
     assert_false(is_opening_after(&t, &now, 2 * second));
     aliases_free(&t);
 }

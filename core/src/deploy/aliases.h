@@ -57,7 +57,7 @@ struct aliases { /* zero it, and set the first two fields */
     struct alias **all;
     size_t count, capacity;
     struct tree by_key;
-    int64_t first_write_ns; /* invariant 4 */
+    int64_t first_write_ns, first_written; /* invariant 4: a moving average, and the time of its last sample */
     struct {
         struct alias *oldest, *newest;
         size_t count;
@@ -70,8 +70,8 @@ struct alias *aliases_take(struct aliases *t, struct bytes route, uint16_t clien
 /* The alias whose current client has sent that number; NULL: that client is gone. */
 struct alias *aliases_find(const struct aliases *t, uint16_t id, uint64_t number);
 void aliases_set_state(struct aliases *t, struct alias *a, enum alias_state state, int64_t now);
-/* A client's first write has arrived that long after it was sent its session. */
-void aliases_note_first_write(struct aliases *t, int64_t after_ns);
+/* A client's first write arrives now. It was sent its session at the time `opened`. */
+void aliases_note_first_write(struct aliases *t, int64_t opened, int64_t now);
 
 uint64_t alias_number_in(struct alias *a, uint64_t own);
 uint64_t alias_number_out(const struct alias *a, uint64_t number);

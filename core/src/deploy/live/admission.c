@@ -159,7 +159,7 @@ bool admission_take(struct live_node *n, const struct connection_to *c, struct a
         if (handles_copy(n, from, &request)) return false;
         if (is_read(r->operation) && is_behind(a, c->fd)) return push_back(a, c, &m, LIMIT_READS);
         if (r->operation == CLIENT_OPEN && !may_open(n, from)) return push_back(a, c, &m, LIMIT_SESSIONS);
-        if (r->operation == CLIENT_WRITE && from->last.opened) aliases_note_first_write(t, now - from->last.opened);
+        if (r->operation == CLIENT_WRITE && from->last.opened) aliases_note_first_write(t, from->last.opened, now);
         buffer_free(&from->last.answer);
         from->last = request;
         aliases_set_state(t, from, r->operation == CLIENT_OPEN ? ALIAS_OPENING : ALIAS_ASKING, now);
