@@ -430,8 +430,9 @@ function Cluster:transaction_later(work, named)
    function begun.convert()
       return results.through(function(found)
          found.committed, found.blocked = found.outcome == "commit", nil -- `participants` has the blocked times
-         begun.last = results.as("transaction", found)
-         return begun.last
+         local report = results.as("transaction", found)
+         begun.last = report.outcome ~= "unknown" and report or nil
+         return report
       end, self:_transaction(begun.ticket))
    end
    function begun.reach(deadline)

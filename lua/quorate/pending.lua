@@ -37,7 +37,7 @@ local function settle(pending, result, message, name)
    return pending.outcome ~= nil
 end
 
---- The core keeps only its latest results. After that, a transaction's last report stays.
+--- The core keeps only its latest results. After that, a transaction's last report stays if it has a decision.
 local function keep_last(pending)
    if pending.last and not pcall(pending.cluster._transaction, pending.cluster, pending.ticket) then
       pending.outcome, pending.reach, pending.last = table.pack(pending.last), nil, nil

@@ -174,11 +174,15 @@ class PendingTransaction(Pending["Transaction"]):
         self._last: Transaction | None = None
 
     def _report(self) -> Transaction:
-        """The core keeps only its latest results. After that, the last report stays."""
-        with suppress(NotFoundError) if self._last is not None else nullcontext():
-            self._last = self._cluster._transaction_result(self.ticket)
-        assert self._last is not None
-        return self._last
+        """The core keeps only its latest results. After that, the last report stays if it has a decision."""
+        try:
+            report = self._cluster._transaction_result(self.ticket)
+        except NotFoundError:
+            if self._last is None:
+                raise
+            return self._last
+        self._last = None if report.outcome == "unknown" else report
+        return report
 
     def _poll(self, function: Any, *args: Any) -> bool:
         with suppress(NotFoundError) if self._last is not None else nullcontext():

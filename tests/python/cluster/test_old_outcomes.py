@@ -44,3 +44,18 @@ def test_transactions_outlast_the_cores_results(runtime):
         assert {one.outcome for one in asyncio.run(transact(c))} <= {"commit", "abort"}
         assert refused.result(600).outcome == "abort" and refused.done
         assert asyncio.run(refused.aio.result()).outcome == "abort"
+
+
+def test_the_report_of_an_undecided_transaction_is_not_kept():
+    with q.Cluster("2pc", nodes=3, delay="1ms", delay_kind="constant") as c:
+        c.run(0.01)
+        blocked = c.transaction_later([1, 2, 3])
+        c.run(0.0015)
+        c.crash(1)
+        assert blocked.result(2).outcome == "unknown"
+        c.restart(1)
+        c.run(5)
+        for _ in range(1100):
+            c.transaction([1, 2, 3])
+        with pytest.raises(q.NotFoundError, match="no longer stored"):
+            blocked.result()
