@@ -23,7 +23,6 @@ _LABELS = {  # each is in that file in every release
     "run.json": b'"quorate": "',
 }
 _LIST = ".quorate-results-too.list"  # of the results that have no label; this name hides it from servers
-_WRITING = "writing"  # in that list, in place of a fingerprint
 
 
 def _is_ours(file: Path) -> bool:
@@ -62,10 +61,14 @@ def _listed(folder: Path) -> dict[str, str]:
 
 
 def _list(folder: Path, entries: Mapping[str, str]) -> None:
-    if folder.is_dir():
+    if entries:
         states = {**_listed(folder), **entries}
-        text = "".join(f"{state} {name}\n" for name, state in states.items() if state)
+        text = "".join(f"{state} {name}\n" for name, state in states.items())
         (folder / _LIST).write_text(text, encoding="utf-8", newline="\n")
+
+
+def _changed_at(paths: Iterable[Path]) -> dict[Path, int]:
+    return {path: path.stat().st_mtime_ns for path in paths if path.exists()}
 
 
 def _keep(file: Path) -> str:
@@ -90,20 +93,21 @@ def protect_own_files(folder: Path, nodes: Iterable[str], *runs: str) -> None:
         )
     listed = _listed(folder)
     there = [folder / name for name in _unlabelled(nodes) if (folder / name).exists()]
-    doubtful = [file for file in there if listed.get(file.name) not in (_WRITING, _fingerprint(file))]
+    doubtful = [file for file in there if listed.get(file.name) != _fingerprint(file)]
     if kept := [_keep(file) for file in doubtful]:
         tell(f"files in {typed(folder)} that may be your own are kept as {', '.join(kept)}")
 
 
 @contextmanager
 def listing_results(folder: Path, nodes: Iterable[str]) -> Iterator[None]:
-    """Lists the history and the files of these nodes as results, also if the block fails or is killed."""
-    paths = {name: folder / name for name in _unlabelled(nodes)}
-    _list(folder, dict.fromkeys(paths, _WRITING))
+    """Lists the history and these nodes' files as results if the block writes them, even if it fails."""
+    paths = [folder / name for name in _unlabelled(nodes)]
+    before = _changed_at(paths)
     try:
         yield
     finally:
-        _list(folder, {name: _fingerprint(path) if path.exists() else "" for name, path in paths.items()})
+        written = [path for path, time in _changed_at(paths).items() if time != before.get(path)]
+        _list(folder, {path.name: _fingerprint(path) for path in written})
 
 
 def save_results(cluster: q.Cluster, folder: Path) -> dict[str, str]:

@@ -5,6 +5,7 @@ from pathlib import Path
 import pytest
 import quorate as q
 from quorate.cli import main
+from quorate.cli.result_files import listing_results
 
 pytestmark = pytest.mark.linux("it runs programs")
 ECHO = Path(__file__).parents[3] / "examples/programs/python/echo.py"
@@ -94,3 +95,10 @@ def test_own_files_in_the_place_of_results_are_kept(tmp_path):
         (tmp_path / name).write_text("mine")
     assert main([*TEST, str(tmp_path)]) == 0
     assert (tmp_path / "n0.old.log").read_text() == (tmp_path / "n0.old.files/notes").read_text() == "mine"
+
+
+def test_a_run_that_writes_nothing_claims_no_file(tmp_path):
+    (tmp_path / "n0.log").write_text("mine")
+    with listing_results(tmp_path, ["n0"]):
+        assert [file.name for file in tmp_path.iterdir()] == ["n0.log"]  # as a killed run leaves it
+    assert main([*TEST, str(tmp_path)]) == 0 and (tmp_path / "n0.old.log").read_text() == "mine"
