@@ -9,7 +9,7 @@
  *     request that caused it, or is dropped, however late it comes.
  *  2. An alias passes to another client only when it is idle. If no alias is idle, the new client has to wait.
  *  3. A client that has been silent for ALIAS_SILENT_NS has given up, and its alias is idle.
- *  4. An alias is opening for twice the time that clients have lately needed to use a new session, but for at least
+ *  4. An alias is opening for twice the time that clients have lately needed to use a new session, and at least
  *     ALIAS_OPENING_NS. With a fixed time, slower clients would evict each other's sessions without end. */
 #pragma once
 

@@ -109,7 +109,7 @@ static void on_arrival(void *self, const struct arrival *arrival) {
 }
 
 /* Most timers send a request again. While answers are waiting, fewer timers ring than answers were read. Otherwise a
- * slow thread with many clients would fall ever further behind the answers to its own resends. */
+ * slow thread with many clients would never catch up with the answers to its own resends. */
 static bool ring_timers(struct live_clients *all, size_t arrived) {
     size_t rung = 0, most = arrived < LIVE_BURST ? LIVE_BURST : LIVE_BURST / 4;
     int64_t now = live_now(all->actor.live), due;
