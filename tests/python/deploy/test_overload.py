@@ -165,7 +165,7 @@ def busy_processor():
     """The test and its nodes share one processor with busy processes."""
     processors = os.sched_getaffinity(0)
     os.sched_setaffinity(0, {min(processors)})
-    busy = [subprocess.Popen([sys.executable, "-c", "while True: pass"]) for _ in range(6)]
+    busy = [subprocess.Popen([sys.executable, "-c", "while True: pass"]) for _ in range(16)]
     yield
     for process in busy:
         process.kill()
