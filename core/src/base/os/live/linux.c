@@ -10,6 +10,7 @@
 
 #include "base/os/linux.h"
 #include "base/os/live/system.h"
+#include "base/tsan.h"
 
 #define LOOK_AGAIN_NS 10000000 /* the retry interval for a mutex whose wake-up may be lost */
 
@@ -65,6 +66,7 @@ static int robust_wait(os_mutex *m) {
         until.tv_nsec %= 1000000000;
         status = pthread_mutex_timedlock(m, &until);
     } while (status == ETIMEDOUT);
+    if (status == EOWNERDEAD) TSAN_LOCKED(m); /* ThreadSanitizer takes that for a failure, but only in a timed wait */
     return status;
 }
 

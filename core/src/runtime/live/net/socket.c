@@ -30,6 +30,7 @@
 
 #include "base/check.h"
 #include "base/text.h"
+#include "base/tsan.h"
 #include "protocol/message.h"
 #include "runtime/live/net/auth.h"
 #include "runtime/live/net/guard.h"
@@ -50,25 +51,6 @@
 #define ZMQ_ZAP_ENFORCE_DOMAIN 93
 #endif
 #define AHEAD_NS INT64_C(1000000000) /* a frame from further in the future is rejected */
-
-#if defined(__SANITIZE_THREAD__)
-#define QUEUE_TRACED 1
-#elif defined(__has_feature)
-#if __has_feature(thread_sanitizer)
-#define QUEUE_TRACED 1
-#endif
-#endif
-
-#ifdef QUEUE_TRACED
-/* ThreadSanitizer cannot see into libzmq's queues; this tells it what they guarantee. */
-void __tsan_acquire(void *place);
-void __tsan_release(void *place);
-#define QUEUE_RELEASE(place) __tsan_release(place)
-#define QUEUE_ACQUIRE(place) __tsan_acquire(place)
-#else
-#define QUEUE_RELEASE(place) ((void)(place))
-#define QUEUE_ACQUIRE(place) ((void)(place))
-#endif
 
 /* ---- creating sockets ---- */
 
@@ -283,8 +265,8 @@ static bool send_now(zmq_msg_t *m, void *socket) {
 bool sockets_send(struct sockets *s, uint16_t peer, const struct parcel *p) {
     zmq_msg_t m;
     if (!s->out[peer] || !parcel_pack(&m, p, s->pool)) return false;
-    QUEUE_RELEASE(s->out[peer]);
-    QUEUE_RELEASE(&s->net->all[peer]);
+    TSAN_RELEASE(s->out[peer]); /* ThreadSanitizer cannot see into libzmq's queues */
+    TSAN_RELEASE(&s->net->all[peer]);
     if (send_now(&m, s->out[peer])) return true;
     zmq_msg_close(&m);
     if (s->reach) reach_failed(s, peer);
@@ -352,7 +334,7 @@ size_t sockets_receive(struct sockets *s, void (*each)(void *self, const struct 
         size_t size = zmq_msg_size(&m);
         uint8_t *data = zmq_msg_data(&m);
         uint16_t sender = STRANGER;
-        QUEUE_ACQUIRE(&s->net->all[s->id]);
+        TSAN_ACQUIRE(&s->net->all[s->id]);
         bool sound = parts == (apart ? 2 : 1) && size >= sizeof head + (apart ? WIRE_HEADER : 0);
         CHECK(sound || apart); /* only our own threads can reach an inproc socket */
         if (sound) memcpy(&head, data, sizeof head);
