@@ -30,7 +30,7 @@ from quorate.cli.flags import (
 )
 from quorate.cli.lua_runs import is_lua, lua_campaign, repeated
 from quorate.cli.output import EXIT, check_data, exit_code, show, tell, typed, worded
-from quorate.cli.result_files import listing_results, nodes_of, protect_own_files, save_results
+from quorate.cli.result_files import refuse_own_files, save_results, writing_results
 from quorate.errors import (
     ArgumentError,
     NotFoundError,
@@ -214,7 +214,7 @@ def _check_save(arguments: argparse.Namespace) -> None:
             f"--save is for the logs of a program or a server, and {file} has neither: leave it out"
         )
     if arguments.save:
-        protect_own_files(Path(arguments.save), nodes_of(json.loads(file_text(Path(file)))))
+        refuse_own_files(Path(arguments.save))
 
 
 @contextmanager
@@ -227,7 +227,7 @@ def _replayed(file: Path, save: str | None) -> Iterator[q.Cluster]:
     run = json.loads(file_text(file))
     if isinstance(run.get("options"), dict):  # else the core says what is wrong
         run["options"]["logs"] = save
-    with listing_results(Path(save), nodes_of(run)), replay_anyway(file, run) as cluster:
+    with writing_results(Path(save), run), replay_anyway(file, run) as cluster:
         cluster.check()
         save_results(cluster, Path(save))
         tell(f"logs, history, plot and view are in {typed(save)}")

@@ -23,7 +23,7 @@ from quorate._runs.replays import replay_begun, replay_steps
 from quorate.cli import flags
 from quorate.cli.command import Parser
 from quorate.cli.output import check_data, exit_code, show, tell, typed
-from quorate.cli.result_files import listing_results, nodes_of, protect_own_files, save_results
+from quorate.cli.result_files import nodes_of, refuse_own_files, save_results, writing_results
 from quorate.errors import ArgumentError, RangeError
 
 # The flags that set the option of the same name: metavar and help.
@@ -190,8 +190,7 @@ def test(arguments: argparse.Namespace) -> int:
     fields |= {"options": _options(arguments), "plan": arguments.plan and Plan.load(arguments.plan)}
     spec = campaigns.campaign_spec(program, arguments.seeds, fields)
     run = campaigns.run_file(spec, arguments.seed)  # refuses wrong flags before anything is written
-    names = services.split(",") if services else nodes_of(run)
-    protect_own_files(folder, [] if services else names, "run.json")  # the core protects services' logs
+    refuse_own_files(folder, "run.json")
     campaigns.Campaign({**spec, "save": str(folder)}).close()  # it hides the directory from servers
     folder.mkdir(parents=True, exist_ok=True)
     many = _campaign({**spec, "save": str(folder)}) if arguments.seeds > 1 else None
@@ -199,7 +198,7 @@ def test(arguments: argparse.Namespace) -> int:
     failures.sort(key=lambda f: f["seed"])
     if failures:
         run = {**failures[0]["run"], "hash": run["hash"], "violated": []}  # it is judged afresh
-    with listing_results(folder, names):
+    with writing_results(folder, run):
         data, report, lines = _one_seed(arguments, run, folder, twice=many is None)
     parts = [report]
     if many is not None:
@@ -281,12 +280,10 @@ def _one_seed(
         broken = [p.name for p in result.violations]
         hashed = "0" if real_time or differs else result.hash
         files = _save(cluster, {**run, "hash": hashed, "violated": broken}, folder)
-    count = int(run["options"]["nodes"])
     if arguments.log_stderr:
-        given = options["node_names"].replace(",", " ").split()
-        _print_logs(folder, given[:count] or [f"n{number}" for number in range(count)])
+        _print_logs(folder, nodes_of(options))
     seed, kind = int(run["seed"]), "real" if real_time else "virtual"
-    nodes = counted(count, "node")
+    nodes = counted(int(options["nodes"]), "node")
     title = f"{run['protocol']}: {arguments.workload} on {nodes}, seed {seed}, in {kind} time"
     then = f"open {typed(files['view'])}" if real_time else f"quorate shrink {typed(files['run'])}"
     lines = [f"logs, history, plot and view are in {typed(folder)}"]

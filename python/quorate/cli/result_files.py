@@ -5,14 +5,14 @@ from __future__ import annotations
 import hashlib
 import os
 import re
-import shutil
 from collections.abc import Iterable, Iterator, Mapping
-from contextlib import contextmanager, suppress
+from contextlib import closing, contextmanager, suppress
 from itertools import count
 from pathlib import Path
-from typing import Any
 
 import quorate as q
+from quorate._bridge.ffi import lib
+from quorate._runs.replays import replay_begun
 from quorate.cli.output import tell, typed
 from quorate.errors import ArgumentError
 
@@ -29,20 +29,32 @@ def _is_ours(file: Path) -> bool:
     return file.is_file() and _LABELS[file.name] in file.read_bytes()
 
 
-def nodes_of(run: Mapping[str, Any]) -> list[str]:
-    """The names of a run's nodes. If the run file is wrong, the core says so later."""
-    options = run["options"] if isinstance(run.get("options"), dict) else {}
-    nodes = int(text) if re.fullmatch(r"[0-9]{1,5}", text := str(options.get("nodes"))) else 0
-    named = str(options.get("node_names", "")).replace(",", " ").split()
-    return named[: nodes or None] or [f"n{number}" for number in range(nodes)]
+def nodes_of(options: Mapping[str, str]) -> list[str]:
+    """The names of the nodes of a cluster with these options."""
+    nodes = int(options["nodes"])
+    return options["node_names"].replace(",", " ").split()[:nodes] or [f"n{i}" for i in range(nodes)]
 
 
-def _unlabelled(nodes: Iterable[str]) -> list[str]:
-    return ["history.edn", *(node + ending for node in nodes for ending in (".log", ".files", ".root"))]
+def _unlabelled(run: q.Run) -> re.Pattern[str]:
+    """Matches the names of the results without a label that this run may write. Refuses an invalid run."""
+    given = run.get("options")
+    handle, _ = replay_begun({**run, "options": {**given, "logs": ""}} if isinstance(given, dict) else run)
+    with closing(handle):
+        options = handle.json(lib.qrt_cluster_status)["options"]
+    hosts = [*nodes_of(options), *["test"] * (options["workload"] == "test")]
+    names = [r"history\.edn", *(re.escape(host) + r"\.(log|files|root)" for host in hosts)]
+    if "hashes" in run["program"]:  # a server
+        names.append(r"(merged|leader|c[0-9]+)\.log")
+    return re.compile("|".join(names))
+
+
+def _matching(folder: Path, names: re.Pattern[str]) -> list[Path]:
+    there = sorted(folder.iterdir()) if folder.is_dir() else []
+    return [path for path in there if names.fullmatch(path.name) and path.exists()]
 
 
 def _fingerprint(path: Path) -> str:
-    """Of a file's content, or of the names and sizes of the files in a directory."""
+    """Of a file's content, or of the names, sizes and times of the files in a directory."""
     digest = hashlib.sha256()
     if path.is_file():
         with path.open("rb") as file:
@@ -51,7 +63,8 @@ def _fingerprint(path: Path) -> str:
     for folder, _, names in sorted(os.walk(path)):
         for entry in (Path(folder, name) for name in sorted(names)):
             with suppress(OSError):  # a node may leave a directory that its user cannot enter
-                digest.update(os.fsencode(f"{entry.relative_to(path)} {entry.lstat().st_size}\0"))
+                about = entry.lstat()
+                digest.update(os.fsencode(f"{entry.relative_to(path)} {about.st_size} {about.st_mtime_ns}\0"))
     return digest.hexdigest()
 
 
@@ -68,46 +81,41 @@ def _list(folder: Path, entries: Mapping[str, str]) -> None:
 
 
 def _changed_at(paths: Iterable[Path]) -> dict[Path, int]:
-    return {path: path.stat().st_mtime_ns for path in paths if path.exists()}
+    return {path: path.stat().st_mtime_ns for path in paths}
 
 
 def _keep(file: Path) -> str:
     names = (f"{file.stem}.old{number if number > 1 else ''}{file.suffix}" for number in count(1))
     kept = next(path for path in map(file.with_name, names) if not os.path.lexists(path))
-    if file.is_dir():
-        file.rename(kept)
-    else:
-        shutil.copy2(file, kept)  # the core knows the test.log of Quorate 0.6 by the log beside it
+    file.rename(kept)
     return kept.name
 
 
-def protect_own_files(folder: Path, nodes: Iterable[str], *runs: str) -> None:
-    """Lets the results replace earlier results only. `runs` are the run files that will be written.
-    A file with a label is either a result or the user's, and the user's is refused. Any other file that the
-    list does not know may be either, because Quorate 0.6 wrote no list. It is kept under another name."""
+def refuse_own_files(folder: Path, *runs: str) -> None:
+    """A result with a label replaces only a file with that label. `runs`: the run files to be written."""
     labelled = [folder / name for name in ("plot.svg", "view.html", *runs)]
     if taken := [file.name for file in labelled if file.exists() and not _is_ours(file)]:
         raise ArgumentError(
             f"the results would replace your own {', '.join(taken)} in {typed(folder)}: "
             "save them in another directory"
         )
-    listed = _listed(folder)
-    there = [folder / name for name in _unlabelled(nodes) if (folder / name).exists()]
-    doubtful = [file for file in there if listed.get(file.name) != _fingerprint(file)]
-    if kept := [_keep(file) for file in doubtful]:
-        tell(f"files in {typed(folder)} that may be your own are kept as {', '.join(kept)}")
 
 
 @contextmanager
-def listing_results(folder: Path, nodes: Iterable[str]) -> Iterator[None]:
-    """Lists the history and these nodes' files as results if the block writes them, even if it fails."""
-    paths = [folder / name for name in _unlabelled(nodes)]
-    before = _changed_at(paths)
+def writing_results(folder: Path, run: q.Run) -> Iterator[None]:
+    """Makes room for the results without a label, and lists those that the block writes, even if it fails.
+    A file that the list does not know may be the user's or a result, because Quorate 0.6 wrote no list.
+    It is kept under another name."""
+    names, listed = _unlabelled(run), _listed(folder)
+    doubtful = [file for file in _matching(folder, names) if listed.get(file.name) != _fingerprint(file)]
+    if kept := [_keep(file) for file in doubtful]:
+        tell(f"files in {typed(folder)} that may be your own are kept as {', '.join(kept)}")
+    before = _changed_at(_matching(folder, names))
     try:
         yield
     finally:
-        written = [path for path, time in _changed_at(paths).items() if time != before.get(path)]
-        _list(folder, {path.name: _fingerprint(path) for path in written})
+        after = _changed_at(_matching(folder, names))
+        _list(folder, {path.name: _fingerprint(path) for path in after if after[path] != before.get(path)})
 
 
 def save_results(cluster: q.Cluster, folder: Path) -> dict[str, str]:

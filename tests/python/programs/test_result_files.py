@@ -1,15 +1,21 @@
 """--save replaces earlier results, and never the user's own files."""
 
+import json
 from pathlib import Path
 
 import pytest
 import quorate as q
+from quorate._runs.campaigns import campaign_spec, run_file
 from quorate.cli import main
-from quorate.cli.result_files import listing_results
+from quorate.cli.result_files import writing_results
 
 pytestmark = pytest.mark.linux("it runs programs")
 ECHO = Path(__file__).parents[3] / "examples/programs/python/echo.py"
 TEST = ["test", "--bin", str(ECHO), "-w", "echo", "--node-count", "1", "--time-limit", "1", "--save"]
+
+
+def echo_run():
+    return run_file(campaign_spec(q.Program(str(ECHO)), 1, {"nodes": 1, "options": {"workload": "echo"}}), 1)
 
 
 @pytest.mark.parametrize("name", ["plot.svg", "view.html", "run.json"])
@@ -98,7 +104,15 @@ def test_own_files_in_the_place_of_results_are_kept(tmp_path):
 
 
 def test_a_run_that_writes_nothing_claims_no_file(tmp_path):
+    with writing_results(tmp_path, echo_run()):
+        assert not list(tmp_path.iterdir())  # as a killed run leaves it
     (tmp_path / "n0.log").write_text("mine")
-    with listing_results(tmp_path, ["n0"]):
-        assert [file.name for file in tmp_path.iterdir()] == ["n0.log"]  # as a killed run leaves it
     assert main([*TEST, str(tmp_path)]) == 0 and (tmp_path / "n0.old.log").read_text() == "mine"
+
+
+def test_an_invalid_run_file_moves_no_file(tmp_path):
+    run = echo_run()
+    (tmp_path / "run.json").write_text(json.dumps({**run, "options": {**run["options"], "rate": "many"}}))
+    (tmp_path / "n0.log").write_text("mine")
+    assert main(["replay", str(tmp_path / "run.json"), "--save", str(tmp_path)]) == 2
+    assert (tmp_path / "n0.log").read_text() == "mine"

@@ -35,3 +35,23 @@ def test_shrinking_keeps_the_complaint(tmp_path, monkeypatch):
     fail("n=$QUORATE_TIME_LIMIT_MS; [ $n -lt 3000 ] && echo too few || echo twice in $n")
     assert main(["shrink", "store/test/run.json", "--save", "small"]) == 0
     assert 3000 <= int(Path("small/test.log").read_text().partition("twice in ")[2].split()[0]) < 8000
+
+
+@pytest.mark.parametrize(
+    "command", [["test", "--server=app.toml", "--determinism=skip"], ["replay", "out/run.json"]]
+)
+def test_edited_results_and_own_files_are_kept(tmp_path, monkeypatch, capsys, command):
+    monkeypatch.chdir(tmp_path)
+    Path("app.toml").write_text(
+        f"test = {json.dumps(CALL + 'echo 1234 >report; exit 1')}\n"
+        '[services.db]\ncommand = "echo 1234 >/tmp/data; sleep 1000"\nready = "true"'
+    )
+    assert main(["test", "--server=app.toml", "--determinism=skip", "--save=out"]) == 1
+    edited = ["db.log", "merged.log", "test.log", "db.root/tmp/data", "test.files/report"]
+    assert all(Path("out", name).exists() for name in edited)
+    for name in (*edited, "leader.log", "n0.log", "web.log"):
+        Path("out", name).write_text("mine\n")  # of the same size as "1234\n"
+    assert main([*command, "--save=out"]) == 1 and "kept as db.old.log" in capsys.readouterr().err
+    kept = [name.replace(".", ".old.") for name in (*edited, "leader.log")]
+    assert {Path("out", name).read_text() for name in (*kept, "n0.log", "web.log")} == {"mine\n"}
+    assert main([*command, "--save=out"]) == 1 and "kept as" not in capsys.readouterr().err
