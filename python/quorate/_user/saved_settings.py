@@ -38,24 +38,30 @@ def _path(module: str, *names: str) -> str:
     return f"{home.module if home else module}:{'.'.join(filter(None, names))}"
 
 
-def _written(value: Any, name: str) -> str:
+def _is_secret(name: str, value: Any) -> bool:
+    if not isinstance(value, str | bytes) or isinstance(value, enum.Enum):
+        return False
+    data = value.encode("utf-8", "replace") if isinstance(value, str) else value
+    return bool(lib.secret_is_likely(ascii(name).encode(), data.replace(b"\0", b" ")))
+
+
+def _written(value: Any, name: str, hide: bool) -> str:
     """A literal, with a call such as ``new('fractions:Fraction', '1/3')`` for each value that has none."""
     kind = type(value)
-    is_string = isinstance(value, str | bytes) and not isinstance(value, enum.Enum)
-    if is_string and lib.secret_is_likely(ascii(name).encode(), ascii(value).encode()):
+    if hide and _is_secret(name, value):
         return "hidden"
     if kind is dict:
-        pairs = ((_written(key, ""), one) for key, one in value.items())
-        return "{" + ", ".join(f"{key}: {_written(one, name + key)}" for key, one in pairs) + "}"
+        pairs = ((_written(key, "", hide), one) for key, one in value.items())
+        return "{" + ", ".join(f"{key}: {_written(one, name + key, hide)}" for key, one in pairs) + "}"
     if kind in (list, tuple):
-        items = ", ".join(_written(one, name) for one in value)
+        items = ", ".join(_written(one, name, hide) for one in value)
         return f"[{items}]" if kind is list else f"({items}{',' * (len(value) == 1)})"
     if kind is int and value.bit_length() > 64:
         return hex(value)  # Python limits the number of decimal digits
     if value is None or kind in (bool, int, str, bytes) or (kind is float and value - value == 0):
         return ascii(value)
     if kind in (set, frozenset):
-        argument = f"[{', '.join(sorted(_written(one, name) for one in value))}]"
+        argument = f"[{', '.join(sorted(_written(one, name, hide) for one in value))}]"
     elif isinstance(value, enum.Enum):
         argument = ascii(value.value if isinstance(value, enum.Flag) else value.name)
     else:
@@ -85,11 +91,11 @@ def _read(node: Any, *place: Any) -> Any:
     return kind[argument] if issubclass(kind, enum.Enum) and isinstance(argument, str) else kind(argument)
 
 
-def _texts(shared: Shared) -> dict[str, str]:
+def _texts(shared: Shared, hide: bool) -> dict[str, str]:
     texts = {}
     for (module, owner, name), value in settings_of(shared).items():
         in_class = isinstance(member(sys.modules.get(module), owner), type)
-        texts[_path(module, owner if in_class else "", name)] = _written(value, name)
+        texts[_path(module, owner if in_class else "", name)] = _written(value, name, hide)
     return dict(sorted(texts.items()))
 
 
@@ -99,7 +105,7 @@ def _hashed(text: str) -> str:
 
 def to_save(code: Iterable[Any], room: int) -> dict[str, str]:
     """The settings of this code, in at most `room` bytes of JSON. The shortest values get room first."""
-    texts = _texts(Shared(code))
+    texts = _texts(Shared(code), hide=True)
     saved: dict[str, str] = {}
     for path, text in texts.items():
         short = min(text, _hashed(text), key=len)
@@ -123,9 +129,9 @@ def _holders(shared: Shared) -> dict[str, Any]:
     return found
 
 
-def _differing(saved: dict[str, str], shared: Shared) -> Iterator[tuple[str, Any, str, str]]:
+def _differing(saved: dict[str, str], shared: Shared, hide: bool) -> Iterator[tuple[str, Any, str, str]]:
     """Yields the path, the holder, the name and the present text of each setting that had another value."""
-    texts, holders = _texts(shared), _holders(shared)
+    texts, holders = _texts(shared, hide), _holders(shared)
     for path in sorted({*saved, *texts}):
         module, _, rest = path.partition(":")
         owner, _, name = rest.rpartition(".")
@@ -140,17 +146,17 @@ def _differing(saved: dict[str, str], shared: Shared) -> Iterator[tuple[str, Any
 
 def to_send(code: Iterable[Any]) -> dict[str, str]:
     """All settings of this code, for a process that imports it again."""
-    return _texts(Shared(code))
+    return _texts(Shared(code), hide=False)
 
 
 def own_values(sent: dict[str, str], code: Iterable[Any]) -> dict[str, str]:
     """This process's text for each of those settings that has another value here."""
-    return {path: text for path, _, _, text in _differing({**sent, _MORE: ""}, Shared(code))}
+    return {path: text for path, _, _, text in _differing({**sent, _MORE: ""}, Shared(code), hide=False)}
 
 
 def take(sent: dict[str, str], code: Iterable[Any]) -> None:
     """Gives this process those settings."""
-    for path, holder, name, _ in _differing({**sent, _MORE: ""}, Shared(code)):
+    for path, holder, name, _ in _differing({**sent, _MORE: ""}, Shared(code), hide=False):
         if not (change := _change(holder, name, sent[path])):
             raise ScriptError(f"it cannot receive your value of {path}: assign that value in the file")
         _assign([change])
@@ -162,7 +168,7 @@ def to_restore(saved: Any, code: Iterable[Any], changed: str) -> tuple[list[Chan
     if not isinstance(saved, dict) or not all(isinstance(text, str) for text in saved.values()):
         raise ParseError('the run file\'s "settings" must be an object of strings')
     changes, restored, left = [], [], []
-    for path, holder, name, text in _differing(saved, Shared(code)):
+    for path, holder, name, text in _differing(saved, Shared(code), hide=True):
         words = f"{path.partition(':')[2]} was {_shown(saved.get(path, ''))} and is {_shown(text)}"
         in_file = home_of(sys.modules.get(module_of(holder)))  # a notebook has no hash
         if not changed and in_file and (change := _change(holder, name, saved.get(path))):

@@ -480,6 +480,33 @@ def test_a_run_file_has_no_password(tmp_path):
         q.replay(run)
 
 
+@pytest.mark.parametrize(
+    ("value", "saved"),
+    [
+        ("Bearer sk_live_4eC39HqLyjWDarjt", False),
+        ("Summer2026!", False),
+        (b"\0 9f86d081884c7d65", False),
+        ("read-your-writes n12 sha256", True),
+        ("cafétéria \N{GRINNING FACE}", True),
+    ],
+)
+def test_a_run_file_has_no_key_under_an_ordinary_name(tmp_path, value, saved):
+    write(tmp_path, {"chooser.py": f"STRIPE = {value!a}" + CHOOSER.replace("EAGER", "STRIPE")})
+    run = failing_run(class_of("chooser.py"))
+    assert run["code"]["settings"]["chooser:STRIPE"] == (ascii(value) if saved else "hidden")
+    assert q.replay(run).hash == run["hash"]
+
+
+@pytest.mark.slow
+def test_twice_gets_a_setting_that_looks_like_a_password(tmp_path):
+    head = "EAGER, PASSWORD = True, 'a'"
+    write(tmp_path, {"chooser.py": head + CHOOSER.replace("(1, value)", "(1, PASSWORD > 'a' and hash('x'))")})
+    kind = class_of("chooser.py")
+    assert q.twice(kind, spec={"events": 100}).same
+    sys.modules["chooser"].PASSWORD = "b"
+    assert not q.twice(kind, spec={"events": 100}).same
+
+
 @pytest.mark.slow
 @pytest.mark.parametrize("eager", [True, False])
 def test_twice_gets_the_settings_but_not_what_each_import_computes(tmp_path, eager):
