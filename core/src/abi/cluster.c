@@ -126,6 +126,7 @@ QRT_API qrt_status qrt_cluster_rollback(qrt_cluster *c, qrt_cluster *to) {
     }
     handle_leave(&to->handle, QRT_OK);
     if (!again) LEAVE(c, e->status);
+    cluster_skip_tickets(again, c->cluster->proposals.last);
     cluster_free(c->cluster);
     c->cluster = again;
     c->checked.done = false;

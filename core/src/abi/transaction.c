@@ -163,7 +163,7 @@ QRT_API qrt_status qrt_client_commit(qrt_cluster *c, uint16_t client, qrt_attemp
     struct buffer steps = {0};
     bool again = a->attempt.conflicts > 0;
     attempt_steps(&a->attempt, failed, !c->cluster->config.shards.count, &steps);
-    a->salt = c->cluster->proposals.last;
+    a->salt = c->cluster->proposals.last - c->cluster->skipped_tickets;
     handle_leave(&a->handle, QRT_OK); /* the client may be busy, and this call then waits in recess */
     *ticket = 0;
     if (steps.size && (check_cluster(c) || check_sizes(&steps, &c->handle.error)))

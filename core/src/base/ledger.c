@@ -48,6 +48,18 @@ void ledger_forget(struct ledger *l, uint64_t number) {
     l->pages[(number - 1) / LEDGER_PAGE] = NULL;
 }
 
+void ledger_skip(struct ledger *l, uint64_t last, const void *blank) {
+    while (l->last < last) {
+        if (l->last % LEDGER_PAGE || last - l->last < LEDGER_PAGE) {
+            ledger_forget(l, ledger_add(l, blank));
+            continue;
+        }
+        l->pages = mem_grow(l->pages, &l->capacity, l->count + 1, sizeof *l->pages);
+        l->pages[l->count++] = NULL;
+        l->last += LEDGER_PAGE;
+    }
+}
+
 uint64_t ledger_next(const struct ledger *l, uint64_t number) {
     while (number < l->last && number % LEDGER_PAGE == 0 && !l->pages[number / LEDGER_PAGE]) number += LEDGER_PAGE;
     return number + 1;

@@ -20,6 +20,8 @@ uint64_t ledger_add(struct ledger *l, const void *record); /* its number */
 /* Valid until the next ledger_forget; NULL: unknown or forgotten. */
 void *ledger_at(const struct ledger *l, uint64_t number);
 void ledger_forget(struct ledger *l, uint64_t number); /* the caller first frees what the record owns */
+/* Adds forgotten records until the newest has that number. blank: any record. */
+void ledger_skip(struct ledger *l, uint64_t last, const void *blank);
 /* For loops over live records: the next number, skipping pages that are wholly forgotten. */
 uint64_t ledger_next(const struct ledger *l, uint64_t number);
 void ledger_clone(struct ledger *to, const struct ledger *from);

@@ -69,6 +69,7 @@ struct cluster {
     struct broken_assumption broken; /* see cluster_note_assumptions */
     struct bounds *bounds;           /* of protocols that need a bound on delays (breach.h); else NULL */
     struct ledger proposals;         /* by ticket */
+    uint64_t skipped_tickets;        /* by rollbacks */
     uint64_t told[TOLD_KEPT]; /* a ring of the latest tickets whose result was returned: they can be asked again */
     uint64_t told_first, told_next;
     struct buffer timed; /* proposal_times.h */
@@ -190,6 +191,8 @@ const char *cluster_full_too(struct cluster *c, char *out, size_t size);
 
 /* proposals.c */
 qrt_status cluster_propose(struct cluster *c, uint16_t node, struct bytes data, uint64_t *ticket, struct error *e);
+/* After a rollback: uses no ticket up to `last` again, so that an undone request cannot get another one's result. */
+void cluster_skip_tickets(struct cluster *c, uint64_t last);
 /* Proposes all or none of `count` values, which are concatenated in data. They get consecutive tickets. */
 qrt_status cluster_propose_many(struct cluster *c, uint16_t node, const uint8_t *data, const uint32_t *sizes,
                                 size_t count, struct error *e);

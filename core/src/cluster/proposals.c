@@ -46,6 +46,12 @@ static uint64_t add_proposal(struct cluster *c, uint16_t node, uint64_t inner, i
     return ledger_add(&c->proposals, &p);
 }
 
+void cluster_skip_tickets(struct cluster *c, uint64_t last) {
+    if (last > c->proposals.last) c->skipped_tickets += last - c->proposals.last;
+    c->proposals.record = sizeof(struct proposal);
+    ledger_skip(&c->proposals, last, &(struct proposal){0});
+}
+
 static void forget_oldest(struct cluster *c) {
     uint64_t ticket = c->told[c->told_first++ % TOLD_KEPT];
     struct proposal *p = ledger_at(&c->proposals, ticket);
@@ -306,7 +312,12 @@ static void say_why_down(struct cluster *c, const struct ticket *t, struct error
 
 struct proposal *cluster_proposal(struct cluster *c, uint64_t ticket, struct error *e) {
     struct proposal *p = ledger_at(&c->proposals, ticket);
-    if (!p && ticket && ticket <= c->proposals.last)
+    bool forgotten = !p && ticket && ticket <= c->proposals.last;
+    if (forgotten && c->skipped_tickets)
+        error_set(e, QRT_ENOTFOUND,
+                  "there is no ticket %llu: a rollback has undone its request, or its result is older than the last %d",
+                  (unsigned long long)ticket, TOLD_KEPT);
+    else if (forgotten)
         error_set(e, QRT_ENOTFOUND,
                   "the result of ticket %llu was given and is no longer stored; only the last %d results are",
                   (unsigned long long)ticket, TOLD_KEPT);

@@ -323,7 +323,8 @@ class Cluster(Faults, Led, ClusterSlips):
     def rollback(self, to: Cluster) -> None:
         """Restores the state of a fork of this cluster, including its time, clients, logs and trace.
 
-        The cluster forgets the proposals that were made after the fork.
+        The cluster forgets the proposals that were made after the fork. The `Pending` of such a proposal
+        keeps an outcome that it already has, and otherwise raises `NotFoundError`.
 
         Args:
             to: A result of :meth:`fork`. The fork does not change, so you can roll back to it again.

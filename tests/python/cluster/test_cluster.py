@@ -338,3 +338,22 @@ def test_a_misspelt_verb_is_known():
             with pytest.raises(AttributeError) as raised:
                 getattr(c, name)
             assert str(raised.value) == f"a cluster has no {name!r}{hint}"
+
+
+@pytest.mark.parametrize("count", [1, 254, 255, 256, 1000])
+def test_a_request_that_a_rollback_has_undone_gets_no_other_result(count):
+    with q.Cluster("raft", nodes=3) as c:
+        c.wait_leader()
+        earlier, saved = c.propose_later("earlier"), c.fork()
+        undone = []
+        for _ in range(2):
+            undone += [c.propose_later("undone") for _ in range(count)]
+            c.rollback(saved)
+        for cluster in (c, saved):
+            cluster.propose_many(["later"] * count)
+            with cluster.client().transaction() as t:
+                t["key"] = "value"
+        assert earlier.result().index == 2 and c.check().hash == saved.check().hash
+        for pending in undone:
+            with pytest.raises(q.NotFoundError, match="a rollback has undone"):
+                pending.result()
