@@ -30,7 +30,7 @@ from quorate.cli.flags import (
 )
 from quorate.cli.lua_runs import is_lua, lua_campaign, repeated
 from quorate.cli.output import EXIT, check_data, exit_code, show, tell, typed, worded
-from quorate.cli.result_files import refuse_own_files, save_results, writing_results
+from quorate.cli.result_files import save_results, writing_results
 from quorate.errors import (
     ArgumentError,
     NotFoundError,
@@ -213,8 +213,6 @@ def _check_save(arguments: argparse.Namespace) -> None:
         raise ArgumentError(
             f"--save is for the logs of a program or a server, and {file} has neither: leave it out"
         )
-    if arguments.save:
-        refuse_own_files(Path(arguments.save))
 
 
 @contextmanager

@@ -23,7 +23,7 @@ from quorate._runs.replays import replay_begun, replay_steps
 from quorate.cli import flags
 from quorate.cli.command import Parser
 from quorate.cli.output import check_data, exit_code, show, tell, typed
-from quorate.cli.result_files import nodes_of, refuse_own_files, save_results, writing_results
+from quorate.cli.result_files import nodes_of, save_results, writing_results
 from quorate.errors import ArgumentError, RangeError
 
 # The flags that set the option of the same name: metavar and help.
@@ -190,15 +190,14 @@ def test(arguments: argparse.Namespace) -> int:
     fields |= {"options": _options(arguments), "plan": arguments.plan and Plan.load(arguments.plan)}
     spec = campaigns.campaign_spec(program, arguments.seeds, fields)
     run = campaigns.run_file(spec, arguments.seed)  # refuses wrong flags before anything is written
-    refuse_own_files(folder, "run.json")
     campaigns.Campaign({**spec, "save": str(folder)}).close()  # it hides the directory from servers
     folder.mkdir(parents=True, exist_ok=True)
-    many = _campaign({**spec, "save": str(folder)}) if arguments.seeds > 1 else None
-    failures = [] if many is None else [*many.report["violations"], *many.stuck]
-    failures.sort(key=lambda f: f["seed"])
-    if failures:
-        run = {**failures[0]["run"], "hash": run["hash"], "violated": []}  # it is judged afresh
-    with writing_results(folder, run):
+    with writing_results(folder, run, arguments.seeds):
+        many = _campaign({**spec, "save": str(folder)}) if arguments.seeds > 1 else None
+        failures = [] if many is None else [*many.report["violations"], *many.stuck]
+        failures.sort(key=lambda f: f["seed"])
+        if failures:
+            run = {**failures[0]["run"], "hash": run["hash"], "violated": []}  # it is judged afresh
         data, report, lines = _one_seed(arguments, run, folder, twice=many is None)
     parts = [report]
     if many is not None:

@@ -14,19 +14,9 @@ import quorate as q
 from quorate._bridge.ffi import lib
 from quorate._runs.replays import replay_begun
 from quorate.cli.output import tell, typed
-from quorate.errors import ArgumentError
 
 _NAMES = {"history": "history.edn", "plot": "plot.svg", "view": "view.html"}
-_LABELS = {  # each is in that file in every release
-    "plot.svg": b'aria-label="throughput and latency over time"',
-    "view.html": b"This page shows a run of Quorate",
-    "run.json": b'"quorate": "',
-}
-_LIST = ".quorate-results-too.list"  # of the results that have no label; this name hides it from servers
-
-
-def _is_ours(file: Path) -> bool:
-    return file.is_file() and _LABELS[file.name] in file.read_bytes()
+_LIST = ".quorate-results-too.list"  # the results, with their fingerprints; this name hides it from servers
 
 
 def nodes_of(options: Mapping[str, str]) -> list[str]:
@@ -35,16 +25,21 @@ def nodes_of(options: Mapping[str, str]) -> list[str]:
     return options["node_names"].replace(",", " ").split()[:nodes] or [f"n{i}" for i in range(nodes)]
 
 
-def _unlabelled(run: q.Run) -> re.Pattern[str]:
-    """Matches the names of the results without a label that this run may write. Refuses an invalid run."""
+def _result_names(run: q.Run, seeds: int) -> re.Pattern[str]:
+    """Matches the names of the results that this run may write. Refuses an invalid run."""
     given = run.get("options")
     handle, _ = replay_begun({**run, "options": {**given, "logs": ""}} if isinstance(given, dict) else run)
     with closing(handle):
         options = handle.json(lib.qrt_cluster_status)["options"]
     hosts = [*nodes_of(options), *["test"] * (options["workload"] == "test")]
-    names = [r"history\.edn", *(re.escape(host) + r"\.(log|files|root)" for host in hosts)]
+    names = [re.escape(name) for name in _NAMES.values()]
+    names += [re.escape(host) + r"\.(log|files|root)" for host in hosts]
     if "hashes" in run["program"]:  # a server
         names.append(r"(merged|leader|c[0-9]+)\.log")
+    if seeds:
+        names.append(r"run\.json")
+    if seeds > 1:
+        names.append(re.escape(run["protocol"]) + r"-[0-9]+\.run\.json")
     return re.compile("|".join(names))
 
 
@@ -85,28 +80,19 @@ def _changed_at(paths: Iterable[Path]) -> dict[Path, int]:
 
 
 def _keep(file: Path) -> str:
-    names = (f"{file.stem}.old{number if number > 1 else ''}{file.suffix}" for number in count(1))
+    ending = ".run.json" if file.name.endswith(".run.json") else file.suffix
+    names = (f"{file.name.removesuffix(ending)}.old{n if n > 1 else ''}{ending}" for n in count(1))
     kept = next(path for path in map(file.with_name, names) if not os.path.lexists(path))
     file.rename(kept)
     return kept.name
 
 
-def refuse_own_files(folder: Path, *runs: str) -> None:
-    """A result with a label replaces only a file with that label. `runs`: the run files to be written."""
-    labelled = [folder / name for name in ("plot.svg", "view.html", *runs)]
-    if taken := [file.name for file in labelled if file.exists() and not _is_ours(file)]:
-        raise ArgumentError(
-            f"the results would replace your own {', '.join(taken)} in {typed(folder)}: "
-            "save them in another directory"
-        )
-
-
 @contextmanager
-def writing_results(folder: Path, run: q.Run) -> Iterator[None]:
-    """Makes room for the results without a label, and lists those that the block writes, even if it fails.
+def writing_results(folder: Path, run: q.Run, seeds: int = 0) -> Iterator[None]:
+    """Makes room for the results of a run, and lists those that the block writes, even if it fails.
     A file that the list does not know may be the user's or a result, because Quorate 0.6 wrote no list.
-    It is kept under another name."""
-    names, listed = _unlabelled(run), _listed(folder)
+    It is kept under another name. `seeds`: of a test, which also writes run files."""
+    names, listed = _result_names(run, seeds), _listed(folder)
     doubtful = [file for file in _matching(folder, names) if listed.get(file.name) != _fingerprint(file)]
     if kept := [_keep(file) for file in doubtful]:
         tell(f"files in {typed(folder)} that may be your own are kept as {', '.join(kept)}")

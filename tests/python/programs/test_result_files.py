@@ -19,11 +19,11 @@ def echo_run():
 
 
 @pytest.mark.parametrize("name", ["plot.svg", "view.html", "run.json"])
-def test_own_files_stay(name, tmp_path, capsys):
+def test_own_files_are_kept(name, tmp_path, capsys):
     (tmp_path / name).write_text("mine")
-    assert main([*TEST, str(tmp_path)]) == 2
-    assert f"your own {name}" in capsys.readouterr().err
-    assert {file.name: file.read_text() for file in tmp_path.iterdir()} == {name: "mine"}
+    kept = name.replace(".", ".old.")
+    assert main([*TEST, str(tmp_path)]) == 0 and f"kept as {kept}" in capsys.readouterr().err
+    assert (tmp_path / kept).read_text() == "mine"
 
 
 @pytest.mark.parametrize("name", ["app.log", "app.files/notes", "app.root/notes"])
@@ -48,12 +48,21 @@ def test_a_plot_that_the_user_has_saved_is_no_earlier_result(tmp_path):
 def test_earlier_results_are_replaced(tmp_path):
     replay = ["replay", str(tmp_path / "run.json"), "--save", str(tmp_path)]
     assert main([*TEST, str(tmp_path)]) == main([*TEST, str(tmp_path)]) == main(replay) == 0
-    run = (tmp_path / "run.json").read_text()
-    (tmp_path / "run.json").write_text('{"mine": 1}')
-    assert main([*TEST, str(tmp_path)]) == 2 and (tmp_path / "run.json").read_text() == '{"mine": 1}'
-    (tmp_path / "run.json").write_text(run)
-    (tmp_path / "plot.svg").write_text("mine")
-    assert main(replay) == 2 and (tmp_path / "plot.svg").read_text() == "mine"
+    assert not list(tmp_path.glob("*.old*"))
+    edited = {name: (tmp_path / name).read_text() + " " for name in ("run.json", "plot.svg")}
+    for name, text in edited.items():
+        (tmp_path / name).write_text(text)
+    assert main(replay) == 0 and (tmp_path / "plot.old.svg").read_text() == edited["plot.svg"]
+    assert main([*TEST, str(tmp_path)]) == 0 and (tmp_path / "run.old.json").read_text() == edited["run.json"]
+
+
+@pytest.mark.slow
+def test_an_edited_run_file_of_a_seed_is_kept(tmp_path):
+    fails = ["test", "--bin", "/bin/false", "-w", "echo", "--seeds", "2", "--save", str(tmp_path)]
+    assert main(fails) == main(fails) == 1 and not list(tmp_path.glob("*.old*"))
+    (first := min(tmp_path.glob("*-1.run.json"))).write_text("mine")
+    assert main(fails) == 1 and first.read_text() != "mine"
+    assert [file.read_text() for file in tmp_path.glob("*-1.old.run.json")] == ["mine"]
 
 
 @pytest.mark.parametrize("name", ["n0.log", "n0.files/notes", "n0.root/notes"])
@@ -90,7 +99,8 @@ def test_results_without_a_list_are_kept_once(tmp_path, deleted):
     for name in (".quorate-results-too.list", *deleted):
         (tmp_path / name).unlink()
     assert main([*TEST, str(tmp_path)]) == main([*TEST, str(tmp_path)]) == 0
-    assert sorted(file.name for file in tmp_path.glob("*.old*")) == ["history.old.edn", "n0.old.log"]
+    left = {"history.edn", "n0.log", "view.html", "plot.svg", "run.json"} - set(deleted)
+    assert {file.name.replace(".old", "") for file in tmp_path.glob("*.old*")} == left
 
 
 @pytest.mark.slow
