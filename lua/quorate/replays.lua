@@ -90,10 +90,14 @@ local function repeated(given, what, own, scope)
       class, properties, same, machine = recall(data, own, beside, given)
       scope.changes, loaded = owncode.settings(data)
       if loaded.changed then
-         scope.changes:warn "present"
+         scope.changes:warn("present", "the code has")
          data.other_settings = scope.changes[1] and true
       elseif loaded.same then
          scope.changes:restore()
+      end
+      if scope.changes.hidden[1] then
+         scope.changes.hidden:warn("present", "settings have")
+         data.other_settings = true
       end
       if not same or data.other_settings or own.properties or own.sometimes or own.must_reach then
          data.hash = same and data.hash or "0"
@@ -116,11 +120,16 @@ local function repeated(given, what, own, scope)
       done, why, kind = runs:finish(made)
    end
    if kind == "failed" and has_raised(data) then
-      core.warn "the replay has another hash. That is expected if it loads your files in another way than the run \z
-         did, because the hash includes the paths in Lua's errors"
-      data.hash, runs = "0", ownruns.new(class, properties, nil, machine)
-      done, why, kind = runs:finish(assert(replayer(runs.driver, core.json_encode(data, true))))
-   elseif kind == "failed" and scope.differs and scope.differs(made) then
+      data.hash = "0"
+      local unhashed = ownruns.new(class, properties, nil, machine)
+      local again = unhashed:finish(assert(replayer(unhashed.driver, core.json_encode(data, true))))
+      if again and has_raised(again:_seed_report()) then
+         core.warn "the replay has another hash. That is expected if it loads your files in another way than the run \z
+            did, because the hash includes the paths in Lua's errors"
+         return again, called and unhashed
+      end
+   end
+   if kind == "failed" and scope.differs and scope.differs(made) then
       done, why, kind = runs:finish(made)
    end
    return done, done and called and runs or why, kind

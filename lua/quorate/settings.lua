@@ -131,9 +131,11 @@ local Changes = {}
 Changes.__index = Changes
 
 --- The settings that differ from the saved ones. saved may be nil, as in files up to 0.6.0.
+--- Those that were hidden cannot be restored, and are apart in the field `hidden`.
 function settings.differing(saved, roots)
    arguments.need(type(saved or {}) == "table", "the run file's \"settings\" must be an object of strings")
    local variables, changes = saved and variables_of(roots) or {}, setmetatable({}, Changes)
+   changes.hidden = setmetatable({}, Changes)
    for _, path in ipairs(arguments.names(saved or {})) do
       variables[#variables + 1] = not variables[path] and missing(variables, tostring(path)) or nil
    end
@@ -142,13 +144,15 @@ function settings.differing(saved, roots)
       local known = text ~= HOLDER and text ~= HIDDEN and (text or was_nil(saved, variable))
       if known and state.SCALAR[type(now)] and written(now) ~= text then
          variable.now, variable.was, changes[#changes + 1] = now, read(text), variable
+      elseif text == HIDDEN and text_of(variable) ~= HIDDEN then
+         variable.now, variable.was, changes.hidden[#changes.hidden + 1] = now, HIDDEN, variable
       end
    end
    return changes
 end
 
---- which: the values that the replay uses, "saved" or "present".
-function Changes:warn(which)
+--- which: the values that the replay uses, "saved" or "present". what: the subject of "changed".
+function Changes:warn(which, what)
    local named = {}
    for i = 1, math.min(#self, NAMED_MAX) do
       named[i] = ("%s was %.60s and is %.60s"):format(self[i].path:match "[^&]*$", core.format("%s", self[i].was),
@@ -156,8 +160,8 @@ function Changes:warn(which)
    end
    named[#named + 1] = #self > NAMED_MAX and ("and %d more"):format(#self - NAMED_MAX) or nil
    if named[1] then
-      core.warn(("%s changed since this run was saved, and the replay uses the %s values: %s"):format(
-         which == "saved" and "settings have" or "the code has", which, table.concat(named, "; ")))
+      core.warn(("%s changed since this run was saved, and the replay uses the %s values: %s"):format(what, which,
+         table.concat(named, "; ")))
    end
 end
 
@@ -170,7 +174,7 @@ end
 
 --- Gives the variables their saved values, until `undo`.
 function Changes:restore()
-   self:warn "saved"
+   self:warn("saved", "settings have")
    self.restored = true
    assign(self, "was")
 end

@@ -5,7 +5,7 @@
 
 #include "base/text.h"
 
-#define MIXED_WORD_MIN 8
+#define MIXED_WORD_MIN 16
 
 static bool secret_has_word(const char *text, const char *const *words) {
     for (; *text; text++)
@@ -20,7 +20,7 @@ static bool secret_is_in_url(const char *value) {
     return scheme_end && strchr(scheme_end, '@');
 }
 
-/* Keys, tokens and most passwords have a long word of both letters and digits. The strings of a protocol seldom do. */
+/* Generated keys, tokens and passwords have a long word of both letters and digits. The strings of a protocol seldom do. */
 static bool secret_has_mixed_word(const char *value) {
     size_t letters = 0, digits = 0;
     for (; *value; value++) {

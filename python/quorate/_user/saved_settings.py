@@ -72,7 +72,7 @@ def _written(value: Any, name: str, hide: bool) -> str:
 def _read(node: Any, *place: Any) -> Any:
     """`place`: a container, and the keys that lead from it to the present value."""
     if isinstance(node, ast.Name) and node.id == "hidden":
-        if not isinstance(present := reduce(getitem, place), str | bytes):
+        if not _is_secret(str(place[1:]), present := reduce(getitem, place)):  # then it has changed
             raise TypeError(node.id)
         return present
     if isinstance(node, ast.Dict):

@@ -113,3 +113,23 @@ def test_the_command_keeps_the_other_runs_that_lua_removes():
     run_lua(VARIANT)
     (other := Path("runs/other.run.json")).write_text("{}")
     assert main(["replay", "runs/Vote-1.run.json"]) == 1 and other.read_text() == "{}"
+
+
+def test_lua_names_a_hidden_setting_that_it_cannot_restore(capfd):
+    Path("vote.lua").write_text(VOTE % ("config.mode = 'safe'", "(#config.mode > 4 and '' or 'other')"))
+    run_lua(VARIANT.replace("local found", "Vote.config.mode = '9f86d081884c7d65' local found"))
+    assert "9f86" not in Path("runs/Vote-1.run.json").read_text()
+    main(["replay", "runs/Vote-1.run.json"])
+    printed = capfd.readouterr()
+    assert "present values" in printed.err and "mode was hidden and is safe" in printed.err
+
+
+def test_a_replay_of_lua_that_no_longer_raises_is_no_pass(capfd):
+    """Something that no run file has is the cause of the error."""
+    Path("vote.lua").write_text(VOTE % ("", "(io.open 'cause' and error 'bug' or '')"))
+    Path("cause").touch()
+    run_lua(VARIANT)
+    assert main(["replay", "runs/Vote-1.run.json"]) == 1
+    Path("cause").unlink()
+    capfd.readouterr()
+    assert main(["replay", "runs/Vote-1.run.json"]) == 4 and "That is expected" not in capfd.readouterr().err

@@ -484,7 +484,7 @@ def test_a_run_file_has_no_password(tmp_path):
     ("value", "saved"),
     [
         ("Bearer sk_live_4eC39HqLyjWDarjt", False),
-        ("Summer2026!", False),
+        ("majority2of3", True),
         (b"\0 9f86d081884c7d65", False),
         ("read-your-writes n12 sha256", True),
         ("cafétéria \N{GRINNING FACE}", True),
@@ -495,6 +495,15 @@ def test_a_run_file_has_no_key_under_an_ordinary_name(tmp_path, value, saved):
     run = failing_run(class_of("chooser.py"))
     assert run["code"]["settings"]["chooser:STRIPE"] == (ascii(value) if saved else "hidden")
     assert q.replay(run).hash == run["hash"]
+
+
+def test_a_replay_names_a_hidden_setting_that_it_cannot_restore(tmp_path):
+    write(tmp_path, {"chooser.py": "MODE = ''" + CHOOSER.replace("EAGER", "MODE")})
+    kind = class_of("chooser.py")
+    with patch.object(sys.modules["chooser"], "MODE", "9f86d081884c7d65"):
+        run = failing_run(kind)
+    with pytest.warns(UserWarning, match="present values: MODE was hidden"), pytest.raises(q.FailedError):
+        q.replay(run)
 
 
 @pytest.mark.slow
