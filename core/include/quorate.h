@@ -160,7 +160,7 @@ QRT_API void qrt_cluster_free(qrt_cluster **c);
 /* Simulated clusters only: an independent copy of the whole running cluster, as it is between two events. */
 QRT_API qrt_status qrt_cluster_fork(qrt_cluster *c, qrt_cluster **out);
 /* Sets c to the present state of its fork `to`: time, clients, tickets and trace too. The fork does not change.
- * QRT_EINVAL: neither of the two is a fork of the other. */
+ * No ticket is used twice, but the id of a client is. QRT_EINVAL: neither of the two is a fork of the other. */
 QRT_API qrt_status qrt_cluster_rollback(qrt_cluster *c, qrt_cluster *to);
 
 /* The cluster's status:

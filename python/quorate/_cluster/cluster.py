@@ -324,7 +324,8 @@ class Cluster(Faults, Led, ClusterSlips):
         """Restores the state of a fork of this cluster, including its time, clients, logs and trace.
 
         The cluster forgets the proposals that were made after the fork. The `Pending` of such a proposal
-        keeps an outcome that it already has, and otherwise raises `NotFoundError`.
+        keeps an outcome that it already has, and otherwise raises `NotFoundError`. It also forgets the
+        clients that were made after the fork, and new clients get their ids: do not use the old objects.
 
         Args:
             to: A result of :meth:`fork`. The fork does not change, so you can roll back to it again.
