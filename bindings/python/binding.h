@@ -6,6 +6,8 @@
 #include "abi/state_key.h"
 #include "base/secret.h"
 #include "quorate.h"
+#include "tools/run/earlier.h"
+#include "tools/run/settings.h"
 
 /* plain.c */
 PyObject *plain_encode(PyObject *module, PyObject *value);

@@ -1149,7 +1149,7 @@ typedef struct qrt_campaign qrt_campaign; /* many seeds; each runs a cluster und
  *   "reach": {"handlers": ["on_timer"], "messages": ["vote"]} of a script; the report's "unreached" has those that no
  *   seed reached.
  *   save: a folder for failing runs, which are written when they are found. In the end it has the first ten. "file" of
- *   an entry in the report names its file; "unsaved" says why there is no file. */
+ *   an entry in the report names its file; "unsaved" says why there is no file; "saved" has remarks on the files. */
 QRT_API qrt_status qrt_campaign_new(qrt_campaign **out, const char *spec_json);
 QRT_API void qrt_campaign_free(qrt_campaign **c);
 /* Runs the seeds. QRT_MORE until all have run. done and total may be NULL. */

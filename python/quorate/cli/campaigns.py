@@ -30,7 +30,7 @@ from quorate.cli.flags import (
 )
 from quorate.cli.lua_runs import is_lua, lua_campaign, repeated
 from quorate.cli.output import EXIT, check_data, exit_code, show, tell, typed, worded
-from quorate.cli.result_files import save_results, writing_results
+from quorate.cli.result_files import save_results, save_run, writing_results
 from quorate.errors import (
     ArgumentError,
     NotFoundError,
@@ -406,7 +406,7 @@ def shrink(arguments: argparse.Namespace) -> int:
         run = _shrink_aloud(path, arguments)
     else:
         run = q.shrink(path, arguments.keep, seconds=arguments.seconds)
-    out.write_text(json.dumps(run, indent=1) + "\n", encoding="utf-8", newline="\n")
+    save_run(run, out, keep=not arguments.out)
     if arguments.save:
         with _replayed(out, arguments.save):
             pass

@@ -237,9 +237,8 @@ def _campaign_lines(many: campaigns.CampaignResult, failures: list[dict[str, Any
     for failure in failures[:LISTED]:
         first_line = failure["text"].partition("\n")[0]
         lines.append(f"  seed {failure['seed']} violates {', '.join(failure['properties'])}: {first_line}")
-    return (
-        lines + [f"  {name} is unknown {why}" for name, why in many.why_unknown.items()] + list(many.warnings)
-    )
+    lines += [f"  {name} is unknown {why}" for name, why in many.why_unknown.items()]
+    return [*lines, *many.warnings, *many.report.get("saved", ())]
 
 
 def _summary(data: dict[str, Any]) -> str:

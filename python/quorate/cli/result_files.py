@@ -1,8 +1,9 @@
-"""The history, the plot and the view that --save writes beside the logs of a program or a server."""
+"""The files that commands write as results: run files, and what --save puts beside a program's logs."""
 
 from __future__ import annotations
 
 import hashlib
+import json
 import os
 import re
 from collections.abc import Iterable, Iterator, Mapping
@@ -11,7 +12,7 @@ from itertools import count
 from pathlib import Path
 
 import quorate as q
-from quorate._bridge.ffi import lib
+from quorate._bridge.ffi import c_text, ffi, lib, text_at
 from quorate._runs.replays import replay_begun
 from quorate.cli.output import tell, typed
 
@@ -111,3 +112,15 @@ def save_results(cluster: q.Cluster, folder: Path) -> dict[str, str]:
     for kind, text in texts.items():
         (folder / _NAMES[kind]).write_text(text, encoding="utf-8", errors="surrogateescape", newline="\n")
     return {kind: str(folder / name) for kind, name in _NAMES.items()}
+
+
+def save_run(run: q.Run, file: Path, keep: bool) -> None:
+    """`keep`: the user has not chosen the file's name, so a different run there gets another name."""
+    text, said = json.dumps(run, indent=1) + "\n", ffi.new("char[8192]")
+    if keep and not lib.earlier_run_keep(c_text(str(file)), text.encode(), said, len(said)):
+        raise OSError(f"{file} cannot be copied, so it was not replaced: name another file with --out")
+    kept = text_at(said)
+    file.write_text(text, encoding="utf-8", newline="\n")
+    lib.settings_say_strings(text.encode(), said, len(said))
+    for line in filter(None, (kept, text_at(said))):
+        tell(line)

@@ -132,6 +132,7 @@ void write_campaign(struct sheet *s, const json_t *r) {
     write_caveats(s, outcome, "property-unknown history-unknown never-reached timer-not-outlasted");
     json_decref(outcome);
     write_remarks(s, r, "warnings");
+    write_remarks(s, r, "saved");
     if (has(r, "violations") || has(r, "stuck"))
         sheet_line(s, "  next: %s",
                    has(r, "next") ? text_at(r, "next") : "q.replay(q.shrink(run)), with the `run` of such a seed");

@@ -37,6 +37,7 @@ struct failure {
     json_t *value; /* as the report lists it, without its run and its file */
     char *run_file;
     bool stuck, saved;
+    bool was_there; /* its file is from an earlier campaign, so this one must not remove it */
 };
 
 struct counted { /* one property, over all seeds */
@@ -231,8 +232,10 @@ static void note_failure(struct campaign *c, const qrt_campaign_row *row, json_t
     c->failures = mem_grow(c->failures, &c->failure_capacity, c->failure_count + 1, sizeof *c->failures);
     struct failure *f = &c->failures[c->failure_count++];
     *f = (struct failure){row->seed, value, buffer_text(&file), row->verdict == RUN_STUCK};
-    if (*c->asked.save.folder && c->saved_count < SAVED_MAX)
+    if (*c->asked.save.folder && c->saved_count < SAVED_MAX) {
+        f->was_there = save_exists(&c->asked.save, f->seed);
         f->saved = save_write(&c->asked.save, f->seed, f->run_file);
+    }
     c->saved_count += f->saved;
 }
 
@@ -375,7 +378,7 @@ static void finish(struct campaign *c) {
             if (f->stuck != stuck) continue;
             bool wanted = chosen++ < SAVED_MAX;
             if (wanted && !f->saved) f->saved = save_write(&c->asked.save, f->seed, f->run_file);
-            if (!wanted && f->saved) save_remove(&c->asked.save, f->seed);
+            if (!wanted && f->saved && !f->was_there) save_remove(&c->asked.save, f->seed);
             f->saved = wanted && f->saved;
         }
 }
@@ -787,6 +790,7 @@ const char *campaign_report(struct campaign *c) {
                   (json_int_t)c->first, "protocol", c->asked.request.protocol->name, "bug", c->asked.bug, "violations",
                   violations, "stuck", stuck, "seconds", (double)(c->ended - c->started) / 1e9, "jobs",
                   (json_int_t)c->pool.jobs, "error", c->error, "unsaved", words_value(c->asked.save.why));
+    if (c->saved_count) json_object_set_new(root, "saved", save_remarks(&c->asked.save));
     uint64_t events = add_counts(c, root);
     add_totals(c, root);
     struct outcome outcome = outcome_of_seeds(c, root);

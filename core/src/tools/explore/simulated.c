@@ -410,7 +410,11 @@ static json_t *violation_of(const struct wanted *w, const struct runner *r, stru
     if (folder && *folder && !save_begin(&save, folder, name, w->bug, &e) &&
         save_write(&save, r->spec.seed, buffer_text(&file))) {
         char *path = save_path(&save, r->spec.seed);
+        json_t *remarks = save_remarks(&save);
         put_text(violation, "file", path);
+        for (size_t i = 0; i < json_array_size(remarks); i++)
+            buffer_printf(text, "\n%s", text_of(json_array_get(remarks, i)));
+        json_decref(remarks);
         free(path);
     } else if (folder && *folder) {
         buffer_printf(text, "\nthe run is not saved: %s", e.status ? e.text : save.why);

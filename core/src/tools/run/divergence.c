@@ -6,6 +6,7 @@
 
 #include "base/json.h"
 #include "cluster/program.h"
+#include "tools/run/settings.h"
 
 bool replay_diverges(const struct runner *r) {
     if (!r->spec.hash || r->spec.hash == r->result.hash || r->result.real_time) return false;
@@ -31,6 +32,7 @@ static const char *likely_cause(const struct runner *r) {
 qrt_status replay_say_why(const struct runner *r, uint64_t second, struct error *e) {
     const struct protocol *p = r->cluster->config.protocol;
     struct buffer why = {0};
+    char hidden[160];
     if (second && second != r->result.hash) {
         buffer_printf(&why, "a second replay had %016" PRIx64 ", so the code is not deterministic", second);
         if (!protocol_is_program(p))
@@ -40,6 +42,8 @@ qrt_status replay_say_why(const struct runner *r, uint64_t second, struct error 
         if (*r->spec.version && strcmp(r->spec.version, version_text()) != 0)
             buffer_printf(&why, "the run comes from another version of Quorate (%s; this is %s), or ", r->spec.version,
                           version_text());
+        if (settings_list_hidden(r->spec.code, hidden, sizeof hidden))
+            buffer_printf(&why, "a setting that the run file hides has changed (%s), or ", hidden);
         buffer_printf(&why, "%s", likely_cause(r));
     }
     error_set(e, QRT_EFAILED, "the replay's trace hash is %016" PRIx64 ", the run's was %016" PRIx64 ": %s%s",

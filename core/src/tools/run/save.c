@@ -7,7 +7,10 @@
 #include <string.h>
 
 #include "base/file.h"
+#include "base/json.h"
 #include "cluster/results_folder.h"
+#include "tools/run/earlier.h"
+#include "tools/run/settings.h"
 
 qrt_status save_begin(struct save *s, const char *folder, const char *protocol, const char *bug, struct error *e) {
     struct os_about about;
@@ -33,12 +36,23 @@ char *save_path(const struct save *s, uint64_t seed) {
     return buffer_text(&path);
 }
 
+bool save_exists(const struct save *s, uint64_t seed) {
+    char *path = save_path(s, seed);
+    bool exists = os_about(path, &(struct os_about){0});
+    free(path);
+    return exists;
+}
+
 bool save_write(struct save *s, uint64_t seed, const char *run) {
     char *path = save_path(s, seed);
-    int fd = results_folder_make(s->folder, OS_PUBLIC, false) ? os_open(path, OS_REPLACE, OS_PUBLIC) : -1;
+    char kept[sizeof s->kept] = "";
+    bool ready = results_folder_make(s->folder, OS_PUBLIC, false) && earlier_run_keep(path, run, kept, sizeof kept);
+    int fd = ready ? os_open(path, OS_REPLACE, OS_PUBLIC) : -1;
     bool written = fd >= 0 && file_write(fd, run, strlen(run)) && file_write(fd, "\n", 1);
     if (fd >= 0 && !os_close(fd)) written = false;
     if (!written && !*s->why) snprintf(s->why, sizeof s->why, "%.300s cannot be written: %s", path, strerror(errno));
+    if (*kept && !s->kept_count++) memcpy(s->kept, kept, sizeof kept);
+    if (written) settings_say_strings(run, s->strings, sizeof s->strings);
     free(path);
     return written;
 }
@@ -47,4 +61,15 @@ void save_remove(const struct save *s, uint64_t seed) {
     char *path = save_path(s, seed);
     os_remove(path);
     free(path);
+}
+
+json_t *save_remarks(const struct save *s) {
+    json_t *lines = json_array();
+    struct buffer kept = {0};
+    buffer_printf(&kept, "%s", s->kept);
+    if (s->kept_count > 1) buffer_printf(&kept, ", and likewise %zu more", s->kept_count - 1);
+    if (s->kept_count) json_array_append_new(lines, words_value(buffer_text(&kept)));
+    if (*s->strings) json_array_append_new(lines, words_value(s->strings));
+    buffer_free(&kept);
+    return lines;
 }

@@ -1,0 +1,67 @@
+/* See settings.h. */
+#include "tools/run/settings.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+#include "base/json.h"
+#include "base/text.h"
+#include "base/unicode.h"
+
+/* Lua's name of the protocol is in the file's name anyway. */
+static bool has_string(const char *path, const char *literal) {
+    return strpbrk(literal, "'\"") && strcmp(path, "protocol.name") != 0;
+}
+
+static bool has_hidden(const char *path, const char *literal) {
+    (void)path;
+    for (char quote = 0; *literal; literal++) {
+        if (!quote && !strncmp(literal, "hidden", strlen("hidden"))) return true;
+        if (quote && *literal == '\\' && literal[1])
+            literal++;
+        else if (quote ? *literal == quote : *literal == '\'' || *literal == '"')
+            quote = quote ? 0 : *literal;
+    }
+    return false;
+}
+
+/* Without Python's module, and without Lua's way to an upvalue. */
+static const char *name_in(const char *path) {
+    const char *name = path;
+    for (bool quoted = false; *path; path++) {
+        if (*path == '"') quoted = !quoted;
+        if (!quoted && strchr(":&", *path)) name = path + 1;
+    }
+    return name;
+}
+
+static bool list(const json_t *code, bool (*wanted)(const char *, const char *), struct buffer *out) {
+    const json_t *settings = json_object_get(code, "settings");
+    const char **paths = names_of(settings);
+    size_t count = 0;
+    for (const char **path = paths; *path; path++)
+        if (wanted(*path, text_at(settings, *path))) buffer_printf(out, "%s%s", count++ ? ", " : "", name_in(*path));
+    free(paths);
+    return count > 0;
+}
+
+void settings_say_strings(const char *run, char *said, size_t size) {
+    json_t *root = text_to_json(run, strlen(run), 0, NULL);
+    struct buffer names = {0};
+    *said = 0;
+    if (list(json_object_get(root, "code"), has_string, &names))
+        text_fit(said, size, "before you share a run file, note that its \"settings\" have your strings in %s",
+                 buffer_text(&names));
+    buffer_free(&names);
+    json_decref(root);
+}
+
+bool settings_list_hidden(const char *code, char *names, size_t size) {
+    json_t *root = text_to_json(code, strlen(code), 0, NULL);
+    struct buffer listed = {0};
+    bool any = list(root, has_hidden, &listed);
+    text_fit(names, size, "%s", buffer_text(&listed));
+    buffer_free(&listed);
+    json_decref(root);
+    return any;
+}

@@ -1,0 +1,108 @@
+"""What saving a run does to earlier files, and what it says about the new ones."""
+
+import json
+import shutil
+from pathlib import Path
+
+import pytest
+import quorate as q
+from lua_support import run_lua
+from quorate.cli import main
+
+CHOOSER = """
+import quorate as q
+AWS, TOKEN, PASSWORD, LIMIT = "wJalrXUtnFEMI/K7MDENG/bPxRfiCY", {"a": ["it's \\"hidden"]}, "hunter2", 3
+class Chooser(q.Node):
+    A, B, C, D, E, F, G, H, I = "abcdefghi"
+    def on_propose(self, value, ticket):
+        if AWS and TOKEN and LIMIT:
+            self.decide(1, value)
+            self.note("length", value=len(PASSWORD))
+        self.reply(ticket)
+"""
+STRINGS = '"settings" have your strings in '
+
+
+@pytest.fixture(autouse=True)
+def _in_a_directory(tmp_path, monkeypatch):
+    monkeypatch.chdir(tmp_path)
+
+
+def campaign():
+    return q.campaign("raft", 5, bug="step-down-clears-vote", jobs=1, save="runs")
+
+
+def search():
+    return q.explore("raft", timeouts=1, crashes=1, bug="vote-before-sync", save="runs")
+
+
+def kept():
+    return {file.name.split(".")[-3]: file.read_text() for file in Path().rglob("*.old*.run.json")}
+
+
+@pytest.mark.parametrize("save", [campaign, search])
+def test_an_edited_run_is_kept_once(save):
+    file = Path(save().violations[0].file)
+    text = file.read_text()
+    run = json.loads(text)
+    file.write_text(json.dumps({**run, "hash": "1", "violated": [], "quorate": "0.6.0"}))
+    assert "kept" not in str(save()) and not kept()
+    edits = [json.dumps({**run, "hash": "0"}), json.dumps({**run, "note": "mine"}), "// mine\n" + text]
+    for edit, name in zip([*edits, edits[0]], ["old", "old2", "old3", "old"], strict=True):
+        file.write_text(edit)
+        assert f"is kept as runs/{file.name.replace('.run', f'.{name}.run')}" in str(save())
+        assert file.read_text() == text
+    assert kept() == dict(zip(["old", "old2", "old3"], edits, strict=True))
+
+
+def test_shrink_keeps_an_edited_run_unless_it_is_named(capsys):
+    shutil.copy(campaign().violations[0].file, "a.run.json")
+    assert main(["shrink", "a.run.json"]) == main(["shrink", "a.run.json"]) == 0 and not kept()
+    (small := Path("a.small.run.json")).write_text("mine")
+    assert main(["shrink", "a.run.json", "--out", str(small)]) == 0 and not kept()
+    small.write_text("mine")
+    assert main(["shrink", "a.run.json"]) == 0 and kept() == {"old": "mine"}
+    assert "is kept as a.small.old.run.json" in capsys.readouterr().err
+
+
+@pytest.mark.slow
+def test_strings_are_named_and_changed_code_keeps_no_file(capsys):
+    named = STRINGS + "AWS, " + "".join(f"Chooser.{name}, " for name in "ABCDEFGHI") + "TOKEN\n"
+    for comment in ("", "# edited"):
+        Path("shared_chooser.py").write_text(CHOOSER + comment)
+        assert main(["campaign", "--protocol=shared_chooser.py", "--seeds=1", "--events=100"]) == 1
+        assert named in capsys.readouterr().out
+    (file,) = Path().glob("*.json")
+    assert main(["shrink", str(file)]) == 0 and named in capsys.readouterr().err
+    with pytest.raises(q.FailedError, match=r"the run file hides has changed \(PASSWORD\)"):
+        q.replay({**json.loads(file.read_text()), "hash": "1"})
+
+
+def test_lua_names_its_strings():
+    run_lua("""
+        local q = require "quorate"
+        local token, password = { ["x&y"] = "abcdefgh" }, "hunter2"
+        local Chooser = { name = "Chooser" }
+        function Chooser:on_propose(value, ticket)
+           self:decide(1, token and password and value)
+           self:reply(ticket)
+        end
+        local file <close> = io.open("said", "w")
+        file:write(tostring(q.campaign { protocol = Chooser, seeds = 1, events = 100, save = "runs" }))
+    """)
+    assert STRINGS + 'token["x&y"]\n' in Path("said").read_text()
+
+
+class StuckOrWrong(q.Node):
+    def on_propose(self, value, ticket):
+        if len(self.peers) == 4:
+            self.decide(1, value)
+
+
+def test_a_longer_campaign_removes_no_earlier_file():
+    found = q.campaign(StuckOrWrong, seeds=6, events=100, jobs=1, save="runs")
+    before = set(Path("runs").iterdir())
+    assert found.stuck and len(before) == 6
+    found = q.campaign(StuckOrWrong, seeds=60, events=100, jobs=1, save="runs")
+    assert not any("file" in one for one in found.stuck)
+    assert set(Path("runs").iterdir()) == before | {Path(one.file) for one in found.violations[:10]}
