@@ -11,6 +11,7 @@ from pathlib import Path
 
 import pytest
 import quorate as q
+from live_processes import children
 from live_support import PATIENCE
 from plain_nodes import Quiet
 from quorate._cluster.awaitables import AwaitableClient, AwaitableCluster
@@ -351,9 +352,3 @@ def test_a_soak(tmp_path: Path) -> None:
             await asyncio.sleep(0.01)
 
     awaited(work())
-
-
-def children() -> set[str]:
-    """The ids of this process's child processes."""
-    tasks = Path("/proc/self/task").iterdir()
-    return {number for task in tasks for number in (task / "children").read_text().split()}

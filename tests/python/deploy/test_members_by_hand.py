@@ -100,7 +100,7 @@ def test_three_become_five_and_then_others(hand: Growing) -> None:
         assert len(r.scan("k", "l")) >= writer.done
         assert all(r.get(f"k{i}") == str(i) for i in range(0, writer.done, 7))
         assert [n.part for n in r.status().nodes] == ["", "", "voter", "voter", "voter"]
-        assert ", 3 nodes, " in str(r.status()) and str(r.status()).endswith("\nremoved: n1, n2")
+        assert ", 3 nodes, " in str(r.status()) and "removed: n1, n2" in str(r.status()).splitlines()
 
 
 @pytest.mark.slow

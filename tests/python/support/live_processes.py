@@ -45,7 +45,13 @@ def children() -> set[int]:
     """Our own processes of the node program, the janitor among them."""
     found = set()
     for task in Path("/proc/self/task").iterdir():
-        found |= {int(pid) for pid in (task / "children").read_text(encoding="utf-8").split()}
+        try:
+            found |= {int(pid) for pid in (task / "children").read_text(encoding="utf-8").split()}
+        except (
+            FileNotFoundError,
+            ProcessLookupError,
+        ):  # the thread has ended, and another has its children now
+            return children()
     return found
 
 
