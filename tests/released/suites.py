@@ -17,7 +17,8 @@ from pathlib import Path
 from xml.etree import ElementTree
 
 RELEASES = {"0.4.0": "bdf6d4ab", "0.5.0": "4a503d21", "0.6.0": "6d83e1c7"}
-KINDS = ("text", "internal", "corrected result")
+KINDS = ("text", "internal", "corrected result", "race")
+TRIES = 3  # for a test of the kind "race"
 ROOT = Path(__file__).resolve().parents[2]
 BUILD = Path(os.environ.get("QUORATE_BUILD", ROOT / "build/dev")).resolve()
 OF_PAGES = re.compile(r"/pages/|/test_(play|site|view)")  # these read the insides of HTML pages
@@ -30,8 +31,8 @@ LUA_PATHS = {"LUA_PATH": "lua/?.lua;lua/?/init.lua;tests/lua/?.lua;;", "LUA_CPAT
 Outcomes = dict[str, bool]  # whether each test has passed, by "FILE::NAME"
 
 
-def expected(text: str, release: str) -> set[str]:
-    """The tests of that release in the text of expected.txt."""
+def expected(text: str, release: str, races: bool = False) -> set[str]:
+    """The tests of that release that expected.txt allows to fail. With `races`, those that have a race."""
     tests, applies = set(), False
     for line in text.splitlines():
         if line.startswith(" "):
@@ -40,7 +41,7 @@ def expected(text: str, release: str) -> set[str]:
             parts = line.split(" | ", 2)
             if len(parts) < 3 or parts[1] not in KINDS or not set(parts[0].split()) <= RELEASES.keys():
                 sys.exit(f"expected.txt: {line!r} is not RELEASES | KIND | REASON; the kinds are {KINDS}")
-            applies = release in parts[0].split()
+            applies = release in parts[0].split() and (parts[1] == "race") == races
     return tests
 
 
@@ -83,11 +84,11 @@ def run(source: Path, log: str, *command: str, **more: str) -> tuple[int, str]:
     return code, path.read_text("utf-8", "replace")
 
 
-def run_python(source: Path, tests: list[str], jobs: int) -> Outcomes:
+def run_python(source: Path, tests: list[str], jobs: int, log: str = "python") -> Outcomes:
     report = source / "report.xml"
     flags = ["-q", "--tb=short", "--continue-on-collection-errors", f"--junitxml={report}"]
     flags += ["-o", "junit_family=xunit1", *([f"-n{jobs}", "--dist=worksteal"] if jobs > 1 else [])]
-    code, output = run(source, "python", sys.executable, "-m", "pytest", *flags, *tests)
+    code, output = run(source, log, sys.executable, "-m", "pytest", *flags, *tests)
     if code not in (0, 1, 5):  # 5: all files have skipped themselves
         sys.exit(f"pytest could not run the tests:\n{output[-2000:]}")
     outcomes: Outcomes = {}
@@ -125,8 +126,17 @@ def run_lua_or_c(source: Path, file: str) -> Outcomes:
     return outcomes | ({file: not code} if broken or not found else {})
 
 
+def try_again(source: Path, outcomes: Outcomes, races: set[str]) -> None:
+    """Runs those of these Python tests again that have failed. Each must still pass once."""
+    for attempt in range(2, TRIES + 1):
+        for test in sorted(test for test in races if not outcomes.get(test, True)):
+            print(f"has a known race, and has failed; try {attempt} of {TRIES}: {test}")
+            outcomes |= run_python(source, [test], 1, f"{test.rpartition(':')[2]}-{attempt}")
+
+
 def check(release: str, arguments: argparse.Namespace) -> bool:
-    listed = expected(Path(__file__).with_name("expected.txt").read_text("utf-8"), release)
+    text = Path(__file__).with_name("expected.txt").read_text("utf-8")
+    listed = expected(text, release)
     folder = ROOT / "build/released" / release
     source, memory = folder / "source", folder / "failed.txt"
     unpack(RELEASES[release], source)
@@ -138,6 +148,7 @@ def check(release: str, arguments: argparse.Namespace) -> bool:
     python = [test for test in tests if test.startswith("tests/python")]
     others = {test.partition("::")[0] for test in tests if test not in python}
     outcomes = run_python(source, python, arguments.jobs) if python else {}
+    try_again(source, outcomes, expected(text, release, races=True))
     with ThreadPoolExecutor(arguments.jobs) as pool:
         for some in pool.map(lambda file: run_lua_or_c(source, file), others):
             outcomes |= some

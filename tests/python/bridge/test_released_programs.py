@@ -51,3 +51,18 @@ def test_only_listed_tests_of_a_release_may_fail():
     assert suites["surprises"](outcomes, suites["expected"](text, older)) == (["b[2]", "d"], ["c"])
     with pytest.raises(SystemExit, match="kinds"):
         suites["expected"](f"{older} | flaky | why", older)
+
+
+@pytest.mark.slow
+def test_a_test_with_a_race_must_pass_one_of_its_tries(tmp_path):
+    suites = runpy.run_path(str(ROOT / "tests/released/suites.py"))
+    release = next(iter(suites["RELEASES"]))
+    (source := tmp_path / "source").mkdir()
+    (source / "test_a.py").write_text(
+        "def test_race(): pass\ndef test_unlisted(): pass\ndef test_broken(): 1 / 0"
+    )
+    race, unlisted, broken = tests = [f"test_a.py::test_{name}" for name in ("race", "unlisted", "broken")]
+    text = f"{release} | race | why\n  {race}\n  {broken}\n"
+    outcomes = dict.fromkeys(tests, False)
+    suites["try_again"](source, outcomes, suites["expected"](text, release, races=True))
+    assert suites["surprises"](outcomes, suites["expected"](text, release)) == ([broken, unlisted], [])
