@@ -23,11 +23,11 @@ static void drop_hashes(json_t *code) {
     json_array_foreach(code, i, part) drop_hashes(part);
 }
 
-/* What a replay is given, without what it finds. Users set "hash" to 0 on purpose. NULL: the text is no JSON. */
-static json_t *inputs_of(struct bytes run) {
-    static const char *const results[] = {"quorate", "violated", "shrunk", NULL};
+/* The run without what changes with any edit of the code. Users set "hash" to 0 on purpose. NULL: it is no JSON. */
+static json_t *comparable(struct bytes run) {
+    static const char *const changing[] = {"quorate", "shrunk", NULL};
     json_t *root = text_to_json(run.data, run.size, 0, NULL);
-    for (const char *const *name = results; *name; name++) json_object_del(root, *name);
+    for (const char *const *name = changing; *name; name++) json_object_del(root, *name);
     json_object_set_new(root, "hash", json_boolean(hash_at(root, "hash")));
     drop_hashes(json_object_get(root, "code"));
     drop_hashes(json_object_get(root, "program"));
@@ -35,7 +35,7 @@ static json_t *inputs_of(struct bytes run) {
 }
 
 static bool same_run(struct bytes a, struct bytes b) {
-    json_t *x = inputs_of(a), *y = inputs_of(b);
+    json_t *x = comparable(a), *y = comparable(b);
     bool same = json_equal(x, y);
     json_decref(x);
     json_decref(y);
@@ -66,6 +66,11 @@ static bool copy(const char *path, struct bytes run, char *said, size_t size) {
     int fd = os_open(name, OS_CREATE, OS_PUBLIC);
     bool written = fd >= 0 ? file_write(fd, run.data, run.size) : errno == EEXIST && file_holds(name, run);
     if (fd >= 0 && !os_close(fd)) written = false;
+    if (fd >= 0 && !written) {
+        int why = errno;
+        os_remove(name);
+        errno = why;
+    }
     if (written) text_fit(said, size, "a different run file of the same name is kept as %s", name);
     free(name);
     return written;
