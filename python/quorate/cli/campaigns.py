@@ -103,7 +103,7 @@ def campaign(arguments: argparse.Namespace) -> int:
     show(arguments, _campaign_data(result), text, result._outcome())
     for file in files:
         tell(f"replay it: {_replay_line(file)}")
-    if result.report["unsaved"]:
+    if arguments.json and result.report["unsaved"]:
         tell(f"quorate: {result.report['unsaved']}")
     if interrupted:
         raise KeyboardInterrupt

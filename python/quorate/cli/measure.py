@@ -14,7 +14,7 @@ from quorate._bridge.ffi import file_text
 from quorate._results.outcome import joined
 from quorate.cli import flags
 from quorate.cli.command import Parser
-from quorate.cli.output import exit_code, show
+from quorate.cli.output import exit_code, show, tell
 from quorate.errors import (
     ParseError,
     QuorateError,
@@ -65,6 +65,8 @@ def sweep(arguments: argparse.Namespace) -> int:
         error.args = (_with_line_number(arguments.file, str(error)),)
         raise
     show(arguments, result.report, result.to_csv().rstrip("\n") if arguments.csv else result)
+    if arguments.csv and result.report["unsaved"]:
+        tell(f"quorate: {result.report['unsaved']}")
     return 0
 
 

@@ -1,7 +1,9 @@
 """What saving a run does to earlier files, and what it says about the new ones."""
 
 import json
+import resource
 import shutil
+from contextlib import contextmanager
 from pathlib import Path
 
 import pytest
@@ -45,14 +47,51 @@ def test_an_edited_run_is_kept_once(save):
     file = Path(save().violations[0].file)
     text = file.read_text()
     run = json.loads(text)
-    file.write_text(json.dumps({**run, "hash": "1", "violated": [], "quorate": "0.6.0"}))
+    file.write_text(json.dumps({**run, "hash": "1", "quorate": "0.6.0"}))
     assert "kept" not in str(save()) and not kept()
-    edits = [json.dumps({**run, "hash": "0"}), json.dumps({**run, "note": "mine"}), "// mine\n" + text]
-    for edit, name in zip([*edits, edits[0]], ["old", "old2", "old3", "old"], strict=True):
+    edits = [json.dumps(run | edit) for edit in ({"hash": "0"}, {"note": "mine"}, {"violated": []})]
+    edits.append("// mine\n" + text)
+    names = ["old", "old2", "old3", "old4"]
+    for edit, name in zip([*edits, edits[0]], [*names, "old"], strict=True):
         file.write_text(edit)
         assert f"is kept as runs/{file.name.replace('.run', f'.{name}.run')}" in str(save())
         assert file.read_text() == text
-    assert kept() == dict(zip(["old", "old2", "old3"], edits, strict=True))
+    assert kept() == dict(zip(names, edits, strict=True))
+
+
+@contextmanager
+def files_of_at_most(size):
+    limits = resource.getrlimit(resource.RLIMIT_FSIZE)
+    resource.setrlimit(resource.RLIMIT_FSIZE, (size, limits[1]))
+    try:
+        yield
+    finally:
+        resource.setrlimit(resource.RLIMIT_FSIZE, limits)
+
+
+def test_a_run_that_cannot_be_kept_is_not_replaced():
+    file = Path(campaign().violations[0].file)
+    file.write_text(mine := file.read_text() + "// mine\n" * 200_000)
+    with files_of_at_most(len(mine) // 2):
+        found = campaign()
+    assert f"a failing run is not saved: runs/{file.name} cannot be written: File too large" in str(found)
+    assert file.read_text() == mine and not kept()
+
+
+def test_a_sweep_says_that_rows_were_not_saved():
+    with files_of_at_most(4096):
+        found = q.sweep(over={"nodes": [1]}, seeds=400, time=0.5, measure=["messages"], jobs=1, save="rows")
+    assert "rows were not saved: File too large" in str(found)
+
+
+def test_lua_keeps_an_edited_run():
+    (file := Path(campaign().violations[0].file)).write_text("mine")
+    run_lua("""
+        local found = require("quorate").campaign {
+           protocol = "raft", seeds = 5, bug = "step-down-clears-vote", jobs = 1, save = "runs" }
+        assert(tostring(found):find("is kept as runs/", 1, true))
+    """)
+    assert kept() == {"old": "mine"} and json.loads(file.read_text())["violated"]
 
 
 def test_shrink_keeps_an_edited_run_unless_it_is_named(capsys):

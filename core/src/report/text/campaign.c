@@ -133,6 +133,7 @@ void write_campaign(struct sheet *s, const json_t *r) {
     json_decref(outcome);
     write_remarks(s, r, "warnings");
     write_remarks(s, r, "saved");
+    if (has(r, "unsaved")) sheet_line(s, "a failing run is not saved: %s", text_at(r, "unsaved"));
     if (has(r, "violations") || has(r, "stuck"))
         sheet_line(s, "  next: %s",
                    has(r, "next") ? text_at(r, "next") : "q.replay(q.shrink(run)), with the `run` of such a seed");

@@ -76,6 +76,7 @@ void write_sweep(struct sheet *s, const json_t *r) {
     while (next < json_array_size(json_object_get(r, "columns")));
     json_t *note;
     json_array_foreach(json_object_get(r, "notes"), next, note) sheet_line(s, "%s", text_of(note));
+    if (has(r, "unsaved")) sheet_line(s, "%s", text_at(r, "unsaved"));
     sheet_line(s, "hash %s", text_at(r, "hash"));
 }
 
