@@ -5,6 +5,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/socket.h>
 #include <sys/stat.h>
 #include <time.h>
 #include <unistd.h>
@@ -754,6 +755,15 @@ static uint64_t dropped_by_first(struct rig *r, qrt_drop why) {
     return dropped;
 }
 
+/* Sends the peer's frames, and waits until node 1 has read them: it then counts the malformed frame that follows. */
+static void deliver_to_first(struct rig *r, struct raw_peer *p) {
+    uint64_t before = rejected(r);
+    raw_frame(p, 0, "?", 1);
+    assert_true(raw_flush(p));
+    WAIT_UNTIL(rejected(r) != before);
+    assert_int_equal(rejected(r), before + 1);
+}
+
 /* An answer to a client that has gone is counted as dropped. A ROUTER reports that only if it is told to. */
 static void test_an_answer_to_nobody_is_counted(void **state) {
     struct rig *r = *state;
@@ -774,14 +784,15 @@ static void test_an_answer_to_nobody_is_counted(void **state) {
     struct raw_peer bob = raw_to_first(r, BOB);
     uint64_t before = dropped_by_first(r, QRT_DROP_DOWN), bad = rejected(r);
     raw_frame(&bob, 0, out.data, out.size);
-    assert_true(raw_flush(&bob));
-    nanosleep(&(struct timespec){0, 200000000},
-              NULL); /* until it waits for the node; a frame is lost with its connection */
+    deliver_to_first(r, &bob); /* an unread frame is lost with its connection */
+    shutdown(bob.fd, SHUT_WR);
+    WAIT_UNTIL(raw_is_closed(&bob));
     raw_shut(&bob);
-    nanosleep(&(struct timespec){0, 200000000}, NULL); /* until the node's ROUTER knows */
+    /* The ROUTER learns of the closed connection when the node next reads from it. */
+    assert_non_null(deploy_ask(alice->runtime, 1, "{\"ask\": \"status\"}", &e));
     pause_first(alice, "resume");
     WAIT_UNTIL(dropped_by_first(r, QRT_DROP_DOWN) != before);
-    assert_int_equal(rejected(r), bad);
+    assert_int_equal(rejected(r), bad + 1); /* only the frame of deliver_to_first */
     assert_int_equal(dropped_by_first(r, QRT_DROP_DOWN), before + 1);
     buffer_free(&out);
     cluster_free(alice);
@@ -804,9 +815,7 @@ static void test_what_waits_for_a_paused_node_has_a_limit(void **state) {
     memcpy(message, &head, sizeof head);
     for (int i = 0; i < FRAMES; i++) {
         raw_frame(&peer, 0, message, sizeof head + SIZE);
-        assert_true(raw_flush(&peer));
-        /* the guard closes a peer that sends faster than the node reads */
-        nanosleep(&(struct timespec){0, 10000000}, NULL);
+        deliver_to_first(r, &peer); /* the guard closes a peer that sends faster than the node reads */
     }
     WAIT_UNTIL(dropped_by_first(r, QRT_DROP_FULL) >= FRAMES - LIVE_DELAYED_BYTES / SIZE);
     assert_in_range(dropped_by_first(r, QRT_DROP_FULL), FRAMES - LIVE_DELAYED_BYTES / SIZE, FRAMES);
