@@ -119,9 +119,8 @@ def test_health_and_status(hand: ByHand) -> None:
     assert eventually(lambda: said_here(hand, "health", "--id", "2")[0] == 1)
     assert eventually(lambda: json.loads(said_here(hand, "health", "--json")[1])["ready"])
     said_here(hand, "put", "left", "1")
-    assert (
-        said_here(hand, "put", "next", "2")[0] == 0
-    )  # with it, the follower learns that "left" is committed
+    # With the next write, the follower learns that "left" is committed.
+    assert said_here(hand, "put", "next", "2")[0] == 0
     assert eventually(lambda: said_here(hand, "get", "left", "--read", "stale") == (0, b"1\n", ""))
     hand.kill(1)  # a majority is gone
     assert said_here(hand, "get", "left", "--timeout", "1")[0] == 4

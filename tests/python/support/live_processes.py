@@ -47,10 +47,8 @@ def children() -> set[int]:
     for task in Path("/proc/self/task").iterdir():
         try:
             found |= {int(pid) for pid in (task / "children").read_text(encoding="utf-8").split()}
-        except (
-            FileNotFoundError,
-            ProcessLookupError,
-        ):  # the thread has ended, and another has its children now
+        except (FileNotFoundError, ProcessLookupError):
+            # The thread has ended, and another has its children now.
             return children()
     return found
 
