@@ -1276,7 +1276,8 @@ QRT_API qrt_status qrt_sweep_stop(qrt_sweep *s);
 /* The same over your own protocol (NULL: the spec's), or with columns of your own. You run the rows: qrt_sweep_next
  * gives the cluster of a missing row (NULL: no row is missing), with its options, seed, plan and workload;
  * qrt_cluster_replay_run takes it to the end of its time; qrt_sweep_enter takes a value for each column that is not in
- * "measure" (NaN: none). Then free the cluster. */
+ * "measure" (NaN: none). Then free the cluster. Up to 8 rows of the file "save" count as missing: if they give other
+ * results now, qrt_sweep_report has a note and leaves a warning. */
 QRT_API qrt_status qrt_sweep_new_script(qrt_sweep **out, const qrt_script *script, const char *spec_json);
 /* The same with your own state machine. In an axis "machine", it takes the place of each name that is not built in. */
 QRT_API qrt_status qrt_sweep_new_machine(qrt_sweep **out, const qrt_machine *machine, const char *spec_json);

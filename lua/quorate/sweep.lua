@@ -132,6 +132,7 @@ end
 
 local function result_of(made)
    local report = made:_report()
+   core.warn()
    report._sweep = made
    return results.as("sweep", report)
 end

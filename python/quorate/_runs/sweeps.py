@@ -17,7 +17,7 @@ from typing import TYPE_CHECKING, Any, cast
 from quorate._bridge.arrays import InputArray
 from quorate._bridge.convert import option_choices, option_text, several, with_byzantine
 from quorate._bridge.extras import need
-from quorate._bridge.ffi import Handle, Seconds, c_text, encode, ffi, lib, view
+from quorate._bridge.ffi import Handle, Seconds, c_text, encode, ffi, lib, view, warn
 from quorate._bridge.hinted import Hinted, HintedClass
 from quorate._bridge.json import written
 from quorate._bridge.progress import Progress
@@ -429,7 +429,8 @@ def sweep(
         executor: A ``concurrent.futures.Executor`` whose workers make the runs, possibly on other hosts. It
             does not affect the result.
         save: A file to which each row is written when its run ends. The same call resumes from this file
-            after an interruption, even if you ask for more seeds.
+            after an interruption, even if you ask for more seeds. After a change to your code, use a new
+            file.
         byzantine: The Byzantine nodes of a custom protocol, as a dict from a node's id to the class that it
             runs.
         **options: Cluster options that have the same value in all runs, such as ``nodes=5``. The option
@@ -482,6 +483,7 @@ def sweep(
     else:
         _run(handle)
     result = SweepResult(handle)
+    warn()
     result.report["notes"] += notes
     return result
 

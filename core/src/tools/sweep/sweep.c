@@ -29,6 +29,7 @@
 #include "tools/sweep/sweep_axis.h"
 #include "tools/sweep/sweep_caveats.h"
 #include "tools/sweep/sweep_file.h"
+#include "tools/sweep/sweep_repeats.h"
 
 #define AXES_MAX 8
 #define ROWS_MAX 100000000
@@ -69,6 +70,8 @@ struct sweep {
     bool brief;                     /* the report has only the caveats, and the sum of the directives */
     int64_t started, ended;
     struct sweep_file file;
+    bool user_protocol; /* also a program, whose rows the sweep runs itself */
+    struct sweep_repeats repeats;
     char version[32]; /* of the release that saved it, if it was loaded; else "" */
     struct error error;
     struct buffer text;
@@ -250,10 +253,17 @@ static void set_row(struct sweep *s, uint64_t row, uint64_t hash, const double *
     s->hashes[row] = hash ? hash : 1;
 }
 
-/* A complete file is closed at once: on Windows, other programs cannot always remove or read an open one. */
-static void keep(struct sweep *s, uint64_t row) {
-    sweep_file_add(&s->file, row / s->seeds, s->first + row % s->seeds, s->hashes[row], &s->values[row * s->columns],
-                   s->columns);
+/* Enters and saves a run; a repeated one keeps its saved row. A complete file is closed at once: on Windows, other
+ * programs cannot always remove or read an open one. */
+static void keep(struct sweep *s, uint64_t row, uint64_t hash, const double *values) {
+    uint64_t saved = sweep_repeats_compare(&s->repeats, row, hash, values, &s->values[row * s->columns], s->columns);
+    if (saved) {
+        s->hashes[row] = saved;
+        s->present++;
+    } else {
+        set_row(s, row, hash, values);
+        sweep_file_add(&s->file, row / s->seeds, s->first + row % s->seeds, s->hashes[row], values, s->columns);
+    }
     if (s->present == s->rows) sweep_file_close(&s->file);
 }
 
@@ -317,8 +327,7 @@ static void work(void *context, uint64_t number) {
     if (ran) caveats_find(c, s->warmup_ns, s->measures, s->columns, caveats);
     os_lock(&s->pool.lock);
     if (ran) {
-        set_row(s, row, trace_hash(cluster_trace(c)), values);
-        keep(s, row);
+        keep(s, row, trace_hash(cluster_trace(c)), values);
         add_directives(s, c, row);
         keep_worst(s, caveats, row);
     } else if (!s->error.status) {
@@ -556,6 +565,7 @@ static qrt_status try_points(struct sweep *s, struct error *e) {
             name_point(s, point, e);
             return e->status;
         }
+        if (c->config.protocol->user) s->user_protocol = true;
         inspect_plans(s, point, c);
         if (differs_from_0_4(s, c)) rows_since(s, ROWS_OF_0_5);
         if (differs_from_0_5(c)) rows_since(s, ROWS_OF_0_6);
@@ -599,6 +609,11 @@ static qrt_status make_rows(struct sweep *s, struct error *e) {
                                                               s->columns, found, s, e)
                                             : QRT_OK;
     if (s->present == s->rows) sweep_file_close(&s->file);
+    bool whole = s->to - s->from == s->rows; /* a part cannot run the rows of other parts */
+    if ((s->own || s->user_protocol) && s->present && whole) {
+        sweep_repeats_choose(&s->repeats, s->hashes, s->rows, s->present);
+        s->present -= s->repeats.count;
+    }
     return status;
 }
 
@@ -823,8 +838,7 @@ bool sweep_runs(const struct sweep *s) {
 qrt_status sweep_put(struct sweep *s, uint64_t row, uint64_t hash, const double *values, struct error *e) {
     if (row >= s->rows) return error_set(e, QRT_ERANGE, "the sweep has %" PRIu64 " row(s), from 0 on", s->rows);
     os_lock(&s->pool.lock);
-    set_row(s, row, hash, values);
-    keep(s, row);
+    keep(s, row, hash, values);
     os_unlock(&s->pool.lock);
     return QRT_OK;
 }
@@ -997,6 +1011,7 @@ static json_t *notes_value(const struct sweep *s) {
     json_t *notes = s->notes ? json_copy(s->notes) : json_array(), *caveats = caveats_value(s), *one;
     struct error e;
     size_t i;
+    sweep_repeats_note(&s->repeats, s->save, notes);
     if (s->healed) {
         text_format(e.text, sizeof e.text,
                     "the plan's heal also ends the fault of the axis %.60s: end the plan's faults with `for` instead",
