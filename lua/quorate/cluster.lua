@@ -321,6 +321,7 @@ end
 function Cluster:rollback(fork)
    local done, message, name = self:_rollback(fork)
    if done then
+      pending.rolled_back(self)
       facts[self].dropped = {} -- new clients may get the ids of earlier objects
    end
    return results.done(done, message, name)

@@ -1,10 +1,11 @@
---- Proposals and operations under way. A request to the cluster may not have an answer yet; once it has ended, it does
---- not change.
+--- Proposals and operations under way. A request to the cluster may not have an answer yet; once it has ended, only a
+--- rollback changes it.
 local arguments = require "quorate.arguments"
 
 local Pending = {}
 
 local abandoned = setmetatable({}, { __mode = "k" }) -- of each live cluster: tickets whose results nobody will ask for
+local rollbacks = setmetatable({}, { __mode = "k" }) -- of each cluster: how many, or nil
 
 --- Only notes the ticket, as the collector may run inside any call of the core.
 local function abandon(pending)
@@ -44,7 +45,19 @@ local function keep_last(pending)
    end
 end
 
+--- A rollback may have undone the kept outcome. It stays only if the core cannot be asked again.
+local function follow_rollback(pending)
+   if pending.rollbacks ~= rollbacks[pending.cluster] then
+      pending.rollbacks = rollbacks[pending.cluster]
+      if pcall(pending.cluster._result, pending.cluster, pending.ticket) then
+         pending.outcome = nil
+         settle(pending, pending.cluster:_result(pending.ticket))
+      end
+   end
+end
+
 function Pending:result(timeout)
+   follow_rollback(self)
    keep_last(self)
    if timeout and not self.outcome then
       self.cluster:_prolong(self.ticket, timeout)
@@ -54,6 +67,7 @@ end
 
 --- As `result`, with a deadline in nanoseconds since the run began.
 function Pending:await_until(deadline)
+   follow_rollback(self)
    keep_last(self)
    if self.reach then -- a transaction's own wait, which also reports on blocked nodes
       return self.reach(deadline)
@@ -71,12 +85,14 @@ local metatable = {
    __close = abandon,
    __index = function(pending, key)
       if key == "done" then
+         follow_rollback(pending)
          keep_last(pending)
          return pending.outcome ~= nil or settle(pending, pending.cluster:_result(pending.ticket))
       end
       return Pending[key]
    end,
    __tostring = function(pending)
+      follow_rollback(pending)
       local outcome = pending.outcome
       local how = outcome and ": " .. tostring(outcome[2] or outcome[1]) or ""
       return string.format("<Pending %d%s>", pending.ticket, how)
@@ -90,13 +106,18 @@ function pending.collect(cluster)
    abandoned[cluster] = {}
 end
 
+function pending.rolled_back(cluster)
+   rollbacks[cluster] = (rollbacks[cluster] or 0) + 1
+end
+
 --- A ticket of the core, or the reason why there is no ticket; `convert` makes values of its result.
 function pending.new(cluster, convert, ticket, message, name)
    if not ticket then
       return nil, message, name
    end
    fetch_abandoned(cluster)
-   return setmetatable({ cluster = cluster, ticket = ticket, convert = convert }, metatable)
+   local made = { cluster = cluster, ticket = ticket, convert = convert, rollbacks = rollbacks[cluster] }
+   return setmetatable(made, metatable)
 end
 
 --- The outcome within that time, or the reason why nothing was sent.

@@ -252,6 +252,7 @@ class Cluster(Faults, Led, ClusterSlips):
         self._title = f"{status['protocol']}, {nodes}, seed {options.get('seed')}, {runtime}"
         self._live, self._client = runtime != "sim", client_class(status)
         self._dropped: list[int] = []  # ids of clients that were collected and are not closed yet
+        self._rollbacks = 0
         self._abandoned: deque[int] = deque()  # tickets whose Pending was collected without a value
         self._worded = "outcomes" in status
         self._serves = options.get("workload", "none") != "none"
@@ -326,6 +327,7 @@ class Cluster(Faults, Led, ClusterSlips):
         The cluster forgets the proposals that were made after the fork. The `Pending` of such a proposal
         keeps an outcome that it already has, and otherwise raises `NotFoundError`. It also forgets the
         clients that were made after the fork, and new clients get their ids: do not use the old objects.
+        A request that was in flight at the fork is in flight again.
 
         Args:
             to: A result of :meth:`fork`. The fork does not change, so you can roll back to it again.
@@ -335,6 +337,7 @@ class Cluster(Faults, Led, ClusterSlips):
         """
         with to._handle.held() as there:
             self._call(lib.qrt_cluster_rollback, there)
+        self._rollbacks += 1
         self._dropped = []  # new clients may get the ids of earlier objects
 
     # --- time ---

@@ -39,7 +39,7 @@ class Pending(Finalized, Generic[T]):
     timeout you can wait again, because an unknown outcome may become known.
     """
 
-    __slots__ = ("_client", "_cluster", "_convert", "_error", "_value", "ticket")
+    __slots__ = ("_client", "_cluster", "_convert", "_error", "_rollbacks", "_value", "ticket")
 
     def __init__(
         self, cluster: Cluster, ticket: int, convert: Convert[T], client: Client | None = None
@@ -50,6 +50,7 @@ class Pending(Finalized, Generic[T]):
         self._convert = convert
         self._value: list[T] = []  # empty until it has succeeded
         self._error: QuorateError | None = None
+        self._rollbacks = cluster._rollbacks
         # A simulation must not depend on the collector.
         self._finalize = partial(cluster._abandoned.append, ticket) if cluster._live else NOTHING
         if cluster._abandoned:
@@ -76,9 +77,19 @@ class Pending(Finalized, Generic[T]):
         except QuorateError as raised:
             self._error = raised
 
+    def _follow_rollback(self) -> None:
+        """A rollback may have undone the stored result. It stays only if the core cannot be asked again."""
+        if self._rollbacks != self._cluster._rollbacks:
+            self._rollbacks = self._cluster._rollbacks
+            with suppress(QuorateError):
+                self._cluster._call(lib.qrt_cluster_result, self.ticket, ffi.new("qrt_result *"))
+                self._value, self._error = [], None
+                self._poll(lib.qrt_cluster_result)
+
     @property
     def done(self) -> bool:
         """Whether the request has ended. This does not run the cluster."""
+        self._follow_rollback()
         return bool(self._value) or self._poll(lib.qrt_cluster_result)
 
     def result(self, timeout: Seconds | None = None) -> T:
@@ -89,12 +100,14 @@ class Pending(Finalized, Generic[T]):
                 pass a longer time than that option, the client keeps resending its request for the longer
                 time.
         """
+        self._follow_rollback()
         if self._value:
             return self._value[0]
         return self.await_until(self._deadline(timeout))
 
     def _deadline(self, timeout: Seconds | None) -> int:
         """The end of a wait. A client gets as much time for its operation."""
+        self._follow_rollback()
         if timeout is not None and not self._value and (wait := to_ns(timeout)) > self._cluster._timeout_ns:
             with suppress(NotFoundError):  # it has ended long ago
                 self._cluster._call(lib.qrt_cluster_extend, self.ticket, wait)
@@ -106,6 +119,7 @@ class Pending(Finalized, Generic[T]):
         Args:
             deadline_ns: The time at which the wait ends, in nanoseconds since the run began.
         """
+        self._follow_rollback()
         cluster = self._cluster
         if cluster._live and not self._value and threading.current_thread() is not threading.main_thread():
             # Only the main thread needs slices, for Ctrl-C.
@@ -131,6 +145,7 @@ class Pending(Finalized, Generic[T]):
         return self.aio.result().__await__()
 
     def __repr__(self) -> str:
+        self._follow_rollback()
         state = f": {self._value[0]}" if self._value else f" raised {self._error}" if self._error else ""
         return f"<Pending {self.ticket}{state}>"
 

@@ -1,0 +1,57 @@
+"""What a rollback does to results that a program has already fetched."""
+
+import pytest
+import quorate as q
+from lua_support import run_lua
+
+
+def test_a_proposal_in_flight_at_the_fork_is_in_flight_again():
+    with q.Cluster("raft", nodes=3) as c:
+        ended = c.propose_later("ended")
+        first = ended.result()
+        flying, saved = c.propose_later("flying"), c.fork()
+        later = c.propose_later("later")
+        outcomes = flying.result(), later.result()
+        c.rollback(saved)
+        assert "committed" in repr(ended)
+        assert "committed" not in repr(flying) and not flying.done and ended.result() == first
+        c.crash("all")
+        with pytest.raises(q.UnknownOutcome):
+            flying.result()
+        c.rollback(saved)
+        assert (flying.result().index, later.result()) == (outcomes[0].index, outcomes[1])
+    assert ended.result() == first
+
+
+def test_a_read_has_the_value_of_the_present_branch():
+    with q.Cluster("raft", nodes=3) as c:
+        reader, writer = c.client(), c.client()
+        writer.put("x", "before")
+        ended = reader.start("get", "x")
+        assert ended.result() == "before"
+        waiting, saved = reader.start_wait("y", since=reader.wait("y").index), c.fork()
+        for value in "ab":
+            writer.put("y", value)
+            c.run(0.5)
+            assert waiting.result().value == value and ended.result() == "before"
+            c.rollback(saved)
+
+
+def test_lua():
+    run_lua("""
+        local c = require("quorate").cluster { protocol = "raft", nodes = 3 }
+        local ended = c:propose_later "ended"
+        local index = ended:result().index
+        local flying, saved = c:propose_later "flying", c:fork()
+        local later = c:propose_later "later"
+        assert(flying:result() and later:result())
+        c:rollback(saved)
+        assert(tostring(ended):find "committed")
+        assert(not tostring(flying):find "committed" and not flying.done and ended:result().index == index)
+        c:crash "all"
+        assert(not flying:result())
+        c:rollback(saved)
+        assert(flying:result().index == index + 1 and later:result().index == index + 2)
+        c:close()
+        assert(ended:result().index == index)
+    """)
