@@ -4,6 +4,7 @@
 #include <Python.h>
 
 #include "abi/state_key.h"
+#include "base/file.h"
 #include "base/secret.h"
 #include "quorate.h"
 #include "tools/run/earlier.h"

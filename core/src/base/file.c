@@ -76,3 +76,29 @@ bool file_write_at(int fd, const void *data, uint64_t size, uint64_t offset) {
     }
     return true;
 }
+
+/* The file keeps its blocks until the end, so a full disk still has room for the earlier content. */
+static bool overwrite_or_undo(int fd, const char *text, size_t size, const struct buffer *earlier) {
+    if (file_write_at(fd, text, size, 0) && os_resize(fd, size)) return true;
+    int why = errno;
+    os_resize(fd, earlier->size);
+    file_write_at(fd, earlier->data, earlier->size, 0);
+    errno = why;
+    return false;
+}
+
+bool file_replace(const char *path, const char *text, size_t size) {
+    struct buffer earlier = {0};
+    struct error e = {0};
+    bool known = !file_check(path, FILE_SIZE_MAX, &e) && !file_read(path, FILE_SIZE_MAX, &earlier, &e);
+    int fd = os_open(path, known ? OS_UPDATE : OS_CREATE, OS_PUBLIC);
+    bool created = fd >= 0 && !known;
+    if (fd < 0 && !known) fd = os_open(path, OS_REPLACE, OS_PUBLIC); /* a pipe, a device, or a link to no file */
+    bool written = fd >= 0 && (known ? overwrite_or_undo(fd, text, size, &earlier) : file_write(fd, text, size));
+    if (fd >= 0 && !os_close(fd)) written = false;
+    int why = errno;
+    if (created && !written) os_remove(path);
+    buffer_free(&earlier);
+    errno = why;
+    return written;
+}

@@ -14,6 +14,7 @@ from typing import Any
 
 import quorate as q
 from quorate._bridge.ffi import Handle, encode, lib
+from quorate._bridge.files import replace_file
 from quorate._bridge.progress import Progress
 from quorate._cluster.plan import Plan
 from quorate._results.display import counted, report_details, report_text
@@ -238,6 +239,7 @@ def _campaign_lines(many: campaigns.CampaignResult, failures: list[dict[str, Any
         first_line = failure["text"].partition("\n")[0]
         lines.append(f"  seed {failure['seed']} violates {', '.join(failure['properties'])}: {first_line}")
     lines += [f"  {name} is unknown {why}" for name, why in many.why_unknown.items()]
+    lines += filter(None, [many.report.get("unsaved")])
     return [*lines, *many.warnings, *many.report.get("saved", ())]
 
 
@@ -335,8 +337,8 @@ def _result_of(run: q.Run, abandoned: Event) -> q.CheckResult | None:
 
 
 def _save(cluster: q.Cluster, run: q.Run, folder: Path) -> dict[str, str]:
+    replace_file(folder / "run.json", json.dumps(run, indent=1) + "\n")  # first: a replay can make the others
     files = save_results(cluster, folder)
-    (folder / "run.json").write_text(json.dumps(run, indent=1) + "\n", encoding="utf-8", newline="\n")
     return {"logs": str(folder), "run": str(folder / "run.json"), **files}
 
 

@@ -78,6 +78,40 @@ def test_a_run_that_cannot_be_kept_is_not_replaced():
     assert file.read_text() == mine and not kept()
 
 
+def contents():
+    return {file: file.read_bytes() for file in Path().rglob("*.json")}
+
+
+@pytest.mark.parametrize("save", [campaign, search])
+def test_a_failed_save_leaves_the_files_as_they_were(save):
+    with files_of_at_most(200):
+        assert "File too large" in str(save()) and not contents()
+    file = Path(save().violations[0].file)
+    file.write_text(json.dumps(json.loads(file.read_text()), indent=4))  # the same run in other bytes
+    before = contents()
+    with files_of_at_most(200):
+        assert "File too large" in str(save())
+    assert contents() == before
+
+
+def test_a_failed_save_of_a_violation_keeps_a_file_and_a_link():
+    violation = campaign().violations[0]
+    Path("file").write_text("mine")
+    Path("link").symlink_to("absent")
+    for name in "file", "link":
+        with files_of_at_most(200), pytest.raises(OSError, match=f"File too large: '{name}'"):
+            violation.save(name)
+    assert Path("file").read_text() == "mine" and Path("link").is_symlink()
+
+
+def test_a_failed_shrink_keeps_the_run_that_it_should_replace(capsys):
+    file = str(campaign().violations[0].file)
+    before = contents()
+    with files_of_at_most(200):
+        assert main(["shrink", file, "--out", file]) == 2
+    assert contents() == before and f"{file}: File too large" in capsys.readouterr().err
+
+
 def test_a_sweep_says_that_rows_were_not_saved():
     with files_of_at_most(4096):
         found = q.sweep(over={"nodes": [1]}, seeds=400, time=0.5, measure=["messages"], jobs=1, save="rows")

@@ -45,14 +45,14 @@ bool save_exists(const struct save *s, uint64_t seed) {
 
 bool save_write(struct save *s, uint64_t seed, const char *run) {
     char *path = save_path(s, seed);
+    char *text = mem_format("%s\n", run);
     char kept[sizeof s->kept] = "";
     bool ready = results_folder_make(s->folder, OS_PUBLIC, false) && earlier_run_keep(path, run, kept, sizeof kept);
-    int fd = ready ? os_open(path, OS_REPLACE, OS_PUBLIC) : -1;
-    bool written = fd >= 0 && file_write(fd, run, strlen(run)) && file_write(fd, "\n", 1);
-    if (fd >= 0 && !os_close(fd)) written = false;
+    bool written = ready && file_replace(path, text, strlen(text));
     if (!written && !*s->why) snprintf(s->why, sizeof s->why, "%.300s cannot be written: %s", path, strerror(errno));
     if (*kept && !s->kept_count++) memcpy(s->kept, kept, sizeof kept);
     if (written) settings_say_strings(run, s->strings, sizeof s->strings);
+    free(text);
     free(path);
     return written;
 }
