@@ -12,8 +12,9 @@
 #define REVISION_OF_0_4 "1"
 #define REVISION_OF_0_5 "2"
 #define REVISION_OF_0_6 "3"
-#define REVISION_LATEST "4"
-#define REVISION_MAX 4
+#define REVISION_OF_0_7 "4"
+#define REVISION_LATEST "5"
+#define REVISION_MAX 5
 
 enum behaviour {
     /* Programs and their workloads. */

@@ -191,7 +191,7 @@ qrt_status cluster_play_url(const struct runtime_class *class, const struct sim_
     put_options(out, &setup->protocol->options, setup->protocol_options);
     if (setup->plan->count) put_plan(&t, &(struct call){0}, setup->plan);
     class->calls(r, put_call, &t);
-    /* Revisions 3 and 4 differ only in plans here. The page takes a plan without a revision for one of 0.6. */
+    /* From 3 on, revisions differ only in plans here. The page takes a plan without a revision for one of 0.6. */
     if (t.has_plan && option_at_default(option_find(&cluster_option_table, "revision"), &given))
         buffer_printf(out, "&revision=" REVISION_LATEST);
     if (t.has_clients) buffer_printf(out, "&clients=recorded"); /* the page makes none of its own */

@@ -8,15 +8,19 @@ bool release_has(const struct draw_request *request, enum draw_part part) {
         [DRAWS_0_5] = 1u << PART_STORMS | 1u << PART_CORNERS | 1u << PART_FLAPPING | 1u << PART_LAST_ANSWERS |
                       1u << PART_EVEN_RING,
         [DRAWS_0_6] = (2u << PART_SLOW_SPLITS) - 1, /* all up to that one */
+        [DRAWS_0_7] = (2u << PART_MESSAGE_STORMS) - 1,
     };
     return parts[request->draws] >> part & 1;
 }
 
 void release_restore(struct run_spec *spec, const struct draw_request *request) {
+    static const char *const revisions[] = {[DRAWS_0_4] = REVISION_OF_0_5,
+                                            [DRAWS_0_5] = REVISION_OF_0_5,
+                                            [DRAWS_0_6] = REVISION_OF_0_6,
+                                            [DRAWS_0_7] = REVISION_OF_0_7};
     if (request->draws == DRAWS_LATEST) return;
-    if (!spec_get(spec, "revision"))
-        spec_replace(spec, "revision", request->draws == DRAWS_0_6 ? REVISION_OF_0_6 : REVISION_OF_0_5);
-    if (request->draws == DRAWS_0_6) return;
+    if (!spec_get(spec, "revision")) spec_replace(spec, "revision", revisions[request->draws]);
+    if (request->draws >= DRAWS_0_6) return;
     spec->workload.race = spec->read_all_keys = false;
     spec->workload.unqueued = spec->workload.ttl_ns != 0;
     if (request->draws == DRAWS_0_4) spec->grace = 0;

@@ -524,12 +524,13 @@ static void inspect_plans(struct sweep *s, uint64_t point, struct cluster *c) {
         if (read && plan_hits_first_sends(&plan)) rows_since(s, ROWS_OF_0_5); /* in 0.4.0 it missed them */
         if (given && is_drawn(given)) rows_since(s, ROWS_OF_0_6);
         streams += read ? plan_draws(&plan) : given != NULL;
-        if (streams > 1) rows_since(s, ROWS_NEW); /* in 0.6.0 they shared one */
+        if (streams > 1) rows_since(s, ROWS_OF_0_7); /* in 0.6.0 they shared one */
         for (size_t k = 0; read && k < plan.count; k++) {
             const struct directive *d = &plan.directives[k];
             if (d->moment_count || d->target == FAULT_FOLLOWER)
                 rows_since(s, ROWS_OF_0_6); /* 0.5.0 aimed differently */
-            if (differs_from_0_6(c, d)) rows_since(s, ROWS_NEW);
+            if (differs_from_0_6(c, d)) rows_since(s, ROWS_OF_0_7);
+            if (verb_scope(d->verb) == SCOPE_ORDER) rows_since(s, ROWS_NEW); /* no trigger saw these steps */
             if (d->verb == FAULT_HEAL && d->at < s->length_ns && d->at > heals) heals = d->at;
             bool healable = verb_scope(d->verb) == SCOPE_LINK || verb_scope(d->verb) == SCOPE_REACH;
             if (!i || !strcmp(s->axes[i - 1].name, "plan") || !healable || d->hold) continue;

@@ -15,7 +15,12 @@
 #define COLUMNS_MOST 64
 #define FORMAT 1
 static const char *const SAME_ROWS[] = {
-    [ROWS_OF_0_4] = "0.4.0 0.5.0 0.6.0", [ROWS_OF_0_5] = "0.5.0 0.6.0", [ROWS_OF_0_6] = "0.6.0", [ROWS_NEW] = ""};
+    [ROWS_OF_0_4] = "0.4.0 0.5.0 0.6.0 0.7.0",
+    [ROWS_OF_0_5] = "0.5.0 0.6.0 0.7.0",
+    [ROWS_OF_0_6] = "0.6.0 0.7.0",
+    [ROWS_OF_0_7] = "0.7.0",
+    [ROWS_NEW] = "",
+};
 
 /* Equal for the same runs, however many seeds or jobs there are. */
 static json_t *heading(json_t *spec) {
@@ -116,6 +121,7 @@ qrt_status sweep_file_open(struct sweep_file *f, const char *path, json_t *spec,
                            sweep_row_fn *row, void *context, struct error *e) {
     struct sweep_saved saved = {.path = path};
     json_t *head = heading(spec);
+    if (since == ROWS_OF_0_7) put_int(head, "revision", (uint64_t)atoi(REVISION_OF_0_7));
     if (since == ROWS_NEW) put_int(head, "revision", REVISION_MAX); /* it may change before the version does */
     char *line = text_of_json(head, JSON_COMPACT | JSON_SORT_KEYS);
     qrt_status s = !os_may(path, 0) ? QRT_OK : file_read(path, READ_MOST, &saved.text, e);
