@@ -34,7 +34,8 @@ TYPES = {
     "real": ("float", "number"),
     "integer": ("int", "integer"),
     "bool": ("bool", "boolean"),
-    "message": ("str | int", "string|integer"),
+    "message": ("str | int | Mapping[str, object]", "string|integer|table"),
+    "timer": ("str | int", "string|integer"),
     "slot": ("str | int", "string|integer"),
     "size": ("int | str", "integer|string"),
     "text": ("str", "string"),
@@ -72,7 +73,7 @@ TAKERS = {
 PYTHON_HEAD = '''\
 """The methods that faults.py makes at run time, for type checkers; written by bindings/verbs.py."""
 
-from collections.abc import Iterable
+from collections.abc import Iterable, Mapping
 from typing import Generic, Literal, TypeVar, overload
 
 from typing_extensions import Unpack

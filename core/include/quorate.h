@@ -709,6 +709,9 @@ QRT_API const char *qrt_cluster_tell(qrt_cluster *c, uint64_t first);
 /* The messages of a simulated cluster that are under way, in the order in which they arrive:
  *   [{"from","to","sent","arrives" (seconds; null: it waits for a paused node),"message","says","all"}] */
 QRT_API const char *qrt_cluster_under_way(qrt_cluster *c);
+/* The timers that are set in a simulated cluster, by node:
+ *   [{"node","timer" (its number),"name" (null in a built-in protocol),"due" (seconds; past, if it is held)}] */
+QRT_API const char *qrt_cluster_timers(qrt_cluster *c);
 /* The ballots in which a value was asked for or accepted, in the order of their first messages:
  *   [{"group","instance","ballot","round","node","value","quorum","time","proposed"}]
  *   node: the proposer; value: hash of the value (hexadecimal); quorum: the acceptors that accepted it, ascending;

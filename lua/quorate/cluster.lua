@@ -24,7 +24,7 @@ local step = primitives._step
 
 local Cluster = {
    history = primitives._history,
-   inspect = primitives._inspect, under_way = primitives._under_way,
+   inspect = primitives._inspect, under_way = primitives._under_way, timers = primitives._timers,
    plot = plot.plot, faults = plot.faults, leaders = plot.leaders,
    apply = function(self, given) return self:_plan(plan.text(given)) end,
    elect_later = function(self, at) return pending.new(self, results.elected, self:_elect(at)) end,
@@ -569,7 +569,7 @@ function Cluster:state(node)
 end
 
 local bare_step = Cluster.step
-arguments.guard(Cluster, "cluster", { history = 1, inspect = 2, under_way = 1 })
+arguments.guard(Cluster, "cluster", { history = 1, inspect = 2, under_way = 1, timers = 1 })
 Cluster.step = bare_step
 
 -- `c.run(1)` for `c:run(1)` is a common slip.

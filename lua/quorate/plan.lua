@@ -21,6 +21,7 @@ function plan.typed(cluster, verb, ...)
    end
    local last = given[count]
    local named = type(last) == "table" and rawget(last, 1) == nil and not rawget(last, "_directive_id")
+      and not rawget(last, "says") -- a row of under_way
       and (count > 1 or not takes_distribution[verb] or last.delay ~= nil)
    local call = arguments.copy(named and last or nil)
    if named then

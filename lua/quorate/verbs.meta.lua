@@ -248,17 +248,37 @@ end
 
 --- Loses one message that is in flight in a simulated cluster. With `on`, it loses the next messages of a given
 --- kind.
----@param message string|integer
+---@param message string|integer|table
 ---@param named? quorate.WhenAndHowLong|{ link: quorate.End[]?, both: boolean?, from: quorate.End?, to: quorate.End? }
 function Cluster:lose(message, named)
 end
 
 --- Delays one message that is in flight in a simulated cluster, so that later messages may overtake it. With `on`,
 --- it delays the next messages of a given kind.
----@param message string|integer
+---@param message string|integer|table
 ---@param delay quorate.Delay
 ---@param named? quorate.WhenAndHowLong|{ link: quorate.End[]?, both: boolean?, from: quorate.End?, to: quorate.End?, release: string? }
 function Cluster:postpone(message, delay, named)
+end
+
+--- Holds all messages and timers of simulated nodes, until a heal.
+---@param draw integer?
+---@param named? quorate.When|{ node: quorate.Node|quorate.Node[]? }
+function Cluster:hold(draw, named)
+end
+
+--- Delivers one message that is in flight, now. Without `message`, it delivers the oldest one that matches `link`
+--- and `kind`.
+---@param message string|integer|table?
+---@param named? quorate.When|{ link: quorate.End[]?, from: quorate.End?, to: quorate.End?, kind: string?, copy: boolean?, draw: integer? }
+function Cluster:deliver(message, named)
+end
+
+--- Fires one timer that is set, now.
+---@param node quorate.Node|quorate.Node[]
+---@param timer string|integer
+---@param named? quorate.When|{ draw: integer? }
+function Cluster:expire(node, timer, named)
 end
 
 --- Sets a node's wall clock wrong and makes both its clocks drift.

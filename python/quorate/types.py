@@ -101,10 +101,11 @@ class Fields(TypedDict, total=False):
     delay: Delay | Seconds | None
     spread: Delay | None
     release: str | None
-    message: str | int | None
+    message: str | int | Mapping[str, object] | None
     draw: int | None
+    kind: str | None
     copy: bool | None
-    timer: int | None
+    timer: str | int | None
     value: str | None
     refuse: Nodes | None
     client: End | None

@@ -535,10 +535,10 @@ static uint16_t place_named(void *cluster, uint16_t node) {
     return cluster_place(cluster, node, &ignored);
 }
 
-static qrt_status apply_plan(qrt_cluster *c, struct plan *plan) {
+static qrt_status apply_plan(qrt_cluster *c, struct plan *plan, bool call) {
     struct cluster *k = c->cluster;
     cluster_judge_reset(k);
-    qrt_status status = cluster_apply(k, plan, &c->handle.error);
+    qrt_status status = (call ? cluster_apply_call : cluster_apply)(k, plan, &c->handle.error);
     if (!status) cluster_warn_of_plan(k, plan);
     if (!status) cluster_note_assumptions(k, plan);
     plan_free(plan);
@@ -555,7 +555,7 @@ QRT_API qrt_status qrt_cluster_fault(qrt_cluster *c, const char *json) {
                                : plan_parse_one(&plan, bytes_text(json), nodes_ever(c->cluster),
                                                 c->cluster->remote ? &names : NULL, &c->handle.error);
     if (!s) s = cluster_moves(c->cluster, plan.directives, &c->handle.error);
-    if (!s) return apply_plan(c, &plan);
+    if (!s) return apply_plan(c, &plan, true);
     plan_free(&plan);
     LEAVE(c, s);
 }
@@ -576,7 +576,7 @@ QRT_API qrt_status qrt_cluster_plan(qrt_cluster *c, const char *json) {
     if (!plan.count)
         warning_set("the plan is empty, so no fault happens. A plan never changes: at(), after(), every() and during() "
                     "return a longer plan, so assign their result");
-    return apply_plan(c, &plan);
+    return apply_plan(c, &plan, false);
 }
 
 /* ---- verdicts ---- */

@@ -1,7 +1,10 @@
-/* Describes a run in progress in words: its events since the last call, and the messages in flight. */
+/* Describes a run in progress in words: its events since the last call, the messages in flight, and the timers. */
 #include <inttypes.h>
+#include <stdlib.h>
 
 #include "abi/cluster.h"
+#include "base/json.h"
+#include "base/text.h"
 #include "protocol/rpc.h"
 #include "report/view/rerun.h"
 #include "report/view/view.h"
@@ -76,4 +79,28 @@ QRT_API const char *qrt_cluster_under_way(qrt_cluster *c) {
     buffer_printf(u.out, "]");
     rerun_free(u.rerun);
     return handle_text(&c->handle, buffer_text(u.out));
+}
+
+static void add_timer_row(void *rows, uint16_t node, uint32_t timer, const char *name, int64_t due) {
+    json_t *row = json_object();
+    put_int(row, "node", node);
+    put_int(row, "timer", timer);
+    json_object_set_new(row, "name", name ? words_value(name) : json_null());
+    put_seconds(row, "due", due);
+    json_array_append_new(rows, row);
+}
+
+QRT_API const char *qrt_cluster_timers(qrt_cluster *c) {
+    ENTER_OR_NULL(c);
+    struct cluster *k = c->cluster;
+    if (cluster_refuses_this(k, FEATURE_ORDERED_STEPS, "timers", &c->handle.error))
+        return handle_text(&c->handle, NULL);
+    json_t *rows = json_array();
+    k->class->timers(k->runtime, add_timer_row, rows);
+    char *text = text_of_json(rows, JSON_COMPACT);
+    buffer_clear(&k->text);
+    buffer_printf(&k->text, "%s", text);
+    free(text);
+    json_decref(rows);
+    return handle_text(&c->handle, buffer_text(&k->text));
 }

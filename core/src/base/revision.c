@@ -41,6 +41,10 @@ static const uint8_t first_revision[BEHAVIOURS] = {
     [BEHAVIOUR_WRITES_PROPOSE] = 4,
     [BEHAVIOUR_SCALED_SWEEPS] = 4,
     [BEHAVIOUR_REPLICATED_DATA] = 4,
+
+    [BEHAVIOUR_WATCHED_ORDERS] = 5,
+    [BEHAVIOUR_STEPS_BY_HAND] = 5,
+    [BEHAVIOUR_PEER_TARGET] = 5,
 };
 /* clang-format on */
 

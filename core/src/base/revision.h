@@ -54,6 +54,9 @@ enum behaviour {
     BEHAVIOUR_ROLES_SKIP,          /* a role skips nodes that are under the same fault */
     BEHAVIOUR_TIMERS_FOLLOW_CLOCK, /* a timer fires when the node's clock reaches its deadline */
     BEHAVIOUR_SCALED_SWEEPS,       /* a sweep's generated faults fit the timers of a custom protocol */
+    BEHAVIOUR_WATCHED_ORDERS,      /* triggers see each step that `deliver`, `expire` or `propose` causes */
+    BEHAVIOUR_STEPS_BY_HAND,       /* a call of `deliver` or `expire` fails without a match, and waits for writes */
+    BEHAVIOUR_PEER_TARGET,         /* with `on`, "peer" is the other node of the step, and not a role */
 
     /* Waiting and checking. */
     BEHAVIOUR_UNHASHED_ERRORS, /* the trace's hash does not cover the text of a handler's error */

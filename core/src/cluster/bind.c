@@ -88,6 +88,9 @@ bool protocol_may_show(const struct runtime_config *c, const char *role) {
 static qrt_status refuse_role(const struct protocol *p, const char *role, struct error *e) {
     const char *const *usual = verb_of(FAULT_CRASH)->takes[0].field->choices;
     size_t count = 0;
+    if (!strcmp(role, "peer"))
+        return error_set(e, QRT_ENOTFOUND, "%s has no role 'peer': for the other node of a step, also give 'on'",
+                         p->name);
     while (usual[count]) count++;
     return error_set(e, QRT_ENOTFOUND, "%s has no role '%s'%s", p->name, role,
                      option_hint(role, usual, count, ": give a node's number, or a role that status() shows"));
@@ -111,23 +114,35 @@ qrt_status plan_bind(struct plan *bound, const struct plan *given, const struct 
     qrt_status s = plan_spread(bound, (uint16_t)c->options.nodes, e);
     for (size_t i = 0; i < bound->count; i++) {
         struct directive *d = &bound->directives[i];
+        if (!runtime_has(c, BEHAVIOUR_PEER_TARGET)) directive_peer_to_role(d);
         if (!s) s = bind_roles(d, c, e);
         d->given = true;
         d->cannot = (uint8_t)proof_of(d, c);
         if (!protocol_kinds(c->protocol) || c->old_aims) continue;
         for (size_t k = 0; k < d->moment_count; k++) message_name_join(d->on[k]);
         message_name_join(d->release);
+        if (d->verb == FAULT_DELIVER) message_name_join(d->name);
     }
     return s;
 }
 
-qrt_status cluster_apply(struct cluster *c, const struct plan *given, struct error *e) {
+static qrt_status apply_with(struct cluster *c, qrt_status (*fault)(void *, const struct plan *, struct error *),
+                             const struct plan *given, struct error *e) {
     struct plan bound;
     qrt_status s = plan_bind(&bound, given, &c->config, e);
     if (!s) s = cluster_takes(c, &bound, e);
-    if (!s) s = c->class->fault(c->runtime, &bound, e);
+    if (!s) s = fault(c->runtime, &bound, e);
     plan_free(&bound);
     return s;
+}
+
+qrt_status cluster_apply(struct cluster *c, const struct plan *given, struct error *e) {
+    return apply_with(c, c->class->fault, given, e);
+}
+
+qrt_status cluster_apply_call(struct cluster *c, const struct plan *given, struct error *e) {
+    bool by_hand = c->class->fault_by_hand && runtime_has(&c->config, BEHAVIOUR_STEPS_BY_HAND);
+    return apply_with(c, by_hand ? c->class->fault_by_hand : c->class->fault, given, e);
 }
 
 static void say_no_such_message(const struct protocol *p, struct buffer *out) {
@@ -167,7 +182,8 @@ static void warn_of_late_crash(const struct directive *d) {
     const char *advice =
         "To crash a node in the middle of a broadcast, give 'effect' without 'on', just before the step that sends it";
     if (d->verb != FAULT_CRASH || !d->moment_count) return;
-    bool hits_sender = aim_moment(d->on[0]).bit == QRT_KIND_SEND && (!d->target || (d->by && d->by == d->node));
+    bool hits_sender =
+        aim_moment(d->on[0]).bit == QRT_KIND_SEND && !d->peer && (!d->target || (d->by && d->by == d->node));
     if (d->effect >= 0)
         warning_set("'crash' with 'on' and 'effect' interrupts a later step, not the one that triggers it. %s", advice);
     else if (d->nth_given && hits_sender)

@@ -10,6 +10,8 @@
 qrt_status plan_bind(struct plan *bound, const struct plan *given, const struct runtime_config *c, struct error *e);
 /* Binds a plan and adds it to a running cluster, unless the cluster refuses it. Its times count from now. */
 qrt_status cluster_apply(struct cluster *c, const struct plan *given, struct error *e);
+/* The same for a call such as crash() or deliver(): see runtime_class.fault_by_hand. */
+qrt_status cluster_apply_call(struct cluster *c, const struct plan *given, struct error *e);
 /* Sets a warning if the plan names a message that the built-in protocol lacks, or has a crash that may come later
  * than its author expects. */
 void plan_warn_of_names(const struct plan *given, const struct protocol *p);

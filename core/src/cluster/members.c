@@ -90,7 +90,13 @@ static qrt_status check_move(const struct cluster *c, const struct directive *d,
 }
 
 static qrt_status check_step(const struct cluster *c, const struct directive *d, struct error *e) {
-    if (cluster_refuses_this(c, FEATURE_ORDERED_STEPS, fault_verb_name(d->verb), e)) return e->status;
+    bool orders = !d->moment_count || c->config.shards.count; /* a triggered proposal may take time */
+    if (orders && cluster_refuses_this(c, FEATURE_ORDERED_STEPS, fault_verb_name(d->verb), e)) return e->status;
+    if (d->verb != FAULT_PROPOSE) return QRT_OK;
+    if (d->moment_count && runtime_workload(&c->config))
+        return error_set(e, QRT_EUNSUPPORTED,
+                         "'propose' with 'on' does not work here, because only the clients of a named workload send "
+                         "its requests: leave out that step");
     const struct protocol_untimed *untimed = c->config.protocol->untimed;
     if (d->from && (d->from <= QRT_CLIENT || d->from > QRT_CLIENT + OPERATIONS_CLIENTS_MAX))
         return error_set(e, QRT_ERANGE, "'client' of a proposal is one of \"c1\" to \"c%d\"", OPERATIONS_CLIENTS_MAX);

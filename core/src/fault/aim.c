@@ -10,6 +10,7 @@
 #define COUNTERS 1024 /* kinds and orders of steps share them; two that collide only seem less rare */
 
 enum { RARE_KIND = 64, RARE_ORDER = 65 };
+enum step_needs { NEEDS_PEER = 1, NEEDS_UNREQUESTED = 2 }; /* bits */
 
 static const struct moment_word {
     const char *word;
@@ -38,7 +39,9 @@ struct waiting {
     struct aim_moment moments[FAULT_MOMENTS_MAX];
     uint64_t firings;   /* after this many it waits no more */
     double probability; /* 0: it takes every moment */
-    uint16_t count, by;
+    uint8_t count;
+    uint8_t needs; /* enum step_needs */
+    uint16_t by;
     uint32_t next;
     uint32_t item, passes; /* without padding, because it is hashed */
     int64_t at, until;
@@ -126,6 +129,7 @@ void aims_add(struct aims **place, const struct directive *d, uint32_t item, uin
     a->waiting = mem_grow(a->waiting, &a->capacity, a->count + 1, sizeof *a->waiting);
     struct waiting *w = memset(&a->waiting[a->count++], 0, sizeof *w);
     w->by = d->by;
+    w->needs = (uint8_t)((d->peer ? NEEDS_PEER : 0) | (d->verb == FAULT_PROPOSE ? NEEDS_UNREQUESTED : 0));
     w->item = item;
     w->passes = d->passes;
     w->at = d->at;
@@ -157,6 +161,7 @@ static uint32_t times_come(const struct aims *a, const struct waiting *w, const 
     const struct aim_moment *m = &w->moments[w->next % w->count];
     uint32_t bit = m->bit;
     if (w->by && w->by != step->node) return 0;
+    if ((w->needs & NEEDS_PEER && !step->peer) || (w->needs & NEEDS_UNREQUESTED && step->requested)) return 0;
     if (bit >= RARE_KIND) return is_taken(a, w, before[bit - RARE_KIND]);
     if (bit == STEP_FIRST_DECISION) return step->decided > a->decided || (!a->decided && step->did >> STEP_REPLY & 1);
     return times_in(m, step);

@@ -30,6 +30,9 @@ struct step_labels { /* different values of aim_label */
 
 struct step_done { /* what one node did in one step */
     uint16_t node;
+    uint16_t peer;             /* the node whose message it took, or else the first that it sent to; 0: no other node */
+    bool dictated;             /* a step of a plan caused it, so its faults come before that plan's next step */
+    bool requested;            /* a triggered proposal caused it, so it triggers no proposal */
     uint64_t did;              /* a bit for each qrt_kind and each step_mark */
     struct step_labels labels; /* of its messages, and of the notes that have a name */
     struct step_labels types;  /* of messages in JSON. They make no step rare, because saved runs rely on that */

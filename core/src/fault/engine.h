@@ -4,8 +4,8 @@
  *
  * 1. A verdict is a keyed function of (seed, directive id, link, sequence): no other directive, message or call changes
  *    it. What is drawn at a firing is keyed by (seed, stream, id, number of the firing).
- * 2. Moments come in the order (time, id, number, end after begin, node). The order is total, so the heap's shape does
- *    not matter.
+ * 2. Moments come in the order (time, urgent first, id, number, end after begin, node). The order is total, so the
+ *    heap's shape does not matter.
  * 3. The derived tables (cuts, links, clocks, calm) depend on `standing` alone; faults_refresh rebuilds them.
  * 4. An item lives as long as a moment or an active condition refers to it, so a long script's verbs do not pile up. */
 #pragma once
@@ -30,18 +30,20 @@ struct item {
     int64_t end;        /* of the latest firing; INT64_MAX: none */
     uint32_t references;
     uint32_t next_free;
-    bool follows; /* it is aimed, and names no node: it hits the node that had the moment */
+    bool follows; /* it is aimed, and names no node: it hits the node that had the moment, or its peer */
     bool cast;    /* it is one firing of a directive with roles, and has their nodes */
 };
 
 struct moment {
     int64_t time;
     uint32_t id, number, item;
-    uint16_t node; /* that an end concerns alone, or that had an aimed directive's moment; 0: what the directive says */
+    uint16_t node; /* that an end concerns alone, or that an aimed directive follows; 0: what the directive says */
     bool ends;
     bool worst;       /* the peak of a strain: the node is stopped, or that stop is undone */
     bool waited;      /* for the leader; it is counted already */
     uint32_t surplus; /* of its aim_hit */
+    uint16_t by;      /* the node that had an aimed directive's moment */
+    bool urgent;      /* a dictated step has triggered it: see step_done.dictated */
 };
 
 struct condition { /* an active condition */

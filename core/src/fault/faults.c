@@ -57,6 +57,7 @@ static uint32_t *holds(struct faults *f, const struct moment *m) {
 
 static bool moment_before(const struct moment *a, const struct moment *b) {
     if (a->time != b->time) return a->time < b->time;
+    if (a->urgent != b->urgent) return a->urgent;
     if (a->id != b->id) return a->id < b->id;
     if (a->number != b->number) return a->number < b->number;
     if (a->ends != b->ends) return b->ends;
@@ -170,6 +171,7 @@ static void follow(struct directive *d, uint16_t node) {
 static void fire(struct faults *f, const struct moment *m, struct fault_action *action) {
     if (f->items[m->item].follows) follow(&f->items[m->item].d, m->node);
     struct directive d = f->items[m->item].d;
+    d.firing = m->number;
     uint64_t random = firing_bits(f, &d, m->number);
     int64_t length = firing_length(&d, random);
     if (d.shape == FAULT_ONE && !d.node && d.given && f->fresh_streams) random = draw_unisolated(f, &d, random);
@@ -178,7 +180,8 @@ static void fire(struct faults *f, const struct moment *m, struct fault_action *
     if (d.verb == FAULT_POSTPONE) d.delay = (struct distribution){DIST_CONSTANT, distribution_draw(&d.delay, random)};
     bool ends = fault_verb_undo(d.verb) && end != INT64_MAX;
     f->items[m->item].end = ends ? end : INT64_MAX;
-    if (ends) moment_push(f, (struct moment){end, m->id, m->number, m->item, 0, true});
+    bool urgent = m->urgent && end == m->time;
+    if (ends) moment_push(f, (struct moment){end, m->id, m->number, m->item, 0, true, .urgent = urgent});
     bool needs_leader = d.verb == FAULT_PARTITION && names_node(&d);
     *action = (struct fault_action){d, random, m->number, !is_for_runtime(d.verb) && !needs_leader, m->item};
     action->chosen = chooses_node(&f->items[m->item]);
@@ -278,13 +281,16 @@ bool faults_aim(const struct faults *f) {
 }
 
 /* Brings the ends of an item's firings forward; or with NO_ITEM, the firings that wait for the leader. */
-static void bring_forward(struct faults *f, uint32_t item, int64_t now) {
+static void bring_forward(struct faults *f, uint32_t item, int64_t now, bool urgent) {
     size_t count = f->moment_count;
     f->moment_count = 0;
     memset(f->held, 0, (f->nodes + 1u) * sizeof *f->held);
     for (size_t i = 0; i < count; i++) {
         struct moment m = f->moments[i];
-        if (item == NO_ITEM ? m.waited : !m.waited && same_directive(f, m.item, item)) m.time = now;
+        if (item == NO_ITEM ? m.waited : !m.waited && same_directive(f, m.item, item)) {
+            m.time = now;
+            m.urgent |= urgent;
+        }
         moment_push(f, m);
         item_release(f, m.item);
     }
@@ -296,9 +302,10 @@ bool faults_see(struct faults *f, const struct step_done *step, int64_t now) {
     bool due = false;
     for (const struct aim_hit *h = hits; h < hits + count; h++) {
         if (h->number != AIM_OVER) {
-            bring_forward(f, h->item, now);
-            moment_push(
-                f, (struct moment){now, f->items[h->item].d.id, h->number, h->item, step->node, .surplus = h->surplus});
+            const struct directive *d = &f->items[h->item].d;
+            bring_forward(f, h->item, now, step->dictated);
+            moment_push(f, (struct moment){now, d->id, h->number, h->item, d->peer ? step->peer : step->node,
+                                           .surplus = h->surplus, .by = step->node, .urgent = step->dictated});
             due = true;
         }
         if (h->last) item_release(f, h->item);
@@ -354,7 +361,7 @@ bool faults_waiting(const struct faults *f) {
 }
 
 void faults_end_wait(struct faults *f, int64_t now) {
-    bring_forward(f, NO_ITEM, now);
+    bring_forward(f, NO_ITEM, now, false);
 }
 
 void faults_hit(struct faults *f, const struct fault_action *action, uint16_t node) {

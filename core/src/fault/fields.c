@@ -217,6 +217,7 @@ static qrt_status read_link(const struct field *f, const struct reading *r, cons
 }
 
 static qrt_status read_message(const struct reading *r, const char *name, const json_t *value, uint64_t *id) {
+    if (json_object_get(value, "message")) value = json_object_get(value, "message"); /* a row of under_way */
     const char *text = json_is_string(value) ? json_string_value(value) : "-";
     *id = json_is_integer(value) ? (uint64_t)json_integer_value(value) : 0;
     if (*text == '#' && text[1 + strspn(text + 1, "0123456789abcdef")] == 0) *id = strtoull(text + 1, NULL, 16);
@@ -228,6 +229,14 @@ static qrt_status read_text(const struct field *f, const struct reading *r, cons
     if (!json_is_string(value) || json_string_length(value) > (size_t)f->high)
         return refuse(r, QRT_ETYPE, "'%s' must be a text of at most %d bytes", f->name, (int)f->high);
     memcpy(out, json_string_value(value), json_string_length(value) + 1);
+    return QRT_OK;
+}
+
+static qrt_status read_timer(const struct field *f, const struct reading *r, const json_t *value, struct directive *d) {
+    if (json_is_number(value)) return read_integer(r, f->name, value, f->low, f->high, &d->timer);
+    if (!json_string_length(value) || json_string_length(value) >= sizeof d->name)
+        return refuse_value(r, QRT_ETYPE, f->name, "a timer's name or number", value);
+    memcpy(d->name, json_string_value(value), json_string_length(value) + 1);
     return QRT_OK;
 }
 
@@ -255,7 +264,9 @@ qrt_status field_read(const struct field *f, const struct reading *r, const json
         d->group_count = json_array_size(value) > 0;
         return read_group(r, f->name, value, 1, d);
     case FIELD_MOMENT:
+    case FIELD_KIND:
     case FIELD_TEXT: return read_text(f, r, value, place);
+    case FIELD_TIMER: return read_timer(f, r, value, d);
     case FIELD_ID:
         if (f->low == FAULT_ONE && is_client(json_string_value(value))) return read_isolated_client(f, r, value, d);
         if (is_choice(f, value) || (f->choices && json_is_string(value) && !is_one_node(value)))
@@ -382,13 +393,15 @@ static bool field_says(const struct field *f, const struct directive *d) {
     case FIELD_FLAG: return *(const bool *)place;
     case FIELD_SET: return d->group_count;
     case FIELD_LINK: return false;
+    case FIELD_KIND:
     case FIELD_MOMENT: return *(const char *)place;
-    case FIELD_MESSAGE: return !d->moment_count;
+    case FIELD_MESSAGE: return !d->moment_count && (d->message || d->verb != FAULT_DELIVER);
     case FIELD_REAL: return !d->moment_count; /* the probability of an aimed directive is written with "on" */
     case FIELD_DELAY: return d->delay.kind || !*d->release;
     case FIELD_SPAN: return !d->eio;
     case FIELD_TIME: return *(const int64_t *)place >= f->low;
     case FIELD_TEXT:
+    case FIELD_TIMER:
     case FIELD_SPREAD:
     case FIELD_SLOT:
     case FIELD_COUNT: break;
@@ -420,7 +433,9 @@ void field_print(const struct field *f, const struct directive *d, struct buffer
     case FIELD_FLAG: return buffer_printf(out, "true");
     case FIELD_MESSAGE: return buffer_printf(out, "\"#%llx\"", (unsigned long long)*(const uint64_t *)place);
     case FIELD_MOMENT:
+    case FIELD_KIND:
     case FIELD_TEXT: return print_text(out, place);
+    case FIELD_TIMER: return *d->name ? print_text(out, d->name) : buffer_printf(out, "%lld", (long long)d->timer);
     case FIELD_SET: return print_group(out, d, 1);
     case FIELD_LINK: return;
     }

@@ -42,6 +42,8 @@ static uint64_t directive_hash(const struct directive *d, uint16_t nodes) {
         if (directive_has_role(d, id)) hash = hash_fold(hash, d->words.names[id - ID_OF_WORD] + d->group_of[id]);
     if (d->clients.count) hash = hash_bytes(&d->clients, sizeof d->clients, hash);
     if (d->stream) hash = hash_fold(hash, d->stream);
+    if (d->peer) hash = hash_fold(hash, d->peer);
+    if (*d->name) hash = hash_bytes(d->name, strlen(d->name), hash);
     if (d->message) hash = hash_fold(hash, d->message);
     if (verb_scope(d->verb) == SCOPE_ORDER)
         hash =

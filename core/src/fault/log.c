@@ -37,7 +37,7 @@ size_t fault_log_add(struct faults *f, const struct directive *d, uint64_t rando
 
 /* Whoever gives `nth` may expect the crash right after that message. */
 static void note_surplus(struct fault_record *r, const struct moment *m, const struct directive *d) {
-    if (!m->surplus || m->number || !d->nth_given || d->verb != FAULT_CRASH || d->node != m->node) return;
+    if (!m->surplus || m->number || !d->nth_given || d->verb != FAULT_CRASH || d->node != m->by) return;
     if (aim_moment(r->kind).bit == QRT_KIND_SEND) r->surplus = m->surplus;
 }
 
@@ -47,7 +47,7 @@ size_t fault_log_firing(struct faults *f, const struct moment *m, const struct d
     if (is_for_runtime(d->verb) && verb_scope(d->verb) != SCOPE_MESSAGE && !aimed) return FAULT_LOG_MAX;
     size_t record = fault_log_add(f, d, random);
     if (!aimed || record == FAULT_LOG_MAX) return record;
-    f->log.records[record].by = m->node;
+    f->log.records[record].by = m->by;
     memcpy(f->log.records[record].kind, d->on[m->number % d->moment_count], FAULT_MOMENT_MAX);
     note_surplus(&f->log.records[record], m, d);
     return record;

@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "base/text.h"
+#include "fault/roles.h"
 #include "fault/verbs.h"
 
 bool directive_harms(const struct directive *d) {
@@ -17,6 +18,8 @@ bool directive_harms(const struct directive *d) {
 
 uint32_t outcomes_add(struct fault_outcomes *o, const struct directive *d, uint32_t id) {
     if (!d->given || o->count == FAULT_DIRECTIVES_MAX) return 0;
+    struct directive named = *d;
+    directive_peer_to_role(&named);
     o->all = mem_grow(o->all, &o->capacity, o->count + 1, sizeof *o->all);
     o->all[o->count] = (struct fault_outcome){
         .cancelled = INT64_MAX,
@@ -30,14 +33,15 @@ uint32_t outcomes_add(struct fault_outcomes *o, const struct directive *d, uint3
         .repeats = d->timing == FAULT_EVERY,
         .by_chance = d->gap.kind || (d->moment_count && d->probability > 0 && d->probability < 1),
         .both_ways = d->from && d->to && (verb_scope(d->verb) == SCOPE_REACH ? !d->one_way : d->both),
-        .node = d->node,
+        .node = named.node,
         .from = d->from,
         .to = d->to,
         .by = d->by,
-        .words = d->words,
+        .words = named.words,
         .at = d->at,
         .message = d->message};
     memcpy(o->all[o->count].on, d->on[0], FAULT_MOMENT_MAX);
+    memcpy(o->all[o->count].name, d->name, FAULT_MOMENT_MAX);
     return (uint32_t)++o->count;
 }
 

@@ -13,6 +13,7 @@ enum fault_miss {
     MISS_NO_LEADER,
     MISS_NO_LINK,
     MISS_NO_MESSAGE,
+    MISS_NO_TIMER,
     MISS_NO_CALL,   /* that could get an I/O error */
     MISS_UNCHANGED, /* its node was down already, or the like */
     MISS_ARMED,     /* a crash still waits for its step */
@@ -40,7 +41,7 @@ struct fault_outcome {
     struct role_words words;
     int64_t at;
     uint64_t message;
-    char on[FAULT_MOMENT_MAX];
+    char on[FAULT_MOMENT_MAX], name[FAULT_MOMENT_MAX];
 };
 
 struct fault_outcomes {

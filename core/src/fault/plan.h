@@ -13,7 +13,8 @@
  *   "for": s                      with at, after or every: each firing ends in the same way after that long
  *   "on": moment, or a list       with at or after: from then on it waits for each moment in turn, until "until", and
  *                                 hits the node that had it (fault/aim.h). Each firing ends the one before. With lose,
- *                                 postpone and duplicate it hits messages as they are sent (fault/traps.h)
+ *                                 postpone and duplicate it hits messages as they are sent (fault/traps.h). With
+ *                                 "node": "peer" it hits the other node of that step
  *   "by": node                    with on: only the moments of that node count
  *   "nth": n                      with on: it lets the first n - 1 moments or messages pass
  *   "count": n, "probability": p  with on: it does so n times, and takes each moment or message with that chance
@@ -84,8 +85,8 @@ enum fault_verb {
     FAULT_MOVE = 32,       /* slot, shard: no fault; data goes to another group */
     /* An order of events, step by step: runtime/sim/order.c. */
     FAULT_HOLD = 33,    /* until a heal, messages and timers wait for the next three verbs */
-    FAULT_DELIVER = 34, /* message, copy */
-    FAULT_EXPIRE = 35,  /* node, timer */
+    FAULT_DELIVER = 34, /* message; or from, to and name, for the oldest that matches; copy */
+    FAULT_EXPIRE = 35,  /* node; timer, or name */
     FAULT_PROPOSE = 36, /* node, value; those of group 1 vote no */
 };
 #define FAULT_VALUE_MAX 64  /* bytes */
@@ -187,6 +188,7 @@ struct directive {
     int32_t draw; /* the outcomes of the step's random draws (protocol/untimed.h); -1: chance decides */
     bool copy;    /* a copy of the message stays in flight */
     char value[FAULT_VALUE_MAX + 1];
+    char name[FAULT_MOMENT_MAX]; /* FAULT_DELIVER: a kind of message. FAULT_EXPIRE: a timer. "": not given */
     /* For a FAULT_EVERY with random times. gap: from the end of one firing to the next (kind 0: not random). length:
      * how long a firing lasts (kind 0: `hold` applies). The first gap starts at `at`, and `period` is 0. */
     struct distribution gap, length;
@@ -196,6 +198,7 @@ struct directive {
     uint32_t passes;                /* "nth" - 1 */
     char release[FAULT_MOMENT_MAX]; /* the moment of its receiver for which a message waits; "": none */
     uint16_t by;                    /* the node whose moments it waits for; 0: any */
+    bool peer;                      /* it hits step_done.peer. `target` and `node` are 0 */
     bool nth_given;
     bool each; /* see plan_spread */
     /* The rest is never written. plan_bind sets the first two, and the engine the others. */
@@ -203,6 +206,7 @@ struct directive {
     uint8_t cannot;   /* enum fault_miss: the proof that it cannot act; 0: there is no proof */
     uint32_t outcome; /* 1 + the place of its record (fault/outcome.h); 0: it has no record */
     uint32_t stream;  /* keys what its firings draw, beside its id: see faults_fresh_streams */
+    uint32_t firing;  /* in an action: how often it has fired before */
 };
 /* An offset at time 0 looks as if the clock had always been wrong, but the nodes have started before it. */
 static inline bool directive_skews_at_start(const struct directive *d, int64_t now) {

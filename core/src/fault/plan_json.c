@@ -133,7 +133,8 @@ enum time_of { OF_ALL, OF_UNDONE, OF_FAULTS, OF_AIMED, OF_RANDOM };
 static bool has_time(const struct verb *verb, const json_t *object, enum time_of of) {
     if (of == OF_AIMED) return json_object_get(object, "on") && !json_is_null(json_object_get(object, "on"));
     if (of == OF_RANDOM) return json_is_object(json_object_get(object, "every"));
-    return of == OF_ALL || verb->undo || (of == OF_FAULTS && fault_takes_messages(verb->code));
+    return of == OF_ALL || verb->undo ||
+           (of == OF_FAULTS && (fault_takes_messages(verb->code) || verb->code == FAULT_PROPOSE));
 }
 
 /* In the order in which they are read: a field comes before those that depend on it. */
@@ -153,15 +154,16 @@ static const struct {
 #define TIMES (sizeof times / sizeof *times)
 
 static qrt_status check_aim(const struct reading *r, const struct directive *d) {
-    if (!verb_of(d->verb)->stops && d->verb != FAULT_PARTITION && !directive_is_trap(d))
+    if (!verb_of(d->verb)->stops && d->verb != FAULT_PARTITION && d->verb != FAULT_PROPOSE && !directive_is_trap(d))
         return refuse(r, QRT_EINVAL,
-                      "'on' works only with crash, pause, isolate and partition, and for messages with lose, postpone "
-                      "and duplicate");
+                      "'on' works only with crash, pause, isolate and partition, for messages with lose, postpone "
+                      "and duplicate, and with propose");
     if (d->timing == FAULT_EVERY || d->timing == FAULT_DURING)
         return refuse(r, QRT_EINVAL,
                       "'on' works only with 'at' or 'after'; to repeat a moment, give a list or 'count'");
     if (d->timing == FAULT_AT && d->until < d->at) return refuse(r, QRT_ERANGE, "'until' is before 'at'");
     if (directive_is_trap(d)) return trap_check(r, d);
+    if (d->verb == FAULT_PROPOSE) return QRT_OK; /* it has no end */
     if (d->moment_count > 1 && !d->hold) return refuse(r, QRT_EINVAL, "a list in 'on' needs 'for'");
     if (d->count > 1 && !d->hold)
         return refuse(r, QRT_EINVAL,
@@ -333,10 +335,12 @@ static qrt_status check_sense(const struct reading *r, const json_t *object, con
     if (d->eio && json_object_get(object, "within"))
         return refuse(r, QRT_EINVAL,
                       "with 'eio', the calls fail at once: leave out 'within'; 'for' says how long they fail");
+    if (d->verb == FAULT_DELIVER && d->message && (d->from || d->to || *d->name))
+        return refuse(r, QRT_EINVAL, "'message' already names one message: leave out the link and 'kind'");
     if (verb_scope(d->verb) == SCOPE_ORDER && directive_has_roles(d))
         return refuse(r, QRT_EINVAL, "'%s' dictates a step, so it takes no role; give a node's number",
                       fault_verb_name(d->verb));
-    if (d->verb == FAULT_PARTITION && d->node && d->shape != FAULT_ONE && d->shape != FAULT_BRIDGE)
+    if (d->verb == FAULT_PARTITION && (d->node || d->peer) && d->shape != FAULT_ONE && d->shape != FAULT_BRIDGE)
         return refuse(r, QRT_EINVAL, "'node' works only with the shapes 'one' and 'bridge'");
     if ((d->verb == FAULT_CUT || d->verb == FAULT_RECONNECT) && d->from > QRT_CLIENT && d->to > QRT_CLIENT)
         return refuse(r, QRT_EINVAL, "clients have no links to each other: give '%s' a client and a node",
@@ -367,6 +371,7 @@ static qrt_status directive_read(const struct reading *r, json_t *object, bool n
     struct plan_nodes usual = {RANDOM_NODES};
     if (d->each) of_fields.context = &usual; /* its cluster may have fewer */
     if (!status) status = read_fields(&of_fields, object, verb, d);
+    if (!status) directive_peer_from_role(d);
     if (!status) status = check_sense(r, object, d, now);
     if (!status) status = check_timing(r, object, d, now);
     return status;
@@ -560,9 +565,12 @@ static void print_timing(struct buffer *out, const struct directive *d) {
 /* omitted: the name of a field, or "". */
 static void print_deed(struct buffer *out, const struct directive *d, const char *omitted) {
     const struct verb *verb = verb_of(d->verb);
+    struct directive named = *d;
+    directive_peer_to_role(&named);
     buffer_printf(out, "\"do\": \"%s\"", verb->word);
     for (size_t i = 0; verb_field(i); i++)
-        if (verb_takes(verb, verb_field(i)) && strcmp(verb_field(i)->name, omitted)) field_print(verb_field(i), d, out);
+        if (verb_takes(verb, verb_field(i)) && strcmp(verb_field(i)->name, omitted))
+            field_print(verb_field(i), &named, out);
     buffer_printf(out, "}");
 }
 

@@ -96,6 +96,19 @@ bool directive_cast(struct directive *d, const struct fault_roles *roles) {
     return true;
 }
 
+void directive_peer_from_role(struct directive *d) {
+    if (!d->moment_count || !id_is_role(d->node) || strcmp(role_name(&d->words, d->node).text, "peer")) return;
+    d->peer = true;
+    d->node = d->target = 0;
+}
+
+void directive_peer_to_role(struct directive *d) {
+    if (!d->peer) return;
+    d->peer = false;
+    d->node = role_add(&d->words, "peer");
+    if (d->verb != FAULT_PARTITION) d->target = FAULT_NODE;
+}
+
 /* The most eligible nodes that a target takes. */
 static uint16_t target_count(uint8_t target, uint16_t nodes) {
     if (target == FAULT_MAJORITY) return (uint16_t)(nodes / 2 + 1);

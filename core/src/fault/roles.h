@@ -37,3 +37,7 @@ bool directive_cast(struct directive *d, const struct fault_roles *roles);
  * out has room for `nodes`. */
 uint16_t fault_targets(const struct directive *d, uint64_t random, uint16_t nodes, uint16_t leader, const bool *suits,
                        uint16_t *out);
+
+/* With `on`, the node "peer" is read and written like a role. These turn that role into directive.peer, and back. */
+void directive_peer_from_role(struct directive *d);
+void directive_peer_to_role(struct directive *d);

@@ -20,9 +20,9 @@ static const char *const disks[] = {"kept", "unsynced", "wiped", "damaged", "gon
 
 /* clang-format off */
 enum { /* places in `fields` */
-    GROUPS, SHAPE, NODE, STEADY, NUMBER, NODES, CENTRE, ALONE, DISK, EFFECT, GUARDED, ONE_WAY, LIAR, LINK, FROM, TOLD,
+    GROUPS, SHAPE, NODE, STEADY, NUMBER, ASKED, NODES, CENTRE, ALONE, DISK, EFFECT, GUARDED, ONE_WAY, LIAR, LINK, FROM, TOLD,
     TO, BOTH, PROBABILITY, DELAY, PACE, SPREAD, RATE, WITHIN, OFFSET, DRIFT, MESSAGE, LATER, SLOT, SHARD,
-    COPY, TIMER, VALUE, REFUSE, DRAW, ASKER, RELEASE, GRACE, FAILING, OF_DISK,
+    OF_KIND, COPY, TIMER, VALUE, REFUSE, DRAW, ASKER, RELEASE, GRACE, FAILING, OF_DISK,
 };
 
 #define AT(member) offsetof(struct directive, member)
@@ -36,11 +36,12 @@ static const struct field fields[] = {
              "majority. In a \"bridge\", one node connects two halves."},
     [NODE] = {"node", FIELD_NODE, .low = FAULT_LEADER, .choices = anybody, .aimed = true,
      .help = "The target node: its id, a role such as \"leader\" or \"follower\", or \"random\", \"all\", "
-             "\"majority\" or \"minority\"."},
+             "\"majority\" or \"minority\". With `on`, \"peer\" is the other node of the triggering step."},
     [STEADY] = {"node", FIELD_NODE, .low = FAULT_RANDOM, .choices = anybody + 2,
      .help = "The target node: its id, a role such as \"leader\" or \"follower\", or \"random\", \"all\", "
              "\"majority\" or \"minority\"."},
     [NUMBER] = {"node", FIELD_NODE, .help = "The node's id."},
+    [ASKED] = {"node", FIELD_NODE, .aimed = true, .help = "The id of the node that gets the proposal."},
     [NODES] = {"node", FIELD_NODES, .help = "A node's id, or a list of ids."},
     [CENTRE] = {"node", FIELD_ID, AT(node),
      .help = "The isolated node of the shape \"one\", or the connecting node of the shape \"bridge\". By default, a "
@@ -89,15 +90,19 @@ static const struct field fields[] = {
     [DRIFT] = {"drift", FIELD_REAL, AT(drift_ppm), -DRIFT_MAX, DRIFT_MAX, .unit = "ppm",
      .help = "The rate at which the wall clock and the monotonic clock gain time, in parts per million."},
     [MESSAGE] = {"message", FIELD_MESSAGE, AT(message), .aimed = true,
-     .help = "The message's id in the trace, such as \"#10000000005\". `under_way` lists the messages in flight."},
+     .help = "The message's id in the trace, such as \"#10000000005\", or a row of `under_way`, which lists the "
+             "messages in flight."},
     [SLOT] = {"slot", FIELD_SLOT, AT(slot), 0, KEY_SLOTS - 1,
      .help = "The number of the slot to move, or a key as a string. A key moves together with all other keys of its "
              "slot."},
     [SHARD] = {"to", FIELD_COUNT, AT(shard), 1, 64, .help = "The number of the shard that receives the slot."},
     [LATER] = {"delay", FIELD_DELAY, AT(delay), 0, DAY_NS,
      .help = "The added delay in seconds, or a distribution of that delay."},
+    [OF_KIND] = {"kind", FIELD_KIND, AT(name), 0, FAULT_MOMENT_MAX - 1,
+     .help = "The kind of the message, as in a trigger, such as \"vote\"."},
     [COPY] = {"copy", FIELD_FLAG, AT(copy), .help = "If true, a copy of the message stays in flight."},
-    [TIMER] = {"timer", FIELD_COUNT, AT(timer), 0, UINT32_MAX, .help = "The timer's number in the trace."},
+    [TIMER] = {"timer", FIELD_TIMER, .high = UINT32_MAX,
+     .help = "The timer's name in a custom protocol, or its number in the trace. `timers` lists the timers that are set."},
     [VALUE] = {"value", FIELD_TEXT, AT(value), 0, FAULT_VALUE_MAX, .help = "The value to propose, as a short string."},
     [REFUSE] = {"refuse", FIELD_SET, .help = "The nodes that vote no, in a commit protocol."},
     [ASKER] = {"client", FIELD_END, AT(from),
@@ -167,13 +172,16 @@ static const struct verb verbs[] = {
      "Delays one message that is in flight in a simulated cluster, so that later messages may overtake it. With `on`, it delays the next messages of a given kind.",
      {NEEDS(MESSAGE), NEEDS(LATER), NAMED(LINK, NULL), ENDS, NAMED(RELEASE, NULL)},
      SCOPE_MESSAGE, ASSUMES_NO_REORDER | ASSUMES_SYNCHRONY, .did = "postponed"},
-    {FAULT_HOLD, 0, 0, "hold", NULL, "Holds all messages and timers of simulated nodes, until a heal.", {NAMED(DRAW, NULL), NAMED(NUMBER, NULL)},
+    {FAULT_HOLD, 0, 0, "hold", "hold", "Holds all messages and timers of simulated nodes, until a heal.", {NAMED(DRAW, NULL), NAMED(NUMBER, NULL)},
      SCOPE_ORDER, ASSUMES_SYNCHRONY},
-    {FAULT_DELIVER, 0, 0, "deliver", NULL, "Delivers one message that is in flight, now.", {NEEDS(MESSAGE), NAMED(COPY, "false"), NAMED(DRAW, NULL)},
+    {FAULT_DELIVER, 0, 0, "deliver", "deliver",
+     "Delivers one message that is in flight, now. Without `message`, it delivers the oldest one that matches `link` and `kind`.",
+     {TAKES(MESSAGE, NULL), NAMED(LINK, NULL), END(FROM), END(TO), NAMED(OF_KIND, NULL), NAMED(COPY, "false"), NAMED(DRAW, NULL)},
      SCOPE_ORDER},
-    {FAULT_EXPIRE, 0, 0, "expire", NULL, "Fires one timer that is set, now.", {NEEDS(NUMBER), NEEDS(TIMER), NAMED(DRAW, NULL)},
+    {FAULT_EXPIRE, 0, 0, "expire", "expire", "Fires one timer that is set, now.", {NEEDS(NUMBER), NEEDS(TIMER), NAMED(DRAW, NULL)},
      SCOPE_ORDER},
-    {FAULT_PROPOSE, 0, 0, "propose", NULL, "Proposes a value at a node.", {NEEDS(NUMBER), NEEDS(VALUE), NAMED(REFUSE, NULL), NAMED(DRAW, NULL), NAMED(ASKER, NULL)},
+    {FAULT_PROPOSE, 0, 0, "propose", NULL, "Proposes a value at a node. With `on`, it proposes a new value at each trigger.",
+     {NEEDS(ASKED), NEEDS(VALUE), NAMED(REFUSE, NULL), NAMED(DRAW, NULL), NAMED(ASKER, NULL)},
      SCOPE_ORDER},
     {FAULT_SKEW, FAULT_HEAL, 0, "skew", "skew",
      "Sets a node's wall clock wrong and makes both its clocks drift.",
@@ -281,7 +289,8 @@ static const struct {
     [FIELD_SPAN] = {"duration", "s"},  [FIELD_TIME] = {"duration", "s"}, [FIELD_REAL] = {"real", ""},
     [FIELD_WHOLE] = {"integer", ""},   [FIELD_COUNT] = {"integer", ""},  [FIELD_FLAG] = {"bool", ""},
     [FIELD_MESSAGE] = {"message", ""}, [FIELD_SLOT] = {"slot", ""},      [FIELD_TEXT] = {"text", ""},
-    [FIELD_SET] = {"nodes", ""},       [FIELD_MOMENT] = {"text", ""},
+    [FIELD_SET] = {"nodes", ""},       [FIELD_MOMENT] = {"text", ""},    [FIELD_KIND] = {"text", ""},
+    [FIELD_TIMER] = {"timer", ""},
 };
 
 json_t *takes_standard(const struct takes *t) {
@@ -306,7 +315,7 @@ json_t *verbs_value(void) {
         json_t *taken = json_array();
         for (const struct takes *t = v->takes; t < v->takes + VERB_TAKES_MAX && t->field; t++)
             json_array_append_new(taken, takes_value(t));
-        bool aims = v->stops || v->code == FAULT_PARTITION || fault_takes_messages(v->code);
+        bool aims = v->stops || v->code == FAULT_PARTITION || fault_takes_messages(v->code) || v->code == FAULT_PROPOSE;
         json_array_append_new(list, json_pack("{s:s, s:s?, s:o, s:s, s:b, s:b}", "verb", v->word, "method", v->method,
                                               "fields", taken, "help", v->help, "ends", v->undo != 0, "aims", aims));
     }

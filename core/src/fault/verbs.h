@@ -32,6 +32,8 @@ enum field_type {
     FIELD_TEXT,     /* char[high + 1] */
     FIELD_MOMENT,   /* char[high + 1]; a word of fault/aim.c, which is not written if it is empty */
     FIELD_SET,      /* none: group 1; a list of nodes */
+    FIELD_KIND,     /* char[high + 1]; a kind of message, which is not written if it is empty */
+    FIELD_TIMER,    /* none: `timer` or `name` */
 };
 
 struct field {

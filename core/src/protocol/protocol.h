@@ -473,6 +473,7 @@ struct user_node {
     uint64_t steps, requests; /* that it has handled since it started */
     uint64_t role;            /* the name that it gave its role (base/names.h); 0: its qrt_role says it */
     bool has_read_wall;       /* since it started */
+    const char *(*timer_name)(const void *state, uint32_t timer); /* NULL: that timer has no name */
 };
 struct specification;
 

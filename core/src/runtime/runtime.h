@@ -304,6 +304,11 @@ struct runtime_class {
     void (*bell)(void *runtime, uint64_t ticket, int pipe, uint64_t message);
     /* Times of the directives count from now; a directive at 0 takes effect at once. */
     qrt_status (*fault)(void *runtime, const struct plan *plan, struct error *e);
+    /* The same for a call, which also refuses a step that cannot happen, and completes it. NULL in real time. */
+    qrt_status (*fault_by_hand)(void *runtime, const struct plan *plan, struct error *e);
+    /* Each timer that is set, by node. name: NULL if it has only a number. NULL in real time. */
+    void (*timers)(void *runtime, void (*each)(void *, uint16_t node, uint32_t timer, const char *name, int64_t due),
+                   void *context);
     /* What a cluster that repairs itself asks, and the answer: see runtime/repair.h. */
     void (*question)(void *runtime, struct complaint *out);
     qrt_status (*advise)(void *runtime, uint16_t node, uint8_t act, struct error *e);

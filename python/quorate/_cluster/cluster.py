@@ -932,6 +932,15 @@ class Cluster(Faults, Led, ClusterSlips):
         shown = ("message", "from", "to", "arrives", "says")
         return Table(self._handle.json(lib.qrt_cluster_under_way), shown)
 
+    def timers(self) -> Table:
+        """Lists the timers that are set in a simulated cluster. :meth:`expire` fires one of them.
+
+        Returns:
+            One row for each timer. The columns are `node`, `timer` (its number), `name` (None in a built-in
+            protocol) and `due` (the time at which it fires, in seconds). A held timer may be overdue.
+        """
+        return Table(self._handle.json(lib.qrt_cluster_timers), ("node", "timer", "name", "due"))
+
     @property
     def fingerprint(self) -> int:
         """A 64-bit hash of the cluster's state, which leaves out the absolute time.

@@ -1,6 +1,6 @@
 """The methods that faults.py makes at run time, for type checkers; written by bindings/verbs.py."""
 
-from collections.abc import Iterable
+from collections.abc import Iterable, Mapping
 from typing import Generic, Literal, TypeVar, overload
 
 from typing_extensions import Unpack
@@ -166,7 +166,7 @@ class _Returning(Generic[_R]):
     ) -> _R: ...
     def lose(
         self,
-        message: str | int | None = None,
+        message: str | int | Mapping[str, object] | None = None,
         *,
         link: Link | None = None,
         both: bool = False,
@@ -177,7 +177,7 @@ class _Returning(Generic[_R]):
     ) -> _R: ...
     def postpone(
         self,
-        message: str | int | None = None,
+        message: str | int | Mapping[str, object] | None = None,
         delay: Delay | None = None,
         *,
         link: Link | None = None,
@@ -187,6 +187,27 @@ class _Returning(Generic[_R]):
         release: str | None = None,
         probability: float | None = None,
         **when: Unpack[WhenAndHowLong],
+    ) -> _R: ...
+    def hold(self, *, draw: int | None = None, node: Nodes | None = None, **when: Unpack[When]) -> _R: ...
+    def deliver(
+        self,
+        message: str | int | Mapping[str, object] | None = None,
+        *,
+        link: Link | None = None,
+        from_: End = "any",
+        to: End = "any",
+        kind: str | None = None,
+        copy: bool = False,
+        draw: int | None = None,
+        **when: Unpack[When],
+    ) -> _R: ...
+    def expire(
+        self,
+        node: Nodes,
+        timer: str | int,
+        *,
+        draw: int | None = None,
+        **when: Unpack[When],
     ) -> _R: ...
     def skew(
         self,

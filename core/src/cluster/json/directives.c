@@ -29,6 +29,7 @@ static void say_directive(const struct cluster *c, const struct fault_outcome *o
     say_node(c, o, o->both_ways ? " between " : " from ", o->from, out);
     say_node(c, o, o->both_ways ? " and " : " to ", o->to, out);
     if (o->message) buffer_printf(out, " #%llx", (unsigned long long)o->message);
+    if (*o->name) buffer_printf(out, " \"%s\"", o->name);
     if (*o->on) buffer_printf(out, " on \"%s\"", o->on);
     say_node(c, o, " by ", o->by, out);
 }
@@ -40,6 +41,7 @@ static void say_miss(const struct fault_outcome *o, struct buffer *out) {
         [MISS_NO_LEADER] = "it found no node that was the leader",
         [MISS_NO_LINK] = "it found no link to act on",
         [MISS_NO_MESSAGE] = "that message was not under way",
+        [MISS_NO_TIMER] = "that timer was not set",
         [MISS_NO_CALL] = "it met no write or sync to fail after it began",
         [MISS_UNCHANGED] = "its node was already stopped",
         [MISS_ARMED] = "no step had that many effects after it began",

@@ -499,9 +499,14 @@ static bool script_state(const void *state, struct buffer *out) {
     return s->own && s->class->save(s->class->context, s->own, out);
 }
 
+static const char *name_of_timer(const void *state, uint32_t timer) {
+    const struct script *s = state;
+    return timer < s->timers.count ? s->timers.names[timer] : NULL;
+}
+
 static struct user_node script_node(const void *state) {
     const struct script *s = state;
-    return (struct user_node){s->own, s->steps, s->requests, s->named_role, s->has_read_wall};
+    return (struct user_node){s->own, s->steps, s->requests, s->named_role, s->has_read_wall, name_of_timer};
 }
 
 /* parts: with those of the field "state". Returns whether it has any. */
@@ -537,7 +542,7 @@ static void script_inspect(const void *state, inspect_fn *field, void *context) 
     struct buffer text = {0};
     describe_state(s, field, context);
     list_attributes(s, false, field, context);
-    for (uint32_t id = 0; id < s->timers.count; id++) { /* a plan names a timer by its number */
+    for (uint32_t id = 0; id < s->timers.count; id++) { /* the trace has only a timer's number */
         buffer_clear(&text);
         buffer_printf(&text, SCRIPT_TIMER_FIELD "%u", id);
         field(context, buffer_text(&text), s->timers.names[id]);

@@ -21,6 +21,7 @@ struct watch {
     uint16_t told;     /* the first node that it sent to */
     bool several;      /* it also sent to another one */
     uint16_t aimed_at; /* the program whose outbox has that flag for this step; 0: none */
+    uint64_t sequence; /* of the heap, before the step */
 };
 
 /* What the runtime and the clients emit is not a step of a node. */
@@ -123,6 +124,24 @@ static struct bytes add_message(struct step_done *step, uint8_t event, const str
     return kind;
 }
 
+bool sim_message_is(const struct sim *s, const struct queued_event *at, const char *kind, struct buffer *usual) {
+    const struct protocol *p = s->config.protocol;
+    struct message m;
+    char room[FAULT_MOMENT_MAX], name[MESSAGE_NAME_MAX];
+    if (!wire_decode_unsealed(bytes_of(queued_event_frame(at), at->size), &m)) return false;
+    struct bytes own = message_kind(&m, room);
+    const char *alias = p->pictures && p->pictures->alias ? p->pictures->alias(&m) : NULL;
+    if (usual) buffer_append(usual, own.data, own.size);
+    message_name(&m, name);
+    if (!p->user) message_name_join(name);
+    return bytes_equal(own, bytes_text(kind)) || !strcmp(name, kind) || (alias && !strcmp(alias, kind));
+}
+
+void sim_watch_peer(struct sim *s, uint16_t peer) {
+    bool may_fail = peer <= s->config.options.nodes - protocol_overseers(s->config.protocol); /* and it is no client */
+    if (may_fail && !s->watch->step.peer) s->watch->step.peer = peer;
+}
+
 void sim_watch_receive(struct sim *s, const struct queued_event *at) {
     struct watch *w = s->watch;
     struct message m;
@@ -132,6 +151,7 @@ void sim_watch_receive(struct sim *s, const struct queued_event *at) {
     uint64_t name = add_name(s, &w->step, QRT_KIND_RECEIVE, &m);
     add_alias(s, &w->step, QRT_KIND_RECEIVE, &m, name);
     w->heard = at->from < QRT_CLIENT;
+    if (at->from != at->to) sim_watch_peer(s, at->from);
     if (m.kind == WIRE_PROGRAM && (faults_aim(s->faults) || s->kept_count)) w->aimed_at = at->to;
     if (w->aimed_at) s->nodes[at->to].host.instances->out.aimed_at = true;
     w->step.late = at->stage == STAGE_LATE;
@@ -148,6 +168,7 @@ void sim_watch_send(struct sim *s, uint16_t from, uint16_t to, struct bytes fram
     uint64_t name = add_name(s, &w->step, QRT_KIND_SEND, &m);
     uint64_t alias = add_alias(s, &w->step, QRT_KIND_SEND, &m, name);
     w->step.sent++;
+    if (s->watch && from != to) sim_watch_peer(s, to);
     if (to >= QRT_CLIENT)
         mark(&w->step, STEP_REPLY, is_success(&m));
     else if (w->told)
@@ -178,6 +199,12 @@ static void mark_broadcast(struct watch *w, struct sim_node *n) {
     mark(&w->step, STEP_BROADCAST, heard && w->several);
 }
 
+/* A write joins the flush that its step has begun, or else the next one. */
+static void note_write_peer(const struct watch *w, struct sim_node *n) {
+    uint16_t *peer = &n->write_peers[n->flush_order >> HEAP_SLOT_BITS < w->sequence];
+    if (w->step.did & KIND(PERSIST) && !*peer) *peer = w->step.peer;
+}
+
 /* A program may save in several syncs. An aim at the next one would never reach the later ones. */
 static void mark_sync(struct step_done *step, const struct sim_node *n) {
     uint64_t sync = life_disks(&n->life) ? life_disks(&n->life)->syncing(n->host.config.disk) : 0;
@@ -186,7 +213,7 @@ static void mark_sync(struct step_done *step, const struct sim_node *n) {
 }
 
 static void watch_begin(struct sim *s, struct watch *w) {
-    *w = (struct watch){.next = s->trace.sink};
+    *w = (struct watch){.next = s->trace.sink, .sequence = s->heap.sequence};
     s->watch = w;
     s->trace.sink = (struct trace_sink){UINT64_MAX, see_event, w};
 }
@@ -211,9 +238,26 @@ uint64_t sim_propose_aimed(struct sim *s, uint16_t node, struct bytes data) {
     watch_begin(s, &w);
     uint64_t ticket = sim_propose(s, node, data);
     watch_end(s);
+    note_write_peer(&w, &s->nodes[node]);
     sim_release_kept(s, &w.step);
     if (w.step.node && faults_see(s->faults, &w.step, s->now)) sim_fault_tick(s);
     return ticket;
+}
+
+/* Shows a finished step to the observer, the kept messages and the triggers. True: it has made a fault due. */
+static bool watch_show(struct sim *s, struct watch *w) {
+    struct sim_node *n = &s->nodes[w->step.node];
+    bool oversees =
+        w->step.node > s->config.options.nodes - protocol_overseers(s->config.protocol); /* it never fails */
+    if (w->aimed_at) s->nodes[w->aimed_at].host.instances->out.aimed_at = false;
+    if (!w->step.node || !n->host.up) return false;
+    mark_broadcast(w, n);
+    note_write_peer(w, n);
+    mark(&w->step, STEP_UNSYNCED, w->heard && w->told && w->step.did & KIND(PERSIST));
+    mark_sync(&w->step, n);
+    if (s->observer) s->observer(s->observer_context, &w->step, s->now);
+    sim_release_kept(s, &w->step);
+    return !oversees && faults_see(s->faults, &w->step, s->now);
 }
 
 bool sim_step_watched(struct sim *s) {
@@ -222,18 +266,25 @@ bool sim_step_watched(struct sim *s) {
     watch_begin(s, &w);
     bool stepped = sim_step(s);
     watch_end(s);
-    struct sim_node *n = &s->nodes[w.step.node];
-    bool oversees = w.step.node > s->config.options.nodes - protocol_overseers(s->config.protocol); /* it never fails */
-    if (w.aimed_at) s->nodes[w.aimed_at].host.instances->out.aimed_at = false;
-    if (!w.step.node || !n->host.up) return stepped;
-    mark_broadcast(&w, n);
-    mark(&w.step, STEP_UNSYNCED, w.heard && w.told && w.step.did & KIND(PERSIST));
-    mark_sync(&w.step, n);
-    if (s->observer) s->observer(s->observer_context, &w.step, s->now);
-    sim_release_kept(s, &w.step);
-    if (!oversees && faults_see(s->faults, &w.step, s->now)) sim_fault_tick(s);
-    sim_aim(s);
+    bool shown = w.step.node && s->nodes[w.step.node].host.up;
+    if (watch_show(s, &w)) sim_fault_tick(s);
+    if (shown) sim_aim(s);
     return stepped;
+}
+
+/* The tick may be watched itself. That watch must not see the step too. */
+void sim_order_watched(struct sim *s, const struct directive *d, void (*step)(struct sim *, const struct directive *)) {
+    struct watch w, *outer = s->watch;
+    struct trace_sink sink = s->trace.sink;
+    if (outer) watch_end(s);
+    watch_begin(s, &w);
+    w.step.dictated = true;
+    w.step.requested = d->moment_count;
+    step(s, d);
+    watch_end(s);
+    watch_show(s, &w);
+    s->watch = outer;
+    s->trace.sink = sink;
 }
 
 void sim_aim(struct sim *s) {

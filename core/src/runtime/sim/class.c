@@ -1,6 +1,7 @@
 /* The simulator's implementation of struct runtime_class. */
 #include "fault/verbs.h"
 #include "node/holdings.h"
+#include "runtime/sim/by_hand.h"
 #include "runtime/sim/call_log.h"
 #include "runtime/sim/client.h"
 #include "runtime/sim/servers.h"
@@ -76,6 +77,7 @@ static qrt_status propose(void *runtime, uint16_t node, struct bytes data, uint6
     call_log_propose(s, node, data);
     sim_take_over(s);
     *ticket = sim_propose_aimed(s, node, data);
+    if (s->by_hand) sim_complete_step(s, node);
     return QRT_OK;
 }
 
@@ -270,6 +272,8 @@ const struct runtime_class sim_class = {
     .stop_clients = stop_clients,
     .workload = workload,
     .fault = fault,
+    .fault_by_hand = sim_fault_by_hand,
+    .timers = sim_timers,
     .question = question,
     .advise = advise,
     .trace = trace_of,

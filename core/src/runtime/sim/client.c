@@ -93,7 +93,7 @@ uint16_t sim_client_add(struct sim *s, const struct client_job *job) {
     }
     struct sim_client *c = &s->clients[place];
     c->manual = !job_ends(job);
-    c->closed = false;
+    c->closed = c->triggered = false;
     struct client_io io = io_of(s, c);
     client_start(c->client, &io);
     carry_out(s, c);

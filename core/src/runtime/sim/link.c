@@ -77,6 +77,7 @@ put_frame(struct sim *s, uint16_t from, uint16_t to, const uint8_t *frame, uint3
     at->from = from;
     at->to = to;
     at->size = size;
+    at->sent = (uint32_t)s->heap.sequence;
     if (__builtin_expect(size <= QUEUED_INLINE, 1))
         copy_frame(at->frame.bytes, frame, size);
     else

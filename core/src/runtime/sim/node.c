@@ -37,6 +37,8 @@ static void port_persist(void *runtime, struct host *h) {
     if (o->disk_jitter > 0) latency += (int64_t)random_below(&n->disk_random, (uint64_t)o->disk_jitter + 1);
     latency += vitals_wear(s->faults, h->config.node, s->now);
     n->sync_ns = latency;
+    n->write_peers[0] = n->write_peers[1];
+    n->write_peers[1] = 0;
     queue_flush(s, n, s->now + latency);
 }
 
@@ -95,6 +97,7 @@ static void ended(void *runtime, struct host *h) {
     alarms_unset(&n->alarms);
     tickets_orphan(&s->tickets, h->config.node, s->now);
     n->flush_busy = false;
+    n->write_peers[1] = 0;
     if (s->servers) sim_servers_ended(s, h->config.node);
     if (s->held) return; /* its messages wait in the network */
     for (size_t i = n->waiting_first; i < n->waiting_count; i++)
@@ -260,6 +263,7 @@ void sim_node_flushed(struct sim *s, uint16_t node, uint64_t order) {
         return;
     }
     n->flush_busy = false;
+    if (s->watch) sim_watch_peer(s, n->write_peers[0]);
     sim_clock(s, n);
     if (host_flush_end(&n->host, &e)) port_died(s, &n->host, e.status, e.text);
     host_look(&n->host);

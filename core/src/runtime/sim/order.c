@@ -5,22 +5,27 @@
  * A call from outside takes the run over. The steps that remain belong to a run that will not happen, so they are
  * cancelled. */
 #include "node/operations.h"
+#include "runtime/sim/by_hand.h"
 #include "runtime/sim/client.h"
+#include "runtime/sim/request.h"
 
 static void deliver(struct sim *s, const struct directive *d) {
-    uint32_t event_id = sim_catch(s, d);
+    struct directive named = *d;
+    named.message = sim_message_meant(s, d);
+    uint32_t event_id = sim_catch(s, &named);
     if (event_id == NO_EVENT) return;
     struct queued_event *at = queued_event_at(s, event_id);
     if (d->copy) sim_schedule(s, s->now, queued_event_copy(s, event_id));
     sim_deliver(s, at, event_id, false);
 }
 
-static void expire(struct sim *s, struct sim_node *n, uint32_t timer) {
-    struct alarm *a = alarms_find(&n->alarms, 0, timer);
-    if (!a || a->due == ALARM_NEVER) return;
+static void expire(struct sim *s, const struct directive *d) {
+    struct sim_node *n = &s->nodes[d->node];
+    struct alarm *a = sim_timer_meant(s, d);
+    if (!a) return;
     a->due = ALARM_NEVER;
     sim_clock(s, n);
-    host_timer(&n->host, 0, timer);
+    host_timer(&n->host, 0, a->id);
     sim_node_after(n);
 }
 
@@ -45,7 +50,7 @@ static void ask(struct sim *s, const struct directive *d) {
     struct command command;
     struct buffer encoded = {0};
     uint64_t ticket;
-    if (number - 1 >= OPERATIONS_CLIENTS_MAX) return;
+    if (number - 1 >= OPERATIONS_CLIENTS_MAX && !(d->moment_count && number - 1 < s->client_count)) return;
     if (operations_parse(s->config.protocol, d->value, &command, &(struct error){0})) return;
     while (s->client_count < number) sim_client_add(s, NULL);
     command_encode(&command, &encoded);
@@ -75,6 +80,23 @@ void sim_steer_start(struct sim *s, uint16_t node) {
     }
 }
 
+static void propose_triggered(struct sim *s, const struct directive *d) {
+    struct directive request = sim_request(s, d);
+    if (request.from)
+        ask(s, &request);
+    else if (!protocol_operations(s->config.protocol))
+        propose(s, &request);
+}
+
+static void take_step(struct sim *s, const struct directive *d, void (*step)(struct sim *, const struct directive *)) {
+    if (!d->moment_count && !runtime_has(&s->config, BEHAVIOUR_WATCHED_ORDERS)) return step(s, d);
+    sim_aim(s); /* a trigger may have come with the same plan */
+    if (s->aiming)
+        sim_order_watched(s, d, step);
+    else
+        step(s, d);
+}
+
 void sim_order(struct sim *s, const struct directive *d) {
     struct sim_node *n = &s->nodes[d->node];
     bool runs = n->host.up && !n->life.paused;
@@ -82,17 +104,18 @@ void sim_order(struct sim *s, const struct directive *d) {
     uint64_t events = s->trace.count;
     if (d->verb == FAULT_HOLD) s->held = true;
     steer_draws(s, d->draw);
-    if (d->verb == FAULT_DELIVER) deliver(s, d);
-    if (d->verb == FAULT_EXPIRE && runs) expire(s, n, (uint32_t)d->timer);
-    if (d->verb == FAULT_PROPOSE && runs) (d->from ? ask : propose)(s, d);
+    if (d->verb == FAULT_DELIVER) take_step(s, d, deliver);
+    if (d->verb == FAULT_EXPIRE && runs) take_step(s, d, expire);
+    if (d->verb == FAULT_PROPOSE && runs)
+        take_step(s, d, d->moment_count ? propose_triggered : d->from ? ask : propose);
     bool holds = d->verb == FAULT_HOLD && !s->servers; /* their segments and timers do not wait */
-    if (d->verb != FAULT_DELIVER)
-        faults_note(s->faults, d, holds || s->trace.count != events ? MISS_NONE : MISS_REFUSED);
+    enum fault_miss miss = d->verb == FAULT_EXPIRE && runs ? MISS_NO_TIMER : MISS_REFUSED;
+    if (d->verb != FAULT_DELIVER) faults_note(s->faults, d, holds || s->trace.count != events ? MISS_NONE : miss);
     if (!s->held) steer_draws(s, -1);
 }
 
 void sim_release(struct sim *s) {
-    s->held = false;
+    s->held = s->by_hand = false;
     steer_draws(s, -1);
     for (uint16_t i = 1; i <= s->config.options.nodes; i++) sim_node_wake(s, &s->nodes[i]);
 }

@@ -55,6 +55,7 @@ struct queued_event { /* 192 bytes: three cache lines, of which a small frame to
         uint32_t alarm;     /* QUEUED_TIMER: its index among the owner's alarms */
         uint32_t next_free; /* QUEUED_FREE */
     };
+    uint32_t sent; /* QUEUED_FRAME: the low bits of the heap's sequence when it was sent */
     union {
         uint8_t bytes[QUEUED_INLINE];
         uint8_t *large; /* frames over QUEUED_INLINE */
@@ -76,6 +77,7 @@ struct sim_node {
     uint64_t flush_order;     /* identifies the current flush's heap entry */
     uint32_t armed_by;        /* the `outcome` of the directive whose crash waits for a step; 0: none */
     bool wrote_for_peer;      /* a node's message caused its latest write; kept only while faults aim */
+    uint16_t write_peers[2];  /* step_done.peer of the steps that began the current and the next flush; likewise */
     /* Queued events that arrived while it was paused or busy, in order: [waiting_first, waiting_count). */
     uint32_t *waiting;
     size_t waiting_first, waiting_count, waiting_capacity;
@@ -93,6 +95,7 @@ struct sim_client {
     uint64_t sends;
     uint64_t ticket; /* manual: of the current operation; 0: idle */
     bool manual, idle, closed;
+    bool triggered; /* it sends the requests of triggered proposals (request.c) */
 };
 
 struct heard { /* the frames sent since event `from`: see messages.c */
@@ -117,6 +120,7 @@ struct sim {
     bool aiming;         /* aimed faults wait, so steps are watched (aim.c) */
     struct watch *watch; /* of the step under way; NULL: it is not watched */
     bool held;           /* messages and timers wait for the steps of an order (order.c) */
+    bool by_hand;        /* a call has begun that hold (by_hand.c) */
     struct draws draws;  /* the random draws, if the order's latest step fixes their outcome */
     int64_t until;       /* end of the current sim_run; a message that is served later is queued again */
     struct heap heap;
@@ -229,6 +233,11 @@ HOT void sim_port_send(void *runtime, struct host *h, uint16_t to, const uint8_t
 HOT void sim_deliver(struct sim *s, struct queued_event *at, uint32_t event_id, bool held);
 void sim_wait(struct sim_node *n, uint32_t event_id, bool first);
 bool sim_step_watched(struct sim *s);
+/* Calls `step` within a tick of the faults, as a watched step of its own. The tick carries out what it triggers. */
+void sim_order_watched(struct sim *s, const struct directive *d, void (*step)(struct sim *, const struct directive *));
+void sim_watch_peer(struct sim *s, uint16_t peer); /* in a watched step; the first one counts */
+/* Whether a message is of that kind, by any name that a trigger accepts. Appends its usual kind to `usual`, if given. */
+bool sim_message_is(const struct sim *s, const struct queued_event *at, const char *kind, struct buffer *usual);
 /* A server has answered. m: what its client makes of that; NULL: it counts as a success. */
 void sim_watch_reply(struct sim *s, uint16_t node, const struct message *m);
 void sim_watch_sync(struct sim *s, uint16_t node); /* a server has made a step, which may have begun a sync */
