@@ -36,6 +36,7 @@ struct own_script {
     uint32_t watched;
     char name[64], judged_by[384], crashes[32];
     struct fault_model model;
+    bool atomic_writes; /* as given; the model has the opposite, so that its default is zero */
     struct script_class class;
     struct protocol protocol;
     struct protocol_user code;
@@ -414,6 +415,7 @@ static const struct option_spec model_fields[] = {
     {"crash_recovers", OPTION_BOOL, AT(model.crash_recovers), .help = "a crashed node may restart"},
     {"crash_wipes", OPTION_BOOL, AT(model.crash_wipes), .help = "it may have lost its disk then"},
     {"loses_unsynced", OPTION_BOOL, AT(model.loses_unsynced), .help = "a crash may lose unsynced writes"},
+    {"atomic_writes", OPTION_BOOL, AT(atomic_writes), .help = "the writes of one handler become durable together"},
     {"crashes", OPTION_DOCUMENT, .read = read_crashes, .help = "how many of n nodes may be down"},
     {"never_fail", OPTION_LIST, .read = read_never_fail, .help = "the ids of the nodes that never crash or pause, such as a controller"},
     {"drift", OPTION_REAL, AT(model), 0, DRIFT_MAX, .read = read_drift, .help = "the most that a clock may run fast or slow, in parts per million"},
@@ -431,10 +433,12 @@ static qrt_status parse_model(struct own_script *s, const char *text, struct err
     s->model = *protocol_script.model;
     snprintf(s->crashes, sizeof s->crashes, "%s", s->model.crashes);
     s->model.crashes = s->crashes;
+    s->atomic_writes = true;
     if (!text) return QRT_OK;
     json_t *root = option_parse_json(&fault_model_table, bytes_text(text), e);
     struct reading r = {e, fault_model_table.section, .context = text_at(root, "source")};
     qrt_status status = root ? option_read_nested(&r, &fault_model_table, s, root) : QRT_EPARSE;
+    s->model.splits_writes = !s->atomic_writes;
     json_decref(root);
     return status;
 }

@@ -45,6 +45,7 @@ static const uint8_t first_revision[BEHAVIOURS] = {
     [BEHAVIOUR_WATCHED_ORDERS] = 5,
     [BEHAVIOUR_STEPS_BY_HAND] = 5,
     [BEHAVIOUR_PEER_TARGET] = 5,
+    [BEHAVIOUR_DURABLE_NOTES] = 5,
 };
 /* clang-format on */
 

@@ -63,6 +63,7 @@ enum behaviour {
     BEHAVIOUR_FAIR_PROBE,      /* liveness is probed after the load has stopped and the queues have drained */
     BEHAVIOUR_REPLICATED_DATA, /* the condition `replicated` waits for the data of reachable replicas */
     BEHAVIOUR_WRITES_PROPOSE,  /* a value that a client writes to a register counts as proposed */
+    BEHAVIOUR_DURABLE_NOTES,   /* a custom protocol's notes for checkers wait for the writes before them */
 
     BEHAVIOURS
 };

@@ -5,7 +5,10 @@
  *                          +--> waits for the disk --> held --(durable >= barrier)--> carry_out
  *
  * Each persist gets the next ticket of its instance; a held effect's barrier is the last ticket issued before it.
- * Completions come in ticket order, so the held queue is first-in first-out. */
+ * Completions come in ticket order, so the held queue is first-in first-out.
+ *
+ * The records of one flush survive a crash together or not at all. So with fault_model.splits_writes, a record is held
+ * until the one before it is durable, and has a flush of its own. */
 #include "node/skip.h"
 
 #include <stdlib.h>
@@ -13,6 +16,8 @@
 
 #include "base/check.h"
 #include "base/hash.h"
+
+enum { FX_DONE = 0 }; /* a held effect that was carried out early */
 
 static inline void send_frame(struct host *h, struct instance *in, struct effect *e, uint8_t *frame) {
     uint64_t id = (uint64_t)h->config.node << 40 | ++h->sends;
@@ -40,7 +45,22 @@ static void grow_cookies(struct instance *in) {
     in->cookies_capacity = capacity;
 }
 
+HOT static void hold(struct instance *in, const struct effect *e, const uint8_t *bytes) {
+    in->held = mem_grow(in->held, &in->held_capacity, in->held_count + 1, sizeof *in->held);
+    struct held *held = &in->held[in->held_count++];
+    *held = (struct held){*e, in->issued};
+    held->effect.offset = (uint32_t)in->held_bytes.size;
+    if (!e->blob) buffer_append(&in->held_bytes, bytes, e->size); /* else the queue keeps the blob */
+}
+
+static inline void append_record(struct host *h, const struct instance *in, const struct effect *e,
+                                 const uint8_t *bytes) {
+    store_append(h->store, &(struct store_record){in->group, e->index, e->term, {bytes, e->size}});
+}
+
 static inline void persist(struct host *h, struct instance *in, const struct effect *e, const uint8_t *bytes) {
+    bool waits = in->protocol->model->splits_writes && in->durable < in->issued && !h->config.inline_store;
+    if (__builtin_expect(waits, 0)) hold(in, e, bytes);
     uint64_t ticket = ++in->issued;
     if (__builtin_expect(ticket - in->told > in->cookies_capacity, 0)) grow_cookies(in);
     in->cookies[ticket & (in->cookies_capacity - 1)] = (struct cookie){e->index, e->term};
@@ -49,7 +69,7 @@ static inline void persist(struct host *h, struct instance *in, const struct eff
     struct bytes data = {bytes, e->size};
     host_emit(h, in->group, QRT_KIND_PERSIST, 0, 0, e->term, e->index, ticket,
               host_told_hash(h, QRT_KIND_PERSIST, data, 0));
-    store_append(h->store, &(struct store_record){in->group, e->index, e->term, data});
+    if (!waits) append_record(h, in, e, bytes);
 }
 
 static void local_message(struct host *h, struct instance *in, const struct effect *e, struct bytes data) {
@@ -115,6 +135,7 @@ HOT static void carry_out_other(struct host *h, struct instance *in, struct effe
     case FX_LOCAL: local_message(h, in, e, data); break;
     case FX_ANSWER: tell(h, e, data); break;
     case FX_RAISE: raise_effect(h, data, e->a, e->b); break;
+    case FX_DONE: break;
     default: CHECK(false && "an effect of a known kind");
     }
     if (e->blob) blob_unref(&e->blob);
@@ -136,16 +157,18 @@ static inline __attribute__((always_inline)) void carry_out(struct host *h, stru
 /* The service turns replies to clients into sends and answers, so they wait here like any other. */
 static inline bool must_wait(const struct instance *in, const struct effect *e) {
     if (in->durable == in->issued || (e->flags & FX_BEFORE_DURABLE)) return false;
-    if (e->kind == FX_NOTE) return BINDING_NOTES >> e->a & 1;
+    if (e->kind == FX_NOTE) return note_binds(e);
     return e->kind == FX_SEND || e->kind == FX_ANSWER || e->kind == FX_LOCAL;
 }
 
-HOT static void hold(struct instance *in, const struct effect *e, const uint8_t *bytes) {
-    in->held = mem_grow(in->held, &in->held_capacity, in->held_count + 1, sizeof *in->held);
-    struct held *held = &in->held[in->held_count++];
-    *held = (struct held){*e, in->issued};
-    held->effect.offset = (uint32_t)in->held_bytes.size;
-    if (!e->blob) buffer_append(&in->held_bytes, bytes, e->size); /* else the queue keeps the blob */
+/* A message that does not wait for the disk may carry a broadcast, which checkers must know before its delivery. */
+static void note_held_broadcasts(struct host *h, struct instance *in) {
+    for (size_t i = in->held_head; i < in->held_count; i++) {
+        struct effect *e = &in->held[i].effect;
+        if (e->kind != FX_NOTE || e->a != QRT_KIND_BROADCAST) continue;
+        note(h, in, e);
+        e->kind = FX_DONE;
+    }
 }
 
 static inline __attribute__((always_inline)) void carry_out_all(struct host *h, struct instance *in,
@@ -154,6 +177,7 @@ static inline __attribute__((always_inline)) void carry_out_all(struct host *h, 
     for (; i < out->count && driver_alive(h); i++) {
         struct effect *e = &out->effects[i];
         uint8_t *bytes = effect_bytes(e, out->arena.data);
+        if (__builtin_expect(e->flags & FX_BEFORE_DURABLE, 0) && in->protocol->user) note_held_broadcasts(h, in);
         if (__builtin_expect(must_wait(in, e), 0))
             hold(in, e, bytes);
         else
@@ -185,9 +209,16 @@ static void compact_held(struct instance *in) {
 }
 
 static void release(struct host *h, struct instance *in) {
-    while (in->held_head < in->held_count && in->held[in->held_head].barrier <= in->durable && driver_alive(h)) {
-        struct held *held = &in->held[in->held_head++];
-        carry_out(h, in, &held->effect, held->effect.size ? effect_bytes(&held->effect, in->held_bytes.data) : NULL);
+    while (in->held_head < in->held_count && in->held[in->held_head].barrier <= in->durable) {
+        struct effect *e = &in->held[in->held_head].effect;
+        uint8_t *bytes = e->size ? effect_bytes(e, in->held_bytes.data) : NULL;
+        bool record = e->kind == FX_PERSIST; /* it was counted as an effect when it got its ticket */
+        if (!record && !driver_alive(h)) break;
+        in->held_head++;
+        if (__builtin_expect(record, 0))
+            append_record(h, in, e, bytes);
+        else
+            carry_out(h, in, e, bytes);
     }
     if (!h->dying) compact_held(in);
 }

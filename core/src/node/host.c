@@ -576,7 +576,8 @@ bool host_flush_begin(struct host *h, struct error *e) {
     for (uint16_t i = 0; i < h->instance_count; i++) {
         struct instance *in = &h->instances[i];
         work = work || host_wants_flush(h, in);
-        in->flushing = in->issued;
+        bool one = in->issued > in->durable && h->config.protocol->model->splits_writes; /* the others are held */
+        in->flushing = one ? in->durable + 1 : in->issued;
     }
     if (work) h->counts.flushes++;
     if (work && store_write(h->store, e)) {

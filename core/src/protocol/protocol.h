@@ -185,7 +185,7 @@ enum effect_kind {
     FX_RAISE = 11, /* bytes: why. The node's own code has failed, and its incarnation ends here */
 };
 
-enum { FX_BEFORE_DURABLE = 1 };
+enum { FX_BEFORE_DURABLE = 1, FX_AFTER_DURABLE = 2 /* a note that waits like BINDING_NOTES */ };
 
 /* Notes that wait for the disk, as sends do. A promise binds a node from when it is sent, not from when it is
  * decided. */
@@ -201,6 +201,10 @@ struct effect {
     uint64_t a, b, c, d;
     struct blob *blob;
 };
+
+static inline bool note_binds(const struct effect *e) {
+    return (BINDING_NOTES >> e->a & 1) || (e->flags & FX_AFTER_DURABLE);
+}
 
 /* A large frame gets its own blob, which may outlive the step. The effect owns one reference to it, and the arena holds
  * no part of it. This many bytes before the frame are reserved for a transport's header. */
@@ -331,6 +335,7 @@ struct fault_model {
     bool crash_recovers; /* a crashed node may come back with its disk */
     bool crash_wipes;    /* a minority may come back without its disk, one catch-up at a time */
     bool loses_unsynced; /* unsynced writes may be lost at a crash */
+    bool splits_writes;  /* a crash that loses them may keep the earlier ones: "atomic_writes" is false */
     double drift_ppm;    /* the most that clock rates may differ for leases to be safe; 0: no leases */
     int64_t time_scale;  /* ns: a typical timeout, as the user states it; 0: campaigns observe the timers */
     const char *crashes; /* how many may be down for progress: "(n-1)/2" */

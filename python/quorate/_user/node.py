@@ -318,7 +318,8 @@ class Node:
     def persist(self, value: Any) -> None:
         """Writes a value to the node's disk. After a restart, the value is in :attr:`stored`.
 
-        Later messages, replies and decisions of the node wait until the write is durable.
+        Later messages, replies and decisions of the node wait until the write is durable. So do
+        :meth:`note_broadcast`, :meth:`note_delivery` and :meth:`note_replica`.
 
         Args:
             value: Plain data that replaces the previously persisted value.

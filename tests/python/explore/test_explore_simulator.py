@@ -20,6 +20,11 @@ def test_random_protocols_have_the_same_states_in_both():
     )
 
 
+@pytest.mark.slow
+def test_split_writes_have_the_same_states_in_both():
+    assert compare_many(sized(20, 200), splits=True)["with a crash"]
+
+
 # ---- writes that are under way ----
 
 

@@ -28,6 +28,7 @@ class Case(NamedTuple):
     symmetric: bool
     budget: int  # steps with effects, in each life of a node
     rules: tuple  # by node, value and event: the outcomes of a draw, each a value and effects
+    splits: bool = False  # handlers write several times, and a crash may fall between these writes
 
 
 def draw_effects(r: random.Random, chances: dict[str, float], targets: list) -> tuple:
@@ -36,16 +37,20 @@ def draw_effects(r: random.Random, chances: dict[str, float], targets: list) -> 
         effects.append(("send", r.choice(targets), r.choice("xxy"), r.random() < chances["at_once"]))
     for kind, what in (("persist", r.randrange(VALUES)), ("timer", r.random() < 0.8), ("tell", None)):
         effects += [(kind, what)] if r.random() < chances[kind] else []
+    while chances["again"] and r.random() < chances["again"] and len(effects) < 5:
+        effects.append(("persist", r.randrange(VALUES)))
     r.shuffle(effects)
     return tuple(effects)
 
 
-def draw_case(seed: int) -> Case:
+def draw_case(seed: int, splits: bool = False) -> Case:
     r = random.Random(seed)
     nodes, symmetric = r.choice([2] * 7 + [3]), r.random() < 0.2
     links = r.choice(["any", "reliable", "fifo", "reliable fifo", "reliable fifo"])
     chances = {"send": 0.55, "at_once": r.choice([0, 0.5]), "persist": r.choice([0, 0.5, 0.8])}
-    chances |= {"timer": r.choice([0, 0.3]), "tell": r.choice([0, 0.3])}
+    chances |= {"timer": r.choice([0, 0.3]), "tell": r.choice([0, 0.3]), "again": 0}
+    if splits:
+        chances |= {"again": 0.6, "at_once": 0}  # with both, the search leaves out some runs
     targets = ["sender", "all", "all"] if symmetric else ["sender", "all", 1, 2, nodes]
 
     def rule(event: str) -> tuple:
@@ -63,7 +68,7 @@ def draw_case(seed: int) -> Case:
     duplicates = None if "reliable" in links else r.choice([0, 0, None])
     budget = 1 if crashes and r.random() < 0.6 else 2
     wipes = bool(crashes) and recovers and r.random() < 0.15
-    return Case(seed, nodes, links, duplicates, crashes, recovers, wipes, symmetric, budget, table)
+    return Case(seed, nodes, links, duplicates, crashes, recovers, wipes, symmetric, budget, table, splits)
 
 
 class Ruled(q.Node):
@@ -129,7 +134,7 @@ def view_of(node: Ruled) -> tuple:
 
 
 def class_of(case: Case, **more) -> type[Ruled]:
-    model = {"links": case.links, "crash_recovers": case.recovers}
+    model = {"links": case.links, "crash_recovers": case.recovers, "atomic_writes": not case.splits}
     return type("Ruled", (Ruled,), {"case": case, "fault_model": model, **more})
 
 
@@ -272,10 +277,10 @@ def compare(case: Case) -> collections.Counter:
     return collections.Counter({**had, compare_reduced(case, shown): 1})
 
 
-def compare_many(count: int, first_seed: int = 1) -> collections.Counter:
+def compare_many(count: int, first_seed: int = 1, splits: bool = False) -> collections.Counter:
     """Compares that many protocols."""
     total: collections.Counter = collections.Counter()
     while total["protocols"] < count:
-        total.update(compare(draw_case(first_seed + total["seeds"])))
+        total.update(compare(draw_case(first_seed + total["seeds"], splits)))
         total["seeds"] += 1
     return total

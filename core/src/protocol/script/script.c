@@ -22,6 +22,7 @@ struct script {
     uint16_t node, member_count; /* the members are 1 to member_count */
     bool byzantine, serves;      /* serves: the cluster has a named workload */
     bool writes_propose;         /* BEHAVIOUR_WRITES_PROPOSE */
+    bool durable_notes;          /* BEHAVIOUR_DURABLE_NOTES */
     int32_t topology;
     struct random random;
     struct timer_names timers;
@@ -60,6 +61,7 @@ static void *script_create(const struct protocol_config *c) {
     s->topology = options ? options->topology : s->class->topology;
     s->random = random_stream(c->seed, c->node, RANDOM_SCRIPT);
     s->writes_propose = revision_has(c->revision, BEHAVIOUR_WRITES_PROPOSE);
+    s->durable_notes = revision_has(c->revision, BEHAVIOUR_DURABLE_NOTES);
     s->keeps_deadlines = revision_has(c->revision, BEHAVIOUR_TIMERS_FOLLOW_CLOCK);
     s->role = QRT_ROLE_FOLLOWER;
     s->own = s->class->create(s->class->context, s->node, s->member_count);
@@ -253,6 +255,12 @@ void script_answer(struct script *x, uint64_t ticket, qrt_status status, uint16_
 }
 
 #define KINDS(low, high) ((UINT32_MAX >> (31 - (high))) & ~((1u << (low)) - 1))
+
+/* Checkers remember these notes beyond a crash, so they must not hear of one whose write the crash undoes. A critical
+ * section ends with a crash, and the checkers of roles and logs know that a node may lose what it has not synced. */
+static bool outlives_crash(uint8_t kind) {
+    return kind == QRT_KIND_BROADCAST || kind == QRT_KIND_DELIVER || kind == QRT_KIND_REPLICA;
+}
 
 void script_note(struct script *x, uint8_t kind, uint8_t detail, uint16_t peer, uint64_t term, uint64_t index,
                  uint64_t link, uint64_t value) {

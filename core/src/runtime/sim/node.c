@@ -39,6 +39,9 @@ static void port_persist(void *runtime, struct host *h) {
     n->sync_ns = latency;
     n->write_peers[0] = n->write_peers[1];
     n->write_peers[1] = 0;
+    /* Split writes share the time of the group commit that they replace, so that they do not pile up. */
+    if (s->config.protocol->model->splits_writes)
+        latency /= 1 + (int64_t)(h->instances->issued - h->instances->flushing);
     queue_flush(s, n, s->now + latency);
 }
 

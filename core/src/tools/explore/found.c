@@ -73,7 +73,7 @@ static void say_answers(struct nodes *n, const struct step *step, json_t *then, 
 
 /* A first start is worth a line only if it could have gone another way. */
 static bool is_hidden(struct nodes *n, const struct step *step) {
-    return place_is_unborn(&n->places[step->place]) && !step->input.write &&
+    return place_is_unborn(&n->places[step->place]) && !step->input.write && !step->input.crash &&
            nodes_step(n, step->place, step->input)->draws.count <= 1;
 }
 

@@ -156,7 +156,7 @@ static bool persist(struct nodes *n, struct place *p, const struct effect *e, ui
 
 /* Whether it is a promise to others, which waits for the records before it unless it is FX_BEFORE_DURABLE. */
 static bool binds(const struct effect *e) {
-    return e->kind == FX_SEND || (e->kind == FX_NOTE && BINDING_NOTES >> e->a & 1);
+    return e->kind == FX_SEND || (e->kind == FX_NOTE && note_binds(e));
 }
 
 static bool waits_for_disk(const struct effect *e) {
@@ -202,11 +202,29 @@ static void reply(struct nodes *n, const struct place *p, const struct effect *e
     }
 }
 
+static bool is_broadcast(const struct effect *e) {
+    return e->kind == FX_NOTE && e->a == QRT_KIND_BROADCAST && note_binds(e);
+}
+
+/* As in node/driver.c, a message that does not wait for the disk releases the broadcasts before it. */
+static void note_broadcasts(struct nodes *n, size_t from, size_t to) {
+    for (size_t i = from; i < to; i++)
+        if (is_broadcast(&n->out.effects[i])) note(n, &n->out.effects[i]);
+}
+
+/* With split writes, the effects that a crash counts are those after the step's last record. */
+static size_t first_counted(const struct nodes *n) {
+    size_t i = n->protocol->model->splits_writes ? n->out.count : 0;
+    while (i && n->out.effects[i - 1].kind != FX_PERSIST) i--;
+    return i;
+}
+
 /* Returns how many records have become durable. No machine runs, so nothing is applied. */
 static size_t carry_out(struct nodes *n, struct place *p) {
     const struct effect *all = n->out.effects;
     size_t count = n->out.count, durable = 0;
     size_t first = is_durable(n, p) ? count : 0, lost = first; /* the first record, and the first that is not durable */
+    size_t released = 0;                                       /* the broadcasts before this effect are noted */
     uint8_t flushes = p->flushes;
     bool shows = false; /* others can tell that the step has begun */
     for (size_t i = 0; i < count && input_reaches(n->now.input, false, i); i++) {
@@ -218,17 +236,24 @@ static size_t carry_out(struct nodes *n, struct place *p) {
             if (i < first) first = i;
             if (i < lost && !kept) lost = i;
         } else if (i < first || !waits_for_disk(e)) {
+            if (e->kind == FX_SEND && i > first) {
+                note_broadcasts(n, released > first ? released : first, i);
+                released = i;
+            }
             if (shows) add_cut(n, e, 1, i);
             shows = shows || e->kind == FX_SEND || is_noted(n, e);
             n->now.early = n->now.early || (binds(e) && (!n->now.written || !waits_for_disk(e)));
             act(n, p, e, flushes);
         }
     }
-    for (size_t i = first, waited = 0; i < lost && input_reaches(n->now.input, true, waited); i++) {
+    for (size_t i = first, counted = first_counted(n), waited = 0; i < lost; i++) {
         if (!waits_for_disk(&all[i])) continue;
-        add_cut(n, &all[i], CRASH_WHEN_DURABLE, waited++);
-        act(n, p, &all[i], p->flushes);
+        if (i >= counted && !input_reaches(n->now.input, true, waited)) break;
+        if (i >= counted) add_cut(n, &all[i], CRASH_WHEN_DURABLE, waited++);
+        if (i >= released || !is_broadcast(&all[i])) act(n, p, &all[i], p->flushes);
     }
+    if (p->stalled && n->met.at_once)
+        note_broadcasts(n, released > lost ? released : lost, count); /* for later steps */
     for (size_t i = 0; i < count; i++)
         if (all[i].kind == FX_REPLY) reply(n, p, &all[i]);
     outbox_clear(&n->out);

@@ -26,16 +26,17 @@ struct follower {
     struct nodes *nodes;
     const struct step *path;
     size_t count, taken;
-    size_t lap;                             /* the last steps of the path, which repeat for ever */
-    bool counts;                            /* the search knows which copies of a message are under way */
-    bool paused[EXPLORE_NODES_MAX + 1];     /* by node */
-    int32_t draw;                           /* of the step under way, as in a directive */
-    bool damages;                           /* the path has a crash with a bad sector */
-    bool rests;                             /* the path ends in a state at rest, in which the nodes owe something */
-    bool retried;                           /* a proposal was refused, and is made again */
-    uint32_t places[EXPLORE_NODES_MAX + 1]; /* by node, of a user's protocol */
-    uint64_t sends[EXPLORE_NODES_MAX + 1];  /* by node */
-    uint64_t *ids;                          /* by parcel: the simulator's id of its latest copy */
+    size_t lap;                                /* the last steps of the path, which repeat for ever */
+    bool counts;                               /* the search knows which copies of a message are under way */
+    bool paused[EXPLORE_NODES_MAX + 1];        /* by node */
+    int32_t draw;                              /* of the step under way, as in a directive */
+    bool damages;                              /* the path has a crash with a bad sector */
+    bool rests;                                /* the path ends in a state at rest, in which the nodes owe something */
+    bool retried;                              /* a proposal was refused, and is made again */
+    uint32_t places[EXPLORE_NODES_MAX + 1];    /* by node, of a user's protocol */
+    uint64_t sends[EXPLORE_NODES_MAX + 1];     /* by node */
+    unsigned queued[EXPLORE_NODES_MAX + 1][2]; /* by node: the records in each of its place.flushes */
+    uint64_t *ids;                             /* by parcel: the simulator's id of its latest copy */
     struct run_spec spec;
     struct cluster *cluster;
     bool raised;           /* a handler raised before the hold ended. A run's result does not say when */
@@ -208,11 +209,23 @@ static void crash(struct follower *f, const struct step *step, const struct reac
     restart(f, f->nodes->places[step->place].node, r);
 }
 
+static bool splits_writes(const struct follower *f) {
+    return f->nodes->protocol->model->splits_writes;
+}
+
+static void queue_records(struct follower *f, const struct reaction *r) {
+    const struct place *p = &f->nodes->places[r->to];
+    if (p->flushes && !p->stalled) f->queued[p->node][p->flushes - 1] += r->written;
+}
+
 /* The node's oldest flush ends. */
 static void flush(struct follower *f, uint16_t node) {
+    unsigned *queued = f->queued[node];
     set_paused(f, node, false);
-    await_writes(f, 1);
+    await_writes(f, splits_writes(f) ? queued[0] : 1);
     wait_for(f, 1000);
+    queued[0] = queued[1];
+    queued[1] = 0;
 }
 
 struct named_timer {
@@ -256,9 +269,11 @@ static void take(struct follower *f, const struct step *step) {
     case INPUT_FLUSH: flush(f, node); break;
     case INPUT_CRASH: break;
     }
+    if (input.crash == CRASH_WHEN_DURABLE && splits_writes(f)) await_writes(f, r.written - 1u);
     if (input.crash == CRASH_WHEN_DURABLE) direct_crash(f, step);
     if (!input.effects && (input.crash || input.kind == INPUT_CRASH)) crash(f, step, &r);
     set_paused(f, node, place_is_writing(&f->nodes->places[r.to]));
+    queue_records(f, &r);
     f->places[node] = r.to;
     if (r.sent_count) count_sends(f, f->nodes->sent + r.sent, r.sent_count);
     f->retried = f->retried || r.retried;
@@ -337,8 +352,15 @@ static void take_starts(struct follower *f) {
         const struct reaction *r = nodes_step(f->nodes, f->path[f->taken].place, f->path[f->taken].input);
         const struct place *p = &f->nodes->places[r->to];
         if (r->sent_count) count_sends(f, f->nodes->sent + r->sent, r->sent_count);
-        set_paused(f, p->node, place_is_writing(p));
+        set_paused(f, p->node, place_is_writing(p) || p->down);
+        queue_records(f, r);
         f->places[p->node] = r->to;
+    }
+    for (const struct step *step = f->path; step < f->path + f->taken; step++) {
+        if (!step->input.crash) continue;
+        wait_for(f, STEP_NS); /* so that the next durable writes are those of this node */
+        set_paused(f, f->nodes->places[step->place].node, false);
+        crash(f, step, nodes_step(f->nodes, step->place, step->input));
     }
 }
 

@@ -127,19 +127,26 @@ static bool may_crash(const struct system *s, const uint32_t *state, uint16_t no
     return !p->flushes && (p->stalled || may_fail(s, state, node));
 }
 
+/* The number of group commits in which the step's records become durable. */
+static unsigned commits_of(const struct system *s, const struct reaction *r) {
+    const struct protocol *p = s->nodes.protocol;
+    if (p->user && !p->model->splits_writes) return r->written > 0;
+    return r->written < CRASH_WHEN_DURABLE ? r->written : CRASH_WHEN_DURABLE - 1;
+}
+
 /* Adds a variant of each of the first `count` steps for each record that it writes: a crash loses that record and the
  * later ones. If nothing has left the node and nothing is durable, the variant equals a crash before the step, and is
  * left out.
  *
- * A user's step has one such variant. Its records are one group commit, so they are lost together. And it may have
- * reported a role or used up a ticket before they are lost. It also has a variant for each of its cuts. */
+ * A user's records are one group commit, so they are lost together, unless the fault model splits them. And its step
+ * may have reported a role or used up a ticket before they are lost. It also has a variant for each of its cuts. */
 static void list_torn_steps(struct system *s, const uint32_t *state, size_t count, struct actions *a) {
     bool user = s->nodes.protocol->user;
     for (size_t i = 0; i < count; i++) {
         struct action torn = a->at[i];
         if (!may_crash(s, state, torn.node)) continue;
         const struct reaction *r = nodes_step(&s->nodes, state[torn.node - 1], torn.input);
-        unsigned last = user ? r->written && !place_in(s, state, torn.node)->stalled : r->written;
+        unsigned last = user && place_in(s, state, torn.node)->stalled ? 0 : commits_of(s, r);
         for (torn.input.crash = r->early || user ? 1 : 2; torn.input.crash <= last; torn.input.crash++)
             add(a, torn.node, torn.input);
         for (uint32_t k = 0; k < r->cut_count && torn.input.kind != INPUT_RESTART; k++) {
@@ -151,7 +158,7 @@ static void list_torn_steps(struct system *s, const uint32_t *state, size_t coun
 }
 
 /* Adds the variants of the first `count` steps in which a write is still under way at the node's next step. No crash
- * can tear a first start, so its write may always stall. */
+ * comes before the first write of a first start, so that write may always stall. */
 static void list_slow_writes(struct system *s, const uint32_t *state, size_t count, struct actions *a) {
     for (size_t i = 0; i < count; i++) {
         struct action slow = a->at[i];
@@ -196,7 +203,13 @@ static void list_first_start(struct system *s, const uint32_t *state, struct act
     while (!place_is_unborn(place_in(s, state, node))) node++;
     add(a, node, (struct input){.kind = INPUT_RESTART});
     list_draws(s, state, 0, a);
-    list_slow_writes(s, state, a->count, a);
+    size_t whole = a->count;
+    list_slow_writes(s, state, whole, a);
+    for (size_t i = 0; i < whole && !s->untorn && may_fail(s, state, node); i++) {
+        struct input torn = a->at[i].input;
+        unsigned last = commits_of(s, nodes_step(&s->nodes, state[node - 1], torn));
+        for (torn.crash = 2; torn.crash <= last; torn.crash++) add(a, node, torn);
+    }
 }
 
 static bool has_stalled(const struct system *s, const uint32_t *state) {

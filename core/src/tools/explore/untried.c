@@ -45,6 +45,12 @@ static void list_proposals(const struct system *s, json_t *list) {
         add(list, "no proposal was made at another node than its own; set `anywhere`");
 }
 
+static bool joins_writes(const struct nodes *n) {
+    bool several = false;
+    for (size_t i = 0; i < n->reaction_count; i++) several = several || n->reactions[i].written > 1;
+    return several && n->protocol->user && !n->protocol->model->splits_writes;
+}
+
 static void list_faults(const struct system *s, json_t *list) {
     const struct nodes *n = &s->nodes;
     bool disks = n->protocol->untimed->disk_loss && n->protocol->model->crash_recovers && !n->eventually;
@@ -54,6 +60,9 @@ static void list_faults(const struct system *s, json_t *list) {
         add(list, "no disk was lost; set `disk_loss`");
     else if (s->bounds.disk_loss && !system_repairs(s))
         add(list, "no node restarted with a damaged disk; that needs a peer, and `crash_wipes` in the fault model");
+    if (s->bounds.crashes && joins_writes(n))
+        add(list, "no crash fell between two `persist` calls of one handler; set `atomic_writes` to false in the fault "
+                  "model");
     if (!n->parcel_count && s->node_count > 1) add(list, "no node sent a message");
     if (n->parcel_count && s->bounds.fifo) add(list, "no message overtook another on its link; set `links` to \"any\"");
     if (n->parcel_count && s->bounds.copies == 1) add(list, "no message arrived twice; raise `duplicates`");
