@@ -53,7 +53,7 @@ KINDS = {
     "string[]": "axes Cluster.values",
     "number[]": "times weights crashes numbers",
     "number[][]": "samples means covariances",
-    "integer[]": "suspects refuse read_only q.keys",
+    "integer[]": "suspects refuse read_only voters q.keys",
     "boolean[]": "suspected labels",
     "table": """
         assumption availability by_operation capture consensus consistency counts detectors differs

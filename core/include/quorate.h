@@ -884,6 +884,9 @@ QRT_API void qrt_ctx_note(qrt_ctx *x, uint8_t kind, uint8_t detail, uint16_t pee
 typedef enum qrt_named { QRT_NAMED_ROLE = 254, QRT_NAMED_NOTE = 255 } qrt_named;
 QRT_API qrt_status qrt_note_numbers(const char *kind, const char *detail, uint8_t *kind_number, uint8_t *detail_number,
                                     uint64_t *link);
+/* Reports the nodes that vote, as far as this node knows: "[1, 2, 4]". A campaign's liveness test leaves a quorum of
+ * them running. It holds until the next report or a crash, and is no event of the trace. */
+QRT_API void qrt_ctx_voters(qrt_ctx *x, const char *ids_json);
 /* Within propose: the client that proposes, and the number of its request. A client that gets no answer sends its
  * request again, and the network may duplicate it: both numbers are then the same, and a protocol that must not execute
  * a request twice remembers them. Session 0: the caller of qrt_cluster_propose, which sends nothing again. */

@@ -219,6 +219,10 @@ function Base:note_replica(value, seen)
    note_value(self, core.kind.replica, value, seen)
 end
 
+function Base:note_voters(voters)
+   Base._voters(self, voters)
+end
+
 Base.session, Base.sequence = Base._session, Base._sequence
 
 function Base:now()

@@ -622,6 +622,7 @@
 ---@field decide fun(self, instance: integer, value: any, named: { ballot: integer?, outcome: integer? }?)
 ---@field note fun(self, kind: string, fields: table?)
 ---@field become fun(self, role: string, named: { term: integer?, leader: integer? }?)
+---@field note_voters fun(self, voters: integer[])
 ---@field hash fun(self, value: any): integer
 ---@field session fun(self): integer
 ---@field sequence fun(self): integer

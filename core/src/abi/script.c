@@ -758,6 +758,10 @@ QRT_API void qrt_ctx_reject(qrt_ctx *x) {
     if (x) script_reject(node_of(x));
 }
 
+QRT_API void qrt_ctx_voters(qrt_ctx *x, const char *ids_json) {
+    if (x) script_voters(node_of(x), ids_json ? ids_json : "null");
+}
+
 QRT_API void qrt_ctx_persist(qrt_ctx *x, const uint8_t *data, size_t size) {
     if (sound(x, data, size)) script_persist(node_of(x), slice(data, size));
 }

@@ -479,6 +479,7 @@ struct user_node {
     uint64_t role;            /* the name that it gave its role (base/names.h); 0: its qrt_role says it */
     bool has_read_wall;       /* since it started */
     const char *(*timer_name)(const void *state, uint32_t timer); /* NULL: that timer has no name */
+    struct node_list voters;  /* as it has reported them since it started; valid until its next step */
 };
 struct specification;
 

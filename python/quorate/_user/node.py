@@ -34,8 +34,9 @@ which stops endless loops. A node that exceeds a limit or raises an error crashe
 
 from __future__ import annotations
 
+import json
 import warnings
-from collections.abc import Mapping, Sequence
+from collections.abc import Iterable, Mapping, Sequence
 from functools import cached_property, lru_cache
 from typing import Any, ClassVar, TypeVar
 
@@ -468,6 +469,18 @@ class Node:
             seen: The updates that the replica has applied, as a version vector or a sorted list.
         """
         _note_value(self, "note_replica", lib.QRT_KIND_REPLICA, value, seen)
+
+    def note_voters(self, voters: Iterable[int]) -> None:
+        """Reports the nodes that vote, so that a campaign's liveness test leaves a quorum of them running.
+
+        Call it in `on_start` and after each change of the membership.
+
+        Args:
+            voters: The ids of the voters, as far as this node knows. An empty list means that it knows none.
+        """
+        ids = list(voters) if isinstance(voters, Iterable) and not isinstance(voters, str) else voters
+        text = json.dumps(ids, default=repr, separators=(",", ":"))
+        lib.qrt_ctx_voters(context_of(self, "note_voters"), text.encode())
 
     def sign(self, value: Any) -> int:
         """Returns this node's signature of a value. No other node can forge it, not even a Byzantine node.

@@ -13,6 +13,8 @@
 
 #include "base/check.h"
 #include "base/hash.h"
+#include "base/json.h"
+#include "base/text.h"
 
 #define SIGNATURE_SEED UINT64_C(0x7369676e61747572)
 
@@ -35,6 +37,7 @@ struct script {
     uint16_t leader;
     uint64_t term, commit;
     uint64_t named_role, steps, requests; /* see struct user_node */
+    uint16_t *voters, voter_count;        /* likewise */
 
     struct outbox *out; /* of the step under way; NULL between steps */
     int64_t mono, wall;
@@ -73,6 +76,7 @@ static void script_destroy(void *state) {
     if (s->own) s->class->destroy(s->class->context, s->own);
     buffer_free(&s->stored);
     free(s->timers.names);
+    free(s->voters);
     free(s);
 }
 
@@ -95,6 +99,7 @@ static struct script *clone_script(const struct script *from, struct error *why)
     struct script *s = mem_copy(from, sizeof *from);
     s->timers.names = mem_copy(from->timers.names, from->timers.count * sizeof *from->timers.names);
     s->stored = buffer_copy(&from->stored);
+    s->voters = mem_copy(from->voters, from->voter_count * sizeof *from->voters);
     s->own = clone_own(from, why);
     return s;
 }
@@ -288,8 +293,30 @@ void script_note(struct script *x, uint8_t kind, uint8_t detail, uint16_t peer, 
         raise_made(x, mem_format("events of kind %u are not a protocol's to emit", kind));
     else if (placed >> kind & 1 && index == 0)
         raise_made(x, mem_format("an event about a log entry needs its index, which counts from 1"));
-    else if (!x->byzantine || kind == QRT_KIND_NOTE)
-        outbox_note(x->out, kind, detail, kind == QRT_KIND_ROLE ? 0 : peer, term, index, link, value);
+    if (x->raised || (x->byzantine && kind != QRT_KIND_NOTE)) return;
+    outbox_note(x->out, kind, detail, kind == QRT_KIND_ROLE ? 0 : peer, term, index, link, value);
+    if (x->durable_notes && outlives_crash(kind)) x->out->effects[x->out->count - 1].flags = FX_AFTER_DURABLE;
+}
+
+void script_voters(struct script *x, const char *ids_json) {
+    json_t *ids = text_to_json(ids_json, strlen(ids_json), 0, NULL);
+    bool *votes = mem_zero(x->member_count + 1u, sizeof *votes);
+    bool sound = json_is_array(ids) || (ids && !json_object_size(ids)); /* Lua's empty table is an object */
+    for (size_t i = 0; sound && i < json_array_size(ids); i++) {
+        json_int_t id = json_integer_value(json_array_get(ids, i));
+        sound = id >= 1 && id <= x->member_count;
+        if (sound) votes[id] = true;
+    }
+    if (!sound)
+        raise_made(x, mem_format("note_voters cannot use %.60s: voters are nodes of the cluster; pass a list of ids "
+                                 "from 1 to %u",
+                                 ids_json, x->member_count));
+    x->voters = mem_resize(x->voters, x->member_count * sizeof *x->voters);
+    x->voter_count = 0;
+    for (uint16_t node = 1; sound && node <= x->member_count; node++)
+        if (votes[node]) x->voters[x->voter_count++] = node;
+    free(votes);
+    json_decref(ids);
 }
 
 struct asker script_asker(const struct script *x) {
@@ -514,7 +541,8 @@ static const char *name_of_timer(const void *state, uint32_t timer) {
 
 static struct user_node script_node(const void *state) {
     const struct script *s = state;
-    return (struct user_node){s->own, s->steps, s->requests, s->named_role, s->has_read_wall, name_of_timer};
+    return (struct user_node){
+        s->own, s->steps, s->requests, s->named_role, s->has_read_wall, name_of_timer, {s->voters, s->voter_count}};
 }
 
 /* parts: with those of the field "state". Returns whether it has any. */

@@ -95,6 +95,7 @@ void script_answer(struct script *x, uint64_t ticket, qrt_status status, uint16_
  * what people and conditions see of the node. */
 void script_note(struct script *x, uint8_t kind, uint8_t detail, uint16_t peer, uint64_t term, uint64_t index,
                  uint64_t link, uint64_t value);
+void script_voters(struct script *x, const char *ids_json); /* see user_node.voters */
 /* The client that made the current proposal. Client 0 is the API. */
 struct asker script_asker(const struct script *x);
 /* The encoded command, if the proposal under way is an operation of a client (protocol_user.operations); else no

@@ -55,9 +55,10 @@ struct runner {
     uint16_t reader;   /* the client that probes with a read; 0: not created yet */
     uint16_t asked;    /* the node that gets the next probe; 0: the cluster chooses */
     enum run_room room;
-    struct liveness *liveness; /* owned; NULL: it probes under load, or not yet */
-    uint64_t commit;           /* the leader's, while the probe waits */
-    int64_t committed_at;      /* when that has last grown */
+    struct liveness *liveness;          /* owned; NULL: it probes under load, or not yet */
+    bool taken_down[SIM_NODES_MAX + 1]; /* by id: the liveness test has stopped it, and may bring it back */
+    uint64_t commit;                    /* the leader's, while the probe waits */
+    int64_t committed_at;               /* when that has last grown */
     struct run_result result;
     bool answered;                 /* progress was made */
     bool spent;                    /* it ended at its budget of memory */

@@ -218,6 +218,24 @@ static bool all_responded(struct runner *r) {
     return true;
 }
 
+/* The voters may change while the test runs, even because of a probe. Nodes that come back get the full time. */
+static void follow_voters(struct runner *r) {
+    struct liveness *l = r->liveness;
+    if (!liveness_bring_back(r)) return;
+    for (uint16_t i = 1; i <= r->result.nodes; i++)
+        l->nodes[i].runs = !node_list_has(protocol_byzantine(r->own), i) && !runner_is_down(r, i);
+    l->moved = runner_now(r);
+}
+
+static void say_no_quorum(struct runner *r) {
+    struct told_caveat *caveat = &r->cluster->liveness;
+    caveat->kind = CAVEAT_ASSUMPTION_BROKEN;
+    text_format(caveat->text, sizeof caveat->text,
+                "liveness was not tested in some runs\n  in seed %llu, more of the voters that a node reported had "
+                "crashed for good than `crashes` in the fault model allows",
+                (unsigned long long)r->spec.seed);
+}
+
 /* Until a probe is served, each gets a share of the patience to itself: rival proposals may preempt each other. */
 static bool step_probes(struct runner *r) {
     int64_t begun = runner_now(r), share = runner_patience(r) / (r->result.nodes + 1), pause = share / 8 + 1;
@@ -232,12 +250,16 @@ static bool step_probes(struct runner *r) {
     }
     if (r->answered && all_responded(r)) return true;
     if (!r->probe || !r->answered) run_to(r, runner_now(r) + pause, NULL);
+    follow_voters(r);
     r->probe_deadline = deadline_of(r);
     if (begun < r->probe_deadline) {
         if (!r->answered) try_clients(r);
         return false;
     }
-    (r->answered ? say_silent : stuck_unanswered)(r);
+    if (voters_lack_quorum(r))
+        say_no_quorum(r);
+    else
+        (r->answered ? say_silent : stuck_unanswered)(r);
     return true;
 }
 

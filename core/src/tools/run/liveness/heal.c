@@ -91,6 +91,15 @@ uint16_t liveness_core_size(const struct runner *r) {
     return (uint16_t)(r->liveness && !left ? 1 : left);
 }
 
+/* nodes: one entry for each node of the cluster; 0 stops none. */
+static void stop_nodes(struct runner *r, const uint16_t *nodes) {
+    for (uint16_t i = 0; i < r->result.nodes; i++) {
+        if (!nodes[i]) continue;
+        r->taken_down[nodes[i]] = true;
+        do_now(r, stopping_verb(r), nodes[i]);
+    }
+}
+
 /* Stops all nodes except the core. The core is a quorum that the seed chooses, if possible from nodes that are up and
  * have their data, so the nodes that are down already count as stopped. Progress must not need any other node. */
 void liveness_take_down(struct runner *r) {
@@ -110,6 +119,10 @@ void liveness_take_down(struct runner *r) {
         order[j] = order[i];
         order[i] = node;
     }
+    if (voters_reported(r)) {
+        voters_spare(r, order, (uint16_t)(n - wanted));
+        return stop_nodes(r, order);
+    }
     for (int pass = 0; pass < 2; pass++) /* first nodes that have their data, then others if needed */
         for (uint16_t i = 0; i < n; i++) {
             if (!order[i]) continue;
@@ -125,8 +138,17 @@ void liveness_take_down(struct runner *r) {
         }
     for (uint16_t i = 0; i < n; i++)
         if (order[i] && !core_suffices(r, order, n)) order[i] = 0;
-    for (uint16_t i = 0; i < n; i++)
-        if (order[i]) do_now(r, stopping_verb(r), order[i]);
+    stop_nodes(r, order);
+}
+
+bool liveness_bring_back(struct runner *r) {
+    bool paused = stopping_verb(r) == FAULT_PAUSE, any = false;
+    if (!r->own || (!paused && !r->own->model->crash_recovers)) return false;
+    for (uint16_t node; (node = voters_missed(r)); any = true) {
+        r->taken_down[node] = false;
+        do_now(r, paused ? FAULT_RESUME : FAULT_RESTART, node);
+    }
+    return any;
 }
 
 void liveness_end(struct runner *r) {

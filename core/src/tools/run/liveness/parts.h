@@ -15,6 +15,17 @@ static inline int64_t runner_patience(const struct runner *r) {
 void liveness_heal(struct runner *r);
 uint16_t liveness_core_size(const struct runner *r);
 void liveness_take_down(struct runner *r);
+bool liveness_bring_back(struct runner *r); /* the nodes that new voters need; false: none came back */
+
+/* voters.c */
+bool voters_reported(struct runner *r); /* by some node that is up */
+/* order: the nodes that may be stopped, with one entry for each node of the cluster. Sets those to 0 that must run, so
+ * that all reported voters keep their quorum, and at most `most` nodes are down. */
+void voters_spare(struct runner *r, uint16_t *order, uint16_t most);
+/* A node of runner.taken_down that a running node's voters need for their quorum; 0: they need no such node. */
+uint16_t voters_missed(struct runner *r);
+/* Whether so many of a running node's voters are down that the protocol owes no progress. */
+bool voters_lack_quorum(struct runner *r);
 
 /* stuck.c */
 typedef bool node_test(struct runner *r, uint16_t node);

@@ -32,8 +32,10 @@ void stuck_end(struct runner *r, struct buffer *text) {
     if (down) buffer_printf(text, " %s down", down > 1 ? "were" : "was");
     stuck_say_nodes(r, "; requests were waiting at ", runner_holds_requests, text);
     if (down && r->liveness && liveness_core_size(r) < r->result.nodes)
-        buffer_printf(text, ". The test takes down as many nodes as `crashes` in the fault model allows, except those "
-                            "in `never_fail`");
+        buffer_printf(text,
+                      ". The test takes down as many nodes as `crashes` in the fault model allows, except those "
+                      "in `never_fail`%s",
+                      voters_reported(r) ? "" : ". If only some nodes vote, report them with `note_voters`");
     text_fit(r->stuck, sizeof r->stuck, "%s", buffer_text(text));
     buffer_free(text);
 }

@@ -131,6 +131,7 @@ bool under_load_step(struct runner *r) {
     struct error e;
     bool sharded = r->cluster->config.shards.count;
     int64_t begun = runner_now(r), step = begun + r->spec.election_timeout / 4;
+    if (liveness_bring_back(r)) r->probe_deadline = begun + runner_patience(r);
     if (step > r->probe_deadline) step = r->probe_deadline;
     qrt_status s = sharded ? await_shards(r, step, &result) : cluster_await(r->cluster, r->probe, step, 0, &result, &e);
     if (s == QRT_OK && result.status == QRT_EUNSUPPORTED) r->passive = true;
