@@ -4,6 +4,7 @@
 
 #include "base/unicode.h"
 #include "node/opening.h"
+#include "runtime/effective.h"
 
 struct host_config life_config(const struct runtime_config *c, const uint16_t *members, uint16_t node) {
     const struct cluster_options *o = &c->options;
@@ -98,6 +99,7 @@ void life_crash(struct life *n, uint8_t fate, bool guarded) {
         fate = QRT_DISK_UNSYNCED_LOST;
     bool lags = life_lags(n); /* must be asked while the node is up */
     n->counts->crashes++;
+    if (n->death == QRT_OK) effective_note(n->counts, EFFECTIVE_CRASH);
     host_emit(h, 0, QRT_KIND_CRASH, fate, 0, 0, h->dying ? h->effects_done : 0, h->dying, 0);
     host_stop(h);
     n->paused = false;
@@ -127,6 +129,7 @@ void life_pause(struct life *n, bool pause) {
     if (!n->host->up || n->paused == pause) return;
     n->paused = pause;
     n->counts->pauses += pause;
+    if (pause) effective_note(n->counts, EFFECTIVE_PAUSE);
     host_emit(n->host, 0, pause ? QRT_KIND_PAUSE : QRT_KIND_RESUME, 0, 0, 0, 0, 0, 0);
 }
 

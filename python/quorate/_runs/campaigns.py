@@ -137,6 +137,7 @@ class CampaignResult(Report, Checked, kind="campaign"):
         idle: A report on the faults of your plan that never happened.
         limits: The limits of the simulator that may have made a :class:`~quorate.Program` fail, such as a
             refused raw socket. They come from a single run: the first that met such a limit and did not pass.
+        faults: For each permitted kind of fault, the number of seeds in which it took effect.
     """
 
     seeds: int
@@ -164,6 +165,7 @@ class CampaignResult(Report, Checked, kind="campaign"):
     idle: Mapping[str, Any] = field(default_factory=dict)
     unreached_names: Sequence[str] = ()
     limits: Sequence[str] = ()
+    faults: Mapping[str, int] = field(default_factory=dict)
 
     @classmethod
     def from_report(cls, report: Mapping[str, Any]) -> CampaignResult:

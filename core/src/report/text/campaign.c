@@ -97,6 +97,16 @@ static void write_time_scales(struct sheet *s, const json_t *scales) {
     buffer_free(&list);
 }
 
+static void write_fault_kinds(struct sheet *s, const json_t *counts) {
+    const char **names = names_of(counts);
+    struct buffer list = {0};
+    for (const char **name = names; *name; name++)
+        buffer_printf(&list, "%s%s %lld", list.size ? ", " : "", *name, whole_at(counts, *name));
+    if (list.size) sheet_line(s, "seeds with each fault: %s", buffer_text(&list));
+    buffer_free(&list);
+    free(names);
+}
+
 static void write_campaign_headline(struct sheet *s, const json_t *r, const json_t *outcome) {
     long long violated = (long long)json_array_size(json_object_get(r, "violations"));
     long long stuck = (long long)json_array_size(json_object_get(r, "stuck")), seeds = whole_at(r, "seeds");
@@ -142,6 +152,7 @@ void write_campaign(struct sheet *s, const json_t *r) {
     write_unreached(s, json_object_get(r, "unreached"), "handlers", "handlers");
     write_unreached(s, r, "unreached_names", "kinds of messages");
     write_time_scales(s, json_object_get(r, "time_scales"));
+    if (!has(r, "violations") && !has(r, "stuck")) write_fault_kinds(s, json_object_get(r, "faults"));
     sheet_line(s, "%lld seed(s), %lld event(s)", whole_at(r, "seeds"), whole_at(r, "events"));
     sheet_line(s, "%zu violated, %zu stuck, %lld unknown; hash %s", json_array_size(violations), json_array_size(stuck),
                whole_at(r, "unknown"), text_at(r, "hash"));

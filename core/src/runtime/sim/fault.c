@@ -112,6 +112,8 @@ static void set_clock(struct sim *s, uint16_t node) {
     struct sim_node *n = &s->nodes[node];
     const struct node_clock before = n->clock;
     clock_set(&n->clock, s->now, faults_offset(s->faults, node), faults_drift(s->faults, node));
+    if (faults_offset(s->faults, node) || faults_drift(s->faults, node) != 0)
+        effective_note(&s->counts, EFFECTIVE_SKEW);
     if (n->clock.drift_ppm == before.drift_ppm || !runtime_has(&s->config, BEHAVIOUR_TIMERS_FOLLOW_CLOCK)) return;
     if (!s->config.protocol->user && !faults_log(s->faults)->outcomes.count) return;
     clock_move_timers(&n->clock, &before, s->now, &n->alarms, &s->heap);
@@ -204,6 +206,13 @@ static void note_missed_skew(struct sim *s, const struct directive *d) {
     }
 }
 
+static bool cuts_a_link(const struct sim *s) {
+    for (uint16_t from = 1; from <= node_count(s); from++)
+        for (uint16_t to = 1; to <= node_count(s); to++)
+            if (from != to && faults_cut(s->faults, from, to)) return true;
+    return false;
+}
+
 void sim_fault_tick(struct sim *s) {
     struct fault_action a;
     s->fault_queued = ALARM_NEVER;
@@ -214,6 +223,7 @@ void sim_fault_tick(struct sim *s) {
         trace_emit(&s->trace, &e);
         note_missed_skew(s, &a.directive);
         if (!a.applied) sim_act(s, &a);
+        if (a.directive.verb == FAULT_PARTITION && cuts_a_link(s)) effective_note(&s->counts, EFFECTIVE_PARTITION);
         if (a.directive.verb != FAULT_HEAL || a.directive.hold || a.directive.timing == FAULT_DURING) continue;
         if (s->held) sim_release(s);
         if (!a.directive.length.kind) sim_release_kept(s, NULL);

@@ -51,10 +51,14 @@ static void carry_out(struct sim *s, const struct sent_message *m, const struct 
     faults_note(s->faults, d, MISS_NONE);
     if (d->verb == FAULT_DUPLICATE) {
         s->counts.duplicated++;
+        effective_note(&s->counts, EFFECTIVE_DUPLICATE);
         return make_late(s, m, c, queued_event_copy(s, heap_slot(key)), key.time);
     }
     heap_remove(&s->heap, place);
-    if (d->verb == FAULT_POSTPONE) return make_late(s, m, c, heap_slot(key), key.time);
+    if (d->verb == FAULT_POSTPONE) {
+        sim_note_postponed(s);
+        return make_late(s, m, c, heap_slot(key), key.time);
+    }
     sim_drop(s, m->from, m->to, QRT_DROP_LOSS, m->id);
     queued_event_release(s, queued_event_at(s, heap_slot(key)), heap_slot(key));
 }

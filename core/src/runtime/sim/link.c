@@ -91,6 +91,7 @@ void sim_put(struct sim *s, uint16_t from, uint16_t to, const uint8_t *frame, ui
 
 void sim_drop(struct sim *s, uint16_t from, uint16_t to, uint8_t why, uint64_t id) {
     s->counts.dropped++;
+    if (why == QRT_DROP_LOSS) effective_note(&s->counts, EFFECTIVE_LOSS);
     qrt_event e = {s->now, to, 0, QRT_KIND_DROP, why, from, 0, 0, id, 0};
     trace_emit(&s->trace, &e);
 }
@@ -100,14 +101,20 @@ static void put(void *sim, const struct passage *p, const uint8_t *changed, bool
     put_frame(sim, p->from, p->to, changed ? changed : p->frame, p->size, time, sound);
 }
 
+static void note_fate(struct sim *s, const struct fault_fate *fate) {
+    if (fate->extra_ns || fate->wire_ns)
+        effective_note(&s->counts, fate->reorder ? EFFECTIVE_REORDER : EFFECTIVE_DELAY);
+    if (fate->duplicate) effective_note(&s->counts, EFFECTIVE_DUPLICATE);
+    if (fate->corrupt) effective_note(&s->counts, EFFECTIVE_CORRUPT);
+}
+
 static void send_troubled(struct sim *s, uint16_t from, uint16_t to, const uint8_t *frame, uint32_t size,
                           struct link *l, int64_t leaves, int64_t time) {
     struct passage p = {&s->trace, &s->counts, sim_cluster_id(s), s->now, from, to, size, frame, {0}, leaves};
     uint8_t why = link_judge(l, s->faults, &p, &time);
-    if (why)
-        sim_drop(s, from, to, why, wire_id(frame));
-    else
-        link_carry(&p, time, put, s);
+    if (why) return sim_drop(s, from, to, why, wire_id(frame));
+    note_fate(s, &p.fate);
+    link_carry(&p, time, put, s);
 }
 
 /* Adds the network's delay to the time at which the frame leaves. False: a burst of losses has dropped it. */

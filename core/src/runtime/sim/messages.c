@@ -135,6 +135,7 @@ void sim_move(struct sim *s, const struct directive *d) {
         if (d->verb == FAULT_POSTPONE) {
             int64_t time = time_add(taken[i].time, d->delay.a);
             sim_note_arrival(s, time);
+            sim_note_postponed(s);
             sim_schedule(s, time, event_id);
             continue;
         }

@@ -198,6 +198,7 @@ void sim_node_restart(struct sim *s, uint16_t node) {
         return;
     sim_first_sends_leave(s);
     s->counts.restarts++;
+    effective_note(&s->counts, EFFECTIVE_RESTART);
     sim_clock(s, n);
     life_begin(&n->life, how);
     sim_node_after(n);

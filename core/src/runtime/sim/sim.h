@@ -23,6 +23,7 @@
 #include "protocol/untimed.h"
 #include "runtime/clients.h"
 #include "runtime/condition.h"
+#include "runtime/effective.h"
 #include "runtime/life.h"
 #include "runtime/link.h"
 #include "runtime/options.h"
@@ -248,6 +249,10 @@ uint64_t sim_propose_aimed(struct sim *s, uint16_t node, struct bytes data);
 bool sim_postpones(const struct sim *s); /* whether a trap keeps back a message, and not only a copy */
 static inline void sim_note_arrival(struct sim *s, int64_t time) {
     if (time > s->counts.last_arrival) s->counts.last_arrival = time;
+}
+static inline void sim_note_postponed(struct sim *s) { /* a single message, which later ones may overtake */
+    effective_note(&s->counts, EFFECTIVE_DELAY);
+    effective_note(&s->counts, EFFECTIVE_REORDER);
 }
 void sim_aim(struct sim *s);                                          /* sets `aiming` */
 void sim_observe(void *sim, step_fn *each, void *context);            /* as in struct runtime_class */

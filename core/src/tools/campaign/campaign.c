@@ -18,6 +18,7 @@
 #include "cluster/program.h"
 #include "fault/idle.h"
 #include "tools/campaign/arguments.h"
+#include "tools/campaign/fault_tally.h"
 #include "tools/campaign/totals.h"
 #include "tools/draw/learn.h"
 #include "tools/draw/pilot.h"
@@ -75,6 +76,7 @@ struct campaign {
     json_t *limits;                             /* of the first seed that has met any and is not ok */
     uint64_t limits_seed;
     json_t *caveats; /* by kind: that of the first seed that has one, with its "seed" and the number of "seeds" */
+    struct fault_tally faults;
     struct counted *properties;
     size_t property_count, property_capacity;
     char error[ERROR_TEXT_MAX]; /* why a seed could not be set up */
@@ -312,6 +314,7 @@ static void enter_seed(struct campaign *c, uint64_t i, const struct run_result *
     }
     for (size_t k = 0; k < COVERAGE_COUNT; k++) c->sometimes[k] += r->sometimes >> k & 1;
     returned_tally(protocol_specification(c->own), &r->heard, c->sometimes + COVERAGE_COUNT);
+    fault_tally_enter(&c->faults, &r->fault_kinds);
     c->unjudged |= r->unjudged;
     c->differed += r->differed;
     idle_add_run(c->directives, r->directives, row->seed, "");
@@ -547,6 +550,7 @@ const char *campaign_part(struct campaign *c) {
     json_t *root = json_pack("{s:s, s:o, s:o, s:o, s:o, s:o, s:s}", "version", version_text(), "rows", rows, "failures",
                              failures, "properties", names, "hits", hits, "sometimes", sometimes, "error", c->error);
     json_object_set_new(root, "totals", totals);
+    json_object_set_new(root, "faults", fault_tally_part(&c->faults));
     put_int(root, "unjudged", c->unjudged);
     put_int(root, "differed", c->differed);
     json_object_set(root, "directives", c->directives);
@@ -608,6 +612,7 @@ static bool add_part(struct campaign *c, json_t *root) {
     json_array_foreach(rows, i, one) if (!add_row(c, one, bits)) return false;
     json_array_foreach(failures, i, one) if (!add_failure(c, one)) return false;
     if (c->asked.grade && !grade_add(c->asked.grade, json_object_get(root, "grade"))) return false;
+    fault_tally_add(&c->faults, json_object_get(root, "faults"));
     c->unjudged |= (uint64_t)json_integer_value(json_object_get(root, "unjudged"));
     c->differed += (uint64_t)json_integer_value(json_object_get(root, "differed"));
     idle_add_sum(c->directives, json_object_get(root, "directives"));
@@ -694,6 +699,7 @@ static uint64_t add_counts(const struct campaign *c, json_t *root) {
     directives_report(idle_rows(c->directives), root, "warnings");
     put_int(root, "events", events);
     put_int(root, "events_least", events_least);
+    json_object_set_new(root, "faults", fault_tally_value(&c->faults, c->asked.request.protocol));
     put_int(root, "faults_least", faults_least);
     put_int(root, "unknown", unknown);
     json_object_set_new(root, "hash", hash_value(hash));
@@ -758,6 +764,7 @@ static struct outcome outcome_of_seeds(const struct campaign *c, const json_t *r
         outcome_caveat(&o, CAVEAT_TIMER_NOT_OUTLASTED, "a timer is longer than every fault\n  %s", timer);
     if (clock_is_untested(c, timer))
         outcome_caveat(&o, CAVEAT_TIMER_NOT_OUTLASTED, "timeouts that read the clock may be untested\n  %s", timer);
+    if (!c->failure_count) fault_tally_judge(&c->faults, &c->asked, &o);
     /* A failure names its own broken assumption. */
     for (size_t i = 0; kinds[i] && !c->failure_count; i++) {
         const json_t *caveat = json_object_get(c->caveats, kinds[i]);

@@ -15,6 +15,7 @@ void liveness_begin(struct runner *r) {
     struct runtime_counts counts;
     cluster_look(r->cluster);
     r->result.nodes = (uint16_t)r->cluster->config.options.nodes;
+    fault_kinds_look(r);
     liveness_heal(r);
     if (r->own && runtime_has(&r->cluster->config, BEHAVIOUR_FAIR_PROBE)) {
         drained_begin(r);

@@ -173,6 +173,7 @@ void runner_end(struct runner *r) {
     if (c->config.protocol->user || r->spec.machine) look_at_work(r);
     c->class->counts(c->runtime, &counts);
     s->faults = counts.faults;
+    fault_kinds_look(r);
     if (counts.limits) s->limits = limits_lines(counts.limits);
     if (r->spec.whole_plan || protocol_server(c->config.protocol)) s->directives = directives_value(c);
     s->caveats = cluster_seed_caveats(c);

@@ -4,6 +4,7 @@
 
 #include "cluster/cluster.h"
 #include "cluster/returned.h"
+#include "tools/run/fault_kinds.h"
 
 enum run_verdict {
     RUN_OK = QRT_VERDICT_OK,
@@ -33,6 +34,7 @@ struct run_result {
     json_t *caveats;                 /* of cluster_seed_caveats */
     bool late;                       /* the caller's code took more time than it had */
     uint64_t received[4];            /* bit per kind of the messages that arrived */
+    struct run_faults fault_kinds;   /* before the liveness test */
     uint64_t kinds;                  /* bit per kind of the events that were judged */
 };
 
