@@ -90,6 +90,7 @@ static void puppet_status(const void *state, struct protocol_status *s) {
 
 static const struct option_spec no_options[] = {{0}};
 static const struct protocol puppet = {.name = "puppet",
+                                       .model = &(const struct fault_model){0},
                                        .options = {"puppet", no_options},
                                        .options_size = 1,
                                        .create = puppet_create,

@@ -201,7 +201,7 @@ qrt_status sim_fault_by_hand(void *sim, const struct plan *plan, struct error *e
     plan_free(&named);
     if (status) return status;
     s->by_hand |= holds && s->held;
-    for (uint16_t i = 1; i <= s->config.options.nodes; i++)
+    for (uint16_t i = 1; i <= (uint16_t)s->config.options.nodes; i++)
         if (steps[i] || (holds && s->by_hand)) sim_complete_step(s, i);
     return QRT_OK;
 }

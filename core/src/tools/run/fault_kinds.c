@@ -23,7 +23,7 @@ uint32_t fault_kinds_permitted(const struct protocol *p) {
 }
 
 static bool nodes_talk(struct runner *r) {
-    for (uint16_t node = 1; node <= r->cluster->config.options.nodes; node++) {
+    for (uint16_t node = 1; node <= (uint16_t)r->cluster->config.options.nodes; node++) {
         struct host_counts counts = cluster_view(r->cluster, node).counts;
         if (counts.bytes_sent > counts.bytes_aside) return true;
     }

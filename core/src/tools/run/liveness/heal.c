@@ -105,7 +105,7 @@ static void stop_nodes(struct runner *r, const uint16_t *nodes) {
 void liveness_take_down(struct runner *r) {
     uint16_t n = r->result.nodes, core = 0, wanted = backups_rejoin(r) ? liveness_core_size(r) : n;
     struct random random = random_stream(r->spec.seed, 1, RANDOM_PLAN);
-    uint16_t order[SIM_NODES_MAX];
+    uint16_t order[SIM_NODES_MAX] = {0};
     struct cluster_seen seen;
     if (r->liveness) r->cluster->class->look(r->cluster->runtime, 0, &seen);
     for (uint16_t i = 1; i <= n; i++) {
