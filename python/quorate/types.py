@@ -60,6 +60,7 @@ Verb = Literal[
     "deliver",
     "expire",
     "propose",
+    "scene",
     "skew",
     "slow",
     "lie",
@@ -109,6 +110,10 @@ class Fields(TypedDict, total=False):
     value: str | None
     refuse: Nodes | None
     client: End | None
+    others: Nodes | None
+    steps: int | None
+    upsets: int | None
+    habits: int | None
     offset: Seconds | None
     drift: float | None
     rate: int | None

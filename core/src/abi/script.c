@@ -412,6 +412,7 @@ static const struct option_spec model_fields[] = {
     {"partition", OPTION_BOOL, AT(model.tolerates_partition), .help = "it tolerates partitions"},
     {"pause", OPTION_BOOL, AT(model.tolerates_pause), .help = "it tolerates paused nodes"},
     {"skew", OPTION_BOOL, AT(model.tolerates_skew), .help = "it tolerates clock skew"},
+    {"late_timers", OPTION_BOOL, AT(model.late_timers), .help = "it tolerates timers that fire late, even after later messages"},
     {"crash_recovers", OPTION_BOOL, AT(model.crash_recovers), .help = "a crashed node may restart"},
     {"crash_wipes", OPTION_BOOL, AT(model.crash_wipes), .help = "it may have lost its disk then"},
     {"loses_unsynced", OPTION_BOOL, AT(model.loses_unsynced), .help = "a crash may lose unsynced writes"},

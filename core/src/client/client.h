@@ -87,6 +87,9 @@ void client_grow(struct client *c, uint16_t asked, uint64_t left);
 void client_meet(struct client *c, const uint16_t *nodes);
 /* Its next request goes to that node first. */
 void client_aim(struct client *c, uint16_t node);
+/* A workload's client gives up its operation, if it has one, and sends its next one to that node. */
+void client_prompt(struct client *c, struct client_io *io, uint16_t node);
+bool client_is_working(const struct client *c); /* an operation is in flight */
 uint64_t client_fingerprint(const struct client *c);
 void client_start(struct client *c, struct client_io *io);
 void client_message(struct client *c, struct client_io *io, const struct message *m);

@@ -28,6 +28,18 @@ void work_begin_operation(struct client *c, struct client_io *io) {
     operation_send(c, io);
 }
 
+bool client_is_working(const struct client *c) {
+    return c->operation.busy;
+}
+
+void client_prompt(struct client *c, struct client_io *io, uint16_t node) {
+    client_aim(c, node);
+    if (c->operation.busy) operation_expire(c, io);
+    if (c->operation.busy || !work_is_left(c)) return; /* without a pause, it has begun the next one itself */
+    c->phase = PHASE_REST;
+    work_begin_operation(c, io);
+}
+
 /* The client needs a session before it can begin its next operation. */
 static bool work_waits(const struct client *c) {
     return c->phase == PHASE_OPENING && !c->operation.busy && work_is_left(c);

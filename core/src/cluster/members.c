@@ -89,9 +89,20 @@ static qrt_status check_move(const struct cluster *c, const struct directive *d,
     return error_set(e, QRT_ERANGE, "there is no shard %lld; shards are 1 to %u", (long long)d->shard, s->count);
 }
 
+static qrt_status check_scene(const struct cluster *c, struct error *e) {
+    const struct protocol *p = c->config.protocol;
+    if (!p->user || protocol_is_program(p) || runtime_workload(&c->config))
+        return error_set(e, QRT_EUNSUPPORTED,
+                         "'scene' needs a custom protocol without a named workload: use "
+                         "partitions and triggered faults instead");
+    if (c->config.options.nodes <= SCENE_NODES_MAX) return QRT_OK;
+    return error_set(e, QRT_ERANGE, "'scene' needs a cluster of at most %d nodes", SCENE_NODES_MAX);
+}
+
 static qrt_status check_step(const struct cluster *c, const struct directive *d, struct error *e) {
     bool orders = !d->moment_count || c->config.shards.count; /* a triggered proposal may take time */
     if (orders && cluster_refuses_this(c, FEATURE_ORDERED_STEPS, fault_verb_name(d->verb), e)) return e->status;
+    if (d->verb == FAULT_SCENE) return check_scene(c, e);
     if (d->verb != FAULT_PROPOSE) return QRT_OK;
     if (d->moment_count && runtime_workload(&c->config))
         return error_set(e, QRT_EUNSUPPORTED,

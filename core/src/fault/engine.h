@@ -40,7 +40,7 @@ struct moment {
     uint16_t node; /* that an end concerns alone, or that an aimed directive follows; 0: what the directive says */
     bool ends;
     bool worst;       /* the peak of a strain: the node is stopped, or that stop is undone */
-    bool waited;      /* for the leader; it is counted already */
+    bool waited;      /* for the leader, or for the end of a scene; it is counted already */
     uint32_t surplus; /* of its aim_hit */
     uint16_t by;      /* the node that had an aimed directive's moment */
     bool urgent;      /* a dictated step has triggered it: see step_done.dictated */
@@ -102,7 +102,9 @@ struct faults {
     struct fault_log log;
     int64_t now; /* of the latest moment; only for the log */
     bool waits_for_leaders, fresh_streams;
-    uint32_t streams; /* how many of its plans have drawn something */
+    size_t scene_record; /* 1 + the place of the current scene in the log; 0: it has no record */
+    bool in_scene;       /* further scenes wait */
+    uint32_t streams;    /* how many of its plans have drawn something */
     struct fault_roles roles;
     struct condition *cutting; /* within faults_refresh */
     uint32_t *cut_by;          /* by link, if it is cut: the record of the latest condition that cuts it. May be NULL */

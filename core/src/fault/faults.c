@@ -11,7 +11,7 @@
 #define APPLIED_ID 0x80000000u /* ids of a script's own verbs; a plan's stay below */
 #define NO_ITEM UINT32_MAX
 #define HITS_MAX 64                   /* aimed directives that one step sets off; further ones keep waiting */
-#define WAITING (INT64_MAX - 1)       /* the time of a firing that waits for the leader */
+#define WAITING (INT64_MAX - 1)       /* the time of a firing that waits for the leader, or for a scene */
 #define SEED_SALT 0x6661756c74732121u /* keeps our keyed draws apart from others of the same seed */
 
 /* Items and moments. */
@@ -64,18 +64,22 @@ static bool moment_before(const struct moment *a, const struct moment *b) {
     return a->node < b->node;
 }
 
+/* Puts the moment at place i of the heap, or above it. */
+static void moment_lift(struct faults *f, struct moment m, size_t i) {
+    while (i > 0 && moment_before(&m, &f->moments[(i - 1) / 2])) {
+        f->moments[i] = f->moments[(i - 1) / 2];
+        i = (i - 1) / 2;
+    }
+    f->moments[i] = m;
+}
+
 static void moment_push(struct faults *f, struct moment m) {
     if (m.time == INT64_MAX) return;
     f->items[m.item].references++;
     uint32_t *held = holds(f, &m);
     if (held) ++*held;
     f->moments = mem_grow(f->moments, &f->moment_capacity, f->moment_count + 1, sizeof *f->moments);
-    size_t i = f->moment_count++;
-    while (i > 0 && moment_before(&m, &f->moments[(i - 1) / 2])) {
-        f->moments[i] = f->moments[(i - 1) / 2];
-        i = (i - 1) / 2;
-    }
-    f->moments[i] = m;
+    moment_lift(f, m, f->moment_count++);
 }
 
 /* The caller releases the moment's item when it is done with it. */
@@ -214,11 +218,15 @@ static bool fire_at_roles(struct faults *f, struct moment m, struct fault_action
     return true;
 }
 
-static void wait_for_leader(struct faults *f, struct moment m) {
-    faults_note(f, &f->items[m.item].d, MISS_NO_LEADER); /* in case the plan ends first */
+static void begin_later(struct faults *f, struct moment m) {
     m.time = WAITING;
     m.waited = true;
     moment_push(f, m);
+}
+
+static void wait_for_leader(struct faults *f, struct moment m) {
+    faults_note(f, &f->items[m.item].d, MISS_NO_LEADER); /* in case the plan ends first */
+    begin_later(f, m);
 }
 
 static bool begin(struct faults *f, const struct moment *m, struct fault_action *action) {
@@ -230,6 +238,8 @@ static bool begin(struct faults *f, const struct moment *m, struct fault_action 
     } else if (d->timing == FAULT_DURING && m->time >= d->until) {
         return false;
     }
+    if (d->verb == FAULT_SCENE && f->in_scene) return begin_later(f, *m), false;
+    f->in_scene |= d->verb == FAULT_SCENE;
     if (directive_has_roles(d)) return fire_at_roles(f, *m, action);
     fire(f, m, action);
     return true;
@@ -362,6 +372,19 @@ bool faults_waiting(const struct faults *f) {
 
 void faults_end_wait(struct faults *f, int64_t now) {
     bring_forward(f, NO_ITEM, now, false);
+}
+
+bool faults_end_scene(struct faults *f, int64_t now) {
+    size_t next = f->moment_count;
+    f->in_scene = false;
+    for (size_t i = 0; i < f->moment_count; i++)
+        if (f->moments[i].waited && (next == f->moment_count || moment_before(&f->moments[i], &f->moments[next])))
+            next = i;
+    if (next == f->moment_count) return false;
+    struct moment m = f->moments[next];
+    m.time = now;
+    moment_lift(f, m, next);
+    return true;
 }
 
 void faults_hit(struct faults *f, const struct fault_action *action, uint16_t node) {

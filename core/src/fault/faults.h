@@ -82,6 +82,8 @@ bool faults_in_force(const struct faults *f, const struct directive *d, uint16_t
 void faults_wait_for_leaders(struct faults *f);
 bool faults_waiting(const struct faults *f);
 void faults_end_wait(struct faults *f, int64_t now);
+/* Scenes begin one at a time. This ends the current one, and makes the next one due. False: no scene waits. */
+bool faults_end_scene(struct faults *f, int64_t now);
 /* From now on, also counts the messages of each record of the log in `counters`, of which there are FAULT_LOG_MAX. */
 void faults_share_counts(struct faults *f, _Atomic uint64_t *counters);
 /* Divides the nodes as a shape does, other than groups and ring: fills group_of with 1 and 2. Returns the node that is
@@ -135,4 +137,7 @@ bool faults_steps_coming(const struct faults *f); /* the same for the steps of a
 void faults_partition(struct faults *f, const struct fault_action *action, uint16_t leader);
 void faults_log_stop(struct faults *f, const struct directive *d, uint16_t node); /* that node has got SIGTERM */
 void faults_log_exit(struct faults *f, uint16_t node, int code, int64_t now);     /* after an I/O error */
+/* Ends the record of the current scene, and begins one for that group, unless focus is 0. Bit i of group: node i. */
+void faults_log_scene(struct faults *f, uint16_t focus, uint64_t group, int64_t now);
+void faults_log_tally(struct faults *f, struct scene_tally more); /* adds to that record */
 const struct fault_log *faults_log(const struct faults *f);

@@ -45,6 +45,7 @@ static uint64_t directive_hash(const struct directive *d, uint16_t nodes) {
     if (d->peer) hash = hash_fold(hash, d->peer);
     if (*d->name) hash = hash_bytes(d->name, strlen(d->name), hash);
     if (d->message) hash = hash_fold(hash, d->message);
+    if (d->verb == FAULT_SCENE) hash = hash_bytes(&d->scene, sizeof d->scene, hash);
     if (verb_scope(d->verb) == SCOPE_ORDER)
         hash =
             hash_bytes(d->value, strlen(d->value), hash + ((uint64_t)d->timer << 10) + 2 * (uint64_t)d->draw + d->copy);

@@ -90,6 +90,25 @@ void faults_log_exit(struct faults *f, uint16_t node, int code, int64_t now) {
     if (record != FAULT_LOG_MAX) f->log.records[record].exit_code = code;
 }
 
+void faults_log_scene(struct faults *f, uint16_t focus, uint64_t group, int64_t now) {
+    struct directive d = {.verb = FAULT_SCENE, .node = focus};
+    if (f->scene_record) f->log.records[f->scene_record - 1].until = now;
+    for (uint16_t node = 1; node <= FAULT_LOG_NODES; node++) d.group_of[node] = node != focus && group >> node & 1;
+    f->now = now;
+    size_t record = focus ? fault_log_add(f, &d, 0) : FAULT_LOG_MAX;
+    f->scene_record = record == FAULT_LOG_MAX ? 0 : record + 1;
+}
+
+void faults_log_tally(struct faults *f, struct scene_tally more) {
+    if (!f->scene_record) return;
+    struct scene_tally *t = &f->log.records[f->scene_record - 1].scene;
+    t->lost += more.lost;
+    t->copied += more.copied;
+    t->late += more.late;
+    t->overtook += more.overtook;
+    t->overdue += more.overdue;
+}
+
 void faults_note(struct faults *f, const struct directive *d, enum fault_miss miss) {
     outcomes_note(&f->log.outcomes, d, miss);
 }

@@ -9,6 +9,13 @@
 #define FAULT_LOG_MAX 65536 /* records; later firings are not logged */
 #define FAULT_LOG_NODES 31  /* the groups of a partition are logged for this many nodes */
 
+struct scene_tally { /* messages of a scene */
+    uint32_t lost, copied;
+    uint32_t late;     /* they were held, and then released */
+    uint32_t overtook; /* an earlier message of their link */
+    uint32_t overdue;  /* they arrived before a timer that was due */
+};
+
 struct fault_record {     /* one firing; most fields are those of its directive */
     int64_t since, until; /* until INT64_MAX: the engine has not removed it */
     uint64_t random;      /* for fault_targets and fault_sides */
@@ -30,6 +37,7 @@ struct fault_record {     /* one firing; most fields are those of its directive 
     bool single;                                            /* it hit one message */
     char kind[FAULT_MOMENT_MAX], release[FAULT_MOMENT_MAX]; /* of a message that a trap has caught */
     struct client_groups clients;
+    struct scene_tally scene;
     uint8_t group_of[FAULT_LOG_NODES + 1];
 };
 

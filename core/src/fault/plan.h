@@ -88,7 +88,9 @@ enum fault_verb {
     FAULT_DELIVER = 34, /* message; or from, to and name, for the oldest that matches; copy */
     FAULT_EXPIRE = 35,  /* node; timer, or name */
     FAULT_PROPOSE = 36, /* node, value; those of group 1 vote no */
+    FAULT_SCENE = 37,   /* node, group 1, scene: steps that the simulator chooses (runtime/sim/scenes/) */
 };
+#define SCENE_NODES_MAX 63
 #define FAULT_VALUE_MAX 64  /* bytes */
 #define FAULT_WHOLE 1000000 /* faults_strain at its worst */
 static inline bool fault_strains(uint8_t verb) {
@@ -159,6 +161,11 @@ static inline uint8_t client_group(const struct client_groups *c, uint16_t id) {
     return 0;
 }
 
+struct scene_manner {
+    int64_t steps, upsets; /* at most */
+    int64_t habits;        /* keys its probabilities, and which upset follows which kind of step */
+};
+
 struct directive {
     uint32_t id; /* stable: the key of its random choices; kept when others are removed */
     uint8_t verb, timing, target, disk, shape;
@@ -189,6 +196,7 @@ struct directive {
     bool copy;    /* a copy of the message stays in flight */
     char value[FAULT_VALUE_MAX + 1];
     char name[FAULT_MOMENT_MAX]; /* FAULT_DELIVER: a kind of message. FAULT_EXPIRE: a timer. "": not given */
+    struct scene_manner scene;
     /* For a FAULT_EVERY with random times. gap: from the end of one firing to the next (kind 0: not random). length:
      * how long a firing lasts (kind 0: `hold` applies). The first gap starts at `at`, and `period` is 0. */
     struct distribution gap, length;

@@ -23,6 +23,7 @@ enum { /* places in `fields` */
     GROUPS, SHAPE, NODE, STEADY, NUMBER, ASKED, NODES, CENTRE, ALONE, DISK, EFFECT, GUARDED, ONE_WAY, LIAR, LINK, FROM, TOLD,
     TO, BOTH, PROBABILITY, DELAY, PACE, SPREAD, RATE, WITHIN, OFFSET, DRIFT, MESSAGE, LATER, SLOT, SHARD,
     OF_KIND, COPY, TIMER, VALUE, REFUSE, DRAW, ASKER, RELEASE, GRACE, FAILING, OF_DISK,
+    OTHERS, STEPS, UPSETS, HABITS,
 };
 
 #define AT(member) offsetof(struct directive, member)
@@ -105,6 +106,13 @@ static const struct field fields[] = {
      .help = "The timer's name in a custom protocol, or its number in the trace. `timers` lists the timers that are set."},
     [VALUE] = {"value", FIELD_TEXT, AT(value), 0, FAULT_VALUE_MAX, .help = "The value to propose, as a short string."},
     [REFUSE] = {"refuse", FIELD_SET, .help = "The nodes that vote no, in a commit protocol."},
+    [OTHERS] = {"others", FIELD_SET, .help = "The other nodes of the group."},
+    [STEPS] = {"steps", FIELD_COUNT, AT(scene.steps), 1, 10000,
+     .help = "The most deliveries, requests and timeouts that the scene has."},
+    [UPSETS] = {"upsets", FIELD_COUNT, AT(scene.upsets), 0, 10000,
+     .help = "How often the scene may be disturbed, as by a restart or an old message."},
+    [HABITS] = {"habits", FIELD_COUNT, AT(scene.habits), 0, INT32_MAX,
+     .help = "The seed of the scene's probabilities, such as that of losing a message."},
     [ASKER] = {"client", FIELD_END, AT(from),
      .help = "The client of a register, such as \"c1\", that sends the value as an operation, such as \"write a\"."},
     [DRAW] = {"draw", FIELD_WHOLE, AT(draw), 0, 255,
@@ -183,6 +191,10 @@ static const struct verb verbs[] = {
     {FAULT_PROPOSE, 0, 0, "propose", NULL, "Proposes a value at a node. With `on`, it proposes a new value at each trigger.",
      {NEEDS(ASKED), NEEDS(VALUE), NAMED(REFUSE, NULL), NAMED(DRAW, NULL), NAMED(ASKER, NULL)},
      SCOPE_ORDER},
+    {FAULT_SCENE, 0, 0, "scene", NULL,
+     "Lets only a group of simulated nodes talk, while `node` gets the requests and timeouts. It waits for the end of "
+     "earlier scenes.",
+     {NEEDS(NUMBER), NAMED(OTHERS, NULL), NAMED(STEPS, "40"), NAMED(UPSETS, "0"), NAMED(HABITS, "0")}, SCOPE_ORDER, ASSUMES_SYNCHRONY},
     {FAULT_SKEW, FAULT_HEAL, 0, "skew", "skew",
      "Sets a node's wall clock wrong and makes both its clocks drift.",
      {NEEDS(STEADY), TAKES(OFFSET, "0.0"), TAKES(DRIFT, "0.0")}, SCOPE_HOST, ASSUMES_NO_SKEW, .replaces = true},

@@ -348,6 +348,7 @@ struct fault_model {
     const qrt_option *busy;
     bool states_drift; /* a user gave drift_ppm, even as 0: each clock's rate is within it, and campaigns vary it */
     struct node_list never_fail;
+    bool late_timers; /* a node may take any number of steps before a timer fires that is due */
 };
 
 /* Whether a fault may stop that node only if the user names it by its number. */
@@ -479,7 +480,7 @@ struct user_node {
     uint64_t role;            /* the name that it gave its role (base/names.h); 0: its qrt_role says it */
     bool has_read_wall;       /* since it started */
     const char *(*timer_name)(const void *state, uint32_t timer); /* NULL: that timer has no name */
-    struct node_list voters;  /* as it has reported them since it started; valid until its next step */
+    struct node_list voters; /* as it has reported them since it started; valid until its next step */
 };
 struct specification;
 

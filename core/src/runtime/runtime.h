@@ -142,6 +142,7 @@ struct runtime_counts {
     uint64_t missed, missed_message; /* a search's steps whose message was not under way; of the first, its id */
     int64_t last_arrival;            /* simulated: of a message that a fault has touched. It may lie in the future */
     uint16_t unskewed;               /* simulated: a node that read its wall clock before a given skew at time 0 */
+    bool in_scenes;                  /* simulated: the plan's scenes are not over */
 };
 
 #define INJECTED_MAX 512

@@ -5,6 +5,7 @@
 
 #include "base/text.h"
 #include "fault/verbs.h"
+#include "protocol/crashes.h"
 
 static bool uses_shown_roles(const struct target_view *v, const struct directive *d) {
     return v->at_call || (d->given && runtime_has(v->config, BEHAVIOUR_SHOWN_ROLES));
@@ -20,6 +21,18 @@ static bool is_overseer(const struct target_view *v, uint16_t node) {
 
 bool targets_spare(const struct runtime_config *c, uint8_t verb, uint16_t node) {
     return model_spares(c->protocol->model, node) && (verb_of(verb)->stops || fault_strains(verb));
+}
+
+bool targets_may_crash(const struct protocol *p, uint16_t nodes, uint64_t seed, uint16_t node) {
+    const struct fault_model *m = p->model;
+    int most = m->crash_recovers && !strcmp(m->crashes, MODEL_MINORITY) ? nodes : model_down(m->crashes, nodes);
+    for (uint16_t i = 0; i < nodes && most > 0; i++) {
+        uint16_t next = (uint16_t)((random_mix(seed) % nodes + i) % nodes + 1);
+        if (model_spares(m, next) || node_list_has(protocol_byzantine(p), next)) continue;
+        if (next == node) return true;
+        most--;
+    }
+    return false;
 }
 
 /* Whether the directive may choose the node. A restart also cancels an armed crash. */

@@ -239,10 +239,34 @@ static void add_stop(const struct fault_record *r, size_t count, struct interval
         text_format(v->effect, sizeof v->effect, "it did not exit in time, and was killed");
 }
 
+static void say_count(struct interval *v, uint32_t count, const char *what) {
+    size_t at = strlen(v->effect);
+    if (count)
+        text_fit(v->effect + at, sizeof v->effect - at, at ? ", %u %s" : "%u message(s) %s", (unsigned)count, what);
+}
+
+static void add_scene(const struct fault_record *r, struct intervals *out) {
+    struct interval *v = intervals_add(out, r->since, "scene", r->node);
+    const char *before = " with";
+    for (uint16_t node = 1; node <= FAULT_LOG_NODES; node++) {
+        if (!r->group_of[node]) continue;
+        SAY(v, "%s %s", before, rpc_node_name(out->names, node).text);
+        before = "";
+    }
+    if (*before) SAY(v, " alone");
+    v->end = r->until;
+    say_count(v, r->scene.lost, "lost");
+    say_count(v, r->scene.copied, "copied");
+    say_count(v, r->scene.late, "late");
+    say_count(v, r->scene.overtook, "out of order");
+    say_count(v, r->scene.overdue, "before an overdue timer");
+}
+
 void faults_of_log(const struct fault_log *log, struct intervals *out) {
     size_t of_nodes = out->count, at = 0;
     for (size_t i = 0; i < log->count; i++) {
         const struct fault_record *r = &log->records[i];
+        if (r->verb == FAULT_SCENE) add_scene(r, out);
         if (!harms(r)) continue;
         size_t before = out->count;
         if (r->grace)

@@ -12,7 +12,7 @@
 #include "base/unicode.h"
 #include "protocol/rpc.h"
 #include "record/trace/message_names.h"
-#include "runtime/sim/sim.h"
+#include "runtime/sim/scenes/scenes.h"
 
 struct watch {
     struct step_done step;
@@ -256,6 +256,7 @@ static bool watch_show(struct sim *s, struct watch *w) {
     mark(&w->step, STEP_UNSYNCED, w->heard && w->told && w->step.did & KIND(PERSIST));
     mark_sync(&w->step, n);
     if (s->observer) s->observer(s->observer_context, &w->step, s->now);
+    if (s->scenes) scenes_see(s, &w->step);
     sim_release_kept(s, &w->step);
     return !oversees && faults_see(s->faults, &w->step, s->now);
 }
@@ -288,7 +289,7 @@ void sim_order_watched(struct sim *s, const struct directive *d, void (*step)(st
 }
 
 void sim_aim(struct sim *s) {
-    s->aiming = faults_aim(s->faults) || s->kept_count || s->observer || s->first_sends_exposed;
+    s->aiming = faults_aim(s->faults) || s->kept_count || s->observer || s->first_sends_exposed || s->scenes;
 }
 
 void sim_observe(void *sim, step_fn *each, void *context) {

@@ -196,6 +196,7 @@ static const struct history *history_of(void *runtime) {
 static void counts(void *runtime, struct runtime_counts *out) {
     const struct sim *s = runtime;
     *out = s->counts;
+    out->in_scenes = s->scenes != NULL;
 }
 
 static uint64_t fingerprint(void *runtime) {

@@ -147,6 +147,19 @@ void sim_client_timer(struct sim *s, uint16_t id, uint32_t timer) {
     carry_out(s, c);
 }
 
+bool sim_clients_prompt(struct sim *s, uint16_t node, uint64_t bits) {
+    struct sim_client *chosen = NULL;
+    for (size_t i = 0; i < s->client_count && (!chosen || client_is_working(chosen->client)); i++) {
+        struct sim_client *c = &s->clients[(random_scale(bits, s->client_count) + i) % s->client_count];
+        if (!c->manual && !c->idle) chosen = c;
+    }
+    if (!chosen) return false;
+    struct client_io io = io_of(s, chosen);
+    client_prompt(chosen->client, &io, node);
+    carry_out(s, chosen);
+    return true;
+}
+
 void sim_clients_call(struct sim *s, struct client_call *call) {
     for (size_t i = 0; i < s->client_count; i++) {
         struct sim_client *c = &s->clients[i];

@@ -13,4 +13,7 @@ void sim_client_extend(struct sim *s, uint16_t id, int64_t until); /* of its ope
 void sim_clients_grow(struct sim *s);                              /* tells the clients that the members have changed */
 void sim_clients_call(struct sim *s, struct client_call *call);
 /* The workload's clients finish what is under way and begin nothing new. */
+/* A client of the load sends its next request to that node now. If all are busy, `bits` choose one that gives up its
+ * operation. False: no load runs. */
+bool sim_clients_prompt(struct sim *s, uint16_t node, uint64_t bits);
 void sim_clients_stop(struct sim *s);

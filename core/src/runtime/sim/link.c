@@ -220,6 +220,7 @@ void sim_deliver(struct sim *s, struct queued_event *at, uint32_t event_id, bool
     }
     struct sim_node *n = &s->nodes[to];
     if ((n->life.paused && n->host.up) || held) {
+        at->route = 0;
         sim_wait(n, event_id, sim_interrupts(s, at, event_id));
         return;
     }

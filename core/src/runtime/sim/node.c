@@ -221,13 +221,18 @@ static bool wait_next_arrival(struct sim *s, struct sim_node *n) {
     return true;
 }
 
-/* Delivers the waiting messages now, in order. Then overdue timers fire. A message that arrives in this instant is in
- * the queue already and would overtake them, which a protocol that assumes FIFO links must not see. */
-void sim_node_wake(struct sim *s, struct sim_node *n) {
+/* A message that arrives in this instant is in the queue already and would overtake the waiting ones, which a protocol
+ * that assumes FIFO links must not see. */
+static void deliver_waiting(struct sim *s, struct sim_node *n) {
     if (n->waiting_first < n->waiting_count && !s->config.protocol->model->tolerates_reorder)
         while (wait_next_arrival(s, n)) {}
     for (size_t i = n->waiting_first; i < n->waiting_count; i++) sim_schedule(s, s->now, n->waiting[i]);
     n->waiting_first = n->waiting_count = 0;
+}
+
+/* Delivers the waiting messages now, in order, unless a scene chooses them. Then overdue timers fire. */
+void sim_node_wake(struct sim *s, struct sim_node *n) {
+    if (!s->scenes) deliver_waiting(s, n);
     for (size_t i = 0; i < n->alarms.count; i++) {
         struct alarm *a = &n->alarms.alarms[i];
         if (a->due != ALARM_NEVER && a->queued == ALARM_NEVER) alarm_set(&s->heap, a, s->now);

@@ -8,6 +8,7 @@
 #include "runtime/sim/by_hand.h"
 #include "runtime/sim/client.h"
 #include "runtime/sim/request.h"
+#include "runtime/sim/scenes/scenes.h"
 
 static void deliver(struct sim *s, const struct directive *d) {
     struct directive named = *d;
@@ -81,6 +82,7 @@ void sim_steer_start(struct sim *s, uint16_t node) {
 }
 
 static void propose_triggered(struct sim *s, const struct directive *d) {
+    if (!*d->value) return (void)sim_clients_prompt(s, d->node, random_mix(d->firing));
     struct directive request = sim_request(s, d);
     if (request.from)
         ask(s, &request);
@@ -101,6 +103,7 @@ void sim_order(struct sim *s, const struct directive *d) {
     struct sim_node *n = &s->nodes[d->node];
     bool runs = n->host.up && !n->life.paused;
     sim_first_sends_leave(s);
+    if (d->verb == FAULT_SCENE) return scenes_begin(s, d);
     uint64_t events = s->trace.count;
     if (d->verb == FAULT_HOLD) s->held = true;
     steer_draws(s, d->draw);
@@ -116,6 +119,7 @@ void sim_order(struct sim *s, const struct directive *d) {
 
 void sim_release(struct sim *s) {
     s->held = s->by_hand = false;
+    if (s->scenes) scenes_end(s);
     steer_draws(s, -1);
     for (uint16_t i = 1; i <= s->config.options.nodes; i++) sim_node_wake(s, &s->nodes[i]);
 }

@@ -10,6 +10,7 @@
 #include "guest/server/server.h"
 #include "node/replicas.h"
 #include "runtime/sim/rpc.h"
+#include "runtime/sim/scenes/scenes.h"
 #include "runtime/sim/servers.h"
 
 uint32_t queued_event_new(struct sim *s) {
@@ -47,7 +48,7 @@ static void node_timer(struct sim *s, uint32_t event_id, uint64_t order) {
     struct sim_node *n = &s->nodes[queued_event_at(s, event_id)->to];
     struct alarm *a = &n->alarms.alarms[queued_event_at(s, event_id)->alarm];
     if (!alarm_rings(&s->heap, a, order, s->now) || !n->host.up) return;
-    if (n->life.paused || s->held) {
+    if (n->life.paused || (s->held && !scenes_let_ring(s, n, a))) {
         a->due = s->now; /* it fires when the node wakes */
         return;
     }
@@ -85,7 +86,11 @@ bool sim_step(struct sim *s) {
         } else {
             struct sim_client *c = &s->clients[at->to - QRT_CLIENT - 1];
             struct alarm *a = &c->alarms.alarms[at->alarm];
-            if (alarm_rings(&s->heap, a, key.order, s->now)) sim_client_timer(s, at->to, a->id);
+            if (!alarm_rings(&s->heap, a, key.order, s->now)) break;
+            if (s->scenes && !c->manual)
+                a->due = s->now; /* it fires after the scenes */
+            else
+                sim_client_timer(s, at->to, a->id);
         }
         break;
     case QUEUED_FLUSH: {
@@ -101,6 +106,10 @@ bool sim_step(struct sim *s) {
     case QUEUED_REPAIR:
         queued_event_release(s, at, event_id);
         sim_repair(s);
+        break;
+    case QUEUED_SCENE:
+        queued_event_release(s, at, event_id);
+        scenes_turn(s, key.order);
         break;
     case QUEUED_FREE: CHECK(false && "a scheduled slot is never free");
     }
@@ -289,6 +298,7 @@ void sim_free(struct sim *s) {
     free(s->clients);
     free(s->links);
     free(s->kept);
+    free(s->scenes);
     lookup_free(&s->link_places);
     free(s->members);
     heap_free(&s->heap);
@@ -321,6 +331,7 @@ struct sim *sim_clone(const struct sim *from, const struct runtime_config *confi
     s->capture = NULL;
     s->observer = NULL;
     s->kept = mem_copy_array(from->kept, from->kept_count, &s->kept_capacity, sizeof *from->kept);
+    s->scenes = scenes_clone(from->scenes);
     s->calls = call_log_clone(from->calls);
     if (from->heard) {
         s->heard = mem_copy(from->heard, sizeof *from->heard);
@@ -367,6 +378,7 @@ uint64_t sim_fingerprint(const struct sim *s) {
     if (s->repairer) f = hash_fold(f, repair_fingerprint(s->repairer, s->now));
     for (uint16_t i = 1; s->costly && i <= s->config.options.nodes; i++) f = hash_fold(f, sim_work_fingerprint(s, i));
     if (s->held) f = hash_fold(f, s->held);
+    if (s->scenes) f = scenes_fingerprint(s, f);
     for (size_t i = 0; i < s->kept_count; i++) {
         const struct kept *k = &s->kept[i];
         const struct queued_event *at = queued_event_at(s, k->event_id);

@@ -41,7 +41,8 @@ enum queued_event_type {
     QUEUED_TIMER = 2,
     QUEUED_FLUSH = 3,
     QUEUED_FAULT = 4,
-    QUEUED_REPAIR = 5
+    QUEUED_REPAIR = 5,
+    QUEUED_SCENE = 6
 };
 /* The stage of a frame that costs its receiver time: see work.c. A late frame has passed its link: see kept.c. */
 enum queued_event_stage { STAGE_COMES = 0, STAGE_LANDED = 1, STAGE_SERVED = 2, STAGE_LATE = 3 };
@@ -51,6 +52,7 @@ struct queued_event { /* 192 bytes: three cache lines, of which a small frame to
     bool intact; /* QUEUED_FRAME: no fault changed it, so its seal need not be checked */
     uint16_t from, to;
     uint8_t stage; /* QUEUED_FRAME: enum queued_event_stage */
+    uint8_t route; /* of a frame that waits in a scene: scenes/parts.h */
     union {
         uint32_t size;      /* QUEUED_FRAME */
         uint32_t alarm;     /* QUEUED_TIMER: its index among the owner's alarms */
@@ -117,13 +119,14 @@ struct sim {
     struct runtime_config config;
     uint16_t *members, room; /* room: the most nodes that there may ever be */
     int64_t now;
-    bool costly;         /* messages cost the nodes time (work.c) */
-    bool aiming;         /* aimed faults wait, so steps are watched (aim.c) */
-    struct watch *watch; /* of the step under way; NULL: it is not watched */
-    bool held;           /* messages and timers wait for the steps of an order (order.c) */
-    bool by_hand;        /* a call has begun that hold (by_hand.c) */
-    struct draws draws;  /* the random draws, if the order's latest step fixes their outcome */
-    int64_t until;       /* end of the current sim_run; a message that is served later is queued again */
+    bool costly;           /* messages cost the nodes time (work.c) */
+    bool aiming;           /* aimed faults wait, so steps are watched (aim.c) */
+    struct watch *watch;   /* of the step under way; NULL: it is not watched */
+    bool held;             /* messages and timers wait for the steps of an order (order.c) */
+    bool by_hand;          /* a call has begun that hold (by_hand.c) */
+    struct scenes *scenes; /* which choose those steps (scenes/scenes.h); NULL: no scene runs */
+    struct draws draws;    /* the random draws, if the order's latest step fixes their outcome */
+    int64_t until;         /* end of the current sim_run; a message that is served later is queued again */
     struct heap heap;
     struct queued_event **chunks; /* QUEUED_CHUNK queued events each; they never move, so frames are read in place */
     size_t chunk_count, chunk_capacity;

@@ -69,8 +69,8 @@ int64_t run_settle(const struct protocol *p) {
 static bool adds_plan_by_call(const struct run_spec *spec, const struct protocol *own) {
     const struct protocol *p = own ? own : protocol_find(spec->protocol);
     if (!spec->whole_plan || !p || protocol_is_program(p)) return false;
-    for (size_t i = 0; i < spec->plan.count; i++)
-        if (spec->plan.directives[i].message || verb_scope(spec->plan.directives[i].verb) == SCOPE_ORDER) return false;
+    for (const struct directive *d = spec->plan.directives; d < spec->plan.directives + spec->plan.count; d++)
+        if (d->message || (verb_scope(d->verb) == SCOPE_ORDER && !d->moment_count)) return false;
     return plan_hits_first_sends(&spec->plan);
 }
 
@@ -187,9 +187,15 @@ static void begin_drain(struct runner *r) {
     r->deadline = time_add(r->drains, r->spec.workload.timeout_ns + 20 * spec_recovery_unit(&r->spec));
 }
 
+static bool in_scenes(const struct runner *r) {
+    struct runtime_counts counts;
+    r->cluster->class->counts(r->cluster->runtime, &counts);
+    return counts.in_scenes;
+}
+
 /* Without clients there may be no more events, so the run does not wait for any after its plan. */
 static int64_t horizon(struct runner *r) {
-    return r->spec.workload.clients ? now_of(r) + SILENCE_NS : r->heals;
+    return r->spec.workload.clients || in_scenes(r) ? now_of(r) + SILENCE_NS : r->heals;
 }
 
 static bool has_events(const struct runner *r, uint64_t count) {
@@ -266,7 +272,7 @@ static void in_faults(struct runner *r) {
         r->aftermath_end = trace_of(r)->count + RUN_AFTERMATH_EVENTS;
     } else if (r->give_up && trace_of(r)->count >= r->give_up) {
         r->phase = RUN_CHECK;
-    } else if (now_of(r) >= r->heals && has_events(r, r->spec.events_min)) {
+    } else if (now_of(r) >= r->heals && has_events(r, r->spec.events_min) && !in_scenes(r)) {
         if (r->spec.unprobed)
             r->phase = RUN_CHECK;
         else

@@ -1,0 +1,207 @@
+/* The messages that wait during scenes. They stay in their receivers' queues, in the order in which they came, so the
+ * order of each link is known. A message is ready if its ends are in the group; else it is held for later, or lost. */
+#include <string.h>
+
+#include "base/cbor.h"
+#include "base/hash.h"
+#include "runtime/sim/scenes/parts.h"
+
+#define HELD_MAX 24   /* at one node; if links are lossy, older ones are lost */
+#define FLUSHED_MAX 4 /* at one node */
+#define REVIVED_MAX 3
+
+static const struct fault_model *link_model(const struct sim *s) {
+    return s->config.protocol->model;
+}
+
+static struct queued_event *waiting_at(const struct sim *s, const struct sim_node *n, size_t place) {
+    return queued_event_at(s, n->waiting[place]);
+}
+
+static uint32_t take_out(struct sim_node *n, size_t place) {
+    uint32_t event_id = n->waiting[place];
+    memmove(&n->waiting[place], &n->waiting[place + 1], (--n->waiting_count - place) * sizeof *n->waiting);
+    return event_id;
+}
+
+static void lose_waiting(struct sim *s, struct sim_node *n, size_t place) {
+    struct queued_event *at = waiting_at(s, n, place);
+    faults_log_tally(s->faults, (struct scene_tally){.lost = 1});
+    sim_drop(s, at->from, at->to, QRT_DROP_LOSS, wire_id(queued_event_frame(at)));
+    queued_event_release(s, at, take_out(n, place));
+}
+
+static void release_held(struct sim *s, struct queued_event *at) {
+    at->route = ROUTE_READY;
+    faults_log_tally(s->faults, (struct scene_tally){.late = 1});
+    effective_note(&s->counts, EFFECTIVE_DELAY);
+}
+
+static bool is_between_nodes(const struct queued_event *at) {
+    return at->from < QRT_CLIENT && at->from != at->to;
+}
+
+static bool is_inside(const struct sim *s, const struct queued_event *at) {
+    if (at->from > QRT_CLIENT) return scenes_has(s, at->to) || at->to == s->scenes->asked;
+    return at->from == at->to || (scenes_has(s, at->from) && scenes_has(s, at->to));
+}
+
+/* The copy stands directly after its original, as a first-in first-out link needs it. */
+static void copy_waiting(struct sim *s, struct sim_node *n, size_t place, enum route route) {
+    if (!link_model(s)->tolerates_duplicates || !is_between_nodes(waiting_at(s, n, place))) return;
+    uint32_t copy = queued_event_copy(s, n->waiting[place]);
+    place -= n->waiting_first;
+    sim_wait(n, copy, false);
+    place += n->waiting_first + 1;
+    memmove(&n->waiting[place + 1], &n->waiting[place], (n->waiting_count - 1 - place) * sizeof *n->waiting);
+    n->waiting[place] = copy;
+    queued_event_at(s, copy)->route = (uint8_t)route;
+    s->counts.duplicated++;
+    faults_log_tally(s->faults, (struct scene_tally){.copied = 1});
+    effective_note(&s->counts, EFFECTIVE_DUPLICATE);
+}
+
+static void route_at(struct sim *s, struct sim_node *n) {
+    const struct habits *h = &s->scenes->habits;
+    bool lossy = link_model(s)->tolerates_loss;
+    size_t held = 0;
+    for (size_t i = n->waiting_first; i < n->waiting_count; i++) {
+        struct queued_event *at = waiting_at(s, n, i);
+        if (at->route != ROUTE_NEW) continue;
+        if (is_inside(s, at)) {
+            at->route = ROUTE_READY;
+            if (scenes_chance(s, h->twice)) copy_waiting(s, n, i, scenes_chance(s, 0.5) ? ROUTE_READY : ROUTE_HELD);
+            continue;
+        }
+        if (is_between_nodes(at)) effective_note(&s->counts, lossy ? EFFECTIVE_PARTITION : EFFECTIVE_DELAY);
+        if (!lossy || scenes_chance(s, h->keep)) {
+            at->route = ROUTE_HELD;
+        } else {
+            lose_waiting(s, n, i--);
+        }
+    }
+    for (size_t i = n->waiting_count; lossy && i-- > n->waiting_first;)
+        if (waiting_at(s, n, i)->route == ROUTE_HELD && ++held > HELD_MAX) lose_waiting(s, n, i);
+}
+
+void scenes_route(struct sim *s) {
+    for (uint16_t node = 1; node <= scenes_nodes(s); node++) route_at(s, &s->nodes[node]);
+}
+
+void scenes_regroup(struct sim *s) {
+    faults_log_scene(s->faults, s->scenes->focus, s->scenes->group, s->now);
+    bool flushes = scenes_chance(s, s->scenes->habits.flush);
+    for (uint16_t node = 1; node <= scenes_nodes(s); node++) {
+        struct sim_node *n = &s->nodes[node];
+        size_t flushed = 0;
+        for (size_t i = n->waiting_count; i-- > n->waiting_first;) {
+            struct queued_event *at = waiting_at(s, n, i);
+            if (at->route == ROUTE_READY && !is_inside(s, at))
+                at->route = ROUTE_NEW;
+            else if (at->route == ROUTE_HELD && flushes && is_inside(s, at) && flushed++ < FLUSHED_MAX)
+                release_held(s, at);
+        }
+    }
+}
+
+void scenes_hold(struct sim *s, uint16_t sender, bool copies) {
+    for (uint16_t node = 1; node <= scenes_nodes(s); node++) {
+        struct sim_node *n = &s->nodes[node];
+        for (size_t i = n->waiting_first; i < n->waiting_count && node != sender; i++) {
+            struct queued_event *at = waiting_at(s, n, i);
+            if (at->route != ROUTE_NEW || at->from != sender) continue;
+            if (copies)
+                copy_waiting(s, n, i, ROUTE_HELD);
+            else
+                at->route = ROUTE_HELD;
+        }
+    }
+}
+
+/* 0: the message has no kind. */
+static uint64_t kind_of(const struct queued_event *at) {
+    struct message m;
+    struct bytes kind;
+    if (!wire_decode_unsealed(bytes_of(queued_event_frame(at), at->size), &m)) return 0;
+    return m.kind == WIRE_SCRIPT && cbor_type(m.as.script.data, &kind) ? hash_bytes(kind.data, kind.size, 0) : m.kind;
+}
+
+/* Each kind has the same chance, however many of its messages are held. */
+void scenes_revive(struct sim *s, uint16_t node) {
+    struct random *r = &s->scenes->random;
+    struct sim_node *n = &s->nodes[node];
+    uint64_t key = random_u64(r), chosen = 0, count = 0, wanted = 1 + random_below(r, REVIVED_MAX);
+    for (size_t i = n->waiting_first; i < n->waiting_count; i++) {
+        if (waiting_at(s, n, i)->route != ROUTE_HELD) continue;
+        uint64_t rank = random_mix(key ^ kind_of(waiting_at(s, n, i)));
+        if (rank > chosen) count = 0;
+        if (rank >= chosen) chosen = rank, count++;
+    }
+    for (size_t i = n->waiting_first; i < n->waiting_count && count; i++) {
+        struct queued_event *at = waiting_at(s, n, i);
+        if (at->route != ROUTE_HELD || random_mix(key ^ kind_of(at)) != chosen) continue;
+        if (random_below(r, count--) >= wanted) continue;
+        release_held(s, at);
+        wanted--;
+    }
+}
+
+void scenes_lose(struct sim *s, uint16_t sender) {
+    for (uint16_t node = 1; node <= scenes_nodes(s) && (sender || link_model(s)->tolerates_loss); node++) {
+        struct sim_node *n = &s->nodes[node];
+        for (size_t i = n->waiting_count; i-- > n->waiting_first;) {
+            const struct queued_event *at = waiting_at(s, n, i);
+            if (sender ? at->from == sender : at->route == ROUTE_HELD) lose_waiting(s, n, i);
+        }
+    }
+}
+
+/* A node's messages to itself keep their order in every fault model. */
+static bool keeps_order(const struct sim *s, const struct queued_event *at) {
+    return at->from == at->to || !link_model(s)->tolerates_reorder;
+}
+
+uint32_t scenes_choose(struct sim *s, bool own) {
+    uint32_t chosen = NO_EVENT;
+    uint64_t key = s->scenes->habits.shuffles ? random_u64(&s->scenes->random) : 0, least = UINT64_MAX, count = 0;
+    for (uint16_t node = 1; node <= scenes_nodes(s); node++) {
+        const struct sim_node *n = &s->nodes[node];
+        for (size_t i = n->waiting_first; i < n->waiting_count; i++) {
+            const struct queued_event *at = waiting_at(s, n, i);
+            if (at->route != ROUTE_READY || (own && at->from != at->to)) continue;
+            uint64_t rank = key ? random_mix(key + ++count) : at->sent;
+            if (rank >= least) continue;
+            least = rank;
+            chosen = n->waiting[i];
+        }
+    }
+    return chosen;
+}
+
+/* If the link keeps its order, an earlier message is delivered instead, or lost if it is held and may be. */
+void scenes_deliver(struct sim *s, uint32_t event_id) {
+    const struct queued_event *wanted = queued_event_at(s, event_id);
+    struct sim_node *n = &s->nodes[wanted->to];
+    size_t i = n->waiting_first;
+    bool overtakes = false;
+    for (; n->waiting[i] != event_id; i++) {
+        if (waiting_at(s, n, i)->from != wanted->from) continue;
+        if (!keeps_order(s, wanted))
+            overtakes = true;
+        else if (waiting_at(s, n, i)->route == ROUTE_HELD && link_model(s)->tolerates_loss)
+            lose_waiting(s, n, i--);
+        else
+            break;
+    }
+    s->counts.reordered += overtakes;
+    if (overtakes) effective_note(&s->counts, EFFECTIVE_REORDER);
+    struct queued_event *at = waiting_at(s, n, i);
+    bool overdue = link_model(s)->late_timers && n->host.up && scenes_next_timer(s, at->to) <= s->now;
+    faults_log_tally(s->faults, (struct scene_tally){.overtook = overtakes, .overdue = overdue});
+    s->scenes->actor = at->to;
+    sim_deliver(s, at, take_out(n, i), false);
+}
+
+#undef HELD_MAX
+#undef FLUSHED_MAX
+#undef REVIVED_MAX

@@ -1,0 +1,95 @@
+/* What scenes do to nodes: crashes, and the passing of time.
+ *
+ * Before time passes for one node's timer, another node's timer may be due. That node is then paused, or crashed until
+ * the scene needs it, or its timer fires. The habits choose one of these for each timer. */
+#include "runtime/sim/scenes/parts.h"
+#include "runtime/targets.h"
+
+#define CRASHED_SHARE 0.3 /* of the timers */
+#define STOPPED_SHARE 0.8 /* with the crashed ones */
+
+static void act_on(struct sim *s, uint8_t verb, uint16_t node, uint8_t disk) {
+    struct fault_action a = {.item = UINT32_MAX};
+    a.directive = (struct directive){.verb = verb, .target = FAULT_NODE, .node = node, .disk = disk, .effect = -1};
+    s->counts.faults++;
+    sim_act(s, &a);
+}
+
+static bool is_running(const struct sim_node *n) {
+    return n->host.up && !n->life.paused;
+}
+
+static bool may_crash(const struct sim *s, uint16_t node) {
+    const struct protocol *p = s->config.protocol;
+    if (p->model->crash_recovers && s->config.options.disk == DISK_MEMORY) return false;
+    return targets_may_crash(p, scenes_nodes(s), (uint64_t)s->config.options.seed, node);
+}
+
+bool scenes_crash(struct sim *s, uint16_t node, uint8_t disk) {
+    if (!s->nodes[node].host.up || !may_crash(s, node)) return false;
+    s->scenes->stopped &= ~(UINT64_C(1) << node);
+    act_on(s, FAULT_CRASH, node, disk);
+    if (s->config.protocol->model->crash_recovers)
+        act_on(s, FAULT_RESTART, node, 0);
+    else if (scenes_chance(s, 0.5))
+        scenes_lose(s, node);
+    return true;
+}
+
+bool scenes_wake(struct sim *s, uint16_t node) {
+    if (!(s->scenes->stopped >> node & 1)) return false;
+    s->scenes->stopped &= ~(UINT64_C(1) << node);
+    act_on(s, s->nodes[node].host.up ? FAULT_RESUME : FAULT_RESTART, node, 0);
+    return true;
+}
+
+/* ---- timers ---- */
+
+static struct alarm *first_alarm(const struct sim_node *n) {
+    struct alarm *first = NULL;
+    for (struct alarm *a = n->alarms.alarms; a < n->alarms.alarms + n->alarms.count; a++)
+        if (a->due != ALARM_NEVER && (!first || a->due < first->due)) first = a;
+    return first;
+}
+
+int64_t scenes_next_timer(const struct sim *s, uint16_t node) {
+    const struct alarm *a = first_alarm(&s->nodes[node]);
+    return a ? a->due : ALARM_NEVER;
+}
+
+bool scenes_let_ring(const struct sim *s, const struct sim_node *n, const struct alarm *a) {
+    const struct scenes *c = s->scenes;
+    if (!c) return false;
+    return !s->config.protocol->model->late_timers || (n->host.config.node == c->awaited && a->id + 1 == c->ringing);
+}
+
+/* Keeps a timer from firing, if the habits and the fault model say so. */
+static void stop_before(struct sim *s, uint16_t node, const struct alarm *a) {
+    const struct fault_model *m = s->config.protocol->model;
+    double choice = random_unit_of(random_keyed(s->scenes->habits.key, a->id, 3));
+    bool crashes = choice < CRASHED_SHARE && m->crash_recovers && may_crash(s, node);
+    bool pauses = choice < STOPPED_SHARE && m->tolerates_pause && !model_spares(m, node);
+    if (!crashes && !pauses) return;
+    act_on(s, crashes ? FAULT_CRASH : FAULT_PAUSE, node, QRT_DISK_KEPT);
+    s->scenes->stopped |= UINT64_C(1) << node;
+}
+
+int64_t scenes_await(struct sim *s, uint16_t node) {
+    struct alarm *own = first_alarm(&s->nodes[node]);
+    int64_t first = own->due > s->now ? own->due : s->now, due = first;
+    if (s->config.protocol->model->late_timers) {
+        s->scenes->ringing = own->id + 1;
+        alarm_set(&s->heap, own, due);
+        return due;
+    }
+    for (uint16_t other = 1; other <= scenes_nodes(s); other++) {
+        const struct sim_node *n = &s->nodes[other];
+        const struct alarm *a = other != node && is_running(n) ? first_alarm(n) : NULL;
+        if (a && a->due <= due) stop_before(s, other, a);
+        if (a && is_running(n) && a->due < first) first = a->due;
+    }
+    return first;
+}
+
+#undef CRASHED_SHARE
+#undef STOPPED_SHARE
