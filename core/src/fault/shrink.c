@@ -166,11 +166,30 @@ static bool rule_round_time(struct directive *d) {
     return true;
 }
 
+static bool rule_half_steps(struct directive *d) {
+    if (d->scene.steps < 2) return false;
+    d->scene.steps /= 2;
+    return true;
+}
+
+static bool rule_one_step_less(struct directive *d) {
+    if (d->scene.steps < 2) return false;
+    d->scene.steps--;
+    return true;
+}
+
+static bool rule_half_upsets(struct directive *d) {
+    if (!d->scene.upsets) return false;
+    d->scene.upsets /= 2;
+    return true;
+}
+
 static bool (*const rules[])(struct directive *d) = {
-    rule_once,       rule_fewer,      rule_no_effect,      rule_disk_kept,         rule_disk_unsynced,
-    rule_both_ways,  rule_shorter,    rule_certain,        rule_round_probability, rule_constant_delay,
-    rule_no_drift,   rule_round_time, rule_no_last_moment, rule_no_first_round,    rule_no_first_moment,
-    rule_wait_later, rule_half_count, rule_half_nth,
+    rule_once,          rule_fewer,      rule_no_effect,      rule_disk_kept,         rule_disk_unsynced,
+    rule_both_ways,     rule_shorter,    rule_certain,        rule_round_probability, rule_constant_delay,
+    rule_no_drift,      rule_round_time, rule_no_last_moment, rule_no_first_round,    rule_no_first_moment,
+    rule_wait_later,    rule_half_count, rule_half_nth,       rule_half_upsets,       rule_half_steps,
+    rule_one_step_less,
 };
 #define RULE_COUNT (sizeof rules / sizeof rules[0])
 

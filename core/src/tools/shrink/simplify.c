@@ -6,8 +6,9 @@
 #include "base/text.h"
 #include "guest/server/server.h"
 #include "tools/draw/rpc_run.h"
+#include "tools/shrink/scenes.h"
 
-static void set_number(struct run_spec *spec, const char *name, uint64_t number) {
+void simplify_set_number(struct run_spec *spec, const char *name, uint64_t number) {
     char text[24];
     text_format(text, sizeof text, "%llu", (unsigned long long)number);
     if (spec_get(spec, name)) spec_replace(spec, name, text);
@@ -100,7 +101,7 @@ static bool fewer_nodes(struct run_spec *spec) {
     uint16_t nodes = (uint16_t)(spec->nodes - (spec->nodes > 4 ? 2 : 1));
     if (!plan_fits(spec, (unsigned)nodes + spec->spares)) return false;
     spec->nodes = nodes;
-    set_number(spec, "nodes", nodes > spec->witnesses ? (uint64_t)(nodes - spec->witnesses) : 0);
+    simplify_set_number(spec, "nodes", nodes > spec->witnesses ? (uint64_t)(nodes - spec->witnesses) : 0);
     return true;
 }
 
@@ -167,7 +168,7 @@ static bool begin_sooner(struct run_spec *spec) {
 static bool other_seed(struct run_spec *spec, uint64_t seed) {
     if (spec->seed == seed) return false;
     spec->seed = seed;
-    set_number(spec, "seed", seed);
+    simplify_set_number(spec, "seed", seed);
     return true;
 }
 
@@ -175,12 +176,12 @@ static bool (*const steps[])(struct run_spec *spec) = {one_client,   fewer_clien
                                                        fewer_nodes,  fewer_operations, hasten,
                                                        begin_sooner, shorter_workload, slower_workload};
 
-/* Moves by number: each step with the run's own seed and with others; other seeds alone; each option; each
- * directive. */
+/* Moves by number: each step with the run's own seed and with others; other seeds alone; variations of scenes; each
+ * option; each directive. */
 enum { STEPS = sizeof steps / sizeof *steps, STEP_SEEDS = 40, SEEDS = 200 };
 
 size_t simplify_moves(const struct run_spec *spec) {
-    return STEPS * STEP_SEEDS + SEEDS + spec->options.count + spec->plan.count;
+    return STEPS * STEP_SEEDS + SEEDS + SCENE_VARIATIONS + spec->options.count + spec->plan.count;
 }
 
 size_t simplify_other_seeds(size_t move) {
@@ -201,6 +202,8 @@ bool simplify(struct run_spec *spec, size_t move) {
     move -= STEPS * STEP_SEEDS;
     if (move < SEEDS) return other_seed(spec, move + 1);
     move -= SEEDS;
+    if (move < SCENE_VARIATIONS) return scenes_vary(spec, move);
+    move -= SCENE_VARIATIONS;
     if (move < spec->options.count) return default_setting(spec, move);
     move -= spec->options.count;
     return move < spec->plan.count && sooner(spec, move);

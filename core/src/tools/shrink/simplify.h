@@ -7,6 +7,7 @@
 size_t simplify_moves(const struct run_spec *spec);
 /* False: that move cannot simplify this spec. */
 bool simplify(struct run_spec *spec, size_t move);
+void simplify_set_number(struct run_spec *spec, const char *name, uint64_t number); /* if the run has that option */
 /* Lowers the time limit of a named workload. False: the run has no such limit, or a lower one. */
 bool simplify_time_limit(struct run_spec *spec, int64_t limit);
 /* How many other seeds were tried for the change of that move, with this one. SIZE_MAX: it changes only the seed. */
