@@ -14,7 +14,7 @@ from quorate._marking.exam import read_exam
 from sizes import sized
 
 ASSIGNMENTS = ROOT / "examples/assignments"
-SEEDS = sized(1, 3)
+SEEDS = sized(2, 3)
 
 # The property that each wrong solution loses, and what its feedback says.
 WRONG = {
@@ -67,6 +67,16 @@ def test_the_handout_has_the_limits_of_the_exam(name):
     limits = [f" {exam.run_timeout} s of processor time in one run or {exam.timeout} s in all"]
     limits += [f"`{module}`" for module in exam.forbidden] + [f" {n:,} " for n in exam.evidence.values()]
     assert not [limit for limit in limits if limit not in handout]
+
+
+@pytest.mark.slow
+def test_a_coordinator_that_counts_a_vote_twice_loses_points(tmp_path):
+    folder = ASSIGNMENTS / "two-phase-commit"
+    model = (folder / "solutions/model.py").read_text()
+    wrong = model.replace('sorted({*coordinated["yes"], sender})', '[*coordinated["yes"], sender]')
+    (tmp_path / "commit.py").write_text(wrong)
+    (grade,) = q.mark(tmp_path / "commit.py", folder / "exam.py")
+    assert wrong != model and 0 < grade.points < grade.of
 
 
 @pytest.mark.slow

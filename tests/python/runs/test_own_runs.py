@@ -58,11 +58,11 @@ def few_events(run):
 
 @pytest.mark.slow
 def test_a_class_runs_in_campaigns_and_its_failing_run_is_found_again(tmp_path):
-    result = q.campaign(FirstWins, seeds=12, events=1000, properties=[everybody_knows], save=tmp_path)
+    result = q.campaign(FirstWins, 12, events=1000, draws="0.7", properties=[everybody_knows], save=tmp_path)
     assert result.properties["agreement"] and result.properties["everybody-knows"]
     assert result.properties["no-exception"] == result.properties["progress"] == 0
     # extra properties do not change the runs
-    assert result.hash == q.campaign(FirstWins, seeds=12, events=1000).hash
+    assert result.hash == q.campaign(FirstWins, 12, events=1000, draws="0.7").hash
     late = next(v for v in result.violations if v.properties == ("everybody-knows",))
     assert late.file == f"{tmp_path}/FirstWins-{late.seed}.run.json"
     with q.replay(late.file) as c:

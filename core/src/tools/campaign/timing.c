@@ -43,9 +43,9 @@ json_t *timing_part(const struct timing *t) {
     json_t *scales = json_array();
     for (const struct time_scale *s = t->scales.all; s < t->scales.all + t->scales.count; s++)
         json_array_append_new(scales, json_pack("[I, f]", (json_int_t)s->ns, s->weight));
-    return json_pack("[o, I, I, O, O, O, O, I, b]", scales, (json_int_t)t->scales.links, (json_int_t)t->scales.recovery,
-                     t->piloted.timers, t->piloted.broadcasts, t->timers, t->seeds, (json_int_t)t->longest_fault,
-                     t->clock_read);
+    return json_pack("[o, I, I, O, O, O, O, I, b, I]", scales, (json_int_t)t->scales.links,
+                     (json_int_t)t->scales.recovery, t->piloted.timers, t->piloted.broadcasts, t->timers, t->seeds,
+                     (json_int_t)t->longest_fault, t->clock_read, (json_int_t)t->scales.did);
 }
 
 static bool is_scale(json_int_t ns) {
@@ -54,13 +54,14 @@ static bool is_scale(json_int_t ns) {
 
 bool timing_add(struct timing *t, json_t *part) {
     json_t *list, *piloted, *broadcasts, *timers, *seeds, *count;
-    json_int_t ns, links, recovery, fault;
+    json_int_t ns, links, recovery, fault, did;
     int clock_read;
     const char *scale;
-    if (json_unpack(part, "[o, I, I, o, o, o, o, I, b]", &list, &links, &recovery, &piloted, &broadcasts, &timers,
-                    &seeds, &fault, &clock_read))
+    if (json_unpack(part, "[o, I, I, o, o, o, o, I, b, I]", &list, &links, &recovery, &piloted, &broadcasts, &timers,
+                    &seeds, &fault, &clock_read, &did))
         return false;
-    struct time_scales scales = {.count = json_array_size(list), .links = links, .recovery = recovery};
+    struct time_scales scales = {
+        .count = json_array_size(list), .links = links, .recovery = recovery, .did = (uint64_t)did};
     if (scales.count > TIME_SCALES_MAX || !is_scale(links) || !is_scale(recovery)) return false;
     for (size_t i = 0; i < scales.count; i++) {
         if (json_unpack(json_array_get(list, i), "[I, F]", &ns, &scales.all[i].weight) || !ns || !is_scale(ns))

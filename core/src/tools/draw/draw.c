@@ -22,12 +22,14 @@
 #include "runtime/nemesis.h"
 #include "tools/draw/aim.h"
 #include "tools/draw/corners.h"
+#include "tools/draw/fit.h"
 #include "tools/draw/focus.h"
 #include "tools/draw/narrow.h"
 #include "tools/draw/obey.h"
 #include "tools/draw/pilot.h"
 #include "tools/draw/released.h"
 #include "tools/draw/rpc_run.h"
+#include "tools/draw/scenes.h"
 #include "tools/draw/storm.h"
 #include "tools/run/catch_up.h"
 #include "tools/run/run.h"
@@ -326,6 +328,7 @@ static void draw_plan(struct run_spec *spec, const struct draw_request *request,
     profile.joins = draw_joins(spec, &profile, m);
     struct random stream = random_stream(spec->seed, 0, RANDOM_PLAN);
     plan_draw(&spec->plan, &profile, &stream);
+    if (!request->outside && release_has(request, PART_GENERAL)) fit_crashes_singly(&spec->plan, request->protocol);
     if (!request->outside) obey_crashes(&spec->plan, request->protocol, spec->nodes, spec->election_timeout);
     if (!request->outside) obey_links(&spec->plan, request->protocol);
 }
@@ -798,6 +801,7 @@ static void draw_served(struct run_spec *spec, const struct draw_request *reques
         else
             draw_plan(spec, request, r, o->time_limit > least ? o->time_limit : least, temper);
         narrow_draw(spec, request, o->time_limit);
+        if (release_has(request, PART_GENERAL)) fit_rare_kinds(spec, request->protocol->model, o->time_limit);
         if (!request->outside) spec_fit_crashes(spec, request->protocol);
     }
     spec->seed = seed;
@@ -819,9 +823,10 @@ static void draw_once(struct run_spec *spec, const struct draw_request *request,
     json_t *given;
     snprintf(spec->protocol, sizeof spec->protocol, "%s", request->protocol->name);
     enum temper temper = draw_temper(&r);
-    bool storm = storm_chosen(request, seed), aimed = !storm && aim_chosen(request, seed);
+    bool scenes = scenes_chosen(request, seed), storm = storm_chosen(request, seed);
+    bool aimed = !scenes && !storm && aim_chosen(request, seed);
     uint16_t drawn = draw_nodes(&r, temper, aimed);
-    if (storm) drawn = storm_nodes(source);
+    if (storm || scenes) drawn = storm_nodes(source);
     struct node_list byzantine = protocol_byzantine(request->protocol);
     if (drawn < node_list_last(byzantine)) drawn = node_list_last(byzantine);
     uint16_t spared = node_list_last(request->protocol->model->never_fail);
@@ -838,13 +843,14 @@ static void draw_once(struct run_spec *spec, const struct draw_request *request,
     scale_times(spec, unit_wanted(spec, request, seed, least_unit));
     if (release_has(request, PART_EVEN_RING) && versioned_needs_even_ring(request->protocol, spec->nodes))
         spec_set(spec, "dialect", "xxh3-twice");
-    draw_detector(spec);
+    if (!scenes) draw_detector(spec);
     if (shard_bug_find(request->bug)) spec_set(spec, "shards", "%u", (spec->nodes + 8u) / 3u);
     if (protocol_votes(request->protocol) && !option_wanted(request, "spares", seed) && !spec_get(spec, "shards") &&
         !option_wanted(request, "shards", seed) && !spec->witnesses)
         draw_quorum(spec); /* not with spares, shards or witnesses */
     const char *delay = option_wanted(request, "delay", seed);
     draw_network(spec, &r, temper, request->protocol->model->synchrony, delay && strstr(delay, ".."));
+    if (scenes) scenes_hardware(spec);
     if (*request->bug) spec_set(spec, "bug", "%s", request->bug);
     json_object_foreach(request->options, name, given) spec_replace(spec, name, option_wanted(request, name, seed));
     struct rpc_options served;
@@ -853,6 +859,7 @@ static void draw_once(struct run_spec *spec, const struct draw_request *request,
     draw_workload(spec, request->protocol, &r, duration, temper);
     fit_machine(spec, request->protocol);
     if (storm) duration = storm_load(spec, request, duration);
+    if (scenes) scenes_load(spec, request);
     bool caches = draw_cache_load(spec, bug_wanted(request).caches, duration);
     if (number_of(spec, "shards", 0) > 0 && !strcmp(spec->workload.machine, "kv")) draw_transactions(spec, request);
     struct error ignored; /* the campaign has validated the workload */
@@ -863,6 +870,8 @@ static void draw_once(struct run_spec *spec, const struct draw_request *request,
     if (request->plan) {
         plan_clone(&spec->plan, request->plan);
         plan_end_random(&spec->plan);
+    } else if (scenes) {
+        scenes_draw(spec);
     } else if (aimed && changes && !caches && !spec_get(spec, "shards") && focus_draw(spec, request, duration)) {
         changes = false; /* it has drawn its own */
     } else {
@@ -875,6 +884,7 @@ static void draw_once(struct run_spec *spec, const struct draw_request *request,
         else
             draw_plan(spec, &faults, &r, duration, temper);
         narrow_draw(spec, request, duration);
+        if (release_has(request, PART_GENERAL)) fit_rare_kinds(spec, request->protocol->model, duration);
         if (caches || spec->workload.ttl_ns) draw_cache_faults(spec, request, duration);
     }
     bool reads_given = spec->workload.read_count;

@@ -6,6 +6,7 @@
 #include "base/cbor.h"
 #include "base/timer_log.h"
 #include "cluster/assumption.h"
+#include "fault/aim.h"
 #include "protocol/shared/models.h"
 #include "tools/draw/obey.h"
 #include "tools/draw/released.h"
@@ -134,18 +135,26 @@ static void hear(void *listener, struct bytes frame) {
 struct pilot {
     double events; /* of one node in one unit of time; at least NODE_EVENTS_FREE */
     bool served;   /* a request succeeded */
+    uint64_t did;  /* the bits of step_done.did */
 };
+
+static void see_step(void *did, const struct step_done *step, int64_t now) {
+    (void)now;
+    *(uint64_t *)did |= step->did;
+}
 
 static struct pilot measure(struct runner *r, json_t *broadcasts) {
     struct cluster *c = r->cluster;
     struct condition enough = {CONDITION_EVENTS, 0, (uint64_t)NODE_EVENTS * r->spec.nodes};
     uint64_t first = cluster_trace(c)->count;
+    uint64_t did = (uint64_t)(c->class->leader(c->runtime) != 0) << STEP_LEADER; /* the first starts are not observed */
+    c->class->observe(c->runtime, see_step, &did);
     c->class->overhear(c->runtime, first, hear, &(struct listener){broadcasts});
     c->class->run(c->runtime, UNITS * r->spec.election_timeout, &enough, 0);
     c->class->overhear(c->runtime, first, hear, &(struct listener){broadcasts});
     double units = (double)(cluster_now(c) + 1) / (double)r->spec.election_timeout;
     double events = (double)cluster_trace(c)->count / r->spec.nodes / units;
-    struct pilot pilot = {events > NODE_EVENTS_FREE ? events : NODE_EVENTS_FREE};
+    struct pilot pilot = {events > NODE_EVENTS_FREE ? events : NODE_EVENTS_FREE, .did = did};
     const struct history *h = cluster_history(c);
     for (size_t i = 0; h && i < h->count; i++) pilot.served |= h->operations[i].outcome == HISTORY_OK;
     return pilot;
@@ -195,6 +204,7 @@ static struct time_scales observe(const struct draw_request *request, struct pil
         double cost = pilots[step].events / pilots[0].events;
         double share = cost > COST_CHEAP ? COST_CHEAP / cost : 1;
         bool timed = steps >> step & 1;
+        scales.did |= pilots[step].did;
         if (step > least && (!timed || cost > COST_MAX)) continue;
         /* A protocol that is too slow to answer at the usual scale would leave nothing to check there. */
         if (pilots[step].served && !served && scales.count == 1 && !(steps & 1)) scales.count = 0;
@@ -221,9 +231,9 @@ struct time_scales pilot_scales(const struct draw_request *request, struct pilot
     bool fixed = time_scale_is_fixed(&first, request);
     spec_free(&first);
     if (!stated && (!fixed || needs_settle(request))) return observe(request, log);
-    if (!fixed) run_pilot(request, stated, log); /* for its broadcasts */
+    uint64_t did = fixed ? 0 : run_pilot(request, stated, log).did; /* and its broadcasts */
     int64_t scale = stated ? stated : RUN_TIME_SCALE_NS;
-    return (struct time_scales){{{scale, 1}}, 1, scale, scale};
+    return (struct time_scales){{{scale, 1}}, 1, scale, scale, did};
 }
 
 int64_t pilot_hardware_scale(const struct draw_request *request) {

@@ -10,6 +10,8 @@ bool release_has(const struct draw_request *request, enum draw_part part) {
         [DRAWS_0_6] = (2u << PART_SLOW_SPLITS) - 1, /* all up to that one */
         [DRAWS_0_7] = (2u << PART_MESSAGE_STORMS) - 1,
     };
+    const struct protocol *p = request->protocol;
+    if (part == PART_GENERAL && (!p->user || protocol_is_program(p))) return false;
     return parts[request->draws] >> part & 1;
 }
 

@@ -15,6 +15,7 @@ enum draw_part {
     PART_TIME_SCALES,
     PART_REGISTER_STORMS,
     PART_MESSAGE_STORMS,
+    PART_GENERAL, /* of a class: scenes, and faults that are adapted to it */
 };
 
 bool release_has(const struct draw_request *request, enum draw_part part);

@@ -17,13 +17,16 @@
 #include "cluster/assumption.h"
 #include "fault/traps.h"
 #include "tools/draw/aim.h"
+#include "tools/draw/fit.h"
 #include "tools/draw/released.h"
+#include "tools/draw/scenes.h"
 
 #define OFTEN 1024 /* the count of a fault that repeats until its time is over */
 #define UNITS 20   /* of time: the length of a storm of a user's protocol */
 #define TURN_UNITS 10
 #define DUEL_UNITS 10
-#define CALM_SEEDS 5 /* the first seeds of consensus, which are never storms */
+#define TRIGGERED_REQUESTS 16
+#define RARE_LOAD_SHARE 0.12
 
 struct storm {
     struct run_spec *spec;
@@ -31,13 +34,14 @@ struct storm {
     struct random random;
     int64_t unit, from, until;
     uint16_t pivot; /* the node that is every bridge, and the only one that restarts; 0: any */
+    bool general;   /* PART_GENERAL: a fault that the model rules out is replaced, and not left out */
 };
 
 bool storm_may_come(const struct draw_request *request) {
     const struct fault_model *m = request->protocol->model;
     if (!release_has(request, PART_STORMS) || !aim_allowed(request) || request->protocol->versioned) return false;
     if (request->changes || json_object_get(request->options, "shards")) return false; /* these have their own plans */
-    return !m->synchrony && m->tolerates_reorder;
+    return !m->synchrony && (m->tolerates_reorder || release_has(request, PART_GENERAL));
 }
 
 bool decides_proposals(const struct draw_request *request) {
@@ -46,18 +50,20 @@ bool decides_proposals(const struct draw_request *request) {
     return text_lists(p->judged_by, "consensus") || text_lists(p->judged_by, "replicated-log");
 }
 
-/* Whether a user's protocol decides proposals or is a register, and tolerates all that a storm has. */
+/* Whether a user's protocol decides proposals or is a register, and tolerates what a storm needs. */
 static bool is_consensus(const struct draw_request *request) {
     const struct protocol *p = request->protocol;
     bool is_register = protocol_operations(p) && release_has(request, PART_REGISTER_STORMS);
-    return (decides_proposals(request) || is_register) && p->model->tolerates_partition && aim_all_may_crash(p);
+    bool crashes_fit = aim_all_may_crash(p) || release_has(request, PART_GENERAL);
+    return (decides_proposals(request) || is_register) && p->model->tolerates_partition && crashes_fit;
 }
 
-/* A storm of consensus takes a tenth of the time of another seed, so the others still get half of the time. */
+/* A storm of consensus takes a fraction of the time of a seed with random faults, so it gets most seeds. */
 bool storm_chosen(const struct draw_request *request, uint64_t seed) {
-    if (!storm_may_come(request)) return false;
+    if (!storm_may_come(request) || scenes_chosen(request, seed)) return false;
     if (!request->protocol->user) return seed > RELEASED_SEEDS && seed % 6 == 2;
     if (is_consensus(request)) return seed > CALM_SEEDS && seed % 11;
+    if (release_has(request, PART_GENERAL)) return seed > CALM_SEEDS && seed % 3;
     return seed > RELEASED_SEEDS_OWN && seed % 3 == 0;
 }
 
@@ -89,10 +95,11 @@ static struct directive aimed(struct storm *s, uint8_t verb, const char *moment)
     return d;
 }
 
-/* Leaves out what the fault model does not tolerate. */
-static void add(struct storm *s, const struct directive *d) {
-    if (d->verb == FAULT_CRASH && !aim_all_may_crash(s->protocol)) return;
-    if (!directive_breaks(d, s->protocol->model)) plan_add(&s->spec->plan, d);
+static void add(struct storm *s, const struct directive *wanted) {
+    struct directive d = *wanted;
+    bool fits =
+        s->general ? fit_to_model(&d, s->spec, s->protocol) : d.verb != FAULT_CRASH || aim_all_may_crash(s->protocol);
+    if (fits && !directive_breaks(&d, s->protocol->model)) plan_add(&s->spec->plan, &d);
 }
 
 static struct distribution up_to(const struct storm *s, int64_t tenths_of_unit) {
@@ -214,21 +221,26 @@ static void draw_rivalry(struct storm *s) {
 
 enum pattern { PATTERN_RIVALS, PATTERN_BAD_LINKS, PATTERN_EARLY_RESTARTS, PATTERN_OVERTAKING };
 
-/* Most bugs of protocols that decide proposals need rivals, so these protocols get fewer message storms. */
+/* Most bugs of protocols that decide proposals need rivals, so these protocols get fewer message storms. Overtaking
+ * aims at operations with several phases, as those of a register. */
 static enum pattern pattern_of(const struct draw_request *request, uint64_t seed) {
     static const enum pattern patterns[] = {PATTERN_BAD_LINKS, PATTERN_EARLY_RESTARTS, PATTERN_OVERTAKING,
                                             PATTERN_OVERTAKING};
     const struct protocol *p = request->protocol;
     struct storm s = {.random = random_stream(seed, 71, RANDOM_CONFIG)};
     if (!p->user || protocol_is_program(p) || !release_has(request, PART_MESSAGE_STORMS)) return PATTERN_RIVALS;
-    if (seed <= RELEASED_SEEDS_OWN || !chance(&s, decides_proposals(request) ? 0.2 : 0.75)) return PATTERN_RIVALS;
+    bool general = release_has(request, PART_GENERAL);
+    if (seed <= RELEASED_SEEDS_OWN && !general) return PATTERN_RIVALS;
+    double consensus = general && !p->model->tolerates_reorder ? 0.5 : 0.2; /* splits would hide its slow links */
+    if (!chance(&s, decides_proposals(request) ? consensus : 0.75)) return PATTERN_RIVALS;
+    if (general && !protocol_operations(p) && chance(&s, 0.3)) return PATTERN_BAD_LINKS;
     return PICK(&s, patterns);
 }
 
 static void draw_bad_links(struct storm *s) {
     struct directive loss = lasting(s, FAULT_LOSS, FAULT_DURING), reorder = lasting(s, FAULT_REORDER, FAULT_DURING);
     loss.probability = 0.2;
-    reorder.probability = 0.5;
+    reorder.probability = s->general ? 0.25 : 0.5; /* a late message does harm if others are prompt */
     reorder.delay = up_to(s, random_between(&s->random, 2, 15));
     if (chance(s, 0.5)) add(s, &loss);
     add(s, &reorder);
@@ -273,9 +285,29 @@ static void add_heal(struct storm *s) {
     plan_add(&s->spec->plan, &(struct directive){.verb = FAULT_HEAL, .timing = FAULT_AT, .at = s->until, .effect = -1});
 }
 
+/* The node that has just been heard restarts, so its answer outlives what it remembers. */
+static void draw_peer_restarts(struct storm *s) {
+    static const char *const triggers[] = {"receive:~", "first-decision", "broadcast", "rare"};
+    struct directive d = aimed(s, FAULT_CRASH, PICK(s, triggers));
+    d.peer = true;
+    d.probability = 0.4;
+    d.hold = FAULT_AT_ONCE;
+    add(s, &d);
+}
+
+/* A request meets a node in a state that lasts too briefly for the load to hit it. */
+static void draw_requests(struct storm *s) {
+    static const char *const triggers[] = {"leader", "leader", "broadcast", "start", "role", "rare"};
+    struct directive d = aimed(s, FAULT_PROPOSE, PICK(s, triggers));
+    d.count = TRIGGERED_REQUESTS;
+    d.probability = 0.6;
+    d.draw = -1;
+    add(s, &d);
+}
+
 static void draw_faults(struct storm *s) {
     static const char *const answers[] = {"stored", "stored", "send:~", "send:~", "receive:~", "rare"};
-    if (s->spec->seed % 7 == 0)
+    if (s->general ? chance(s, 0.3) : s->spec->seed % 7 == 0)
         draw_duels(s);
     else
         draw_rivalry(s);
@@ -284,11 +316,13 @@ static void draw_faults(struct storm *s) {
     if (chance(s, 0.7)) draw_copies(s);
     if (chance(s, 0.4)) draw_gaps(s, FAULT_POSTPONE);
     if (chance(s, 0.25)) draw_gaps(s, FAULT_LOSE);
+    if (s->general && chance(s, 0.2)) draw_peer_restarts(s);
 }
 
 static struct storm storm_of(struct run_spec *spec, const struct draw_request *request, uint64_t seed,
                              uint64_t stream) {
-    return (struct storm){spec, request->protocol, random_stream(seed, stream, RANDOM_CONFIG), spec->election_timeout};
+    return (struct storm){spec, request->protocol, random_stream(seed, stream, RANDOM_CONFIG), spec->election_timeout,
+                          .general = release_has(request, PART_GENERAL)};
 }
 
 /* Few nodes, so that quorums overlap in one. An even number shows a wrong majority. */
@@ -308,6 +342,10 @@ int64_t storm_load(struct run_spec *spec, const struct draw_request *request, in
     w->retry_ns = tenths(&s, 3, 20);
     w->timeout_ns = tenths(&s, 10, 40);
     w->value_size = 8;
+    if (s.general && chance(&s, RARE_LOAD_SHARE)) { /* a next request would repair what a fault has left half done */
+        w->clients = 1;
+        w->think_ns = tenths(&s, 10, 80);
+    }
     if (pattern_of(request, spec->seed) == PATTERN_RIVALS) return UNITS * s.unit;
     /* Operations take several attempts. Those that time out or wait in a queue show nothing. */
     w->think_ns *= 2;
@@ -326,6 +364,9 @@ void storm_draw(struct run_spec *spec, const struct draw_request *request, int64
     case PATTERN_EARLY_RESTARTS: draw_early_restarts(&s); break;
     case PATTERN_OVERTAKING: draw_overtaking(&s, request->broadcasts); break;
     }
+    if (s.general && !request->workload && spec->workload.clients && chance(&s, 0.3)) draw_requests(&s);
+    bool crashes_once = s.general && !s.protocol->model->crash_recovers; /* so most storms use that one crash */
+    if (crashes_once && chance(&s, 0.7)) draw_restarts(&s, "send");
     add_heal(&s);
 }
 

@@ -1,7 +1,9 @@
 /* See time_scale.h. */
 #include "tools/draw/time_scale.h"
 
+#include "tools/draw/fit.h"
 #include "tools/draw/pilot.h"
+#include "tools/draw/released.h"
 #include "tools/draw/rpc_run.h"
 
 #define STREAM 70
@@ -182,6 +184,7 @@ void time_scale_draw(struct run_spec *spec, const struct draw_request *request, 
         int64_t scale = time_scale_sample(request->scales, seed, limit ? limit : INT64_MAX);
         double factor = factor_to(spec, scale), links = factor_to(spec, least_of(scale, request->scales->links));
         if (limit && factor != 1) fit_time_limit(spec, unscaled, limit, factor);
+        if (release_has(request, PART_GENERAL)) fit_to_steps(spec, request->scales->did);
         time_scale_apply(spec, request, scale);
         if (links > 1) slow_down_links(spec, request, links);
     }

@@ -20,6 +20,7 @@ struct time_scales {
     size_t count;           /* 0: nothing is scaled */
     int64_t links;          /* ns: the largest scale for the usual delay of links, which the fastest timer must bear */
     int64_t recovery;       /* ns */
+    uint64_t did;           /* what nodes did in the pilot runs: the bits of step_done.did */
 };
 
 /* The scale of a seed whose faults must end within limit_ns. */

@@ -15,6 +15,7 @@
 /* The first seeds draw what they drew in earlier releases, because tests and lessons name them. */
 #define RELEASED_SEEDS 100
 #define RELEASED_SEEDS_OWN 30            /* of a user's protocol, whose campaigns are shorter */
+#define CALM_SEEDS 5                     /* those of them that are neither storms nor scenes */
 #define CAMPAIGN_FIELDS "nodes seed bug" /* options of a cluster that a campaign sets from its own fields */
 
 /* What a search has found at run_spec.decided_by. */

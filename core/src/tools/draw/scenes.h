@@ -1,0 +1,10 @@
+/* Seeds whose plan is a row of scenes (runtime/sim/scenes/scenes.h). */
+#pragma once
+
+#include "tools/run/spec.h"
+
+bool scenes_may_come(const struct draw_request *request); /* in any seed */
+bool scenes_chosen(const struct draw_request *request, uint64_t seed);
+void scenes_hardware(struct run_spec *spec);                                 /* before the request's options are set */
+void scenes_load(struct run_spec *spec, const struct draw_request *request); /* before its workload is */
+void scenes_draw(struct run_spec *spec);
