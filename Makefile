@@ -11,6 +11,7 @@
 # make lessons    runs the notebooks of examples/course, and stores their outputs
 # make bench      the simulator's speed, in a build that is optimised like a wheel
 # make bench-peers  that build beside etcd's Raft, SimPy, Stateright and porcupine; `make bench-build` only builds them
+# make bench-bugs   how soon the campaigns of that build find bugs; BUGS="papers tuning" selects some
 # make wheels     wheels for Linux, Windows and macOS, and an sdist, in dist/; `make wheel` builds only the first
 # make test-wine | test-source   the Windows wheel under Wine; an installation from the sources in a bare Debian
 # make lint | format | sanitize | tsan | fuzz | hostile | rock | clean
@@ -54,7 +55,7 @@ PACKAGES = PYTHON="$(PYTHON)" bash .ci/install-packages
 
 .PHONY: demo build quick test test-all test-long test-c test-python test-lua coverage play site lessons bench hostile lint \
   format sanitize tsan fuzz wheel wheels test-wine test-source rock clean system python libraries c browser-tools always \
-  bench-build bench-peers lite test-lite
+  bench-build bench-peers bench-bugs lite test-lite
 
 # pip uses one processor at most, so it works beside the compiler.
 build: $(configured)
@@ -239,6 +240,18 @@ bench-build: $(BENCH)/site $(BESIDE:%=$(BENCH)/commits/%/site)
 
 bench-peers: bench-build
 	@$(optimised_python) $(PEERS)/compare.py $(BENCH) $(ROWS) $(BESIDE:%=--beside %) $(ROUNDS:%=--rounds %)
+
+# --- Bugs -------------------------------------------------------------------------------------------------------
+
+QUORATE_PROTOCOLS ?= $(QUORATE_DATA)/..
+
+$(BENCH)/libraries/pysyncobj-%: | $(STAMPS)/venv
+	@$(STAGE) "PySyncObj $*" $(INSTALL) --target $@ pysyncobj==$*
+
+bench-bugs: $(BENCH)/site $(BENCH)/libraries/pysyncobj-0.3.11 $(BENCH)/libraries/pysyncobj-0.3.17
+	@QUORATE_PROTOCOLS="$(call absolute,$(QUORATE_PROTOCOLS))" QUORATE_LIBRARIES="$(call absolute,$(BENCH))/libraries" \
+	  $(optimised_python) bench/bugs/compare.py $(BENCH)/bugs-0.7.jsonl $(BUGS) --jobs $(JOBS)
+	@[[ -n "$(BUGS)" ]] || QUORATE_PROTOCOLS="$(call absolute,$(QUORATE_PROTOCOLS))" $(optimised_python) bench/bugs/shrink.py
 
 # --- Style ----------------------------------------------------------------------------------------------------
 
