@@ -72,7 +72,8 @@ bool fit_to_model(struct directive *d, const struct run_spec *spec, const struct
 }
 
 void fit_crashes_singly(struct plan *plan, const struct protocol *p) {
-    for (struct directive *d = plan->directives; d < plan->directives + plan->count && !aim_all_may_crash(p); d++) {
+    for (struct directive *d = plan->directives; d && d < plan->directives + plan->count && !aim_all_may_crash(p);
+         d++) {
         if (d->verb != FAULT_CRASH) continue;
         if (d->target == FAULT_ALL || d->target == FAULT_MAJORITY || d->target == FAULT_MINORITY)
             d->target = FAULT_RANDOM;
@@ -118,7 +119,7 @@ static void fit_trigger(char trigger[FAULT_MOMENT_MAX], uint64_t did, struct ran
 void fit_to_steps(struct run_spec *spec, uint64_t did) {
     struct random r = random_stream(spec->seed, STREAM, RANDOM_CONFIG);
     bool leads = did >> STEP_LEADER & 1, stands = did >> STEP_CANDIDATE & 1;
-    for (struct directive *d = spec->plan.directives; did && d < spec->plan.directives + spec->plan.count; d++) {
+    for (struct directive *d = spec->plan.directives; did && d && d < spec->plan.directives + spec->plan.count; d++) {
         if (d->target == FAULT_LEADER && !leads) d->target = FAULT_RANDOM;
         if ((d->shape == FAULT_SOLO && !leads) || (d->shape == FAULT_RUNNER && !stands)) d->shape = FAULT_ONE;
         for (size_t i = 0; i < d->moment_count && !directive_is_trap(d); i++) fit_trigger(d->on[i], did, &r);

@@ -69,7 +69,7 @@ int64_t run_settle(const struct protocol *p) {
 static bool adds_plan_by_call(const struct run_spec *spec, const struct protocol *own) {
     const struct protocol *p = own ? own : protocol_find(spec->protocol);
     if (!spec->whole_plan || !p || protocol_is_program(p)) return false;
-    for (const struct directive *d = spec->plan.directives; d < spec->plan.directives + spec->plan.count; d++)
+    for (const struct directive *d = spec->plan.directives; d && d < spec->plan.directives + spec->plan.count; d++)
         if (d->message || (verb_scope(d->verb) == SCOPE_ORDER && !d->moment_count)) return false;
     return plan_hits_first_sends(&spec->plan);
 }

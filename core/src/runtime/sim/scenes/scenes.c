@@ -169,8 +169,8 @@ void scenes_end(struct sim *s) {
     faults_log_scene(s->faults, 0, 0, s->now);
     free(s->scenes);
     s->scenes = NULL;
-    for (struct sim_client *c = s->clients; c < s->clients + s->client_count; c++)
-        for (struct alarm *a = c->alarms.alarms; a < c->alarms.alarms + c->alarms.count; a++)
+    for (struct sim_client *c = s->clients; c && c < s->clients + s->client_count; c++)
+        for (struct alarm *a = c->alarms.alarms; a && a < c->alarms.alarms + c->alarms.count; a++)
             if (a->due != ALARM_NEVER && a->queued == ALARM_NEVER) alarm_set(&s->heap, a, s->now);
     if (faults_end_scene(s->faults, s->now)) sim_faults_changed(s);
 }
@@ -180,7 +180,7 @@ void scenes_end(struct sim *s) {
 /* When the last message in flight arrives, or the last write is durable; -1: nothing is in flight. */
 static int64_t settles_at(const struct sim *s) {
     int64_t last = -1;
-    for (const struct heap_key *key = s->heap.keys; key < s->heap.keys + s->heap.count; key++) {
+    for (const struct heap_key *key = s->heap.keys; key && key < s->heap.keys + s->heap.count; key++) {
         uint8_t type = queued_event_at(s, heap_slot(*key))->type;
         if ((type == QUEUED_FRAME || type == QUEUED_FLUSH) && key->time > last) last = key->time;
     }
