@@ -90,6 +90,8 @@ void faults_log_exit(struct faults *f, uint16_t node, int code, int64_t now) {
     if (record != FAULT_LOG_MAX) f->log.records[record].exit_code = code;
 }
 
+_Static_assert(SCENE_NODES_MAX <= FAULT_LOG_NODES, "a record has the whole group of a scene");
+
 void faults_log_scene(struct faults *f, uint16_t focus, uint64_t group, int64_t now) {
     struct directive d = {.verb = FAULT_SCENE, .node = focus};
     if (f->scene_record) f->log.records[f->scene_record - 1].until = now;

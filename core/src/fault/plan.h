@@ -90,7 +90,7 @@ enum fault_verb {
     FAULT_PROPOSE = 36, /* node, value; those of group 1 vote no */
     FAULT_SCENE = 37,   /* node, group 1, scene: steps that the simulator chooses (runtime/sim/scenes/) */
 };
-#define SCENE_NODES_MAX 63
+#define SCENE_NODES_MAX 31  /* the log of faults keeps the groups of so many nodes */
 #define FAULT_VALUE_MAX 64  /* bytes */
 #define FAULT_WHOLE 1000000 /* faults_strain at its worst */
 static inline bool fault_strains(uint8_t verb) {

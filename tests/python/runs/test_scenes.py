@@ -203,6 +203,15 @@ def test_jobs_do_not_change_scenes():
     assert one.ok and one.hash == two.hash
 
 
+def test_the_largest_cluster_of_scenes_lists_its_last_node():
+    plan = q.Plan().at(0, "scene", node=1, others=[31])
+    with q.Cluster(Greets, nodes=31, plan=plan) as c:
+        c.run(1)
+        assert "scene n1 with n31" in str(c.faults())
+    with pytest.raises(q.QuorateError, match="at most 31 nodes"):
+        q.Cluster(Greets, nodes=32, plan=plan)
+
+
 def test_a_scene_needs_a_custom_protocol():
     with pytest.raises(q.QuorateError, match="'scene' needs a custom protocol"):
         q.Cluster("raft", nodes=3, plan=scenes(1))
