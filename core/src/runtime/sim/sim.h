@@ -121,7 +121,7 @@ struct sim {
     int64_t now;
     bool costly;           /* messages cost the nodes time (work.c) */
     bool aiming;           /* aimed faults wait, so steps are watched (aim.c) */
-    struct watch *watch;   /* of the step under way; NULL: it is not watched */
+    struct watch *watch;   /* of the current step; NULL: it is not watched */
     bool held;             /* messages and timers wait for the steps of an order (order.c) */
     bool by_hand;          /* a call has begun that hold (by_hand.c) */
     struct scenes *scenes; /* which choose those steps (scenes/scenes.h); NULL: no scene runs */

@@ -27,9 +27,9 @@ struct follower {
     const struct step *path;
     size_t count, taken;
     size_t lap;                                /* the last steps of the path, which repeat for ever */
-    bool counts;                               /* the search knows which copies of a message are under way */
+    bool counts;                               /* the search knows which copies of a message are in flight */
     bool paused[EXPLORE_NODES_MAX + 1];        /* by node */
-    int32_t draw;                              /* of the step under way, as in a directive */
+    int32_t draw;                              /* of the current step, as in a directive */
     bool damages;                              /* the path has a crash with a bad sector */
     bool rests;                                /* the path ends in a state at rest, in which the nodes owe something */
     bool retried;                              /* a proposal was refused, and is made again */
