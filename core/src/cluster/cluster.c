@@ -354,7 +354,7 @@ struct cluster *cluster_fork(struct cluster *c, struct error *e) {
     f->report = f->text = f->timed = (struct buffer){0};
     buffer_append(&f->timed, c->timed.data, c->timed.size);
     judged_clone(&f->judged, &c->judged);
-    f->tally = (struct history_tally){.from = c->tally.from, .all.gap = c->tally.all.gap, .load = c->tally.load};
+    tally_clone(&f->tally, &c->tally);
     f->census = c->census ? mem_copy(c->census, sizeof *c->census) : NULL;
     if (c->work.before) f->work.before = mem_copy(c->work.before, (c->work.count + 1u) * sizeof *c->work.before);
     specified_attach(f, c);

@@ -26,17 +26,17 @@ static int64_t due_at(const struct history_operation *op) {
 
 /* What t->tried is at `time`, if nothing ends before, and the oldest open operation was due at `due`. When a load
  * begins, and after a failure, its clients wait for sessions. Their operations are due then, but not yet in the history. */
-static int64_t tried_by(const struct history_tally *t, const struct history *h, int64_t due, int64_t time) {
+static int64_t tried_by(const struct history_tally *t, int64_t waiting_ns, int64_t due, int64_t time) {
     int64_t since = later_of(t->tried_at, t->from), open = earlier_of(later_of(since, due), time);
     bool served = t->load.idles && t->last_was_ok && t->last > t->load.since;
-    int64_t waited = served ? 0 : earlier_of(h->waiting_ns, open) - later_of(since, t->load.since);
+    int64_t waited = served ? 0 : earlier_of(waiting_ns, open) - later_of(since, t->load.since);
     return t->tried + later_of(waited, 0) + time - open;
 }
 
 static int64_t tried_by_now(const struct history_tally *t, const struct history *h, int64_t now) {
     int64_t due = INT64_MAX;
     for (size_t i = 0; i < t->open_count; i++) due = earlier_of(due, due_at(&h->operations[t->open[i]]));
-    return tried_by(t, h, due, now);
+    return tried_by(t, h->waiting_ns, due, now);
 }
 
 static void served_end(struct served *s, const struct history_operation *op, const struct history_tally *t) {
@@ -81,7 +81,7 @@ static void count_ended(struct history_tally *t, const struct history *h) {
             continue;
         }
         if (history_ended(op) != INT64_MAX) {
-            t->tried = tried_by(t, h, due[i], history_ended(op));
+            t->tried = tried_by(t, op->waiting_ns, due[i], history_ended(op));
             t->last = later_of(t->last, history_ended(op));
             t->tried_at = later_of(t->tried_at, t->last);
             t->last_was_ok = ending_of(op) == ENDING_OK;
@@ -106,6 +106,13 @@ void tally_begin_load(struct history_tally *t, const struct history *h, int64_t 
     t->tried = tried_by_now(t, h, now);
     t->tried_at = now;
     t->load = (struct tally_load){now, h->count + h->dropped.count + h->unsent_count, idles};
+}
+
+void tally_clone(struct history_tally *to, const struct history_tally *from) {
+    *to = *from;
+    to->open = mem_copy_array(from->open, from->open_count, &to->open_capacity, sizeof *from->open);
+    ranked_clone(&to->all.latencies, &from->all.latencies);
+    for (size_t i = 0; i <= HISTORY_LAST; i++) ranked_clone(&to->of[i].latencies, &from->of[i].latencies);
 }
 
 void tally_free(struct history_tally *t) {

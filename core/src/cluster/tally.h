@@ -32,6 +32,7 @@ struct history_tally {
 
 void tally_look(struct history_tally *t, const struct history *h); /* always at the same history */
 void tally_begin_load(struct history_tally *t, const struct history *h, int64_t now, bool idles);
+void tally_clone(struct history_tally *to, const struct history_tally *from);
 void tally_free(struct history_tally *t);
 
 /* These are as of the last look, and negative if they are undefined. s is part of t. */

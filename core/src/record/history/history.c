@@ -232,6 +232,7 @@ void history_return(struct history *h, size_t number, enum history_outcome outco
     uint64_t order = h->order++;
     op->outcome = (uint8_t)outcome;
     op->status = status;
+    op->waiting_ns = h->waiting_ns;
     op->result = value_keep(h, op, HISTORY_RESULT, result);
     if (outcome == HISTORY_OK || outcome == HISTORY_FAILED) {
         op->return_ns = time_ns;

@@ -77,6 +77,7 @@ struct history_operation {
     int64_t invoke_ns, return_ns;        /* INT64_MAX: open to the end */
     int64_t late_ns;                     /* how long after its scheduled time the busy client began it */
     int64_t waited_ns;                   /* how long the client waited before an unknown outcome; 0: not known */
+    int64_t waiting_ns;                  /* history.waiting_ns when it ended */
     uint64_t invoke_order, return_order; /* positions in the file or run; UINT64_MAX: open */
     struct bytes key;                    /* empty for a plain register */
     struct bytes value;                  /* argument: value put, written, appended, or cas's new value */
