@@ -83,6 +83,7 @@ struct runner *runner_new_with(struct run_spec *spec, const struct protocol *own
     struct runner *r = mem_zero(1, sizeof *r);
     if (own && (spec->until || spec->decided_by)) spec_replace(spec, "workload", "none"); /* a search has no clients */
     r->spec = *spec;
+    r->spec.workload.patience = false; /* a run file always has the workload's own time */
     r->own = own;
     r->asks = RUN_ASKS_PROPERTIES;
     r->began = stopwatch_ns();
