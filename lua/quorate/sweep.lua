@@ -185,7 +185,8 @@ function sweep.run(given, progress)
       local done, why, what = cluster.finish(run)
       local values = {}
       for i, one in ipairs(done and own or {}) do
-         values[i] = functions[one](run) or 0 / 0
+         local value = functions[one](run)
+         values[i] = value == true and 1 or value == false and 0 or value or 0 / 0
       end
       return done and values, why, what
    end
