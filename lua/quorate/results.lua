@@ -9,7 +9,7 @@ local kinds = {}
 --- A result's data: without private fields and handles, and with a null for each number that is not finite.
 local function json_of(value)
    if type(value) == "string" then
-      return core.json_encode(utf8.len(value) and value or core.shown(value), true)
+      return core.json_encode(utf8.len(value) and value or core.shown((value:gsub("\0", "\\u0000"))), true)
    elseif type(value) == "boolean" or type(value) == "number" and math.abs(value + 0.0) < math.huge then
       return core.json_encode(value, true)
    elseif type(value) ~= "table" then
@@ -154,7 +154,7 @@ end
 
 results.kind "committed".data = function(report)
    local shown = arguments.copy(report)
-   shown.answer = core.shown(report.answer) -- which may be any bytes
+   shown.answer = core.shown((report.answer:gsub("\0", "\\u0000"))) -- which may be any bytes
    return shown
 end
 
