@@ -49,6 +49,8 @@ static uint16_t node_shown_as(struct cluster *c, const char *role, uint8_t verb)
 }
 
 static const char *advice_on_roles(const struct cluster *c) {
+    if (face_of(c->config.protocol)->transacts && !c->checkers)
+        return "; with check=false, the roles in a transaction are forgotten when it ends";
     if (face_of(c->config.protocol)->transacts) return "; by default, the first participant coordinates a transaction";
     return cluster_has_leaders(c) ? "; 'leader' and 'follower' work too" : "";
 }
