@@ -1,4 +1,5 @@
 /* The simulator's part of a node's life cycle (runtime/life.h). */
+#include "base/check.h"
 #include "base/revision.h"
 #include "guest/process/limits_met.h"
 #include "runtime/sim/call_log.h"
@@ -135,11 +136,25 @@ void sim_node_attach(struct sim *s, struct sim_node *n) {
     n->life.host = &n->host;
     n->life.counts = &s->counts;
     n->life.means = &means;
-    n->watched = s->config.watch_step;
+    n->watched = s->config.watch_step || s->checks_invariants;
+}
+
+static void check_invariants(const struct sim *s, const struct host *h) {
+    struct error broken;
+    for (const struct instance *in = h->instances; h->up && in < h->instances + h->instance_count; in++) {
+        if (in->protocol->invariants(in->state, &broken)) continue;
+        char fact[ERROR_TEXT_MAX];
+        text_format(fact, sizeof fact, "%s, seed %llu, n%u, event %llu: %s", in->protocol->name,
+                    (unsigned long long)s->config.options.seed, h->config.node, (unsigned long long)s->trace.count,
+                    broken.text);
+        check_failed(fact, __FILE__, __LINE__);
+    }
 }
 
 void sim_node_show(const struct sim_node *n) {
     const struct sim *s = n->host.runtime;
+    if (s->checks_invariants) check_invariants(s, &n->host);
+    if (!s->config.watch_step) return;
     struct step_seen seen = {.node = n->host.config.node,
                              .state = n->host.up ? n->host.instances->state : NULL,
                              .paused = n->host.up && n->life.paused,

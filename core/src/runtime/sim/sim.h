@@ -150,6 +150,7 @@ struct sim {
     uint16_t named_leader;         /* by their command `leader`, while the faults that waited for it act; else 0 */
     struct rpc_own_test *own_test; /* of their workload test; else NULL */
     uint64_t harms;                /* faults so far, without their ends */
+    bool checks_invariants;        /* of built-in protocols, after each step; only for Quorate's own tests */
     bool overtakes;                /* links do not keep the order of messages */
     struct link *links;            /* see sim_link */
     size_t link_count, link_capacity;
