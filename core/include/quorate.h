@@ -1208,6 +1208,8 @@ QRT_API const char *qrt_marks(const char *grades_json);
 
 /* The text of a run file for one seed of a campaign, for qrt_cluster_replay. Thread-local. */
 QRT_API const char *qrt_campaign_run_file(const char *spec_json, uint64_t seed);
+/* The same for a campaign that you have made, which may have your own code. */
+QRT_API const char *qrt_campaign_seed_file(qrt_campaign *c, uint64_t seed);
 /* Makes a cluster that repeats the run of a run file (versions, options, profile, workload, plan, seed, hash).
  * qrt_cluster_replay_run takes it to its end, and leaves the cluster there for inspection. */
 QRT_API qrt_status qrt_cluster_replay(qrt_cluster **out, const char *run_json);

@@ -210,7 +210,13 @@ function campaign.for_command(path)
 end
 
 function campaign.run_file(given, seed)
-   return core.campaign_run_file((spec_of(given)), seed)
+   local spec, own = prepare(given)
+   if not own then
+      return core.campaign_run_file(spec, seed)
+   end
+   spec.save = nil
+   local made <close>, message, name = start(spec, own)
+   return results.through(function() return made:_seed_file(seed) end, made, message, name)
 end
 
 function campaign.bench(benchmark)

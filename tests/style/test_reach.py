@@ -21,7 +21,7 @@ NOT_REACHED = {
         "qrt_abi_version": BUILT_WITH,
         "qrt_ctx_mono": "qrt_ctx_now, in seconds",
         "qrt_ctx_reject": "bindings/python/steps.c calls it",
-        "qrt_cluster_size": "the status has the nodes",
+        "qrt_campaign_seed_file": "only Lua has a public run_file",
         "qrt_maglev_fill": "of offsets and skips, which follow from names: qrt_maglev_weighted",
         "qrt_maglev_names": "qrt_maglev_weighted, with equal weights",
         "qrt_explore": "qrt_explore_script, with a watcher",

@@ -171,6 +171,14 @@ QRT_API const char *qrt_campaign_run_file(const char *spec_json, uint64_t seed) 
     return buffer_text(&text);
 }
 
+QRT_API const char *qrt_campaign_seed_file(qrt_campaign *c, uint64_t seed) {
+    ENTER_OR_NULL(c);
+    buffer_clear(&text);
+    campaign_prepare(c->campaign);
+    campaign_seed_file(c->campaign, seed, &text);
+    return handle_text(&c->handle, buffer_text(&text));
+}
+
 QRT_API const char *qrt_marks(const char *grades_json) {
     struct error e = {0};
     buffer_clear(&text);

@@ -843,6 +843,13 @@ qrt_status campaign_draw(struct bytes text, const struct protocol *own, uint64_t
     return s;
 }
 
+void campaign_seed_file(const struct campaign *c, uint64_t seed, struct buffer *out) {
+    struct run_spec spec;
+    spec_draw(&spec, &c->asked.request, seed);
+    spec_print(&spec, 0, NULL, out);
+    spec_free(&spec);
+}
+
 qrt_status campaign_run_file(struct bytes text, uint64_t seed, struct buffer *out, struct error *e) {
     struct run_spec spec;
     if (campaign_draw(text, NULL, seed, &spec, e)) return e->status;

@@ -44,6 +44,7 @@ qrt_verdict campaign_verdict(const struct campaign *c); /* the worst of its seed
 const qrt_campaign_row *campaign_rows(const struct campaign *c, size_t *count);
 /* The run file of one seed of such a campaign, without running it. */
 qrt_status campaign_run_file(struct bytes spec_json, uint64_t seed, struct buffer *out, struct error *e);
+void campaign_seed_file(const struct campaign *c, uint64_t seed, struct buffer *out);
 
 /* What one seed of such a campaign runs. own: a script's protocol, or NULL for the one that the spec names. */
 qrt_status campaign_draw(struct bytes spec_json, const struct protocol *own, uint64_t seed, struct run_spec *spec,
