@@ -160,7 +160,8 @@ QRT_API void qrt_cluster_free(qrt_cluster **c);
 /* Simulated clusters only: an independent copy of the whole running cluster, as it is between two events. */
 QRT_API qrt_status qrt_cluster_fork(qrt_cluster *c, qrt_cluster **out);
 /* Sets c to the present state of its fork `to`: time, clients, tickets and trace too. The fork does not change.
- * No ticket is used twice, but the id of a client is. QRT_EINVAL: neither of the two is a fork of the other. */
+ * No ticket is used twice, but the id of a client is. QRT_EINVAL: the two do not descend from one cluster, and
+ * their options differ. */
 QRT_API qrt_status qrt_cluster_rollback(qrt_cluster *c, qrt_cluster *to);
 
 /* The cluster's status:
@@ -192,6 +193,7 @@ QRT_API qrt_status qrt_cluster_size(qrt_cluster *c, uint16_t *nodes);
  *   "settled" (there is a leader that commits, and no change of leader or members is under way), "replicated"
  *   (also, all voters are up, each shard has all its replicas, and reachable replicas have the committed data),
  *   "replicated on 4" (also, node 4 has its share),
+ *   "loaded" (the clients of loads are done; other clients are idle, or have had the option `timeout` since),
  *   "violated" (a property is; linearizability is judged by qrt_cluster_check alone), "violated >= 2" (at least two)
  * The time is virtual if the cluster is simulated. QRT_ETIMEOUT: the time passed first; the error says why that may be.
  * It does not return for the questions of repair=ask: use qrt_cluster_run for these. */
@@ -206,9 +208,15 @@ QRT_API int64_t qrt_cluster_step(qrt_cluster *c, int64_t count);
 /* How long a call of that handle works before it returns QRT_MORE. 0: it returns as soon as it can; negative: the
  * default of 20 ms. For event loops, which must not wait long. */
 QRT_API qrt_status qrt_slice(void *handle, int64_t ns);
+/* Call it just before a call that runs a simulated cluster in slices. That call also returns QRT_MORE when the virtual
+ * time is end_ns. So tasks that share the cluster can take turns in the same order in every run. */
+QRT_API qrt_status qrt_cluster_turn(qrt_cluster *c, int64_t end_ns);
 
 /* The id of the present leader. QRT_ENOLEADER: there is no leader; the error says why. */
 QRT_API qrt_status qrt_cluster_leader(qrt_cluster *c, uint16_t *node);
+/* Runs in slices until a node leads that is not `other_than`, which may be 0. If the time comes first: QRT_ENOLEADER,
+ * or QRT_ETIMEOUT if `other_than` still leads. */
+QRT_API qrt_status qrt_cluster_wait_leader(qrt_cluster *c, uint16_t other_than, int64_t until_ns, uint16_t *node);
 
 /* --- Proposals -------------------------------------------------------------------------------- */
 
@@ -238,12 +246,17 @@ QRT_API qrt_status qrt_cluster_elect(qrt_cluster *c, uint16_t node, uint64_t *ti
 
 /* Runs the cluster until the proposal or operation has ended, for at most that time, and returns only then. QRT_OK:
  * result->status says how it ended, and qrt_last_error has the message for it. If the time passes first, that is
- * QRT_ENOLEADER (it was never proposed; the message says why) or QRT_EUNKNOWN. */
+ * QRT_EUNKNOWN, or QRT_ENOLEADER: it was never proposed, and is not unless you wait for it again. */
 QRT_API qrt_status qrt_cluster_await_for(qrt_cluster *c, uint64_t ticket, int64_t timeout_ns, qrt_result *result);
 /* The same in slices, until an absolute time. QRT_MORE: call again with the same arguments. */
 QRT_API qrt_status qrt_cluster_await(qrt_cluster *c, uint64_t ticket, int64_t until_ns, qrt_result *result);
 /* The current state, without running the cluster. QRT_MORE: it has not ended. */
 QRT_API qrt_status qrt_cluster_result(qrt_cluster *c, uint64_t ticket, qrt_result *result);
+/* Whether to ask again for a result that you have kept: it was an error, a rollback may have changed it, or it reports
+ * a transaction's participants. False if the cluster no longer knows the ticket, or is closed. */
+QRT_API bool qrt_cluster_outdated(qrt_cluster *c, uint64_t ticket);
+/* Says that you will not ask for the result, so that a live cluster can free it. The request goes on. */
+QRT_API qrt_status qrt_cluster_abandon(qrt_cluster *c, uint64_t ticket);
 /* What the protocol says of a proposal that was answered, as JSON: "says", the outcome in its own words; "chosen",
  * whether the proposed value is the decided one; "election", if it asked for one. Fields that do not apply are missing.
  * All are, unless qrt_cluster_status has "outcomes". */
@@ -279,6 +292,9 @@ QRT_API qrt_status qrt_client_new(qrt_cluster *c, uint16_t *client);
 /* Frees the client's place for a later client, which may get its id. An operation that is under way goes on, unless
  * it blocks, and its ticket stays valid. QRT_ENOTFOUND: there is no such client, or it is closed. */
 QRT_API qrt_status qrt_client_close(qrt_cluster *c, uint16_t client);
+/* A number that tells the client from all others that get its id. known: 0, or an earlier result. Returns QRT_ECLOSED
+ * if that earlier client is closed, and QRT_ENOTFOUND if a rollback has undone it. */
+QRT_API int64_t qrt_client_serial(qrt_cluster *c, uint16_t client, int64_t known);
 /* A client gives an operation up after the option `timeout`. With this call it keeps trying for timeout_ns from now.
  * Nothing changes if timeout_ns is not above that option, or if the operation has ended. */
 QRT_API qrt_status qrt_cluster_extend(qrt_cluster *c, uint64_t ticket, int64_t timeout_ns);
@@ -764,7 +780,7 @@ QRT_API qrt_status qrt_cluster_repair(qrt_cluster *c, uint16_t node, const char 
 /* --- Leaders, members, snapshots -------------------------------------------------------------- */
 
 /* Each of these runs the cluster until the change is done or the time has come. QRT_MORE: call again with the same
- * arguments. The last argument must be 0 before the first call.
+ * arguments. The last argument must be 0 before the first call; between calls, it holds their progress.
  *
  * The leader hands over to node `to`; 0: to the first node that can take over. In the end *leader is the new leader.
  * QRT_EFAILED: another node became the leader; the error says why. QRT_EUNSUPPORTED: this protocol cannot transfer

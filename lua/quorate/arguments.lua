@@ -46,7 +46,16 @@ function arguments.named(given, call, ...)
       arguments.need(string.find(", " .. known .. ",", ", " .. tostring(name) .. ",", 1, true),
          "%s has no argument '%s'; there are: %s", call, name, known)
    end
+   if given.timeout ~= nil then -- before a request is sent, so that a refused call does nothing
+      arguments.wait_ns(given.timeout)
+   end
    return given
+end
+
+function arguments.wait_ns(seconds)
+   local wait = core.to_ns(seconds, "a time to wait")
+   arguments.need(wait >= 0, "a time to wait must not be negative: %s", seconds)
+   return wait
 end
 
 local function pass(...)

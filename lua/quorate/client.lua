@@ -58,15 +58,14 @@ local CONVERT <const> = {
 
 --- The id for a call of the core. After `close` it may belong to another client.
 function Client:_open_id()
-   arguments.need(not self._closed, "the client %s is closed: make another one with client()", self.name)
+   local open, message = self.cluster:_client_serial(self.id, self._serial)
+   arguments.need(open, "%s", message)
    return self.id
 end
 
 function Client:close()
-   if not self._closed then
-      pcall(self.cluster._client_close, self.cluster, self.id) -- its cluster may be closed
-   end
-   self._closed, self._dropped = true, false
+   pcall(function() self.cluster:_client_close(self:_open_id()) end) -- it or its cluster may be closed
+   self._dropped = false
 end
 
 local asked <const> = {} -- reused by all calls: the core reads it at once
@@ -214,7 +213,7 @@ local metamethods = {
    __close = Client.close,
    __gc = function(client) -- the collector may run inside any call of the core
       if client._dropped then
-         table.insert(client._dropped, client.id)
+         table.insert(client._dropped, client)
       end
    end,
    __tostring = function(client) return "<Client " .. client.name .. ">" end,
@@ -236,9 +235,10 @@ local function metatable_for(cluster)
    return metatable
 end
 
---- The client of that id. `dropped` receives the id when the client is collected.
+--- The client of that id. `dropped` receives it when it is collected.
 return function(cluster, id, dropped)
    local name = "c" .. id - 0x8000 -- client ids count from there
    return setmetatable({ cluster = cluster, id = id, name = name, owner = cluster:_client_owner(id),
-      _directive_id = name, _closed = false, _dropped = dropped or false }, metatable_for(cluster))
+      _directive_id = name, _serial = cluster:_client_serial(id, 0), _dropped = dropped or false },
+      metatable_for(cluster))
 end

@@ -49,8 +49,8 @@ end
 --- The primitives of such a cluster. Those that may run nodes tell the watch.
 local watched = {}
 for name, primitive in pairs(primitives) do
-   local reads = (" close _closed _now _status _leader _hash _node _own _fork _fingerprint _report _result _trace ")
-      :find(" " .. name .. " ", 1, true)
+   local reads = (" close _closed _now _status _leader _hash _node _own _fork _fingerprint _report _result _trace "
+      .. "_outdated _abandon _client_serial "):find(" " .. name .. " ", 1, true)
    local worth = name == "_step" and 0.02 or 0.5 -- in variables that may be compared
    watched[name] = reads and primitive or function(cluster, ...)
       local its = watches[cluster]
@@ -92,20 +92,21 @@ function Cluster:close()
    primitives.close(self)
 end
 
+local function title_of(status)
+   return string.format("%s, %s, seed %s, %s", status.protocol, results.counted(#status.nodes, "node"),
+      status.options.seed, status.runtime)
+end
+
 local function adopt(cluster)
    local status = cluster:_status()
    facts[cluster] = {
-      title = string.format("%s, %s, seed %s, %s", status.protocol, results.counted(#status.nodes, "node"),
-         status.options.seed, status.runtime),
+      title = title_of(status),
       timeout = core.to_ns(status.options.timeout),
       live = status.runtime ~= "sim",
       versioned = status.versioned,
       worded = status.outcomes,
-      dropped = {}, -- ids of clients that were collected and are not closed yet
+      dropped = {}, -- clients that were collected and are not closed yet
    }
-   if facts[cluster].live then
-      pending.collect(cluster)
-   end
    return cluster
 end
 
@@ -148,17 +149,8 @@ end
 --- The time, in ns since the run began, until which a call waits.
 function Cluster:_deadline(seconds)
    local now = self:_now()
-   local wait = seconds == nil and facts[self].timeout or core.to_ns(seconds, "a time to wait")
-   arguments.need(wait >= 0, "a time to wait must not be negative: %s", seconds)
+   local wait = seconds == nil and facts[self].timeout or arguments.wait_ns(seconds)
    return wait > NEVER - now and NEVER or now + wait
-end
-
---- A client keeps trying for as long as its call waits.
-function Cluster:_prolong(ticket, seconds)
-   local wait = core.to_ns(seconds, "a time to wait")
-   if wait > facts[self].timeout then
-      self:_extend(ticket, wait)
-   end
 end
 
 --- A deadline from named arguments that have nothing else.
@@ -225,17 +217,7 @@ end
 function Cluster:wait_leader(named)
    named = type(named) ~= "table" and named ~= nil and { timeout = named } or named
    named = arguments.named(named, "wait_leader", "other_than", "timeout")
-   local condition = named.other_than and "leader != " .. core.node(self, named.other_than) or "leader"
-   local deadline = self:_deadline(named.timeout)
-   while true do
-      local done, message, name = self:_run(deadline, condition)
-      local leader = self.leader -- a live leader may have stepped down since
-      if not done then
-         return nil, message, name == "timeout" and not leader and "no-leader" or name
-      elseif leader then
-         return leader
-      end
-   end
+   return self:_wait_leader(named.other_than, self:_deadline(named.timeout))
 end
 
 function Cluster:transfer(to, named)
@@ -298,7 +280,7 @@ end
 local function close_dropped(cluster)
    local dropped = facts[cluster].dropped
    while #dropped > 0 do
-      cluster:_client_close(table.remove(dropped))
+      table.remove(dropped):close()
    end
 end
 
@@ -319,12 +301,7 @@ function Cluster:client()
 end
 
 function Cluster:rollback(fork)
-   local done, message, name = self:_rollback(fork)
-   if done then
-      pending.rolled_back(self)
-      facts[self].dropped = {} -- new clients may get the ids of earlier objects
-   end
-   return results.done(done, message, name)
+   return results.done(self:_rollback(fork))
 end
 
 --- Without a node, the leader takes the proposal, as soon as there is one.
@@ -431,14 +408,11 @@ function Cluster:transaction_later(work, named)
    function begun.convert()
       return results.through(function(found)
          found.committed, found.blocked = found.outcome == "commit", nil -- `participants` has the blocked times
-         local report = results.as("transaction", found)
-         begun.last = report.outcome ~= "unknown" and report or nil
-         return report
+         begun.undecided = found.outcome == "unknown"
+         return results.as("transaction", found)
       end, self:_transaction(begun.ticket))
    end
-   function begun.reach(deadline)
-      return results.through(begun.convert, self:_transaction_await(begun.ticket, deadline))
-   end
+   begun._wait = "_transaction_await"
    return begun
 end
 
@@ -470,7 +444,7 @@ function Cluster:load(given, named)
       "this workload never ends: pass { wait = false }, and end it with stop_load()")
    local done, message, name = self:_load(wanted:to_json())
    if done and wait then
-      done, message, name = self:_run(NEVER, "idle")
+      done, message, name = self:_run(NEVER, "loaded")
    end
    return results.as("load", done and self:_load_report(), message, name)
 end
@@ -645,7 +619,8 @@ function metatable.__tostring(cluster)
    if cluster:_closed() then
       return "<Cluster " .. title .. ", closed>"
    end
-   return core.format("<Cluster %s, at %.6g s, %s>", title, cluster.now, cluster:status().headline)
+   local status = cluster:status()
+   return core.format("<Cluster %s, at %.6g s, %s>", title_of(status), cluster.now, status.headline)
 end
 
 local cluster = {}

@@ -1,78 +1,46 @@
---- Proposals and operations under way. A request to the cluster may not have an answer yet; once it has ended, only a
---- rollback changes it.
+--- Proposals and operations in flight. Each keeps its last outcome, and the core says whether that still stands.
 local arguments = require "quorate.arguments"
 
 local Pending = {}
 
-local abandoned = setmetatable({}, { __mode = "k" }) -- of each live cluster: tickets whose results nobody will ask for
-local rollbacks = setmetatable({}, { __mode = "k" }) -- of each cluster: how many, or nil
+local abandoned = setmetatable({}, { __mode = "k" }) -- of each cluster: tickets whose results the user will not ask for
 
 --- Only notes the ticket, as the collector may run inside any call of the core.
 local function abandon(pending)
    local tickets = abandoned[pending.cluster]
-   if tickets and not pending.fetched then
-      pending.fetched = true
+   if tickets and not (pending.outcome and pending.outcome[1]) then
       table.insert(tickets, pending.ticket)
    end
 end
 
---- The core keeps an answer until it is fetched. Two tries for each new request let the queue shrink.
-local function fetch_abandoned(cluster)
-   local tickets = abandoned[cluster]
-   for _ = 1, tickets and math.min(#tickets, 2) or 0 do
-      local ticket = table.remove(tickets, 1)
-      if select(2, pcall(cluster._result, cluster, ticket)) == false then
-         table.insert(tickets, ticket)
-      end
-   end
+local function stands(pending)
+   local cluster = pending.cluster
+   return pending.outcome and not pending.undecided and (cluster:_closed() or not cluster:_outdated(pending.ticket))
 end
 
 --- Keeps the core's result, if there is one; false: not yet.
 local function settle(pending, result, message, name)
-   if result then
-      pending.fetched = result.status == "ok"
-      pending.outcome = table.pack(pending.convert(result))
-   elseif result == nil then
-      pending.outcome = table.pack(nil, message, name)
+   if result ~= false then
+      pending.outcome = result and table.pack(pending.convert(result)) or table.pack(nil, message, name)
    end
-   return pending.outcome ~= nil
-end
-
---- The core keeps only its latest results. After that, a transaction's last report stays if it has a decision.
-local function keep_last(pending)
-   if pending.last and not pcall(pending.cluster._transaction, pending.cluster, pending.ticket) then
-      pending.outcome, pending.reach, pending.last = table.pack(pending.last), nil, nil
-   end
-end
-
---- A rollback may have undone the kept outcome. It stays only if the core cannot be asked again.
-local function follow_rollback(pending)
-   if pending.rollbacks ~= rollbacks[pending.cluster] then
-      pending.rollbacks = rollbacks[pending.cluster]
-      if pcall(pending.cluster._result, pending.cluster, pending.ticket) then
-         pending.outcome = nil
-         settle(pending, pending.cluster:_result(pending.ticket))
-      end
-   end
+   return result ~= false
 end
 
 function Pending:result(timeout)
-   follow_rollback(self)
-   keep_last(self)
-   if timeout and not self.outcome then
-      self.cluster:_prolong(self.ticket, timeout)
+   if stands(self) or timeout and not pcall(arguments.wait_ns, timeout) and self.done then
+      return self:await_until(0)
    end
-   return self:await_until(self.outcome and not self.reach and 0 or self.cluster:_deadline(timeout))
+   local deadline = self.cluster:_deadline(timeout)
+   if timeout then
+      self.cluster:_extend(self.ticket, arguments.wait_ns(timeout))
+   end
+   return self:await_until(deadline)
 end
 
 --- As `result`, with a deadline in nanoseconds since the run began.
 function Pending:await_until(deadline)
-   follow_rollback(self)
-   keep_last(self)
-   if self.reach then -- a transaction's own wait, which also reports on blocked nodes
-      return self.reach(deadline)
-   elseif not self.outcome then
-      settle(self, self.cluster:_await(self.ticket, deadline))
+   if not stands(self) then
+      settle(self, self.cluster[self._wait](self.cluster, self.ticket, deadline))
    end
    return table.unpack(self.outcome, 1, self.outcome.n)
 end
@@ -85,15 +53,12 @@ local metatable = {
    __close = abandon,
    __index = function(pending, key)
       if key == "done" then
-         follow_rollback(pending)
-         keep_last(pending)
-         return pending.outcome ~= nil or settle(pending, pending.cluster:_result(pending.ticket))
+         return stands(pending) or settle(pending, pending.cluster:_result(pending.ticket))
       end
       return Pending[key]
    end,
    __tostring = function(pending)
-      follow_rollback(pending)
-      local outcome = pending.outcome
+      local outcome = pending.outcome and (pending.undecided or pending.done) and pending.outcome
       local how = outcome and ": " .. tostring(outcome[2] or outcome[1]) or ""
       return string.format("<Pending %d%s>", pending.ticket, how)
    end,
@@ -101,23 +66,16 @@ local metatable = {
 
 local pending = {}
 
---- Frees this cluster's abandoned results from now on. Not for a simulation, which must not depend on the collector.
-function pending.collect(cluster)
-   abandoned[cluster] = {}
-end
-
-function pending.rolled_back(cluster)
-   rollbacks[cluster] = (rollbacks[cluster] or 0) + 1
-end
-
 --- A ticket of the core, or the reason why there is no ticket; `convert` makes values of its result.
 function pending.new(cluster, convert, ticket, message, name)
    if not ticket then
       return nil, message, name
    end
-   fetch_abandoned(cluster)
-   local made = { cluster = cluster, ticket = ticket, convert = convert, rollbacks = rollbacks[cluster] }
-   return setmetatable(made, metatable)
+   abandoned[cluster] = abandoned[cluster] or {}
+   while abandoned[cluster][1] do
+      cluster:_abandon(table.remove(abandoned[cluster]))
+   end
+   return setmetatable({ cluster = cluster, ticket = ticket, convert = convert, _wait = "_await" }, metatable)
 end
 
 --- The outcome within that time, or the reason why nothing was sent.

@@ -16,13 +16,16 @@
 #include "node/holdings.h"
 #include "node/shard/txn_commands.h"
 
+/* After a rollback, a replay's runner keeps the cluster at the end of its run. */
+static bool is_runners(const qrt_cluster *c) {
+    return c->runner && c->runner->cluster == c->cluster;
+}
+
 static void cluster_end(struct handle *h) {
     qrt_cluster *c = (qrt_cluster *)h;
     shrinker_free(c->shrinker);
-    if (c->runner)
-        runner_free(c->runner);
-    else
-        cluster_free(c->cluster);
+    if (!is_runners(c)) cluster_free(c->cluster);
+    if (c->runner) runner_free(c->runner);
     own_code_release(c->own);
     buffer_free(&c->result);
 }
@@ -82,7 +85,13 @@ QRT_API void qrt_cluster_free(qrt_cluster **c) {
     if (c && *c && handle_free(&(*c)->handle, HANDLE_CLUSTER)) *c = NULL;
 }
 
-#define LEAVE(c, status) return handle_leave(&(c)->handle, status)
+static qrt_status leave_cluster(qrt_cluster *c, qrt_status status) {
+    c->cluster->routing.turn_end = 0;
+    if (c->cluster->config.founders) cluster_look(c->cluster); /* a plan or a repair may have added a node */
+    return handle_leave(&c->handle, status);
+}
+
+#define LEAVE(c, status) return leave_cluster(c, status)
 
 static qrt_status missing(qrt_cluster *c, const char *what) {
     return handle_leave(&c->handle, error_set(&c->handle.error, QRT_EINVAL, "%s must not be NULL", what));
@@ -102,32 +111,21 @@ QRT_API qrt_status qrt_cluster_fork(qrt_cluster *c, qrt_cluster **out) {
     LEAVE(c, QRT_OK);
 }
 
-/* Forks share the user's machine and script, and have equal options. */
-static bool same_lineage(const qrt_cluster *a, const qrt_cluster *b) {
-    const struct runtime_config *x = &a->cluster->config, *y = &b->cluster->config;
-    return a->own.machine == b->own.machine && a->own.script == b->own.script && x->protocol == y->protocol &&
-           !a->runner && !b->runner && !memcmp(&x->options, &y->options, sizeof x->options);
-}
-
 QRT_API qrt_status qrt_cluster_rollback(qrt_cluster *c, qrt_cluster *to) {
     ENTER(c);
     struct error *e = &c->handle.error;
     if (c == to) LEAVE(c, QRT_OK);
     if (handle_enter(to ? &to->handle : NULL, HANDLE_CLUSTER))
         LEAVE(c, error_set(e, QRT_EINVAL, "the fork to go back to is closed, or in use elsewhere"));
-    struct cluster *again = NULL;
-    if (same_lineage(c, to))
-        again = cluster_fork(to->cluster, e);
-    else
-        error_set(e, QRT_EINVAL, "a cluster goes back to a fork of its own, made before: saved = c.fork()");
+    struct cluster *again = ancestry_check(c->cluster, to->cluster, e) ? NULL : cluster_fork(to->cluster, e);
     if (again && own_script_failed(c->own.script, e)) {
         cluster_free(again);
         again = NULL;
     }
     handle_leave(&to->handle, QRT_OK);
     if (!again) LEAVE(c, e->status);
-    cluster_skip_tickets(again, c->cluster->proposals.last);
-    cluster_free(c->cluster);
+    ancestry_succeed(again, c->cluster);
+    if (!is_runners(c)) cluster_free(c->cluster);
     c->cluster = again;
     c->checked.done = false;
     LEAVE(c, QRT_OK);
@@ -138,6 +136,12 @@ QRT_API qrt_status qrt_cluster_now(qrt_cluster *c, int64_t *now_ns) {
     if (!now_ns) return missing(c, "now_ns");
     *now_ns = cluster_now(c->cluster);
     LEAVE(c, QRT_OK);
+}
+
+QRT_API qrt_status qrt_cluster_turn(qrt_cluster *c, int64_t end_ns) {
+    ENTER(c);
+    if (c->cluster->class->step) c->cluster->routing.turn_end = end_ns;
+    return handle_leave(&c->handle, QRT_OK);
 }
 
 QRT_API qrt_status qrt_cluster_run(qrt_cluster *c, int64_t until_ns, const char *condition) {
@@ -179,6 +183,13 @@ QRT_API qrt_status qrt_cluster_leader(qrt_cluster *c, uint16_t *node) {
     ENTER(c);
     if (!node) return missing(c, "node");
     LEAVE(c, cluster_leader(c->cluster, node, &c->handle.error));
+}
+
+QRT_API qrt_status qrt_cluster_wait_leader(qrt_cluster *c, uint16_t other_than, int64_t until_ns, uint16_t *node) {
+    ENTER(c);
+    if (!node) return missing(c, "node");
+    cluster_judge_reset(c->cluster);
+    LEAVE(c, cluster_wait_leader(c->cluster, other_than, until_ns, c->handle.slice_ns, node, &c->handle.error));
 }
 
 QRT_API qrt_status qrt_cluster_transfer(qrt_cluster *c, uint16_t to, int64_t until_ns, uint16_t *leader) {
@@ -290,6 +301,7 @@ QRT_API qrt_status qrt_cluster_propose(qrt_cluster *c, uint16_t node, const uint
         LEAVE(c, error_set(&c->handle.error, QRT_ETOOLARGE, "a proposed value holds at most %u bytes, not %zu",
                            COMMAND_VALUE_MAX, size));
     qrt_status status = cluster_propose(c->cluster, node, bytes_of(data, size), ticket, &c->handle.error);
+    if (!status) routing_adopt(c->cluster, *ticket, 1);
     if (!status) typed_warn_of_value(c->cluster);
     LEAVE(c, status);
 }
@@ -298,7 +310,9 @@ QRT_API qrt_status qrt_cluster_elect(qrt_cluster *c, uint16_t node, uint64_t *ti
     ENTER(c);
     if (!ticket) return missing(c, "ticket");
     cluster_judge_reset(c->cluster);
-    LEAVE(c, cluster_elect(c->cluster, node, ticket, &c->handle.error));
+    qrt_status status = cluster_elect(c->cluster, node, ticket, &c->handle.error);
+    if (!status) routing_adopt(c->cluster, *ticket, 1);
+    LEAVE(c, status);
 }
 
 QRT_API qrt_status qrt_cluster_propose_many(qrt_cluster *c, uint16_t node, const uint8_t *data, const uint32_t *sizes,
@@ -310,23 +324,26 @@ QRT_API qrt_status qrt_cluster_propose_many(qrt_cluster *c, uint16_t node, const
     cluster_judge_reset(c->cluster);
     *first = c->cluster->proposals.last + 1;
     qrt_status status = cluster_propose_many(c->cluster, node, data, sizes, count, &c->handle.error);
+    if (!status) routing_adopt(c->cluster, *first, count);
     if (!status) typed_warn_of_value(c->cluster);
     LEAVE(c, status);
 }
 
 /* The answer's bytes are copied into the handle, where they live until its next call. */
-static qrt_status keep_result(qrt_cluster *c, qrt_status s, qrt_result *r) {
+static qrt_status keep_result(qrt_cluster *c, uint64_t ticket, qrt_status s, qrt_result *r) {
     if (s == QRT_OK) {
+        struct proposal *p = cluster_proposal(c->cluster, ticket, NULL);
+        if (p) p->fetched = p->told && !r->status; /* an error's message describes the present cluster */
         buffer_clear(&c->result);
         buffer_append(&c->result, r->data, r->size);
         r->data = (const uint8_t *)buffer_text(&c->result);
     }
-    return handle_leave(&c->handle, s);
+    LEAVE(c, s);
 }
 
 static qrt_status await(qrt_cluster *c, uint64_t ticket, int64_t until, int64_t slice_ns, qrt_result *result) {
     cluster_judge_reset(c->cluster);
-    return keep_result(c, cluster_await(c->cluster, ticket, until, slice_ns, result, &c->handle.error), result);
+    return keep_result(c, ticket, cluster_await(c->cluster, ticket, until, slice_ns, result, &c->handle.error), result);
 }
 
 QRT_API qrt_status qrt_cluster_await(qrt_cluster *c, uint64_t ticket, int64_t until_ns, qrt_result *result) {
@@ -354,7 +371,22 @@ QRT_API qrt_status qrt_cluster_extend(qrt_cluster *c, uint64_t ticket, int64_t t
 QRT_API qrt_status qrt_cluster_result(qrt_cluster *c, uint64_t ticket, qrt_result *result) {
     ENTER(c);
     if (!result) return missing(c, "result");
-    return keep_result(c, cluster_result(c->cluster, ticket, result, &c->handle.error), result);
+    routing_catch_up(c->cluster);
+    return keep_result(c, ticket, cluster_result(c->cluster, ticket, result, &c->handle.error), result);
+}
+
+QRT_API bool qrt_cluster_outdated(qrt_cluster *c, uint64_t ticket) {
+    if (handle_enter(c ? &c->handle : NULL, HANDLE_CLUSTER)) return false;
+    const struct proposal *p = cluster_proposal(c->cluster, ticket, NULL);
+    bool outdated = p && (!p->fetched || p->transaction);
+    handle_leave(&c->handle, QRT_OK);
+    return outdated;
+}
+
+QRT_API qrt_status qrt_cluster_abandon(qrt_cluster *c, uint64_t ticket) {
+    ENTER(c);
+    cluster_abandon(c->cluster, ticket);
+    LEAVE(c, QRT_OK);
 }
 
 /* ---- transactions ---- */
@@ -389,6 +421,13 @@ QRT_API qrt_status qrt_client_new(qrt_cluster *c, uint16_t *client) {
 QRT_API qrt_status qrt_client_close(qrt_cluster *c, uint16_t client) {
     ENTER(c);
     LEAVE(c, cluster_client_close(c->cluster, client, &c->handle.error));
+}
+
+QRT_API int64_t qrt_client_serial(qrt_cluster *c, uint16_t client, int64_t known) {
+    ENTER(c);
+    int64_t serial = cluster_client_serial(c->cluster, client, known, &c->handle.error);
+    handle_leave(&c->handle, QRT_OK);
+    return serial;
 }
 
 QRT_API const char *qrt_client_owner(qrt_cluster *c, uint16_t client) {
@@ -450,7 +489,7 @@ static qrt_status submit_raw(qrt_cluster *c, uint16_t client, const char *read, 
     uint8_t kind = CLIENT_WRITE;
     qrt_status s = read ? cluster_reading(c->cluster, read, &kind, &c->handle.error) : QRT_OK;
     if (!s && c->cluster->config.shards.count && transaction_is_whole(data))
-        s = cluster_transacts(c->cluster, c->cluster->config.options.client_retry, &c->handle.error);
+        s = cluster_transacts(c->cluster, &c->handle.error);
     return s ? s : cluster_submit(c->cluster, client, kind, data, ticket, &c->handle.error);
 }
 
@@ -600,14 +639,15 @@ QRT_API qrt_status qrt_cluster_verdict(qrt_cluster *c, qrt_verdict *verdict) {
     *verdict = QRT_VERDICT_UNKNOWN;
     ENTER(c);
     qrt_status s = QRT_OK;
-    if (c->runner) s = abi_run_step(c, 0);
+    if (is_runners(c)) s = abi_run_step(c, 0);
     bool judged = c->checked.done && c->checked.events == cluster_trace(c->cluster)->count;
     if (c->cluster->specified) judged = false; /* `eventually` depends on the time too */
-    if (!s && c->runner)
+    if (!s && is_runners(c))
         cluster_write_report(c->cluster);
     else if (!s && !judged)
         s = check(c, c->checked.seconds, c->checked.memory, 0);
-    if (!s) *verdict = c->runner ? (qrt_verdict)c->runner->result.verdict : (qrt_verdict)cluster_verdict(c->cluster);
+    if (!s)
+        *verdict = is_runners(c) ? (qrt_verdict)c->runner->result.verdict : (qrt_verdict)cluster_verdict(c->cluster);
     LEAVE(c, s);
 }
 

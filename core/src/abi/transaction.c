@@ -41,7 +41,7 @@ static qrt_status check_size(const struct transaction_step *s, size_t before, st
 
 static qrt_status check_cluster(qrt_cluster *c) {
     cluster_judge_reset(c->cluster);
-    return cluster_transacts(c->cluster, c->cluster->config.options.client_retry, &c->handle.error);
+    return cluster_transacts(c->cluster, &c->handle.error);
 }
 
 static qrt_status send_steps(qrt_cluster *c, uint16_t client, const struct buffer *steps, bool again,

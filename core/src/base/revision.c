@@ -46,6 +46,9 @@ static const uint8_t first_revision[BEHAVIOURS] = {
     [BEHAVIOUR_STEPS_BY_HAND] = 5,
     [BEHAVIOUR_PEER_TARGET] = 5,
     [BEHAVIOUR_DURABLE_NOTES] = 5,
+    [BEHAVIOUR_ROUTES_PROPOSALS] = 5,
+    [BEHAVIOUR_LOAD_ENDS] = 5,
+    [BEHAVIOUR_CLEAN_REFUSALS] = 5,
 };
 /* clang-format on */
 

@@ -65,6 +65,11 @@ enum behaviour {
     BEHAVIOUR_WRITES_PROPOSE,  /* a value that a client writes to a register counts as proposed */
     BEHAVIOUR_DURABLE_NOTES,   /* a custom protocol's notes for checkers wait for the writes before them */
 
+    /* Calls of a script. */
+    BEHAVIOUR_ROUTES_PROPOSALS, /* a proposal finds its leader while any call runs the cluster */
+    BEHAVIOUR_LOAD_ENDS,        /* a load waits for other clients than its own only for the option `timeout` */
+    BEHAVIOUR_CLEAN_REFUSALS,   /* a refused call leaves no event, and starts no client */
+
     BEHAVIOURS
 };
 

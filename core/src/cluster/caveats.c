@@ -163,6 +163,13 @@ static void add_blocked(const struct cluster *c, struct outcome *o) {
     }
 }
 
+static void add_unsent(struct cluster *c, struct outcome *o) {
+    if (!routing_lags(c)) return;
+    outcome_caveat(o, CAVEAT_PARTLY_CHECKED,
+                   "a proposal has reached no node\n  a live cluster sends it to a new leader only during a call: wait "
+                   "with run() or result()");
+}
+
 static void add_unreached(const struct cluster *c, struct outcome *o) {
     json_t *claims = json_object();
     specified_report(c, claims);
@@ -210,6 +217,7 @@ struct outcome cluster_outcome(struct cluster *c) {
     add_dead_nodes(c, &o);
     add_lost_writes(c, &o);
     add_blocked(c, &o);
+    add_unsent(c, &o);
     add_liveness(c, &o);
     outcome_properties(&o, &c->judged.verdicts);
     add_unreached(c, &o);

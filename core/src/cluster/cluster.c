@@ -226,6 +226,7 @@ static struct cluster *configure_cluster(bool hosts, const char *protocol, const
                                          const struct machine_class *machine, const struct cluster_extras *extras,
                                          struct error *e) {
     struct cluster *c = mem_zero(1, sizeof *c);
+    ancestry_begin(c, NULL);
     c->config.protocol = extras->protocol ? extras->protocol : protocol_named(protocol ? protocol : "", e);
     if (!c->config.protocol) goto fail;
     c->protocol_options = mem_zero(1, c->config.protocol->options_size);
@@ -324,7 +325,8 @@ void cluster_free(struct cluster *c) {
         if (p) blob_unref(&p->data);
     }
     ledger_free(&c->proposals);
-    free(c->closes);
+    free(c->ids);
+    buffer_free(&c->abandoned);
     buffer_free(&c->timed);
     buffer_free(&c->report);
     buffer_free(&c->text);
@@ -350,7 +352,8 @@ struct cluster *cluster_fork(struct cluster *c, struct error *e) {
         const struct proposal *p = ledger_at(&f->proposals, i);
         if (p) blob_ref(p->data);
     }
-    f->closes = mem_copy_array(c->closes, c->close_count, &f->close_capacity, sizeof *c->closes);
+    ancestry_begin(f, c);
+    f->ids = mem_copy_array(c->ids, c->id_count, &f->id_capacity, sizeof *c->ids);
     f->report = f->text = f->timed = (struct buffer){0};
     buffer_append(&f->timed, c->timed.data, c->timed.size);
     judged_clone(&f->judged, &c->judged);
@@ -449,11 +452,23 @@ static qrt_status run_condition(struct cluster *c, const struct condition *condi
     qrt_status s;
     do {
         end = wait_limit_end(c, condition, until);
-        s = c->class->run(c->runtime, end, condition, slice_ns);
+        s = routing_run(c, end, condition, slice_ns);
+        cluster_look(c);
         c->patience.seen = cluster_now(c);
     } while (s == QRT_ETIMEOUT && end != until && wait_limit_end(c, condition, until) != end);
     wait_limit_note(c, s);
     return s;
+}
+
+/* A move or a user's own operation may never end. */
+static qrt_status run_loads(struct cluster *c, int64_t until, int64_t slice_ns) {
+    const struct condition idle = {CONDITION_IDLE}, loaded = {CONDITION_LOADED};
+    if (!runtime_has(&c->config, BEHAVIOUR_LOAD_ENDS)) return routing_run(c, until, &idle, slice_ns);
+    qrt_status s = routing_run(c, until, &loaded, slice_ns);
+    if (s) return s;
+    if (!c->load_wait_end) c->load_wait_end = cluster_now(c) + c->config.options.timeout;
+    s = routing_run(c, c->load_wait_end < until ? c->load_wait_end : until, &idle, slice_ns);
+    return s == QRT_ETIMEOUT ? QRT_OK : s;
 }
 
 qrt_status cluster_run(struct cluster *c, int64_t until, const char *text, int64_t slice_ns, struct error *e) {
@@ -461,7 +476,7 @@ qrt_status cluster_run(struct cluster *c, int64_t until, const char *text, int64
     if (text && condition_parse(&condition, text, e)) return e->status;
     if (until == INT64_MAX && condition.kind == CONDITION_NONE)
         return error_set(e, QRT_ERANGE, "this run would never end: give a time or a condition");
-    if (until == INT64_MAX && condition.kind == CONDITION_IDLE && c->endless)
+    if (until == INT64_MAX && (condition.kind == CONDITION_IDLE || condition.kind == CONDITION_LOADED) && c->endless)
         return error_set(e, QRT_EINVAL,
                          "a load without an end is running, so its clients are never idle: stop it first, or wait for "
                          "a limited time");
@@ -478,8 +493,9 @@ qrt_status cluster_run(struct cluster *c, int64_t until, const char *text, int64
         condition.except = cluster_place(c, condition.except, &(struct error){0});
     struct replicated_wait data;
     replicated_extend(c, &condition, until, &data);
-    qrt_status s = condition.kind == CONDITION_TICKET ? run_ticket(c, condition.value, until, slice_ns, e)
-                                                      : run_condition(c, &condition, until, slice_ns);
+    qrt_status s = condition.kind == CONDITION_TICKET   ? run_ticket(c, condition.value, until, slice_ns, e)
+                   : condition.kind == CONDITION_LOADED ? run_loads(c, until, slice_ns)
+                                                        : run_condition(c, &condition, until, slice_ns);
     if (s == QRT_MORE && condition.wait) c->replicating = data;
     if (c->closing && (s == QRT_ETIMEOUT || !condition.kind))
         return error_set(e, QRT_ECLOSED, "the cluster was closed while this call waited for it");
@@ -502,7 +518,7 @@ void cluster_title(const struct cluster *c, char *out, size_t size) {
 }
 
 qrt_status cluster_step(struct cluster *c, uint64_t count, uint64_t *done, struct error *e) {
-    *done = c->class->step(c->runtime, count);
+    *done = routing_step(c, count);
     return *done < count && c->budget.spent ? cluster_spent(c, e) : QRT_OK;
 }
 
@@ -512,6 +528,16 @@ qrt_status cluster_leader(struct cluster *c, uint16_t *node, struct error *e) {
     char why[ERROR_TEXT_MAX - 64];
     say_leader_missing(c, why, sizeof why);
     return error_set(e, QRT_ENOLEADER, "%s", why);
+}
+
+qrt_status cluster_wait_leader(struct cluster *c, uint16_t other_than, int64_t until, int64_t slice_ns, uint16_t *node,
+                               struct error *e) {
+    char condition[32] = "leader";
+    if (other_than) text_format(condition, sizeof condition, "leader != %u", other_than);
+    qrt_status s = cluster_run(c, until, condition, slice_ns, e);
+    *node = cluster_leading(c);
+    if (s == QRT_ETIMEOUT && !*node) return e->status = QRT_ENOLEADER;
+    return s || *node ? s : QRT_MORE; /* a live leader may have stepped down since */
 }
 
 bool cluster_rests(struct cluster *c) {

@@ -4,11 +4,13 @@
 
 #include <jansson.h>
 
+#include "cluster/ancestry.h"
 #include "cluster/assumption.h"
 #include "cluster/bounds.h"
 #include "cluster/judge.h"
 #include "cluster/refusals.h"
 #include "cluster/replicated.h"
+#include "cluster/routing.h"
 #include "cluster/tally.h"
 #include "cluster/wait_limit.h"
 #include "runtime/runtime.h"
@@ -24,13 +26,25 @@ struct proposal {      /* a ticket of the cluster: a proposal on its way to a le
     uint64_t inner;    /* the runtime's ticket; 0: not yet at any node */
     uint16_t node;     /* the requested node; 0: the leader */
     bool operation;    /* of a client */
+    bool transaction;  /* of atomic commit: its report changes even after its answer */
     bool waits;        /* for a change of keys: see wait_index.h */
     size_t told;       /* 1 + bytes of the proposal and its answer, once its result was returned; 0: not yet */
     struct blob *data; /* of operations: only for a versioned store, without the value */
     int64_t made;
-    int64_t tried; /* when it was last handed to a node; a node that refuses at once is not asked twice at one time */
-    int64_t pause; /* not retried before this time: it met a full disk */
-    int64_t until; /* a client keeps trying until then; 0: for the option `timeout` */
+    struct proposal_route route;
+    uint64_t maker; /* ancestry.h: the cluster that gave out its ticket */
+    bool foreign;   /* a rollback has brought it here, where its ticket means an undone request */
+    bool awaited;   /* a wait for it is between two slices */
+    bool fetched;   /* the user has got its success since the last rollback */
+    int64_t look;   /* of a transaction: when a wait next looks at its participants; 0: no such wait has begun */
+    int64_t until;  /* a client keeps trying until then; 0: for the option `timeout` */
+};
+
+struct client_id {  /* what is known of the manual clients that have had one id */
+    int64_t serial; /* of the latest: see qrt_client_serial */
+    uint32_t closes;
+    bool open;
+    uint64_t inner; /* the runtime's ticket of its last operation */
 };
 
 struct saving {       /* a request for checkpoints */
@@ -73,8 +87,14 @@ struct cluster {
     uint64_t told[TOLD_KEPT]; /* a ring of the latest tickets whose result was returned: they can be asked again */
     uint64_t told_first, told_next;
     struct buffer timed; /* proposal_times.h */
-    uint32_t *closes;    /* by client number: how many clients with that id were closed */
-    size_t close_count, close_capacity;
+    struct routing routing;
+    struct ancestry ancestry;
+    struct buffer abandoned; /* tickets whose results the user will not ask for */
+    size_t abandoned_turn;   /* the next of them to look at */
+    struct client_id *ids;   /* by client number */
+    size_t id_count, id_capacity;
+    int64_t clients_made;           /* a rollback does not lower it */
+    int64_t load_wait_end;          /* of a wait for "loaded" whose loads have ended; else 0 */
     size_t told_bytes;              /* of what they proposed and of their answers */
     uint64_t untold_bytes;          /* of the proposals whose result was not returned yet */
     struct workload workload;       /* of the last load */
@@ -153,6 +173,8 @@ qrt_status cluster_step(struct cluster *c, uint64_t count, uint64_t *done, struc
 /* Sets the error with which the budget of memory has stopped a run. QRT_OK: it never has. */
 qrt_status cluster_spent(const struct cluster *c, struct error *e);
 qrt_status cluster_leader(struct cluster *c, uint16_t *node, struct error *e);
+qrt_status cluster_wait_leader(struct cluster *c, uint16_t other_than, int64_t until, int64_t slice_ns, uint16_t *node,
+                               struct error *e);
 
 /* reasons.c */
 /* False if the protocol has no leaders, so that messages must not say that a leader is missing. */
@@ -191,13 +213,13 @@ const char *cluster_full_too(struct cluster *c, char *out, size_t size);
 
 /* proposals.c */
 qrt_status cluster_propose(struct cluster *c, uint16_t node, struct bytes data, uint64_t *ticket, struct error *e);
-/* After a rollback: uses no ticket up to `last` again, so that an undone request cannot get another one's result. */
-void cluster_skip_tickets(struct cluster *c, uint64_t last);
 /* Proposes all or none of `count` values, which are concatenated in data. They get consecutive tickets. */
 qrt_status cluster_propose_many(struct cluster *c, uint16_t node, const uint8_t *data, const uint32_t *sizes,
                                 size_t count, struct error *e);
 /* Asks a node, or any, for an election. */
 qrt_status cluster_elect(struct cluster *c, uint16_t node, uint64_t *ticket, struct error *e);
+/* No node has this number. Between two slices, it says that a transfer or a change still waits for its beginning. */
+#define NOT_BEGUN UINT16_MAX
 /* transfer.c: transfers leadership to `to`, or with 0 to the first node that can take it; runs until there is a
  * leader. *leader: 0 at first, the old leader between slices, the new leader in the end. */
 qrt_status cluster_transfer(struct cluster *c, uint16_t to, int64_t until, int64_t slice_ns, uint16_t *leader,
@@ -259,6 +281,9 @@ qrt_status cluster_await(struct cluster *c, uint64_t ticket, int64_t until, int6
 /* The proposal with that ticket; NULL with an error: it never existed, or was forgotten. */
 struct proposal *cluster_proposal(struct cluster *c, uint64_t ticket, struct error *e);
 qrt_status cluster_result(struct cluster *c, uint64_t ticket, qrt_result *result, struct error *e);
+void proposal_extend(struct cluster *c, const struct proposal *p); /* tells its client of p->until */
+void cluster_abandon(struct cluster *c, uint64_t ticket);          /* see qrt_cluster_abandon */
+int64_t cluster_client_serial(struct cluster *c, uint16_t client, int64_t known, struct error *e);
 /* Adds a manual client, for cluster_submit. */
 qrt_status cluster_client(struct cluster *c, uint16_t *client, struct error *e);
 qrt_status cluster_client_close(struct cluster *c, uint16_t client, struct error *e);
@@ -283,8 +308,10 @@ bool cluster_promises_linearizability(const struct cluster *c);
 struct check_config cluster_judges(const struct cluster *c, uint16_t members[JUDGED_MAX]);
 
 /* isolation.c: transactions of clients. */
-/* Call before each transaction: refuses it if the cluster has no transactions. retry_ns: when its client resends. */
-qrt_status cluster_transacts(struct cluster *c, int64_t retry_ns, struct error *e);
+/* Call before each transaction: refuses it if the cluster has no transactions. */
+qrt_status cluster_transacts(struct cluster *c, struct error *e);
+/* Call before one is sent. retry_ns: when its client resends. */
+void cluster_start_sweeper(struct cluster *c, int64_t retry_ns);
 /* Whether clients have used transactions: then the history is judged as one of transactions. */
 bool cluster_transacted(const struct cluster *c, const struct history *h);
 /* Whether a shard has an unfinished transaction; `out` says which shard. */

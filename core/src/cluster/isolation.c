@@ -6,13 +6,15 @@
 
 #include "node/holdings.h"
 
-qrt_status cluster_transacts(struct cluster *c, int64_t retry_ns, struct error *e) {
+qrt_status cluster_transacts(struct cluster *c, struct error *e) {
     (void)!cluster_commands(c, COMMAND_GET, &(struct error){0}); /* a connection learns its machine here */
-    if (cluster_refuses(c, FEATURE_TRANSACTIONS, e)) return e->status;
-    if (c->swept || c->config.shards.count <= 1) return QRT_OK;                /* within one shard nothing stays open */
-    if (c->class->inherited && c->class->inherited(c->runtime)) return QRT_OK; /* its runtime has started one */
+    return cluster_refuses(c, FEATURE_TRANSACTIONS, e) ? e->status : QRT_OK;
+}
+
+void cluster_start_sweeper(struct cluster *c, int64_t retry_ns) {
+    if (c->swept || c->config.shards.count <= 1) return;                /* within one shard nothing stays open */
+    if (c->class->inherited && c->class->inherited(c->runtime)) return; /* its runtime has started one */
     c->swept = c->class->client(c->runtime, &(struct client_job){.kind = JOB_SWEEP, .retry_ns = retry_ns}) != 0;
-    return QRT_OK;
 }
 
 bool cluster_transacted(const struct cluster *c, const struct history *h) {

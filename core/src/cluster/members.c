@@ -6,6 +6,7 @@
 #include "fault/verbs.h"
 #include "node/operations.h"
 #include "protocol/untimed.h"
+#include "runtime/director.h"
 
 uint16_t cluster_number(struct cluster *c, uint16_t place) {
     if (!c->remote || !place) return place;
@@ -74,7 +75,20 @@ uint16_t cluster_members(struct cluster *c, uint16_t *needed) {
     return members;
 }
 
+/* Asks a simulated leader in advance, because a directive leaves an event even if it is refused. */
+static bool leader_refuses(struct cluster *c, const struct directive *d, struct error *e) {
+    if (verb_scope(d->verb) != SCOPE_MEMBERSHIP || !c->class->step) return false;
+    uint16_t leader = c->class->leader(c->runtime);
+    if (!leader || c->config.shards.count || !protocol_changes(c->config.protocol)) return false;
+    struct wish w = director_wish(d);
+    struct error why = {0};
+    if (d->verb == FAULT_ADD) w.nodes[w.count++] = (uint16_t)(c->config.founders + 1); /* director_add tries each */
+    if (!c->config.protocol->deployment->refuses(cluster_view(c, leader).state, &w, &why)) return false;
+    return (d->verb != FAULT_ADD || why.status != QRT_EINVAL) && error_set(e, why.status, "%s", why.text);
+}
+
 qrt_status cluster_direct(struct cluster *c, const struct directive *d, struct error *e) {
+    if (runtime_has(&c->config, BEHAVIOUR_CLEAN_REFUSALS) && leader_refuses(c, d, e)) return e->status;
     struct plan plan = {0};
     plan_add(&plan, d);
     qrt_status status = c->class->fault(c->runtime, &plan, e);
@@ -201,6 +215,13 @@ static bool may_catch_up(struct cluster *c, const struct wish *w, int64_t until)
     return w->what == CHANGE_PROMOTE && (until - cluster_now(c)) / 4 > runtime_election_timeout(&c->config);
 }
 
+/* What a live node has published may be out of date. */
+static bool is_settled(struct cluster *c) {
+    struct cluster_seen seen;
+    c->class->look(c->runtime, 0, &seen);
+    return c->class->step && seen_settled(&seen);
+}
+
 /* A request is lost with its leader, so the next leader is asked again. Only additions are not repeated: each adds a
  * node. */
 qrt_status cluster_change(struct cluster *c, const struct wish *w, int64_t until, int64_t slice_ns, uint16_t *node,
@@ -208,12 +229,13 @@ qrt_status cluster_change(struct cluster *c, const struct wish *w, int64_t until
     if (w->what != CHANGE_ADD && cluster_refuses(c, FEATURE_PROMOTION, e)) return e->status;
     if (c->config.shards.count) return add_to_shards(c, until, slice_ns, node, e);
     for (;;) {
+        bool resumes = *node == NOT_BEGUN;
         qrt_status status = *node ? QRT_OK : begin_change(c, w, node, e);
-        if (status == QRT_ENOLEADER || status == QRT_ENOTLEADER || status == QRT_EBUSY) { /* an election or a change */
-            int64_t now = cluster_now(c);
-            *node = 0;
-            status = cluster_run(c, until, "settled", slice_ns, e);
-            if (!status && now < cluster_now(c) && now < until) continue;
+        if (resumes || status == QRT_ENOLEADER || status == QRT_ENOTLEADER || status == QRT_EBUSY) {
+            bool waits = resumes || (cluster_now(c) < until && !is_settled(c)); /* for an election or a change */
+            status = waits ? cluster_run(c, until, "settled", slice_ns, e) : QRT_OK;
+            *node = status == QRT_MORE ? NOT_BEGUN : 0;
+            if (!status && waits) continue;
             if (!status || status == QRT_ETIMEOUT) status = begin_change(c, w, node, e);
         }
         if (!status) status = cluster_run(c, until, "settled", slice_ns, e);

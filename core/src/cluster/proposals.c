@@ -1,4 +1,4 @@
-/* Proposals and operations: routing to a leader, retries after a refusal, and their results. */
+/* Proposals and operations: their tickets, the waits for them, and their results. */
 #include "cluster/cluster.h"
 
 #include <stdio.h>
@@ -11,8 +11,6 @@
 #include "cluster/versioned.h"
 #include "cluster/wait_index.h"
 #include "node/shard/txn_commands.h"
-
-#define FULL_PAUSE_NS 50000000 /* before a proposal that met a full disk is made again */
 
 /* Whether nodes by hand refuse this client's key and no node answers. Waiting would not help then.
  * or_foreign: nodes of another cluster count too, as after a restore. */
@@ -36,7 +34,7 @@ static size_t memory_of(const struct proposal *p) {
 
 /* made: the time before the runtime got it. A live node may have answered since. */
 static uint64_t add_proposal(struct cluster *c, uint16_t node, uint64_t inner, int64_t made, struct bytes data) {
-    struct proposal p = {.inner = inner, .node = node, .made = made, .tried = -1};
+    struct proposal p = {.inner = inner, .node = node, .made = made, .route.tried = -1, .maker = c->ancestry.self};
     if (data.size) {
         p.data = blob_room(data.size);
         memcpy(p.data->data, data.data, data.size);
@@ -44,12 +42,6 @@ static uint64_t add_proposal(struct cluster *c, uint16_t node, uint64_t inner, i
     c->untold_bytes += memory_of(&p);
     c->proposals.record = sizeof p;
     return ledger_add(&c->proposals, &p);
-}
-
-void cluster_skip_tickets(struct cluster *c, uint64_t last) {
-    if (last > c->proposals.last) c->skipped_tickets += last - c->proposals.last;
-    c->proposals.record = sizeof(struct proposal);
-    ledger_skip(&c->proposals, last, &(struct proposal){0});
 }
 
 static void forget_oldest(struct cluster *c) {
@@ -64,24 +56,13 @@ static void forget_oldest(struct cluster *c) {
 /* Notes that a result was returned, and forgets old results. The newest is kept, whatever its size. */
 static void note_told(struct cluster *c, struct proposal *p, uint64_t ticket, size_t answer) {
     if (p->told) return;
+    routing_end(c, p);
     c->untold_bytes -= memory_of(p);
     p->told = 1 + blob_bytes(p->data).size + answer;
     if (c->told_next - c->told_first == TOLD_KEPT) forget_oldest(c);
     c->told[c->told_next++ % TOLD_KEPT] = ticket;
     c->told_bytes += p->told;
     while (c->told_bytes > TOLD_BYTES && c->told_next - c->told_first > 1) forget_oldest(c);
-}
-
-/* Where a proposal without a node goes: to the leader, or to any that takes it; 0: nowhere yet. */
-static uint16_t proposal_target(struct cluster *c) {
-    uint16_t leader = c->class->leader(c->runtime);
-    if (leader || !c->config.protocol->leaderless) return leader;
-    for (uint16_t i = 1; i <= c->config.options.nodes; i++) {
-        struct node_view v = cluster_view(c, i);
-        bool takes = v.status.role != QRT_ROLE_RECOVERING && v.status.role != QRT_ROLE_NONE;
-        if (v.up && !v.paused && takes && !node_list_has(protocol_byzantine(c->config.protocol), i)) return i;
-    }
-    return 0;
 }
 
 static void warn_of_order(struct cluster *c, struct bytes value) {
@@ -105,7 +86,7 @@ static qrt_status propose(struct cluster *c, uint16_t node, struct bytes data, u
         return error_set(e, QRT_ETOOLARGE, "a proposed value holds at most %u bytes, not %u", COMMAND_VALUE_MAX,
                          data.size);
     if (denied(c, false, e)) return QRT_EDENIED;
-    uint16_t target = node ? node : proposal_target(c);
+    uint16_t target = node ? node : routing_target(c);
     uint64_t inner = 0;
     int64_t made = cluster_now(c);
     if (target && c->class->propose(c->runtime, target, data, &inner) && node)
@@ -115,8 +96,28 @@ static qrt_status propose(struct cluster *c, uint16_t node, struct bytes data, u
     return QRT_OK;
 }
 
-/* Requests take memory even if the cluster never runs. */
+/* A simulation must not depend on when a collector runs. */
+void cluster_abandon(struct cluster *c, uint64_t ticket) {
+    const struct proposal *p = ledger_at(&c->proposals, ticket);
+    if (p && !p->told && !c->class->step) buffer_append(&c->abandoned, &ticket, sizeof ticket);
+}
+
+/* An answer is kept until it is fetched. Two tries for each new request let the list shrink. */
+static void fetch_abandoned(struct cluster *c) {
+    for (int tries = 0; tries < 2 && c->abandoned.size; tries++) {
+        uint64_t *tickets = (void *)c->abandoned.data;
+        size_t count = c->abandoned.size / sizeof *tickets, at = c->abandoned_turn++ % count;
+        uint64_t ticket = tickets[at];
+        tickets[at] = tickets[count - 1];
+        c->abandoned.size -= sizeof ticket;
+        if (cluster_result(c, ticket, &(qrt_result){0}, &(struct error){0}) == QRT_MORE) cluster_abandon(c, ticket);
+    }
+}
+
+/* Before a new request. Requests take memory even if the cluster never runs. */
 static qrt_status heed_budget(struct cluster *c, struct error *e) {
+    routing_catch_up(c);
+    fetch_abandoned(c);
     return memory_budget_spent(&c->budget, &mem_taken) ? cluster_spent(c, e) : QRT_OK;
 }
 
@@ -150,10 +151,29 @@ qrt_status cluster_elect(struct cluster *c, uint16_t node, uint64_t *ticket, str
     return cluster_propose(c, node, bytes_text("elect"), ticket, e);
 }
 
+static struct client_id *client_id_at(struct cluster *c, uint16_t client) {
+    size_t number = client > QRT_CLIENT ? (size_t)(client - QRT_CLIENT) : 0;
+    c->ids = mem_reach(c->ids, &c->id_count, &c->id_capacity, number + 1, sizeof *c->ids);
+    return &c->ids[number];
+}
+
+int64_t cluster_client_serial(struct cluster *c, uint16_t client, int64_t known, struct error *e) {
+    const struct client_id *id = client_id_at(c, client);
+    if (!known || (known == id->serial && id->open)) return id->serial;
+    if (known > id->serial || !id->closes)
+        return error_set(e, QRT_ENOTFOUND, "a rollback has undone the client c%u: make another one with client()",
+                         client - QRT_CLIENT);
+    return error_set(e, QRT_ECLOSED, "the client c%u is closed: make another one with client()", client - QRT_CLIENT);
+}
+
 qrt_status cluster_client(struct cluster *c, uint16_t *client, struct error *e) {
     if (cluster_refuses(c, FEATURE_CLIENTS, e)) return e->status;
     *client = c->class->client(c->runtime, NULL);
-    if (*client) return QRT_OK;
+    if (*client) {
+        struct client_id *id = client_id_at(c, *client);
+        *id = (struct client_id){++c->clients_made, id->closes, true};
+        return QRT_OK;
+    }
     return error_set(e, QRT_EFULL, "this cluster already has %d clients, which is the maximum: close some of them",
                      CLIENTS_MAX);
 }
@@ -164,9 +184,8 @@ static qrt_status no_client(uint16_t client, struct error *e) {
 
 qrt_status cluster_client_close(struct cluster *c, uint16_t client, struct error *e) {
     if (client <= QRT_CLIENT || !c->class->close_client(c->runtime, client)) return no_client(client, e);
-    size_t number = (size_t)(client - QRT_CLIENT);
-    c->closes = mem_reach(c->closes, &c->close_count, &c->close_capacity, number + 1, sizeof *c->closes);
-    c->closes[number]++;
+    client_id_at(c, client)->closes++;
+    client_id_at(c, client)->open = false;
     return QRT_OK;
 }
 
@@ -176,7 +195,8 @@ const char *cluster_client_owner(struct cluster *c, uint16_t client) {
     uint16_t number = client > QRT_CLIENT ? (uint16_t)(client - QRT_CLIENT) : 0;
     buffer_clear(&c->text);
     buffer_append(&c->text, owner, lock_owner(number, c->config.connection, owner));
-    if (number < c->close_count && c->closes[number]) buffer_printf(&c->text, ".%u", c->closes[number] + 1);
+    uint32_t closes = client_id_at(c, client)->closes;
+    if (closes) buffer_printf(&c->text, ".%u", closes + 1);
     return buffer_text(&c->text);
 }
 
@@ -184,6 +204,13 @@ const char *cluster_client_owner(struct cluster *c, uint16_t client) {
 static bool is_unsharded_transaction(const struct cluster *c, struct bytes command) {
     return !c->config.shards.count && transaction_is_whole(command) &&
            !cluster_refuses(c, FEATURE_TRANSACTIONS, &(struct error){0});
+}
+
+static bool needs_sweeper(struct cluster *c, uint16_t client, struct bytes command) {
+    struct ticket last;
+    if (!c->config.shards.count || !transaction_is_whole(command)) return false;
+    if (!c->class->step || !runtime_has(&c->config, BEHAVIOUR_CLEAN_REFUSALS)) return true;
+    return !c->class->ticket(c->runtime, client_id_at(c, client)->inner, &last, &(struct bytes){0}) || last.done;
 }
 
 qrt_status cluster_submit(struct cluster *c, uint16_t client, uint8_t operation, struct bytes command, uint64_t *ticket,
@@ -196,6 +223,7 @@ qrt_status cluster_submit(struct cluster *c, uint16_t client, uint8_t operation,
     bool one = command_decode(command, &decoded) ? decoded.operation != COMMAND_SCAN : transaction_is_whole(command);
     if (!one && cluster_refuses(c, FEATURE_SCANS, e)) return e->status;
     if (operation == CLIENT_WRITE && is_unsharded_transaction(c, command)) operation = CLIENT_COORDINATE;
+    if (needs_sweeper(c, client, command)) cluster_start_sweeper(c, c->config.options.client_retry);
     int64_t made = cluster_now(c);
     qrt_status s = c->class->submit(c->runtime, client, operation, command, &inner);
     if (s == QRT_EFULL)
@@ -208,6 +236,7 @@ qrt_status cluster_submit(struct cluster *c, uint16_t client, uint8_t operation,
             client - QRT_CLIENT);
     if (s == QRT_ENOTFOUND) return no_client(client, e);
     if (s) return error_set(e, s, "client %u cannot send that: %s", client, status_text(s));
+    client_id_at(c, client)->inner = inner;
     *ticket = add_proposal(c, 0, inner, made, (struct bytes){0});
     cluster_proposal(c, *ticket, e)->operation = true;
     return QRT_OK;
@@ -312,8 +341,9 @@ static void say_why_down(struct cluster *c, const struct ticket *t, struct error
 
 struct proposal *cluster_proposal(struct cluster *c, uint64_t ticket, struct error *e) {
     struct proposal *p = ledger_at(&c->proposals, ticket);
+    if (p && p->foreign) p = NULL;
     bool forgotten = !p && ticket && ticket <= c->proposals.last;
-    if (forgotten && c->skipped_tickets)
+    if (forgotten && c->ancestry.has_undone)
         error_set(e, QRT_ENOTFOUND,
                   "there is no ticket %llu: a rollback has undone its request, or its result is older than the last %d",
                   (unsigned long long)ticket, TOLD_KEPT);
@@ -327,7 +357,7 @@ struct proposal *cluster_proposal(struct cluster *c, uint64_t ticket, struct err
 }
 
 /* On a connection, a client also carries each proposal, as soon as there is a leader. */
-static void extend(struct cluster *c, const struct proposal *p) {
+void proposal_extend(struct cluster *c, const struct proposal *p) {
     struct ticket t;
     struct bytes data;
     if (p->until && p->inner && c->class->ticket(c->runtime, p->inner, &t, &data) && !t.done && t.node > QRT_CLIENT)
@@ -338,14 +368,8 @@ qrt_status cluster_extend(struct cluster *c, uint64_t ticket, int64_t until, str
     struct proposal *p = cluster_proposal(c, ticket, e);
     if (!p) return QRT_ENOTFOUND;
     if (until > p->until) p->until = until;
-    extend(c, p);
+    proposal_extend(c, p);
     return QRT_OK;
-}
-
-/* A refusal by a node that turned out not to lead, or has no room for it, sends the proposal on its way again. */
-static bool refused(const struct proposal *p, const struct ticket *t) {
-    return p->node == 0 && t->node < QRT_CLIENT && t->done &&
-           (t->status == QRT_ENOTLEADER || t->status == QRT_ENOLEADER || (t->status == QRT_EFULL && !t->leader));
 }
 
 qrt_status cluster_result(struct cluster *c, uint64_t ticket, qrt_result *result, struct error *e) {
@@ -355,16 +379,12 @@ qrt_status cluster_result(struct cluster *c, uint64_t ticket, qrt_result *result
     struct bytes data;
     *result = (qrt_result){.status = QRT_MORE};
     if (!p->inner || !c->class->ticket(c->runtime, p->inner, &t, &data)) return QRT_MORE;
-    if (refused(p, &t)) {
-        c->class->forget(c->runtime, p->inner);
-        p->inner = 0;
-    }
-    if (!p->inner && t.status == QRT_EFULL) p->pause = cluster_now(c) + FULL_PAUSE_NS;
+    if (routing_refused(c, p, &t)) return QRT_MORE;
     if (!t.done && c->remote && denied(c, true, &(struct error){0})) { /* a wait may have no other end */
         c->class->call_clients(c->runtime, &(struct client_call){CLIENT_DENIES, p->inner});
         c->class->ticket(c->runtime, p->inner, &t, &data);
     }
-    if (!t.done || !p->inner) return QRT_MORE;
+    if (!t.done) return QRT_MORE;
     int64_t latency = t.answered > p->made ? t.answered - p->made : 0;
     uint16_t who = c->remote && t.leader ? t.leader : t.node; /* a client proposed it, but users expect the node */
     *result = (qrt_result){t.status, who, t.leader, t.term, t.index, latency, data.data, data.size};
@@ -440,52 +460,37 @@ static void end_unanswered(struct cluster *c, const struct proposal *p, qrt_resu
                   cause, room);
 }
 
-static qrt_status await_until(struct cluster *c, uint64_t ticket, int64_t until, int64_t slice_ns, qrt_result *result,
-                              struct error *e) {
-    int64_t deadline = stopwatch_ns() + slice_ns;
-    for (bool ran = false;; ran = true) { /* once at least, however short the slice is */
+/* A proposal that is at no node now is sent no more, unless a call waits for it again. */
+static qrt_status time_out(struct cluster *c, uint64_t ticket, qrt_result *result, struct error *e) {
+    struct proposal *p = cluster_proposal(c, ticket, e);
+    if (!p) return QRT_ENOTFOUND; /* another thread may have had its result */
+    if (p->inner && c->class->withdraw) {
+        c->class->withdraw(c->runtime, p->inner);
         qrt_status s = cluster_result(c, ticket, result, e);
         if (s != QRT_MORE) return s;
+    }
+    if (!p->inner || !p->route.by_user) routing_end(c, p);
+    p->awaited = false;
+    (p->inner ? end_unanswered : end_unproposed)(c, p, result, e);
+    cluster_add_caught(c, p->made, e);
+    return QRT_OK;
+}
+
+static qrt_status await_until(struct cluster *c, uint64_t ticket, int64_t until, int64_t slice_ns, qrt_result *result,
+                              struct error *e) {
+    int64_t begun = stopwatch_ns();
+    for (bool ran = false, routed;; ran = true) { /* once at least, however short the slice is */
+        qrt_status s = cluster_result(c, ticket, result, e);
+        if (s != QRT_MORE) return s;
+        if (ran && cluster_now(c) > until && !c->class->step) return time_out(c, ticket, result, e);
+        if (ran && routing_slice_is_over(c, begun, slice_ns)) return QRT_MORE;
         struct proposal *p = cluster_proposal(c, ticket, e);
-        int64_t now = cluster_now(c);
-        bool waits = !p->inner && now < p->pause; /* until a disk may have room again */
-        uint16_t target = p->inner || waits ? 0 : proposal_target(c);
-        bool again = target && p->tried == now;
-        p->tried = target ? now : p->tried;
-        if (target && !again && c->class->propose(c->runtime, target, blob_bytes(p->data), &p->inner) == QRT_OK) {
-            extend(c, p);
-            continue;
-        }
-        int64_t left = ran && slice_ns ? deadline - stopwatch_ns() : slice_ns;
-        if (slice_ns && left <= 0) {
-            if (ran) return QRT_MORE;
-            left = 1;
-        }
-        if (waits) {
-            s = c->class->run(c->runtime, p->pause < until ? p->pause : until, NULL, left);
-            if (s == QRT_MORE || s == QRT_ENOMEM) return s;
-            if (p->pause < until) continue;
-            end_unproposed(c, p, result, e);
-            return QRT_OK;
-        }
-        bool anyone = !p->inner && (again || c->config.protocol->leaderless); /* then something must happen first */
-        struct condition condition = {p->inner ? CONDITION_TICKET : CONDITION_LEADER, 0, p->inner};
-        if (anyone) condition = (struct condition){CONDITION_EVENTS, 0, cluster_trace(c)->count + 64};
-        s = c->class->run(c->runtime, until, &condition, left);
-        if (s == QRT_MORE || s == QRT_ENOMEM) return s;
-        if (s != QRT_ETIMEOUT) continue;
-        if (!(p = cluster_proposal(c, ticket, e))) return QRT_ENOTFOUND; /* another thread may have had its result */
-        if (p->inner && c->class->withdraw) {
-            c->class->withdraw(c->runtime, p->inner);
-            s = cluster_result(c, ticket, result, e);
-            if (s != QRT_MORE) return s;
-        }
-        if (p->inner)
-            end_unanswered(c, p, result, e);
-        else
-            end_unproposed(c, p, result, e);
-        cluster_add_caught(c, p->made, e);
-        return QRT_OK;
+        if (!p->awaited) routing_begin(c, ticket);
+        p->awaited = true;
+        struct condition ended = {CONDITION_TICKET, 0, p->inner};
+        s = routing_run_once(c, until, p->inner ? &ended : &condition_never, slice_ns, &routed);
+        if (slice_ns) cluster_look(c); /* as the end of a slice does */
+        if (s) return s == QRT_ETIMEOUT ? time_out(c, ticket, result, e) : s;
     }
 }
 
@@ -568,7 +573,8 @@ qrt_status cluster_load(struct cluster *c, const struct workload *w, struct erro
                          "for other loads, or stop them",
                          CLIENTS_MAX, room, (unsigned long long)clients);
     int64_t retry_ns = w->patience && c->retries ? c->config.options.client_retry : w->retry_ns;
-    if (w->transactions && cluster_transacts(c, retry_ns, e)) return e->status;
+    if (w->transactions && cluster_transacts(c, e)) return e->status;
+    if (w->transactions) cluster_start_sweeper(c, retry_ns);
     c->workload = *w;
     c->workload.retry_ns = retry_ns;
     c->workload.connection = c->config.connection;
@@ -577,6 +583,7 @@ qrt_status cluster_load(struct cluster *c, const struct workload *w, struct erro
     if (!c->loaded && !cluster_history(c)->count) c->tally.from = cluster_now(c); /* clients try from now on */
     tally_begin_load(&c->tally, cluster_history(c), cluster_now(c), w->think_ns || w->rate > 0);
     c->loaded = true;
+    c->load_wait_end = 0;
     c->endless = c->endless || (!w->operations && !w->duration_ns);
     for (uint32_t i = 0; i < w->clients; i++) {
         uint64_t share = w->operations / w->clients + (i < w->operations % w->clients);

@@ -53,6 +53,7 @@ static qrt_status propose_parts(struct cluster *c, uint16_t coordinator, const s
         s = cluster_propose(c, coordinator, bytes_of(data.data, data.size), ticket, e);
     else
         s = error_set(e, QRT_ETOOLARGE, "the work of a transaction has at most %u bytes in all", COMMAND_VALUE_MAX);
+    if (!s) cluster_proposal(c, *ticket, e)->transaction = true;
     buffer_free(&data);
     return s;
 }
@@ -132,7 +133,7 @@ static unsigned waiting(struct cluster *c, const struct view *v) {
 
 qrt_status cluster_transaction_await(struct cluster *c, uint64_t ticket, int64_t until, int64_t slice_ns,
                                      struct error *e) {
-    int64_t deadline = stopwatch_ns() + slice_ns;
+    int64_t begun = stopwatch_ns();
     qrt_result result;
     struct view v;
     struct condition nothing = {0};
@@ -145,11 +146,15 @@ qrt_status cluster_transaction_await(struct cluster *c, uint64_t ticket, int64_t
                   result.node);
     if (result.status != QRT_EUNKNOWN) return result.status;
     for (;;) {
-        int64_t now = cluster_now(c), next = now + LOOK_NS < until ? now + LOOK_NS : until;
-        if (now >= until || !transaction_view(c, ticket, &v, e) || !v.id || all_decided(c, &v)) return QRT_OK;
-        s = c->class->run(c->runtime, next, &nothing, slice_ns);
+        struct proposal *p = cluster_proposal(c, ticket, e);
+        if (!p) return QRT_OK;
+        int64_t now = cluster_now(c), next = p->look ? p->look : now + LOOK_NS;
+        if (!p->look && (now >= until || !transaction_view(c, ticket, &v, e) || !v.id || all_decided(c, &v)))
+            return QRT_OK;
+        s = routing_run(c, next < until ? next : until, &nothing, slice_ns);
+        if ((p = cluster_proposal(c, ticket, e))) p->look = s == QRT_MORE ? next : 0;
         if (s == QRT_ENOMEM) return cluster_spent(c, e);
-        if (s == QRT_MORE || (slice_ns && stopwatch_ns() >= deadline)) return QRT_MORE;
+        if (s == QRT_MORE || routing_slice_is_over(c, begun, slice_ns)) return QRT_MORE;
     }
 }
 

@@ -16,6 +16,8 @@ static const struct {
              {"events", CONDITION_EVENTS},
              {"violated", CONDITION_VIOLATED}};
 
+const struct condition condition_never = {.kind = CONDITION_EVENTS, .value = UINT64_MAX};
+
 static bool refers(const char *text, const char *format, uint64_t *value) {
     char digits[19] = "";
     int end = 0;
@@ -51,6 +53,7 @@ qrt_status condition_parse(struct condition *c, const char *text, struct error *
     if (sscanf(text, " %31[a-z] %n", word, &end) == 1 && end && !text[end]) {
         if (!strcmp(word, "leader")) return c->kind = CONDITION_LEADER, QRT_OK;
         if (!strcmp(word, "idle")) return c->kind = CONDITION_IDLE, QRT_OK;
+        if (!strcmp(word, "loaded")) return c->kind = CONDITION_LOADED, QRT_OK;
         if (!strcmp(word, "settled")) return c->kind = CONDITION_SETTLED, QRT_OK;
         if (!strcmp(word, "replicated")) return c->kind = CONDITION_REPLICATED, QRT_OK;
         if (!strcmp(word, "saved")) return c->kind = CONDITION_SAVED, QRT_OK;
@@ -186,10 +189,12 @@ static bool all_replicated(const struct condition *c, const struct witness *w, v
 }
 
 bool condition_holds(const struct condition *c, const struct witness *w, void *runtime) {
+    if (c->or_else && c->or_else(c->context)) return true;
     switch ((enum condition_kind)c->kind) {
     case CONDITION_NONE: return false;
     case CONDITION_EVENTS: return w->events(runtime) >= c->value;
-    case CONDITION_IDLE: return w->idle(runtime);
+    case CONDITION_IDLE: return w->idle(runtime, false);
+    case CONDITION_LOADED: return w->idle(runtime, true);
     case CONDITION_TICKET: return w->ended(runtime, c->value);
     case CONDITION_VIOLATED: return c->violations(c->judges) >= c->value;
     case CONDITION_REPLICATED: return all_replicated(c, w, runtime) && (!c->has_data || c->has_data(c->wait));

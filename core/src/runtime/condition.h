@@ -8,7 +8,8 @@
  *   applied >= 10         every up node has applied 10
  *   term >= 4             some node's term is at least 4
  *   events >= 1000        that many events have been recorded in all
- *   idle                  every client of the workload is done
+ *   idle                  every client is done: those of loads, of moves and of the user
+ *   loaded                every client of a load is done
  *   ticket 7              the proposal or operation with that ticket has ended
  *   settled               a node leads, has committed an entry, and no change of the cluster is under way
  *   replicated            settled, and all voters are up; if shards replace nodes, each has `replicas` voters and
@@ -37,6 +38,7 @@ enum condition_kind {
     CONDITION_SAVED = 9,
     CONDITION_VIOLATED = 10,
     CONDITION_REPLICATED = 11,
+    CONDITION_LOADED = 12,
 };
 
 struct condition {
@@ -48,7 +50,10 @@ struct condition {
     const void *judges;
     bool (*has_data)(void *wait); /* CONDITION_REPLICATED: must hold too (cluster/replicated.h); may be NULL */
     void *wait;
+    bool (*or_else)(void *context); /* also ends the wait, and is asked first; may be NULL */
+    void *context;
 };
+extern const struct condition condition_never;
 
 qrt_status condition_parse(struct condition *c, const char *text, struct error *e);
 
@@ -88,7 +93,7 @@ unsigned seen_voters(const struct cluster_seen *s, uint16_t founders);
 struct witness { /* how a condition queries a runtime */
     void (*look)(void *runtime, uint16_t group, struct cluster_seen *out);
     uint64_t (*events)(void *runtime);
-    bool (*idle)(void *runtime); /* whether all clients are idle */
+    bool (*idle)(void *runtime, bool of_loads); /* whether all clients are idle, or all those of loads */
     bool (*ended)(void *runtime, uint64_t ticket);
 };
 bool condition_holds(const struct condition *c, const struct witness *w, void *runtime);

@@ -3,7 +3,7 @@
 #include "fault/verbs.h"
 #include "runtime/runtime.h"
 
-static struct wish wanted_by(const struct directive *d) {
+struct wish director_wish(const struct directive *d) {
     struct wish w = {.what = (uint8_t)(d->verb - FAULT_TRANSFER + CHANGE_LEADER)};
     if (d->node) w.nodes[w.count++] = d->node;
     for (uint16_t i = 1; i <= SIM_NODES_MAX && w.count < WISH_MAX; i++)
@@ -56,7 +56,7 @@ enum fault_miss director_act(const struct fault_action *a, const struct target_v
         return MISS_NONE;
     }
     if (scope == SCOPE_MEMBERSHIP) {
-        struct wish w = wanted_by(d);
+        struct wish w = director_wish(d);
         if (!seen_leader(seen) && !seen->groups) return MISS_NO_LEADER;
         means->change(context, d, seen_leader(seen), &w);
         return MISS_NONE;

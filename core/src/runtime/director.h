@@ -38,3 +38,4 @@ enum fault_miss director_act(const struct fault_action *a, const struct target_v
 /* The trace event of an action. A cut or reconnected link is between node and peer (0: all links of the node);
  * `value` names a message. */
 qrt_event director_event(const struct fault_action *a, int64_t time);
+struct wish director_wish(const struct directive *d); /* of a directive of SCOPE_MEMBERSHIP */

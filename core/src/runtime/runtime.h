@@ -108,9 +108,16 @@ struct ticket {
     struct blob *data;          /* of the answer; NULL: empty */
 };
 
+/* Its node turned out not to lead, or has no room on its disk. */
+static inline bool ticket_is_refused(const struct ticket *t) {
+    return t->node < QRT_CLIENT && t->done &&
+           (t->status == QRT_ENOTLEADER || t->status == QRT_ENOLEADER || (t->status == QRT_EFULL && !t->leader));
+}
+
 struct tickets { /* zeroed: none */
     struct ledger all;
     uint64_t open_from; /* all up to it are done or forgotten */
+    uint64_t refusals;  /* so far; atomic */
 };
 
 uint64_t tickets_add(struct tickets *t, uint16_t node, int64_t now);
@@ -282,6 +289,7 @@ struct runtime_class {
     /* A copy, and the answer's bytes (valid until the next call on the runtime). False: no such ticket. */
     bool (*ticket)(void *runtime, uint64_t ticket, struct ticket *out, struct bytes *data);
     void (*forget)(void *runtime, uint64_t ticket); /* its result will not be asked for again */
+    uint64_t (*refusals)(void *runtime);            /* how many tickets were refused so far */
     /* Adds a client; job NULL: a manual one. 0: all ids are taken by clients that are manual, or not yet done. */
     uint16_t (*client)(void *runtime, const struct client_job *job);
     /* A manual client takes no more operations, and its place is free once it is idle. False: no such client. */

@@ -84,6 +84,13 @@ def to_ns(seconds: Seconds) -> int:
     return int(ns + (0.5 if ns >= 0 else -0.5))
 
 
+def checked_wait(seconds: Seconds | None) -> Seconds | None:
+    """Returns a valid time to wait. Call it before a request is sent, so that a refused call does nothing."""
+    if seconds is not None and to_ns(seconds) < 0:
+        raise RangeError(f"a time to wait must not be negative: {seconds}")
+    return seconds
+
+
 def to_seconds(seconds: Seconds) -> float:
     """Converts seconds, which may be text with a unit, to a number."""
     if isinstance(seconds, str):

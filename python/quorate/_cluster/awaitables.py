@@ -9,7 +9,7 @@ from collections.abc import Awaitable, Callable, Coroutine, Iterable
 from typing import TYPE_CHECKING, Any, Concatenate, ParamSpec, TypeVar, cast, overload
 
 from quorate._bridge.convert import NodeName, whole
-from quorate._bridge.ffi import NEVER, Seconds, c_text, ffi, lib, to_ns, to_seconds
+from quorate._bridge.ffi import NEVER, Seconds, checked_wait, ffi, lib, to_seconds
 from quorate._cluster.blocking import block_later
 from quorate._cluster.client import Client, Operations, Value
 from quorate._cluster.event_loop import Turns, close, until_done
@@ -17,9 +17,9 @@ from quorate._cluster.key_transactions import AwaitableKeyTransaction, transact_
 from quorate._cluster.locking import enterable
 from quorate._cluster.locks import Lock
 from quorate._cluster.pending import Pending, all_committed
-from quorate._cluster.slips import of_cluster
+from quorate._cluster.versioned import Siblings, VersionedClient
 from quorate._cluster.workload import Workload
-from quorate.errors import NoLeaderError, QuorateError, WaitTimeout
+from quorate.errors import QuorateError
 
 if TYPE_CHECKING:
     from typing_extensions import Unpack
@@ -47,7 +47,7 @@ class AwaitableCluster:
         self._turns = Turns(cluster)
 
     async def _run(self, until: int, condition: Any) -> None:
-        await self._turns.run(until, condition)
+        await self._turns.call(lib.qrt_cluster_run, until, condition)
 
     async def run(self, seconds: Seconds) -> None:
         """Runs the cluster for that time."""
@@ -61,15 +61,8 @@ class AwaitableCluster:
         every: Seconds = 0.01,
     ) -> None:
         """Runs until the condition holds."""
-        deadline = self._cluster._deadline(timeout)
-        if isinstance(condition, str):
-            return await self._run(deadline, c_text(condition))
-        pause, condition = max(to_ns(every), 1), of_cluster(condition)
-        while not condition(self._cluster):
-            now = self._cluster._now_ns()
-            if now >= deadline:
-                raise self._cluster._not_met(deadline)
-            await self._run(min(now + pause, deadline), ffi.NULL)
+        for run in self._cluster._runs_until(condition, timeout, every):
+            await self._run(*run)
 
     async def step(self, count: int = 1) -> int:
         """Runs `count` events of a simulated cluster. Returns how many ran."""
@@ -86,20 +79,13 @@ class AwaitableCluster:
         """Runs until there is a leader, and returns its id. With `other_than`, waits for a
         different leader.
         """
-        c = self._cluster
-        condition = "leader" if other_than is None else f"leader != {c._id(other_than)}"
-        try:
-            await self._run(c._deadline(timeout), c_text(condition))
-        except WaitTimeout as error:
-            if c.leader is not None:
-                raise
-            raise NoLeaderError(str(error)) from None
-        return c._require_leader()
+        return await self._number(lib.qrt_cluster_wait_leader, timeout, self._cluster._id(other_than))
 
     async def propose(
         self, value: Value, node: NodeName | None = None, timeout: Seconds | None = None
     ) -> Committed:
         """Proposes a value and waits until it is committed."""
+        checked_wait(timeout)
         return await self._cluster.propose_later(value, node).aio.result(timeout)
 
     async def propose_many(
@@ -107,6 +93,7 @@ class AwaitableCluster:
     ) -> list[Committed]:
         """Proposes all values at once and waits until each has ended. Returns the results in the order of the
         values."""
+        checked_wait(timeout)
         everything = self._cluster._start_proposals(values, node)
         deadline = self._cluster._deadline(timeout)
         outcomes: list[Committed | QuorateError] = []
@@ -119,31 +106,21 @@ class AwaitableCluster:
 
     async def elect(self, node: NodeName | None = None, timeout: Seconds | None = None) -> Elected:
         """Requests an election and waits until the node knows the leader."""
+        checked_wait(timeout)
         return await self._cluster.elect_later(node).aio.result(timeout)
 
     async def transfer(self, to: NodeName | None = None, timeout: Seconds | None = None) -> int:
         """Transfers leadership and waits until there is a leader. Returns the new leader's id."""
-        node, leader = self._cluster._id(to), ffi.new("uint16_t *")
-        deadline = self._cluster._deadline(timeout)
-        await self._turns.reach(
-            deadline, lambda _: self._turns.work(lib.qrt_cluster_transfer, node, deadline, leader)
-        )
-        return int(leader[0])
+        return await self._number(lib.qrt_cluster_transfer, timeout, self._cluster._id(to))
 
     async def checkpoint(self, timeout: Seconds | None = None) -> int:
         """Makes every running node save what it has applied. Returns the last log index that all have
         saved."""
-        index, deadline = ffi.new("uint64_t *"), self._cluster._deadline(timeout)
-        await self._turns.reach(
-            deadline, lambda _: self._turns.work(lib.qrt_cluster_checkpoint, deadline, index)
-        )
-        return int(index[0])
+        return await self._number(lib.qrt_cluster_checkpoint, timeout, ctype="uint64_t *")
 
     async def add(self, timeout: Seconds | None = None) -> int:
         """Starts the next node and adds it as a learner. Returns its id."""
-        node = await self._change(lib.QRT_CHANGE_ADD, (), timeout)
-        self._cluster._nodes = list(range(1, max(node, len(self._cluster._nodes)) + 1))
-        return node
+        return await self._change(lib.QRT_CHANGE_ADD, (), timeout)
 
     async def promote(self, *nodes: Nodes, timeout: Seconds | None = None) -> None:
         """Gives learners a vote, as soon as they have caught up."""
@@ -154,22 +131,18 @@ class AwaitableCluster:
         await self._change(lib.QRT_CHANGE_REMOVE, nodes, timeout)
 
     async def _change(self, what: int, nodes: tuple[Nodes, ...], timeout: Seconds | None) -> int:
-        (ids, count, node), deadline = (
-            self._cluster._change_arguments(nodes),
-            self._cluster._deadline(timeout),
-        )
-        await self._turns.reach(
-            deadline,
-            lambda _: self._turns.work(lib.qrt_cluster_change, what, ids, count, deadline, node),
-        )
-        return int(node[0])
+        return await self._number(lib.qrt_cluster_change, timeout, what, *self._cluster._ids(nodes))
+
+    async def _number(
+        self, function: Any, timeout: Seconds | None, *args: Any, ctype: str = "uint16_t *"
+    ) -> int:
+        await self._turns.call(function, *args, self._cluster._deadline(timeout), place := ffi.new(ctype))
+        return int(place[0])
 
     async def load(self, workload: Workload | None = None, **fields: Unpack[WorkloadFields]) -> LoadReport:
         """Starts a workload's clients and waits until they are done."""
-        workload = Workload._with(workload, fields)
-        workload.must_end()
-        self._cluster.load(workload, wait=False)
-        await self._run(NEVER, b"idle")
+        self._cluster._start_load(workload, fields, True)
+        await self._run(NEVER, b"loaded")
         return self._cluster.load_report()
 
     async def transaction(
@@ -182,24 +155,16 @@ class AwaitableCluster:
         timeout: Seconds | None = None,
     ) -> Transaction:
         """Runs a transaction: all participants commit, or no participant does."""
-        ticket = self._cluster._begin_transaction(work, refuse, read_only, coordinator)
-        deadline = self._cluster._deadline(timeout)
-        ended: list[Transaction] = []
-
-        def more(_: int) -> bool:
-            if not self._turns.work(lib.qrt_cluster_transaction_await, ticket, deadline):
-                ended.append(self._cluster._transaction_result(ticket))  # before other tasks run
-            return not ended
-
-        await self._turns.reach(deadline, more)
-        return ended[0]
+        checked_wait(timeout)
+        start = self._cluster.transaction_later
+        return await start(work, refuse=refuse, read_only=read_only, coordinator=coordinator).aio.result(
+            timeout
+        )
 
     async def check(self, seconds: Seconds = 60.0, memory: int = 0) -> CheckResult:
         """Checks the run so far."""
         c = self._cluster
-        await self._turns.judge(
-            lambda: c._call(lib.qrt_cluster_check, to_seconds(seconds), memory) == lib.QRT_MORE
-        )
+        await self._turns.judge(lambda: c._more(lib.qrt_cluster_check, to_seconds(seconds), memory))
         return c._check_result()
 
     async def close(self) -> None:
@@ -216,7 +181,7 @@ class _Awaiting(Operations):
     def _as_client(self) -> Client:
         return self._client
 
-    def _finish(self, pending: Pending[Any], timeout: Seconds | None) -> Any:
+    def _finish(self, timeout: Seconds | None, pending: Pending[Any]) -> Any:
         return pending.aio.result(timeout)
 
     def _block(self, pending: Pending[Any]) -> Any:
@@ -290,6 +255,31 @@ class AwaitableClient(AwaitableOperations):
         self._client = client
 
     add = _awaitable(Client.add)
+
+
+class AwaitableVersionedClient(AwaitableClient):
+    """The operations of a :class:`~quorate.VersionedClient`."""
+
+    _client: VersionedClient
+
+    put = _awaitable(VersionedClient.put)  # type: ignore[arg-type]
+
+    async def get(  # type: ignore[override]
+        self, key: Value, timeout: Seconds | None = None, *, context: str = "", read: str | None = None
+    ) -> Siblings:
+        """Reads all concurrent values of a key."""
+        checked_wait(timeout)
+        sent = self._client.start("get", key, context=context, read=read)
+        return self._client._merged(await sent.aio.result(timeout))
+
+    async def delete(  # type: ignore[override]
+        self, key: Value, timeout: Seconds | None = None, *, context: str | None = None
+    ) -> Siblings:
+        """Removes the values that `context` covers. None reads the key first."""
+        checked_wait(timeout)
+        if context is None:
+            context = (await self._client.start("get", key).aio.result(timeout)).context
+        return cast("Siblings", await self._client.start("delete", key, context=context).aio.result(timeout))
 
 
 class AwaitableRemote(AwaitableOperations, AwaitableCluster):

@@ -5,17 +5,26 @@ from __future__ import annotations
 
 import struct
 from collections.abc import Callable, Iterable
-from contextlib import suppress
 from typing import TYPE_CHECKING, Any, TypeVar, overload
 
 import quorate
-from quorate._bridge.ffi import NOTHING, Finalized, Seconds, bytes_at, c_text, encode_value, ffi, lib
+from quorate._bridge.ffi import (
+    NOTHING,
+    Finalized,
+    Seconds,
+    bytes_at,
+    c_text,
+    checked_wait,
+    encode_value,
+    ffi,
+    lib,
+)
 from quorate._cluster.blocking import Change, block, encode_key, encode_prefix, start, start_wait, unsigned
 from quorate._cluster.key_transactions import KeyTransaction, start_reads, transact
 from quorate._cluster.locks import HeldLock, Lock, start_list, start_lock
 from quorate._cluster.pending import Pending
 from quorate._cluster.slips import ClientSlips
-from quorate.errors import ArgumentError, ClosedError, NotFoundError, QuorateError, WrongTypeError
+from quorate.errors import ArgumentError, NotFoundError, QuorateError, WrongTypeError
 
 if TYPE_CHECKING:
     from typing_extensions import Self
@@ -37,7 +46,7 @@ class Operations:
     def _as_client(self) -> Client:
         raise NotImplementedError
 
-    def _finish(self, pending: Pending[T], timeout: Seconds | None) -> T:
+    def _finish(self, timeout: Seconds | None, pending: Pending[T]) -> T:
         return pending.result(timeout)
 
     def _block(self, pending: Pending[T]) -> T:
@@ -134,7 +143,7 @@ class Operations:
             read: The consistency of the read: "linearizable", "leased", "follower", "stale" or "cached". None
                 means "linearizable".
         """
-        return self._finish(self._as_client()._start_get(key, read, _decoded), timeout)
+        return self._finish(checked_wait(timeout), self._as_client()._start_get(key, read, _decoded))
 
     def get_bytes(
         self, key: Value, timeout: Seconds | None = None, *, read: str | None = None
@@ -147,7 +156,7 @@ class Operations:
             read: The consistency of the read: "linearizable", "leased", "follower", "stale" or "cached". None
                 means "linearizable".
         """
-        return self._finish(self._as_client()._start_get(key, read, lambda data: data), timeout)
+        return self._finish(checked_wait(timeout), self._as_client()._start_get(key, read, lambda raw: raw))
 
     def put(
         self,
@@ -168,7 +177,9 @@ class Operations:
             lock: A held lock. The key is deleted when that lock is released or expires, even after a later
                 `put` without a lock. The write raises FencedError if the lock is no longer held.
         """
-        return self._finish(self._submit("put", _done, key, value, token=token, lock=lock), timeout)
+        return self._finish(
+            checked_wait(timeout), self._submit("put", _done, key, value, token=token, lock=lock)
+        )
 
     @overload
     def delete(self, key: Value, timeout: Seconds | None = None, *, token: int | None = None) -> bool: ...
@@ -195,12 +206,13 @@ class Operations:
         """
         if prefix is None:
             return self._finish(
-                self._submit("delete", _found, encode_key("delete", key), token=token), timeout
+                checked_wait(timeout), self._submit("delete", _found, encode_key("delete", key), token=token)
             )
         data = encode_prefix("delete", prefix, key)
         fence = (False, 0) if token is None else (True, _fence(token))
+        checked_wait(timeout)
         sent = start(self._as_client(), _integer, lib.qrt_client_delete_prefix, data, len(data), *fence)
-        return self._finish(sent, timeout)
+        return self._finish(timeout, sent)
 
     def append(
         self, key: Value, value: Value, timeout: Seconds | None = None, *, token: int | None = None
@@ -213,7 +225,7 @@ class Operations:
             timeout: The longest time to wait, in seconds. None uses the cluster's option `timeout`.
             token: The fencing token of a lock. The write raises FencedError if that lock is no longer held.
         """
-        return self._finish(self._submit("append", _integer, key, value, token=token), timeout)
+        return self._finish(checked_wait(timeout), self._submit("append", _integer, key, value, token=token))
 
     def cas(
         self,
@@ -233,7 +245,9 @@ class Operations:
             timeout: The longest time to wait, in seconds. None uses the cluster's option `timeout`.
             token: The fencing token of a lock. The write raises FencedError if that lock is no longer held.
         """
-        return self._finish(self._submit("cas", _swapped, key, value, expected, token=token), timeout)
+        return self._finish(
+            checked_wait(timeout), self._submit("cas", _swapped, key, value, expected, token=token)
+        )
 
     def scan(
         self,
@@ -259,7 +273,7 @@ class Operations:
         within = None if prefix is None else encode_prefix("scan", prefix)
         limit_text = "" if limit is None else str(int(limit))
         return self._finish(
-            self._submit("scan", _pairs, start, limit_text, end, read, prefix=within), timeout
+            checked_wait(timeout), self._submit("scan", _pairs, start, limit_text, end, read, prefix=within)
         )
 
     def wait(
@@ -344,7 +358,7 @@ class Operations:
         Args:
             timeout: The longest time to wait, in seconds. None uses the cluster's option `timeout`.
         """
-        return self._finish(start_list(self._as_client()), timeout)
+        return self._finish(checked_wait(timeout), start_list(self._as_client()))
 
     # --- register, counter, lock ---
 
@@ -356,7 +370,7 @@ class Operations:
             read: The consistency of the read: "linearizable", "leased", "follower", "stale" or "cached". None
                 means "linearizable".
         """
-        return self._finish(self._submit("read", _text, read=read), timeout)
+        return self._finish(checked_wait(timeout), self._submit("read", _text, read=read))
 
     def write(self, value: Value, timeout: Seconds | None = None) -> None:
         """Sets a register to a value.
@@ -365,7 +379,7 @@ class Operations:
             value: The new value.
             timeout: The longest time to wait, in seconds. None uses the cluster's option `timeout`.
         """
-        return self._finish(self._submit("write", _done, b"", value), timeout)
+        return self._finish(checked_wait(timeout), self._submit("write", _done, b"", value))
 
     def acquire(self, lock: Value, owner: Value = "", timeout: Seconds | None = None) -> int | None:
         """Tries to take a lock for an owner, without waiting for the lock to become free.
@@ -378,7 +392,7 @@ class Operations:
         Returns:
             The lock's fencing token, or None if the lock is already held.
         """
-        return self._finish(self._submit("acquire", _token, lock, owner or self.owner), timeout)
+        return self._finish(checked_wait(timeout), self._submit("acquire", _token, lock, owner or self.owner))
 
     def release(self, lock: Value, owner: Value = "", timeout: Seconds | None = None) -> bool:
         """Releases a lock that :meth:`acquire` has taken.
@@ -391,7 +405,9 @@ class Operations:
         Returns:
             False if the lock is free or has another owner, and otherwise True.
         """
-        return self._finish(self._submit("release", _swapped, lock, owner or self.owner), timeout)
+        return self._finish(
+            checked_wait(timeout), self._submit("release", _swapped, lock, owner or self.owner)
+        )
 
     # --- transactions over several keys ---
 
@@ -402,7 +418,7 @@ class Operations:
             keys: The keys to read. They may be in different shards.
             timeout: The longest time to wait, in seconds. None uses the cluster's option `timeout`.
         """
-        return self._finish(start_reads(self._as_client(), keys), timeout)
+        return self._finish(checked_wait(timeout), start_reads(self._as_client(), keys))
 
     def transact(self, work: Callable[[KeyTransaction], T], timeout: Seconds | None = None) -> T:
         """Runs a function in a transaction, retries after each conflict, and returns the function's result.
@@ -427,7 +443,7 @@ class Operations:
                 string, such as "stale", sends it as a query with that consistency.
             timeout: The longest time to wait, in seconds. None uses the cluster's option `timeout`.
         """
-        return self._finish(self.start_call(command, read=read), timeout)
+        return self._finish(checked_wait(timeout), self.start_call(command, read=read))
 
     def start_call(self, command: Value, *, read: bool | str = False) -> Pending[bytes]:
         """Sends a command like :meth:`call`, but returns a :class:`~quorate.Pending` at once.
@@ -464,12 +480,12 @@ class Client(Operations, ClientSlips, Finalized):
     """
 
     _owner = "client"
-    _closed = False
 
     def __init__(self, cluster: Cluster, id: int) -> None:
         self.cluster = cluster
         self.id = id
         self._finalize = NOTHING  # see `Cluster.client`
+        self._serial = id and cluster._handle.call(lib.qrt_client_serial, id, 0)
 
     def close(self) -> None:
         """Closes the client, so that it no longer counts towards the cluster's limit on clients.
@@ -477,10 +493,8 @@ class Client(Operations, ClientSlips, Finalized):
         An operation in flight continues, unless it is waiting for a key or a lock. A closed client neither
         releases nor renews its locks. Later operations raise ClosedError, but a second `close` does nothing.
         """
-        if not self._closed:
-            with suppress(ClosedError, NotFoundError):  # its cluster was closed, or rolled back
-                self.cluster._call(lib.qrt_client_close, self.id)
-        self._closed, self._finalize = True, NOTHING
+        self.cluster._close_client(self.id, self._serial)
+        self._finalize = NOTHING
 
     def __enter__(self) -> Self:
         return self
@@ -490,8 +504,7 @@ class Client(Operations, ClientSlips, Finalized):
 
     def _open_id(self) -> int:
         """The id for a call of the core. After `close` it may belong to another client."""
-        if self._closed:
-            raise ClosedError(f"the client {self.name} is closed: make another one with client()")
+        self.cluster._handle.call(lib.qrt_client_serial, self.id, self._serial)
         return self.id
 
     @property
@@ -527,7 +540,7 @@ class Client(Operations, ClientSlips, Finalized):
             delta: The amount to add.
             timeout: The longest time to wait, in seconds. None uses the cluster's option `timeout`.
         """
-        return self._finish(self._submit("add", _integer, b"", str(int(delta))), timeout)
+        return self._finish(checked_wait(timeout), self._submit("add", _integer, b"", str(int(delta))))
 
     def transaction(self, timeout: Seconds | None = None) -> KeyTransaction:
         """Begins a transaction that reads and writes keys atomically (docs/reference/transactions.md).

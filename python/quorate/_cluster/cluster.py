@@ -6,8 +6,7 @@ draws progress bars.
 
 from __future__ import annotations
 
-from collections import deque
-from collections.abc import Callable, Iterable, Mapping
+from collections.abc import Callable, Iterable, Iterator, Mapping
 from contextlib import AbstractContextManager, nullcontext, suppress
 from functools import partial
 from typing import TYPE_CHECKING, Any
@@ -31,6 +30,7 @@ from quorate._bridge.ffi import (
     Seconds,
     bytes_at,
     c_text,
+    checked_wait,
     encode,
     encode_value,
     error_of,
@@ -55,6 +55,7 @@ from quorate._results.display import counted, report_html
 from quorate._results.plots import Between, Led, plot_of
 from quorate.errors import (
     ArgumentError,
+    ClosedError,
     ForkedError,
     FullError,
     NoLeaderError,
@@ -175,7 +176,6 @@ class Cluster(Faults, Led, ClusterSlips):
     _user_code: Machines | Scripts | None  # the user's code that C calls back
     _timeout_ns: int
     _live: bool
-    _nodes: list[int]
     _repair: Repair | None = None  # the user's function that decides repairs
     _merge: Merge | None = None  # the user's function that merges siblings
     _checking_now: bool = False  # an awaited check is in progress
@@ -246,14 +246,12 @@ class Cluster(Faults, Led, ClusterSlips):
         self._handle, self._pointer = handle, handle.pointer
         self._fast_steps_max = _STEPS_PER_CALL if self._user_code is None else -1
         status = handle.json(lib.qrt_cluster_status)
-        self._nodes = [n["node"] for n in status["nodes"]]
-        options, runtime = status["options"], status["runtime"]
-        nodes = counted(len(self._nodes), "node")
-        self._title = f"{status['protocol']}, {nodes}, seed {options.get('seed')}, {runtime}"
-        self._live, self._client = runtime != "sim", client_class(status)
-        self._dropped: list[int] = []  # ids of clients that were collected and are not closed yet
-        self._rollbacks = 0
-        self._abandoned: deque[int] = deque()  # tickets whose Pending was collected without a value
+        options, self._nodes = status["options"], [n["node"] for n in status["nodes"]]
+        self._title = status["protocol"], f"seed {options.get('seed')}, {status['runtime']}"
+        self._live, self._client = status["runtime"] != "sim", client_class(status)
+        # The collector may run inside any call of the core, so it only notes clients and tickets.
+        self._dropped: list[tuple[int, int]] = []
+        self._abandoned: list[int] = []
         self._worded = "outcomes" in status
         self._serves = options.get("workload", "none") != "none"
         self._timeout_ns = int(options.get("timeout", "5000000000ns").removesuffix("ns"))
@@ -266,9 +264,10 @@ class Cluster(Faults, Led, ClusterSlips):
         return cluster
 
     def __repr__(self) -> str:
+        title = f", {counted(len(self.nodes), 'node')}, ".join(self._title)
         if self._handle.closed:
-            return f"<Cluster {self._title}, closed>"
-        return f"<Cluster {self._title}, at {self.now:.6g} s, {self.status().headline}>"
+            return f"<Cluster {title}, closed>"
+        return f"<Cluster {title}, at {self.now:.6g} s, {self.status().headline}>"
 
     def _repr_html_(self) -> str:
         closed = self._handle.closed
@@ -291,6 +290,7 @@ class Cluster(Faults, Led, ClusterSlips):
             with suppress(ForkedError):  # the parent reports its own cluster
                 run_report.note(self.hash, {})
         was_open = not self._handle.closed
+        self._nodes = self.nodes
         self._handle.close()
         if was_open:
             self._warn_of_sharing(may_skip=True)
@@ -325,20 +325,18 @@ class Cluster(Faults, Led, ClusterSlips):
         """Restores the state of a fork of this cluster, including its time, clients, logs and trace.
 
         The cluster forgets the proposals that were made after the fork. The `Pending` of such a proposal
-        keeps an outcome that it already has, and otherwise raises `NotFoundError`. It also forgets the
-        clients that were made after the fork, and new clients get their ids: do not use the old objects.
-        A request that was in flight at the fork is in flight again.
+        keeps an outcome that it already has, and otherwise raises `NotFoundError`. So does a client that
+        was made after the fork. A request that was in flight at the fork is in flight again, and a client
+        that was open at the fork is open again.
 
         Args:
             to: A result of :meth:`fork`. The fork does not change, so you can roll back to it again.
 
         Raises:
-            ArgumentError: `to` is not a fork of this cluster.
+            ArgumentError: `to` is not a fork of this cluster, and has other options.
         """
         with to._handle.held() as there:
             self._call(lib.qrt_cluster_rollback, there)
-        self._rollbacks += 1
-        self._dropped = []  # new clients may get the ids of earlier objects
 
     # --- time ---
 
@@ -380,19 +378,26 @@ class Cluster(Faults, Led, ClusterSlips):
         Raises:
             WaitTimeout: The condition did not hold in time. The message gives a likely reason.
         """
+        with self._exclusive():
+            for run in self._runs_until(condition, timeout, every):
+                self._run(*run)
+
+    def _runs_until(
+        self, condition: str | Callable[..., object], timeout: Seconds | None, every: Seconds
+    ) -> Iterator[tuple[int, Any]]:
+        """The runs of which `run_until` consists, each with its end and its condition."""
         deadline = self._deadline(timeout)
         if isinstance(condition, str):
-            self._run(deadline, c_text(condition))
+            yield deadline, c_text(condition)
             return
         if deadline == NEVER and not self._live:
             deadline = self._now_ns() + _HOUR
         pause, condition = max(to_ns(every), 1), of_cluster(condition)
-        with self._exclusive():
-            while not condition(self):
-                now = self._now_ns()
-                if now >= deadline:
-                    raise self._not_met(deadline)
-                self._run(min(now + pause, deadline))
+        while not condition(self):
+            if (now := self._now_ns()) >= deadline:
+                ended = f"the wait ended at {deadline / 1e9:g} s: to wait longer, raise `timeout`"
+                raise WaitTimeout(f"the condition was not met in time; {ended}")
+            yield min(now + pause, deadline), ffi.NULL
 
     def step(self, count: int = 1) -> int:
         """Runs the next events of a simulated cluster, and returns how many events ran.
@@ -436,22 +441,7 @@ class Cluster(Faults, Led, ClusterSlips):
         Raises:
             NoLeaderError: No leader was elected in time. The message says why.
         """
-        condition = "leader" if other_than is None else f"leader != {self._id(other_than)}"
-        deadline = self._deadline(timeout)
-        while True:
-            try:
-                self._run(deadline, c_text(condition))
-            except WaitTimeout as error:
-                if self.leader is not None:
-                    raise
-                raise NoLeaderError(str(error)) from None
-            leader = self.leader  # a live leader may have stepped down since
-            if leader is not None:
-                return leader
-
-    def _require_leader(self) -> int:
-        """The leader's id. Raises NoLeaderError, with the reason, if there is no leader."""
-        return self._number(lib.qrt_cluster_leader, "uint16_t")
+        return self._wait_for(lib.qrt_cluster_wait_leader, timeout, self._id(other_than))
 
     def elect(self, node: NodeName | None = None, timeout: Seconds | None = None) -> Elected:
         """Starts an election at a node, and runs the cluster until that node knows the winner.
@@ -466,6 +456,7 @@ class Cluster(Faults, Led, ClusterSlips):
             UnsupportedError: The protocol cannot start an election on request. The message lists the
                 protocols that can.
         """
+        checked_wait(timeout)
         return self.elect_later(node).result(timeout)
 
     def elect_later(self, node: NodeName | None = None) -> Pending[Elected]:
@@ -494,9 +485,7 @@ class Cluster(Faults, Led, ClusterSlips):
             NoLeaderError: The cluster has no leader.
             UnsupportedError: The protocol cannot transfer leadership.
         """
-        leader = ffi.new("uint16_t *")
-        self._call_until_done(lib.qrt_cluster_transfer, self._id(to), self._deadline(timeout), leader)
-        return int(leader[0])
+        return self._wait_for(lib.qrt_cluster_transfer, timeout, self._id(to))
 
     # --- proposals ---
 
@@ -518,6 +507,7 @@ class Cluster(Faults, Led, ClusterSlips):
             UnknownOutcome: The value may have been committed, or may be committed later.
             TooLargeError: The value exceeds the size limit.
         """
+        checked_wait(timeout)
         return self.propose_later(value, node).result(timeout)
 
     def propose_later(self, value: Value, node: NodeName | None = None) -> Pending[Committed]:
@@ -551,6 +541,7 @@ class Cluster(Faults, Led, ClusterSlips):
             timeout: The longest time to wait for all values together, in seconds. None uses the cluster's
                 option `timeout`.
         """
+        checked_wait(timeout)
         pending = self._start_proposals(values, node)
         deadline = self._deadline(timeout)
         outcomes: list[Committed | QuorateError] = []
@@ -606,6 +597,7 @@ class Cluster(Faults, Led, ClusterSlips):
             NodeDownError: One of the given nodes is down or paused.
             UnsupportedError: The protocol has no transactions.
         """
+        checked_wait(timeout)
         later = self.transaction_later(work, refuse=refuse, read_only=read_only, coordinator=coordinator)
         return later.result(timeout)
 
@@ -626,14 +618,6 @@ class Cluster(Faults, Led, ClusterSlips):
             read_only: The participants that only read. They leave the transaction after they have voted.
             coordinator: The node that coordinates the transaction. None means the first participant.
         """
-        return PendingTransaction(self, self._begin_transaction(work, refuse, read_only, coordinator))
-
-    def _transaction_result(self, ticket: int) -> Transaction:
-        return quorate.Transaction.from_report(self._handle.json(lib.qrt_cluster_transaction, ticket))
-
-    def _begin_transaction(
-        self, work: Work, refuse: Nodes, read_only: Nodes, coordinator: NodeName | None
-    ) -> int:
         votes = {self._id(n): lib.QRT_VOTE_NO for n in listed(refuse)}
         votes.update({self._id(n): lib.QRT_VOTE_READ_ONLY for n in listed(read_only)})
         given = work if isinstance(work, Mapping) else dict.fromkeys(map(self._id, listed(work)), b"")
@@ -646,7 +630,7 @@ class Cluster(Faults, Led, ClusterSlips):
         ticket = ffi.new("uint64_t *")
         array = ffi.new("qrt_participant[]", kept)
         self._call(lib.qrt_cluster_transact, self._id(coordinator), array, len(kept), ticket)
-        return int(ticket[0])
+        return PendingTransaction(self, int(ticket[0]))
 
     # --- clients ---
 
@@ -660,13 +644,18 @@ class Cluster(Faults, Led, ClusterSlips):
             self._close_dropped()
             id = self._number(lib.qrt_client_new, "uint16_t")
         made = self._client(self, id)
-        made._finalize = partial(self._dropped.append, id)
+        made._finalize = partial(self._dropped.append, (id, made._serial))
         return made
 
     def _close_dropped(self) -> None:
         with self._handle.held():
             while self._dropped:
-                Client(self, self._dropped.pop()).close()
+                self._close_client(*self._dropped.pop())
+
+    def _close_client(self, id: int, serial: int) -> None:
+        with suppress(ClosedError, NotFoundError), self._handle.held():
+            self._handle.call(lib.qrt_client_serial, id, serial)
+            self._call(lib.qrt_client_close, id)
 
     def load(
         self, workload: Workload | None = None, *, wait: bool = True, **fields: Unpack[WorkloadFields]
@@ -677,12 +666,19 @@ class Cluster(Faults, Led, ClusterSlips):
 
         Args:
             workload: The load to generate. None builds a :class:`~quorate.Workload` from `fields`.
-            wait: Whether to run the cluster until the clients have finished.
+            wait: Whether to run the cluster until the clients have finished. Moves of slots and your own
+                operations then get at most the cluster's option `timeout` to end.
             **fields: Arguments of :class:`~quorate.Workload`, as in ``c.load(clients=4, duration=2)``.
 
         Returns:
             A report that covers all workloads of this cluster so far.
         """
+        self._start_load(workload, fields, wait)
+        if wait:
+            self._run(NEVER, b"loaded")
+        return self.load_report()
+
+    def _start_load(self, workload: Workload | None, fields: WorkloadFields, wait: bool) -> None:
         if isinstance(workload, str):
             raise WrongTypeError(
                 f"a named workload is an option: q.Cluster(..., workload={workload!r}).load()"
@@ -693,9 +689,6 @@ class Cluster(Faults, Led, ClusterSlips):
             workload.must_end()
         self._call(lib.qrt_cluster_load, b"{}" if named else encode(workload.to_json()))
         warn()
-        if wait:
-            self._run(NEVER, b"idle")
-        return self.load_report()
 
     def stop_load(self) -> LoadReport:
         """Tells every client of a workload to stop after its current operation.
@@ -736,14 +729,19 @@ class Cluster(Faults, Led, ClusterSlips):
     @property
     def nodes(self) -> list[int]:
         """The ids of the nodes, starting at 1."""
+        with suppress(QuorateError):  # a closed cluster still has its last ones
+            self._nodes = self._node_ids()
         return list(self._nodes)
+
+    def _node_ids(self) -> list[int]:
+        self._handle.call(lib.qrt_cluster_size, size := ffi.new("uint16_t *"))
+        return list(range(1, size[0] + 1))
 
     @property
     def members(self) -> dict[int, str]:
         """A dict from each member's id to its role ("voter" or "learner"), as the leader knows it."""
         nodes = self._handle.json(lib.qrt_cluster_status)["nodes"]
         parts = {n["node"]: n.get("part", "voter") for n in nodes}
-        self._nodes = list(parts)
         return {node: part for node, part in parts.items() if part}
 
     def add(self, timeout: Seconds | None = None) -> int:
@@ -764,9 +762,7 @@ class Cluster(Faults, Led, ClusterSlips):
             FailedError: The membership change was cancelled.
             ArgumentError: The membership change is impossible.
         """
-        node = self._change(lib.QRT_CHANGE_ADD, (), timeout)
-        self._nodes = list(range(1, max(node, len(self._nodes)) + 1))
-        return node
+        return self._change(lib.QRT_CHANGE_ADD, (), timeout)
 
     def promote(self, *nodes: Nodes, timeout: Seconds | None = None) -> None:
         """Turns learners into voters, as soon as they have caught up with the log.
@@ -794,14 +790,12 @@ class Cluster(Faults, Led, ClusterSlips):
         """
         self._change(lib.QRT_CHANGE_REMOVE, nodes, timeout)
 
-    def _change_arguments(self, nodes: tuple[Nodes, ...]) -> tuple[Any, int, Any]:
+    def _ids(self, nodes: tuple[Nodes, ...]) -> tuple[list[int], int]:
         ids = [self._id(node) for some in nodes for node in listed(some)]
-        return ffi.new("uint16_t[]", ids), len(ids), ffi.new("uint16_t *")
+        return ids, len(ids)
 
     def _change(self, what: int, nodes: tuple[Nodes, ...], timeout: Seconds | None) -> int:
-        (ids, count, node), deadline = self._change_arguments(nodes), self._deadline(timeout)
-        self._call_until_done(lib.qrt_cluster_change, what, ids, count, deadline, node)
-        return int(node[0])
+        return self._wait_for(lib.qrt_cluster_change, timeout, what, *self._ids(nodes))
 
     # --- checkpoints ---
 
@@ -819,9 +813,7 @@ class Cluster(Faults, Led, ClusterSlips):
             FullError: A node's disk is full.
             UnsupportedError: The nodes of this cluster take no checkpoints.
         """
-        index, deadline = ffi.new("uint64_t *"), self._deadline(timeout)
-        self._call_until_done(lib.qrt_cluster_checkpoint, deadline, index)
-        return int(index[0])
+        return self._wait_for(lib.qrt_cluster_checkpoint, timeout, ctype="uint64_t *")
 
     # --- verdicts and records of the run ---
 
@@ -1111,10 +1103,18 @@ class Cluster(Faults, Led, ClusterSlips):
             answer(self._handle, self._repair)
         return status
 
+    def _more(self, function: Any, *args: Any) -> bool:
+        return bool(self._call(function, *args) == lib.QRT_MORE)
+
+    def _wait_for(self, function: Any, timeout: Seconds | None, *args: Any, ctype: str = "uint16_t *") -> int:
+        """Makes a long call that takes a deadline and writes one number."""
+        self._call_until_done(function, *args, self._deadline(timeout), place := ffi.new(ctype))
+        return int(place[0])
+
     def _call_until_done(self, function: Any, *args: Any) -> None:
         """Repeats a long call of the core, slice after slice, while this thread holds the cluster."""
         with self._handle.held():
-            while self._call(function, *args) == lib.QRT_MORE:
+            while self._more(function, *args):
                 pass
 
     def _id(self, node: NodeName | None) -> int:
@@ -1131,16 +1131,9 @@ class Cluster(Faults, Led, ClusterSlips):
 
     def _deadline(self, seconds: Seconds | None) -> int:
         """The absolute time in ns at which a wait ends. None: the option `timeout`."""
+        checked_wait(seconds)
         wait = self._timeout_ns if seconds is None else to_ns(seconds)
-        if wait < 0:
-            raise RangeError(f"a time to wait must not be negative: {seconds}")
         return min(self._now_ns() + wait, NEVER)
-
-    @staticmethod
-    def _not_met(deadline: int) -> WaitTimeout:
-        """The error of a wait for a user's function."""
-        ended = f"the wait ended at {deadline / 1e9:g} s: to wait longer, raise `timeout`"
-        return WaitTimeout(f"the condition was not met in time; {ended}")
 
     def _run_deadline(self, seconds: Seconds) -> int:
         """The end of a run that has no other condition, so its length must be finite."""

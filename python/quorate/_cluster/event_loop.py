@@ -14,10 +14,10 @@ from typing import TYPE_CHECKING, Any, TypeVar
 
 from quorate._bridge.ffi import Handle, ffi, lib
 from quorate._cluster import sleepers
-from quorate.errors import WaitTimeout
 
 if TYPE_CHECKING:
     from quorate._cluster.cluster import Cluster
+    from quorate._cluster.pending import Pending
 
 T = TypeVar("T")
 
@@ -73,8 +73,8 @@ class Turns:
         self._events = 0
         self._place = ffi.new("uint64_t *")
 
-    def _until(self, deadline: int) -> int:
-        """The end of a simulated cluster's next turn. Turns get longer while there are few events."""
+    def _length(self) -> int:
+        """The length of a simulated cluster's next turn. Turns get longer while there are few events."""
         self.cluster._call(lib.qrt_cluster_hash, ffi.NULL, self._place)
         events = int(self._place[0])
         if self._events and events - self._events < FEW:
@@ -82,39 +82,22 @@ class Turns:
         elif events - self._events > MANY:
             self._slice_ns = max(self._slice_ns // 2, STEP_NS)
         self._events = events
-        return min(self.cluster._now_ns() + self._slice_ns, deadline)
+        return self._slice_ns
 
-    async def run(self, deadline: int, condition: Any) -> None:
-        """Runs until the deadline or the condition. Raises WaitTimeout as the blocking call does."""
+    def _turn(self, more: Callable[[], bool], length: int) -> bool:
+        """One turn of a simulated cluster. Returns whether the call must be repeated."""
+        end = self.cluster._now_ns() + length
+        with self.cluster._handle.held() as pointer:
+            while self.cluster._now_ns() < end:
+                lib.qrt_cluster_turn(pointer, end)
+                if not more():
+                    lib.qrt_cluster_turn(pointer, 0)  # `more` may not have called the core
+                    return False
+        return True
 
-        def more(until: int) -> bool:
-            try:
-                if self.work(lib.qrt_cluster_run, until, condition):
-                    return True
-            except WaitTimeout:
-                if until >= deadline:
-                    raise
-                return True
-            return bool(condition == ffi.NULL and until < deadline)
-
-        await self.reach(deadline, more)
-
-    def work(self, function: Any, *args: Any) -> bool:
-        """Makes a long call: one slice if the cluster is live, the whole turn if it is simulated. Returns
-        whether the call must be repeated.
-        """
-        while self.cluster._call(function, *args) == lib.QRT_MORE:
-            if self.live:
-                return True
-        return False
-
-    async def turn(self, ticket: int, until: int, fetch: Callable[[], object]) -> None:
-        """One turn of a simulated cluster. `fetch` takes the ticket's result before other tasks run, because
-        the core keeps only its latest results."""
-        await self._wait_until_free()
-        self.work(lib.qrt_cluster_await, ticket, until, ffi.new("qrt_result *"))
-        fetch()
-        await asyncio.sleep(0)
+    async def call(self, function: Any, *args: Any) -> None:
+        """Makes a long call of the core."""
+        await self.reach(lambda: self.cluster._more(function, *args))
 
     async def pause(self, ns: int) -> None:
         """Lets that time pass. It runs a simulated cluster only while no other task does: many pauses
@@ -127,21 +110,25 @@ class Turns:
             await asyncio.sleep(0)
             await self._wait_until_free()
             if self.cluster._now_ns() == now:
-                self.work(lib.qrt_cluster_run, min(now + STEP_NS, end), ffi.NULL)
+                self.cluster._call_until_done(lib.qrt_cluster_run, min(now + STEP_NS, end), ffi.NULL)
 
-    async def reach(self, deadline: int, more: Callable[[int], bool], ticket: int = 0) -> None:
-        """Calls `more` with the end of each turn, until it returns False. `ticket`: what it waits for."""
+    async def reach(
+        self, more: Callable[[], bool], request: Pending[Any] | None = None, deadline: int = 0
+    ) -> None:
+        """Repeats `more`, a long call, until it returns False. `request`: what it waits for."""
         rest = Rest(self.live)
-        again = True
-        while again:
+        while True:
             await self._wait_until_free()
             if self.live:
-                again = brief(self.cluster._handle, LOOK_NS, lambda: more(deadline))
+                again = brief(self.cluster._handle, LOOK_NS, more)
             else:
-                again = more(self._until(deadline))
-            if again and ticket and await sleepers.sleep(self.cluster, ticket, deadline):
-                continue
-            await (rest() if again else asyncio.sleep(0))
+                again = self._turn(more, STEP_NS if request else self._length())
+            if not again:
+                return await asyncio.sleep(0)
+            if not (self.live and request and await sleepers.sleep(self.cluster, request.ticket, deadline)):
+                await rest()
+            if request and not self.live and request.done:
+                return
 
     async def _wait_until_free(self) -> None:
         while self.cluster._checking_now:

@@ -7,7 +7,7 @@ from contextlib import suppress
 from io import BytesIO
 from typing import TYPE_CHECKING, Any, NamedTuple
 
-from quorate._bridge.ffi import Seconds, bytes_at, encode_value, ffi, lib, to_ns
+from quorate._bridge.ffi import Seconds, bytes_at, checked_wait, encode_value, ffi, lib, to_ns
 from quorate._cluster.blocking import limit_ns, start
 from quorate._cluster.pending import Pending
 from quorate.errors import BusyError, ClosedError, ForkedError, OperatingError, QuorateError
@@ -87,9 +87,10 @@ class Lock:
         Raises:
             FencedError: The lock has expired or was released.
         """
-        self._start_renew().result(timeout)
+        self._start_renew(timeout).result(timeout)
 
-    def _start_renew(self) -> Pending[None]:
+    def _start_renew(self, timeout: Seconds | None = None) -> Pending[None]:
+        checked_wait(timeout)
         return start(self._client, _renewed, lib.qrt_client_renew, self.token)
 
     def release(self, timeout: Seconds | None = None) -> bool:
@@ -98,9 +99,10 @@ class Lock:
         Args:
             timeout: The longest time to wait, in seconds. None uses the cluster's option `timeout`.
         """
-        return self._start_release().result(timeout)
+        return self._start_release(timeout).result(timeout)
 
-    def _start_release(self) -> Pending[bool]:
+    def _start_release(self, timeout: Seconds | None = None) -> Pending[bool]:
+        checked_wait(timeout)
         return start(self._client, _released, lib.qrt_client_unlock, self.token)
 
     def _abandon(self) -> None:
@@ -143,11 +145,11 @@ class AwaitableLock:
 
     async def renew(self, timeout: Seconds | None = None) -> None:
         """Like :meth:`quorate.Lock.renew`."""
-        await self._lock._start_renew().aio.result(timeout)
+        await self._lock._start_renew(timeout).aio.result(timeout)
 
     async def release(self, timeout: Seconds | None = None) -> bool:
         """Like :meth:`quorate.Lock.release`."""
-        return await self._lock._start_release().aio.result(timeout)
+        return await self._lock._start_release(timeout).aio.result(timeout)
 
 
 def _renewed(_: Any, error: QuorateError | None) -> None:

@@ -4,14 +4,12 @@ from __future__ import annotations
 
 import threading
 from collections.abc import Callable, Generator
-from contextlib import nullcontext, suppress
 from functools import partial
 from typing import TYPE_CHECKING, Any, Generic, TypeVar
 
 import quorate
 from quorate._bridge.ffi import NOTHING, Finalized, Seconds, bytes_at, error_of, ffi, lib, status_name, to_ns
-from quorate._bridge.progress import Progress
-from quorate.errors import NotFoundError, QuorateError, UnknownOutcome
+from quorate.errors import QuorateError, UnknownOutcome
 
 if TYPE_CHECKING:
     from quorate._cluster.client import Client
@@ -22,15 +20,6 @@ T = TypeVar("T")
 Convert = Callable[[Any, QuorateError | None], T]  # takes a qrt_result, and its error if it failed
 
 
-def _fetch_abandoned(cluster: Cluster) -> None:
-    """The core keeps an answer until it is fetched. Two tries for each new request let the queue shrink."""
-    for _ in range(2):
-        with suppress(IndexError, QuorateError):
-            ticket = cluster._abandoned.popleft()
-            if cluster._handle.call(lib.qrt_cluster_result, ticket, ffi.new("qrt_result *")) == lib.QRT_MORE:
-                cluster._abandoned.append(ticket)
-
-
 class Pending(Finalized, Generic[T]):
     """A request to the cluster that may not have an answer yet, similar to a future.
 
@@ -39,7 +28,7 @@ class Pending(Finalized, Generic[T]):
     timeout you can wait again, because an unknown outcome may become known.
     """
 
-    __slots__ = ("_client", "_cluster", "_convert", "_error", "_rollbacks", "_value", "ticket")
+    __slots__ = ("_client", "_cluster", "_convert", "_kept", "ticket")
 
     def __init__(
         self, cluster: Cluster, ticket: int, convert: Convert[T], client: Client | None = None
@@ -48,49 +37,35 @@ class Pending(Finalized, Generic[T]):
         self._cluster = cluster
         self._client = client  # a dropped client is closed, which would end its wait
         self._convert = convert
-        self._value: list[T] = []  # empty until it has succeeded
-        self._error: QuorateError | None = None
-        self._rollbacks = cluster._rollbacks
-        # A simulation must not depend on the collector.
+        self._kept: list[T | QuorateError] = []  # the last outcome, which outlives the core's record
         self._finalize = partial(cluster._abandoned.append, ticket) if cluster._live else NOTHING
         if cluster._abandoned:
-            _fetch_abandoned(cluster)
+            with cluster._handle.held() as pointer:
+                while cluster._abandoned:
+                    lib.qrt_cluster_abandon(pointer, cluster._abandoned.pop())
+
+    def _stands(self) -> bool:
+        return bool(self._kept) and not lib.qrt_cluster_outdated(self._cluster._pointer, self.ticket)
 
     def _poll(self, function: Any, *args: Any) -> bool:
-        """Asks the core for the result, and stores it. Returns whether there is a result."""
+        """Asks the core for the outcome, and keeps it. Returns whether there is one."""
+        if self._stands():
+            return True
         result = ffi.new("qrt_result *")
-        own = self._cluster._user_code
-        with own.called() if own else nullcontext(), self._cluster._handle.held() as pointer:
-            status = function(pointer, self.ticket, *args, result)
-            if status == lib.QRT_ENOTFOUND and self._error:  # the core keeps only its latest results
-                return True
-            if status < 0:
-                raise error_of(status, pointer)
-            if status == lib.QRT_OK:
-                self._store(result, error_of(result.status, pointer) if result.status < 0 else None)
-        return bool(status == lib.QRT_OK)
-
-    def _store(self, result: Any, error: QuorateError | None) -> None:
-        try:
-            self._value = [self._convert(result, error)]
-            self._error, self._finalize = None, NOTHING
-        except QuorateError as raised:
-            self._error = raised
-
-    def _follow_rollback(self) -> None:
-        """A rollback may have undone the stored result. It stays only if the core cannot be asked again."""
-        if self._rollbacks != self._cluster._rollbacks:
-            self._rollbacks = self._cluster._rollbacks
-            with suppress(QuorateError):
-                self._cluster._call(lib.qrt_cluster_result, self.ticket, ffi.new("qrt_result *"))
-                self._value, self._error = [], None
-                self._poll(lib.qrt_cluster_result)
+        with self._cluster._handle.held() as pointer:
+            if self._cluster._call(function, self.ticket, *args, result) == lib.QRT_MORE:
+                return False
+            error = error_of(result.status, pointer) if result.status < 0 else None
+            try:
+                self._kept, self._finalize = [self._convert(result, error)], NOTHING
+            except QuorateError as raised:
+                self._kept = [raised]
+        return True
 
     @property
     def done(self) -> bool:
         """Whether the request has ended. This does not run the cluster."""
-        self._follow_rollback()
-        return bool(self._value) or self._poll(lib.qrt_cluster_result)
+        return self._poll(lib.qrt_cluster_result)
 
     def result(self, timeout: Seconds | None = None) -> T:
         """Runs the cluster until the request has ended, and returns its result.
@@ -100,18 +75,21 @@ class Pending(Finalized, Generic[T]):
                 pass a longer time than that option, the client keeps resending its request for the longer
                 time.
         """
-        self._follow_rollback()
-        if self._value:
-            return self._value[0]
         return self.await_until(self._deadline(timeout))
 
     def _deadline(self, timeout: Seconds | None) -> int:
         """The end of a wait. A client gets as much time for its operation."""
-        self._follow_rollback()
-        if timeout is not None and not self._value and (wait := to_ns(timeout)) > self._cluster._timeout_ns:
-            with suppress(NotFoundError):  # it has ended long ago
-                self._cluster._call(lib.qrt_cluster_extend, self.ticket, wait)
-        return self._cluster._deadline(timeout)
+        if self._stands():
+            return 0
+        try:
+            deadline = self._cluster._deadline(timeout)
+        except QuorateError:
+            if self.done:  # so it needs no valid timeout
+                return 0
+            raise
+        if timeout is not None:
+            self._cluster._call(lib.qrt_cluster_extend, self.ticket, to_ns(timeout))
+        return deadline
 
     def await_until(self, deadline_ns: int) -> T:
         """Waits like :meth:`result`, but until an absolute time.
@@ -119,22 +97,30 @@ class Pending(Finalized, Generic[T]):
         Args:
             deadline_ns: The time at which the wait ends, in nanoseconds since the run began.
         """
-        self._follow_rollback()
         cluster = self._cluster
-        if cluster._live and not self._value and threading.current_thread() is not threading.main_thread():
+        if self._stands():
+            return self._outcome()
+        if cluster._live and threading.current_thread() is not threading.main_thread():
             # Only the main thread needs slices, for Ctrl-C.
             self._poll(lib.qrt_cluster_await_for, max(deadline_ns - cluster._now_ns(), 0))
             return self._outcome()
         with cluster._exclusive():
-            while not self._value and not self._poll(lib.qrt_cluster_await, deadline_ns):
+            while not self._poll(lib.qrt_cluster_await, deadline_ns):
                 pass
         return self._outcome()
 
+    async def _await_later(self, deadline_ns: int) -> T:
+        from quorate._cluster.event_loop import Turns
+
+        if not self.done:
+            poll = partial(self._poll, lib.qrt_cluster_await, deadline_ns)
+            await Turns(self._cluster).reach(lambda: not poll(), self, deadline_ns)
+        return self._outcome()
+
     def _outcome(self) -> T:
-        if self._value:
-            return self._value[0]
-        assert self._error is not None
-        raise self._error
+        if isinstance(outcome := self._kept[0], QuorateError):
+            raise outcome
+        return outcome
 
     @property
     def aio(self) -> AwaitablePending[T]:
@@ -145,9 +131,10 @@ class Pending(Finalized, Generic[T]):
         return self.aio.result().__await__()
 
     def __repr__(self) -> str:
-        self._follow_rollback()
-        state = f": {self._value[0]}" if self._value else f" raised {self._error}" if self._error else ""
-        return f"<Pending {self.ticket}{state}>"
+        if not (self._kept and self.done):
+            return f"<Pending {self.ticket}>"
+        how = " raised" if isinstance(self._kept[0], QuorateError) else ":"
+        return f"<Pending {self.ticket}{how} {self._kept[0]}>"
 
 
 class AwaitablePending(Generic[T]):
@@ -164,17 +151,7 @@ class AwaitablePending(Generic[T]):
 
     async def await_until(self, deadline_ns: int) -> T:
         """Like :meth:`result`, with a deadline in nanoseconds of the cluster's time."""
-        from quorate._cluster.event_loop import STEP_NS, Turns
-
-        p = self._pending
-        turns = Turns(p._cluster)
-        if turns.live:
-            if not p._value:
-                await turns.reach(deadline_ns, lambda end: not p._poll(lib.qrt_cluster_await, end), p.ticket)
-            return p._outcome()
-        while not p.done and (now := p._cluster._now_ns()) < deadline_ns:
-            await turns.turn(p.ticket, min(now + STEP_NS, deadline_ns), lambda: p.done)
-        return p.await_until(deadline_ns)
+        return await self._pending._await_later(deadline_ns)
 
 
 class PendingTransaction(Pending["Transaction"]):
@@ -182,48 +159,40 @@ class PendingTransaction(Pending["Transaction"]):
     nodes.
     """
 
-    __slots__ = ("_last",)
+    __slots__ = ()
 
     def __init__(self, cluster: Cluster, ticket: int) -> None:
-        super().__init__(cluster, ticket, self._convert_result)
-        self._last: Transaction | None = None
+        super().__init__(cluster, ticket, partial(_reported, cluster, ticket))
 
-    def _report(self) -> Transaction:
-        """The core keeps only its latest results. After that, the last report stays if it has a decision."""
-        try:
-            report = self._cluster._transaction_result(self.ticket)
-        except NotFoundError:
-            if self._last is None:
-                raise
-            return self._last
-        self._last = None if report.outcome == "unknown" else report
-        return report
+    def _stands(self) -> bool:
+        return super()._stands() and getattr(self._kept[0], "outcome", None) != "unknown"
 
-    def _poll(self, function: Any, *args: Any) -> bool:
-        with suppress(NotFoundError) if self._last is not None else nullcontext():
-            return super()._poll(function, *args)
-        self._value = [self._report()]
-        return True
-
-    def _convert_result(self, _: Any, error: QuorateError | None) -> Transaction:
-        if error is not None:
-            raise error
-        return self._report()
-
-    def _outcome(self) -> Transaction:
-        if isinstance(self._error, UnknownOutcome):
-            return self._report()
-        return super()._outcome()
+    def _waits(self, deadline_ns: int) -> bool:
+        if self._stands():
+            return False
+        with self._cluster._handle.held():
+            if self._cluster._more(lib.qrt_cluster_transaction_await, self.ticket, deadline_ns):
+                return True
+            self._kept = [self._convert(None, None)]
+        return False
 
     def await_until(self, deadline_ns: int) -> Transaction:
         """Like `result`, with an absolute deadline in nanoseconds."""
-        cluster = self._cluster
-        with cluster._handle.held(), Progress("transaction") as progress, suppress(NotFoundError):
-            turns = 0
-            while cluster._call(lib.qrt_cluster_transaction_await, self.ticket, deadline_ns) == lib.QRT_MORE:
-                turns += 1
-                progress.update(turns * 0.02)
-        return self._report()
+        while self._waits(deadline_ns):
+            pass
+        return self._outcome()
+
+    async def _await_later(self, deadline_ns: int) -> Transaction:
+        from quorate._cluster.event_loop import Turns
+
+        await Turns(self._cluster).reach(partial(self._waits, deadline_ns))
+        return self._outcome()
+
+
+def _reported(cluster: Cluster, ticket: int, _: Any, error: QuorateError | None) -> Transaction:
+    if error is not None and not isinstance(error, UnknownOutcome):
+        raise error
+    return quorate.Transaction.from_report(cluster._handle.json(lib.qrt_cluster_transaction, ticket))
 
 
 def all_committed(outcomes: list[Committed | QuorateError]) -> list[Committed]:

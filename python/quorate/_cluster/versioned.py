@@ -4,13 +4,16 @@ from __future__ import annotations
 
 from collections.abc import Callable, Sequence
 from dataclasses import dataclass, replace
-from typing import Any, TypeAlias
+from typing import TYPE_CHECKING, Any, TypeAlias
 
-from quorate._bridge.ffi import Seconds, encode
+from quorate._bridge.ffi import Seconds, checked_wait, encode
 from quorate._cluster.client import Client, T, Value, _strings
 from quorate._cluster.pending import Pending
 from quorate._results.display import Result
 from quorate.errors import Conflict, QuorateError
+
+if TYPE_CHECKING:
+    from quorate._cluster.awaitables import AwaitableVersionedClient
 
 Merge: TypeAlias = Callable[[Sequence[str]], str]
 
@@ -59,7 +62,10 @@ class VersionedClient(Client):
             context: The context of an earlier answer. The new answer is at least as recent as that answer.
             read: Leave this out. The store has no read modes; for monotonic reads, pass `context`.
         """
-        found: Siblings = self.start("get", key, context=context, read=read).result(timeout)
+        checked_wait(timeout)
+        return self._merged(self.start("get", key, context=context, read=read).result(timeout))
+
+    def _merged(self, found: Siblings) -> Siblings:
         merge = self.cluster._merge
         return replace(found, values=(merge(found.values),)) if merge and len(found.values) > 1 else found
 
@@ -75,7 +81,7 @@ class VersionedClient(Client):
             context: The context of the earlier answer. Values that the context does not cover are kept as
                 siblings of the new value.
         """
-        return self._submit("put", _siblings, key, value, context).result(timeout)
+        return self._finish(checked_wait(timeout), self._submit("put", _siblings, key, value, context))
 
     def delete(  # type: ignore[override]
         self, key: Value, timeout: Seconds | None = None, *, context: str | None = None
@@ -88,6 +94,7 @@ class VersionedClient(Client):
             context: The context of the earlier answer. None reads the key first, and removes the values that
                 it finds.
         """
+        checked_wait(timeout)
         if context is None:
             context = self.start("get", key).result(timeout).context
         return self._submit("delete", _siblings, key, b"", context).result(timeout)
@@ -122,6 +129,13 @@ class VersionedClient(Client):
             return self._submit(operation, _siblings, key, value, context, read, token)
         # The cluster refuses it, and says why.
         return super().start(operation, key, value, expected, read=read, token=token)
+
+    @property
+    def aio(self) -> AwaitableVersionedClient:
+        """Makes every operation awaitable, as in ``await client.aio.put("k", "v")`` (:mod:`quorate.aio`)."""
+        from quorate._cluster.awaitables import AwaitableVersionedClient
+
+        return AwaitableVersionedClient(self)
 
     def _start_get(self, key: Value, read: str | None, decode: Callable[[bytes | None], T]) -> Pending[T]:
         def only(result: Any, error: QuorateError | None) -> T:

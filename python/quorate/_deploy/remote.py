@@ -48,6 +48,9 @@ class Remote(Operations, Cluster):
     async def __aenter__(self) -> Remote:
         return self
 
+    def _node_ids(self) -> list[int]:
+        return [n["node"] for n in self._handle.json(lib.qrt_cluster_status)["nodes"]]
+
     def _as_client(self) -> Client:
         return Client(self, 0)
 

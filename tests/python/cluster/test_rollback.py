@@ -37,6 +37,38 @@ def test_a_read_has_the_value_of_the_present_branch():
             c.rollback(saved)
 
 
+def test_another_cluster_needs_equal_options():
+    c, twin = (q.Cluster("raft", spares=1) for _ in range(2))
+    twin.add()
+    c.rollback(twin)
+    assert (c.hash, c.nodes) == (twin.hash, [1, 2, 3, 4])
+    for option, value in {"seed": 2, "election_timeout": 0.2, "nodes": 4, "machine": "counter"}.items():
+        with pytest.raises(q.ArgumentError, match=f"`{option}`"):
+            c.rollback(q.Cluster("raft", spares=1, **{option: value}))
+
+
+def test_a_request_does_not_get_the_result_of_a_request_of_the_fork():
+    c = q.Cluster("raft")
+    fork = c.fork()
+    ours = c.propose_later("ours")
+    fork.propose("theirs")
+    for _ in range(2):
+        c.rollback(fork)
+        with pytest.raises(q.NotFoundError, match="rollback"):
+            ours.result()
+
+
+def test_an_undone_client_is_not_the_next_client_with_its_id():
+    c = q.Cluster("raft")
+    saved, undone = c.fork(), c.client()
+    c.rollback(saved)
+    new = c.client()
+    with pytest.raises(q.NotFoundError, match="rollback"):
+        undone.put("a", "1")
+    undone.close()
+    assert (new.id, new.get("a")) == (undone.id, None)
+
+
 def test_lua():
     run_lua("""
         local c = require("quorate").cluster { protocol = "raft", nodes = 3 }

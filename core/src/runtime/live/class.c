@@ -141,6 +141,10 @@ qrt_status live_load(void *runtime, uint16_t node, const struct load_spec *s, ui
     return live_give(runtime, node, &(struct order){.kind = ORDER_LOAD}, bytes_of(s, sizeof *s), ticket);
 }
 
+static uint64_t refusals(void *runtime) {
+    return __atomic_load_n(&((struct live *)runtime)->tickets.refusals, __ATOMIC_RELAXED);
+}
+
 static bool ticket(void *runtime, uint64_t number, struct ticket *out, struct bytes *data) {
     struct live *l = runtime;
     os_lock(&l->ticket_mutex);
@@ -419,6 +423,7 @@ const struct runtime_class live_class = {
     .holds = holds,
     .propose = propose,
     .ticket = ticket,
+    .refusals = refusals,
     .forget = forget,
     .client = client,
     .close_client = close_client,

@@ -67,6 +67,7 @@ static void carry_out(struct live_clients *all, struct live_client *c) {
     if (idle == c->idle) return;
     c->idle = idle;
     if (idle && (!c->manual || c->closed)) client_done(c);
+    if (c->of_load) atomic_fetch_add(&all->loads_busy, idle ? (size_t)-1 : 1);
     if (!idle)
         atomic_fetch_add(&all->busy, 1);
     else if (atomic_fetch_sub(&all->busy, 1) == 1)
@@ -158,6 +159,7 @@ static void add_client(struct live_clients *all, struct order *o) {
     struct live_client *c = &all->clients[place];
     if (l->hosting->remote) client_meet(c->client, l->members); /* do not start at a removed node */
     c->manual = !job_ends(o->job);
+    c->of_load = o->job && o->job->kind == JOB_LOAD;
     c->closed = false;
     struct client_io io = input_begin(all, c, o->time);
     client_start(c->client, &io);

@@ -14,7 +14,7 @@ struct live_client {
     struct outbox out;
     uint64_t sends, ticket;
     size_t in_flight; /* client_in_flight after its last input */
-    bool manual, idle, closed;
+    bool manual, of_load, idle, closed;
 };
 
 struct live_clients {
@@ -28,6 +28,7 @@ struct live_clients {
     struct client_link *links; /* see client_io */
     size_t in_flight;          /* of all clients */
     atomic_size_t busy;        /* clients that are not idle */
+    atomic_size_t loads_busy;  /* those of them that belong to loads */
     os_mutex mutex;            /* guards history and counts */
     struct history history;
     uint64_t history_limit;  /* bytes; 0: it keeps all operations */

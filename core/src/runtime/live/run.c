@@ -48,8 +48,9 @@ static uint64_t events(void *runtime) {
     return live_events(runtime);
 }
 
-static bool clients_idle(void *runtime) {
-    return atomic_load(&((struct live *)runtime)->clients.busy) == 0;
+static bool clients_idle(void *runtime, bool of_loads) {
+    struct live_clients *all = &((struct live *)runtime)->clients;
+    return atomic_load(of_loads ? &all->loads_busy : &all->busy) == 0;
 }
 
 static bool ticket_ended(void *runtime, uint64_t ticket) {
@@ -65,7 +66,7 @@ static const struct witness witness = {live_look, events, clients_idle, ticket_e
 
 /* How long the waiter may sleep without a notice. An idle one becomes the merger, unless another is. */
 static int64_t look_after(struct live *l, struct waiter *w, const struct condition *c) {
-    if (!w->ticket) return c->kind == CONDITION_IDLE ? MERGE_NS : LOOK_NS;
+    if (!w->ticket) return c->kind == CONDITION_IDLE || c->kind == CONDITION_LOADED ? MERGE_NS : LOOK_NS;
     if (!w->idle) return MERGE_NS;
     os_lock(&l->notice_mutex);
     if (!l->merger) l->merger = w;

@@ -90,6 +90,10 @@ static bool ticket(void *runtime, uint64_t number, struct ticket *out, struct by
     return true;
 }
 
+static uint64_t refusals(void *runtime) {
+    return ((struct sim *)runtime)->tickets.refusals;
+}
+
 static void forget(void *runtime, uint64_t number) {
     tickets_forget(&((struct sim *)runtime)->tickets, number);
 }
@@ -264,6 +268,7 @@ const struct runtime_class sim_class = {
     .propose = propose,
     .ticket = ticket,
     .forget = forget,
+    .refusals = refusals,
     .client = client,
     .close_client = close_client,
     .client_room = client_room,

@@ -26,6 +26,7 @@ static void look_at(struct sim *s, struct sim_client *c) {
     if (idle == c->idle) return;
     c->idle = idle;
     s->clients_busy += idle ? (size_t)-1 : 1;
+    if (c->of_load) s->loads_busy += idle ? (size_t)-1 : 1;
     if (idle && (!c->manual || c->closed)) retire(c);
 }
 
@@ -93,6 +94,7 @@ uint16_t sim_client_add(struct sim *s, const struct client_job *job) {
     }
     struct sim_client *c = &s->clients[place];
     c->manual = !job_ends(job);
+    c->of_load = job && job->kind == JOB_LOAD;
     c->closed = c->triggered = false;
     struct client_io io = io_of(s, c);
     client_start(c->client, &io);

@@ -169,8 +169,9 @@ static uint64_t events(void *runtime) {
 }
 
 /* The first program that fails ends the test. The others would each take the watchdog's time. */
-static bool clients_idle(void *runtime) {
+static bool clients_idle(void *runtime, bool of_loads) {
     const struct sim *s = runtime;
+    if (of_loads && !s->rpc) return s->loads_busy == 0;
     return s->clients_busy == 0 || (s->counts.raised && protocol_is_program(s->config.protocol));
 }
 

@@ -97,7 +97,7 @@ struct sim_client {
     struct alarms alarms;
     uint64_t sends;
     uint64_t ticket; /* manual: of the current operation; 0: idle */
-    bool manual, idle, closed;
+    bool manual, of_load, idle, closed;
     bool triggered; /* it sends the requests of triggered proposals (request.c) */
 };
 
@@ -141,7 +141,7 @@ struct sim {
     struct sim_client *clients; /* [0..m) */
     size_t client_count, client_capacity;
     struct client_places client_places;
-    size_t clients_busy;
+    size_t clients_busy, loads_busy; /* loads_busy: those of them that belong to loads */
     struct rpc_clients *rpc; /* of a named workload (rpc.h); they take the place of all other clients. NULL: none */
     struct alarms rpc_alarms;
     uint64_t rpc_sends;

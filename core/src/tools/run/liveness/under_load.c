@@ -91,7 +91,7 @@ static bool clients_were_served(struct runner *r) {
 /* Whether a node had no room for the probe. Some such refusals make the cluster pause, and propose again. */
 static bool probe_found_no_room(struct runner *r, qrt_status awaited, const qrt_result *result) {
     const struct proposal *p = r->probe ? cluster_proposal(r->cluster, r->probe, &(struct error){0}) : NULL;
-    return (awaited == QRT_OK && result->status == QRT_EFULL) || (p && p->pause);
+    return (awaited == QRT_OK && result->status == QRT_EFULL) || (p && p->route.pause);
 }
 
 /* Whether the probe waits in the log of a leader that works off the entries before it, and has done so for long. */
