@@ -25,6 +25,7 @@ jobs:
       matrix:
         phases:
           - long verdicts upgrades
+          - laws
           - released
           - browser lite
           - address threads

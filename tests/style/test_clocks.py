@@ -38,6 +38,7 @@ ALLOWED = {
     "tests/python/support/live_machines.py": "a state machine that is not deterministic",
     "tests/python/live/test_live.py": "a live run takes at least its time, which no load can change",
     "tests/python/deploy/test_overload.py": "its long form runs for a given time",
+    "tests/python/laws/__main__.py": "it searches for ten minutes",
     "tests/run.py": "it prints how long the tests took",
     "tests/style/test_clocks.py": "these examples",
 }
