@@ -1,6 +1,7 @@
 #include "base/file.h"
 
 #include <errno.h>
+#include <stdlib.h>
 #include <string.h>
 
 #define CHUNK 65536
@@ -101,4 +102,47 @@ bool file_replace(const char *path, const char *text, size_t size) {
     buffer_free(&earlier);
     errno = why;
     return written;
+}
+
+/* Creates a file in the target's folder. The caller frees *name, also after a failure. */
+static int temporary_open(const char *target, enum os_access access, char **name) {
+    int folder_length = (int)strlen(target);
+    while (folder_length && !strchr(OS_SEPARATORS, target[folder_length - 1])) folder_length--;
+    for (unsigned n = 0;; n++) {
+        *name = mem_format("%.*s" FILE_TEMPORARY "%d-%u", folder_length, target, os_process_id(), n);
+        int fd = os_open(*name, OS_CREATE, access);
+        if (fd >= 0 || errno != EEXIST) return fd;
+        free(*name);
+    }
+}
+
+/* Returns 0, or the errno of the step that failed. */
+static int write_and_rename(const char *target, const void *data, size_t size) {
+    bool exists = os_about(target, &(struct os_about){0});
+    if (exists && !os_may(target, OS_MAY_WRITE)) return errno; /* a rename would replace a read-only file */
+    char *name;
+    int fd = temporary_open(target, exists ? OS_PRIVATE : OS_PUBLIC, &name);
+    bool written = fd >= 0 && (!exists || os_copy_access(fd, target)) && file_write(fd, data, size);
+    int why = written ? 0 : errno;
+    if (fd >= 0 && !os_close(fd) && !why) why = errno;
+    if (!why && !os_rename(name, target)) why = errno;
+    if (fd >= 0 && why) os_remove(name);
+    free(name);
+    return why;
+}
+
+/* Whether the system has refused a new name, a mode or a rename. A full or failing disk is no refusal. */
+static bool errno_is_refusal(int why) {
+    return why == EACCES || why == EPERM || why == EROFS || why == EBUSY || why == EXDEV || why == ENOENT ||
+           why == ENAMETOOLONG || why == EINVAL || why == ENOSYS || why == ENOTSUP;
+}
+
+bool file_export(const char *path, const void *data, size_t size) {
+    char *target = os_rename_target(path);
+    if (!target) return file_replace(path, data, size);
+    int why = write_and_rename(target, data, size);
+    free(target);
+    if (errno_is_refusal(why)) return file_replace(path, data, size);
+    errno = why;
+    return !why;
 }

@@ -4,8 +4,10 @@
 #include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
+#include <limits.h>
 #include <locale.h>
 #include <stdatomic.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/mman.h>
@@ -16,6 +18,8 @@
 #endif
 
 #include "base/memory.h"
+
+#define SYMBOLIC_LINKS_MAX 40 /* in a row, as on Linux */
 
 /* ---- files and folders ---- */
 
@@ -93,6 +97,40 @@ bool os_resize(int fd, uint64_t size) {
 
 bool os_remove(const char *path) {
     return !unlink(path);
+}
+
+bool os_rename(const char *from, const char *to) {
+    return !rename(from, to);
+}
+
+/* NULL for Linux's links to open descriptors: after a rename, the descriptor would still have the earlier file. */
+static char *link_follow(const char *path, const struct stat *about) {
+    struct stat descriptors;
+    char text[PATH_MAX];
+    if (!stat("/proc/self/fd", &descriptors) && descriptors.st_dev == about->st_dev) return NULL;
+    ssize_t size = readlink(path, text, sizeof text);
+    if (size <= 0 || size == sizeof text) return NULL;
+    const char *slash = *text == '/' ? NULL : strrchr(path, '/');
+    return mem_format("%.*s%.*s", slash ? (int)(slash + 1 - path) : 0, path, (int)size, text);
+}
+
+char *os_rename_target(const char *path) {
+    struct stat s;
+    bool replaceable = stat(path, &s) ? errno == ENOENT : S_ISREG(s.st_mode) && s.st_nlink == 1;
+    char *target = replaceable ? mem_string(path) : NULL;
+    for (int links = 0; target && !lstat(target, &s) && S_ISLNK(s.st_mode); links++) {
+        char *next = links < SYMBOLIC_LINKS_MAX ? link_follow(target, &s) : NULL;
+        free(target);
+        target = next;
+    }
+    return target;
+}
+
+bool os_copy_access(int fd, const char *from) {
+    struct stat s;
+    if (stat(from, &s)) return false;
+    if (fchown(fd, s.st_uid, s.st_gid)) (void)!fchown(fd, (uid_t)-1, s.st_gid);
+    return !fchmod(fd, s.st_mode & 0777);
 }
 
 void os_streams_binary(void) {}

@@ -159,6 +159,33 @@ bool os_remove(const char *path) {
     return widen(path, wide) && !_wunlink(wide);
 }
 
+bool os_rename(const char *from, const char *to) {
+    wchar_t wide_from[WIDE_MAX], wide_to[WIDE_MAX];
+    if (!widen(from, wide_from) || !widen(to, wide_to)) return false;
+    return MoveFileExW(wide_from, wide_to, MOVEFILE_REPLACE_EXISTING) || failed();
+}
+
+/* Windows resolves only a link that it can open, so a link to no file gives NULL. */
+char *os_rename_target(const char *path) {
+    wchar_t wide[WIDE_MAX], full[WIDE_MAX];
+    char text[3 * WIDE_MAX];
+    BY_HANDLE_FILE_INFORMATION about;
+    if (!widen(path, wide) || !_wfullpath(full, wide, WIDE_MAX)) return NULL;
+    if (!wcsncmp(full, L"\\\\.\\", 4)) return NULL; /* a device or a pipe */
+    if (GetFileAttributesW(wide) == INVALID_FILE_ATTRIBUTES) return mem_string(path);
+    HANDLE file = CreateFileW(wide, 0, 0, NULL, OPEN_EXISTING, 0, NULL);
+    if (file == INVALID_HANDLE_VALUE) return NULL;
+    bool replaceable = GetFileInformationByHandle(file, &about) && about.nNumberOfLinks == 1;
+    DWORD size = replaceable ? GetFinalPathNameByHandleW(file, full, WIDE_MAX, 0) : 0;
+    CloseHandle(file);
+    return size && size < WIDE_MAX && narrow(full, text, sizeof text) ? mem_string(text) : NULL;
+}
+
+bool os_copy_access(int fd, const char *from) {
+    (void)fd, (void)from; /* the folder decides */
+    return true;
+}
+
 static UINT console_page; /* before this program; the console outlives it */
 
 static void restore_console(void) {

@@ -8,6 +8,7 @@
 #include <sys/sysmacros.h>
 #include <unistd.h>
 
+#include "base/file.h"
 #include "base/hash.h"
 #include "base/order.h"
 #include "base/text.h"
@@ -190,7 +191,7 @@ static bool is_result(const struct node_disk *d, const char *folder, const char 
     char own_mark[DISK_PATH_MAX];
     const char *below = d->config.home;
     if (text_skip(&below, path) && (!*below || *below == '/')) return false;
-    if (!strcmp(name, MARK_RESULTS_BELOW)) return true;
+    if (!strcmp(name, MARK_RESULTS_BELOW) || !fnmatch(FILE_TEMPORARY "*", name, 0)) return true;
     for (size_t i = 0; i < sizeof ours / sizeof *ours; i++)
         if (!fnmatch(ours[i], name, 0) && has_mark(folder, MARK_RESULTS_TOO)) return true;
     text_format(own_mark, sizeof own_mark, MARK_RESULTS_TOO ".%s", name); /* of a reserved log */

@@ -1,7 +1,6 @@
 /* See earlier.h. */
 #include "tools/run/earlier.h"
 
-#include <errno.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -63,14 +62,7 @@ static char *name_for(const char *path, struct bytes run) {
 
 static bool copy(const char *path, struct bytes run, char *said, size_t size) {
     char *name = name_for(path, run);
-    int fd = os_open(name, OS_CREATE, OS_PUBLIC);
-    bool written = fd >= 0 ? file_write(fd, run.data, run.size) : errno == EEXIST && file_holds(name, run);
-    if (fd >= 0 && !os_close(fd)) written = false;
-    if (fd >= 0 && !written) {
-        int why = errno;
-        os_remove(name);
-        errno = why;
-    }
+    bool written = file_holds(name, run) || file_export(name, run.data, run.size);
     if (written) text_fit(said, size, "a different run file of the same name is kept as %s", name);
     free(name);
     return written;

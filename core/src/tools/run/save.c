@@ -48,7 +48,7 @@ bool save_write(struct save *s, uint64_t seed, const char *run) {
     char *text = mem_format("%s\n", run);
     char kept[sizeof s->kept] = "";
     bool ready = results_folder_make(s->folder, OS_PUBLIC, false) && earlier_run_keep(path, run, kept, sizeof kept);
-    bool written = ready && file_replace(path, text, strlen(text));
+    bool written = ready && file_export(path, text, strlen(text));
     if (!written && !*s->why) snprintf(s->why, sizeof s->why, "%.300s cannot be written: %s", path, strerror(errno));
     if (*kept && !s->kept_count++) memcpy(s->kept, kept, sizeof kept);
     if (written) settings_say_strings(run, s->strings, sizeof s->strings);
