@@ -4,7 +4,6 @@
 #include <Python.h>
 
 #include "abi/state_key.h"
-#include "base/file.h"
 #include "base/secret.h"
 #include "quorate.h"
 #include "tools/run/earlier.h"

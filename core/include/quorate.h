@@ -1651,6 +1651,9 @@ QRT_API const char *qrt_call_directive(const char *call_json, qrt_cluster *c);
 QRT_API qrt_status qrt_file_check(const char *path);
 /* Its text as UTF-8 without a byte-order mark, however an editor saved it. Thread-local. */
 QRT_API const char *qrt_file_text(const char *path);
+/* Saves the bytes as a file, or leaves the earlier file as it was (docs/reference/limits.md, "Saving a file"). After
+ * QRT_EIO, errno has the system's reason. */
+QRT_API qrt_status qrt_file_save(const char *path, const uint8_t *data, size_t size);
 /* Times in a unit ("ns", "us", "ms", "s", "min", "h") to nanoseconds, rounded. NaN and infinity are refused; the
  * error names the first. */
 QRT_API qrt_status qrt_times_to_ns(const double *times, size_t count, const char *unit, int64_t *ns);

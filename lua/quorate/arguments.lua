@@ -192,12 +192,7 @@ function arguments.write_file(path, text, ...)
    if not text then
       return nil, ...
    end
-   local file, problem = io.open(path, "wb")
-   local written = file and file:write(text)
-   if file and file:close() and written then
-      return true
-   end
-   return nil, "cannot write " .. (problem or path), "io"
+   return core.file_save(path, text)
 end
 
 return arguments

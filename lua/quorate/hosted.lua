@@ -111,6 +111,7 @@ local function guard_files()
       return in_handler and refuse() or tmpfile()
    end)
    rawset(io, "output", function(file) return redirect(type(file) == "string" and io.open(file, "w") or file) end)
+   rawset(core, "file_save", function() return not in_handler or refuse() end)
    rawset(io, "popen", refuse)
    for _, name in ipairs { "execute", "remove", "rename" } do
       rawset(os, name, refuse)

@@ -60,8 +60,9 @@ local function recall(data, own, beside, path)
    local content = beside and arguments.read_file(path)
    local _ <close> = finally(function()
       if content and arguments.read_file(path) ~= content then
-         local file <close> = io.open(path, "wb") or system.make_folder(beside) and io.open(path, "wb") or nil
-         assert(file, path .. " was removed by your script, and cannot be written again"):write(content)
+         local saved = arguments.write_file(path, content)
+            or system.make_folder(beside) and arguments.write_file(path, content)
+         assert(saved, path .. " was removed by your script, and cannot be written again")
       end
    end)
    return owncode.recall(data, own, beside)

@@ -10,6 +10,7 @@ from typing import TYPE_CHECKING
 from quorate._bridge.convert import option_array
 from quorate._bridge.extras import need_processes
 from quorate._bridge.ffi import c_text, lib, library_text
+from quorate._bridge.files import save_file
 from quorate._bridge.page import with_page
 
 if TYPE_CHECKING:
@@ -30,7 +31,7 @@ class Play:
         Args:
             path: The file to write.
         """
-        Path(path).write_text(self.html, encoding="utf-8", newline="\n")
+        save_file(Path(path), self.html)
 
     def open(self) -> Path:
         """Shows the page in the browser, from a temporary file, whose path it returns."""

@@ -24,6 +24,7 @@ from typing import Any
 
 import pytest
 
+from quorate._bridge.files import save_file
 from quorate._cluster.cluster import Cluster
 from quorate._cluster.plan import Plan, directive
 from quorate._results.catalogue import verbs, version
@@ -400,13 +401,13 @@ class Seeds:
         file = folder / f"{name[:60]}-{zlib.crc32(item.nodeid.encode()):08x}-{number}.json"
         data = {"quorate": version(), "test": item.nodeid, "seed": number, "without": without}
         data["failure"] = failure.harm or repr(failure.error)
-        file.write_text(json.dumps(data, indent=1) + "\n", encoding="utf-8", newline="\n")
+        save_file(file, json.dumps(data, indent=1) + "\n")
         here = item.config.invocation_params.dir
         test = "::".join([relative_path(item.path, here), *item.nodeid.split("::")[1:]])
         lines = []
         if failure.page:
             page = file.with_suffix(".html")
-            page.write_text(failure.page, encoding="utf-8", newline="\n")
+            save_file(page, failure.page)
             lines = [f"what happened: {relative_path(page, here)}"]
         replay = ["pytest", test, f"--quorate-replay={relative_path(file, here)}"]
         return [*lines, f"again: {' '.join(map(system.quoted, replay))}"]

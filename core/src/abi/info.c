@@ -1,4 +1,5 @@
 /* What this build offers: names, versions, protocols, options, machines. */
+#include <errno.h>
 #include <jansson.h>
 #include <string.h>
 
@@ -150,6 +151,15 @@ QRT_API const char *qrt_file_text(const char *path) {
     buffer_free(&file);
     buffer_free(&room);
     return status ? NULL : buffer_text(&text);
+}
+
+QRT_API qrt_status qrt_file_save(const char *path, const uint8_t *data, size_t size) {
+    if (!path || (!data && size)) return last_error_null(path ? "data" : "path");
+    if (file_export(path, data, size)) return QRT_OK;
+    int why = errno;
+    last_error_format(QRT_EIO, "cannot write %.300s: %s", path, strerror(why));
+    errno = why;
+    return QRT_EIO;
 }
 
 QRT_API const char *qrt_shown(const char *given) {

@@ -88,7 +88,8 @@ static bool overwrite_or_undo(int fd, const char *text, size_t size, const struc
     return false;
 }
 
-bool file_replace(const char *path, const char *text, size_t size) {
+/* Writes in place, and undoes a write that fails. A kill in between can still damage the file. */
+static bool file_replace(const char *path, const char *text, size_t size) {
     struct buffer earlier = {0};
     struct error e = {0};
     bool known = !file_check(path, FILE_SIZE_MAX, &e) && !file_read(path, FILE_SIZE_MAX, &earlier, &e);

@@ -17,9 +17,6 @@ qrt_status file_read(const char *path, uint64_t most, struct buffer *out, struct
 /* These write all of it; false with errno. */
 bool file_write(int fd, const void *data, uint64_t size);
 bool file_write_at(int fd, const void *data, uint64_t size, uint64_t offset);
-/* Gives a file that content, or leaves it as it was; false with errno. It writes in place, so that links and permissions
- * stay, and undoes a write that fails. A kill in between can still damage the file. */
-bool file_replace(const char *path, const char *text, size_t size);
 /* Saves a file for the user; false with errno. It renames a temporary file, so a failure or a kill leaves the earlier
  * file whole. Where no rename can replace the file, it writes in place. It does not sync. */
 bool file_export(const char *path, const void *data, size_t size);

@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import json
-import os
 import re
 from collections.abc import Iterable, Iterator, Mapping
 from functools import partial
@@ -26,6 +25,7 @@ from quorate._bridge.ffi import (
     to_ns,
     warn,
 )
+from quorate._bridge.files import save_file
 from quorate._bridge.hinted import Hinted
 from quorate._bridge.json import written
 from quorate._cluster.faults import PlanFaults
@@ -330,8 +330,7 @@ class Plan(PlanFaults, Hinted, Finalized):
         Args:
             path: The file to write.
         """
-        with open(os.fspath(path), "w", encoding="utf-8", newline="\n") as file:
-            file.write(self.to_json() + "\n")
+        save_file(path, self.to_json() + "\n")
 
     # --- as data ---
 

@@ -6,6 +6,7 @@ run_autograder in /autograder, and reads results/results.json.
 
 from __future__ import annotations
 
+import io
 import json
 import re
 import shlex
@@ -18,6 +19,7 @@ from pathlib import Path
 from typing import Any
 
 from quorate._bridge.ffi import checked_path
+from quorate._bridge.files import save_file
 from quorate._marking.hand_ins import files_in
 from quorate._marking.marks import Marking
 from quorate.errors import ArgumentError, UnsupportedError
@@ -65,12 +67,13 @@ def write_autograder(path: Path, given: Mapping[str, Any], flags: Sequence[str],
     words = {"grade": grade, "seconds": SECONDS, "unfinished": shlex.quote(json.dumps(_UNFINISHED))}
     scripts = {"setup.sh": _SETUP.format(**words).encode(), "run_autograder": _RUN.format(**words).encode()}
     path.parent.mkdir(parents=True, exist_ok=True)
-    with zipfile.ZipFile(path, "w") as archive:
+    with zipfile.ZipFile(packed := io.BytesIO(), "w") as archive:
         for name, data in (scripts | files).items():
             entry = zipfile.ZipInfo(name)
             entry.create_system = 3  # Unix, so that the mode counts
             entry.external_attr = (stat.S_IFREG | (0o755 if name in scripts else 0o644)) << 16
             archive.writestr(entry, data, zipfile.ZIP_DEFLATED, compresslevel=1)
+    save_file(path, packed.getvalue())
     return _image_for(files.values())
 
 

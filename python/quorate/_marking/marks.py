@@ -20,6 +20,7 @@ from typing import Any
 from quorate._bridge.convert import with_specification
 from quorate._bridge.extras import need_processes
 from quorate._bridge.ffi import encode, lib, library_text
+from quorate._bridge.files import save_file
 from quorate._bridge.progress import Progress
 from quorate._marking import exam as exams, hand_ins
 from quorate._marking.exam import Exam, read_exam
@@ -174,15 +175,11 @@ def _hashes(files: Iterable[PathName]) -> dict[str, str]:
 def _write(path: Path, text: str) -> None:
     """Replaces a file in one step, so that an interrupted call leaves no half of it."""
     path.parent.mkdir(parents=True, exist_ok=True)
-    if path.exists() and not path.is_file():  # such as /dev/stdout
-        path.write_text(text, encoding="utf-8", newline="\n")
-        return
-    partial = path.with_name(f".{path.name}.partial")
-    partial.write_text(text, encoding="utf-8", errors="replace", newline="\n")
     try:
-        partial.replace(path)
+        save_file(path, text.encode(errors="replace"))
     except PermissionError:
-        partial.unlink()
+        if not os.access(path, os.W_OK):
+            raise
         raise StorageError(
             f"{path} cannot be replaced: another program, such as Excel, may have it open. "
             "Close it there, and run the command again"

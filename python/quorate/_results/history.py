@@ -21,6 +21,7 @@ from quorate._bridge.ffi import (
     to_seconds,
     warn,
 )
+from quorate._bridge.files import save_file
 from quorate._bridge.hinted import Hinted, HintedClass
 from quorate._bridge.progress import Progress
 from quorate._results.display import Report, counted, report_html, report_text, without_math
@@ -197,7 +198,7 @@ class History(Plotted, Hinted, metaclass=HintedClass):
         if (ending := Path(path).suffix.lower()) in _OTHER_FORMATS.split():
             warn(f"save() writes JSON, not {ending}: end the name in .json or .edn, or use to_pandas()")
         text = self.edn() if str(path).endswith(".edn") else self.to_json()
-        Path(path).write_text(text, encoding="utf-8", errors="surrogateescape", newline="\n")
+        save_file(Path(path), text)
 
     @property
     def operations(self) -> list[Mapping[str, Any]]:

@@ -7,6 +7,7 @@ from base64 import b64encode
 from pathlib import Path
 from typing import Any, NoReturn
 
+from quorate._bridge.files import save_file
 from quorate._results.plot_axes import PlotAxes
 
 
@@ -33,7 +34,7 @@ def show(svg: str, path: str | os.PathLike[str] | None, missing: ModuleNotFoundE
     from IPython import display as notebook
 
     if path is not None:
-        Path(path).write_text(svg, encoding="utf-8", newline="\n")
+        save_file(Path(path), svg)
     display: Any = notebook.display
     # JupyterLab fits an image in HTML to the cell's width, but cuts off a plain SVG.
     image = f'<img alt="plot of the run" src="data:image/svg+xml;base64,{b64encode(svg.encode()).decode()}">'

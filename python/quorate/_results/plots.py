@@ -2,12 +2,14 @@
 
 from __future__ import annotations
 
+import io
 import json
 import os
 from typing import TYPE_CHECKING, Any
 
 from quorate._bridge.extras import need
 from quorate._bridge.ffi import Handle, Seconds, c_text, lib, library_text, shown, to_ns, warn
+from quorate._bridge.files import save_file
 from quorate._bridge.progress import _notebook
 from quorate.errors import ArgumentError
 
@@ -60,7 +62,8 @@ class Plotted:
             return show(self.plot_svg(between=between), path, missing)
         axes = draw(json.loads(self._plot_json(between)))
         if path is not None:
-            axes.figure.savefig(path, dpi=150)
+            axes.figure.savefig(picture := io.BytesIO(), format=form[1:], dpi=150)
+            save_file(path, picture.getvalue())
         return axes
 
     def plot_svg(self, *, between: Between | None = None) -> str:

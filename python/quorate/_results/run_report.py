@@ -11,6 +11,8 @@ import os
 from collections.abc import Hashable, Mapping
 from typing import Any
 
+from quorate._bridge.files import save_file
+
 last: dict[str, Any] = {}  # {"hash", "verdicts", "outcome", "results"} of this process
 
 
@@ -44,5 +46,4 @@ def note(trace_hash: str, verdicts: dict[str, str], **more: object) -> None:
     last.update(hash=trace_hash, verdicts=verdicts, **more)
     path = os.environ.get("QUORATE_REPORT")
     if path:
-        with open(path, "w", encoding="utf-8", newline="\n") as file:
-            file.write(json.dumps({"hash": trace_hash, "verdicts": verdicts, **more}) + "\n")
+        save_file(path, json.dumps({"hash": trace_hash, "verdicts": verdicts, **more}) + "\n")

@@ -10,6 +10,7 @@ from typing import TYPE_CHECKING, Any
 
 from quorate._bridge.extras import need
 from quorate._bridge.ffi import Handle, Seconds, ffi, lib, shown, text_at, to_ns, view, warn
+from quorate._bridge.files import save_file
 from quorate._bridge.page import with_page
 from quorate._results.ballots import Ballot
 from quorate._results.catalogue import Table
@@ -292,11 +293,11 @@ class Trace(Result):
             forms = f"a picture ({', '.join(PICTURES)}) or as a page (.html)"
             raise ArgumentError(f"a run is saved as {forms}, and {shown(path)} is neither")
         if form in PICTURES:
-            Path(path).write_bytes(converted(self.svg(between=between, wide=wide), form))
+            save_file(Path(path), converted(self.svg(between=between, wide=wide), form))
         elif between is not None or wide:
             raise ArgumentError(f"`between` and `wide` are for pictures: name the file {Path(path).stem}.svg")
         else:
-            Path(path).write_text(self.html(beside=beside, play=play), encoding="utf-8", newline="\n")
+            save_file(Path(path), self.html(beside=beside, play=play))
 
     def ballots(self) -> list[Ballot]:
         """Lists the ballots in which a value was proposed or accepted, in the order in which they began.

@@ -15,7 +15,7 @@ from typing import TYPE_CHECKING, Any, Literal
 from quorate._bridge.convert import option_choices, take_own_machine, with_byzantine, with_specification
 from quorate._bridge.extras import need
 from quorate._bridge.ffi import Handle, Seconds, encode, ffi, lib, library_text, view
-from quorate._bridge.files import replace_file
+from quorate._bridge.files import save_file
 from quorate._bridge.json import written
 from quorate._bridge.keywords import take_specification
 from quorate._bridge.progress import Progress
@@ -98,7 +98,7 @@ class Violation(Report, kind="violation"):
             path: The file to write.
         """
         path = Path(path)
-        replace_file(path, json.dumps(self.run, indent=1) + "\n")
+        save_file(path, json.dumps(self.run, indent=1) + "\n")
         return path
 
 

@@ -18,6 +18,7 @@ from quorate._bridge.arrays import InputArray
 from quorate._bridge.convert import option_choices, option_text, several, with_byzantine
 from quorate._bridge.extras import need
 from quorate._bridge.ffi import Handle, Seconds, c_text, encode, ffi, lib, view, warn
+from quorate._bridge.files import save_file
 from quorate._bridge.hinted import Hinted, HintedClass
 from quorate._bridge.json import written
 from quorate._bridge.progress import Progress
@@ -333,7 +334,7 @@ class SweepResult(Printed, Hinted, metaclass=HintedClass):
         """
         text = self._csv or self._handle.text(lib.qrt_sweep_csv)
         if path is not None:
-            Path(path).write_text(text, encoding="utf-8", newline="\n")
+            save_file(Path(path), text)
         return text
 
     def plot(

@@ -12,6 +12,7 @@ from pathlib import Path
 from types import ModuleType
 
 from quorate._bridge.ffi import RUNS, made
+from quorate._bridge.files import save_file
 
 # Such scripts, and those that are loading. Another process must get their code by value, as that of
 # ``__main__``: an import would run them again, and might start further processes.
@@ -90,4 +91,4 @@ def neighbours_preserved(file: Path | None) -> Iterator[None]:
 def _write_back(file: Path, content: bytes) -> None:
     if not file.is_file() or file.read_bytes() != content:
         file.parent.mkdir(parents=True, exist_ok=True)
-        file.write_bytes(content)
+        save_file(file, content)

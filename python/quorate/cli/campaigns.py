@@ -13,6 +13,7 @@ from typing import Any
 
 import quorate as q
 from quorate._bridge.ffi import checked_path, file_text
+from quorate._bridge.files import save_file
 from quorate._bridge.progress import redraws
 from quorate._cluster.plan import Plan
 from quorate._results.display import counted
@@ -263,7 +264,7 @@ def replay(arguments: argparse.Namespace) -> int:
             raise RangeError(f"--last takes a number of events from 1 on, not {arguments.last}")
         replayed = replay_capture(arguments.file, arguments.bug, LOOKED_AT if arguments.last else None)
         if arguments.picture:
-            Path(arguments.picture).write_text(replayed.trace.svg(), encoding="utf-8", newline="\n")
+            save_file(arguments.picture, replayed.trace.svg())
         if arguments.id is not None and arguments.id not in (n["node"] for n in replayed.nodes):
             raise NotFoundError(f"there is no node {arguments.id}; nodes are 1 to {len(replayed.nodes)}")
         lines = _last_events(replayed.trace, arguments.id, arguments.last or 0)
@@ -275,7 +276,9 @@ def replay(arguments: argparse.Namespace) -> int:
             raise ArgumentError(f"--{name} is for captures, and {arguments.file} is not a capture's folder")
     then = f"quorate view {typed(arguments.file)}"
     if is_lua(arguments.file):
-        text, _ = repeated(arguments, "replay", arguments.picture)
+        text, _, picture = repeated(arguments, "replay", arguments.picture)[0].partition("\0")
+        if arguments.picture:
+            save_file(arguments.picture, picture)
         result = q.CheckResult.from_report(json.loads(text))
         show(arguments, check_data(result), worded(arguments, result, next=then), result._outcome())
         return exit_code(arguments, result._outcome())
@@ -285,7 +288,7 @@ def replay(arguments: argparse.Namespace) -> int:
         faults = cluster.faults() if result.violations else None
         expected = json.loads(saved).get("hash")
         if arguments.picture:
-            Path(arguments.picture).write_text(cluster.trace.svg(), encoding="utf-8", newline="\n")
+            save_file(arguments.picture, cluster.trace.svg())
     same = int(str(expected or 0), 16) in (0, int(result.hash, 16))  # 0: the file has no hash
     text, why = worded(arguments, result, next=then, faults=faults), result.explain()
     data = {**check_data(result), "same": same, "explained": [p.explained for p in result.violations]}
@@ -313,7 +316,7 @@ def view(arguments: argparse.Namespace) -> int:
     """Writes the run's page, and opens it unless --html names a file."""
     page = _page_of(arguments)
     path = Path(arguments.html or _new_page())
-    path.write_text(page, encoding="utf-8", newline="\n")
+    save_file(path, page)
     show(arguments, {"file": str(path)}, f"the view of this run: {typed(path)}")
     if not arguments.html:
         import webbrowser

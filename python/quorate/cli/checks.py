@@ -12,6 +12,7 @@ from pathlib import Path
 from typing import Any
 
 import quorate as q
+from quorate._bridge.files import save_file
 from quorate._results.outcome import joined
 from quorate._system import split_place, system
 from quorate.cli import flags
@@ -134,7 +135,7 @@ def _check_file(arguments: argparse.Namespace, path: str, model: str, initial: s
         tell(f"quorate: {reason}")
         return {"file": path, "verdict": None, "error": reason}
     if arguments.picture and verdict.picture:
-        Path(arguments.picture).write_text(verdict.picture, encoding="utf-8", newline="\n")
+        save_file(arguments.picture, verdict.picture)
     if not arguments.json:
         more = str(verdict.explain()).splitlines()[1:] if verdict.explained and not verdict.anomalies else []
         print(coloured(f"{path}: {verdict}", verdict._outcome()), *more, sep="\n")

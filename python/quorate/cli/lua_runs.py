@@ -46,11 +46,7 @@ _WORK = {
       return made:_replay_accept(tonumber(first, 16))
    end))
    local result = assert(c:check())
-   if more then
-      local picture <close> = assert(io.open(more, "wb"))
-      picture:write(assert(c.trace:svg()))
-   end
-   return result:to_json()""",
+   return result:to_json() .. (more and "\\0" .. assert(c.trace:svg()) or "")""",
     "view": """local c = assert(replay(run))
    assert(c:check())
    return c.trace:html()""",

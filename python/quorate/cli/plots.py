@@ -10,6 +10,7 @@ from typing import Any
 
 import quorate as q
 from quorate._bridge.ffi import c_text, lib, library_text, of_file
+from quorate._bridge.files import save_file
 from quorate._results.catalogue import Intervals
 from quorate._runs.captures import replay_capture
 from quorate.cli.checks import load_history
@@ -32,7 +33,7 @@ def plot(arguments: argparse.Namespace) -> int:
     name = "history" if arguments.file == "-" else Path(os.path.abspath(arguments.file)).stem
     path = Path(arguments.output or f"{name.removesuffix('.run')}.svg")
     text = _plot_json(arguments)
-    path.write_text(library_text(lib.qrt_plot_svg(c_text(text))), encoding="utf-8", newline="\n")
+    save_file(path, library_text(lib.qrt_plot_svg(c_text(text))))
     data = json.loads(text)
     _sum_failures(data)
     faults = Intervals(data["faults"], "faults", data["missing"])

@@ -14,7 +14,7 @@ from typing import Any
 
 import quorate as q
 from quorate._bridge.ffi import Handle, encode, lib
-from quorate._bridge.files import replace_file
+from quorate._bridge.files import save_file
 from quorate._bridge.progress import Progress
 from quorate._cluster.plan import Plan
 from quorate._results.display import counted, report_details, report_text
@@ -337,7 +337,7 @@ def _result_of(run: q.Run, abandoned: Event) -> q.CheckResult | None:
 
 
 def _save(cluster: q.Cluster, run: q.Run, folder: Path) -> dict[str, str]:
-    replace_file(folder / "run.json", json.dumps(run, indent=1) + "\n")  # first: a replay can make the others
+    save_file(folder / "run.json", json.dumps(run, indent=1) + "\n")  # first: a replay can make the others
     files = save_results(cluster, folder)
     return {"logs": str(folder), "run": str(folder / "run.json"), **files}
 

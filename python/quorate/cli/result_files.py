@@ -13,7 +13,7 @@ from pathlib import Path
 
 import quorate as q
 from quorate._bridge.ffi import c_text, ffi, lib, text_at
-from quorate._bridge.files import replace_file
+from quorate._bridge.files import save_file
 from quorate._runs.replays import replay_begun
 from quorate.cli.output import tell, typed
 
@@ -74,7 +74,7 @@ def _list(folder: Path, entries: Mapping[str, str]) -> None:
     if entries:
         states = {**_listed(folder), **entries}
         text = "".join(f"{state} {name}\n" for name, state in states.items())
-        replace_file(folder / _LIST, text)
+        save_file(folder / _LIST, text)
 
 
 def _changed_at(paths: Iterable[Path]) -> dict[Path, int]:
@@ -111,7 +111,7 @@ def save_results(cluster: q.Cluster, folder: Path) -> dict[str, str]:
     with cluster.history() as history:
         texts = {"plot": cluster.plot_svg(), "history": history.edn(), "view": cluster.trace.html()}
     for kind, text in texts.items():
-        replace_file(folder / _NAMES[kind], text)
+        save_file(folder / _NAMES[kind], text)
     return {kind: str(folder / name) for kind, name in _NAMES.items()}
 
 
@@ -121,7 +121,7 @@ def save_run(run: q.Run, file: Path, keep: bool) -> None:
     if keep and not lib.earlier_run_keep(c_text(str(file)), text.encode(), said, len(said)):
         raise OSError(f"{file} cannot be copied, so it was not replaced: name another file with --out")
     kept = text_at(said)
-    replace_file(file, text)
+    save_file(file, text)
     lib.settings_say_strings(text.encode(), said, len(said))
     for line in filter(None, (kept, text_at(said))):
         tell(line)

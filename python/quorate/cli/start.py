@@ -14,6 +14,7 @@ from typing import Any
 
 import quorate as q
 from quorate._bridge.ffi import checked_path
+from quorate._bridge.files import save_file
 from quorate._results import run_report
 from quorate._results.outcome import joined
 from quorate.cli.command import Parser
@@ -55,7 +56,7 @@ def demo(arguments: argparse.Namespace) -> int:
             text, arguments.nodes, arguments.clients, arguments.seed, print, arguments.transport
         )
     if arguments.picture:
-        Path(arguments.picture).write_text(story.picture, encoding="utf-8", newline="\n")
+        save_file(arguments.picture, story.picture)
         tell(f"the picture is in {arguments.picture}")
     data = {**check_data(story.result), "whole": story.whole, "sha256": story.sha256}
     text = f"{worded(arguments, story.result)}\n\n{story.conclusion}"
