@@ -332,7 +332,8 @@ class Marking:
         died = told.get("stopped", {}).get("why") == "died"
         if (place := self._place(hand_in)) and not missing and not died and "mistake" not in told:
             kept = {"key": self._key, "files": {**_hashes(told.get("files", ())), **state}, "grade": grade}
-            _write(place, json.dumps({**kept, "explained": "feedback" in self._files}))
+            with suppress(OSError):  # the next call marks this hand-in again
+                _write(place, json.dumps({**kept, "explained": "feedback" in self._files}))
 
     # --- files ---
 
@@ -346,6 +347,17 @@ class Marking:
             if self.exam.points[name]:
                 warnings.warn(f"there are points for {name!r}, but no hand-in is judged by it", stacklevel=2)
         pages: dict[str, str] = {}
+        explained = ({**grade, "failure": failure} for grade, failure in zip(grades, failures, strict=True))
+        marks = Marks(tuple(map(_grade_of, explained)), unchanged, tuple(skipped), pages)
+        try:
+            self._save(grades, failures, skipped, pages)
+        except OSError as error:
+            vars(error)["_marks"] = marks  # the command line still prints them
+            raise
+        return marks
+
+    def _save(self, grades: Any, failures: list[Any], skipped: list[str], pages: dict[str, str]) -> None:
+        """Adds the path of each page that it has written to `pages`."""
         for grade, failure, stem in zip(grades, failures, _stems(grades), strict=True):
             if "feedback" in self._files:
                 pages[grade["name"]] = _write_page(self._files["feedback"], stem, grade, failure)
@@ -359,7 +371,6 @@ class Marking:
             named = {name: hand_ins.readable(relative_path(page, home)) for name, page in pages.items()}
             table = {"grades": grades, "skipped": skipped, "pages": named}
             _write(self._files["marks"], report_text("marks-csv", table))
-        return Marks(tuple(map(_grade_of, grades)), unchanged, tuple(skipped), pages)
 
     def _remove_pages(self, pages: Iterable[str]) -> None:
         """Removes the pages that the last call wrote into the same folder, for hand-ins that are gone."""

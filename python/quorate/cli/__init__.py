@@ -28,7 +28,7 @@ from quorate._bridge.extras import need_live
 from quorate._system import system
 from quorate.cli.command import hint
 from quorate.cli.families import COMMANDS, NODE_COMMANDS, parser
-from quorate.cli.output import tell
+from quorate.cli.output import save_error, tell
 from quorate.errors import DataError, QuorateError, UsageError
 
 __all__ = ["main", "parser"]
@@ -59,11 +59,14 @@ def main(arguments: Sequence[str] | None = None) -> int:
         if words[0] in NODE_COMMANDS and not {"-h", "--help", "--version"} & {*words}:
             need_live()
         given = parser(_needed(words[0])).parse_args(words)
+        save_error.set(None)
         with warnings.catch_warnings():
             warnings.showwarning = lambda message, *_, **__: tell(f"quorate: warning: {message}")
             code: int = given.function(given)
         if sys.stdout is not None:  # None: the process started with it closed
             sys.stdout.flush()
+        if unsaved := save_error.get():
+            raise unsaved
         return code
     except KeyboardInterrupt:
         tell("quorate: interrupted")

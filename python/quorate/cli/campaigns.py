@@ -30,7 +30,7 @@ from quorate.cli.flags import (
     option_values,
 )
 from quorate.cli.lua_runs import is_lua, lua_campaign, repeated
-from quorate.cli.output import EXIT, check_data, exit_code, show, tell, typed, worded
+from quorate.cli.output import EXIT, check_data, exit_code, saving, show, tell, typed, worded
 from quorate.cli.result_files import save_results, save_run, writing_results
 from quorate.errors import (
     ArgumentError,
@@ -228,8 +228,9 @@ def _replayed(file: Path, save: str | None) -> Iterator[q.Cluster]:
         run["options"]["logs"] = save
     with writing_results(Path(save), run), replay_anyway(file, run) as cluster:
         cluster.check()
-        save_results(cluster, Path(save))
-        tell(f"logs, history, plot and view are in {typed(save)}")
+        with saving():
+            save_results(cluster, Path(save))
+            tell(f"logs, history, plot and view are in {typed(save)}")
         yield cluster
 
 
@@ -264,7 +265,8 @@ def replay(arguments: argparse.Namespace) -> int:
             raise RangeError(f"--last takes a number of events from 1 on, not {arguments.last}")
         replayed = replay_capture(arguments.file, arguments.bug, LOOKED_AT if arguments.last else None)
         if arguments.picture:
-            save_file(arguments.picture, replayed.trace.svg())
+            with saving():
+                save_file(arguments.picture, replayed.trace.svg())
         if arguments.id is not None and arguments.id not in (n["node"] for n in replayed.nodes):
             raise NotFoundError(f"there is no node {arguments.id}; nodes are 1 to {len(replayed.nodes)}")
         lines = _last_events(replayed.trace, arguments.id, arguments.last or 0)
@@ -278,7 +280,8 @@ def replay(arguments: argparse.Namespace) -> int:
     if is_lua(arguments.file):
         text, _, picture = repeated(arguments, "replay", arguments.picture)[0].partition("\0")
         if arguments.picture:
-            save_file(arguments.picture, picture)
+            with saving():
+                save_file(arguments.picture, picture)
         result = q.CheckResult.from_report(json.loads(text))
         show(arguments, check_data(result), worded(arguments, result, next=then), result._outcome())
         return exit_code(arguments, result._outcome())
@@ -288,7 +291,8 @@ def replay(arguments: argparse.Namespace) -> int:
         faults = cluster.faults() if result.violations else None
         expected = json.loads(saved).get("hash")
         if arguments.picture:
-            save_file(arguments.picture, cluster.trace.svg())
+            with saving():
+                save_file(arguments.picture, cluster.trace.svg())
     same = int(str(expected or 0), 16) in (0, int(result.hash, 16))  # 0: the file has no hash
     text, why = worded(arguments, result, next=then, faults=faults), result.explain()
     data = {**check_data(result), "same": same, "explained": [p.explained for p in result.violations]}
@@ -409,10 +413,13 @@ def shrink(arguments: argparse.Namespace) -> int:
         run = _shrink_aloud(path, arguments)
     else:
         run = q.shrink(path, arguments.keep, seconds=arguments.seconds)
-    save_run(run, out, keep=not arguments.out)
-    if arguments.save:
-        with _replayed(out, arguments.save):
-            pass
+    file = None
+    with saving():
+        save_run(run, out, keep=not arguments.out)
+        file = str(out)
+        if arguments.save:
+            with _replayed(out, arguments.save):
+                pass
     counts = run["shrunk"]
     runs = counted(counts["tries"], "run")
     lines = [f"{counted(counts['from'], 'directive')}, now {counts['to']}, after {runs}"]
@@ -424,6 +431,7 @@ def shrink(arguments: argparse.Namespace) -> int:
         lines.append(f"{nodes} nodes, requests for {flags.seconds(limit or '0'):g} s, {rate} a second")
     if counts.get("spent"):
         lines.append("the time budget is spent: shrink the smaller run again, or raise --seconds")
-    lines.append(f"replay it: {_replay_line(out)}")
-    show(arguments, {**run, "file": str(out)}, "\n".join(lines))
+    if file:
+        lines.append(f"replay it: {_replay_line(out)}")
+    show(arguments, {**run, "file": file}, "\n".join(lines))
     return EXIT["ok"]

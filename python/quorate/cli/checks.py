@@ -20,7 +20,7 @@ from quorate.cli.command import Parser
 from quorate.cli.flags import (
     add_picture,
 )
-from quorate.cli.output import EXIT, coloured, exit_code, show, tell
+from quorate.cli.output import EXIT, coloured, exit_code, save_error, saving, show, tell
 from quorate.errors import (
     ArgumentError,
     DataError,
@@ -135,7 +135,8 @@ def _check_file(arguments: argparse.Namespace, path: str, model: str, initial: s
         tell(f"quorate: {reason}")
         return {"file": path, "verdict": None, "error": reason}
     if arguments.picture and verdict.picture:
-        save_file(arguments.picture, verdict.picture)
+        with saving():
+            save_file(arguments.picture, verdict.picture)
     if not arguments.json:
         more = str(verdict.explain()).splitlines()[1:] if verdict.explained and not verdict.anomalies else []
         print(coloured(f"{path}: {verdict}", verdict._outcome()), *more, sep="\n")
@@ -227,15 +228,21 @@ def grade(arguments: argparse.Namespace) -> int:
     beside = arguments.marks and Path(arguments.marks).parent / "feedback"
     home = arguments.checks or split_place(only)[0]
     given = ("marks", "gradescope", "layout", "jobs", *_SETTINGS)
-    marks = q.mark(
-        arguments.file,
-        arguments.checks,
-        feedback=None if arguments.no_feedback else arguments.feedback or beside,
-        properties=[load_function(one, home) for one in arguments.property],
-        points=dict(map(_points, arguments.points)),
-        progress=_tell_progress if whole else None,
-        **{name: getattr(arguments, name) for name in given},
-    )
+    try:
+        marks = q.mark(
+            arguments.file,
+            arguments.checks,
+            feedback=None if arguments.no_feedback else arguments.feedback or beside,
+            properties=[load_function(one, home) for one in arguments.property],
+            points=dict(map(_points, arguments.points)),
+            progress=_tell_progress if whole else None,
+            **{name: getattr(arguments, name) for name in given},
+        )
+    except OSError as error:
+        if "_marks" not in vars(error):
+            raise
+        marks = vars(error)["_marks"]
+        save_error.set(error)
     single = bool(only) and marks.grades[0].name == only
     unloaded = [found for found in marks if not found.seeds and not whole]
     if marks.skipped:

@@ -6,6 +6,9 @@ import argparse
 import json
 import os
 import sys
+from collections.abc import Iterator
+from contextlib import contextmanager
+from contextvars import ContextVar
 from typing import TYPE_CHECKING, Any
 
 from quorate._bridge.ffi import shown
@@ -19,6 +22,16 @@ if TYPE_CHECKING:
 EXIT = {"ok": 0, "violated": 1, "unknown": 3}  # of commands that check no run
 NOT_SO, NOT_DONE = 1, 4  # exit codes: a failed comparison or a missing key; a failed operation
 _COLOURS = {0: 32, 1: 31, 3: 33, 4: 31}  # by exit code: green, red, yellow
+save_error: ContextVar[OSError | None] = ContextVar("save_error", default=None)  # the command's first one
+
+
+@contextmanager
+def saving() -> Iterator[None]:
+    """A failed save ends only this block. The command prints its verdict, and `main` then the error."""
+    try:
+        yield
+    except OSError as error:
+        save_error.set(save_error.get() or error)
 
 
 def show(arguments: argparse.Namespace, data: object, text: object, outcome: Outcome | None = None) -> None:

@@ -23,7 +23,7 @@ from quorate._runs import campaigns
 from quorate._runs.replays import replay_begun, replay_steps
 from quorate.cli import flags
 from quorate.cli.command import Parser
-from quorate.cli.output import check_data, exit_code, show, tell, typed
+from quorate.cli.output import check_data, exit_code, saving, show, tell, typed
 from quorate.cli.result_files import nodes_of, save_results, writing_results
 from quorate.errors import ArgumentError, RangeError
 
@@ -279,24 +279,15 @@ def _one_seed(
             result = cluster.check()
         broken = [p.name for p in result.violations]
         hashed = "0" if real_time or differs else result.hash
-        files = _save(cluster, {**run, "hash": hashed, "violated": broken}, folder)
+        files: dict[str, str] = {}
+        with saving():
+            files = _save(cluster, {**run, "hash": hashed, "violated": broken}, folder)
     if arguments.log_stderr:
         _print_logs(folder, nodes_of(options))
     seed, kind = int(run["seed"]), "real" if real_time else "virtual"
     nodes = counted(int(options["nodes"]), "node")
     title = f"{run['protocol']}: {arguments.workload} on {nodes}, seed {seed}, in {kind} time"
-    then = f"open {typed(files['view'])}" if real_time else f"quorate shrink {typed(files['run'])}"
-    lines = [f"logs, history, plot and view are in {typed(folder)}"]
-    if arguments.server:
-        lines.append(f"all hosts' logs and the faults are merged in {typed(folder / 'merged.log')}")
-    if arguments.workload == "test":
-        lines.append(f"the test's whole output is in {typed(folder / 'test.log')}")
-    else:
-        history = typed(files["history"])
-        lines.append(f"check the history: quorate check --model {arguments.workload} {history}")
-    if broken and not real_time:
-        lines += [f"{word} it: quorate {word} {typed(files['run'])}" for word in ("replay", "shrink")]
-    found = {"seed": seed, "properties": broken, "file": files["run"]}
+    found = {"seed": seed, "properties": broken, "file": files.get("run")}
     data = {
         "verdict": result.verdict,
         "seed": seed,
@@ -312,6 +303,19 @@ def _one_seed(
         "files": files,
         "violations": [{**found, "text": result.violations[0].text}] if broken else [],
     }
+    if not files:
+        return data, {**result._data(), "title": title, "next": "run it again with another --save"}, []
+    then = f"open {typed(files['view'])}" if real_time else f"quorate shrink {typed(files['run'])}"
+    lines = [f"logs, history, plot and view are in {typed(folder)}"]
+    if arguments.server:
+        lines.append(f"all hosts' logs and the faults are merged in {typed(folder / 'merged.log')}")
+    if arguments.workload == "test":
+        lines.append(f"the test's whole output is in {typed(folder / 'test.log')}")
+    else:
+        history = typed(files["history"])
+        lines.append(f"check the history: quorate check --model {arguments.workload} {history}")
+    if broken and not real_time:
+        lines += [f"{word} it: quorate {word} {typed(files['run'])}" for word in ("replay", "shrink")]
     return data, {**result._data(), "title": title, "next": then}, lines
 
 

@@ -15,7 +15,7 @@ import quorate as q
 from quorate._bridge.ffi import c_text, ffi, lib, text_at
 from quorate._bridge.files import save_file
 from quorate._runs.replays import replay_begun
-from quorate.cli.output import tell, typed
+from quorate.cli.output import saving, tell, typed
 
 _NAMES = {"history": "history.edn", "plot": "plot.svg", "view": "view.html"}
 _LIST = ".quorate-results-too.list"  # the results, with their fingerprints; this name hides it from servers
@@ -74,7 +74,8 @@ def _list(folder: Path, entries: Mapping[str, str]) -> None:
     if entries:
         states = {**_listed(folder), **entries}
         text = "".join(f"{state} {name}\n" for name, state in states.items())
-        save_file(folder / _LIST, text)
+        with saving():
+            save_file(folder / _LIST, text)
 
 
 def _changed_at(paths: Iterable[Path]) -> dict[Path, int]:

@@ -24,7 +24,7 @@ from quorate.cli.flags import (
     add_verbose,
 )
 from quorate.cli.lua_runs import run_lua
-from quorate.cli.output import EXIT, NOT_DONE, check_data, exit_code, show, tell, typed, worded
+from quorate.cli.output import EXIT, NOT_DONE, check_data, exit_code, saving, show, tell, typed, worded
 from quorate.errors import (
     ArgumentError,
 )
@@ -56,8 +56,9 @@ def demo(arguments: argparse.Namespace) -> int:
             text, arguments.nodes, arguments.clients, arguments.seed, print, arguments.transport
         )
     if arguments.picture:
-        save_file(arguments.picture, story.picture)
-        tell(f"the picture is in {arguments.picture}")
+        with saving():
+            save_file(arguments.picture, story.picture)
+            tell(f"the picture is in {arguments.picture}")
     data = {**check_data(story.result), "whole": story.whole, "sha256": story.sha256}
     text = f"{worded(arguments, story.result)}\n\n{story.conclusion}"
     show(arguments, data, text, story.result._outcome())
