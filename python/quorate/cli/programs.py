@@ -24,7 +24,7 @@ from quorate._runs.replays import replay_begun, replay_steps
 from quorate.cli import flags
 from quorate.cli.command import Parser
 from quorate.cli.output import check_data, exit_code, saving, show, tell, typed
-from quorate.cli.result_files import nodes_of, save_results, writing_results
+from quorate.cli.result_files import nodes_of, save_results, sharing_note, writing_results
 from quorate.errors import ArgumentError, RangeError
 
 # The flags that set the option of the same name: metavar and help.
@@ -218,6 +218,8 @@ def test(arguments: argparse.Namespace) -> int:
     if many is not None or data["verdict"] != report["verdict"]:
         report = {**report, "headline": summary, "limits": data["limits"]}
     text = (report_details if arguments.verbose else report_text)("check", report)
+    if (note := sharing_note(run)) and (arguments.json or note not in lines):
+        tell(note)
     show(arguments, data, "\n".join([text, *lines, summary]), outcome)
     return exit_code(arguments, outcome)
 

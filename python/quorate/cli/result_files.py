@@ -123,6 +123,12 @@ def save_run(run: q.Run, file: Path, keep: bool) -> None:
         raise OSError(f"{file} cannot be copied, so it was not replaced: name another file with --out")
     kept = text_at(said)
     save_file(file, text)
-    lib.settings_say_strings(text.encode(), said, len(said))
-    for line in filter(None, (kept, text_at(said))):
+    for line in filter(None, (kept, sharing_note(run))):
         tell(line)
+
+
+def sharing_note(run: q.Run) -> str:
+    """Where the run's file may have passwords, or ""."""
+    said = ffi.new("char[8192]")
+    lib.settings_say_strings(json.dumps(run).encode(), said, len(said))
+    return text_at(said)

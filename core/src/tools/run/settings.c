@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "base/json.h"
+#include "base/secret.h"
 #include "base/text.h"
 #include "base/unicode.h"
 
@@ -45,13 +46,31 @@ static bool list(const json_t *code, bool (*wanted)(const char *, const char *),
     return count > 0;
 }
 
+/* The variables of a program, or of a server and its services, that look like passwords. */
+static void list_environment(const json_t *program, struct buffer *out) {
+    const char *name;
+    json_t *part;
+    json_object_foreach(json_object_get(program, "environment"), name, part) {
+        const char *value = json_string_value(part);
+        if (!value || *value == '/') value = ""; /* a hash in a path is no password */
+        if (secret_is_likely(name, value)) buffer_printf(out, "%s%s", out->size ? ", " : "", name);
+    }
+    json_object_foreach(json_object_get(program, "services"), name, part) list_environment(part, out);
+}
+
 void settings_say_strings(const char *run, char *said, size_t size) {
     json_t *root = text_to_json(run, strlen(run), 0, NULL);
-    struct buffer names = {0};
+    struct buffer names = {0}, variables = {0}, places = {0};
     *said = 0;
     if (list(json_object_get(root, "code"), has_string, &names))
-        text_fit(said, size, "before you share a run file, note that its \"settings\" have your strings in %s",
-                 buffer_text(&names));
+        buffer_printf(&places, "its \"settings\" have your strings in %s", buffer_text(&names));
+    list_environment(json_object_get(root, "program"), &variables);
+    if (variables.size)
+        buffer_printf(&places, "%sits \"environment\" has your strings in %s", places.size ? ", and " : "",
+                      buffer_text(&variables));
+    if (places.size) text_fit(said, size, "before you share a run file, note that %s", buffer_text(&places));
+    buffer_free(&places);
+    buffer_free(&variables);
     buffer_free(&names);
     json_decref(root);
 }

@@ -4,7 +4,8 @@
 #include <stdbool.h>
 #include <stddef.h>
 
-/* Says which settings of this run file have strings, since base/secret.h cannot know every password. "": none has. */
+/* Says which settings of this run file have strings, since base/secret.h cannot know every password, and which
+ * variables of its environment look like passwords. "": there is nothing to say. */
 void settings_say_strings(const char *run, char *said, size_t size);
 /* Lists the settings that are hidden, wholly or in part. code: the run file's entry of that name. False: no names. */
 bool settings_list_hidden(const char *code, char *names, size_t size);
