@@ -153,7 +153,7 @@ static void check_invariants(const struct sim *s, const struct host *h) {
 
 void sim_node_show(const struct sim_node *n) {
     const struct sim *s = n->host.runtime;
-    if (s->checks_invariants) check_invariants(s, &n->host);
+    if (s->checks_invariants && !s->counts.lied) check_invariants(s, &n->host); /* they assume honest peers */
     if (!s->config.watch_step) return;
     struct step_seen seen = {.node = n->host.config.node,
                              .state = n->host.up ? n->host.instances->state : NULL,
