@@ -68,6 +68,12 @@ static void count_begun(struct history_tally *t, const struct history *h) {
     }
 }
 
+/* history.waiting_ns as it was then, so that the time of a look changes nothing. */
+static int64_t waiting_at(struct history_tally *t, const struct history *h, int64_t ended) {
+    while (t->waits < h->wait_count && h->waits[t->waits].ended_ns <= ended) t->waits++;
+    return t->waits ? h->waits[t->waits - 1].waiting_ns : 0;
+}
+
 static void count_ended(struct history_tally *t, const struct history *h) {
     size_t left = 0;
     sort_stable_with(t->open, t->open_count, sizeof *t->open, by_end, h->operations);
@@ -81,7 +87,7 @@ static void count_ended(struct history_tally *t, const struct history *h) {
             continue;
         }
         if (history_ended(op) != INT64_MAX) {
-            t->tried = tried_by(t, op->waiting_ns, due[i], history_ended(op));
+            t->tried = tried_by(t, waiting_at(t, h, history_ended(op)), due[i], history_ended(op));
             t->last = later_of(t->last, history_ended(op));
             t->tried_at = later_of(t->tried_at, t->last);
             t->last_was_ok = ending_of(op) == ENDING_OK;

@@ -126,6 +126,7 @@ void history_free(struct history *h) {
     free(h->names);
     free(h->nemesis);
     free(h->unsent);
+    free(h->waits);
     knowledge_free(&h->known);
     chunk_release(h->arena);
     *h = (struct history){0};
@@ -139,6 +140,7 @@ void history_clone(struct history *to, const struct history *from) {
     to->name_capacity = from->name_count;
     to->nemesis = mem_copy_array(from->nemesis, from->nemesis_count, &to->nemesis_capacity, sizeof *from->nemesis);
     to->unsent = mem_copy_array(from->unsent, from->unsent_count, &to->unsent_capacity, sizeof *from->unsent);
+    to->waits = mem_copy_array(from->waits, from->wait_count, &to->wait_capacity, sizeof *from->waits);
     to->known = knowledge_clone(&from->known);
     to->sink = (struct history_sink){0};
     struct chunk *shared = from->arena;
@@ -232,7 +234,11 @@ void history_return(struct history *h, size_t number, enum history_outcome outco
     uint64_t order = h->order++;
     op->outcome = (uint8_t)outcome;
     op->status = status;
-    op->waiting_ns = h->waiting_ns;
+    if (h->waiting_ns > h->ended_ns) {
+        h->waits = mem_grow(h->waits, &h->wait_capacity, h->wait_count + 1, sizeof *h->waits);
+        h->waits[h->wait_count++] = (struct history_wait){time_ns, h->waiting_ns};
+    }
+    h->ended_ns = time_ns;
     op->result = value_keep(h, op, HISTORY_RESULT, result);
     if (outcome == HISTORY_OK || outcome == HISTORY_FAILED) {
         op->return_ns = time_ns;

@@ -77,7 +77,6 @@ struct history_operation {
     int64_t invoke_ns, return_ns;        /* INT64_MAX: open to the end */
     int64_t late_ns;                     /* how long after its scheduled time the busy client began it */
     int64_t waited_ns;                   /* how long the client waited before an unknown outcome; 0: not known */
-    int64_t waiting_ns;                  /* history.waiting_ns when it ended */
     uint64_t invoke_order, return_order; /* positions in the file or run; UINT64_MAX: open */
     struct bytes key;                    /* empty for a plain register */
     struct bytes value;                  /* argument: value put, written, appended, or cas's new value */
@@ -157,6 +156,12 @@ struct history {
     int64_t *unsent;
     size_t unsent_count, unsent_capacity;
     int64_t waiting_ns; /* of a run: when a client of a load was last seen to wait for a session */
+    int64_t ended_ns;   /* of a run: when an operation last ended */
+    /* Of a run: waiting_ns at the end of an operation, if a client has waited since the end before. */
+    struct history_wait {
+        int64_t ended_ns, waiting_ns;
+    } * waits;
+    size_t wait_count, wait_capacity;
     struct history_dropped dropped;
     /* Of a run: the highest log index that a client was told, and whether a client has waited for a change. */
     uint64_t committed;
