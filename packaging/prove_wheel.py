@@ -22,7 +22,7 @@ HASHES = {  # as Linux prints them; a test compares them with the development bu
     "readme": "cc08cc3f30836cae",
     "demo": "3248284093394494",
     "campaign": "b96b87e901d6f7b3",
-    "own": "8255f16fe2a4d6bc",
+    "own": "54986beda2c4c162",
 }
 STATIC = ("libzmq", "libsodium", "libjansson", "liblua")
 LINUX_ONLY = (

@@ -275,8 +275,9 @@ def directed(verb, fields):
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize("verb", [verb["verb"] for verb in q.verbs()])
+@pytest.mark.parametrize("verb", [verb["verb"] for verb in q.verbs() if verb["verb"] != "scene"])
 def test_fields_of_plans(verb):
+    """A scene needs a custom protocol: see test_scenes.py."""
     fields = {field["name"]: field for field in q.verbs()[verb]["fields"]}
     values = {name: FIELDS.get(field["type"]) or FIELDS.get(name) for name, field in fields.items()}
     values |= {name: f["choices"].split("|") for name, f in fields.items() if f["type"] == "choice"}
