@@ -43,7 +43,7 @@ end
 
 --- True if the function asserts nothing, and can return true or is empty. If several functions begin in its line,
 --- that must apply to all of them.
-function returns.nothing_is_false(f)
+local function nothing_is_false(f)
    local text, found = source_of(f), false
    for from in text:match "[^\n]*":gmatch "()%f[%w_]function%f[^%w_]" do
       local body = body_at(text, from)
@@ -53,6 +53,16 @@ function returns.nothing_is_false(f)
       found = true
    end
    return found
+end
+
+local known = {} -- by the function's bytecode, so that a later edit of its file changes nothing
+
+function returns.nothing_is_false(f)
+   local dumped, code = pcall(string.dump, f)
+   if dumped and known[code] == nil then
+      known[code] = nothing_is_false(f)
+   end
+   return dumped and known[code]
 end
 
 return returns

@@ -182,6 +182,8 @@ function specification.new(class, known)
    local self, names = setmetatable({ claims = claims_of(class), known = known }, Specification), { places = {} }
    for _, claim in ipairs(self.claims) do
       names.places[claim.name] = place_of(claim.call)
+      claim.nothing_is_false = claim.kind ~= "invariants" and claim.kind ~= "steps"
+         and returns.nothing_is_false(claim.call)
       names[claim.kind] = names[claim.kind] or {}
       names[claim.kind][#names[claim.kind] + 1] = not claim.second and claim.name or nil
    end
@@ -253,11 +255,7 @@ function Specification:judge(number, nodes, count)
       error(("%s() changes n%d, but may only read the nodes (%s)")
          :format(claim.name, (at - 1) % count + 1, place_of(claim.call)), 0)
    end
-   if what == RETURNED.nothing and claim.kind ~= "invariants" and claim.kind ~= "steps" then
-      claim.nothing = claim.nothing or returns.nothing_is_false(claim.call) and RETURNED["none-value"] or what
-      what = claim.nothing
-   end
-   return what, text
+   return what == RETURNED.nothing and claim.nothing_is_false and RETURNED["none-value"] or what, text
 end
 
 return specification

@@ -8,15 +8,14 @@ from __future__ import annotations
 import ast
 import contextlib
 import inspect
-import linecache
 import os
 from collections.abc import Iterator
-from functools import lru_cache
-from types import CodeType, FunctionType
+from types import FunctionType
 from typing import Any
 
 from quorate._bridge.ffi import lib
 from quorate._user.callbacks import note_origin
+from quorate._user.syntax import tree_of
 
 _TRUE = lib.QRT_RETURNED_TRUE, ""  # the usual answer
 
@@ -67,7 +66,7 @@ def meaning_of_none(function: Any, kind: type) -> Any:
     ends with an assertion. `kind` is the class of the nodes, whose methods the function may call."""
     function = unwrapped(function)
     function = function if isinstance(function, FunctionType) else type(function).__call__
-    if (tree := _tree(function)) is None:
+    if (tree := tree_of(function)) is None:
         expression = getattr(function, "__name__", "") == "<lambda>"
         return lib.QRT_RETURNED_NONE_PASSED if expression else lib.QRT_RETURNED_NOTHING
     results = list(_results(tree.body, last=True))
@@ -89,7 +88,7 @@ def meaning_of_none(function: Any, kind: type) -> Any:
 def may_be_guarded(function: Any) -> bool:
     """Whether it has no source, and no constant True. So its None may come from a guard, and mean no harm."""
     function = unwrapped(function)
-    if not isinstance(function, FunctionType) or function.__name__ == "<lambda>" or _tree(function):
+    if not isinstance(function, FunctionType) or function.__name__ == "<lambda>" or tree_of(function):
         return False
     return not any(one is True for one in function.__code__.co_consts)
 
@@ -132,7 +131,7 @@ def _results(code: Any, last: bool) -> Iterator[ast.expr]:
 
 def _may_object(function: Any, kind: type, seen: set[int]) -> bool:
     """Whether it, or a function that it names, raises an error or may have an effect outside of itself."""
-    if id(function) in seen or (tree := _tree(function)) is None:
+    if id(function) in seen or (tree := tree_of(function)) is None:
         return id(function) not in seen
     seen.add(id(function))
     outer = dict(function.__globals__)
@@ -154,34 +153,3 @@ def _may_object(function: Any, kind: type, seen: set[int]) -> bool:
             case ast.Name(name) if not isinstance(outer.get(name), type | int | float | str | None):
                 named.append(outer[name])
     return any(_may_object(unwrapped(one), kind, seen) for one in named)
-
-
-def _tree(function: Any) -> Any:
-    """Its syntax tree, or None. Of several lambdas in a line, it is the one with its names and constants."""
-    if not isinstance(function, FunctionType):
-        return None
-    code = function.__code__
-    linecache.checkcache(code.co_filename)
-    source = "".join(linecache.getlines(code.co_filename, function.__globals__))
-    found = _trees(source).get((code.co_name, code.co_firstlineno), [None])
-    if len(found) == 1:
-        return found[0]
-    return min(found, key=lambda one: len(_words(compile(ast.Expression(one), "", "eval")) ^ _words(code)))
-
-
-@lru_cache(maxsize=32)
-def _trees(source: str) -> dict[tuple[str, int], list[Any]]:
-    """The functions of a file, by their names and first lines."""
-    found: dict[tuple[str, int], list[Any]] = {}
-    with contextlib.suppress(SyntaxError, ValueError):  # the file has changed
-        for one in ast.walk(ast.parse(source)):
-            if isinstance(one, ast.FunctionDef | ast.Lambda):
-                first = [*getattr(one, "decorator_list", ()), one][0]
-                found.setdefault((getattr(one, "name", "<lambda>"), first.lineno), []).append(one)
-    return found
-
-
-def _words(code: Any) -> set[object]:
-    if not isinstance(code, CodeType):
-        return {code}
-    return {*code.co_names, *code.co_freevars}.union(*map(_words, code.co_consts))
