@@ -7,7 +7,8 @@ cannot be split runs on another thread. This applies to creating and closing a c
 `compare`, `sweep` and `twice`.
 
 Cancelling a task only ends its wait. The cluster stays usable, and a proposal that was already made may still
-be committed. Several tasks may wait for one cluster at the same time.
+be committed. Several tasks may wait for one cluster at the same time. In a simulation they then take
+turns of one millisecond, so a wait may end late by two milliseconds for each other task.
 
 Example:
     >>> async with q.aio.cluster("raft", nodes=5, runtime="live", transport="tcp") as c:

@@ -178,6 +178,7 @@ class Cluster(Faults, Led, ClusterSlips):
     _live: bool
     _repair: Repair | None = None  # the user's function that decides repairs
     _merge: Merge | None = None  # the user's function that merges siblings
+    _waiting_tasks = 0
     _checking_now: bool = False  # an awaited check is in progress
     _closing: asyncio.Future[None] | None = None  # another thread is closing the cluster
 

@@ -113,22 +113,27 @@ class Turns:
                 self.cluster._call_until_done(lib.qrt_cluster_run, min(now + STEP_NS, end), ffi.NULL)
 
     async def reach(
-        self, more: Callable[[], bool], request: Pending[Any] | None = None, deadline: int = 0
+        self, more: Callable[[], bool], request: Pending[Any] | None = None, end: int = 0
     ) -> None:
         """Repeats `more`, a long call, until it returns False. `request`: what it waits for."""
         rest = Rest(self.live)
-        while True:
-            await self._wait_until_free()
-            if self.live:
-                again = brief(self.cluster._handle, LOOK_NS, more)
-            else:
-                again = self._turn(more, STEP_NS if request else self._length())
-            if not again:
-                return await asyncio.sleep(0)
-            if not (self.live and request and await sleepers.sleep(self.cluster, request.ticket, deadline)):
-                await rest()
-            if request and not self.live and request.done:
-                return
+        self.cluster._waiting_tasks += 1
+        try:
+            if not self.live:
+                await rest()  # tasks that begin together make their requests at the same time
+            while self.live or not (request and request.done):
+                await self._wait_until_free()
+                if self.live:
+                    again = brief(self.cluster._handle, LOOK_NS, more)
+                else:  # a long turn would run past the end of another task's wait
+                    is_brief = request or self.cluster._waiting_tasks > 1
+                    again = self._turn(more, STEP_NS if is_brief else self._length())
+                if not again:
+                    return await asyncio.sleep(0)
+                if not (self.live and request and await sleepers.sleep(self.cluster, request.ticket, end)):
+                    await rest()
+        finally:
+            self.cluster._waiting_tasks -= 1
 
     async def _wait_until_free(self) -> None:
         while self.cluster._checking_now:
