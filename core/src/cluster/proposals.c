@@ -293,7 +293,7 @@ static void say_result(const struct ticket *t, const struct protocol *p, struct 
                   "n%u took the proposal, but crashed or lost leadership before it was committed: it may or may not be",
                   t->node);
     else if (t->status == QRT_ENOTLEADER)
-        say_refusal(t, leaderless, e);
+        say_refusal(t, leaderless && !p->user, e);
     else if (t->unsent)
         error_set(e, t->status, "the operation of client %u was not sent, and so not executed", t->node - QRT_CLIENT);
     else
@@ -343,10 +343,9 @@ struct proposal *cluster_proposal(struct cluster *c, uint64_t ticket, struct err
     struct proposal *p = ledger_at(&c->proposals, ticket);
     if (p && p->foreign) p = NULL;
     bool forgotten = !p && ticket && ticket <= c->proposals.last;
-    if (forgotten && c->ancestry.has_undone)
-        error_set(e, QRT_ENOTFOUND,
-                  "there is no ticket %llu: a rollback has undone its request, or its result is older than the last %d",
-                  (unsigned long long)ticket, TOLD_KEPT);
+    if (forgotten && ancestry_has_undone(c, ticket))
+        error_set(e, QRT_ENOTFOUND, "there is no ticket %llu: a rollback has undone its request",
+                  (unsigned long long)ticket);
     else if (forgotten)
         error_set(e, QRT_ENOTFOUND,
                   "the result of ticket %llu was given and is no longer stored; only the last %d results are",
@@ -409,6 +408,14 @@ qrt_status cluster_result(struct cluster *c, uint64_t ticket, qrt_result *result
     return QRT_OK;
 }
 
+static void add_refuser(const struct proposal_route *r, char *why, size_t size) {
+    size_t at = strlen(why);
+    at += text_format(why + at, size - at, "; n%u has refused the proposal", r->refuser);
+    if (r->named && !r->leader)
+        text_format(why + at, size - at, ", and named n%u: propose there, or let the leader call become(\"leader\")",
+                    r->named);
+}
+
 static void end_unproposed(struct cluster *c, const struct proposal *p, qrt_result *result, struct error *e) {
     char why[ERROR_TEXT_MAX / 2], full[ERROR_TEXT_MAX / 2 - 96];
     int64_t waited = cluster_now(c) - p->made;
@@ -419,6 +426,7 @@ static void end_unproposed(struct cluster *c, const struct proposal *p, qrt_resu
         return;
     }
     cluster_no_leader(c, why, sizeof why);
+    if (c->config.protocol->user && p->route.refuser) add_refuser(&p->route, why, sizeof why);
     error_set(e, QRT_ENOLEADER, "%s%s%s; nothing was proposed", cluster_missing(c), why,
               cluster_full_too(c, full, sizeof full));
 }

@@ -6,9 +6,10 @@
 #include "cluster/cluster.h"
 #include "runtime/repair.h"
 
-#define FULL_PAUSE_NS 50000000 /* before a proposal that met a full disk is sent again */
-#define LIVE_PAUSE_NS 1000000  /* between two looks for a live node that takes proposals */
-#define RETRY_EVENTS 64        /* before a simulated node that has refused is asked again */
+#define FULL_PAUSE_NS 50000000   /* before a proposal that met a full disk is sent again */
+#define LIVE_PAUSE_NS 1000000    /* between two looks for a live node that takes proposals */
+#define RETRY_EVENTS 64          /* before a simulated node that has refused is asked again */
+#define RETRY_PAUSE_NS 250000000 /* or this time, if that comes first */
 
 uint16_t routing_target(struct cluster *c) {
     uint16_t leader = c->class->leader(c->runtime);
@@ -57,6 +58,8 @@ void routing_adopt(struct cluster *c, uint64_t first, uint64_t count) {
 static void take_back(struct cluster *c, struct proposal *p, const struct ticket *t) {
     c->class->forget(c->runtime, p->inner);
     p->inner = 0;
+    p->route.refuser = t->status == QRT_EFULL ? 0 : t->node;
+    p->route.named = t->leader;
     if (t->status == QRT_EFULL) p->route.pause = cluster_now(c) + FULL_PAUSE_NS;
 }
 
@@ -108,12 +111,19 @@ static bool all_groups_are_led(struct cluster *c) {
     return c->class->leader(c->runtime);
 }
 
+/* When it is due at the latest. A quiet protocol may never have enough events. */
+static int64_t route_alarm(const struct proposal_route *r) {
+    if (r->due == DUE_AFTER_EVENTS && r->by_user && r->target) return r->tried + RETRY_PAUSE_NS;
+    return r->due == DUE_AFTER_PAUSE ? r->pause : INT64_MAX;
+}
+
 static bool route_is_due(struct cluster *c, const struct proposal_route *r) {
+    if (cluster_now(c) > route_alarm(r)) return true;
     switch ((enum route_due)r->due) {
     case DUE_NOW: break;
     case DUE_WITH_LEADER: return all_groups_are_led(c);
-    case DUE_AFTER_PAUSE: return cluster_now(c) > r->pause;
-    case DUE_AFTER_EVENTS: /* a quiet protocol may never have that many */
+    case DUE_AFTER_PAUSE: return false;
+    case DUE_AFTER_EVENTS:
         return cluster_trace(c)->count >= r->events ||
                (r->by_user && (c->class->leader(c->runtime) != r->leader || routing_target(c) != r->target));
     }
@@ -208,8 +218,8 @@ qrt_status routing_run_once(struct cluster *c, int64_t until, const struct condi
     either.or_else = needs_routing;
     either.context = &watch;
     const struct proposal *p = oldest_queued(c);
-    bool pauses = c->class->step && p && p->route.due == DUE_AFTER_PAUSE && p->route.pause < until;
-    qrt_status s = run_within_turn(c, pauses ? p->route.pause : until, &either, slice_ns);
+    bool pauses = c->class->step && p && route_alarm(&p->route) < until;
+    qrt_status s = run_within_turn(c, pauses ? route_alarm(&p->route) : until, &either, slice_ns);
     if (pauses && s == QRT_ETIMEOUT) routing_begin(c, c->routing.first_queued);
     *routed = watch.woke || (pauses && s == QRT_ETIMEOUT);
     if (*routed) send_due(c);

@@ -28,6 +28,7 @@ struct proposal_route {      /* of one proposal */
     int64_t tried;           /* the time of that attempt, if it had a target */
     int64_t pause;           /* the end of DUE_AFTER_PAUSE */
     uint64_t events;         /* the end of DUE_AFTER_EVENTS */
+    uint16_t refuser, named; /* the last node that refused it as no leader, and the leader that it named */
 };
 
 struct routing {                         /* of one cluster */

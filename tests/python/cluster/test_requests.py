@@ -1,5 +1,7 @@
 """What happens to a request while no call waits for it, and after a wait has timed out."""
 
+import asyncio
+
 import pytest
 import quorate as q
 from live_support import eventually
@@ -70,3 +72,35 @@ def test_without_checkers_a_forgotten_role_names_the_option():
     with q.Cluster("3pc", nodes=4, check=False) as c, pytest.raises(q.NotFoundError, match="check=false"):
         c.transaction([2, 3])
         c.node("coordinator")
+
+
+def test_a_quiet_node_that_refuses_is_named_and_asked_again():
+    class Late(q.Node):
+        def on_propose(self, value, ticket):
+            self.reply(ticket, value) if self.now > 1 else self.refuse(ticket, leader=3)
+
+    with q.Cluster(Late) as c:
+        with pytest.raises(q.NoLeaderError, match="n1 has refused the proposal, and named n3"):
+            c.propose("x", timeout=0.5)
+        assert c.propose("y").answer == b"y"
+
+
+def test_gathered_proposals_are_concurrent():
+    async def gathered(c):
+        return await asyncio.gather(*(c.aio.propose(i) for i in range(100)))
+
+    with q.Cluster("raft") as c:
+        c.propose("first")
+        assert asyncio.run(gathered(c.fork())) == c.propose_many(range(100))
+
+
+def test_the_long_run_of_one_task_does_not_delay_another():
+    async def beside(c):
+        background = asyncio.create_task(c.aio.run(10.0))
+        for _ in range(6):
+            await c.aio.run(0.1)
+        background.cancel()
+        return c.now
+
+    with q.Cluster("raft") as c:
+        assert 0.6 <= asyncio.run(beside(c)) <= 0.6 + 6 * 0.002
