@@ -364,6 +364,9 @@ QRT_API qrt_status qrt_client_fenced(qrt_cluster *c, uint16_t client, uint64_t t
 /* As qrt_client_fenced, for a QRT_PUT whose key is deleted when that lock is released or expires. */
 QRT_API qrt_status qrt_client_bound(qrt_cluster *c, uint16_t client, uint64_t token, const qrt_command *command,
                                     uint64_t *ticket);
+/* Returns the token that this ticket of qrt_client_lock has given you. If a rollback has undone that, another lock may
+ * get the token, so this returns one that no lock has. */
+QRT_API uint64_t qrt_lock_token(qrt_cluster *c, uint64_t ticket, uint64_t token);
 /* Whether the client that took the lock renews it by itself from now on, beside its operations. */
 QRT_API qrt_status qrt_lock_keep(qrt_cluster *c, uint64_t token, bool keep);
 /* For how long the lock is certainly still held, by this program's clock; 0: it may be lost. Asks no node. */

@@ -75,7 +75,7 @@ local function token_of(lock, token)
       "`lock` is the lock that client:lock(name) returns, not %s", lock)
    arguments.need(token == nil or token == lock.token,
       "a put with `lock` is fenced by that lock, and by no other: leave out `token`")
-   return lock.token
+   return lock._token and lock:_token() or lock.token
 end
 
 local function submit(client, operation, named, key, value, expected)

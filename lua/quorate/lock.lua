@@ -20,21 +20,25 @@ local function released(r)
    return done(r)
 end
 
+function Lock:_token()
+   return self.client.cluster:_lock_token(self._ticket, self.token)
+end
+
 function Lock:keep(renewed)
-   self.client.cluster:_lock_keep(self.token, renewed ~= false)
+   self.client.cluster:_lock_keep(self:_token(), renewed ~= false)
    return self
 end
 
 function Lock:renew(named)
    local cluster, timeout = self.client.cluster, arguments.named(named, "renew", "timeout").timeout
    local id = self.client:_open_id()
-   return pending.wait(timeout, pending.new(cluster, done, cluster:_client_renew(id, self.token)))
+   return pending.wait(timeout, pending.new(cluster, done, cluster:_client_renew(id, self:_token())))
 end
 
 function Lock:release(named)
    local cluster, timeout = self.client.cluster, arguments.named(named, "release", "timeout").timeout
    local id = self.client:_open_id()
-   return pending.wait(timeout, pending.new(cluster, released, cluster:_client_unlock(id, self.token)))
+   return pending.wait(timeout, pending.new(cluster, released, cluster:_client_unlock(id, self:_token())))
 end
 
 arguments.guard(Lock)
@@ -45,7 +49,7 @@ local metatable = {
       if key ~= "left" and key ~= "held" then
          return Lock[key]
       end
-      local left = lock.client.cluster:_lock_left(lock.token)
+      local left = lock.client.cluster:_lock_left(lock:_token())
       return key == "left" and left / 1e9 or key == "held" and left > 0
    end,
    __close = function(lock) pcall(Lock.release, lock) end, -- if that fails, it expires
@@ -56,10 +60,11 @@ local metatable = {
 return function(client, name, named)
    named = arguments.named(named, "lock", "ttl", "timeout")
    local ttl, limit = core.to_ns(named.ttl or 10, "a ttl"), blocking.limit_ns(named.timeout)
-   return pending.new(client.cluster, function(r)
+   return pending.new(client.cluster, function(r, ticket)
       if r.status ~= "ok" then
          return done(r)
       end
-      return setmetatable({ client = client, name = name, token = math.tointeger(tonumber(r.answer)) }, metatable)
+      local token = math.tointeger(tonumber(r.answer))
+      return setmetatable({ client = client, name = name, token = token, _ticket = ticket }, metatable)
    end, client.cluster:_client_lock(client:_open_id(), name, ttl, limit))
 end

@@ -21,7 +21,7 @@ end
 --- Keeps the core's result, if there is one; false: not yet.
 local function settle(pending, result, message, name)
    if result ~= false then
-      pending.outcome = result and table.pack(pending.convert(result)) or table.pack(nil, message, name)
+      pending.outcome = result and table.pack(pending.convert(result, pending.ticket)) or table.pack(nil, message, name)
    end
    return result ~= false
 end

@@ -196,6 +196,14 @@ QRT_API qrt_status qrt_client_bound(qrt_cluster *c, uint16_t client, uint64_t to
     return handle_leave(&c->handle, submit_write(c, client, COORDINATION_BOUND, token, m, ticket));
 }
 
+QRT_API uint64_t qrt_lock_token(qrt_cluster *c, uint64_t ticket, uint64_t token) {
+    if (handle_enter(c ? &c->handle : NULL, HANDLE_CLUSTER)) return token;
+    const struct proposal *p = cluster_proposal(c->cluster, ticket, NULL);
+    bool undone = p ? !p->told : ancestry_has_undone(c->cluster, ticket);
+    handle_leave(&c->handle, QRT_OK);
+    return undone ? INT64_MAX : token;
+}
+
 QRT_API qrt_status qrt_lock_keep(qrt_cluster *c, uint64_t token, bool keep) {
     ENTER(c);
     call_holders(c, keep ? CLIENT_KEEPS : CLIENT_LETS_EXPIRE, token);

@@ -5,11 +5,16 @@
 
 #include "cluster/cluster.h"
 
+struct ticket_range {
+    uint64_t first, last;
+};
+
 void ancestry_begin(struct cluster *c, const struct cluster *parent) {
     static uint64_t clusters;
     c->ancestry.self = __atomic_add_fetch(&clusters, 1, __ATOMIC_RELAXED);
     c->ancestry.root = parent ? parent->ancestry.root : c->ancestry.self;
     c->ancestry.inherited = c->proposals.last;
+    if (parent) c->ancestry.skipped = buffer_copy(&parent->ancestry.skipped);
 }
 
 /* NULL: all options are equal. */
@@ -57,18 +62,28 @@ static bool means_another(const struct cluster *old, uint64_t ticket, const stru
 }
 
 void ancestry_succeed(struct cluster *c, const struct cluster *old) {
+    struct buffer skipped = c->ancestry.skipped;
     c->ancestry = old->ancestry;
+    c->ancestry.skipped = skipped;
     for (uint64_t i = 1; i <= c->proposals.last; i = ledger_next(&c->proposals, i)) {
         struct proposal *p = ledger_at(&c->proposals, i);
         if (!p) continue;
         p->fetched = false;
         p->foreign = means_another(old, i, p);
-        c->ancestry.has_undone |= p->foreign;
     }
     if (old->clients_made > c->clients_made) c->clients_made = old->clients_made;
     if (old->proposals.last <= c->proposals.last) return;
-    c->ancestry.has_undone = true;
+    struct ticket_range undone = {c->proposals.last + 1, old->proposals.last};
+    buffer_append(&c->ancestry.skipped, &undone, sizeof undone);
     c->skipped_tickets += old->proposals.last - c->proposals.last;
     c->proposals.record = sizeof(struct proposal);
     ledger_skip(&c->proposals, old->proposals.last, &(struct proposal){0});
+}
+
+bool ancestry_has_undone(const struct cluster *c, uint64_t ticket) {
+    const struct proposal *p = ledger_at(&c->proposals, ticket);
+    const struct ticket_range *skipped = (const void *)c->ancestry.skipped.data;
+    for (size_t i = 0; !p && i < c->ancestry.skipped.size / sizeof *skipped; i++)
+        if (skipped[i].first <= ticket && ticket <= skipped[i].last) return true;
+    return p && p->foreign;
 }

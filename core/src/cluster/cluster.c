@@ -327,6 +327,7 @@ void cluster_free(struct cluster *c) {
     ledger_free(&c->proposals);
     free(c->ids);
     buffer_free(&c->abandoned);
+    buffer_free(&c->ancestry.skipped);
     buffer_free(&c->timed);
     buffer_free(&c->report);
     buffer_free(&c->text);

@@ -576,7 +576,7 @@ def _token_of(lock: object, token: int | None) -> int:
         raise WrongTypeError(f"`lock` is the lock that client.lock(name) returns, not {lock!r}")
     if token not in (None, lock.token):
         raise ArgumentError("a put with `lock` is fenced by that lock, and by no other: leave out `token`")
-    return lock.token
+    return lock._token()
 
 
 # --- conversions of answers; see components/machine/command.h ---

@@ -48,10 +48,13 @@ class Lock:
         token: The fencing token, an integer that is greater than all earlier tokens.
     """
 
-    def __init__(self, client: Client, name: Value, token: int) -> None:
-        self._client = client
+    def __init__(self, client: Client, name: Value, token: int, _ticket: int = 0) -> None:
+        self._client, self._ticket = client, _ticket
         self.name = name
         self.token = token
+
+    def _token(self) -> int:
+        return int(lib.qrt_lock_token(self._client.cluster._pointer, self._ticket, self.token))
 
     @property
     def left(self) -> float:
@@ -60,7 +63,7 @@ class Lock:
         The client computes this time without contacting a node.
         """
         left = ffi.new("int64_t *")
-        self._client.cluster._call(lib.qrt_lock_left, self.token, left)
+        self._client.cluster._call(lib.qrt_lock_left, self._token(), left)
         return int(left[0]) / 1e9
 
     @property
@@ -75,7 +78,7 @@ class Lock:
         Args:
             renewed: Whether the client renews the lock in the background from now on.
         """
-        self._client.cluster._call(lib.qrt_lock_keep, self.token, bool(renewed))
+        self._client.cluster._call(lib.qrt_lock_keep, self._token(), bool(renewed))
         return self
 
     def renew(self, timeout: Seconds | None = None) -> None:
@@ -91,7 +94,7 @@ class Lock:
 
     def _start_renew(self, timeout: Seconds | None = None) -> Pending[None]:
         checked_wait(timeout)
-        return start(self._client, _renewed, lib.qrt_client_renew, self.token)
+        return start(self._client, _renewed, lib.qrt_client_renew, self._token())
 
     def release(self, timeout: Seconds | None = None) -> bool:
         """Releases the lock. Returns False if the lock had already expired or been released.
@@ -103,7 +106,7 @@ class Lock:
 
     def _start_release(self, timeout: Seconds | None = None) -> Pending[bool]:
         checked_wait(timeout)
-        return start(self._client, _released, lib.qrt_client_unlock, self.token)
+        return start(self._client, _released, lib.qrt_client_unlock, self._token())
 
     def _abandon(self) -> None:
         """Releases it without waiting. Another client sends that, so that the lock's own is free at once."""
@@ -167,10 +170,12 @@ def start_lock(client: Client, name: Value, ttl: Seconds, timeout: Seconds | Non
     def taken(result: Any, error: QuorateError | None) -> Lock:
         if error is not None:
             raise error
-        return Lock(client, name, int(bytes_at(result.data, result.size)))
+        return Lock(client, name, int(bytes_at(result.data, result.size)), ticket)
 
     data = encode_value(name)
-    return start(client, taken, lib.qrt_client_lock, data, len(data), to_ns(ttl), limit_ns(timeout))
+    sent = start(client, taken, lib.qrt_client_lock, data, len(data), to_ns(ttl), limit_ns(timeout))
+    ticket = sent.ticket
+    return sent
 
 
 def _listed(result: Any, error: QuorateError | None) -> list[HeldLock]:

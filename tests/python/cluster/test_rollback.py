@@ -69,6 +69,27 @@ def test_an_undone_client_is_not_the_next_client_with_its_id():
     assert (new.id, new.get("a")) == (undone.id, None)
 
 
+def test_an_undone_lock_is_not_the_next_lock_with_its_token():
+    c = q.Cluster("raft")
+    a, b = c.client(), c.client()
+    kept, saved, undone = a.lock("kept"), c.fork(), a.lock("L")
+    c.rollback(saved)
+    new = b.lock("L")
+    c.propose_many(range(2000))  # the core forgets the results of all three
+    assert (undone.token, undone.held, undone.release()) == (new.token, False, False)
+    with pytest.raises(q.FencedError):
+        a.put("x", "1", lock=undone)
+    assert kept.release() and new.release()
+    run_lua("""
+        local c = require("quorate").cluster {}
+        local a, b = c:client(), c:client()
+        local saved, undone = c:fork(), a:lock "L"
+        c:rollback(saved)
+        local new = b:lock "L"
+        assert(undone.token == new.token and not undone.held and not undone:release() and new:release())
+    """)
+
+
 def test_lua():
     run_lua("""
         local c = require("quorate").cluster { protocol = "raft", nodes = 3 }
