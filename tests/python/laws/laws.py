@@ -224,7 +224,9 @@ def a_healed_cluster_serves_every_request(script, plain):
     withdrawn = {call.target for call, row in with_rows(script, world) if row.status in ("no-leader", "full")}
     for name, pending in world.all(q.Pending).items():
         need(pending.done or name in withdrawn, "a request never ends", name)
-    if script.protocol not in ("bully", "ring", "timestamp"):
+    # A repeated request opens a second session, which pushes the first out of a table for one.
+    has_room = not (script.mentions("sessions=1") and script.mentions("client_retry"))
+    if has_room and script.protocol not in ("bully", "ring", "timestamp"):
         before, work = c.load_report().ok, {"commands": ["x"]} if script.mentions("Tape") else {}
         need(c.load(clients=1, operations=3, timeout=10.0, **work).ok > before, "no progress", c.status())
 
