@@ -66,16 +66,14 @@ class Operations:
         lock: Lock | None = None,
         prefix: bytes | None = None,
     ) -> Pending[T]:
-        parts = [
-            encode_value(key),
-            encode_value(value),
-            encode_value(expected) if expected is not None else None,
-        ]
-        held = [ffi.from_buffer("uint8_t[]", part) if part is not None else ffi.NULL for part in parts]
-        command = ffi.new("qrt_command *")
+        command = ffi.new("qrt_command *")  # the local names keep its buffers alive
         command.operation = getattr(lib, f"QRT_{operation.upper()}")
-        command.key, command.value, command.expected = held
-        command.key_size, command.value_size, command.expected_size = (len(part or b"") for part in parts)
+        command.key = held_key = ffi.from_buffer("uint8_t[]", encode_value(key))
+        command.value = held_value = ffi.from_buffer("uint8_t[]", encode_value(value))
+        command.key_size, command.value_size = len(held_key), len(held_value)
+        if expected is not None:
+            command.expected = held_expected = ffi.from_buffer("uint8_t[]", encode_value(expected))
+            command.expected_size = len(held_expected)
         client, ticket = self._as_client(), ffi.new("uint64_t *")
         if lock is not None:
             client.cluster._call(

@@ -51,8 +51,10 @@ class Pending(Finalized, Generic[T]):
         """Asks the core for the outcome, and keeps it. Returns whether there is one."""
         if self._stands():
             return True
-        result = ffi.new("qrt_result *")
-        with self._cluster._handle.held() as pointer:
+        result, pointer = ffi.new("qrt_result *"), self._cluster._handle.pointer
+        if (status := lib.qrt_hold(pointer)) < 0:  # `held()` is too slow for every request
+            raise error_of(status, pointer)
+        try:
             if self._cluster._call(function, self.ticket, *args, result) == lib.QRT_MORE:
                 return False
             error = error_of(result.status, pointer) if result.status < 0 else None
@@ -60,6 +62,8 @@ class Pending(Finalized, Generic[T]):
                 self._kept, self._finalize = [self._convert(result, error)], NOTHING
             except QuorateError as raised:
                 self._kept = [raised]
+        finally:
+            lib.qrt_release(pointer)
         return True
 
     @property
