@@ -44,8 +44,9 @@ static void served_end(struct served *s, const struct history_operation *op, con
     if (history_ended(op) < t->from) return;
     endings_add(&s->endings, op);
     if (ending_of(op) != ENDING_OK) return;
-    if (s->latencies.count || t->from) s->gap = later_of(s->gap, t->tried - s->last_ok);
+    if (s->any_ok || t->from) s->gap = later_of(s->gap, t->tried - s->last_ok);
     s->last_ok = t->tried;
+    s->any_ok = true;
     ranked_add(&s->latencies, history_latency(op));
 }
 
@@ -87,6 +88,7 @@ static void count_ended(struct history_tally *t, const struct history *h) {
             continue;
         }
         if (history_ended(op) != INT64_MAX) {
+            if (due[i] > t->tried_at) t->idle_until = due[i];
             t->tried = tried_by(t, waiting_at(t, h, history_ended(op)), due[i], history_ended(op));
             t->last = later_of(t->last, history_ended(op));
             t->tried_at = later_of(t->tried_at, t->last);
@@ -99,7 +101,7 @@ static void count_ended(struct history_tally *t, const struct history *h) {
     t->open_count = left;
 }
 
-void tally_look(struct history_tally *t, const struct history *h) {
+static void count_news(struct history_tally *t, const struct history *h) {
     if (t->dropped != h->dropped.count || t->dropped_open != h->dropped.endings.of[ENDING_PENDING]) count_dropped(t, h);
     count_begun(t, h);
     count_ended(t, h);
@@ -107,21 +109,63 @@ void tally_look(struct history_tally *t, const struct history *h) {
         t->all.endings.of[ENDING_TIMED_OUT] += h->unsent[t->unsent] >= t->from;
 }
 
+/* Counts the time in which clients tried once more, from the beginning of the last load. */
+static void count_tried_again(struct history_tally *t, const struct history *h) {
+    struct history_tally again = {.from = t->from, .load = t->load};
+    if (t->at_load) tally_clone(&again, t->at_load);
+    count_news(&again, h);
+    t->tried = again.tried;
+    t->idle_until = again.idle_until;
+    t->all.gap = again.all.gap;
+    t->all.last_ok = again.all.last_ok;
+    for (size_t i = 0; i <= HISTORY_LAST; i++) {
+        t->of[i].gap = again.of[i].gap;
+        t->of[i].last_ok = again.of[i].last_ok;
+    }
+    tally_free(&again);
+}
+
+/* An operation that begins late may have been due at a time that an earlier look took for idle. */
+void tally_look(struct history_tally *t, const struct history *h) {
+    bool outdated = false;
+    for (size_t i = t->seen; t->idle_until && i < h->count; i++) outdated |= due_at(&h->operations[i]) < t->idle_until;
+    count_news(t, h);
+    if (outdated) count_tried_again(t, h);
+}
+
+static void forget_load(struct history_tally *t) {
+    if (t->at_load) free(t->at_load->open);
+    free(t->at_load);
+    t->at_load = NULL;
+}
+
+static struct history_tally *without_latencies(struct history_tally t) {
+    t.all.latencies = (struct ranked){0};
+    for (size_t i = 0; i <= HISTORY_LAST; i++) t.of[i].latencies = (struct ranked){0};
+    t.open = mem_copy_array(t.open, t.open_count, &t.open_capacity, sizeof *t.open);
+    return mem_copy(&t, sizeof t);
+}
+
 void tally_begin_load(struct history_tally *t, const struct history *h, int64_t now, bool idles) {
     tally_look(t, h);
     t->tried = tried_by_now(t, h, now);
     t->tried_at = now;
     t->load = (struct tally_load){now, h->count + h->dropped.count + h->unsent_count, idles};
+    t->idle_until = 0;
+    forget_load(t);
+    t->at_load = without_latencies(*t);
 }
 
 void tally_clone(struct history_tally *to, const struct history_tally *from) {
     *to = *from;
+    if (from->at_load) to->at_load = without_latencies(*from->at_load);
     to->open = mem_copy_array(from->open, from->open_count, &to->open_capacity, sizeof *from->open);
     ranked_clone(&to->all.latencies, &from->all.latencies);
     for (size_t i = 0; i <= HISTORY_LAST; i++) ranked_clone(&to->of[i].latencies, &from->of[i].latencies);
 }
 
 void tally_free(struct history_tally *t) {
+    forget_load(t);
     free(t->open);
     ranked_free(&t->all.latencies);
     for (size_t i = 0; i <= HISTORY_LAST; i++) ranked_free(&t->of[i].latencies);

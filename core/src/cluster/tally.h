@@ -5,6 +5,7 @@
 #include "record/history/history.h"
 
 struct served {
+    bool any_ok;
     struct endings endings;
     struct ranked latencies; /* of the successes, from when they were to begin */
     int64_t last_ok;         /* history_tally.tried when the latest success ended */
@@ -19,6 +20,8 @@ struct history_tally {
     uint64_t dropped, dropped_open; /* by the history; those of them that were pending then */
     size_t *open;                   /* the operations that were pending at the last look */
     size_t open_count, open_capacity;
+    int64_t idle_until;                 /* the end of the last period in which no known operation was due */
+    struct history_tally *at_load;      /* as it was when the last load began, without latencies; may be NULL */
     struct served all;                  /* dropped operations count here, but have no latency */
     struct served of[HISTORY_LAST + 1]; /* by enum history_function */
     int64_t last;                       /* when the last operation ended, in any way */
