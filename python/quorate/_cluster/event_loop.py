@@ -119,14 +119,14 @@ class Turns:
         rest = Rest(self.live)
         self.cluster._waiting_tasks += 1
         try:
-            if not self.live:
+            if self.cluster._fair_turns:
                 await rest()  # tasks that begin together make their requests at the same time
             while self.live or not (request and request.done):
                 await self._wait_until_free()
                 if self.live:
                     again = brief(self.cluster._handle, LOOK_NS, more)
                 else:  # a long turn would run past the end of another task's wait
-                    is_brief = request or self.cluster._waiting_tasks > 1
+                    is_brief = request or (self.cluster._fair_turns and self.cluster._waiting_tasks > 1)
                     again = self._turn(more, STEP_NS if is_brief else self._length())
                 if not again:
                     return await asyncio.sleep(0)

@@ -104,3 +104,13 @@ def test_the_long_run_of_one_task_does_not_delay_another():
 
     with q.Cluster("raft") as c:
         assert 0.6 <= asyncio.run(beside(c)) <= 0.6 + 6 * 0.002
+
+
+def test_tasks_of_revision_4_keep_their_run():
+    async def puts(c):
+        clients = [c.client() for _ in range(3)]
+        await asyncio.gather(c.aio.run(1.0), *(client.aio.put("k", "v") for client in clients))
+
+    with q.Cluster("raft", revision=4) as c:
+        asyncio.run(puts(c))
+        assert c.hash == "fa6622106f6c58cc"
