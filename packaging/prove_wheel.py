@@ -20,7 +20,7 @@ from typing import Any
 ROOT = Path(__file__).resolve().parents[1]
 HASHES = {  # as Linux prints them; a test compares them with the development build
     "readme": "cc08cc3f30836cae",
-    "demo": "614b18f57cb3115b",
+    "demo": "3248284093394494",
     "campaign": "b96b87e901d6f7b3",
     "own": "54986beda2c4c162",
 }

@@ -8,7 +8,8 @@ cannot be split runs on another thread. This applies to creating and closing a c
 
 Cancelling a task only ends its wait. The cluster stays usable, and a proposal that was already made may still
 be committed. Several tasks may wait for one cluster at the same time. In a simulation they then take
-turns of one millisecond, so a wait may end late by two milliseconds for each other task.
+turns of one millisecond, so a wait may end late by two milliseconds for each other task. A request may
+end within its first turn: to make requests overlap, send them with `propose_later` or `start`, then await.
 
 Example:
     >>> async with q.aio.cluster("raft", nodes=5, runtime="live", transport="tcp") as c:

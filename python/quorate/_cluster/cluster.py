@@ -255,7 +255,7 @@ class Cluster(Faults, Led, ClusterSlips):
         self._abandoned: list[int] = []
         self._worded = "outcomes" in status
         self._serves = options.get("workload", "none") != "none"
-        self._fair_turns = not self._live and int(options.get("revision", 5)) >= 5
+        self._fair_turns = int(options.get("revision", 5)) >= 5
         self._timeout_ns = int(options.get("timeout", "5000000000ns").removesuffix("ns"))
 
     @classmethod

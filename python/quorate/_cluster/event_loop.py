@@ -119,8 +119,6 @@ class Turns:
         rest = Rest(self.live)
         self.cluster._waiting_tasks += 1
         try:
-            if self.cluster._fair_turns:
-                await rest()  # tasks that begin together make their requests at the same time
             while self.live or not (request and request.done):
                 await self._wait_until_free()
                 if self.live:

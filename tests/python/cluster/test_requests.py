@@ -85,15 +85,6 @@ def test_a_quiet_node_that_refuses_is_named_and_asked_again():
         assert c.propose("y").answer == b"y"
 
 
-def test_gathered_proposals_are_concurrent():
-    async def gathered(c):
-        return await asyncio.gather(*(c.aio.propose(i) for i in range(100)))
-
-    with q.Cluster("raft") as c:
-        c.propose("first")
-        assert asyncio.run(gathered(c.fork())) == c.propose_many(range(100))
-
-
 def test_the_long_run_of_one_task_does_not_delay_another():
     async def beside(c):
         background = asyncio.create_task(c.aio.run(10.0))
