@@ -14,7 +14,7 @@
 uint16_t routing_target(struct cluster *c) {
     uint16_t leader = c->class->leader(c->runtime);
     if (leader || !c->config.protocol->leaderless) return leader;
-    for (uint16_t i = 1; i <= c->config.options.nodes; i++) {
+    for (uint16_t i = 1; i <= (uint16_t)c->config.options.nodes; i++) {
         struct node_view v = cluster_view(c, i);
         bool takes = v.status.role != QRT_ROLE_RECOVERING && v.status.role != QRT_ROLE_NONE;
         if (v.up && !v.paused && takes && !node_list_has(protocol_byzantine(c->config.protocol), i)) return i;
