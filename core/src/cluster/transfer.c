@@ -38,7 +38,7 @@ static qrt_status judge_transfer(uint16_t from, uint16_t to, uint16_t leader, st
 qrt_status cluster_transfer(struct cluster *c, uint16_t to, int64_t until, int64_t slice_ns, uint16_t *leader,
                             struct error *e) {
     qrt_status status = *leader ? QRT_OK : begin_transfer(c, to, leader, e);
-    if (status == QRT_ENOLEADER || *leader == NOT_BEGUN) { /* an election is under way */
+    if (status == QRT_ENOLEADER || *leader == NOT_BEGUN) { /* an election is in progress */
         *leader = NOT_BEGUN;
         status = cluster_run(c, until, "settled", slice_ns, e);
         if (!status || status == QRT_ETIMEOUT) status = begin_transfer(c, to, leader, e);

@@ -332,7 +332,7 @@ class Marking:
         died = told.get("stopped", {}).get("why") == "died"
         if (place := self._place(hand_in)) and not missing and not died and "mistake" not in told:
             kept = {"key": self._key, "files": {**_hashes(told.get("files", ())), **state}, "grade": grade}
-            with suppress(OSError):  # the next call marks this hand-in again
+            with suppress(OSError):  # the next call marks this submission again
                 _write(place, json.dumps({**kept, "explained": "feedback" in self._files}))
 
     # --- files ---
