@@ -65,7 +65,7 @@ def test_the_lies_in_view_changes_would_work_without_the_checks():
     class Liar(Trusting, Forging):
         pass
 
-    found = q.campaign(Trusting, nodes=4, seeds=8 if LONG else range(7, 8), byzantine={2: Liar}, draws="0.7")
+    found = q.campaign(Trusting, nodes=4, seeds=24, byzantine={2: Liar}, fail_fast=True)
     assert any("agreement" in violation.properties for violation in found.violations)
 
 
