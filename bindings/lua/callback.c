@@ -19,8 +19,12 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "abi/apart.h"
-#include "abi/state_key.h"
+#ifdef __linux__
+#include <unistd.h>
+#else
+#define fork() (-1) /* qrt_reply_forks is false there */
+#endif
+
 #include "face.h"
 
 #define TRACEBACKS_MAX 100
@@ -75,7 +79,7 @@ qrt_ctx *callback_context(lua_State *L) {
 int callback_is_known(lua_State *L) {
     size_t size;
     const char *key = luaL_optlstring(L, 1, NULL, &size);
-    lua_pushboolean(L, key && state_key_is_known(replying, (const uint8_t *)key, size));
+    lua_pushboolean(L, key && qrt_reply_known(replying, (const uint8_t *)key, size));
     return 1;
 }
 
@@ -321,7 +325,7 @@ qrt_launch callback_launch(lua_State *L, int driver) {
 /* Whether this process has left the snapshot to a child. */
 static bool left_to_child(const struct own *own, qrt_reply *reply) {
     if (!own->plain || !qrt_reply_forks(reply)) return false;
-    int64_t child = apart_fork();
+    int64_t child = fork();
     qrt_reply_forked(reply, child);
     return child > 0;
 }

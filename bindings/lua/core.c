@@ -3,7 +3,6 @@
 #include <stdio.h>
 
 #include "base/os/os.h"
-#include "base/secret.h"
 #include "base/text.h"
 #include "face.h"
 
@@ -47,12 +46,6 @@ static int core_to_ns(lua_State *L) {
     return 1;
 }
 
-/* core.is_secret(name, value) */
-static int core_is_secret(lua_State *L) {
-    lua_pushboolean(L, secret_is_likely(luaL_checkstring(L, 1), luaL_checkstring(L, 2)));
-    return 1;
-}
-
 /* The current folder, or nil. */
 static int core_current_folder(lua_State *L) {
     char path[4096];
@@ -89,7 +82,6 @@ __attribute__((visibility("default")))
         {"node", core_node},
         {"option", face_option},
         {"to_ns", core_to_ns},
-        {"is_secret", core_is_secret},
         {"limit", callback_limit},
         {"is_known", callback_is_known},
         {"state_key", state_key},

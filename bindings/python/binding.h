@@ -3,11 +3,7 @@
 
 #include <Python.h>
 
-#include "abi/state_key.h"
-#include "base/secret.h"
 #include "quorate.h"
-#include "tools/run/earlier.h"
-#include "tools/run/settings.h"
 
 /* plain.c */
 PyObject *plain_encode(PyObject *module, PyObject *value);

@@ -995,6 +995,10 @@ typedef enum qrt_returned {
 } qrt_returned;
 /* Within a callback `judge`: the text in the reply belongs to this answer. */
 QRT_API void qrt_reply_returned(qrt_reply *r, qrt_returned what);
+/* Within a script's `save`, in model checking: whether the checker has this state already. Then `save` need not reply,
+ * and `describe` is not called. Nodes with equal keys must get equal bytes from both; equal nodes may have different
+ * keys. */
+QRT_API bool qrt_reply_known(qrt_reply *r, const uint8_t *key, size_t size);
 /* Says where your code has failed, right before this thread reports that failure. Shrinking then keeps the same type
  * and place, which may be any strings. type: of the exception; NULL: an assertion has failed. */
 QRT_API void qrt_failed_at(const char *type, const char *place);
@@ -1240,6 +1244,14 @@ QRT_API qrt_status qrt_cluster_replay_run(qrt_cluster *c);
 /* After that QRT_EFAILED: goes on with the other trace, and sets qrt_last_warning. second: the trace hash of a second
  * replay in a new process, which shows whether the code is deterministic; 0: unknown. */
 QRT_API qrt_status qrt_cluster_replay_accept(qrt_cluster *c, uint64_t second);
+/* Whether a string looks like a password, so that a run file must hide it. name: of its variable, with the keys that
+ * lead to the string. */
+QRT_API bool qrt_is_secret(const char *name, const char *value);
+/* A note on where this run file may still have passwords, or "". Thread-local. */
+QRT_API const char *qrt_run_secrets(const char *run_json);
+/* Call it before you save a run as NAME.run.json. If that file holds anything else, copies it to NAME.old.run.json or
+ * the like. Returns a note that says so, or "". NULL: the file must not be replaced. Thread-local. */
+QRT_API const char *qrt_run_keep_earlier(const char *path, const char *run_json);
 /* The cluster of one seed of a campaign over a script, for qrt_cluster_replay_run. spec: the campaign's, without
  * jobs. record: keep the trace. */
 QRT_API qrt_status qrt_cluster_seed(qrt_cluster **out, const qrt_script *script, const char *spec_json, uint64_t seed,

@@ -54,7 +54,8 @@ end
 
 local function text_of(variable)
    local value = get(variable.holder, variable.key)
-   return type(value) == "string" and core.is_secret(variable.path:match "[^&]*$", value) and HIDDEN or written(value)
+   local secret = type(value) == "string" and core.is_secret(variable.path:match "[^&]*$", (value:gsub("\0", " ")))
+   return secret and HIDDEN or written(value)
 end
 
 --- Adds the variables that a root reaches, nearest first, each { holder, key, path }; also by their paths.

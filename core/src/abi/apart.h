@@ -13,7 +13,6 @@ struct apart {
 
 #ifdef QRT_HAVE_PROCESSES
 struct apart apart_new(void);
-int64_t apart_fork(void); /* fork(), for a binding whose language has none */
 /* In the child: closes the sockets and files inherited from the node. */
 void apart_child(struct apart *a);
 void apart_parent(struct apart *a); /* in the node's process: keeps only the reading end */
@@ -24,7 +23,6 @@ qrt_status apart_take(struct apart *a, struct buffer *out, struct error *e);
 void apart_end(struct apart *a); /* also if the snapshot was never read */
 #else                            /* only live nodes write snapshots in the background */
 #define apart_new() ((struct apart){-1, -1, -1})
-#define apart_fork() (-1)
 #define apart_child(a) ((void)0)
 #define apart_parent(a) ((void)0)
 #define apart_send(a, snapshot) ((void)0)

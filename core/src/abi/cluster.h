@@ -80,7 +80,7 @@ struct qrt_reply {
     int64_t until;       /* of stopwatch_work_ns: see qrt_reply_time_left; 0: no limit */
     bool raised, told;   /* told: by qrt_reply_returned */
     qrt_returned returned;
-    struct state_query *query; /* state_key.h; NULL: the whole state is needed */
+    struct state_query *query; /* for qrt_reply_known; NULL: the whole state is needed */
     char text[ERROR_TEXT_MAX];
 };
 /* What a callback `judge` has answered; its text is in r->out, which was empty. specification.c */

@@ -5,7 +5,6 @@
 #include <string.h>
 
 #include "abi/cluster.h"
-#include "abi/state_key.h"
 #include "base/cbor.h"
 #include "base/hash.h"
 #include "base/option_json.h"
@@ -191,7 +190,7 @@ static bool settle(struct own_script *s, const struct qrt_reply *r) {
     return !r->raised;
 }
 
-bool state_key_is_known(qrt_reply *r, const uint8_t *key, size_t size) {
+QRT_API bool qrt_reply_known(qrt_reply *r, const uint8_t *key, size_t size) {
     return r && r->query && state_cache_find(r->query, key, size);
 }
 

@@ -403,7 +403,7 @@ class Searched(Scripts):
         if due and (why := self.changed()):
             raise TypeError(why)
         key = self._keys.of(node)
-        return b"" if key and lib.state_key_is_known(reply, key, len(key)) else form_of(node)
+        return b"" if key and lib.qrt_reply_known(reply, key, len(key)) else form_of(node)
 
     def describe(self, node: Node) -> bytes:
         form = Form([node], for_people=True)

@@ -42,7 +42,7 @@ def _is_secret(name: str, value: Any) -> bool:
     if not isinstance(value, str | bytes) or isinstance(value, enum.Enum):
         return False
     data = value.encode("utf-8", "replace") if isinstance(value, str) else value
-    return bool(lib.secret_is_likely(ascii(name).encode(), data.replace(b"\0", b" ")))
+    return bool(lib.qrt_is_secret(ascii(name).encode(), data.replace(b"\0", b" ")))
 
 
 def _written(value: Any, name: str, hide: bool) -> str:

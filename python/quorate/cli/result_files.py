@@ -118,10 +118,11 @@ def save_results(cluster: q.Cluster, folder: Path) -> dict[str, str]:
 
 def save_run(run: q.Run, file: Path, keep: bool) -> None:
     """`keep`: the user has not chosen the file's name, so a different run there gets another name."""
-    text, said = json.dumps(run, indent=1) + "\n", ffi.new("char[8192]")
-    if keep and not lib.earlier_run_keep(c_text(str(file)), text.encode(), said, len(said)):
-        raise OSError(f"{file} cannot be copied, so it was not replaced: name another file with --out")
-    kept = text_at(said)
+    text = json.dumps(run, indent=1) + "\n"
+    note = lib.qrt_run_keep_earlier(c_text(str(file)), text.encode()) if keep else None
+    if keep and not note:
+        raise OSError(f"{text_at(lib.qrt_last_error(ffi.NULL))}; name another file with --out")
+    kept = text_at(note) if note else ""
     save_file(file, text)
     for line in filter(None, (kept, sharing_note(run))):
         tell(line)
@@ -129,6 +130,4 @@ def save_run(run: q.Run, file: Path, keep: bool) -> None:
 
 def sharing_note(run: q.Run) -> str:
     """Where the run's file may have passwords, or ""."""
-    said = ffi.new("char[8192]")
-    lib.settings_say_strings(json.dumps(run).encode(), said, len(said))
-    return text_at(said)
+    return text_at(lib.qrt_run_secrets(json.dumps(run).encode()))

@@ -14,10 +14,6 @@ struct apart apart_new(void) {
     return (struct apart){ends[0], ends[1], -1};
 }
 
-int64_t apart_fork(void) {
-    return fork();
-}
-
 void apart_child(struct apart *a) {
     static const int ends[] = {SIGINT, SIGTERM, SIGHUP};
     prctl(PR_SET_PDEATHSIG, SIGKILL);

@@ -1,5 +1,5 @@
 /* Most steps of a user's node lead to a state that it has had before, and a binding needs long to write a state as
- * canonical text. So the binding first offers a key (abi/state_key.h), and this cache maps the key to its state. Like
+ * canonical text. So the binding first offers a key (qrt_reply_known), and this cache maps the key to its state. Like
  * the set of visited states, it keeps only fingerprints. Zero-initialise, then use. */
 #pragma once
 

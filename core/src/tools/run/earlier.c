@@ -51,7 +51,8 @@ static bool file_holds(const char *path, struct bytes run) {
 
 /* The first name that is free, or that has this run already. For free(). */
 static char *name_for(const char *path, struct bytes run) {
-    int stem = (int)(strlen(path) - strlen(ENDING));
+    int stem = (int)strlen(path), ending = (int)strlen(ENDING);
+    if (stem >= ending && !strcmp(path + stem - ending, ENDING)) stem -= ending;
     char *name = mem_format("%.*s.old" ENDING, stem, path);
     for (unsigned n = 2; os_about(name, &(struct os_about){0}) && !file_holds(name, run); n++) {
         free(name);

@@ -4,6 +4,8 @@
 #include <stdbool.h>
 #include <stddef.h>
 
+#define SETTINGS_NOTE_MAX 8192
+
 /* Says which settings of this run file have strings, since base/secret.h cannot know every password, and which
  * variables of its environment look like passwords. "": there is nothing to say. */
 void settings_say_strings(const char *run, char *said, size_t size);
