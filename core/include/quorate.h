@@ -1244,6 +1244,14 @@ QRT_API qrt_status qrt_cluster_replay_run(qrt_cluster *c);
 /* After that QRT_EFAILED: goes on with the other trace, and sets qrt_last_warning. second: the trace hash of a second
  * replay in a new process, which shows whether the code is deterministic; 0: unknown. */
 QRT_API qrt_status qrt_cluster_replay_accept(qrt_cluster *c, uint64_t second);
+/* For bindings: what differs between two records of a user's code, or "". A record is the field "code" of a campaign, a
+ * sweep or a search (docs/internals/design.md, "Which code made a run"). Thread-local. */
+QRT_API const char *qrt_code_difference(const char *saved_json, const char *now_json);
+/* Decides how to replay a run with the code that the binding has found. Thread-local.
+ *   found:  {"code": its record, with only the settings that can be compared; "" is a setting without a value,
+ *            "restorable": {path: true}, "given": {each argument that replaces saved code: true, "settle": a time}}
+ *   result: {"run": the text to replay, "warnings": [..], "restore": [paths], "if_restored": [further warnings]} */
+QRT_API const char *qrt_run_recall(const char *run_json, const char *found_json);
 /* Whether a string looks like a password, so that a run file must hide it. name: of its variable, with the keys that
  * lead to the string. */
 QRT_API bool qrt_is_secret(const char *name, const char *value);

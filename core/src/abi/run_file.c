@@ -5,7 +5,9 @@
 #include "base/json.h"
 #include "base/secret.h"
 #include "base/text.h"
+#include "tools/run/code.h"
 #include "tools/run/earlier.h"
+#include "tools/run/recall.h"
 #include "tools/run/settings.h"
 
 static _Thread_local struct buffer answer;
@@ -33,4 +35,31 @@ QRT_API const char *qrt_run_keep_earlier(const char *path, const char *run_json)
     if (earlier_run_keep(path, run_json, note, sizeof note)) return answer_with(note);
     last_error_format(QRT_EIO, "%.300s cannot be copied, so it was not replaced: %s", path, strerror(errno));
     return NULL;
+}
+
+static json_t *parsed_object(const char *json, const char *what) {
+    json_error_t why = {0};
+    json_t *object = json ? text_to_json(json, strlen(json), JSON_ALLOW_NUL, &why) : NULL;
+    if (json_is_object(object)) return object;
+    json_decref(object);
+    last_error_format(QRT_EPARSE, "%s must be a JSON object%s%s", what, *why.text ? ": " : "", why.text);
+    return NULL;
+}
+
+QRT_API const char *qrt_code_difference(const char *saved_json, const char *now_json) {
+    json_t *saved = parsed_object(saved_json, "a record of code"), *now = parsed_object(now_json, "a record of code");
+    bool valid = saved && now;
+    buffer_clear(&answer);
+    if (valid) code_differs(saved, now, &answer);
+    json_decref(saved);
+    json_decref(now);
+    return valid ? buffer_text(&answer) : NULL;
+}
+
+QRT_API const char *qrt_run_recall(const char *run_json, const char *found_json) {
+    json_t *run = parsed_object(run_json, "a run file"), *found = parsed_object(found_json, "found_json");
+    const char *text = run && found ? dump_value(recall_decide(run, found), &answer, 17) : NULL;
+    json_decref(run);
+    json_decref(found);
+    return text;
 }

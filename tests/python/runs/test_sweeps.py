@@ -208,7 +208,7 @@ HEAD = '{"format":1,"quorate":"0.3.0","sweep":{"measure":["leaderless"],"over":{
     [
         ("", q.ParseError),
         ("[]\n", q.ParseError),
-        (HEAD.replace('"format":1', '"format":2'), q.NewerError),
+        (HEAD.replace('"format":1', '"format":3'), q.NewerError),
         (HEAD.replace('"leaderless"', "7"), q.CorruptError),
         (HEAD + "0 1 1f 0.5 0.5\n", q.CorruptError),
         (HEAD + "1 1 1f 0.5\n", q.CorruptError),

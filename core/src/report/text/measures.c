@@ -69,13 +69,14 @@ void write_measure(struct sheet *s, const json_t *name) {
 
 void write_sweep(struct sheet *s, const json_t *r) {
     long long missing = whole_at(r, "rows") - whole_at(r, "done");
-    size_t next = 0;
+    const json_t *notes = json_object_get(r, "notes");
+    size_t next = 0, leading = has(r, "stale");
+    if (leading) sheet_line(s, "%s", text_of(json_array_get(notes, 0)));
     sheet_line(s, "%s, %lld seed(s) each: medians, with 95 %% intervals", text_at(r, "protocol"), whole_at(r, "seeds"));
     if (missing) sheet_line(s, "%lld of %lld run(s) (are) missing", missing, whole_at(r, "rows"));
     do next = write_medians(s, r, next);
     while (next < json_array_size(json_object_get(r, "columns")));
-    json_t *note;
-    json_array_foreach(json_object_get(r, "notes"), next, note) sheet_line(s, "%s", text_of(note));
+    for (size_t i = leading; i < json_array_size(notes); i++) sheet_line(s, "%s", text_of(json_array_get(notes, i)));
     if (has(r, "unsaved")) sheet_line(s, "%s", text_at(r, "unsaved"));
     sheet_line(s, "hash %s", text_at(r, "hash"));
 }

@@ -15,6 +15,7 @@
 #include "guest/server/server.h"
 #include "tools/draw/pilot.h"
 #include "tools/draw/rpc_run.h"
+#include "tools/run/code.h"
 #include "tools/run/unused_options.h"
 
 #define SEEDS_MAX 100000000
@@ -37,11 +38,6 @@ static qrt_status read_options(const struct reading *r, const char *field, json_
             return error_set(r->e, QRT_EINVAL, "'%s' is a field of the campaign, not one of its %s", name, field);
     }
     return read_option_texts(r, options, true);
-}
-
-static qrt_status read_code(const struct reading *r, const char *name, json_t *value, void *code) {
-    (void)name;
-    return spec_parse_code(code, value, r->e);
 }
 
 static qrt_status read_workload(const struct reading *r, const char *name, json_t *given, void *arguments) {
@@ -113,7 +109,7 @@ static const struct option_spec fields[] = {
     {"learn", OPTION_BOOL, AT(learn), 0, 0, "false", .flag = "", .help = "coverage-guided fuzzing of a custom protocol: repeat runs up to a rare event, and go on with other faults"},
     {"draws", OPTION_CHOICE, AT(request.draws), 0, 0, "latest", "latest|0.4|0.5|0.6|0.7", .flag = "RELEASE", .help = "0.4, 0.5, 0.6 or 0.7: each seed generates the same run as in that release"},
     {"options", OPTION_OBJECT, .read = read_options, .help = "options of the clusters: a value, or a list to draw from"},
-    {"code", OPTION_ANY, AT(code), .read = read_code, .internal = true, .help = "copied into the file of every run"},
+    {"code", OPTION_ANY, .read = code_check, .internal = true, .help = "copied into the file of every run"},
     {"workload", OPTION_ANY, .read = read_workload, .help = "fields that replace those of the drawn workload, or a workload's name"},
     {"plan", OPTION_ANY, .read = read_plan, .help = "replaces the drawn faults"},
     {"save", OPTION_DOCUMENT, .read = read_save, .help = "a folder for failing runs"},
@@ -212,7 +208,7 @@ static uint64_t seeds_within(int64_t ns) {
 
 qrt_status arguments_read(struct campaign_arguments *c, struct bytes text, const struct protocol *own,
                           const struct machine_class *machine, struct error *e) {
-    c->request = (struct draw_request){.protocol = own, .bug = c->bug, .code = c->code, .machine = machine};
+    c->request = (struct draw_request){.protocol = own, .bug = c->bug, .machine = machine};
     timing_init(&c->timing);
     c->request.scales = &c->timing.scales;
     c->request.broadcasts = c->timing.piloted.broadcasts;
@@ -222,6 +218,7 @@ qrt_status arguments_read(struct campaign_arguments *c, struct bytes text, const
     qrt_status s = option_read_json(&campaign_table, c, c->root, e);
     json_t *aim = json_object_get(c->root, "aim"), *grade = json_object_get(c->root, "grade");
     c->request.aim = !aim ? AIM_SOME : json_is_true(aim) ? AIM_ALWAYS : AIM_NEVER;
+    c->request.code = json_object_get(c->root, "code");
     c->request.events_given = json_object_get(c->root, "events");
     if (c->time_ns && !json_object_get(c->root, "seeds")) c->seeds = seeds_within(c->time_ns);
     if (!s && grade) s = begin_grade(c, grade, e);

@@ -14,7 +14,6 @@ struct campaign_arguments {
     char *workload;  /* as given; NULL: drawn */
     bool serves;     /* a named workload */
     json_t *options; /* in the root; read by all threads, changed by none */
-    char code[RUN_CODE_MAX];
     uint64_t seeds, first;
     int64_t time_ns; /* no seed begins after it; 0: no limit */
     bool fail_fast, learn;

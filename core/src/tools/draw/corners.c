@@ -32,8 +32,8 @@ bool corners_chosen(const struct draw_request *request, uint64_t seed) {
 
 /* Whether a seed may change the cluster's size, shape and speed. What a user gives may rely on them. */
 static bool is_open(const struct draw_request *r) {
-    return !json_object_size(r->options) && !r->plan && !r->workload && !r->machine && !(r->code && *r->code) &&
-           !r->outside && !r->damage && !r->changes;
+    return !json_object_size(r->options) && !r->plan && !r->workload && !r->machine && !r->code && !r->outside &&
+           !r->damage && !r->changes;
 }
 
 static bool is_drawn(struct corners *c) {

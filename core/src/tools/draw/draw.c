@@ -816,10 +816,10 @@ static void draw_once(struct run_spec *spec, const struct draw_request *request,
                               .grace = RUN_GRACE,
                               .election_timeout = RUN_TIME_SCALE_NS,
                               .settle = run_settle(request->protocol),
+                              .code = json_incref(request->code),
                               .machine = request->machine};
     struct random r = random_stream(source, 0, RANDOM_CONFIG);
     const char *name;
-    if (request->code) snprintf(spec->code, sizeof spec->code, "%s", request->code);
     json_t *given;
     snprintf(spec->protocol, sizeof spec->protocol, "%s", request->protocol->name);
     enum temper temper = draw_temper(&r);

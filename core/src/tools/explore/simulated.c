@@ -460,7 +460,7 @@ static struct follower follower_of(const struct wanted *w, struct nodes *n, cons
 static void write_run(struct follower *f, const struct wanted *w, unsigned seed) {
     describe(w, seed, &f->spec);
     describe_options(w, &f->spec);
-    spec_parse_code(f->spec.code, json_object_get(w->root, "code"), &f->error);
+    f->spec.code = json_incref(json_object_get(w->root, "code"));
     write_plan(f, w);
 }
 

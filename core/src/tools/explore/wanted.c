@@ -1,5 +1,6 @@
 /* See wanted.h. */
 #include "tools/explore/wanted.h"
+#include "tools/run/code.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -105,12 +106,6 @@ static qrt_status read_save(const struct reading *r, const char *name, json_t *f
                                                            : refuse_value(r, QRT_ETYPE, name, "a folder", folder);
 }
 
-/* As an OPTION_OBJECT it would lose its nulls. */
-static qrt_status check_code(const struct reading *r, const char *name, json_t *code, void *wanted) {
-    (void)wanted;
-    return json_is_object(code) ? QRT_OK : refuse_value(r, QRT_ETYPE, name, "an object", code);
-}
-
 #define AT(member) OPTION_MEMBER(struct wanted, member)
 /* clang-format off */
 static const struct option_spec fields[] = {
@@ -146,7 +141,7 @@ static const struct option_spec fields[] = {
     {"lines", OPTION_OBJECT, .internal = true, .help = "where the functions of your class are, for errors"},
     {"passive", OPTION_BOOL, AT(passive), .internal = true, .help = "your class has no on_propose"},
     {"plans", OPTION_BOOL, AT(plans), .internal = true, .help = "report runs that pass all states of the nodes"},
-    {"code", OPTION_ANY, .read = check_code, .internal = true, .help = "copied into the file of a run"},
+    {"code", OPTION_ANY, .read = code_check, .internal = true, .help = "copied into the file of a run"},
     {0},
 };
 /* clang-format on */

@@ -6,6 +6,7 @@
 
 #include "base/json.h"
 #include "cluster/program.h"
+#include "tools/run/code.h"
 #include "tools/run/settings.h"
 
 bool replay_diverges(const struct runner *r) {
@@ -17,6 +18,14 @@ bool replay_fails_again(const struct runner *r) {
     for (size_t i = 0; i < json_array_size(r->spec.violated); i++)
         if (verdicts_violate(&r->result.verdicts, text_of(json_array_get(r->spec.violated, i)))) return true;
     return false;
+}
+
+void replay_excuse_paths(struct runner *r) {
+    if (!code_is_lua(r->spec.code) || runtime_has(&r->cluster->config, BEHAVIOUR_UNHASHED_ERRORS)) return;
+    if (!replay_diverges(r) || !replay_fails_again(r) || !verdicts_violate(&r->result.verdicts, "no-exception")) return;
+    r->spec.hash = 0;
+    warning_set("the replay has another hash. That is expected if it loads your files in another way than the run did, "
+                "because up to release 0.6.0 the hash includes the paths in Lua's errors");
 }
 
 static const char *likely_cause(const struct runner *r) {

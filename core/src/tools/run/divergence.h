@@ -5,5 +5,7 @@
 
 bool replay_diverges(const struct runner *r);    /* r has ended */
 bool replay_fails_again(const struct runner *r); /* it violates a property that its file names */
+/* If an old release has hashed the paths in an error that recurs, forgets the saved hash, and leaves a warning. */
+void replay_excuse_paths(struct runner *r);
 /* Sets QRT_EFAILED, and says why. second: the hash of a second replay; 0: unknown. */
 qrt_status replay_say_why(const struct runner *r, uint64_t second, struct error *e);

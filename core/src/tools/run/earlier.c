@@ -16,6 +16,7 @@ static void drop_hashes(json_t *code) {
     size_t i;
     json_t *part;
     json_object_del(code, "sources");
+    json_object_del(code, "functions");
     json_object_del(code, "hash");
     json_object_del(code, "hashes");
     json_object_foreach(code, name, part) drop_hashes(part);

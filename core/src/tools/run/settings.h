@@ -1,13 +1,16 @@
-/* Names the settings of the user's code that a run file has, or hides. The bindings write them as literals. */
+/* Names and compares the settings in a record of the user's code (code.h). */
 #pragma once
 
-#include <stdbool.h>
-#include <stddef.h>
+#include "base/json.h"
 
 #define SETTINGS_NOTE_MAX 8192
 
 /* Says which settings of this run file have strings, since base/secret.h cannot know every password, and which
  * variables of its environment look like passwords. "": there is nothing to say. */
 void settings_say_strings(const char *run, char *said, size_t size);
-/* Lists the settings that are hidden, wholly or in part. code: the run file's entry of that name. False: no names. */
-bool settings_list_hidden(const char *code, char *names, size_t size);
+/* Lists the settings that are hidden, wholly or in part. False: no names. */
+bool settings_list_hidden(const json_t *code, char *names, size_t size);
+/* Of the settings in the record `now`, the paths of those that had another value or no value, as a new list. */
+json_t *settings_differing(const json_t *saved, const json_t *now);
+/* Appends "LIMIT was 1 and is 2; ..." for those paths. */
+void settings_say_changes(const json_t *saved, const json_t *now, const json_t *paths, struct buffer *out);

@@ -11,6 +11,7 @@
 #include "base/unicode.h"
 #include "cluster/json/values.h"
 #include "cluster/program.h"
+#include "tools/run/code.h"
 #include "tools/run/run.h"
 
 #define TIME_MAX 9e9                                 /* seconds */
@@ -20,13 +21,15 @@ void spec_free(struct run_spec *spec) {
     plan_free(&spec->plan);
     option_list_free(&spec->options);
     json_decref(spec->violated);
-    spec->violated = NULL;
+    json_decref(spec->code);
+    spec->violated = spec->code = NULL;
 }
 
 void spec_clone(struct run_spec *to, const struct run_spec *from) {
     *to = *from;
     plan_clone(&to->plan, &from->plan);
     to->options = option_list_copy(&from->options);
+    json_incref(to->code);
     to->violated = NULL; /* a clone is made to be changed */
 }
 
@@ -115,7 +118,7 @@ void spec_print(const struct run_spec *spec, uint64_t hash, json_t *violated, st
     if (spec->slow_link) put_bool(root, "slow_link", true);
     if (spec->snapshots ? spec->snapshots == 2 : spec->machine && spec->machine->inexact)
         json_object_set_new(root, "snapshots", json_integer(2));
-    if (*spec->code) json_object_set_new(root, "code", text_to_json(spec->code, strlen(spec->code), 0, NULL));
+    if (spec->code) json_object_set_new(root, "code", json_deep_copy(spec->code));
     json_t *program = program_value(protocol_find(spec->protocol));
     if (program) json_object_set_new(root, "program", program);
     if (!spec_get(spec, "revision")) put_text(options, "revision", REVISION_LATEST);
@@ -188,22 +191,6 @@ static qrt_status read_plan(const struct reading *r, const char *name, json_t *v
     return plan_spread(&spec->plan, spec->nodes, r->e); /* now, so that shrinking can remove each directive */
 }
 
-qrt_status spec_parse_code(char code[RUN_CODE_MAX], json_t *given, struct error *e) {
-    *code = 0;
-    if (!given || json_is_null(given)) return QRT_OK;
-    if (!json_is_object(given))
-        return error_set(e, QRT_ETYPE, "a run's `code`, which says where to find its code, must be an object");
-    char *text = text_of_json(given, JSON_COMPACT);
-    size_t size = strlen(text);
-    if (size < RUN_CODE_MAX) snprintf(code, RUN_CODE_MAX, "%s", text);
-    free(text);
-    return size < RUN_CODE_MAX
-               ? QRT_OK
-               : error_set(e, QRT_ETOOLARGE,
-                           "a run's `code`, which says where to find its code, has at most %d bytes, not %zu",
-                           RUN_CODE_MAX - 1, size);
-}
-
 #define AT(member) OPTION_MEMBER(struct run_spec, member)
 /* clang-format off */
 static const struct option_spec fields[] = {
@@ -238,7 +225,7 @@ static const struct option_spec fields[] = {
     {"read_all_keys", OPTION_BOOL, AT(read_all_keys), .help = "after the faults, a client reads every key of a class's named workload"},
     {"plan", OPTION_OBJECT, .read = read_plan, .required = true, .help = "the faults"},
     {"lock_queue", OPTION_BOOL, .help = "true: the clients of the workload queue for their locks"},
-    {"code", OPTION_ANY, .internal = true, .help = "where the front end finds the user's code"},
+    {"code", OPTION_ANY, .read = code_check, .internal = true, .help = "where the front end finds the user's code"},
     {"shrunk", OPTION_OBJECT, .internal = true, .help = "what shrinking has achieved"},
     {"file", OPTION_DOCUMENT, .internal = true, .help = "where `quorate shrink --json` has saved the run"},
     {0},
@@ -281,7 +268,7 @@ qrt_status spec_parse(struct run_spec *spec, struct bytes text, struct error *e)
     qrt_status s = root ? check_format(root, e) : QRT_EPARSE;
     if (!s) drop_notes(root);
     if (!s) s = option_read_json(&run_file_table, spec, root, e);
-    if (!s) s = spec_parse_code(spec->code, json_object_get(root, "code"), e);
+    if (!s) spec->code = json_incref(json_object_get(root, "code"));
     /* Releases 0.5 and 0.6 recorded the revision only where it made a difference. */
     if (!s && !spec_get(spec, "revision"))
         spec_replace(spec, "revision",

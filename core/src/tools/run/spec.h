@@ -5,7 +5,6 @@
 #include "base/option_list.h"
 #include "cluster/cluster.h"
 
-#define RUN_CODE_MAX 8192                    /* bytes that say where code of the user's own is found */
 #define RUN_TIME_SCALE_NS INT64_C(150000000) /* where a protocol has no election timeout */
 #define RUN_PATIENCE 10                      /* election timeouts within which a healed core must commit */
 /* For randomised elections: if all nodes of the core must agree, one run in 50,000 needs more than ten timeouts. */
@@ -35,22 +34,22 @@ struct run_spec {
     int64_t recovery_scale;            /* ns; a longer unit for the times after the healing; 0: the same unit */
     int64_t decided_by; /* ns: then no running node may wait for a decision (EVENTUALLY_DECIDED); 0: it is not judged */
     uint8_t stall;      /* enum run_stall */
-    int64_t repeats_from;    /* ns: the steps from then until decided_by repeat for ever; only with `leads_to` */
-    int64_t settle;          /* ns, for the user's `eventually` and for debts; 0: the usual times */
-    json_t *violated;        /* the names of what the saved run has violated; NULL: it was not saved */
-    int64_t until;           /* ns: then the run is judged, without healing and progress; 0: it has all phases */
-    int64_t lasts;           /* ns: the plan counts as at least so long; shrinking has removed its end */
-    bool catch_up;           /* at the end, every member must catch up (tools/run/catch_up.h) */
-    bool slow_link;          /* before that, one member must catch up over a slow link, under load */
-    bool other_settings;     /* a binding sets it for one replay; it is never saved */
-    bool unprobed;           /* the run is judged where it would be healed and probed for progress */
-    bool whole_plan;         /* the faults are healed only after every `for` and `until` of the plan */
-    int64_t aims;            /* 1: it was saved by 0.5 or earlier; see runtime_config.old_aims */
-    bool read_all_keys;      /* of a class: after faults, a client reads every key. For programs, `revision` says it */
-    uint64_t hash;           /* of the recorded run; 0 unknown */
-    char version[32];        /* of the Quorate that recorded it; "": unknown */
-    char code[RUN_CODE_MAX]; /* JSON from the binding that finds the user's code, kept as it is; "": no such code */
-    int64_t snapshots;       /* the format of that machine's snapshots; 0: the latest that it has */
+    int64_t repeats_from; /* ns: the steps from then until decided_by repeat for ever; only with `leads_to` */
+    int64_t settle;       /* ns, for the user's `eventually` and for debts; 0: the usual times */
+    json_t *violated;     /* the names of what the saved run has violated; NULL: it was not saved */
+    int64_t until;        /* ns: then the run is judged, without healing and progress; 0: it has all phases */
+    int64_t lasts;        /* ns: the plan counts as at least so long; shrinking has removed its end */
+    bool catch_up;        /* at the end, every member must catch up (tools/run/catch_up.h) */
+    bool slow_link;       /* before that, one member must catch up over a slow link, under load */
+    bool other_settings;  /* recall.h sets it for one replay; it is never saved */
+    bool unprobed;        /* the run is judged where it would be healed and probed for progress */
+    bool whole_plan;      /* the faults are healed only after every `for` and `until` of the plan */
+    int64_t aims;         /* 1: it was saved by 0.5 or earlier; see runtime_config.old_aims */
+    bool read_all_keys;   /* of a class: after faults, a client reads every key. For programs, `revision` says it */
+    uint64_t hash;        /* of the recorded run; 0 unknown */
+    char version[32];     /* of the Quorate that recorded it; "": unknown */
+    json_t *code;         /* the record of the user's code (code.h), shared and never changed; NULL: no such code */
+    int64_t snapshots;    /* the format of that machine's snapshots; 0: the latest that it has */
     const struct machine_class *machine; /* the user's own, which outlives the run and is not in its file; else NULL */
 };
 
@@ -71,7 +70,7 @@ struct draw_request { /* what a campaign fixes; the rest is drawn */
     uint64_t events_min;
     bool events_given; /* else some seeds have fewer (tools/draw/storm.h) */
     json_t *options;   /* by name: a text, or an array of them to draw from; NULL: all are drawn */
-    const char *code;  /* NULL: none */
+    json_t *code;      /* see tools/run/code.h; NULL: none */
     bool outside;      /* draw beyond the fault model */
     enum aim_share aim;
     bool damage;          /* draw damaged disks too, if the model tolerates a lost disk */
@@ -108,5 +107,3 @@ qrt_status spec_parse(struct run_spec *spec, struct bytes json, struct error *e)
 extern const struct option_table run_file_table;
 /* The most nodes beside `nodes` that these options may give: spares and witnesses. A plan may name them too. */
 uint16_t spec_other_nodes(const json_t *options);
-/* Reads the field "code" of a run file. NULL and JSON's null give "". */
-qrt_status spec_parse_code(char code[RUN_CODE_MAX], json_t *given, struct error *e);

@@ -18,11 +18,13 @@
 #include "cluster/json/directives.h"
 #include "cluster/json/values.h"
 #include "cluster/measure.h"
+#include "cluster/program.h"
 #include "fault/at_start.h"
 #include "fault/idle.h"
 #include "fault/roles.h"
 #include "fault/verbs.h"
 #include "tools/draw/rpc_run.h"
+#include "tools/run/code.h"
 #include "tools/run/run.h"
 #include "tools/run/unused_options.h"
 #include "tools/sweep/compare.h"
@@ -260,6 +262,7 @@ static void keep(struct sweep *s, uint64_t row, uint64_t hash, const double *val
     if (saved) {
         s->hashes[row] = saved;
         s->present++;
+        if (s->repeats.differing) sweep_file_note_stale(&s->file);
     } else {
         set_row(s, row, hash, values);
         sweep_file_add(&s->file, row / s->seeds, s->first + row % s->seeds, s->hashes[row], values, s->columns);
@@ -511,7 +514,7 @@ static void inspect_plans(struct sweep *s, uint64_t point, struct cluster *c) {
     const char *link_axis = NULL;
     int64_t begins = INT64_MAX, heals = -1;
     unsigned streams = 0;
-    if (c->config.protocol->user) rows_since(s, ROWS_NEW);
+    if (c->config.protocol->user) rows_since(s, ROWS_OF_0_7);
     for (size_t i = 0; i <= s->axis_count; i++) {
         const json_t *given = plan_at(s, point, i);
         struct plan plan = {0};
@@ -522,7 +525,7 @@ static void inspect_plans(struct sweep *s, uint64_t point, struct cluster *c) {
         plan_warn_of_names(&plan, c->config.protocol);
         cluster_warn_of_skews(c, &plan);
         if (read && plan_hits_first_sends(&plan)) rows_since(s, ROWS_OF_0_5); /* in 0.4.0 it missed them */
-        if (given && is_drawn(given)) rows_since(s, ROWS_OF_0_6);
+        if (given && is_drawn(given)) rows_since(s, c->config.protocol->user ? ROWS_NEW : ROWS_OF_0_6);
         streams += read ? plan_draws(&plan) : given != NULL;
         if (streams > 1) rows_since(s, ROWS_OF_0_7); /* in 0.6.0 they shared one */
         for (size_t k = 0; read && k < plan.count; k++) {
@@ -601,14 +604,26 @@ static void found(void *context, uint64_t point, uint64_t seed, uint64_t hash, c
     set_row(s, point * s->seeds + seed - s->first, hash, values);
 }
 
+/* Only its hashes: its environment may have passwords. */
+static void record_program(struct sweep *s) {
+    json_t *program = program_value(protocol_find(s->protocol));
+    if (!program) return;
+    if (!has(s->root, "code")) json_object_set_new(s->root, "code", json_object());
+    json_object_set_new(json_object_get(s->root, "code"), "program",
+                        json_pack("{s:O*, s:O*}", "hash", json_object_get(program, "hash"), "hashes",
+                                  json_object_get(program, "hashes")));
+    json_decref(program);
+}
+
 static qrt_status make_rows(struct sweep *s, struct error *e) {
     s->values = os_reserve(s->rows * s->columns * sizeof *s->values);
     s->hashes = os_reserve(s->rows * sizeof *s->hashes);
     if (!s->values || !s->hashes)
         return error_set(e, QRT_ETOOLARGE, "there is no room for the results of %" PRIu64 " run(s)", s->rows);
-    qrt_status status = s->save && *s->save ? sweep_file_open(&s->file, s->save, s->root, s->own ? ROWS_NEW : s->since,
-                                                              s->columns, found, s, e)
-                                            : QRT_OK;
+    if (s->own) rows_since(s, ROWS_OF_0_7);
+    if (s->save) record_program(s);
+    qrt_status status =
+        s->save && *s->save ? sweep_file_open(&s->file, s->save, s->root, s->since, s->columns, found, s, e) : QRT_OK;
     if (s->present == s->rows) sweep_file_close(&s->file);
     bool whole = s->to - s->from == s->rows; /* a part cannot run the rows of other parts */
     if ((s->own || s->user_protocol) && s->present && whole) {
@@ -634,6 +649,7 @@ static const struct option_spec fields[] = {
     {"jobs", OPTION_INTEGER, AT(jobs), 0, THREAD_POOL_MAX, .flag = "J", .help = "threads (default: all cores)"},
     {"save", OPTION_DOCUMENT, AT(save), .flag = "ROWS", .help = "save finished runs to this file, and continue from it"},
     {"own", OPTION_LIST, .internal = true, .help = "the names of all columns, if the caller runs the rows"},
+    {"code", OPTION_ANY, .read = code_check, .internal = true, .help = "the record of the caller's code, for the file"},
     {"brief", OPTION_BOOL, AT(brief), 0, 0, "false", .internal = true, .help = "report only the caveats"},
     {"from", OPTION_INTEGER, AT(from), 0, ROWS_MAX, "0", .internal = true, .help = "the first row to run"},
     {"to", OPTION_INTEGER, AT(to), 0, ROWS_MAX, .internal = true, .help = "the row after the last to run (default: the end)"},
@@ -762,6 +778,7 @@ static qrt_status load_all(struct sweep *s, struct sweep_saved *saved, const jso
     qrt_status status = load_axes(s, axes, e);
     if (!status) status = load_columns(s, e);
     if (!status) status = load_rows(s, saved, e);
+    memcpy(s->file.change, saved->change, sizeof s->file.change);
     if (!status && !axes) warn_of_order(s, saved);
     return status;
 }
@@ -1012,7 +1029,6 @@ static json_t *notes_value(const struct sweep *s) {
     json_t *notes = s->notes ? json_copy(s->notes) : json_array(), *caveats = caveats_value(s), *one;
     struct error e;
     size_t i;
-    sweep_repeats_note(&s->repeats, s->save, notes);
     if (s->healed) {
         text_format(e.text, sizeof e.text,
                     "the plan's heal also ends the fault of the axis %.60s: end the plan's faults with `for` instead",
@@ -1058,6 +1074,8 @@ const char *sweep_report(struct sweep *s) {
         if (s->measures[i].measure == MEASURES) json_array_append_new(own, json_string(s->names[i]));
     json_object_set_new(root, "own", own);
     json_object_set_new(root, "notes", notes_value(s));
+    if (sweep_repeats_note(&s->repeats, s->save ? s->save : "the file", s->file.change, json_object_get(root, "notes")))
+        put_bool(root, "stale", true);
     add_build(root);
     if (*s->version) put_text(root, "version", s->version);
     if (*s->version) json_object_set_new(root, "commit", json_string(""));

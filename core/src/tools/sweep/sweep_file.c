@@ -10,10 +10,13 @@
 #include "base/json.h"
 #include "base/revision.h"
 #include "base/text.h"
+#include "base/unicode.h"
+#include "tools/run/code.h"
 
 #define READ_MOST (UINT64_C(16) << 30)
 #define COLUMNS_MOST 64
 #define FORMAT 1
+#define FORMAT_WITH_CODE 2
 static const char *const SAME_ROWS[] = {
     [ROWS_OF_0_4] = "0.4.0 0.5.0 0.6.0 0.7.0",
     [ROWS_OF_0_5] = "0.5.0 0.6.0 0.7.0",
@@ -24,7 +27,7 @@ static const char *const SAME_ROWS[] = {
 
 /* Equal for the same runs, however many seeds or jobs there are. */
 static json_t *heading(json_t *spec) {
-    static const char *const aside[] = {"jobs", "save", "from", "to", "seeds", "first"};
+    static const char *const aside[] = {"jobs", "save", "from", "to", "seeds", "first", "code"};
     json_t *copy = json_copy(spec), *axes = json_array(), *values;
     const char *name;
     json_object_foreach(json_object_get(spec, "over"), name, values) json_array_append_new(axes, json_string(name));
@@ -72,17 +75,44 @@ qrt_status sweep_saved_read(struct sweep_saved *saved, const char *path, struct 
     const char *version = json_string_value(json_object_get(saved->head, "quorate"));
     if (!version || format < 1 || !json_is_object(json_object_get(saved->head, "sweep")))
         return error_set(e, QRT_EPARSE, "%.300s is not a saved sweep: give a file that a sweep wrote with save=", path);
-    if (format == FORMAT) return QRT_OK;
+    if (format <= FORMAT_WITH_CODE) return QRT_OK;
     return error_set(e, QRT_ENEWER, "%.300s has format %lld, and this version (%s) reads format %d: use Quorate %.40s",
-                     path, (long long)format, version_text(), FORMAT, version);
+                     path, (long long)format, version_text(), FORMAT_WITH_CODE, version);
+}
+
+/* Keeps the first difference. */
+static void note_change(char change[SWEEP_CHANGE_MAX], const json_t *before, const json_t *after) {
+    struct buffer why = {0};
+    if (*change || !before || !after || before == after) return;
+    if (!code_differs(before, after, &why) && has(after, "stale"))
+        buffer_printf(&why, "repeated runs gave other results");
+    text_fit(change, SWEEP_CHANGE_MAX, "%s", buffer_text(&why));
+    buffer_free(&why);
+}
+
+/* False: the line is neither a record nor a row. */
+static bool read_saved_line(struct sweep_saved *saved, char *line, size_t columns, sweep_row_fn *row, void *context) {
+    if (*line == '{' && saved->code) {
+        json_decref(saved->code);
+        saved->code = text_to_json(line, strlen(line), 0, NULL);
+        return has(saved->code, "language") || has(saved->code, "program");
+    }
+    note_change(saved->change, saved->used, saved->code);
+    json_decref(saved->used);
+    saved->used = json_incref(saved->code);
+    return read_row(line, columns, row, context);
 }
 
 qrt_status sweep_saved_rows(struct sweep_saved *saved, size_t columns, sweep_row_fn *row, void *context,
                             struct error *e) {
+    json_decref(saved->code);
+    json_decref(saved->used);
+    saved->code = json_incref(json_object_get(saved->head, "code"));
+    saved->used = NULL;
     for (char *line = buffer_text(&saved->text) + saved->rows_at, *end; (end = strchr(line, '\n')); line = end + 1) {
         char *stop = end > line && end[-1] == '\r' ? end - 1 : end, ending = *stop;
         *stop = 0;
-        if (stop > line && !read_row(line, columns, row, context))
+        if (stop > line && !read_saved_line(saved, line, columns, row, context))
             return error_set(e, QRT_ECORRUPT,
                              "%.200s: '%.40s' is not a row of this sweep: remove that line, or the file", saved->path,
                              line);
@@ -94,15 +124,31 @@ qrt_status sweep_saved_rows(struct sweep_saved *saved, size_t columns, sweep_row
 void sweep_saved_free(struct sweep_saved *saved) {
     buffer_free(&saved->text);
     json_decref(saved->head);
+    json_decref(saved->code);
+    json_decref(saved->used);
+}
+
+static void put_code(json_t *head, json_t *code) {
+    if (!code) return;
+    json_object_set(head, "code", code);
+    put_int(head, "format", FORMAT_WITH_CODE);
+}
+
+static bool write_json_line(int fd, const json_t *value) {
+    char *line = text_of_json(value, JSON_COMPACT | JSON_SORT_KEYS);
+    bool written = file_write(fd, line, strlen(line)) && file_write(fd, "\n", 1);
+    free(line);
+    return written;
 }
 
 /* Passes the rows of this sweep's file to `row`, and removes a last line that was cut short. The headings' values
  * count, not their text: versions of jansson write one number in several forms, 0.1 and 0.10000000000000001. */
-static qrt_status resume(struct sweep_saved *saved, const json_t *head, enum sweep_rows since, size_t columns,
+static qrt_status resume(struct sweep_saved *saved, json_t *head, enum sweep_rows since, size_t columns,
                          sweep_row_fn *row, void *context, struct error *e) {
     if (read_head(saved, e)) return e->status;
     if (has(saved->head, "quorate") && text_lists(SAME_ROWS[since], text_at(saved->head, "quorate")))
         put_text(saved->head, "quorate", version_text());
+    put_code(head, json_object_get(saved->head, "code")); /* other code is no other sweep */
     if (!json_equal(saved->head, head))
         return error_set(e, QRT_EFOREIGN,
                          "%.200s does not belong to this sweep, or another version than this one (%s) wrote it: save "
@@ -120,19 +166,22 @@ static qrt_status resume(struct sweep_saved *saved, const json_t *head, enum swe
 qrt_status sweep_file_open(struct sweep_file *f, const char *path, json_t *spec, enum sweep_rows since, size_t columns,
                            sweep_row_fn *row, void *context, struct error *e) {
     struct sweep_saved saved = {.path = path};
-    json_t *head = heading(spec);
+    json_t *head = heading(spec), *code = json_object_get(spec, "code");
     if (since == ROWS_OF_0_7) put_int(head, "revision", (uint64_t)atoi(REVISION_OF_0_7));
     if (since == ROWS_NEW) put_int(head, "revision", REVISION_MAX); /* it may change before the version does */
-    char *line = text_of_json(head, JSON_COMPACT | JSON_SORT_KEYS);
     qrt_status s = !os_may(path, 0) ? QRT_OK : file_read(path, READ_MOST, &saved.text, e);
     if (!s && saved.text.size) s = resume(&saved, head, since, columns, row, context, e);
     f->fd = s ? -1 : os_open(path, OS_APPEND, OS_PUBLIC);
     f->open = f->fd >= 0;
     if (!s && !f->open) s = error_set(e, QRT_EIO, "%.300s cannot be written: %s", path, strerror(errno));
-    if (!s && !saved.text.size && !(file_write(f->fd, line, strlen(line)) && file_write(f->fd, "\n", 1)))
+    if (!saved.text.size) put_code(head, code);
+    if (!s && !saved.text.size && !write_json_line(f->fd, head))
         s = error_set(e, QRT_EIO, "%.300s cannot be written: %s", path, strerror(errno));
+    f->code = saved.code ? json_copy(code) : NULL;
+    f->announce = f->code && !json_equal(saved.code, code);
+    note_change(saved.change, saved.used, code);
+    memcpy(f->change, saved.change, sizeof f->change);
     sweep_saved_free(&saved);
-    free(line);
     json_decref(head);
     return s;
 }
@@ -147,12 +196,21 @@ void sweep_file_add(struct sweep_file *f, uint64_t point, uint64_t seed, uint64_
         if (values[i] == values[i]) buffer_real(&line, values[i]);
     }
     buffer_append(&line, "\n", 1);
-    if (!file_write(f->fd, line.data, line.size))
+    if ((f->announce && !write_json_line(f->fd, f->code)) || !file_write(f->fd, line.data, line.size))
         snprintf(f->why, sizeof f->why, "rows were not saved: %s", strerror(errno));
+    f->announce = false;
     buffer_free(&line);
+}
+
+void sweep_file_note_stale(struct sweep_file *f) {
+    if (!f->code || has(f->code, "stale")) return;
+    put_bool(f->code, "stale", true);
+    f->announce = true;
 }
 
 void sweep_file_close(struct sweep_file *f) {
     if (f->open) os_close(f->fd);
+    json_decref(f->code);
+    f->code = NULL;
     f->open = false;
 }

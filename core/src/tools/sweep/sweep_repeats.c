@@ -5,7 +5,7 @@
 
 #include "base/json.h"
 #include "base/status.h"
-#include "base/text.h"
+#include "base/unicode.h"
 
 void sweep_repeats_choose(struct sweep_repeats *r, uint64_t *hashes, uint64_t rows, uint64_t saved) {
     uint64_t passed = 0;
@@ -37,21 +37,28 @@ uint64_t sweep_repeats_compare(struct sweep_repeats *r, uint64_t row, uint64_t h
     return 0;
 }
 
-void sweep_repeats_note(const struct sweep_repeats *r, const char *path, json_t *notes) {
+bool sweep_repeats_note(const struct sweep_repeats *r, const char *path, const char *change, json_t *notes) {
     char text[ERROR_TEXT_MAX];
-    if (!r->differing && r->compared == r->saved) return;
-    if (r->differing) {
-        text_format(
-            text, sizeof text,
-            "this result has stale rows from %.150s: %zu of %zu repeated runs gave other results now. Your code "
-            "or its settings have changed, or it is not deterministic: save to a new file",
-            path, r->differing, r->compared);
-        warning_set("%s", text);
-    } else {
-        text_format(text, sizeof text,
-                    "%" PRIu64 " runs come from %.150s, and %zu of them were repeated with the same results; if you "
-                    "have changed your code or its settings, save to a new file",
-                    r->saved, path, r->compared);
-    }
-    json_array_append_new(notes, words_value(text));
+    if (r->differing)
+        text_fit(text, sizeof text,
+                 "this result has stale rows from %.150s: %zu of %zu repeated runs gave other results now, because %s. "
+                 "Save to a new file",
+                 path, r->differing, r->compared,
+                 *change ? change : "your code or its data has changed, or it is not deterministic");
+    else if (*change)
+        text_fit(text, sizeof text,
+                 "%.150s has rows from another version of your code: %s. Run the sweep again with a new file", path,
+                 change);
+    else if (r->compared < r->saved)
+        text_fit(text, sizeof text,
+                 "%" PRIu64 " runs come from %.150s, and %zu of them were repeated with the same results; if you "
+                 "have changed your code or its settings, save to a new file",
+                 r->saved, path, r->compared);
+    else
+        return false;
+    bool confirmed = r->saved && r->compared == r->saved; /* the present code gives every row of this result */
+    bool stale = r->differing || (*change && !confirmed);
+    if (stale && r->compared == r->count) warning_set("%s", text);
+    json_array_insert_new(notes, 0, words_value(text));
+    return stale;
 }

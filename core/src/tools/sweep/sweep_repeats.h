@@ -1,6 +1,5 @@
-/* A saved sweep does not record the user's code. So a sweep that resumes repeats a few saved runs, and compares them.
- * That also finds a changed global variable, library or input file. A difference is no error, because a measure may
- * read the real clock. */
+/* The record of the user's code misses a changed library, object or input file. So a sweep that resumes also repeats a
+ * few saved runs, and compares them. A difference is no error, because a measure may read the real clock. */
 #pragma once
 
 #include <jansson.h>
@@ -22,5 +21,6 @@ void sweep_repeats_choose(struct sweep_repeats *r, uint64_t *hashes, uint64_t ro
 /* Compares a run with its saved row, and returns that row's hash. 0: the row is not one to repeat. */
 uint64_t sweep_repeats_compare(struct sweep_repeats *r, uint64_t row, uint64_t hash, const double *values,
                                const double *saved, size_t columns);
-/* Appends a note if runs differed, or if some saved runs were not compared. A difference also leaves a warning. */
-void sweep_repeats_note(const struct sweep_repeats *r, const char *path, json_t *notes);
+/* Puts a note first if runs or code differed, or if some saved runs were not compared. change: see sweep_file.h.
+ * Returns whether rows may be stale; then it also leaves a warning. */
+bool sweep_repeats_note(const struct sweep_repeats *r, const char *path, const char *change, json_t *notes);
