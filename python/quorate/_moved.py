@@ -114,7 +114,7 @@ MOVED = {
     "callbacks": "_user.callbacks",
     "forms": "_user.canonical",
     "livenode": "_user.live_node",
-    "owncode": "_user.locate",
+    "owncode": "_user.locate _user.record _user.recall",
     "machine": "_user.machine",
     "node": "_user.node",
     "randomness": "_user.randomness",

@@ -23,7 +23,7 @@ UPWARDS = {
     "_bridge/convert.py imports _cluster.topology",
     "_bridge/convert.py imports _results.catalogue",
     "_results/history.py imports _cluster.event_loop",
-    "_user/locate.py imports _marking.repeat",
+    "_user/recall.py imports _marking.repeat",
     "_runs/grading.py imports _marking.marks",
 }
 

@@ -72,6 +72,8 @@ class HandIn:
 class HandInRuns(OwnRuns):
     """Runs of a class or a program. They name no files; the run file for a student gets those at the end."""
 
+    sends = False
+
     def __init__(self, kind: type[Node] | str, properties: Iterable[PropertyFunction] = ()) -> None:
         super().__init__(None if isinstance(kind, str) else kind, properties)
         self._name = str(kind) if isinstance(kind, str) else kind.__name__[:32]

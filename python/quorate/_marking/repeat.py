@@ -13,8 +13,9 @@ from typing import Any
 from quorate._marking import hand_ins, notebooks
 from quorate._marking.exam import CLAIMED, DECLARED, SERVED, apart
 from quorate._user.code_hash import hash_of_bytes
-from quorate._user.locate import Place, file_name, find
+from quorate._user.locate import file_name, found_at
 from quorate._user.node import Node
+from quorate._user.record import Place
 from quorate._user.specification import regrouped
 from quorate.errors import NotFoundError, ParseError
 
@@ -36,8 +37,8 @@ def _from_notebook(file: Path) -> Path | None:
 
 def recall_hand_in(
     place: Any, properties: Sequence[Place], beside: Path | None, given: Iterable[Any] | None
-) -> tuple[type[Node], bool, Iterable[Any]]:
-    """The class as the exam has run it, whether its file is unchanged, and the properties. A student has the
+) -> tuple[type[Node], Place, Iterable[Any]]:
+    """The class as the exam has run it, the hashes of its files, and the properties. A student has the
     files in another place than the lecturer, and may lack hidden checks.
     """
     if not isinstance(place, dict) or not isinstance(place.get("file"), str) or "declared" not in place:
@@ -48,7 +49,7 @@ def recall_hand_in(
         for one in places:
             if file := _first(Path(one.get("file", "")), near / file_name(one.get("file", ""))):
                 with apart(str(file.resolve().parent)):
-                    function = find({**one, "file": str(file)})[0]
+                    function = found_at({**one, "file": str(file)})
                 yield one, function
             else:
                 warnings.warn(f"{one['name']} is not judged: its file is not beside the run's", stacklevel=2)
@@ -61,18 +62,11 @@ def recall_hand_in(
     main = main or _from_notebook(near / name)
     if main is None:
         raise NotFoundError(f"the run needs {name}: put that file beside the run's file")
-    if "sources" in place:
-        same = hand_ins.hash_of(main) == place["sources"]
-    else:
-        same = hash_of_bytes(main.read_bytes()) == place.get("hash")
-    if not same:
-        warnings.warn(
-            "the protocol has changed since this run was saved: the replay may differ", stacklevel=2
-        )
+    hashes = {"sources": hand_ins.hash_of(main), "hash": hash_of_bytes(main.read_bytes())}
     declared = {
         name: value
         for name, value in dict(place["declared"]).items()
         if name in (*DECLARED, *SERVED, *CLAIMED)
     }
     declared |= regrouped((one["kind"], one["as"], f) for one, f in claims if one["kind"] in CLAIMED)
-    return hand_ins.load(main, place.get("class", ""), declared), same, judges
+    return hand_ins.load(main, place.get("class", ""), declared), hashes, judges

@@ -33,7 +33,7 @@ from quorate._runs.seed_run import SeedRun
 from quorate._system import system
 from quorate._user import watchdog
 from quorate._user.callbacks import UNQUOTED, place_in_code
-from quorate._user.locate import find
+from quorate._user.locate import found_at
 from quorate._user.node import Node
 from quorate._user.scripts import Scripts
 from quorate._user.specification import ON_ERROR
@@ -174,7 +174,7 @@ def _exam(given: Mapping[str, Any]) -> Exam:
             properties.append(pickle.loads(sent))
             continue
         with apart(str(Path(sent["file"]).resolve().parent)) as modules:
-            properties.append(find(sent)[0])
+            properties.append(found_at(sent))
         exams.FILES.update([sent["file"], *(str(module.__file__) for module in modules)])
     return read_exam({**given, "properties": properties, "claims": pickle.loads(given["claims"])})
 

@@ -2,8 +2,11 @@
 
 from __future__ import annotations
 
+import pickle
+import sys
 from collections.abc import Callable, Generator, Iterable, Iterator, Sequence
 from concurrent.futures import Executor, Future
+from contextlib import suppress
 from functools import partial
 from queue import Empty, SimpleQueue
 from typing import Any, TypeVar
@@ -16,7 +19,7 @@ PARTS = 64  # tasks for one job: enough to keep many workers busy, and few enoug
 
 
 class _Task:
-    """A call. If an executor pickles it, it takes the hash of the user's code along."""
+    """A call. If an executor pickles it, it takes the user's code along."""
 
     def __init__(self, call: Callable[[], Any], by_name: bool) -> None:
         self._call, self._by_name = call, by_name
@@ -26,8 +29,16 @@ class _Task:
 
     def __reduce__(self) -> tuple[Any, ...]:
         from quorate._user.parcel import parcel_of
+        from quorate._user.project import home_of
 
-        return partial, (parcel_of(self._call, self._by_name),)
+        parcel = None
+        if not self._by_name or not home_of(sys.modules["__main__"]):
+            with suppress(Exception):  # cloudpickle is missing, or the code uses a file or a lock
+                parcel = parcel_of(self._call)
+        parcel = parcel or parcel_of(self._call, "nothing")
+        if self._by_name:
+            parcel.settings, parcel.functions = pickle.dumps({}), {}
+        return partial, (parcel,)
 
 
 def spread(

@@ -30,8 +30,8 @@ from quorate._user.attributes import form_of
 from quorate._user.callbacks import Callbacks, explain
 from quorate._user.canonical import Form
 from quorate._user.lines import lines_of
-from quorate._user.locate import code_of
 from quorate._user.node import Node
+from quorate._user.record import code_of
 from quorate._user.returns import answer_of, place_of, unwrapped
 from quorate._user.scripts import Scripts, tell
 from quorate._user.shared_watch import SharedWatch

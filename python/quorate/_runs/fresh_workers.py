@@ -8,50 +8,24 @@ packages travel by name.
 from __future__ import annotations
 
 import io
-import linecache
 import os
 import pickle
 import queue
-import site
 import subprocess
 import sys
-import sysconfig
 import warnings
 from collections.abc import Callable, Generator, Sequence
 from concurrent.futures import ThreadPoolExecutor
 from contextlib import ExitStack, closing, redirect_stderr, redirect_stdout, suppress
-from types import ModuleType
 from typing import IO, Any, TypeVar
 
 from quorate._runs.executors import spread
 from quorate._runs.workers import attempt, outcome
 from quorate._system.interpreter import OPTIMIZED, interpreter
-from quorate._user.live_node import pack_by_value
+from quorate._user.parcel import parcel_of
 
 T = TypeVar("T")
 _DEAF = "import signal; signal.signal(signal.SIGINT, signal.SIG_IGN)"  # the parent decides about Ctrl-C
-
-
-def _is_users(name: str, module: object, installed: tuple[str, ...]) -> bool:
-    file = vars(module).get("__file__") if type(module) is ModuleType else None
-    if not isinstance(file, str) or not file.endswith(".py") or getattr(module, "__name__", "") != name:
-        return False
-    if name.partition(".")[0] == "quorate":
-        return name.startswith(("quorate.textbook.", "quorate.museum."))
-    return not os.path.normcase(file).startswith(installed) and "site-packages" not in file
-
-
-def _packed(work: object) -> bytes:
-    import cloudpickle
-
-    folders = [sysconfig.get_path("stdlib"), os.path.dirname(os.__file__), site.getusersitepackages()]
-    installed = tuple(os.path.normcase(folder) + os.sep for folder in folders)
-    names = sys.modules.keys() - cloudpickle.list_registry_pickle_by_value()
-    with ExitStack() as registered:
-        for module in [sys.modules[name] for name in names if _is_users(name, sys.modules[name], installed)]:
-            cloudpickle.register_pickle_by_value(module)
-            registered.callback(cloudpickle.unregister_pickle_by_value, module)
-        return pack_by_value(cloudpickle.CloudPickler, work)
 
 
 def _send(pipe: IO[bytes] | None, message: object) -> None:
@@ -75,8 +49,7 @@ def _end(worker: subprocess.Popen[bytes]) -> None:
 
 def _start(count: int, work: object, started: ExitStack) -> list[subprocess.Popen[bytes]]:
     """Returns workers that have loaded the work."""
-    cells = {name: one for name, one in dict(linecache.cache).items() if one[1:2] == (None,)}  # in no file
-    cargo, workers = (sys.argv, cells, _packed(work)), []
+    cargo, workers = (sys.argv, parcel_of(work, "all")), []
     command = interpreter(__name__, *OPTIMIZED, first=_DEAF)
     for _ in range(count):
         workers.append(subprocess.Popen(command, stdin=subprocess.PIPE, stdout=subprocess.PIPE))
@@ -135,10 +108,9 @@ def main() -> None:
         orders, answers = sys.stdin.buffer, os.fdopen(os.dup(1), "wb")
         os.dup2(os.open(os.devnull, os.O_WRONLY), 1)
         sys.stdin = io.StringIO()
-        sys.argv, cells, packed = pickle.load(orders)
-        linecache.cache.update(cells)
+        sys.argv, parcel = pickle.load(orders)
         try:
-            function, tasks = pickle.loads(packed)
+            function, tasks = parcel.open()
         except Exception as error:
             _send(answers, f"{type(error).__name__}: {error}")
             return

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Generator, Iterable, Mapping
+from collections.abc import Generator, Mapping
 from contextlib import ExitStack
 from pathlib import Path
 from typing import TYPE_CHECKING, Any, cast, overload
@@ -14,7 +14,7 @@ from quorate._bridge.progress import Progress
 from quorate._cluster.cluster import Cluster
 from quorate._runs.campaigns import Run, own_runs, property_list
 from quorate._runs.captures import CaptureReplay, capture_steps, is_capture
-from quorate._user.locate import recall, recall_settings
+from quorate._user.recall import recalled
 from quorate._user.saved_settings import applied
 from quorate._user.unguarded import preserved
 from quorate.errors import ArgumentError
@@ -22,10 +22,7 @@ from quorate.errors import ArgumentError
 if TYPE_CHECKING:
     from typing_extensions import Unpack
 
-    from quorate._runs.seed_run import PropertyFunction
     from quorate._runs.user_runs import OwnRuns
-    from quorate._user.machine import MachineFactory
-    from quorate._user.node import Node
 
 
 @overload
@@ -132,11 +129,7 @@ def replay_begun(
     run: str | Path | Run,
     bug: str | None = None,
     record: int | None = None,
-    *,
-    protocol: type[Node] | None = None,
-    properties: Iterable[PropertyFunction] | None = None,
-    machine: MachineFactory | None = None,
-    **specification: Any,
+    **code: Any,
 ) -> tuple[Handle, OwnRuns | None]:
     """Opens a run file for a replay, without running it. Also returns the object that calls
     user code in it.
@@ -156,10 +149,9 @@ def replay_begun(
         if beside:
             contexts.enter_context(of_file(str(run)))
             contexts.enter_context(preserved(Path(str(run)).resolve()))
-        text, kind, judges, machine = recall(text, beside, protocol, properties, machine, **specification)
-        judges, kind = property_list(judges), None if isinstance(kind, str) else kind
-        is_custom = kind or judges or machine
-        text, settings = recall_settings(text, kind, judges, machine) if is_custom else (text, [])
+        if code.get("properties") is not None:
+            code["properties"] = property_list(code["properties"])
+        text, kind, judges, machine, settings = recalled(text, beside, code)
         with applied(settings):
             own = own_runs(kind, judges, machine)
         if own:

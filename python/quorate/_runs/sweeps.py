@@ -35,6 +35,7 @@ from quorate._runs.workers import in_threads, in_workers, workers_for
 from quorate._user.byzantine import classes_of
 from quorate._user.node import Node
 from quorate._user.program import Program
+from quorate._user.record import code_of_sweep
 from quorate._user.scripts import is_script
 from quorate._user.specification import KINDS
 from quorate.errors import ArgumentError, OptionError, WrongTypeError
@@ -135,6 +136,12 @@ class Protocols:
                     f"the axis {name!r} needs a class of your own with the attribute {attribute!r}"
                 )
 
+    def record(self, measures: list[Any]) -> dict[str, Any]:
+        """The record of the code of all rows."""
+        choices = self._axes.get("byzantine", [self._fixed["byzantine"]])
+        liars = [kind for choice in choices for kind in (choice or {}).values()]
+        return code_of_sweep(protocol=self.classes, machine=self.machines, byzantine=liars, measures=measures)
+
     def at(self, row: int, stand_in: bool = False) -> OwnRuns:
         """The code of a row. `stand_in`: any of the user's machines, if the row has a built-in one."""
         point = row // self.seeds
@@ -214,6 +221,7 @@ class SweepResult(Printed, Hinted, metaclass=HintedClass):
         self._handle = handle
         self._csv: str | None = None  # only after pickling, when there is no handle
         self.report: dict[str, Any] = handle.json(lib.qrt_sweep_report)
+        warn()  # of stale rows
         self.over: dict[str, list[str]] = {axis["name"]: axis["values"] for axis in self.report["over"]}
         self.columns: list[str] = self.report["columns"]
         self.seeds = range(self.report["first"], self.report["first"] + self.report["seeds"])
@@ -430,8 +438,8 @@ def sweep(
         executor: A ``concurrent.futures.Executor`` whose workers make the runs, possibly on other hosts. It
             does not affect the result.
         save: A file to which each row is written when its run ends. The same call resumes from this file
-            after an interruption, even if you ask for more seeds. After a change to your code, use a new
-            file.
+            after an interruption, even if you ask for more seeds. If your code has changed meanwhile,
+            the result says so.
         byzantine: The Byzantine nodes of a custom protocol, as a dict from a node's id to the class that it
             runs.
         **options: Cluster options that have the same value in all runs, such as ``nodes=5``. The option
@@ -470,8 +478,10 @@ def sweep(
     spec["measure"] = [m for m in wanted if isinstance(m, str)]
     if functions or protocols.classes or protocols.machines:
         spec["own"] = _column_names(wanted)
+    code = protocols.record(functions) if save and "own" in spec else None
     handle = new_sweep(
-        {**spec, "jobs": jobs or 0, "save": save and os.fspath(save)}, protocols.at(0, stand_in=True)
+        {**spec, "code": code, "jobs": jobs or 0, "save": save and os.fspath(save)},
+        protocols.at(0, stand_in=True),
     )
     rows = Rows(spec, protocols, functions)
     notes: list[str] = []
@@ -484,7 +494,6 @@ def sweep(
     else:
         _run(handle)
     result = SweepResult(handle)
-    warn()
     result.report["notes"] += notes
     return result
 

@@ -14,24 +14,26 @@ import subprocess
 import sys
 import tempfile
 from collections.abc import Mapping
-from contextlib import suppress
 from dataclasses import dataclass
 from pathlib import Path
 from typing import Any
 
 from quorate._bridge.extras import need_processes
+from quorate._bridge.ffi import warn
 from quorate._results.display import Result
 from quorate._runs.seed_run import SeedRun
 from quorate._system import BROWSER
 from quorate._system.interpreter import interpreter
-from quorate._user.locate import loaded, place_of
+from quorate._user.derived import as_written
+from quorate._user.locate import loaded
 from quorate._user.node import Node
-from quorate._user.project import member
-from quorate._user.saved_settings import own_values, take, to_send
+from quorate._user.parcel import Parcel, parcel_of
+from quorate._user.project import home_of, member
+from quorate._user.settings import has_name
+from quorate._user.unguarded import Loaded
 from quorate.errors import ArgumentError, ScriptError
 
 _IN_CHILD = "QUORATE_TWICE"
-_OTHER_SETTINGS = "other-settings"  # a child's answer in place of a hash
 
 
 @dataclass(frozen=True)
@@ -63,68 +65,80 @@ class Twice(Result):
 
 def importable(kind: type[Node]) -> bool:
     """Whether a fresh process can find the class: it is at the top level of a module or script."""
-    return not BROWSER and "file" in place_of(kind) and _IN_CHILD not in os.environ
+    in_file = "<" not in kind.__qualname__ and home_of(sys.modules.get(kind.__module__)) is not None
+    return not BROWSER and in_file and _IN_CHILD not in os.environ
 
 
 def twice(kind: type[Node], seed: int = 1, *, spec: Mapping[str, Any] | None = None) -> Twice:
     """Checks that a custom protocol is deterministic, by running one seed in two fresh processes.
 
     Args:
-        kind: A subclass of :class:`~quorate.Node` that is defined at the top level of a file.
+        kind: A subclass of :class:`~quorate.Node` that is defined at the top level of a file or a notebook.
         seed: The seed from which the run is generated, as in a campaign.
         spec: A dict that may set the arguments `events`, `nodes` and `plan` of :func:`~quorate.campaign`.
 
     Raises:
-        ArgumentError: The class is not defined at the top level of a file.
+        ArgumentError: The class is defined inside a function.
         ScriptError: One of the runs failed.
     """
     enough()
     need_processes("q.twice")
-    if not importable(kind):
+    if not can_repeat(kind):
         raise ArgumentError(
-            f"twice() runs {kind.__qualname__} in fresh processes: put it at the top of a file, "
-            'and what runs it below if __name__ == "__main__"'
+            f"twice() runs {kind.__qualname__} in fresh processes: put it at the top of a file or of a "
+            'notebook\'s cell, and in a file put what runs it below if __name__ == "__main__"'
         )
-    return twice_with(to_send([kind]), kind, seed, spec or {})
+    return twice_of(packed(kind), kind.__name__, seed, spec or {})
 
 
-def twice_with(settings: dict[str, str], kind: type[Node], seed: int, spec: Mapping[str, Any]) -> Twice:
-    """The processes get these settings, except those in which they differ from each other. Such a value, as
-    of ``SALT = random.random()``, is what the runs must expose."""
-    return _compare({**place_of(kind), "seed": seed, "spec": dict(spec)}, settings)
+def can_repeat(kind: type[Node]) -> bool:
+    """Whether the class is at the top level of a file or a notebook."""
+    return importable(kind) or (kind.__module__ == "__main__" and not home_of(sys.modules["__main__"]))
 
 
-def twice_by_value(kind: type[Node], seed: int, spec: Mapping[str, Any]) -> Twice:
-    """For a class that is in no file. The processes get a copy of it, and of the variables that it reads."""
-    from quorate._user.live_node import pack
+def packed(kind: type[Node]) -> Parcel:
+    """A file is loaded again, even a script: what its top level computes may differ between processes."""
+    if in_file := importable(kind):
+        kind = as_written(kind)
+    try:
+        parcel = parcel_of(kind, "nothing" if in_file and has_name(kind) else "scripts")
+    except Exception as error:
+        advice = "pip install cloudpickle" if isinstance(error, ImportError) else "put it into a module"
+        raise ScriptError(f"{kind.__name__} cannot be sent to a fresh process: {error}; {advice}") from error
+    parcel.scripts += {kind.__module__} & parcel.modules.keys()
+    return parcel
 
-    return _compare({"name": kind.__name__, "class": pack(kind).hex(), "seed": seed, "spec": dict(spec)}, {})
 
-
-def _compare(request: dict[str, Any], settings: dict[str, str]) -> Twice:
+def twice_of(parcel: Parcel, name: str, seed: int, spec: Mapping[str, Any]) -> Twice:
+    """The processes get the parcel's settings, except those in which they differ from each other. Such a
+    value, as of ``SALT = random.random()``, is what the runs must expose."""
+    request = {"parcel": parcel, "name": name, "seed": seed, "spec": dict(spec)}
     with tempfile.TemporaryDirectory(prefix="quorate-") as folder:
         paths = [Path(folder, name) for name in ("first", "second")]
-        hashes = [_run_child({**request, "expected": settings}, path, i) for i, path in enumerate(paths, 1)]
-        if _OTHER_SETTINGS in hashes:
-            first, second = (json.loads(path.with_suffix(".json").read_bytes()) for path in paths)
-            request["settings"] = {name: settings[name] for name in first if first[name] == second.get(name)}
-            hashes = [_run_child(request, path, i) for i, path in enumerate(paths, 1)]
-        if hashes[0] == hashes[1]:
-            return Twice(True, (hashes[0], hashes[1]))
-        event, lines = _first_difference(*paths)
-        return Twice(False, (hashes[0], hashes[1]), event, lines)
+        first, second = (_run_child(request, path, i) for i, path in enumerate(paths, 1))
+        if first["own"] or second["own"]:
+            request["adopted"] = [path for path, _ in first["own"].items() & second["own"].items()]
+            first, second = (_run_child(request, path, i) for i, path in enumerate(paths, 1))
+        for function in first["replaced"]:
+            warn(f"{function} was replaced at run time, and determinism was tested with the original")
+        hashes = first["hash"], second["hash"]
+        return (
+            Twice(True, hashes)
+            if hashes[0] == hashes[1]
+            else Twice(False, hashes, *_first_difference(*paths))
+        )
 
 
-def _run_child(given: Mapping[str, Any], out: Path, number: int) -> str:
-    request = json.dumps({**given, "out": str(out)})
+def _run_child(given: Mapping[str, Any], out: Path, number: int) -> Any:
+    request = pickle.dumps({**given, "out": str(out)})
     environment = {**os.environ, _IN_CHILD: "1", "PYTHONHASHSEED": str(number), "PYTHONIOENCODING": "utf-8"}
-    command = interpreter("quorate._runs.twice")  # without the request: a plan may be too long for it
     done = subprocess.run(
-        command, env=environment, input=request, capture_output=True, encoding="utf-8", errors="replace"
+        interpreter("quorate._runs.twice"), env=environment, input=request, capture_output=True
     )
     if done.returncode:
-        raise ScriptError(f"a fresh process could not run {given['name']}: {done.stderr.strip()[-2000:]}")
-    return done.stdout.split()[-1]
+        why = done.stderr.decode(errors="replace").strip()[-2000:]
+        raise ScriptError(f"a fresh process could not run {given['name']}: {why}")
+    return json.loads(out.with_suffix(".json").read_bytes())
 
 
 def _first_difference(first: Path, second: Path) -> tuple[int, tuple[str, str]]:
@@ -135,47 +149,35 @@ def _first_difference(first: Path, second: Path) -> tuple[int, tuple[str, str]]:
     return 0, ("", "")
 
 
-class Loaded(BaseException):
-    """Stops the import of a script that grades its class at its top level. The child process needs only the
-    class.
-    """
-
-
 def enough() -> None:
     """Raises Loaded in a child process of `twice`. Otherwise does nothing."""
     if _IN_CHILD in os.environ:
         raise Loaded
 
 
-def _load(request: Mapping[str, Any]) -> Any:
-    # If this module runs as __main__, its own class differs.
-    from quorate._runs.twice import Loaded as Raised
-
-    if "class" in request:
-        return pickle.loads(bytes.fromhex(request["class"]))
-    where = request.get("file") or request["module"], request["module"]
-    with suppress(Raised):
-        loaded(*where)
-    return member(loaded(*where), request["name"])
-
-
-def main() -> None:
-    """The child process: makes one run, writes its events to a file, and prints its hash. If its settings
-    are not the expected ones, it only writes those."""
-    request = json.loads(sys.argv[1] if sys.argv[1:] else sys.stdin.read())
-    kind = _load(request)
-    if "expected" in request:
-        own = own_values(request["expected"], [kind])
-        Path(request["out"]).with_suffix(".json").write_bytes(json.dumps(own).encode())
-        if own:
-            print("", _OTHER_SETTINGS)
-            return
-    elif "settings" in request:
-        take(request["settings"], [kind])
+def _run(kind: type[Node], request: Mapping[str, Any]) -> str:
     run = SeedRun(kind, request["spec"], request["seed"])
     with Path(request["out"]).open("w", encoding="utf-8", newline="\n") as out:
         out.writelines(line + "\n" for line in run.trace.lines())
-    print(run.hash)
+    return run.hash
+
+
+def main() -> None:
+    """The child process: makes one run, unless it must first report that its settings differ."""
+    if sys.argv[1:]:  # ``python -m quorate.twice REQUEST``, as released in 0.3.0
+        request = json.loads(sys.argv[1])
+        module = loaded(request.get("file") or request["module"], request["module"])
+        print(_run(member(module, request["name"]), request))
+        return
+    request = pickle.load(sys.stdin.buffer)
+    kind = request["parcel"].open(request.get("adopted", ()))
+    own = {} if "adopted" in request else request["parcel"].own_values()
+    answer = {
+        "own": own,
+        "replaced": request["parcel"].replaced(),
+        "hash": "" if own else _run(kind, request),
+    }
+    Path(request["out"]).with_suffix(".json").write_bytes(json.dumps(answer).encode())
 
 
 if __name__ == "__main__":

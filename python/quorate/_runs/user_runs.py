@@ -3,21 +3,22 @@
 from __future__ import annotations
 
 from collections.abc import Generator, Iterable, Iterator, Mapping, Sequence
-from contextlib import AbstractContextManager, closing, nullcontext, redirect_stdout
+from contextlib import AbstractContextManager, closing, nullcontext, redirect_stdout, suppress
 from functools import partial
 from io import StringIO
 from typing import Any
 
 from quorate._bridge.ffi import Handle, c_text, encode, ffi, lib, warn
 from quorate._runs.seed_run import PropertyFunction, SeedRun, judge_one, names_of, property_answer, violation
-from quorate._runs.twice import importable, twice_by_value, twice_with
+from quorate._runs.twice import can_repeat, importable, packed, twice_of
 from quorate._system import BROWSER
-from quorate._user.locate import code_of, place_of
 from quorate._user.machine import MachineFactory, Machines
 from quorate._user.node import Node
+from quorate._user.parcel import Parcel
 from quorate._user.reachable import reachable
+from quorate._user.record import code_of
 from quorate._user.returns import meaning_of_none
-from quorate._user.saved_settings import Change, applied, to_send
+from quorate._user.saved_settings import Change, applied
 from quorate._user.scripts import Scripts
 from quorate._user.shared_state import Sharing, state_form
 from quorate.errors import ArgumentError, QuorateError
@@ -27,6 +28,8 @@ class OwnRuns:
     """Makes the runs of one campaign, replay or shrinking that call user code, and judges each by
     `properties`.
     """
+
+    sends = True  # whether a grade sends the class to fresh processes
 
     def __init__(
         self,
@@ -45,6 +48,7 @@ class OwnRuns:
         self._silent: set[str] = set()  # the properties without a source that returned None in this run
         self.scripts = Scripts(kind) if kind is not None else None
         self.callbacks = self.scripts if machine is None else Machines(machine)
+        self._parcel: Parcel | None = None
         self._settings: Sequence[Change] = ()
 
     def restore(self, settings: Sequence[Change]) -> None:
@@ -75,7 +79,9 @@ class OwnRuns:
         self.scripts.quiet, self.scripts.watch = True, None
         self._spec = {name: value for name, value in spec.items() if name != "grade"}
         self._sharing = Sharing(self.kind)
-        self._first_settings = to_send([self.kind])  # handlers may fill a shared container
+        if self.sends and not BROWSER and can_repeat(self.kind):
+            with suppress(QuorateError):  # `differs` reports it
+                self._parcel = packed(self.kind)  # now, because handlers may fill a shared container
 
     def called(self) -> AbstractContextManager[None]:
         """The context for a call of C that may call the user's code."""
@@ -132,20 +138,18 @@ class OwnRuns:
             yield "no-sharing", self.shared(run)
 
     def differs(self, run: SeedRun) -> str | None:
-        """How the run's seed differs in fresh processes, or "". None: they cannot load the class."""
-        if BROWSER and self.kind:
+        """How the run's seed differs in fresh processes, or "". With None, the core repeats it here."""
+        kind = self.kind
+        if BROWSER and kind:
             warn("a browser has no processes, so determinism was not tested with another order of sets")
-        elif self.kind and self.kind.__module__ == "__main__" and "file" not in place_of(self.kind):
-            return self._copy_differs(self.kind, run.seed)
-        if self.kind is None or not importable(self.kind):
+        if BROWSER or kind is None or not can_repeat(kind):
             return None
-        return twice_with(self._first_settings, self.kind, run.seed, self._spec).text
-
-    def _copy_differs(self, kind: type[Node], seed: int) -> str | None:
-        """The same for a class of a notebook. With None, the core also repeats the seed in this process."""
         try:
-            return twice_by_value(kind, seed, self._spec).text or None
+            text = twice_of(self._parcel or packed(kind), kind.__name__, run.seed, self._spec).text
+            return text if importable(kind) else text or None
         except (QuorateError, OSError) as error:  # cloudpickle is missing, or cannot copy the class
+            if importable(kind):
+                raise
             warn(
                 f"{kind.__name__} could not run in a fresh process, so determinism was not tested with "
                 f"another order of sets: define the class at the top level of a file. The cause: {error}"

@@ -2,7 +2,7 @@
 
 It has their names and sources, and neither paths nor libraries. A module keeps the source that its file had
 when it was first hashed. That is at its import, if it defines a protocol or a machine. So the hash is
-that of the code that runs, also after the file was edited.
+that of the code that runs, also after the file was edited, moved or deleted.
 """
 
 from __future__ import annotations
@@ -19,6 +19,7 @@ from quorate._user.contents import is_installed
 from quorate._user.imports import files_of, imports_in, module_name
 
 _KEPT = "__quorate_source__"  # in a module: its __spec__, which a reload replaces, and its source
+received: dict[Path, bytes] = {}  # while a parcel is opened, its sources take the place of their files
 
 
 def hash_of_bytes(data: bytes) -> str:
@@ -38,6 +39,12 @@ def code_hash(root: Path, file: Path, module: ModuleType | None = None) -> str:
     return hash_of_sources({"" if one == file else module_name(one, root): text for one, text in needed})
 
 
+def sources_of(root: Path, file: Path, module: ModuleType) -> dict[str, tuple[Path, bytes]]:
+    """The files of that hash with their sources, by the names of their modules."""
+    found = {module_name(one, root): (one, source) for one, source in _needed(root, file, module)}
+    return {name: one for name, one in found.items() if name not in sys.modules or _imported(root, one[0])}
+
+
 def imported_for(root: Path, file: Path) -> list[ModuleType]:
     """The modules of this process that would be used if the file were imported now."""
     return [module for one, _ in _needed(root, file, None) if (module := _imported(root, one))]
@@ -51,7 +58,7 @@ def kept_source(module: ModuleType) -> bytes | None:
 
 def read_source(file: Path) -> bytes:
     try:
-        return file.read_bytes()
+        return received[file] if file in received else file.read_bytes()
     except OSError:
         return b""  # loading it will say why
 
@@ -72,7 +79,8 @@ def _imported(root: Path, file: Path) -> ModuleType | None:
     return module if is_from(module, file) else None
 
 
-def _source(file: Path, module: ModuleType | None) -> bytes:
+def keep_source(file: Path, module: ModuleType | None) -> bytes:
+    """The recorded source of a module; the first call records it. Without a module, that of the file."""
     if module is None:
         return read_source(file)
     if (source := kept_source(module)) is None:
@@ -85,10 +93,14 @@ def _needed(root: Path, main: Path, module: ModuleType | None) -> Iterator[tuple
     top = root / main.relative_to(root).parts[0]
     within = top if is_installed(str(top)) else root
     files = [main]
+
+    def exists(file: Path) -> bool:
+        return file in received or os.path.isfile(file) or bool(module and _imported(root, file))
+
     for file in files:
-        source = _source(file, module if file == main or module is None else _imported(root, file))
+        source = keep_source(file, module if file == main or module is None else _imported(root, file))
         yield file, source
         for name in (module_name(file, root), *imported_names(source)):
             if name.partition(".")[0] != "quorate":
-                found = files_of(name, root, file)
+                found = files_of(name, root, file, exists=exists)
                 files += [one for one in found if one not in files and one.is_relative_to(within)]

@@ -5,7 +5,7 @@ from __future__ import annotations
 import ast
 import os
 import warnings
-from collections.abc import Iterator
+from collections.abc import Callable, Iterator
 from pathlib import Path
 
 
@@ -38,14 +38,20 @@ def _last_name(node: ast.expr) -> str:
     return str(getattr(node, "id", getattr(node, "attr", "")))
 
 
-def files_of(module: str, root: Path, importer: Path, package_file: str = "__init__.py") -> list[Path]:
+def files_of(
+    module: str,
+    root: Path,
+    importer: Path,
+    package_file: str = "__init__.py",
+    exists: Callable[[Path], bool] = os.path.isfile,
+) -> list[Path]:
     """The files below the root that an import in the file `importer` runs: its packages, and the module."""
     parts = module.lstrip(".").split(".")
     level = len(module) - len(module.lstrip("."))
     start = list(importer.parents)[:level][-1] if level else root
     files = [start.joinpath(*parts[: i + 1], package_file) for i in range(len(parts))]
     files.append(start.joinpath(*parts[:-1], parts[-1] + Path(package_file).suffix))
-    return [one for one in files if os.path.isfile(one) and one.is_relative_to(root)]
+    return [one for one in files if one.is_relative_to(root) and exists(one)]
 
 
 def module_name(file: Path, root: Path) -> str:

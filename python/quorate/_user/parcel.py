@@ -1,101 +1,102 @@
-"""Work for the worker of an executor, which may hold an older version of the user's code.
+"""The one way in which a user's code reaches a process that is not forked.
 
-Code of modules travels by name, with its hash. A worker with another hash loads the files again, or refuses.
-Code of a script or a notebook travels by value. Without cloudpickle it travels by name too.
-What travels by name takes its settings along: see settings.py.
+A module travels as its recorded source, which the other process imports, with its settings (settings.py). So
+that process runs the code that this one has loaded, whatever the files hold by then. Code that cannot be
+imported is copied with its variables instead: that of a script, a notebook or a function's body.
 """
 
 from __future__ import annotations
 
-import io
+import importlib
 import linecache
+import os
 import pickle
 import sys
 import threading
-from collections.abc import Callable
+from collections.abc import Collection
 from contextlib import suppress
 from dataclasses import dataclass
-from pathlib import Path
 from types import ModuleType
-from typing import Any
+from typing import Any, Literal
 
-from quorate._user.code_hash import hash_of_bytes, imported_for, kept_source, read_source
+from quorate._user.code_hash import hash_of_bytes, sources_of
 from quorate._user.contents import contents, is_installed
-from quorate._user.live_node import pack_by_value
 from quorate._user.node import Node
-from quorate._user.project import Home, enter, forget, home_of, load, member
-from quorate._user.settings import Variable, adopt, functions_of, has_name, module_of, replaced, settings_of
+from quorate._user.pickling import is_importable, pickled
+from quorate._user.project import Home, home_of, load, member, was_loaded
+from quorate._user.received import Sources, importing, outdated
+from quorate._user.saved_settings import literal, path_of
+from quorate._user.settings import adopt, functions_of, module_of, replaced, settings_of, value_of
 from quorate._user.shared_code import Shared
-from quorate._user.state import HOLDERS
-from quorate._user.unguarded import unguarded
+from quorate._user.syntax import hash_of_functions, is_unrecorded
+from quorate._user.unguarded import Loaded
 from quorate.errors import ScriptError
 
+_TEACHING = ("quorate.textbook.", "quorate.museum.")  # users change the settings of these too
+_STANDARD = os.path.dirname(os.__file__) + os.sep
 _loading = threading.Lock()  # a worker of Dask has several threads
 _confirmed: set[str] = set()  # hashes of a notebook's code; a run may change its variables afterwards
 
 
 @dataclass
 class Parcel:
-    """A call, and the code that it needs."""
+    """An object, and the code that it needs."""
 
-    call: bytes
+    contents: bytes
     settings: bytes  # pickled too, because the member of an enum needs its module
-    modules: dict[str, tuple[Home, str]]  # by name, each with its hash
+    functions: dict[Any, str]
+    sources: Sources
+    modules: dict[str, Home]  # those that the code reaches
+    scripts: list[str]  # those of them that may run as a whole (unguarded.py)
     cells: dict[str, Any]  # the entries of linecache that are in no file
     from_main: list[str]  # what travels by name from a script or a notebook
     main_hash: str
 
-    def __call__(self) -> Any:
+    def open(self, adopted: Collection[str] | None = None) -> Any:
+        """Returns the object. This process takes the settings with the `adopted` paths; by default all."""
         with _loading:
             linecache.cache.update(self.cells)
-            if self.from_main:
-                self._check_main()  # it would keep the old modules
-            else:
-                self._renew()
-            self._check_modules()
-            settings, functions = pickle.loads(self.settings)
-            adopt(settings)
-            call = pickle.loads(self.call)
-            self._check_modules()  # on another machine, pickle has found them
-            for name in replaced(functions):
-                raise ScriptError(
-                    f"{name} was replaced while Python was running, so a worker has another function there. "
-                    "Make the change in a subclass or in the file, or in the pool's initializer"
+            if self.from_main and "__main__" not in self.scripts:
+                self._check_main()
+            with importing(self.sources, [home.root for home in self.modules.values()]):
+                for name in self.scripts:
+                    with suppress(Loaded):
+                        load(self.modules[name])
+                    sys.modules[name] = load(self.modules[name])
+                settings = pickle.loads(self.settings)
+                adopt(
+                    {key: one for key, one in settings.items() if adopted is None or path_of(key) in adopted}
                 )
-        try:
-            return call()
-        finally:
-            self._differing()  # hashes what handlers have imported
+                what = pickle.loads(self.contents)
+                for name in self.modules:  # a handler may import one only later
+                    importlib.import_module(name)
+        return what
 
-    def _differing(self) -> list[str]:
-        held = {name: home_of(sys.modules.get(name)) for name in self.modules}
-        return [n for n, home in held.items() if home and home.hash(sys.modules[n]) != self.modules[n][1]]
+    def own_values(self) -> dict[str, str]:
+        """After `open`: this process's value of each setting that differs from the sender's, by its path."""
+        pairs = [
+            (key, literal(value_of(key)), literal(one)) for key, one in pickle.loads(self.settings).items()
+        ]
+        return {path_of(key): own for key, own, sent in pairs if own != sent}
 
-    def _renew(self) -> None:
-        """Loads the modules whose files are the right ones. A module that was never hashed may be old."""
-        homes = {name: home_of(sys.modules.get(name)) or home for name, (home, _) in self.modules.items()}
-        right = [home for n, home in homes.items() if (home.module, home.hash()) == (n, self.modules[n][1])]
-        held = [one for home in right for one in imported_for(home.root, home.file)]
-        if any(kept_source(one) != read_source(Path(str(one.__file__))) for one in held):
-            hashed = [
-                one for one in list(sys.modules.values()) if type(one) is ModuleType and kept_source(one)
-            ]
-            forget(held + hashed)  # the code of earlier work may use the old modules too
-        missing = [home for home in right if home.module not in sys.modules]
-        for home in missing:
-            enter(home.root)  # they may import each other
-        for home in missing:
-            load(home, as_is=True)
+    def replaced(self) -> list[str]:
+        """After `open`: the variables in which the sender had another function."""
+        return [*replaced(self.functions)]
 
-    def _check_modules(self) -> None:
-        for name in self._differing():
+    def __call__(self) -> Any:
+        """Calls the object, in the worker of an executor."""
+        call = self.open()
+        for name in self.replaced():
             raise ScriptError(
-                f"a worker has another version of {name}, or of a module that it imports. If you have edited "
-                "these files, reload them here; otherwise copy them to the workers, and restart the workers"
+                f"{name} was replaced while Python was running, so a worker has another function there. "
+                "Make the change in a subclass or in the file, or in the pool's initializer"
             )
+        return call()
 
     def _check_main(self) -> None:
-        if self.main_hash not in _confirmed and self.main_hash != _notebook_hash(self.from_main):
+        """The worker's ``__main__`` stays as it is, and so do the modules that it has imported."""
+        same = self.main_hash in _confirmed or self.main_hash == _main_hash(self.from_main)
+        if not same or outdated(self.sources):
             raise ScriptError(
                 f"a worker has another version of {' or '.join(self.from_main)}, which could not be sent by "
                 "value: start new workers, or pip install cloudpickle"
@@ -103,76 +104,73 @@ class Parcel:
         _confirmed.add(self.main_hash)
 
 
-def parcel_of(call: Callable[[], Any], by_name: bool = False) -> Parcel:
-    """Pickles a call, and notes the classes, functions and modules that are in it."""
-    code: list[Any] = []
+def parcel_of(what: object, copy: Literal["nothing", "scripts", "all"] = "scripts") -> Parcel:
+    """`copy` says which of the user's modules are copied. To copy anything it needs cloudpickle."""
+    try:
+        code, copied = pickled(what, ())[1], set[str]()
+    except (pickle.PicklingError, AttributeError, TypeError):  # something in it has no name
+        if copy == "nothing":
+            raise
+        code, copied = pickled(what, {"__main__"})[1], {"__main__"}
+    protocols = {one.__module__ for one in code if isinstance(one, type) and issubclass(one, Node)}
+    protocols -= {Node.__module__}
+    code = [one for one in code if module_of(one) in protocols or _is_users(module_of(one))]
+    shared = Shared(code)
+    names = {module_of(one) for one in (*code, *(holder for holder, _ in shared.holders.values()))}
+    names = {name for name in names if name in protocols or _is_users(name)}
+    homes = {name: home for name in sorted(names) if (home := home_of(sys.modules.get(name)))}
+    sources = {
+        n: sources_of(h.root, h.file, sys.modules[n])
+        for n, h in homes.items()
+        if not n.startswith("quorate.")
+    }
+    if copy == "all" or any(map(is_unrecorded, shared.functions())):
+        copied |= {*filter(_is_users, [*sys.modules])}
+    elif copy == "scripts":
+        chosen: set[str] = getattr(sys.modules.get("cloudpickle"), "list_registry_pickle_by_value", set)()
+        copied |= chosen | {name for name in names if not is_importable(sys.modules.get(name))}
 
-    def noting(pickler: type) -> Any:
-        def persistent_id(_: object, one: object) -> None:
-            if isinstance(one, HOLDERS):
-                code.extend(one.__mro__ if isinstance(one, type) else [one])
+    def is_imported(module: str) -> bool:
+        return not f"{module}.".startswith(tuple(f"{name}." for name in copied))
 
-        return type("Noting", (pickler,), {"persistent_id": persistent_id})
-
-    data, settings, from_main = b"", b"", []
-    with suppress(Exception):  # cloudpickle is missing, or the code uses a file or a lock
-        import cloudpickle
-
-        for script in [one for one in unguarded if sys.modules.get(one.__name__) is one]:
-            cloudpickle.register_pickle_by_value(script)
-        data = pack_by_value(noting(cloudpickle.CloudPickler), call)
-        by_value = tuple(f"{name}." for name in cloudpickle.list_registry_pickle_by_value())
-        found = ({}, {}) if by_name else _settings_of(code, ("__main__.", *by_value))
-        settings = pack_by_value(cloudpickle.CloudPickler, found)
-        code[:] = [one for one in code if has_name(one) and not f"{module_of(one)}.".startswith(by_value)]
-    if not settings or (by_name and home_of(sys.modules["__main__"])):
-        code.clear()
-        noting(pickle.Pickler)(file := io.BytesIO()).dump(call)
-        data, settings = file.getvalue(), pickle.dumps(({}, {}) if by_name else _settings_of(code, ()))
-        from_main = sorted({one.__qualname__ for one in code if module_of(one) == "__main__"})
-        code += _reached(from_main)
-    cells = {name: one for name, one in dict(linecache.cache).items() if one[1:2] == (None,)}
-    return Parcel(data, settings, _modules_of(code), cells, from_main, _notebook_hash(from_main))
-
-
-def _settings_of(code: list[Any], copied: tuple[str, ...]) -> tuple[dict[Variable, Any], ...]:
-    """The settings, and the functions. Modules that are `copied` take their variables along."""
-    own = {"__main__", *_modules_of(code)}
-    shared = Shared(one for one in code if module_of(one) in own)
-    return tuple(
-        {key: value for key, value in found.items() if not f"{key[0]}.".startswith(copied)}
-        for found in (settings_of(shared, objects=True), functions_of(shared))
+    from_main = [] if copied else sorted({one.__qualname__ for one in code if module_of(one) == "__main__"})
+    settings = {key: one for key, one in settings_of(shared, objects=True).items() if is_imported(key[0])}
+    imported = [*filter(is_imported, sources)]
+    return Parcel(
+        pickled(what, copied)[0],
+        pickled(settings, copied)[0],
+        {key: one for key, one in functions_of(shared).items() if is_imported(key[0])},
+        {name: source for one in imported for name, source in sources[one].items()},
+        {name: homes[name] for name in imported},
+        [name for name in imported if was_loaded(sys.modules[name])],
+        {name: one for name, one in dict(linecache.cache).items() if one[1:2] == (None,)},
+        from_main,
+        _main_hash(from_main),
     )
 
 
-def _modules_of(code: list[Any]) -> dict[str, tuple[Home, str]]:
-    """An installed module is a library, unless it has a protocol."""
-    protocols = {one.__module__ for one in code if isinstance(one, type) and issubclass(one, Node)}
-    found = {}
-    for name in sorted({*map(module_of, code)}):
-        top, module = name.partition(".")[0], sys.modules.get(name)
-        home = None if top in ("quorate", "__main__", *sys.stdlib_module_names) else home_of(module)
-        if (
-            home
-            and home.file.suffix == ".py"
-            and (name in protocols or not is_installed(str(home.root / top)))
-        ):
-            found[name] = home, home.hash(module)
-    return found
+def _is_users(name: str) -> bool:
+    top, module = name.partition(".")[0], sys.modules.get(name)
+    if top in ("quorate", "__main__"):
+        return top == "__main__" or name.startswith(_TEACHING)
+    file = vars(module).get("__file__") if type(module) is ModuleType and module.__name__ == name else None
+    if not isinstance(file, str) or not file.lower().endswith(".py") or file.startswith(_STANDARD):
+        return False
+    return "-packages" not in file and not is_installed(
+        getattr(sys.modules.get(top), "__file__", None) or file
+    )
 
 
-def _reached(names: list[str]) -> dict[Any, dict[Any, Any]]:
-    """The code that these members of ``__main__`` reach, with its variables."""
-    return dict(Shared([member(sys.modules["__main__"], name) for name in names]).holders.values())
-
-
-def _notebook_hash(names: list[str]) -> str:
-    """It depends on addresses. They stay the same in a forked worker, and no other worker has the cells."""
-    if not names or home_of(sys.modules["__main__"]):
+def _main_hash(names: list[str]) -> str:
+    """For a notebook it depends on addresses. Only a forked worker has them, and the cells."""
+    if not names:
         return ""
+    shared = Shared([member(sys.modules["__main__"], name) for name in names])
+    if home_of(sys.modules["__main__"]):
+        return hash_of_functions(shared.functions())
     marks = [
         (hash(getattr(one, "__code__", 0)), [contents(value)[0] for value in variables.values()])
-        for one, variables in _reached(names).items()
+        for one, variables in shared.holders.values()
         if module_of(one) == "__main__"
     ]
     return hash_of_bytes(ascii(marks).encode())

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import functools
 import importlib
 import importlib.util
 import os
@@ -14,7 +15,16 @@ from types import ModuleType
 from typing import Any, NamedTuple
 
 from quorate._bridge.ffi import checked_path
-from quorate._user.code_hash import code_hash, imported_for, imported_names, is_from, kept_source, read_source
+from quorate._user.code_hash import (
+    code_hash,
+    imported_for,
+    imported_names,
+    is_from,
+    keep_source,
+    kept_source,
+    read_source,
+    received,
+)
 from quorate._user.contents import is_installed
 from quorate._user.imports import files_of, module_name
 from quorate._user.unguarded import aside, error_in
@@ -46,9 +56,18 @@ def home_of_file(path: str | Path, module: str = "") -> Home:
 def home_of(module: object) -> Home | None:
     """None for a module without a file of source, such as a notebook."""
     file = getattr(module, "__file__", None)
-    if not isinstance(file, str) or not os.path.isfile(file):
+    if not isinstance(file, str) or not isinstance(module, ModuleType):
         return None
-    return home_of_file(file, getattr(getattr(module, "__spec__", None), "name", ""))
+    name, source = getattr(getattr(module, "__spec__", None), "name", ""), kept_source(module)
+    if source is not None:
+        return _recorded_home(os.path.abspath(file), name, source)
+    return home_of_file(file, name) if os.path.isfile(file) else None
+
+
+@functools.cache
+def _recorded_home(file: str, module: str, source: bytes) -> Home:
+    """The root of a script depends on the files around it, which may change after it was loaded."""
+    return home_of_file(file, module)
 
 
 def home_of_name(module: str, roots: Iterable[str | Path]) -> Home | None:
@@ -91,15 +110,17 @@ def _root_of(file: Path) -> Path:
 
 
 def note_import(name: str) -> None:
-    """Takes the hash of a module that is being imported."""
+    """Records the home and the sources of a module that is being imported."""
     module = sys.modules.get(name)
-    if (
-        module
-        and not name.startswith("quorate.")
-        and kept_source(module) is None
-        and (home := home_of(module))
-    ):
+    is_new = module and not name.startswith("quorate.") and kept_source(module) is None
+    if is_new and (home := home_of(module)):
         home.hash(module)
+        home_of(module)
+
+
+def held_at(file: Path, name: str) -> ModuleType | None:
+    """The module of this process that came from that file; preferably the one of that name."""
+    return next((one for one in (sys.modules.get(name), *sys.modules.values()) if is_from(one, file)), None)
 
 
 def member(module: ModuleType | None, qualified_name: str) -> Any:
@@ -114,11 +135,10 @@ def load(home: Home, *, as_is: bool = False) -> ModuleType:
     """The module at that home. If this process has it, it is loaded again only if its code has changed, and
     never if the user has imported it. See `execute`.
     """
-    modules = (sys.modules.get(home.module), *sys.modules.values())
-    if held := next((one for one in modules if is_from(one, home.file)), None):
+    if held := held_at(home.file, home.module):
         if not was_loaded(held) or home.hash(held) == home.hash():
             return held
-        homes = [home_of(one) for one in modules if was_loaded(one)]  # they may use the same modules
+        homes = [home_of(one) for one in [*sys.modules.values()] if was_loaded(one)]  # they may share modules
         forget(one for h in homes if h and h.root == home.root for one in imported_for(h.root, h.file))
     enter(home.root)
     return execute(home, as_is=as_is)
@@ -134,7 +154,8 @@ def execute(home: Home, *, as_is: bool) -> ModuleType:
     may be a script (unguarded.py). Raises ArgumentError with the line that has failed.
     """
     path = str(home.file)
-    checked_path(path)
+    if home.file not in received:
+        checked_path(path)
     if home.file.suffix.lower() != ".py":
         raise ArgumentError(f"{path} is not a Python file")
     try:
@@ -162,7 +183,7 @@ def _import(home: Home, as_is: bool) -> ModuleType:
     assert spec is not None
     module = sys.modules[name] = importlib.util.module_from_spec(spec)
     with nullcontext() if as_is else aside(module):
-        exec(compile(home.file.read_bytes(), path, "exec", dont_inherit=True), vars(module))
+        exec(compile(keep_source(home.file, module), path, "exec", dont_inherit=True), vars(module))
     if package:
         setattr(package, name.rpartition(".")[2], module)
     return module
@@ -171,7 +192,7 @@ def _import(home: Home, as_is: bool) -> ModuleType:
 def _has_package(home: Home) -> bool:
     """Whether Python finds the module's package. Another one may have taken its name, such as `code`."""
     top = home.module.partition(".")[0]
-    spec = importlib.util.find_spec(top) if top and (home.root / top).is_dir() else None
+    spec = importlib.util.find_spec(top) if top and (received or (home.root / top).is_dir()) else None
     folders = (spec and spec.submodule_search_locations) or ()
     return os.path.realpath(home.root / top) in map(os.path.realpath, folders)
 

@@ -13,8 +13,9 @@ from typing import Any
 
 from quorate._user.contents import contents, is_bookkeeping
 from quorate._user.project import member
-from quorate._user.shared_code import Shared
+from quorate._user.shared_code import Shared, path_of
 from quorate._user.state import attributes
+from quorate._user.syntax import hash_of_functions
 
 Variable = tuple[str, str, str]  # a module; a class or function in it, or ""; and a name
 
@@ -37,14 +38,14 @@ def has_name(one: Any) -> bool:
 def _is_plain(value: Any, objects: bool, depth: int = 0) -> bool:
     if type(value) in (tuple, list, dict, set, frozenset):
         items = [*value, *value.values()] if type(value) is dict else value
-    elif objects and _is_record(value):
+    elif objects and is_record(value):
         items = [*attributes(value).values(), *(value if isinstance(value, tuple) else ())]
     else:
         return value is None or (isinstance(value, ATOMS) and has_name(type(value)))
     return depth < _DEPTH_MAX and all(_is_plain(one, objects, depth + 1) for one in items)
 
 
-def _is_record(value: Any) -> bool:
+def is_record(value: Any) -> bool:
     kind = type(value)
     named_tuple = issubclass(kind, tuple) and hasattr(kind, "_fields")
     dataclass = hasattr(kind, "__dataclass_fields__")
@@ -57,8 +58,24 @@ def settings_of(shared: Shared, objects: bool = False) -> dict[Variable, Any]:
     return {variable: value for variable, value in _constants(shared).items() if _is_plain(value, objects)}
 
 
+def local_settings_of(shared: Shared) -> dict[str, Any]:
+    """The variables of local classes and of closures that are numbers or strings, and default arguments. A
+    container there often collects results."""
+    local = [
+        *shared.functions(),
+        *(one for one, _ in shared.holders.values() if isinstance(one, type) and not has_name(one)),
+    ]
+    return {
+        f"{holder.__qualname__}:{path_of(holder, key)}": value
+        for holder in local
+        for key, value in shared.holders[id(holder)][1].items()
+        if key[0] != "global" and not {("cell", key[1]), ("outside self", key[1])} & shared.assigned
+        if isinstance(value, (*ATOMS, tuple)) and _is_plain(value, False)
+    }
+
+
 def functions_of(shared: Shared) -> dict[Variable, str]:
-    """Likewise the variables that hold a function of the user's, each with where that is defined."""
+    """Likewise the variables that hold a function of the user's, each with its name and its hash."""
     return {
         variable: _definition(value)
         for variable, value in _constants(shared).items()
@@ -74,8 +91,17 @@ def replaced(functions: dict[Variable, str]) -> Iterator[str]:
             yield f"{owner or module}.{name}"
 
 
+def value_of(variable: Variable) -> Any:
+    """Its value in this process, or Ellipsis."""
+    module, owner, name = variable
+    holder = member(sys.modules.get(module), owner) if owner else sys.modules.get(module)
+    return (holder.__globals__ if isinstance(holder, FunctionType) else getattr(holder, "__dict__", {})).get(
+        name, ...
+    )
+
+
 def _definition(value: Any) -> str:
-    return f"{value.__qualname__}:{value.__code__.co_firstlineno}" if isinstance(value, FunctionType) else ""
+    return f"{value.__qualname__}:{hash_of_functions([value])}" if isinstance(value, FunctionType) else ""
 
 
 def _constants(shared: Shared) -> dict[Variable, Any]:

@@ -141,6 +141,10 @@ class Shared:
         a handler makes."""
         return id(value) in self._names
 
+    def functions(self) -> list[FunctionType]:
+        """The user's functions that the code reaches."""
+        return [self.holders[number][0] for number in self._uses]
+
     def may_assign(self, key: Key) -> bool:
         """Whether the code may assign to such a variable, or delete it."""
         where, name = key

@@ -20,6 +20,10 @@ unguarded: set[ModuleType] = set()
 _replayed: ContextVar[Path | None] = ContextVar("replayed", default=None)  # the run file that needs a script
 
 
+class Loaded(BaseException):
+    """Stops a script that grades its class at its top level. A process of `twice` needs only the class."""
+
+
 def error_in(path: str, error: BaseException, brief: bool = False) -> str:
     """An error, with its last line in that file. `brief` keeps only the first line of its message."""
     own = [f for f in traceback.extract_tb(error.__traceback__) if f.filename == path]

@@ -14,9 +14,10 @@ import pytest
 import quorate as q
 from hand_ins import write
 from quorate._user.code_hash import hash_of_bytes
-from quorate._user.locate import class_of, loaded, place_of
+from quorate._user.locate import class_of, loaded
 from quorate._user.parcel import parcel_of
 from quorate._user.project import home_of_file
+from quorate._user.record import place_of
 from quorate.cli import main
 
 RULES = "EAGER = True\n"
@@ -251,9 +252,9 @@ show(chooser.Chooser)
 
 
 @pytest.mark.slow
-def test_a_worker_loads_edited_modules_anew_or_refuses(tmp_path):
+def test_a_worker_runs_the_version_that_its_caller_has_loaded(tmp_path):
     write(tmp_path, FLAT | {"second.py": FLAT["chooser.py"], "rules.py": "EAGER = False"})
-    assert python("-c", POOL + EDITS, "spawn").stdout.split() == ["False"] * 2 + ["True"] * 3 + ["refused"]
+    assert python("-c", POOL + EDITS, "spawn").stdout.split() == ["False"] * 2 + ["True"] * 3 + ["False"]
 
 
 @pytest.mark.slow
