@@ -1,7 +1,8 @@
 --- A graph of quorate.state as bytes, and back.
 ---
 --- `pack` gives bytes, from which another interpreter of the same version makes the value again. What a module holds is
---- sent by name, and the other interpreter requires the module. Globals that are not Lua's own are sent if they can be.
+--- sent by name, and the other interpreter requires the module, from its recorded source if the file has changed.
+--- Globals that are not Lua's own are sent if they can be.
 --- Userdata, coroutines and C functions without a name cannot be sent. No packaged Lua library does this (Python has
 --- cloudpickle), and `string.dump` alone loses upvalues.
 ---
@@ -10,6 +11,7 @@
 --- key, item, ... }, { "function", code, 1, upvalue, ... } or { "upvalue", { }, 1, item }. A table's `like`, if
 --- it has one, ends its row.
 local core = require "quorate.core"
+local project = require "quorate.project"
 local state = require "quorate.state"
 
 local carry = {}
@@ -87,10 +89,10 @@ local function requirable(name)
 end
 
 --- The names of modules, and of the functions and tables that they hold: { module } or { module, field }.
-local function named()
+local function named(edited)
    local names = {}
    for module, value in pairs(package.loaded) do
-      if type(value) == "table" and type(module) == "string" and requirable(module) then
+      if type(value) == "table" and type(module) == "string" and (edited[module] or requirable(module)) then
          names[value] = { module }
          for field, held in pairs(value) do
             local object = type(held) == "table" or type(held) == "function"
@@ -105,7 +107,8 @@ end
 
 --- The value as bytes. Raises an error that names the place of a part that cannot be sent.
 function carry.pack(value, place)
-   local names, globals = named(), {}
+   local edited = project.edited()
+   local names, globals = named(edited), {}
    local how = { name_of = function(object) return names[object] end }
    local hidden = state.walk(value, place, how).hidden
    if hidden then
@@ -116,11 +119,15 @@ function carry.pack(value, place)
          globals[name] = held
       end
    end
-   return core.plain_encode(carry.rows(state.walk({ value = value, globals = globals }, place, how)))
+   return core.plain_encode { carry.rows(state.walk({ value = value, globals = globals }, place, how)), edited }
 end
 
 function carry.unpack(bytes)
-   local sent = state.build(carry.graph(core.plain_decode(bytes), function(name)
+   local rows, edited = table.unpack(core.plain_decode(bytes))
+   for name, one in pairs(edited) do
+      package.preload[name] = assert(load(one[1]:gsub("^\239\187\191", ""):gsub("^#", "--"), "@" .. one[2]))
+   end
+   local sent = state.build(carry.graph(rows, function(name)
       local module = require(name[1])
       return name[2] and module[name[2]] or module
    end, true))

@@ -5,19 +5,19 @@ local node = require "quorate.node"
 local project = require "quorate.project"
 local settings = require "quorate.settings"
 local specification = require "quorate.specification"
+local syntax = require "quorate.syntax"
 local system = require "quorate.system"
 
 local owncode = {}
 
 local UNSOUND <const> = "the run file's \"code\" does not say where its protocol and properties are found"
-local CODE_MAX <const> = 8000 -- bytes; a little less than the core's RUN_CODE_MAX
 
 local experiments = 0 -- the campaigns and searches of your own code so far
-local met = setmetatable({}, { __mode = "v" }) -- what this Lua state's campaigns were given, by place
-local hashes = setmetatable({}, { __mode = "k" }) -- of their code when it was first used; files may be edited later
+local met = {} -- what this Lua state's campaigns were given last, by place; a replay may be its only use
+local recorded = setmetatable({}, { __mode = "k" }) -- the file, module and hash of each, from its first use
 
 local things = setmetatable({}, { __mode = "k" }) -- the object at each place that was made or found
-local found_as = setmetatable({}, { __mode = "k" }) -- of a place whose file was loaded: "same" or "changed"
+local loads = 0 -- of files, for replays
 
 local named_at = setmetatable({}, { __mode = "k" }) -- the file and the name by which a command line gave an object
 
@@ -55,16 +55,15 @@ end
 
 local function place_of(name, thing)
    local named = named_at[thing] or {}
-   local path = named.file or file_of(name, thing)
-   name = named.name or name
-   met[(path or "") .. ":" .. name] = thing
-   local place = { name = name }
-   if path and read(path) then
-      place.file, place.module = path, project.module_of(path)
-      hashes[thing] = hashes[thing] or project.hash(path, place.module)
-      place.sources = hashes[thing]
+   if not recorded[thing] then
+      local path = named.file or file_of(name, thing)
+      local module = path and project.module_of(path)
+      local sources = path and project.hash(path, module, true)
+      recorded[thing] = sources and { file = path, module = module, sources = sources } or {}
    end
-   things[place] = thing
+   local place = arguments.copy(recorded[thing])
+   place.name = named.name or name
+   met[(place.file or "") .. ":" .. place.name], things[place] = thing, thing
    return place
 end
 
@@ -108,18 +107,18 @@ local function places_of_claims(given)
    return places[1] and places
 end
 
---- The objects at a run's places, by the names with which their settings begin; and the set of their `found_as`.
+--- The objects at a run's places, by the names with which their settings begin.
 local function roots_of(code)
-   local places, roots, how = { protocol = code.protocol, machine = code.machine }, {}, {}
+   local places, roots = { protocol = code.protocol, machine = code.machine }, {}
    for _, entry in ipairs { "properties", "specification", "byzantine" } do
       for i, place in ipairs(type(code[entry]) == "table" and code[entry] or {}) do
          places[("%s[%d]"):format(entry, i)] = place
       end
    end
    for name, place in pairs(places) do
-      roots[name], how[found_as[place] or "met"] = things[place], true
+      roots[name] = things[place]
    end
-   return roots, how
+   return roots
 end
 
 --- The entry about your own code in a run file. specified: the protocol as node.specified returns it.
@@ -142,12 +141,25 @@ function owncode.code(class, names, functions, byzantine, machine, specified)
       byzantine = liars[1] and liars, specification = places_of_claims(given), affirms = given.affirms,
       machine = machine and place_of(type(machine) == "table" and machine.name or "machine", machine),
    }
-   code.settings = settings.to_save(roots_of(code), CODE_MAX - #core.json_encode(code))
+   code.settings = settings.to_save(roots_of(code))
    experiments = experiments + 1
    return code
 end
 
---- The object at a place, and whether its code is unchanged.
+--- The record for a sweep, of these entries. Its script often has its code too, and is edited to ask for more seeds.
+function owncode.code_of_sweep(entries)
+   local code = { language = "lua", settings = settings.to_save(entries) }
+   for entry, thing in pairs(entries) do
+      local texts = {}
+      for i, f in ipairs(select(2, settings.to_save { [entry] = thing })) do
+         texts[i] = syntax.text_of(f)
+      end
+      code[entry] = { functions = project.hash_of_text(table.concat(texts, "\n")) }
+   end
+   return code
+end
+
+--- The object at a place, which gets the hashes of that object's code.
 local function find(place, beside)
    arguments.need(type(place) == "table" and type(place.name) == "string" and type(place.file or "") == "string",
       UNSOUND)
@@ -156,15 +168,16 @@ local function find(place, beside)
    things[place] = thing
    if not path then
       return thing or arguments.misuse("the run needs %s, which was in no file: pass it as protocol or properties",
-         place.name), true
+         place.name)
    end
    if not read(path) and beside then
       path = beside .. "/" .. path:match "[^/\\]*$" -- another system may have saved the run
    end
    local text = read(path)
-   local same = text and (project.hash(path, place.module) == place.sources or project.hash_of_text(text) == place.hash)
-   if thing and (same or not text) then
-      return thing, true
+   place.sources = text and project.hash(path, place.module) or thing and recorded[thing].sources
+   place.hash = text and project.hash_of_text(text) or place.hash
+   if thing and recorded[thing].sources == place.sources then
+      return thing
    end
    arguments.need(text, "the run needs %s in %s, and that file is gone: put it back, or beside the run's file",
       place.name, place.file)
@@ -176,16 +189,8 @@ local function find(place, beside)
    thing = type(found) == "table" and (rawget(found, place.name) or (found.name or "script") == place.name and found)
       or place.name == "machine" and (type(found) == "function" or type(found) == "table" and found.apply) and found
    arguments.need(thing, "%s returns neither %s nor a table that has it under that name", path, place.name)
-   things[place], found_as[place] = thing, same and "same" or "changed"
-   return thing, same
-end
-
-local function find_and_warn(what, place, beside)
-   local thing, same = find(place, beside)
-   if not same then
-      core.warn(("the %s has changed since this run was saved: the replay may differ"):format(what))
-   end
-   return thing, same
+   things[place], loads = thing, loads + 1
+   return thing
 end
 
 --- The protocol with the claims that were arguments of the saved run, or with those that are given now.
@@ -205,43 +210,14 @@ local function with_claims(class, code, given, beside)
    return node.specified(class, named)
 end
 
---- A saved violation of a function that an argument replaces is not missing in the replay.
-local function drop_replaced(run, code, given)
-   local replaced = {}
-   for _, place in ipairs(given.properties and code.properties or {}) do
-      replaced[tostring(place.name)] = true
-   end
-   for _, place in ipairs(code.specification or {}) do
-      replaced[tostring(place.name):gsub("_", "-")] = given[place.kind] ~= nil
-   end
-   for i = type(run.violated) == "table" and #run.violated or 0, 1, -1 do
-      if replaced[run.violated[i]] then
-         table.remove(run.violated, i)
-      end
-   end
-end
-
---- From a run's data: its protocol if it is your own, the properties that judge it, by name, whether the code is
---- unchanged, and its state machine if that is your own. What `given` has is taken from there.
-function owncode.recall(run, given, beside)
-   local code = run.code or {}
-   arguments.need(type(code) == "table" and type(code.properties or {}) == "table", UNSOUND)
-   arguments.need((code.language or "lua") == "lua",
-      "the run needs code in %s: replay it from that language, or by `quorate replay`", code.language)
-   local class, same, properties = given.protocol, not (given.protocol or given.machine), given.properties
-   local machine = given.machine
-   if not machine and code.machine then
-      machine, same = find_and_warn("state machine", code.machine, beside)
-   end
-   if not class and code.protocol then
-      class, same = find_and_warn("protocol", code.protocol, beside)
-   end
+local function find_all(code, given, beside)
+   local machine = given.machine or code.machine and find(code.machine, beside)
+   local class, properties = given.protocol or code.protocol and find(code.protocol, beside), given.properties
    if class and code.byzantine and not class.byzantine then
       local liars = {}
       arguments.need(type(code.byzantine) == "table", UNSOUND)
       for _, place in ipairs(code.byzantine) do
-         local liar, unchanged = find(place, beside)
-         same = same and unchanged
+         local liar = find(place, beside)
          for id in tostring(place.nodes):gmatch "%d+" do
             liars[tonumber(id)] = liar
          end
@@ -249,23 +225,32 @@ function owncode.recall(run, given, beside)
       class = node.mixed(class, liars)
    end
    class = with_claims(class, code, given, beside)
-   -- These may change how long a run is.
-   same = same and not (given.invariants or given.steps or given.eventually or given.leads_to or given.settle)
-   run.settle = given.settle and core.to_ns(given.settle, "settle") .. "ns" or run.settle
-   drop_replaced(run, code, given)
-   if not properties and code.properties and #code.properties > 0 then
-      properties = {}
-      for _, place in ipairs(code.properties) do
-         properties[place.name] = find(place, beside)
-      end
+   for _, place in ipairs(not properties and code.properties or {}) do
+      local found = find(place, beside)
+      properties = properties or {}
+      properties[place.name] = found
    end
-   return class, properties, same, machine
+   return class, properties, machine
 end
 
---- After `recall`: the settings that differ from the run's, and whether files were loaded: { same, changed }.
-function owncode.settings(run)
-   local roots, loaded = roots_of(run.code or {})
-   return settings.differing((run.code or {}).settings, roots), loaded
+--- Finds the code of a run, unless it is `given`, and returns the core's decision (qrt_run_recall). That also gets the
+--- `class`, `properties` and `machine`, the `variables` of the settings, and whether a file was `loaded`.
+function owncode.recall(text, code, given, beside)
+   arguments.need(type(code) == "table" and type(code.properties or {}) == "table", UNSOUND)
+   arguments.need((code.language or "lua") == "lua",
+      "the run needs code in %s: replay it from that language, or by `quorate replay`", code.language)
+   local before = loads
+   local variables
+   local class, properties, machine = find_all(code, given, beside)
+   local found = { code = code, given = { settle = given.settle and core.to_ns(given.settle, "settle") .. "ns" } }
+   for _, name in ipairs { specification.arguments("protocol", "properties", "machine") } do
+      found.given[name] = given[name] and true or nil
+   end
+   code.settings, found.restorable, variables = settings.present(code.settings, roots_of(code))
+   local decision = assert(core.run_recall(text, core.json_encode(found, true)))
+   decision.class, decision.properties, decision.machine = class, properties, machine
+   decision.variables, decision.loaded = variables, loads > before
+   return decision
 end
 
 return owncode

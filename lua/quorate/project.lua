@@ -8,7 +8,7 @@ local project = {}
 local FORMS <const> = { ".lua", "/init.lua" }
 
 local read = arguments.read_file
-local known = {} -- the source of each module, by name, from when it was loaded or first hashed
+local known = {} -- each loaded module of yours, by name: its value, file and source when Quorate first saw it
 local returned = setmetatable({}, { __mode = "v" }) -- by the files that project.loadfile has loaded, by path
 
 --- The folder from which `require(module)` finds that file, or nil.
@@ -36,14 +36,41 @@ function project.module_of(path)
    return found
 end
 
---- The source of a file, under the name "", and of the modules below the root that it needs.
-local function sources_of(path, root)
-   local sources, names = { [""] = read(path) or "" }, { "" }
+--- Records the modules that were loaded since the last call.
+function project.record()
+   for name, value in pairs(package.loaded) do
+      if type(name) == "string" and not (known[name] and rawequal(known[name].value, value)) then
+         local file = name:match "^[^.]*" ~= "quorate" and package.searchpath(name, package.path)
+         known[name] = { value = value, file = file, source = file and read(file) }
+      end
+   end
+end
+
+local function loaded_source(name)
+   return package.loaded[name] and known[name] and known[name].source
+end
+
+--- The loaded modules whose files have changed or are gone, by name: { source, file }.
+function project.edited()
+   local edited = {}
+   project.record()
+   for name, one in pairs(known) do
+      edited[name] = loaded_source(name) and one.source ~= read(one.file) and { one.source, one.file } or nil
+   end
+   return edited
+end
+
+--- A file's source, under the name "", and those of the modules below the root that it needs.
+local function sources_of(source, root, as_loaded)
+   local sources, names = { [""] = source }, { "" }
    for _, name in ipairs(names) do
       for needed in sources[name]:gmatch "%f[%w_]require%s*%(?%s*[\"']([%w_.%-/]+)" do
          if not sources[needed] and needed:match "^[^.]*" ~= "quorate" then
             local stem = root .. "/" .. needed:gsub("%.", "/")
             sources[needed] = read(stem .. FORMS[1]) or read(stem .. FORMS[2])
+            if as_loaded and loaded_source(needed) and (sources[needed] or not read(known[needed].file)) then
+               sources[needed] = loaded_source(needed)
+            end
             names[#names + 1] = sources[needed] and needed or nil
          end
       end
@@ -56,26 +83,27 @@ function project.hash_of_text(text)
    return string.format("%016x", core.hash(text))
 end
 
---- The hash of a file and its modules as they are on disk: of names and sources, without paths.
-function project.hash(path, module)
-   local sources, parts = sources_of(path, root_of(path, module)), {}
+--- The hash of a file and its modules, on disk or as loaded: of names and sources, without paths. nil: it is gone.
+function project.hash(path, module, as_loaded)
+   project.record()
+   local source = as_loaded and loaded_source(module) or read(path)
+   local sources, parts = sources_of(source or "", root_of(path, module), as_loaded), {}
    for i, name in ipairs(arguments.names(sources)) do
-      known[name] = known[name] or sources[name]
       parts[i] = string.pack("<s4s4", name, (sources[name]:gsub("\r\n", "\n")))
    end
-   return project.hash_of_text(table.concat(parts))
+   return source and project.hash_of_text(table.concat(parts))
 end
 
 --- Like loadfile. The file finds the modules below its root. If one of them has changed, all are loaded again.
 function project.loadfile(path, module)
    local root, changed = root_of(path, module), false
-   local sources = sources_of(path, root)
+   local sources = sources_of(read(path) or "", root)
    sources[""] = nil
    for name, source in pairs(sources) do
-      changed, known[name] = changed or (known[name] or source) ~= source, source
+      changed = changed or (loaded_source(name) or source) ~= source
    end
    for name in pairs(changed and sources or {}) do
-      package.loaded[name] = nil
+      package.loaded[name], known[name] = nil, nil
    end
    local patterns = root .. "/?" .. FORMS[1] .. ";" .. root .. "/?" .. FORMS[2] .. ";"
    if next(sources) and package.path:sub(1, #patterns) ~= patterns then
@@ -85,6 +113,7 @@ function project.loadfile(path, module)
    return chunk and function(...)
       local value = chunk(...)
       returned[path] = value
+      project.record()
       return value
    end, why
 end

@@ -5,6 +5,7 @@ local owncode = require "quorate.owncode"
 local ownruns = require "quorate.ownruns"
 local plot = require "quorate.plot"
 local results = require "quorate.results"
+local settings = require "quorate.settings"
 local specification = require "quorate.specification"
 local system = require "quorate.system"
 
@@ -42,21 +43,13 @@ local function replay_capture(folder, bug, record)
    return setmetatable(report, captured)
 end
 
-local function has_raised(run)
-   for _, property in ipairs(run and run.violated or {}) do
-      if property == "no-exception" then
-         return true
-      end
-   end
-end
-
 --- Closes by a function.
 local function finally(close)
    return setmetatable({}, { __close = close })
 end
 
 --- As owncode.recall. A script that it loads may remove or replace the run's file, which is then written back.
-local function recall(data, own, beside, path)
+local function recall(text, code, own, beside, path)
    local content = beside and arguments.read_file(path)
    local _ <close> = finally(function()
       if content and arguments.read_file(path) ~= content then
@@ -65,11 +58,18 @@ local function recall(data, own, beside, path)
          assert(saved, path .. " was removed by your script, and cannot be written again")
       end
    end)
-   return owncode.recall(data, own, beside)
+   return owncode.recall(text, code, own, beside)
+end
+
+local function warn_all(warnings)
+   for _, warning in ipairs(warnings or {}) do
+      core.warn(warning)
+   end
 end
 
 --- The replay of a run file, its text or its data, at its end; and the runs of your own code in it, if any.
---- scope.changes gets the settings that the caller undoes. scope.differs(cluster) may accept another hash.
+--- scope.undo, if it is set, gives the variables their own values back.
+--- scope.differs(cluster) may accept another hash.
 local function repeated(given, what, own, scope)
    arguments.is(given, "string table", what .. " takes a run file's path, its text or its data, not a")
    local text, beside = type(given) == "table" and core.json_encode(given, true) or given, nil
@@ -84,52 +84,32 @@ local function repeated(given, what, own, scope)
    for _, kind in ipairs(specification.KINDS) do
       called = called or own[kind]
    end
-   local data, class, properties, machine = called and core.json_decode(text), nil, nil, nil
-   local loaded = {}
-   if type(data) == "table" then -- else the core says what is wrong with it
-      local same
-      class, properties, same, machine = recall(data, own, beside, given)
-      scope.changes, loaded = owncode.settings(data)
-      if loaded.changed then
-         scope.changes:warn("present", "the code has")
-         data.other_settings = scope.changes[1] and true
-      elseif loaded.same then
-         scope.changes:restore()
+   local data = called and core.json_decode(text) -- the core says what is wrong with a malformed text
+   local code = type(data) == "table" and recall(text, data.code or {}, own, beside, given) or { run = text }
+   local runs, made
+   local function replayed(restores)
+      if restores then
+         warn_all(code.if_restored)
+         scope.undo = settings.restore(code.variables, code.restore)
       end
-      if scope.changes.hidden[1] then
-         scope.changes.hidden:warn("present", "settings have")
-         data.other_settings = true
+      runs = ownruns.new(code.class, code.properties, nil, code.machine)
+      local replayer = code.machine and core.cluster_replay_machine or core.cluster_replay_script
+      local message, name
+      made, message, name = replayer(runs.driver, code.run)
+      if not made then
+         return arguments.of_file(beside and given or "", nil, message, name)
       end
-      if not same or data.other_settings or own.properties or own.sometimes or own.must_reach then
-         data.hash = same and data.hash or "0"
-         text = core.json_encode(data, true)
-      end
+      return runs:finish(made)
    end
-   local runs = ownruns.new(class, properties, nil, machine)
-   local replayer = machine and core.cluster_replay_machine or core.cluster_replay_script
-   local made, message, name = replayer(runs.driver, text)
-   if not made then
-      return arguments.of_file(beside and given or "", nil, message, name)
-   end
-   local done, why, kind = runs:finish(made)
+   warn_all(code.warnings)
+   local done, why, kind = replayed(code.loaded)
    -- The caller's own variables may count or record what runs do. So they are only touched if that is needed.
-   local untouched = scope.changes and scope.changes[1] and not (loaded.changed or loaded.same)
-   if untouched and (kind == "failed" or done and #made:_seed_report().violated < #(data.violated or {})) then
-      scope.changes:restore()
-      runs = ownruns.new(class, properties, nil, machine)
-      made = assert(replayer(runs.driver, text))
-      done, why, kind = runs:finish(made)
+   local untouched = code.restore and code.restore[1] and not code.loaded
+   local expected = untouched and core.json_decode(code.run).violated or {}
+   if untouched and (kind == "failed" or done and #made:_seed_report().violated < #expected) then
+      done, why, kind = replayed(true)
    end
-   if kind == "failed" and has_raised(data) then
-      data.hash = "0"
-      local unhashed = ownruns.new(class, properties, nil, machine)
-      local again = unhashed:finish(assert(replayer(unhashed.driver, core.json_encode(data, true))))
-      if again and has_raised(again:_seed_report()) then
-         core.warn "the replay has another hash. That is expected if it loads your files in another way than the run \z
-            did, because the hash includes the paths in Lua's errors"
-         return again, called and unhashed
-      end
-   end
+   core.warn()
    if kind == "failed" and scope.differs and scope.differs(made) then
       done, why, kind = runs:finish(made)
    end
@@ -137,8 +117,8 @@ local function repeated(given, what, own, scope)
 end
 
 local function undo_settings(scope)
-   if scope.changes then
-      scope.changes:undo()
+   if scope.undo then
+      scope.undo()
    end
 end
 

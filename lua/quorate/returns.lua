@@ -1,68 +1,82 @@
---- Reads from the source of a user's function what it means if it returns nothing (docs/reference/specification.md).
-local arguments = require "quorate.arguments"
+--- Reads from the syntax of a user's goal what it means if it returns nothing (docs/reference/specification.md).
+local syntax = require "quorate.syntax"
 
 local returns = {}
 
-local OPENS <const> = { ["function"] = true, ["if"] = true, ["do"] = true, ["repeat"] = true }
+local ENDS <const> = { ["end"] = true, ["else"] = true, ["elseif"] = true, ["until"] = true, [";"] = true }
+local NESTING <const> = { ["("] = 1, ["["] = 1, ["{"] = 1, [")"] = -1, ["]"] = -1, ["}"] = -1 }
+local KINDS <const> = { -- of an expression that has this token outside of brackets
+   ["true"] = "truth", ["not"] = "truth", ["=="] = "truth", ["~="] = "truth", ["<"] = "truth", ["<="] = "truth",
+   [">"] = "truth", [">="] = "truth",
+}
 
---- The lines of a function, without comments and with empty texts; "" if it is in no file.
-local function source_of(f)
-   local info = debug.getinfo(f, "S")
-   local lines = arguments.source_lines(info.source)
-   local text = lines[info.linedefined] and lines[info.lastlinedefined]
-      and table.concat(lines, "\n", info.linedefined, info.lastlinedefined) or ""
-   return (text:gsub("\\.", ""):gsub("([\"'])[^\n]-%1", '""'))
+local function is_string(token)
+   return token:find "^[\"']" or token:find "^%[[=[]"
 end
 
---- The code of the function that begins at `from`, without its parameters and its inner functions.
-local function body_at(text, from)
-   local body, depth, inner = {}, 1, nil
-   for word, rest in text:gmatch("([%w_]+)([^%w_]*)", text:find(")", from, true)) do
-      depth = depth + (OPENS[word] and 1 or (word == "end" or word == "until") and -1 or 0)
-      inner = inner or word == "function" and depth
-      if depth == 0 then
+--- What the `return` at that token gives: "truth", a "reason" for a failure, an "unknown" value, or "nothing".
+local function result_at(tokens, at)
+   local kind, depth, operand = nil, 0, at + 1
+   for i = at + 1, #tokens do
+      if ENDS[tokens[i]] then
          break
       end
-      body[#body + 1] = not inner and word .. rest or nil
-      inner = inner and depth >= inner and inner
+      depth = depth + (NESTING[tokens[i]] or 0)
+      if depth == 0 and tokens[i] == "and" and is_string(tokens[tokens[i + 1] == "(" and i + 2 or i + 1]) then
+         return "reason"
+      end
+      kind = kind or depth == 0 and KINDS[tokens[i]]
    end
-   return table.concat(body)
+   local first = tokens[tokens[operand] == "(" and operand + 1 or operand]
+   local is_reason = first == "false" or is_string(first) or first == "string" and tokens[operand + 2] == "format"
+   return kind or (ENDS[first] or first == "nil") and "nothing" or is_reason and "reason" or "unknown"
 end
 
---- Whether it can return true: as such, or from a condition.
-local function affirms(body)
-   for at in body:gmatch "%f[%w_]return%f[^%w_]%s*()" do
-      local result = body:match("[^\n]*", at):gsub("%f[%w_]end%f[^%w_].*", ""):gsub("%f[%w_]else.*", "")
-      local is_condition = result:find "^not%f[^%w_]" or result:gsub("%b()", ""):find "[=<>]"
-      if result:find "^true%f[^%w_]" or is_condition and not result:find ' and [("]' then
+--- Whether it calls `error` or an assertion, such as `assert` or LuaUnit's `assertEquals`; from that token on.
+local function raises(tokens, from)
+   for i = from or 1, #tokens - 1 do
+      local is_called = tokens[i + 1] == "(" or tokens[i + 1] == "{" or is_string(tokens[i + 1])
+      if tokens[i] == "assert" or is_called and (tokens[i] == "error" or tokens[i]:find "^assert") then
          return true
       end
    end
    return false
 end
 
---- True if the function asserts nothing, and can return true or is empty. If several functions begin in its line,
---- that must apply to all of them.
-local function nothing_is_false(f)
-   local text, found = source_of(f), false
-   for from in text:match "[^\n]*":gmatch "()%f[%w_]function%f[^%w_]" do
-      local body = body_at(text, from)
-      if body:find "%f[%w_]assert" or body:find '%f[%w_]error%s*[("{]' or body ~= "" and not affirms(body) then
-         return false
+--- The same for a function, with the local functions that it uses.
+local function may_raise(f, seen)
+   seen[f] = true
+   for i = 1, debug.getinfo(f, "u").nups do
+      local _, used = debug.getupvalue(f, i)
+      if type(used) == "function" and not seen[used] and may_raise(used, seen) then
+         return true
       end
-      found = true
    end
-   return found
+   return raises(syntax.candidates(f)[1] or {})
 end
 
-local known = {} -- by the function's bytecode, so that a later edit of its file changes nothing
-
-function returns.nothing_is_false(f)
-   local dumped, code = pcall(string.dump, f)
-   if dumped and known[code] == nil then
-      known[code] = nothing_is_false(f)
+local function meaning_of(f, tokens)
+   local gives, parameters_end = {}, nil -- gives: the last `return` of each kind
+   for at, token in ipairs(tokens.own) do
+      gives[token == "return" and result_at(tokens.own, at)] = at
+      parameters_end = parameters_end or token == ")" and at
    end
-   return dumped and known[code]
+   if gives.truth and not raises(tokens.own) or parameters_end == #tokens - 1 then
+      return "none-value"
+   end
+   local last_value = math.max(gives.truth or 0, gives.unknown or 0)
+   local holds = raises(tokens.own, last_value + 1) or last_value == 0 and (gives.reason or may_raise(f, {}))
+   return holds and "none-holds" or "nothing"
+end
+
+--- A name of core.returned. It is "nothing" if the syntax leaves the meaning open.
+function returns.meaning_of_nothing(f)
+   local meaning
+   for _, tokens in ipairs(syntax.candidates(f)) do
+      local one = meaning_of(f, tokens)
+      meaning = (meaning or one) == one and one or "nothing"
+   end
+   return meaning or "nothing"
 end
 
 return returns

@@ -7,11 +7,11 @@ local system = require "quorate.system"
 
 local settings = {}
 
-local MORE <const> = "..." -- a name that stands for the settings for which the file has no room
+local MORE <const> = "..." -- a name that stands for the settings that the file lacks
 local HOLDER <const> = "{}" -- is saved for a table at its first path
 local HIDDEN <const> = "hidden" -- is saved for a password, which a replay leaves as it is
 local VARIABLES_MAX <const> = 2000 -- that are looked at
-local NAMED_MAX <const> = 5 -- settings in a warning
+local VALUE_MAX <const> = 8000 -- bytes; of a larger value only "#" and its hash are saved
 
 --- A literal in ASCII, or nil if the value is no setting.
 local function written(value)
@@ -27,6 +27,10 @@ local function read(text)
    return value
 end
 
+local function is_yours(f)
+   return debug.getinfo(f, "S").what ~= "C" and not system.is_library(debug.getinfo(f, "S").source)
+end
+
 --- The keys of a table or the upvalues of a function, by the steps that lead to them.
 local function steps_of(holder)
    local steps = {}
@@ -37,7 +41,7 @@ local function steps_of(holder)
             steps[is_name and "." .. key or "[" .. written(key) .. "]"] = key
          end
       end
-   elseif debug.getinfo(holder, "S").what ~= "C" and not system.is_library(debug.getinfo(holder, "S").source) then
+   elseif is_yours(holder) then
       for i = 1, debug.getinfo(holder, "u").nups do
          steps["&" .. debug.getupvalue(holder, i)] = i
       end
@@ -96,20 +100,16 @@ local function variables_of(roots)
    return found
 end
 
---- The settings of the named roots, in at most `room` bytes of JSON.
-function settings.to_save(roots, room)
-   local variables = variables_of(roots)
+--- The settings of the named roots; and the functions of yours that they reach.
+function settings.to_save(roots)
+   local variables, functions = variables_of(roots), {}
    local saved = { [MORE] = #variables == VARIABLES_MAX and "" or nil }
    for _, variable in ipairs(variables) do
-      local text = variable.is_table and HOLDER or text_of(variable)
-      local size = text and #core.json_encode { [variable.path] = text } or 0
-      if size <= room then
-         saved[variable.path], room = text, room - size
-      else
-         saved[MORE] = ""
-      end
+      local value, text = get(variable.holder, variable.key), variable.is_table and HOLDER or text_of(variable)
+      saved[variable.path] = text and #text > VALUE_MAX and ("#%016x"):format(core.hash(text)) or text
+      functions[#functions + 1] = type(value) == "function" and is_yours(value) and value or nil
    end
-   return saved
+   return saved, functions
 end
 
 --- The variable for a field that its table no longer has, or nil.
@@ -128,60 +128,39 @@ local function was_nil(saved, variable)
    return not saved[MORE] and saved[variable.above] == HOLDER
 end
 
-local Changes = {}
-Changes.__index = Changes
-
---- The settings that differ from the saved ones. saved may be nil, as in files up to 0.6.0.
---- Those that were hidden cannot be restored, and are apart in the field `hidden`.
-function settings.differing(saved, roots)
+--- By their paths: the present text of each setting whose saved value is known, whether it can be restored, and its
+--- variable. saved may be nil, as in files up to 0.6.0.
+function settings.present(saved, roots)
    arguments.need(type(saved or {}) == "table", "the run file's \"settings\" must be an object of strings")
-   local variables, changes = saved and variables_of(roots) or {}, setmetatable({}, Changes)
-   changes.hidden = setmetatable({}, Changes)
+   local variables, texts, restorable = saved and variables_of(roots) or {}, {}, {}
    for _, path in ipairs(arguments.names(saved or {})) do
       variables[#variables + 1] = not variables[path] and missing(variables, tostring(path)) or nil
    end
    for _, variable in ipairs(variables) do
-      local now, text = get(variable.holder, variable.key), saved[variable.path]
-      local known = text ~= HOLDER and text ~= HIDDEN and (text or was_nil(saved, variable))
-      if known and state.SCALAR[type(now)] and written(now) ~= text then
-         variable.now, variable.was, changes[#changes + 1] = now, read(text), variable
-      elseif text == HIDDEN and text_of(variable) ~= HIDDEN then
-         variable.now, variable.was, changes.hidden[#changes.hidden + 1] = now, HIDDEN, variable
+      local path, text = variable.path, saved[variable.path]
+      local known = text ~= HOLDER and (text or was_nil(saved, variable))
+      if known and state.SCALAR[type(get(variable.holder, variable.key))] then
+         texts[path], variables[path], variable.saved = text_of(variable) or "", variable, text
+         restorable[path] = text ~= HIDDEN and not tostring(text):find "^#"
       end
    end
-   return changes
+   return texts, restorable, variables
 end
 
---- which: the values that the replay uses, "saved" or "present". what: the subject of "changed".
-function Changes:warn(which, what)
-   local named = {}
-   for i = 1, math.min(#self, NAMED_MAX) do
-      named[i] = ("%s was %.60s and is %.60s"):format(self[i].path:match "[^&]*$", core.format("%s", self[i].was),
-         text_of(self[i]) == HIDDEN and HIDDEN or core.format("%s", self[i].now))
+--- Gives the variables at these paths their saved values. Returns a function that undoes that.
+function settings.restore(variables, paths)
+   local was, now = {}, {}
+   for i, path in ipairs(paths) do
+      was[i], now[i] = read(variables[path].saved), get(variables[path].holder, variables[path].key)
    end
-   named[#named + 1] = #self > NAMED_MAX and ("and %d more"):format(#self - NAMED_MAX) or nil
-   if named[1] then
-      core.warn(("%s changed since this run was saved, and the replay uses the %s values: %s"):format(what, which,
-         table.concat(named, "; ")))
+   local function assign(values)
+      for i, path in ipairs(paths) do
+         local set = type(variables[path].holder) == "table" and rawset or debug.setupvalue
+         set(variables[path].holder, variables[path].key, values[i])
+      end
    end
-end
-
-local function assign(changes, which)
-   for _, one in ipairs(changes) do
-      local set = type(one.holder) == "table" and rawset or debug.setupvalue
-      set(one.holder, one.key, one[which])
-   end
-end
-
---- Gives the variables their saved values, until `undo`.
-function Changes:restore()
-   self:warn("saved", "settings have")
-   self.restored = true
-   assign(self, "was")
-end
-
-function Changes:undo()
-   assign(self.restored and self or {}, "now")
+   assign(was)
+   return function() assign(now) end
 end
 
 return settings

@@ -2,6 +2,7 @@
 --- KINDS; a `leads_to` is two claims of one name (docs/guides/specification.md).
 local arguments = require "quorate.arguments"
 local core = require "quorate.core"
+local project = require "quorate.project"
 local returns = require "quorate.returns"
 
 -- In the order in which the core numbers them.
@@ -180,10 +181,10 @@ Specification.__index = Specification
 --- The claims of a protocol, for the runs or the search of one call. known: as for fields.whole.
 function specification.new(class, known)
    local self, names = setmetatable({ claims = claims_of(class), known = known }, Specification), { places = {} }
+   project.record()
    for _, claim in ipairs(self.claims) do
       names.places[claim.name] = place_of(claim.call)
-      claim.nothing_is_false = claim.kind ~= "invariants" and claim.kind ~= "steps"
-         and returns.nothing_is_false(claim.call)
+      claim.nothing = claim.kind ~= "invariants" and claim.kind ~= "steps" and returns.meaning_of_nothing(claim.call)
       names[claim.kind] = names[claim.kind] or {}
       names[claim.kind][#names[claim.kind] + 1] = not claim.second and claim.name or nil
    end
@@ -255,7 +256,7 @@ function Specification:judge(number, nodes, count)
       error(("%s() changes n%d, but may only read the nodes (%s)")
          :format(claim.name, (at - 1) % count + 1, place_of(claim.call)), 0)
    end
-   return what == RETURNED.nothing and claim.nothing_is_false and RETURNED["none-value"] or what, text
+   return what == RETURNED.nothing and RETURNED[claim.nothing] or what, text
 end
 
 return specification

@@ -5,6 +5,7 @@ local cluster = require "quorate.cluster"
 local core = require "quorate.core"
 local machine = require "quorate.machine"
 local node = require "quorate.node"
+local owncode = require "quorate.owncode"
 local plan = require "quorate.plan"
 local results = require "quorate.results"
 
@@ -167,6 +168,10 @@ function sweep.run(given, progress)
    local made, message, name
    if apart then
       spec.own = table.move(own, 1, #own, #names + 1, table.move(names, 1, #names, 1, {}))
+      spec.code = spec.save and owncode.code_of_sweep {
+         protocol = class and given.protocol or nil, machine = own_machine, byzantine = given.byzantine,
+         measures = functions,
+      }
       local new = driver and core.sweep_new_machine or core.sweep_new_script
       made, message, name = new(driver or class and node.driver(class) or nil, spec)
    else

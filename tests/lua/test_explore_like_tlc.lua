@@ -70,10 +70,12 @@ local function declaring(named)
    return setmetatable(named, { __index = Wraps })
 end
 local both = search { protocol = declaring { eventually = at(9) }, eventually = function() return true end }
+collectgarbage() -- nothing else refers to that function
 assert(both.properties.eventually == "violated" and replayed(both, "eventually-2") == "ok")
 local _, refusal = pcall(search, { protocol = declaring { leads_to = { p = { when = at(1), after = at(9) } } } })
 assert(tostring(refusal):find "p is not a pair")
-assert(search { timeouts = "any", must_reach = function(nodes) assert(nodes[1].count == 3) end }.verdict == "unknown")
+assert(search { timeouts = "any", must_reach = function(nodes) assert(nodes[1].count == 3) end }.verdict == "ok")
+assert(search { timeouts = "any", must_reach = load "assert((...)[1].count == 3)" }.verdict == "unknown")
 
 local Idles = declaring { on_propose = function(self, _, ticket) self:reply(ticket) end }
 function Idles.steps(before, after)

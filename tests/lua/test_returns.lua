@@ -42,8 +42,12 @@ local TABLE <const> = {
    iterator = { function(given) return pairs(given) end, "wrong* wrong* wrong* wrong* wrong*" },
    assertion = { function() assert(false) end, "no no no wrong no" },
    error = { function(given) return #given + {} end, "wrong wrong* wrong wrong wrong*" },
-   asserts = { function(given) assert(given) end, "says* warns* warns* no says*" },
-   forgets = { function(given) asked(given) end, "says* warns* warns* no says*" },
+   asserts = { function(given) assert(given) end, "says* ok ok no says*" },
+   forgets = { function(given) asked(given) end, "says* unknown* warns* no says*" },
+   objects = { function(given) if not given then return "return true" end end, "says ok ok no says" },
+   ["never a value"] = { function(given) if not given then return given end end, "says unknown* warns no says" },
+   ["words in a comment"] = { function(it) if not it then return true end --[[ assert ]] end, "says no no no says" },
+   ["no source"] = { load "assert(...)", "says unknown* warns no says" },
    conjunction = { function(given) return assert(given) and nil end, "says* no* no* no ok" },
    ["affirms late"] = { function(given) if asked(given) then return true end end, "wrong* ok ok no ok" },
    ["affirms early"] = { function(given) if not asked(given) then return true end end, "wrong* no ok ok says*" },
@@ -59,7 +63,7 @@ end
 local function of_report(result, text, evidence)
    local reached = (result.sometimes or {}).it -- a `sometimes` has no verdict of its own
    local holds = result.verdict == "ok" and not reached or result.verdict ~= "violated" and reached == 1
-   return cell(holds, text, result.warnings, evidence)
+   return text:find "may mean true or false" and result.verdict or cell(holds, text, result.warnings, evidence)
 end
 
 local function in_a_run(role, f)
@@ -111,6 +115,20 @@ function TestReturns.test_a_run_that_never_affirms_replays_as_a_violation()
    lu.assertEquals({ found.verdict, found.confirmed }, { "violated", true })
    local c <close> = assert(q.replay(found.violations[1].run))
    lu.assertEquals(c:check().verdicts.it, "violated")
+end
+
+--- Lua's compiler says on which lines each function begins and ends.
+function TestReturns.test_the_syntax_of_each_function_of_the_library_is_found()
+   local syntax, count = require "quorate.syntax", 0
+   for name, module in pairs(package.loaded) do
+      for key, f in pairs((name == "luaunit" or name:find "^quorate%.") and type(module) == "table" and module or {}) do
+         if type(f) == "function" and debug.getinfo(f, "S").source:find "^@" then
+            count = count + 1
+            lu.assertNotNil(syntax.candidates(f)[1], name .. "." .. key)
+         end
+      end
+   end
+   lu.assertTrue(count > 200)
 end
 
 -- A node's field that has one of the library's names works, or is refused by that name.

@@ -8,6 +8,7 @@
 #include "cluster/json/values.h"
 
 #define WAVERS "returns nothing, and true for other states; let it return true or false"
+#define UNSURE "returns nothing, which may mean true or false; let it return one of them"
 #define FORGETS "returns nothing and asserts nothing, so it judges nothing; add `return`"
 
 static enum claim_answer is_false(struct buffer *why, const char *unless_said) {
@@ -109,7 +110,11 @@ uint64_t returned_only_nothing(const struct claims_heard *h) {
 }
 
 uint64_t returned_unsure(const struct specification *s, const struct claims_heard *h) {
-    return (returned_wavering(s, h) | returned_only_nothing(h)) & s->of[CLAIM_THEN];
+    return (returned_wavering(s, h) & s->of[CLAIM_THEN]) | (returned_only_nothing(h) & claims_of_progress(s));
+}
+
+const char *returned_why_unsure(const struct claim *c) {
+    return c->kind == CLAIM_THEN ? "its second function " UNSURE : "it " UNSURE;
 }
 
 void returned_tally(const struct specification *s, const struct claims_heard *h, uint64_t tally[TALLY_SIZE]) {
@@ -153,7 +158,7 @@ void returned_report(const struct specification *s, const uint64_t tally[TALLY_S
             is_mistake(c->name, WAVERS ". Here nothing was taken for true", c->place, &text);
         else if (assumed && where && when)
             buffer_printf(&text, "the first function of %s only ever returned nothing, which counts as false", c->name);
-        else if (assumed && where)
+        else if (assumed && where && c->kind != CLAIM_EVENTUALLY)
             is_mistake(c->name, "only ever returned nothing, which counts as true; let it return true or false",
                        c->place, &text);
         else if (when && !row[TALLY_REACHED] && where)

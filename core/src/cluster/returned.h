@@ -8,8 +8,8 @@
  *     `eventually` and the second function of `leads_to`, which need not make sense in every state; and in its
  *     first function while a node is missing.
  *  4. Nothing means what the function's source says. Without a source it counts as true, until the function returns a
- *     truth value. The evidence then says so, `eventually` and `sometimes` warn, and a `leads_to` is unknown. But it
- *     never begins a wait: for the first function of `leads_to` it counts as false.
+ *     truth value. The evidence then says so, `sometimes` warns, and `eventually` and `leads_to` are unknown. But
+ *     it never begins a wait: for the first function of `leads_to` it counts as false.
  *  5. A constraint only counts by its truth, also if it is a text. */
 #pragma once
 
@@ -18,7 +18,6 @@
 #include "protocol/specification.h"
 
 #define RETURNED_NOTHING "it returns nothing, not true"
-#define RETURNED_UNSURE "its second function returns nothing, which may mean true or false; let it return one of them"
 #define RETURNED_BY_IDENTITY                                                                                        \
     "it tells a node from its copy, and `before` is a copy. An object without __eq__, or a Lua table, equals only " \
     "itself; compare the contents"
@@ -33,8 +32,9 @@ enum claim_answer returned_constraint(qrt_returned what, struct buffer *why);
 /* The claims for which nothing has counted as true, although they return truth values too. */
 uint64_t returned_wavering(const struct specification *s, const struct claims_heard *h);
 uint64_t returned_only_nothing(const struct claims_heard *h);
-/* The `leads_to` for which nothing may have ended a wait by mistake. */
+/* The goals for which nothing may have counted as true by mistake. */
 uint64_t returned_unsure(const struct specification *s, const struct claims_heard *h);
+const char *returned_why_unsure(const struct claim *c);
 
 /* A tally counts runs or searches: for each claim, those in which it was reached, and so on. */
 enum { TALLY_REACHED, TALLY_ASSUMED, TALLY_VALUED, TALLY_WAVERED, TALLY_ROWS, TALLY_SIZE = TALLY_ROWS * CLAIMS_MAX };

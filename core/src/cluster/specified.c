@@ -151,7 +151,7 @@ static void look(struct cluster *c) {
         if (!s->running)
             text_format(p->text, sizeof p->text, "no honest node runs; restart one");
         else if (returned_unsure(s->of, &s->heard) & claim_bit(i))
-            text_format(p->text, sizeof p->text, RETURNED_UNSURE);
+            text_format(p->text, sizeof p->text, "%s", returned_why_unsure(&s->of->claims[i]));
         else if (!(s->unmet & claim_bit(i)) && !waits)
             excuse(c, claim_bit(i));
         else if (is_disturbed(s))

@@ -1,6 +1,7 @@
 """A replay whose trace differs from that of its file; and the settings of Lua, which prevent that."""
 
 import json
+import re
 from pathlib import Path
 
 import pytest
@@ -85,11 +86,11 @@ def test_lua_restores_its_settings_or_names_them(capfd):
     Path("vote.lua").write_text(VOTE % (f"os.remove '{file.as_posix()}' os.remove 'runs'", "''"))
     assert run_lua(VARIANT).stdout.split() == ["violated", "true"]
     assert main(["replay", str(file)]) == 1 and file.exists()
-    assert "saved values: protocol.config.off was nil and is true" in capfd.readouterr().err
+    assert re.search("saved values: .*protocol.config.off was nil and is true", capfd.readouterr().err)
     Path("vote.lua").write_text(VOTE % ("", "''"))
     assert main(["replay", str(file)]) == 0
     printed = capfd.readouterr()
-    assert "present values: protocol.config.off" in printed.err
+    assert re.search("present values: .*protocol.config.off", printed.err)
     assert printed.out.startswith("ok, but the replay used other settings")
 
 
@@ -121,7 +122,7 @@ def test_lua_names_a_hidden_setting_that_it_cannot_restore(capfd):
     assert "9f86" not in Path("runs/Vote-1.run.json").read_text()
     main(["replay", "runs/Vote-1.run.json"])
     printed = capfd.readouterr()
-    assert "present values" in printed.err and "mode was hidden and is safe" in printed.err
+    assert "present values" in printed.err and 'mode was hidden and is "safe"' in printed.err
 
 
 def test_a_replay_of_lua_that_no_longer_raises_is_no_pass(capfd):
@@ -133,3 +134,13 @@ def test_a_replay_of_lua_that_no_longer_raises_is_no_pass(capfd):
     Path("cause").unlink()
     capfd.readouterr()
     assert main(["replay", "runs/Vote-1.run.json"]) == 4 and "That is expected" not in capfd.readouterr().err
+
+
+@pytest.mark.parametrize("revision", ["3", "4"])
+def test_paths_in_errors_excuse_only_the_hash_of_an_old_lua_run(capfd, revision):
+    Path("vote.lua").write_text(VOTE % ("", "error 'bug'"))
+    run_lua(VARIANT)
+    run = json.loads((file := Path("runs/Vote-1.run.json")).read_text())
+    file.write_text(json.dumps({**run, "hash": "1", "options": {**run["options"], "revision": revision}}))
+    assert main(["replay", str(file)]) == 1
+    assert ("That is expected" in capfd.readouterr().err) == (revision == "3")

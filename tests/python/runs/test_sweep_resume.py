@@ -1,5 +1,6 @@
 """A sweep of the user's code that resumes from a file says whether that code still gives the saved rows."""
 
+import json
 import sys
 from concurrent.futures import ThreadPoolExecutor
 from math import inf
@@ -82,3 +83,68 @@ def test_lua_notices_a_changed_measure(tmp_path, monkeypatch):
         assert(#notes(1) == 0 and #notes(1) == 0)
         assert(notes(2)[1]:find "stale rows from rows: 2 of 2")
     """)
+
+
+@pytest.mark.parametrize(
+    ("name", "value", "why"),
+    [
+        ("times", 5, "Greeter.times was 1 and is 5"),
+        ("on_start", lambda self: None, "the protocol has changed"),
+    ],
+)
+def test_rows_of_two_versions_say_so_first(sweep, monkeypatch, tmp_path, name, value, why):
+    sweep(seeds=range(1, 3))
+    monkeypatch.setattr(Greeter, name, value)
+    for again in (lambda: sweep(seeds=range(3, 5)), lambda: q.SweepResult.load(tmp_path / "rows")):
+        with pytest.warns(UserWarning, match=why):
+            assert why in str(again()).splitlines()[0]
+
+
+def test_a_local_class_has_settings_too(sweep):
+    class Local(Greeter):
+        times = 2
+
+    sweep(Local, seeds=1)
+    Local.times = 3
+    with pytest.warns(UserWarning, match="another version"):
+        sweep(Local, seeds=range(2, 3))
+
+
+def test_the_file_remembers_that_repeated_runs_differed(sweep, tmp_path):
+    data, measure = tmp_path / "data", [lambda c: len(data.read_text())]
+    data.write_text("a")
+    sweep(seeds=1, measure=measure, jobs=1)
+    data.write_text("bb")
+    with pytest.warns(UserWarning, match="stale rows"):
+        sweep(seeds=2, measure=measure, jobs=1)
+    with pytest.warns(UserWarning, match="repeated runs gave other results"):
+        q.SweepResult.load(tmp_path / "rows")
+
+
+def test_code_that_saved_no_row_does_not_count(sweep, tmp_path):
+    with pytest.raises(ZeroDivisionError):
+        sweep(seeds=1, measure=[lambda c: 1 / 0])
+    assert not sweep(seeds=1, measure=[lambda c: 1]).report["notes"]
+    assert not q.SweepResult.load(tmp_path / "rows").report["notes"]
+
+
+def test_a_sweep_of_0_7_resumes_in_its_format(sweep, tmp_path):
+    sweep(seeds=1)
+    head, row = (file := tmp_path / "rows").read_text().splitlines()
+    head = {**json.loads(head), "format": 1, "quorate": "0.7.0", "revision": 4}
+    del head["code"]
+    file.write_text(f"{json.dumps(head)}\n{row}\n")
+    assert len(sweep(seeds=2)) == 2 and file.read_text().count("\n") == 3
+
+
+def test_lua_minds_the_functions_of_its_script_and_not_the_rest(tmp_path, monkeypatch):
+    monkeypatch.chdir(tmp_path)
+    said = []
+    for seed, message in enumerate(["a", "a", "b"], 1):
+        script = f"""local q = require "quorate"
+            local protocol = {{ on_start = function(self) self.state = "{message}" end }}
+            q.sweep {{ protocol = protocol, first = {seed}, seeds = 1, time = 0.1, save = "rows" }}
+            print(q.load_sweep "rows")"""
+        Path("script.lua").write_text("-- a comment\n" * seed + script)
+        said.append("the protocol has changed" in run_lua("dofile 'script.lua'").stdout.splitlines()[0])
+    assert said == [False, False, True]

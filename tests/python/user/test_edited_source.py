@@ -1,11 +1,13 @@
 """What happens to a file after it was loaded changes no verdict in that process."""
 
 import importlib
+import subprocess
 import sys
 
 import pytest
 import quorate as q
 from lua_support import run_lua
+from quorate._user.parcel import parcel_of
 
 SOURCE = """import quorate as q
 class Idle(q.Node):
@@ -63,3 +65,28 @@ def test_lua(tmp_path):
            assert(c:check().verdict == "violated")
         end
     """)
+
+
+def test_a_file_that_was_edited_before_its_first_use_is_not_believed(goal, tmp_path):
+    (file := tmp_path / "late_goal.py").write_text(SOURCE[SOURCE.index("def done") :])
+    late = importlib.import_module("late_goal")
+    file.write_text(ASSERTING[ASSERTING.index("def done") :])
+    assert verdict(goal.Idle, late.done) == "unknown"
+    assert not parcel_of(late.done).sources  # it is copied
+    del sys.modules["late_goal"]
+
+
+NOTEBOOK = """import quorate as q, warnings
+cell = "class Cell(q.Node):\\n def on_propose(self, value, ticket): self.decide(1, %s); self.reply(ticket)"
+for decided in ("hash('x')", "value"):
+    exec(cell % decided)
+    print(q.twice(Cell, spec={"events": 100}).same)
+run = q.campaign(Cell, 1, nodes=3, events=100).violations[0].run
+exec(cell % "'same'")
+print(q.replay(run).check()["agreement"].verdict)
+"""
+
+
+def test_a_class_in_no_file_runs_twice_and_is_replayed_after_a_fix():
+    done = subprocess.run([sys.executable, "-c", NOTEBOOK], capture_output=True, text=True)
+    assert done.stdout.split() == ["False", "True", "ok"] and "the protocol has changed" in done.stderr

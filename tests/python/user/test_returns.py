@@ -160,13 +160,15 @@ TABLE = {
     "forgets beside a list": (forgets_beside_a_list, "wrong* wrong* wrong* no warns*"),
     "forgets a helper": (forgets_a_helper, "wrong wrong wrong no warns"),
     "forgets a method": (forgets_a_method, "wrong wrong wrong no warns"),
-    "no source, asserts": (without_source("assert given"), "says* warns* warns* no says*"),
-    "no source, forgets": (without_source("bool(given)"), "says* warns* warns* no says*"),
+    "no source, asserts": (without_source("assert given"), "says* unknown* warns* no says*"),
+    "no source, forgets": (without_source("bool(given)"), "says* unknown* warns* no says*"),
     "no source, lambda": (eval("lambda given: given and None"), "says* no no no ok"),
 }
 
 
 def cell(holds, text, warned, evidence=""):
+    if not holds and "may mean true or false" in text:
+        return "unknown"
     if not holds:
         return "wrong" if "test_returns.py, line" in text else "no"
     return "warns" if warned else "says" if "returned nothing" in evidence else "ok"
@@ -202,7 +204,7 @@ def in_a_campaign(role, function):
     with warnings.catch_warnings(record=True) as caught:
         warnings.simplefilter("always")
         result = q.campaign(kind, 1, nodes=1, events=20, jobs=1, properties=properties)
-    text, evidence = "".join(one.text for one in result.violations), str(result.evidence)
+    text, evidence = "".join(one.text for one in result.violations) or str(result), str(result.evidence)
     return cell(result.ok and result.sometimes.get("it", 1), text, caught or result.warnings, evidence)
 
 

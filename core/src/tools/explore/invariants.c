@@ -234,7 +234,7 @@ static struct evidence evidence_of(const struct invariants *v, size_t i) {
 static const char *why_unknown(const struct invariants *v, size_t i, uint64_t cut) {
     if (returned_wavering(v->of, &v->heard) & ~v->of->lenient & claim_bit(i))
         return "it returns nothing, and true or false for other states; let it return true or false";
-    if (returned_unsure(v->of, &v->heard) & claim_bit(i)) return RETURNED_UNSURE;
+    if (returned_unsure(v->of, &v->heard) & claim_bit(i)) return returned_why_unsure(&v->of->claims[i]);
     if (v->by_identity & claim_bit(i)) return RETURNED_BY_IDENTITY;
     if (!(cut & claim_bit(i))) return NULL;
     return v->of->claims[i].kind == CLAIM_THEN ? "it still waits where a bound cuts a run off; raise the bound"

@@ -36,7 +36,7 @@ static void judge_required(const struct specification *s, const struct claims_he
         if (verdicts_find(&all->verdicts, p.name)) continue; /* its function is wrong */
         const char *violated = NULL, *unknown = NULL;
         if (!reached && h->silent & ~h->valued & claim_bit(i))
-            unknown = "it returns nothing, which may mean true or false; let it return one of them";
+            unknown = returned_why_unsure(&s->claims[i]);
         else if (!reached && complete)
             violated = "no run within these bounds reaches it";
         else if (!reached)
