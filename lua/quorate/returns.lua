@@ -29,7 +29,8 @@ local function result_at(tokens, at)
    end
    local first = tokens[tokens[operand] == "(" and operand + 1 or operand]
    local is_reason = first == "false" or is_string(first) or first == "string" and tokens[operand + 2] == "format"
-   return kind or (ENDS[first] or first == "nil") and "nothing" or is_reason and "reason" or "unknown"
+      or first == "nil" and tokens[operand + 1] == ","
+   return kind or is_reason and "reason" or (ENDS[first] or first == "nil") and "nothing" or "unknown"
 end
 
 --- Whether it calls `error` or an assertion, such as `assert` or LuaUnit's `assertEquals`; from that token on.

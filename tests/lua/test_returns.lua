@@ -45,6 +45,7 @@ local TABLE <const> = {
    asserts = { function(given) assert(given) end, "says* ok ok no says*" },
    forgets = { function(given) asked(given) end, "says* unknown* warns* no says*" },
    objects = { function(given) if not given then return "return true" end end, "says ok ok no says" },
+   ["objects with nil"] = { function(given) if not given then return nil, "no" end end, "says ok ok no says" },
    ["never a value"] = { function(given) if not given then return given end end, "says unknown* warns no says" },
    ["words in a comment"] = { function(it) if not it then return true end --[[ assert ]] end, "says no no no says" },
    ["no source"] = { load "assert(...)", "says unknown* warns no says" },

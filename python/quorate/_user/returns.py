@@ -95,6 +95,9 @@ def may_be_guarded(function: Any) -> bool:
 
 def _is(result: ast.expr, *constants: object) -> bool:
     """Whether it is one of these constants; `str` stands for every text."""
+    match result:  # a text that is formatted, joined or extended
+        case ast.Call(ast.Attribute(text, "format" | "join")) | ast.BinOp(text, ast.Mod() | ast.Add()):
+            return str in constants and _is(text, str)
     value: object = result.value if isinstance(result, ast.Constant) else ...
     value = str if isinstance(result, ast.JoinedStr) or isinstance(value, str) else value
     return any(one is value for one in constants)

@@ -150,6 +150,7 @@ TABLE = {
     "callable": (Callable(), "ok ok ok no ok"),
     "objects": (objects, "ok ok ok no ok"),
     "objects in a lambda": (IN_ONE_LINE[1], "ok ok ok no ok"),
+    "formats": (lambda given: None if given else "no " + ", ".join(given), "ok ok ok no ok"),
     "skips": (skips, "ok ok ok ok ok"),
     "guarded": (guarded, "ok no no no ok"),
     "affirms late": (affirms_late, "wrong ok ok no ok"),
