@@ -21,6 +21,7 @@ from quorate._user.project import (
     enter,
     execute,
     held_at,
+    home_of,
     home_of_file,
     home_of_name,
     is_beside,
@@ -134,7 +135,12 @@ def class_of(where: str) -> type[Node]:
             f"{path}: this command takes no protocol in Lua; use `quorate campaign`, or q.grade and q.twice "
             "in a script in Lua"
         )
-    return class_in(loaded(path), path, name)
+    module = loaded(path)
+    if (home := home_of(module)) and home.hash(module) != home.hash():
+        raise ArgumentError(
+            f"{path}, or a module that it uses, was edited after you imported it: reload these"
+        )
+    return class_in(module, path, name)
 
 
 def class_in(module: ModuleType, path: str, name: str, handed_in: bool = False) -> type[Node]:

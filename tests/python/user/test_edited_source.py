@@ -3,6 +3,7 @@
 import importlib
 import subprocess
 import sys
+from concurrent.futures import ThreadPoolExecutor
 
 import pytest
 import quorate as q
@@ -90,3 +91,9 @@ print(q.replay(run).check()["agreement"].verdict)
 def test_a_class_in_no_file_runs_twice_and_is_replayed_after_a_fix():
     done = subprocess.run([sys.executable, "-c", NOTEBOOK], capture_output=True, text=True)
     assert done.stdout.split() == ["False", "True", "ok"] and "the protocol has changed" in done.stderr
+
+
+def test_a_file_that_was_edited_after_its_import_is_not_graded_as_the_old_code(goal, tmp_path):
+    CHANGES["edit"](file := tmp_path / "edited_goal.py")
+    with ThreadPoolExecutor(1) as pool:
+        assert "edited after you imported it" in str(q.grade(file, 1, executor=pool).hints)
