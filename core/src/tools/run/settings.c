@@ -16,7 +16,7 @@
 
 /* Lua's name of the protocol is in the file's name anyway. */
 static bool has_string(const char *path, const char *literal) {
-    return strpbrk(literal, "'\"") && strcmp(path, "protocol.name") != 0;
+    return strlen(literal) > strlen("''") && strpbrk(literal, "'\"") && strcmp(path, "protocol.name") != 0;
 }
 
 static bool has_hidden(const char *path, const char *literal) {
