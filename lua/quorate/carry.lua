@@ -12,6 +12,7 @@
 --- it has one, ends its row.
 local core = require "quorate.core"
 local project = require "quorate.project"
+local settings = require "quorate.settings"
 local state = require "quorate.state"
 
 local carry = {}
@@ -89,10 +90,11 @@ local function requirable(name)
 end
 
 --- The names of modules, and of the functions and tables that they hold: { module } or { module, field }.
-local function named(edited)
+local function named(edited, copied)
    local names = {}
    for module, value in pairs(package.loaded) do
-      if type(value) == "table" and type(module) == "string" and (edited[module] or requirable(module)) then
+      if type(value) == "table" and type(module) == "string" and not copied[module]
+         and (edited[module] or requirable(module)) then
          names[value] = { module }
          for field, held in pairs(value) do
             local object = type(held) == "table" or type(held) == "function"
@@ -102,14 +104,29 @@ local function named(edited)
          end
       end
    end
-   return names
+   return { name_of = function(object) return names[object] end }
+end
+
+--- The loaded modules of yours that can be sent by value, by name.
+local function copiable(edited)
+   local modules = project.modules()
+   local how = named(edited, modules)
+   for name, value in pairs(modules) do
+      modules[name] = not state.walk(value, name, how).hidden and value or nil
+   end
+   return modules
+end
+
+local function record_of(value)
+   return core.json_encode { language = "lua", settings = settings.values { protocol = value } }
 end
 
 --- The value as bytes. Raises an error that names the place of a part that cannot be sent.
-function carry.pack(value, place)
+--- with_modules: your modules are copied too, with what the script has changed in them.
+function carry.pack(value, place, with_modules)
    local edited = project.edited()
-   local names, globals = named(edited), {}
-   local how = { name_of = function(object) return names[object] end }
+   local modules, globals = with_modules and copiable(edited) or {}, {}
+   local how = named(edited, modules)
    local hidden = state.walk(value, place, how).hidden
    if hidden then
       error(("%s is a %s, which cannot be handed to another interpreter"):format(state.path(hidden), hidden.kind), 0)
@@ -119,11 +136,12 @@ function carry.pack(value, place)
          globals[name] = held
       end
    end
-   return core.plain_encode { carry.rows(state.walk({ value = value, globals = globals }, place, how)), edited }
+   local rows = carry.rows(state.walk({ value = value, globals = globals, modules = modules }, place, how))
+   return core.plain_encode { rows, edited, record_of(value) }
 end
 
 function carry.unpack(bytes)
-   local rows, edited = table.unpack(core.plain_decode(bytes))
+   local rows, edited, record = table.unpack(core.plain_decode(bytes))
    for name, one in pairs(edited) do
       package.preload[name] = assert(load(one[1]:gsub("^\239\187\191", ""):gsub("^#", "--"), "@" .. one[2]))
    end
@@ -133,6 +151,14 @@ function carry.unpack(bytes)
    end, true))
    for name, held in pairs(sent.globals) do
       _G[name] = held
+   end
+   for name, module in pairs(sent.modules) do
+      package.loaded[name] = module
+   end
+   local difference = core.code_difference(record, record_of(sent.value))
+   if difference ~= "" then
+      core.warn(("another process has required your modules again, and has other values: %s. To change them, edit the "
+         .. "file or read an environment variable there"):format(difference))
    end
    return sent.value
 end

@@ -148,7 +148,7 @@ end
 
 --- The record for a sweep, of these entries. Its script often has its code too, and is edited to ask for more seeds.
 function owncode.code_of_sweep(entries)
-   local code = { language = "lua", settings = settings.to_save(entries) }
+   local code = { language = "lua", settings = settings.values(entries) }
    for entry, thing in pairs(entries) do
       local texts = {}
       for i, f in ipairs(select(2, settings.to_save { [entry] = thing })) do
@@ -181,6 +181,11 @@ local function find(place, beside)
    end
    arguments.need(text, "the run needs %s in %s, and that file is gone: put it back, or beside the run's file",
       place.name, place.file)
+   local here = package.searchpath(tostring(place.module), "./?.lua;./?/init.lua") or "./" .. path:match "[^/\\]*$"
+   if (project.hash(here, place.module) or place.sources) ~= place.sources then
+      core.warn(("the replay loads %s, and not %s, which has other code: to judge that code, write its path as "
+         .. "\"file\" in the run's file"):format(path, absolute(here)))
+   end
    local before = experiments
    local found = assert(project.loadfile(path, place.module))(place.module)
    if experiments > before then

@@ -50,6 +50,15 @@ local function loaded_source(name)
    return package.loaded[name] and known[name] and known[name].source
 end
 
+--- The values of the loaded modules that come from Lua files, by name.
+function project.modules()
+   local modules = {}
+   for name, one in pairs(known) do
+      modules[name] = loaded_source(name) and one.value or nil
+   end
+   return modules
+end
+
 --- The loaded modules whose files have changed or are gone, by name: { source, file }.
 function project.edited()
    local edited = {}

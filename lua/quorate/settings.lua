@@ -112,6 +112,15 @@ function settings.to_save(roots)
    return saved, functions
 end
 
+--- The same without the marks of tables, which only a replay needs. A protocol gets a metatable at its first use.
+function settings.values(roots)
+   local saved = settings.to_save(roots)
+   for path, text in pairs(saved) do
+      saved[path] = text ~= HOLDER and text or nil
+   end
+   return saved
+end
+
 --- The variable for a field that its table no longer has, or nil.
 local function missing(variables, path)
    local above, key = path:match "^(.*)%.([%w_]+)$"

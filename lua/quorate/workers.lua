@@ -60,7 +60,7 @@ end
 
 --- The arguments of a campaign as bytes for the workers. nil, after a warning, if they cannot be sent.
 function workers.pack(given)
-   local packed, cargo = pcall(carry.pack, given, "the campaign")
+   local packed, cargo = pcall(carry.pack, given, "the campaign", true)
    if not packed then
       io.stderr:write("quorate: warning: the campaign runs on one core: ", tostring(cargo), "\n")
    end

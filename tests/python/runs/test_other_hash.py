@@ -144,3 +144,24 @@ def test_paths_in_errors_excuse_only_the_hash_of_an_old_lua_run(capfd, revision)
     file.write_text(json.dumps({**run, "hash": "1", "options": {**run["options"], "revision": revision}}))
     assert main(["replay", str(file)]) == 1
     assert ("That is expected" in capfd.readouterr().err) == (revision == "3")
+
+
+def test_lua_workers_get_what_the_script_has_changed_in_a_module():
+    Path("vote.lua").write_text(VOTE % ("", "''"))
+    done = run_lua(VARIANT.replace("seeds = 1", "seeds = 2, jobs = 2"))
+    assert done.stdout.split() == ["violated", "true"] and "another process" not in done.stderr
+
+
+def test_a_lua_process_that_requires_a_module_again_names_its_other_settings():
+    Path("vote.lua").write_text(VOTE % ("config.log = io.tmpfile()", "''"))
+    script = VARIANT.replace("seeds = 1", "seeds = 2, jobs = 2").partition("Vote.config.off = true")[0]
+    assert "config.off was nil and is true" in run_lua(script).stderr
+
+
+def test_a_lua_replay_in_an_edited_copy_names_the_file_that_it_loads(capfd, monkeypatch):
+    Path("vote.lua").write_text(VOTE % ("", "''"))
+    run_lua(VARIANT)
+    monkeypatch.chdir("runs")
+    Path("vote.lua").write_text(VOTE % ("-- fixed", "''"))
+    main(["replay", "Vote-1.run.json"])
+    assert re.search(r"and not .*runs.vote\.lua", capfd.readouterr().err)
