@@ -61,7 +61,7 @@ def settings_of(shared: Shared, objects: bool = False) -> dict[Variable, Any]:
 def local_settings_of(shared: Shared) -> dict[str, Any]:
     """The variables of local classes and of closures that are numbers or strings, and default arguments. A
     container there often collects results."""
-    local = [
+    local: list[Any] = [
         *shared.functions(),
         *(one for one, _ in shared.holders.values() if isinstance(one, type) and not has_name(one)),
     ]
