@@ -58,7 +58,7 @@ static void store_run(struct node_disk *d, struct inode *file, int64_t offset, i
 }
 
 static void write_run(struct node_disk *d, struct inode *file, int64_t offset, int64_t size, int byte) {
-    assert_int_equal(contents_write(d, file, offset, size), 0);
+    assert_int_equal(contents_write(d, file, offset, &size), 0);
     store_run(d, file, offset, size, byte);
 }
 

@@ -34,6 +34,7 @@ enum behaviour {
     BEHAVIOUR_MAPPED_WRITES_LOST, /* a power cut takes unsynced writes to mapped files too */
     BEHAVIOUR_HOLES_NEED_ROOM,    /* a write into a hole fails on a full disk */
     BEHAVIOUR_WORN_SYNCS,         /* the fault `wear` slows the syncs of a private disk */
+    BEHAVIOUR_ROOM_IN_BLOCKS,     /* a full disk refuses only new blocks, so a write may be short */
 
     /* Servers. */
     BEHAVIOUR_FULL_NETWORK,         /* UDP, fast retransmit, and a host's own interfaces */

@@ -11,6 +11,7 @@
 #include "cluster/breach.h"
 #include "cluster/json/directives.h"
 #include "cluster/program.h"
+#include "cluster/program_disks.h"
 #include "cluster/rpc.h"
 #include "cluster/specified.h"
 #include "fault/idle.h"
@@ -186,6 +187,7 @@ static void add_mapped_files(const struct cluster *c, struct outcome *o) {
     if (paths.size)
         outcome_caveat(o, CAVEAT_NOT_MODELLED, "power cuts cannot hit mapped files, such as %s", buffer_text(&paths));
     buffer_free(&paths);
+    program_disks_caveats(c, o);
 }
 
 static void add_liveness(const struct cluster *c, struct outcome *o) {

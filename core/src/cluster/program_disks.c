@@ -51,7 +51,8 @@ static struct node_disk *make(const struct runtime_config *c, uint16_t node) {
         c->options.sync, c->options.disk_jitter, protocol_server(c->protocol) ? PREPARED : NULL,
         protocol_server(c->protocol) ? program_folder(c->protocol) : NULL,
         revision_has(o->rpc.revision, BEHAVIOUR_MAPPED_WRITES_LOST),
-        revision_has(o->rpc.revision, BEHAVIOUR_HOLES_NEED_ROOM)});
+        revision_has(o->rpc.revision, BEHAVIOUR_HOLES_NEED_ROOM),
+        revision_has(o->rpc.revision, BEHAVIOUR_ROOM_IN_BLOCKS)});
     const struct server *server = protocol_server(c->protocol);
     bool tests = node == QRT_CLIENT + 1 && o->rpc.workload == RPC_TEST;
     const char *home = server && tests ? server->common.folder : program_folder(c->protocol);
@@ -119,11 +120,34 @@ json_t *program_disks_value(struct cluster *c) {
     }
     return value;
 }
+
+void program_disks_caveats(const struct cluster *c, struct outcome *o) {
+    static const char *const says[DISK_GAPS][2] = {
+        [GAP_STORE] = {"a full disk did not refuse a store into a mapped hole",
+                       "Linux would send SIGBUS. Allocate the file with fallocate before you map it"},
+        [GAP_REMOVED] = {"a full disk did not affect a removed file", "on Linux, writes to it could fail with ENOSPC"},
+    };
+    char path[DISK_PATH_MAX];
+    if (!json_object_get(c->judged.workload, "disks")) return;
+    for (enum disk_gap gap = 0; gap < DISK_GAPS; gap++)
+        for (uint16_t node = 1; node <= c->config.options.nodes; node++) {
+            const struct node_disk *d = cluster_view(c, node).files;
+            if (!d || !node_disk_has_met(d, gap, path)) continue;
+            json_t *shown = path_value(c, path);
+            outcome_caveat(o, CAVEAT_NOT_MODELLED, "%s\n  %s: %s", says[gap][0], text_of(shown), says[gap][1]);
+            json_decref(shown);
+            break;
+        }
+}
 #else
 const struct disk_means *const program_disks = NULL;
 
 json_t *program_disks_value(struct cluster *c) {
     (void)c;
     return json_null();
+}
+
+void program_disks_caveats(const struct cluster *c, struct outcome *o) {
+    (void)c, (void)o;
 }
 #endif

@@ -1,6 +1,7 @@
 /* Whether the nodes of a program have their own disks (guest/disk/), and what a verdict says of them. */
 #pragma once
 
+#include "check/outcome.h"
 #include "cluster/program.h"
 
 extern const struct disk_means *const program_disks; /* NULL on systems without programs */
@@ -12,3 +13,4 @@ void program_choose_files(struct program_options *o, bool repeated);
  * "spared" lists mapped files of a node that had a power cut, if there are any.
  * With shared files: {"model": null, "crashes"}. */
 json_t *program_disks_value(struct cluster *c);
+void program_disks_caveats(const struct cluster *c, struct outcome *o); /* for each gap that a node has met */

@@ -259,7 +259,8 @@ began = time.time(); os.fsync(f); say(round(time.time() - began, 1))
     assert said(home) == [None, None, 1.0, "before"]
 
 
-def test_a_full_disk_refuses_what_needs_room(home: Path) -> None:
+@pytest.mark.parametrize(("revision", "creation"), [(4, 28), (5, None)])
+def test_a_full_disk_refuses_what_needs_room(home: Path, revision: int, creation: int | None) -> None:
     source = """
 def errno(call, *arguments):
     try: call(*arguments)
@@ -270,13 +271,13 @@ for _ in range(2):
     say(errno(os.pwrite, f, b'x', 0), errno(os.pwrite, f, b'x', 64 << 20), errno(create, 'g'),
         errno(os.mkdir, 'd'), errno(os.posix_fallocate, f, 0, 65 << 20), os.statvfs('.').f_bavail >> 8)
 """
-    with cluster(home, source) as c:
+    with cluster(home, source, revision=revision) as c:
         c.fill_disk(1)
         reboot(c)
         c.run(1)
         c.free_disk(1)
         c.run(1)
-    assert said(home) == [(None, 28, 28, 28, 28, 0), (None, None, None, None, None, 4096 - 65)]
+    assert said(home) == [(None, 28, creation, 28, 28, 0), (None, None, None, None, None, 4096 - 65)]
     assert (home.parent / "logs/n0.files/f").stat().st_blocks < 10_000
 
 
@@ -578,6 +579,50 @@ def error(call, *arguments):
     except OSError as e: return e.errno
 def stored(name): os.write(f := create(name), b'o' * 8192); os.fsync(f); return f
 """
+
+
+def unmodelled(c: q.Cluster) -> str:
+    return "".join(caveat.text for caveat in c.check().caveats if caveat.kind == "not-modelled")
+
+
+@pytest.mark.parametrize(("revision", "size", "in_memory"), [(4, 3000, 28), (5, 4096, None)])
+def test_a_full_disk_cuts_a_write_short(home: Path, revision: int, size: int, in_memory: int | None) -> None:
+    source = f"""{FAILING}
+written, copied, spliced = files = [create(name) for name in 'abc']
+for f in *files, (pipe := os.pipe())[1]: os.write(f, b'x' * 3000)
+time.sleep(1); error(os.write, written, b'x' * 3000)
+error(os.copy_file_range, written, copied, 3000, 0); error(os.splice, pipe[0], spliced, 3000)
+say({{os.fstat(f).st_size for f in files}}, error(stored, '/dev/shm/f'))"""
+    with cluster(home, source, revision=revision) as c:
+        c.fill_disk(1)
+        c.run(1)
+    assert said(home) == [({size}, in_memory)]
+
+
+def test_a_power_cut_sets_the_blocks_of_a_file_back(home: Path) -> None:
+    source = f"""{FAILING}
+if not read('cut'):
+    os.ftruncate(cut := stored('cut'), 1 << 20); grown = stored('grown')
+    os.ftruncate(cut, 0); os.write(grown, b'x' * 20000)
+else:
+    os.posix_fallocate(create('rest'), 0, (4 << 30) - 5 * 4096)
+    say(os.write(create('cut'), b'x' * 20000), error(os.pwrite, create('grown'), b'x', 8192))"""
+    with cluster(home, source) as c:
+        reboot(c, disk="lost")
+    assert said(home) == [(3 * 4096, 28)]
+
+
+def test_what_a_full_disk_does_not_refuse_is_a_caveat(home: Path) -> None:
+    source = f"""{FAILING}
+os.ftruncate(f := create('sparse'), 8192); m = mmap.mmap(f, 0); m[0] = 1
+scratch = create('scratch'); os.unlink('scratch'); os.sync()
+time.sleep(1); m[1] = 1; time.sleep(1); m[4096] = 1; os.write(scratch, b'x')"""
+    with cluster(home, source) as c:
+        c.fill_disk(1)
+        c.run(1)
+        assert not unmodelled(c)
+        c.run(1)
+        assert "sparse: Linux would send SIGBUS" in unmodelled(c) and "scratch: " in unmodelled(c)
 
 
 @pytest.mark.parametrize(("eio", "writes", "syncs"), [("write", 5, None), ("sync", None, 5), ("all", 5, 5)])

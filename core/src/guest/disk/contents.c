@@ -103,6 +103,7 @@ static void save(struct node_disk *d, struct inode *file, enum undo_kind kind, i
 }
 
 static void set_space(struct node_disk *d, struct inode *file, int64_t space) {
+    if (d->config.counts_blocks) return;
     space = least(space, file->size);
     d->used += space - file->space;
     file->space = space;
@@ -114,6 +115,7 @@ static void note_size(struct node_disk *d, struct inode *file, enum undo_kind ki
     if (!file->mapped)
         add_undo(d, file, (struct undo){kind, 0, file->size, size, NULL, file->layout_entry, UINT64_MAX});
     blocks_fill(file, size - written, size);
+    room_take(d, file, size - written, size);
     if (size < file->size) blocks_drop(file, size, INT64_MAX);
     if (size < file->size) file->allocated = least(file->allocated, size);
     lookup_free(&file->saved);
@@ -165,6 +167,8 @@ void contents_sync(struct node_disk *d, struct inode *file, struct sync sync) {
     file->undo_count = left;
     if (left) return;
     file->delayed = file->has_dropped = false;
+    free(file->freed.bits);
+    file->freed = (struct block_set){0};
     lookup_free(&file->saved);
     free(file->undos);
     file->undos = NULL;
@@ -238,8 +242,9 @@ static int set_size(struct node_disk *d, struct inode *file, int64_t size) {
     if (size < 0 || size > SIZE_MAX_BYTES) return size < 0 ? -EINVAL : -EFBIG;
     if (backing_file(d, file) < 0) return -ETXTBSY;
     begin_change(d, file);
+    if (size != file->size) mapped_compare(d, file, size, file->size);
+    if (size <= file->size) room_free(d, file, size, INT64_MAX);
     if (size == file->size) return 0;
-    mapped_compare(d, file, size, file->size);
     int64_t from, to = least(sector_start(size) + SECTOR_BYTES, file->size);
     save(d, file, UNDO_CUT_OFF, size, to); /* also if it is a hole: later writes may change the part that stays */
     while (backing_next_data(backing_file(d, file), &from, &to, file->size)) save(d, file, UNDO_CUT_OFF, from, to);
@@ -268,18 +273,34 @@ static bool needs_new_block(struct node_disk *d, struct inode *file, int64_t fro
     return false;
 }
 
-int contents_write(struct node_disk *d, struct inode *file, int64_t offset, int64_t size) {
-    if (size <= 0) return 0;
+/* How many bytes of a write fit. If ext4 finds no block for bytes past the end, it frees the file's blocks past the end,
+ * and the write goes on with those. */
+static int64_t fit_write(struct node_disk *d, struct inode *file, int64_t offset, int64_t size) {
+    if (!d->config.counts_blocks) {
+        if (room_left(d, file)) return size;
+        return size > file->size - offset || needs_new_block(d, file, offset, offset + size) ? 0 : size;
+    }
+    int64_t fits = room_fit(d, file, offset, size), space = file->space;
+    int64_t lacking = (offset + fits) / BLOCK_BYTES * BLOCK_BYTES;
+    if (fits == size || least(offset + size, lacking + BLOCK_BYTES) <= file->size) return fits;
+    room_free(d, file, fits ? lacking : file->size, INT64_MAX);
+    return file->space == space ? fits : least(size, lacking + space - file->space - offset);
+}
+
+int contents_write(struct node_disk *d, struct inode *file, int64_t offset, int64_t *size) {
+    if (*size <= 0) return 0;
     if (disk_fails(d, file, false)) return -EIO;
     begin_change(d, file);
     if (offset < 0) offset = file->size;
-    if (!space_left(d) && (size > file->size - offset || needs_new_block(d, file, offset, offset + size)))
-        return -ENOSPC;
-    redirty(d, file, offset, least(offset, SIZE_MAX_BYTES) + size);
+    if (d->config.counts_blocks && offset > SIZE_MAX_BYTES) return -EFBIG;
+    *size = fit_write(d, file, offset, *size);
+    if (!*size) return -ENOSPC;
+    redirty(d, file, offset, least(offset, SIZE_MAX_BYTES) + *size);
     if (offset > file->size) return set_size(d, file, offset);
-    int64_t overwritten = least(size, file->size - offset);
-    if (overwritten < size) file->layout_entry = ext4_new_entry(d);
+    int64_t overwritten = least(*size, file->size - offset);
+    if (overwritten < *size) file->layout_entry = ext4_new_entry(d);
     blocks_fill(file, offset, offset + overwritten);
+    room_take(d, file, offset, offset + overwritten);
     save(d, file, UNDO_SECTOR, offset, offset + overwritten);
     return 0;
 }
@@ -292,12 +313,30 @@ void contents_changed(struct node_disk *d, struct inode *file, const uint8_t *ol
 }
 
 static void clear_range(struct node_disk *d, struct inode *file, int64_t start, int64_t end) {
+    room_notice_stores(d, file, start, end);
     blocks_drop(file, start, end);
     redirty(d, file, start, end);
     for (int64_t from, to = start; backing_next_data(backing_file(d, file), &from, &to, end);) {
         save(d, file, UNDO_SECTOR, from, to);
         for (; from < to; from += SECTOR_BYTES) put(d, file, NULL, from, least(from + SECTOR_BYTES, to));
     }
+}
+
+/* As in ext4, a fallocate that fails keeps the blocks that it has got, and the file grows over them. It zeroes
+ * them only if its range is whole blocks. */
+static int allocate_blocks(struct node_disk *d, struct inode *file, int mode, int64_t offset, int64_t size) {
+    int64_t fits = room_fit(d, file, offset, size);
+    room_take(d, file, offset, offset + fits);
+    if (fits == size) return 0;
+    if (mode & FALLOC_FL_ZERO_RANGE && (offset | size) % BLOCK_BYTES == 0) clear_range(d, file, offset, offset + fits);
+    bool grows = fits && offset + fits > file->size && !(mode & FALLOC_FL_KEEP_SIZE);
+    int error = grows ? contents_resize(d, file, offset + fits) : 0;
+    return error ? error : -ENOSPC;
+}
+
+/* ext4 punches nothing past the end. A hole that reaches the end takes the last block whole. */
+static void punch_blocks(struct node_disk *d, struct inode *file, int64_t from, int64_t to) {
+    room_free(d, file, from, to >= file->size ? file->size + BLOCK_BYTES - 1 : to);
 }
 
 /* The space is only counted, so a preallocated file takes no memory. */
@@ -308,10 +347,13 @@ int contents_allocate(struct node_disk *d, struct inode *file, int mode, int64_t
     if (size > SIZE_MAX_BYTES - offset) return -EFBIG;
     begin_change(d, file);
     int64_t end = offset + size, more = least(size, end - file->space);
-    if (!punches && more > space_left(d)) return -ENOSPC;
+    if (!punches && !d->config.counts_blocks && more > room_left(d, file)) return -ENOSPC;
+    int error = !punches && d->config.counts_blocks ? allocate_blocks(d, file, mode, offset, size) : 0;
+    if (error) return error;
     file->layout_entry = ext4_new_entry(d);
     if (punches || mode & FALLOC_FL_ZERO_RANGE) clear_range(d, file, offset, end);
-    int error = end > file->size && !(mode & FALLOC_FL_KEEP_SIZE) ? contents_resize(d, file, end) : 0;
+    if (punches) punch_blocks(d, file, offset, end);
+    error = end > file->size && !(mode & FALLOC_FL_KEEP_SIZE) ? contents_resize(d, file, end) : 0;
     if (!punches && more > 0) set_space(d, file, file->space + more);
     if (!punches && end > file->allocated) file->allocated = end;
     return error;
@@ -355,6 +397,7 @@ static void restore_if_lost(struct rewind *r, const uint8_t *bytes, int64_t from
     to = least(least(to, r->limit), r->file->size);
     if (from >= to || random_unit_of(random_keyed(r->key, (uint64_t)sector_start(from), 0)) >= share) return;
     put(r->disk, r->file, bytes, from, to);
+    if (bytes) room_take(r->disk, r->file, from, to);
     r->lost += (uint64_t)(to - from);
 }
 
@@ -362,6 +405,9 @@ static void restore_size(struct rewind *r, const struct undo *u, int64_t size) {
     backing_check(r->disk, !ftruncate(backing_file(r->disk, r->file), size));
     blocks_drop(r->file, size, r->file->size + BLOCK_BYTES);
     blocks_fill(r->file, r->file->size, least(size, DISK_CAPACITY));
+    bool reserved = u->kind == UNDO_APPEND && r->file->allocated > size; /* such blocks outlast a lost append */
+    room_free(r->disk, r->file, reserved ? r->file->allocated : size, r->file->size + BLOCK_BYTES - 1);
+    room_restore(r->disk, r->file, r->file->size, size);
     r->file->size = size;
     r->truncation |= u->to < size;
     if (u->kind == UNDO_APPEND) r->lost += (uint64_t)(u->to - size);

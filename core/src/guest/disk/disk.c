@@ -29,6 +29,7 @@ void node_disk_free(struct node_disk *d) {
     clear(d);
     for (size_t i = 0; i < DISK_LOSSES_MAX; i++) free(d->account.losses[i].path);
     for (size_t i = 0; i < DISK_MAPPED_MAX; i++) free(d->account.mapped[i]);
+    for (size_t i = 0; i < DISK_GAPS; i++) free(d->gaps[i]);
     free(d->account.inherited);
     free(d->renamings);
     free(d->export_prefix);
@@ -47,6 +48,7 @@ void node_disk_slow(struct node_disk *d, int64_t (*slowness)(void *context, uint
 }
 
 void node_disk_fill(struct node_disk *d, bool full) {
+    for (size_t i = 0; i < d->inode_count; i++) room_notice_stores(d, d->inodes[i], 0, INT64_MAX);
     d->full = full;
 }
 
@@ -59,8 +61,18 @@ bool disk_fails(struct node_disk *d, const struct inode *inode, bool sync) {
     return d->fails && !inode_is_in_memory(inode) && d->fails(d->fails_context, d->config.node, sync);
 }
 
-int64_t space_left(const struct node_disk *d) {
-    return d->full || d->used > DISK_CAPACITY ? 0 : DISK_CAPACITY - d->used;
+void gap_note(struct node_disk *d, enum disk_gap gap, const struct inode *of) {
+    char path[DISK_PATH_MAX];
+    if (d->gaps[gap]) return;
+    inode_path(of, path);
+    d->gaps[gap] = mem_string(path);
+}
+
+bool node_disk_has_met(const struct node_disk *d, enum disk_gap gap, char path[DISK_PATH_MAX]) {
+    text_format(path, DISK_PATH_MAX, "%s", d->gaps[gap] ? d->gaps[gap] : "");
+    for (size_t i = 0; gap == GAP_STORE && !*path && i < d->inode_count; i++)
+        if (room_lacks_for_store(d, d->inodes[i])) inode_path(d->inodes[i], path);
+    return *path;
 }
 
 /* ---- files that the owner provides ---- */
@@ -190,6 +202,7 @@ static void flip_bit(struct node_disk *d, struct cut *cut) {
     if (!file) return;
     int64_t offset = random_between(&cut->random, 0, file->size - 1);
     if (backing_check(d, pread(backing_file(d, file), &byte, 1, offset) == 1)) return;
+    room_take(d, d->inodes[file->index], offset, offset + 1);
     byte ^= (uint8_t)(1u << random_below(&cut->random, 8));
     backing_check(d, file_write_at(backing_file(d, file), &byte, 1, (uint64_t)offset));
 }

@@ -9,6 +9,7 @@
  *   names.c     calls that change names, and their undo log
  *   contents.c  writes and sizes, and their undo log
  *   mapped.c    finds the writes through shared mappings
+ *   room.c      the blocks that files have allocated
  *   ext4.c      the journal, which saves such changes together
  *   backing.c   the temporary folder with the node's own files
  *   export.c    copies what the node has written
@@ -46,6 +47,7 @@ struct node_disk_config {
     const char *home; /* of a server: its directory, which no mark hides. NULL: marks hide nothing */
     bool shadows;     /* mapped files have a shadow copy. Else a power cut takes nothing from them */
     bool holes_need_room;
+    bool counts_blocks; /* see room.c. Else a full disk refuses whole writes, and all new names */
 };
 
 struct disk_loss { /* what one power cut took from one file */
@@ -63,6 +65,13 @@ struct disk_account {
     char *inherited;               /* the first file of the host whose data it has used and changed; may be NULL */
     size_t loss_count, listed;     /* all; those below, of which the second half is reserved for bytes */
     struct disk_loss losses[DISK_LOSSES_MAX];
+};
+
+/* What a program may do although the disk does not model it. */
+enum disk_gap {
+    GAP_STORE,   /* it stores into a mapped hole on a full disk */
+    GAP_REMOVED, /* it writes to a removed file on a full disk */
+    DISK_GAPS
 };
 
 struct node_disk;
@@ -88,6 +97,8 @@ void node_disk_inject(struct node_disk *d, bool (*fails)(void *context, uint16_t
 /* 0: no sync is under way. Else random bits, which are the same until the next sync begins. */
 uint64_t node_disk_syncing(const struct node_disk *d);
 const struct disk_account *node_disk_account(const struct node_disk *d);
+/* Whether the program has met this gap, and with which file first. */
+bool node_disk_has_met(const struct node_disk *d, enum disk_gap gap, char path[DISK_PATH_MAX]);
 /* When the disk is freed, its own files below the folder `home` are copied to PREFIX.files, and the others to
  * PREFIX.root. Both are removed first. guarded: the user may have files of these names. Then only an earlier export is
  * removed, PREFIX.2.files and so on take the place of a name that is in use, and what node_disk_put made is left out. */

@@ -23,6 +23,11 @@ struct name { /* in a folder */
     uint64_t pinned;     /* see names.c */
 };
 
+struct block_set {
+    uint8_t *bits;
+    size_t size; /* in bytes */
+};
+
 struct inode {
     uint32_t index;  /* in the disk's list; also the name of its own file */
     uint64_t number; /* what stat shows */
@@ -63,6 +68,8 @@ struct inode {
     size_t block_bytes;
     bool has_dropped; /* its undo log may have sectors that a failed sync has dropped */
     bool delayed;     /* some of them have no place on the disk yet */
+
+    struct block_set taken, freed; /* room.c: its allocated blocks; those that a power cut may give back to it */
 };
 
 struct backing {
@@ -82,6 +89,7 @@ struct node_disk {
     int64_t (*slowness)(void *context, uint16_t node); /* ns that faults add to a sync that begins now */
     void *slowness_context;
     struct disk_account account;
+    char *gaps[DISK_GAPS]; /* the path of the first file that has met each; NULL: no file has */
     struct backing backing;
     struct ext4_journal journal;
     struct error failed; /* the host has refused us something, so the run must end */
@@ -148,7 +156,7 @@ bool disk_fails(struct node_disk *d, const struct inode *inode,
 void sync_fail(struct node_disk *d, struct sync *sync); /* right after it began */
 int64_t sync_duration(struct node_disk *d);             /* of the program's next sync, which it counts */
 void undo_limit(struct node_disk *d);                   /* before a change */
-int64_t space_left(const struct node_disk *d);
+void gap_note(struct node_disk *d, enum disk_gap gap, const struct inode *of);
 void cut_note(struct node_disk *d, const struct cut *cut, const struct inode *of, uint64_t bytes, const char *change);
 
 /* ext4.c */
@@ -189,8 +197,8 @@ void names_cut(struct node_disk *d, struct cut *cut);
 
 /* contents.c. All but the first take an own regular file. */
 int contents_own(struct node_disk *d, struct inode *file); /* copies it if it is the host's */
-/* Announces a write of at most `size` bytes, which the caller then makes. offset -1: at the end. */
-int contents_write(struct node_disk *d, struct inode *file, int64_t offset, int64_t size);
+/* Announces a write of at most *size bytes, and lowers that to what fits. The caller then makes it. offset -1: at the end. */
+int contents_write(struct node_disk *d, struct inode *file, int64_t offset, int64_t *size);
 int contents_resize(struct node_disk *d, struct inode *file, int64_t size);
 int contents_allocate(struct node_disk *d, struct inode *file, int mode, int64_t offset, int64_t size); /* fallocate */
 void contents_map(struct node_disk *d, struct inode *file);                   /* for shared writing */
@@ -213,6 +221,15 @@ void mapped_begin(struct node_disk *d, struct inode *file);
 void mapped_compare(struct node_disk *d, struct inode *file, int64_t from, int64_t to); /* after contents_notice */
 void mapped_resize(struct node_disk *d, struct inode *file, int64_t size); /* before file->size follows the real file */
 void mapped_end(struct inode *file);
+
+/* room.c. Ranges are in bytes. */
+int64_t room_left(const struct node_disk *d, const struct inode *inode);                    /* on its file system */
+int64_t room_fit(struct node_disk *d, struct inode *file, int64_t offset, int64_t size);    /* how many of them fit */
+void room_take(struct node_disk *d, struct inode *file, int64_t from, int64_t to);          /* even from a full disk */
+void room_free(struct node_disk *d, struct inode *file, int64_t from, int64_t to);          /* only whole blocks */
+void room_restore(struct node_disk *d, struct inode *file, int64_t from, int64_t to);       /* undoes unsynced frees */
+void room_notice_stores(struct node_disk *d, struct inode *file, int64_t from, int64_t to); /* they take blocks */
+bool room_lacks_for_store(const struct node_disk *d, const struct inode *file); /* that is not yet noticed */
 
 /* backing.c */
 int backing_make(struct node_disk *d, struct inode *inode); /* an empty file of its kind; of a socket, bind makes it */

@@ -79,6 +79,7 @@ void mapped_begin(struct node_disk *d, struct inode *file) {
 }
 
 void mapped_compare(struct node_disk *d, struct inode *file, int64_t from, int64_t to) {
+    room_notice_stores(d, file, from, to);
     if (file->shadow) update_shadow(d, file, from - from % SECTOR_BYTES, least(to, file->size), true);
 }
 

@@ -12,6 +12,8 @@
 
 #include "guest/disk/inode.h"
 
+#define INLINE_TARGET_MAX 59 /* bytes of a symbolic link that ext4 keeps in the inode */
+
 struct change {
     struct inode *folder;
     size_t slot;
@@ -30,6 +32,7 @@ struct renaming {
 
 static void release(struct node_disk *d, struct inode *inode) {
     if (!inode || inode->links || inode->holds || !inode->own || inode->gone) return;
+    room_notice_stores(d, inode, 0, INT64_MAX);
     contents_forget(d, inode);
     backing_remove(d, inode);
     d->used -= inode->space;
@@ -190,14 +193,15 @@ static bool has_real_name(const struct place *at) {
     return *at->name && strcmp(at->name, ".") && strcmp(at->name, "..");
 }
 
-static int check_new(const struct node_disk *d, const struct place *at, bool folder) {
+static int check_new(const struct node_disk *d, const struct place *at, bool folder, const char *target) {
     if (at->inode) return -EEXIST;
     if (!at->folder->links || (at->slash && !folder)) return -ENOENT;
-    return space_left(d) ? 0 : -ENOSPC;
+    bool needs_block = folder || (target && strlen(target) > INLINE_TARGET_MAX) || !d->config.counts_blocks;
+    return needs_block && !room_left(d, at->folder) ? -ENOSPC : 0;
 }
 
 int names_make(struct node_disk *d, struct place *at, mode_t mode, const char *target) {
-    int error = check_new(d, at, S_ISDIR(mode));
+    int error = check_new(d, at, S_ISDIR(mode), target);
     if (error) return error;
     struct inode *inode = inode_new(d, mode);
     inode->user = geteuid();
@@ -211,7 +215,7 @@ int names_make(struct node_disk *d, struct place *at, mode_t mode, const char *t
 }
 
 int names_link(struct node_disk *d, struct inode *inode, const struct place *at) {
-    int error = check_new(d, at, false);
+    int error = check_new(d, at, false, NULL);
     if (error) return error;
     if (inode_is_in_memory(inode) != inode_is_in_memory(at->folder)) return -EXDEV;
     if (is_folder(inode)) return -EPERM;

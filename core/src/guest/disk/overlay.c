@@ -70,6 +70,8 @@ void overlay_free(struct node_disk *d) {
         free(inode->host);
         free(inode->target);
         free(inode->blocks);
+        free(inode->taken.bits);
+        free(inode->freed.bits);
         free(inode);
     }
     lookup_free(&d->by_host);

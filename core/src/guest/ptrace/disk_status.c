@@ -71,7 +71,7 @@ int64_t on_statfs(struct file_call *c) {
     if (inode_is_in_memory(at.inode)) s.f_type = TMPFS_MAGIC;
     s.f_bsize = s.f_frsize = BLOCK_BYTES;
     s.f_blocks = s.f_files = DISK_CAPACITY / BLOCK_BYTES;
-    s.f_bfree = s.f_bavail = s.f_ffree = (uint64_t)space_left(d) / BLOCK_BYTES;
+    s.f_bfree = s.f_bavail = s.f_ffree = (uint64_t)room_left(d, at.inode) / BLOCK_BYTES;
     return call_give(c, call_rest(c, 0), &s, sizeof s);
 }
 

@@ -9,6 +9,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <sys/mman.h>
+#include <sys/ptrace.h>
 #include <sys/syscall.h>
 #include <sys/uio.h>
 
@@ -145,6 +146,9 @@ int64_t on_map_sync(struct file_call *c) {
 /* The node's file that the call's descriptor may write. NULL: the call is the kernel's alone. */
 static struct inode *written_file(const struct file_call *c, struct opened *how) {
     struct inode *inode = call_inode(c, c->folder);
+    if (inode && inode->gone && S_ISREG(inode->mode) && c->disk->config.counts_blocks &&
+        call_of(c->thread) != SYS_ftruncate && !room_left(c->disk, inode))
+        gap_note(c->disk, GAP_REMOVED, inode);
     if (!inode || !inode_has_contents(inode)) return NULL;
     *how = call_opened(c, c->folder);
     return how->flags & O_ACCMODE ? inode : NULL;
@@ -178,6 +182,38 @@ static uint64_t describe_write(const struct thread *t, struct opened *how) {
     }
 }
 
+static int64_t restore_part(struct tracer *p, struct thread *t, int64_t result) {
+    size_t length;
+    memcpy(&length, p->lent.data, sizeof length);
+    ptrace(PTRACE_POKEDATA, t->id, p->lent_at, length);
+    return result;
+}
+
+/* The last part that fits is shorter during the call. ptrace can change it even in read-only memory. */
+static void shorten_parts(struct tracer *p, struct thread *t, uint64_t size) {
+    struct iovec part;
+    uint64_t last = 0;
+    for (; thread_read(t, argument(t, 1) + last * sizeof part, &part, sizeof part) && part.iov_len < size; last++)
+        size -= part.iov_len;
+    p->lent_at = argument(t, 1) + last * sizeof part + offsetof(struct iovec, iov_len);
+    buffer_clear(&p->lent);
+    buffer_append(&p->lent, &part.iov_len, sizeof part.iov_len);
+    ptrace(PTRACE_POKEDATA, t->id, p->lent_at, size);
+    ahead_argument(t, 2, last + 1);
+    ahead_then(t, restore_part);
+}
+
+static void shorten_write(struct tracer *p, struct thread *t, uint64_t size) {
+    switch (call_of(t)) {
+    case SYS_write:
+    case SYS_pwrite64: return ahead_argument(t, 2, size);
+    case SYS_sendfile: return ahead_argument(t, 3, size);
+    case SYS_copy_file_range:
+    case SYS_splice: return ahead_argument(t, 4, size);
+    default: return shorten_parts(p, t, size);
+    }
+}
+
 int64_t on_file_write(struct file_call *c) {
     struct thread *t = c->thread;
     struct file *known = file_of(t->process, t, c->folder);
@@ -186,9 +222,10 @@ int64_t on_file_write(struct file_call *c) {
     if (!file) return AHEAD;
     uint64_t size = describe_write(t, &how);
     if (how.position < 0) return -EINVAL;
-    int error = contents_write(c->disk, file, how.flags & O_APPEND ? -1 : how.position,
-                               size < FILE_WRITE_MAX ? (int64_t)size : FILE_WRITE_MAX);
+    int64_t wanted = size < FILE_WRITE_MAX ? (int64_t)size : FILE_WRITE_MAX, fits = wanted;
+    int error = contents_write(c->disk, file, how.flags & O_APPEND ? -1 : how.position, &fits);
     if (error) return error;
+    if (fits < wanted) shorten_write(c->tracer, t, (uint64_t)fits);
     t->sync = (struct sync){file, .data_only = (how.flags & O_SYNC) != O_SYNC};
     t->sync_fd = c->folder;
     if (known) known->written = file;
