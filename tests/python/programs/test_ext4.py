@@ -6,13 +6,12 @@ import os
 import re
 import shutil
 import subprocess
-from collections.abc import Iterator
-from contextlib import contextmanager
 from pathlib import Path
 from typing import Any
 
 import pytest
 import quorate as q
+from ext4_support import mounted, new_image
 from program_support import command, virtual
 
 pytestmark = virtual
@@ -121,30 +120,11 @@ def test_a_kill_does_not_abandon_a_sync(tmp_path: Path, first: str, left: str) -
     assert re.findall("found:(.*)", (tmp_path / "n0.log").read_text()) == ["", left]
 
 
-@contextmanager
-def mounted(image: Path) -> Iterator[Path]:
-    """A folder in the image. No timer commits its journal meanwhile."""
-    point = image.with_suffix(".mounted")
-    point.mkdir(exist_ok=True)
-    subprocess.run(["mount", "-t", "ext4", "-o", "loop,commit=600", image, point], check=True)
-    try:
-        (point / "home").mkdir(exist_ok=True)
-        yield point / "home"
-    finally:
-        subprocess.run(["umount", point], check=True)
-
-
 @pytest.fixture(scope="module")
 def image(tmp_path_factory: pytest.TempPathFactory) -> Path:
     if [int(number) for number in re.findall(r"\d+", os.uname().release)[:2]] < [6, 4]:
         pytest.skip("needs Linux 6.4, where the sync of any folder commits the journal")
-    file = tmp_path_factory.mktemp("ext4") / "disk.image"
-    try:
-        subprocess.run(["mkfs.ext4", "-q", "-b4096", "-I256", "-O^fast_commit", file, "8M"], check=True)
-        with mounted(file):
-            return file
-    except (OSError, subprocess.CalledProcessError):
-        pytest.skip("needs mkfs.ext4, and the right to mount an image")
+    return new_image(tmp_path_factory.mktemp("ext4"))
 
 
 def real(image: Path, steps: str) -> str:
