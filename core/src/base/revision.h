@@ -35,6 +35,7 @@ enum behaviour {
     BEHAVIOUR_HOLES_NEED_ROOM,    /* a write into a hole fails on a full disk */
     BEHAVIOUR_WORN_SYNCS,         /* the fault `wear` slows the syncs of a private disk */
     BEHAVIOUR_ROOM_IN_BLOCKS,     /* a full disk refuses only new blocks, so a write may be short */
+    BEHAVIOUR_ERRSEQ,             /* each open file reports a failed sync of its file once */
 
     /* Servers. */
     BEHAVIOUR_FULL_NETWORK,         /* UDP, fast retransmit, and a host's own interfaces */

@@ -126,6 +126,8 @@ void program_disks_caveats(const struct cluster *c, struct outcome *o) {
         [GAP_STORE] = {"a full disk did not refuse a store into a mapped hole",
                        "Linux would send SIGBUS. Allocate the file with fallocate before you map it"},
         [GAP_REMOVED] = {"a full disk did not affect a removed file", "on Linux, writes to it could fail with ENOSPC"},
+        [GAP_CURSOR] = {"a sync did not repeat an earlier I/O error",
+                        "on Linux, it fails if its descriptor was open at that error and has not reported it"},
     };
     char path[DISK_PATH_MAX];
     if (!json_object_get(c->judged.workload, "disks")) return;

@@ -642,7 +642,7 @@ time.sleep(2); say(error(stored, 'g'))"""
 
 
 def test_a_second_sync_succeeds_without_the_data_of_a_failed_one(home: Path) -> None:
-    """Linux marks the pages clean, and each descriptor that wrote reports the error once: fsync(2)."""
+    """Linux marks the pages clean, and each open file reports the error once: fsync(2)."""
     source = f"""{FAILING}
 names = 'retried', 'rewritten', 'appended', 'truncated', 'mapped'
 if not read('retried'):
@@ -659,3 +659,68 @@ say(' '.join(read(name)[4095::4096] for name in names).replace(chr(0), '0'))"""
         reboot(c)
         reboot(c, disk="unsynced")
     assert said(home) == [{5}, ({None}, 5, None), *["nn nn oon n0 nn"] * 2, "oo no oo0 o0 oo"]
+
+
+def after_failure(home: Path, during: str, after: str, **options: Any) -> q.Cluster:
+    """Syncs fail during the first code. f and its reader r are open on a dirty file, and g on a clean one."""
+    source = f"""{FAILING}
+import ctypes
+libc = ctypes.CDLL(None, use_errno=True)
+def fsync(*fds): return [error(os.fsync, fd) or 0 for fd in fds]
+def syncfs(*fds): return [libc.syncfs(fd) and ctypes.get_errno() for fd in fds]
+def in_child(fd): return os.waitpid(os.fork() or os._exit(*fsync(fd)), 0)[1] >> 8
+if not read('f'):
+    f, g, r = stored('f'), stored('g'), os.open('f', os.O_RDONLY); os.pwrite(f, b'n', 0)
+    time.sleep(1); {during}; time.sleep(1)
+say({after})"""
+    c = cluster(home, source, **options)
+    c.wear(1, eio="sync", for_=1)
+    c.run(2)
+    return c
+
+
+@pytest.mark.parametrize(
+    ("during", "after", "errors"),
+    [
+        ("fsync(f)", "fsync(f, create('f'), g, os.dup(r), r)", [0, 0, 0, 5, 0]),
+        ("fsync(f)", "[in_child(f), in_child(r), *fsync(r)]", [0, 5, 0]),
+        ("fsync(f, r, f)", "fsync(f, r)", [0, 0]),
+        ("fsync(f, r); os.write(f, b'n'); fsync(f)", "fsync(f, r)", [0, 5]),
+        ("os.sync()", "fsync(g, create('f'), create('f')) + fsync(create('f'), f)", [0, 5, 5, 0, 5]),
+        ("fsync(f)", "syncfs(g, g, f) + syncfs(create('g'))", [5, 0, 5, 0]),
+        ("syncfs(f)", "syncfs(f) + fsync(f, g)", [0, 5, 0]),
+        ("os.sync()", "[error(mmap.mmap(f, 0).flush), *fsync(f, r)]", [5, 0, 5]),
+        ("d = create('f', os.O_DSYNC); fsync(f)", "[error(os.write, d, b'n'), *fsync(d)]", [5, 0]),
+    ],
+)
+def test_each_open_file_reports_an_error_once(home: Path, during: str, after: str, errors: list[int]) -> None:
+    with after_failure(home, during, after) as c:
+        assert not unmodelled(c)
+    assert said(home) == [errors]
+
+
+def test_in_revision_4_only_writers_report_an_error(home: Path) -> None:
+    after_failure(home, "os.sync()", "fsync(r, create('f'), f)", revision=4).close()
+    assert said(home) == [[0, 0, 5]]
+
+
+@pytest.mark.parametrize(("disk", "error"), [("kept", 5), ("lost", 0)])
+def test_an_unreported_error_survives_a_kill_but_no_power_cut(home: Path, disk: str, error: int) -> None:
+    with after_failure(home, "os.sync(); time.sleep(99)", "fsync(create('f'))") as c:
+        reboot(c, disk=disk)
+    assert said(home) == [[error]]
+
+
+def test_a_sync_without_a_cursor_is_a_caveat(home: Path) -> None:
+    with after_failure(home, "fsync(f)", "syncfs(os.open('.', 0), os.open('.', 0))") as c:
+        assert "earlier I/O error" in unmodelled(c)
+    assert said(home) == [[5, 0]]
+
+
+def test_inotify_sees_the_writes_to_a_watched_file_but_no_alias(home: Path) -> None:
+    source = """import ctypes
+IN_MODIFY, IN_ATTRIB, libc, f = 2, 4, ctypes.CDLL(None), create('f')
+libc.inotify_add_watch(events := libc.inotify_init(), b'f', IN_MODIFY | IN_ATTRIB)
+create('f'); os.write(f, b'x'); say(list(os.read(events, 999)[4::16]) == [IN_MODIFY])"""
+    cluster(home, source).close()
+    assert said(home) == [True]

@@ -6,21 +6,25 @@
 #include <dirent.h>
 #include <fcntl.h>
 #include <ftw.h>
+#include <linux/magic.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/file.h>
 #include <sys/sendfile.h>
+#include <sys/statfs.h>
 #include <sys/statvfs.h>
 #include <unistd.h>
 
 #include "base/file.h"
 #include "base/os/linux.h"
+#include "base/text.h"
 #include "guest/disk/inode.h"
 #include "guest/process/spawn.h"
 
 #define MEMORY_FOLDER "/dev/shm"
 #define MEMORY_MIN (UINT64_C(1) << 30) /* free bytes; a container has only 64 MB there */
+#define FUSE_MAGIC 0x65735546          /* old headers lack it */
 #define PATTERN BACKING_PREFIX "XXXXXX"
 
 /* ---- files of the host ---- */
@@ -113,6 +117,7 @@ void backing_close(struct backing *b) {
 void backing_free(struct node_disk *d) {
     struct backing *b = &d->backing;
     backing_close(b);
+    backing_unalias(b);
     if (!b->path) return;
     *strrchr(b->path, '/') = 0;
     if (b->owner == getpid()) remove_tree(b->path);
@@ -179,6 +184,31 @@ void backing_remove(struct node_disk *d, const struct inode *inode) {
     if (d->backing.opened == inode) backing_close(&d->backing);
     inode_real(d, inode, real);
     remove(real);
+}
+
+/* NFS and FUSE would rename the alias when it is removed while open, and inotify would report it. */
+const char *backing_alias(struct node_disk *d, const struct inode *file, size_t opening) {
+    struct backing *b = &d->backing;
+    char real[DISK_PATH_MAX];
+    struct statfs s;
+    backing_unalias(b);
+    if (file->watched || fstatfs(b->folder, &s) || s.f_type == NFS_SUPER_MAGIC || s.f_type == FUSE_MAGIC) return NULL;
+    inode_real(d, file, real);
+    b->alias = mem_format("%s.%zu", real, opening);
+    if (link(real, b->alias)) backing_unalias(b);
+    return b->alias;
+}
+
+void backing_unalias(struct backing *b) {
+    if (b->alias) unlink(b->alias);
+    free(b->alias);
+    b->alias = NULL;
+}
+
+struct opening backing_opening(struct node_disk *d, const char *real) {
+    struct inode *inode = inode_at(d, real);
+    const char *dot = inode && d->backing.path && text_skip(&real, d->backing.path) ? strchr(real, '.') : NULL;
+    return (struct opening){inode, dot ? strtoull(dot + 1, NULL, 10) : 0};
 }
 
 int backing_stand_in(struct node_disk *d, struct inode *folder, char real[DISK_PATH_MAX]) {

@@ -184,6 +184,7 @@ void contents_forget(struct node_disk *d, struct inode *file) {
 void contents_drop(struct node_disk *d, struct inode *file, struct sync failed) {
     struct undo *old = file->undos;
     size_t count = file->undo_count;
+    bool dirty = false;
     file->undos = NULL;
     file->undo_count = file->undo_capacity = 0;
     file->has_dropped = true;
@@ -193,11 +194,13 @@ void contents_drop(struct node_disk *d, struct inode *file, struct sync failed) 
             end = least(sector_start(at) + SECTOR_BYTES, u.to);
             add_undo(d, file, (struct undo){UNDO_SECTOR, u.tick, at, end, .dropped = failed.tick});
         }
+        dirty |= (u.kind == UNDO_SECTOR || u.kind == UNDO_APPEND) && !u.dropped && is_covered(&u, failed);
         if (is_covered(&u, failed)) u.dropped = failed.tick;
         d->undo_bytes -= cost_of(&u);
         add_undo(d, file, u);
     }
     free(old);
+    if (dirty) errseq_add(d, file);
 }
 
 /* A write makes its whole blocks dirty, so the next sync saves their dropped sectors too. */

@@ -32,6 +32,7 @@ void node_disk_free(struct node_disk *d) {
     for (size_t i = 0; i < DISK_GAPS; i++) free(d->gaps[i]);
     free(d->account.inherited);
     free(d->renamings);
+    free(d->cursors);
     free(d->export_prefix);
     free(d->export_home);
     buffer_free(&d->awaited);
@@ -242,6 +243,7 @@ void node_disk_crash(struct node_disk *d, qrt_disk_fate fate, int64_t time) {
     if (fate == QRT_DISK_KEPT && d->config.journaled) finish_syncs(d);
     buffer_clear(&d->awaited);
     end_mappings(d);
+    errseq_crash(d, fate != QRT_DISK_KEPT);
     if (fate == QRT_DISK_KEPT) return;
     d->account.cuts++;
     d->last_cut = time;

@@ -10,6 +10,7 @@
  *   contents.c  writes and sizes, and their undo log
  *   mapped.c    finds the writes through shared mappings
  *   room.c      the blocks that files have allocated
+ *   errseq.c    which syncs report an earlier error
  *   ext4.c      the journal, which saves such changes together
  *   backing.c   the temporary folder with the node's own files
  *   export.c    copies what the node has written
@@ -71,6 +72,7 @@ struct disk_account {
 enum disk_gap {
     GAP_STORE,   /* it stores into a mapped hole on a full disk */
     GAP_REMOVED, /* it writes to a removed file on a full disk */
+    GAP_CURSOR,  /* after a reported error, it syncs through an opening without a cursor */
     DISK_GAPS
 };
 

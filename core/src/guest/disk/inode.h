@@ -28,6 +28,16 @@ struct block_set {
     size_t size; /* in bytes */
 };
 
+struct errseq {
+    uint32_t count;
+    bool reported; /* a sync has returned the last error */
+};
+
+struct opening {         /* an open file description */
+    struct inode *inode; /* NULL: it is not on the disk */
+    size_t number;       /* 0: it has no cursors */
+};
+
 struct inode {
     uint32_t index;  /* in the disk's list; also the name of its own file */
     uint64_t number; /* what stat shows */
@@ -70,12 +80,15 @@ struct inode {
     bool delayed;     /* some of them have no place on the disk yet */
 
     struct block_set taken, freed; /* room.c: its allocated blocks; those that a power cut may give back to it */
+    struct errseq errors;
+    bool watched; /* by inotify */
 };
 
 struct backing {
     char *path; /* of the inner folder; NULL: there is no folder yet */
     int folder; /* the outer one, which is locked while the disk lives */
     pid_t owner;
+    char *alias;                /* see backing_alias; may be NULL */
     const struct inode *opened; /* the file that was used last, and its descriptor */
     int file;
 };
@@ -101,6 +114,10 @@ struct node_disk {
     struct buffer awaited; /* each struct sync that a thread waits for; the caller sets it */
     int64_t used, undo_bytes;
     uint64_t ticks; /* orders changes and syncs */
+
+    struct errseq errors;
+    struct cursors *cursors; /* of each opening since the last crash */
+    size_t opening_count, opening_capacity;
 
     struct inode **inodes; /* the first is the root */
     size_t inode_count, inode_capacity;
@@ -231,6 +248,12 @@ void room_restore(struct node_disk *d, struct inode *file, int64_t from, int64_t
 void room_notice_stores(struct node_disk *d, struct inode *file, int64_t from, int64_t to); /* they take blocks */
 bool room_lacks_for_store(const struct node_disk *d, const struct inode *file); /* that is not yet noticed */
 
+/* errseq.c */
+size_t errseq_open(struct node_disk *d, const struct inode *file); /* returns the number of a new opening */
+void errseq_add(struct node_disk *d, struct inode *file);          /* a failed sync has dropped some of its data */
+void errseq_report(struct node_disk *d, struct sync *sync, struct opening through); /* may set sync->failed */
+void errseq_crash(struct node_disk *d, bool power_cut);
+
 /* backing.c */
 int backing_make(struct node_disk *d, struct inode *inode); /* an empty file of its kind; of a socket, bind makes it */
 /* A descriptor, valid until the next call. -1: the file is being executed, or the disk has failed. */
@@ -238,6 +261,10 @@ int backing_file(struct node_disk *d, const struct inode *file);
 int64_t backing_size(struct node_disk *d, const struct inode *file);
 void backing_close(struct backing *b); /* the descriptor, with which its file cannot be executed */
 void backing_remove(struct node_disk *d, const struct inode *inode);
+/* Gives the file a second real path with the number of an opening, until backing_unalias. NULL: that is impossible. */
+const char *backing_alias(struct node_disk *d, const struct inode *file, size_t opening);
+void backing_unalias(struct backing *b);
+struct opening backing_opening(struct node_disk *d, const char *real); /* real: its path, as /proc shows it */
 /* A file with this text and without a name on the disk. It replaces the previous one. */
 int backing_scratch(struct node_disk *d, struct bytes text, char real[DISK_PATH_MAX]);
 int backing_lend(struct node_disk *d, const char *real, uid_t user); /* lets that user open one of its files */

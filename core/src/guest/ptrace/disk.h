@@ -8,7 +8,8 @@
  *   procfs.c        what /proc and sysinfo say of the machine
  *
  * We answer most calls ourselves, in one stop. The kernel opens, reads, writes and maps the files. It also keeps descriptors
- * and working folders: /proc tells us their real paths, so we follow neither dup nor fork. */
+ * and working folders: /proc tells us their real paths, so we follow neither dup nor fork. Each open of a node's file
+ * gets a real path of its own, so that path also tells which descriptors and mappings share an open file description. */
 #pragma once
 
 #include "guest/ptrace/tracer.h"
@@ -52,7 +53,8 @@ int64_t call_text(const struct file_call *c, int which, char text[DISK_PATH_MAX]
 int64_t call_place(struct file_call *c, bool follow, struct place *out);           /* which may have no file */
 int64_t call_file(struct file_call *c, struct place *out);                         /* which has one */
 struct inode *call_inode(const struct file_call *c, int fd); /* AT_FDCWD too. NULL: it is not on the disk */
-bool call_is_in_proc(const struct file_call *c);             /* its descriptor is /proc itself */
+struct opening thread_opening(struct node_disk *d, const struct thread *t, int fd);
+bool call_is_in_proc(const struct file_call *c); /* its descriptor is /proc itself */
 struct caller call_caller(const struct file_call *c);
 /* As names_make, with the caller's user, group and umask. */
 int call_make(const struct file_call *c, struct place *at, mode_t mode, const char *target);

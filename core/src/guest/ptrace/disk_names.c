@@ -47,6 +47,19 @@ static int64_t open_stand_in(struct file_call *c, struct inode *folder) {
     return backing_stand_in(c->disk, folder, real) ? -EIO : call_redirect(c, real);
 }
 
+static int64_t remove_alias(struct tracer *p, struct thread *t, int64_t result) {
+    (void)t;
+    backing_unalias(&p->disk->backing);
+    return result;
+}
+
+static int64_t open_with_cursors(struct file_call *c, const struct place *at) {
+    const char *alias = backing_alias(c->disk, at->inode, errseq_open(c->disk, at->inode));
+    if (!alias) return call_go_to(c, at);
+    ahead_then(c->thread, remove_alias);
+    return call_redirect(c, alias);
+}
+
 int64_t on_open(struct file_call *c) {
     bool creat = call_of(c->thread) == SYS_creat;
     int flags = creat ? O_CREAT | O_WRONLY | O_TRUNC : (int)call_rest(c, 0);
@@ -61,6 +74,8 @@ int64_t on_open(struct file_call *c) {
     if (error) return error;
     if (S_ISDIR(at.inode->mode) && !at.inode->own) return open_stand_in(c, at.inode);
     if (at.inode->own && !creat) ahead_argument(c->thread, c->rest, (uint64_t)(flags & ~(O_EXCL | O_DIRECT)));
+    if (inode_has_contents(at.inode) && revision_has(c->tracer->revision, BEHAVIOUR_ERRSEQ))
+        return open_with_cursors(c, &at);
     return call_go_to(c, &at);
 }
 
@@ -119,6 +134,7 @@ int64_t on_execute(struct file_call *c) {
 int64_t on_other_path(struct file_call *c) {
     struct place at;
     int64_t error = call_file(c, &at);
+    if (!error && call_of(c->thread) == SYS_inotify_add_watch) at.inode->watched = true;
     return error ? error : call_go_to(c, &at);
 }
 

@@ -58,6 +58,12 @@ struct inode *call_inode(const struct file_call *c, int fd) {
     return inode_opened(c, fd, real);
 }
 
+struct opening thread_opening(struct node_disk *d, const struct thread *t, int fd) {
+    char link[64], real[DISK_PATH_MAX];
+    text_format(link, sizeof link, "/proc/%d/fd/%d", t->id, fd);
+    return inode_linked(d, link, real) ? backing_opening(d, real) : (struct opening){0};
+}
+
 bool call_is_in_proc(const struct file_call *c) {
     char real[DISK_PATH_MAX];
     return !inode_opened(c, c->folder, real) && !strcmp(real, "/proc");

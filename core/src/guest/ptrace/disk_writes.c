@@ -17,24 +17,24 @@
 
 /* ---- syncs ---- */
 
-/* fsync(2): each descriptor that may have written the data reports the error once. inode NULL: all files. */
-static void spread_error(const struct tracer *p, const struct inode *inode) {
-    for (size_t i = 0; i < p->process_count; i++)
+/* Before BEHAVIOUR_ERRSEQ, each descriptor that has written to the file reports the error once. */
+static void report_to_writers(const struct tracer *p, struct sync *sync, struct file *through) {
+    for (size_t i = 0; sync->failed && i < p->process_count; i++)
         for (size_t k = 0; k < p->processes[i]->file_count; k++) {
             struct file *f = &p->processes[i]->files[k];
-            f->missed_error |= f->written && (!inode || f->written == inode);
+            f->missed_error |= f->written && (!sync->inode || f->written == sync->inode);
         }
+    if (through) sync->failed |= through->missed_error;
+    if (through) through->missed_error = false;
 }
 
-/* fd: the descriptor that reports an error, or -1. */
-static void await_sync(struct tracer *p, struct thread *t, struct sync sync, int fd) {
-    struct file *through = file_known(t->process, fd);
-    if (disk_fails(p->disk, sync.inode, true)) {
-        sync_fail(p->disk, &sync);
-        spread_error(p, sync.inode);
-    }
-    if (through) sync.failed |= through->missed_error;
-    if (through) through->missed_error = false;
+/* The descriptor reports an error, or else the opening of a mapping. With neither, the error stays unreported. */
+static void await_sync(struct tracer *p, struct thread *t, struct sync sync, int fd, const struct opening *mapped) {
+    if (disk_fails(p->disk, sync.inode, true)) sync_fail(p->disk, &sync);
+    if (!revision_has(p->revision, BEHAVIOUR_ERRSEQ))
+        report_to_writers(p, &sync, file_known(t->process, fd));
+    else if (p->disk->errors.count)
+        errseq_report(p->disk, &sync, mapped ? *mapped : thread_opening(p->disk, t, fd));
     t->sync = sync;
     wait_begin(p, t, WAIT_DISK,
                time_after(p, sync_duration(p->disk) + 1)); /* a wait of no time would count as polling */
@@ -68,20 +68,21 @@ int64_t on_sync(struct file_call *c) {
     struct inode *inode = all ? NULL : call_inode(c, c->folder);
     if (inode && call_opened(c, c->folder).flags & O_PATH) return -EBADF;
     if (all || (inode && (S_ISREG(inode->mode) || S_ISDIR(inode->mode))))
-        await_sync(c->tracer, c->thread, sync_begin(c->disk, inode, call_of(c->thread) == SYS_fdatasync), c->folder);
+        await_sync(c->tracer, c->thread, sync_begin(c->disk, inode, call_of(c->thread) == SYS_fdatasync), c->folder,
+                   NULL);
     return AHEAD;
 }
 
 static int64_t sync_written(struct tracer *p, struct thread *t, int64_t result) {
     if (result <= 0) return result;
-    await_sync(p, t, sync_begin(p->disk, t->sync.inode, t->sync.data_only), t->sync_fd);
+    await_sync(p, t, sync_begin(p->disk, t->sync.inode, t->sync.data_only), t->sync_fd, NULL);
     return t->sync.failed ? -EIO : result;
 }
 
 struct shared_mapping {
     unsigned long long from, to, offset; /* addresses; where `from` is in the file */
     bool writable;
-    struct inode *file;
+    struct opening opening;
 };
 
 static FILE *mappings_open(pid_t id) {
@@ -95,8 +96,9 @@ static bool mappings_next(struct node_disk *d, FILE *maps, uint64_t from, uint64
     for (char line[DISK_PATH_MAX], mode[4]; maps && fgets(line, sizeof line, maps);) {
         if (sscanf(line, "%llx-%llx %4c %llx", &m->from, &m->to, mode, &m->offset) < 4 || mode[3] != 's') continue;
         m->writable = mode[1] == 'w';
-        m->file = m->from < to && from < m->to && strchr(line, '/') ? inode_at(d, strchr(line, '/')) : NULL;
-        if (m->file) return true;
+        if (m->from >= to || from >= m->to || !strchr(line, '/')) continue;
+        m->opening = backing_opening(d, strchr(line, '/'));
+        if (m->opening.inode) return true;
     }
     if (maps) fclose(maps);
     return false;
@@ -106,7 +108,7 @@ static int64_t sync_mapped_file(struct tracer *p, struct thread *t, int64_t resu
     struct shared_mapping m;
     for (FILE *maps = result ? NULL : mappings_open(t->id);
          mappings_next(p->disk, maps, argument(t, 0), argument(t, 0) + 1, &m);)
-        await_sync(p, t, sync_begin(p->disk, m.file, true), -1);
+        await_sync(p, t, sync_begin(p->disk, m.opening.inode, true), -1, NULL);
     return t->sync.failed ? -EIO : result;
 }
 
@@ -118,8 +120,9 @@ static int64_t sync_mapped_pages(struct tracer *p, struct thread *t, int64_t res
     for (FILE *maps = mappings_open(t->id); mappings_next(p->disk, maps, from, to, &m);) {
         uint64_t first = m.offset + (from > m.from ? from - m.from : 0),
                  end = m.offset + (to < m.to ? to : m.to) - m.from;
+        if (t->sync.failed && revision_has(p->revision, BEHAVIOUR_ERRSEQ)) continue; /* it ends at the first error */
         if (t->wait == WAIT_DISK) sync_end(p->disk, t->sync);
-        await_sync(p, t, sync_begin_range(p->disk, m.file, (int64_t)first, (int64_t)end), -1);
+        await_sync(p, t, sync_begin_range(p->disk, m.opening.inode, (int64_t)first, (int64_t)end), -1, &m.opening);
     }
     return t->sync.failed ? -EIO : result;
 }
@@ -129,7 +132,8 @@ void mappings_note_unfollowed(const struct tracer *p) {
     for (size_t i = 0; p->disk && p->disk->config.shadows && i < p->process_count; i++) {
         FILE *maps = p->processes[i]->ended ? NULL : mappings_open(p->processes[i]->pid);
         while (mappings_next(p->disk, maps, 0, UINT64_MAX, &m))
-            if (m.writable && inode_has_contents(m.file) && !m.file->shadow) contents_note_unfollowed(p->disk, m.file);
+            if (m.writable && inode_has_contents(m.opening.inode) && !m.opening.inode->shadow)
+                contents_note_unfollowed(p->disk, m.opening.inode);
     }
 }
 
