@@ -51,6 +51,8 @@ static const uint8_t first_revision[BEHAVIOURS] = {
     [BEHAVIOUR_ROUTES_PROPOSALS] = 5,
     [BEHAVIOUR_LOAD_ENDS] = 5,
     [BEHAVIOUR_CLEAN_REFUSALS] = 5,
+    [BEHAVIOUR_SHUFFLED_REPLICAS] = 5,
+    [BEHAVIOUR_TEST_CALLBACKS] = 5,
 };
 /* clang-format on */
 

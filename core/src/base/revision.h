@@ -44,6 +44,8 @@ enum behaviour {
     BEHAVIOUR_UNSUPPORTED_REQUESTS, /* a client's error `not-supported` is recognised */
     BEHAVIOUR_TEST_CALLS,           /* a test can inject faults */
     BEHAVIOUR_LEADER_PROBE,         /* a command `leader` that has named no leader runs again after the recovery */
+    BEHAVIOUR_SHUFFLED_REPLICAS,    /* the name of a service lists its replicas in a random order */
+    BEHAVIOUR_TEST_CALLBACKS,       /* a node can connect to the host of the test, which is named `test` */
 
     /* Built-in protocols. */
     BEHAVIOUR_DROPS_DUPLICATES, /* two election protocols recognise a duplicated message */

@@ -48,7 +48,7 @@ def caveat(result, kind="fault-never-happened"):
 def test_a_service_has_its_own_name_variables_and_replicas():
     Path("sub").mkdir()
     Path("app.toml").write_text(f"""
-        test = "{CALL} grep worker /etc/hosts"
+        test = "{CALL} grep worker /etc/hosts | sort"
         [environment]
         A = 1
         B = 2
@@ -387,3 +387,31 @@ def test_a_leader_command_must_work_after_the_recovery(leader, code):
     Path("app.toml").write_text("".join(f"{name} = {json.dumps(text)}\n" for name, text in fields.items()))
     flags = ["--nemesis=kill-leader", "--time-limit=4", "--seeds=2", "--jobs=1", "--node-count=2"]
     assert main(["test", "--server=app.toml", *flags]) == code
+
+
+@slow(but=["test"])
+@pytest.mark.parametrize("host", ["test", "web"])
+def test_the_name_of_a_service_leads_to_each_replica(host):
+    Path("ask.py").write_text(
+        "import _socket as s, time\nfor _ in range(20):\n"
+        "    found = s.getaddrinfo(b'worker', 1, type=s.SOCK_STREAM)\n"
+        "    print(len(found), found[0][4][0]); s.socket().connect_ex(found[0][4])\n"
+    )
+    ask = {"test": "sleep 1", "web": ":", host: "python3 -S ask.py"}
+    services = {"web": {"command": ask["web"] + "; sleep 99"}, "worker": {**IDLE, "replicas": 3}}
+    run(ask["test"], services)
+    assert set(log(host).splitlines()) == {f"3 127.1.0.{node}" for node in (2, 3, 4)}
+    run(ask["test"], services, revision=4)
+    assert {line.split()[1] for line in log(host).splitlines()} == {"127.1.0.2"}
+
+
+@slow
+def test_an_edited_hosts_file_stays():
+    assert run(f"echo 127.1.0.1 mine >>/etc/hosts; {CALL} grep mine /etc/hosts").ok
+
+
+def test_a_service_calls_the_test_back():
+    hook = {"command": "until bash -c 'echo paid >/dev/tcp/test/9000'; do sleep 2; done; sleep 99"}
+    mock = "import socket; print(socket.create_server(('', 9000)).accept()[0].recv(4))"
+    assert run(f'python3 -Sc "{mock}"', {"shop": hook}).verdict == "ok"
+    assert log("test") == "b'paid'\n" and "refused" in log("shop")

@@ -8,6 +8,7 @@
 #include "base/unicode.h"
 #include "guest/disk/disk.h"
 #include "guest/server/call.h"
+#include "guest/server/resolver.h"
 #include "protocol/program/line.h"
 
 #define SIGNALLED 128 /* the shell adds a signal to this exit code */
@@ -85,7 +86,7 @@ static qrt_status put_files(struct computer *c, const char *name, struct error *
     struct buffer hosts = {0};
     char host_name[RPC_NAME_MAX + 1];
     text_format(host_name, sizeof host_name, "%s\n", name);
-    script_hosts(&c->at, c->id, &hosts);
+    resolver_print_hosts(c, &hosts);
     const qrt_option files[] = {{"/etc/hosts", buffer_text(&hosts)},
                                 {"/etc/hostname", host_name},
                                 {"/etc/resolv.conf", "# All names are in /etc/hosts.\n"},
@@ -96,6 +97,8 @@ static qrt_status put_files(struct computer *c, const char *name, struct error *
         struct bytes content = bytes_text(files[i].value);
         s = node_disk_put(c->disk, files[i].name, &content, e);
     }
+    struct bytes multi = bytes_text("multi on\n"); /* or glibc returns only the first address */
+    if (!s && resolver_shuffles(c)) s = node_disk_put(c->disk, "/etc/host.conf", &multi, e);
     struct bytes script = bytes_text(CALL_SCRIPT), empty = bytes_text("");
     if (!s && may_call(c)) s = node_disk_put(c->disk, CALL_COMMAND, &script, e);
     if (!s && may_call(c)) s = node_disk_put(c->disk, CALL_RELAY, &empty, e);
@@ -295,6 +298,7 @@ enum computer_trouble computer_step(struct computer *c, int64_t mono, int64_t wa
     if (!c->child && !start(c, e)) return TROUBLE_OURS;
     bool lives = child_step(c->child, mono, wall, bytes_of(c->input.data, c->input.size), &c->output, due, e);
     buffer_clear(&c->input);
+    resolver_shuffle(c);
     enum computer_trouble trouble = lives ? TROUBLE_NONE : e->status == QRT_ECLOSED ? TROUBLE_ENDED : TROUBLE_OURS;
     if (trouble != TROUBLE_OURS && !c->stopping) {
         enum computer_trouble told = read_output(c, port, e);

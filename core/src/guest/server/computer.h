@@ -31,6 +31,7 @@ struct computer {
     struct limits_met *limits; /* likewise */
     struct child *child;       /* NULL: nothing runs */
     unsigned starts;
+    uint32_t shuffled_at;             /* how many connections it had opened when its host names got their order */
     unsigned restarts;                /* by the restart policy of its service */
     int64_t started, restart_delay;   /* of the latest start, by its own clock; of the latest such restart */
     int exit_code;                    /* of the process that has ended since the start; -1: all run */

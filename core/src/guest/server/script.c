@@ -174,17 +174,3 @@ void script_of_task(const struct server_node *at, const char *command, int64_t t
         buffer_printf(out, "run >&2; code=$?\n");
     buffer_printf(out, "echo exit $code; read -r _\n");
 }
-
-static void print_host(const struct server_node *at, uint16_t id, struct buffer *out) {
-    print_address(out, id);
-    buffer_printf(out, " %s", rpc_node_name(at->names, id).text);
-    const struct server_service *s = server_service_of(at->server, id);
-    if (s->name && id < QRT_CLIENT) buffer_printf(out, " %s%s", s->name, s->replicas == 1 ? "-1" : "");
-    buffer_printf(out, "\n");
-}
-
-void script_hosts(const struct server_node *at, uint16_t own, struct buffer *out) {
-    buffer_printf(out, "127.0.0.1 localhost\n");
-    for (uint16_t id = 1; id <= at->nodes; id++) print_host(at, id, out);
-    if (own > QRT_CLIENT) print_host(at, own, out);
-}

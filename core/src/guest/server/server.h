@@ -2,6 +2,7 @@
  *
  *   script.c     fills in the placeholders, and writes the shell script that runs a node's commands
  *   computer.c   one node or client: its TCP, its processes and its log
+ *   resolver.c   its host names
  *   task.c       a command that runs to its end on such a computer: init, leader, test or check
  *   call.c       the command by which a test injects faults
  *
@@ -72,6 +73,7 @@ static inline uint16_t server_last_replica(const struct server_service *v, uint1
 /* Node i is 127.1.0.i, and client i is 127.2.0.i. */
 #define NODE_NETWORK 0x7f010000u
 #define CLIENT_NETWORK 0x7f020000u
+#define TESTER (QRT_CLIENT + 1) /* the client that runs the commands test and check */
 static inline uint32_t address_of(uint16_t id) {
     return id > QRT_CLIENT ? CLIENT_NETWORK + id - QRT_CLIENT : NODE_NETWORK + id;
 }
@@ -98,4 +100,3 @@ void script_of_client(const struct server_node *at, int64_t timeout, struct buff
 /* It prints "exit CODE". Before that, the command `leader` gives its output as "answer WORDS". */
 void script_of_task(const struct server_node *at, const char *command, int64_t timeout, int64_t time_limit,
                     struct buffer *out);
-void script_hosts(const struct server_node *at, uint16_t own, struct buffer *out); /* /etc/hosts */

@@ -33,6 +33,10 @@ uint32_t tcp_address(const struct tcp *t) {
     return t->address;
 }
 
+uint32_t tcp_connections(const struct tcp *t) {
+    return t->connections;
+}
+
 struct tcp_socket *tcp_open(struct tcp *t) {
     struct tcp_socket **end = &t->sockets;
     while (*end) end = &(*end)->next;
@@ -142,7 +146,8 @@ int miss_outside(struct tcp *t, struct endpoint to) {
 int tcp_connect(struct tcp *t, struct tcp_socket *s, struct endpoint remote) {
     if (s->state == SOCKET_CONNECTING) return EALREADY;
     if (s->state != SOCKET_FRESH) return s->state == SOCKET_CLOSED ? ECONNABORTED : EISCONN;
-    if (!is_own(t, remote.address) && remote.address - t->first_peer >= t->peers) return miss_outside(t, remote);
+    bool inside = remote.address - t->first_peer < t->peers || remote.address == t->network.tester;
+    if (!is_own(t, remote.address) && !inside) return miss_outside(t, remote);
     if (!s->local.port && tcp_bind(t, s, s->local)) return EADDRNOTAVAIL;
     s->remote = localhost_route(t, s, remote);
     s->local.address = s->remote.address == TCP_LOOPBACK ? TCP_LOOPBACK : t->address;

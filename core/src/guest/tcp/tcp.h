@@ -104,6 +104,7 @@ struct tcp_network {
     const struct tcp *(*find)(void *context, uint32_t address); /* NULL: no computer has that address */
     void *context;
     bool private_loopback; /* a socket that is bound to 127.0.0.1 takes only what is sent to that address */
+    uint32_t tester;       /* an address that takes connections although it is no peer; or 0 */
 };
 
 struct tcp_misses {            /* where a process has last tried in vain to go; port 0: nowhere */
@@ -117,6 +118,7 @@ struct tcp *tcp_new(uint32_t address, uint32_t first_peer, uint32_t peers);
 void tcp_free(struct tcp *t);                             /* after all sockets were released */
 void tcp_join(struct tcp *t, struct tcp_network network); /* UDP and localhost need it */
 uint32_t tcp_address(const struct tcp *t);
+uint32_t tcp_connections(const struct tcp *t);             /* that it has tried to open */
 const struct tcp_socket *tcp_sockets(const struct tcp *t); /* the first of the list */
 
 /* ---- for the network ---- */

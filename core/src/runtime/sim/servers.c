@@ -2,6 +2,7 @@
 #include "runtime/sim/servers.h"
 
 #include "base/unicode.h"
+#include "guest/server/resolver.h"
 #include "runtime/sim/rpc.h"
 #include "runtime/sim/servers_parts.h"
 
@@ -37,9 +38,10 @@ static struct computer *computer_for(struct sim *s, uint16_t id, uint16_t node) 
     if (*place) return *place;
     computer_init(*place = mem_alloc(sizeof **place), id, at, o, (uint64_t)s->config.options.seed);
     (*place)->limits = s->counts.limits;
-    tcp_join((*place)->tcp, (struct tcp_network){revision_has(o->rpc.revision, BEHAVIOUR_FULL_NETWORK),
-                                                 at.server->shared_localhost, find_tcp, s->servers,
-                                                 server_has_services(at.server) && !at.server->shared_localhost});
+    tcp_join((*place)->tcp,
+             (struct tcp_network){revision_has(o->rpc.revision, BEHAVIOUR_FULL_NETWORK), at.server->shared_localhost,
+                                  find_tcp, s->servers, server_has_services(at.server) && !at.server->shared_localhost,
+                                  resolver_knows_test(*place) ? address_of(TESTER) : 0});
     (*place)->disk = id == node ? s->nodes[id].host.config.disk : s->config.protocol->user->disks->make(&s->config, id);
     return *place;
 }
@@ -144,7 +146,8 @@ bool sim_servers_deliver(struct sim *s, const struct queued_event *at) {
         return true;
     }
     struct segment segment = segment_of_message(&m);
-    struct computer *c = *place_of(s, m.to);
+    /* A node may call the test before that has begun. */
+    struct computer *c = m.to == TESTER ? computer_for(s, TESTER, 1) : *place_of(s, m.to);
     s->counts.delivered++;
     trace_emit(&s->trace,
                &(qrt_event){s->now, m.to, 0, QRT_KIND_RECEIVE, m.kind, m.from, 0, 0, m.id, wire_checksum(frame.data)});

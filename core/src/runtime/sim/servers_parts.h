@@ -5,8 +5,6 @@
 #include "guest/server/run_log.h"
 #include "runtime/sim/servers.h"
 
-#define TESTER (QRT_CLIENT + 1) /* runs the commands test and check */
-
 /* The groups of the alarms; their ids are those of the computers. ALARM_TASK kills a task that has not ended. */
 enum { ALARM_STEP, ALARM_TCP, ALARM_READY, ALARM_TASK, ALARM_STOP, ALARM_CALLS };
 

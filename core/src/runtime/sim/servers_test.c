@@ -20,7 +20,8 @@ void own_test_begin(struct sim *s) {
 
 /* Only the test understands the answers. So for aimed faults, all data that a node sends to it is a reply. */
 void own_test_see(struct sim *s, uint16_t from, uint16_t to, const struct segment *g) {
-    if (from == TESTER && to < QRT_CLIENT) s->servers->own.calls = s->servers->own.called = true;
+    bool refuses = g->type == SEGMENT_RESET && runtime_has(&s->config, BEHAVIOUR_TEST_CALLBACKS);
+    if (from == TESTER && to < QRT_CLIENT && !refuses) s->servers->own.calls = s->servers->own.called = true;
     if (to != TESTER || from >= QRT_CLIENT) return;
     s->servers->own.result.answered |= g->type == SEGMENT_ACCEPT || g->data.size;
     if (g->data.size && s->watch) sim_watch_reply(s, from, NULL);
