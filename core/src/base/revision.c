@@ -53,6 +53,8 @@ static const uint8_t first_revision[BEHAVIOURS] = {
     [BEHAVIOUR_CLEAN_REFUSALS] = 5,
     [BEHAVIOUR_SHUFFLED_REPLICAS] = 5,
     [BEHAVIOUR_TEST_CALLBACKS] = 5,
+    [BEHAVIOUR_STOP_RESUMES] = 5,
+    [BEHAVIOUR_UNCLEAN_STOPS] = 5,
 };
 /* clang-format on */
 

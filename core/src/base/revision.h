@@ -46,6 +46,8 @@ enum behaviour {
     BEHAVIOUR_LEADER_PROBE,         /* a command `leader` that has named no leader runs again after the recovery */
     BEHAVIOUR_SHUFFLED_REPLICAS,    /* the name of a service lists its replicas in a random order */
     BEHAVIOUR_TEST_CALLBACKS,       /* a node can connect to the host of the test, which is named `test` */
+    BEHAVIOUR_STOP_RESUMES,         /* a graceful stop resumes a paused node */
+    BEHAVIOUR_UNCLEAN_STOPS,        /* a server that dies in a graceful stop, or misses its signal, is a caveat */
 
     /* Built-in protocols. */
     BEHAVIOUR_DROPS_DUPLICATES, /* two election protocols recognise a duplicated message */

@@ -16,6 +16,7 @@
 #include "cluster/specified.h"
 #include "fault/idle.h"
 #include "fault/verbs.h"
+#include "guest/server/run_log.h"
 #include "guest/server/server.h"
 #include "runtime/nemesis.h"
 
@@ -128,6 +129,13 @@ static void add_test_calls(const struct cluster *c, struct outcome *o) {
                        "raise time_limit");
 }
 
+static void add_unclean_stop(const struct cluster *c, struct outcome *o) {
+    struct runtime_counts n;
+    if (!protocol_server(c->config.protocol)) return;
+    c->class->counts(c->runtime, &n);
+    if (n.log->unclean_stop) outcome_caveat(o, CAVEAT_UNCLEAN_STOP, "%s", n.log->unclean_stop);
+}
+
 /* A dead node violates nothing. The workload of a program has a property for it. */
 static void add_dead_nodes(struct cluster *c, struct outcome *o) {
     struct runtime_counts n;
@@ -216,6 +224,7 @@ struct outcome cluster_outcome(struct cluster *c) {
     add_unreached_links(c, &o);
     add_unreached_files(c, &o);
     add_test_calls(c, &o);
+    add_unclean_stop(c, &o);
     add_dead_nodes(c, &o);
     add_lost_writes(c, &o);
     add_blocked(c, &o);
@@ -235,6 +244,7 @@ json_t *cluster_seed_caveats(const struct cluster *c) {
     add_unreached_links(c, &o);
     add_unreached_files(c, &o);
     add_test_calls(c, &o);
+    add_unclean_stop(c, &o);
     add_liveness(c, &o);
     caveat_of_breach(c, cluster_planned_breach(c), &o);
     add_mapped_files(c, &o);

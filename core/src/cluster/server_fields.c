@@ -72,6 +72,22 @@ static qrt_status read_restart(const struct reading *r, const char *name, json_t
     return QRT_OK;
 }
 
+/* The shell of a command survives these (guest/server/script.c). The first is the default. */
+static const struct stop_signal STOP_SIGNALS[] = {{"SIGTERM", 15}, {"SIGINT", 2},   {"SIGQUIT", 3},  {"SIGHUP", 1},
+                                                  {"SIGUSR1", 10}, {"SIGUSR2", 12}, {"SIGWINCH", 28}};
+
+static qrt_status read_stop_signal(const struct reading *r, const char *name, json_t *value, void *service) {
+    struct server_service *s = service;
+    const char *word = text_of(value);
+    text_skip(&word, "SIG");
+    for (size_t i = 0; i < sizeof STOP_SIGNALS / sizeof *STOP_SIGNALS; i++) {
+        if (strcmp(word, STOP_SIGNALS[i].name + strlen("SIG")) != 0) continue;
+        s->stop_signal = STOP_SIGNALS[i];
+        return QRT_OK;
+    }
+    return refuse_value(r, QRT_EINVAL, name, "SIGTERM, SIGINT, SIGQUIT, SIGHUP, SIGUSR1, SIGUSR2 or SIGWINCH", value);
+}
+
 /* A struct server begins with a struct server_service, so both tables can have the rows of NODE_FIELDS. */
 #define AT(member) OPTION_MEMBER(struct server, member)
 #define OF(member) OPTION_MEMBER(struct server_service, member)
@@ -84,6 +100,7 @@ static qrt_status read_restart(const struct reading *r, const char *name, json_t
     {"processes", OPTION_OBJECT, .read = read_processes, .help = "further commands of each node, by name"}, \
     {"ready", OPTION_ANY, .read = read_ready, .help = "the port that a ready node listens on, or a command that then succeeds (default: any port)"}, \
     {"start_timeout", OPTION_DURATION, OF(start_timeout), 0.1, 3600, TIMEOUT, .help = "the time that a node has to become ready, and that init, test and check have to end"}, \
+    {"stop_signal", OPTION_ANY, .read = read_stop_signal, .help = "the signal of a graceful stop (default: SIGTERM)"}, \
     {"peer", OPTION_DOCUMENT, OF(peer), .help = "one node in {peers} and {others} (default: {address})"}, \
     {"separator", OPTION_DOCUMENT, OF(separator), .help = "between those nodes (default: a comma)"}, \
     {"environment", OPTION_OBJECT, .read = command_check_environment, .help = "variables beside the usual ones"}, \
@@ -154,7 +171,8 @@ static qrt_status add_service(struct server *s, const char *name, json_t *given,
 
 /* The services are sorted by name, because a table of Lua has no order. */
 static qrt_status read_part(json_t *part, struct server *s, struct error *e) {
-    *s = (struct server){{{{"command"}}, 1, .first = 1, .peer = "{address}", .separator = ","}};
+    *s = (struct server){
+        {{{"command"}}, 1, .first = 1, .stop_signal = STOP_SIGNALS[0], .peer = "{address}", .separator = ","}};
     if (option_read_json(&server_table, s, part, e)) return e->status;
     json_t *services = json_object_get(part, "services");
     const char **names = names_of(services);

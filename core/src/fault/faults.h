@@ -135,8 +135,9 @@ bool faults_steps_coming(const struct faults *f); /* the same for the steps of a
 /* Resolves a partition shape into cuts: leader 0 unknown, then nothing is cut. Called by the runtime for
  * actions whose shape wants the leader (they come with applied = false); harmless for others. */
 void faults_partition(struct faults *f, const struct fault_action *action, uint16_t leader);
-void faults_log_stop(struct faults *f, const struct directive *d, uint16_t node); /* that node has got SIGTERM */
-void faults_log_exit(struct faults *f, uint16_t node, int code, int64_t now);     /* after an I/O error */
+void faults_log_stop(struct faults *f, const struct directive *d, uint16_t node, const char *signal);
+void faults_log_stopped(struct faults *f, uint16_t node, const char *ending); /* of its last such stop */
+void faults_log_exit(struct faults *f, uint16_t node, int code, int64_t now); /* after an I/O error */
 /* Ends the record of the current scene, and begins one for that group, unless focus is 0. Bit i of group: node i. */
 void faults_log_scene(struct faults *f, uint16_t focus, uint64_t group, int64_t now);
 void faults_log_tally(struct faults *f, struct scene_tally more); /* adds to that record */

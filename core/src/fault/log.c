@@ -1,6 +1,7 @@
 /* Writes the log of the fault engine: see log.h. */
 #include <string.h>
 
+#include "base/text.h"
 #include "fault/engine.h"
 
 size_t fault_log_add(struct faults *f, const struct directive *d, uint64_t random) {
@@ -77,11 +78,21 @@ void fault_log_message(struct faults *f, size_t record) {
     if (f->shared) f->shared[record]++;
 }
 
-void faults_log_stop(struct faults *f, const struct directive *d, uint16_t node) {
+void faults_log_stop(struct faults *f, const struct directive *d, uint16_t node, const char *signal) {
     size_t record = fault_log_add(f, d, 0);
     if (record == FAULT_LOG_MAX) return;
     f->log.records[record].node = node;
     f->log.records[record].grace = d->grace;
+    text_format(f->log.records[record].signal, sizeof f->log.records->signal, "%s", signal);
+}
+
+void faults_log_stopped(struct faults *f, uint16_t node, const char *ending) {
+    for (size_t i = f->log.count; i-- > 0;) {
+        struct fault_record *r = &f->log.records[i];
+        if (!r->grace || r->node != node) continue;
+        text_format(r->ending, sizeof r->ending, "%s", ending);
+        return;
+    }
 }
 
 void faults_log_exit(struct faults *f, uint16_t node, int code, int64_t now) {

@@ -14,6 +14,7 @@ from program_support import virtual
 pytestmark = virtual
 CALL = "bash -c ': </dev/tcp/{address}/1' 2>/dev/null || :; "  # the server refuses it
 SLOW_EXIT = """sh -c 'trap "echo term; sleep 1; echo bye; exit 3" TERM; echo up; sleep 99 & wait'"""
+FORWARDS = """sh -c 'timeout 99 sleep 99 & trap "kill -WINCH $!; wait" TERM; wait'"""
 SYNCS = "echo up; while sleep 0.3; do echo x >>f; sync f; done"
 WITH_WORKER = """
 import os, signal
@@ -34,9 +35,9 @@ def _in_a_directory(tmp_path, monkeypatch):
     monkeypatch.chdir(tmp_path)
 
 
-def cluster(command, **fields):
+def cluster(command, revision=5, **fields):
     server = q.Server(command=command, ready="true", test=CALL + "sleep 5", **fields)
-    c = q.Cluster(server, nodes=1, seed=1, time_limit=5, recovery=0, logs="logs")
+    c = q.Cluster(server, nodes=1, seed=1, time_limit=5, recovery=0, logs="logs", revision=revision)
     c.run(1)
     return c
 
@@ -73,16 +74,38 @@ def test_a_restart_waits_until_all_commands_have_exited(form):
     assert [word for word in log if word != "Terminated"] == ["up", "term", "bye", "up"]
 
 
-@pytest.mark.parametrize("paused", [False, True])
-def test_the_deadline_kills(paused):
-    with cluster(SLOW_EXIT) as c:
+@pytest.mark.parametrize(("paused", "revision"), [(False, 5), (True, 5), (True, 4)])
+def test_the_deadline_kills(paused, revision):
+    with cluster(SLOW_EXIT, revision) as c:
         if paused:
             c.pause(1)
         c.crash(1, grace=0.5, for_=2)
         c.crash(1, grace=9, for_=2)
         faults, log = ending(c)
         assert "did not exit in time" in str(c.check()) and "already stopped" in str(c.check())
-    assert faults[-2:] == [("stop", 1.5), ("crash", 3)] and log == ["up", *["term"] * (not paused), "up"]
+    assert faults[-2:] == [("stop", 1.5), ("crash", 3)] and log == ["up", *["term"] * (revision > 4), "up"]
+
+
+@pytest.mark.slow(but=["abort", "wrapper", "signal"])
+@pytest.mark.parametrize(
+    ("command", "stop_signal", "effect", "unclean"),
+    [
+        (SLOW_EXIT, "SIGTERM", "it exited with code 3", False),
+        ("sleep 99", "SIGTERM", "it died of SIGTERM", False),
+        (SLOW_EXIT.replace("TERM", "INT"), "INT", "it exited with code 3", False),
+        ("ulimit -c 0; " + SLOW_EXIT.replace("exit 3", "kill -6 $$"), "TERM", "it died of signal 6", True),
+        ("sh -c 'timeout 99 sleep 99; :'", "TERM", "timeout was killed without getting SIGTERM", True),
+        ("sh -c 'trap : 1; timeout 99 sleep 99'", "HUP", "timeout was killed without getting SIGHUP", True),
+        (FORWARDS, "TERM", "it did not exit in time, and was killed", False),
+    ],
+    ids=["code", "default", "signal", "abort", "wrapper", "waiting", "forwards"],
+)
+def test_a_stop_says_how_the_server_ended(command, stop_signal, effect, unclean):
+    with cluster(command, stop_signal=stop_signal) as c:
+        c.crash(1, grace=2)
+        ending(c)
+        assert f"stop n0 with SIG{stop_signal.removeprefix('SIG')}; {effect}" in str(c.check())
+        assert any(one.kind == "unclean-stop" for one in c.check().caveats) == unclean
 
 
 @pytest.mark.slow
@@ -134,6 +157,7 @@ def test_they_are_refused_where_they_cannot_work():
         for call, says in [
             (lambda: c.crash(1, grace=1), "raft is no server"),
             (lambda: c.crash(1, grace=1, effect=2), "leave out one"),
+            (lambda: q.Server(command="x", stop_signal="SIGKILL"), "stop_signal.*SIGQUIT"),
             (lambda: c.wear(1, eio="sync"), "files=private"),
             (lambda: c.wear(1, 3, eio="sync"), "leave out 'within'"),
             (lambda: q.campaign("raft", seeds=1, plan=q.Plan().at(1, "crash", node=1, grace=1)), "no server"),

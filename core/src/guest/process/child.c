@@ -18,6 +18,7 @@ struct child {
     /* The arguments and results of the keeper's current job. */
     const struct child_config *config;
     int64_t mono, wall, due;
+    struct child_ending *ending;
 };
 
 /* ---- on the keeper's thread ---- */
@@ -46,7 +47,7 @@ static void step(void *child) {
 
 static void terminate(void *child) {
     struct child *c = child;
-    c->driver->terminate(c->driven);
+    c->driver->terminate(c->driven, c->ending);
 }
 
 static void idle(void *child) {
@@ -133,7 +134,8 @@ struct bytes child_log(const struct child *c) {
     return bytes_of(c->pipes.tail.data, c->pipes.tail.size);
 }
 
-void child_terminate(struct child *c) {
+void child_terminate(struct child *c, struct child_ending *ending) {
+    c->ending = ending;
     if (c->driven && !keeper_is_inherited(&c->keeper)) keeper_do(&c->keeper, (struct keeper_job){.work = terminate});
 }
 
@@ -180,8 +182,8 @@ struct bytes child_log(const struct child *c) {
     return (struct bytes){0};
 }
 
-void child_terminate(struct child *c) {
-    (void)c;
+void child_terminate(struct child *c, struct child_ending *ending) {
+    (void)c, (void)ending;
 }
 
 void child_stop(struct child *c) {

@@ -45,6 +45,14 @@ struct child_config {
     struct limits_met *limits; /* of the run; may be NULL */
 };
 
+struct child_ending { /* of a graceful stop, so far */
+    int signal;       /* that begins it */
+    bool unhandled;   /* a main process has died of that signal */
+    int code;         /* the highest exit code of the main processes */
+    int fatal;        /* another signal of which a process has died; or 0 */
+    char missed[16];  /* the name of a running program to which its wrapper has passed no signal; or "" */
+};
+
 struct child;
 
 /* An error on systems that cannot run programs as nodes. */
@@ -65,6 +73,7 @@ bool child_step(struct child *c, int64_t mono, int64_t wall, struct bytes input,
                 struct error *e);
 /* The end of what it has written to standard error. Valid until the next call. */
 struct bytes child_log(const struct child *c);
-/* Sends SIGTERM to the commands of a server. The step in which the last of them exits is its last. */
-void child_terminate(struct child *c);
+/* Sends the signal to the commands of a server. Each later step updates the ending. The step in which the last command
+ * exits is its last. */
+void child_terminate(struct child *c, struct child_ending *ending);
 void child_stop(struct child *c); /* NULL is allowed */

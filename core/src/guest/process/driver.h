@@ -20,7 +20,7 @@ struct driver {
     void (*idle)(void *self);
     /* Moves the program to a processor. NULL: it runs on any. */
     void (*move)(void *self, int processor);
-    void (*terminate)(void *self); /* as child_terminate. NULL: it runs no servers */
+    void (*terminate)(void *self, struct child_ending *ending); /* as child_terminate. NULL: it runs no servers */
 };
 
 extern const struct driver real_time_driver, virtual_time_driver;

@@ -75,6 +75,7 @@ void on_kill(struct tracer *p, struct thread *t) {
     }
     int error = refusal_of_signal(p, t);
     if (error) return thread_answer(t, -error);
+    if (p->ending && argument(t, 1)) terminate_note_kill(p, t->process, receiver_of(p, t));
     on_id_given(p, t);
     if ((int)argument(t, 1) == SIGKILL) ahead_then(t, note_kill);
 }

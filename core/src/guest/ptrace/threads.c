@@ -117,6 +117,7 @@ static void on_end(struct tracer *p, pid_t id, int status) {
         struct process *process = p->threads[i]->process;
         if (p->threads[i]->id != id) continue;
         remove_thread(p, i);
+        if (id == process->pid && p->ending) terminate_note_end(p, process, status);
         if (id == process->pid) end_process(p, process, status);
         return;
     }

@@ -241,7 +241,8 @@ static bool step(void *tracer, int64_t mono, int64_t wall, int64_t *due, struct 
     } while (waits && more && !p->ended.status);
     if (p->disk) syncs_list_awaited(p);
     *due = next_step(p, waits);
-    if (!p->ended.status && terminate_is_over(p)) error_set(&p->ended, QRT_ECLOSED, "has exited after SIGTERM");
+    if (p->ending) terminate_find_missed(p);
+    if (!p->ended.status && terminate_is_over(p)) error_set(&p->ended, QRT_ECLOSED, "has exited after its stop signal");
     if (p->watchdog.fired) p->ended = p->watchdog.why;
     if (p->ended.status == QRT_ETIMEOUT && *p->busy_thread) tracer_meet(p, LIMIT_LOOP, p->busy_thread);
     if (p->disk && p->worked && backing_check_room(p->disk)) p->ended = p->disk->failed;

@@ -132,10 +132,11 @@ enum runtime { RUNTIME_OTHER, RUNTIME_GO, RUNTIME_LOOP /* Python or Node */ };
 
 struct process {
     pid_t pid, parent;
-    pid_t shown;     /* what getpid tells it */
-    int handle;      /* a pidfd */
-    bool ended;      /* its parent may not have waited for it yet */
-    bool terminated; /* we have sent it SIGTERM */
+    pid_t shown;                                     /* what getpid tells it */
+    int handle;                                      /* a pidfd */
+    bool ended;                                      /* its parent may not have waited for it yet */
+    bool terminated;                                 /* we have sent it the stop signal */
+    enum { STOP_UNTOLD, STOP_OWED, STOP_TOLD } stop; /* owed: its wrapper has not passed a signal on */
     struct file *files;
     size_t file_count, file_capacity;
     int64_t used; /* its processor time */
@@ -228,6 +229,7 @@ struct tracer {
     struct spawned first;
     struct pipes *pipes;
     struct clock_page *clock;
+    struct child_ending *ending; /* NULL: no graceful stop has begun */
     int64_t origin;              /* its `now` at the run's time 0 */
     struct bridges *sockets;     /* NULL: it is no server */
     struct random chance, order; /* for the program; for the choice of threads */
@@ -261,7 +263,6 @@ struct tracer {
     bool signals;        /* a signal was sent at some time */
     bool signal_files;   /* the program has made a signalfd */
     bool killed;         /* the last call has sent SIGKILL */
-    bool terminating;    /* a graceful stop has begun */
     bool bereaved;       /* a process has ended since the last look */
     bool moved;          /* a look has moved data, which may end another wait */
     uint64_t words_seen; /* the number of stops at the last look at futexes */
@@ -439,8 +440,11 @@ void signal_mask_at(struct thread *t, uint64_t at); /* before wait_begin; addres
 struct thread *signals_wake(struct tracer *p);      /* a thread whose wait a signal has ended; it must run next */
 
 /* terminate.c */
-void terminate_begin(void *tracer);
-bool terminate_is_over(const struct tracer *p); /* all processes that got SIGTERM have ended */
+void terminate_begin(void *tracer, struct child_ending *ending);
+void terminate_note_kill(struct tracer *p, const struct process *sender, pid_t to); /* to: as for kill */
+void terminate_note_end(struct tracer *p, const struct process *process, int status);
+void terminate_find_missed(struct tracer *p);
+bool terminate_is_over(const struct tracer *p); /* all processes that we have signalled have ended */
 
 /* timers.c */
 void on_timer_call(struct tracer *p, struct thread *t);

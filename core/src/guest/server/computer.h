@@ -37,7 +37,8 @@ struct computer {
     int exit_code;                    /* of the process that has ended since the start; -1: all run */
     struct task task;                 /* of a node: init. A client's computer runs it in place of the client */
     bool in_setup;                    /* its setup has begun and not ended, perhaps before a crash */
-    bool stopping, restart_waits;     /* its commands have got SIGTERM; a restart has come since */
+    bool stopping, restart_waits;     /* its commands have got the stop signal; a restart has come since */
+    struct child_ending ending;       /* of that stop */
     int64_t excused_until;            /* a time of the run: an earlier exit answers an I/O error */
     bool awaits_disk;                 /* it is down after such an exit */
     bool was_ready;                   /* at some time; so its description works */

@@ -72,5 +72,6 @@ void run_log_free(struct run_log *log) {
     free(log->lines);
     free(log->readers);
     free(log->warning);
+    free(log->unclean_stop);
     buffer_free(&log->text);
 }

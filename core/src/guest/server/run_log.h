@@ -34,7 +34,8 @@ struct run_log {
     size_t traceback_count;
     struct stack_reader *readers; /* by node */
     size_t reader_count, reader_capacity;
-    char *warning; /* the first that a fault of the test has caused, or NULL */
+    char *warning;      /* the first that a fault of the test has caused, or NULL */
+    char *unclean_stop; /* the caveat of the first such stop, or NULL */
 };
 
 void run_log_begin(struct run_log *log, const char *directory); /* "": the logs are not saved */

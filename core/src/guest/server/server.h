@@ -21,6 +21,11 @@
 
 enum restart_policy { RESTART_NO, RESTART_ON_FAILURE, RESTART_ALWAYS };
 
+struct stop_signal {
+    const char *name;
+    int number; /* on Linux */
+};
+
 struct server_service { /* nodes that run the same commands. These are for /bin/sh, and have placeholders */
     struct {
         const char *name, *command;
@@ -29,6 +34,7 @@ struct server_service { /* nodes that run the same commands. These are for /bin/
     const char *name;         /* NULL: it is the only service, and all nodes run it */
     uint16_t first, replicas; /* its nodes, if it has a name */
     uint32_t depends_on;      /* a bit for each service */
+    struct stop_signal stop_signal;
     enum restart_policy restart;
     unsigned restarts_max;             /* 0: no limit */
     const char *setup, *ready_command; /* each may be NULL */

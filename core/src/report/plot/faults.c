@@ -232,11 +232,10 @@ static void add_moment(const struct fault_record *r, size_t *at, size_t count, s
 /* A graceful stop lasts until its node is down, which is one of the first `count` intervals. */
 static void add_stop(const struct fault_record *r, size_t count, struct intervals *out) {
     struct interval *v = intervals_add(out, r->since, "stop", r->node);
-    SAY(v, " with SIGTERM");
+    SAY(v, " with %s", r->signal);
     for (const struct interval *c = out->items; c < out->items + count && v->end == ONGOING; c++)
         if (c->nodes[0] == r->node && c->start >= v->start && strcmp(c->kind, "pause")) v->end = c->start;
-    if (v->end != ONGOING && v->end - v->start >= r->grace)
-        text_format(v->effect, sizeof v->effect, "it did not exit in time, and was killed");
+    text_format(v->effect, sizeof v->effect, "%s", r->ending);
 }
 
 static void say_count(struct interval *v, uint32_t count, const char *what) {

@@ -268,7 +268,7 @@ bool sim_servers_timer(struct sim *s, uint32_t event_id, uint64_t order) {
     tcp_advance(c->tcp, s->now);
     bool overdue = a->group == ALARM_TASK;
     if (a->group == ALARM_STEP) step(s, c);
-    if (a->group == ALARM_STOP) servers_continue_stop(s, c);
+    if (a->group == ALARM_STOP) servers_continue_stop(s, c, false);
     transmit(s, c);
     if (c->calls.size) test_calls_take(s, &c->calls);
     if (c->id > QRT_CLIENT && c->task.name && (c->task.ended || overdue)) end_task(s, c);

@@ -70,8 +70,8 @@ void servers_say_unready(const struct computer *c, struct buffer *out);      /* 
 bool servers_is_under_test(const struct sim *s, const struct computer *c);
 
 /* servers_stop.c */
-bool servers_excuse_exit(struct sim *s, struct computer *c);   /* false: its exit is a failure */
-void servers_continue_stop(struct sim *s, struct computer *c); /* at ALARM_STOP */
+bool servers_excuse_exit(struct sim *s, struct computer *c);                /* false: its exit is a failure */
+void servers_continue_stop(struct sim *s, struct computer *c, bool exited); /* or else at ALARM_STOP */
 
 /* servers_leader.c */
 uint16_t leader_asker(const struct sim *s); /* the client on whose computer the command runs */

@@ -1,6 +1,6 @@
 /* The two ways in which a server may exit without having failed. Its node is then down, as after a crash.
  *
- *   a crash with `grace` --SIGTERM--> stopping --it exits, or the deadline--> down --a restart, even an earlier one--> up
+ *   a crash with `grace` --signal--> stopping --it exits, or the deadline--> down --a restart, even an earlier one--> up
  *   an injected I/O error --it exits soon--> down --the disk works again--> up
  *
  * To exit is the safe answer to a failed sync, and etcd and PostgreSQL give it. */
@@ -25,8 +25,10 @@ bool sim_servers_hit(struct sim *s, const struct directive *d, uint16_t node, ui
     c->stopping = true;
     s->nodes[node].life.fate = fate;
     s->nodes[node].life.guarded = d->guarded;
-    faults_log_stop(s->faults, d, node);
-    child_terminate(c->child);
+    faults_log_stop(s->faults, d, node, computer_service(c)->stop_signal.name);
+    c->ending = (struct child_ending){computer_service(c)->stop_signal.number};
+    child_terminate(c->child, &c->ending);
+    if (runtime_has(&s->config, BEHAVIOUR_STOP_RESUMES)) sim_node_resume(s, node); /* as `docker stop` does */
     servers_alarm(s, ALARM_STEP, node, s->now + 1); /* so its lines follow the fault in the merged log */
     servers_alarm(s, ALARM_STOP, node, s->now + d->grace);
     return true;
@@ -38,7 +40,32 @@ static void take_down(struct sim *s, const struct computer *c, uint8_t fate) {
     life_crash(&n->life, fate, n->life.guarded);
 }
 
-void servers_continue_stop(struct sim *s, struct computer *c) {
+/* The caller frees it. */
+static char *ending_words(const struct computer *c, bool exited) {
+    const char *signal = computer_service(c)->stop_signal.name;
+    if (c->ending.fatal) return mem_format("it died of signal %d", c->ending.fatal);
+    if (*c->ending.missed) return mem_format("%s was killed without getting %s", c->ending.missed, signal);
+    if (!exited) return mem_string("it did not exit in time, and was killed");
+    if (c->ending.unhandled && !c->ending.code) return mem_format("it died of %s", signal);
+    return mem_format("it exited with code %d", c->ending.code);
+}
+
+static void note_ending(struct sim *s, const struct computer *c, bool exited) {
+    char *words = ending_words(c, exited);
+    bool unclean = (c->ending.fatal || *c->ending.missed) && runtime_has(&s->config, BEHAVIOUR_UNCLEAN_STOPS);
+    faults_log_stopped(s->faults, c->id, words);
+    if (unclean && !s->servers->log.unclean_stop)
+        s->servers->log.unclean_stop = mem_format(
+            "a server did not stop cleanly\n  %s at %.3f s: %s, %s", rpc_node_name(c->at.names, c->id).text,
+            (double)s->now / QRT_SECOND, words,
+            c->ending.fatal
+                ? "which Quorate did not send: read its log"
+                : "because its parent did not pass the signal on: start it with exec, or forward the signal");
+    free(words);
+}
+
+void servers_continue_stop(struct sim *s, struct computer *c, bool exited) {
+    if (c->stopping) note_ending(s, c, exited);
     if (c->stopping) take_down(s, c, s->nodes[c->id].life.fate);
     bool waits = c->awaits_disk && faults_has_io_errors(s->faults, c->id);
     servers_alarm(s, ALARM_STOP, c->id, waits ? s->now + DISK_LOOK_NS : ALARM_NEVER);
@@ -56,6 +83,6 @@ bool servers_excuse_exit(struct sim *s, struct computer *c) {
     c->awaits_disk = !c->stopping;
     if (c->awaits_disk) faults_log_exit(s->faults, c->id, c->exit_code, s->now);
     if (c->awaits_disk) take_down(s, c, QRT_DISK_KEPT);
-    servers_continue_stop(s, c);
+    servers_continue_stop(s, c, true);
     return true;
 }
