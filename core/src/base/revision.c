@@ -55,6 +55,7 @@ static const uint8_t first_revision[BEHAVIOURS] = {
     [BEHAVIOUR_TEST_CALLBACKS] = 5,
     [BEHAVIOUR_STOP_RESUMES] = 5,
     [BEHAVIOUR_UNCLEAN_STOPS] = 5,
+    [BEHAVIOUR_POLICY_AFTER_EIO] = 5,
 };
 /* clang-format on */
 

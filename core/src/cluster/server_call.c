@@ -51,11 +51,10 @@ static qrt_status read_words(char *words, json_t *call, struct error *e) {
 }
 
 static qrt_status read_step(const struct runtime_config *c, json_t *call, struct plan *out, struct error *e) {
-    struct buffer text = {0}, step = {0};
-    print_value(json_incref(call), JSON_COMPACT, &text);
-    qrt_status status = typed_directive(NULL, bytes_of(text.data, text.size), &step, e);
+    struct buffer step = {0};
+    qrt_status status = typed_test_call(c, call, e);
+    print_value(json_incref(call), JSON_COMPACT, &step);
     if (!status) status = hosts_parse_step(hosts_of(c), bytes_of(step.data, step.size), out, e);
-    buffer_free(&text);
     buffer_free(&step);
     return status;
 }

@@ -290,7 +290,6 @@ static qrt_status read_field(struct cluster *c, const struct verb *verb, const s
                              struct error *e) {
     bool time = f->type == FIELD_DELAY || f->type == FIELD_SPREAD || f->type == FIELD_TIME || f->type == FIELD_SPAN;
     if (time && !fault_strains(verb->code)) warn_of_time(f->name, value);
-    if (f->type == FIELD_NODE) warn_of_role(c, verb, json_string_value(value));
     if (!c) return QRT_OK;
     if (f->type == FIELD_NODE) warn_of_state(c, verb, value);
     if (f->type == FIELD_GROUPS) warn_of_one_group(c, value);
@@ -304,7 +303,7 @@ static qrt_status read_field(struct cluster *c, const struct verb *verb, const s
     return QRT_OK;
 }
 
-static qrt_status read_call(struct cluster *c, json_t *call, struct error *e) {
+static qrt_status read_call(struct cluster *c, const struct runtime_config *config, json_t *call, struct error *e) {
     const char *word = json_string_value(json_object_get(call, "do"));
     const struct verb *verb = word ? verb_named(word) : NULL;
     typed_drop_underscores(call);
@@ -312,22 +311,28 @@ static qrt_status read_call(struct cluster *c, json_t *call, struct error *e) {
     json_t *first = value_of(call, verb, 0); /* a link beside `from` or `to` is an error, which needs no warning */
     if (verb->code == FAULT_CUT && (!first || json_is_null(first))) warn_of_both_ways(call);
     gather(call, verb->takes[0].field);
-    if (c && protocol_is_program(c->config.protocol) && hosts_in_step(hosts_of(&c->config), call))
-        c = NULL; /* a service may be named like a role */
+    bool names_hosts = config && protocol_is_program(config->protocol) && hosts_in_step(hosts_of(config), call);
+    if (names_hosts) c = NULL; /* a service may be named like a role */
     qrt_status status = check_second(call, verb, e);
     for (size_t i = 0; !status && i < VERB_TAKES_MAX && verb->takes[i].field; i++) {
         json_t *value = value_of(call, verb, i);
         if (c && !typed_is_now(call) && names_nodes(verb->takes[i].field)) read_roles_later(c, value);
+        if (!names_hosts && verb->takes[i].field->type == FIELD_NODE)
+            warn_of_role(typed_is_now(call) ? c : NULL, verb, json_string_value(value));
         if (value) status = read_field(typed_is_now(call) ? c : NULL, verb, verb->takes[i].field, value, e);
     }
     return status;
+}
+
+qrt_status typed_test_call(const struct runtime_config *config, json_t *call, struct error *e) {
+    return read_call(NULL, config, call, e);
 }
 
 qrt_status typed_directive(struct cluster *c, struct bytes text, struct buffer *out, struct error *e) {
     json_error_t error;
     json_t *call = text_to_json(text.data, text.size, JSON_REJECT_DUPLICATES, &error);
     if (!call) return error_set(e, QRT_EPARSE, "a call is JSON; column %d: %s", error.column, error.text);
-    qrt_status status = read_call(c, call, e);
+    qrt_status status = read_call(c, c ? &c->config : NULL, call, e);
     char *directive = status ? NULL : text_of_json(call, JSON_COMPACT);
     if (directive) buffer_append(out, directive, strlen(directive));
     if (status) warning_take();

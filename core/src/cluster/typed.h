@@ -9,6 +9,7 @@ qrt_status typed_node(struct cluster *c, const char *name, uint16_t *node, struc
 /* Appends the directive that the call of a verb means (qrt_call_directive), and may set a warning. c is NULL if the
  * directive is for a plan. Other mistakes are left to the reader of directives. */
 qrt_status typed_directive(struct cluster *c, struct bytes call, struct buffer *out, struct error *e);
+qrt_status typed_test_call(const struct runtime_config *config, json_t *call, struct error *e); /* the same, in place */
 /* Of such a call: renames for_ and from_; says whether it has no time of its own. */
 void typed_drop_underscores(json_t *call);
 bool typed_is_now(const json_t *call);

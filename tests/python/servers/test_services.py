@@ -415,3 +415,27 @@ def test_a_service_calls_the_test_back():
     mock = "import socket; print(socket.create_server(('', 9000)).accept()[0].recv(4))"
     assert run(f'python3 -Sc "{mock}"', {"shop": hook}).verdict == "ok"
     assert log("test") == "b'paid'\n" and "refused" in log("shop")
+
+
+@pytest.mark.filterwarnings("error")
+def test_a_service_that_is_named_like_a_role_restarts_without_a_warning():
+    test = CALL + "quorate-fault crash primary; quorate-fault restart primary"
+    with q.Cluster(q.Server(services={"primary": IDLE}, test=test), logs="logs", recovery=0) as c:
+        c.crash("primary")
+        c.restart("primary")
+        c.load()
+        assert c.check().ok and not log("test")
+
+
+@slow
+@pytest.mark.parametrize(("revision", "restarts"), [(4, {}), (5, {"db": 2})])
+def test_a_restart_policy_applies_after_an_io_error(revision, restarts):
+    db = {"command": "while sleep 0.3; do echo x >>f; sync f; done", "restart": "on-failure:2"}
+    result = run("quorate-fault wear db eio=sync for=3; sleep 4", {"db": db}, revision=revision)
+    assert result.ok and result.workload["restarts"] == restarts
+
+
+@slow
+def test_hints_advise_the_names_of_services():
+    result = checked(q.Server(services={"db": IDLE}, test="bash -c ': </dev/tcp/127.1.0.9/1'"))
+    assert "name of a service" in result.limits[0] and "service by its name" in result["test"].text

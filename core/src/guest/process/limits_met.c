@@ -6,7 +6,7 @@
 #include "base/json.h"
 
 static const struct {
-    const char *says, *advice;
+    const char *says, *advice, *for_services;
 } LIMITS[LIMIT_COUNT] = {
     [LIMIT_AIO] = {"there is no kernel AIO (io_setup)", "Turn it off in the program's settings"},
     [LIMIT_IO_URING] = {"there is no io_uring, which the log mentions", "Turn it off in the program's settings"},
@@ -14,10 +14,12 @@ static const struct {
     [LIMIT_SOCKET_KIND] = {"a kind of socket is missing", "Turn off the feature that needs it"},
     [LIMIT_IPV6] = {"there is no IPv6, and the log mentions a missing address family", "Use 0.0.0.0 or {address}"},
     [LIMIT_LOCALHOST] = {"each computer has its own localhost, so a call did not reach the node that has the port",
-                         "Add shared_localhost = true to the description"},
+                         "Add shared_localhost = true to the description",
+                         "Call the other service by its name, or add shared_localhost = true to the definition"},
     [LIMIT_LOOPBACK] = {"the service listens only on localhost", "Let it listen on 0.0.0.0"},
     [LIMIT_OUTSIDE] = {"an address outside the cluster is unreachable",
-                       "Use {address} or {peers}, or turn off the feature that needs it"},
+                       "Use {address} or {peers}, or turn off the feature that needs it",
+                       "Use the name of a service, or turn off the feature that needs it"},
     [LIMIT_DATE] = {"the log mentions a certificate, which may not be valid on the run's fixed date",
                     "Add date = \"tomorrow\" to the description"},
     [LIMIT_POLLING] = {"a thread kept polling, so each poll was delayed by up to 10 ms",
@@ -38,13 +40,14 @@ void limit_meet(struct limits_met *all, const char *name, enum our_limit limit, 
     if (!*m->names[i]) text_format(m->names[i], sizeof m->names[i], "%s", name);
 }
 
-static json_t *limit_line(const struct limit_meeting *m, size_t limit) {
+static json_t *limit_line(const struct limit_meeting *m, size_t limit, bool of_services) {
     struct buffer line = {0};
     for (size_t i = 0; i < LIMIT_NAMED && *m->names[i]; i++) buffer_printf(&line, "%s%s", i ? ", " : "", m->names[i]);
     buffer_printf(&line, "%s %s: %s", *m->names[LIMIT_NAMED] ? " and others" : "",
                   limit == LIMIT_LOOPBACK ? "refused a connection" : "met a limit of Quorate", LIMITS[limit].says);
     if (*m->detail) buffer_printf(&line, " (%s)", m->detail);
-    buffer_printf(&line, ". %s", LIMITS[limit].advice);
+    buffer_printf(&line, ". %s",
+                  of_services && LIMITS[limit].for_services ? LIMITS[limit].for_services : LIMITS[limit].advice);
     json_t *value = words_value(buffer_text(&line));
     buffer_free(&line);
     return value;
@@ -55,7 +58,7 @@ json_t *limits_lines(const struct limits_met *all) {
     for (size_t limit = 0; limit < LIMIT_COUNT; limit++) {
         if (!*all->of[limit].names[0]) continue;
         if (!lines) lines = json_array();
-        json_array_append_new(lines, limit_line(&all->of[limit], limit));
+        json_array_append_new(lines, limit_line(&all->of[limit], limit, all->of_services));
     }
     return lines;
 }

@@ -5,6 +5,7 @@
 #pragma once
 
 #include <jansson.h>
+#include <stdbool.h>
 
 enum our_limit { /* limits_met.c has their sentences */
                  LIMIT_AIO,
@@ -32,6 +33,7 @@ struct limits_met {
         char names[LIMIT_NAMED + 1][LIMIT_NAME_MAX]; /* of the first computers that have met it */
         char detail[64];                             /* of the first time */
     } of[LIMIT_COUNT];
+    bool of_services; /* they get other advice */
 };
 
 /* Records that the computer of this name has met a limit. detail: such as a port; may be "". `all` may be NULL. */

@@ -38,6 +38,7 @@ static struct computer *computer_for(struct sim *s, uint16_t id, uint16_t node) 
     if (*place) return *place;
     computer_init(*place = mem_alloc(sizeof **place), id, at, o, (uint64_t)s->config.options.seed);
     (*place)->limits = s->counts.limits;
+    if (s->counts.limits) s->counts.limits->of_services = server_has_services(at.server);
     tcp_join((*place)->tcp,
              (struct tcp_network){revision_has(o->rpc.revision, BEHAVIOUR_FULL_NETWORK), at.server->shared_localhost,
                                   find_tcp, s->servers, server_has_services(at.server) && !at.server->shared_localhost,
@@ -208,10 +209,13 @@ static void step(struct sim *s, struct computer *c) {
     if (n && (!n->host.up || n->life.paused || !servers_may_start(s, computer_service(c)))) return;
     enum computer_trouble trouble = computer_step(c, mono, c->at.server->date + mono + clock.offset,
                                                   &(struct computer_port){on_log, on_reply, s}, &due, &e);
-    if ((trouble == TROUBLE_ENDED || (trouble && !c->exit_code)) && servers_excuse_exit(s, c)) return;
+    bool exited = trouble == TROUBLE_ENDED || (trouble && !c->exit_code);
+    if (exited && (c->stopping || !runtime_has(&s->config, BEHAVIOUR_POLICY_AFTER_EIO)) && servers_excuse_exit(s, c))
+        return;
     int64_t delay = trouble ? computer_restart(c, mono) : 0;
     if (delay) s->servers->restarts[c->id]++;
     if (delay) return servers_alarm(s, ALARM_STEP, c->id, s->now + delay);
+    if (exited && servers_excuse_exit(s, c)) return;
     if (trouble) return tell_trouble(s, c, trouble, e.text);
     if (n && s->watch && runtime_has(&s->config, BEHAVIOUR_SILENT_SYNCS)) sim_watch_sync(s, c->id);
     if (c->input.size) due = mono; /* its answer has caused its next request */

@@ -48,7 +48,7 @@ bool sim_servers_finish_test(struct sim *s) {
 }
 
 /* Why the end of a command says nothing about the servers, as a remark for task_tell. NULL: it does say something. */
-static const char *why_unjudged(const struct own_test *own, const struct task *t, bool last) {
+static const char *why_unjudged(const struct own_test *own, const struct task *t, bool last, bool services) {
     if (!t->ended) return " within start_timeout after the recovery: give its calls timeouts, or raise start_timeout";
     if (task_is_missing(t)) return "";
     if (t->code && *own->result.refused) return ", after one of its faults was refused";
@@ -57,7 +57,8 @@ static const char *why_unjudged(const struct own_test *own, const struct task *t
     if (t->code >= USAGE_FIRST && t->code <= USAGE_LAST && (!own->calls || strstr(t->command, "pytest")))
         return ", so it could not run its tests: correct the command or its files";
     if (!own->called && (t->code || last))
-        return ", but no server was ever called; QUORATE_ADDRESSES has their addresses";
+        return services ? ", but no server was ever called; connect to a service by its name"
+                        : ", but no server was ever called; QUORATE_ADDRESSES has their addresses";
     return NULL;
 }
 
@@ -65,7 +66,8 @@ void own_test_take_end(struct sim *s, const struct task *t) {
     struct own_test *own = &s->servers->own;
     bool checks = own->result.test.state != COMMAND_OPEN;
     struct rpc_command *command = checks ? &own->result.check : &own->result.test;
-    const char *why = why_unjudged(own, t, checks || !servers_description(s)->check);
+    const char *why =
+        why_unjudged(own, t, checks || !servers_description(s)->check, server_has_services(servers_description(s)));
     struct buffer text = {0};
     task_tell(t, why ? why : "", &text);
     *command = (struct rpc_command){why ? COMMAND_UNJUDGED : t->code ? COMMAND_FAILED : COMMAND_PASSED, s->now};
