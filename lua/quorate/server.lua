@@ -15,5 +15,7 @@ return function(given)
          fields[renamed[key] or key] = value
       end
    end
-   return core.server(fields)
+   local defined = table.pack(core.server(fields))
+   core.warn()
+   return table.unpack(defined, 1, defined.n)
 end

@@ -175,6 +175,29 @@ static json_t *environment_of(const json_t *value, const struct server_service *
     return all;
 }
 
+/* file: the definition, before the caller's fields are added to it. */
+static void warn_of_overrides(const json_t *file, const json_t *given) {
+    struct buffer list = {0};
+    const char *name;
+    const char *variable;
+    json_t *service;
+    json_t *own;
+    json_object_foreach(json_object_get(file, "services"), name, service) {
+        const json_t *replaced =
+            json_object_get(json_object_get(json_object_get(given, "services"), name), "environment");
+        json_object_foreach(json_object_get(service, "environment"), variable, own) {
+            const json_t *asked = json_object_get(json_object_get(given, "environment"), variable);
+            if (asked && !json_equal(asked, own) && !json_object_get(replaced, variable))
+                buffer_printf(&list, "%s%s in [services.%s.environment]", list.size ? ", " : "", variable, name);
+        }
+    }
+    if (list.size)
+        warning_set("a service does not get your value from --env or `env`, because its own table overrides it: change "
+                    "or remove %s",
+                    buffer_text(&list));
+    buffer_free(&list);
+}
+
 static void add_environment(json_t *value) {
     json_t *environment = command_environment(true);
     char *path = mem_format("%s:%s", text_at(value, "tools"), text_at(environment, "PATH"));
@@ -244,6 +267,7 @@ static qrt_status complete(json_t *given, bool saved, json_t *value, struct erro
         return error_set(e, QRT_EUNSUPPORTED, "servers run only in virtual time, but %s", child_lacks_tracing());
     if (has(given, "file") && read_file(text_at(given, "file"), value, e)) return e->status;
     if (!has(given, "arguments")) json_object_del(given, "arguments"); /* those of the file stay */
+    warn_of_overrides(value, given);
     json_object_update_recursive(value, given);
     if (place_arguments(value, e) || resolve_folders(value, e)) return e->status;
     if (!has(value, "name")) put_text(value, "name", "server");

@@ -2,6 +2,8 @@
 
 import json
 import shutil
+import subprocess
+import sys
 from pathlib import Path
 
 import pytest
@@ -439,3 +441,16 @@ def test_a_restart_policy_applies_after_an_io_error(revision, restarts):
 def test_hints_advise_the_names_of_services():
     result = checked(q.Server(services={"db": IDLE}, test="bash -c ': </dev/tcp/127.1.0.9/1'"))
     assert "name of a service" in result.limits[0] and "service by its name" in result["test"].text
+
+
+@slow
+def test_a_table_that_overrides_the_env_flag_gives_a_warning():
+    Path("app.toml").write_text(
+        f'test = "{CALL}"\n[services.db]\ncommand = "echo $A; sleep 99"\n'
+        "[services.db.environment]\nA = 1\nB = 2"
+    )
+    flags = ["--server=app.toml", "--env=A=3", "--env=B=2", "--save=logs"]
+    python = subprocess.run([sys.executable, "-m", "quorate", "test", *flags], capture_output=True, text=True)
+    lua = run_lua('assert(require "quorate".server { file = "app.toml", env = { A = "3" } })')
+    assert all("remove A in [services.db.environment]\n" in done.stderr for done in (python, lua))
+    assert log("db") == "1\n"
