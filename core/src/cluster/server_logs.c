@@ -13,6 +13,7 @@
 #include "guest/server/run_log.h"
 
 #define LINE_START "%11.6f %-10s | "
+#define LAST_LINES 2 /* of each node */
 
 struct fault_lines {
     struct fault_line {
@@ -37,6 +38,41 @@ json_t *server_tracebacks_value(struct cluster *c) {
                                               rpc_node_name(o->node_names, t->node).text, "text", words_value(t->text),
                                               "count", (json_int_t)t->count));
     return list;
+}
+
+static void add_excerpt(json_t *lines, const char *host, const char *excerpt) {
+    for (size_t size; *excerpt; excerpt += size + 1) {
+        size = strcspn(excerpt, "\n");
+        char *line = mem_format("%s | %.*s", host, (int)size, excerpt);
+        json_array_append_new(lines, words_value(line));
+        free(line);
+    }
+}
+
+static json_t *incident_value(const struct incident *one, const char *host) {
+    json_t *value = json_pack("{s:s, s:s, s:[]}", "property", one->property, "host", host, "log");
+    put_text(value, "type", one->cause.type);
+    put_text(value, "place", one->cause.place);
+    put_seconds(value, "time", one->time);
+    put_text(value, "text", one->text);
+    add_excerpt(json_object_get(value, "log"), host, one->excerpt);
+    return value;
+}
+
+json_t *server_incidents_value(struct cluster *c) {
+    const struct rpc_options *o = c->protocol_options;
+    const struct run_log *log = server_counts(c).log;
+    json_t *all = json_array();
+    json_t *last = json_array();
+    for (size_t i = 0; i < log->incident_count; i++)
+        json_array_append_new(
+            all, incident_value(&log->incidents[i], rpc_node_name(o->node_names, log->incidents[i].host).text));
+    for (uint16_t node = 1; node <= (uint16_t)c->config.options.nodes; node++) {
+        char *excerpt = run_log_excerpt(log, node, LAST_LINES);
+        add_excerpt(last, rpc_node_name(o->node_names, node).text, excerpt);
+        free(excerpt);
+    }
+    return json_pack("{s:o, s:o}", "all", all, "log", last);
 }
 
 /* Takes the text. */

@@ -1,4 +1,4 @@
-/* What reports show of the logs of servers (guest/server/run_log.h). Both functions take a cluster of servers. */
+/* What reports show of the logs of servers (guest/server/run_log.h). Each function takes a cluster of servers. */
 #pragma once
 
 #include <jansson.h>
@@ -7,5 +7,7 @@
 
 /* [{"time", "node", "text", "count"}]: the first stack trace with each type of exception. */
 json_t *server_tracebacks_value(struct cluster *c);
+/* {"all": [{"property", "type", "place", "host", "time", "text", "log"}], "log": the last lines of each node} */
+json_t *server_incidents_value(struct cluster *c);
 /* Writes merged.log, if the cluster has the option logs: the lines of all hosts, and the faults, in virtual time. */
 void server_logs_merge(struct cluster *c);

@@ -157,11 +157,15 @@ static void take_captured(struct assertion_reader *r, enum line_role role, const
         r->quoted = task_lines_add(&a->reason, text);
         break;
     case IS_MESSAGE:
+        cause_read_place(&a->cause, text);
         a->place = hash_bytes(text, strcspn(text, " "), 0);
         r->quoted = task_lines_add(&a->reason, text);
         break;
     case IS_MORE: r->quoted += r->quoted < TASK_LINES && task_lines_add(&a->reason, text); break;
-    case IS_FRAME: a->place = hash_bytes(text, strlen(text), a->place); break;
+    case IS_FRAME:
+        if (!a->place) cause_read_place(&a->cause, text);
+        a->place = hash_bytes(text, strlen(text), a->place);
+        break;
     }
     if (a->failed && a->reason.count) r->found = *a;
 }

@@ -6,6 +6,7 @@
 #include <stdint.h>
 
 #include "base/bytes.h"
+#include "guest/server/cause.h"
 
 #define TASK_LINES 3
 #define TASK_LINE_MAX 200
@@ -19,7 +20,8 @@ struct task_lines {
 struct assertion {
     char test[TASK_LINE_MAX];
     struct task_lines reason;
-    uint64_t place; /* a hash of where it stands; 0: failure.h knows that */
+    uint64_t place;     /* a hash of where it stands; 0: failure.h knows that */
+    struct cause cause; /* has that place */
     bool failed;
 };
 

@@ -34,6 +34,7 @@ struct computer {
     uint32_t shuffled_at;             /* how many connections it had opened when its host names got their order */
     unsigned restarts;                /* by the restart policy of its service */
     int64_t started, restart_delay;   /* of the latest start, by its own clock; of the latest such restart */
+    int64_t booted;                   /* that start as a time of the run; the caller sets it */
     int exit_code;                    /* of the process that has ended since the start; -1: all run */
     struct task task;                 /* of a node: init. A client's computer runs it in place of the client */
     bool in_setup;                    /* its setup has begun and not ended, perhaps before a crash */

@@ -17,15 +17,17 @@ static uint64_t first_word_of(const char *text) {
     return hash_bytes(text, strcspn(text, VALUE_STARTS ": "), 0);
 }
 
-/* The hash of the first "name.ending:12:", or 0. */
-static uint64_t single_place_in(const char *text) {
+/* The hash of the first "name.ending:12:", or 0. The cause gets that place. */
+static uint64_t single_place_in(const char *text, struct cause *cause) {
     for (const char *dot = strchr(text, '.'); dot; dot = strchr(dot + 1, '.')) {
         const char *begin = dot;
         const char *end = dot + 1 + strspn(dot + 1, LOWER_CASE);
         if (end == dot + 1 || !text_skip(&end, ":") || !text_is_digit(*end)) continue;
         end += strspn(end, NUMERALS);
         while (begin > text && !strchr(" /", begin[-1])) begin--;
-        if (*end == ':') return hash_bytes(begin, (size_t)(end - begin), 0);
+        if (*end != ':') continue;
+        cause_read_place(cause, begin);
+        return hash_bytes(begin, (size_t)(end - begin), 0);
     }
     return 0;
 }
@@ -37,6 +39,14 @@ static void follow_pytest(struct failure *f, const char *text) {
     if (f->explained || !text_skip(&text, "E  ")) return;
     f->explained = true;
     f->type = first_word_of(text);
+    cause_read_type(&f->cause, f->type == first_word_of("assert") ? "AssertionError" : text);
+}
+
+/* Python prints the innermost frame last, and then the type. The others begin with the type and that frame. */
+static void take_frame(struct failure *f, const char *frame) {
+    f->in_python = strstr(frame, "File \"");
+    if (!f->in_stack) f->cause = f->heading;
+    if (!f->in_stack || f->in_python) cause_read_place(&f->cause, frame);
 }
 
 void failure_take_line(struct failure *f, struct bytes line) {
@@ -50,13 +60,17 @@ void failure_take_line(struct failure *f, struct bytes line) {
     f->words = hash_bytes(rest, strcspn(rest, VALUE_STARTS), 0);
     if (indented && (text_skip(&rest, "File \"") || text_skip(&rest, "at "))) {
         f->place = hash_bytes(rest, strlen(rest), f->in_stack ? f->place : 0);
+        take_frame(f, text);
         f->in_stack = true;
     } else if (f->in_stack && !indented) {
         f->type = f->first_word;
+        if (f->in_python) cause_read_type(&f->cause, text);
         f->in_stack = false;
-    } else if (!f->in_stack && single_place_in(rest)) { /* pytest names the callers of a helper too */
-        f->place = hash_fold(f->in_section ? f->place : 0, single_place_in(rest));
+    } else if (!f->in_stack) { /* pytest names the callers of a helper too */
+        uint64_t place = single_place_in(rest, &f->cause);
+        if (place) f->place = hash_fold(f->in_section ? f->place : 0, place);
     }
+    if (!indented) cause_read_type(&f->heading, text);
 }
 
 uint64_t failure_hash(const struct failure *f) {

@@ -6,10 +6,14 @@
 #pragma once
 
 #include "base/bytes.h"
+#include "guest/server/cause.h"
 
 struct failure {
     uint64_t place, type;       /* hashes; 0: unknown */
     uint64_t first_word, words; /* those of the last line */
+    struct cause cause;         /* the same in words, with only the innermost place */
+    struct cause heading;       /* the type that the last line without indentation names */
+    bool in_python;
     bool in_stack;
     bool in_section, explained,
         captured; /* pytest has begun a failure; has given its reason; prints logs or warnings */

@@ -10,9 +10,16 @@
 #include "base/text.h"
 #include "base/unicode.h"
 
+#define EXCERPT_LINE_MAX 240
+
 struct stack_reader {
     char before[TRACEBACK_TEXT_MAX]; /* the last line without indentation; "": frames have followed it */
-    bool in_python;
+    bool in_python, in_go;
+    char exception[TRACEBACK_TEXT_MAX]; /* of the latest stack trace, as are the next two */
+    struct cause cause;
+    int64_t time;
+    char last[EXCERPT_LINES][EXCERPT_LINE_MAX]; /* a ring */
+    size_t lines;
 };
 
 void run_log_begin(struct run_log *log, const char *directory) {
@@ -45,31 +52,100 @@ static void count_traceback(struct run_log *log, int64_t time, uint16_t node, co
     text_fit(log->tracebacks[i].text, TRACEBACK_TEXT_MAX, "%s", text);
 }
 
-void run_log_scan(struct run_log *log, int64_t time, uint16_t node, struct bytes line) {
-    char text[TRACEBACK_TEXT_MAX];
-    log->readers = mem_reach(log->readers, &log->reader_count, &log->reader_capacity, node + 1U, sizeof *log->readers);
-    struct stack_reader *r = &log->readers[node];
+static size_t reader_index(uint16_t host) {
+    return host < QRT_CLIENT ? (size_t)2 * host - 2 : (size_t)2 * (host - QRT_CLIENT) - 1;
+}
+
+static struct stack_reader *reader_for(struct run_log *log, uint16_t host) {
+    size_t i = reader_index(host);
+    log->readers = mem_reach(log->readers, &log->reader_count, &log->reader_capacity, i + 1, sizeof *log->readers);
+    return &log->readers[i];
+}
+
+char *run_log_excerpt(const struct run_log *log, uint16_t host, size_t lines) {
+    struct buffer text = {0};
+    size_t count = reader_index(host) < log->reader_count ? log->readers[reader_index(host)].lines : 0;
+    for (size_t i = count > lines ? count - lines : 0; i < count; i++)
+        buffer_printf(&text, "%s\n", log->readers[reader_index(host)].last[i % EXCERPT_LINES]);
+    return buffer_text(&text);
+}
+
+void run_log_note(struct run_log *log, struct incident incident, const char *text) {
+    if (!*incident.property && log->incident_count >= INCIDENTS_MAX) return;
+    for (size_t i = 0; i < log->incident_count; i++) {
+        const struct incident *known = &log->incidents[i];
+        if (strcmp(known->property, incident.property) == 0 && strcmp(known->cause.type, incident.cause.type) == 0 &&
+            strcmp(known->cause.place, incident.cause.place) == 0)
+            return;
+    }
+    incident.text = mem_string(text);
+    incident.excerpt = run_log_excerpt(log, incident.host, EXCERPT_LINES);
+    log->incidents = mem_grow(log->incidents, &log->incident_capacity, log->incident_count + 1, sizeof incident);
+    log->incidents[log->incident_count++] = incident;
+}
+
+struct cause run_log_last_cause(struct run_log *log, uint16_t node, int64_t since) {
+    const struct stack_reader *r = reader_for(log, node);
+    return r->time >= since ? r->cause : (struct cause){0};
+}
+
+static void take_exception(struct run_log *log, int64_t time, uint16_t node, const char *text) {
+    struct stack_reader *r = reader_for(log, node);
+    text_fit(r->exception, sizeof r->exception, "%s", text);
+    count_traceback(log, time, node, r->exception);
+    cause_read_type(&r->cause, text);
+    r->time = time;
+    *r->before = 0;
+}
+
+/* frame: the innermost; NULL: it has been read. */
+static void end_trace(struct run_log *log, uint16_t node, const char *frame) {
+    struct stack_reader *r = reader_for(log, node);
+    if (frame) cause_read_place(&r->cause, frame);
+    r->in_python = r->in_go = false;
+    run_log_note(log, (struct incident){"", r->cause, node, r->time}, r->exception);
+}
+
+void run_log_scan(struct run_log *log, int64_t time, uint16_t host, struct bytes line) {
+    char text[CAUSE_LINE_MAX];
+    struct stack_reader *r = reader_for(log, host);
     text_fit(text, sizeof text, "%.*s", (int)line.size, (const char *)line.data);
+    text_fit(r->last[r->lines++ % EXCERPT_LINES], EXCERPT_LINE_MAX, "%s", text);
+    if (host > QRT_CLIENT) return;
     const char *rest = text + strspn(text, " \t");
     bool indented = rest > text;
     bool is_frame = indented ? text_skip(&rest, "at ") : text_skip(&rest, "goroutine ") && strstr(rest, "[running");
     if (is_frame && !r->in_python) {
-        if (*r->before) count_traceback(log, time, node, r->before);
-        *r->before = 0;
+        if (!*r->before) return;
+        take_exception(log, time, host, r->before);
+        r->in_go = !indented;
+        if (indented) end_trace(log, host, text);
+    } else if (indented && text_skip(&rest, "File \"")) {
+        r->in_python |= strstr(r->before, "Traceback (most recent call last)") != NULL;
+        if (r->in_python) cause_read_place(&r->cause, text);
     } else if (indented) {
-        r->in_python |= text_skip(&rest, "File \"") && strstr(r->before, "Traceback (most recent call last)");
-    } else if (r->in_python || (text_skip(&rest, "thread '") && strstr(rest, " panicked at "))) {
-        count_traceback(log, time, node, text);
-        *r = (struct stack_reader){0};
+        if (r->in_go && !text_skip(&rest, "runtime/") && !strstr(rest, "/src/runtime/")) end_trace(log, host, text);
+    } else if (r->in_python) {
+        take_exception(log, time, host, text);
+        end_trace(log, host, NULL);
+    } else if (text_skip(&rest, "thread '") && strstr(rest, " panicked at ")) {
+        take_exception(log, time, host, text);
+        cause_read_type(&r->cause, "panic");
+        end_trace(log, host, strrchr(text, ' '));
     } else if (!text_skip(&rest, "Caused by: ") && !text_skip(&rest, "[signal ") &&
                !text_skip(&rest, "stack backtrace:")) {
-        memcpy(r->before, text, sizeof text);
+        text_fit(r->before, sizeof r->before, "%s", text);
     }
 }
 
 void run_log_free(struct run_log *log) {
     if (log->file >= 0) os_close(log->file);
     free(log->lines);
+    for (size_t i = 0; i < log->incident_count; i++) {
+        free(log->incidents[i].text);
+        free(log->incidents[i].excerpt);
+    }
+    free(log->incidents);
     free(log->readers);
     free(log->warning);
     free(log->unclean_stop);

@@ -8,10 +8,21 @@
 
 #include "base/bytes.h"
 #include "base/memory.h"
+#include "guest/server/cause.h"
 
 #define RUN_LOG_MIB 64
 #define TRACEBACKS_MAX 32
 #define TRACEBACK_TEXT_MAX 160
+#define INCIDENTS_MAX 128 /* stack traces with different causes */
+#define EXCERPT_LINES 20
+
+struct incident {         /* a failure or a stack trace, with the end of its host's log at that time */
+    const char *property; /* that it violates or leaves unknown; "": it is only in the log */
+    struct cause cause;
+    uint16_t host;
+    int64_t time;
+    char *text, *excerpt;
+};
 
 struct run_log {
     struct logged_line {
@@ -32,7 +43,9 @@ struct run_log {
         char text[TRACEBACK_TEXT_MAX];
     } tracebacks[TRACEBACKS_MAX];
     size_t traceback_count;
-    struct stack_reader *readers; /* by node */
+    struct incident *incidents; /* the first with each property and cause */
+    size_t incident_count, incident_capacity;
+    struct stack_reader *readers; /* nodes and clients alternate */
     size_t reader_count, reader_capacity;
     char *warning;      /* the first that a fault of the test has caused, or NULL */
     char *unclean_stop; /* the caveat of the first such stop, or NULL */
@@ -40,5 +53,9 @@ struct run_log {
 
 void run_log_begin(struct run_log *log, const char *directory); /* "": the logs are not saved */
 void run_log_keep(struct run_log *log, int64_t time, uint16_t host, const char *task, struct bytes line);
-void run_log_scan(struct run_log *log, int64_t time, uint16_t node, struct bytes line); /* for stack traces */
+void run_log_scan(struct run_log *log, int64_t time, uint16_t host,
+                  struct bytes line); /* for stack traces and excerpts */
+void run_log_note(struct run_log *log, struct incident incident, const char *text);
+struct cause run_log_last_cause(struct run_log *log, uint16_t node, int64_t since); /* of its stack traces */
+char *run_log_excerpt(const struct run_log *log, uint16_t host, size_t lines);      /* its last lines, for free() */
 void run_log_free(struct run_log *log);

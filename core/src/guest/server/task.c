@@ -27,6 +27,10 @@ uint64_t task_origin(const struct task *t) {
     return hash_bytes(a->test, strlen(a->test), hash_fold(place, (uint64_t)t->code));
 }
 
+struct cause task_cause(const struct task *t) {
+    return t->assertions.found.place ? t->assertions.found.cause : t->failure.cause;
+}
+
 void task_tell(const struct task *t, const char *remark, struct buffer *out) {
     const struct assertion *a = &t->assertions.found;
     const struct task_lines *quoted = a->reason.count ? &a->reason : &t->last;

@@ -22,5 +22,6 @@ struct task {
 void task_take_line(struct task *t, struct bytes line); /* of its output */
 bool task_is_missing(const struct task *t);             /* the shell could not run a program */
 uint64_t task_origin(const struct task *t); /* the hash of its exit code, its failed test, and where that failed */
+struct cause task_cause(const struct task *t);
 /* Appends a sentence: "the command 'init' exited with code 1: ...". `remark` stands before the quoted output. */
 void task_tell(const struct task *t, const char *remark, struct buffer *out);

@@ -51,8 +51,17 @@ void servers_alarm(struct sim *s, uint16_t kind, uint16_t id, int64_t due) {
     sim_alarm(s, &s->servers->alarms, OWNER, kind, id, due);
 }
 
+/* A node that has exited has survived its older stack traces. One that is not ready may have logged why at its start. */
+static struct cause cause_of_failure(struct sim *s, const struct computer *c) {
+    int64_t lately = s->now - QRT_SECOND;
+    bool exited = c->child && c->exit_code >= 0;
+    return run_log_last_cause(&s->servers->log, c->id, exited && lately > c->booted ? lately : c->booted);
+}
+
 void servers_fail(struct sim *s, const struct computer *c, const char *what, bool finding) {
     char *text = computer_tell(c, what);
+    if (!s->counts.raised)
+        run_log_note(&s->servers->log, (struct incident){"no-exception", cause_of_failure(s, c), c->id, s->now}, text);
     computer_record_misses(c);
     if (!s->counts.raised) s->counts.untested = !finding;
     if (c->id < QRT_CLIENT) {
@@ -169,7 +178,7 @@ static void on_log(void *sim, uint16_t id, struct bytes line) {
     struct buffer frame = {0};
     trace_emit(&s->trace, &(qrt_event){s->now, id, 0, QRT_KIND_NOTE, NOTE_LOG_LINE, .link = number});
     run_log_keep(&s->servers->log, s->now, id, id > QRT_CLIENT ? servers_computer(s, id)->task.name : NULL, line);
-    if (id < QRT_CLIENT) run_log_scan(&s->servers->log, s->now, id, line);
+    run_log_scan(&s->servers->log, s->now, id, line);
     if (!s->heard) return;
     m.as.log_line = (struct wire_log_line){line.size, bytes_of(line.data, unicode_cut(line, LOG_LINE_MAX))};
     uint32_t size = (uint32_t)wire_append(&m, &frame);
@@ -207,6 +216,7 @@ static void step(struct sim *s, struct computer *c) {
     int64_t mono = clock_mono(&clock, s->now), due;
     struct error e = {0};
     if (n && (!n->host.up || n->life.paused || !servers_may_start(s, computer_service(c)))) return;
+    if (!c->child) c->booted = s->now;
     enum computer_trouble trouble = computer_step(c, mono, c->at.server->date + mono + clock.offset,
                                                   &(struct computer_port){on_log, on_reply, s}, &due, &e);
     bool exited = trouble == TROUBLE_ENDED || (trouble && !c->exit_code);

@@ -61,6 +61,7 @@ static void note_ending(struct sim *s, const struct computer *c, bool exited) {
             c->ending.fatal
                 ? "which Quorate did not send: read its log"
                 : "because its parent did not pass the signal on: start it with exec, or forward the signal");
+    if (unclean) run_log_note(&s->servers->log, (struct incident){"", {"unclean-stop"}, c->id, s->now}, words);
     free(words);
 }
 

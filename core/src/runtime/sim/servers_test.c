@@ -75,6 +75,8 @@ void own_test_take_end(struct sim *s, const struct task *t) {
     command->origin = task_origin(t) + outlasted; /* so shrinking does not heal the test's faults early */
     text_fit(command->text, sizeof command->text, "%s", buffer_text(&text));
     buffer_free(&text);
+    if (command->state != COMMAND_PASSED)
+        run_log_note(&s->servers->log, (struct incident){t->name, task_cause(t), TESTER, s->now}, command->text);
     own->calls = false;
     own->result.early |= s->now < own->time_limit && faults_coming(s->faults);
     test_calls_drop(&s->servers->calls);

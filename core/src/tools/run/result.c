@@ -12,6 +12,7 @@
 #include "cluster/own_machine.h"
 #include "cluster/program.h"
 #include "cluster/rpc.h"
+#include "cluster/server_logs.h"
 #include "guest/process/limits_met.h"
 #include "protocol/shard_bugs.h"
 #include "tools/run/divergence.h"
@@ -28,7 +29,8 @@ void result_free(struct run_result *r) {
     json_decref(r->directives);
     json_decref(r->limits);
     json_decref(r->caveats);
-    r->directives = r->limits = r->caveats = NULL;
+    json_decref(r->incidents);
+    r->directives = r->limits = r->incidents = r->caveats = NULL;
 }
 
 void result_copy(struct run_result *to, const struct run_result *from) {
@@ -37,6 +39,7 @@ void result_copy(struct run_result *to, const struct run_result *from) {
     json_incref(to->directives);
     json_incref(to->limits);
     json_incref(to->caveats);
+    json_incref(to->incidents);
     verdicts_copy(&to->verdicts, &from->verdicts);
 }
 
@@ -176,6 +179,7 @@ void runner_end(struct runner *r) {
     fault_kinds_look(r);
     if (counts.limits) s->limits = limits_lines(counts.limits);
     if (r->spec.whole_plan || protocol_server(c->config.protocol)) s->directives = directives_value(c);
+    if (protocol_server(c->config.protocol)) s->incidents = server_incidents_value(c);
     s->caveats = cluster_seed_caveats(c);
     s->events = cluster_trace(c)->count;
     s->hash = trace_hash(cluster_trace(c));

@@ -32,6 +32,7 @@ struct run_result {
     json_t *directives;              /* of a user's plan (cluster/json/directives.h); else NULL */
     json_t *limits;                  /* the lines of guest/process/limits_met.h, or NULL */
     json_t *caveats;                 /* of cluster_seed_caveats */
+    json_t *incidents;               /* of servers (cluster/server_logs.h); else NULL */
     bool late;                       /* the caller's code took more time than it had */
     uint64_t received[4];            /* bit per kind of the messages that arrived */
     struct run_faults fault_kinds;   /* before the liveness test */

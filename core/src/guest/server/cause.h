@@ -1,0 +1,13 @@
+/* What tells one stack trace or failed assertion from another. It has no value from a message, because those differ from
+ * seed to seed. */
+#pragma once
+
+#define CAUSE_LINE_MAX 1024 /* bytes of a line that are searched for a cause */
+
+struct cause {       /* each may be "" */
+    char type[80];   /* of the exception */
+    char place[160]; /* the innermost, as FILE:LINE */
+};
+
+void cause_read_type(struct cause *c, const char *line);   /* such as "KeyError: 7" */
+void cause_read_place(struct cause *c, const char *frame); /* of Python, Java, Node, Go or Rust */
